@@ -22,10 +22,9 @@ export const KEY_BY_KEY = {
     await owner.call('CLUSTER', 'SETSLOT', slot, 'NODE', owner.id);
     await owner.call('CLUSTER', 'SETSLOT', slot, 'STABLE');
     for (const node of primaries.filter((each) => each !== owner)) {
-      if ((await node.call('CLUSTER', 'COUNTKEYSINSLOT', slot)) > 0) {
-        await node.call('CLUSTER', 'SETSLOT', slot, 'IMPORTING', owner.id);
-        await moveKeys(slot, node, owner, ['REPLACE']);
-      }
+      // Redis 8 hides the keys of another node's slot unless it is importing.
+      await node.call('CLUSTER', 'SETSLOT', slot, 'IMPORTING', owner.id);
+      await moveKeys(slot, node, owner, ['REPLACE']);
       await node.call('CLUSTER', 'SETSLOT', slot, 'STABLE');
     }
     for (const node of nodes) {
