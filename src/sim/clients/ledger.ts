@@ -119,7 +119,12 @@ export function isIn(found: string | null, write: Write): boolean {
   const last = key.writes.findIndex((other) => other.token === found);
   const index = key.writes.indexOf(write);
   if (found !== null) return last >= index;
-  return key.kind === 'deleted' && key.writes.some((other) => other.token === null && other.state !== 'refused');
+  return key.kind === 'deleted' && key.writes.some((other) => other.token === null && mayHaveRun(other));
+}
+
+/** A write that is still on its way explains nothing, because it may yet be refused. */
+function mayHaveRun({ state, served }: Write): boolean {
+  return state === 'open' ? served !== null : state !== 'refused';
 }
 
 /** Returns the index in `key.writes` of the newest write that `found` contains. */

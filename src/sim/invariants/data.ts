@@ -31,8 +31,8 @@ import { storedValue } from '../clients/values.js';
  */
 const FORGOTTEN = '(restarted)';
 
-/** The cluster core rounds time down to milliseconds, so the data ages it computes can be up to 1 ms too low. */
-const CLOCK_MS = 1;
+/** The cluster core rounds down both the reported data age and the time since that report, each by up to 1 ms. */
+const CLOCK_MS = 2;
 
 /** How a node became the primary for its slots. */
 export type PromotionCause = 'restarted' | 'elected' | 'plain' | 'forced' | 'takeover';
@@ -111,8 +111,9 @@ export class DataWatcher implements Watcher {
       if (effect.kind === 'RoleChanged' && effect.role === 'primary')
         this.onPromotion(machine, this.causeOf(machine, event));
     }
-    if (view.me.role === 'primary' && !this.promotions.has(machine) && isServing(machine))
-      this.onPromotion(machine, 'restarted');
+    // A short export can reach its claim without a step of the source's core.
+    for (const each of event.kind === 'Handoff' ? this.sim.running : [machine])
+      if (!this.promotions.has(each) && isServing(each)) this.onPromotion(each, 'restarted');
     if (view.me.role === 'replica') {
       if (this.promotions.delete(machine)) this.primaryUntil.set(machine, this.sim.clock.now);
       const primary = this.sim.machineOf(view.me.primaryId ?? ''); // null while the primary is down
@@ -406,8 +407,8 @@ export function counts(write: Write): boolean {
 
 /** True once a restarted primary uses its data: for clients, or for an export while the cluster is down. */
 function isServing({ node }: Machine): boolean {
-  const health = node?.membership?.cluster.health;
-  if (health === undefined || node?.loading.progress !== null) return false;
+  if (node?.membership?.cluster.role !== 'primary' || node.loading.progress !== null) return false;
+  const { health } = node.membership.cluster;
   if (health.state === 'ok') return true;
   return health.why !== 'just-started' && node.clusterApi?.migrations.runningJob?.side === 'source';
 }

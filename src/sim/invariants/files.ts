@@ -5,7 +5,7 @@
  *   last two seconds may be missing, unless the process was paused or the disk was slow or full.
  * - 35: The files can be loaded, no matter which I/O step the crash interrupted.
  */
-import type { Event } from '../../gossip/step.js';
+import type { Effect, Event } from '../../gossip/step.js';
 import { isIn, type Ledger, type Write } from '../clients/ledger.js';
 import type { Instance } from '../simulation/instance.js';
 import type { Machine } from '../simulation/machine.js';
@@ -32,6 +32,8 @@ export class PersistenceWatcher implements Watcher {
   private readonly exits = new Map<Machine, PrimaryExit>();
   private readonly loaded = new Set<Instance>();
   private readonly slowAt = new Map<Machine, number>();
+  /** When each machine last deleted the keys of a slot that it had lost. Invariant 43 follows those writes. */
+  private readonly deletedAt = new Map<Machine, Map<number, number>>();
 
   constructor(
     private readonly sim: Simulation,
@@ -57,18 +59,27 @@ export class PersistenceWatcher implements Watcher {
     this.exits.set(machine, { instance: instance.number, fsync: node.config.appendfsync, atMs: now, wasHeldUp });
   }
 
-  stepped(machine: Machine, event: Event): void {
+  stepped(machine: Machine, event: Event, effects: readonly Effect[]): void {
+    for (const effect of effects) if (effect.kind === 'SlotsLost') this.recordDeletion(machine, effect.slots);
     if (event.kind !== 'Loaded' || machine.instance === null) return;
     this.loaded.add(machine.instance);
     const exit = this.exits.get(machine);
     if (exit !== undefined) this.checkLosses(machine, exit);
   }
 
+  private recordDeletion(machine: Machine, slots: readonly number[]): void {
+    if (machine.instance === null || !this.loaded.has(machine.instance)) return; // the files must still have the keys
+    const times = this.deletedAt.get(machine) ?? new Map<number, number>();
+    for (const slot of slots) times.set(slot, this.sim.clock.now);
+    this.deletedAt.set(machine, times);
+  }
+
   private checkLosses(machine: Machine, exit: PrimaryExit): void {
     const { node } = machine;
     if (node === null) return;
     for (const key of this.ledger.keys) {
-      const mine = key.writes.filter((write) => isOf(write, machine, exit));
+      const since = this.deletedAt.get(machine)?.get(key.slot) ?? 0;
+      const mine = key.writes.filter((write) => isOf(write, machine, exit) && write.served!.atMs >= since);
       if (mine.length === 0) continue;
       const found = storedValue(node, key);
       const lost = mine.find((write) => !isIn(found, write));

@@ -35,6 +35,7 @@ export class ServingWatcher implements Watcher {
   private readonly lastContact = new Map<Machine, Map<NodeId, number>>();
   private readonly claims = new Map<NodeId, Claim>();
   private readonly lastMoved = new Map<number, number>();
+  private readonly tookOver = new Set<Machine>();
 
   constructor(
     private readonly sim: Simulation,
@@ -43,6 +44,7 @@ export class ServingWatcher implements Watcher {
 
   booted(machine: Machine): void {
     this.lastContact.set(machine, new Map());
+    this.tookOver.delete(machine);
   }
 
   stepped(machine: Machine, event: Event): void {
@@ -54,6 +56,7 @@ export class ServingWatcher implements Watcher {
     const epoch = view.me.role === 'primary' ? view.me.configEpoch : null;
     const before = this.claims.get(view.me.id);
     if (before?.epoch === epoch) return;
+    if (before?.epoch === null && event.kind === 'AdminCommand') this.tookOver.add(machine);
     const hasCollided = before?.byCommand === true && before.epoch !== null; // later epochs were not elected either
     this.claims.set(view.me.id, { epoch, sinceMs: now, byCommand: event.kind === 'AdminCommand' || hasCollided });
   }
@@ -118,6 +121,8 @@ export class ServingWatcher implements Watcher {
     const lastContact = this.lastContact.get(machine);
     if (view === undefined || lastContact === undefined) return;
     const { now } = this.sim.clock;
+    // A replica has no write delay at startup, as in Redis. After a TAKEOVER, its window counts from its start.
+    if (this.tookOver.has(machine) && now - (machine.instance?.startedAt ?? 0) <= this.windowMs) return;
     const voters = view.voters();
     const silence = (id: NodeId): number =>
       id === view.me.id ? 0 : now - (lastContact.get(id) ?? Number.NEGATIVE_INFINITY);

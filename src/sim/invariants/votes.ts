@@ -127,10 +127,13 @@ function newerOwner({ before }: CoreStep, { sender }: PacketOf<'FAILOVER_AUTH_RE
   return null;
 }
 
-/** Invariants 6 and 7: an elected replica has the votes of a majority, and no other replica wins the same epoch. */
+/**
+ * Invariants 6 and 7: an elected replica has the votes of a majority, and no other replica wins the same epoch among
+ * the same voters. A candidate that has missed a failover counts other voters, so two majorities may not overlap.
+ */
 export class Elections {
   private readonly votes = new Map<Machine, Map<number, Set<NodeId>>>();
-  private readonly winners = new Map<number, string>();
+  private readonly winners = new Map<string, string>();
 
   /**
    * Checks a promotion by election. A promotion by an admin command is skipped, because it needs no votes and the
@@ -144,12 +147,13 @@ export class Elections {
     const { before, machine, after } = step;
     const epoch = after.me.configEpoch;
     const voters = this.votersOf(machine, epoch).size;
-    const sizeBefore = new Set(before.owners.filter((owner) => owner !== null)).size;
-    const quorum = Math.floor(sizeBefore / 2) + 1;
+    const electorate = new Set(before.owners.filter((owner) => owner !== null));
+    const quorum = Math.floor(electorate.size / 2) + 1;
     if (voters < quorum) return `6: promoted in epoch ${epoch} by ${voters} of ${quorum} voters`;
-    const other = this.winners.get(epoch);
+    const election = `${epoch} ${[...new Set([...electorate, ...this.votersOf(machine, epoch)])].sort()}`;
+    const other = this.winners.get(election);
     if (other !== undefined && other !== machine.name) return `7: ${other} has already won epoch ${epoch}`;
-    this.winners.set(epoch, machine.name);
+    this.winners.set(election, machine.name);
     return null;
   };
 
