@@ -130,7 +130,7 @@ export class ClusterState {
   readonly lostByShard = new Map<number, Millis>();
   /** When the replication offset last changed. Unlike `replicatedAt`, a timeout of the link does not advance this. */
   readonly progress = { offset: 0, at: 0 };
-  /** The probe that began when this node gave up its config epoch. See `endYield` in slot-handoff.ts. */
+  /** The probe that began when this node yielded to its replica. See `endYield` in slot-handoff.ts. */
   yieldProbe: ReadonlyMap<NodeId, number> | null = null;
   readonly links = new Map<LinkId, LinkRecord>();
   /** Maps each node removed by CLUSTER FORGET to the time at which gossip may add it again. */

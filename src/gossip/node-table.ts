@@ -69,7 +69,7 @@ export interface Node {
   canBeOrphaned: boolean; // may receive a migrating replica (Redis' MIGRATE_TO flag)
   configEpoch: number; // the version of the node's slot claim; the higher epoch wins
   replOffset: number;
-  heardEpoch: number; // the highest current epoch the node has sent, to detect stale packets
+  heardEpoch: number; // the highest current epoch the node is known to have reached, to detect stale packets
   createdAt: Millis;
   pingSentAt: Millis; // when the oldest unanswered ping was sent, or NEVER
   pongReceivedAt: Millis;

@@ -34,11 +34,12 @@ import { FLAG } from './bus/packet-layout.js';
 import { takeReleasedImports } from './operator/slot-commands.js';
 import {
   applyClaim,
+  confirmClaim,
   correctOldClaim,
   followGrandPrimary,
   followIfSuperseded,
   inferFailover,
-  isRivalInShard,
+  isSupersededBy,
 } from './slot-claims.js';
 import { endYield, mayHoldFencedClaim, yieldToPromotedReplica } from './slot-handoff.js';
 import type { StepContext } from './step.js';
@@ -150,10 +151,9 @@ function processKnownSender(
   ctx: StepContext,
 ): void {
   const { flags, primaryId, configEpoch, slots } = packet.sender;
-  const wasRival = isRivalInShard(state, sender);
   sender.noFailover = (flags & FLAG.noFailover) !== 0;
   if (packet.type === 'PING' && link.inbound) updateAddress(state, sender, statedAddress(packet, link), ctx);
-  if (primaryId === '' && configEpoch === state.me.configEpoch) yieldToPromotedReplica(state, sender, slots, ctx);
+  if (primaryId === '' && configEpoch === state.me.configEpoch) yieldToPromotedReplica(state, sender, slots);
   const { infersFailover, correctsReplicaClaims } = state.rules;
   if (infersFailover) inferFailover(state, sender, packet.sender, ctx);
   onRoleChange(state, sender, primaryId, ctx);
@@ -164,8 +164,10 @@ function processKnownSender(
     if (sender.role === 'primary') applyClaim(state, sender, configEpoch, slots, ctx);
     if (sender.role === 'primary' && state.profile.replicatedSetSlot) takeReleasedImports(state, sender, ctx);
     if (sender.role === 'primary' || correctsReplicaClaims) correctOldClaim(state, sender, configEpoch, slots, ctx);
-  }
-  if (configEpoch === state.me.configEpoch && !mayHoldFencedClaim(state, ctx)) resolveCollision(state, sender, ctx);
+  } else confirmClaim(state, sender, slots);
+  // A new epoch would keep a superseded primary from following its successor.
+  if (configEpoch === state.me.configEpoch && !mayHoldFencedClaim(state, ctx) && !isSupersededBy(state, sender))
+    resolveCollision(state, sender, ctx);
 
   for (const entry of packet.body.entries) {
     const node = state.table.get(entry.nodeId);
@@ -174,8 +176,8 @@ function processKnownSender(
   }
   processExtensions(state, packet.body.extensions, sender, ctx);
   // After the extensions, because a replica that has left the shard announces its new shard ID in them.
-  if (!wasRival && isRivalInShard(state, sender)) followIfSuperseded(state, sender, ctx);
-  endYield(state, ctx);
+  followIfSuperseded(state, sender, ctx);
+  endYield(state);
 }
 
 /**

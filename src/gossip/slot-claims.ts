@@ -140,12 +140,17 @@ function followFailover(state: ClusterState, claimant: Node, epoch: number, ctx:
   ctx.save('the other side of an open slot failed over');
 }
 
+/** A reordered heartbeat can make a slot look abandoned. Its owner's next claim corrects that. */
+export function confirmClaim(state: ClusterState, claimant: Node, bitmap: Uint8Array): void {
+  for (const slot of state.abandoned)
+    if (hasSlot(bitmap, slot) && state.ownerOf(slot) === claimant) state.abandoned.delete(slot);
+}
+
 /** Applies a slot claim. Only slots where `bitmap` differs from the claimant's known slots are visited. */
 function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Claim, now: Millis): ClaimOutcome {
   const outcome: ClaimOutcome = { won: 0, wonFromShard: 0, lostByMe: [] };
   const shardPrimary = state.table.shardPrimary();
-  for (const slot of state.abandoned)
-    if (hasSlot(bitmap, slot) && state.ownerOf(slot) === claimant) state.abandoned.delete(slot);
+  confirmClaim(state, claimant, bitmap);
   for (const slot of state.successors.keys()) if (!hasSlot(bitmap, slot)) dropSuccessor(state, slot, claimant);
   for (const slot of differingSlots(bitmap, state.slots.bitmapOf(claimant.id))) {
     const owner = state.ownerOf(slot);
@@ -212,18 +217,24 @@ function isReplaced(state: ClusterState, claimant: Node, { wonFromShard }: Claim
 }
 
 /** Returns true if the profile identifies failovers by shard ID, and the node is a second primary in our shard. */
-export function isRivalInShard(state: ClusterState, node: Node): boolean {
+function isRivalInShard(state: ClusterState, node: Node): boolean {
   if (!state.profile.shardFailovers || node.role !== 'primary' || node === state.table.shardPrimary()) return false;
   return state.shardIdOf(node) === state.shardIdOf(state.me);
 }
 
-/**
- * Called when a node turns out to be a second primary in our shard. No claim reveals such a failover if the shard has
- * no slots, or if the winner's claim has arrived before its shard ID.
- */
-export function followIfSuperseded(state: ClusterState, rival: Node, ctx: StepContext): void {
+/** Returns true if our shard's primary has no slots, and the node has replaced it. Slots decide a tie of epochs. */
+export function isSupersededBy(state: ClusterState, node: Node): boolean {
   const shardPrimary = state.table.shardPrimary();
-  if (state.slotCount(shardPrimary) === 0 && rival.configEpoch > shardPrimary.configEpoch) follow(state, rival, ctx);
+  if (!isRivalInShard(state, node) || state.slotCount(shardPrimary) > 0) return false;
+  return (node.configEpoch - shardPrimary.configEpoch || state.slotCount(node)) > 0;
+}
+
+/**
+ * Handles the failovers that no claim reveals: the shard has no slots, its last slots have gone to another shard, or
+ * the winner's claim has arrived before its shard ID.
+ */
+export function followIfSuperseded(state: ClusterState, node: Node, ctx: StepContext): void {
+  if (isSupersededBy(state, node)) follow(state, node, ctx);
 }
 
 function follow(state: ClusterState, winner: Node, ctx: StepContext): void {
@@ -311,6 +322,8 @@ export function processUpdate(
   if (node === state.me) return ctx.log('warning', 'Discarding UPDATE message about myself.');
   if (node.role === 'replica') becomePrimary(state, node, ctx);
   node.configEpoch = update.configEpoch;
+  // A heartbeat that this message has overtaken lacks the node's new slots, and must not mark them as abandoned.
+  node.heardEpoch = Math.max(node.heardEpoch, update.configEpoch);
   ctx.saveDurably('a newer config epoch');
   applyClaim(state, node, update.configEpoch, update.slots, ctx);
 }

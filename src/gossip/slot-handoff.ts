@@ -6,12 +6,11 @@
  * seen that node's configuration as of a later time.
  */
 
-import type { SlotRange } from '../slots/slot-set.js';
+import { hasSlot, type SlotRange } from '../slots/slot-set.js';
 import type { ClusterState } from './cluster-state.js';
 import { bumpEpochWithoutConsensus, highestEpoch } from './epochs.js';
 import { ping } from './heartbeat.js';
 import type { Node, NodeId } from './node-table.js';
-import { followIfSuperseded, isRivalInShard } from './slot-claims.js';
 import type { StepContext } from './step.js';
 
 export type Handoff =
@@ -47,39 +46,34 @@ export function runHandoff(state: ClusterState, handoff: Handoff, ctx: StepConte
 const REJOIN_MS = 2000;
 
 /**
- * Returns true while a restarted node may still hold a claim that the source has fenced. It must not resolve an epoch
- * collision yet, because its new epoch would outrank the fence.
+ * Returns true while a restarted or replaced node may still hold a claim that the source has fenced. It must not
+ * resolve an epoch collision yet, because its new epoch would outrank the fence.
  */
 export function mayHoldFencedClaim(state: ClusterState, ctx: StepContext): boolean {
-  return state.profile.slotMigration !== null && ctx.now - (state.startedAt ?? ctx.now) < REJOIN_MS;
+  if (state.profile.slotMigration === null) return false;
+  return state.yieldProbe !== null || ctx.now - (state.startedAt ?? ctx.now) < REJOIN_MS;
 }
 
 /**
  * Called when a primary announces our config epoch. If a target fails before its claim is announced, its replica is
- * elected in the epoch of that claim. The election must win, so the target gives up its epoch.
+ * elected in the epoch of that claim. The election must win, so the target abandons the slots that the replica claims.
+ *
+ * The target keeps its epoch and the imported slots. Its claim may be on the way to the source, which will then delete
+ * the keys, so only a higher epoch may take them from the target.
  */
-export function yieldToPromotedReplica(state: ClusterState, sender: Node, slots: Uint8Array, ctx: StepContext): void {
+export function yieldToPromotedReplica(state: ClusterState, sender: Node, slots: Uint8Array): void {
   const { me } = state;
   if (state.profile.slotMigration === null || sender.role !== 'replica' || sender.primaryId !== me.id) return;
-  const mine = state.slots.bitmapOf(me.id);
-  if (!slots.some((bits, i) => (bits & mine[i]!) !== 0)) return;
-  me.configEpoch = 0;
-  state.yieldProbe = beginProbe(state);
-  ctx.saveDurably('a replica was elected in my config epoch');
+  const contested = state.slots.slotsOf(me.id).filter((slot) => hasSlot(slots, slot));
+  for (const slot of contested) state.abandoned.add(slot);
+  if (contested.length > 0) state.yieldProbe = beginProbe(state);
 }
 
-/**
- * Gives a new config epoch to a node that has yielded and is still a primary, because its peers remember the old one.
- * It first hears from every slot owner, so that the new epoch cannot outrank a fence that it has not seen.
- */
-export function endYield(state: ClusterState, ctx: StepContext): void {
+/** A node that has yielded knows of any fence once every slot owner has answered it. */
+export function endYield(state: ClusterState): void {
   const { me, yieldProbe } = state;
-  if (yieldProbe === null) return;
-  if (!state.voters().every((node) => node === me || hasAnswered(state, yieldProbe, node.id))) return;
-  state.yieldProbe = null;
-  const successor = me.role === 'primary' && state.table.members().find((node) => isRivalInShard(state, node));
-  if (successor) followIfSuperseded(state, successor, ctx);
-  if (me.role === 'primary' && me.configEpoch === 0) bumpEpochWithoutConsensus(state, ctx);
+  if (yieldProbe !== null && state.voters().every((node) => node === me || hasAnswered(state, yieldProbe, node.id)))
+    state.yieldProbe = null;
 }
 
 /** A primary propagates the deletion of a lost slot's keys within this time after its replica has seen the loss. */

@@ -260,3 +260,17 @@ test('nodes.conf stays readable if the wall clock steps back after gossip about 
   expect(parseNodesConf(Buffer.from(formatNodesConf(saved)))).toMatchObject({ ok: true });
   expect(saved.nodes.find(({ id }) => id === UNKNOWN_ID)?.pongReceivedMs).toBe(0);
 });
+
+const WITH_SLOT_0 = bitmapOf([0, ...slotsFrom(10923, 16383)]);
+const inEpoch7 = (changes = {}) => ping(header(7003, { currentEpoch: 7, configEpoch: 7, ...changes }));
+
+test.each([
+  ['an UPDATE has overtaken', [update(header(7002), idOf(7003), 7, WITH_SLOT_0), ping(header(7003))]],
+  ['the next one corrects', [inEpoch7({ slots: WITH_SLOT_0 }), inEpoch7(), inEpoch7({ slots: WITH_SLOT_0 })]],
+])('a heartbeat that %s does not let a replica win back a migrated slot', (_, packets) => {
+  const sim = sixNodes(1);
+  const candidate = replica(7004, { currentEpoch: 8, messageFlags: MESSAGE_FLAG.forceAck });
+  give(sim, ...packets, bare('FAILOVER_AUTH_REQUEST', candidate));
+  const { verdict } = sim.cluster(7001).view.verdicts.get(idOf(7004));
+  expect(verdict).toMatchObject({ granted: false, refusal: { why: 'slot-claim-is-old', slot: 0 } });
+});

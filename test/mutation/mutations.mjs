@@ -66,6 +66,7 @@ const MUTATIONS = [
   ['shard-id-ignored',           'base/profiles.ts',                      'shardFailovers:              [false,         true,', 'shardFailovers: [false, false,', 2529],
   ['small-load-refuses',         'node/persistence/load-wait.ts',         'this.isActive || this.isLarge(bytes)',           'true', 26],
   ['restarted-source-grants',    'node/cluster/slot-migration/job-runner.ts', ' || mayBeReplaced(health)',                  '', 57],
+  ['replaced-target-unfenced',   'slots/atomic/job.ts',                   'facts.isPeerReplaced &&',                        'false &&', 'empty-claim'],
   ['failed-import-stays',        'node/cluster/slot-migration/slot-migrations.ts', 'failure !== null && isPrimary',         'false', 1832],
   ['field-ttl-saved-late',       'persistence/rdb-values.ts',             'values.members.expireAt(m))',                    'values.members.expireAt(m) + 1)', 25],
   ['filter-count-not-saved',     'keyspace/types/bloom/bloom-filters.ts', 'of [items, layers.length',                       'of [0, layers.length', 6],

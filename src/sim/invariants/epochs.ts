@@ -25,23 +25,12 @@ export function configEpochsGrow(step: CoreStep): string | null {
   if (isHardReset(step)) return null;
   for (const [id, entry] of before.nodes) {
     const now = id === before.myId ? after.me : after.table.get(id);
-    if (now !== null && now.configEpoch < entry.configEpoch && !(id === before.myId && yieldsEpoch(step)))
+    if (now !== null && now.configEpoch < entry.configEpoch)
       return `the config epoch of ${id} decreased from ${entry.configEpoch} to ${now.configEpoch}`;
   }
   const { me, currentEpoch, lastVoteEpoch } = after;
   if (me.configEpoch > currentEpoch) return `its config epoch ${me.configEpoch} exceeds currentEpoch ${currentEpoch}`;
   return lastVoteEpoch > currentEpoch ? `lastVoteEpoch ${lastVoteEpoch} exceeds currentEpoch ${currentEpoch}` : null;
-}
-
-/**
- * True if this node's replica was promoted in this node's config epoch. With atomic slot migration, the node then gives
- * up its epoch, which may belong to a claim that it never announced. The real servers have no such rule.
- */
-export function yieldsEpoch(step: CoreStep): boolean {
-  const { myId, nodes } = step.before;
-  const sender = packetOf(step)?.sender;
-  if (step.after.profile.slotMigration === null || sender?.primaryId !== '') return false;
-  return nodes.get(sender.senderId)?.primaryId === myId && sender.configEpoch === nodes.get(myId)?.configEpoch;
 }
 
 /**

@@ -10,7 +10,6 @@ import { hasSlot } from '../../slots/slot-set.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { type CoreStep, isPromotion, packetOf, type SlotChange } from './core-step.js';
-import { yieldsEpoch } from './epochs.js';
 
 export function slotsMoveForAReason(step: CoreStep): string | null {
   if (step.event.kind === 'AdminCommand') return null;
@@ -29,7 +28,7 @@ function reasonAgainst(step: CoreStep, { slot, from, to }: SlotChange): string |
   if (from === null || before.abandoned.has(slot)) return null;
   // In Valkey, an importing slot follows a failover of its source.
   if (before.importing.has(slot) && after.profile.server !== 'valkey') return 'although this node is importing it';
-  if (ownerStepsDown(step, from) || (from === before.myId && yieldsEpoch(step))) return null;
+  if (ownerStepsDown(step, from) || (from === before.myId && yieldsToReplica(step))) return null;
   const mine = before.nodes.get(from)?.configEpoch ?? 0;
   const theirs = claimedEpoch(step, to) ?? after.table.get(to)?.configEpoch ?? 0;
   return theirs > mine ? null : `although the claim has epoch ${theirs} and the owner has ${mine}`;
@@ -44,6 +43,17 @@ function isImported(step: CoreStep, slot: number, owner: string | null): boolean
   if (after.profile.server !== 'valkey' || !before.importing.has(slot) || sender === undefined) return false;
   const isSource = sender.senderId === owner || before.nodes.get(sender.senderId)?.primaryId === owner;
   return isSource && !hasSlot(sender.slots, slot);
+}
+
+/**
+ * True if this node's replica was promoted in this node's config epoch. With atomic slot migration, the replica wins
+ * that tie, because the epoch may belong to a claim that was never announced. The real servers have no such rule.
+ */
+function yieldsToReplica(step: CoreStep): boolean {
+  const { myId, nodes } = step.before;
+  const sender = packetOf(step)?.sender;
+  if (step.after.profile.slotMigration === null || sender?.primaryId !== '') return false;
+  return nodes.get(sender.senderId)?.primaryId === myId && sender.configEpoch === nodes.get(myId)?.configEpoch;
 }
 
 /** True if the owner was forgotten or is now a replica. */

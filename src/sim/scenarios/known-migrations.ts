@@ -1,5 +1,6 @@
 /** Regression scenarios for bugs that seeded runs found in the newer profiles (see known-bug.ts). */
 import { AtomicMigrator } from '../clients/atomic-migrator.js';
+import type { Fault } from '../faults/fault.js';
 import type { KnownBug } from './known-bug.js';
 import type { Stage } from './stage.js';
 
@@ -76,8 +77,48 @@ function failedReplicaAcks(stage: Stage): void {
   expectKey(stage, 3000);
 }
 
+/** Injects a fault after the target has saved its claim and before it has announced it, until it is replaced. */
+function replaceTarget(stage: Stage, fault: Fault): void {
+  writeKey(stage);
+  stage.fault({ kind: 'in-phase', atMs: 0, machine: '7002', phase: 'claiming', fault });
+  stage.pass(1);
+  migrate(stage);
+  stage.until('7005 is elected', () => stage.isPrimary('7005'), 3000);
+  stage.expect('the claim is unknown', stage.view('7001').slots.isMine(SLOT));
+}
+
+/** The claim reaches the source before the election does. The source deletes its keys, so the target must not. */
+function stalledClaim(stage: Stage): void {
+  stage.sim.watchers.push({
+    stepped: ({ name }, _event, effects) => {
+      if (name === '7005' && effects.some(({ kind }) => kind === 'RoleChanged'))
+        stage.partition([name], 3000, ['7001']);
+    },
+  });
+  replaceTarget(stage, { kind: 'pause', atMs: 0, machine: '7002', forMs: 3000 });
+  expectKey(stage, 4000);
+}
+
+/** The target returns with its claim but without data, while the source still waits for it. */
+function emptyClaim(stage: Stage): void {
+  replaceTarget(stage, { kind: 'kill', atMs: 0, machine: '7002', downMs: 3000 });
+  expectKey(stage, 6000);
+}
+
+/** A replaced primary hears of its successor first, and then of the shard that has its last slot. */
+function emptiedRival(stage: Stage): void {
+  const { sim } = stage;
+  stage.kill('7001', 3000);
+  stage.waitForPrimary('7004', 2500);
+  stage.pass(100);
+  new AtomicMigrator(sim).move([SLOT], sim.machine('7004'), sim.machine('7002'));
+  stage.partition(['7001'], 3000, ['7002', '7003', '7005', '7006']);
+  stage.waitForReplica('7001', 6000);
+}
+
 const REDIS_8 = { conf: ['compat redis-8'] };
 const VALKEY = { conf: ['compat valkey-9'] };
+const FIXED_SHARDS = { conf: [...VALKEY.conf, 'cluster-allow-replica-migration no'] };
 
 // biome-ignore format: a table
 export const KNOWN_MIGRATION_BUGS: readonly KnownBug[] = [
@@ -86,4 +127,7 @@ export const KNOWN_MIGRATION_BUGS: readonly KnownBug[] = [
   [30, 'mutual-imports', 'two failed imports block each other', mutualImports, REDIS_8],
   [31, 'yielded-epoch', 'a slot owner stays at config epoch 0', yieldedEpoch, REDIS_8],
   [32, 'failed-replica-acks', 'a failed replica confirms keys', failedReplicaAcks, { ...REDIS_8, replicasEach: 2 }],
+  [33, 'stalled-claim', 'both sides of a migration delete the keys', stalledClaim, VALKEY],
+  [33, 'empty-claim', 'a replaced target wins the slots without their keys', emptyClaim, VALKEY],
+  [34, 'emptied-rival', 'a replaced primary stays an empty primary', emptiedRival, FIXED_SHARDS],
 ];

@@ -42,6 +42,8 @@ export interface Facts {
   readonly owner: 'source' | 'target' | 'other';
   /** True if the peer is marked FAIL, was forgotten, or is no longer a primary. */
   readonly isPeerGone: boolean;
+  /** True if the peer is gone, and one of its replicas has been promoted. */
+  readonly isPeerReplaced: boolean;
   readonly isPeerKnown: boolean;
   /** Who has answered the job's latest probe. */
   readonly hasPeerAnswered: boolean;
@@ -109,6 +111,8 @@ export class Job {
   private isLinkDown = false;
   /** True if the operator cancelled after the grant. That takes effect if the target turns out not to claim. */
   private isCancelWanted = false;
+  /** On the source: the last effect of `fenceReplacedTarget`. */
+  private earlyFence: 'Probe' | 'Fence' | null = null;
   private effects: JobEffect[] = [];
 
   constructor(
@@ -327,6 +331,7 @@ export class Job {
     const { now, owner, limits } = facts;
     if (owner === 'target') return this.finish('completed', null);
     if (owner === 'other' || !facts.isPrimary) return this.fail({ why: 'owner-changed' });
+    if (facts.isPeerReplaced && this.fenceReplacedTarget(facts)) return;
     if (this.phase === 'granted') {
       const waitMs = this.isLinkDown ? PROBE_AFTER_MS : Math.max(PROBE_AFTER_MS, limits.pauseTimeoutMs);
       if (now - this.enteredAt < waitMs) return;
@@ -339,6 +344,19 @@ export class Job {
     if (!facts.isPeerGone || !facts.hasQuorumAnswered || !facts.mayFence || now - this.enteredAt < REPEAT_MS) return;
     this.effects.push({ kind: 'Fence' });
     this.fail(failure);
+  }
+
+  /**
+   * A replica that is promoted without the claim deletes its copy, and the target may return with the claim but without
+   * its data. So the source fences at once. It keeps holding the slots, because the grant's window may still be open.
+   * Returns true if it has emitted an effect, which outdates the facts.
+   */
+  private fenceReplacedTarget({ hasQuorumAnswered, mayFence }: Facts): boolean {
+    if (this.earlyFence === null) this.earlyFence = 'Probe';
+    else if (this.earlyFence === 'Probe' && hasQuorumAnswered && mayFence) this.earlyFence = 'Fence';
+    else return false;
+    this.effects.push({ kind: this.earlyFence });
+    return true;
   }
 
   private advanceTarget(facts: Facts): void {

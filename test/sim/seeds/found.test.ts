@@ -2,6 +2,9 @@
 import { some } from '../../support/tries.js';
 import { testSeeds } from './test-seeds.js';
 
-const FOUND = [222, 348, 444, 458, 615, 826, 887, 60_606, 60_677, 60_757, 61_280, 61_307, 61_591, 61_855, 61_935];
+const FOUND = [
+  214, 222, 348, 370, 434, 444, 458, 615, 826, 887, 1287, 1373, 1907, 2025, 2277, 60_606, 60_677, 60_757, 61_280,
+  61_307, 61_591, 61_855, 61_935,
+];
 
 for (const seed of some(FOUND, FOUND.length)) testSeeds(seed, seed);

@@ -99,6 +99,12 @@ export class JobRunner {
     return peer === null || peer.health === 'failed' || peer.role === 'replica';
   }
 
+  private get isPeerReplaced(): boolean {
+    const { view } = this.membership.cluster;
+    if (!this.isPeerGone || view.slots.countOf(this.peerId) > 0) return false;
+    return view.table.members().some((node) => node.role === 'primary' && node.formerPrimaryId === this.peerId);
+  }
+
   get unsentBytes(): number {
     return (this.channels.get('main')?.queuedBytes ?? 0) + this.buffers.main.length;
   }
@@ -214,6 +220,7 @@ export class JobRunner {
       isPrimary: role === 'primary',
       owner: this.slotOwner(),
       isPeerGone: this.isPeerGone,
+      isPeerReplaced: this.isPeerReplaced,
       isPeerKnown: this.membership.cluster.node(peerId) !== null,
       hasPeerAnswered: probe !== null && hasAnswered(view, probe, peerId),
       hasQuorumAnswered: probe !== null && hasQuorum(view, probe),
