@@ -10,13 +10,15 @@ import { fastExports } from './test/support/fast-exports.ts';
 /** Whole deployments over minutes of virtual time, and tests that fill the memory. */
 const SLOW_UNIT = [
   'test/sim/{known,lessons,playback,seeds}/*.test.ts',
-  'test/sim/{atomic-migration,loading,shard-failovers}.test.ts',
+  'test/sim/{atomic-migration,determinism,loading,shard-failovers}.test.ts',
   'test/{cli/sim,proxy/simulation,commands/server/out-of-memory}.test.ts',
+  'test/{sentinel/failover,tools/copy/simulation,lab/scenes,embed/time}.test.ts',
+  'test/node/{cluster/modern,maxmemory,persistence/aof/crash}.test.ts',
 ];
 /** Files that start dozens of processes. */
 const SLOW_E2E = [
   'test/e2e/cli/{admin,bind,client,concurrent,copy*,doctor,lab,recovery,sentinel,sim,tls,up}.test.ts',
-  'test/e2e/{certificates,proxy,restart,embed/processes,package/build,package/fixtures}.test.ts',
+  'test/e2e/{certificates,proxy,readme,restart,embed/processes,package/build,package/fixtures}.test.ts',
   'test/e2e/{caching,streams}/*.test.ts',
 ];
 

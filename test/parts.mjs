@@ -42,30 +42,30 @@ const SKIPPED_UNITS = ['dual-channel-replication', 'replication-rdbchannel', 're
 /** @type {Part[]} */
 export const PARTS = [
   part('vitest', 'all Vitest files with all seeds and sizes', `SEXTET_LONG=1 ${VITEST}`, {
-    ci: [40, '--maxWorkers 1 {e2e/cli/recovery|e2e/cli/up|e2e/embed/processes|sim/known}'],
+    ci: [120, 'test/e2e/cli/recovery test/e2e/cli/up test/e2e/embed/processes test/sim/known'],
   }),
   part('slow-unit', 'the simulations that `npm test` leaves out', `${VITEST} --project slow-unit`, {
-    ci: [130, '--maxWorkers 1'],
+    ci: [220, '--maxWorkers 1'],
   }),
   part('slow-e2e', 'the tools and clusters that `npm test` leaves out', `${VITEST} --project slow-e2e`, {
-    ci: [200, '--maxWorkers 1'],
+    ci: [200, ''],
   }),
 
   part('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
     ci: [200, '--beyond-external --shard {1..6}/6'],
   }),
   part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
-    ci: [30, '--shard {1..8}/8 --jobs 1'],
+    ci: [40, '--shard {1..12}/12 --jobs 1'],
   }),
   part('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
-    ci: [120, '--unit 02,08,18,19'],
+    ci: [55, '--unit {02,19|08,18}'],
     long: ['', '--server alternate'],
   }),
   part('official-external', 'the official suite in external mode', js('run.mjs'), {
-    ci: [150, ''],
+    ci: [100, '--shard {1..3}/3'],
   }),
   part('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
-    ci: [30, '--unit 05'],
+    ci: [9, '--unit 05'],
     long: ['', '--sentinel alternate --server alternate', '--server real', '--tls'],
   }),
   part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls'), {
@@ -73,7 +73,7 @@ export const PARTS = [
   }),
 
   part('profile-official', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
-    ci: [60, ...['valkey-9', 'redis-8'].map((profile) => `--profile ${profile} --shard {1..10}/10`)],
+    ci: [55, '--profile {valkey-9|redis-8} --shard {1..10}/10'],
     long: ['valkey-9', 'redis-8'].flatMap((profile) => [
       `--profile ${profile}`,
       `--profile ${profile} --mode spawned --except ${SKIPPED_UNITS}`,
@@ -81,90 +81,90 @@ export const PARTS = [
     ]),
   }),
   part('profile-diff', 'a million random commands against Valkey and Redis 8', js('differential/run.mjs'), {
-    ci: [10, '--profile valkey-9 --cases 15', '--profile redis-8 --cases 15'],
+    ci: [4, '--profile valkey-9 --cases 15', '--profile redis-8 --cases 15'],
     long: ['--profile valkey-9 --cases 6667', '--profile redis-8 --cases 6667'],
   }),
 
   part('diff-commands', 'random commands: replies and keys', js('differential/run.mjs'), {
-    ci: [15, '--cases 40', '--cases 20 --cluster'],
+    ci: [7, '--cases 40', '--cases 20 --cluster'],
     long: ['--cases 2000', '--cases 1000 --cluster'],
   }),
   part('diff-stories', 'random sessions of several clients', js('differential/scenarios.mjs'), {
-    ci: [15, '--cases 100'],
+    ci: [21, '--cases 100'],
   }),
   part('diff-scripts', 'random Lua scripts', js('differential/scripts.mjs'), {
-    ci: [15, '--cases 50'],
+    ci: [16, '--cases 50'],
     long: ['--cases 2000 --limit 7200'],
   }),
   part('diff-refusals', 'scripts on replicas, out of memory, with the cluster down', js('differential/refusals.mjs'), {
-    ci: [10, '--cases 4'],
+    ci: [4, '--cases 4'],
   }),
-  part('diff-endless', 'scripts that never end', js('differential/endless.mjs'), { ci: [10, '--cases 2'] }),
+  part('diff-endless', 'scripts that never end', js('differential/endless.mjs'), { ci: [1, '--cases 2'] }),
   part('diff-libraries', 'random values through cjson, cmsgpack, struct and bit', js('differential/libraries.mjs'), {
-    ci: [5, '--cases 500'],
+    ci: [2, '--cases 500'],
   }),
-  part('diff-protocol', 'random and malformed RESP streams', js('streams.mjs'), { ci: [10, '--count 200'] }),
+  part('diff-protocol', 'random and malformed RESP streams', js('streams.mjs'), { ci: [2, '--count 200'] }),
 
   part(
     'modules-probabilistic',
     'random BF, CF, CMS, TOPK and TDIGEST commands (downloads RedisBloom)',
     js('modules/probabilistic.mjs'),
-    { ci: [30, '--cases 30'] },
+    { ci: [2, '--cases 30'] },
   ),
 
-  part('rdb-round-trip', 'RDB files to redis-server and back', ts('rdb/round-trip.ts'), { ci: [10, '1'] }),
-  part('rdb-libraries', 'function libraries in RDB files', ts('rdb/libraries.ts'), { ci: [5, ''] }),
+  part('rdb-round-trip', 'RDB files to redis-server and back', ts('rdb/round-trip.ts'), { ci: [7, '1'] }),
+  part('rdb-libraries', 'function libraries in RDB files', ts('rdb/libraries.ts'), { ci: [4, ''] }),
   part('rdb-restore', 'forged RESTORE payloads: which server accepts which', ts('rdb/differential.ts'), {
-    ci: [5, '1000'],
+    ci: [3, '1000'],
   }),
   part('rdb-fuzz', 'damaged RDB files, nodes.conf files and payloads', ts('rdb/fuzz.ts'), {
-    ci: [15, 'file 500', 'conf 500', 'restore 500'],
+    ci: [12, 'file 500', 'conf 500', 'restore 500'],
     long: ['file 100000', 'conf 100000', 'restore 100000'],
   }),
-  part('rdb-memory', 'the estimates of `sextet rdb` against MEMORY USAGE', ts('rdb/memory.ts'), { ci: [10, ''] }),
+  part('rdb-memory', 'the estimates of `sextet rdb` against MEMORY USAGE', ts('rdb/memory.ts'), { ci: [14, ''] }),
 
-  part('aof-round-trip', 'append-only files to redis-server and back', ts('aof/round-trip.ts'), { ci: [10, '1'] }),
+  part('aof-round-trip', 'append-only files to redis-server and back', ts('aof/round-trip.ts'), { ci: [17, '1'] }),
   part('aof-both-ways', 'the same between processes, with redis-check-aof', ts('aof/both-ways.mjs'), {
-    ci: [10, '1'],
+    ci: [9, '1'],
   }),
   part('aof-kills', 'SIGKILL under writers', js('aof/kills.mjs'), {
-    ci: [10, '--rounds 2'],
+    ci: [3, '--rounds 2'],
     long: ['', '--fsync everysec'],
   }),
-  part('aof-disk-full', 'a full tmpfs (needs permission to mount)', js('aof/disk-full.mjs'), { ci: [10, ''] }),
+  part('aof-disk-full', 'a full tmpfs (needs permission to mount)', js('aof/disk-full.mjs'), { ci: [4, ''] }),
 
   part('replication-pairs', 'sextet and redis-server replicate each other', js('replication/run.mjs'), {
-    ci: [60, ''],
+    ci: [98, ''],
   }),
   part('replication-stream', 'the replication stream of random commands', js('replication/stream-diff.mjs'), {
-    ci: [10, '--cases 8', '--cases 2 --mortal'],
-    long: ['', '--mortal'],
+    ci: [27, '--cases 8', '--cases 2 --volatile'],
+    long: ['', '--volatile'],
   }),
 
   part('cluster-mixed', 'clusters of sextet and redis-server, managed with redis-cli', js('cluster/run.mjs'), {
-    ci: [60, ''],
+    ci: [111, ''],
   }),
   part('cluster-failovers', 'failovers under writers, accounting for each write', js('cluster/failovers/rounds.mjs'), {
-    ci: [25, '--rounds 1'],
+    ci: [9, '--rounds 1'],
     long: ['', '--how failover', '--rounds 20 --tls --users'],
   }),
   part('cluster-workers', 'consumer groups while primaries are killed', js('cluster/failovers/workers.mjs'), {
-    ci: [20, '--seconds 3'],
+    ci: [10, '--seconds 3'],
     long: ['', '--how failover'],
   }),
   part('cluster-resharding', 'slots move under writers', js('cluster/under-load.mjs'), {
-    ci: [15, '--slots 30 --keys 200'],
+    ci: [5, '--slots 30 --keys 200'],
     long: ['', '--kills'],
   }),
   part('cluster-modern', 'migration and replacement beside Valkey and Redis 8', js('cluster/modern/run.mjs'), {
-    ci: [20, '--only passwords --family valkey-9', '--only bus --family redis-8'],
+    ci: [15, '--only passwords --family valkey-9', '--only bus --family redis-8'],
   }),
   part('cluster-speed', 'the duration of `redis-cli --cluster reshard`', js('cluster/speed.mjs'), {
-    ci: [15, '--slots 20 --keys 5 --rounds 1'],
+    ci: [5, '--slots 20 --keys 5 --rounds 1'],
     long: ['--keys 20'],
   }),
   part('soak', 'six processes under kills, pauses, partitions and slot migrations (Linux)', js('soak/run.mjs'), {
-    ci: [35, '--rounds 4 --server mixed --seed 7 --profile {redis-7.0|valkey-9|redis-8}'],
+    ci: [29, '--rounds 4 --server mixed --seed 7 --profile {redis-7.0|valkey-9|redis-8}'],
     long: ['redis-7.0', 'valkey-9', 'redis-8'].flatMap((name) => [
       `--profile ${name}`,
       `--profile ${name} --server mixed`,
@@ -172,7 +172,7 @@ export const PARTS = [
   }),
 
   part('proxy-counters', 'counters through the proxy during failovers and a reshard', js('proxy/counters.mjs'), {
-    ci: [30, '--failovers 1 --slots 20'],
+    ci: [10, '--failovers 1 --slots 20'],
     long: ['', '--server real --failovers 10 --threads 2'],
   }),
   part('proxy-sim', 'the proxy in the simulator, with clients that leave', 'bin/sextet.js sim --proxy', {
@@ -180,119 +180,119 @@ export const PARTS = [
     long: ['--seeds 1500'],
   }),
   part('proxy-diff', 'the commands that the proxy parses or combines, and one server', js('proxy/differential.mjs'), {
-    ci: [15, '--profile redis-7.0 --rounds 1'],
+    ci: [13, '--profile redis-7.0 --rounds 1'],
     long: ['', '--server real --seed 2'],
   }),
   part('proxy-redis-py', "redis-py's standalone tests through the proxy (downloads them)", js('proxy/redis-py.mjs'), {
-    ci: [30, '--profile redis-8 --protocol 3 --only acl,slowlog,client_,scan,zunion,zinter,config_,script'],
+    ci: [20, '--profile redis-8 --protocol 3 --only acl,slowlog,client_,scan,zunion,zinter,config_,script'],
   }),
   part('containers', 'clients behind NAT, in network namespaces (Linux)', js('containers/nat.mjs'), {
-    ci: [15, '--only compose --clients redis-cli'],
+    ci: [7, '--only compose --clients redis-cli'],
   }),
   part('metrics', 'the metrics port against promtool and redis_exporter', js('containers/metrics.mjs'), {
-    ci: [30, ''],
+    ci: [15, ''],
   }),
 
   part('limits-memory', 'huge requests to a server with little memory', js('limits/run.mjs'), {
-    ci: [30, '--rounds 1 --requests 400 --seed 2'],
+    ci: [5, '--rounds 1 --requests 400 --seed 2'],
   }),
   part('limits-many', '150,000 repetitions of each repeatable argument', js('limits/many.mjs'), {
-    ci: [10, '--cases 6'],
+    ci: [12, '--cases 6'],
   }),
   part('limits-heap', 'commands on large values with a small JavaScript heap', js('limits/heap.mjs'), {
-    ci: [20, '--heap 32 --size 400000 --only GEO|WATCH|SETUSER'],
+    ci: [36, '--heap 32 --size 400000 --only GEO|WATCH|SETUSER'],
   }),
 
   part('sentinel-live', 'sentinels with client libraries, Redis and Valkey (downloads it)', js('sentinel/live.mjs'), {
-    ci: [20, '--only handover,login'],
+    ci: [15, '--only handover,login'],
     long: ['', '--only valkey'],
   }),
   part('sentinel-sim', 'Sentinel deployments in the simulator', 'bin/sextet.js sim --sentinel', {
-    ci: [15, '--from 41 --seeds 20 --jobs 1'],
+    ci: [21, '--from 41 --seeds 20 --jobs 1'],
     long: ['--seeds 1000'],
   }),
 
   part('copy-matrix', '`sextet copy` between all kinds of servers (downloads them)', js('copy/matrix.mjs'), {
-    ci: [10, '--servers real'],
+    ci: [9, '--servers real'],
     long: ['--huge', '--huge --scan'],
   }),
   part('copy-sim', '`sextet copy` in the simulator, against its six guarantees', 'bin/sextet.js sim --copy', {
-    ci: [25, '--from 11 --seeds 15 --jobs 1'],
+    ci: [31, '--from 11 --seeds 15 --jobs 1'],
     long: ['--seeds 1000'],
   }),
   part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
-    ci: [35, '--only 1-f,1-same-b,1-key,2-,3-,4-r,5-no-events-acl,5-silent,6-fail,6-shut,second,delayed,read-'],
+    ci: [38, '--only 1-f,1-same-b,1-key,2-,3-,4-r,5-no-events-acl,5-silent,6-fail,6-shut,second,delayed,read-'],
     long: ['real', 'valkey', 'redis8', 'ours'].map((kind) => `--server ${kind}`),
   }),
   part('copy-memory', 'the memory of copy, compare, backup and restore with huge keys', js('copy/memory.mjs'), {
-    ci: [20, '--mb 192 --limit 192 --types list --only PSYNC'],
+    ci: [14, '--mb 192 --limit 192 --types list --only PSYNC'],
   }),
   part('copy-follow', '`sextet copy --follow` under writers, kills, failovers and reshards', js('copy/follow.mjs'), {
-    ci: [20, '--rounds 3'],
+    ci: [28, '--rounds 3'],
     long: ['', '--rounds 30 --source ours --target ours'],
   }),
 
   part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs'), {
-    ci: [60, '--only passwords,terminals,guide,pitfalls'],
+    ci: [41, '--only passwords,terminals,guide,pitfalls'],
   }),
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs'), {
-    ci: [60, '--only bullmq,redlock,rq,cluster'],
+    ci: [61, '--only bullmq,redlock,rq,cluster'],
   }),
   part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
-    ci: [90, '--only slice'],
+    ci: [66, '--only slice'],
     long: ['--only tarball,git'],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
-    ci: [60, 'test/e2e/lab/page'],
+    ci: [94, 'test/e2e/lab/page'],
     long: ['test/e2e/lab/ test/e2e/cli/lab'],
   }),
 
   // These download the real modules or redis-py's source package.
   part('modules-json', 'random JSON commands and dumps, beside RedisJSON', js('modules/json-differential.mjs'), {
-    ci: [15, '--commands 3000'],
+    ci: [5, '--commands 3000'],
   }),
   part('modules-redis-py', "redis-py's tests of JSON and the probabilistic types", js('modules/redis-py.mjs'), {
-    ci: [40, '--protocol 3'],
+    ci: [20, '--protocol 3'],
   }),
   part('modules-node-redis', "node-redis' JSON and Bloom clients during a failover", js('modules/node-redis.mjs'), {
-    ci: [20, ''],
+    ci: [10, ''],
   }),
 
   part('formats', 'files, payloads and replication with Valkey and Redis 8', js('formats/exchange.mjs'), {
-    ci: [15, '--rounds 1 --commands 300 --own-profile --servers {redis8|valkey}'],
+    ci: [8, '--rounds 1 --commands 300 --own-profile --servers {redis8|valkey}'],
   }),
   part('reference-servers', 'the launcher starts Valkey and Redis 8 (downloads them)', js('servers.mjs'), {
-    ci: [5, ''],
+    ci: [1, ''],
   }),
   part('mutations-unit', 'the unit tests catch each seeded fault', 'test/mutation/faults.mjs', {
-    ci: [30, '--shard {1..60}/60'],
+    ci: [23, '--shard {1..60}/60'],
   }),
   part('mutations-profiles', 'a test fails for each profile row that is set back', 'test/mutation/profiles.mjs', {
-    ci: [40, ''],
+    ci: [47, ''],
   }),
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs', {
-    ci: [30, 'while-loading claim-before shard-id small-load second-vote'],
+    ci: [26, 'while-loading claim-before shard-id small-load second-vote'],
   }),
   part('mutations-proxy', 'the simulator catches each seeded fault of the proxy', 'test/mutation/proxy-sim.mjs', {
-    ci: [10, 'P4-abandoned'],
+    ci: [6, 'P4-abandoned'],
   }),
   part('mutations-copy', 'the simulator catches each removed safeguard of `sextet copy`', 'test/mutation/copy.mjs', {
-    ci: [30, 'same-data prunes evictions not-paused assumed acknowledges'],
+    ci: [20, '{same-data prunes evictions|not-paused assumed acknowledges}'],
   }),
   part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/allocations.mjs', {
-    ci: [15, '--until INCR'],
+    ci: [9, '--until INCR'],
   }),
   part('platform-wine', 'smoke test with Node for Windows under Wine', 'test/platforms/smoke.mjs wine', {
     noSlice: 'Wine is too large to install on every run. test/server/windows-files.test.ts imitates the file system.',
   }),
   part('platform-runtimes', 'smoke test on Node 20 to 26, Bun and Deno (downloads them)', 'test/platforms/smoke.mjs', {
-    ci: [30, 'runtimes --quick node@22.6.0 bun@1.5.0 deno@2.9.6'],
+    ci: [35, 'runtimes --quick node@22.6.0 {bun@1.5.0|deno@2.9.6}'],
     long: ['runtimes'],
   }),
   part('platform-ioredis', 'sextet/ioredis with ioredis 4, 5 and 6 (downloads them)', 'test/platforms/ioredis.mjs', {
-    ci: [15, '4.31.0 5.2.4 6.2.0'],
+    ci: [9, '4.31.0 5.2.4 6.2.0'],
   }),
   part('platform-newest-node', 'smoke test with the newest Node', 'test/platforms/smoke.mjs newest-node', {
-    ci: [20, '--quick'],
+    ci: [14, '--quick'],
   }),
 ];
