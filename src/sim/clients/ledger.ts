@@ -32,6 +32,8 @@ export interface WriteOrigin {
   readonly machine: string;
   readonly instance: number;
   readonly atMs: number;
+  /** True if `atMs` is the time of an atomic migration's claim. The write entered the stream before that. */
+  readonly isImported?: boolean;
 }
 
 export interface Write {

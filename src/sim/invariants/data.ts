@@ -414,5 +414,5 @@ function isServing({ node }: Machine): boolean {
 }
 
 function isLater({ served }: Write, machine: string, instance: number, atMs: number): boolean {
-  return served !== null && served.machine === machine && served.instance === instance && served.atMs > atMs;
+  return served?.machine === machine && !served.isImported && served.instance === instance && served.atMs > atMs;
 }

@@ -38,7 +38,7 @@ export class HandoffWatcher implements Watcher {
     }
     // From now on, the writes depend on the target's files and replicas.
     for (const write of writes) {
-      write.served = { machine: target.name, instance: target.instanceCount, atMs: sim.clock.now };
+      write.served = { machine: target.name, instance: target.instanceCount, atMs: sim.clock.now, isImported: true };
       write.isReplicated = false;
     }
   }
