@@ -267,6 +267,7 @@ export class DataWatcher implements Watcher {
   /** Invariant 27: the number of replicas that have the write is at least the number that WAIT reported. */
   waited(write: Write, count: number, askedAtMs: number): void {
     if (this.topologyChangedAt >= askedAtMs || write.served === null) return;
+    if (write.served.isImported) return; // the replicas that WAIT counted have deleted the slot since
     const { machine: server } = write.served;
     const replicas = this.sim.running.filter(({ name }) => name !== server);
     const having = replicas.filter(({ node }) => node !== null && isIn(storedValue(node, write.key), write)).length;

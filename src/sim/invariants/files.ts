@@ -32,6 +32,7 @@ export class PersistenceWatcher implements Watcher {
   private readonly exits = new Map<Machine, PrimaryExit>();
   private readonly loaded = new Set<Instance>();
   private readonly slowAt = new Map<Machine, number>();
+  private readonly fullAt = new Map<Machine, number>();
   /** When each machine last deleted the keys of a slot that it had lost. Invariant 43 follows those writes. */
   private readonly deletedAt = new Map<Machine, Map<number, number>>();
 
@@ -42,6 +43,7 @@ export class PersistenceWatcher implements Watcher {
 
   ran(machine: Machine): void {
     if (machine.disk.syncMs > 0) this.slowAt.set(machine, this.sim.clock.now);
+    if (machine.disk.freeBytes !== null) this.fullAt.set(machine, this.sim.clock.now);
   }
 
   died(machine: Machine, instance: Instance, reason: string): void {
@@ -54,21 +56,25 @@ export class PersistenceWatcher implements Watcher {
     if (node === null || !isPrimary || !node.config.appendonly) return;
     const now = this.sim.clock.now;
     const slowAt = this.slowAt.get(machine) ?? Number.NEGATIVE_INFINITY;
-    const wasHeldUp =
-      now - slowAt < SLOW_FOR_MS || machine.hasStalledWithin(EVERYSEC_MS) || machine.disk.freeBytes !== null;
+    // A write that has failed is retried within a second, and synced within another.
+    const wasFull = now - (this.fullAt.get(machine) ?? Number.NEGATIVE_INFINITY) < EVERYSEC_MS;
+    const wasHeldUp = now - slowAt < SLOW_FOR_MS || machine.hasStalledWithin(EVERYSEC_MS) || wasFull;
     this.exits.set(machine, { instance: instance.number, fsync: node.config.appendfsync, atMs: now, wasHeldUp });
   }
 
   stepped(machine: Machine, event: Event, effects: readonly Effect[]): void {
+    if (event.kind === 'Loaded') this.onLoaded(machine);
     for (const effect of effects) if (effect.kind === 'SlotsLost') this.recordDeletion(machine, effect.slots);
-    if (event.kind !== 'Loaded' || machine.instance === null) return;
+  }
+
+  private onLoaded(machine: Machine): void {
+    if (machine.instance === null) return;
     this.loaded.add(machine.instance);
     const exit = this.exits.get(machine);
     if (exit !== undefined) this.checkLosses(machine, exit);
   }
 
   private recordDeletion(machine: Machine, slots: readonly number[]): void {
-    if (machine.instance === null || !this.loaded.has(machine.instance)) return; // the files must still have the keys
     const times = this.deletedAt.get(machine) ?? new Map<number, number>();
     for (const slot of slots) times.set(slot, this.sim.clock.now);
     this.deletedAt.set(machine, times);

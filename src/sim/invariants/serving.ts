@@ -35,6 +35,7 @@ export class ServingWatcher implements Watcher {
   private readonly lastContact = new Map<Machine, Map<NodeId, number>>();
   private readonly claims = new Map<NodeId, Claim>();
   private readonly lastMoved = new Map<number, number>();
+  private readonly slowDisks = new Map<Machine, { atMs: number; syncMs: number }>();
   private readonly tookOver = new Set<Machine>();
 
   constructor(
@@ -49,6 +50,7 @@ export class ServingWatcher implements Watcher {
 
   stepped(machine: Machine, event: Event): void {
     const { now } = this.sim.clock;
+    if (machine.disk.syncMs > 0) this.slowDisks.set(machine, { atMs: now, syncMs: machine.disk.syncMs });
     if (event.kind === 'Received') this.recordContact(machine, event.packet);
     if (event.kind === 'AdminCommand' && event.command.name === 'SETSLOT') this.lastMoved.set(event.command.slot, now);
     const view = machine.node?.membership?.cluster.view;
@@ -126,7 +128,10 @@ export class ServingWatcher implements Watcher {
     const voters = view.voters();
     const silence = (id: NodeId): number =>
       id === view.me.id ? 0 : now - (lastContact.get(id) ?? Number.NEGATIVE_INFINITY);
-    const reached = voters.filter(({ id }) => silence(id) <= this.windowMs).length;
+    // A blocking fsync that is too short to count as a stall delays the tick that pings and the tick that times out.
+    const { atMs = 0, syncMs = 0 } = this.slowDisks.get(machine) ?? {};
+    const lateMs = now - atMs < this.windowMs && syncMs < this.nodeTimeoutMs / 2 ? 2 * syncMs : 0;
+    const reached = voters.filter(({ id }) => silence(id) <= this.windowMs + lateMs).length;
     const quorum = Math.floor(voters.length / 2) + 1;
     if (reached >= quorum) return;
     const silences = voters.map(({ id }) => `${id} ${Math.round(silence(id))} ms`).join(', ');

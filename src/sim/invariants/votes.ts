@@ -145,7 +145,9 @@ export class Elections {
       this.votersOf(step.machine, packet.sender.currentEpoch).add(packet.sender.senderId);
     if (!isPromotion(step) || step.event.kind === 'AdminCommand') return null;
     const { before, machine, after } = step;
-    const epoch = after.me.configEpoch;
+    // A winner keeps a higher config epoch that CLUSTER BUMPEPOCH gave it during the election.
+    const isBumped = before.nodes.get(before.myId)?.configEpoch === after.me.configEpoch;
+    const epoch = isBumped && packet?.type === 'FAILOVER_AUTH_ACK' ? packet.sender.currentEpoch : after.me.configEpoch;
     const voters = this.votersOf(machine, epoch).size;
     const electorate = new Set(before.owners.filter((owner) => owner !== null));
     const quorum = Math.floor(electorate.size / 2) + 1;
