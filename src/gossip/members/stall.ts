@@ -19,7 +19,7 @@
 
 import type { ClusterState } from '../cluster-state.js';
 import { ping } from '../heartbeat.js';
-import type { Node, NodeId } from '../node-table.js';
+import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import type { StepContext } from '../step.js';
 
@@ -34,14 +34,22 @@ const STALL_FACTOR = 1 / 2;
  */
 const MIN_STALL_MS = 300;
 
+function isTickOverdue({ tickedAt, options }: Readonly<ClusterState>, now: Millis): boolean {
+  return tickedAt !== NEVER && now - tickedAt > Math.max(options.nodeTimeoutMs * STALL_FACTOR, MIN_STALL_MS);
+}
+
+/** For code that runs between steps: true from the end of a stall until a majority has replied. */
+export function hasStalled(state: Readonly<ClusterState>, now: Millis): boolean {
+  return state.stall !== null || isTickOverdue(state, now);
+}
+
 /**
  * Checks whether this process has stalled. Runs at the start of every step, so that no event is handled before a stall
  * is detected.
  */
 export function detectStall(state: ClusterState, ctx: StepContext): void {
+  if (!isTickOverdue(state, ctx.now)) return;
   const gapMs = ctx.now - state.tickedAt;
-  const limitMs = Math.max(state.options.nodeTimeoutMs * STALL_FACTOR, MIN_STALL_MS);
-  if (state.tickedAt === NEVER || gapMs <= limitMs) return;
   state.tickedAt = ctx.now;
   for (const node of state.table.others()) if (node.pingSentAt !== NEVER) node.pingSentAt = ctx.now;
   const voters = state.voters();

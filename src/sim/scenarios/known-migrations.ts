@@ -6,6 +6,8 @@ import type { Stage } from './stage.js';
 
 /** The slot of the key `{b}`, which 7001 owns at the start. */
 const SLOT = 3300;
+/** The packet type in which a node announces its new role. */
+const PONG = 1;
 
 function writeKey(stage: Stage): void {
   stage.client('7001', 'SET', '{b}', 'kept');
@@ -105,6 +107,32 @@ function emptyClaim(stage: Stage): void {
   expectKey(stage, 6000);
 }
 
+/** The target stalls while the grant is on its way, and reads it before it hears of the election. */
+function lateGrant(stage: Stage): void {
+  writeKey(stage);
+  const fault = { kind: 'pause', atMs: 0, machine: '7002', forMs: 3000 } as const;
+  stage.fault({ kind: 'in-phase', atMs: 0, machine: '7001', phase: 'granted', fault });
+  stage.pass(1);
+  migrate(stage);
+  expectKey(stage, 7000);
+  stage.expect('7002 has not claimed the slot', stage.view('7002').me.configEpoch === 2);
+}
+
+/** A new replica of the target syncs before its heartbeat arrives. It must not count for the known one. */
+function newReplicaAcks(stage: Stage): void {
+  writeKey(stage);
+  stage.partition(['7002'], 800, ['7005']);
+  stage.at('7002', 'DEBUG', 'DROP-CLUSTER-PACKET-FILTER', String(PONG));
+  stage.pass(10);
+  stage.at('7006', 'CLUSTER', 'REPLICATE', stage.id('7002'));
+  stage.pass(20);
+  migrate(stage);
+  stage.pass(200);
+  stage.expect('7002 waits for 7005', !stage.view('7002').slots.isMine(SLOT));
+  stage.at('7002', 'DEBUG', 'DROP-CLUSTER-PACKET-FILTER', '-1');
+  expectKey(stage, 3000);
+}
+
 /** A replaced primary hears of its successor first, and then of the shard that has its last slot. */
 function emptiedRival(stage: Stage): void {
   const { sim } = stage;
@@ -118,6 +146,7 @@ function emptiedRival(stage: Stage): void {
 
 const REDIS_8 = { conf: ['compat redis-8'] };
 const VALKEY = { conf: ['compat valkey-9'] };
+const WITH_DEBUG = { conf: [...REDIS_8.conf, 'enable-debug-command yes'] };
 const FIXED_SHARDS = { conf: [...VALKEY.conf, 'cluster-allow-replica-migration no'] };
 
 // biome-ignore format: a table
@@ -127,6 +156,8 @@ export const KNOWN_MIGRATION_BUGS: readonly KnownBug[] = [
   [30, 'mutual-imports', 'two failed imports block each other', mutualImports, REDIS_8],
   [31, 'yielded-epoch', 'a slot owner stays at config epoch 0', yieldedEpoch, REDIS_8],
   [32, 'failed-replica-acks', 'a failed replica confirms keys', failedReplicaAcks, { ...REDIS_8, replicasEach: 2 }],
+  [32, 'new-replica-acks', 'a replica of another shard confirms keys', newReplicaAcks, WITH_DEBUG],
+  [33, 'late-grant', 'a replaced target accepts a grant', lateGrant, VALKEY],
   [33, 'stalled-claim', 'both sides of a migration delete the keys', stalledClaim, VALKEY],
   [33, 'empty-claim', 'a replaced target wins the slots without their keys', emptyClaim, VALKEY],
   [34, 'emptied-rival', 'a replaced primary stays an empty primary', emptiedRival, FIXED_SHARDS],

@@ -38,6 +38,8 @@ const CONFIRM_MS = 2000;
 export interface Facts {
   readonly now: number;
   readonly isPrimary: boolean;
+  /** True after a stall, until this node knows that it has not been replaced. */
+  readonly hasStalled: boolean;
   /** The node that owns all of the job's slots. */
   readonly owner: 'source' | 'target' | 'other';
   /** True if the peer is marked FAIL, was forgotten, or is no longer a primary. */
@@ -305,6 +307,8 @@ export class Job {
   }
 
   private claim(facts: Facts): void {
+    // A promoted replica has deleted its copy, and the claim's epoch could overrule its election.
+    if (facts.hasStalled) return this.fail({ why: 'stalled' });
     this.effects.push({ kind: 'Hold', commands: 'all' }, { kind: 'Claim' });
     this.enter('claiming', facts);
   }

@@ -9,6 +9,7 @@
 import type { Timer } from '../../../base/host.js';
 import type { MigrationSwitches } from '../../../commands/cluster/api.js';
 import { mayBeReplaced } from '../../../gossip/members/coverage.js';
+import { hasStalled } from '../../../gossip/members/stall.js';
 import { hasAnswered, hasQuorum, type Probe } from '../../../gossip/slot-handoff.js';
 import type { Request } from '../../../resp/request.js';
 import { type Channel, type Failure, type States, slotsOf } from '../../../slots/atomic/dialect.js';
@@ -218,6 +219,7 @@ export class JobRunner {
     return {
       now: node.host.monotonicMs(),
       isPrimary: role === 'primary',
+      hasStalled: hasStalled(view, node.host.monotonicMs()),
       owner: this.slotOwner(),
       isPeerGone: this.isPeerGone,
       isPeerReplaced: this.isPeerReplaced,
@@ -246,19 +248,19 @@ export class JobRunner {
   /**
    * The replicas that the cluster knows count, not those that are connected: a replica without a link to this node can
    * still be elected. Only Valkey's replicas state their node ID, so the others are matched by their number. A tool
-   * that reads the stream announces no port, and does not count. Nor does a replica that has returned but is still
-   * marked FAIL, because it would be counted in the place of another one.
+   * that reads the stream announces no port, and does not count. Nor does any other node of the cluster, such as a
+   * replica that is still marked FAIL or has not announced its role, because it would stand in for another one.
    */
   private replicatedOffset(): number {
     const { table, me } = this.membership.cluster.view;
     const ids = table.replicasOf(me).flatMap(({ id, health }) => (health === 'failed' ? [] : [id]));
     if (ids.length === 0) return Number.POSITIVE_INFINITY;
     const { replicas } = this.node.replication;
-    const failed = table
-      .replicasOf(me)
-      .flatMap(({ address, health }) => (health === 'failed' ? [`${address.ip}:${address.port}`] : []));
+    const others = table
+      .members()
+      .flatMap(({ id, address }) => (ids.includes(id) ? [] : `${address.ip}:${address.port}`));
     const offsets = [...replicas.clients]
-      .flatMap((client) => (failed.includes(replicas.nameOf(client)) ? [] : (client.replicaState ?? [])))
+      .flatMap((client) => (others.includes(replicas.nameOf(client)) ? [] : (client.replicaState ?? [])))
       .filter(({ stage, listeningPort }) => stage === 'online' && listeningPort !== 0)
       .filter(({ nodeId }) => nodeId === '' || ids.includes(nodeId))
       .map(({ ackedOffset }) => ackedOffset);
