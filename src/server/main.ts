@@ -92,20 +92,26 @@ async function start(
   if (!(await openClientPorts(node, listenerDeps))) return process.exit(1);
   if (!(await openBusPort(node, listenerDeps))) return process.exit(1);
   if (!(await openMetricsPort(config, () => nodeInfo(node), listenerDeps))) return process.exit(1);
-  writePidFile(config);
-  showTitle(config);
-  showLogo(config, log);
-  for (const [level, text] of node.access.startupLog) log.log(level, text);
-  for (const warning of unsupportedWarnings(config)) log.log('warning', warning);
-  log.log('warning', 'Server initialized');
-  new TempFileCleaner(config, host.files, (text) => log.log('notice', text)).run();
+  announce(node, log);
+  const tempFiles = new TempFileCleaner(config, host.files, (text) => log.log('notice', text));
+  tempFiles.scan();
   node.start(() => {
+    tempFiles.clean();
     for (const line of readyLines(config)) log.log('notice', line);
     warnIfOpen(config, node.access.requiresAuth, log);
     supervisor.ready(node.isReplica);
     node.server.oomScore.apply();
   });
   reclaimMemory(node);
+}
+
+function announce({ config, access }: Node, log: Log): void {
+  writePidFile(config);
+  showTitle(config);
+  showLogo(config, log);
+  for (const [level, text] of access.startupLog) log.log(level, text);
+  for (const warning of unsupportedWarnings(config)) log.log('warning', warning);
+  log.log('warning', 'Server initialized');
 }
 
 function join(node: Node, log: Log): boolean {

@@ -48,3 +48,16 @@ test('a server removes abandoned temporary files, and keeps those of users and o
     expect(Object.keys(files).filter(exists)).toEqual(Object.keys(KEPT));
   });
 });
+
+test('a server that cannot load its data keeps the temporary files for the recovery', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'sextet-temp-files-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  mkdirSync(join(dir, 'appendonlydir'));
+  const files = { ...ABANDONED, 'appendonlydir/appendonly.aof.manifest': 'corrupt\n' };
+  for (const [name, content] of Object.entries(files)) {
+    writeFileSync(join(dir, name), content);
+    utimesSync(join(dir, name), 0, 0);
+  }
+  await expect(withServer({ dir, config: { appendonly: 'yes' } }, () => {})).rejects.toThrow('manifest');
+  expect(Object.keys(files).filter((name) => !existsSync(join(dir, name)))).toEqual([]);
+});

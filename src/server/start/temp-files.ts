@@ -25,6 +25,8 @@ const RDB_EOF = 0xff;
 const RDB_TRAILER_BYTES = 9;
 
 export class TempFileCleaner {
+  private readonly removals: (() => void)[] = [];
+
   constructor(
     private readonly config: Config,
     private readonly files: Files,
@@ -32,16 +34,21 @@ export class TempFileCleaner {
   ) {}
 
   /** Call this before the server writes a file of its own. A failure is logged and does not stop the server. */
-  run(): void {
+  scan(): void {
     const dir = process.cwd();
-    if (this.config.appendonly) this.attempt(() => this.cleanAofDirectory());
+    if (this.config.appendonly) this.attempt(() => this.scanAofDirectory());
     this.attempt(() => {
       for (const name of readdirSync(dir)) this.attempt(() => this.consider(dir, name));
     });
   }
 
+  /** Call this once the data has loaded. After a failed start, an operator may need the files for a recovery. */
+  clean(): void {
+    for (const removal of this.removals.splice(0)) this.attempt(removal);
+  }
+
   /** These names have no pid, but they belong to the one server that uses this `appendfilename`. */
-  private cleanAofDirectory(): void {
+  private scanAofDirectory(): void {
     const { files } = this;
     const { appenddirname, appendfilename } = this.config;
     for (const name of [tempIncrName(appendfilename), tempManifestName(appendfilename)]) {
@@ -49,7 +56,11 @@ export class TempFileCleaner {
       if (files.size(path) === null) continue;
       // An operator may have added the file to the manifest to recover its writes.
       const manifest = files.read(`${appenddirname}/${manifestName(appendfilename)}`);
-      if (!Buffer.from(manifest ?? []).includes(name, 0, 'latin1')) this.remove(path);
+      if (Buffer.from(manifest ?? []).includes(name, 0, 'latin1')) continue;
+      // The server itself may use the name before the load has ended.
+      const modifiedAt = () => lstatSync(Buffer.from(path, 'latin1'), { throwIfNoEntry: false })?.mtimeMs;
+      const foundAt = modifiedAt();
+      this.removals.push(() => modifiedAt() === foundAt && this.remove(path));
     }
   }
 
@@ -66,10 +77,12 @@ export class TempFileCleaner {
       const isUnchanged = process.cwd() === dir && statOf()?.mtimeMs === found.mtimeMs;
       if (isUnchanged && !hasWriter() && !this.isConfigured(name)) this.remove(name);
     };
-    const waitMs = Math.min(IDLE_MS, found.mtimeMs + IDLE_MS - Date.now());
-    if (waitMs <= 0) return removeIfAbandoned();
-    if (!hasWriter()) this.note(`The temporary file ${name} will be removed unless it changes within a minute`);
-    setTimeout(() => this.attempt(removeIfAbandoned), waitMs).unref();
+    this.removals.push(() => {
+      const waitMs = Math.min(IDLE_MS, found.mtimeMs + IDLE_MS - Date.now());
+      if (waitMs <= 0) return removeIfAbandoned();
+      if (!hasWriter()) this.note(`The temporary file ${name} will be removed unless it changes within a minute`);
+      setTimeout(() => this.attempt(removeIfAbandoned), waitMs).unref();
+    });
   }
 
   private isConfigured(name: string): boolean {
