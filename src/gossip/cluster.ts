@@ -216,12 +216,13 @@ export class Cluster {
     state.me.replOffset = offset;
     // The replication module does not remember a halt across a restart, so the halt is cleared only by a completed sync
     // or a promotion. A restarted replica reports `synced` until it is told to follow its primary again, because the
-    // replication module starts out as a primary. Ignore `synced` during that time.
-    const hasRecovered = synced && (state.me.role === 'primary' || state.following !== null);
+    // replication module starts out as a primary. That proves neither a recovery nor fresh data.
+    const knowsRole = state.me.role === 'primary' || state.following !== null;
+    const hasRecovered = synced && knowsRole;
     const wasHalted = state.halt !== null;
     state.halt = halt ?? (hasRecovered ? null : state.halt);
     if (wasHalted !== (state.halt !== null)) ctx.saveDurably('replication halted or recovered');
-    state.replicatedAt = ctx.now - Math.floor(ageMs); // the core uses integer milliseconds
+    state.replicatedAt = knowsRole ? ctx.now - Math.floor(ageMs) : NEVER; // the core uses integer milliseconds
     if (offset !== state.progress.offset) Object.assign(state.progress, { offset, at: ctx.now });
     if (state.me.role === 'replica') {
       if (synced) state.syncedWith = state.me.primaryId;

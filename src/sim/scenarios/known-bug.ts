@@ -1,5 +1,5 @@
 /**
- * A known bug in another server (Redis, Valkey or Garnet), written as a regression scenario. `number` groups related
+ * A known bug of Redis, Valkey, Garnet or sextet itself, written as a regression scenario. `number` groups related
  * bugs and orders the list, and `title` describes the original bug. The default cluster has three primaries with one
  * replica each.
  */

@@ -240,6 +240,16 @@ function syncIsCut(stage: Stage): void {
 const TWO_EACH = { replicasEach: 2 };
 const SHORT_LIVED = { conf: ['cluster-replica-validity-factor 2'] };
 
+/** Another node has taken the dead primary's address, so its restarted replica has nobody to connect to. */
+function unaddressedPrimary(stage: Stage): void {
+  stage.at('7004', 'CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  stage.fault({ kind: 'swap', atMs: 0, machine: '7005', downMs: 100, other: '7001', otherDownMs: 9000, power: false });
+  stage.pass(3000);
+  stage.kill('7004', 100);
+  stage.pass(4000);
+  stage.expect('7004 is not elected without data', !stage.isPrimary('7004'));
+}
+
 // biome-ignore format: a table
 export const KNOWN_ELECTION_BUGS: readonly KnownBug[] = [
   [6,  'redis-5857',   'simultaneous elections block each other',              manyDieAtOnce, { primaries: 5 }],
@@ -258,4 +268,5 @@ export const KNOWN_ELECTION_BUGS: readonly KnownBug[] = [
   [19, 'redis-4027',   'expiring keys stall a manual failover',           expiryDuringFailover],
   [20, 'redis-4268',   'frequent role changes corrupt replication offsets',                 backAndForth],
   [24, 'redis-11296',  'an interrupted full sync leaves a replica stuck',          syncIsCut],
+  [35, 'unaddressed-primary', 'a restarted replica without data counts as up to date', unaddressedPrimary],
 ];
