@@ -37,7 +37,7 @@ export function runHandoff(state: ClusterState, handoff: Handoff, ctx: StepConte
   } else if (handoff.step === 'fence') {
     state.me.configEpoch = state.currentEpoch = highestEpoch(state) + FENCE_EPOCHS;
     ctx.log('warning', `New configEpoch set to ${state.me.configEpoch}`);
-    ctx.saveDurably('a slot export was rolled back');
+    ctx.saveDurably('the claim of a failed target was fenced');
   }
   for (const node of state.table.members()) ping(state, node, ctx);
 }
@@ -69,10 +69,13 @@ export function yieldToPromotedReplica(state: ClusterState, sender: Node, slots:
   if (contested.length > 0) state.yieldProbe = beginProbe(state);
 }
 
-/** A node that has yielded knows of any fence once every slot owner has answered it. */
+/** A node that has yielded knows of any fence once every working slot owner has answered it. */
 export function endYield(state: ClusterState): void {
   const { me, yieldProbe } = state;
-  if (yieldProbe !== null && state.voters().every((node) => node === me || hasAnswered(state, yieldProbe, node.id)))
+  if (
+    yieldProbe !== null &&
+    state.voters().every((node) => node === me || node.health === 'failed' || hasAnswered(state, yieldProbe, node.id))
+  )
     state.yieldProbe = null;
 }
 

@@ -352,7 +352,7 @@ export class Job {
 
   /**
    * A replica that is promoted without the claim deletes its copy, and the target may return with the claim but without
-   * its data. So the source fences at once. It keeps holding the slots, because the grant's window may still be open.
+   * its data. So the source fences early. It keeps holding the slots, because the grant's window may still be open.
    * Returns true if it has emitted an effect, which outdates the facts.
    */
   private fenceReplacedTarget({ hasQuorumAnswered, mayFence }: Facts): boolean {
