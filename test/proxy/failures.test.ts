@@ -41,7 +41,7 @@ test('SCAN finds a key that moves to a primary which it has already visited', ()
     const [next, keys] = client.call(`SCAN ${cursor} COUNT 100000`) as [string, string[]];
     [cursor, found] = [next, [...found, ...keys]];
   }
-  expect(found).toContain('a');
+  expect(new Set(found)).toEqual(new Set(['a', 'c']));
 });
 
 test('a new primary gets the scripts, the functions and the subscriptions to keyspace events', () => {

@@ -15,7 +15,7 @@ export class Unexpected extends Error {}
 /** Prints the last line and sets the exit code. A run without any case counts as a failure. */
 export function printSummary(passed, failed) {
   const isEmpty = !(passed + failed > 0);
-  if (isEmpty) console.log('No case ran. Check the size and --only.');
+  if (isEmpty) console.log('No case ran. Check the size and the selection.');
   console.log(isEmpty ? '0 passed, 1 failed' : `${passed} passed, ${failed} failed`);
   process.exitCode = isEmpty || failed > 0 ? 1 : 0;
 }

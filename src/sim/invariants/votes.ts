@@ -128,12 +128,12 @@ function newerOwner({ before }: CoreStep, { sender }: PacketOf<'FAILOVER_AUTH_RE
 }
 
 /**
- * Invariants 6 and 7: an elected replica has the votes of a majority, and no other replica wins the same epoch among
- * the same voters. A candidate that has missed a failover counts other voters, so two majorities may not overlap.
+ * Invariants 6 and 7: an elected replica has the votes of a majority, and no other replica wins the same epoch with
+ * one of its voters. Two majorities are disjoint only if a candidate has missed a change of the voters.
  */
 export class Elections {
   private readonly votes = new Map<Machine, Map<number, Set<NodeId>>>();
-  private readonly winners = new Map<string, string>();
+  private readonly winners = new Map<number, Machine[]>();
 
   /**
    * Checks a promotion by election. A promotion by an admin command is skipped, because it needs no votes and the
@@ -152,10 +152,13 @@ export class Elections {
     const electorate = new Set(before.owners.filter((owner) => owner !== null));
     const quorum = Math.floor(electorate.size / 2) + 1;
     if (voters < quorum) return `6: promoted in epoch ${epoch} by ${voters} of ${quorum} voters`;
-    const election = `${epoch} ${[...new Set([...electorate, ...this.votersOf(machine, epoch)])].sort()}`;
-    const other = this.winners.get(election);
-    if (other !== undefined && other !== machine.name) return `7: ${other} has already won epoch ${epoch}`;
-    this.winners.set(election, machine.name);
+    const mine = this.votersOf(machine, epoch);
+    const winners = this.winners.get(epoch) ?? [];
+    const rival = winners.find(
+      (other) => other !== machine && [...this.votersOf(other, epoch)].some((id) => mine.has(id)),
+    );
+    if (rival !== undefined) return `7: ${rival.name} has already won epoch ${epoch}`;
+    this.winners.set(epoch, [...winners, machine]);
     return null;
   };
 

@@ -7,10 +7,9 @@
  *
  * Within one release, a scenario produces the same run, byte for byte, on every machine.
  *
- * All types can be copied with `structuredClone`
- * and, except for packet bytes, serialized as JSON. Live mode sends them over HTTP, so their field names must not
- * change. Nodes are named after their ports. Times are milliseconds since the start of the run, when the cluster has
- * already been formed.
+ * All types can be copied with `structuredClone` and, except for packet bytes, serialized as JSON. Live mode sends them
+ * over HTTP, so their field names must not change. Nodes are named after their ports. Times are milliseconds since the
+ * start of the run, when the cluster has already been formed.
  */
 
 // ── scenarios ───────────────────────────────────────────────────────────────

@@ -21,28 +21,40 @@ import { REFERENCE_OF } from '../../support/programs.mjs';
 import { wholeNumber } from '../slice.mjs';
 import { REAL_NODES, Soak } from './soak.mjs';
 
-const { values: options } = parseArgs({
-  options: {
-    profile: { type: 'string', default: 'redis-7.0' },
-    server: { type: 'string', default: 'ours' },
-    minutes: { type: 'string' },
-    rounds: { type: 'string' },
-    rate: { type: 'string', default: '200' },
-    seed: { type: 'string', default: '1' },
-  },
-});
-const { profile, server: servers } = options;
-const [length, rate, seed] = [options.rounds ?? options.minutes ?? '20', options.rate, options.seed].map(wholeNumber);
-expect(profile in REFERENCE_OF, `--profile must be one of ${Object.keys(REFERENCE_OF)}`);
-expect(servers in REAL_NODES, `--server must be one of ${Object.keys(REAL_NODES)}`);
-expect(options.rounds === undefined || options.minutes === undefined, 'Use either --rounds or --minutes');
-expect(length > 0 && rate > 0, 'The length and the rate must be at least 1');
+function parseCommandLine() {
+  try {
+    const { values: options } = parseArgs({
+      options: {
+        profile: { type: 'string', default: 'redis-7.0' },
+        server: { type: 'string', default: 'ours' },
+        minutes: { type: 'string' },
+        rounds: { type: 'string' },
+        rate: { type: 'string', default: '200' },
+        seed: { type: 'string', default: '1' },
+      },
+    });
+    const { profile, server: servers } = options;
+    const [length, rate, seed] = [options.rounds ?? options.minutes ?? '20', options.rate, options.seed].map(
+      wholeNumber,
+    );
+    expect(profile in REFERENCE_OF, `--profile must be one of ${Object.keys(REFERENCE_OF)}`);
+    expect(servers in REAL_NODES, `--server must be one of ${Object.keys(REAL_NODES)}`);
+    expect(options.rounds === undefined || options.minutes === undefined, 'Use either --rounds or --minutes');
+    expect(length > 0 && rate > 0, 'The length and the rate must be at least 1');
+    return { profile, servers, length, rate, seed, countsRounds: options.rounds !== undefined };
+  } catch (error) {
+    console.error(`${error.message}\nOptions: --profile NAME --server KIND --minutes N --rounds N --rate N --seed N`);
+    process.exit(2);
+  }
+}
+
+const { profile, servers, length, rate, seed, countsRounds } = parseCommandLine();
 
 async function run(soak, checks) {
   const check = (name, step) => checks.check(name, () => soak.patiently(step));
   if (!(await check(`a cluster forms (${profile}, ${servers}, seed ${seed})`, () => soak.start()))) return;
   const endAt = performance.now() + length * 60_000;
-  for (let number = 1; options.rounds === undefined ? performance.now() < endAt : number <= length; number++) {
+  for (let number = 1; countsRounds ? number <= length : performance.now() < endAt; number++) {
     const round = soak.plan(number);
     const time = new Date().toTimeString().slice(0, 8);
     if (!(await check(`${time} round ${number}: ${round.title}`, () => soak.play(round)))) return;
