@@ -12,6 +12,8 @@ const MODULES = [
   { names: ['sextet/mocha'], path: 'src/embed/public-mocha.d.ts' },
   { names: ['sextet/global-setup'], path: 'src/embed/public-global-setup.d.ts' },
   { names: ['sextet/ioredis'], path: 'src/embed/public-ioredis.d.ts' },
+  { names: ['sextet/dev'], path: 'src/embed/public-dev.d.ts' },
+  { names: ['sextet/vite'], path: 'src/embed/public-vite.d.ts' },
 ];
 
 const INTRODUCTION = `# API reference

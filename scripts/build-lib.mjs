@@ -16,6 +16,8 @@ const SETUP_TYPES = 'declare const setup: ReturnType<typeof createGlobalSetup>;\
 
 /** For each declaration file: its source, and the lines to append. */
 const DECLARATIONS = {
+  'dev.d.cts': ['public-dev.d.ts', ''],
+  'vite.d.cts': ['public-vite.d.ts', ''],
   'jest.d.cts': ['public-hooks.d.ts', ''],
   'vitest.d.cts': ['public-vitest.d.ts', ''],
   'mocha.d.cts': ['public-mocha.d.ts', HOOKS],
@@ -48,6 +50,9 @@ export async function compileLib(esbuild, root) {
     files[name.replace(/ts$/, 'js')] = (await esbuild.transform(read(sourcefile), options)).code;
   }
   for (const [name, [source, suffix]] of Object.entries(DECLARATIONS))
-    files[name] = read(`src/embed/${source}`).replace("'./public.js'", "'../dist/index.cjs'") + suffix;
+    files[name] =
+      read(`src/embed/${source}`)
+        .replace("'./public.js'", "'../dist/index.cjs'")
+        .replace("'./public-dev.js'", "'./dev.cjs'") + suffix;
   return files;
 }

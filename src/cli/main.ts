@@ -10,6 +10,8 @@ import { redactCredentials } from './redact.js';
 import { UsageError } from './subcommand.js';
 import { Terminal } from './terminal.js';
 
+export { DevClient } from '../embed/dev/client.js';
+export { serveDirectory } from '../embed/dev/server.js';
 export { subprocessStarters } from '../embed/subprocess/start.js';
 export { serveSeeds } from './seeds/worker.js';
 

@@ -29,7 +29,7 @@ import {
 } from './validate.js';
 import { integer, invalidOption, isPlainObject, OBJECT, oneOf, rule, type Rules, TEXT } from './validate.js';
 
-const PORT = integer(0, 65_535);
+export const PORT = integer(0, 65_535);
 const INFINITY = rule('Infinity', (value) => value === Number.POSITIVE_INFINITY);
 const CLOCK_FUNCTION = rule(
   'a function that returns the Unix time in milliseconds',

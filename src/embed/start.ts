@@ -14,7 +14,7 @@ import { EmbeddedDeployment } from './sentinel/deployment.js';
 import { checkSentinelOptions } from './sentinel/options.js';
 import { startWithData } from './start-with-data.js';
 
-export { main } from '../server/main.js';
+export { main, runServer } from '../server/main.js';
 export { SextetError } from './error.js';
 export { expiring, sortedSet, stream } from './data.js';
 

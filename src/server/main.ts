@@ -36,10 +36,16 @@ export function main(): void {
   void (isSentinelMode(process.argv) ? startSentinel : start)(installSignalHandlers());
 }
 
+/** Runs a server like `main`, and calls `onReady` once it has loaded its data. */
+export function runServer(onReady: () => void): void {
+  void start(installSignalHandlers(), new Set(), onReady);
+}
+
 /** `locks` has the paths of the files that the process has locked. They stay locked during DEBUG RESTART. */
 async function start(
   setSignalReceiver: ReturnType<typeof installSignalHandlers>,
   locks = new Set<string>(),
+  onReady = (): void => {},
 ): Promise<void> {
   const line = parseCommandLine(enterNodeDirectory(process.argv.slice(2)), realConfigEnv(isCommandName));
   if (!line.ok) return refuseConfig(line.stderr, [...line.notes, line.log]);
@@ -101,6 +107,7 @@ async function start(
     warnIfOpen(config, node.access.requiresAuth, log);
     supervisor.ready(node.isReplica);
     node.server.oomScore.apply();
+    onReady();
   });
   reclaimMemory(node);
 }

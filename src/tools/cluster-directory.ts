@@ -233,7 +233,7 @@ export class ClusterDirectory {
  * Creates a directory and its parents. `mkdirSync` with `recursive` is not used, because it loops forever when mkdir
  * fails with ENOENT although the parent exists.
  */
-function makeDirectory(path: string): void {
+export function makeDirectory(path: string): void {
   if (isDirectory(path)) return;
   if (dirname(path) !== path && !existsSync(dirname(path))) makeDirectory(dirname(path));
   try {

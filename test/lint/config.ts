@@ -66,6 +66,7 @@ export const PACKAGE_IMPORTERS: ReadonlyMap<string, string> = new Map([
   ['re2js', 'src/server/regex-engine.ts'],
   ['denque', 'src/'], // a simple data structure, allowed everywhere
   ['vitest', 'src/embed/'], // an optional peer dependency, for `sextet/vitest`
+  ['vite', 'src/embed/lib/vite.cts'], // an optional peer dependency, for `sextet/vite`
   ['ioredis', 'src/embed/'], // an optional peer dependency, for `sextet/ioredis`
   ['preact', 'src/lab/page/'],
   ['preact/hooks', 'src/lab/page/'],

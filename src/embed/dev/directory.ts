@@ -1,0 +1,47 @@
+/** The data directory of a development server. */
+import { readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { asFileError } from '../../server/file-error.js';
+import { isCode, makeDirectory } from '../../tools/cluster-directory.js';
+import { SextetError } from '../error.js';
+import type { Settings } from './settings.js';
+
+export const FILES = {
+  /** Marks the directory as ours. The running server locks it. */
+  lock: 'sextet-dev.lock',
+  /** The settings of the running server, or of the last one. */
+  settings: 'settings.json',
+  config: 'redis.conf',
+  log: 'server.log',
+};
+
+/** Creates the directory, and returns its path without symbolic links. */
+export function prepareDirectory(path: string): string {
+  const refusal = (reason: string): SextetError =>
+    new SextetError('START_FAILED', `Cannot use ${path} for a development server: ${reason}. Use another directory.`);
+  try {
+    makeDirectory(path);
+    const names = readdirSync(path);
+    if (!names.includes(FILES.lock)) {
+      // The server would overwrite a redis.conf, and ignore the keys of a dump.rdb.
+      if (names.some((name) => !name.startsWith('.'))) throw refusal('it contains other files');
+      writeFileSync(join(path, FILES.lock), '', { flag: 'a' });
+      if (names.length === 0) writeFileSync(join(path, '.gitignore'), '*\n');
+    }
+    return realpathSync.native(path);
+  } catch (error) {
+    throw error instanceof SextetError ? error : refusal(asFileError(error).message);
+  }
+}
+
+/** Returns null if the file is missing or damaged. The next server writes it again. */
+export function readSettings(dir: string): Settings | null {
+  const path = join(dir, FILES.settings);
+  try {
+    const settings = JSON.parse(readFileSync(path, 'utf8'));
+    return Number.isInteger(settings?.port) && Array.isArray(settings.lines) ? settings : null;
+  } catch (error) {
+    if (error instanceof SyntaxError || isCode(error, 'ENOENT')) return null;
+    throw new SextetError('START_FAILED', `Cannot read ${path}: ${asFileError(error).message}`);
+  }
+}

@@ -1,0 +1,86 @@
+/** The user's side of protocol.ts: joins the development server of a directory, and starts one if there is none. */
+import type { Socket } from 'node:net';
+import { connectToHolder } from '../../tools/running/named-lock.js';
+import { until, within } from '../../tools/wait.js';
+import { SextetError } from '../error.js';
+import { isPortInUse } from '../server.js';
+import { invalidOption } from '../validate.js';
+import { FILES, prepareDirectory, readSettings } from './directory.js';
+import { type Launch, launchServer } from './launch.js';
+import { lockNameOf, MESSAGE } from './protocol.js';
+import { isEquivalent, missingOptions, type Settings } from './settings.js';
+
+/** Includes the time to load the data. */
+const TIMEOUT_MS = 60_000;
+const POLL_INTERVAL_MS = 20;
+/** Another process can take a free port before the server binds it. */
+const MAX_LAUNCHES = 3;
+
+/** The server runs at least as long as `socket` is open. */
+export interface Lease {
+  readonly socket: Socket;
+  readonly settings: Settings;
+}
+
+export async function joinServer(root: string, dir: string, wanted: Settings): Promise<Lease> {
+  const launches: Launch[] = [];
+  const attempt = async (): Promise<Lease | null> => {
+    const socket = await connectToHolder(lockNameOf(dir));
+    if (socket !== null) return handshake(socket, dir, wanted);
+    const { isRunning = false, failure = null } = launches.at(-1) ?? {};
+    const mayRetry = wanted.port === 0 && isPortInUse(failure) && launches.length < MAX_LAUNCHES;
+    if (failure !== null && !mayRetry) throw failure;
+    if (!isRunning) launches.push(launchServer(root, { dir: prepareDirectory(dir), settings: wanted }));
+    return null;
+  };
+  try {
+    const lease = await until(attempt, { everyMs: POLL_INTERVAL_MS, atMostMs: TIMEOUT_MS });
+    if (lease !== null) return lease;
+    const problem = `The development server in ${dir} was not ready within ${TIMEOUT_MS / 1000} seconds`;
+    throw new SextetError('TIMEOUT', `${problem}. See ${FILES.log} in that directory.`);
+  } finally {
+    for (const launch of launches) launch.detach();
+  }
+}
+
+/** Returns null if the server has exited or is about to. */
+async function handshake(socket: Socket, dir: string, wanted: Settings): Promise<Lease | null> {
+  let isJoined = false;
+  socket.on('error', () => {}); // `close` follows
+  try {
+    const settings = (await isAcknowledged(socket)) ? readSettings(dir) : null;
+    if (settings === null) return null;
+    if (!isEquivalent(wanted, settings) && !(await send(socket, MESSAGE.STOP_IF_IDLE))) return null;
+    checkCompatible(dir, wanted, settings);
+    isJoined = await send(socket, MESSAGE.JOIN);
+    return isJoined ? { socket: socket.unref(), settings } : null;
+  } finally {
+    if (!isJoined) socket.destroy();
+  }
+}
+
+export function checkCompatible(dir: string, wanted: Settings, running: Settings): void {
+  const names = missingOptions(wanted, running);
+  if (names.length === 0) return;
+  throw invalidOption(
+    `The development server in ${dir} is in use with other options: ${names.join(', ')}. ` +
+      'Stop all processes that use it, and give them the same options.',
+  );
+}
+
+/** Ends a lease. If it was the last one, resolves when the server has exited. */
+export async function leaveServer({ socket }: Lease): Promise<void> {
+  await send(socket, MESSAGE.STOP_IF_IDLE);
+  socket.destroy();
+}
+
+function send(socket: Socket, message: string): Promise<boolean> {
+  socket.write(message);
+  return isAcknowledged(socket);
+}
+
+async function isAcknowledged(socket: Socket): Promise<boolean> {
+  if (socket.destroyed) return false;
+  const reply = new Promise((resolve) => socket.once('data', resolve).once('close', resolve));
+  return String(await within(TIMEOUT_MS, reply)) === MESSAGE.OK;
+}

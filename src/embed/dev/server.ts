@@ -1,0 +1,64 @@
+/**
+ * The process of a development server: an ordinary `sextet-server` that also holds the locks of its directory. They are
+ * released only when the process has exited, so two servers never write to one AOF.
+ */
+import { statSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { takeLock } from '../../server/lock/file-lock.js';
+import { couldListen } from '../../server/net/port-probe.js';
+import { claimDirectory } from '../../tools/running/directory-claim.js';
+import { acquireLock } from '../../tools/running/named-lock.js';
+import { until } from '../../tools/wait.js';
+import { freePorts, HOST } from '../ports.js';
+import { FILES, readSettings } from './directory.js';
+import { lockNameOf, REQUEST_VARIABLE, type StartRequest } from './protocol.js';
+import { allLinesOf } from './settings.js';
+import { Users } from './users.js';
+
+const SHUTDOWN_TIMEOUT_MS = 10_000;
+const DIRECTORY_CHECK_MS = 500;
+/** A process that exits does not release all of its locks at the same instant. */
+const LOCK_POLLING = { everyMs: 100, atMostMs: 1000 };
+
+/** `runServer` starts the server that `process.argv` describes. Returns at once if the directory has a server. */
+export async function serveDirectory(runServer: (onReady: () => void) => void): Promise<void> {
+  const { dir, settings: wanted }: StartRequest = JSON.parse(process.env[REQUEST_VARIABLE] ?? '');
+  const users = new Users(shutDown);
+  if ((await acquireLock(lockNameOf(dir), (socket) => users.accept(socket))) === null) return;
+  await excludeOthers(dir);
+  process.umask(0o077); // the files hold the password and the data
+  const settings = { ...wanted, port: wanted.port || (await choosePort(readSettings(dir)?.port)) };
+  writeFileSync(FILES.config, `# Generated at each start. Edits are lost.\n${allLinesOf(settings).join('\n')}\n`);
+  process.argv.splice(2, process.argv.length, FILES.config);
+  runServer(() => {
+    writeFileSync(FILES.settings, `${JSON.stringify(settings, null, 2)}\n`);
+    exitIfRemoved(join(dir, FILES.settings));
+    users.ready();
+  });
+}
+
+async function excludeOthers(dir: string): Promise<void> {
+  const claim = await until(() => claimDirectory(dir), LOCK_POLLING);
+  if (claim === null) throw new Error('"sextet up" is using the directory');
+  const refusal = `A development server (pid ${process.pid}) is using this directory. Use another --dir`;
+  claim.serve(() => Promise.reject(new Error(refusal)));
+  // A named lock is not visible in a container that mounts the same directory.
+  if (!(await until(async () => takeLock(FILES.lock) || null, LOCK_POLLING)))
+    throw new Error('Another server is using the directory, perhaps in a container');
+}
+
+async function choosePort(previous: number | undefined): Promise<number> {
+  if (previous !== undefined && (await couldListen(previous, HOST))) return previous;
+  return (await freePorts(1, Math.random))[0]!;
+}
+
+/** The server would otherwise go on acknowledging writes to a deleted AOF. Its users start an empty one. */
+function exitIfRemoved(path: string): void {
+  const { ino } = statSync(path);
+  setInterval(() => statSync(path, { throwIfNoEntry: false })?.ino === ino || process.exit(0), DIRECTORY_CHECK_MS);
+}
+
+function shutDown(): void {
+  process.emit('SIGTERM');
+  setTimeout(() => process.exit(1), SHUTDOWN_TIMEOUT_MS); // a server that cannot save ignores the signal
+}

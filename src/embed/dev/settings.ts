@@ -1,0 +1,72 @@
+/** Turns the options of development mode into a server's settings, and compares those with a running server's. */
+import { COMMON_RULES, checkStartOptions, configLines, PORT } from '../options.js';
+import { HOST } from '../ports.js';
+import type { DevOptions } from '../public-dev.js';
+import { invalidOption, type Rules, TEXT } from '../validate.js';
+
+export interface Settings {
+  /** 0 stands for any port. A running server has its actual port here. */
+  readonly port: number;
+  readonly password: string | undefined;
+  /** The redis.conf lines that the options stand for. */
+  readonly lines: readonly string[];
+}
+
+const { compat, modules, password, config } = COMMON_RULES;
+const RULES: Rules<DevOptions> = { dir: TEXT, port: PORT, compat, modules, password, config };
+
+/** With `everysec`, a write can still be in the server's buffer when it is acknowledged. */
+const DEFAULT_LINES = ['compat redis-7.0', `bind ${HOST}`, 'save ""', 'appendonly yes', 'appendfsync always'];
+
+/** The directives that would make the URL wrong or separate the server from its lock, and the option to use instead. */
+const RESERVED_DIRECTIVES = new Map([
+  ['port', 'port'],
+  ['dir', 'dir'],
+  ['requirepass', 'password'],
+  ['daemonize', null],
+  ['cluster-enabled', null],
+]);
+
+const OPTION_OF_DIRECTIVE = new Map([
+  ['loadmodule', 'modules'],
+  ['requirepass', 'password'],
+  ['masterauth', 'password'],
+]);
+
+export function settingsOf(options: DevOptions): Settings {
+  checkStartOptions('redisUrl', options, RULES);
+  for (const name of Object.keys(options.config ?? {})) {
+    const option = RESERVED_DIRECTIVES.get(name.toLowerCase());
+    if (option === undefined) continue;
+    const advice = option === null ? '' : ` Use the option '${option}'.`;
+    throw invalidOption(`A development server does not accept the directive '${name}'.${advice}`);
+  }
+  return { port: options.port ?? 0, password: options.password, lines: configLines(options) };
+}
+
+function directiveOf(line: string): string {
+  return line.slice(0, line.indexOf(' ')).toLowerCase();
+}
+
+/** Returns the server's whole redis.conf. */
+export function allLinesOf({ port, lines }: Settings): string[] {
+  const given = lines.map(directiveOf);
+  return [`port ${port}`, ...DEFAULT_LINES.filter((line) => !given.includes(directiveOf(line))), ...lines];
+}
+
+/** Names the options of `wanted` that `actual` lacks. It leaves out their values, which may be secret. */
+export function missingOptions(wanted: Settings, actual: Settings): string[] {
+  const present = allLinesOf(actual);
+  const lines = wanted.port === 0 ? wanted.lines : [`port ${wanted.port}`, ...wanted.lines];
+  const directives = lines.filter((line) => !present.includes(line)).map(directiveOf);
+  return [...new Set(directives.map((name) => OPTION_OF_DIRECTIVE.get(name) ?? name))];
+}
+
+/** True if a new server with the settings `wanted` would be configured like the running one. */
+export function isEquivalent(wanted: Settings, running: Settings): boolean {
+  return missingOptions(wanted, running).length + missingOptions({ ...running, port: 0 }, wanted).length === 0;
+}
+
+export function urlOf({ port, password }: Settings): string {
+  return `redis://${password === undefined ? '' : `default:${encodeURIComponent(password)}@`}${HOST}:${port}`;
+}

@@ -1,0 +1,31 @@
+// The types of `sextet/dev`.
+import type { CommonOptions } from './public.js';
+
+/**
+ * Returns the URL of the [development server](DEVELOPMENT.md) of a directory, and starts that server unless it is
+ * running. The server stops after the last process that made this call has exited. If `REDIS_URL` is set, returns it
+ * and starts nothing.
+ *
+ * @example
+ * const redis = new Redis(await redisUrl({ compat: 'redis-8' }));
+ */
+export function redisUrl(options?: DevOptions): Promise<string>;
+
+/**
+ * The options of `redisUrl`, in addition to `compat`, `modules`, `password` and `config` of `CommonOptions`. The call
+ * rejects if the server is in use and lacks one of the given options.
+ */
+export interface DevOptions extends Pick<CommonOptions, 'compat' | 'modules' | 'password' | 'config'> {
+  /**
+   * The data directory, relative to the working directory. It is created if it does not exist.
+   *
+   * @default '.sextet'
+   */
+  readonly dir?: string;
+  /**
+   * The TCP port. 0 keeps the directory's previous port if that is free, and otherwise picks another.
+   *
+   * @default 0
+   */
+  readonly port?: number;
+}

@@ -1,0 +1,140 @@
+/** Development mode with real processes. The tests mostly wait for servers to exit, so they run concurrently. */
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
+import { symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, describe, expect, test } from 'vitest';
+import { DevClient } from '../../../src/embed/dev/client.js';
+import { isAlive } from '../../../src/tools/launch.js';
+import { askLauncher } from '../../../src/tools/running/directory-claim.js';
+import { callOnce } from '../../support/client.mjs';
+import { LONG } from '../../support/tries.js';
+import { until } from '../../support/until.mjs';
+import { ENVIRONMENT, isWindows, ROOT, RunningProcess } from '../cli/cli-runner.js';
+
+const parent = mkdtempSync(join(tmpdir(), 'sextet-dev-'));
+const processes: RunningProcess[] = [];
+const clients: DevClient[] = [];
+
+afterAll(async () => {
+  for (const { child } of processes) child.kill('SIGKILL');
+  await Promise.all([...processes.map(({ ended }) => ended), ...clients.map((client) => client.close())]);
+  rmSync(parent, { recursive: true, force: true, maxRetries: 5 });
+});
+
+/** Each process has its own group, as a job in a terminal does. */
+function startNode(args: string[], variables = {}) {
+  const env = { ...ENVIRONMENT, REDIS_URL: '', VITEST: '', ...variables };
+  processes.push(new RunningProcess(process.execPath, args, { env, cwd: parent, detached: true }));
+  return processes.at(-1);
+}
+
+async function startApp(options, variables = {}) {
+  const app = startNode([join(import.meta.dirname, 'dev-user.cjs'), JSON.stringify(options)], variables);
+  await app.waitForOutput('\n');
+  return Object.assign(app, { url: app.out.trim() });
+}
+
+/** To the server, each client is another process. */
+function newClient() {
+  clients.push(new DevClient(ROOT));
+  return clients.at(-1);
+}
+
+const call = ({ url }, ...args) => callOnce(Number(new URL(url).port), ...args);
+const pidOf = async (user) => Number(/process_id:(\d+)/.exec(await call(user, 'INFO', 'server'))[1]);
+const untilReplaced = (user, pid) =>
+  until(async () => !isAlive(pid) && (await call(user, 'PING').catch(() => null)) === 'PONG');
+
+describe.skipIf(isWindows).concurrent('a development server', () => {
+  test('outlives its starter and a joiner, comes back after kill -9, and stops after its last user', async () => {
+    const starter = await startApp({ modules: ['json'] });
+    const [joiner, last] = await Promise.all([startApp({}), startApp({})]);
+    expect([joiner.url, last.url]).toEqual([starter.url, starter.url]);
+    expect(readFileSync(join(parent, '.sextet', '.gitignore'), 'utf8')).toBe('*\n');
+    const first = await pidOf(starter);
+    for (const { child } of [starter, joiner]) process.kill(-child.pid, 'SIGKILL');
+    await Promise.all([starter.ended, joiner.ended]);
+    expect(await pidOf(last)).toBe(first);
+
+    await call(last, 'JSON.SET', 'doc', '$', '[1]');
+    process.kill(first, 'SIGKILL');
+    await untilReplaced(last, first);
+    expect(await call(last, 'JSON.GET', 'doc')).toBe('[1]');
+
+    const second = await pidOf(last);
+    process.kill(-last.child.pid, 'SIGINT');
+    await until(() => !isAlive(second));
+    expect(readFileSync(join(parent, '.sextet', 'server.log'), 'utf8')).not.toContain('SIGINT');
+    expect(last.err).toBe('');
+  });
+
+  test('starts once for simultaneous calls, by a long path or a link, and while its last user leaves', async () => {
+    const [dir, link] = [join(parent, 'é "a" $b '.repeat(20), 'c'.repeat(200)), join(parent, 'link')];
+    mkdirSync(dir, { recursive: true });
+    symlinkSync(dir, link);
+    const urls = new Set();
+    let leaving = [];
+    for (let round = 1; round <= (LONG ? 20 : 2); round++) {
+      const users = [newClient(), newClient()];
+      const left = Promise.all(leaving.map((user) => user.close()));
+      const servers = await Promise.all([users[0].use({ dir }), users[1].use({ dir: link }), users[0].use({ dir })]);
+      await left;
+      for (const { url } of servers) urls.add(url);
+      expect(await call(servers[0], 'INCR', 'rounds')).toBe(round);
+      leaving = users;
+    }
+    expect(urls.size).toBe(1);
+    expect((await askLauncher(link, () => {})).trouble).toMatch(/^A development server/);
+  });
+
+  test('refuses other options while it is in use, and applies them afterwards', async () => {
+    const dir = join(parent, 'options');
+    const app = await startApp({ dir, config: { maxmemory: '50mb' } });
+    const client = newClient();
+    const others = { dir, compat: 'redis-8', password: 'top secret' };
+    await expect(client.use(others)).rejects.toThrow('other options: compat, password. Stop');
+    app.child.stdin.end();
+    expect(await app.ended).toBe(0);
+    const server = await client.use(others);
+    expect(server.url).toBe(app.url.replace('//', '//default:top%20secret@'));
+    await expect(call(server, 'PING')).rejects.toThrow('NOAUTH');
+    await expect(client.use({ dir, modules: ['json'] })).rejects.toThrow('other options: modules.');
+    for (const name of ['redis.conf', 'settings.json']) expect(statSync(join(dir, name)).mode & 0o77).toBe(0);
+  });
+
+  test('starts empty when its directory is gone, and moves only if its port is taken', async () => {
+    const [dir, moved] = [join(parent, 'before'), join(parent, 'after')];
+    const client = newClient();
+    const server = await client.use({ dir });
+    await call(server, 'SET', 'k', 'v');
+    const pid = await pidOf(server);
+    renameSync(dir, moved);
+    await untilReplaced(server, pid);
+    expect(await call(server, 'DBSIZE')).toBe(0);
+    await expect(client.use({ dir: moved, port: server.port })).rejects.toThrow('Address already in use');
+    expect(await call(await client.use({ dir: moved }), 'GET', 'k')).toBe('v');
+  });
+
+  test('is not started if REDIS_URL is set', async () => {
+    const { url } = await startApp({ dir: 'unused' }, { REDIS_URL: 'rediss://cache.invalid' });
+    expect([url, existsSync(join(parent, 'unused'))]).toEqual(['rediss://cache.invalid', false]);
+  });
+
+  test('names the cause of a failed start', async () => {
+    const [client, dir] = [newClient(), join(parent, 'invalid')];
+    writeFileSync(join(parent, 'file'), '');
+    await expect(client.use({ dir: parent })).rejects.toThrow('it contains other files');
+    await expect(client.use({ dir: join(parent, 'file') })).rejects.toThrow(/^Cannot use .*file for a dev/);
+    await expect(client.use({ dir, modulse: [] })).rejects.toThrow("Did you mean 'modules'?");
+    await expect(client.use({ dir, config: { Port: 1 } })).rejects.toThrow("Use the option 'port'");
+    await expect(client.use({ dir, config: { maxmemory: 'much' } })).rejects.toThrow('must be a memory value');
+  });
+
+  test('serves an application in Vite', async () => {
+    const app = startNode([join(import.meta.dirname, 'vite-user.mjs')]);
+    expect([await app.ended, app.err]).toEqual([0, '']);
+    expect(app.out).toMatch(/^\d+\n$/);
+    await until(() => !isAlive(Number(app.out)));
+  });
+});
