@@ -33,6 +33,11 @@ export function isModuleName(name: string): name is ModuleName {
   return Object.hasOwn(MODULES, name);
 }
 
+/** Replaces `all` by every module, and removes duplicates. */
+export function expandModules(names: readonly (ModuleName | 'all')[]): ModuleName[] {
+  return [...new Set(names.flatMap((name) => (name === 'all' ? MODULE_NAMES : [name])))];
+}
+
 /** The argument of `loadmodule` that switches a module on. */
 export function moduleFile(module: ModuleName): string {
   return `${MODULES[module].files[0]}.so`;

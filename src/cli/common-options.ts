@@ -1,5 +1,5 @@
 /** Options and limits that several subcommands share. */
-import { isModuleName, MODULE_NAMES, type ModuleName } from '../base/modules.js';
+import { expandModules, isModuleName, MODULE_NAMES, type ModuleName } from '../base/modules.js';
 import { parseSetting, type Setting } from '../tools/redis-conf.js';
 import { UserError } from '../tools/user-error.js';
 import { PROFILE_NAMES } from '../base/profiles.js';
@@ -20,14 +20,16 @@ export const DIR_OPTION = withDefault(
 
 export const MODULES_OPTION = {
   flags: '--modules <names>',
-  description: `switch on built-in modules, separated by commas: ${MODULE_NAMES.join(', ')}`,
+  description:
+    `built-in modules, separated by commas: ${MODULE_NAMES.join(', ')}, or all; ` +
+    'use all with --compat redis-8 in place of the redis:8 image',
   parse: (values: readonly string[]): ModuleName[] =>
-    [...new Set(values.flatMap((text) => text.split(',')))].map(parseModule),
+    expandModules(values.flatMap((text) => text.split(',')).map(parseModule)),
 };
 
-function parseModule(name: string): ModuleName {
-  if (isModuleName(name)) return name;
-  throw new UsageError(`--modules expects ${MODULE_NAMES.join(' or ')}, got "${name}"`);
+function parseModule(name: string): ModuleName | 'all' {
+  if (name === 'all' || isModuleName(name)) return name;
+  throw new UsageError(`--modules expects ${MODULE_NAMES.join(', ')} or all, got "${name}"`);
 }
 
 /** This option is handled in main.ts, because the terminal is created before the command line is parsed. */

@@ -4,7 +4,7 @@
  * To add an option, declare it in public.d.ts and add its row here. If it sets a directive, add that to `directivesOf`.
  */
 import { resolve } from 'node:path';
-import { MODULE_NAMES, moduleFile } from '../base/modules.js';
+import { expandModules, MODULE_NAMES, moduleFile } from '../base/modules.js';
 import { PROFILE_NAMES } from '../base/profiles.js';
 import { quote } from '../base/quoting.js';
 import { directiveText } from './input-files.js';
@@ -54,7 +54,7 @@ export const COMMON_RULES: Rules<CommonOptions> = {
   tls:       either(BOOLEAN, TLS_FILES),
   control:   BOOLEAN,
   compat:    oneOf(...PROFILE_NAMES),
-  modules:   arrayOf(oneOf(...MODULE_NAMES)),
+  modules:   either(oneOf('all'), arrayOf(oneOf(...MODULE_NAMES, 'all'))),
 };
 
 // biome-ignore format: a table
@@ -142,7 +142,7 @@ function directivesOf(options: CommonOptions): readonly Config[] {
   const primaryAuth = password ?? options.config?.requirepass;
   return [
     options.compat === undefined ? {} : { compat: options.compat },
-    { loadmodule: [...new Set(options.modules)].map(moduleFile) },
+    { loadmodule: expandModules([options.modules ?? []].flat()).map(moduleFile) },
     password === null ? {} : { requirepass: password },
     primaryAuth === undefined ? {} : { masterauth: primaryAuth },
     // The path is absolute, because a child process has another working directory.

@@ -91,14 +91,15 @@ export interface CommonOptions {
    */
   readonly control?: boolean;
   /**
-   * Switches on built-in [modules](MODULES.md): JSON, and Bloom filters with the other probabilistic types.
+   * Switches on built-in [modules](MODULES.md): JSON, and Bloom filters with the other probabilistic types. Use
+   * `'all'` with `compat: 'redis-8'` in place of the `redis:8` image.
    *
    * @default []
    * @example
    * const server = await startServer({ modules: ['bloom'] });
    * assert.equal(await server.command('BF.ADD', 'seen', 'alice'), 1);
    */
-  readonly modules?: readonly ('json' | 'bloom')[];
+  readonly modules?: 'all' | readonly ('json' | 'bloom' | 'all')[];
   /**
    * The [profile](PROFILES.md): the server whose commands, replies and file formats this one has.
    *
