@@ -108,7 +108,10 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     if (rdb !== undefined) await this.loadRdb();
     if (this.options.proxy !== true) return;
     const { addresses, password } = this;
-    this.runningProxy = new EmbeddedProxy({ addresses, password, certificates: this.nodes[0]?.certificates?.files });
+    this.runningProxy = new EmbeddedProxy(
+      { addresses, password, certificates: this.nodes[0]?.certificates?.files },
+      this.options.onLog,
+    );
     await this.runningProxy.start();
   }
 

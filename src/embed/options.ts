@@ -53,6 +53,7 @@ export const COMMON_RULES: Rules<CommonOptions> = {
   password:  TEXT,
   tls:       either(BOOLEAN, TLS_FILES),
   control:   BOOLEAN,
+  onLog:     FUNCTION,
   compat:    oneOf(...PROFILE_NAMES),
   modules:   either(oneOf('all'), arrayOf(oneOf(...MODULE_NAMES, 'all'))),
 };
@@ -122,6 +123,8 @@ export function checkStartOptions<O extends CommonOptions>(method: string, optio
   const { isolation, clock = 'real', control } = options;
   if (isolation === 'process' && (clock !== 'real' || control))
     throw invalidOption(`The option '${control ? 'control' : 'clock'}' is not supported with isolation: 'process'`);
+  if (isolation === 'process' && options.onLog !== undefined)
+    throw invalidOption("The option 'onLog' is not supported with isolation: 'process'");
   for (const [name, value] of Object.entries(options.config ?? {}))
     if (!DIRECTIVE_VALUE.accepts(value) && !arrayOf(DIRECTIVE_VALUE).accepts(value))
       throw invalidOption(

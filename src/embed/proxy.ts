@@ -30,9 +30,13 @@ export class EmbeddedProxy {
   private readonly proxy: ClusterProxy;
   private port = 0;
 
-  constructor(private readonly target: ProxyTarget) {
+  constructor(
+    private readonly target: ProxyTarget,
+    onLog?: api.CommonOptions['onLog'],
+  ) {
     const context = { realHost: new RealHost({ log() {} }, ''), clock: new VirtualClock(), reaches: () => true };
     this.host = new EmbeddedHost(context, context.realHost.files, []);
+    this.host.onLog = (level, message) => onLog?.({ level, message, port: this.port, role: 'proxy' });
     const shutDown = (): void => this.stop();
     this.proxy = new ClusterProxy(this.host, {
       settings: settingsFor(target),

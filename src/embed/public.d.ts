@@ -109,6 +109,28 @@ export interface CommonOptions {
    * assert.equal(await server.command('DELIFEQ', 'lock', 'mine'), 0);
    */
   readonly compat?: 'redis-7.0' | 'valkey-9' | 'redis-8';
+  /**
+   * Receives each message that a server, sentinel or proxy logs. Not supported with `isolation: 'process'`.
+   *
+   * @example
+   * const messages: string[] = [];
+   * const server = await startServer({ onLog: ({ message }) => messages.push(message) });
+   * await assert.rejects(server.command('JSON.GET', 'key'), /unknown command/);
+   * assert.match(messages.join(), /needs the built-in json module/);
+   */
+  readonly onLog?: (entry: LogEntry) => void;
+}
+
+/** A log message, as `onLog` receives it. */
+export interface LogEntry {
+  /** The level. Messages below `loglevel` are left out. */
+  readonly level: 'debug' | 'verbose' | 'notice' | 'warning';
+  /** The text, with control characters escaped. */
+  readonly message: string;
+  /** The client port of the server that logged the message. */
+  readonly port: number;
+  /** The role of that server at the time. */
+  readonly role: 'primary' | 'replica' | 'sentinel' | 'proxy';
 }
 
 /** The options of `startServer`, in addition to `CommonOptions`. */

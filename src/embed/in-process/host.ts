@@ -50,6 +50,7 @@ export class EmbeddedHost implements Host {
   readonly process: ProcessInfo;
   readonly log: { log(level: LogLevel, text: string): void };
   tls: Tls | null = null;
+  onLog: (level: LogLevel, message: string) => void = () => {};
   private isStopped = false;
   private isPaused = false;
   /**
@@ -69,7 +70,9 @@ export class EmbeddedHost implements Host {
     this.log = {
       log: (level, text) => {
         if (this.loglevel === 'nothing' || LEVELS.indexOf(level) < LEVELS.indexOf(this.loglevel)) return;
-        lines.push(`${level}: ${displayText(text)}`);
+        const message = displayText(text);
+        lines.push(`${level}: ${message}`);
+        this.onLog(level, message);
         if (lines.length > MIN_LOG_LINES * 2) lines.splice(0, MIN_LOG_LINES);
       },
     };

@@ -58,10 +58,11 @@ export class InProcessInstance implements Instance {
     conf: string,
     { clock, control }: InstanceOptions,
   ) {
-    const config = configOf(conf);
+    const { config, notes } = configOf(conf);
     const applyLogLevel = (): void => void (host.loglevel = config.loglevel);
     applyLogLevel();
     config.onChange(applyLogLevel);
+    for (const note of notes) host.log.log('warning', note);
     this.node = new DisturbedNode(host, config, control === null ? [] : [controlGroup(this, control)]);
     const timeUser = timeUserOf(this.node);
     clock.users.add(timeUser);
@@ -239,12 +240,12 @@ export class InProcessInstance implements Instance {
   }
 }
 
-function configOf(conf: string): Config {
+function configOf(conf: string): { config: Config; notes: readonly string[] } {
   const file = Buffer.from(conf);
   const line = parseCommandLine(
     [CONFIG_PATH],
     inMemoryEnv((path) => (path === CONFIG_PATH ? file : null)),
   );
-  if (line.ok && line.run) return line.config;
+  if (line.ok && line.run) return line;
   throw new SextetError('START_FAILED', line.ok ? line.print : displayText(line.stderr || line.log).trim());
 }

@@ -36,6 +36,13 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
   protected override startInstance(conf: string): Promise<InProcessInstance> {
     const { context, files, log } = this;
     this.currentHost = new EmbeddedHost(context, files, log);
+    this.currentHost.onLog = (level, message) =>
+      this.options.onLog?.({
+        level,
+        message,
+        port: this.port,
+        role: this.instance?.node.isReplica ? 'replica' : 'primary',
+      });
     const target = { server: this, cluster: context.cluster ?? null };
     return InProcessInstance.start(this.currentHost, conf, {
       clock: context.clock,

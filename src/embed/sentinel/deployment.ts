@@ -111,7 +111,7 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
     this.certificates = options.tls ? acquireCertificates(options.tls) : null;
     for (const { port, id } of layout.sentinels) {
       const lines = [...listenerLines(port, this.certificates?.files ?? null), ...sentinelLines(options, layout, id)];
-      this.sentinels.push(new EmbeddedSentinel(this.contextOf(port), port, lines));
+      this.sentinels.push(new EmbeddedSentinel(this.contextOf(port), port, lines, options.onLog));
     }
     for (const sentinel of this.sentinels) await sentinel.start();
     await this.settle();

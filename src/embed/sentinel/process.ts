@@ -17,7 +17,7 @@ import { DirectClient } from '../in-process/direct-client.js';
 import { EmbeddedHost, type NodeContext } from '../in-process/host.js';
 import { MemoryFiles } from '../in-process/memory-files.js';
 import { HOST } from '../ports.js';
-import type { Reply, SentinelProcess } from '../public.js';
+import type { CommonOptions, Reply, SentinelProcess } from '../public.js';
 import { isPortInUse } from '../server.js';
 
 const CONFIG_PATH = '/sentinel.conf';
@@ -48,6 +48,7 @@ export class EmbeddedSentinel implements SentinelProcess {
     private readonly context: NodeContext,
     readonly port: number,
     lines: readonly string[],
+    private readonly onLog: CommonOptions['onLog'],
   ) {
     this.files.write(CONFIG_PATH, Buffer.from(`${lines.join('\n')}\n`));
   }
@@ -82,6 +83,7 @@ export class EmbeddedSentinel implements SentinelProcess {
     );
     if (!line.ok || !line.run) throw startFailed(line.ok ? line.print : line.stderr || line.log);
     const host = new EmbeddedHost(this.context, this.files, this.log);
+    host.onLog = (level, message) => this.onLog?.({ level, message, port: this.port, role: 'sentinel' });
     const applyLogLevel = (): void => void (host.loglevel = line.config.loglevel);
     applyLogLevel();
     line.config.onChange(applyLogLevel);
