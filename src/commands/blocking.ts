@@ -27,6 +27,8 @@ export interface Wait {
   readonly timeoutMs: number;
   /** The keys that the client is blocked on, or null if it waits for something else. */
   readonly keys: KeyWait | null;
+  /** True if the wait does not depend on the dataset, so that it continues when the node becomes a replica. */
+  readonly survivesRoleChange?: boolean;
   /** Writes the reply after a timeout or CLIENT UNBLOCK. */
   timedOut(reply: ReplyWriter): void;
 }

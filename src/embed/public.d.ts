@@ -477,7 +477,7 @@ export interface ClusterNode extends Server {
  * The options of `startSentinel`. `config`, `data` and `rdb` apply to the servers. `clock`, `password` and `tls` apply
  * to the sentinels too.
  */
-export interface SentinelOptions extends Omit<CommonOptions, 'isolation' | 'control'> {
+export interface SentinelOptions extends Omit<CommonOptions, 'isolation'> {
   /**
    * The name under which the sentinels monitor the primary.
    *
@@ -552,6 +552,13 @@ export interface SentinelDeployment {
   cut(from: SentinelMember, to: SentinelMember): void;
   /** Removes all partitions and cuts. */
   heal(): void;
+  /** Saves the state of every server like `Server.snapshot()`. All servers must be running. */
+  snapshot(): Promise<Snapshot>;
+  /**
+   * Heals the network, starts or resumes all members, and returns to a snapshot like `Server.restore()`. It undoes
+   * neither a failover nor SENTINEL SET: the current primary gets the keys.
+   */
+  restore(snapshot?: Snapshot): Promise<void>;
   /** Stops all servers and sentinels. */
   close(): Promise<void>;
   /** Calls `close()` at the end of an `await using` scope. */

@@ -1,8 +1,9 @@
 import { readFileSync } from 'node:fs';
 import type { Redis } from 'ioredis';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { ACTIONS } from '../../src/embed/control/actions.js';
 import { usageOf } from '../../src/embed/control/commands.js';
+import { startSentinel } from '../../src/embed/start.js';
 import { ioredis, startTestCluster, startTestServer } from './scenarios/helpers.js';
 
 const sextetOn = (client: Redis) => (line: string) => client.call('SEXTET', ...line.split(' '));
@@ -80,6 +81,19 @@ test('a client controls a cluster through any node', async () => {
   expect(await ownerAfter(`REMOVENODE ${added}`, `CUT ${replica} ${primary}`)).not.toBe(added);
   expect(await ownerAfter('RESTORE')).toBe(primary);
   await expect(sextet('KILL 1')).rejects.toThrow("Unknown node '1'");
+});
+
+test('a client controls a Sentinel group, and RESTORE gives the keys to the promoted replica', async () => {
+  const group = await startSentinel({ control: true, downAfterMs: 1000, data: { seeded: 1 } });
+  onTestFinished(() => group.close());
+  const { primary: former, replicas, sentinels } = group;
+  const sextet = (line: string) => replicas[0]!.command('SEXTET', ...line.split(' '));
+  await group.fill({ seeded: 2, added: 1 });
+  for (const line of [`PARTITION ${sentinels[0]!.port}`, 'HEAL', `KILL ${former.port}`, 'SETTLE', 'RESTORE'])
+    expect(await sextet(line)).toBe('OK');
+  expect(group.primary).not.toBe(former);
+  for (const server of group.servers) expect(await server.command('MGET', 'seeded', 'added')).toEqual(['1', null]);
+  await expect(sextet('ADDNODE')).rejects.toThrow('needs a cluster');
 });
 
 test('docs/IN-TESTS.md lists every subcommand', () => {

@@ -76,7 +76,7 @@ test('without a majority there is no failover, and the timeout error explains wh
   expect(deployment.primary).not.toBe(primary);
 });
 
-test.each([{ sentinels: 0 }, { name: 'a,b' }, { isolation: 'process' }, { control: true }, { port: 1 }])(
+test.each([{ sentinels: 0 }, { name: 'a,b' }, { isolation: 'process' }, { port: 1 }])(
   'the options %j are rejected',
   async (options) => {
     await expect(startSentinel(options as SentinelOptions)).rejects.toMatchObject({ code: 'INVALID_OPTION' });

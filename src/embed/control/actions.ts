@@ -7,13 +7,22 @@
  */
 import { formatAddress } from '../../client/address.js';
 import { SextetError } from '../error.js';
-import type { Cluster, ClusterNode, Disturbance, Server } from '../public.js';
+import type { Cluster, ClusterNode, Disturbance, SentinelDeployment, SentinelMember, Server } from '../public.js';
 import type { EmbeddedServer } from '../in-process/server.js';
 
 export interface ControlTarget {
   /** The server that received the command. */
   readonly server: Server;
-  readonly cluster: Cluster | null;
+  /** The cluster or Sentinel group that the server belongs to. */
+  readonly group: Cluster | SentinelDeployment | null;
+}
+
+/** What a cluster and a Sentinel group have in common. Each rejects a member of another group. */
+interface Network {
+  settle(): Promise<void>;
+  partition(...groups: readonly (readonly SentinelMember[])[]): void;
+  cut(from: SentinelMember, to: SentinelMember): void;
+  heal(): void;
 }
 
 /** `undefined` stands for OK. */
@@ -29,13 +38,25 @@ class Arguments {
     private readonly target: ControlTarget,
   ) {}
 
-  get all(): Server | Cluster {
-    return this.target.cluster ?? this.target.server;
+  get all(): Server | Cluster | SentinelDeployment {
+    return this.target.group ?? this.target.server;
+  }
+
+  get network(): Network {
+    if (this.target.group !== null) return this.target.group;
+    throw new SextetError('UNSUPPORTED', 'This subcommand needs a cluster or a Sentinel group');
   }
 
   get cluster(): Cluster {
-    if (this.target.cluster === null) throw new SextetError('UNSUPPORTED', 'This subcommand needs a cluster');
-    return this.target.cluster;
+    const { all } = this;
+    if ('nodes' in all) return all;
+    throw new SextetError('UNSUPPORTED', 'This subcommand needs a cluster');
+  }
+
+  private get servers(): readonly Server[] {
+    const { all } = this;
+    if ('nodes' in all) return all.nodes;
+    return 'sentinels' in all ? all.servers : [all];
   }
 
   get isAtEnd(): boolean {
@@ -65,26 +86,35 @@ class Arguments {
     return isNext;
   }
 
-  node(name = this.text()): ClusterNode {
-    const node = this.cluster.nodes.find((each) => [formatAddress(each), String(each.port), each.id].includes(name));
-    if (node === undefined) throw new SextetError('INVALID_ARGUMENT', `Unknown node '${name}'`);
-    return node;
+  node(): ClusterNode {
+    return named(this.cluster.nodes, this.text());
   }
 
-  /** Reads `[NODE node]`. */
-  chosen<Default>(otherwise: Default): Server | Default {
-    return this.accepts('NODE') ? this.node() : otherwise;
+  /** Reads the name of any server. */
+  member(): Server {
+    return named(this.servers, this.text());
+  }
+
+  /** Reads the name of any server or sentinel. */
+  peer(name = this.text()): SentinelMember {
+    const { all } = this;
+    return named([...this.servers, ...('sentinels' in all ? all.sentinels : [])], name);
+  }
+
+  /** Reads `[NODE node]`. The default is every running server. */
+  chosen(): readonly Server[] {
+    return this.accepts('NODE') ? [this.member()] : this.servers.filter(({ isRunning }) => isRunning);
   }
 
   /** Reads `[node] [FOR milliseconds]`, which must be the last arguments. */
   outage(): { server: Server; forMs: number | null } {
-    const server = this.words.length % 2 === 1 ? this.node() : this.target.server;
+    const server = this.words.length % 2 === 1 ? this.member() : this.target.server;
     return this.last({ server, forMs: this.accepts('FOR') ? this.integer() : null });
   }
 
   /** Reads `[node]`, which must be the last argument. */
   server(): Server {
-    return this.last(this.isAtEnd ? this.target.server : this.node());
+    return this.last(this.isAtEnd ? this.target.server : this.member());
   }
 
   last<T>(value: T): T {
@@ -101,16 +131,16 @@ export const ACTIONS: readonly (readonly [name: string, arity: number, syntax: s
   ['kill',         -2, 'node? FOR=milliseconds:integer?', 'Simulates a crash. With FOR, the server restarts after that real time.', kill],
   ['restart',      -2, 'node?',                'Restarts a server, which keeps its data if it is running.', (a) => a.server().restart()],
   ['pause',        -2, 'node? FOR=milliseconds:integer?', 'Freezes a server. With FOR, it resumes after that real time.', pause],
-  ['resume',       3,  'node',                 'Resumes a paused node.', (a) => a.node().resume()],
-  ['drop',         -2, 'NODE=node?',           'Closes the connections of all other clients.', (a) => a.last(a.chosen(a.all)).dropConnections()],
+  ['resume',       3,  'node',                 'Resumes a paused node.', (a) => a.member().resume()],
+  ['drop',         -2, 'NODE=node?',           'Closes the connections of all other clients.', drop],
   ['disturb',      -3, 'command NODE=node? ERROR=message? DELAY=milliseconds:integer? TIMES=count:integer? KEY=pattern:pattern?', 'Makes the next calls of a command fail or reply late.', disturb],
-  ['settle',       2,  '',                     'Advances the clock until the cluster has settled.', (a) => a.cluster.settle()],
+  ['settle',       2,  '',                     'Advances the clock until the cluster or Sentinel group has settled.', (a) => a.network.settle()],
   ['primary',      3,  'keyname',              "Returns the address of a key's primary.", (a) => formatAddress(a.cluster.primaryOf(a.bytes()))],
   ['replicas',     3,  'node',                 "Returns the addresses of a primary's replicas.", (a) => a.cluster.replicasOf(a.node()).map(formatAddress)],
   ['failover',     3,  'node',                 'Promotes a replica and waits for the cluster to settle.', (a) => a.cluster.failover(a.node())],
   ['partition',    -3, 'group*',               'Partitions the network. A group is a comma-separated list of nodes.', partition],
-  ['cut',          4,  'from to',              'Blocks the connections that one node opens to another.', (a) => a.cluster.cut(a.node(), a.node())],
-  ['heal',         2,  '',                     'Removes all partitions and cuts.', (a) => a.cluster.heal()],
+  ['cut',          4,  'from to',              'Blocks the connections that one node opens to another.', (a) => a.network.cut(a.peer(), a.peer())],
+  ['heal',         2,  '',                     'Removes all partitions and cuts.', (a) => a.network.heal()],
   ['moveslot',     4,  'keyname node',         "Migrates a key's slot to another primary.", (a) => a.cluster.moveSlot(a.bytes(), a.node())],
   ['halfmoveslot', 4,  'keyname node',         "Starts migrating a key's slot, which causes ASK redirections.", (a) => a.cluster.halfMoveSlot(a.bytes(), a.node())],
   ['addnode',      -2, 'REPLICAOF=node?',      'Adds a node and returns its address.', addNode],
@@ -146,30 +176,43 @@ function endOutageAfter(target: Server, ms: number): void {
   server.endOutageAfter(ms, ({ message }) => void server.log.push(`warning: Cannot restart after KILL: ${message}`));
 }
 
+/** A paused server would not answer until it resumes, so it keeps its clients. */
+async function drop(args: Arguments): Promise<number> {
+  const servers = args.last(args.chosen()).filter((server) => !server.isRunning || (server as EmbeddedServer).isActive);
+  const counts = await Promise.all(servers.map((server) => server.dropConnections()));
+  return counts.reduce((sum, count) => sum + count, 0);
+}
+
 function disturb(args: Arguments): void {
   const command = args.text();
-  let target = args.all;
+  let servers = args.chosen();
   const disturbance: { -readonly [Name in keyof Disturbance]: Disturbance[Name] } = {};
   while (!args.isAtEnd) {
-    if (args.accepts('NODE')) target = args.node();
+    if (args.accepts('NODE')) servers = [args.member()];
     else if (args.accepts('ERROR')) disturbance.error = args.text();
     else if (args.accepts('DELAY')) disturbance.delayMs = args.integer();
     else if (args.accepts('TIMES')) disturbance.times = args.integer();
     else if (args.accepts('KEY')) disturbance.key = args.text();
     else throw syntaxError();
   }
-  target.disturb(command, disturbance);
+  for (const server of servers) server.disturb(command, disturbance);
 }
 
 function partition(args: Arguments): void {
   const groups: string[][] = [];
   while (!args.isAtEnd) groups.push(args.text().split(','));
-  args.cluster.partition(...groups.map((names) => names.map((name) => args.node(name))));
+  args.network.partition(...groups.map((names) => names.map((name) => args.peer(name))));
 }
 
 async function addNode(args: Arguments): Promise<string> {
   const options = args.last(args.accepts('REPLICAOF') ? { replicaOf: args.node() } : {});
   return formatAddress(await args.cluster.addNode(options));
+}
+
+function named<Member extends SentinelMember & { id?: string }>(members: readonly Member[], name: string): Member {
+  const member = members.find((each) => [formatAddress(each), String(each.port), each.id].includes(name));
+  if (member === undefined) throw new SextetError('INVALID_ARGUMENT', `Unknown node '${name}'`);
+  return member;
 }
 
 function syntaxError(): SextetError {

@@ -24,6 +24,8 @@ interface Fault extends Disturbance {
 }
 
 export class DisturbedNode extends Node {
+  /** The clients that wait for the reply to a SEXTET command. */
+  readonly controllers = new Set<Client>();
   /** The newest fault comes first, and takes precedence. */
   private faults: Fault[] = [];
   private readonly keyPositions = new KeyPositions();
@@ -35,6 +37,11 @@ export class DisturbedNode extends Node {
   /** Accepts a connection to which no fault applies. */
   acceptUndisturbed(link: Connection): Client | null {
     return super.accept(link);
+  }
+
+  /** A sentinel kills the clients of a server that it reconfigures, but SEXTET SETTLE must still get its reply. */
+  override drop(client: Client): void {
+    if (!this.controllers.has(client)) super.drop(client);
   }
 
   disturb(name: string, disturbance: Disturbance): void {

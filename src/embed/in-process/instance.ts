@@ -44,7 +44,6 @@ export class InProcessInstance implements Instance {
   isPaused = false;
   loaded: Promise<void> = Promise.resolve();
   onStop: () => void = () => {};
-  readonly controllers = new Set<Client>();
   private rejectLoad: (reason: Error) => void = () => {};
   private readonly listeners: Listener[] = [];
   private readonly sockets = new Set<Socket>();
@@ -180,6 +179,10 @@ export class InProcessInstance implements Instance {
     const socket = new MemorySocket(this.node, (run) => this.host.whenActive(run));
     this.memorySockets.add(socket);
     return socket.once('close', () => this.memorySockets.delete(socket));
+  }
+
+  get controllers(): Set<Client> {
+    return this.node.controllers;
   }
 
   get scripts(): readonly Buffer[] {

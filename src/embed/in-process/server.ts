@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import { byteString } from '../../base/text.js';
 import { runControlCommand } from '../control/actions.js';
 import { filesForMemory } from '../input-files.js';
-import type { Cluster, ServerOptions } from '../public.js';
+import type { Cluster, SentinelDeployment, ServerOptions } from '../public.js';
 import { TestServer } from '../server.js';
 import { EmbeddedHost, type NodeContext } from './host.js';
 import { InProcessInstance } from './instance.js';
@@ -13,6 +13,8 @@ import type { VirtualClock } from './virtual-clock.js';
 export interface ServerContext extends NodeContext {
   /** The cluster that the server is a node of. */
   readonly cluster?: Cluster;
+  /** The Sentinel group that the server belongs to. */
+  readonly deployment?: SentinelDeployment;
   /** True if the server opens no port, so that clients reach it only through `connectInMemory`. */
   readonly isOffline?: boolean;
 }
@@ -43,7 +45,7 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
         port: this.port,
         role: this.instance?.node.isReplica ? 'replica' : 'primary',
       });
-    const target = { server: this, cluster: context.cluster ?? null };
+    const target = { server: this, group: context.cluster ?? context.deployment ?? null };
     return InProcessInstance.start(this.currentHost, conf, {
       clock: context.clock,
       isOffline: context.isOffline === true,

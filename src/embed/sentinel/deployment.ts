@@ -10,16 +10,17 @@ import { within } from '../../tools/wait.js';
 import { apiCall } from '../calls.js';
 import { acquireCertificates, type Certificates } from '../certificates.js';
 import { SextetError } from '../error.js';
-import type { NodeContext } from '../in-process/host.js';
-import { EmbeddedServer } from '../in-process/server.js';
+import { EmbeddedServer, type ServerContext } from '../in-process/server.js';
 import { VirtualClock } from '../in-process/virtual-clock.js';
 import { commonOptionsOf, listenerLines, WAIT_RULES } from '../options.js';
 import { freePorts, HOST } from '../ports.js';
 import type * as api from '../public.js';
-import { isPortInUse } from '../server.js';
+import { type AdvancedTime, isPortInUse } from '../server.js';
+import { Snapshots } from '../snapshots.js';
 import { checkArgument, checkOptions, DURATION, FUNCTION, rule } from '../validate.js';
 import { DEFAULTS, sentinelLines } from './options.js';
 import { EmbeddedSentinel } from './process.js';
+import { captureGroup, type GroupSnapshot, restoreGroup } from './snapshot.js';
 
 /** The largest step of the clock. It equals a sentinel's longest tick, so no reply seems late. */
 const STEP_MS = 100;
@@ -67,6 +68,7 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
   /** The partition of each port. A port that is not listed is in partition 0. */
   private readonly groups = new Map<number, number>();
   private readonly cuts = new Set<string>();
+  private readonly snapshots = new Snapshots<GroupSnapshot & AdvancedTime>();
 
   constructor(
     private readonly realHost: RealHost,
@@ -118,8 +120,8 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
     this.clock.advancedMs = 0;
   }
 
-  private contextOf(from: number): NodeContext {
-    return { realHost: this.realHost, clock: this.clock, reaches: (to) => this.reaches(from, to) };
+  private contextOf(from: number): ServerContext {
+    return { deployment: this, realHost: this.realHost, clock: this.clock, reaches: (to) => this.reaches(from, to) };
   }
 
   async close(): Promise<void> {
@@ -167,13 +169,40 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
 
   fill(data: api.Data): Promise<void> {
     return apiCall(async () => {
-      const { primary } = this;
-      await primary.fill(data);
-      const count = this.replicas.filter((replica) => replica.isActive && replica.isLinked).length;
-      // WAIT covers the writes up to the connection's previous command. Its own timeout would be on the virtual clock.
-      await primary.withAdminConnection(async (runner) => {
-        for (const args of [['PING'], ['WAIT', count, 0]]) await within(REPLICA_TIMEOUT_MS, runner.execute(args));
-      });
+      await this.primary.fill(data);
+      await this.untilReplicated();
+    });
+  }
+
+  private async untilReplicated(): Promise<void> {
+    const count = this.replicas.filter((replica) => replica.isActive && replica.isLinked).length;
+    // WAIT covers the writes up to the connection's previous command. Its own timeout would be on the virtual clock.
+    await this.primary.withAdminConnection(async (runner) => {
+      for (const args of [['PING'], ['WAIT', count, 0]]) await within(REPLICA_TIMEOUT_MS, runner.execute(args));
+    });
+  }
+
+  // ── snapshots ─────────────────────────────────────────────────────────────
+
+  snapshot(): Promise<api.Snapshot> {
+    return apiCall(async () => {
+      await this.settle();
+      const saved = await captureGroup(this.servers, this.primary);
+      return this.snapshots.add({ ...saved, advancedMs: this.clock.advancedMs }, saved.primaryState.keys.length);
+    });
+  }
+
+  restore(snapshot?: api.Snapshot): Promise<void> {
+    return apiCall(async () => {
+      const saved = this.snapshots.stateOf(snapshot);
+      this.heal();
+      await Promise.all(this.servers.map((server) => server.revive()));
+      for (const sentinel of this.sentinels) sentinel.resume();
+      await Promise.all(this.sentinels.map((sentinel) => sentinel.start()));
+      await this.settle();
+      this.clock.advancedMs = saved.advancedMs;
+      await restoreGroup(saved, this.primary);
+      await this.untilReplicated();
     });
   }
 

@@ -27,11 +27,7 @@ const RULES: Rules<SentinelOptions & CommonOptions> = {
 
 export function checkSentinelOptions(options: SentinelOptions & CommonOptions): void {
   checkStartOptions('startSentinel', options, RULES);
-  const { isolation, control } = options;
-  if (isolation === 'process' || control)
-    throw invalidOption(
-      `startSentinel() does not support ${control ? "the option 'control'" : "isolation: 'process'"}`,
-    );
+  if (options.isolation === 'process') throw invalidOption("startSentinel() does not support isolation: 'process'");
 }
 
 export interface Layout {

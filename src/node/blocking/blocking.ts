@@ -284,6 +284,7 @@ export class Blocking {
     const redirector = this.node.profile.redirectsBlockedClients ? this.node.redirector : null;
     this.redirect(redirector);
     for (const [client, { request, wait }] of [...this.waiters]) {
+      if (wait.survivesRoleChange) continue;
       const isReader = client.readOnly && (this.node.table.flags[request.command]! & FLAG.WRITE) === 0;
       if (redirector !== null && wait.keys !== null && isReader) continue;
       const redirect = wait.keys === null ? null : redirectOf(this.node, client);
