@@ -1,11 +1,58 @@
-/** The environment variables that tell tests and child processes where a server or cluster listens. */
-import type { Cluster, Server } from './public.js';
+/** The environment variables that tell tests and child processes where a server, cluster or Sentinel group listens. */
+import { type Address, formatAddress } from '../client/address.js';
+import type { Cluster, SentinelDeployment, Server } from './public.js';
 
-export function environmentOf(target: Server | Cluster): Record<string, string> {
-  const { url, host, port, password } = 'nodes' in target ? target.nodes[0]! : target;
-  const variables: Record<string, string> = { REDIS_URL: url, REDIS_HOST: host, REDIS_PORT: String(port) };
-  if (password !== undefined) variables.REDIS_PASSWORD = password;
-  if ('proxy' in target && target.proxy !== undefined) variables.REDIS_PROXY_URL = target.proxy.url;
-  if ('nodes' in target) variables.REDIS_CLUSTER_NODES = target.nodes.map((node) => `${host}:${node.port}`).join(',');
+export type Deployment = Server | Cluster | SentinelDeployment;
+
+export const VARIABLES = [
+  'REDIS_URL',
+  'REDIS_HOST',
+  'REDIS_PORT',
+  'REDIS_PASSWORD',
+  'REDIS_CLUSTER_URL',
+  'REDIS_CLUSTER_NODES',
+  'REDIS_PROXY_URL',
+  'REDIS_SENTINEL_NODES',
+  'REDIS_SENTINEL_NAME',
+  'REDIS_SENTINEL_PRIMARY_URL',
+] as const;
+
+type Variables = Partial<Record<(typeof VARIABLES)[number], string>>;
+
+export function environmentOf(target: Deployment): Variables {
+  const server = firstServerOf(target);
+  const variables = addressVariables(server);
+  if (server.password !== undefined) variables.REDIS_PASSWORD = server.password;
+  if ('nodes' in target) {
+    variables.REDIS_CLUSTER_URL = server.url;
+    variables.REDIS_CLUSTER_NODES = listOf(target.addresses);
+    if (target.proxy !== undefined) variables.REDIS_PROXY_URL = target.proxy.url;
+  }
+  if ('sentinels' in target) {
+    variables.REDIS_SENTINEL_NODES = listOf(target.addresses);
+    variables.REDIS_SENTINEL_NAME = target.name;
+    variables.REDIS_SENTINEL_PRIMARY_URL = server.url;
+  }
   return variables;
+}
+
+export function addressVariables({ url, host, port }: Address & { readonly url: string }): Variables {
+  return { REDIS_URL: url, REDIS_HOST: host, REDIS_PORT: String(port) };
+}
+
+/** The URL by which the `sextet` command names a deployment. That of a Sentinel group stays valid after a failover. */
+export function urlOf(target: Deployment): string {
+  if (!('sentinels' in target)) return firstServerOf(target).url;
+  const password = encodeURIComponent(target.password ?? '');
+  const [login, query] = password === '' ? ['', ''] : [`default:${password}@`, `?sentinel-password=${password}`];
+  return `${target.tls ? 'rediss' : 'redis'}+sentinel://${login}${listOf(target.addresses)}/${target.name}${query}`;
+}
+
+function firstServerOf(target: Deployment): Server {
+  if ('nodes' in target) return target.nodes[0]!;
+  return 'sentinels' in target ? target.primary : target;
+}
+
+function listOf(addresses: readonly Address[]): string {
+  return addresses.map(formatAddress).join(',');
 }

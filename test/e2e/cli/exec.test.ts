@@ -1,4 +1,8 @@
-import { expect, test } from 'vitest';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Redis } from 'ioredis';
+import { expect, onTestFinished, test } from 'vitest';
 import { CLI_PATH, ENVIRONMENT, isWindows, RunningProcess } from './cli-runner.js';
 
 function exec(...args: string[]): RunningProcess {
@@ -23,6 +27,71 @@ test('exec gives the command a cluster with a password, TLS and a manual clock, 
     );
   const running = exec(...options, '--', process.execPath, '-e', script, CLI_PATH);
   expect({ code: await running.ended, out: running.out }).toEqual({ code: 7, out: 'OK\nOK\n600\nhz\n20\n1\n\n2\n' });
+});
+
+/** Runs a command that prints its environment and waits. `finish` ends it and returns stderr. */
+async function execWaiting(...options: string[]) {
+  const script = 'console.log(JSON.stringify(process.env), "ready"); process.stdin.resume()';
+  const running = exec(...options, '--', process.execPath, '-e', script);
+  const finish = async (): Promise<string> => {
+    running.child.stdin!.end();
+    await running.ended;
+    return running.err;
+  };
+  onTestFinished(async () => void (await finish()));
+  await running.waitForOutput('} ready');
+  return { env: JSON.parse(running.out.replace(/ ready\s*$/, '')), finish };
+}
+
+async function call(target, line: string) {
+  const client = new Redis(target);
+  const [name, ...args] = line.split(' ');
+  const reply = await client.call(name, ...args).catch(({ message }) => message);
+  client.disconnect();
+  return reply;
+}
+
+test('exec starts a server, a cluster and a Sentinel group, shows each hint once and writes the log file', {
+  timeout: 60_000,
+}, async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'sextet-log-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const [logFile, password] = [join(dir, 'all é.log'), 'a @b'];
+  const options = '--sentinel --cluster --standalone --primaries 1 --replicas 1 --config bf-error-rate=0.1'.split(' ');
+  const { env, finish } = await execWaiting(...options, '--password', password, '--config', `logfile=${logFile}`);
+  const sentinels = env.REDIS_SENTINEL_NODES.split(',').map((node) => ({
+    host: '127.0.0.1',
+    port: node.split(':')[1],
+  }));
+  const group = { sentinels, name: env.REDIS_SENTINEL_NAME, password, sentinelPassword: password };
+  for (const target of [env.REDIS_URL, env.REDIS_CLUSTER_URL, group]) {
+    expect([await call(target, 'INCR n'), await call(target, 'SEXTET ADVANCE 1')]).toEqual([1, 'OK']);
+    for (const line of ['HEXPIRE k', 'JSON.SET k']) expect(await call(target, line)).toContain('unknown command');
+  }
+  expect(await call(env.REDIS_SENTINEL_PRIMARY_URL, 'INCR n')).toBe(2);
+  expect(env.SEXTET_EXEC_URLS.split(' ')).toEqual([
+    env.REDIS_URL,
+    env.REDIS_CLUSTER_URL,
+    `redis+sentinel://default:a%20%40b@${env.REDIS_SENTINEL_NODES}/mymaster?sentinel-password=a%20%40b`,
+  ]);
+  expect((await finish()).trim().split('\n')).toEqual([
+    expect.stringMatching(/^sextet: The directive 'bf-error-rate' .* --compat redis-8/),
+    expect.stringMatching(/^sextet: The command 'hexpire' .* --compat valkey-9 or --compat redis-8\.$/),
+    expect.stringMatching(/^sextet: The command 'json.set' .* --modules json or --modules all\.$/i),
+  ]);
+  const log = readFileSync(logFile, 'utf8');
+  expect(log).toContain(` # [${env.REDIS_PORT}] The command 'hexpire'`);
+  for (const role of 'SX') expect(log).toMatch(new RegExp(`^\\d+:${role} `, 'm'));
+});
+
+test('with --proxy alone, REDIS_URL is the proxy', { timeout: 60_000 }, async () => {
+  const { env, finish } = await execWaiting('--proxy', '--primaries', '2', '--modules', 'all');
+  expect(env.REDIS_URL).toBe(env.REDIS_PROXY_URL);
+  const replies = [];
+  for (const line of ['MSET a 1 b 2', 'JSON.SET j $ 1', 'BF.ADD f x', 'SEXTET RESTORE', 'DBSIZE'])
+    replies.push(await call(env.REDIS_URL, line));
+  expect(replies).toEqual(['OK', 'OK', 1, 'OK', 0]);
+  expect(await finish()).toBe('');
 });
 
 test.skipIf(isWindows)('exec forwards SIGTERM, and reports a signal as a shell does', async () => {

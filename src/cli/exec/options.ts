@@ -1,0 +1,31 @@
+/** The options of `sextet exec`. */
+import { COMPAT_OPTION, CONFIG_OPTION, MAX_NODES, MODULES_OPTION, PORT_RANGE } from '../common-options.js';
+import { choiceOption, flagOption, integerOption, type ParsedOptions, stringOption } from '../subcommand.js';
+
+export const EXEC_OPTIONS = {
+  standalone: flagOption('--standalone', 'start one server; the default without the next three options'),
+  cluster: flagOption('--cluster', 'start a cluster'),
+  proxy: flagOption('--proxy', 'start a cluster with a proxy, for clients without cluster support'),
+  sentinel: flagOption('--sentinel', 'start a primary, its replicas and three sentinels'),
+  primaries: integerOption('--primaries <n>', 'primaries in the cluster', { min: 1, max: MAX_NODES, defaultText: '3' }),
+  replicas: integerOption('--replicas <n>', 'replicas per primary', {
+    min: 0,
+    max: 100,
+    defaultText: '0 in a cluster, 2 with sentinels',
+  }),
+  port: integerOption('--port <port>', 'port of the standalone server, or else of the first cluster node', {
+    ...PORT_RANGE,
+    defaultText: 'a free port',
+  }),
+  password: stringOption('--password <password>', 'require this password'),
+  tls: flagOption('--tls', 'accept only TLS connections, with a generated certificate'),
+  clock: choiceOption('--clock <clock>', 'with manual, only SEXTET ADVANCE moves the time', ['real', 'manual'], {
+    defaultText: 'real',
+  }),
+  compat: COMPAT_OPTION,
+  modules: MODULES_OPTION,
+  rdb: stringOption('--rdb <file>', 'load the keys of this RDB file; the file is not changed'),
+  settings: CONFIG_OPTION,
+};
+
+export type ExecOptions = ParsedOptions<typeof EXEC_OPTIONS>;
