@@ -8,9 +8,10 @@ import type { ClusterDirectory } from '../tools/cluster-directory.js';
 import { UserError } from '../tools/user-error.js';
 import { atMostOneAddress, localTarget, TARGET_OPTIONS, targetOf } from './admin/target.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
-import { type Status, statusJson, statusOf, statusText } from './cluster/status-report.js';
+import { type Status, statusJson, statusOf, statusText, withProxy } from './cluster/status-report.js';
 import { watch } from './cluster/watch.js';
 import { NO_COLOR_OPTION } from './common-options.js';
+import { localProxyOf } from './proxy/local.js';
 import { withSentinelStatus } from './sentinel/status.js';
 import { flagOption, type ParsedOptions, type Subcommand } from './subcommand.js';
 import type { Terminal } from './terminal.js';
@@ -64,8 +65,9 @@ function exitCodeOf({ state }: Status): number {
   return state === 'ok' ? 0 : 1;
 }
 
-function readStatus(target: Target, root: string): Promise<Status> {
-  return withSentinelStatus(target, (servers) => readServers(servers, root));
+async function readStatus(target: Target, root: string): Promise<Status> {
+  const status = await withSentinelStatus(target, (servers) => readServers(servers, root));
+  return 'dir' in target ? withProxy(status, await localProxyOf(target.dir)) : status;
 }
 
 async function readServers(target: Target, root: string): Promise<Status> {

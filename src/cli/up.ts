@@ -19,7 +19,7 @@ import type { DirectoryClaim } from '../tools/running/directory-claim.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';
 import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';
-import { counted } from '../tools/user-error.js';
+import { counted, UserError } from '../tools/user-error.js';
 import {
   COMPAT_OPTION,
   CONFIG_OPTION,
@@ -39,11 +39,12 @@ import {
 } from './subcommand.js';
 import { EXPOSURE_OPTIONS, warnIfUnprotected } from './cluster/exposure-options.js';
 import { ForegroundSupervisor } from './cluster/foreground.js';
+import { unmetOptions } from './cluster/running-options.js';
 import { catchStopSignals, onParentExit } from './cluster/stop-request.js';
 import { connectionExamples } from './cluster/connection-examples.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { clusterTable } from './cluster/cluster-table.js';
-import { PROXY_OPTIONS, startLocalProxy, stopLocalProxy, wantsProxy } from './proxy/local.js';
+import { applyProxyOptions, PROXY_OPTIONS, stopLocalProxy, wantsProxy } from './proxy/local.js';
 import { printLocalStatus } from './status.js';
 import type { Terminal } from './terminal.js';
 
@@ -88,7 +89,7 @@ const OPTIONS = {
   noColor: NO_COLOR_OPTION,
 };
 
-type UpOptions = ParsedOptions<typeof OPTIONS>;
+export type UpOptions = ParsedOptions<typeof OPTIONS>;
 
 export const upCommand: Subcommand<typeof OPTIONS> = {
   name: 'up',
@@ -113,6 +114,7 @@ async function runUp(options: UpOptions, terminal: Terminal, root: string): Prom
   if (mode !== null && options.nodes !== null)
     throw new UsageError(`--nodes does not apply to ${mode}; use --replicas to add replicas`);
   if (mode !== null && wantsProxy(options)) throw new UsageError(`--proxy does not apply to ${mode}`);
+  if (options.noProxy && wantsProxy(options)) throw new UsageError('use only one of --proxy and --no-proxy');
   if (mode !== null && (options.publicHost !== null || options.announce.length > 0))
     throw new UsageError('--public-host and --announce apply only to a cluster');
   const clusterDir = new ClusterDirectory(options.dir);
@@ -158,7 +160,8 @@ async function start(
     throw error;
   }
   printCluster(cluster, performance.now() - startedAt, terminal, currentShell(root).cwd);
-  await startLocalProxy(clusterDir, options, terminal, root).catch(async (error) => {
+  await stopLocalProxy(clusterDir); // a proxy that has outlived the nodes has their former ports and password
+  await applyProxyOptions(clusterDir, options, terminal, root).catch(async (error) => {
     await cluster.stop();
     throw error;
   });
@@ -219,18 +222,30 @@ async function reportAlreadyRunning(
 ): Promise<number> {
   const clusterDir = new ClusterDirectory(options.dir);
   const down = formatCommand(currentShell(root), 'down', clusterDir.path);
-  await startLocalProxy(clusterDir, { ...options, detach: true }, terminal, root);
-  const printStatus = () => printLocalStatus(clusterDir, terminal, root);
-  if (broughtBack.length > 0) {
+  if (broughtBack.length > 0)
     terminal.printError(`Restarted ${broughtBack.join(', ')}. Run "${down}" to stop the cluster.`);
-    return printStatus();
-  }
+  requireOptionsInEffect(options, clusterDir, down);
+  await applyProxyOptions(clusterDir, { ...options, detach: true }, terminal, root);
+  const printStatus = () => printLocalStatus(clusterDir, terminal, root);
+  if (broughtBack.length > 0) return printStatus();
   const foreground = ownerPid === null ? '' : ` (in the foreground, pid ${ownerPid})`;
   terminal.printError(
     `A cluster is already running in ${clusterDir.displayPath}${foreground}. Run "${down}" to stop it.`,
   );
   const code = await printStatus();
   return options.detach ? code : 1; // with --detach, an already running cluster is not an error
+}
+
+function requireOptionsInEffect(options: UpOptions, clusterDir: ClusterDirectory, downCommand: string): void {
+  const unmet = unmetOptions(options, clusterDir);
+  if (unmet.length === 0) return;
+  const flags = unmet.map(({ name }) => OPTIONS[name].flags.split(' ')[0]).join(', ');
+  const advice = unmet.every(({ change }) => change === 'restart')
+    ? `Run "${downCommand}", which keeps the data, and then this command again.`
+    : 'A directory keeps its mode and its nodes. Use add-node or remove-node, or another --dir.';
+  throw new UserError(
+    `Cannot apply ${flags}: the nodes in ${clusterDir.displayPath} are already running with other settings. ${advice}`,
+  );
 }
 
 function printCluster(cluster: RunningCluster, tookMs: number, terminal: Terminal, cwd: string): void {

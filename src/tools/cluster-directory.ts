@@ -56,6 +56,8 @@ export interface ClusterDescription {
   readonly members: readonly Member[];
   /** True for a primary and its replicas without cluster mode. */
   readonly standalone?: boolean;
+  /** The first port that was asked for. The nodes have later ports if that range was in use. */
+  readonly requestedPort?: number;
 }
 
 /** Content of running.json. */

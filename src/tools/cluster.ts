@@ -284,7 +284,13 @@ async function reservePorts(
   else if (taken.length > 0)
     progress.note(`Using ports ${ports[0]}-${ports.at(-1)} instead of ${from}-${portsFrom(from, shape.nodes).at(-1)}.`);
   const members = ports.map((port, i) => ({ name: `node-${i + 1}`, ...previous?.members[i], port }));
-  return { ...previous, replicas: shape.replicas, members, ...(shape.standalone && { standalone: true }) };
+  return {
+    ...previous,
+    replicas: shape.replicas,
+    members,
+    requestedPort: from,
+    ...(shape.standalone && { standalone: true }),
+  };
 }
 
 /** Connects to all nodes and forms the cluster from the newly started `processes` and the already running `others`. */

@@ -97,11 +97,13 @@ export function passwordIn(config: string): string {
  * wins.
  */
 export function valueIn(config: string, name: string): string | null {
-  const line = config
-    .split('\n')
-    .filter((one) => nameIn(one) === name)
-    .at(-1);
-  return line === undefined ? null : argsOf(line).slice(1).join(' ');
+  return valuesIn(config, name).at(-1) ?? null;
+}
+
+/** Returns the unquoted value of each line of a directive. */
+export function valuesIn(config: string, name: string): string[] {
+  const lines = config.split('\n').filter((line) => nameIn(line) === name);
+  return lines.map((line) => argsOf(line).slice(1).join(' '));
 }
 
 /** Splits a line into arguments, removing the quotes and escapes that CONFIG REWRITE adds. */

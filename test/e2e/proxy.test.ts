@@ -111,8 +111,24 @@ test('sextet up --proxy starts a proxy that sextet down stops', async () => {
   const port = Number(/proxy at 127\.0\.0\.1:(\d+)/.exec(text)?.[1]);
   const client = await Client.connect(port);
   expect([await client.call('AUTH', 'pw'), await client.call('MSET', 'a', 1, 'b', 2)]).toEqual(['OK', 'OK']);
-  expect((await sextet(['down', '--dir', data])).text).toContain('Stopped the proxy.');
+  const run = (...args) => sextet([...args, '--dir', data]);
+  const status = async () => JSON.parse((await run('status', '--json')).text);
+  expect((await run('up', '--detach', ...shape, '--proxy')).text).toContain(`proxy is running at 127.0.0.1:${port}`);
+  expect(await client.call('GET', 'a')).toBe('1');
+  expect(await run('up', '--detach', '--password', 'abc')).toMatchObject({
+    code: 1,
+    text: expect.stringContaining('Cannot apply --password'),
+  });
+  expect((await run('down')).text).toContain('Stopped the proxy.');
   await until(() => client.isClosed);
+
+  await run('up', '--detach');
+  const { proxy } = await status();
+  expect(proxy.running).toBe(true);
+  process.kill(proxy.pid, 'SIGKILL');
+  await expect.poll(status).toMatchObject({ state: 'degraded', proxy: { running: false } });
+  expect((await run('up', '--detach', '--no-proxy')).code).toBe(0);
+  await run('down');
 });
 
 test('a # inside a password does not start a comment', () => {

@@ -3,6 +3,7 @@ import type { Survey } from '../../tools/admin/survey.js';
 import { SLOT_COUNT } from '../../tools/plan.js';
 import { LOCALHOST } from '../../tools/ports.js';
 import { firstFew } from '../../tools/user-error.js';
+import type { LocalProxy } from '../proxy/local.js';
 import { type SentinelRow, sentinelTable } from '../sentinel/status.js';
 import type { Terminal } from '../terminal.js';
 import { clusterTable, nameOf, type NodeRow } from './cluster-table.js';
@@ -17,6 +18,14 @@ export interface Status {
   readonly problems: readonly string[];
   readonly nodes: readonly NodeRow[];
   readonly sentinels?: readonly SentinelRow[];
+  readonly proxy?: LocalProxy;
+}
+
+export function withProxy(status: Status, proxy: LocalProxy | null): Status {
+  if (proxy === null) return status;
+  if (proxy.running || status.state === 'down') return { ...status, proxy };
+  const problems = [`the proxy on port ${proxy.port} is not running`, ...status.problems];
+  return { ...status, proxy, state: 'degraded', problems };
 }
 
 export function statusOf(dir: string, { nodes, problems, slotsCovered, isStandalone }: Survey): Status {
@@ -39,15 +48,18 @@ export function statusText(status: Status, terminal: Terminal, upCommand: string
   const mark = terminal.paint(isHealthy ? 'green' : 'yellow', '●');
   const parts = [`\n  ${mark} ${headlineOf(status)}\n`, clusterTable(terminal, status.nodes)];
   if (status.sentinels) parts.push(`\n${sentinelTable(terminal, status.sentinels)}`);
+  const { proxy } = status;
+  if (proxy?.running) parts.push(`\n  The proxy is running at ${proxy.host}:${proxy.port} (pid ${proxy.pid}).`);
   if (!isHealthy) parts.push(`\n${firstFew(status.problems)}`);
   const hasStoppedSentinel = status.sentinels?.some(({ state }) => state === 'unreachable');
   if (upCommand !== null && (hasStoppedSentinel || status.nodes.some(({ line }) => line === null)))
     parts.push(`\n  Run "${upCommand}" to restart the stopped nodes.`);
+  else if (proxy?.running === false) parts.push(`\n  Run "${upCommand}" to restart the proxy.`);
   return parts.join('\n');
 }
 
 export function statusJson(
-  { dir, state, isStandalone, slotsCovered, problems, nodes, sentinels }: Status,
+  { dir, state, isStandalone, slotsCovered, problems, nodes, sentinels, proxy }: Status,
   isLocal: boolean,
 ): object {
   return {
@@ -57,6 +69,7 @@ export function statusJson(
     slotsCovered,
     problems,
     ...(sentinels && { sentinels }),
+    ...(proxy && { proxy }),
     nodes: nodes.map(({ member, host = LOCALHOST, pid, line, usage }) => ({
       name: member.name,
       host,

@@ -1,7 +1,7 @@
 /**
  * The proxy of `sextet up --proxy`: a `sextet proxy` process whose proxy.conf and proxy.log are in the cluster's
  * directory. It stops when its pid file is removed. It therefore also stops with a deleted directory, and no signal is
- * sent to a pid that may have been reused.
+ * sent to a pid that may have been reused. While proxy.conf exists, every `up` starts the proxy again.
  */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,16 +24,27 @@ export const PROXY_OPTIONS = {
   proxy: flagOption('--proxy', 'also run a proxy, for clients without cluster support'),
   proxyPort: integerOption('--proxy-port <port>', 'port of the proxy, which implies --proxy; 0 picks a free one', {
     ...PORT_RANGE,
-    defaultText: String(SETTINGS.port.initial),
+    defaultText: `the previous port or ${SETTINGS.port.initial}`,
   }),
+  noProxy: flagOption('--no-proxy', 'remove the proxy of an earlier --proxy'),
 };
 
 export interface LocalProxyOptions {
   readonly proxy: boolean;
   readonly proxyPort: number | null;
+  readonly noProxy: boolean;
   readonly detach: boolean;
 }
 
+/** `status --json` prints this object unchanged. */
+export interface LocalProxy {
+  readonly host: string;
+  readonly port: number;
+  readonly pid: number | null;
+  readonly running: boolean;
+}
+
+const CONFIG_FILE = 'proxy.conf';
 const PID_FILE = 'proxy.pid';
 const STOP_TIMEOUT_MS = 5000;
 
@@ -41,27 +52,61 @@ export function wantsProxy({ proxy, proxyPort }: LocalProxyOptions): boolean {
   return proxy || proxyPort !== null;
 }
 
-/** Starts the proxy of a running cluster if the options ask for one, and prints its address. */
-export async function startLocalProxy(
+/** Returns the proxy of a cluster directory, or null if it has none. */
+export async function localProxyOf(dir: ClusterDirectory): Promise<LocalProxy | null> {
+  const path = join(dir.path, CONFIG_FILE);
+  if (!existsSync(path)) return null;
+  const { settings } = readConfig(path);
+  const [port, pid] = [settings.port || settings['tls-port'], runningPid(dir)];
+  // A killed proxy leaves its pid file, and the pid may have been reused.
+  const running = pid !== null && !(await couldListen(port, LOCALHOST));
+  return { host: LOCALHOST, port, pid: running ? pid : null, running };
+}
+
+/** Starts, moves or removes the proxy of a running cluster. A proxy that fits the options keeps its clients. */
+export async function applyProxyOptions(
   dir: ClusterDirectory,
   options: LocalProxyOptions,
   terminal: Terminal,
   root: string,
 ): Promise<void> {
-  if (!wantsProxy(options)) return;
-  await stopLocalProxy(dir);
-  const port = await launch(dir, options, root);
+  if (options.noProxy) {
+    await stopLocalProxy(dir);
+    return rmSync(join(dir.path, CONFIG_FILE), { force: true });
+  }
+  const previous = await localProxyOf(dir);
+  if (previous === null && !wantsProxy(options)) return;
+  const port = await choosePort(options.proxyPort, previous);
+  if (!previous?.running || port !== previous.port) {
+    await stopLocalProxy(dir);
+    await launch(dir, port, options.detach, root).catch((error) => {
+      if (previous === null) rmSync(join(dir.path, CONFIG_FILE), { force: true });
+      throw error;
+    });
+  }
   const address = terminal.paint('bold', `${LOCALHOST}:${port}`);
   terminal.print(`\n  Clients without cluster support can use the proxy at ${address}.`);
 }
 
-async function launch(dir: ClusterDirectory, { proxyPort, detach }: LocalProxyOptions, root: string): Promise<number> {
+/** Like a node, the proxy takes the next free port if its previous one is in use. */
+async function choosePort(wanted: number | null, previous: LocalProxy | null): Promise<number> {
+  if (previous?.running && (!wanted || wanted === previous.port)) return previous.port;
+  const mayMove = wanted === 0 || (wanted === null && previous !== null);
+  let port = wanted === 0 ? startAnywhere(Math.random()) : (wanted ?? previous?.port ?? SETTINGS.port.initial);
+  for (; !(await couldListen(port, LOCALHOST)); port++) {
+    if (!mayMove || port === PORT_RANGE.max)
+      throw new UserError(
+        `Cannot start the proxy. Port ${port} is not available. Use --proxy-port to pick another port.`,
+      );
+  }
+  return port;
+}
+
+async function launch(dir: ClusterDirectory, port: number, detach: boolean, root: string): Promise<void> {
   const description = dir.describe();
   if (!description || description.standalone) throw new UserError('--proxy needs a cluster, not a standalone server');
   const { password, tls } = dir.loginOf(description);
-  let port = proxyPort === 0 ? startAnywhere(Math.random()) : (proxyPort ?? SETTINGS.port.initial);
-  while (proxyPort === 0 && !(await couldListen(port, LOCALHOST))) port++;
-  const path = join(dir.path, 'proxy.conf');
+  const path = join(dir.path, CONFIG_FILE);
   const file = (...names: string[]): string => inQuotes(join(dir.path, ...names));
   const lines = [
     '# Written by "sextet up --proxy" at each start.',
@@ -85,7 +130,7 @@ async function launch(dir: ClusterDirectory, { proxyPort, detach }: LocalProxyOp
   withFile(path, () => writeFileSync(path, `${lines.join('\n')}\n`, { mode: 0o600 }));
   const args = [join(root, 'bin', 'sextet.js'), 'proxy', '-c', path];
   const problem = await spawnProxy({ ...readConfig(path), followsParent: !detach, followsPidFile: true }, args);
-  if (problem === null) return port;
+  if (problem === null) return;
   const advice = problem.startsWith('Cannot listen') ? ' Use --proxy-port to pick another port.' : '';
   throw new UserError(`Cannot start the proxy. ${problem}${advice}`);
 }

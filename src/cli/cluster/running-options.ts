@@ -1,0 +1,89 @@
+/**
+ * Decides what each option of `sextet up` means for nodes that are already running. `up` does not reconfigure them,
+ * because other processes may be using them, so an option that they were not started with is an error.
+ */
+import { moduleOfPath } from '../../base/modules.js';
+import type { ClusterDescription, ClusterDirectory } from '../../tools/cluster-directory.js';
+import { exposureSettings } from '../../tools/exposure.js';
+import { isSecure, type Setting, valueIn, valuesIn, withSettings } from '../../tools/redis-conf.js';
+import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
+import { COMPAT_OPTION } from '../common-options.js';
+import type { UpOptions } from '../up.js';
+
+type OptionName = Exclude<keyof UpOptions & string, 'args'>;
+
+interface Running extends ClusterDescription {
+  /** The redis.conf of each server. */
+  readonly configs: readonly string[];
+  readonly password: string;
+}
+
+/** What it takes to change an option. */
+export type Change = 'restart' | 'new directory';
+
+type Rule<Value> =
+  | 'applied'
+  | readonly [Change, isInEffect: (value: NonNullable<Value>, running: Running, options: UpOptions) => boolean];
+
+/** A rule is consulted only if its option is set. `applied` marks the options that work while the nodes run. */
+// biome-ignore format: a table
+const RULES: { readonly [Name in OptionName]: Rule<UpOptions[Name]> } = {
+  nodes:       ['new directory', (count, { configs }) => count === configs.length],
+  replicas:    ['new directory', (count, { replicas }) => count === replicas],
+  standalone:  ['new directory', (_, { standalone }) => standalone === true],
+  sentinel:    ['new directory', (_, running) => sentinelsOf(running).length > 0],
+  port:        ['restart', (port, { members, requestedPort }) => [0, members[0]?.port, requestedPort].includes(port)],
+  password:    ['restart', (password, running) => password === running.password],
+  tls:         ['restart', (_, { configs }) => configs.every(isSecure)],
+  modules:     ['restart', (names, { configs }) => configs.every((config) => hasModules(config, names))],
+  compat:      ['restart', (name, { configs }) => configs.every((config) => profileIn(config) === name)],
+  bind:        ['restart', hasExposure('bind')],
+  publicHost:  ['restart', hasExposure('cluster-announce-rules')],
+  announce:    ['restart', hasExposure('cluster-announce-rules')],
+  metricsPort: ['restart', (port, { configs: [first = ''] }) => port === Number(valueIn(first, 'metrics-port'))],
+  settings:    ['restart', hasSettings],
+  proxy:       'applied',
+  proxyPort:   'applied',
+  noProxy:     'applied',
+  dir:         'applied',
+  detach:      'applied',
+  noColor:     'applied',
+};
+
+/** Returns the options that are set, but not in effect on the directory's nodes. */
+export function unmetOptions(options: UpOptions, dir: ClusterDirectory): { name: OptionName; change: Change }[] {
+  const description = dir.describe();
+  if (description === null) return [];
+  const configs = serversOf(description).map((member) => dir.configOf(member) ?? '');
+  const running = { ...description, configs, password: dir.loginOf(description).password ?? '' };
+  return (Object.keys(RULES) as OptionName[]).flatMap((name) => {
+    const [rule, value] = [RULES[name] as Rule<unknown>, options[name]];
+    const isUnset = value === null || value === false || (Array.isArray(value) && value.length === 0);
+    if (isUnset || rule === 'applied') return [];
+    const [change, isInEffect] = rule;
+    return isInEffect(value, running, options) ? [] : [{ name, change }];
+  });
+}
+
+function hasSettings(settings: readonly Setting[], { configs }: Running): boolean {
+  const wanted = withSettings('', settings);
+  const has = (config: string, name: string): boolean =>
+    valuesIn(wanted, name).every((value) => valuesIn(config, name).includes(value));
+  return configs.every((config) => settings.every(([name]) => has(config, name)));
+}
+
+function hasExposure(directive: string) {
+  return (_: unknown, running: Running, options: UpOptions): boolean => {
+    const settings = exposureSettings(options).filter(([name]) => name === directive);
+    return hasSettings(settings, running);
+  };
+}
+
+function hasModules(config: string, names: readonly string[]): boolean {
+  const loaded = valuesIn(config, 'loadmodule').map((value) => moduleOfPath(value));
+  return names.every((name) => loaded.some((module) => module === name));
+}
+
+function profileIn(config: string): string | undefined {
+  return valueIn(config, 'compat') ?? COMPAT_OPTION.defaultText;
+}
