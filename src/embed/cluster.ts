@@ -1,10 +1,11 @@
 /** The base class of embedded clusters, for both in-process and subprocess nodes. */
+import type { InspectOptions } from 'node:util';
 import { EventEmitter } from 'node:events';
 import type { Timer } from '../base/host.js';
 import { parseRedirect } from '../client/redirect.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { keySlot } from '../slots/key-slot.js';
-import { divideSlots } from '../slots/slot-set.js';
+import { divideSlots, SLOT_COUNT } from '../slots/slot-set.js';
 import { within } from '../tools/wait.js';
 import { apiCall } from './calls.js';
 import { isInPlace, nodesConfOf, type Placement, placementOf, type TestClusterNode } from './cluster-node.js';
@@ -14,6 +15,7 @@ import { commandsFor } from './data.js';
 import { bufferReply, decodeReply } from './decode-reply.js';
 import { drain } from './drain.js';
 import { SextetError } from './error.js';
+import { INSPECT, summary } from './inspect.js';
 import { EventPoller } from './event-poller.js';
 import { moveSlots, startMovingSlots } from './migrate.js';
 import { ADD_NODE_RULES, commonOptionsOf, WAIT_RULES } from './options.js';
@@ -32,6 +34,8 @@ interface ClusterSnapshot<N extends TestClusterNode> extends AdvancedTime {
 }
 
 const EVENTS: readonly (keyof api.ClusterEvents)[] = ['failover', 'moved', 'state'];
+/** Commands that seem to cover the whole keyspace, but cover one node's part of it. */
+const KEYSPACE_COMMANDS = ['FLUSHALL', 'FLUSHDB', 'DBSIZE', 'KEYS', 'SCAN'];
 const NODE_ID_LENGTH = 40;
 const MAX_ATTEMPTS = 3;
 const MAX_REDIRECTS = 5;
@@ -61,6 +65,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   private runningProxy: EmbeddedProxy | null = null;
   /** Set by `close`, so that work which is still in progress starts no node. */
   private isClosed = false;
+  private hasWarned = false;
 
   constructor(
     private readonly random: () => number,
@@ -173,6 +178,10 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     this.runningProxy?.stop();
     this.stopPolling();
     await Promise.all(this.nodes.map((node) => node.close()));
+  }
+
+  [INSPECT](_depth: number, options: InspectOptions): string {
+    return summary('Cluster', { nodes: this.nodes, proxy: this.proxy }, options);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -295,9 +304,33 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     return apiCall(async () => bufferReply(await this.route('commandBuffer', args)));
   }
 
+  commandAll(...args: CommandArgs): Promise<api.Reply[]> {
+    return apiCall(async () => {
+      checkCommand('commandAll', args);
+      const primaries = this.activePrimaries;
+      const served = new Uint8Array(SLOT_COUNT);
+      for (const { from, to } of primaries.flatMap(({ slots }) => slots)) served.fill(1, from, to + 1);
+      if (served.includes(0)) {
+        const problem = `commandAll() cannot reach the primary of slot ${served.indexOf(0)}`;
+        throw new SextetError('NOT_RUNNING', `${problem}. Restart or resume it, or call settle() for a failover.`);
+      }
+      const replies = primaries.map((node) => node.command(...args));
+      await Promise.allSettled(replies);
+      return Promise.all(replies);
+    });
+  }
+
+  private warnIfPartial(method: string, name: string): void {
+    if (this.hasWarned || !KEYSPACE_COMMANDS.includes(name) || this.primaries.length < 2) return;
+    this.hasWarned = true;
+    const advice = 'Use cluster.commandAll() for all primaries, or node.command() for one.';
+    process.emitWarning(`cluster.${method}('${name}') runs on one primary only. ${advice}`, 'SextetWarning');
+  }
+
   /** The first argument is the key of most commands. For the others, the first node's redirection names the owner. */
   private async route(method: string, args: CommandArgs): Promise<RawReply> {
     checkCommand(method, args);
+    this.warnIfPartial(method, String(args[0]).toUpperCase());
     const [, key] = wireArguments(args);
     const owner = key === undefined ? undefined : this.ownerOf(slotOf(key));
     const first = owner?.isActive ? owner : (this.activePrimaries[0] ?? owner);

@@ -12,6 +12,7 @@ import { Tls } from '../server/tls/tls.js';
 import { SextetError } from './error.js';
 import { EmbeddedHost } from './in-process/host.js';
 import { VirtualClock } from './in-process/virtual-clock.js';
+import { withSummary } from './inspect.js';
 import { freePorts, HOST } from './ports.js';
 import type * as api from './public.js';
 
@@ -48,7 +49,9 @@ export class EmbeddedProxy {
   get endpoint(): api.ProxyEndpoint {
     const { password, certificates } = this.target;
     const login = password === undefined ? '' : `default:${encodeURIComponent(password)}@`;
-    return { host: HOST, port: this.port, url: `${certificates ? 'rediss' : 'redis'}://${login}${HOST}:${this.port}` };
+    const address = `${HOST}:${this.port}`;
+    const url = `${certificates ? 'rediss' : 'redis'}://${login}${address}`;
+    return withSummary({ host: HOST, port: this.port, url }, 'ProxyEndpoint', { address });
   }
 
   async start(): Promise<void> {

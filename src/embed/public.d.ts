@@ -319,7 +319,7 @@ export interface Cluster {
   readonly tls: { ca: string } | undefined;
   /**
    * Executes a command on the primary of its keys, and follows MOVED and ASK. A command without keys runs on one
-   * primary only.
+   * primary only; see `commandAll()`. FLUSHALL, FLUSHDB, DBSIZE, KEYS and SCAN emit a warning that says so.
    *
    * @example
    * await cluster.command('SET', 'stock', 9);
@@ -328,6 +328,14 @@ export interface Cluster {
   command(...args: readonly Argument[]): Promise<Reply>;
   /** Like `command()`, but returns strings as Buffers. */
   commandBuffer(...args: readonly Argument[]): Promise<BufferReply>;
+  /**
+   * Executes a command on every primary that is not down, and returns the replies in the order of `primaries`. Rejects
+   * without executing it if those primaries do not serve all slots.
+   *
+   * @example
+   * assert.deepEqual(await cluster.commandAll('FLUSHALL'), ['OK', 'OK', 'OK']);
+   */
+  commandAll(...args: readonly Argument[]): Promise<Reply[]>;
   /** Returns the primary that currently owns the key's slot. Throws if no running node owns it. */
   primaryOf(key: string | Uint8Array): ClusterNode;
   /** Returns the running replicas of a primary. */

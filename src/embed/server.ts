@@ -4,6 +4,7 @@
  *
  * The subclasses are in `in-process/` and `subprocess/`.
  */
+import type { InspectOptions } from 'node:util';
 import type { Timer } from '../base/host.js';
 import { KEY_TYPE_NAMES } from '../keyspace/types/modules/module-type.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
@@ -16,10 +17,21 @@ import type { CommandArg, CommandArgs, CommandRunner } from './connection.js';
 import { commandsFor } from './data.js';
 import { bufferReply, decodeReply } from './decode-reply.js';
 import { SextetError } from './error.js';
+import { INSPECT, summary } from './inspect.js';
 import { rdbFileName, readInputFile } from './input-files.js';
 import { checkDisturbance, configLines, listenerLines } from './options.js';
 import { freePorts, HOST } from './ports.js';
-import type { BufferReply, Data, Disturbance, KeyType, Reply, Server, ServerOptions, Snapshot } from './public.js';
+import type {
+  BufferReply,
+  ClusterNode,
+  Data,
+  Disturbance,
+  KeyType,
+  Reply,
+  Server,
+  ServerOptions,
+  Snapshot,
+} from './public.js';
 import { captureState, restoreState, type ServerState } from './server-state.js';
 import { Snapshots } from './snapshots.js';
 import { checkArgument, DURATION } from './validate.js';
@@ -240,6 +252,13 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     this.certificates = null;
   }
 
+  [INSPECT](_depth: number, options: InspectOptions): string {
+    const { address, isRunning, role, state }: TestServer & Partial<Pick<ClusterNode, 'role' | 'state'>> = this;
+    if (this.isClusterNode)
+      return summary('ClusterNode', { address, role: isRunning ? role : undefined, state }, options);
+    return summary('Server', { address, isRunning, isPaused: this.instance?.isPaused || undefined }, options);
+  }
+
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }
@@ -250,7 +269,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     if (this.instance === null)
       throw new SextetError(
         'NOT_RUNNING',
-        `The server at ${this.url} is not running. Call restart() to start it again.`,
+        `The server at ${this.address} is not running. Call restart() to start it again.`,
       );
     return this.instance;
   }

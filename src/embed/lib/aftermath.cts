@@ -18,7 +18,7 @@ function followLogs(instance: Server | Cluster): () => string {
   const marks = servers.map((server) => ({ server, from: server.log.length }));
   const newLines = ({ server: { log, url }, from }: (typeof marks)[number]): string[] => {
     const lines = log.slice(from <= log.length ? from : 0).slice(-MAX_LOG_LINES); // a long log drops its oldest lines
-    return lines.length === 0 ? [] : [`log of ${url}:`, ...lines.map((line) => `  ${line}`)];
+    return lines.length === 0 ? [] : [`log of ${url.replace(/\/\/.*@/, '//')}:`, ...lines.map((line) => `  ${line}`)];
   };
   return () => marks.flatMap(newLines).join('\n');
 }

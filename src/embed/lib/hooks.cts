@@ -72,7 +72,8 @@ function lazyProxy<Target>(getTarget: () => Target | null): Target {
   const apply: ProxyHandler<() => unknown>['apply'] = (method, self, args) =>
     Reflect.apply(method, self === proxy || self === undefined ? getTarget() : self, args);
   const proxy: object = new Proxy(
-    {},
+    // `console.log` bypasses the traps of a proxy.
+    { [Symbol.for('nodejs.util.inspect.custom')]: () => getTarget() ?? '[not started]' },
     {
       get(_, name) {
         const value: unknown = Reflect.get(real(name), name);

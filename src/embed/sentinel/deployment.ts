@@ -1,4 +1,5 @@
 /** A primary, its replicas and their sentinels inside the test process, on one virtual clock. */
+import type { InspectOptions } from 'node:util';
 import { randomBytes } from 'node:crypto';
 import { nextElectionAt } from '../../sentinel/failover/failover.js';
 import { healthOf } from '../../sentinel/down.js';
@@ -10,6 +11,7 @@ import { within } from '../../tools/wait.js';
 import { apiCall } from '../calls.js';
 import { acquireCertificates, type Certificates } from '../certificates.js';
 import { SextetError } from '../error.js';
+import { INSPECT, summary } from '../inspect.js';
 import { EmbeddedServer, type ServerContext } from '../in-process/server.js';
 import { VirtualClock } from '../in-process/virtual-clock.js';
 import { commonOptionsOf, listenerLines, WAIT_RULES } from '../options.js';
@@ -129,6 +131,11 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
     await Promise.all(this.servers.map((server) => server.close()));
     this.certificates?.release();
     this.certificates = null;
+  }
+
+  [INSPECT](_depth: number, options: InspectOptions): string {
+    const { name, servers, sentinels } = this;
+    return summary('SentinelDeployment', { name, servers, sentinels }, options);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -1,4 +1,5 @@
 /** A sentinel inside the test process. Its file is in memory and survives restarts. */
+import type { InspectOptions } from 'node:util';
 import type { Server as Listener, Socket } from 'node:net';
 import { displayText } from '../../base/text.js';
 import { inMemoryEnv } from '../../node/config/env.js';
@@ -13,6 +14,7 @@ import { apiCall } from '../calls.js';
 import { type CommandArgs, checkCommand } from '../connection.js';
 import { decodeReply } from '../decode-reply.js';
 import { SextetError } from '../error.js';
+import { INSPECT, summary } from '../inspect.js';
 import { DirectClient } from '../in-process/direct-client.js';
 import { EmbeddedHost, type NodeContext } from '../in-process/host.js';
 import { MemoryFiles } from '../in-process/memory-files.js';
@@ -51,6 +53,10 @@ export class EmbeddedSentinel implements SentinelProcess {
     private readonly onLog: CommonOptions['onLog'],
   ) {
     this.files.write(CONFIG_PATH, Buffer.from(`${lines.join('\n')}\n`));
+  }
+
+  [INSPECT](_depth: number, options: InspectOptions): string {
+    return summary('SentinelProcess', { address: `${this.host}:${this.port}`, isRunning: this.isRunning }, options);
   }
 
   get isRunning(): boolean {
