@@ -98,8 +98,8 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   private hasInputFiles = false;
   /** Set by `close`, so that work which is still in progress does not start the server again. */
   private isClosed = false;
-  /** Ends the outage of SEXTET KILL or PAUSE with FOR. Any other change of the server's state cancels it. */
-  private outageTimer: Timer | null = null;
+  /** Ends a SEXTET KILL or PAUSE with FOR. Any other change of the server's state cancels it. */
+  private recoveryTimer: Timer | null = null;
   private readonly snapshots = new Snapshots<NodeSnapshot & AdvancedTime>();
   /** The `resolve` functions of the commands that wait for a reply on the built-in connection, oldest first. */
   private readonly pending = new Set<(reply: RawReply) => void>();
@@ -155,7 +155,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
    */
   async start(): Promise<void> {
     this.checkNotClosed();
-    this.cancelOutageTimer();
+    this.cancelRecoveryTimer();
     if (!this.hasInputFiles) this.copyInputFiles();
     this.hasInputFiles = true;
     if (this.options.tls) {
@@ -209,21 +209,21 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   }
 
   /** Restarts or resumes the server after `ms` of real time. */
-  endOutageAfter(ms: number, onError: (error: Error) => void): void {
-    this.cancelOutageTimer();
-    this.outageTimer = realTimeout(Math.min(ms, MAX_TIMER_MS), () => {
+  recoverAfter(ms: number, onError: (error: Error) => void): void {
+    this.cancelRecoveryTimer();
+    this.recoveryTimer = realTimeout(Math.min(ms, MAX_TIMER_MS), () => {
       if (this.isRunning) this.resume();
       else keepAlive(this.start()).catch(onError);
     });
   }
 
-  private cancelOutageTimer(): void {
-    this.outageTimer?.cancel();
-    this.outageTimer = null;
+  private cancelRecoveryTimer(): void {
+    this.recoveryTimer?.cancel();
+    this.recoveryTimer = null;
   }
 
   kill(): void {
-    this.cancelOutageTimer();
+    this.cancelRecoveryTimer();
     this.instance?.stop();
   }
 
@@ -393,12 +393,12 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   }
 
   pause(): void {
-    if (this.isRunning) this.cancelOutageTimer();
+    if (this.isRunning) this.cancelRecoveryTimer();
     this.instance?.pause();
   }
 
   resume(): void {
-    if (this.isRunning) this.cancelOutageTimer();
+    if (this.isRunning) this.cancelRecoveryTimer();
     this.instance?.resume();
   }
 

@@ -107,7 +107,7 @@ class Arguments {
   }
 
   /** Reads `[node] [FOR milliseconds]`, which must be the last arguments. */
-  outage(): { server: Server; forMs: number | null } {
+  downtime(): { server: Server; forMs: number | null } {
     const server = this.words.length % 2 === 1 ? this.member() : this.target.server;
     return this.last({ server, forMs: this.accepts('FOR') ? this.integer() : null });
   }
@@ -157,23 +157,23 @@ export async function runControlCommand(
 }
 
 function kill(args: Arguments): void {
-  const { server, forMs } = args.outage();
+  const { server, forMs } = args.downtime();
   server.kill();
-  if (forMs !== null) endOutageAfter(server, forMs);
+  if (forMs !== null) recoverAfter(server, forMs);
 }
 
 function pause(args: Arguments): void {
-  const { server, forMs } = args.outage();
+  const { server, forMs } = args.downtime();
   if (forMs === null && server === args.all)
     throw new SextetError('INVALID_ARGUMENT', 'A paused server cannot receive RESUME. Add FOR and a duration.');
   server.pause();
-  if (forMs !== null) endOutageAfter(server, forMs);
+  if (forMs !== null) recoverAfter(server, forMs);
 }
 
 /** No client waits for the restart, so its failure goes to the server's log. */
-function endOutageAfter(target: Server, ms: number): void {
+function recoverAfter(target: Server, ms: number): void {
   const server = target as EmbeddedServer; // only in-process servers have the SEXTET command
-  server.endOutageAfter(ms, ({ message }) => void server.log.push(`warning: Cannot restart after KILL: ${message}`));
+  server.recoverAfter(ms, ({ message }) => void server.log.push(`warning: Cannot restart after KILL: ${message}`));
 }
 
 /** A paused server would not answer until it resumes, so it keeps its clients. */
