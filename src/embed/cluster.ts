@@ -114,7 +114,12 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     if (this.options.proxy !== true) return;
     const { addresses, password } = this;
     this.runningProxy = new EmbeddedProxy(
-      { addresses, password, certificates: this.nodes[0]?.certificates?.files },
+      {
+        addresses,
+        password,
+        certificates: this.nodes[0]?.certificates?.files,
+        command: async (name) => this.activePrimaries[0]?.withAdminConnection((runner) => runner.execute([name])),
+      },
       this.options.onLog,
     );
     await this.runningProxy.start();

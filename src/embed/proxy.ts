@@ -23,6 +23,8 @@ export interface ProxyTarget {
   readonly addresses: readonly { host: string; port: number }[];
   readonly password: string | undefined;
   readonly certificates: api.TlsFiles | undefined;
+  /** Executes a command on any primary. */
+  command(name: Buffer): Promise<unknown>;
 }
 
 export class EmbeddedProxy {
@@ -43,6 +45,8 @@ export class EmbeddedProxy {
       settings: settingsFor(target),
       entryPoints: target.addresses,
       shutDown,
+      // The proxy refuses the command itself. Only a node that receives it logs which profile or module has it.
+      onUnknownCommand: (name) => void target.command(Buffer.from(name, 'latin1')).catch(() => {}),
     });
   }
 

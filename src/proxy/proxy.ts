@@ -41,6 +41,8 @@ export interface ProxyOptions {
   readonly workers?: Workers;
   /** Ends the proxy's process, for PROXY SHUTDOWN. Default: only stop the proxy. */
   shutDown?(): void;
+  /** Called when a node has confirmed that it does not know a client's command. `name` is a byte string. */
+  onUnknownCommand?(name: string): void;
   /** Called after PROXY CONFIG SET. */
   onSettingsChange?(): void;
 }

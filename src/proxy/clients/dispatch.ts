@@ -139,6 +139,7 @@ function onUnknown(client: ProxyClient, request: Request): boolean {
       client.isBusy = true;
       discovery.ask(node.description, ['COMMAND', 'INFO', name], (reply) => {
         if (Array.isArray(reply) && !name.includes('|')) catalog.learn(reply);
+        if (Array.isArray(reply) && reply[0] === null) client.proxy.options.onUnknownCommand?.(name);
         client.isBusy = false;
         client.wake();
       });
