@@ -246,6 +246,19 @@ export interface Server {
    * await assert.rejects(server.command('GET', 'key'), /BUSY/);
    */
   disturb(command: string, disturbance: Disturbance): void;
+  /**
+   * Disconnects all clients, and closes each new connection at its first command after the login. The server keeps its
+   * data, and `command()` still works. Not supported with `isolation: 'process'`.
+   *
+   * @example
+   * const client = new Redis(server.port, { retryStrategy: null });
+   * server.startOutage();
+   * await assert.rejects(client.get('key'), /Connection is closed/);
+   * server.endOutage();
+   */
+  startOutage(): void;
+  /** Ends an outage. So do `restore()`, `clear()` and `restart()`. */
+  endOutage(): void;
   /** Closes the connections of all clients, as a network failure would, and returns their number. */
   dropConnections(): Promise<number>;
   /**

@@ -55,7 +55,8 @@ export interface Instance extends CommandRunner {
   /** Sends MONITOR and passes each line of its output to `onLine`. Resolves once monitoring is active. */
   monitor(onLine: (line: string) => void): Promise<unknown>;
   disturb(command: string, disturbance: Disturbance): void;
-  /** Removes the faults that `disturb` injected. */
+  setOutage(hasOutage: boolean): void;
+  /** Removes the faults that `disturb` injected, and ends an outage. */
   clearDisturbances(): void;
   /** Ends a CLIENT PAUSE without sending a command, where that is possible. */
   unpauseClients(): void;
@@ -377,6 +378,14 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   disturb(command: string, disturbance: Disturbance): void {
     checkDisturbance(command, disturbance);
     this.running.disturb(command, disturbance);
+  }
+
+  startOutage(): void {
+    this.running.setOutage(true);
+  }
+
+  endOutage(): void {
+    this.instance?.setOutage(false);
   }
 
   clearDisturbances(): void {

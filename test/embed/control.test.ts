@@ -40,7 +40,26 @@ test('a server replies to the command that pauses, restarts or kills it', async 
     expect(await client.get('k')).toBe('v');
   }
   expect([await sextetOn(client)('KILL'), server.isRunning]).toEqual(['OK', false]);
+  expect(server.log.filter((line) => line.includes('Use SEXTET STARTOUTAGE'))).toHaveLength(1);
 });
+
+test.each(['ENDOUTAGE', 'RESTORE', 'RESTART'])(
+  'an outage disconnects clients until a new one sends %s',
+  async (end) => {
+    const server = await startTestServer({ control: true, password: 'x', data: { k: 'v' } });
+    const connect = () => ioredis(server, { password: 'x', enableReadyCheck: false, retryStrategy: null });
+    const [sender, subscriber] = [connect(), connect()];
+    await subscriber.subscribe('news');
+    const disconnected = new Promise((resolve) => subscriber.once('end', resolve));
+    expect(await sextetOn(sender)('STARTOUTAGE')).toBe('OK');
+    await disconnected;
+    for (const client of [sender, connect()])
+      await expect(client.set('k', 'lost')).rejects.toThrow('Connection is closed');
+    expect(await server.command('GET', 'k')).toBe('v');
+    expect(await sextetOn(connect())(end)).toBe('OK');
+    expect(await connect().get('k')).toBe('v');
+  },
+);
 
 test('command() gets the reply of a SEXTET command that stops its own server', async () => {
   const server = await startTestServer({ control: true });

@@ -128,6 +128,8 @@ export const ACTIONS: readonly (readonly [name: string, arity: number, syntax: s
   ['advance',      3,  'milliseconds:integer', 'Advances the clock.', (a) => a.all.advance(a.integer())],
   ['snapshot',     2,  '',                     'Saves the state for RESTORE.', async (a) => (await a.all.snapshot()).keyCount],
   ['restore',      2,  '',                     'Restores the latest snapshot, or the state at start-up.', (a) => a.all.restore()],
+  ['startoutage',  -2, 'NODE=node?',           'Disconnects clients at every command except SEXTET and the login.', startOutage],
+  ['endoutage',    -2, 'NODE=node?',           'Ends an outage.', endOutage],
   ['kill',         -2, 'node? FOR=milliseconds:integer?', 'Simulates a crash. With FOR, the server restarts after that real time.', kill],
   ['restart',      -2, 'node?',                'Restarts a server, which keeps its data if it is running.', (a) => a.server().restart()],
   ['pause',        -2, 'node? FOR=milliseconds:integer?', 'Freezes a server. With FOR, it resumes after that real time.', pause],
@@ -156,8 +158,20 @@ export async function runControlCommand(
   return (await run(new Arguments(words, target))) as ControlResult;
 }
 
+function startOutage(args: Arguments): void {
+  for (const server of args.last(args.chosen())) server.startOutage();
+}
+
+function endOutage(args: Arguments): void {
+  for (const server of args.last(args.chosen())) server.endOutage();
+}
+
 function kill(args: Arguments): void {
   const { server, forMs } = args.downtime();
+  if (forMs === null && server === args.all)
+    (server as EmbeddedServer).warn(
+      'SEXTET KILL has stopped the server, and no client can restart it. Use SEXTET STARTOUTAGE and ENDOUTAGE, or KILL FOR.',
+    );
   server.kill();
   if (forMs !== null) recoverAfter(server, forMs);
 }
@@ -173,7 +187,7 @@ function pause(args: Arguments): void {
 /** No client waits for the restart, so its failure goes to the server's log. */
 function recoverAfter(target: Server, ms: number): void {
   const server = target as EmbeddedServer; // only in-process servers have the SEXTET command
-  server.recoverAfter(ms, ({ message }) => void server.log.push(`warning: Cannot restart after KILL: ${message}`));
+  server.recoverAfter(ms, ({ message }) => server.warn(`Cannot restart after KILL: ${message}`));
 }
 
 /** A paused server would not answer until it resumes, so it keeps its clients. */

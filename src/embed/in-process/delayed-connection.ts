@@ -14,7 +14,7 @@ export class DelayedConnection implements Connection {
   private readonly steps: (() => boolean)[] = [];
 
   constructor(
-    private readonly link: Connection,
+    readonly link: Connection,
     private readonly host: Host,
   ) {}
 

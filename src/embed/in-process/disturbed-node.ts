@@ -1,5 +1,6 @@
 /**
- * A node with fault injection for commands: the next calls of a command fail, or their replies are delayed.
+ * A node with fault injection for commands: the next calls of a command fail, their replies are delayed, or an
+ * outage closes the connection.
  *
  * The command's handler is replaced until its faults are used up. The usual checks before a command therefore still
  * run, and other commands are not slowed down.
@@ -15,6 +16,7 @@ import type { Request } from '../../resp/request.js';
 import { SextetError } from '../error.js';
 import type { Disturbance } from '../public.js';
 import { DelayedConnection } from './delayed-connection.js';
+import { DirectClient } from './direct-client.js';
 
 interface Fault extends Disturbance {
   /** Null stands for every command that has keys. */
@@ -23,11 +25,18 @@ interface Fault extends Disturbance {
   callsLeft: number;
 }
 
+/**
+ * The commands that work during an outage. A test in another language has only the server's port, so it must be able to
+ * log in and end the outage.
+ */
+const DURING_OUTAGE = /^(sextet\|.*|auth|hello|select|client\|set(name|info))$/;
+
 export class DisturbedNode extends Node {
   /** The clients that wait for the reply to a SEXTET command. */
   readonly controllers = new Set<Client>();
   /** The newest fault comes first, and takes precedence. */
   private faults: Fault[] = [];
+  private hasOutage = false;
   private readonly keyPositions = new KeyPositions();
 
   override accept(link: Connection): Client | null {
@@ -60,7 +69,15 @@ export class DisturbedNode extends Node {
     return command;
   }
 
+  setOutage(hasOutage: boolean): void {
+    this.hasOutage = hasOutage;
+    this.setFaults(this.faults);
+    if (!hasOutage) return;
+    for (const client of [...this.clients.all.values()]) if (isApplication(client)) this.drop(client);
+  }
+
   clearDisturbances(): void {
+    if (this.hasOutage) this.setOutage(false);
     if (this.faults.length > 0) this.setFaults([]);
   }
 
@@ -68,7 +85,8 @@ export class DisturbedNode extends Node {
     this.faults = faults;
     for (const command of this.table.commands) {
       const own = faults.filter((fault) => appliesTo(fault, command));
-      this.table.handlers[command.id] = own.length === 0 ? command.run : this.disturbedHandler(command, own);
+      const run = own.length === 0 ? command.run : this.disturbedHandler(command, own);
+      this.table.handlers[command.id] = this.hasOutage && !DURING_OUTAGE.test(command.name) ? disconnecting(run) : run;
     }
   }
 
@@ -89,6 +107,16 @@ export class DisturbedNode extends Node {
     const count = Math.max(0, findKeys(command, request, this.keyPositions));
     return this.keyPositions.at.subarray(0, count).some((i) => pattern.matches(request.bytes(i)));
   }
+}
+
+/** False for scripts, the AOF, replication links and the connections of the embedded API. */
+function isApplication({ link, isReplica }: Client): boolean {
+  return link instanceof DelayedConnection && !(link.link instanceof DirectClient) && !isReplica;
+}
+
+function disconnecting(run: Handler): Handler {
+  return (request, reply, db, session) =>
+    isApplication(session as Client) ? session.closeAfterReply() : run(request, reply, db, session);
 }
 
 /** A fault for a container command, such as CONFIG, applies to all of its subcommands. */

@@ -197,6 +197,10 @@ export class InProcessInstance implements Instance {
     this.node.disturb(command, disturbance);
   }
 
+  setOutage(hasOutage: boolean): void {
+    this.node.setOutage(hasOutage);
+  }
+
   clearDisturbances(): void {
     this.node.clearDisturbances();
   }

@@ -85,6 +85,11 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
     return this.running.connectInMemory();
   }
 
+  /** Writes to the server's log, even if the server has stopped. */
+  warn(message: string): void {
+    this.currentHost?.log.log('warning', byteString(message));
+  }
+
   networkChanged(): void {
     this.currentHost?.networkChanged();
   }

@@ -133,6 +133,10 @@ export class ProcessInstance implements Instance {
     throw unsupportedError('disturb');
   }
 
+  setOutage(hasOutage: boolean): void {
+    if (hasOutage) throw unsupportedError('startOutage');
+  }
+
   clearDisturbances(): void {}
 
   pause(): void {

@@ -34,7 +34,7 @@ const RUNS = [
   ['node:test',           true,  9,     '--test --test-reporter=tap node/scenarios.test.cjs'],
   ['Mocha',               false, 10,    `${MOCHA} --require sextet/mocha mocha`],
   ['Mocha',               true,  11,    `${MOCHA} --require sextet/mocha mocha`],
-  ['pytest',              false, 4,     `sextet/bin/sextet.js exec ${PYTEST} pytest/test_server.py`],
+  ['pytest',              false, 5,     `sextet/bin/sextet.js exec ${PYTEST} pytest/test_server.py`],
   ['pytest on a cluster', false, 2,     `sextet/bin/sextet.js exec --cluster --replicas 1 ${PYTEST} pytest/test_cluster.py`],
 ];
 

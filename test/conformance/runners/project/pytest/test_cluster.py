@@ -1,4 +1,4 @@
-"""Run with: npx sextet exec --cluster --replicas 1 -- python3 -m pytest test_cluster.py"""
+"""Run with: sextet exec --cluster --replicas 1 -- python3 -m pytest test_cluster.py"""
 import os
 
 import pytest

@@ -1,4 +1,4 @@
-"""Run with: npx sextet exec -- python3 -m pytest test_server.py"""
+"""Run with: sextet exec -- python3 -m pytest test_server.py"""
 import os
 
 import pytest
@@ -23,6 +23,15 @@ def test_error_reaches_the_caller(client):
     assert client.get("user:1") is None
     with pytest.raises(redis.ResponseError, match="unavailable"):
         client.get("cart:1")
+
+
+def test_outage_keeps_the_data(client):
+    client.set("stock", 9)
+    client.execute_command("SEXTET", "STARTOUTAGE")
+    with pytest.raises(redis.ConnectionError):
+        client.get("stock")
+    client.execute_command("SEXTET", "ENDOUTAGE")
+    assert client.get("stock") == "9"
 
 
 @pytest.mark.parametrize("round", [1, 2])
