@@ -295,4 +295,7 @@ export const PARTS = [
   part('platform-newest-node', 'smoke test with the newest Node', 'test/platforms/smoke.mjs newest-node', {
     ci: [14, '--quick'],
   }),
+  part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
+    ci: [25, '--only example'],
+  }),
 ];

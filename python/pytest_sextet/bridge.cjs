@@ -1,0 +1,65 @@
+/**
+ * Runs the servers of one pytest process, and lets bridge.py call the embedded API. Each message is a line of JSON:
+ *
+ *   stdin   {"id": 1, "target": {"$ref": 1}, "name": "advance", "args": [1000]}     calls a method or reads a property
+ *   stdout  {"id": 1, "value": null}  or  {"id": 1, "error": "…", "code": "TIMEOUT"}
+ *
+ * Unlike the SEXTET command, the pipes still work after a test has killed a server or changed its password. They also
+ * close when pytest is killed, which ends this process.
+ */
+const { createInterface } = require('node:readline');
+const sextet = require('./server/bin/run-bundle.js').loadBundle('server');
+
+const MAX_LOG_LINES = 200;
+
+const log = [];
+/** The servers, clusters and snapshots that Python refers to. */
+const objects = new Map();
+const refs = new WeakMap();
+let lastRef = 0;
+
+function onLog({ port, level, message }) {
+  if (log.push(`${port} ${level}: ${message}`) > MAX_LOG_LINES) log.shift();
+}
+
+/** The target of a request that names none. */
+const functions = {
+  startServer: (options) => sextet.startServer({ ...options, onLog }),
+  startCluster: (options) => sextet.startCluster({ ...options, onLog }),
+  environmentOf: sextet.environmentOf,
+  takeLog: () => log.splice(0),
+  release(object) {
+    for (const each of [object, ...(object.nodes ?? [])]) objects.delete(refs.get(each));
+  },
+};
+
+function decode(_key, value) {
+  if (value?.$bytes !== undefined) return Buffer.from(value.$bytes, 'hex');
+  if (value?.$set !== undefined) return new Set(value.$set);
+  return value?.$ref === undefined ? value : objects.get(value.$ref);
+}
+
+function encode(value) {
+  if (Array.isArray(value)) return value.map(encode);
+  const staysHere = value?.close !== undefined || value?.keyCount !== undefined;
+  if (!staysHere) return value ?? null;
+  if (!refs.has(value)) refs.set(value, ++lastRef);
+  objects.set(refs.get(value), value);
+  return { $ref: refs.get(value) };
+}
+
+async function answer({ id, target, name, args }) {
+  if (target === undefined) return { id, error: 'The server was closed at the end of its test', code: 'NOT_RUNNING' };
+  try {
+    const member = (target ?? functions)[name];
+    return { id, value: encode(typeof member === 'function' ? await member.apply(target, args) : member) };
+  } catch (error) {
+    return { id, error: error.message, code: error.code ?? 'INTERNAL' };
+  }
+}
+
+// Ctrl-C reaches this process too, but the fixtures still need it for their teardown.
+process.on('SIGINT', () => {});
+createInterface({ input: process.stdin })
+  .on('line', async (line) => console.log(JSON.stringify(await answer(JSON.parse(line, decode)))))
+  .on('close', () => process.exit());

@@ -1,0 +1,210 @@
+"""The objects that the fixtures return. Each method calls the method of the same name in the JavaScript API."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Iterable, Iterator
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any
+
+from .bridge import Bridge
+
+if TYPE_CHECKING:
+    import redis
+
+
+def _milliseconds(duration: float | timedelta) -> int:
+    return round((duration.total_seconds() if isinstance(duration, timedelta) else duration) * 1000)
+
+
+class Handle:
+    """What a server and a cluster have in common."""
+
+    url: str
+
+    def __init__(self, bridge: Bridge, ref: dict[str, int]) -> None:
+        self._bridge = bridge
+        self._ref = ref
+
+    def _call(self, name: str, *args: Any) -> Any:
+        __tracebackhide__ = True
+        return self._bridge.call(self._ref, name, *args)
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Handle) and self._ref == other._ref
+
+    def __hash__(self) -> int:
+        return self._ref["$ref"]
+
+    @property
+    def environment(self) -> dict[str, str]:
+        """REDIS_URL and the other variables that say where it listens."""
+        return self._bridge.call(None, "environmentOf", self._ref)
+
+    @property
+    def ssl_options(self) -> dict[str, str]:
+        """With the `tls` option, the arguments that make redis-py trust the certificate."""
+        tls = self._call("tls")
+        return {"ssl_ca_data": tls["ca"]} if tls else {}
+
+    def advance(self, seconds: float | timedelta) -> None:
+        """Advances the clock. Keys expire, blocked commands time out and elections run."""
+        self._call("advance", _milliseconds(seconds))
+
+    def disturb(
+        self,
+        command: str,
+        *,
+        error: str | None = None,
+        delay: float | timedelta = 0,
+        times: int = 1,
+        key: str | None = None,
+    ) -> None:
+        """Makes the next calls of a command fail, or reply `delay` seconds late. `key` is a glob-style pattern."""
+        fault = {"error": error, "delayMs": _milliseconds(delay), "times": times, "key": key}
+        self._call("disturb", command, {name: value for name, value in fault.items() if value is not None})
+
+    def drop_connections(self) -> int:
+        """Closes the connections of all clients, and returns their number."""
+        return self._call("dropConnections")
+
+    @contextlib.contextmanager
+    def isolated(self) -> Iterator[None]:
+        """Undoes the block's writes, configuration changes, clock changes and faults at its end."""
+        snapshot = self._call("snapshot")
+        try:
+            yield
+        finally:
+            self._call("restore", snapshot)
+            self._bridge.call(None, "release", snapshot)
+
+    def close(self) -> None:
+        """Stops the servers. The fixtures call this."""
+        self._call("close")
+        self._bridge.call(None, "release", self._ref)
+
+
+class Server(Handle):
+    """A standalone server, or a node of a cluster."""
+
+    def __init__(self, bridge: Bridge, ref: dict[str, int]) -> None:
+        super().__init__(bridge, ref)
+        self.url = self._call("url")
+        self.host: str = self._call("host")
+        self.port: int = self._call("port")
+
+    def __repr__(self) -> str:
+        return f"<Server {self.host}:{self.port}>"
+
+    def __setattr__(self, name: str, value: Any) -> None:
+        # A test that comes from fakeredis would otherwise run without its outage.
+        if name == "connected":
+            raise AttributeError("Use outage(), or start_outage() and end_outage(), instead of 'connected'")
+        super().__setattr__(name, value)
+
+    def client(self, **options: Any) -> redis.Redis:
+        """Returns a new client. `options` go to `Redis.from_url`."""
+        import redis  # pytest loads the plugin in every run, also in those that need no Redis
+
+        return redis.Redis.from_url(self.url, **{**self.ssl_options, **options})
+
+    def start_outage(self) -> None:
+        """Makes the commands of all clients fail with a ConnectionError. The server keeps its data."""
+        self._call("startOutage")
+
+    def end_outage(self) -> None:
+        self._call("endOutage")
+
+    @contextlib.contextmanager
+    def outage(self) -> Iterator[None]:
+        """An outage that lasts for the block."""
+        self.start_outage()
+        try:
+            yield
+        finally:
+            self.end_outage()
+
+    def pause(self) -> None:
+        """Freezes the server. Connections stay open, but get no replies."""
+        self._call("pause")
+
+    def resume(self) -> None:
+        self._call("resume")
+
+    def kill(self) -> None:
+        """Simulates a crash. Writes that were not saved are lost."""
+        self._call("kill")
+
+    def restart(self) -> None:
+        """Starts the server again on its port. A running server keeps its data."""
+        self._call("restart")
+
+
+class Cluster(Handle):
+    """A Redis Cluster. `url` is that of its first node."""
+
+    def __init__(self, bridge: Bridge, ref: dict[str, int]) -> None:
+        super().__init__(bridge, ref)
+        self.url = self.environment["REDIS_CLUSTER_URL"]
+        self.proxy_url: str | None = self.environment.get("REDIS_PROXY_URL")
+
+    def _servers(self, name: str, *args: Any) -> list[Server]:
+        return [Server(self._bridge, ref) for ref in self._call(name, *args)]
+
+    @property
+    def nodes(self) -> list[Server]:
+        return self._servers("nodes")
+
+    @property
+    def primaries(self) -> list[Server]:
+        """The running nodes that are primaries now."""
+        return self._servers("primaries")
+
+    def client(self, **options: Any) -> redis.RedisCluster:
+        """Returns a new client. `options` go to `RedisCluster`."""
+        from redis.cluster import ClusterNode, RedisCluster
+
+        nodes = [ClusterNode(**address) for address in self._call("addresses")]
+        ssl = {"ssl": True, **self.ssl_options} if self.ssl_options else {}
+        return RedisCluster(**{"startup_nodes": nodes, "password": self._call("password"), **ssl, **options})
+
+    def primary_of(self, key: str | bytes) -> Server:
+        return Server(self._bridge, self._call("primaryOf", key))
+
+    def replicas_of(self, primary: Server) -> list[Server]:
+        return self._servers("replicasOf", primary._ref)
+
+    def settle(self) -> None:
+        """Advances the clock until the running nodes agree and serve all slots, which includes any failover."""
+        self._call("settle")
+
+    def failover(self, replica: Server) -> None:
+        """Promotes a replica, and waits for the cluster to settle."""
+        self._call("failover", replica._ref)
+
+    def partition(self, *groups: Iterable[Server]) -> None:
+        """Lets a node reach only its own group. The nodes that are not listed form one more group."""
+        self._call("partition", *([node._ref for node in group] for group in groups))
+
+    def cut(self, source: Server, target: Server) -> None:
+        """Blocks the connections that `source` opens to `target`."""
+        self._call("cut", source._ref, target._ref)
+
+    def heal(self) -> None:
+        """Removes all partitions and cuts."""
+        self._call("heal")
+
+    def move_slot(self, key: str | bytes, target: Server) -> None:
+        """Migrates the key's slot, which causes MOVED redirections."""
+        self._call("moveSlot", key, target._ref)
+
+    def half_move_slot(self, key: str | bytes, target: Server) -> None:
+        """Starts migrating the key's slot, which causes ASK redirections."""
+        self._call("halfMoveSlot", key, target._ref)
+
+    def add_node(self, replica_of: Server | None = None) -> Server:
+        return Server(self._bridge, self._call("addNode", {"replicaOf": replica_of._ref} if replica_of else {}))
+
+    def remove_node(self, node: Server) -> None:
+        """Moves the node's slots to the other primaries, and stops it."""
+        self._call("removeNode", node._ref)

@@ -1,0 +1,146 @@
+"""Tests of the installed plugin. test/conformance/pytest/run.mjs runs them."""
+
+import socket
+import sys
+import time
+from datetime import timedelta
+
+import pytest
+import redis
+
+from pytest_sextet import SextetError, bridge
+
+pytest_plugins = ["pytester"]
+
+
+@pytest.mark.sextet(clock="manual", password="a@b", tls=True, data={"n": 2**60 + 1, "b": b"\xff", "s": {"é"}})
+def test_options_reach_the_server_and_the_cluster(sextet_server, sextet_client, sextet_cluster_client):
+    for client in [sextet_client, sextet_cluster_client]:
+        assert [int(client.get("n")), client.get("b"), client.smembers("s")] == [2**60 + 1, b"\xff", {"é".encode()}]
+    sextet_client.expire("n", 100)
+    sextet_server.advance(timedelta(minutes=1))
+    sextet_server.advance(0.5)
+    assert sextet_client.pttl("n") == 39_500
+
+
+@pytest.mark.parametrize(
+    "command", ["CONFIG SET requirepass x", "ACL SETUSER default off", "CLIENT PAUSE 99999", "PING"]
+)
+def test_reset_repairs_a_server_that_locks_clients_out(sextet_client, command):
+    assert sextet_client.incr("n") == 1
+    sextet_client.execute_command(*command.split())
+
+
+def test_server_faults(sextet_server, sextet_client):
+    sextet_client.ping()
+    assert sextet_server.drop_connections() == 1
+    for inject in [lambda: sextet_server.disturb("PING", delay=3600), sextet_server.pause]:
+        inject()
+        with sextet_server.client(socket_timeout=0.2) as client, pytest.raises(redis.TimeoutError):
+            client.ping()
+    sextet_server.resume()
+    assert sextet_client.dbsize() == 0
+
+
+def test_mistakes_are_errors(sextet_server):
+    with pytest.raises(SextetError, match="unknown command 'GTE'") as raised:
+        sextet_server.disturb("GTE")
+    assert raised.value.code == "INVALID_ARGUMENT"
+    with pytest.raises(AttributeError, match="start_outage"):
+        sextet_server.connected = False
+
+
+def test_topology_changes_are_undone(sextet_cluster):
+    cluster = sextet_cluster
+    primaries, primary = cluster.primaries, cluster.primary_of("k")
+    [replica] = cluster.replicas_of(primary)
+    with cluster.isolated():
+        cluster.partition([primary])
+        cluster.advance(30)
+        cluster.heal()
+        cluster.settle()
+        assert cluster.primary_of("k") == replica
+        cluster.failover(primary)
+        added = cluster.add_node()
+        cluster.half_move_slot("k", added)
+        with primary.client() as client, pytest.raises(redis.exceptions.AskError):
+            client.get("k")
+        cluster.move_slot(b"k", added)
+        assert cluster.primary_of("k") == added
+        cluster.remove_node(replica)
+        second = cluster.add_node(replica_of=primary)
+        assert cluster.replicas_of(primary) == [second]
+        cluster.cut(second, primary)
+        with pytest.raises(SextetError, match="did not settle"):
+            cluster.settle()
+    assert (cluster.primaries, len(cluster.nodes)) == (primaries, 6)
+
+
+def test_wider_fixtures_keep_their_data_and_failures_show_hints(pytester):
+    pytester.makepyfile("""
+        import pytest
+
+        @pytest.fixture(scope="session")
+        def sextet_options():
+            return {"data": {"n": 5}, "replicas": 0}
+
+        @pytest.fixture(scope="module")
+        def app(sextet_session_server):
+            with sextet_session_server.client() as client:
+                client.incr("n")
+                yield client
+
+        @pytest.mark.parametrize("command", ["HEXPIRE", "JSON.SET", "PING"])
+        def test_app(app, command):
+            assert app.incr("n") == 7
+            app.execute_command(command)
+
+        @pytest.mark.sextet(clock="manual")
+        def test_marker_on_shared_server(app): ...
+
+        @pytest.mark.sextet(colck="manual")
+        def test_typo(sextet_server): ...
+    """)
+    result = pytester.runpytest_subprocess("--tb=short")
+    result.assert_outcomes(passed=1, failed=2, errors=2)
+    result.stdout.fnmatch_lines(
+        ["*marker cannot change*", "*SextetError*colck*", '*compat="redis-8"*', '*modules="all"*']
+    )
+
+
+def test_servers_end_when_pytest_is_killed(pytester):
+    pytester.makepyfile("""
+        import os, pathlib
+
+        def test_crash(sextet_server):
+            pathlib.Path("port").write_text(str(sextet_server.port))
+            os._exit(1)
+    """)
+    pytester.runpytest_subprocess()
+    port = int((pytester.path / "port").read_text())
+    with pytest.raises(ConnectionError):
+        for _ in range(600):
+            socket.create_connection(("127.0.0.1", port)).close()
+            time.sleep(0.05)
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="uses a shell script")
+@pytest.mark.parametrize(
+    ("version", "script", "message"),
+    [
+        ("v20.9.0", "", "needs Node.js 20.19 or later, but .* printed 'v20.9.0'"),
+        ("v22.0.0", "echo broken >&2; exit 3", "exited with code 3\nbroken"),
+        ("v22.0.0", "exec sleep 600", r"takeLog\(\) did not return"),
+    ],
+)
+def test_an_unusable_node_is_explained(tmp_path, monkeypatch, request, version, script, message):
+    node = tmp_path / "node"
+    node.write_text(f'#!/bin/sh\n[ "$1" = --version ] && exec echo {version}\n{script}\n')
+    node.chmod(0o755)
+    monkeypatch.setenv("SEXTET_NODE", str(node))
+    with pytest.raises(SextetError, match=message):
+        process = bridge.Bridge()
+        request.addfinalizer(process.close)
+        if "sleep" in script:
+            monkeypatch.setattr(bridge, "TIMEOUT_SECONDS", 0.1)
+        process.call(None, "takeLog")
