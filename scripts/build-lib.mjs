@@ -10,9 +10,34 @@ import { join } from 'node:path';
 const SOURCES = 'src/embed/lib';
 
 const HOOKS = "export { useServer, useCluster, useClient } from './jest.cjs';\n";
-const IOREDIS_EXPORTS = 'Redis, Cluster, closeAll, Command, Pipeline, ScanStream, ReplyError, AbstractConnector, print';
+const IOREDIS_VALUES =
+  'Command, Pipeline, ScanStream, ReplyError, AbstractConnector, SentinelConnector, SentinelIterator, print';
+/** A namespace has no `export *`, so this lists the types that every supported version of ioredis exports. */
+const IOREDIS_TYPE_NAMES = `Callback, ChainableCommander, ClientContext, ClusterNode, ClusterOptions,
+  CommonRedisOptions, DNSLookupFunction, DNSResolveSrvFunction, NatMap, NodeRole, RedisCommander, RedisKey,
+  RedisOptions, RedisValue, Result, SentinelAddress, SentinelConnectionOptions, StandaloneConnectionOptions`;
+const MOCK_FUNCTIONS = 'closeAll, configure, serverOf, clusterOf';
+const IOREDIS_EXPORTS = `Redis, Cluster, ${MOCK_FUNCTIONS}, ${IOREDIS_VALUES}`;
 const IOREDIS_TYPES = "export * from 'ioredis';\nexport default Redis;\n";
 const SETUP_TYPES = 'declare const setup: ReturnType<typeof createGlobalSetup>;\nexport default setup;\n';
+
+// These CommonJS modules export a class or a function, and the other exports are its members. The value `Cluster` is a
+// static member of the class, because the inherited one would hide a member of the namespace.
+const IOREDIS_CJS_TYPES = `import { ${IOREDIS_VALUES}, ${IOREDIS_TYPE_NAMES} } from 'ioredis';
+type ClusterInstance = Cluster;
+declare namespace Redis {
+  export type Cluster = ClusterInstance;
+  export { Redis as default, Redis, MockOptions, MockServerOptions, ${MOCK_FUNCTIONS} };
+  export { ${IOREDIS_VALUES}, ${IOREDIS_TYPE_NAMES} };
+}
+export = Redis;
+`;
+const SETUP_CJS_TYPES = `declare function setup(): Promise<() => Promise<void>>;
+declare namespace setup {
+  export { createGlobalSetup, GlobalSetupOptions };
+}
+export = setup;
+`;
 
 /** For each declaration file: its source, and the lines to append. */
 const DECLARATIONS = {
@@ -21,9 +46,9 @@ const DECLARATIONS = {
   'jest.d.cts': ['public-hooks.d.ts', ''],
   'vitest.d.cts': ['public-vitest.d.ts', ''],
   'mocha.d.cts': ['public-mocha.d.ts', HOOKS],
-  'global-setup.d.cts': ['public-global-setup.d.ts', ''],
+  'global-setup.d.cts': ['public-global-setup.d.ts', SETUP_CJS_TYPES],
   'global-setup.d.mts': ['public-global-setup.d.ts', SETUP_TYPES],
-  'ioredis.d.cts': ['public-ioredis.d.ts', IOREDIS_TYPES],
+  'ioredis.d.cts': ['public-ioredis.d.ts', IOREDIS_CJS_TYPES],
   'ioredis.d.mts': ['public-ioredis.d.ts', IOREDIS_TYPES],
 };
 
@@ -54,5 +79,11 @@ export async function compileLib(esbuild, root) {
       read(`src/embed/${source}`)
         .replace("'./public.js'", "'../dist/index.cjs'")
         .replace("'./public-dev.js'", "'./dev.cjs'") + suffix;
+  for (const [name, names] of Object.entries({ ioredis: IOREDIS_EXPORTS, 'global-setup': 'createGlobalSetup' })) {
+    // A file with `export =` may have no other exports.
+    files[`${name}.d.cts`] = files[`${name}.d.cts`].replace(/^export (?!=)/gm, 'declare ');
+    // Node reads the names from this dead code when the file is imported by its path.
+    files[`${name}.cjs`] += `0 && (module.exports = { ${names} });\n`;
+  }
   return files;
 }

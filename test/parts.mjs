@@ -298,4 +298,7 @@ export const PARTS = [
   part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
     ci: [25, '--only example'],
   }),
+  part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs', {
+    ci: [5, ''],
+  }),
 ];

@@ -3,21 +3,33 @@ import type { Duplex } from 'node:stream';
 import type { RealHost } from '../server/real-host.js';
 import { keepAlive } from './calls.js';
 import { commandsFor } from './data.js';
-import { SextetError } from './error.js';
 import { EmbeddedCluster } from './in-process/cluster.js';
+import { refusedSocket } from './in-process/memory-socket.js';
 import { EmbeddedServer } from './in-process/server.js';
 import { VirtualClock } from './in-process/virtual-clock.js';
-import type { Data } from './public.js';
+import { COMMON_RULES, checkStartOptions, configLines } from './options.js';
+import type { MockServerOptions } from './public-ioredis.js';
+import type { Cluster, Data, Server } from './public.js';
 
 /** The port that a server without listeners reports. */
 const NOMINAL_PORT = 6379;
+
+export function checkInMemoryOptions(method: string, options: MockServerOptions): void {
+  const { compat, modules, config } = COMMON_RULES;
+  checkStartOptions(method, options, { compat, modules, config });
+}
 
 export class InMemoryTarget {
   private readonly target: EmbeddedServer | EmbeddedCluster;
   /** Resolves when the target has started and holds all data given so far. */
   private ready: Promise<void>;
 
-  constructor(realHost: RealHost, kind: 'server' | 'cluster', now: () => number) {
+  constructor(
+    realHost: RealHost,
+    kind: 'server' | 'cluster',
+    now: () => number,
+    private readonly options: MockServerOptions,
+  ) {
     const context = () => ({
       realHost,
       clock: new VirtualClock(undefined, now),
@@ -26,9 +38,20 @@ export class InMemoryTarget {
     });
     this.target =
       kind === 'server'
-        ? new EmbeddedServer(context(), { port: NOMINAL_PORT })
-        : new EmbeddedCluster(realHost, { clock: now });
+        ? new EmbeddedServer(context(), { ...options, port: NOMINAL_PORT })
+        : new EmbeddedCluster(realHost, { ...options, clock: now });
     this.ready = reportedOnConnect(this.target.start());
+  }
+
+  /** True if the target was started with at least these options. */
+  has(options: MockServerOptions): boolean {
+    const lines = configLines({ ...this.options, compat: this.options.compat ?? 'redis-7.0' });
+    return configLines(options).every((line) => lines.includes(line));
+  }
+
+  async handle(): Promise<Server | Cluster> {
+    await this.ready;
+    return this.target;
   }
 
   /** Throws at once if the data is invalid. */
@@ -48,8 +71,7 @@ export class InMemoryTarget {
   async connect(port: number | undefined): Promise<Duplex> {
     await this.ready;
     const server = this.servers.find((each) => each === this.target || each.port === port);
-    if (server === undefined) throw new SextetError('NOT_RUNNING', `The cluster has no node on port ${port}`);
-    return server.connectInMemory();
+    return server?.isRunning ? server.connectInMemory() : refusedSocket();
   }
 
   private get servers(): readonly EmbeddedServer[] {

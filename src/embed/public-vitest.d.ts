@@ -31,7 +31,7 @@ export function testWith<Client = never, ClusterClient = never>(
   options: FixtureOptions<Client, ClusterClient>,
 ): TestAPI<Fixtures & { client: Client; clusterClient: ClusterClient }>;
 
-/** The fixtures that every test can use. */
+/** The fixtures that every test can use. Tests that run at the same time get separate instances. */
 export interface Fixtures {
   /** A server shared by the tests of the file. Each test finds it as its options set it up. */
   server: Server;

@@ -9,6 +9,7 @@ import { EmbeddedCluster } from './in-process/cluster.js';
 import { EmbeddedServer } from './in-process/server.js';
 import { VirtualClock } from './in-process/virtual-clock.js';
 import { checkClusterOptions, checkServerOptions } from './options.js';
+import type { MockServerOptions } from './public-ioredis.js';
 import type * as api from './public.js';
 import { EmbeddedDeployment } from './sentinel/deployment.js';
 import { checkSentinelOptions } from './sentinel/options.js';
@@ -20,6 +21,8 @@ export { expiring, sortedSet, stream } from './data.js';
 
 // For the entry points in lib/.
 export { keepAlive } from './calls.js';
+export { trackWrites } from './write-tracker.js';
+export { checkInMemoryOptions } from './in-memory.js';
 export { checkSetupOptions } from './options.js';
 export { environmentOf } from './environment.js';
 
@@ -40,8 +43,12 @@ export const startCluster: typeof api.startCluster = (options = {}) =>
     return startWithData(new EmbeddedCluster(sharedRealHost(), options), options);
   });
 
-export function startInMemory(kind: 'server' | 'cluster', now: () => number): InMemoryTarget {
-  return new InMemoryTarget(sharedRealHost(), kind, now);
+export function startInMemory(
+  kind: 'server' | 'cluster',
+  now: () => number,
+  options: MockServerOptions,
+): InMemoryTarget {
+  return new InMemoryTarget(sharedRealHost(), kind, now, options);
 }
 
 export const startSentinel: typeof api.startSentinel = (options = {}) =>

@@ -10,8 +10,28 @@ import type { Node } from '../../node/node.js';
 import { realImmediate } from '../../server/real-timers.js';
 import { feed } from './direct-client.js';
 
-export class MemorySocket extends Duplex {
+class UnconnectedSocket extends Duplex {
   connecting = true;
+
+  override _read(): void {}
+
+  // These options of a TCP socket have no meaning in memory.
+  readonly setNoDelay = (): this => this;
+  readonly setKeepAlive = (): this => this;
+  readonly setTimeout = (): this => this;
+  readonly ref = (): this => this;
+  readonly unref = (): this => this;
+}
+
+/** A connection to a stopped server. ioredis retries after a socket's error, but gives up if it gets no socket. */
+export function refusedSocket(): Duplex {
+  const socket = new UnconnectedSocket();
+  const error = Object.assign(new Error('connect ECONNREFUSED'), { code: 'ECONNREFUSED', syscall: 'connect' });
+  realImmediate(() => socket.destroy(error));
+  return socket;
+}
+
+export class MemorySocket extends UnconnectedSocket {
   private client: Client | null = null;
 
   /** Requests are run through `whenActive`, which defers them while the node is paused. */
@@ -44,8 +64,6 @@ export class MemorySocket extends Duplex {
     realImmediate(() => this.whenActive(() => this.client === null || this.client.gone || run(this.client)));
   }
 
-  override _read(): void {}
-
   override _write(bytes: Buffer, _encoding: string, done: () => void): void {
     this.toNode((client) => feed(this.node, client, bytes));
     done();
@@ -60,11 +78,4 @@ export class MemorySocket extends Duplex {
     this.toNode((client) => this.node.gone(client));
     done(error);
   }
-
-  // These options of a TCP socket have no meaning in memory.
-  readonly setNoDelay = (): this => this;
-  readonly setKeepAlive = (): this => this;
-  readonly setTimeout = (): this => this;
-  readonly ref = (): this => this;
-  readonly unref = (): this => this;
 }

@@ -5,6 +5,7 @@ import type { SharedInstance } from './shared-instance.js';
 import aftermath = require('./aftermath.cjs');
 import bundle = require('./bundle.cjs');
 import shared = require('./shared.cjs');
+import warnings = require('./warnings.cjs');
 
 type Hook<Args extends unknown[] = []> = (run: (...args: Args) => Promise<void> | void) => void;
 
@@ -15,15 +16,24 @@ function onHooks<AfterArgs extends unknown[]>(
 ): typeof api {
   function use<Instance extends Server | Cluster>(fixture: SharedInstance<Instance>): Instance {
     let logs = (): string => '';
+    let hasWarned = false;
+    const activeNames: string[] = [];
     before(async () => {
       await fixture.open();
     });
-    beforeEach(async () => {
+    // Rest parameters, because Jest treats a declared parameter as a `done` callback and waits for it.
+    beforeEach(async (...args: unknown[]) => {
+      const name = testNameOf(args[0]);
+      if (!hasWarned && !activeNames.every((parent) => name.startsWith(`${parent} > `))) {
+        hasWarned = true;
+        warnings.sharedKeys("Run them in sequence, start a server in each, or use the fixtures of 'sextet/vitest'.");
+      }
+      activeNames.push(name);
       logs = aftermath.followLogs(await fixture.enter());
     });
-    // A rest parameter, because Jest treats a declared parameter as a `done` callback and waits for it.
-    afterEach((...args) => {
-      fixture.leave();
+    afterEach(async (...args) => {
+      activeNames.pop(); // until the warning, the active tests are nested
+      await fixture.leave();
       reportIfFailed(logs, ...args);
     });
     after(() => fixture.close());
@@ -54,6 +64,11 @@ function onHooks<AfterArgs extends unknown[]>(
     useServer: (options) => use(shared.sharedServer(options)),
     useCluster: (options) => use(shared.sharedCluster(options)),
   };
+}
+
+/** Only node:test has subtests, which share the keys of their parent on purpose. Other runners give '' here. */
+function testNameOf(context: unknown): string {
+  return (context as { fullName?: string } | undefined)?.fullName ?? '';
 }
 
 /**

@@ -10,13 +10,13 @@ import type { EventEmitter } from 'node:events';
 import type { Duplex } from 'node:stream';
 import type * as ioredis from 'ioredis';
 import type { InMemoryTarget } from '../in-memory.js';
+import type { MockOptions as Options, MockServerOptions } from '../public-ioredis.js';
 import type { Data, Value } from '../public.js';
 import bundle = require('./bundle.cjs');
 
 declare const jest: { requireActual(name: string): unknown } | undefined;
 
-type Options = ioredis.RedisOptions & { data?: Record<string, unknown> };
-type ClusterOptions = ioredis.ClusterOptions & Pick<Options, 'data'> & { redisOptions?: Options };
+type ClusterOptions = ioredis.ClusterOptions & MockServerOptions & Pick<Options, 'data'> & { redisOptions?: Options };
 
 /** The name `ioredis` may be mocked or aliased to this module, so the package is loaded by its main file. */
 const MAIN_FILE = 'ioredis/built/index.js';
@@ -31,13 +31,58 @@ const WITHOUT_LOGIN = { username: undefined, password: undefined, tls: undefined
 const SLOTS_TIMEOUT_MS = 60_000;
 
 const targets = new Map<string, InMemoryTarget>();
-const clients = new Set<{ disconnect(): void }>();
+/** Each client with the address of its server or cluster. */
+const clients = new Map<{ disconnect(): void }, string>();
+let defaults: MockServerOptions = {};
 
-function targetFor(kind: 'server' | 'cluster', name: string): InMemoryTarget {
+function targetFor(kind: 'server' | 'cluster', name: string, options: MockServerOptions = {}): InMemoryTarget {
   const key = `${kind} ${name}`;
-  const target = targets.get(key) ?? bundle.startInMemory(kind, () => Date.now());
+  const target = targets.get(key) ?? bundle.startInMemory(kind, () => Date.now(), { ...defaults, ...options });
   targets.set(key, target);
+  if (!target.has(options)) throw alreadyStarted(key);
   return target;
+}
+
+function alreadyStarted(key: string): Error {
+  const advice = 'Call configure() before the first client is created, such as in a setup file, or closeAll() first.';
+  return new bundle.SextetError('INVALID_OPTION', `The ${key} has already started with other options. ${advice}`);
+}
+
+function configure(options: MockServerOptions): void {
+  bundle.checkInMemoryOptions('configure', options);
+  for (const [key, target] of targets) if (!target.has(options)) throw alreadyStarted(key);
+  defaults = options;
+}
+
+/** Starts a client's server at once if the client has options for it. */
+function applyServerOptions(
+  kind: 'server' | 'cluster',
+  address: string,
+  { compat, modules, config }: MockServerOptions,
+): void {
+  const given = Object.entries({ compat, modules, config }).filter(([, value]) => value !== undefined);
+  if (given.length === 0) return;
+  const options = Object.fromEntries(given);
+  bundle.checkInMemoryOptions(kind === 'server' ? 'Redis' : 'Cluster', options);
+  targetFor(kind, address, options);
+}
+
+/** `which` is a client, a port or a URL. Without it, the only server or cluster is meant. */
+async function handleOf(kind: 'server' | 'cluster', which: unknown): Promise<unknown> {
+  const own = [...clients].filter(([client]) => client instanceof (kind === 'server' ? Redis : Cluster));
+  if (typeof which === 'number' || typeof which === 'string' || (which === undefined && own.length === 0))
+    return targetFor(kind, parseAddress(which ?? {})).handle();
+  // The result of `useClient` is a proxy, so a client is recognized by its options object.
+  const matches = own.filter(([client]) => which === undefined || Object(client).options === Object(which).options);
+  const addresses = [...new Set(matches.map(([, address]) => address))];
+  if (addresses.length === 1) return targetFor(kind, addresses[0]!).handle();
+  const choice = addresses.length > 1 ? ` to choose among ${addresses.join(', ')}` : '';
+  const message = `${kind}Of() needs a port, a URL or a ${kind} client of 'sextet/ioredis'${choice}`;
+  throw new bundle.SextetError('INVALID_ARGUMENT', message);
+}
+
+function parseAddress(node: ioredis.ClusterNode): string {
+  return addressOf(new ActualRedis(node as number, { lazyConnect: true }).options);
 }
 
 function addressOf({ host = 'localhost', port = 6379, path, sentinels, name }: ioredis.RedisOptions): string {
@@ -107,8 +152,9 @@ class Redis extends ActualRedis {
     // A server is ready when its connection opens. The check would also fail if SUBSCRIBE overtakes its INFO, which
     // ioredis 5 allows, and which the timing of a connection in memory makes the rule.
     Object.assign(this.options, { ...WITHOUT_LOGIN, enableReadyCheck: false, lazyConnect });
+    applyServerOptions('server', address, options);
     if (data) targetFor('server', address).replaceKeys(convertData(data, this.options.keyPrefix), this.options.db ?? 0);
-    clients.add(this);
+    clients.set(this, address);
     unrefInterval(this);
     if (!lazyConnect) this.connect().catch(() => {}); // ioredis also emits the error
   }
@@ -132,9 +178,9 @@ class Cluster extends actual.Cluster {
   readonly #seeds: ioredis.ClusterNode[];
 
   constructor(seeds: ioredis.ClusterNode[] = [], { data, natMap: _, ...options }: ClusterOptions = {}) {
-    const [seed = {}] = seeds;
-    const parsed = new ActualRedis(seed as number, { lazyConnect: true }).options;
-    const target = (): InMemoryTarget => targetFor('cluster', addressOf(parsed));
+    const address = parseAddress(seeds[0] ?? {});
+    applyServerOptions('cluster', address, { ...options.redisOptions, ...options });
+    const target = (): InMemoryTarget => targetFor('cluster', address);
     const { data: nodeData, ...nodeOptions } = options.redisOptions ?? {};
     const redisOptions = { ...nodeOptions, ...WITHOUT_LOGIN, Connector: connectorTo(target) } as never;
     super([], { slotsRefreshTimeout: SLOTS_TIMEOUT_MS, ...options, redisOptions, lazyConnect: true });
@@ -145,10 +191,10 @@ class Cluster extends actual.Cluster {
     Object.assign(this, { resolveStartupNodeHostnames: () => target().addresses() });
     const keys = data ?? nodeData;
     if (keys) target().replaceKeys(convertData(keys, this.options.keyPrefix), 0);
-    clients.add(this);
+    clients.set(this, address);
     unrefInterval(this);
     this.on('+node', unrefInterval);
-    // The slots never move, and the periodic refresh, a default in ioredis 4, would keep the process alive.
+    // The periodic refresh of the slots, a default in ioredis 4, would keep the process alive.
     Object.assign(this, { resetNodesRefreshInterval: () => {} });
     if (!options.lazyConnect) this.connect().catch(() => {});
   }
@@ -164,15 +210,19 @@ class Cluster extends actual.Cluster {
 }
 
 async function closeAll(): Promise<void> {
-  for (const client of clients) client.disconnect();
+  for (const client of clients.keys()) client.disconnect();
   const closing = [...targets.values()].map((target) => target.close());
   clients.clear();
   targets.clear();
   await Promise.all(closing);
 }
 
-// The other exports of ioredis are static members of its class, so `Redis` inherits them.
-for (const [name, value] of Object.entries({ default: Redis, Redis, Cluster, closeAll }))
+const serverOf = (which?: unknown): Promise<unknown> => handleOf('server', which);
+const clusterOf = (which?: unknown): Promise<unknown> => handleOf('cluster', which);
+
+// `import` sees only own properties, so those that `Redis` inherits from the module of ioredis are defined again.
+const members = { ...actual, default: Redis, Redis, Cluster, closeAll, configure, serverOf, clusterOf };
+for (const [name, value] of Object.entries(members))
   Object.defineProperty(Redis, name, { value, enumerable: true, writable: true, configurable: true });
 
 export = Redis;

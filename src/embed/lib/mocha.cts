@@ -4,6 +4,7 @@ import aftermath = require('./aftermath.cjs');
 import bundle = require('./bundle.cjs');
 import hooks = require('./hooks.cjs');
 import sextet = require('./sextet.cjs');
+import warnings = require('./warnings.cjs');
 
 interface MochaTest {
   readonly state?: string;
@@ -38,13 +39,16 @@ const mochaHooks: typeof api.mochaHooks = async () => {
   Object.assign(process.env, bundle.environmentOf(server));
   const initial = await server.snapshot();
   let logs = (): string => '';
+  let writesOutsideTests = await bundle.trackWrites(server);
   return {
     async beforeEach() {
+      warnings.lostWrites(await writesOutsideTests());
       await server.restore(initial);
       logs = aftermath.followLogs(server);
     },
-    afterEach(this: Context) {
+    async afterEach(this: Context) {
       reportIfFailed(logs, this.currentTest);
+      writesOutsideTests = await bundle.trackWrites(server);
     },
   };
 };

@@ -6,10 +6,15 @@
  * The first `enter` writes the `data` of the options, runs their `seed` and takes a snapshot, which therefore includes
  * the settings of the user's `beforeAll` hooks. Each later `enter` restores it. Concurrent and nested tests use the
  * instance together, so it is reset only for the first of them.
+ *
+ * Runners do not tell a fixture when a nested `describe` starts or ends, so it cannot keep the keys of a `beforeAll`
+ * for that block alone. It discards them with a warning.
  */
 import type { Cluster, ClusterOptions, CommonOptions, Server, ServerOptions, Snapshot } from '../public.js';
 import type { SharedInstance } from './shared-instance.js';
+import bundle = require('./bundle.cjs');
 import sextet = require('./sextet.cjs');
+import warnings = require('./warnings.cjs');
 
 const { startServer, startCluster } = sextet;
 
@@ -20,9 +25,12 @@ class Shared<Instance extends Server | Cluster> implements SharedInstance<Instan
   #started: Promise<Instance> | undefined;
   #ready: Promise<void> | undefined;
   #activeTests = 0;
+  readonly #keepsInitialKeys: boolean;
+  #writesOutsideTests: Promise<() => Promise<string[]>> | undefined;
   one: Instance | null = null;
 
-  constructor(start: () => Promise<Instance>, prepare: (instance: Instance) => Promise<void>) {
+  constructor(start: () => Promise<Instance>, prepare: (instance: Instance) => Promise<void>, options: CommonOptions) {
+    this.#keepsInitialKeys = loadsFiles(options);
     this.#start = start;
     this.#prepare = prepare;
   }
@@ -30,7 +38,12 @@ class Shared<Instance extends Server | Cluster> implements SharedInstance<Instan
   async open(): Promise<Instance> {
     this.#started ??= this.#start();
     this.one = await this.#started;
+    if (!this.#keepsInitialKeys) await (this.#writesOutsideTests ??= bundle.trackWrites(this.one));
     return this.one;
+  }
+
+  get isInUse(): boolean {
+    return this.#activeTests > 0;
   }
 
   async enter(): Promise<Instance> {
@@ -40,13 +53,17 @@ class Shared<Instance extends Server | Cluster> implements SharedInstance<Instan
   }
 
   async #reset(instance: Instance): Promise<void> {
+    const writes = await this.#writesOutsideTests;
+    warnings.lostWrites((await writes?.()) ?? []);
     if (this.#snapshot !== undefined) return instance.restore(this.#snapshot);
     await this.#prepare(instance);
     this.#snapshot = await instance.snapshot();
   }
 
-  leave(): void {
-    if (this.#activeTests > 0) this.#activeTests--;
+  async leave(): Promise<void> {
+    if (this.#activeTests === 0 || --this.#activeTests > 0 || this.one === null) return;
+    this.#writesOutsideTests = bundle.trackWrites(this.one);
+    await this.#writesOutsideTests;
   }
 
   async close(): Promise<void> {
@@ -63,6 +80,7 @@ function sharedServer({ data = {}, seed, ...options }: ServerOptions = {}): Shar
       await server.fill(data);
       await seed?.(server);
     },
+    options,
   );
 }
 
@@ -77,6 +95,7 @@ function sharedCluster({ data = {}, seed, ...options }: ClusterOptions = {}): Sh
       await cluster.fill(data);
       await seed?.(cluster);
     },
+    options,
   );
 }
 

@@ -11,9 +11,15 @@ import type { Cluster, Server } from '../public.js';
 import { endClient, followLogs } from './aftermath.cjs';
 import type { SharedInstance } from './shared-instance.js';
 import { sharedCluster, sharedServer } from './shared.cjs';
+import { sharedKeys } from './warnings.cjs';
 
-/** The instances that the tests of a file have used, keyed by the function that created them. */
-type Opened = Map<() => SharedInstance, SharedInstance>;
+interface Source<Instance extends Server | Cluster = Server | Cluster> {
+  open(): SharedInstance<Instance>;
+  readonly hasFixedPort: boolean;
+}
+
+/** The instances that the tests of a file have used, by their source. Concurrent tests each take another one. */
+type Opened = Map<Source, SharedInstance[]>;
 type Use<Value> = (value: Value) => Promise<void>;
 type Context = api.Fixtures & { opened: Opened; task: RunnerTask };
 
@@ -21,12 +27,13 @@ export function testWith<Client = never, ClusterClient = never>(
   options: api.FixtureOptions<Client, ClusterClient>,
 ): ReturnType<typeof api.testWith<Client, ClusterClient>> {
   const { server: serverOptions, cluster: clusterOptions, client, clusterClient } = options;
-  const [openServer, openCluster] = [() => sharedServer(serverOptions), () => sharedCluster(clusterOptions)];
+  const servers = { open: () => sharedServer(serverOptions), hasFixedPort: Boolean(serverOptions?.port) };
+  const clusters = { open: () => sharedCluster(clusterOptions), hasFixedPort: Boolean(clusterOptions?.port) };
   // Vitest finds the dependencies of a fixture by parsing the destructuring pattern of its first parameter.
   const fixtures = {
     opened: [trackOpened, { scope: 'file' }],
-    server: ({ opened, task }: Context, use: Use<Server>) => provideShared(opened, openServer, task, use),
-    cluster: ({ opened, task }: Context, use: Use<Cluster>) => provideShared(opened, openCluster, task, use),
+    server: ({ opened, task }: Context, use: Use<Server>) => provideShared(opened, servers, task, use),
+    cluster: ({ opened, task }: Context, use: Use<Cluster>) => provideShared(opened, clusters, task, use),
     ...(client && {
       client: async ({ server }: Context, use: Use<Client>) => provideClient(await client(server), use),
     }),
@@ -45,7 +52,7 @@ export const test: TestAPI<api.Fixtures> = testWith({});
 async function trackOpened({}, use: Use<Opened>): Promise<void> {
   const opened: Opened = new Map();
   await use(opened);
-  for (const shared of opened.values()) await shared.close();
+  for (const shared of [...opened.values()].flat()) await shared.close();
 }
 
 async function provideClient<Client>(client: Client, use: Use<Client>): Promise<void> {
@@ -56,12 +63,14 @@ async function provideClient<Client>(client: Client, use: Use<Client>): Promise<
 /** Runs a test with a shared instance, and appends the server logs to the error if the test fails. */
 async function provideShared<Instance extends Server | Cluster>(
   opened: Opened,
-  open: () => SharedInstance<Instance>,
+  source: Source<Instance>,
   task: RunnerTask,
   use: Use<Instance>,
 ): Promise<void> {
-  if (!opened.has(open)) opened.set(open, open());
-  const shared = opened.get(open) as SharedInstance<Instance>;
+  const pool = (opened.get(source) ?? []) as SharedInstance<Instance>[];
+  const shared = pool.find(({ isInUse }) => !isInUse || source.hasFixedPort) ?? source.open();
+  if (!pool.includes(shared)) opened.set(source, [...pool, shared]);
+  if (shared.isInUse) sharedKeys("Remove the option 'port' to give each test its own server.");
   try {
     const instance = await shared.enter();
     const logs = followLogs(instance);
@@ -69,6 +78,6 @@ async function provideShared<Instance extends Server | Cluster>(
     const error = task.result?.state === 'fail' ? task.result.errors?.at(-1) : undefined;
     if (error !== undefined) error.message = `${error.message}\n${logs()}`.trimEnd();
   } finally {
-    shared.leave();
+    await shared.leave();
   }
 }

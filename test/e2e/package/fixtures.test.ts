@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readApi } from '../../../scripts/api-docs.mjs';
+import { freePort } from '../../support/launcher.mjs';
 import { projectWithSextet, run } from './installed.js';
 import { ROOT } from '../cli/cli-runner.js';
 
@@ -135,6 +136,21 @@ test.each([
   expect(code).toBe(1);
 });
 
+test.each([
+  ['warnings-vitest.mjs', [join('node_modules', 'vitest', 'vitest.mjs'), 'run', '--globals', '--reporter=default']],
+  ['warnings-node.mjs', []],
+])('%s: fixtures warn about discarded writes and shared keys, and about nothing else', async (name, runner) => {
+  const file = join(project, 'warnings.test.mjs');
+  copyFileSync(join(import.meta.dirname, name), file);
+  writeFileSync(join(project, 'port.txt'), String(await freePort()));
+  const { code, out, err } = run(project, process.execPath, ...runner, file);
+  const expected = [...readFileSync(file, 'utf8').matchAll(/\/\/ warns: (.*)/g)];
+  rmSync(file);
+  expect(code, out + err).toBe(0);
+  expect(err.match(/sextet: .*/g)).toHaveLength(expected.length);
+  for (const [, text] of expected) expect(err).toContain(text);
+});
+
 /** Loads modules as Jest does, into a realm with its own `Error` class. */
 const REALM = `
   const { readFileSync } = require('node:fs');
@@ -175,6 +191,9 @@ test('errors are instances of the Error class of the calling realm', () => {
 /** Valid and invalid uses of the public types. It is compiled as both an ES module and CommonJS. */
 const TYPES = `
   import { startCluster, startServer, type Cluster, type Reply, type Server } from 'sextet';
+  import setup, { createGlobalSetup, type GlobalSetupOptions } from 'sextet/global-setup';
+  import Redis, { Cluster as Client, Redis as Named, type RedisOptions, serverOf } from 'sextet/ioredis';
+  import Required = require('sextet/ioredis');
   import { useCluster } from 'sextet/jest';
   import { useServer } from 'sextet/node-test';
   import { test, testWith } from 'sextet/vitest';
@@ -191,6 +210,12 @@ const TYPES = `
     const { role }: { role: 'primary' | 'replica' } = cluster.primaryOf('k');
     return [role, await server.command('SET', 'k', 1, 'EX', new Uint8Array(1)), await useServer().command('PING')];
   }
+
+  const clients: Redis[] = [new Redis({} as RedisOptions), new Named({ compat: 'redis-8' }), new Required()];
+  export const client: Client = new Client([], { data: {} });
+  void [serverOf(clients[0]), setup(), createGlobalSetup({} as GlobalSetupOptions)];
+  // @ts-expect-error: there is no such profile
+  new Required.default({ compat: 'redis-1' });
 
   testWith({ cluster: { replicas: 1 } })('a test', async ({ cluster }) => cluster.failover(useCluster().nodes[0]!));
   testWith({ client: async ({ url }) => new URL(url) })('a client', ({ client }) => void client.hostname);

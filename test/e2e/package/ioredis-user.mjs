@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import actual from 'ioredis';
-import Redis, { Cluster, closeAll, ReplyError } from 'sextet/ioredis';
+import Redis, { Cluster, closeAll, clusterOf, configure, ReplyError, serverOf } from 'sextet/ioredis';
 
 const data = {
   user: { name: 'Ann' },
@@ -56,7 +56,35 @@ const cluster = new Cluster(seeds, { redisOptions: { password: 'secret', data: {
 assert.deepEqual([await cluster.get('a'), await cluster.duplicate().get('b')], ['1', '2']);
 assert.equal(cluster.nodes('master').length, 3);
 
+const nodes = await clusterOf(cluster);
+await nodes.moveSlot('a', nodes.primaryOf('b'));
+assert.equal(await cluster.get('a'), '1');
+
+await assert.rejects(serverOf(), /choose among localhost:6379, localhost:6380/);
+await assert.rejects(serverOf(cluster), { code: 'INVALID_ARGUMENT' });
+assert.equal(await serverOf(publisher), await serverOf(6381));
+assert.throws(() => configure({ compat: 'redis-8' }), /localhost:6379 has already started/);
+assert.throws(() => new Redis({ modules: ['json'] }), /has already started/);
+assert.throws(() => configure({ module: [] }), /Did you mean 'modules'/);
+assert.equal(await new Redis(6382, { modules: ['bloom'] }).duplicate().call('BF.ADD', 'seen', 'ann'), 1);
+
 await closeAll();
+configure({ compat: 'redis-8', modules: ['json'] });
+const modern = new Redis('redis://cache', { data: { user: { name: 'Ann' } } }).on('error', () => {});
+assert.deepEqual(await modern.call('HEXPIRE', 'user', 60, 'FIELDS', 1, 'name'), [1]);
+const server = await serverOf();
+await server.advance(60_000);
+server.disturb('EXISTS', { error: 'ERR unavailable' });
+await assert.rejects(modern.exists('user'), /unavailable/);
+assert.equal(await modern.exists('user'), 0);
+server.kill();
+assert.equal((await once(modern, 'error'))[0].code, 'ECONNREFUSED');
+await server.restart();
+assert.equal(await modern.call('JSON.SET', 'cart', '$', '[]'), 'OK');
+assert.equal(await server.dropConnections(), 1);
+assert.equal(await modern.call('JSON.GET', 'cart'), '[]');
+assert.equal(await new Cluster(seeds).call('JSON.GET', 'cart'), null);
+
 assert.equal(await new Redis({ db: 2 }).dbsize(), 0);
 assert.equal(await new Cluster(seeds).get('a'), null);
 console.log('done');
