@@ -5,7 +5,14 @@
  * variable as a value, and enables a boolean option for any value, including `SEXTET_JSON=no`.
  */
 import { Command, CommanderError, Option, type ParseOptionsResult } from 'commander';
-import { type OptionSpec, type OptionTable, type ParsedOptions, type Subcommand, UsageError } from './subcommand.js';
+import {
+  GIVEN,
+  type OptionSpec,
+  type OptionTable,
+  type ParsedOptions,
+  type Subcommand,
+  UsageError,
+} from './subcommand.js';
 import { SUBCOMMANDS } from './subcommands.js';
 
 export type Invocation =
@@ -46,27 +53,33 @@ export function parseOptions<Table extends OptionTable>(
     parser.on(`option:${option.name()}`, (value = 'yes') => given.set(name, [...(given.get(name) ?? []), value]));
   }
   try {
-    parser.parse(command.passesThrough ? withEndOfOptions(args, parser.options) : args, { from: 'user' });
+    parser.parse(command.passesThrough ? withEndOfOptions(command, args, parser.options) : args, { from: 'user' });
   } catch (error) {
     throw error instanceof CommanderError ? new UsageError(error.message.replace(/^error: /, '')) : error;
   }
   const valuesOf = ({ flags, env: variable, envDisabledBy = [] }: OptionSpec<unknown>): readonly string[] => {
     const isEnvDisabled = variable === undefined || envDisabledBy.some((other) => given.has(other));
     const fromEnv = isEnvDisabled ? undefined : env[variable];
-    return given.get(`--${new Option(flags).name()}`) ?? (fromEnv ? [fromEnv] : []);
+    return given.get(nameOf(flags)) ?? (fromEnv ? [fromEnv] : []);
   };
   const values = Object.entries(command.options).map(([key, spec]) => [key, spec.parse(valuesOf(spec))]);
-  return { ...Object.fromEntries(values), args: parser.args, help: given.has('--help') };
+  const names = Object.entries(command.options).flatMap(([key, { flags }]) => (given.has(nameOf(flags)) ? key : []));
+  return { ...Object.fromEntries(values), args: parser.args, [GIVEN]: new Set(names), help: given.has('--help') };
+}
+
+function nameOf(flags: string): string {
+  return `--${new Option(flags).name()}`;
 }
 
 /**
- * Inserts `--` before the first positional argument. It also joins each option with its value, so that a value may
+ * Inserts `--` before the command to pass through. It also joins each option with its value, so that a value may
  * start with `-`, as in redis-cli.
  */
-function withEndOfOptions(args: readonly string[], options: readonly Option[]): string[] {
+function withEndOfOptions(command: Subcommand, args: readonly string[], options: readonly Option[]): string[] {
   const result: string[] = [];
   for (let i = 0; i < args.length; i++) {
-    const arg = args[i] ?? '';
+    const word = args[i] ?? '';
+    const arg = word.startsWith('-') ? word : (command.asOption?.(word, result) ?? word);
     if (arg === '--') return [...result, ...args.slice(i)];
     if (!arg.startsWith('-')) return [...result, '--', ...args.slice(i)];
     const option = options.find(({ short, long }) => short === arg || long === arg);

@@ -6,25 +6,23 @@ import type { Endpoint } from '../tools/net/access.js';
 import { type Finding, wrong } from '../tools/doctor/finding.js';
 import { inspectAll } from '../tools/doctor/inspect.js';
 import { ClusterDirectory, type ClusterDescription } from '../tools/cluster-directory.js';
+import { inspectionEntryOf } from '../tools/net/entry.js';
 import { LOCALHOST } from '../tools/ports.js';
 import { isRunning, discoverNodes } from '../tools/running/discovery.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { pause } from '../tools/wait.js';
-import { DIR_OPTION, NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
-import { flagOption, integerOption, type ParsedOptions, type Subcommand, UsageError } from './subcommand.js';
+import { NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
+import { credentialsOf, locationOf, namedServers, SERVER_OPTIONS } from './endpoints.js';
+import { execServers, withKnownSettings } from './servers.js';
+import { flagOption, GIVEN, integerOption, type ParsedOptions, type Subcommand, UsageError } from './subcommand.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
-import { CONNECTION_OPTIONS, parseEndpoints } from './endpoints.js';
 import { printable } from './key-text.js';
 import { type Diagnosis, diagnoseEndpoints } from './sentinel/doctor.js';
 import type { Terminal } from './terminal.js';
 
 const OPTIONS = {
-  port: integerOption('--port <port>', 'check the server on this port of 127.0.0.1', {
-    ...PORT_RANGE,
-    env: 'SEXTET_PORT',
-  }),
-  ...CONNECTION_OPTIONS,
-  dir: DIR_OPTION,
+  ...SERVER_OPTIONS,
+  port: integerOption('-p, --port <port>', 'port of the server', { ...PORT_RANGE, env: 'SEXTET_PORT' }),
   json: flagOption('--json', 'print the findings as a JSON array', { env: 'SEXTET_JSON' }),
   noColor: NO_COLOR_OPTION,
 };
@@ -36,11 +34,10 @@ export const doctorCommand: Subcommand<typeof OPTIONS> = {
   args: '[address...] [dir]',
   summary: 'diagnose running sextet or Redis servers',
   description:
-    'Check running sextet or Redis servers and every node that they know, and suggest a fix for each problem. An ' +
-    'address is a port, host:port, or a redis:// or rediss:// URL. Without an address, check the cluster in the data ' +
-    'directory with its own password and certificates. The exit code is 1 if there is a problem.',
+    'Check running sextet or Redis servers and every node that they know, and suggest a fix for each problem. The ' +
+    'exit code is 1 if there is a problem.',
   options: OPTIONS,
-  examples: ['doctor', 'doctor --port 7000 --password secret', 'doctor rediss://user:password@10.0.0.1:7000 --json'],
+  examples: ['doctor', 'doctor 7000 --password secret', 'doctor rediss://user:password@10.0.0.1:7000 --json'],
   run: runDoctor,
 };
 
@@ -57,17 +54,25 @@ export async function runDoctor(options: DoctorOptions, terminal: Terminal, root
 }
 
 async function inspect(options: DoctorOptions, terminal: Terminal, root: string): Promise<Diagnosis> {
-  const { endpoints, others, key } = parseEndpoints(options);
+  const inherited = execServers(options);
+  // SEXTET_PORT is only a default, so it yields to `sextet exec` and to the port in --url.
+  const ignoresPort = !options[GIVEN].has('port') && (inherited.length > 0 || options.url !== null);
+  const { servers, others } = namedServers(ignoresPort ? { ...options, port: null } : options);
   if (others.length > 1) throw new UsageError(`expected one directory, got ${others.join(' and ')}`);
+  const named = await Promise.all(servers.map((server) => withKnownSettings(server, options)));
+  const chosen = named.length + others.length > 0 ? named : inherited;
+  const endpoints = await Promise.all(chosen.map(locationOf).map(inspectionEntryOf));
+  if (chosen === inherited && endpoints.length > 0) return examineEach(endpoints, terminal);
   if (endpoints.length > 0 && others.length === 0) return examine(endpoints, terminal);
   const clusterDir = new ClusterDirectory(others[0] ?? options.dir);
   const description = clusterDir.describe();
   if (!description) {
     throw new UserError(
-      `No cluster found in ${clusterDir.displayPath}. Specify a directory, a port (--port 7000) or an address (10.0.0.1:7000).`,
+      `No cluster found in ${clusterDir.displayPath}. Specify a directory, a port (7000) or an address (10.0.0.1:7000).`,
     );
   }
   const { password, tls } = clusterDir.loginOf(description);
+  const key = credentialsOf(options);
   const credentials = { ...key, tls: key.tls ?? tls, password: (key.user ?? key.password) ? key.password : password };
   const members = description.members.map(({ port }) => ({ address: { host: LOCALHOST, port }, key: credentials }));
   if (!(await isDown(clusterDir, description, members))) return examine([...endpoints, ...members], terminal);
@@ -97,6 +102,16 @@ function clusterDownFinding(clusterDir: ClusterDirectory, { members }: ClusterDe
   const nodes = members.length === 1 ? 'its node is not running' : `none of its ${members.length} nodes is running`;
   const remedy = `run "${formatCommand(currentShell(root), 'up', clusterDir.path)}" to restart it with its data`;
   return { ...wrong(`the cluster in ${clusterDir.displayPath} is down: ${nodes}`, remedy), at: [] };
+}
+
+/** Examines separate deployments. Together, a standalone server would count as a misconfigured node of the cluster. */
+async function examineEach(endpoints: readonly Endpoint[], terminal: Terminal): Promise<Diagnosis> {
+  let total: Diagnosis = { checked: 0, findings: [] };
+  for (const endpoint of endpoints) {
+    const { checked, findings } = await examine([endpoint], terminal);
+    total = { checked: total.checked + checked, findings: [...total.findings, ...findings] };
+  }
+  return total;
 }
 
 async function examine(from: readonly Endpoint[], terminal: Terminal): Promise<Diagnosis> {

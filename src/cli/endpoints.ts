@@ -1,23 +1,28 @@
 /**
- * Parses the server addresses and connection options that several subcommands take.
+ * The address syntax and the connection options of all subcommands. servers.ts adds the defaults.
  *
- *   7000   10.0.0.1:7000   [::1]:7000                    use --user, --password and --tls
- *   redis://user:password@host:7000   rediss://host      as for `redis-cli -u`; rediss means TLS
+ *   7000   host   host:7000   [::1]:7000                 use --user, --password and --tls
+ *   redis://user:password@host:7000   rediss://host      as for `redis-cli -u`; see server-url.ts
+ *   redis+sentinel://host:26379/group
  *
  * Error messages never include an argument that may contain a password.
  */
 import { existsSync } from 'node:fs';
+import { isIP } from 'node:net';
 import type { Address } from '../client/address.js';
-import type { Endpoint } from '../tools/net/access.js';
 import type { Credentials } from '../tools/net/connection.js';
-import { LOCALHOST } from '../tools/ports.js';
-import { tlsOf } from '../tools/tls/secure.js';
+import type { Location } from '../tools/net/deployment.js';
+import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../tools/ports.js';
+import { type TlsClientOptions, tlsOf } from '../tools/tls/secure.js';
+import { DIR_OPTION, PORT_RANGE } from './common-options.js';
 import { mayHoldPassword } from './redact.js';
 import { invalidAddress, parseServerUrl, requireAddress, type ServerUrl } from './server-url.js';
-import { flagOption, type ParsedOptions, stringOption, UsageError } from './subcommand.js';
+import { flagOption, integerOption, type ParsedOptions, stringOption, UsageError } from './subcommand.js';
 
-const ADDRESS = /^(?:([^@/]+):)?(\d{1,5})$/;
-const URL = /^rediss?:\/\//i;
+const WITH_PORT = /^(?:([^@/]*):)?(\d{1,5})$/;
+const BRACKETS = /^\[(.*)\]$/;
+/** One dot is not enough, because `dump.old` and `JSON.GET` have one. */
+const DOMAIN_NAME = /^(?!.*\.(?:rdb|aof|gz|toml|sock)\b)(?:[\w-]+\.){2,}[a-z]+$/i;
 const EXPECTED = 'expected host:port or redis://user:password@host:port';
 
 export const CONNECTION_OPTIONS = {
@@ -32,33 +37,95 @@ export const CONNECTION_OPTIONS = {
   insecure: flagOption('--insecure', 'do not verify server certificates'),
 };
 
-export type EndpointOptions = ParsedOptions<typeof CONNECTION_OPTIONS> & { readonly port?: number | null };
+/** The options of every subcommand that connects to a server. */
+export const SERVER_OPTIONS = {
+  url: stringOption('-u, --url <address>', 'the server: a port, host, host:port or redis:// URL'),
+  host: stringOption('--host <host>', 'host of the server'),
+  port: integerOption('-p, --port <port>', 'port of the server', { ...PORT_RANGE, min: 1 }),
+  dir: DIR_OPTION,
+  ...CONNECTION_OPTIONS,
+};
 
+export type ServerOptions = ParsedOptions<typeof SERVER_OPTIONS>;
+
+/** The values of CONNECTION_OPTIONS. */
+export interface ConnectionSettings extends TlsClientOptions {
+  readonly user: string | null;
+  readonly password: string | null;
+  readonly tls: boolean;
+}
+
+export const NO_SETTINGS: ConnectionSettings = {
+  user: null,
+  password: null,
+  tls: false,
+  cacert: null,
+  cert: null,
+  key: null,
+  insecure: false,
+};
+
+/** A server, cluster or Sentinel group, and how to connect to it. */
+export interface Server {
+  /** Addresses to try in order. For a Sentinel group, they are those of sentinels. */
+  readonly addresses: readonly Address[];
+  readonly settings: ConnectionSettings;
+  readonly sentinel: { readonly group: string; readonly login: ServerUrl['sentinelLogin'] } | null;
+  readonly database: number;
+}
+
+/** Recognizes an address in a place that also takes a path, a node name or a command. */
 export function isAddress(arg: string): boolean {
-  return ADDRESS.test(arg) || URL.test(arg);
+  if (WITH_PORT.test(arg) || arg.includes('://')) return true;
+  const isHost = arg === 'localhost' || isIP(arg.replace(BRACKETS, '$1')) !== 0 || DOMAIN_NAME.test(arg);
+  return isHost && !existsSync(arg);
 }
 
-/** Parses the address of a whole server. An application's URL may name a database, which belongs to that server. */
-export function requireEndpoint(arg: string, options: EndpointOptions): Endpoint {
-  const { address, key } = requireDatabaseEndpoint(arg, options);
-  return { address, key };
-}
-
-/** Parses an address that may name a database. */
-export function requireDatabaseEndpoint(arg: string, options: EndpointOptions): Endpoint & { database: number } {
-  const [, host = LOCALHOST, port] = ADDRESS.exec(arg) ?? [];
-  if (port !== undefined)
-    return { address: requireAddress(`${host}:${port}`), key: credentialsOf(options), database: 0 };
+/** Parses an address. What a URL says takes precedence over `settings`. */
+export function parseServer(arg: string, settings: ConnectionSettings): Server {
   const url = parseServerUrl(arg);
-  if (url === null && !/[:@]/.test(arg))
-    throw new UsageError(`expected a port, host:port or a redis:// URL, got "${arg}"`);
-  if (url === null || url.isSentinel || url.addresses.length > 1) throw invalidAddress(EXPECTED);
-  return { address: url.addresses[0] as Address, key: credentialsOfUrl(url, options), database: databaseOf(url) };
+  if (url === null) return serverAt([parseHostAndPort(arg)], settings);
+  const { addresses, login, tlsOptions, path } = url;
+  const merged = { ...settings, ...login, ...tlsOptions, tls: url.usesTls || settings.tls };
+  if ((tlsOptions.cert ?? tlsOptions.key) !== undefined && (merged.cert === null || merged.key === null))
+    throw invalidAddress('the parameters cert and key need each other');
+  if (url.isSentinel) {
+    if (path === '') throw invalidAddress('the URL must name a group: redis+sentinel://host:port/GROUP');
+    return { ...serverAt(addresses, merged), sentinel: { group: path, login: url.sentinelLogin } };
+  }
+  if (!/^\d{0,9}$/.test(path)) throw invalidAddress('the path of a URL must be the number of a database');
+  return { ...serverAt(addresses, merged), database: Number(path) };
 }
 
-export function databaseOf({ path }: ServerUrl): number {
-  if (!/^\d{0,9}$/.test(path)) throw invalidAddress('the path of a URL must be the number of a database');
-  return Number(path);
+export function serverAt(addresses: readonly Address[], settings: ConnectionSettings): Server {
+  return { addresses, settings, sentinel: null, database: 0 };
+}
+
+function parseHostAndPort(arg: string): Address {
+  if (/[@/]/.test(arg)) throw invalidAddress(EXPECTED);
+  const [, host = '', port] = /^(?:(.*):)?(\d+)$/.exec(arg) ?? [];
+  // The end of `::1` is not a port, but servers write `::1:7000` without brackets.
+  const hasPort = port !== undefined && (isIP(arg) !== 6 || isIP(host) === 6);
+  return requireAddress(hasPort ? `${host || LOCALHOST}:${port}` : `${arg}:${DEFAULT_STANDALONE_PORT}`);
+}
+
+/** Returns the server that a positional address or the options name, or null if they name none. */
+export function namedServer(arg: string | null, options: ServerOptions): Server | null {
+  const { url, host, port } = options;
+  if ((url ?? host ?? port) === null) return arg === null ? null : parseServer(arg, options);
+  if (arg !== null) throw new UsageError('an address cannot be combined with --url, --host or --port');
+  const server = parseServer(url ?? LOCALHOST, options);
+  const addresses = server.addresses.map((one) => requireAddress(`${host ?? one.host}:${port ?? one.port}`));
+  return { ...server, addresses };
+}
+
+/** For subcommands that take several servers. Also returns the arguments that are not addresses. */
+export function namedServers(options: ServerOptions): { servers: Server[]; others: string[] } {
+  // Port 0 is ignored. It may come from SEXTET_PORT=0, which tells `sextet up` to pick free ports.
+  const inOptions = namedServer(null, { ...options, port: options.port || null });
+  const inArgs = options.args.filter(isAddress).map((arg) => parseServer(arg, options));
+  const others = options.args.filter((arg) => !isAddress(arg)).map(requirePath);
+  return { servers: inOptions === null ? inArgs : [...inArgs, inOptions], others };
 }
 
 /** Refuses an address with a login in the place of a path, which later messages would print. */
@@ -69,36 +136,20 @@ export function requirePath(arg: string): string {
   throw invalidAddress(EXPECTED);
 }
 
-/** Splits the positional arguments into server endpoints and other arguments. */
-export function parseEndpoints(options: EndpointOptions): {
-  endpoints: Endpoint[];
-  others: string[];
-  key: Credentials;
-} {
-  const key = credentialsOf(options);
-  const endpoints: Endpoint[] = [];
-  const others: string[] = [];
-  for (const arg of options.args) {
-    if (isAddress(arg)) endpoints.push(requireEndpoint(arg, options));
-    else if (/:\/\//.test(arg)) throw invalidAddress(EXPECTED);
-    else others.push(requirePath(arg));
-  }
-  // Port 0 is ignored. It may come from SEXTET_PORT=0, which tells `sextet up` to pick free ports.
-  if (options.port) endpoints.push({ address: { host: LOCALHOST, port: options.port }, key });
-  return { endpoints, others, key };
+/** Any TLS option implies --tls. */
+export function usesTls({ tls, insecure, cacert, cert, key }: ConnectionSettings): boolean {
+  return tls || insecure || (cacert ?? cert ?? key) !== null;
 }
 
-/** Builds the credentials from the command-line options. Any TLS option implies --tls. */
-export function credentialsOf(options: EndpointOptions): Credentials {
-  const { user, password, tls, insecure, cacert, cert, key } = options;
-  const usesTls = tls || insecure || [cacert, cert, key].some((file) => file !== null);
-  return { user, password, tls: usesTls ? tlsOf(options) : null };
+export function credentialsOf(settings: ConnectionSettings): Credentials {
+  return { user: settings.user, password: settings.password, tls: usesTls(settings) ? tlsOf(settings) : null };
 }
 
-/** What a URL says takes precedence over the options. */
-export function credentialsOfUrl({ usesTls, login, tlsOptions }: ServerUrl, options: EndpointOptions): Credentials {
-  const merged = { ...options, ...login, ...tlsOptions, tls: usesTls || options.tls };
-  if ((tlsOptions.cert ?? tlsOptions.key) !== undefined && (merged.cert === null || merged.key === null))
-    throw invalidAddress('the parameters cert and key need each other');
-  return credentialsOf(merged);
+export function locationOf({ addresses, settings, sentinel }: Server): Location {
+  const credentials = credentialsOf(settings);
+  return {
+    addresses,
+    credentials,
+    sentinel: sentinel && { group: sentinel.group, credentials: { ...credentials, ...sentinel.login } },
+  };
 }

@@ -5,12 +5,15 @@
 import { formatAddress } from '../client/address.js';
 import { type Target, withSurvey } from '../tools/admin/survey.js';
 import type { ClusterDirectory } from '../tools/cluster-directory.js';
+import { inspectionEntryOf } from '../tools/net/entry.js';
 import { UserError } from '../tools/user-error.js';
-import { atMostOneAddress, localTarget, TARGET_OPTIONS, targetOf } from './admin/target.js';
+import { atMostOneAddress, targetOf } from './admin/target.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { type Status, statusJson, statusOf, statusText, withProxy } from './cluster/status-report.js';
 import { watch } from './cluster/watch.js';
 import { NO_COLOR_OPTION } from './common-options.js';
+import { namedServer, SERVER_OPTIONS } from './endpoints.js';
+import { execServers, localTarget } from './servers.js';
 import { localProxyOf } from './proxy/local.js';
 import { withSentinelStatus } from './sentinel/status.js';
 import { flagOption, type ParsedOptions, type Subcommand } from './subcommand.js';
@@ -19,7 +22,7 @@ import type { Terminal } from './terminal.js';
 const OPTIONS = {
   watch: flagOption('--watch', 'keep running and show each change'),
   json: flagOption('--json', 'print JSON; with --watch, one object per line', { env: 'SEXTET_JSON' }),
-  ...TARGET_OPTIONS,
+  ...SERVER_OPTIONS,
   noColor: NO_COLOR_OPTION,
 };
 
@@ -37,7 +40,22 @@ export const statusCommand: Subcommand<typeof OPTIONS> = {
 };
 
 async function runStatus(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
-  const target = await targetOf(options.args[0] ?? null, options, root);
+  const named = namedServer(options.args[0] ?? null, options);
+  const [first = null, ...others] = named === null ? execServers(options) : [named];
+  let code = 0;
+  for (const server of options.json || options.watch ? [first] : [first, ...others]) {
+    const target = await targetOf(server, options, root, inspectionEntryOf);
+    code = Math.max(code, await showStatus(target, options, terminal, root));
+  }
+  return code;
+}
+
+async function showStatus(
+  target: Target,
+  options: ParsedOptions<typeof OPTIONS>,
+  terminal: Terminal,
+  root: string,
+): Promise<number> {
   const asText = (status: Status) => statusText(status, terminal, upCommandOf(target, root));
   const asJson = (status: Status) => statusJson(status, 'dir' in target);
   if (options.watch) {

@@ -21,6 +21,8 @@ export interface Subcommand<Table extends OptionTable = OptionTable> {
    * If true, the first positional argument ends the options, because the rest is a command with options of its own.
    */
   readonly passesThrough?: boolean;
+  /** With `passesThrough`, returns the option that a positional argument stands for, or null for the command. */
+  asOption?(arg: string, optionsBefore: readonly string[]): string | null;
   /** Validates the positional arguments while the command line is parsed. Throws a UsageError. */
   checkArgs?(args: readonly string[]): void;
   /** A one-line description, shown in the command list of `sextet --help`. */
@@ -35,10 +37,13 @@ export interface Subcommand<Table extends OptionTable = OptionTable> {
 
 export type OptionTable = Readonly<Record<string, OptionSpec<unknown>>>;
 
+/** The key for the names of the options that are on the command line, rather than from a variable or a default. */
+export const GIVEN = Symbol('given');
+
 /** The parsed value of each option in `Table`, plus the positional arguments. */
 export type ParsedOptions<Table extends OptionTable> = {
   readonly [Key in keyof Table]: ReturnType<Table[Key]['parse']>;
-} & { readonly args: readonly string[] };
+} & { readonly args: readonly string[]; readonly [GIVEN]: ReadonlySet<string> };
 
 export interface OptionSpec<Value> extends OptionDetails {
   /** The option's flags in commander syntax, such as `--detach` or `--port <port>`. */

@@ -37,7 +37,7 @@ import {
 } from './redis-conf.js';
 import { sentinelConfig } from './sentinel/local.js';
 import { replicaofFor } from './standalone.js';
-import { tlsOf } from './tls/secure.js';
+import { type TlsClientOptions, tlsOf } from './tls/secure.js';
 import { UserError } from './user-error.js';
 
 export interface Member {
@@ -171,15 +171,21 @@ export class ClusterDirectory {
    * Returns the password and TLS settings for connecting to the nodes, as configured in the first node's redis.conf.
    */
   loginOf(description: ClusterDescription): Login {
+    const { password, tlsFiles } = this.accessOf(description);
+    return { password, tls: tlsFiles && tlsOf(tlsFiles) };
+  }
+
+  /** Like `loginOf`, with the paths of the certificates instead of their content. */
+  accessOf(description: ClusterDescription): { password: string | null; tlsFiles: TlsClientOptions | null } {
     const [first] = description.members;
-    if (!first || !existsSync(this.confOf(first))) return { password: null, tls: null };
+    if (!first || !existsSync(this.confOf(first))) return { password: null, tlsFiles: null };
     const conf = configText(readFileSync(this.confOf(first)));
     const fileOf = (name: string): string => resolve(this.dirOf(first), valueIn(conf, name) ?? '');
     const users = valueIn(conf, 'aclfile') && existsSync(fileOf('aclfile')) ? readFileSync(fileOf('aclfile')) : null;
     const password = passwordIn(users === null ? conf : `${conf}\n${configText(users)}`) || null;
-    if (!isSecure(conf)) return { password, tls: null };
+    if (!isSecure(conf)) return { password, tlsFiles: null };
     const files = { cacert: fileOf('tls-ca-cert-file'), cert: fileOf('tls-cert-file'), key: fileOf('tls-key-file') };
-    return { password, tls: tlsOf({ ...files, insecure: false }) };
+    return { password, tlsFiles: { ...files, insecure: false } };
   }
 
   /** Reads the node id from nodes.conf. Returns null before the node's first start. */

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parseCommandLine } from '../../src/cli/command-line.js';
+import { SERVER_OPTIONS } from '../../src/cli/endpoints.js';
 import { type OptionSpec, UsageError } from '../../src/cli/subcommand.js';
 import { SUBCOMMANDS } from '../../src/cli/subcommands.js';
 import { COMMAND_LINES, splitLine } from './command-lines.js';
@@ -37,8 +38,17 @@ test('the main help and docs/CLI.md list every subcommand, and nothing else', ()
 test('the help of a subcommand shows its own description, default and environment variable for each option', () => {
   const flat = (name: string) => helpFor(name, '--help').replaceAll(/\s+/g, ' ');
   expect(flat('up')).toContain('0 picks a free range (default: the previous ports or 7000, env: SEXTET_PORT) --');
-  expect(flat('doctor')).toContain('--port <port> check the server on this port of 127.0.0.1 (env: SEXTET_PORT) --');
+  expect(flat('doctor')).toContain('--port <port> port of the server (env: SEXTET_PORT) --');
   expect(flat('rdb')).toContain('in the summary (default: 10) --');
+});
+
+const rowOf = ({ flags, description, defaultText = '', env }: OptionSpec<unknown>): string =>
+  `| \`${flags}\` | ${description} | ${defaultText} | ${env ? `\`${env}\`` : ''} |`;
+const rowsIn = (section: string) => section.split('\n').filter((line) => line.startsWith('| `-'));
+
+test('docs/CLI.md lists the connection options', () => {
+  const section = MANUAL.split(/^#+ /m).find((text) => text.startsWith('Connection options\n')) ?? '';
+  expect(rowsIn(section)).toEqual(Object.values(SERVER_OPTIONS).map(rowOf));
 });
 
 describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) => {
@@ -60,10 +70,10 @@ describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) =
   });
 
   test('docs/CLI.md contains the usage line and the options of the subcommand', () => {
-    const rowOf = ({ flags, description, defaultText = '', env }: OptionSpec<unknown>): string =>
-      `| \`${flags}\` | ${description} | ${defaultText} | ${env ? `\`${env}\`` : ''} |`;
     expect(section).toContain(`\n    sextet ${name} [options]${args ? ` ${args}` : ''}\n`);
-    expect(section.split('\n').filter((line) => line.startsWith('| `-'))).toEqual(specs.map(rowOf));
+    const shared = 'url' in options ? Object.values(SERVER_OPTIONS).map(rowOf) : [];
+    expect(rowsIn(section)).toEqual(specs.map(rowOf).filter((row) => !shared.includes(row)));
+    expect(section.includes('(#connection-options)')).toBe(shared.length > 0);
   });
 });
 

@@ -80,7 +80,8 @@ export const COMMAND_LINES: readonly (readonly [line: string, outcome: Outcome])
   ['SEXTET_JSON=ON status',                 { json: true }],
   ['SEXTET_JSON=no status',                 { json: false }],
   ['SEXTET_JSON=0 status --json',           { json: true }],
-  ['status d',                              /^too many arguments/],
+  ['status localhost',                      { args: ['localhost'] }],
+  ['status a b',                            /^too many arguments/],
   ['down --dir d --no-color',               { dir: 'd' }],
   ['down --port 7000',                      /^unknown option '--port'/],
 
@@ -94,7 +95,12 @@ export const COMMAND_LINES: readonly (readonly [line: string, outcome: Outcome])
   ['lab --page-port 80 --no-open 7000 --insecure', { pagePort: 80, noOpen: true, insecure: true, args: ['7000'] }],
   ['SEXTET_PORT=7000 SEXTET_PASSWORD=p lab', { port: null, password: 'p' }],
   ['lab --open',                            /^unknown option '--open'/],
-  ['lab --dir d',                           /^unknown option '--dir'/],
+  ['lab --dir d',                           { dir: 'd' }],
+
+  ['cli 7000 --tls get user:1',             { url: '7000', tls: true, args: ['get', 'user:1'] }],
+  ['cli json.get user:1',                   { url: null, args: ['json.get', 'user:1'] }],
+  ['cli --eval f user:1 , -1',              { url: null, args: ['user:1', ',', '-1'] }],
+  ['cli 7000 --eval f user:1',              { url: '7000', args: ['user:1'] }],
 
   ['sim story --seeds 3 failover --from=7', { args: ['story', 'failover'], seeds: 3, from: 7 }],
   ['sim --seed 4294967295 --minutes 1440',  { seed: 4_294_967_295, minutes: 1440, from: null }],

@@ -3,18 +3,21 @@ import { expect, test } from 'vitest';
 import { parseOptions } from '../../src/cli/command-line.js';
 import { backupCommand, restoreCommand } from '../../src/cli/copy/backup.js';
 import { copyCommand } from '../../src/cli/copy/copy.js';
-import { parseLocation } from '../../src/cli/copy/locations.js';
 import { doctorCommand } from '../../src/cli/doctor.js';
-import { parseEndpoints } from '../../src/cli/endpoints.js';
+import { locationOf, NO_SETTINGS, namedServers, parseServer } from '../../src/cli/endpoints.js';
 import type { Subcommand } from '../../src/cli/subcommand.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { FakeStream } from './fake-stream.js';
 
+const parseLocation = (url) => locationOf(parseServer(url, NO_SETTINGS));
+
 function asText(...args: readonly string[]): string {
-  const { endpoints, others } = parseEndpoints(parseOptions(doctorCommand, args, {}));
-  const output = endpoints.map(({ address: { host, port }, key }) =>
-    [host, port, key.user, key.password, key.tls?.trusts].map((part) => part ?? '-').join(' '),
-  );
+  const { servers, others } = namedServers(parseOptions(doctorCommand, args, {}));
+  const output = servers
+    .map(locationOf)
+    .map(({ addresses: [{ host, port }], credentials: key }) =>
+      [host, port, key.user, key.password, key.tls?.trusts].map((part) => part ?? '-').join(' '),
+    );
   return [...output, ...others].join(', ');
 }
 
@@ -24,6 +27,11 @@ const WITH_LOGIN = ['--user', 'joe', '--password', 'x'];
 test.each<[string[], string]>([
   [['7000'], '127.0.0.1 7000 - - -'],
   [['[::1]:7000', ...WITH_LOGIN], '::1 7000 joe x -'],
+  [['localhost', '10.0.0.1', 'db.example.com'], 'localhost 6379 - - -, 10.0.0.1 6379 - - -, db.example.com 6379 - - -'],
+  [['::1', '[::1]', '::1:7000', ':7000'], '::1 6379 - - -, ::1 6379 - - -, ::1 7000 - - -, 127.0.0.1 7000 - - -'],
+  [['db', 'dump.old', 'dump.rdb.bak'], 'db, dump.old, dump.rdb.bak'],
+  [['--url', 'db'], 'db 6379 - - -'],
+  [['--host', '::1', '-p', '7000'], '::1 7000 - - -'],
   [['redis://db'], 'db 6379 - - -'],
   [['redis://db/3'], 'db 6379 - - -'],
   [['redis://db:7000/0', ...WITH_LOGIN], 'db 7000 joe x -'],
@@ -41,7 +49,7 @@ test.each<[string[], string]>([
   [['db:7000', '--tls'], 'db 7000 - - known names'],
   [['db:7000', '--insecure'], 'db 7000 - - anybody'],
   [['my data', '--port', '7000'], '127.0.0.1 7000 - - -, my data'],
-])('parseEndpoints() extracts the address, credentials and TLS mode from %j', (args, expected) =>
+])('namedServers() extracts the address, credentials and TLS mode from %j', (args, expected) =>
   expect(asText(...args)).toBe(expected),
 );
 
@@ -56,7 +64,7 @@ test.each([
   ['joe:secret@db:7000', 'invalid address: expected host:port or redis://user:password@host:port'],
   ['http://joe:secret@db:7000', 'invalid address: expected host:port or redis://user:password@host:port'],
   ['redis://joe:secret%@db:7000', 'invalid address: write % as %25 in a user name or password'],
-])('parseEndpoints() rejects %s with an error that does not contain the password', (word, expected) =>
+])('namedServers() rejects %s with an error that does not contain the password', (word, expected) =>
   expect(() => asText(word)).toThrow(new RegExp(`^${expected}$`)),
 );
 
@@ -67,11 +75,11 @@ test.each([
   ['rediss://db?insecure=false', 'known names'],
   ['rediss://db?insecure=0', 'known names'],
 ])('a copy from %s trusts %s', (url, trusts) => {
-  expect(parseLocation(url, 'source').credentials.tls?.trusts).toBe(trusts);
+  expect(parseLocation(url).credentials.tls?.trusts).toBe(trusts);
 });
 
 test('a Sentinel URL has several hosts, a group and two logins', () => {
-  expect(parseLocation('redis+sentinel://u:p@a,[::1]:5/main?sentinel-password=s%40', 'source')).toEqual({
+  expect(parseLocation('redis+sentinel://u:p@a,[::1]:5/main?sentinel-password=s%40')).toEqual({
     addresses: [
       { host: 'a', port: 26379 },
       { host: '::1', port: 5 },
@@ -93,7 +101,7 @@ test.each([
   ['redis://a b', 'expected a host name'],
   ['redis+sentinel://a/main?sentinel-password=my@secret/x', 'write @ as %40'],
 ])('a copy refuses %s', (url, message) => {
-  expect(() => parseLocation(url, 'source')).toThrow(message);
+  expect(() => parseLocation(url)).toThrow(message);
 });
 
 test.each<[Subcommand, string[], RegExp]>([

@@ -16,16 +16,17 @@ import type { Progress } from '../../tools/manager.js';
 import { firstFew, UserError } from '../../tools/user-error.js';
 import { currentShell, formatCommand } from '../cluster/shell-command.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
-import { requireEndpoint } from '../endpoints.js';
+import { namedServer, parseServer, SERVER_OPTIONS } from '../endpoints.js';
+import { endpointOf, execServers, withKnownSettings } from '../servers.js';
 import { flagOption, type ParsedOptions, type Subcommand, stringOption, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
-import { atMostOneAddress, CLUSTER_OPTION, TARGET_OPTIONS, targetOf } from './target.js';
+import { atMostOneAddress, CLUSTER_OPTION, targetOf } from './target.js';
 
 const OPTIONS = {
   replica: flagOption('--replica', 'add a replica to the primary that has the fewest'),
   replicaOf: stringOption('--replica-of <node>', 'add a replica to this primary'),
   cluster: CLUSTER_OPTION,
-  ...TARGET_OPTIONS,
+  ...SERVER_OPTIONS,
   noColor: NO_COLOR_OPTION,
 };
 
@@ -51,9 +52,10 @@ interface Added {
 
 async function runAddNode(options: AddNodeOptions, terminal: Terminal, root: string): Promise<number> {
   const [address] = options.args;
-  if (address !== undefined && options.cluster === null)
+  const named = namedServer(options.cluster, options);
+  if (address !== undefined && named === null && execServers(options).length === 0)
     throw new UsageError('use --cluster to name the cluster that the server at this address should join');
-  const target = await targetOf(options.cluster, options, root);
+  const target = await targetOf(named, options, root);
   const { label, primary } = await terminal.withProgress((progress) => {
     if (!('dir' in target)) return addRunning(target, address, options, progress);
     if (address === undefined)
@@ -92,7 +94,7 @@ async function addRunning(
   progress: Progress,
 ): Promise<Added> {
   if (address === undefined) throw new UsageError('expected the address of the server to add');
-  const endpoint = requireEndpoint(address, options);
+  const endpoint = await endpointOf(await withKnownSettings(parseServer(address, options), options));
   return withSurvey(target, async (survey) => {
     if (survey.isStandalone)
       throw new UserError('The server in --cluster is not in cluster mode. Use REPLICAOF to add a replica');

@@ -3,18 +3,18 @@ import { failOver, replicaToPromote } from '../../tools/admin/failover.js';
 import { findNode } from '../../tools/admin/operations.js';
 import { withSurvey } from '../../tools/admin/survey.js';
 import { PRIMARY_NAME, sentinelsOf } from '../../tools/sentinel/local.js';
-import { UserError } from '../../tools/user-error.js';
 import { nameOf } from '../cluster/cluster-table.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
+import { SERVER_OPTIONS } from '../endpoints.js';
 import { flagOption, type ParsedOptions, type Subcommand } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
-import { CLUSTER_OPTION, exactlyOneNode, TARGET_OPTIONS, targetOfNode } from './target.js';
+import { CLUSTER_OPTION, exactlyOneNode, managedBySentinels, targetOfNode } from './target.js';
 
 const OPTIONS = {
   force: flagOption('--force', 'do not wait for the primary; its latest writes may be lost'),
   takeover: flagOption('--takeover', 'like --force, and without the votes of the other primaries'),
   cluster: CLUSTER_OPTION,
-  ...TARGET_OPTIONS,
+  ...SERVER_OPTIONS,
   noColor: NO_COLOR_OPTION,
 };
 
@@ -34,10 +34,7 @@ export const failoverCommand: Subcommand<typeof OPTIONS> = {
 async function runFailover(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
   const { target, reference } = await targetOfNode(options.args[0] ?? '', options, root);
   const [sentinel] = 'dir' in target ? sentinelsOf(target.description) : [];
-  if (sentinel !== undefined)
-    throw new UserError(
-      `Sentinels manage these servers, and would undo the change. Run SENTINEL FAILOVER ${PRIMARY_NAME} on port ${sentinel.port}`,
-    );
+  if (sentinel !== undefined) throw managedBySentinels(PRIMARY_NAME, sentinel.port);
   const mode = options.takeover ? 'takeover' : options.force ? 'force' : 'coordinated';
   await withSurvey(target, async (survey) => {
     const replica = replicaToPromote(survey, findNode(survey, reference));

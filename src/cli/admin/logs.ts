@@ -12,15 +12,15 @@ import { UserError } from '../../tools/user-error.js';
 import { pause } from '../../tools/wait.js';
 import { catchStopSignals } from '../cluster/stop-request.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
-import { isAddress, requireEndpoint } from '../endpoints.js';
+import { namedServers, SERVER_OPTIONS, type Server } from '../endpoints.js';
 import { flagOption, integerOption, type ParsedOptions, type Subcommand, withDefault } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
-import { TARGET_OPTIONS, targetOf } from './target.js';
+import { targetOf } from './target.js';
 
 const OPTIONS = {
   follow: flagOption('--follow', 'keep running and print new lines'),
   lines: withDefault(integerOption('--lines <n>', 'number of past lines per node', { min: 0, max: 1_000_000 }), 20),
-  ...TARGET_OPTIONS,
+  ...SERVER_OPTIONS,
   noColor: NO_COLOR_OPTION,
 };
 
@@ -43,7 +43,8 @@ const POLL_MS = 200;
 type Source = readonly [name: string, file: LogFile];
 
 async function runLogs(options: LogsOptions, terminal: Terminal, root: string): Promise<number> {
-  const references = options.args.length > 0 ? options.args : [null];
+  const { servers, others } = namedServers(options);
+  const references = servers.length + others.length > 0 ? [...others, ...servers] : [null];
   const sources = (await Promise.all(references.map((reference) => sourcesOf(reference, options, root)))).flat();
   const width = Math.max(...sources.map(([name]) => name.length));
   const print = (read: (file: LogFile) => LogLine[]) => {
@@ -60,13 +61,17 @@ async function runLogs(options: LogsOptions, terminal: Terminal, root: string): 
   return 0;
 }
 
-async function sourcesOf(reference: string | null, options: LogsOptions, root: string): Promise<Source[]> {
-  const address = reference !== null && isAddress(reference) ? reference : null;
-  const target = await targetOf(address, options, root);
+async function sourcesOf(reference: Server | string | null, options: LogsOptions, root: string): Promise<Source[]> {
+  const named = typeof reference === 'string' ? null : reference;
+  const target = await targetOf(named, options, root);
+  if (!('dir' in target) && typeof reference === 'string')
+    throw new UserError(`The servers of "sextet exec" have no names. Give an address, or --dir for "${reference}"`);
   if (!('dir' in target)) return [[formatAddress(target.address), new LogFile(await askForLogFile(target))]];
-  const port = address === null ? null : requireEndpoint(address, options).address.port;
+  const ports = named?.addresses.map(({ port }) => port) ?? [];
   const { members } = target.description;
-  const chosen = members.filter((member) => reference === null || member.name === reference || member.port === port);
+  const chosen = members.filter(
+    (member) => reference === null || member.name === reference || ports.includes(member.port),
+  );
   if (chosen.length === 0)
     throw new UserError(`No node matches "${reference}". Choose from ${members.map(({ name }) => name).join(', ')}`);
   return chosen.map((member) => [member.name, new LogFile(logPathOf(target, member))]);

@@ -5,10 +5,11 @@ import { ownersOf } from '../../tools/admin/reshard.js';
 import type { Survey } from '../../tools/admin/survey.js';
 import { counted, UserError } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
+import { namedServer, SERVER_OPTIONS } from '../endpoints.js';
 import { flagOption, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { SlotMover } from './slot-mover.js';
-import { atMostOneAddress, TARGET_OPTIONS, targetOf } from './target.js';
+import { atMostOneAddress, targetOf } from './target.js';
 
 type Weight = readonly [node: string, weight: number];
 
@@ -20,7 +21,7 @@ const OPTIONS = {
     parse: (values: readonly string[]) => values.map(parseWeight),
   },
   dryRun: flagOption('--dry-run', 'print the plan without moving slots'),
-  ...TARGET_OPTIONS,
+  ...SERVER_OPTIONS,
   noColor: NO_COLOR_OPTION,
 };
 
@@ -44,7 +45,8 @@ function parseWeight(text: string): Weight {
 }
 
 async function runRebalance(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
-  const mover = new SlotMover(await targetOf(options.args[0] ?? null, options, root), terminal, options.dryRun);
+  const target = await targetOf(namedServer(options.args[0] ?? null, options), options, root);
+  const mover = new SlotMover(target, terminal, options.dryRun);
   const count = (await mover.finishOpenSlots()) + (await mover.move((survey) => planFor(survey, options.weights)));
   if (count === 0) terminal.print('The cluster is already balanced.');
   else terminal.print(`${options.dryRun ? 'Would move' : 'Moved'} ${counted(count, 'slot', 'slots')}.`);

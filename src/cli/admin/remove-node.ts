@@ -7,12 +7,13 @@ import { ownersOf } from '../../tools/admin/reshard.js';
 import { isReachable, type Survey, type SurveyedNode, type Target, withSurvey } from '../../tools/admin/survey.js';
 import { UserError } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
+import { SERVER_OPTIONS } from '../endpoints.js';
 import type { ParsedOptions, Subcommand } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { SlotMover } from './slot-mover.js';
-import { CLUSTER_OPTION, exactlyOneNode, TARGET_OPTIONS, targetOfNode } from './target.js';
+import { CLUSTER_OPTION, exactlyOneNode, targetOfNode } from './target.js';
 
-const OPTIONS = { cluster: CLUSTER_OPTION, ...TARGET_OPTIONS, noColor: NO_COLOR_OPTION };
+const OPTIONS = { cluster: CLUSTER_OPTION, ...SERVER_OPTIONS, noColor: NO_COLOR_OPTION };
 
 export const removeNodeCommand: Subcommand<typeof OPTIONS> = {
   name: 'remove-node',

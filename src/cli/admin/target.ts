@@ -1,73 +1,70 @@
-/** Decides which deployment a subcommand works on: the one at an address, or the one in the data directory. */
-import { formatAddress, isLoopback } from '../../client/address.js';
-import type { LocalTarget, Target } from '../../tools/admin/survey.js';
+/** Finds the deployment for subcommands that treat a data directory differently from other servers. */
+import { formatAddress } from '../../client/address.js';
+import type { Target } from '../../tools/admin/survey.js';
 import { ClusterDirectory } from '../../tools/cluster-directory.js';
-import { discoverNodes, isRunning } from '../../tools/running/discovery.js';
-import { orphansOf } from '../../tools/running/orphans.js';
-import { counted, UserError } from '../../tools/user-error.js';
-import { currentShell, formatCommand } from '../cluster/shell-command.js';
-import { DIR_OPTION } from '../common-options.js';
-import { CONNECTION_OPTIONS, isAddress, requireEndpoint } from '../endpoints.js';
-import { type ParsedOptions, stringOption, UsageError } from '../subcommand.js';
+import { entryOf } from '../../tools/net/entry.js';
+import { UserError } from '../../tools/user-error.js';
+import {
+  CONNECTION_OPTIONS,
+  isAddress,
+  locationOf,
+  namedServer,
+  parseServer,
+  type Server,
+  type ServerOptions,
+} from '../endpoints.js';
+import { endpointOf, execServers, localTarget, ownerOf, resolveServer, withKnownSettings } from '../servers.js';
+import { GIVEN, stringOption, UsageError } from '../subcommand.js';
 
-export const TARGET_OPTIONS = { dir: DIR_OPTION, ...CONNECTION_OPTIONS };
-
-export const CLUSTER_OPTION = stringOption('--cluster <address>', 'any node of the cluster to work on', {
-  defaultText: 'the cluster in the data directory',
-});
-
-export type TargetOptions = ParsedOptions<typeof TARGET_OPTIONS>;
+export const CLUSTER_OPTION = stringOption('--cluster <address>', 'any node of the cluster; the same as --url');
 
 /**
- * Returns the deployment at `address`, or the one in the data directory if `address` is null. The address of a node in
- * the data directory also means that directory, so that its files stay in step with the cluster.
+ * Returns the named deployment, or the default if `named` is null. The address of a node in the data directory also
+ * means that directory, so that its files stay in step with the cluster.
  */
-export async function targetOf(address: string | null, options: TargetOptions, root: string): Promise<Target> {
+export async function targetOf(
+  named: Server | null,
+  options: ServerOptions,
+  root: string,
+  findEntry = entryOf,
+): Promise<Target> {
   const dir = new ClusterDirectory(options.dir);
-  if (address === null) {
+  if (named === null && execServers(options).length === 0) {
     rejectConnectionOptions(options);
     return localTarget(dir, root);
   }
-  const endpoint = requireEndpoint(address, options);
-  const description = isLoopback(endpoint.address.host) ? dir.describe() : null;
-  const members = description?.members.filter(({ port }) => port === endpoint.address.port) ?? [];
-  if (description === null || members.length === 0) return endpoint;
-  const found = await discoverNodes(dir, { ...description, members });
-  for (const { connection } of found) connection?.close();
-  return found.some(isRunning) ? { dir, description } : endpoint;
+  const owner = named && (await ownerOf(named.addresses, dir));
+  return owner ?? findEntry(locationOf(await resolveServer(named, options, root, { prefersCluster: true })));
 }
 
 /** Returns the deployment of a node that is given by its address, name or ID, and the reference for `findNode`. */
 export async function targetOfNode(
   node: string,
-  options: TargetOptions & { readonly cluster: string | null },
+  options: ServerOptions & { readonly cluster: string | null },
   root: string,
 ): Promise<{ target: Target; reference: string }> {
-  const target = await targetOf(options.cluster ?? (isAddress(node) ? node : null), options, root);
-  return { target, reference: node.includes('://') ? formatAddress(requireEndpoint(node, options).address) : node };
+  const own = isAddress(node) ? parseServer(node, options) : null;
+  const named = namedServer(options.cluster, options) ?? own;
+  const target = await targetOf(named, options, root, (location) => {
+    if (location.sentinel === null) return entryOf(location);
+    throw managedBySentinels(location.sentinel.group, location.addresses[0]?.port ?? 0);
+  });
+  // A port alone matches a node on any host.
+  if (own === null || /^\d+$/.test(node)) return { target, reference: node };
+  const { address } = await endpointOf(await withKnownSettings(own, options));
+  return { target, reference: formatAddress(address) };
 }
 
-export async function localTarget(dir: ClusterDirectory, root: string): Promise<LocalTarget> {
-  const description = dir.describe();
-  if (description) return { dir, description };
-  const command = (name: string) => formatCommand(currentShell(root), name, dir.path);
-  const orphans = await orphansOf(dir.path);
-  if (orphans.length === 0) {
-    throw new UserError(
-      `No cluster found in ${dir.displayPath}. Run "${command('up')}" to create one, or use --dir to specify another directory.`,
-    );
-  }
-  const nodes = counted(orphans.length, 'node is', 'nodes are');
-  throw new UserError(
-    `${dir.displayPath} was removed, but ${nodes} still running. Run "${command('down')}" to clean up.`,
+export function managedBySentinels(group: string, port: number): UserError {
+  return new UserError(
+    `Sentinels manage these servers, and would undo the change. Run SENTINEL FAILOVER ${group} on port ${port}`,
   );
 }
 
 /** A local cluster has its own password and certificates. Environment variables are meant for other servers. */
-function rejectConnectionOptions(options: TargetOptions): void {
-  for (const [key, spec] of Object.entries(CONNECTION_OPTIONS)) {
-    const fromEnv = spec.env && process.env[spec.env];
-    if (options[key as keyof TargetOptions] !== spec.parse(fromEnv ? [fromEnv] : []))
+function rejectConnectionOptions(options: ServerOptions): void {
+  for (const key of Object.keys(CONNECTION_OPTIONS)) {
+    if (options[GIVEN].has(key))
       throw new UsageError(
         `--${key} needs an address; a local cluster is reached with its own password and certificates`,
       );
@@ -76,8 +73,7 @@ function rejectConnectionOptions(options: TargetOptions): void {
 
 /** A `checkArgs` for subcommands that take an optional address. */
 export function atMostOneAddress(args: readonly string[]): void {
-  if (args.length > 1 || !args.every(isAddress))
-    throw new UsageError('too many arguments: expected at most one port, host:port or redis:// URL');
+  if (args.length > 1) throw new UsageError('too many arguments: expected at most one address');
 }
 
 /** A `checkArgs` for subcommands that take a node. */

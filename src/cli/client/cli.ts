@@ -5,9 +5,11 @@ import type { OutputFormat } from '../../tools/client/format-reply.js';
 import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../tools/ports.js';
 import { withFile } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
-import { CONNECTION_OPTIONS, credentialsOf, requireDatabaseEndpoint } from '../endpoints.js';
+import { credentialsOf, isAddress, namedServer, SERVER_OPTIONS } from '../endpoints.js';
+import { endpointOf, resolveServer } from '../servers.js';
 import {
   flagOption,
+  GIVEN,
   integerOption,
   type ParsedOptions,
   type Subcommand,
@@ -26,28 +28,23 @@ const MAX_INTEGER = 2 ** 31 - 1;
 /** About the longest delay of a Node.js timer. */
 const MAX_SECONDS = 2_000_000;
 
+/** No address follows these options. The arguments of --eval are keys, and `user:1` looks like an address. */
+const ENDS_ADDRESS = /^--(url|host|port|socket|eval)=/;
+
 const OPTIONS = {
-  host: stringOption('-h, --host <host>', 'server host', { defaultText: LOCALHOST }),
-  port: integerOption('-p, --port <port>', 'server port', {
-    min: 1,
-    max: 65_535,
-    defaultText: `${DEFAULT_STANDALONE_PORT}`,
-  }),
+  ...SERVER_OPTIONS,
+  host: { ...SERVER_OPTIONS.host, flags: '-h, --host <host>' },
   socket: stringOption('-s, --socket <path>', 'Unix socket of the server'),
-  url: stringOption('-u, --url <url>', 'server URL, such as redis://user:password@host:6379/0'),
-  password: stringOption('-a, --pass <password>', 'password', { env: 'REDISCLI_AUTH' }),
-  user: stringOption('--user <user>', 'ACL user name', { defaultText: 'the default user' }),
+  pass: stringOption('-a, --pass <password>', 'the same as --password', {
+    env: 'REDISCLI_AUTH',
+    envDisabledBy: ['--password'],
+  }),
   askpass: flagOption('--askpass', 'ask for the password'),
   noAuthWarning: flagOption('--no-auth-warning', 'do not warn about a password on the command line'),
   database: integerOption('-n, --db <n>', 'database number', { min: 0, max: MAX_INTEGER, defaultText: '0' }),
   followsRedirects: flagOption('-c, --follow-redirects', 'cluster mode: follow MOVED and ASK, and scan all primaries'),
   resp2: flagOption('-2, --resp2', 'use RESP2, even with --json'),
   resp3: flagOption('-3, --resp3', 'use RESP3'),
-  tls: flagOption('--tls', CONNECTION_OPTIONS.tls.description),
-  cacert: CONNECTION_OPTIONS.cacert,
-  cert: CONNECTION_OPTIONS.cert,
-  key: CONNECTION_OPTIONS.key,
-  insecure: CONNECTION_OPTIONS.insecure,
   raw: flagOption('--raw', 'print replies unformatted; the default if stdout is not a terminal'),
   noRaw: flagOption('--no-raw', 'format replies as on a terminal'),
   json: flagOption('--json', 'print replies as JSON, using RESP3 if possible'),
@@ -83,15 +80,18 @@ type CliOptions = ParsedOptions<typeof OPTIONS>;
 
 export const cliCommand: Subcommand<typeof OPTIONS> = {
   name: 'cli',
-  args: '[command [arg...]]',
+  args: '[address] [command [arg...]]',
   passesThrough: true,
+  asOption: (arg, before) =>
+    isAddress(arg) && !before.some((word) => ENDS_ADDRESS.test(word)) ? `--url=${arg}` : null,
   summary: 'send commands to a server, like redis-cli',
   description:
     'Send a command to a sextet, Redis or Valkey server. Without a command, read commands from stdin, or show a ' +
     'prompt with history, completion and hints.',
   options: OPTIONS,
   examples: [
-    'cli -c -p 7000',
+    'cli',
+    'cli 7000 -c get greeting',
     'cli lrange queue 0 -1',
     'cli -u redis://localhost:6379/1 --json hgetall cart',
     'cli -c -p 7000 --scan --pattern user:*',
@@ -119,21 +119,44 @@ function checkCombination(options: CliOptions): void {
   for (const [isConflict, message] of conflicts) if (isConflict) throw new UsageError(message);
 }
 
-async function runnerOptionsOf(options: CliOptions, terminal: Terminal): Promise<RunnerOptions> {
-  const endpoint = options.url === null ? null : requireDatabaseEndpoint(options.url, options);
-  const credentials = endpoint?.key ?? credentialsOf(options);
-  if (options.socket !== null && credentials.tls !== null) throw new UsageError('a Unix socket cannot use TLS');
-  if (!options.noAuthWarning && credentials.password !== (process.env.REDISCLI_AUTH || null))
-    terminal.printError('Warning: other users can see a password on the command line. Use REDISCLI_AUTH or --askpass.');
-  const { host, port } = endpoint?.address ?? { host: LOCALHOST, port: DEFAULT_STANDALONE_PORT };
+function withPassAsPassword(options: CliOptions): CliOptions {
   return {
     ...options,
-    address:
-      options.socket === null ? { host: options.host ?? host, port: options.port ?? port } : { path: options.socket },
+    password: options.pass ?? options.password,
+    [GIVEN]: new Set([...options[GIVEN]].map((name) => (name === 'pass' ? 'password' : name))),
+  };
+}
+
+type Destination = Pick<RunnerOptions, 'address' | 'credentials' | 'database' | 'followsRedirects'>;
+
+async function destinationOf(options: CliOptions, terminal: Terminal, root: string): Promise<Destination> {
+  const { socket, followsRedirects } = options;
+  const named = namedServer(null, options);
+  const settings = named?.settings ?? options;
+  const database = options.database ?? named?.database ?? 0;
+  if (!options.noAuthWarning && (options[GIVEN].has('password') || settings.password !== options.password))
+    terminal.printError('Warning: other users can see a password on the command line. Use REDISCLI_AUTH or --askpass.');
+  if (socket !== null) {
+    const credentials = credentialsOf(settings);
+    if (credentials.tls !== null) throw new UsageError('a Unix socket cannot use TLS');
+    return { address: { path: socket }, credentials, database, followsRedirects };
+  }
+  const defaultAddress = { host: LOCALHOST, port: DEFAULT_STANDALONE_PORT };
+  const preferences = { defaultAddress, prefersCluster: followsRedirects };
+  const { address, key } = await endpointOf(await resolveServer(named, options, root, preferences));
+  // A user who has not chosen a node means the whole cluster.
+  const isAnyNode = named === null && address !== defaultAddress && !options.pipe;
+  return { address, credentials: key, database, followsRedirects: followsRedirects || isAnyNode };
+}
+
+async function runnerOptionsOf(options: CliOptions, terminal: Terminal, root: string): Promise<RunnerOptions> {
+  const { credentials, ...destination } = await destinationOf(options, terminal, root);
+  return {
+    ...options,
+    ...destination,
     credentials: options.askpass
       ? { ...credentials, password: await readPassword(process.stdin, process.stderr) }
       : credentials,
-    database: options.database ?? endpoint?.database ?? 0,
     resp3: options.resp3 ? 'required' : options.json && !options.resp2 ? 'preferred' : 'no',
     format: formatOf(options, terminal),
     intervalMs: options.intervalS * 1000,
@@ -156,9 +179,10 @@ async function commandOf({ args, script, lastArgFromStdin }: CliOptions): Promis
   return [Buffer.from('EVAL'), code, ...bytesOf([String(keyCount), ...args.toSpliced(keyCount, 1)]), ...last];
 }
 
-async function runCli(options: CliOptions, terminal: Terminal): Promise<number> {
+async function runCli(parsed: CliOptions, terminal: Terminal, root: string): Promise<number> {
+  const options = withPassAsPassword(parsed);
   checkCombination(options);
-  const runner = new CommandRunner(await runnerOptionsOf(options, terminal), terminal);
+  const runner = new CommandRunner(await runnerOptionsOf(options, terminal, root), terminal);
   const { pattern, count } = options;
   try {
     if (options.scan)

@@ -5,26 +5,28 @@ import { withDeployment } from '../../tools/net/deployment.js';
 import { counted } from '../../tools/user-error.js';
 import { formatBytes } from '../byte-size.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
-import type { Subcommand } from '../subcommand.js';
-import { requirePath } from '../endpoints.js';
-import { exactlyTwo, parseLocation } from './locations.js';
+import { isAddress, requirePath, SERVER_OPTIONS } from '../endpoints.js';
+import { type Subcommand, UsageError } from '../subcommand.js';
+import { oneOrTwo, resolveLocation } from './locations.js';
 import { FILTER_OPTIONS, jobFrom, SCAN_OPTION, WRITE_OPTIONS } from './options.js';
 import { Meter, printPlan, printSummary } from './output.js';
 
-const BACKUP_OPTIONS = { scan: SCAN_OPTION, noColor: NO_COLOR_OPTION };
-const RESTORE_OPTIONS = { ...FILTER_OPTIONS, ...WRITE_OPTIONS, noColor: NO_COLOR_OPTION };
+const BACKUP_OPTIONS = { scan: SCAN_OPTION, ...SERVER_OPTIONS, noColor: NO_COLOR_OPTION };
+const RESTORE_OPTIONS = { ...FILTER_OPTIONS, ...WRITE_OPTIONS, ...SERVER_OPTIONS, noColor: NO_COLOR_OPTION };
 
 export const backupCommand: Subcommand<typeof BACKUP_OPTIONS> = {
   name: 'backup',
-  args: '<source> <directory>',
-  checkArgs: exactlyTwo('the deployment and a new directory'),
+  args: '[source] <directory>',
+  checkArgs: oneOrTwo('the deployment and a new directory'),
   summary: 'save a server or a whole cluster as RDB files',
   description: 'Save one RDB file per primary, and a manifest with their checksums, in a new directory.',
   options: BACKUP_OPTIONS,
   examples: ['backup 7000 backups/monday'],
-  async run({ args: [from = '', directory = ''], scan }, terminal) {
-    const location = parseLocation(from, 'source');
-    requirePath(directory);
+  async run(options, terminal, root) {
+    const { args, scan } = options;
+    const directory = requirePath(args.at(-1) ?? '');
+    if (args.length === 1 && isAddress(directory)) throw new UsageError('expected a new directory after the address');
+    const location = await resolveLocation(args.at(-2) ?? null, 'source', options, root);
     const meter = new Meter(terminal, 'Saving');
     const saved = withDeployment(location, (source) => backUp(source, directory, meter.report, scan));
     const { files } = await saved.finally(() => meter.done());
@@ -39,16 +41,16 @@ export const backupCommand: Subcommand<typeof BACKUP_OPTIONS> = {
 
 export const restoreCommand: Subcommand<typeof RESTORE_OPTIONS> = {
   name: 'restore',
-  args: '<directory> <target>',
-  checkArgs: exactlyTwo('the backup directory and the deployment'),
+  args: '<directory> [target]',
+  checkArgs: oneOrTwo('the backup directory and the deployment'),
   summary: 'load a backup into a server or a cluster of any shape',
   description: 'Verify the checksums of a backup, and then copy its keys and function libraries to the target.',
   options: RESTORE_OPTIONS,
   examples: ['restore backups/monday 7000', 'restore backups/monday 7000 --match "user:42:*" --replace'],
-  async run(options, terminal) {
-    const [directory = '', to = ''] = options.args;
+  async run(options, terminal, root) {
+    const [directory = '', to = null] = options.args;
     requirePath(directory);
-    const location = parseLocation(to, 'target');
+    const location = await resolveLocation(to, 'target', options, root);
     const meter = new Meter(terminal, 'Restoring');
     try {
       const job = jobFrom(options, meter.report);

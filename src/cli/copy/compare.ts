@@ -3,10 +3,11 @@ import { Comparer } from '../../tools/copy/compare.js';
 import { withDeployment } from '../../tools/net/deployment.js';
 import { UserError } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
+import { SERVER_OPTIONS } from '../endpoints.js';
 import { jsonKey, jsonText } from '../key-text.js';
 import { flagOption, integerOption, type ParsedOptions, type Subcommand, withDefault } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
-import { exactlyTwo, parseLocation } from './locations.js';
+import { oneOrTwo, resolveFirstLocation, resolveLocation } from './locations.js';
 import { FILTER_OPTIONS, selectionFrom } from './options.js';
 import { Meter, printComparison } from './output.js';
 
@@ -26,13 +27,14 @@ const OPTIONS = {
   ),
   limit: withDefault(integerOption('--limit <n>', 'list at most this many differences', { min: 0, max: 100_000 }), 50),
   json: flagOption('--json', 'list the differences as JSON, one object per line', { env: 'SEXTET_JSON' }),
+  ...SERVER_OPTIONS,
   noColor: NO_COLOR_OPTION,
 };
 
 export const compareCommand: Subcommand<typeof OPTIONS> = {
   name: 'compare',
-  args: '<a> <b>',
-  checkArgs: exactlyTwo('the two deployments'),
+  args: '<a> [b]',
+  checkArgs: oneOrTwo('the two deployments'),
   summary: 'check that two deployments have the same data',
   description:
     'Compare the keys, types, values, TTLs and function libraries of two servers, clusters or Sentinel groups. The ' +
@@ -42,8 +44,7 @@ export const compareCommand: Subcommand<typeof OPTIONS> = {
   run: runCompare,
 };
 
-async function runCompare(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal): Promise<number> {
-  const [a, b] = [parseLocation(options.args[0] ?? '', 'source'), parseLocation(options.args[1] ?? '', 'target')];
+async function runCompare(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
   const selection = selectionFrom(options);
   const meter = new Meter(terminal, 'Comparing');
   const onProgress = (keys: number): void => void (meter.report.read = keys);
@@ -56,6 +57,8 @@ async function runCompare(options: ParsedOptions<typeof OPTIONS>, terminal: Term
     onNote: (text: string): void => meter.report.note(text),
   };
   try {
+    const a = await resolveFirstLocation(options.args[0] ?? '', options, root);
+    const b = await resolveLocation(options.args[1] ?? null, 'target', options, root);
     const comparison = await withDeployment(a, async (first) => {
       meter.report.expected = await first.keyCount();
       return withDeployment(b, (second) => new Comparer(first, second, settings).compare());
@@ -71,5 +74,7 @@ async function runCompare(options: ParsedOptions<typeof OPTIONS>, terminal: Term
     if (!(error instanceof UserError)) throw error;
     terminal.printError(error.message);
     return FAILED;
+  } finally {
+    meter.done();
   }
 }

@@ -10,10 +10,11 @@ import type { Job } from '../../tools/copy/job.js';
 import { formatBytes } from '../byte-size.js';
 import { catchStopSignals } from '../cluster/stop-request.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
+import { isAddress, requirePath, SERVER_OPTIONS } from '../endpoints.js';
 import {
   flagOption,
+  GIVEN,
   integerOption,
-  type OptionSpec,
   type ParsedOptions,
   stringOption,
   type Subcommand,
@@ -21,8 +22,7 @@ import {
   withDefault,
 } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
-import { requirePath } from '../endpoints.js';
-import { exactlyTwo, isLocation, parseLocation } from './locations.js';
+import { oneOrTwo, resolveFirstLocation, resolveLocation } from './locations.js';
 import { FILTER_OPTIONS, jobFrom, SCAN_OPTION, WRITE_OPTIONS } from './options.js';
 import { Meter, printComparison, printPlan, printSummary } from './output.js';
 import { runShake } from './shake.js';
@@ -39,6 +39,7 @@ const OPTIONS = {
   ),
   state: stringOption('--state <file>', 'the file from which --follow resumes', { defaultText: 'sextet-copy-ID.json' }),
   acceptLoss: flagOption('--accept-loss', 'follow a source that has lost its data, or into a target after its cutover'),
+  ...SERVER_OPTIONS,
   noColor: NO_COLOR_OPTION,
 };
 
@@ -48,8 +49,8 @@ const SHOWN_DIFFERENCES = 50;
 
 export const copyCommand: Subcommand<typeof OPTIONS> = {
   name: 'copy',
-  args: '<source> <target> | <shake.toml>',
-  checkArgs: (args) => (isShakeFile(args) ? undefined : exactlyTwo('the source and the target')(args)),
+  args: '<source> [target] | <shake.toml>',
+  checkArgs: oneOrTwo('the source and the target'),
   summary: 'copy keys between servers, clusters and files',
   description:
     'Copy keys and function libraries to a server, cluster or Sentinel group of Redis, Valkey or sextet. The source ' +
@@ -69,23 +70,23 @@ function isShakeFile(args: readonly string[]): boolean {
 }
 
 async function runCopy(options: CopyOptions, terminal: Terminal, root: string): Promise<number> {
-  const [from = '', to = ''] = options.args;
+  const [from = '', to = null] = options.args;
   if (isShakeFile(options.args)) {
-    const isGiven = ([name, spec]: [string, OptionSpec<unknown>]): boolean =>
-      !['noColor', 'acceptLoss', 'dryRun'].includes(name) &&
-      String(options[name as keyof CopyOptions]) !== String(spec.parse([]));
-    if (Object.entries(OPTIONS).some(isGiven))
+    if ([...options[GIVEN]].some((name) => !['noColor', 'acceptLoss', 'dryRun'].includes(name)))
       throw new UsageError('a redis-shake file cannot be combined with options other than --dry-run and --accept-loss');
     return runShake(from, options, terminal, root);
   }
-  const target = parseLocation(to, 'target');
-  const source = isLocation(from) ? parseLocation(from, 'source') : requirePath(from);
+  const source = isAddress(from) ? await resolveFirstLocation(from, options, root) : requirePath(from);
   const follows = options.follow || options.cutover;
   if (follows && (typeof source === 'string' || options.skip))
     throw new UsageError('--follow and --cutover need a server as the source, and exclude --skip');
+  // The addresses identify the state file, and those of a default target change with a failover.
+  if (follows && (to ?? options.url ?? options.host ?? options.port) === null)
+    throw new UsageError('--follow and --cutover need the address of the target');
   if (!follows && options.state !== null) throw new UsageError('--state needs --follow or --cutover');
   if (!follows && options.acceptLoss) throw new UsageError('--accept-loss needs --follow or --cutover');
   if (!options.cutover && options.hold !== OPTIONS.hold.parse([])) throw new UsageError('--hold needs --cutover');
+  const target = await resolveLocation(to, 'target', options, root);
   const meter = new Meter(terminal, 'Copying');
   try {
     const job = jobFrom(options, meter.report);

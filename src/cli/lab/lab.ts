@@ -9,18 +9,19 @@ import { UserError } from '../../tools/user-error.js';
 import { Watch } from '../../tools/watch/watch.js';
 import { readLink } from '../../sim/playback/link.js';
 import { NO_COLOR_OPTION, PORT_RANGE } from '../common-options.js';
-import { flagOption, integerOption, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
+import { namedServers, SERVER_OPTIONS, type Server } from '../endpoints.js';
+import { endpointOf, execCluster, resolveServer } from '../servers.js';
+import { flagOption, GIVEN, integerOption, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
 import { currentShell, shellQuote, displayPath } from '../cluster/shell-command.js';
 import { catchStopSignals, onParentExit } from '../cluster/stop-request.js';
-import { CONNECTION_OPTIONS, parseEndpoints } from '../endpoints.js';
 import type { Terminal } from '../terminal.js';
 import { openBrowser } from './browser.js';
 import { LiveApi } from './live-api.js';
 import { PageServer } from './page-server.js';
 
 const OPTIONS = {
-  port: integerOption('--port <port>', 'show the cluster of the node on this port of 127.0.0.1', PORT_RANGE),
-  ...CONNECTION_OPTIONS,
+  ...SERVER_OPTIONS,
+  port: integerOption('-p, --port <port>', 'port of the server', PORT_RANGE),
   pagePort: integerOption('--page-port <port>', 'port to serve the lab on', {
     ...PORT_RANGE,
     defaultText: 'a free port',
@@ -37,19 +38,21 @@ export const labCommand: Subcommand<typeof OPTIONS> = {
   summary: 'explore a simulated or running cluster in the browser',
   description:
     'Serve the lab, a web page that shows the messages and elections of a simulated cluster and lets you inject ' +
-    'faults. A link from the lab restores that simulation. With an address or --port, the page shows a running sextet ' +
+    'faults. A link from the lab restores that simulation. With an address or --dir, the page shows a running sextet ' +
     'or Redis cluster.',
   options: OPTIONS,
-  examples: ['lab', 'lab --port 7000', 'lab 10.0.0.1:7000 --password secret --no-open'],
+  examples: ['lab', 'lab 7000', 'lab 10.0.0.1:7000 --password secret --no-open'],
   run: runLab,
 };
 
 async function runLab(options: LabOptions, terminal: Terminal, root: string): Promise<number> {
-  const { endpoints, others } = parseEndpoints(options);
-  if (endpoints.length > 0 && others.length > 0) throw new UsageError(`"${others.join(' ')}" is not an address`);
+  const { servers, others } = namedServers(options);
+  if ((servers.length > 0 || options[GIVEN].has('dir')) && others.length > 0)
+    throw new UsageError(`"${others.join(' ')}" is not an address`);
   const link = fragmentOf(others);
   const dir = join(root, 'dist', 'lab');
   if (!existsSync(join(dir, 'index.html'))) throw new UserError(howToBuild(root));
+  const endpoints = link === '' ? await Promise.all((await liveServers(servers, options, root)).map(endpointOf)) : [];
   const watch = endpoints.length === 0 ? null : await Watch.begin(endpoints);
   const api = watch && new LiveApi(watch);
   const server = new PageServer(dir, api);
@@ -64,6 +67,13 @@ async function runLab(options: LabOptions, terminal: Terminal, root: string): Pr
   server.close();
   watch?.close();
   return 0;
+}
+
+/** Returns the running cluster to show, or nothing for a simulation. */
+async function liveServers(named: readonly Server[], options: LabOptions, root: string): Promise<Server[]> {
+  if (named.length > 0) return Promise.all(named.map((server) => resolveServer(server, options, root)));
+  const server = options[GIVEN].has('dir') ? await resolveServer(null, options, root) : await execCluster(options);
+  return server === undefined ? [] : [server];
 }
 
 function fragmentOf(args: readonly string[]): string {

@@ -2,11 +2,13 @@
 import { resolve } from 'node:path';
 import { byteString } from '../../base/text.js';
 import { applySetting, defaultSettings, SETTINGS, type SettingName, type Settings } from '../../proxy/settings.js';
-import { loadConfigFile, type ProxyConfig, parseEntryPoint } from '../../server/proxy/config-file.js';
+import { loadConfigFile, type ProxyConfig } from '../../server/proxy/config-file.js';
 import { inheritedLaunch, runProxy } from '../../server/proxy/main.js';
 import { UserError } from '../../tools/user-error.js';
 import { catchStopSignals } from '../cluster/stop-request.js';
+import { CONNECTION_OPTIONS, SERVER_OPTIONS } from '../endpoints.js';
 import { type OptionSpec, type ParsedOptions, type Subcommand, stringOption, UsageError } from '../subcommand.js';
+import { addBackend } from './backend.js';
 
 const NAMES = Object.keys(SETTINGS) as SettingName[];
 const SHORT_FLAGS: Partial<Record<SettingName, string>> = { port: '-p, ', auth: '-a, ' };
@@ -35,36 +37,36 @@ const OPTIONS = {
     SettingName,
     OptionSpec<string | null>
   >),
+  // --port is the proxy's own port, so the cluster cannot be named with --host and --port.
+  url: SERVER_OPTIONS.url,
+  dir: SERVER_OPTIONS.dir,
+  ...CONNECTION_OPTIONS,
 };
 
 export const proxyCommand: Subcommand<typeof OPTIONS> = {
   name: 'proxy',
-  args: '[HOST:PORT...]',
+  args: '[address...]',
   summary: 'serve a cluster on one port, for clients without cluster support',
-  description: 'Make a Redis, Valkey or sextet cluster look like one standalone server. HOST:PORT is any of its nodes.',
+  description:
+    'Make a Redis, Valkey or sextet cluster look like one standalone server. An address is any of its nodes.',
   options: OPTIONS,
-  examples: ['proxy 127.0.0.1:7000', 'proxy --port 6379 --enable-cross-slot 127.0.0.1:7000', 'proxy -c proxy.conf'],
-  async run(options) {
-    const exit = await runProxy(inheritedLaunch() ?? configOf(options), catchStopSignals().signal);
+  examples: ['proxy 7000', 'proxy --port 6379 --enable-cross-slot 127.0.0.1:7000', 'proxy -c proxy.conf'],
+  async run(options, _terminal, root) {
+    const exit = await runProxy(inheritedLaunch() ?? (await configOf(options, root)), catchStopSignals().signal);
     if (typeof exit === 'string') throw new UserError(exit);
     return exit;
   },
 };
 
 /** Options take precedence over the file, and the entry points of the command line are tried first. */
-export function configOf(options: ParsedOptions<typeof OPTIONS>): ProxyConfig {
-  const entryPoints = options.args.map((text) => {
-    const address = parseEntryPoint(byteString(text));
-    if (address === null) throw new UsageError(`"${text}" is not HOST:PORT or the path of a Unix socket`);
-    return address;
-  });
+export async function configOf(options: ParsedOptions<typeof OPTIONS>, root: string): Promise<ProxyConfig> {
   const file = options.config === null || options.config === '-' ? '' : byteString(resolve(options.config));
-  const config = { settings: defaultSettings(), entryPoints, file };
+  const config = { settings: defaultSettings(), entryPoints: [], file };
   const problem = options.config === null ? null : loadConfigFile(config, options.config);
   if (problem !== null) throw new UserError(problem);
   for (const name of NAMES) if (options[name] !== null) applySetting(config.settings, name, options[name]);
-  if (entryPoints.length === 0) throw new UsageError('name at least one node of the cluster as HOST:PORT');
   checkListeners(config.settings);
+  await addBackend(config, { ...options, host: null, port: null }, root);
   return config;
 }
 

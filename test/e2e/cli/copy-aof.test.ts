@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
-import { parseLocation } from '../../../src/cli/copy/locations.js';
+import { locationOf, NO_SETTINGS, parseServer } from '../../../src/cli/endpoints.js';
 import { Glob } from '../../../src/base/glob.js';
 import { AofCopy } from '../../../src/tools/copy/aof/copy.js';
 import { encodeCommand } from '../../../src/tools/net/batch.js';
@@ -46,7 +46,7 @@ async function copy(path: string, options: Partial<Job> = {}) {
   });
   const defaults = { existing: 'error', keysPerSecond: null, isDryRun: false, usesScan: false } as const;
   const job = { ...defaults, selection: EVERYTHING, report, ...options };
-  await withDeployment(parseLocation(target.address, 'target'), (deployment) =>
+  await withDeployment(locationOf(parseServer(target.address, NO_SETTINGS)), (deployment) =>
     new AofCopy(new Transfer(deployment, job), job, PROJECT, GROUP_BYTES).run(path),
   );
   return { report, messages };

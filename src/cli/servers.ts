@@ -1,0 +1,187 @@
+/**
+ * Decides which server a subcommand connects to. The first of these applies:
+ *
+ *    an address ─▶ --dir ─▶ the surrounding `sextet exec` ─▶ the subcommand's own default ─▶ the data directory
+ *
+ * REDIS_URL is never read, because it may name a production server.
+ */
+import { existsSync } from 'node:fs';
+import { type Address, isLoopback } from '../client/address.js';
+import { fieldOf } from '../client/info.js';
+import { primariesOf } from '../tools/admin/operations.js';
+import { type LocalTarget, openServer, withSurvey } from '../tools/admin/survey.js';
+import { ClusterDirectory, isCode } from '../tools/cluster-directory.js';
+import type { Endpoint } from '../tools/net/access.js';
+import { acceptsConnections, entryOf } from '../tools/net/entry.js';
+import { LOCALHOST } from '../tools/ports.js';
+import { discoverNodes, isRunning } from '../tools/running/discovery.js';
+import { orphansOf } from '../tools/running/orphans.js';
+import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';
+import { counted, UserError } from '../tools/user-error.js';
+import { currentShell, formatCommand } from './cluster/shell-command.js';
+import {
+  type ConnectionSettings,
+  locationOf,
+  NO_SETTINGS,
+  parseServer,
+  type Server,
+  type ServerOptions,
+  serverAt,
+} from './endpoints.js';
+import { GIVEN } from './subcommand.js';
+
+/** Where local nodes listen. Another loopback address may have a different server on the same port. */
+const OWN_HOSTS = [LOCALHOST, '::1', 'localhost'];
+
+export interface Preferences {
+  /** Selects the cluster if `sextet exec` has started several deployments. */
+  readonly prefersCluster?: boolean;
+  /** The subcommand's own default. The data directory is used only if nothing listens there. */
+  readonly defaultAddress?: Address;
+}
+
+/** Returns the named server with any settings that are known for it, or the default if `named` is null. */
+export async function resolveServer(
+  named: Server | null,
+  options: ServerOptions,
+  root: string,
+  { prefersCluster = false, defaultAddress }: Preferences = {},
+): Promise<Server> {
+  if (named !== null) return withKnownSettings(named, options);
+  const inherited = (prefersCluster && (await execCluster(options))) || execServers(options)[0];
+  if (inherited !== undefined) return inherited;
+  const dir = new ClusterDirectory(options.dir);
+  if (defaultAddress !== undefined && !options[GIVEN].has('dir')) {
+    if (!existsSync(dir.path) || (await acceptsConnections(defaultAddress, null)))
+      return withKnownSettings(serverAt([defaultAddress], options), options);
+  }
+  return withFlags(await localServer(await localTarget(dir, root), root), options);
+}
+
+export function endpointOf(server: Server): Promise<Endpoint> {
+  return entryOf(locationOf(server));
+}
+
+/** Returns the deployments of the surrounding `sextet exec`, unless --dir asks for a data directory. */
+export function execServers(options: ServerOptions): Server[] {
+  return options[GIVEN].has('dir') ? [] : inheritedServers().map((server) => withFlags(server, options));
+}
+
+export async function execCluster(options: ServerOptions): Promise<Server | undefined> {
+  for (const server of execServers(options).filter(({ sentinel }) => sentinel === null)) {
+    const opened = await openServer(await endpointOf(server));
+    if (typeof opened === 'string') continue;
+    opened.connection.close();
+    if (fieldOf(opened.info, 'cluster_enabled') === '1') return server;
+  }
+  return undefined;
+}
+
+function inheritedServers(): Server[] {
+  const { SEXTET_EXEC_URLS: urls = '', SEXTET_EXEC_CA: ca } = process.env;
+  const parse = (url: string): Server =>
+    parseServer(url, { ...NO_SETTINGS, cacert: (/^rediss/.test(url) && ca) || null });
+  return urls.split(' ').filter(Boolean).map(parse);
+}
+
+/** Only flags override the settings of a default server. Variables such as SEXTET_PASSWORD are meant for others. */
+function withFlags(server: Server, options: ServerOptions): Server {
+  const flags = Object.fromEntries(Object.entries(options).filter(([name]) => options[GIVEN].has(name)));
+  return { ...server, settings: completed({ ...NO_SETTINGS, ...flags }, server.settings) };
+}
+
+/** A user and a password belong together, as do a certificate and its key. */
+function completed(given: ConnectionSettings, known: ConnectionSettings): ConnectionSettings {
+  const { user, password } = (given.user ?? given.password) === null ? known : given;
+  const { cert, key } = (given.cert ?? given.key) === null ? known : given;
+  return { ...given, user, password, cert, key, cacert: given.cacert ?? known.cacert, tls: given.tls || known.tls };
+}
+
+/** Adds the password and certificates of the data directory or of `sextet exec`, if all addresses are their nodes. */
+export async function withKnownSettings(server: Server, options: ServerOptions): Promise<Server> {
+  const { addresses, settings, sentinel } = server;
+  if (!addresses.every(({ host }) => OWN_HOSTS.includes(host))) return server;
+  const known = (await execSettingsOf(addresses)) ?? (await localSettingsOf(addresses, options));
+  if (known === null) return server;
+  const { user, password } = completed({ ...settings, ...sentinel?.login }, known);
+  return {
+    ...server,
+    settings: completed(settings, known),
+    sentinel: sentinel && { ...sentinel, login: { user, password } },
+  };
+}
+
+async function execSettingsOf(addresses: readonly Address[]): Promise<ConnectionSettings | null> {
+  const areAmong = (nodes: readonly { port: number }[]): boolean =>
+    addresses.every(({ port }) => nodes.some((node) => node.port === port));
+  for (const server of inheritedServers().filter(({ settings }) => settings.tls || settings.password !== null)) {
+    if (areAmong(server.addresses)) return server.settings;
+    const members = await endpointOf(server)
+      .then((entry) => withSurvey(entry, ({ nodes }) => nodes.map(({ member }) => member)))
+      .catch(ignoreUnavailable);
+    if (areAmong(members ?? [])) return server.settings;
+  }
+  return null;
+}
+
+function localSettingsOf(addresses: readonly Address[], options: ServerOptions): Promise<ConnectionSettings | null> {
+  return ownerOf(addresses, new ClusterDirectory(options.dir)).then(
+    (owner) => owner && settingsOf(owner),
+    ignoreUnavailable,
+  );
+}
+
+/** A deployment that is down, corrupt or another user's must not block a command that names its own server. */
+function ignoreUnavailable(error: unknown): null {
+  if (error instanceof UserError || isCode(error, 'EACCES')) return null;
+  throw error;
+}
+
+/** Returns the data directory if its nodes are running at these addresses. */
+export async function ownerOf(addresses: readonly Address[], dir: ClusterDirectory): Promise<LocalTarget | null> {
+  const description = addresses.every(({ host }) => isLoopback(host)) ? dir.describe() : null;
+  const members = addresses.flatMap(({ port }) => description?.members.find((member) => member.port === port) ?? []);
+  if (description === null || members.length < addresses.length) return null;
+  const found = await discoverNodes(dir, { ...description, members });
+  for (const { connection } of found) connection?.close();
+  return found.some(isRunning) ? { dir, description } : null;
+}
+
+function settingsOf({ dir, description }: LocalTarget): ConnectionSettings {
+  const { password, tlsFiles } = dir.accessOf(description);
+  return { ...NO_SETTINGS, ...tlsFiles, password, tls: tlsFiles !== null };
+}
+
+/** Lists only nodes whose identity was verified, because another server may have taken the port of a stopped node. */
+async function localServer(target: LocalTarget, root: string): Promise<Server> {
+  const { dir, description } = target;
+  const settings = settingsOf(target);
+  const at = (members: readonly { port: number }[]): Server =>
+    serverAt(
+      members.map(({ port }) => ({ host: LOCALHOST, port })),
+      settings,
+    );
+  const sentinels = at(sentinelsOf(description));
+  if (await ownerOf(sentinels.addresses, dir))
+    return { ...sentinels, sentinel: { group: PRIMARY_NAME, login: { user: null, password: settings.password } } };
+  const primaries = await withSurvey(target, primariesOf);
+  if (primaries.length > 0) return at(primaries.map(({ member }) => member));
+  const up = formatCommand(currentShell(root), 'up', dir.path);
+  throw new UserError(`No primary is running in ${dir.displayPath}. Run "${up}", or give the address of a server.`);
+}
+
+export async function localTarget(dir: ClusterDirectory, root: string): Promise<LocalTarget> {
+  const description = dir.describe();
+  if (description) return { dir, description };
+  const command = (name: string) => formatCommand(currentShell(root), name, dir.path);
+  const orphans = await orphansOf(dir.path);
+  if (orphans.length === 0) {
+    throw new UserError(
+      `No cluster found in ${dir.displayPath}. Run "${command('up')}" to create one, or use --dir to specify another directory.`,
+    );
+  }
+  const nodes = counted(orphans.length, 'node is', 'nodes are');
+  throw new UserError(
+    `${dir.displayPath} was removed, but ${nodes} still running. Run "${command('down')}" to clean up.`,
+  );
+}
