@@ -29,7 +29,10 @@ export function parseCommandLine(args: readonly string[], env: NodeJS.ProcessEnv
     return { kind: 'help', text: topic === undefined ? programHelp() : commandHelp(topic) };
   }
   const command = findSubcommand(first);
-  if (command === undefined) throw new UsageError(`unknown command '${withoutValue(first)}'`);
+  if (command === undefined) {
+    const suggestion = suggestCommand(first, [...SUBCOMMANDS.map(({ name }) => name), 'help']);
+    throw new UsageError(`unknown command '${withoutValue(first)}'${suggestion}`);
+  }
   const { help, ...options } = parseOptions(command, rest, env);
   if (help) return { kind: 'help', text: commandHelp(command) };
   command.checkArgs?.(options.args);
@@ -148,4 +151,38 @@ function programHelp(): string {
     .helpCommand('help [command]', 'show the options and examples of a command');
   for (const { name, summary } of SUBCOMMANDS) program.command(name).summary(summary);
   return program.helpInformation().trimEnd();
+}
+
+/** The names that other tools have for our subcommands. */
+const SYNONYMS: Readonly<Record<string, readonly string[]>> = {
+  up: ['start', 'restart', 'create', 'serve', 'server'],
+  down: ['stop', 'shutdown', 'kill'],
+  status: ['ps', 'ls', 'list', 'info'],
+  exec: ['run'],
+  cli: ['connect', 'shell', 'repl', 'redis-cli'],
+  doctor: ['check', 'fix'],
+  rebalance: ['reshard'],
+  'remove-node': ['del-node'],
+  '--version': ['version'],
+};
+
+/** Returns a line to append to the error, in the form that commander uses for options, or ''. */
+function suggestCommand(typed: string, names: readonly string[]): string {
+  const word = typed.toLowerCase();
+  const meant = names.includes(word) ? word : Object.keys(SYNONYMS).find((name) => SYNONYMS[name]?.includes(word));
+  if (meant !== undefined) return `\n(Did you mean ${meant}?)`;
+  if (word.startsWith('-')) return '';
+  // Commander offers its search for similar names only through this error.
+  const program = new Command()
+    .helpCommand(false)
+    .exitOverride()
+    .configureOutput({ outputError: () => {} });
+  for (const name of names) program.command(name);
+  try {
+    program.parse([word], { from: 'user' });
+    return '';
+  } catch (error) {
+    if (!(error instanceof CommanderError)) throw error;
+    return /\n\(Did you mean .*\)$/.exec(error.message)?.[0] ?? '';
+  }
 }
