@@ -17,8 +17,16 @@ import type { NodeLine } from '../client/cluster-nodes.js';
 import { fieldOf } from '../client/info.js';
 import type { Connection } from './net/connection.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
-import { primaryCountOf, type Shape, SLOT_COUNT } from './plan.js';
-import { describeDispute, type Dispute, mergeViews, parseView, type Topology, type View } from './topology.js';
+import { primaryCountOf, type Shape } from './plan.js';
+import {
+  describeDispute,
+  describeUnservedSlots,
+  type Dispute,
+  mergeViews,
+  parseView,
+  type Topology,
+  type View,
+} from './topology.js';
 import { describeRemaining, isDone, isFresh, type Remaining, remainingSteps } from './remaining.js';
 import { counted, firstFew, UserError } from './user-error.js';
 import { until } from './wait.js';
@@ -183,8 +191,7 @@ export interface Verdict {
 export async function verdictOf(nodes: readonly ManagedNode[]): Promise<Verdict> {
   const [views, states] = await Promise.all([viewsOf(nodes), Promise.all(nodes.map(stateOf))]);
   const topology = mergeViews(views);
-  const missing = SLOT_COUNT - topology.slotsCovered;
-  const open = missing > 0 ? [`${missing} slots have no owner`] : [];
+  const open = describeUnservedSlots(topology);
   open.push(...topology.disputes.map(describeDispute));
   nodes.forEach(({ port }, i) => {
     if (states[i] !== 'ok') open.push(`${port} reports cluster_state:${states[i]}`);

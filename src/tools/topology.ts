@@ -7,6 +7,7 @@
  *
  * Each node is authoritative for its own role and slots.
  */
+import { formatAddress } from '../client/address.js';
 import { type NodeLine, parseClusterNodes } from '../client/cluster-nodes.js';
 import { countSlots, rangesOf, SLOT_COUNT, type SlotRange, slotsIn } from './plan.js';
 
@@ -124,4 +125,19 @@ export function uncoveredSlots(topology: Topology): SlotRange[] {
     if (node.role === 'primary') for (const slot of slotsIn(node.slots)) free.delete(slot);
   }
   return rangesOf(free);
+}
+
+/** Tells the slots of an unreachable primary, which return with it or with a failover, from unassigned slots. */
+export function describeUnservedSlots(topology: Topology): string[] {
+  if (topology.slotsCovered >= SLOT_COUNT) return [];
+  if (topology.members.size === 0) return ['no node is reachable'];
+  const unserved = new Set(slotsIn(uncoveredSlots(topology)));
+  const problems = topology.unqueried.flatMap((line) => {
+    const count = slotsIn(line.slots).filter((slot) => unserved.delete(slot)).length;
+    if (count === 0) return [];
+    const hasReplica = [...topology.members.values()].some(({ primaryId }) => primaryId === line.id);
+    const outlook = hasReplica ? 'no replica has taken over yet' : 'has no running replica';
+    return `${count} slots are not served: their primary ${formatAddress(line)} is unreachable, and ${outlook}`;
+  });
+  return unserved.size > 0 ? [...problems, `${unserved.size} slots have no owner`] : problems;
 }

@@ -1,7 +1,13 @@
 /** Tests parsing and merging CLUSTER NODES output in the format of Redis 7.0.15. */
 import { expect, test } from 'vitest';
 import { formatRanges } from '../../src/tools/plan.js';
-import { describeDispute, mergeViews, parseView, uncoveredSlots } from '../../src/tools/topology.js';
+import {
+  describeDispute,
+  describeUnservedSlots,
+  mergeViews,
+  parseView,
+  uncoveredSlots,
+} from '../../src/tools/topology.js';
 
 const A = 'a'.repeat(40);
 const B = 'b'.repeat(40);
@@ -93,4 +99,18 @@ test('mergeViews() lists a node whose CLUSTER NODES output is missing as unqueri
   expect(mergeViews(views).unqueried.map(({ id }) => id)).toEqual([C]);
   const shaking = (line: string) => line.replace(/^(c+ \S+) slave/, '$1 handshake');
   expect(mergeViews([parseView(viewOf(A, shaking)), parseView(viewOf(B, shaking))]).unqueried).toEqual([]);
+});
+
+test.each([
+  [`slave ${'b'.repeat(40)}`, 'no replica has taken over yet'],
+  ['master -', 'has no running replica'],
+])('the slots of an unreachable primary are told from unassigned slots (%#)', (role, outlook) => {
+  const view = parseView(
+    `${'a'.repeat(40)} 127.0.0.1:7000@17000 myself,${role} 0 0 1 connected\n` +
+      `${'b'.repeat(40)} 127.0.0.1:7001@17001 master - 0 0 2 disconnected 0-15999\n`,
+  );
+  expect(describeUnservedSlots(mergeViews([view]))).toEqual([
+    `16000 slots are not served: their primary 127.0.0.1:7001 is unreachable, and ${outlook}`,
+    '384 slots have no owner',
+  ]);
 });
