@@ -157,16 +157,23 @@ function shapeOf(nodes: number, replicasEach: number): Pick<SeedSetting, 'primar
   throw new UsageError(`${nodes} nodes cannot form three or more primaries with ${share} each; try --nodes ${next}`);
 }
 
+const TRACE_LEGEND = `
+Each line has the virtual time in seconds, the port of the node (or · for the simulator), and the event.
+A port in angle quotes, such as ‹7002›, stands for the ID of that node.`;
+
 function runNamedScenario(name: string | undefined, terminal: Terminal): number {
   if (name === undefined) {
-    terminal.print(`Scenarios:\n${listOf(SCENARIOS)}\n\nScenarios that replay known bugs of other implementations:`);
+    terminal.print(
+      `Scenarios:\n${listOf(SCENARIOS)}\n\nScenarios that replay known bugs (redis-1799 is number 1799 in the tracker of Redis):`,
+    );
     terminal.print(`${listOf(KNOWN_BUGS)}\n\nTo run one: "${terminal.program} sim story failover"`);
     return 0;
   }
   const scenario = findScenario(name);
   if (scenario === undefined) throw new UsageError(`unknown scenario "${name}"; run "sim story" to list them`);
   const { lines, isBroken } = traceScenario(scenario);
-  terminal.print(lines.join('\n'));
+  const [title, ...trace] = lines;
+  terminal.print([title, TRACE_LEGEND, ...trace].join('\n'));
   return isBroken ? 1 : 0;
 }
 
@@ -175,5 +182,5 @@ function findScenario(name: string): Scenario | undefined {
 }
 
 function listOf(scenarios: readonly Scenario[]): string {
-  return scenarios.map(({ name, title }) => `  ${name.padEnd(18)} ${title}`).join('\n');
+  return scenarios.map(({ name, title }) => `  ${name.padEnd(20)} ${title}`).join('\n');
 }

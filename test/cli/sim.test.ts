@@ -54,15 +54,15 @@ describe('sim', () => {
   test('"sim story" lists the scenarios', async () => {
     const { code, text } = await sim('story');
     expect(code).toBe(0);
-    expect(text).toContain('  failover           A primary dies, and its replica takes over.\n');
-    expect(text).toContain('  redis-12604        17: ');
+    expect(text).toContain('  failover             A primary dies, and its replica takes over.\n');
+    expect(text).toContain('  redis-12604          CLUSTER SHARDS crashes');
     expect(text).toContain('"sextet sim story failover"');
   });
 
   test('"sim story failover" runs the scenario', async () => {
     const { code, text } = await sim('story', 'failover');
     expect(code).toBe(0);
-    expect(text).toMatch(/^A primary dies, and its replica takes over\.\n/);
+    expect(text).toMatch(/^A primary dies, and its replica takes over\.\n\nEach line has the virtual time/);
   });
 
   test('replaying a lab link prints the same checksum that the lab computes', async () => {

@@ -198,6 +198,7 @@ describe('startup', () => {
     ['-v before a profile', ['-v', '--compat', 'redis-8'], 'Redis server v=8.8.0'],
     ['-v after a profile', ['--compat', 'valkey-9', '-v'], 'Valkey server v=9.1.0'],
     ['--help', ['--help'], 'Usage: sextet-server [/path/to/redis.conf] [options] [-]'],
+    ['--help, which lists the profiles', ['--help'], '--compat <profile>     the server to behave as: redis-7.0, '],
     ['-h', ['-h'], 'Usage: sextet-server'],
     ['--test-memory', ['--test-memory', '5'], 'has no --test-memory mode'],
   ])('the %s option prints a message instead of starting the server', (_, argv, text) => {

@@ -7,6 +7,7 @@
  * An argument that starts with `--` is an option name, unless the previous option has no value yet. So `--port --bind`
  * sets the port to "--bind" and fails. Only `--save` (which disables snapshots) and `--sentinel` may have no value.
  */
+import { MODULE_NAMES, moduleFile } from '../../base/modules.js';
 import { DEFAULT_PROFILE, isProfileName, PROFILE_NAMES, PROFILES } from '../../base/profiles.js';
 import { byteString } from '../../base/text.js';
 import { Config } from './config.js';
@@ -25,6 +26,11 @@ const USAGE = `Usage: sextet-server [/path/to/redis.conf] [options] [-]
        sextet-server - (read config from stdin)
        sextet-server -v or --version
        sextet-server -h or --help
+
+Options:
+       --<directive> <value>  any directive of redis.conf
+       --compat <profile>     the server to behave as: ${PROFILE_NAMES.join(', ')} (default: redis-7.0)
+       --loadmodule <file>    switch on a built-in module: ${MODULE_NAMES.map(moduleFile).join(', ')}
 
 Examples:
        sextet-server (run the server with default conf)

@@ -49,9 +49,9 @@ const KNOWN: readonly KnownBug[] = [
 /** Regression scenarios for known bugs in other servers, sorted by number. */
 export const KNOWN_BUGS: readonly Scenario[] = [...KNOWN]
   .sort((a, b) => a[0] - b[0])
-  .map(([number, name, title, play, setting]) => ({
+  .map(([, name, title, play, setting]) => ({
     name,
-    title: `${number}: ${title}.`,
+    title: `${title.charAt(0).toUpperCase()}${title.slice(1)}.`,
     play,
     setting: { ...SIX, ...setting },
   }));
