@@ -2,6 +2,7 @@
  * `sextet doctor`: inspects running sextet or Redis servers, and reports problems with a suggested fix for each. It
  * never changes anything on a server. The exit code is 0 if there are no problems, even if there are hints.
  */
+import { resolve } from 'node:path';
 import type { Endpoint } from '../tools/net/access.js';
 import { type Finding, wrong } from '../tools/doctor/finding.js';
 import { inspectAll } from '../tools/doctor/inspect.js';
@@ -12,7 +13,7 @@ import { isRunning, discoverNodes } from '../tools/running/discovery.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { pause } from '../tools/wait.js';
 import { NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
-import { credentialsOf, locationOf, namedServers, SERVER_OPTIONS } from './endpoints.js';
+import { credentialsOf, isAddress, locationOf, namedServers, SERVER_OPTIONS } from './endpoints.js';
 import { execServers, withKnownSettings } from './servers.js';
 import { flagOption, GIVEN, integerOption, type ParsedOptions, type Subcommand, UsageError } from './subcommand.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
@@ -48,12 +49,16 @@ export const doctorCommand: Subcommand<typeof OPTIONS> = {
 const RECHECK_DELAY_MS = 1_500;
 
 export async function runDoctor(options: DoctorOptions, terminal: Terminal, root: string): Promise<number> {
-  const { checked, findings } = await inspect(options, terminal, root);
+  const { checked, findings: found } = await inspect(options, terminal);
+  const dir = options.args.find((arg) => !isAddress(arg)) ?? (options[GIVEN].has('dir') ? options.dir : null);
+  const inShell = (_: string, name: string): string =>
+    `"${dir === null ? `${terminal.program} ${name}` : formatCommand(currentShell(root), name, resolve(dir))}`;
+  const findings = found.map((one) => ({ ...one, remedy: one.remedy.replace(/"sextet ([a-z-]+)/g, inShell) }));
   terminal.print(options.json ? JSON.stringify(findings, null, 2) : asText(findings, checked, terminal));
   return findings.some(({ rank }) => rank === 'wrong') ? 1 : 0;
 }
 
-async function inspect(options: DoctorOptions, terminal: Terminal, root: string): Promise<Diagnosis> {
+async function inspect(options: DoctorOptions, terminal: Terminal): Promise<Diagnosis> {
   const inherited = execServers(options);
   // SEXTET_PORT is only a default, so it yields to `sextet exec` and to the port in --url.
   const ignoresPort = !options[GIVEN].has('port') && (inherited.length > 0 || options.url !== null);
@@ -76,7 +81,7 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
   const credentials = { ...key, tls: key.tls ?? tls, password: (key.user ?? key.password) ? key.password : password };
   const members = description.members.map(({ port }) => ({ address: { host: LOCALHOST, port }, key: credentials }));
   if (!(await isDown(clusterDir, description, members))) return examine([...endpoints, ...members], terminal);
-  const finding = clusterDownFinding(clusterDir, description, root);
+  const finding = clusterDownFinding(clusterDir, description);
   if (endpoints.length === 0) return { checked: 0, findings: [finding] };
   const { checked, findings } = await examine(endpoints, terminal);
   return { checked, findings: [finding, ...findings] };
@@ -98,9 +103,9 @@ async function isDown(
   return reachable.every(({ access }) => access.kind === 'open' || access.kind === 'unreachable');
 }
 
-function clusterDownFinding(clusterDir: ClusterDirectory, { members }: ClusterDescription, root: string): Finding {
+function clusterDownFinding(clusterDir: ClusterDirectory, { members }: ClusterDescription): Finding {
   const nodes = members.length === 1 ? 'its node is not running' : `none of its ${members.length} nodes is running`;
-  const remedy = `run "${formatCommand(currentShell(root), 'up', clusterDir.path)}" to restart it with its data`;
+  const remedy = 'run "sextet up" to restart it with its data';
   return { ...wrong(`the cluster in ${clusterDir.displayPath} is down: ${nodes}`, remedy), at: [] };
 }
 

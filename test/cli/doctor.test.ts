@@ -2,11 +2,11 @@
  * Tests how `sextet doctor` selects servers and prints results. The checks themselves are tested in test/tools/doctor,
  * and against real processes in test/e2e.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { parseOptions } from '../../src/cli/command-line.js';
+import { parseCommandLine, parseOptions } from '../../src/cli/command-line.js';
 import { doctorCommand, runDoctor } from '../../src/cli/doctor.js';
 import { ClusterDirectory } from '../../src/tools/cluster-directory.js';
 import { closeServers, serve } from '../tools/mock-server.js';
@@ -64,4 +64,15 @@ test('doctor escapes terminal control sequences from a server, and preserves the
   expect(text.text).toContain('ERR \\x1b[2J\\x1b[31m\\x9b');
   expect(json.text).toContain('ERR \\u001b[2J\\u001b[31m\\u009b');
   expect(JSON.parse(json.text)[0].what).toContain('ERR \x1b[2J\x1b[31m\x9b');
+});
+
+test('the remedies name valid sextet commands, and never redis-cli', () => {
+  const dir = join(import.meta.dirname, '../../src/tools/doctor');
+  const source = readdirSync(dir)
+    .map((name) => readFileSync(join(dir, name), 'utf8'))
+    .join('');
+  expect(source).not.toContain('redis-cli');
+  const lines = [...source.matchAll(/"sextet ([a-z][^"]*)"/g)].map(([, line]) => line.replace(/<.*?>/g, '7000'));
+  expect(lines.length).toBeGreaterThan(9);
+  for (const line of lines) expect(parseCommandLine(line.split(' '), {}).kind).toBe('run');
 });

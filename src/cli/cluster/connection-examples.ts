@@ -22,7 +22,7 @@ export function connectionExamples(
   const hasPassword = login.password !== null;
   const caPath = login.tls === null ? null : displayPath(authorityIn(dir.path), cwd);
   const sentinelPorts = sentinelsOf(description).map((member) => member.port);
-  if (sentinelPorts.length > 0) return sentinelExamples(sentinelPorts, hasPassword, caPath);
+  if (sentinelPorts.length > 0) return sentinelExamples(sentinelPorts, hasPassword, caPath, program);
   const flags = [
     ...(description.standalone ? [] : ['-c']),
     `-p ${port}`,

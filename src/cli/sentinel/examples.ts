@@ -8,6 +8,7 @@ export function sentinelExamples(
   ports: readonly number[],
   hasPassword: boolean,
   caPath: string | null,
+  program: string,
 ): ConnectionExample[] {
   const only = (condition: boolean, text: string): string => (condition ? text : '');
   const hasTls = caPath !== null;
@@ -24,7 +25,7 @@ export function sentinelExamples(
   const python = only(login !== '', `, sentinel_kwargs=dict(${login}), ${login}`);
   const name = `name: '${PRIMARY_NAME}'`;
   return [
-    [`redis-cli -p ${ports[0]}${flags} SENTINEL GET-MASTER-ADDR-BY-NAME ${PRIMARY_NAME}`, ''],
+    [`${program} cli -p ${ports[0]}${flags} SENTINEL GET-MASTER-ADDR-BY-NAME ${PRIMARY_NAME}`, ''],
     ...(hasTls ? [[`const ca = readFileSync(${ca})`, '// used by the next lines'] as const] : []),
     [`const sentinels = [${ports.join(', ')}].map((port) => ({ host: '127.0.0.1', port }))`, ''],
     [`new Redis({ ${name}, sentinels${ioredis} })`, '// ioredis'],

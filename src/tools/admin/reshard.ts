@@ -48,7 +48,7 @@ export function openTransfersOf(owners: readonly Primary[]): Transfer<Primary>[]
       const [from, to] = way === 'to' ? [node, peer] : [peer, node];
       if (!from || !to || !from.slots.includes(slot) || (transfers.get(slot)?.to ?? to) !== to) {
         throw new UserError(
-          `Slot ${slot} is open on ${node.member.name}, but its migration cannot be resumed. Repair it with CLUSTER SETSLOT or "redis-cli --cluster fix"`,
+          `Slot ${slot} is open on ${node.member.name}, but its migration cannot be resumed. Repair it with CLUSTER SETSLOT`,
         );
       }
       transfers.set(slot, { from, to, slots: [slot] });

@@ -14,6 +14,7 @@ export interface Finding {
   /** The addresses of the affected servers. Empty if the finding concerns the deployment as a whole. */
   readonly at: readonly string[];
   readonly what: string;
+  /** Our own commands are written as `"sextet …"`, which the CLI adapts to the user's shell. */
   readonly remedy: string;
 }
 

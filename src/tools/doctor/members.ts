@@ -53,7 +53,7 @@ function remedyOf(what: string, isReachable: boolean, busPort: number): readonly
     ];
   return [
     `is unreachable and ${what}`,
-    'restart it, or remove it permanently with redis-cli --cluster del-node <live-host:port> <node-id>',
+    'restart it, or remove it permanently with "sextet remove-node <node-id> --url <live-host:port>"',
   ];
 }
 
@@ -85,7 +85,7 @@ const DISPUTE_REMEDIES: Partial<Record<Difference, string>> = {
   unknown:  'connect the two nodes with CLUSTER MEET; to remove the node instead, run CLUSTER FORGET on all nodes within a minute',
   unlinked: 'check that it can reach the bus port of the other node (client port + 10000, or cluster-port)',
   role:     'gossip should resolve this within seconds; if not, check CLUSTER LINKS on both nodes',
-  slots:    'gossip should resolve this within seconds; if not, run redis-cli --cluster fix <host:port>',
+  slots:    'gossip should resolve this within seconds; if not, run "sextet cli <host:port> CLUSTER SETSLOT <slot> NODE <owner-id>" for each primary',
 };
 
 /**
@@ -147,9 +147,12 @@ export const notInCluster: Rule = (report) => {
     return slots === '0' || slots === ''
       ? wrong(
           'is a cluster node with no peers and no slots',
-          'create a cluster with redis-cli --cluster create, or join one with CLUSTER MEET',
+          'join a cluster with "sextet add-node <host:port> --url <existing-host:port>", or start one with "sextet cli <host:port> CLUSTER ADDSLOTSRANGE 0 16383"',
         )
-      : hint('is a single-node cluster, so failover is impossible', 'add nodes with redis-cli --cluster add-node');
+      : hint(
+          'is a single-node cluster, so failover is impossible',
+          'add nodes with "sextet add-node" for a local cluster, or else "sextet add-node <new-host:port> --url <host:port>"',
+        );
   })(report);
 };
 

@@ -105,7 +105,7 @@ export const withoutReplica: Rule = (report) => {
   if (bare.length === 0) return [];
   const at = bare.map((line) => shownAt(line, report));
   const remedy =
-    'run redis-cli --cluster add-node <new-host:port> <existing-host:port> --cluster-slave --cluster-master-id <primary-id>';
+    'run "sextet add-node --replica" for a local cluster, or else "sextet add-node <new-host:port> --url <existing-host:port> --replica"';
   return healthy.length === 0
     ? [{ ...hint('no primary has a replica, so the slots of a failed primary become unavailable', remedy), at: [] }]
     : [{ ...wrong('has no replica to take over its slots if it fails', remedy), at }];

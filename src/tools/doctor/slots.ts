@@ -31,13 +31,13 @@ export const withoutOwner: Rule = (report) => {
     if (lost.length === 0 || !isFailing(line)) continue;
     const what = `has failed, and no replica has taken over its slots ${formatRanges(rangesOf(lost))}${effect}`;
     const remedy =
-      'restart it; if its data is lost, run CLUSTER FAILOVER TAKEOVER on its replica, or else redis-cli --cluster fix <host:port>';
+      'restart it; if its data is lost, run "sextet failover <replica-host:port> --takeover"; without a replica, run "sextet cli <host:port> CLUSTER FORGET <node-id>" for all nodes, and assign the slots with CLUSTER ADDSLOTSRANGE';
     findings.push({ ...wrong(what, remedy), at: [shownAt(line, report)] });
   }
   if (missing.size > 0) {
     const what = `slots ${formatRanges(rangesOf(missing))} have no owner${effect}`;
     findings.push({
-      ...wrong(what, 'run redis-cli --cluster fix <host:port>, or CLUSTER ADDSLOTSRANGE on a primary'),
+      ...wrong(what, 'run "sextet cli <primary-host:port> CLUSTER ADDSLOTSRANGE <first> <last>"'),
       at: [],
     });
   }
@@ -61,7 +61,7 @@ export const twoOwners: Rule = (report) => {
       if (both.length === 0) continue;
       const at = [one, other].map((line) => shownAt(line, report));
       const epochs = `${one.configEpoch} and ${other.configEpoch}`;
-      const remedy = `the higher config epoch (${epochs}) wins once the two nodes are connected; otherwise run redis-cli --cluster fix <host:port>`;
+      const remedy = `the higher config epoch (${epochs}) wins once the two nodes are connected; otherwise run "sextet cli <host:port> CLUSTER SETSLOT <slot> NODE <owner-id>" for both`;
       findings.push({ ...wrong(`both claim slots ${formatRanges(rangesOf(both))}`, remedy), at });
     }
   }
@@ -83,7 +83,7 @@ export const openSlots: Rule = forEach((server, report) => {
   const location = formatAddress(report.open[0]?.address ?? server.address);
   return wrong(
     `has open slots: ${parts.join(', ')}`,
-    `if no resharding is in progress, run redis-cli --cluster fix ${location}`,
+    `if no resharding is in progress, run "sextet rebalance ${location}", which completes the migration and then evens out the slots`,
   );
 });
 
@@ -91,7 +91,6 @@ export const openSlots: Rule = forEach((server, report) => {
 export const primaryWithoutSlots: Rule = (report) => {
   const empty = primariesOf(report).filter(({ slots }) => slots.length === 0);
   if (report.topology.slotsCovered === 0 || empty.length === 0) return [];
-  const remedy =
-    'run redis-cli --cluster rebalance <host:port> --cluster-use-empty-masters, or make it a replica with CLUSTER REPLICATE';
+  const remedy = 'run "sextet rebalance <host:port>", or make it a replica with CLUSTER REPLICATE';
   return [{ rank: 'hint', what: 'is a primary without slots', remedy, at: empty.map((line) => shownAt(line, report)) }];
 };
