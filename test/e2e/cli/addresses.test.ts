@@ -136,7 +136,9 @@ describe.each(COMMANDS)('%s', (template, expected) => {
 
   test('ignores REDIS_URL', async () => {
     const output = await run(template.replace('@', '').replace('$URL', URL));
-    expect(output).toMatch({ lab: /running at [^#]*$/, cli: `127.0.0.1:${DEFAULT_STANDALONE_PORT}` }[name] ?? /No cluster found/);
+    expect(output).toMatch(
+      { lab: /running at [^#]*$/, cli: `127.0.0.1:${DEFAULT_STANDALONE_PORT}` }[name] ?? /No cluster found/,
+    );
   });
 });
 
