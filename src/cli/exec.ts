@@ -1,6 +1,6 @@
 /**
  * `sextet exec`: runs a command with a temporary server or cluster. The servers run in this process with their files in
- * memory, so nothing is left behind even if the process is killed.
+ * memory, so nothing is left behind even if the process is killed. For `--dir`, see exec/development.ts.
  */
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import spawn from 'cross-spawn';
 import { isCode } from '../tools/cluster-directory.js';
 import { closeAll, startDeployments } from './exec/deployments.js';
+import { withDevServer } from './exec/development.js';
 import { EXEC_OPTIONS, type ExecOptions } from './exec/options.js';
 import { execVariables } from './exec/variables.js';
 import { type Subcommand, UsageError } from './subcommand.js';
@@ -22,13 +23,15 @@ export const execCommand: Subcommand<typeof EXEC_OPTIONS> = {
   description:
     'Start a server, a cluster, a Sentinel group or several of them on free ports, run a command with REDIS_URL set, ' +
     'and exit with its exit code. The servers accept the SEXTET command, which controls their clock and injects ' +
-    'faults. Their hints and warnings go to stderr.',
+    'faults. Their hints and warnings go to stderr. With --dir, use a development server instead, which keeps its ' +
+    'data and has no SEXTET command; if REDIS_URL is already set, start nothing.',
   options: EXEC_OPTIONS,
   examples: [
     'exec -- pytest',
     'exec --cluster --replicas 1 -- go test ./...',
     'exec --compat redis-8 --modules all -- mvn test',
     'exec --standalone --cluster --sentinel --clock manual -- cargo test',
+    'exec --dir .sextet -- npm run dev',
   ],
   run: runExec,
 };
@@ -39,6 +42,8 @@ const EXIT = { notExecutable: 126, notFound: 127, signalBase: 128 };
 async function runExec(options: ExecOptions, terminal: Terminal, root: string): Promise<number> {
   const [program, ...args] = options.args;
   if (!program) throw new UsageError('expected a command to run, such as "sextet exec -- pytest"');
+  if (options.dir !== null)
+    return withDevServer(options, terminal, root, (variables) => runChild(program, args, variables, terminal));
   const deployments = await startDeployments(options, terminal, root);
   const tls = deployments[0]?.tls; // all servers of a process share one certificate
   const tlsDir = tls && mkdtempSync(join(tmpdir(), 'sextet-exec-'));

@@ -1,5 +1,6 @@
 /** The environment variables that tell tests and child processes where a server, cluster or Sentinel group listens. */
 import { type Address, formatAddress } from '../client/address.js';
+import type { DevServer } from './dev/client.js';
 import type { Cluster, SentinelDeployment, Server } from './public.js';
 
 export type Deployment = Server | Cluster | SentinelDeployment;
@@ -19,7 +20,7 @@ export const VARIABLES = [
 
 type Variables = Partial<Record<(typeof VARIABLES)[number], string>>;
 
-export function environmentOf(target: Deployment): Variables {
+export function environmentOf(target: Deployment | DevServer): Variables {
   const server = firstServerOf(target);
   const variables = addressVariables(server);
   if (server.password !== undefined) variables.REDIS_PASSWORD = server.password;
@@ -41,14 +42,14 @@ export function addressVariables({ url, host, port }: Address & { readonly url: 
 }
 
 /** The URL by which the `sextet` command names a deployment. That of a Sentinel group stays valid after a failover. */
-export function urlOf(target: Deployment): string {
+export function urlOf(target: Deployment | DevServer): string {
   if (!('sentinels' in target)) return firstServerOf(target).url;
   const password = encodeURIComponent(target.password ?? '');
   const [login, query] = password === '' ? ['', ''] : [`default:${password}@`, `?sentinel-password=${password}`];
   return `${target.tls ? 'rediss' : 'redis'}+sentinel://${login}${listOf(target.addresses)}/${target.name}${query}`;
 }
 
-function firstServerOf(target: Deployment): Server {
+function firstServerOf(target: Deployment | DevServer): Server | DevServer {
   if ('nodes' in target) return target.nodes[0]!;
   return 'sentinels' in target ? target.primary : target;
 }

@@ -43,8 +43,7 @@ export async function closeAll(deployments: readonly Deployment[]): Promise<void
 
 function commonOptions(options: ExecOptions, terminal: Terminal): api.CommonOptions {
   const { password, tls, clock, compat, modules, rdb, settings } = options;
-  const config = new Map<string, string[]>();
-  for (const [name, value] of settings) config.set(name, [...(config.get(name) ?? []), value]);
+  const config = configOf(settings);
   const logFile = logFileOf(settings);
   // CONFIG GET must return the real path, which `sextet logs` opens.
   if (logFile !== null) config.set('logfile', [inQuotes(logFile)]);
@@ -56,9 +55,16 @@ function commonOptions(options: ExecOptions, terminal: Terminal): api.CommonOpti
   };
 }
 
+/** Groups the values of repeated directives. */
+export function configOf(settings: ExecOptions['settings']): Map<string, string[]> {
+  const config = new Map<string, string[]>();
+  for (const [name, value] of settings) config.set(name, [...(config.get(name) ?? []), value]);
+  return config;
+}
+
 type Given<Options> = { [Name in keyof Options]?: NonNullable<Options[Name]> };
 
 /** Leaves out the options that the command line does not have. */
-function given<Options extends object>(options: Options): Given<Options> {
+export function given<Options extends object>(options: Options): Given<Options> {
   return Object.fromEntries(Object.entries(options).filter(([, value]) => value !== null)) as Given<Options>;
 }

@@ -25,6 +25,7 @@ export const EXEC_OPTIONS = {
   compat: COMPAT_OPTION,
   modules: MODULES_OPTION,
   rdb: stringOption('--rdb <file>', 'load the keys of this RDB file; the file is not changed'),
+  dir: stringOption('--dir <dir>', 'keep the data in this directory, and share its server with other processes'),
   settings: CONFIG_OPTION,
 };
 

@@ -1,10 +1,11 @@
 /** The environment of the command that `sextet exec` runs. */
+import type { DevServer } from '../../embed/dev/client.js';
 import { addressVariables, type Deployment, environmentOf, urlOf, VARIABLES } from '../../embed/environment.js';
 import type { ExecOptions } from './options.js';
 
 /** A variable without a value is undefined, because an inherited one would describe another server. */
 export function execVariables(
-  deployments: readonly Deployment[],
+  deployments: readonly (Deployment | DevServer)[],
   options: ExecOptions,
   caFile: string | undefined,
 ): NodeJS.ProcessEnv {

@@ -2,12 +2,13 @@
  * The development servers that one process uses. It holds one lease for each directory, however often a reloaded module
  * asks, and starts a server again that has exited.
  */
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { withCallerStack } from '../error.js';
 import { HOST } from '../ports.js';
 import type { DevOptions } from '../public-dev.js';
-import { prepareDirectory } from './directory.js';
+import { FILES, prepareDirectory } from './directory.js';
 import { checkCompatible, joinServer, type Lease, leaveServer } from './join.js';
+import { followWarnings } from './log-follower.js';
 import { type Settings, settingsOf, urlOf } from './settings.js';
 
 export interface DevServer {
@@ -17,20 +18,40 @@ export interface DevServer {
   readonly url: string;
 }
 
+/** Shows which option provides a command that the application has tried. The server's hints name directives. */
+function emitHint(message: string): void {
+  const hint = message
+    .replace(/'compat ([\w.-]+)'/g, "compat: '$1'")
+    .replace(/Start the server with 'loadmodule .*/, "It is available with modules: 'all'.");
+  if (hint !== message) process.emitWarning(hint, 'SextetWarning');
+}
+
 export class DevClient {
   private readonly leases = new Map<string, Promise<Lease>>();
+  /** For each directory, the function that stops following its log. */
+  private readonly followers = new Map<string, () => void>();
 
   /** `root` is the directory of the sextet package. */
-  constructor(private readonly root: string) {}
+  constructor(
+    private readonly root: string,
+    private readonly onWarning: (message: string, port: number) => void = emitHint,
+  ) {}
 
   use(options: DevOptions): Promise<DevServer> {
     return withCallerStack(async () => {
       const wanted = settingsOf(options);
       const dir = prepareDirectory(resolve(options.dir ?? '.sextet'));
       const { settings } = await (this.leases.get(dir) ?? this.join(dir, wanted));
+      this.followLog(dir, settings.port);
       checkCompatible(dir, wanted, settings);
       return { host: HOST, port: settings.port, password: settings.password, url: urlOf(settings) };
     });
+  }
+
+  private followLog(dir: string, port: number): void {
+    if (this.followers.has(dir)) return;
+    const stop = followWarnings(join(dir, FILES.log), (message) => this.onWarning(message, port));
+    this.followers.set(dir, stop);
   }
 
   private join(dir: string, wanted: Settings): Promise<Lease> {
@@ -52,6 +73,8 @@ export class DevClient {
 
   /** Resolves when the servers that have no other user have exited. */
   async close(): Promise<void> {
+    for (const stop of this.followers.values()) stop();
+    this.followers.clear();
     const leases = [...this.leases.values()];
     this.leases.clear();
     await Promise.all(leases.map((lease) => lease.then(leaveServer, () => {})));

@@ -18,13 +18,14 @@ const RULES: Rules<DevOptions> = { dir: TEXT, port: PORT, compat, modules, passw
 /** With `everysec`, a write can still be in the server's buffer when it is acknowledged. */
 const DEFAULT_LINES = ['compat redis-7.0', `bind ${HOST}`, 'save ""', 'appendonly yes', 'appendfsync always'];
 
-/** The directives that would make the URL wrong or separate the server from its lock, and the option to use instead. */
+/** The directives on which the URL, the locks and the log depend, and the option to use instead. */
 const RESERVED_DIRECTIVES = new Map([
   ['port', 'port'],
   ['dir', 'dir'],
   ['requirepass', 'password'],
   ['daemonize', null],
   ['cluster-enabled', null],
+  ['logfile', null],
 ]);
 
 const OPTION_OF_DIRECTIVE = new Map([

@@ -10,7 +10,7 @@ import { askLauncher } from '../../../src/tools/running/directory-claim.js';
 import { callOnce } from '../../support/client.mjs';
 import { LONG } from '../../support/tries.js';
 import { until } from '../../support/until.mjs';
-import { ENVIRONMENT, isWindows, ROOT, RunningProcess } from '../cli/cli-runner.js';
+import { CLI_PATH, ENVIRONMENT, isWindows, ROOT, RunningProcess } from '../cli/cli-runner.js';
 
 const parent = mkdtempSync(join(tmpdir(), 'sextet-dev-'));
 const processes: RunningProcess[] = [];
@@ -94,8 +94,10 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
     const client = newClient();
     const others = { dir, compat: 'redis-8', password: 'top secret' };
     await expect(client.use(others)).rejects.toThrow('other options: compat, password. Stop');
+    for (const name of ['HEXPIRE', 'JSON.GET']) await expect(call(app, name)).rejects.toThrow('unknown command');
     app.child.stdin.end();
     expect(await app.ended).toBe(0);
+    expect(app.err).toMatch(/compat: 'redis-8'.*modules: 'all'/s);
     const server = await client.use(others);
     expect(server.url).toBe(app.url.replace('//', '//default:top%20secret@'));
     await expect(call(server, 'PING')).rejects.toThrow('NOAUTH');
@@ -119,6 +121,25 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
   test('is not started if REDIS_URL is set', async () => {
     const { url } = await startApp({ dir: 'unused' }, { REDIS_URL: 'rediss://cache.invalid' });
     expect([url, existsSync(join(parent, 'unused'))]).toEqual(['rediss://cache.invalid', false]);
+  });
+
+  test('serves the command of sextet exec --dir, and has stopped when that exits', async () => {
+    const exec = async (flags: string, script: string, variables = {}) => {
+      const args = ['exec', '--dir', 'exec', ...flags.split(' '), 'sh', '-c', script, process.execPath, CLI_PATH];
+      const run = startNode([CLI_PATH, ...args], variables);
+      return { code: await run.ended, out: run.out, err: run.err };
+    };
+    const script = 'printf "INCR runs\\nHEXPIRE\\nINFO server\\n" | "$0" "$1" cli -p $REDIS_PORT; exit 3';
+    const first = await exec('--', script);
+    expect(first).toMatchObject({ code: 3, err: expect.stringMatching(/^sextet: .*--compat redis-8.*\n$/) });
+    await until(() => !isAlive(Number(/process_id:(\d+)/.exec(first.out)[1])));
+    expect(await exec('--compat redis-8 --', script)).toMatchObject({ out: expect.stringMatching(/^2\n/), err: '' });
+    expect(readFileSync(join(parent, 'exec', 'server.log'), 'utf8')).toMatch(/bye bye...\n$/);
+    expect(await exec('--cluster --', 'true')).toMatchObject({ code: 2, err: expect.stringContaining('--cluster is') });
+    expect(await exec('--', 'echo $REDIS_URL', { REDIS_URL: 'redis://cache.invalid' })).toMatchObject({
+      out: 'redis://cache.invalid\n',
+      err: expect.stringContaining('already set'),
+    });
   });
 
   test('names the cause of a failed start', async () => {

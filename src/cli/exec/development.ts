@@ -1,0 +1,38 @@
+/** `sextet exec --dir`: runs the command with the development server of a directory. */
+import { DevClient } from '../../embed/dev/client.js';
+import { SextetError } from '../../embed/error.js';
+import { UserError } from '../../tools/user-error.js';
+import { UsageError } from '../subcommand.js';
+import type { Terminal } from '../terminal.js';
+import { configOf, given } from './deployments.js';
+import { logListener } from './log.js';
+import type { ExecOptions } from './options.js';
+import { execVariables } from './variables.js';
+
+export async function withDevServer(
+  options: ExecOptions,
+  terminal: Terminal,
+  root: string,
+  run: (variables: NodeJS.ProcessEnv) => Promise<number>,
+): Promise<number> {
+  const { dir, port, password, compat, modules, settings, standalone, args, ...others } = options;
+  const [unsupported] = Object.entries(others).find(([, value]) => value !== null && value !== false) ?? [];
+  if (unsupported !== undefined)
+    throw new UsageError(`--${unsupported} is for temporary servers, and cannot be combined with --dir`);
+  if (dir === '') throw new UsageError('--dir expects the path of a directory');
+  if (process.env.REDIS_URL) {
+    terminal.printError('sextet: REDIS_URL is already set, so the command uses that server.');
+    return run({});
+  }
+  const onLog = logListener(null, terminal);
+  const client = new DevClient(root, (message, port) => onLog({ level: 'warning', message, port, role: 'primary' }));
+  try {
+    const config = Object.fromEntries(configOf(settings));
+    const server = await client.use({ ...given({ dir, port, password, compat, modules }), config });
+    return await run(execVariables([server], options, undefined));
+  } catch (error) {
+    throw error instanceof SextetError ? new UserError(error.message) : error;
+  } finally {
+    await client.close();
+  }
+}
