@@ -69,6 +69,8 @@ export class ClusterProxy {
   readonly freeCalls: Call[] = [];
   /** The login of a client that has not sent AUTH. */
   readonly defaultLogin: Login;
+  /** The login of `--auth` and `--auth-user`. */
+  readonly ownLogin: Login;
   readonly readsFromReplicas: boolean;
   readonly startedAt: number;
   /** The monotonic time of the latest tick. */
@@ -91,6 +93,7 @@ export class ClusterProxy {
     this.workers = workers;
     this.readsFromReplicas = settings['read-from-replicas'];
     this.startedAt = this.nowMs = host.monotonicMs();
+    this.ownLogin = login;
     this.defaultLogin = settings['require-client-auth'] ? { user: '', password: null } : login;
     this.links = new Links(host, settings, this.defaultLogin, () => this.scheduleFlush());
     const onUpdate = (): void => this.links.closeFailed();

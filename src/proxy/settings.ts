@@ -77,6 +77,10 @@ export const SETTINGS = {
   'tcp-backlog':                  fixed(int('n', 0, 2 ** 31 - 1), 511, 'length of the listen queue'),
   'metrics-port':                 fixed(PORT, 0, 'HTTP port for metrics and health checks'),
   'metrics-bind':                 fixed(text('addresses'), '127.0.0.1 -::1', 'addresses of the metrics port'),
+  'rest-port':                    fixed(PORT, 0, 'HTTP port for the Upstash REST protocol'),
+  'rest-bind':                    fixed(text('addresses'), '127.0.0.1 -::1', 'addresses of the REST port'),
+  'rest-token':                   fixed(text('token'), '', 'bearer token of the REST port'),
+  'rest-readonly-token':          fixed(text('token'), '', 'bearer token that allows only reads'),
   'daemonize':                    fixed(flag, false, 'run in the background'),
   'pidfile':                      fixed(FILE, '', 'write the process ID to this file'),
   'logfile':                      fixed(FILE, '', 'log to this file instead of standard output'),
@@ -112,6 +116,9 @@ export const SETTINGS = {
 
 export type SettingName = keyof typeof SETTINGS;
 export type Settings = { [Name in SettingName]: (typeof SETTINGS)[Name]['initial'] };
+
+/** The settings that PROXY CONFIG does not show. */
+export const SECRET_SETTINGS: readonly SettingName[] = ['auth', 'rest-token', 'rest-readonly-token'];
 
 export function defaultSettings(): Settings {
   return Object.fromEntries(Object.entries(SETTINGS).map(([name, { initial }]) => [name, initial])) as Settings;

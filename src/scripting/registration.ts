@@ -9,7 +9,7 @@
 import type { Profile } from '../base/profiles.js';
 import type { Chunk } from './interpreter.js';
 import { type Lua, REGISTRY, TYPE } from './lua.js';
-import { SCRIPT_FLAG } from './shebang.js';
+import { scriptFlagNamed } from './shebang.js';
 
 /** A function that a library has registered. */
 export interface Registered {
@@ -32,6 +32,8 @@ export class Registration {
    * calling it later.
    */
   isOpen = false;
+  /** True if the library may use the flag `allow-key-locking`. */
+  hasKeyLocking = false;
   /** The error for the first invalid or repeated name. Valkey reports it only after the library's code has run. */
   private nameError: string | null = null;
 
@@ -129,7 +131,7 @@ export class Registration {
       const type = api.lua_type(state, -1);
       if (type === TYPE.NIL) break;
       const name = type === TYPE.STRING ? this.lua.text(state, -1) : '';
-      const flag = Object.entries(SCRIPT_FLAG).find(([known]) => known === name)?.[1];
+      const flag = scriptFlagNamed(name, this.hasKeyLocking);
       if (flag === undefined) return this.fail(state, 'unknown flag given');
       flags |= flag;
       api.lua_settop(state, -2);

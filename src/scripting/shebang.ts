@@ -15,10 +15,17 @@ export const SCRIPT_FLAG = {
   'allow-stale': 4,
   'no-cluster': 8,
   'allow-cross-slot-keys': 16,
+  'allow-key-locking': 64,
 } as const;
 
 /** The flag for a script without a shebang. */
 export const UNDECLARED = 32;
+
+/** Returns the bit of a flag. `allow-key-locking` is Upstash's, and no profile has it. */
+export function scriptFlagNamed(name: string, hasKeyLocking: boolean): number | undefined {
+  if (name === 'allow-key-locking' && !hasKeyLocking) return undefined;
+  return Object.entries(SCRIPT_FLAG).find(([known]) => known === name)?.[1];
+}
 
 export interface Shebang {
   readonly flags: number;
@@ -32,7 +39,7 @@ const ENGINE = '#!lua';
 const FLAGS = 'flags=';
 
 /** Parses the shebang if there is one. Returns an error message if it is invalid. */
-export function readShebang(code: Uint8Array, { scriptEngines }: Profile): Shebang | string {
+export function readShebang(code: Uint8Array, { scriptEngines }: Profile, hasKeyLocking = false): Shebang | string {
   if (code[0] !== MARK.charCodeAt(0) || code[1] !== MARK.charCodeAt(1)) return { flags: UNDECLARED, from: 0 };
   const end = code.indexOf(LF);
   if (end < 0 || code.subarray(0, end).includes(0)) return 'Invalid script shebang';
@@ -46,7 +53,7 @@ export function readShebang(code: Uint8Array, { scriptEngines }: Profile): Sheba
     if (!option.startsWith(FLAGS)) return `Unknown lua shebang option: ${option}`;
     if (option === FLAGS) continue;
     for (const name of option.slice(FLAGS.length).split(',')) {
-      const flag = Object.entries(SCRIPT_FLAG).find(([known]) => known === name)?.[1];
+      const flag = scriptFlagNamed(name, hasKeyLocking);
       if (flag === undefined) return `Unexpected flag in script shebang: ${name}`;
       flags |= flag;
     }

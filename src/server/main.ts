@@ -29,6 +29,8 @@ import { reclaimMemory } from './memory/reclaim.js';
 import { openMetricsPort } from './metrics/metrics-port.js';
 import { nodeInfo } from './metrics/node-info.js';
 import { fitOpenFiles } from './net/open-files.js';
+import { nodeBackend } from './rest/node-backend.js';
+import { openRestPort } from './rest/rest-port.js';
 import { RealSupervisor } from './supervisor.js';
 import { Tls } from './tls/tls.js';
 
@@ -98,6 +100,7 @@ async function start(
   if (!(await openClientPorts(node, listenerDeps))) return process.exit(1);
   if (!(await openBusPort(node, listenerDeps))) return process.exit(1);
   if (!(await openMetricsPort(config, () => nodeInfo(node), listenerDeps))) return process.exit(1);
+  if (!(await openRestPort(nodeBackend(node), listenerDeps))) return process.exit(1);
   announce(node, log);
   const tempFiles = new TempFileCleaner(config, host.files, (text) => log.log('notice', text));
   tempFiles.scan();

@@ -37,9 +37,10 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['acl',         layer(true,  false, 'base resp commands')],
   ['node',        layer(true,  false, ALL_BELOW_NODE)],
   ['proxy',       layer(true,  false, 'base resp slots client')],
+  ['rest',        layer(true,  false, 'base')],
   ['sim',         layer(true,  false, `${ALL_BELOW_NODE} node proxy`)],
   ['lab',         layer(false, false, 'sim')], // only sim/playback and sim/lessons
-  ['server',      layer(false, false, `${ALL_BELOW_NODE} node proxy`)],
+  ['server',      layer(false, false, `${ALL_BELOW_NODE} node proxy rest`)],
   ['tools',       layer(false, false, `${ALL_BELOW_NODE} copy node sim server`)],
   ['embed',       layer(false, false, `${ALL_BELOW_NODE} node proxy server tools`)],
   ['cli',         layer(false, false, 'base client copy proxy tools sim server embed')],

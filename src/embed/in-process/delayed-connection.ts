@@ -69,6 +69,10 @@ export class DelayedConnection implements Connection {
     return this.link.isSecure === true;
   }
 
+  get requiresToken(): boolean {
+    return this.link.requiresToken === true;
+  }
+
   get remote(): string {
     return this.link.remote;
   }

@@ -7,6 +7,7 @@ import type { Server as Listener, Socket } from 'node:net';
 import { displayText } from '../../base/text.js';
 import type { Client } from '../../node/client.js';
 import { parseCommandLine } from '../../node/config/command-line.js';
+import { isCommandName } from '../../node/config/command-names.js';
 import type { Config } from '../../node/config/config.js';
 import { startRefusal } from '../../node/config/unsupported.js';
 import { inMemoryEnv } from '../../node/config/env.js';
@@ -14,6 +15,8 @@ import type { Reply } from '../../resp/reply-reader.js';
 import { openMetricsPort } from '../../server/metrics/metrics-port.js';
 import { nodeInfo } from '../../server/metrics/node-info.js';
 import { type BusHost, openBusPort, openClientPorts } from '../../server/net/open-ports.js';
+import { nodeBackend } from '../../server/rest/node-backend.js';
+import { openRestPort } from '../../server/rest/rest-port.js';
 import { Tls } from '../../server/tls/tls.js';
 import { checkNextTick } from '../calls.js';
 import { SextetError } from '../error.js';
@@ -120,7 +123,8 @@ export class InProcessInstance implements Instance {
     const hooks = { tls, note, needsSockets: true, opened: (listener: Listener) => this.opened(listener) };
     if (!tls.begin() || !(await openClientPorts(node, hooks)) || !(await openBusPort(this.bus, hooks)))
       throw new SextetError('START_FAILED', warnings.join('\n'));
-    if (!(await openMetricsPort(node.config, () => nodeInfo(node), hooks)))
+    const backend = nodeBackend(node, (run) => this.host.whenActive(run));
+    if (!(await openMetricsPort(node.config, () => nodeInfo(node), hooks)) || !(await openRestPort(backend, hooks)))
       throw new SextetError('START_FAILED', warnings.join('\n'));
   }
 
@@ -249,10 +253,8 @@ export class InProcessInstance implements Instance {
 
 function configOf(conf: string): { config: Config; notes: readonly string[] } {
   const file = Buffer.from(conf);
-  const line = parseCommandLine(
-    [CONFIG_PATH],
-    inMemoryEnv((path) => (path === CONFIG_PATH ? file : null)),
-  );
+  const env = inMemoryEnv((path) => (path === CONFIG_PATH ? file : null));
+  const line = parseCommandLine([CONFIG_PATH], { ...env, knowsCommand: isCommandName });
   if (line.ok && line.run) return line;
   throw new SextetError('START_FAILED', line.ok ? line.print : displayText(line.stderr || line.log).trim());
 }

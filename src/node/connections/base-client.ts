@@ -29,6 +29,8 @@ export interface Connection extends ReplyLink {
   readonly kind: 'tcp' | 'unix';
   /** True for a TLS connection. */
   readonly isSecure?: boolean;
+  /** True for a connection of the REST endpoint. Its token takes the place of a password in protected mode. */
+  readonly requiresToken?: boolean;
   /** Returns the values of a field in the client's verified certificate. */
   certificateNames?(field: 'CN' | 'URI'): readonly string[];
   /** The file descriptor for CLIENT LIST, or -1 if there is none. */

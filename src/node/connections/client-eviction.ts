@@ -58,7 +58,7 @@ export class ClientEviction<C extends BaseClient> {
   /** The number of evicted clients (`evicted_clients` in INFO). */
   evicted = 0;
   /** The combined memory limit for all clients in bytes, or 0 for no limit. */
-  private limit = 0;
+  limit = 0;
   private total = 0;
   private readonly counted = new Map<C, number>();
   private isScheduled = false;

@@ -113,7 +113,7 @@ export class Clients<C extends BaseClient> {
   /** True if protected mode rejects the connection: it is remote and the default user has no password. */
   private isDeniedByProtectedMode(link: Connection): boolean {
     if (!this.config.protectedMode || this.owner.access.hasPassword || link.kind === 'unix') return false;
-    return !isLoopback(link.remote);
+    return link.requiresToken !== true && !isLoopback(link.remote);
   }
 
   /** Removes a client whose connection has ended. */

@@ -14,6 +14,7 @@ import type { Request } from '../../resp/request.js';
 import type { CommandReply } from '../../scripting/redis-library.js';
 import { Client, NO_CONNECTION } from '../client.js';
 import type { Node } from '../node.js';
+import type { KeyLocks } from './key-locks.js';
 
 /** The running script's permissions and state: whether it has written, and which hash slot it uses. */
 export interface RunContext {
@@ -23,6 +24,8 @@ export interface RunContext {
   readonly crossesSlots: boolean;
   /** True if memory usage exceeded maxmemory when the script started. */
   readonly wasOutOfMemory: boolean;
+  /** Null unless the script has the flag `allow-key-locking`. */
+  readonly locks: KeyLocks | null;
   hasWritten: boolean;
   /** The slot of the keys that the script has declared or accessed, or -1 before the first key. */
   slot: number;
@@ -124,7 +127,7 @@ export class Calls {
       if (why !== null) return why;
     }
     if (this.isFullFor(flags, context)) return OUT_OF_MEMORY;
-    return this.slotRefusal(request, context);
+    return context.locks?.check(table.commands[id]!, request) ?? this.slotRefusal(request, context);
   }
 
   private get isStale(): boolean {

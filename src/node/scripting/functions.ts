@@ -17,6 +17,7 @@ import type { Program } from '../../scripting/script-cache.js';
 import type { Node } from '../node.js';
 import type { Calls, RunContext } from './calls.js';
 import { causeOfBreak, type Engine, makeEngine } from './engine.js';
+import { acceptsKeyLocking } from './key-locks.js';
 import { NodeScriptApi } from './script-api.js';
 
 /** Compiling leaves about as much garbage as code. Loads are rare, so they collect earlier than calls do. */
@@ -105,6 +106,8 @@ export class Functions implements LibraryCompiler {
   ): string | null {
     const loaded = new Map<Library, NamedFunction[]>();
     const names = new Set<string>();
+    // A stored library must still load after the REST endpoint has been switched off, and on a replica without one.
+    engine.registration.hasKeyLocking = source === 'trusted' || acceptsKeyLocking(this.node.config);
     let error: string | null = null;
     for (const library of added) {
       const found = this.run(engine, library, LOAD_LIMIT_MS[source]);

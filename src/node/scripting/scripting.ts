@@ -30,6 +30,7 @@ import { pushArguments, ScriptArguments } from './arguments.js';
 import { Calls, type RunContext } from './calls.js';
 import { causeOfBreak, type Engine, isWorthReplacing, makeEngine } from './engine.js';
 import { Functions } from './functions.js';
+import { acceptsKeyLocking, KeyLocks } from './key-locks.js';
 import { refusalOf } from './preconditions.js';
 import { NodeScriptApi } from './script-api.js';
 
@@ -110,7 +111,7 @@ export class Scripting implements ScriptingApi {
     if (known !== null) return this.use(known, i);
     if (!this.node.checks.hasMapRoom(null, this.cache.size + 1)) return 'The script cache is full. Run SCRIPT FLUSH.';
     const code = request.bytes(i);
-    const shebang = readShebang(code, this.node.profile);
+    const shebang = readShebang(code, this.node.profile, acceptsKeyLocking(this.node.config));
     if (typeof shebang === 'string') return shebang;
     const engine = this.start();
     if (typeof engine === 'string') return engine;
@@ -225,7 +226,7 @@ export class Scripting implements ScriptingApi {
   private beginScript(engine: ScriptEngine, { program, request, keys }: ScriptCall): string | null {
     const script = program as Script;
     if (script.chunk === NOT_COMPILED) {
-      const shebang = readShebang(script.code, this.node.profile);
+      const shebang = readShebang(script.code, this.node.profile, true);
       const chunk = typeof shebang === 'string' ? shebang : this.compile(engine, script.code.subarray(shebang.from));
       if (typeof chunk === 'string') return chunk;
       script.chunk = chunk;
@@ -243,7 +244,7 @@ export class Scripting implements ScriptingApi {
     });
   }
 
-  private contextOf({ program, isReadOnly, request }: ScriptCall, caller: Client): RunContext {
+  private contextOf({ program, isReadOnly, request, keys }: ScriptCall, caller: Client): RunContext {
     const { flags } = program;
     const isDeclared = (flags & UNDECLARED) === 0;
     const neverWrites = isDeclared && (flags & SCRIPT_FLAG['no-writes']) !== 0;
@@ -253,6 +254,7 @@ export class Scripting implements ScriptingApi {
       ignoresMemory: neverWrites || (flags & SCRIPT_FLAG['allow-oom']) !== 0,
       crossesSlots: !isDeclared || (flags & SCRIPT_FLAG['allow-cross-slot-keys']) !== 0,
       wasOutOfMemory: this.node.config.maxmemory > 0 && this.node.checks.wasOutOfMemory,
+      locks: (flags & SCRIPT_FLAG['allow-key-locking']) === 0 ? null : new KeyLocks(request, FIRST_KEY, keys),
       hasWritten: false,
       slot: isDeclared ? (this.node.redirector?.slotOf(request, request.command) ?? -1) : -1,
     };

@@ -10,7 +10,7 @@ import type { CommandSpec } from '../routing/catalog.js';
 import { slotOf } from '../routing/keys.js';
 import { crossSlotRoute, describeRoute, route } from '../routing/route.js';
 import { formatEntryPoint } from '../routing/topology.js';
-import { applySetting, findSetting, SETTINGS, type Settings } from '../settings.js';
+import { applySetting, findSetting, SECRET_SETTINGS, SETTINGS, type Settings } from '../settings.js';
 import { checkPermission } from './connection.js';
 import { collectStatistics, formatSections, humanBytes, processFields } from './info.js';
 
@@ -117,7 +117,7 @@ function* config(client: ProxyClient, action: string, [written = '', ...values]:
   const name = findSetting(written);
   if (!(action === 'get' && values.length === 0) && !(action === 'set' && values.length === 1))
     return error('ERR Use PROXY CONFIG GET <name> or PROXY CONFIG SET <name> <value>');
-  if (name === null || name === 'auth') return error('ERR Invalid config option');
+  if (name === null || SECRET_SETTINGS.includes(name)) return error('ERR Invalid config option');
   const value = settings[name];
   if (action === 'get') return array([bulk(name), typeof value === 'string' ? bulk(value) : integer(Number(value))]);
   if (!SETTINGS[name].isMutable) return error(`ERR ${name} cannot be changed while the proxy is running`);

@@ -18,6 +18,8 @@ import { asFileError } from '../file-error.js';
 import { Log } from '../logger.js';
 import { openMetricsPort } from '../metrics/metrics-port.js';
 import { fitOpenFiles } from '../net/open-files.js';
+import { proxyBackend } from '../rest/proxy-backend.js';
+import { openRestPort } from '../rest/rest-port.js';
 import { Tls } from '../tls/tls.js';
 import type { ProxyConfig } from './config-file.js';
 import { ProxyHost } from './host.js';
@@ -134,6 +136,8 @@ async function start(proxy: ClusterProxy, host: ProxyHost, listeners: Server[]):
   const metrics = { metricsPort: settings['metrics-port'], metricsBind: settings['metrics-bind'] };
   if (!(await openMetricsPort(metrics, () => new Promise((done) => describeProxy(proxy, done)), { note, opened })))
     return `Cannot open the metrics port. ${notes.join(' ')}`;
+  if (!(await openRestPort(proxyBackend(proxy), { note, opened })))
+    return `Cannot open the REST port. ${notes.join(' ')}`;
   notes = null;
   const exposure = proxy.workers.index === 0 && !proxy.requiresAuth ? describeExposure(settings) : null;
   if (exposure !== null) host.log.log('warning', exposure);

@@ -42,7 +42,8 @@ export async function startSentinel(setSignalReceiver: ReturnType<typeof install
   const server = new SentinelServer(host, config, REAL_SYSTEM);
   // These checks precede `daemonize`, so that the caller sees their exit code.
   if (server.loadFailure !== null) return refuseConfig(server.loadFailure.stderr, notes);
-  const refusal = checkFile(config) ?? server.access.startupErrors;
+  const restRefusal = config.restPort === 0 ? null : ['A sentinel cannot have a rest-port, because it has no keys'];
+  const refusal = checkFile(config) ?? restRefusal ?? server.access.startupErrors;
   for (const text of refusal ?? []) note(text);
   if (refusal !== null) return process.exit(1);
   const supervisor = new RealSupervisor(config.supervised);
