@@ -17,7 +17,7 @@ const SLOW_UNIT = [
 ];
 /** Files that start dozens of processes. */
 const SLOW_E2E = [
-  'test/e2e/cli/{addresses,admin,bind,client,concurrent,copy*,doctor,lab,recovery,sentinel,sim,tls,up}.test.ts',
+  'test/e2e/cli/{addresses,admin,bind,client,concurrent,copy*,doctor,lab,recovery,rest,sentinel,sim,tls,up}.test.ts',
   'test/e2e/{certificates,proxy,readme,restart,embed/{dev,processes},package/{build,fixtures}}.test.ts',
   'test/e2e/{caching,streams}/*.test.ts',
 ];

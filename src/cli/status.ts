@@ -8,6 +8,7 @@ import type { ClusterDirectory } from '../tools/cluster-directory.js';
 import { inspectionEntryOf } from '../tools/net/entry.js';
 import { UserError } from '../tools/user-error.js';
 import { atMostOneAddress, targetOf } from './admin/target.js';
+import { restStatusOf } from './cluster/local-rest.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { type Status, statusJson, statusOf, statusText, withProxy } from './cluster/status-report.js';
 import { watch } from './cluster/watch.js';
@@ -85,7 +86,9 @@ function exitCodeOf({ state }: Status): number {
 
 async function readStatus(target: Target, root: string): Promise<Status> {
   const status = await withSentinelStatus(target, (servers) => readServers(servers, root));
-  return 'dir' in target ? withProxy(status, await localProxyOf(target.dir)) : status;
+  if (!('dir' in target)) return status;
+  const rest = await restStatusOf(target.dir);
+  return withProxy({ ...status, ...(rest && { rest }) }, await localProxyOf(target.dir));
 }
 
 async function readServers(target: Target, root: string): Promise<Status> {

@@ -39,6 +39,14 @@ import {
 } from './subcommand.js';
 import { EXPOSURE_OPTIONS, warnIfUnprotected } from './cluster/exposure-options.js';
 import { ForegroundSupervisor } from './cluster/foreground.js';
+import {
+  checkRestOptions,
+  describeRest,
+  planRest,
+  REST_OPTIONS,
+  restStatusOf,
+  saveRest,
+} from './cluster/local-rest.js';
 import { unmetOptions } from './cluster/running-options.js';
 import { catchStopSignals, onParentExit } from './cluster/stop-request.js';
 import { connectionExamples } from './cluster/connection-examples.js';
@@ -77,6 +85,7 @@ const OPTIONS = {
   modules: MODULES_OPTION,
   compat: COMPAT_OPTION,
   ...PROXY_OPTIONS,
+  ...REST_OPTIONS,
   ...EXPOSURE_OPTIONS,
   metricsPort: integerOption(
     '--metrics-port <port>',
@@ -101,6 +110,7 @@ export const upCommand: Subcommand<typeof OPTIONS> = {
   examples: [
     'up',
     'up --standalone',
+    'up --standalone --rest',
     'up --sentinel',
     'up --bind 0.0.0.0 --password secret --metrics-port 9121',
     'up --detach --nodes 9 --replicas 2 --port 7100',
@@ -118,6 +128,7 @@ async function runUp(options: UpOptions, terminal: Terminal, root: string): Prom
   if (mode !== null && (options.publicHost !== null || options.announce.length > 0))
     throw new UsageError('--public-host and --announce apply only to a cluster');
   const clusterDir = new ClusterDirectory(options.dir);
+  checkRestOptions(options, clusterDir);
   const found = await terminal.withProgress(async (progress) => {
     await clearOrphans(clusterDir, progress);
     return claimOrDelegate(clusterDir, progress);
@@ -145,12 +156,14 @@ async function start(
   const stopRequest = catchStopSignals();
   if (!options.detach) onParentExit(() => stopRequest.abort(PARENT_EXITED));
   const port = options.port === 0 ? startAnywhere(Math.random()) : options.port;
+  await stopLocalProxy(clusterDir); // a proxy that has outlived the nodes has their former ports and password
+  const { endpoint, settings, firstSettings } = await planRest(options, clusterDir);
   let cluster: RunningCluster;
   try {
     cluster = await terminal.withProgress((progress) =>
       startCluster(
         clusterDir,
-        { ...options, settings: settingsOf(options), port, server: serverOf(root) },
+        { ...options, settings: [...settings, ...settingsOf(options)], firstSettings, port, server: serverOf(root) },
         progress,
         stopRequest.signal,
       ),
@@ -160,11 +173,15 @@ async function start(
     throw error;
   }
   printCluster(cluster, performance.now() - startedAt, terminal, currentShell(root).cwd);
-  await stopLocalProxy(clusterDir); // a proxy that has outlived the nodes has their former ports and password
-  await applyProxyOptions(clusterDir, options, terminal, root).catch(async (error) => {
+  try {
+    saveRest(clusterDir, endpoint);
+    await applyProxyOptions(clusterDir, options, terminal, root);
+  } catch (error) {
     await cluster.stop();
     throw error;
-  });
+  }
+  const rest = await restStatusOf(clusterDir);
+  if (rest !== null) terminal.print(describeRest(rest));
   warnIfUnprotected(cluster, terminal);
   const command = (name: string) => terminal.paint('bold', formatCommand(currentShell(root), name, clusterDir.path));
   if (options.detach) {

@@ -18,7 +18,7 @@ import { SextetError } from './error.js';
 import { INSPECT, summary } from './inspect.js';
 import { EventPoller } from './event-poller.js';
 import { moveSlots, startMovingSlots } from './migrate.js';
-import { ADD_NODE_RULES, commonOptionsOf, WAIT_RULES } from './options.js';
+import { ADD_NODE_RULES, commonOptionsOf, restOptionsOf, WAIT_RULES } from './options.js';
 import { freePorts } from './ports.js';
 import { EmbeddedProxy } from './proxy.js';
 import type * as api from './public.js';
@@ -111,18 +111,24 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     }
     this.clock.advancedMs = 0;
     if (rdb !== undefined) await this.loadRdb();
-    if (this.options.proxy !== true) return;
+    const rest = restOptionsOf(this.options);
+    if (this.options.proxy !== true && rest === null) return;
     const { addresses, password } = this;
     this.runningProxy = new EmbeddedProxy(
       {
         addresses,
         password,
         certificates: this.nodes[0]?.certificates?.files,
+        rest,
         command: async (name) => this.activePrimaries[0]?.withAdminConnection((runner) => runner.execute([name])),
       },
       this.options.onLog,
     );
     await this.runningProxy.start();
+  }
+
+  get rest(): api.RestEndpoint | undefined {
+    return this.runningProxy?.rest;
   }
 
   get proxy(): api.ProxyEndpoint | undefined {

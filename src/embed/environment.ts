@@ -34,7 +34,7 @@ export function environmentOf(target: Deployment | DevServer): Variables {
     variables.REDIS_SENTINEL_NAME = target.name;
     variables.REDIS_SENTINEL_PRIMARY_URL = server.url;
   }
-  return variables;
+  return 'rest' in target ? { ...variables, ...target.rest?.env } : variables;
 }
 
 export function addressVariables({ url, host, port }: Address & { readonly url: string }): Variables {

@@ -14,6 +14,7 @@ import type {
   CommonOptions,
   Config,
   Disturbance,
+  RestOptions,
   ServerOptions,
   TlsFiles,
 } from './public.js';
@@ -42,6 +43,9 @@ const TLS_FILES = rule(
     String(Object.keys(value).sort()) === 'ca,cert,key' &&
     Object.values(value).every(TEXT.accepts),
 );
+const TOKEN = rule('printable ASCII without spaces', (value) => typeof value === 'string' && /^[!-~]+$/.test(value));
+const REST_RULES: Rules<RestOptions> = { port: PORT, token: TOKEN, readOnlyToken: TOKEN };
+export const REST = either(BOOLEAN, OBJECT);
 
 // biome-ignore format: a table
 export const COMMON_RULES: Rules<CommonOptions> = {
@@ -63,6 +67,7 @@ const SERVER_RULES: Rules<ServerOptions> = {
   ...COMMON_RULES,
   port:      PORT,
   seed:      FUNCTION,
+  rest:      REST,
 };
 
 // biome-ignore format: a table
@@ -73,6 +78,7 @@ const CLUSTER_RULES: Rules<ClusterOptions> = {
   primaries: integer(1, 1000),
   replicas:  integer(0, 100),
   proxy:     BOOLEAN,
+  rest:      REST,
 };
 
 export const ADD_NODE_RULES: Rules<AddNodeOptions> = {
@@ -120,6 +126,7 @@ export function checkSetupOptions(options: { readonly server?: unknown; readonly
 /** Checks the options of any `start…` function. `rules` must include `COMMON_RULES`. */
 export function checkStartOptions<O extends CommonOptions>(method: string, options: O, rules: Rules<O>): void {
   checkOptions(method, options, rules);
+  if ('rest' in options && isPlainObject(options.rest)) checkOptions<RestOptions>(method, options.rest, REST_RULES);
   const { isolation, clock = 'real', control } = options;
   if (isolation === 'process' && (clock !== 'real' || control))
     throw invalidOption(`The option '${control ? 'control' : 'clock'}' is not supported with isolation: 'process'`);
@@ -133,8 +140,15 @@ export function checkStartOptions<O extends CommonOptions>(method: string, optio
 }
 
 /** The options that a cluster passes on to each of its nodes. */
-export function commonOptionsOf(options: CommonOptions): CommonOptions {
-  return Object.fromEntries(Object.entries(options).filter(([name]) => name in COMMON_RULES));
+export function commonOptionsOf(options: CommonOptions & Pick<ClusterOptions, 'rest'>): CommonOptions {
+  const common = Object.fromEntries(Object.entries(options).filter(([name]) => name in COMMON_RULES));
+  // The proxy has the REST endpoint, but the nodes run its scripts.
+  return options.rest ? { ...common, config: { 'lua-key-locking': true, ...options.config } } : common;
+}
+
+/** Returns null if the REST endpoint is off. */
+export function restOptionsOf({ rest }: Pick<ServerOptions, 'rest'>): RestOptions | null {
+  return rest === true ? {} : rest || null;
 }
 
 /** The directives that the options stand for. `config` comes last, so it can override the others. */

@@ -8,7 +8,10 @@ import { ClusterProxy } from '../proxy/proxy.js';
 import { defaultSettings, type Settings } from '../proxy/settings.js';
 import { openProxyPorts, serverConfigOf } from '../server/proxy/listeners.js';
 import { RealHost } from '../server/real-host.js';
+import { proxyBackend } from '../server/rest/proxy-backend.js';
+import { openRestPort } from '../server/rest/rest-port.js';
 import { Tls } from '../server/tls/tls.js';
+import { createRestEndpoint } from '../tools/rest-endpoint.js';
 import { SextetError } from './error.js';
 import { EmbeddedHost } from './in-process/host.js';
 import { VirtualClock } from './in-process/virtual-clock.js';
@@ -25,9 +28,11 @@ export interface ProxyTarget {
   readonly certificates: api.TlsFiles | undefined;
   /** Executes a command on any primary. */
   command(name: Buffer): Promise<unknown>;
+  readonly rest: api.RestOptions | null;
 }
 
 export class EmbeddedProxy {
+  rest: api.RestEndpoint | undefined;
   private readonly listeners: Listener[] = [];
   private readonly host: EmbeddedHost;
   private readonly proxy: ClusterProxy;
@@ -77,9 +82,26 @@ export class EmbeddedProxy {
       const problems = attempt > 1 ? null : await new Promise<string[] | null>((done) => proxy.start(done));
       for (const problem of problems ?? []) note(problem);
       if (problems !== null) break;
-      if (await openProxyPorts(proxy, config, { tls, note, opened, needsSockets: true })) return;
+      if (await openProxyPorts(proxy, config, { tls, note, opened, needsSockets: true })) return this.startRest(opened);
     }
     throw new SextetError('START_FAILED', `Cannot start the proxy: ${notes.join('\n')}`);
+  }
+
+  private async startRest(opened: (listener: Listener) => void): Promise<void> {
+    const { rest } = this.target;
+    if (rest === null) return;
+    const notes = new Set<string>();
+    const note = (text: string): void => void notes.add(decodeText(text));
+    const { settings } = this.proxy;
+    for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
+      this.rest = createRestEndpoint(rest.port || (await freePorts(1, this.host.random))[0]!, rest);
+      settings['rest-bind'] = HOST;
+      settings['rest-port'] = this.rest.port;
+      settings['rest-token'] = this.rest.token;
+      settings['rest-readonly-token'] = this.rest.readOnlyToken;
+      if (await openRestPort(proxyBackend(this.proxy), { note, opened })) return;
+    }
+    throw new SextetError('START_FAILED', `Cannot open the REST endpoint: ${[...notes].join('\n')}`);
   }
 
   stop(): void {

@@ -1,5 +1,5 @@
 // The types of `sextet/dev`.
-import type { CommonOptions } from './public.js';
+import type { CommonOptions, RestOptions } from './public.js';
 
 /**
  * Returns the URL of the [development server](DEVELOPMENT.md) of a directory, and starts that server unless it is
@@ -10,6 +10,15 @@ import type { CommonOptions } from './public.js';
  * const redis = new Redis(await redisUrl({ compat: 'redis-8' }));
  */
 export function redisUrl(options?: DevOptions): Promise<string>;
+
+/**
+ * Returns the URL and the token for `@upstash/redis`. If `UPSTASH_REDIS_REST_URL` or `KV_REST_API_URL` is set, returns
+ * it with its token and starts nothing. Otherwise it first calls `redisUrl` with the option `rest`.
+ *
+ * @example
+ * const redis = new Redis(await restCredentials());
+ */
+export function restCredentials(options?: DevOptions): Promise<{ url: string; token: string }>;
 
 /**
  * The options of `redisUrl`, in addition to `compat`, `modules`, `password` and `config` of `CommonOptions`. The call
@@ -28,4 +37,11 @@ export interface DevOptions extends Pick<CommonOptions, 'compat' | 'modules' | '
    * @default 0
    */
   readonly port?: number;
+  /**
+   * Also serves [Upstash's REST protocol](REST.md), and adds its variables to `process.env` unless that already names
+   * an endpoint. The directory keeps the port and the tokens.
+   *
+   * @default false
+   */
+  readonly rest?: boolean | RestOptions;
 }

@@ -143,6 +143,12 @@ export interface ServerOptions extends CommonOptions {
   readonly port?: number;
   /** Runs once after start-up and `data`, to set up anything else. Fixtures restore the result before each test. */
   readonly seed?: (server: Server) => unknown;
+  /**
+   * Also serves Upstash's REST protocol, for `@upstash/redis`, `@upstash/ratelimit` and `@vercel/kv`.
+   *
+   * @default false
+   */
+  readonly rest?: boolean | RestOptions;
 }
 
 /** The options of `startCluster`, in addition to `CommonOptions`. */
@@ -174,6 +180,48 @@ export interface ClusterOptions extends CommonOptions {
    * @default false
    */
   readonly proxy?: boolean;
+  /**
+   * Also serves Upstash's REST protocol. This implies `proxy`, which routes the commands.
+   *
+   * @default false
+   */
+  readonly rest?: boolean | RestOptions;
+}
+
+/** The settings of a REST endpoint. */
+export interface RestOptions {
+  /**
+   * The HTTP port.
+   *
+   * @default a free port
+   */
+  readonly port?: number;
+  /**
+   * The bearer token.
+   *
+   * @default a random token
+   */
+  readonly token?: string;
+  /**
+   * The bearer token that allows only reads.
+   *
+   * @default a random token
+   */
+  readonly readOnlyToken?: string;
+}
+
+/** The address and the tokens of a REST endpoint. They stay the same after a restart. */
+export interface RestEndpoint {
+  /** The `http://` URL, without a token. */
+  readonly url: string;
+  /** The HTTP port. */
+  readonly port: number;
+  /** The bearer token. */
+  readonly token: string;
+  /** The bearer token that allows only reads. */
+  readonly readOnlyToken: string;
+  /** The variables `UPSTASH_REDIS_REST_*` and `KV_REST_API_*`. The fixtures add them to `process.env`. */
+  readonly env: Readonly<Record<string, string>>;
 }
 
 /** The address of a cluster's proxy. It uses the cluster's password and certificates. */
@@ -194,6 +242,8 @@ export interface Server {
   readonly port: number;
   /** The connection URL, such as `redis://127.0.0.1:14123`. It reflects the options `password` and `tls`. */
   readonly url: string;
+  /** With the `rest` option, the endpoint for `@upstash/redis`. */
+  readonly rest: RestEndpoint | undefined;
   /** The `password` option. */
   readonly password: string | undefined;
   /** With the `tls` option, the options of `tls.connect()` that make a client trust the server. */
@@ -326,6 +376,8 @@ export interface Cluster {
   readonly rootNodes: { url: string }[];
   /** With the `proxy` option, the address for clients without cluster support: `new Redis(cluster.proxy.url)`. */
   readonly proxy: ProxyEndpoint | undefined;
+  /** With the `rest` option, the endpoint for `@upstash/redis`. */
+  readonly rest: RestEndpoint | undefined;
   /** The `password` option. */
   readonly password: string | undefined;
   /** With the `tls` option, the options of `tls.connect()` that make a client trust the nodes. */

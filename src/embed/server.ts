@@ -9,6 +9,7 @@ import type { Timer } from '../base/host.js';
 import { KEY_TYPE_NAMES } from '../keyspace/types/modules/module-type.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { realTimeout } from '../server/real-timers.js';
+import { createRestEndpoint, type RestEndpoint, restLines } from '../tools/rest-endpoint.js';
 import { pause } from '../tools/wait.js';
 import { apiCall, keepAlive } from './calls.js';
 import { acquireCertificates, type Certificates } from './certificates.js';
@@ -19,7 +20,7 @@ import { bufferReply, decodeReply } from './decode-reply.js';
 import { SextetError } from './error.js';
 import { INSPECT, summary } from './inspect.js';
 import { rdbFileName, readInputFile } from './input-files.js';
-import { checkDisturbance, configLines, listenerLines } from './options.js';
+import { checkDisturbance, configLines, listenerLines, restOptionsOf } from './options.js';
 import { freePorts, HOST } from './ports.js';
 import type {
   BufferReply,
@@ -91,6 +92,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   readonly host = HOST;
   port: number;
   tls: { ca: string } | undefined;
+  rest: RestEndpoint | undefined;
   abstract readonly log: readonly string[];
   protected abstract readonly clock: AdvancedTime;
   protected instance: I | null = null;
@@ -164,8 +166,11 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
       this.tls = { ca: this.certificates.ca };
     }
     const isAnyPort = this.port === 0;
+    const newRest = this.rest === undefined ? restOptionsOf(this.options) : null;
     for (let attempt = 1; this.instance === null; attempt++) {
       if (isAnyPort) [this.port = 0] = await freePorts(1, this.random);
+      if (newRest !== null)
+        this.rest = createRestEndpoint(newRest.port || (await freePorts(1, this.random, [this.port]))[0]!, newRest);
       try {
         await keepAlive(this.startAndLoad());
       } catch (error) {
@@ -183,6 +188,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   private async startAndLoad(): Promise<void> {
     this.checkNotClosed();
     const listeners = listenerLines(this.port, this.certificates?.files ?? null);
+    if (this.rest !== undefined) listeners.push(...restLines(this.rest), `rest-bind ${HOST}`);
     const lines = [...listeners, `bind ${HOST}`, 'save ""', ...this.extraConfig, ...configLines(this.options)];
     const instance = await this.startInstance(lines.join('\n'));
     if (this.isClosed) {

@@ -117,6 +117,7 @@ export class ClusterDirectory {
     description: ClusterDescription,
     settings: readonly Setting[],
     metricsPort: number | null = null,
+    firstSettings: readonly Setting[] = [],
   ): () => void {
     const previous = this.describe();
     const undo = description.members.map((member, i) => {
@@ -127,7 +128,7 @@ export class ClusterDirectory {
       }
       const before = this.configOf(member) ?? newConfig(member.port, [], description.standalone);
       const role = description.standalone ? replicaofFor(member, before, previous, description, this) : [];
-      return this.writeConfig(member, before, [...role, ...metrics, ...settings]);
+      return this.writeConfig(member, before, [...role, ...metrics, ...(i === 0 ? firstSettings : []), ...settings]);
     });
     undo.push(this.record(description));
     return () => {
@@ -288,6 +289,6 @@ function changeFile(path: string, text: string): () => void {
 /** Keeps the mode and owner, except that a file with a password is never left open to every user. */
 function replaceFile(path: string, text: string): void {
   writeFileSync(`${path}.new`, text, { mode: 0o600 }); // may contain a password
-  inheritAccess(`${path}.new`, path, passwordIn(text) === '' ? 0 : 0o007);
+  inheritAccess(`${path}.new`, path, passwordIn(text) === '' && !valueIn(text, 'rest-token') ? 0 : 0o007);
   renameSync(`${path}.new`, path);
 }

@@ -44,6 +44,8 @@ export interface StartOptions {
   readonly replicas: number | null;
   readonly port: number | null;
   readonly settings: readonly Setting[];
+  /** Further directives for the first node. */
+  readonly firstSettings?: readonly Setting[];
   /** Enables TLS, with certificates generated in the data directory. */
   readonly tls?: boolean;
   /** Creates a primary and its replicas without cluster mode. */
@@ -132,7 +134,7 @@ async function tryStartCluster(
       description = await withSentinels(description, sentinels, options.port !== null, take);
     if (options.tls === true) provideCertificates(dir.path, Date.now(), exposedHosts(options.settings));
     const settings = [...(options.tls === true ? WITH_TLS : []), ...withReplicaPassword(options.settings)];
-    undo = dir.prepare(description, settings, options.metricsPort ?? null);
+    undo = dir.prepare(description, settings, options.metricsPort ?? null, options.firstSettings);
     progress.step(`starting ${counted(description.members.length, 'node', 'nodes')}`);
     const processes = children.start(description.members);
     recordRunning(dir, children, false);

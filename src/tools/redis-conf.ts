@@ -128,6 +128,9 @@ export function parseSetting(text: string): Setting {
 const MANAGED_DIRECTIVES = new Map([
   ['port', ': use --port'],
   ['tls-port', ': use --tls'],
+  ['rest-port', ': use --rest-port'],
+  ['rest-token', ': use --rest'],
+  ['rest-readonly-token', ': use --rest'],
   ['dir', ': use --dir'],
   ['cluster-enabled', ''],
   ['cluster-config-file', ''],

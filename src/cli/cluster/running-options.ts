@@ -9,6 +9,7 @@ import { isSecure, type Setting, valueIn, valuesIn, withSettings } from '../../t
 import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
 import { COMPAT_OPTION } from '../common-options.js';
 import type { UpOptions } from '../up.js';
+import { localRestOf } from './local-rest.js';
 
 type OptionName = Exclude<keyof UpOptions & string, 'args'>;
 
@@ -16,6 +17,7 @@ interface Running extends ClusterDescription {
   /** The redis.conf of each server. */
   readonly configs: readonly string[];
   readonly password: string;
+  readonly restPort: number | null;
 }
 
 /** What it takes to change an option. */
@@ -42,6 +44,9 @@ const RULES: { readonly [Name in OptionName]: Rule<UpOptions[Name]> } = {
   announce:    ['restart', hasExposure('cluster-announce-rules')],
   metricsPort: ['restart', (port, { configs: [first = ''] }) => port === Number(valueIn(first, 'metrics-port'))],
   settings:    ['restart', hasSettings],
+  rest:        ['restart', (_, { restPort }) => restPort !== null],
+  restPort:    ['restart', (port, { restPort }) => restPort !== null && [0, restPort].includes(port)],
+  noRest:      ['restart', (_, { restPort }) => restPort === null],
   proxy:       'applied',
   proxyPort:   'applied',
   noProxy:     'applied',
@@ -55,7 +60,8 @@ export function unmetOptions(options: UpOptions, dir: ClusterDirectory): { name:
   const description = dir.describe();
   if (description === null) return [];
   const configs = serversOf(description).map((member) => dir.configOf(member) ?? '');
-  const running = { ...description, configs, password: dir.loginOf(description).password ?? '' };
+  const restPort = localRestOf(dir)?.port ?? null;
+  const running = { ...description, configs, restPort, password: dir.loginOf(description).password ?? '' };
   return (Object.keys(RULES) as OptionName[]).flatMap((name) => {
     const [rule, value] = [RULES[name] as Rule<unknown>, options[name]];
     const isUnset = value === null || value === false || (Array.isArray(value) && value.length === 0);

@@ -7,6 +7,7 @@ import type { LocalProxy } from '../proxy/local.js';
 import { type SentinelRow, sentinelTable } from '../sentinel/status.js';
 import type { Terminal } from '../terminal.js';
 import { clusterTable, nameOf, type NodeRow } from './cluster-table.js';
+import { describeRest, type RestStatus } from './local-rest.js';
 
 export interface Status {
   /** The data directory or the address that was queried. */
@@ -19,6 +20,7 @@ export interface Status {
   readonly nodes: readonly NodeRow[];
   readonly sentinels?: readonly SentinelRow[];
   readonly proxy?: LocalProxy;
+  readonly rest?: RestStatus;
 }
 
 export function withProxy(status: Status, proxy: LocalProxy | null): Status {
@@ -50,6 +52,7 @@ export function statusText(status: Status, terminal: Terminal, upCommand: string
   if (status.sentinels) parts.push(`\n${sentinelTable(terminal, status.sentinels)}`);
   const { proxy } = status;
   if (proxy?.running) parts.push(`\n  The proxy is running at ${proxy.host}:${proxy.port} (pid ${proxy.pid}).`);
+  if (status.rest) parts.push(describeRest(status.rest));
   if (!isHealthy) parts.push(`\n${firstFew(status.problems)}`);
   const hasStoppedSentinel = status.sentinels?.some(({ state }) => state === 'unreachable');
   if (upCommand !== null && (hasStoppedSentinel || status.nodes.some(({ line }) => line === null)))
@@ -59,7 +62,7 @@ export function statusText(status: Status, terminal: Terminal, upCommand: string
 }
 
 export function statusJson(
-  { dir, state, isStandalone, slotsCovered, problems, nodes, sentinels, proxy }: Status,
+  { dir, state, isStandalone, slotsCovered, problems, nodes, sentinels, proxy, rest }: Status,
   isLocal: boolean,
 ): object {
   return {
@@ -70,6 +73,7 @@ export function statusJson(
     problems,
     ...(sentinels && { sentinels }),
     ...(proxy && { proxy }),
+    ...(rest && { rest }),
     nodes: nodes.map(({ member, host = LOCALHOST, pid, line, usage }) => ({
       name: member.name,
       host,

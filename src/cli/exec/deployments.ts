@@ -12,7 +12,7 @@ import type { ExecOptions } from './options.js';
 
 /** Returns the deployments in the order server, cluster, Sentinel. If one cannot start, closes the others. */
 export async function startDeployments(options: ExecOptions, terminal: Terminal, root: string): Promise<Deployment[]> {
-  const { proxy, sentinel, port, primaries, replicas } = options;
+  const { proxy, sentinel, rest, port, primaries, replicas } = options;
   const cluster = options.cluster || proxy;
   const standalone = options.standalone || !(cluster || sentinel);
   if (primaries !== null && !cluster) throw new UsageError('--primaries needs --cluster or --proxy');
@@ -20,14 +20,15 @@ export async function startDeployments(options: ExecOptions, terminal: Terminal,
     throw new UsageError('--replicas needs --cluster, --proxy or --sentinel');
   if (port !== null && !standalone && !cluster)
     throw new UsageError('--port needs a server or a cluster; a Sentinel group always takes free ports');
+  if (rest && !standalone && !cluster) throw new UsageError('--rest needs a server or a cluster');
 
   // The server has a bundle of its own, with a code cache.
   const sextet: typeof api = createRequire(join(root, 'package.json'))('./lib/sextet.cjs');
   const common = commonOptions(options, terminal);
   const started: Deployment[] = [];
   try {
-    if (standalone) started.push(await sextet.startServer({ ...common, ...given({ port }) }));
-    const shape = given({ primaries, replicas, proxy, port: standalone ? null : port });
+    if (standalone) started.push(await sextet.startServer({ ...common, ...given({ port, rest }) }));
+    const shape = given({ primaries, replicas, proxy, rest: rest && !standalone, port: standalone ? null : port });
     if (cluster) started.push(await sextet.startCluster({ ...common, ...shape }));
     if (sentinel) started.push(await sextet.startSentinel({ ...common, ...given({ replicas }) }));
     return started;

@@ -15,12 +15,17 @@ export async function withDevServer(
   root: string,
   run: (variables: NodeJS.ProcessEnv) => Promise<number>,
 ): Promise<number> {
-  const { dir, port, password, compat, modules, settings, standalone, args, ...others } = options;
+  const { dir, port, password, compat, modules, settings, standalone, rest, args, ...others } = options;
   const [unsupported] = Object.entries(others).find(([, value]) => value !== null && value !== false) ?? [];
   if (unsupported !== undefined)
     throw new UsageError(`--${unsupported} is for temporary servers, and cannot be combined with --dir`);
   if (dir === '') throw new UsageError('--dir expects the path of a directory');
+  const restVariable = ['UPSTASH_REDIS_REST_URL', 'KV_REST_API_URL'].find((name) => process.env[name]);
+  const startsRest = rest && restVariable === undefined;
+  if (rest && !startsRest) terminal.printError(`sextet: ${restVariable} is already set, so the command uses that URL.`);
   if (process.env.REDIS_URL) {
+    if (startsRest)
+      throw new UserError('--rest cannot serve the server of REDIS_URL. Unset it, or set UPSTASH_REDIS_REST_URL too.');
     terminal.printError('sextet: REDIS_URL is already set, so the command uses that server.');
     return run({});
   }
@@ -28,7 +33,7 @@ export async function withDevServer(
   const client = new DevClient(root, (message, port) => onLog({ level: 'warning', message, port, role: 'primary' }));
   try {
     const config = Object.fromEntries(configOf(settings));
-    const server = await client.use({ ...given({ dir, port, password, compat, modules }), config });
+    const server = await client.use({ ...given({ dir, port, password, compat, modules }), config, rest: startsRest });
     return await run(execVariables([server], options, undefined));
   } catch (error) {
     throw error instanceof SextetError ? new UserError(error.message) : error;

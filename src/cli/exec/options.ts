@@ -7,6 +7,7 @@ export const EXEC_OPTIONS = {
   cluster: flagOption('--cluster', 'start a cluster'),
   proxy: flagOption('--proxy', 'start a cluster with a proxy, for clients without cluster support'),
   sentinel: flagOption('--sentinel', 'start a primary, its replicas and three sentinels'),
+  rest: flagOption('--rest', "also serve Upstash's REST protocol, from the server or else the cluster"),
   primaries: integerOption('--primaries <n>', 'primaries in the cluster', { min: 1, max: MAX_NODES, defaultText: '3' }),
   replicas: integerOption('--replicas <n>', 'replicas per primary', {
     min: 0,

@@ -14,8 +14,10 @@ import type { ClusterDescription, ClusterDirectory } from '../../tools/cluster-d
 import { isAlive } from '../../tools/launch.js';
 import { LOCALHOST, startAnywhere } from '../../tools/ports.js';
 import { inQuotes, passwordIn, valueIn } from '../../tools/redis-conf.js';
+import { restLines } from '../../tools/rest-endpoint.js';
 import { UserError, withFile } from '../../tools/user-error.js';
 import { until } from '../../tools/wait.js';
+import { hasRest, localRestOf } from '../cluster/local-rest.js';
 import { PORT_RANGE } from '../common-options.js';
 import { flagOption, integerOption } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
@@ -75,8 +77,10 @@ export async function applyProxyOptions(
     return rmSync(join(dir.path, CONFIG_FILE), { force: true });
   }
   const previous = await localProxyOf(dir);
-  if (previous === null && !wantsProxy(options)) return;
-  const port = await choosePort(options.proxyPort, previous);
+  const isWanted = previous !== null || wantsProxy(options);
+  if (!isWanted && (!hasRest(dir) || dir.describe()?.standalone)) return;
+  // A proxy that only the REST endpoint needs must not fail over a port that nobody asked for.
+  const port = await choosePort(isWanted ? options.proxyPort : 0, previous);
   if (!previous?.running || port !== previous.port) {
     await stopLocalProxy(dir);
     await launch(dir, port, options.detach, root).catch((error) => {
@@ -116,6 +120,7 @@ async function launch(dir: ClusterDirectory, port: number, detach: boolean, root
     'enable-cross-slot yes',
     `port ${tls === null ? port : 0}`,
     ...exposureLines(dir, description),
+    ...restLines(localRestOf(dir) ?? {}),
   ];
   if (password !== null) lines.push(`auth ${inQuotes(password)}`, 'require-client-auth yes');
   if (tls !== null) {
@@ -142,9 +147,11 @@ function exposureLines(dir: ClusterDirectory, { members: [first] }: ClusterDescr
   // The proxy has no protected mode, so it must not open a cluster that relies on that.
   const isOpen = valueIn(config, 'protected-mode') === 'no' || passwordIn(config) !== '';
   const bind = isOpen ? (valueIn(config, 'bind')?.split(' ') ?? []) : [];
+  const restBind = valueIn(config, 'rest-bind');
   return [
     ...bind.map((address) => `bind ${address}`),
     ...(addresses === null ? [] : [`metrics-bind ${inQuotes(addresses)}`]),
+    ...(restBind === null ? [] : [`rest-bind ${inQuotes(restBind)}`]),
     ...(metricsPort > 0 ? [`metrics-port ${metricsPort - 1}`] : []),
   ];
 }

@@ -3,6 +3,7 @@
  * asks, and starts a server again that has exited.
  */
 import { join, resolve } from 'node:path';
+import { createRestEndpoint, type RestEndpoint } from '../../tools/rest-endpoint.js';
 import { withCallerStack } from '../error.js';
 import { HOST } from '../ports.js';
 import type { DevOptions } from '../public-dev.js';
@@ -16,6 +17,8 @@ export interface DevServer {
   readonly port: number;
   readonly password: string | undefined;
   readonly url: string;
+  /** Undefined unless the options ask for it. */
+  readonly rest: RestEndpoint | undefined;
 }
 
 /** Shows which option provides a command that the application has tried. The server's hints name directives. */
@@ -44,7 +47,8 @@ export class DevClient {
       const { settings } = await (this.leases.get(dir) ?? this.join(dir, wanted));
       this.followLog(dir, settings.port);
       checkCompatible(dir, wanted, settings);
-      return { host: HOST, port: settings.port, password: settings.password, url: urlOf(settings) };
+      const rest = wanted.rest && createRestEndpoint(settings.rest?.port ?? 0, settings.rest);
+      return { host: HOST, port: settings.port, password: settings.password, url: urlOf(settings), rest };
     });
   }
 

@@ -6,13 +6,14 @@ import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { takeLock } from '../../server/lock/file-lock.js';
 import { couldListen } from '../../server/net/port-probe.js';
+import { createRestEndpoint } from '../../tools/rest-endpoint.js';
 import { claimDirectory } from '../../tools/running/directory-claim.js';
 import { acquireLock } from '../../tools/running/named-lock.js';
 import { until } from '../../tools/wait.js';
 import { freePorts, HOST } from '../ports.js';
 import { FILES, readSettings } from './directory.js';
 import { lockNameOf, REQUEST_VARIABLE, type StartRequest } from './protocol.js';
-import { allLinesOf } from './settings.js';
+import { allLinesOf, type Settings } from './settings.js';
 import { Users } from './users.js';
 
 const SHUTDOWN_TIMEOUT_MS = 10_000;
@@ -27,7 +28,7 @@ export async function serveDirectory(runServer: (onReady: () => void) => void): 
   if ((await acquireLock(lockNameOf(dir), (socket) => users.accept(socket))) === null) return;
   await excludeOthers(dir);
   process.umask(0o077); // the files hold the password and the data
-  const settings = { ...wanted, port: wanted.port || (await choosePort(readSettings(dir)?.port)) };
+  const settings = await completed(wanted, readSettings(dir));
   writeFileSync(FILES.config, `# Generated at each start. Edits are lost.\n${allLinesOf(settings).join('\n')}\n`);
   process.argv.splice(2, process.argv.length, FILES.config);
   runServer(() => {
@@ -47,9 +48,18 @@ async function excludeOthers(dir: string): Promise<void> {
     throw new Error('Another server is using the directory, perhaps in a container');
 }
 
-async function choosePort(previous: number | undefined): Promise<number> {
-  if (previous !== undefined && (await couldListen(previous, HOST))) return previous;
-  return (await freePorts(1, Math.random))[0]!;
+/** Fills in the ports and tokens that the options leave open, if possible with those of the previous server. */
+async function completed(wanted: Settings, previous: Settings | null): Promise<Settings> {
+  const port = wanted.port || (await choosePort(previous?.port, wanted.rest?.port));
+  if (!wanted.rest) return { ...wanted, port };
+  const restPort = wanted.rest.port || (await choosePort(previous?.rest?.port, port));
+  const { token, readOnlyToken } = createRestEndpoint(restPort, { ...previous?.rest, ...wanted.rest });
+  return { ...wanted, port, rest: { port: restPort, token, readOnlyToken } };
+}
+
+async function choosePort(previous: number | undefined, reserved = 0): Promise<number> {
+  if (previous !== undefined && previous !== reserved && (await couldListen(previous, HOST))) return previous;
+  return (await freePorts(1, Math.random, [reserved]))[0]!;
 }
 
 /** The server would otherwise go on acknowledging writes to a deleted AOF. Its users start an empty one. */

@@ -1,5 +1,6 @@
 /** Turns the options of development mode into a server's settings, and compares those with a running server's. */
-import { COMMON_RULES, checkStartOptions, configLines, PORT } from '../options.js';
+import { type RestChoices, restLines } from '../../tools/rest-endpoint.js';
+import { COMMON_RULES, checkStartOptions, configLines, PORT, REST, restOptionsOf } from '../options.js';
 import { HOST } from '../ports.js';
 import type { DevOptions } from '../public-dev.js';
 import { invalidOption, type Rules, TEXT } from '../validate.js';
@@ -10,25 +11,31 @@ export interface Settings {
   readonly password: string | undefined;
   /** The redis.conf lines that the options stand for. */
   readonly lines: readonly string[];
+  /** Absent if there is no REST endpoint. A running server has its actual port and tokens here. */
+  readonly rest?: RestChoices | undefined;
 }
 
 const { compat, modules, password, config } = COMMON_RULES;
-const RULES: Rules<DevOptions> = { dir: TEXT, port: PORT, compat, modules, password, config };
+const RULES: Rules<DevOptions> = { dir: TEXT, port: PORT, compat, modules, password, config, rest: REST };
 
 /** With `everysec`, a write can still be in the server's buffer when it is acknowledged. */
 const DEFAULT_LINES = ['compat redis-7.0', `bind ${HOST}`, 'save ""', 'appendonly yes', 'appendfsync always'];
+
+const REST_DIRECTIVES = ['rest-port', 'rest-token', 'rest-readonly-token'].map((name) => [name, 'rest'] as const);
 
 /** The directives on which the URL, the locks and the log depend, and the option to use instead. */
 const RESERVED_DIRECTIVES = new Map([
   ['port', 'port'],
   ['dir', 'dir'],
   ['requirepass', 'password'],
+  ...REST_DIRECTIVES,
   ['daemonize', null],
   ['cluster-enabled', null],
   ['logfile', null],
 ]);
 
 const OPTION_OF_DIRECTIVE = new Map([
+  ...REST_DIRECTIVES,
   ['loadmodule', 'modules'],
   ['requirepass', 'password'],
   ['masterauth', 'password'],
@@ -42,7 +49,8 @@ export function settingsOf(options: DevOptions): Settings {
     const advice = option === null ? '' : ` Use the option '${option}'.`;
     throw invalidOption(`A development server does not accept the directive '${name}'.${advice}`);
   }
-  return { port: options.port ?? 0, password: options.password, lines: configLines(options) };
+  const rest = restOptionsOf(options) ?? undefined;
+  return { port: options.port ?? 0, password: options.password, lines: configLines(options), rest };
 }
 
 function directiveOf(line: string): string {
@@ -50,22 +58,29 @@ function directiveOf(line: string): string {
 }
 
 /** Returns the server's whole redis.conf. */
-export function allLinesOf({ port, lines }: Settings): string[] {
+export function allLinesOf({ port, lines, rest = {} }: Settings): string[] {
   const given = lines.map(directiveOf);
-  return [`port ${port}`, ...DEFAULT_LINES.filter((line) => !given.includes(directiveOf(line))), ...lines];
+  const defaults = DEFAULT_LINES.filter((line) => !given.includes(directiveOf(line)));
+  return [`port ${port}`, ...defaults, ...restLines(rest), ...lines];
 }
 
 /** Names the options of `wanted` that `actual` lacks. It leaves out their values, which may be secret. */
 export function missingOptions(wanted: Settings, actual: Settings): string[] {
   const present = allLinesOf(actual);
-  const lines = wanted.port === 0 ? wanted.lines : [`port ${wanted.port}`, ...wanted.lines];
+  const lines = [
+    ...(wanted.port === 0 ? [] : [`port ${wanted.port}`]),
+    ...wanted.lines,
+    ...restLines(wanted.rest ?? {}),
+  ];
   const directives = lines.filter((line) => !present.includes(line)).map(directiveOf);
+  if (wanted.rest && !actual.rest) directives.push('rest');
   return [...new Set(directives.map((name) => OPTION_OF_DIRECTIVE.get(name) ?? name))];
 }
 
 /** True if a new server with the settings `wanted` would be configured like the running one. */
 export function isEquivalent(wanted: Settings, running: Settings): boolean {
-  return missingOptions(wanted, running).length + missingOptions({ ...running, port: 0 }, wanted).length === 0;
+  const anywhere = { ...running, port: 0, rest: running.rest && {} };
+  return missingOptions(wanted, running).length + missingOptions(anywhere, wanted).length === 0;
 }
 
 export function urlOf({ port, password }: Settings): string {

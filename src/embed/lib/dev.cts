@@ -15,7 +15,24 @@ function createClient(): DevClient {
 const redisUrl: typeof api.redisUrl = async (options = {}) => {
   if (process.env.REDIS_URL) return process.env.REDIS_URL;
   globals[CLIENT] ??= createClient();
-  return (await globals[CLIENT].use(options)).url;
+  const { url, rest } = await globals[CLIENT].use(options);
+  if (!givenRestUrl()) Object.assign(process.env, rest?.env);
+  return url;
 };
 
-export = { redisUrl };
+function givenRestUrl(): string | undefined {
+  return process.env.UPSTASH_REDIS_REST_URL || process.env.KV_REST_API_URL;
+}
+
+const restCredentials: typeof api.restCredentials = async (options = {}) => {
+  if (!givenRestUrl()) await redisUrl({ ...options, rest: options.rest || true });
+  const [url, token] = [givenRestUrl(), process.env.UPSTASH_REDIS_REST_TOKEN || process.env.KV_REST_API_TOKEN];
+  if (url && token) return { url, token };
+  throw new Error(
+    url
+      ? 'The environment has the URL of a REST endpoint, but no token. Set UPSTASH_REDIS_REST_TOKEN.'
+      : 'REDIS_URL is set, so no server was started. Set UPSTASH_REDIS_REST_URL too, or give sextet the option rest.',
+  );
+};
+
+export = { redisUrl, restCredentials };

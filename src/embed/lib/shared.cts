@@ -27,6 +27,7 @@ class Shared<Instance extends Server | Cluster> implements SharedInstance<Instan
   #activeTests = 0;
   readonly #keepsInitialKeys: boolean;
   #writesOutsideTests: Promise<() => Promise<string[]>> | undefined;
+  #restoreVariables: (() => void) | undefined;
   one: Instance | null = null;
 
   constructor(start: () => Promise<Instance>, prepare: (instance: Instance) => Promise<void>, options: CommonOptions) {
@@ -39,6 +40,7 @@ class Shared<Instance extends Server | Cluster> implements SharedInstance<Instan
     this.#started ??= this.#start();
     this.one = await this.#started;
     if (!this.#keepsInitialKeys) await (this.#writesOutsideTests ??= bundle.trackWrites(this.one));
+    this.#restoreVariables ??= setVariables(this.one.rest?.env ?? {});
     return this.one;
   }
 
@@ -67,8 +69,21 @@ class Shared<Instance extends Server | Cluster> implements SharedInstance<Instan
   }
 
   async close(): Promise<void> {
+    this.#restoreVariables?.();
     await this.one?.close();
   }
+}
+
+/** Returns a function that restores the previous values. */
+function setVariables(variables: Readonly<Record<string, string>>): () => void {
+  const previous = Object.keys(variables).map((name) => [name, process.env[name]] as const);
+  Object.assign(process.env, variables);
+  return () => {
+    for (const [name, value] of previous) {
+      if (value === undefined) delete process.env[name];
+      else process.env[name] = value;
+    }
+  };
 }
 
 function sharedServer({ data = {}, seed, ...options }: ServerOptions = {}): SharedInstance<Server> {

@@ -13,7 +13,7 @@ import { UserError } from '../user-error.js';
 import type { LocalTarget } from './survey.js';
 
 /** Directives that name something which only one node can use. */
-const PER_NODE_DIRECTIVES = ['dir', 'replicaof', 'unixsocket', 'pidfile'];
+const PER_NODE_DIRECTIVES = ['dir', 'replicaof', 'unixsocket', 'pidfile', 'rest-port'];
 
 /** Runs `work` with the current cluster.json, while no other process adds or removes nodes. */
 export async function withMembersLocked<T>(

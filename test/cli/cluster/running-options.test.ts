@@ -32,6 +32,8 @@ test.each([
   ['publicHost',  '--public-host=db',       []],
   ['announce',    '--announce=any=db',      []],
   ['metricsPort', '--metrics-port=0',       ['--metrics-port=9121']],
+  ['rest',        '--rest',                 ['--no-rest']],
+  ['restPort',    '--rest-port=0',          []],
   ['settings',    '--config=maxmemory=1mb', ['--config=maxmemory="64mb"', '--config=save=']],
 ])('%s: %s is not in effect, unlike %j', (name, other, same) => {
   expect(unmet(other)).toEqual([name]);

@@ -1,0 +1,117 @@
+/**
+ * The REST endpoint of `sextet up --rest`. The first server has it, or the proxy of a cluster. The file rest.env holds
+ * its port and tokens, for applications and for the next `up`.
+ */
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseEnv } from 'node:util';
+import { couldListen } from '../../server/net/port-probe.js';
+import type { ClusterDirectory } from '../../tools/cluster-directory.js';
+import { LOCALHOST, startAnywhere } from '../../tools/ports.js';
+import { configText, type Setting } from '../../tools/redis-conf.js';
+import { createRestEndpoint, type RestEndpoint, restSettings } from '../../tools/rest-endpoint.js';
+import { sentinelsOf } from '../../tools/sentinel/local.js';
+import { UserError, withFile } from '../../tools/user-error.js';
+import { PORT_RANGE } from '../common-options.js';
+import { flagOption, integerOption, type ParsedOptions, UsageError } from '../subcommand.js';
+
+const DEFAULT_PORT = 8079;
+const ENV_FILE = 'rest.env';
+
+export const REST_OPTIONS = {
+  rest: flagOption('--rest', "also serve Upstash's REST protocol; a cluster gets a proxy for it"),
+  restPort: integerOption('--rest-port <port>', 'HTTP port of --rest, which it implies; 0 picks a free one', {
+    ...PORT_RANGE,
+    defaultText: `the previous port or ${DEFAULT_PORT}`,
+  }),
+  noRest: flagOption('--no-rest', 'remove the endpoint of an earlier --rest'),
+};
+
+type Options = ParsedOptions<typeof REST_OPTIONS> & Readonly<Record<'standalone' | 'sentinel' | 'noProxy', boolean>>;
+
+/** `status --json` prints this object unchanged, so it has no tokens. */
+export interface RestStatus {
+  readonly url: string;
+  readonly envFile: string;
+  readonly running: boolean;
+}
+
+interface RestPlan {
+  readonly endpoint: RestEndpoint | null;
+  /** The directives for all nodes, and for the first one only. */
+  readonly settings: readonly Setting[];
+  readonly firstSettings: readonly Setting[];
+}
+
+export function hasRest(dir: ClusterDirectory): boolean {
+  return existsSync(join(dir.path, ENV_FILE));
+}
+
+/** Returns the endpoint of a data directory, or null if it has none. */
+export function localRestOf(dir: ClusterDirectory): RestEndpoint | null {
+  if (!hasRest(dir)) return null;
+  const path = join(dir.path, ENV_FILE);
+  const env = parseEnv(configText(withFile(path, () => readFileSync(path)))) as NodeJS.Dict<string>;
+  const { UPSTASH_REDIS_REST_URL: url = '', UPSTASH_REDIS_REST_TOKEN: token, KV_REST_API_READ_ONLY_TOKEN: other } = env;
+  const port = Number(/:(\d+)\/?$/.exec(url)?.[1]);
+  if (port > 0 && port <= PORT_RANGE.max && token && other)
+    return createRestEndpoint(port, { token, readOnlyToken: other });
+  throw new UserError(`${path} lacks the URL or a token. Remove the file, and start the nodes with --rest again.`);
+}
+
+function wantsRest({ rest, restPort, noRest }: Options, dir: ClusterDirectory): boolean {
+  return rest || restPort !== null || (!noRest && hasRest(dir));
+}
+
+export function checkRestOptions(options: Options, dir: ClusterDirectory): void {
+  if (!wantsRest(options, dir)) return;
+  const previous = dir.describe();
+  if (options.noRest) throw new UsageError('use only one of --rest and --no-rest');
+  if (options.sentinel || (previous !== null && sentinelsOf(previous).length > 0))
+    throw new UsageError('--rest does not apply to --sentinel');
+  if (options.noProxy && !options.standalone && !previous?.standalone)
+    throw new UsageError('the REST endpoint of a cluster needs the proxy; use --no-proxy with --no-rest');
+}
+
+/** Chooses the port and the tokens for nodes that are about to start. */
+export async function planRest(options: Options, dir: ClusterDirectory): Promise<RestPlan> {
+  const description = dir.describe();
+  const isStandalone = options.standalone || description?.standalone === true;
+  if (!wantsRest(options, dir)) {
+    // The directives decide, because the user may have removed rest.env.
+    const config = description?.members[0] && dir.configOf(description.members[0]);
+    const firstSettings: Setting[] = /^rest-port /m.test(config ?? '') ? [['rest-port', '0']] : [];
+    return { endpoint: null, settings: hasRest(dir) ? [['lua-key-locking', 'no']] : [], firstSettings };
+  }
+  const previous = localRestOf(dir);
+  const endpoint = createRestEndpoint(await choosePort(options.restPort, previous?.port), previous ?? {});
+  if (isStandalone) return { endpoint, settings: [], firstSettings: restSettings(endpoint) };
+  return { endpoint, settings: [['lua-key-locking', 'yes']], firstSettings: [] };
+}
+
+async function choosePort(wanted: number | null, previous = DEFAULT_PORT): Promise<number> {
+  let port = wanted === 0 ? startAnywhere(Math.random()) : (wanted ?? previous);
+  for (; !(await couldListen(port, LOCALHOST)); port++) {
+    if (wanted || port === PORT_RANGE.max)
+      throw new UserError(`Cannot open the REST endpoint. Port ${port} is not available. Use another --rest-port.`);
+  }
+  return port;
+}
+
+export function saveRest(dir: ClusterDirectory, endpoint: RestEndpoint | null): void {
+  const path = join(dir.path, ENV_FILE);
+  if (endpoint === null) return rmSync(path, { force: true });
+  const lineOf = ([name, value]: [string, string]) => `${name}=${/^[\w:/.=+-]+$/.test(value) ? value : `'${value}'`}\n`;
+  withFile(path, () => writeFileSync(path, Object.entries(endpoint.env).map(lineOf).join(''), { mode: 0o600 }));
+}
+
+export async function restStatusOf(dir: ClusterDirectory): Promise<RestStatus | null> {
+  const endpoint = localRestOf(dir);
+  if (endpoint === null) return null;
+  const running = dir.running() !== null && !(await couldListen(endpoint.port, LOCALHOST));
+  return { url: endpoint.url, envFile: join(dir.displayPath, ENV_FILE), running };
+}
+
+export function describeRest({ url, envFile, running }: RestStatus): string {
+  return `\n  The REST endpoint is ${running ? '' : 'not '}running at ${url}. Its variables and tokens are in ${envFile}.`;
+}
