@@ -13,6 +13,7 @@
  *    cluster            npm start, and six idle nodes     saving           BGSAVE, AOF rewrite, loading
  *    sentinel           failover times                    modules          JSON and Bloom, beside the real modules
  *    proxy              beside nutcracker                 copy             beside a replica's full sync
+ *    rest               the REST endpoint, beside a Node.js server that forwards through ioredis
  * Alone: embedded (the test API), stalls (event-loop stalls and their causes), field-expiry (the longest stall while a
  * million hash fields expire).
  *
@@ -44,6 +45,7 @@ import { measureStalls } from './latency/stalls.mjs';
 import { measureConnections, measureKeys, measureStart } from './memory.mjs';
 import { measureModules } from './modules.mjs';
 import { measureProxy } from './proxy.mjs';
+import { measureRest } from './rest/rest.mjs';
 import { measureSaving } from './saving.mjs';
 import { SCRIPT_PLAN } from './scripts.mjs';
 import { measureSentinel } from './sentinel.mjs';
@@ -135,6 +137,7 @@ const measure = {
   aof: (verdicts) => measureAof({ rounds, scale: size.scale, start }, verdicts),
   tls: (verdicts) => measureTls({ rounds, scale: size.scale, start }, verdicts),
   proxy: (verdicts) => measureProxy({ rounds, scale: size.scale }, verdicts),
+  rest: (verdicts) => measureRest({ rounds, scale: size.scale, start }, verdicts),
   stalls: () => measureStalls(size),
   'field-expiry': (verdicts) => measureFieldExpiry({ scale: size.scale, start }, verdicts),
   start: (verdicts) => measureStart({ rounds: size.starts, start }, verdicts),

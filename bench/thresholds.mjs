@@ -33,6 +33,7 @@ const THRESHOLDS = [
   ['aof',                      1.0,     null,  'share of throughput retained with AOF, ours / redis'],
   ['tls',                      0.9,     null,  'throughput, ours / redis'],
   ['proxy',                    1.0,     null,  'throughput, sextet proxy / nutcracker'],
+  ['rest',                     1.0,     null,  'throughput, the REST endpoint / node:http, ioredis and Redis'],
   ['memory per key',           null,    0.55,  'growth of resident memory, ours / redis'],
   ['memory of a type',         null,    1.0,   'growth of resident memory, ours / redis'],
   ['memory beside valkey',     null,    0.85,  'growth of resident memory of a cluster node, ours / valkey'],

@@ -301,4 +301,7 @@ export const PARTS = [
   part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs', {
     ci: [5, ''],
   }),
+  part('upstash', "Upstash's and Vercel's clients on the REST endpoint (downloads them)", js('upstash/run.mjs'), {
+    ci: [10, ''],
+  }),
 ];
