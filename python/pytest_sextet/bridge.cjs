@@ -12,7 +12,7 @@ const sextet = require('./server/bin/run-bundle.js').loadBundle('server');
 
 const MAX_LOG_LINES = 200;
 
-const log = [];
+let log = [];
 /** The servers, clusters and snapshots that Python refers to. */
 const objects = new Map();
 const refs = new WeakMap();
@@ -22,10 +22,17 @@ function onLog({ port, level, message }) {
   if (log.push(`${port} ${level}: ${message}`) > MAX_LOG_LINES) log.shift();
 }
 
+async function start(starter, options) {
+  const started = await starter({ ...options, onLog });
+  // The notices of a cluster's start would fill the report of the first test.
+  log = log.filter((line) => /^\d+ warning: /.test(line));
+  return started;
+}
+
 /** The target of a request that names none. */
 const functions = {
-  startServer: (options) => sextet.startServer({ ...options, onLog }),
-  startCluster: (options) => sextet.startCluster({ ...options, onLog }),
+  startServer: (options) => start(sextet.startServer, options),
+  startCluster: (options) => start(sextet.startCluster, options),
   environmentOf: sextet.environmentOf,
   takeLog: () => log.splice(0),
   release(object) {

@@ -63,7 +63,7 @@ def test_topology_changes_are_undone(sextet_cluster):
         cluster.failover(primary)
         added = cluster.add_node()
         cluster.half_move_slot("k", added)
-        with primary.client() as client, pytest.raises(redis.exceptions.AskError):
+        with primary.client() as client, pytest.raises(redis.ResponseError, match=f":{added.port}$"):
             client.get("k")
         cluster.move_slot(b"k", added)
         assert cluster.primary_of("k") == added
