@@ -112,6 +112,9 @@ test('a client controls a Sentinel group, and RESTORE gives the keys to the prom
     expect(await sextet(line)).toBe('OK');
   expect(group.primary).not.toBe(former);
   for (const server of group.servers) expect(await server.command('MGET', 'seeded', 'added')).toEqual(['1', null]);
+  const promoted = group.primary;
+  for (const line of [`STARTOUTAGE NODE ${promoted.port}`, 'SETTLE']) expect(await sextet(line)).toBe('OK');
+  expect(group.primary).not.toBe(promoted);
   await expect(sextet('ADDNODE')).rejects.toThrow('needs a cluster');
 });
 

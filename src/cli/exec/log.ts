@@ -21,6 +21,7 @@ const ROUTINE = [
   /^[+-][a-z-]+ /, // Sentinel's events
   /^(Cluster state changed|Configuration change detected|IP address for this node|(New )?configEpoch set)/,
   /^(Start of election|Starting a failover|Replica rank|Failover (auth granted|election won)|Next failover delay)/,
+  /^(Currently unable to failover: Waiting|\w{40} voted for )/,
   /^(Manual failover (user request|requested)|Received replication offset|All master replication stream)/,
   /^(Connection with (master|replica).* lost|Setting secondary replication ID|Master replication ID changed)/,
   /^(Diskless rdb transfer, done|Background RDB transfer terminated with success)/,

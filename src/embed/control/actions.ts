@@ -159,6 +159,13 @@ export async function runControlCommand(
 }
 
 function startOutage(args: Arguments): void {
+  const { all } = args;
+  // The proxy greets a node with PING, so it would hold every request, including the one that ends the outage.
+  if (args.isAtEnd && 'proxy' in all && all.proxy !== undefined)
+    throw new SextetError(
+      'UNSUPPORTED',
+      'The proxy could not deliver ENDOUTAGE. Name one node with NODE, and send both commands directly to a node.',
+    );
   for (const server of args.last(args.chosen())) server.startOutage();
 }
 

@@ -36,7 +36,7 @@ export class DisturbedNode extends Node {
   readonly controllers = new Set<Client>();
   /** The newest fault comes first, and takes precedence. */
   private faults: Fault[] = [];
-  private hasOutage = false;
+  hasOutage = false;
   private readonly keyPositions = new KeyPositions();
 
   override accept(link: Connection): Client | null {

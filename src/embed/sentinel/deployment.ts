@@ -47,6 +47,11 @@ class MonitoredServer extends EmbeddedServer {
     return ['repl-diskless-sync-delay 0', ...role];
   }
 
+  /** Sentinels are clients, so they see a server in an outage as down. */
+  override get isActive(): boolean {
+    return super.isActive && this.instance?.node.hasOutage === false;
+  }
+
   get isPrimary(): boolean {
     return this.isActive && this.instance?.node.isReplica === false;
   }

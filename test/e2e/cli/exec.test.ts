@@ -91,6 +91,7 @@ test('with --proxy alone, REDIS_URL is the proxy', { timeout: 60_000 }, async ()
   for (const line of ['MSET a 1 b 2', 'JSON.SET j $ 1', 'BF.ADD f x', 'SEXTET RESTORE', 'DBSIZE'])
     replies.push(await call(env.REDIS_URL, line));
   expect(replies).toEqual(['OK', 'OK', 1, 'OK', 0]);
+  expect(await call(env.REDIS_URL, 'SEXTET STARTOUTAGE')).toContain('Name one node');
   expect(await call(env.REDIS_URL, 'HEXPIRE k')).toContain('unknown command');
   expect(await finish()).toMatch(/^sextet: The command 'hexpire' .*\n$/);
 });
