@@ -301,7 +301,7 @@ export interface Server {
    * data, and `command()` still works. Not supported with `isolation: 'process'`.
    *
    * @example
-   * const client = new Redis(server.port, { retryStrategy: null });
+   * const client = new Redis(server.port, { retryStrategy: () => null });
    * server.startOutage();
    * await assert.rejects(client.get('key'), /Connection is closed/);
    * server.endOutage();
