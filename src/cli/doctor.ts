@@ -72,6 +72,7 @@ async function inspect(options: DoctorOptions, terminal: Terminal): Promise<Diag
   const clusterDir = new ClusterDirectory(others[0] ?? options.dir);
   const description = clusterDir.describe();
   if (!description) {
+    clusterDir.refuseIfDevelopment();
     throw new UserError(
       `No cluster found in ${clusterDir.displayPath}. Specify a directory, a port (7000) or an address (10.0.0.1:7000).`,
     );

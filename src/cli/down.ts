@@ -29,6 +29,7 @@ export const downCommand: Subcommand<typeof OPTIONS> = {
 
 async function runDown(options: DownOptions, terminal: Terminal): Promise<number> {
   const clusterDir = new ClusterDirectory(options.dir);
+  clusterDir.refuseIfDevelopment();
   const orphans = await orphansOf(clusterDir.path);
   await killOrphans(orphans);
   if (orphans.length > 0) {

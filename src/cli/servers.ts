@@ -173,6 +173,7 @@ async function localServer(target: LocalTarget, root: string): Promise<Server> {
 export async function localTarget(dir: ClusterDirectory, root: string): Promise<LocalTarget> {
   const description = dir.describe();
   if (description) return { dir, description };
+  dir.refuseIfDevelopment();
   const command = (name: string) => formatCommand(currentShell(root), name, dir.path);
   const orphans = await orphansOf(dir.path);
   if (orphans.length === 0) {

@@ -69,6 +69,9 @@ export interface RunningState {
   readonly pids: Readonly<Record<string, number>>;
 }
 
+/** Marks the directory of a development server, which has another layout. */
+export const DEV_LOCK_FILE = 'sextet-dev.lock';
+
 export class ClusterDirectory {
   readonly path: string;
 
@@ -202,6 +205,14 @@ export class ClusterDirectory {
   running(): RunningState | null {
     const found = this.readJson('running.json');
     return isRunning(found) ? found : null;
+  }
+
+  refuseIfDevelopment(): void {
+    if (!existsSync(join(this.path, DEV_LOCK_FILE))) return;
+    throw new UserError(
+      `${this.displayPath} belongs to a development server, which starts and stops with its users. ` +
+        'Reach it through "sextet exec --dir DIR -- sextet cli".',
+    );
   }
 
   /** Creates the directory and its parents. */

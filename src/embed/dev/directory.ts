@@ -2,13 +2,13 @@
 import { readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { asFileError } from '../../server/file-error.js';
-import { isCode, makeDirectory } from '../../tools/cluster-directory.js';
+import { DEV_LOCK_FILE, isCode, makeDirectory } from '../../tools/cluster-directory.js';
 import { SextetError } from '../error.js';
 import type { Settings } from './settings.js';
 
 export const FILES = {
   /** Marks the directory as ours. The running server locks it. */
-  lock: 'sextet-dev.lock',
+  lock: DEV_LOCK_FILE,
   /** The settings of the running server, or of the last one. */
   settings: 'settings.json',
   config: 'redis.conf',

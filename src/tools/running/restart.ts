@@ -18,6 +18,7 @@ export async function claimOrDelegate(
   clusterDir: ClusterDirectory,
   progress: Progress,
 ): Promise<DirectoryClaim | LauncherResponse> {
+  clusterDir.refuseIfDevelopment();
   let timer: NodeJS.Timeout | undefined;
   const reportWaiting = (pid: number) => {
     timer ??= setTimeout(() => progress.step(`waiting for another "sextet up" (pid ${pid})`), SILENT_WAIT_MS);

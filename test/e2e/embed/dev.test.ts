@@ -129,12 +129,16 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
       const run = startNode([CLI_PATH, ...args], variables);
       return { code: await run.ended, out: run.out, err: run.err };
     };
-    const script = 'printf "INCR runs\\nHEXPIRE\\nINFO server\\n" | "$0" "$1" cli -p $REDIS_PORT; exit 3';
+    const script = 'printf "INCR runs\\nHEXPIRE\\nINFO server\\n" | "$0" "$1" cli; exit 3';
     const first = await exec('--', script);
     expect(first).toMatchObject({ code: 3, err: expect.stringMatching(/^sextet: .*--compat redis-8.*\n$/) });
     await until(() => !isAlive(Number(/process_id:(\d+)/.exec(first.out)[1])));
     expect(await exec('--compat redis-8 --', script)).toMatchObject({ out: expect.stringMatching(/^2\n/), err: '' });
     expect(readFileSync(join(parent, 'exec', 'server.log'), 'utf8')).toMatch(/bye bye...\n$/);
+    for (const command of LONG ? ['status', 'up', 'down', 'doctor', 'cli'] : ['status']) {
+      const run = startNode([CLI_PATH, command, '--dir', 'exec']);
+      expect([await run.ended, run.err]).toEqual([1, expect.stringContaining('belongs to a development server')]);
+    }
     expect(await exec('--cluster --', 'true')).toMatchObject({ code: 2, err: expect.stringContaining('--cluster is') });
     expect(await exec('--', 'echo $REDIS_URL', { REDIS_URL: 'redis://cache.invalid' })).toMatchObject({
       out: 'redis://cache.invalid\n',
