@@ -7,7 +7,7 @@
  */
 import { test as baseTest, type RunnerTask, type TestAPI } from 'vitest';
 import type * as api from '../public-vitest.js';
-import type { Cluster, Server } from '../public.js';
+import type { Cluster, ClusterOptions, Server, ServerOptions } from '../public.js';
 import { endClient, followLogs } from './aftermath.cjs';
 import type { SharedInstance } from './shared-instance.js';
 import { sharedCluster, sharedServer } from './shared.cjs';
@@ -15,8 +15,11 @@ import { sharedKeys } from './warnings.cjs';
 
 interface Source<Instance extends Server | Cluster = Server | Cluster> {
   open(): SharedInstance<Instance>;
-  readonly hasFixedPort: boolean;
+  readonly options: ServerOptions | ClusterOptions | undefined;
 }
+
+/** Only one instance can have a given port, or be the one that the REST variables in `process.env` name. */
+const EXCLUSIVE_OPTIONS = ['port', 'rest'] as const;
 
 /** The instances that the tests of a file have used, by their source. Concurrent tests each take another one. */
 type Opened = Map<Source, SharedInstance[]>;
@@ -27,8 +30,8 @@ export function testWith<Client = never, ClusterClient = never>(
   options: api.FixtureOptions<Client, ClusterClient>,
 ): ReturnType<typeof api.testWith<Client, ClusterClient>> {
   const { server: serverOptions, cluster: clusterOptions, client, clusterClient } = options;
-  const servers = { open: () => sharedServer(serverOptions), hasFixedPort: Boolean(serverOptions?.port) };
-  const clusters = { open: () => sharedCluster(clusterOptions), hasFixedPort: Boolean(clusterOptions?.port) };
+  const servers = { open: () => sharedServer(serverOptions), options: serverOptions };
+  const clusters = { open: () => sharedCluster(clusterOptions), options: clusterOptions };
   // Vitest finds the dependencies of a fixture by parsing the destructuring pattern of its first parameter.
   const fixtures = {
     opened: [trackOpened, { scope: 'file' }],
@@ -68,9 +71,10 @@ async function provideShared<Instance extends Server | Cluster>(
   use: Use<Instance>,
 ): Promise<void> {
   const pool = (opened.get(source) ?? []) as SharedInstance<Instance>[];
-  const shared = pool.find(({ isInUse }) => !isInUse || source.hasFixedPort) ?? source.open();
+  const exclusive = EXCLUSIVE_OPTIONS.find((name) => source.options?.[name]);
+  const shared = pool.find(({ isInUse }) => !isInUse || exclusive !== undefined) ?? source.open();
   if (!pool.includes(shared)) opened.set(source, [...pool, shared]);
-  if (shared.isInUse) sharedKeys("Remove the option 'port' to give each test its own server.");
+  if (shared.isInUse) sharedKeys(`The option '${exclusive}' allows only one server, so run them in sequence.`);
   try {
     const instance = await shared.enter();
     const logs = followLogs(instance);

@@ -28,12 +28,12 @@ const RUNS = [
   // name                 fake   tests  arguments of node; a program is in node_modules
   ['Vitest',              false, 12,    'vitest/vitest.mjs run --maxWorkers=1'],
   ['Vitest',              true,  13,    'vitest/vitest.mjs run --maxWorkers=1'],
-  ['Jest',                false, 11,    'jest/bin/jest.js --runInBand'],
-  ['Jest',                true,  12,    'jest/bin/jest.js --runInBand'],
+  ['Jest',                false, 12,    'jest/bin/jest.js --runInBand'],
+  ['Jest',                true,  13,    'jest/bin/jest.js --runInBand'],
   ['node:test',           false, 8,     '--test --test-reporter=tap node/scenarios.test.cjs'],
   ['node:test',           true,  9,     '--test --test-reporter=tap node/scenarios.test.cjs'],
-  ['Mocha',               false, 10,    `${MOCHA} --require sextet/mocha mocha`],
-  ['Mocha',               true,  11,    `${MOCHA} --require sextet/mocha mocha`],
+  ['Mocha',               false, 11,    `${MOCHA} --require sextet/mocha mocha`],
+  ['Mocha',               true,  12,    `${MOCHA} --require sextet/mocha mocha`],
   ['pytest',              false, 5,     `sextet/bin/sextet.js exec ${PYTEST} pytest/test_server.py`],
   ['pytest on a cluster', false, 2,     `sextet/bin/sextet.js exec --cluster --replicas 1 ${PYTEST} pytest/test_cluster.py`],
 ];

@@ -15,13 +15,15 @@ function overlap(test, check) {
 }
 
 const withStock = testWith({ server: { data: { stock: 9 } } });
+const withRest = testWith({ server: { rest: true } });
 const withPort = testWith({ server: { port: Number(readFileSync('port.txt', 'utf8')) } });
 
 describe.each([1, 2])('concurrent tests have their own keys, round %i', () =>
   overlap(withStock, async (server) => expect(await server.command('DECR', 'stock')).toBe(8)),
 );
 
-describe('a fixed port', () => overlap(withPort)); // warns: Remove the option 'port'
+describe('a fixed port', () => overlap(withPort)); // warns: The option 'port'
+describe('REST', () => overlap(withRest)); // warns: The option 'rest'
 
 describe('hooks', () => {
   const cluster = useCluster({ primaries: 1 });

@@ -27,3 +27,13 @@ test('the global setup has started a server with the SEXTET command', async () =
   expect(await client.call('SEXTET', 'ADVANCE', 1000)).toBe('OK');
   await client.quit();
 });
+
+describe('a fixture', () => {
+  beforeAll(() => void jest.spyOn(console, 'warn').mockImplementation(() => {}));
+  afterAll(() => console.warn.mockRestore());
+  require('sextet/jest').useServer();
+
+  test.concurrent('warns about concurrent tests', async () => {
+    expect(console.warn.mock.calls).toEqual([[expect.stringContaining('Concurrent tests share')]]);
+  });
+});

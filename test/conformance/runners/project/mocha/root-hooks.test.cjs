@@ -10,3 +10,14 @@ for (const round of [1, 2])
     assert.equal(await client.incr('visits'), 1);
     await client.quit();
   });
+
+describe('the root hooks', () => {
+  const [warnings, { warn }] = [[], console];
+  before(async () => {
+    console.warn = (text) => warnings.push(text);
+    await new Redis(url).pipeline().set('k', 'v').quit().exec();
+  });
+  after(() => Object.assign(console, { warn }));
+
+  it('warn when they discard the keys of a hook', () => assert.match(String(warnings), /outside a test \(SET\)/));
+});
