@@ -3,7 +3,7 @@
  * before its shape can be checked.
  */
 import { ERRORS } from '../base/errors.js';
-import { byteString, decodeText } from '../base/text.js';
+import { byteString } from '../base/text.js';
 import { Refusal } from './refusal.js';
 
 /** The name and the arguments of a command, as byte strings. */
@@ -112,7 +112,9 @@ export class CommandReader {
 
 function unquote(quoted: string): string | null {
   try {
-    return byteString(JSON.parse(decodeText(quoted)));
+    // Only a \u escape can stand for more than one byte.
+    if (!quoted.includes('\\u')) return JSON.parse(quoted);
+    return byteString(JSON.parse(Buffer.from(quoted, 'latin1').toString()));
   } catch (error) {
     if (error instanceof SyntaxError) return null;
     throw error;

@@ -63,6 +63,7 @@ const EXCHANGES = [
   ['GET /nothing',             '', {},         /^400 {"error":"ERR unknown command/],
   ['POST /',                   '["incrby","n",9007199254740993]', {}, '200 {"result":9007199254740993}'],
   ['POST /',                   '\ufeff[ "echo",\r\n true ]\r\n', {},  '200 {"result":"true"}'],
+  ['POST /',                   '["echo","é\\ud83d\\ude00"]', {},      '200 {"result":"é😀"}'],
   ['POST /',                   ['xread', 'streams', 'block', 0], {},  '200 {"result":null}'],
   ['POST /pipeline',           [['incr', 'p'], ['incr', 'q']], {},    '200 [{"result":1},{"result":1}]'],
   ['POST /pipeline',           [['ping'], ['incr', 'p']], RESP2,      '200 +PONG\r\n:2\r\n'],
@@ -181,6 +182,11 @@ test('commands run as rest-user, while that user is enabled', async () => {
   expect(await call(server, 'GET /acl/whoami')).toBe('200 {"result":"app"}');
   await server.command('ACL', 'SETUSER', 'app', 'off');
   expect(await call(server, 'GET /ping')).toMatch(/^401/);
+});
+
+test.runIf(process.platform === 'linux')('the token takes the place of a password in protected mode', async () => {
+  const remote = { agent: false, localAddress: '127.0.0.2' };
+  expect(await call(await serverWith(), 'GET /ping', '', {}, remote)).toBe('200 {"result":"PONG"}');
 });
 
 test('renamed commands leave no state behind', async () => {
