@@ -20,6 +20,7 @@ const STREAMS = namesOf('subscribe psubscribe monitor');
 const STATEFUL = namesOf(
   'auth hello select reset quit client readonly readwrite asking multi exec discard watch unwatch',
   'ssubscribe unsubscribe punsubscribe sunsubscribe sync psync replconf cluster debug script|debug proxy',
+  'post host:', // a server takes these for HTTP on its RESP port, and closes the connection
 );
 /** @upstash/redis has a method for this command. It runs, and the connection ends after the response. */
 export const LAST_ON_CONNECTION = 'client|setinfo';

@@ -60,6 +60,7 @@ const EXCHANGES = [
   ['GET /ping',                '', BASE64,     '200 {"result":"UE9ORw=="}'],
   ['GET /get/a',               '', RESP2,      '200 $2\r\nOK\r\n'],
   ['GET /get',                 '', BASE64,     `400 {"error":"ERR wrong number of arguments for 'get' command"}`],
+  ['GET /post',                '', {},         /^400 .*not allowed/],
   ['GET /nothing',             '', {},         /^400 {"error":"ERR unknown command/],
   ['POST /',                   '["incrby","n",9007199254740993]', {}, '200 {"result":9007199254740993}'],
   ['POST /',                   '\ufeff[ "echo",\r\n true ]\r\n', {},  '200 {"result":"true"}'],

@@ -90,7 +90,8 @@ export async function planRest(options: Options, dir: ClusterDirectory): Promise
 }
 
 async function choosePort(wanted: number | null, previous = DEFAULT_PORT): Promise<number> {
-  let port = wanted === 0 ? startAnywhere(Math.random()) : (wanted ?? previous);
+  // The nodes and the proxy choose their ports before this one is open, and may draw the same start.
+  let port = wanted === 0 ? startAnywhere(Math.random()) - 1 : (wanted ?? previous);
   for (; !(await couldListen(port, LOCALHOST)); port++) {
     if (wanted || port === PORT_RANGE.max)
       throw new UserError(`Cannot open the REST endpoint. Port ${port} is not available. Use another --rest-port.`);
