@@ -16,7 +16,7 @@ export function redisUrl(options?: DevOptions): Promise<string>;
  * it with its token and starts nothing. Otherwise it first calls `redisUrl` with the option `rest`.
  *
  * @example
- * const redis = new Redis(await restCredentials());
+ * const { url, token } = await restCredentials();
  */
 export function restCredentials(options?: DevOptions): Promise<{ url: string; token: string }>;
 
