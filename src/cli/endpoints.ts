@@ -26,9 +26,9 @@ const DOMAIN_NAME = /^(?!.*\.(?:rdb|aof|gz|toml|sock)\b)(?:[\w-]+\.){2,}[a-z]+$/
 const EXPECTED = 'expected host:port or redis://user:password@host:port';
 
 export const CONNECTION_OPTIONS = {
-  user: stringOption('--user <user>', 'ACL user name', { defaultText: 'the default user', env: 'SEXTET_USER' }),
-  password: stringOption('--password <password>', 'password for the servers', { env: 'SEXTET_PASSWORD' }),
-  tls: flagOption('--tls', 'connect with TLS; implied by the four options below', { env: 'SEXTET_TLS' }),
+  user: stringOption('--user <user>', 'ACL user name', { defaultText: 'the default user' }),
+  password: stringOption('--password <password>', 'password for the servers'),
+  tls: flagOption('--tls', 'connect with TLS; implied by the four options below'),
   cacert: stringOption('--cacert <file>', 'CA certificate to verify the servers with', {
     defaultText: 'the CAs that Node.js trusts',
   }),
@@ -38,12 +38,23 @@ export const CONNECTION_OPTIONS = {
 };
 
 /** The options of every subcommand that connects to a server. */
-export const SERVER_OPTIONS = {
+export const CLIENT_OPTIONS = {
   url: stringOption('-u, --url <address>', 'the server: a port, host, host:port or redis:// URL'),
   host: stringOption('--host <host>', 'host of the server'),
   port: integerOption('-p, --port <port>', 'port of the server', { ...PORT_RANGE, min: 1 }),
   dir: DIR_OPTION,
   ...CONNECTION_OPTIONS,
+};
+
+/**
+ * The same options for the subcommands that inspect or manage a deployment. The variables describe that deployment, so
+ * `cli`, `proxy` and the copy commands, which a script also points at other servers, must not read them.
+ */
+export const SERVER_OPTIONS = {
+  ...CLIENT_OPTIONS,
+  user: { ...CLIENT_OPTIONS.user, env: 'SEXTET_USER' },
+  password: { ...CLIENT_OPTIONS.password, env: 'SEXTET_PASSWORD' },
+  tls: flagOption('--tls', CLIENT_OPTIONS.tls.description, { env: 'SEXTET_TLS' }),
 };
 
 export type ServerOptions = ParsedOptions<typeof SERVER_OPTIONS>;

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parseCommandLine } from '../../src/cli/command-line.js';
-import { SERVER_OPTIONS } from '../../src/cli/endpoints.js';
+import { CLIENT_OPTIONS, SERVER_OPTIONS } from '../../src/cli/endpoints.js';
 import { type OptionSpec, UsageError } from '../../src/cli/subcommand.js';
 import { SUBCOMMANDS } from '../../src/cli/subcommands.js';
 import { COMMAND_LINES, splitLine } from './command-lines.js';
@@ -71,7 +71,7 @@ describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) =
 
   test('docs/CLI.md contains the usage line and the options of the subcommand', () => {
     expect(section).toContain(`\n    sextet ${name} [options]${args ? ` ${args}` : ''}\n`);
-    const shared = 'url' in options ? Object.values(SERVER_OPTIONS).map(rowOf) : [];
+    const shared = 'url' in options ? [SERVER_OPTIONS, CLIENT_OPTIONS].flatMap(Object.values).map(rowOf) : [];
     expect(rowsIn(section)).toEqual(specs.map(rowOf).filter((row) => !shared.includes(row)));
     expect(section.includes('(#connection-options)')).toBe(shared.length > 0);
   });

@@ -5,7 +5,7 @@ import type { OutputFormat } from '../../tools/client/format-reply.js';
 import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../tools/ports.js';
 import { withFile } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
-import { credentialsOf, isAddress, namedServer, SERVER_OPTIONS } from '../endpoints.js';
+import { credentialsOf, isAddress, namedServer, CLIENT_OPTIONS } from '../endpoints.js';
 import { endpointOf, resolveServer } from '../servers.js';
 import {
   flagOption,
@@ -32,8 +32,8 @@ const MAX_SECONDS = 2_000_000;
 const ENDS_ADDRESS = /^--(url|host|port|socket|eval)=/;
 
 const OPTIONS = {
-  ...SERVER_OPTIONS,
-  host: { ...SERVER_OPTIONS.host, flags: '-h, --host <host>' },
+  ...CLIENT_OPTIONS,
+  host: { ...CLIENT_OPTIONS.host, flags: '-h, --host <host>' },
   socket: stringOption('-s, --socket <path>', 'Unix socket of the server'),
   pass: stringOption('-a, --pass <password>', 'the same as --password', {
     env: 'REDISCLI_AUTH',

@@ -5,14 +5,14 @@ import { withDeployment } from '../../tools/net/deployment.js';
 import { counted } from '../../tools/user-error.js';
 import { formatBytes } from '../byte-size.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
-import { isAddress, requirePath, SERVER_OPTIONS } from '../endpoints.js';
+import { isAddress, requirePath, CLIENT_OPTIONS } from '../endpoints.js';
 import { type Subcommand, UsageError } from '../subcommand.js';
 import { oneOrTwo, resolveLocation } from './locations.js';
 import { FILTER_OPTIONS, jobFrom, SCAN_OPTION, WRITE_OPTIONS } from './options.js';
 import { Meter, printPlan, printSummary } from './output.js';
 
-const BACKUP_OPTIONS = { scan: SCAN_OPTION, ...SERVER_OPTIONS, noColor: NO_COLOR_OPTION };
-const RESTORE_OPTIONS = { ...FILTER_OPTIONS, ...WRITE_OPTIONS, ...SERVER_OPTIONS, noColor: NO_COLOR_OPTION };
+const BACKUP_OPTIONS = { scan: SCAN_OPTION, ...CLIENT_OPTIONS, noColor: NO_COLOR_OPTION };
+const RESTORE_OPTIONS = { ...FILTER_OPTIONS, ...WRITE_OPTIONS, ...CLIENT_OPTIONS, noColor: NO_COLOR_OPTION };
 
 export const backupCommand: Subcommand<typeof BACKUP_OPTIONS> = {
   name: 'backup',

@@ -3,7 +3,7 @@ import { Comparer } from '../../tools/copy/compare.js';
 import { withDeployment } from '../../tools/net/deployment.js';
 import { UserError } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
-import { SERVER_OPTIONS } from '../endpoints.js';
+import { CLIENT_OPTIONS } from '../endpoints.js';
 import { jsonKey, jsonText } from '../key-text.js';
 import { flagOption, integerOption, type ParsedOptions, type Subcommand, withDefault } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
@@ -27,7 +27,7 @@ const OPTIONS = {
   ),
   limit: withDefault(integerOption('--limit <n>', 'list at most this many differences', { min: 0, max: 100_000 }), 50),
   json: flagOption('--json', 'list the differences as JSON, one object per line', { env: 'SEXTET_JSON' }),
-  ...SERVER_OPTIONS,
+  ...CLIENT_OPTIONS,
   noColor: NO_COLOR_OPTION,
 };
 

@@ -10,7 +10,7 @@ import type { Job } from '../../tools/copy/job.js';
 import { formatBytes } from '../byte-size.js';
 import { catchStopSignals } from '../cluster/stop-request.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
-import { isAddress, requirePath, SERVER_OPTIONS } from '../endpoints.js';
+import { isAddress, requirePath, CLIENT_OPTIONS } from '../endpoints.js';
 import {
   flagOption,
   GIVEN,
@@ -39,7 +39,7 @@ const OPTIONS = {
   ),
   state: stringOption('--state <file>', 'the file from which --follow resumes', { defaultText: 'sextet-copy-ID.json' }),
   acceptLoss: flagOption('--accept-loss', 'follow a source that has lost its data, or into a target after its cutover'),
-  ...SERVER_OPTIONS,
+  ...CLIENT_OPTIONS,
   noColor: NO_COLOR_OPTION,
 };
 

@@ -2,7 +2,7 @@
 import type { Location } from '../../tools/net/deployment.js';
 import { locationOf, namedServer, type ServerOptions } from '../endpoints.js';
 import { resolveServer } from '../servers.js';
-import { GIVEN, UsageError } from '../subcommand.js';
+import { UsageError } from '../subcommand.js';
 
 /** The environment variables that hold the password of a side whose URL has none. */
 const PASSWORD_VARIABLES = { source: 'SEXTET_SOURCE_PASSWORD', target: 'SEXTET_TARGET_PASSWORD' } as const;
@@ -13,7 +13,7 @@ export async function resolveLocation(
   options: ServerOptions,
   root: string,
 ): Promise<Location> {
-  const password = (!options[GIVEN].has('password') && process.env[PASSWORD_VARIABLES[side]]) || options.password;
+  const password = options.password ?? (process.env[PASSWORD_VARIABLES[side]] || null);
   const named = namedServer(arg, { ...options, password });
   if (named?.database) throw new UsageError(`the ${side} URL names a database; use --db to select one`);
   return locationOf(await resolveServer(named, options, root));

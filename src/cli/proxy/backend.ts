@@ -44,7 +44,7 @@ function socketOf(arg: string, settings: ConnectionSettings): Server | null {
   return address?.port === 0 ? { addresses: [address], settings, sentinel: null, database: 0 } : null;
 }
 
-/** `auth` and `auth-user` rank below --password and --user, but above their variables and any default. */
+/** `auth` and `auth-user` rank below --password and --user, but above any default. */
 function withProxyLogin(options: ServerOptions, { auth, 'auth-user': user }: Settings): ServerOptions {
   if (auth === '' && user === '') return options;
   const given = options[GIVEN];

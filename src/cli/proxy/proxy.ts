@@ -6,7 +6,7 @@ import { loadConfigFile, type ProxyConfig } from '../../server/proxy/config-file
 import { inheritedLaunch, runProxy } from '../../server/proxy/main.js';
 import { UserError } from '../../tools/user-error.js';
 import { catchStopSignals } from '../cluster/stop-request.js';
-import { CONNECTION_OPTIONS, SERVER_OPTIONS } from '../endpoints.js';
+import { CONNECTION_OPTIONS, CLIENT_OPTIONS } from '../endpoints.js';
 import { type OptionSpec, type ParsedOptions, type Subcommand, stringOption, UsageError } from '../subcommand.js';
 import { addBackend } from './backend.js';
 
@@ -38,8 +38,8 @@ const OPTIONS = {
     OptionSpec<string | null>
   >),
   // --port is the proxy's own port, so the cluster cannot be named with --host and --port.
-  url: SERVER_OPTIONS.url,
-  dir: SERVER_OPTIONS.dir,
+  url: CLIENT_OPTIONS.url,
+  dir: CLIENT_OPTIONS.dir,
   ...CONNECTION_OPTIONS,
 };
 

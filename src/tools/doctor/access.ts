@@ -26,7 +26,7 @@ const UNPROTECT =
 
 // biome-ignore format: a table
 const REFUSALS: readonly (readonly [start: string, what: string, remedy: string])[] = [
-  ['NOAUTH',    'requires a password',            'pass --password or set SEXTET_PASSWORD; for an ACL user, also pass --user'],
+  ['NOAUTH',    'requires a password',            'pass --password; for an ACL user, also pass --user'],
   ['WRONGPASS', 'rejected the username or password', `check --password and --user; if the nodes have different passwords, ${SET_PASSWORD}`],
   ["ERR wrong number of arguments for 'auth'", 'is older than Redis 6 and has no ACL users', 'omit --user'],
   ['DENIED',    'is in protected mode and rejects clients and nodes on other hosts', UNPROTECT],

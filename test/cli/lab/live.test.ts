@@ -167,6 +167,6 @@ test('Watch.begin() rejects and suggests --password if the node requires a passw
   const locked = await serve(redis(() => ''));
   const key = { user: null, password: null, tls: null };
   await expect(Watch.begin([{ address: locked, key }])).rejects.toThrow(
-    `127.0.0.1:${locked.port} requires a password: pass --password or set SEXTET_PASSWORD`,
+    `127.0.0.1:${locked.port} requires a password: pass --password`,
   );
 });

@@ -90,12 +90,18 @@ const COMMANDS = [
 const WITHOUT_SERVER = ['up', 'down', 'exec', 'sim', 'check-rdb', 'check-aof', 'rdb', 'completion'];
 const LOGIN = '--password pw --cacert $CA';
 const URL = 'rediss://:pw@127.0.0.1:$PORT?cacert=$CA';
+const PASSWORDS = {
+  SEXTET_PASSWORD: 'pw',
+  REDISCLI_AUTH: 'pw',
+  SEXTET_SOURCE_PASSWORD: 'pw',
+  SEXTET_TARGET_PASSWORD: 'pw',
+};
 const EXEC = { SEXTET_EXEC_URLS: 'rediss://:pw@127.0.0.1:$PORT', SEXTET_EXEC_CA: '$CA' };
 
 // biome-ignore format: a table
 const FORMS = [
   { form: 'a port',                  args: `$PORT ${LOGIN}` },
-  { form: 'host:port and variables', args: 'localhost:$PORT --cacert $CA', env: { SEXTET_PASSWORD: 'pw' } },
+  { form: 'host:port and variables', args: 'localhost:$PORT --cacert $CA', env: PASSWORDS, except: 'proxy' },
   { form: 'a URL',                   args: URL },
   { form: 'several hosts',           args: `--url rediss://:$CLOSED,:$PORT --user default ${LOGIN}` },
   { form: '--host and --port',       args: `--host localhost -p $PORT ${LOGIN}`, except: 'proxy' },
@@ -141,6 +147,14 @@ describe.each(COMMANDS)('%s', (template, expected) => {
     );
   });
 });
+
+test.each(['cli', 'proxy', 'copy', 'compare', 'backup', 'restore'])(
+  '%s ignores the login variables of status',
+  (name) => {
+    setVariables({ SEXTET_USER: 'admin', SEXTET_PASSWORD: 'for others', SEXTET_TLS: '1' });
+    expect(parse(`${name} $OTHER`).options).toMatchObject({ user: null, password: null, tls: false });
+  },
+);
 
 test('among several deployments of exec, a subcommand takes the first, the cluster or all', async () => {
   setVariables({ ...EXEC, SEXTET_DIR: '$DATA', SEXTET_EXEC_URLS: `redis://:$OTHER ${EXEC.SEXTET_EXEC_URLS}` });
