@@ -47,6 +47,8 @@ export interface LocalProxy {
 }
 
 const CONFIG_FILE = 'proxy.conf';
+/** Earlier versions wrote another first line, and left the file behind without meaning to keep the proxy. */
+const HEADER = '# Written by "sextet up" at each start, until "sextet up --no-proxy".';
 const PID_FILE = 'proxy.pid';
 const STOP_TIMEOUT_MS = 5000;
 
@@ -58,11 +60,14 @@ export function wantsProxy({ proxy, proxyPort }: LocalProxyOptions): boolean {
 export async function localProxyOf(dir: ClusterDirectory): Promise<LocalProxy | null> {
   const path = join(dir.path, CONFIG_FILE);
   if (!existsSync(path)) return null;
+  const isKept = withFile(path, () => readFileSync(path, 'utf8')).startsWith(HEADER);
+  const pid = runningPid(dir);
+  if (!isKept && pid === null) return null;
   const { settings } = readConfig(path);
-  const [port, pid] = [settings.port || settings['tls-port'], runningPid(dir)];
+  const port = settings.port || settings['tls-port'];
   // A killed proxy leaves its pid file, and the pid may have been reused.
   const running = pid !== null && !(await couldListen(port, LOCALHOST));
-  return { host: LOCALHOST, port, pid: running ? pid : null, running };
+  return isKept || running ? { host: LOCALHOST, port, pid: running ? pid : null, running } : null;
 }
 
 /** Starts, moves or removes the proxy of a running cluster. A proxy that fits the options keeps its clients. */
@@ -113,7 +118,7 @@ async function launch(dir: ClusterDirectory, port: number, detach: boolean, root
   const path = join(dir.path, CONFIG_FILE);
   const file = (...names: string[]): string => inQuotes(join(dir.path, ...names));
   const lines = [
-    '# Written by "sextet up --proxy" at each start.',
+    HEADER,
     ...description.members.map((member) => `entry-point ${LOCALHOST}:${member.port}`),
     `logfile ${file('proxy.log')}`,
     `pidfile ${file(PID_FILE)}`,

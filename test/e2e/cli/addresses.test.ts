@@ -174,6 +174,13 @@ test('a server at the own default comes before the data directory, and is not gi
   });
 });
 
+test('status ignores a proxy.conf that an earlier version has left behind', async () => {
+  const path = join(data, 'proxy.conf');
+  writeFileSync(path, expand('# Written by "sextet up --proxy" at each start.\nport $CLOSED\n'));
+  onTestFinished(() => rmSync(path));
+  expect(await run('status --dir $DATA')).toMatch(/\n0$/);
+});
+
 test('a Sentinel URL leads to the primary', async () => {
   const bulk = (text) => `$${text.length}\r\n${text}\r\n`;
   const primary = `*2\r\n${bulk('127.0.0.1')}${bulk(String(names.OTHER))}`;
