@@ -127,7 +127,7 @@ function withPassAsPassword(options: CliOptions): CliOptions {
   };
 }
 
-type Destination = Pick<RunnerOptions, 'address' | 'credentials' | 'database' | 'followsRedirects'>;
+type Destination = Pick<RunnerOptions, 'address' | 'credentials' | 'database' | 'followsRedirects' | 'isAnyNode'>;
 
 async function destinationOf(options: CliOptions, terminal: Terminal, root: string): Promise<Destination> {
   const { socket, followsRedirects } = options;
@@ -139,14 +139,14 @@ async function destinationOf(options: CliOptions, terminal: Terminal, root: stri
   if (socket !== null) {
     const credentials = credentialsOf(settings);
     if (credentials.tls !== null) throw new UsageError('a Unix socket cannot use TLS');
-    return { address: { path: socket }, credentials, database, followsRedirects };
+    return { address: { path: socket }, credentials, database, followsRedirects, isAnyNode: false };
   }
   const defaultAddress = { host: LOCALHOST, port: DEFAULT_STANDALONE_PORT };
   const preferences = { defaultAddress, prefersCluster: followsRedirects };
   const { address, key } = await endpointOf(await resolveServer(named, options, root, preferences));
   // A user who has not chosen a node means the whole cluster.
   const isAnyNode = named === null && address !== defaultAddress && !options.pipe;
-  return { address, credentials: key, database, followsRedirects: followsRedirects || isAnyNode };
+  return { address, credentials: key, database, followsRedirects: followsRedirects || isAnyNode, isAnyNode };
 }
 
 async function runnerOptionsOf(options: CliOptions, terminal: Terminal, root: string): Promise<RunnerOptions> {

@@ -1,8 +1,10 @@
 /** Runs the commands of `sextet cli` and prints their replies. */
+import { fieldOf } from '../../client/info.js';
 import { ClientSession, commandNameOf, type SessionOptions } from '../../tools/client/client-session.js';
 import { CommandDocs } from '../../tools/client/command-docs.js';
 import { formatReply, type OutputFormat } from '../../tools/client/format-reply.js';
 import { ConnectionLostError } from '../../tools/client/reply-stream.js';
+import { labelOf } from '../../tools/net/client-host.js';
 import { UserError } from '../../tools/user-error.js';
 import { pause } from '../../tools/wait.js';
 import type { Terminal } from '../terminal.js';
@@ -14,10 +16,15 @@ export interface RunnerOptions extends SessionOptions {
   /** If true, an error reply goes to stderr and ends the repetitions. */
   readonly failsOnError: boolean;
   readonly showsRedirects: boolean;
+  /** True if the user has named no node, and may expect a command to cover a whole cluster. */
+  readonly isAnyNode: boolean;
 }
 
 /** After these commands the server keeps sending messages. */
 const STREAMING_COMMANDS = ['monitor', 'subscribe', 'psubscribe', 'ssubscribe'];
+
+/** These commands have no key, and concern the data or settings of one node. */
+const PER_NODE_COMMAND = /^(flushall|flushdb|keys|scan|dbsize|randomkey|save|bgsave|config|script|function)$/;
 
 const GENERAL_HELP = `Type a command, or one of:
   help <command>        the syntax of a command
@@ -59,6 +66,7 @@ export class CommandRunner {
         if (done > 0 && this.options.intervalMs > 0) await pause(this.options.intervalMs);
         if (this.isInterrupted || this.terminal.isStdoutClosed) break;
         if (!(await this.runOnce(name, args))) return false;
+        if (done === 0) await this.warnIfPartial(name);
       }
     } catch (error) {
       if (!(error instanceof ConnectionLostError)) throw error;
@@ -90,6 +98,21 @@ export class CommandRunner {
     const stream = await (isStreaming ? session.connect() : null);
     while (stream && !terminal.isStdoutClosed) terminal.writeBytes(formatReply(await stream.next(), format));
     return true;
+  }
+
+  private async warnIfPartial(name: string): Promise<void> {
+    const { session, terminal } = this;
+    if (!this.options.isAnyNode || !PER_NODE_COMMAND.test(name) || session.isInTransaction) return;
+    const ask = async (...args: string[]): Promise<string> => (await session.call(args)).bytes.toString();
+    // A standalone server would count CLUSTER INFO in its error statistics.
+    if (fieldOf(await ask('INFO', 'cluster'), 'cluster_enabled') !== '1') return;
+    const primaries = Number(fieldOf(await ask('CLUSTER', 'INFO'), 'cluster_size'));
+    if (primaries > 1) {
+      terminal.printError(
+        `Warning: ${name.toUpperCase()} reached only ${labelOf(session.address)}, and the cluster has ${primaries} primaries. ` +
+          `Run it with the address of each; "${terminal.program} status" lists them.`,
+      );
+    }
   }
 
   /** Asks the server for its command docs, unless they are known. This fails silently before AUTH and Redis 7. */

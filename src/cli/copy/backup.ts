@@ -26,7 +26,7 @@ export const backupCommand: Subcommand<typeof BACKUP_OPTIONS> = {
     const { args, scan } = options;
     const directory = requirePath(args.at(-1) ?? '');
     if (args.length === 1 && isAddress(directory)) throw new UsageError('expected a new directory after the address');
-    const location = await resolveLocation(args.at(-2) ?? null, 'source', options, root);
+    const location = await resolveLocation(args.at(-2) ?? null, 'source', options, terminal, root);
     const meter = new Meter(terminal, 'Saving');
     const saved = withDeployment(location, (source) => backUp(source, directory, meter.report, scan));
     const { files } = await saved.finally(() => meter.done());
@@ -50,7 +50,7 @@ export const restoreCommand: Subcommand<typeof RESTORE_OPTIONS> = {
   async run(options, terminal, root) {
     const [directory = '', to = null] = options.args;
     requirePath(directory);
-    const location = await resolveLocation(to, 'target', options, root);
+    const location = await resolveLocation(to, 'target', options, terminal, root);
     const meter = new Meter(terminal, 'Restoring');
     try {
       const job = jobFrom(options, meter.report);

@@ -57,8 +57,8 @@ async function runCompare(options: ParsedOptions<typeof OPTIONS>, terminal: Term
     onNote: (text: string): void => meter.report.note(text),
   };
   try {
-    const a = await resolveFirstLocation(options.args[0] ?? '', options, root);
-    const b = await resolveLocation(options.args[1] ?? null, 'target', options, root);
+    const a = await resolveFirstLocation(options.args[0] ?? '', options, terminal, root);
+    const b = await resolveLocation(options.args[1] ?? null, 'target', options, terminal, root);
     const comparison = await withDeployment(a, async (first) => {
       meter.report.expected = await first.keyCount();
       return withDeployment(b, (second) => new Comparer(first, second, settings).compare());

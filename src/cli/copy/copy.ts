@@ -76,7 +76,7 @@ async function runCopy(options: CopyOptions, terminal: Terminal, root: string): 
       throw new UsageError('a redis-shake file cannot be combined with options other than --dry-run and --accept-loss');
     return runShake(from, options, terminal, root);
   }
-  const source = isAddress(from) ? await resolveFirstLocation(from, options, root) : requirePath(from);
+  const source = isAddress(from) ? await resolveFirstLocation(from, options, terminal, root) : requirePath(from);
   const follows = options.follow || options.cutover;
   if (follows && (typeof source === 'string' || options.skip))
     throw new UsageError('--follow and --cutover need a server as the source, and exclude --skip');
@@ -86,7 +86,7 @@ async function runCopy(options: CopyOptions, terminal: Terminal, root: string): 
   if (!follows && options.state !== null) throw new UsageError('--state needs --follow or --cutover');
   if (!follows && options.acceptLoss) throw new UsageError('--accept-loss needs --follow or --cutover');
   if (!options.cutover && options.hold !== OPTIONS.hold.parse([])) throw new UsageError('--hold needs --cutover');
-  const target = await resolveLocation(to, 'target', options, root);
+  const target = await resolveLocation(to, 'target', options, terminal, root);
   const meter = new Meter(terminal, 'Copying');
   try {
     const job = jobFrom(options, meter.report);
