@@ -14,7 +14,7 @@ import { counted, UserError } from '../tools/user-error.js';
 import { pause } from '../tools/wait.js';
 import { NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
 import { credentialsOf, isAddress, locationOf, namedServers, SERVER_OPTIONS } from './endpoints.js';
-import { execServers, withKnownSettings } from './servers.js';
+import { developmentServer, directoryOf, endpointOf, execServers, withKnownSettings } from './servers.js';
 import { flagOption, GIVEN, integerOption, type ParsedOptions, type Subcommand, UsageError } from './subcommand.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { printable } from './key-text.js';
@@ -49,7 +49,7 @@ export const doctorCommand: Subcommand<typeof OPTIONS> = {
 const RECHECK_DELAY_MS = 1_500;
 
 export async function runDoctor(options: DoctorOptions, terminal: Terminal, root: string): Promise<number> {
-  const { checked, findings: found } = await inspect(options, terminal);
+  const { checked, findings: found } = await inspect(options, terminal, root);
   const dir = options.args.find((arg) => !isAddress(arg)) ?? (options[GIVEN].has('dir') ? options.dir : null);
   const inShell = (_: string, name: string): string =>
     `"${dir === null ? `${terminal.program} ${name}` : formatCommand(currentShell(root), name, resolve(dir))}`;
@@ -58,7 +58,7 @@ export async function runDoctor(options: DoctorOptions, terminal: Terminal, root
   return findings.some(({ rank }) => rank === 'wrong') ? 1 : 0;
 }
 
-async function inspect(options: DoctorOptions, terminal: Terminal): Promise<Diagnosis> {
+async function inspect(options: DoctorOptions, terminal: Terminal, root: string): Promise<Diagnosis> {
   const inherited = execServers(options);
   // SEXTET_PORT is only a default, so it yields to `sextet exec` and to the port in --url.
   const ignoresPort = !options[GIVEN].has('port') && (inherited.length > 0 || options.url !== null);
@@ -69,10 +69,11 @@ async function inspect(options: DoctorOptions, terminal: Terminal): Promise<Diag
   const endpoints = await Promise.all(chosen.map(locationOf).map(inspectionEntryOf));
   if (chosen === inherited && endpoints.length > 0) return examineEach(endpoints, terminal);
   if (endpoints.length > 0 && others.length === 0) return examine(endpoints, terminal);
-  const clusterDir = new ClusterDirectory(others[0] ?? options.dir);
+  const clusterDir = others[0] === undefined ? directoryOf(options) : new ClusterDirectory(others[0]);
+  if (clusterDir.isDevelopment)
+    return examine([...endpoints, await endpointOf(await developmentServer(clusterDir, options, root))], terminal);
   const description = clusterDir.describe();
   if (!description) {
-    clusterDir.refuseIfDevelopment();
     throw new UserError(
       `No cluster found in ${clusterDir.displayPath}. Specify a directory, a port (7000) or an address (10.0.0.1:7000).`,
     );

@@ -5,12 +5,14 @@
  *
  * REDIS_URL is never read, because it may name a production server.
  */
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { type Address, isLoopback } from '../client/address.js';
 import { fieldOf } from '../client/info.js';
+import { runningSettings } from '../embed/dev/join.js';
+import { SextetError } from '../embed/error.js';
 import { primariesOf } from '../tools/admin/operations.js';
 import { type LocalTarget, openServer, withSurvey } from '../tools/admin/survey.js';
-import { ClusterDirectory, isCode } from '../tools/cluster-directory.js';
+import { ClusterDirectory, DEFAULT_DEV_DIR, isCode } from '../tools/cluster-directory.js';
 import type { Endpoint } from '../tools/net/access.js';
 import { acceptsConnections, entryOf } from '../tools/net/entry.js';
 import { LOCALHOST } from '../tools/ports.js';
@@ -19,6 +21,7 @@ import { orphansOf } from '../tools/running/orphans.js';
 import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
+import { DEFAULT_DIR } from './common-options.js';
 import {
   type ConnectionSettings,
   locationOf,
@@ -50,12 +53,35 @@ export async function resolveServer(
   if (named !== null) return withKnownSettings(named, options);
   const inherited = (prefersCluster && (await execCluster(options))) || execServers(options)[0];
   if (inherited !== undefined) return inherited;
-  const dir = new ClusterDirectory(options.dir);
+  const dir = directoryOf(options);
   if (defaultAddress !== undefined && !options[GIVEN].has('dir')) {
     if (!existsSync(dir.path) || (await acceptsConnections(defaultAddress, null)))
       return withKnownSettings(serverAt([defaultAddress], options), options);
   }
+  if (dir.isDevelopment) return developmentServer(dir, options, root);
   return withFlags(await localServer(await localTarget(dir, root), root), options);
+}
+
+/** Returns the data directory, or the default development directory if the project has only that. */
+export function directoryOf(options: ServerOptions): ClusterDirectory {
+  const development = new ClusterDirectory(DEFAULT_DEV_DIR);
+  const isChosen = options[GIVEN].has('dir') || options.dir !== DEFAULT_DIR || existsSync(DEFAULT_DIR);
+  return !isChosen && development.isDevelopment ? development : new ClusterDirectory(options.dir);
+}
+
+/** The settings file alone is not enough, because another server may have taken the port of a stopped one. */
+export async function developmentServer(dir: ClusterDirectory, options: ServerOptions, root: string): Promise<Server> {
+  const running = await runningSettings(realpathSync.native(dir.path)).catch((error) => {
+    throw error instanceof SextetError ? new UserError(error.message) : error;
+  });
+  if (running === null) {
+    const exec = formatCommand(currentShell(root), 'exec', dir.path);
+    throw new UserError(
+      `The development server in ${dir.displayPath} is not running. Start your application, or put "${exec} --" before this command.`,
+    );
+  }
+  const { port, password = null } = running;
+  return withFlags(serverAt([{ host: LOCALHOST, port }], { ...NO_SETTINGS, password }), options);
 }
 
 export function endpointOf(server: Server): Promise<Endpoint> {
@@ -173,7 +199,6 @@ async function localServer(target: LocalTarget, root: string): Promise<Server> {
 export async function localTarget(dir: ClusterDirectory, root: string): Promise<LocalTarget> {
   const description = dir.describe();
   if (description) return { dir, description };
-  dir.refuseIfDevelopment();
   const command = (name: string) => formatCommand(currentShell(root), name, dir.path);
   const orphans = await orphansOf(dir.path);
   if (orphans.length === 0) {

@@ -72,6 +72,8 @@ export interface RunningState {
 /** Marks the directory of a development server, which has another layout. */
 export const DEV_LOCK_FILE = 'sextet-dev.lock';
 
+export const DEFAULT_DEV_DIR = '.sextet';
+
 export class ClusterDirectory {
   readonly path: string;
 
@@ -207,11 +209,15 @@ export class ClusterDirectory {
     return isRunning(found) ? found : null;
   }
 
+  get isDevelopment(): boolean {
+    return existsSync(join(this.path, DEV_LOCK_FILE));
+  }
+
   refuseIfDevelopment(): void {
-    if (!existsSync(join(this.path, DEV_LOCK_FILE))) return;
+    if (!this.isDevelopment) return;
     throw new UserError(
       `${this.displayPath} belongs to a development server, which starts and stops with its users. ` +
-        'Reach it through "sextet exec --dir DIR -- sextet cli".',
+        'Use another --dir.',
     );
   }
 

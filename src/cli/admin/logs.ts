@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { formatAddress, isLoopback } from '../../client/address.js';
+import { FILES } from '../../embed/dev/directory.js';
 import { LogFile, type LogLine } from '../../tools/admin/log-file.js';
 import { send } from '../../tools/admin/operations.js';
 import { type LocalTarget, openServer } from '../../tools/admin/survey.js';
@@ -13,6 +14,7 @@ import { pause } from '../../tools/wait.js';
 import { catchStopSignals } from '../cluster/stop-request.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { namedServers, SERVER_OPTIONS, type Server } from '../endpoints.js';
+import { directoryOf, execServers } from '../servers.js';
 import { flagOption, integerOption, type ParsedOptions, type Subcommand, withDefault } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { targetOf } from './target.js';
@@ -62,10 +64,13 @@ async function runLogs(options: LogsOptions, terminal: Terminal, root: string): 
 }
 
 async function sourcesOf(reference: Server | string | null, options: LogsOptions, root: string): Promise<Source[]> {
+  const dir = directoryOf(options);
+  if (reference === null && dir.isDevelopment && execServers(options).length === 0)
+    return [['server', new LogFile(resolve(dir.path, FILES.log))]];
   const named = typeof reference === 'string' ? null : reference;
   const target = await targetOf(named, options, root);
   if (!('dir' in target) && typeof reference === 'string')
-    throw new UserError(`The servers of "sextet exec" have no names. Give an address, or --dir for "${reference}"`);
+    throw new UserError(`Only the nodes of "sextet up" have names. Give an address, or --dir for "${reference}"`);
   if (!('dir' in target)) return [[formatAddress(target.address), new LogFile(await askForLogFile(target))]];
   const ports = named?.addresses.map(({ port }) => port) ?? [];
   const { members } = target.description;

@@ -1,7 +1,6 @@
 /** Finds the deployment for subcommands that treat a data directory differently from other servers. */
 import { formatAddress } from '../../client/address.js';
 import type { Target } from '../../tools/admin/survey.js';
-import { ClusterDirectory } from '../../tools/cluster-directory.js';
 import { entryOf } from '../../tools/net/entry.js';
 import { UserError } from '../../tools/user-error.js';
 import {
@@ -13,7 +12,15 @@ import {
   type Server,
   type ServerOptions,
 } from '../endpoints.js';
-import { endpointOf, execServers, localTarget, ownerOf, resolveServer, withKnownSettings } from '../servers.js';
+import {
+  directoryOf,
+  endpointOf,
+  execServers,
+  localTarget,
+  ownerOf,
+  resolveServer,
+  withKnownSettings,
+} from '../servers.js';
 import { GIVEN, stringOption, UsageError } from '../subcommand.js';
 
 export const CLUSTER_OPTION = stringOption('--cluster <address>', 'any node of the cluster; the same as --url');
@@ -28,8 +35,8 @@ export async function targetOf(
   root: string,
   findEntry = entryOf,
 ): Promise<Target> {
-  const dir = new ClusterDirectory(options.dir);
-  if (named === null && execServers(options).length === 0) {
+  const dir = directoryOf(options);
+  if (named === null && execServers(options).length === 0 && !dir.isDevelopment) {
     rejectConnectionOptions(options);
     return localTarget(dir, root);
   }

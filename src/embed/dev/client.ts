@@ -3,6 +3,7 @@
  * asks, and starts a server again that has exited.
  */
 import { join, resolve } from 'node:path';
+import { DEFAULT_DEV_DIR } from '../../tools/cluster-directory.js';
 import { createRestEndpoint, type RestEndpoint } from '../../tools/rest-endpoint.js';
 import { withCallerStack } from '../error.js';
 import { HOST } from '../ports.js';
@@ -43,7 +44,7 @@ export class DevClient {
   use(options: DevOptions): Promise<DevServer> {
     return withCallerStack(async () => {
       const wanted = settingsOf(options);
-      const dir = prepareDirectory(resolve(options.dir ?? '.sextet'));
+      const dir = prepareDirectory(resolve(options.dir ?? DEFAULT_DEV_DIR));
       const { settings } = await (this.leases.get(dir) ?? this.join(dir, wanted));
       this.followLog(dir, settings.port);
       checkCompatible(dir, wanted, settings);

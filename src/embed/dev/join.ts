@@ -43,6 +43,16 @@ export async function joinServer(root: string, dir: string, wanted: Settings): P
   }
 }
 
+/** Returns the settings of the directory's server without joining it, or null if none is running. */
+export async function runningSettings(dir: string): Promise<Settings | null> {
+  const socket = await connectToHolder(lockNameOf(dir));
+  if (socket === null) return null;
+  socket.on('error', () => {}); // `close` follows
+  const isReady = await isAcknowledged(socket);
+  socket.destroy();
+  return isReady ? readSettings(dir) : null;
+}
+
 /** Returns null if the server has exited or is about to. */
 async function handshake(socket: Socket, dir: string, wanted: Settings): Promise<Lease | null> {
   let isJoined = false;

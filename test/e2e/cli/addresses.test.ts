@@ -12,12 +12,13 @@ import { configOf } from '../../../src/cli/proxy/proxy.js';
 import { resolveServer } from '../../../src/cli/servers.js';
 import { SUBCOMMANDS } from '../../../src/cli/subcommands.js';
 import { Terminal } from '../../../src/cli/terminal.js';
+import { DevClient } from '../../../src/embed/dev/client.js';
 import { ClusterDirectory } from '../../../src/tools/cluster-directory.js';
 import { DEFAULT_STANDALONE_PORT } from '../../../src/tools/ports.js';
 import { FakeStream } from '../../cli/fake-stream.js';
 import { freePort, startServer } from '../../support/launcher.mjs';
 import { closeServers, serve } from '../../tools/mock-server.js';
-import { CLI_PATH, RunningProcess } from './cli-runner.js';
+import { CLI_PATH, ROOT, RunningProcess } from './cli-runner.js';
 
 // `lab` stops as soon as it has started.
 vi.mock('../../../src/cli/cluster/stop-request.js', () => ({
@@ -193,6 +194,25 @@ test('cli warns if it has chosen one of several primaries for a command without 
   expect(await run('cli flushall')).toContain(`FLUSHALL reached only 127.0.0.1:${port}`);
   for (const args of ['get k', `${port} flushall`, '--dir $DATA dbsize'])
     expect(await run(`cli ${args}`)).toMatch(/^(OK|1)\n0$/);
+});
+
+test('a development server is found in --dir or in .sextet, but only while it runs', async () => {
+  const [client, cwd] = [new DevClient(ROOT, () => {}), process.cwd()];
+  onTestFinished(() => process.chdir(cwd));
+  onTestFinished(() => client.close());
+  process.chdir(temp);
+  setVariables({ SEXTET_DIR: '', REDIS_URL: '' });
+  await client.use({ password: 'dev' });
+  for (const dir of ['', '--dir .sextet']) {
+    expect(await run(`cli ${dir} set k v`)).toBe('OK\n0');
+    expect(await run(`status ${dir}`)).toContain('ok, standalone');
+    expect(await run(`doctor ${dir}`)).toContain('1 server checked');
+    expect(await run(`logs ${dir}`)).toContain('Ready to accept');
+    expect(await run(`backup ${dir} --scan $NEW-${dir.length}`)).toContain('Saved 1 key');
+  }
+  expect(await run('status --dir sextet-data')).toContain('No cluster found');
+  await client.close();
+  expect(await run('cli ping')).toContain('.sextet is not running');
 });
 
 test('a Sentinel URL leads to the primary', async () => {

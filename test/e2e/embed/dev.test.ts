@@ -135,7 +135,7 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
     await until(() => !isAlive(Number(/process_id:(\d+)/.exec(first.out)[1])));
     expect(await exec('--compat redis-8 --', script)).toMatchObject({ out: expect.stringMatching(/^2\n/), err: '' });
     expect(readFileSync(join(parent, 'exec', 'server.log'), 'utf8')).toMatch(/bye bye...\n$/);
-    for (const command of LONG ? ['status', 'up', 'down', 'doctor', 'cli'] : ['status']) {
+    for (const command of LONG ? ['up', 'down'] : ['down']) {
       const run = startNode([CLI_PATH, command, '--dir', 'exec']);
       expect([await run.ended, run.err]).toEqual([1, expect.stringContaining('belongs to a development server')]);
     }
