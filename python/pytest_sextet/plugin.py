@@ -125,8 +125,11 @@ def sextet_server(request, _sextet_bridge, sextet_options, monkeypatch) -> Itera
 def sextet_cluster(request, _sextet_bridge, sextet_options, monkeypatch) -> Iterator[Cluster]:
     """A cluster of three primaries and their replicas that is reset after the test. Sets REDIS_CLUSTER_URL."""
     with _for_test(request, _sextet_bridge, "cluster", sextet_options) as cluster:
+        prefixes = ["REDIS_CLUSTER_", "REDIS_PROXY_"]  # the other names are the server's
+        if {"sextet_server", "sextet_session_server"}.isdisjoint(request.fixturenames):
+            prefixes += ["UPSTASH_", "KV_REST_"]
         for name, value in cluster.environment.items():
-            if name.startswith(("REDIS_CLUSTER_", "REDIS_PROXY_")):  # the other names are the server's
+            if name.startswith(tuple(prefixes)):
                 monkeypatch.setenv(name, value)
         yield cluster
 

@@ -1,5 +1,6 @@
 """Tests of the installed plugin. test/conformance/pytest/run.mjs runs them."""
 
+import os
 import socket
 import sys
 import time
@@ -29,6 +30,17 @@ def test_options_reach_the_server_and_the_cluster(sextet_server, sextet_client, 
 def test_reset_repairs_a_server_that_locks_clients_out(sextet_client, command):
     assert sextet_client.incr("n") == 1
     sextet_client.execute_command(*command.split())
+
+
+@pytest.mark.sextet(rest=True, replicas=0)
+def test_a_cluster_sets_the_rest_variables(sextet_cluster):
+    for name in ["UPSTASH_REDIS_REST_URL", "UPSTASH_REDIS_REST_TOKEN", "KV_REST_API_URL"]:
+        assert os.environ.get(name) == sextet_cluster.environment[name]
+
+
+@pytest.mark.sextet(rest=True, replicas=0)
+def test_the_rest_variables_of_a_server_take_precedence(sextet_server, sextet_cluster):
+    assert os.environ.get("KV_REST_API_URL") == sextet_server.environment["KV_REST_API_URL"]
 
 
 def test_server_faults(sextet_server, sextet_client):
