@@ -48,7 +48,9 @@ export function openTransfersOf(owners: readonly Primary[]): Transfer<Primary>[]
       const [from, to] = way === 'to' ? [node, peer] : [peer, node];
       if (!from || !to || !from.slots.includes(slot) || (transfers.get(slot)?.to ?? to) !== to) {
         throw new UserError(
-          `Slot ${slot} is open on ${node.member.name}, but its migration cannot be resumed. Repair it with CLUSTER SETSLOT`,
+          `Slot ${slot} is open on ${node.member.name}, but its migration cannot be resumed. ` +
+            `Run CLUSTER SETSLOT ${slot} STABLE on its owner. On each other node where it is open, move its keys to the ` +
+            'owner with CLUSTER GETKEYSINSLOT and MIGRATE, and only then run the same command. Keys that stay behind are lost',
         );
       }
       transfers.set(slot, { from, to, slots: [slot] });

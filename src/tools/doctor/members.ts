@@ -85,7 +85,7 @@ const DISPUTE_REMEDIES: Partial<Record<Difference, string>> = {
   unknown:  'connect the two nodes with CLUSTER MEET; to remove the node instead, run CLUSTER FORGET on all nodes within a minute',
   unlinked: 'check that it can reach the bus port of the other node (client port + 10000, or cluster-port)',
   role:     'gossip should resolve this within seconds; if not, check CLUSTER LINKS on both nodes',
-  slots:    'gossip should resolve this within seconds; if not, run "sextet cli <host:port> CLUSTER SETSLOT <slot> NODE <owner-id>" for each primary',
+  slots:    'gossip should resolve this within seconds; if not, run "sextet cli <host:port> CLUSTER SETSLOT <slot> NODE <owner-id>" for each primary; name the node that has the keys (CLUSTER COUNTKEYSINSLOT), because those on other nodes are lost',
 };
 
 /**

@@ -31,13 +31,13 @@ export const withoutOwner: Rule = (report) => {
     if (lost.length === 0 || !isFailing(line)) continue;
     const what = `has failed, and no replica has taken over its slots ${formatRanges(rangesOf(lost))}${effect}`;
     const remedy =
-      'restart it; if its data is lost, run "sextet failover <replica-host:port> --takeover"; without a replica, run "sextet cli <host:port> CLUSTER FORGET <node-id>" for all nodes, and assign the slots with CLUSTER ADDSLOTSRANGE';
+      'restart it; if its data is lost, run "sextet failover <replica-host:port> --takeover", which loses the writes that the replica lacks; without a replica, give up its keys: run "sextet cli <host:port> CLUSTER FORGET <node-id>" for all nodes within a minute, and assign the slots with CLUSTER ADDSLOTSRANGE';
     findings.push({ ...wrong(what, remedy), at: [shownAt(line, report)] });
   }
   if (missing.size > 0) {
     const what = `slots ${formatRanges(rangesOf(missing))} have no owner${effect}`;
     findings.push({
-      ...wrong(what, 'run "sextet cli <primary-host:port> CLUSTER ADDSLOTSRANGE <first> <last>"'),
+      ...wrong(what, 'run "sextet cli <primary-host:port> CLUSTER ADDSLOTSRANGE <first> <last>"; if a primary still has keys in these slots (CLUSTER COUNTKEYSINSLOT), choose that one, or the keys become unreachable'),
       at: [],
     });
   }
@@ -61,7 +61,7 @@ export const twoOwners: Rule = (report) => {
       if (both.length === 0) continue;
       const at = [one, other].map((line) => shownAt(line, report));
       const epochs = `${one.configEpoch} and ${other.configEpoch}`;
-      const remedy = `the higher config epoch (${epochs}) wins once the two nodes are connected; otherwise run "sextet cli <host:port> CLUSTER SETSLOT <slot> NODE <owner-id>" for both`;
+      const remedy = `the higher config epoch (${epochs}) wins once the two nodes are connected, and the other node then deletes its keys in these slots; to keep them, first move them to the winner with CLUSTER GETKEYSINSLOT and MIGRATE; if the conflict remains, run "sextet cli <host:port> CLUSTER SETSLOT <slot> NODE <owner-id>" for both`;
       findings.push({ ...wrong(`both claim slots ${formatRanges(rangesOf(both))}`, remedy), at });
     }
   }
