@@ -16,19 +16,29 @@ const IOREDIS_VALUES =
 const IOREDIS_TYPE_NAMES = `Callback, ChainableCommander, ClientContext, ClusterNode, ClusterOptions,
   CommonRedisOptions, DNSLookupFunction, DNSResolveSrvFunction, NatMap, NodeRole, RedisCommander, RedisKey,
   RedisOptions, RedisValue, Result, SentinelAddress, SentinelConnectionOptions, StandaloneConnectionOptions`;
+/** Only later versions export these. With an earlier one, the value is undefined and the CommonJS type is `any`. */
+const NEWER_VALUES =
+  'WatchError, MaxRetriesPerRequestError, CommandTimeoutDuringMaintenanceError, SocketTimeoutDuringMaintenanceError';
+const NEWER_TYPE_NAMES =
+  'RedisStatus, ClusterStatus, ScanStreamOptions, HimportFieldset, MaintEndpointType, MaintNotifications, ' +
+  'CommandTraceContext, BatchOperationContext, ConnectTraceContext';
 const MOCK_FUNCTIONS = 'closeAll, configure, serverOf, clusterOf';
-const IOREDIS_EXPORTS = `Redis, Cluster, ${MOCK_FUNCTIONS}, ${IOREDIS_VALUES}`;
+const IOREDIS_EXPORTS = `Redis, Cluster, ${MOCK_FUNCTIONS}, ${IOREDIS_VALUES}, ${NEWER_VALUES}`;
 const IOREDIS_TYPES = "export * from 'ioredis';\nexport default Redis;\n";
+const IGNORE_STATIC_CLUSTER = '// @ts-ignore In ioredis 6, the inherited static member Cluster is generic.\n';
 const SETUP_TYPES = 'declare const setup: ReturnType<typeof createGlobalSetup>;\nexport default setup;\n';
 
 // These CommonJS modules export a class or a function, and the other exports are its members. The value `Cluster` is a
 // static member of the class, because the inherited one would hide a member of the namespace.
 const IOREDIS_CJS_TYPES = `import { ${IOREDIS_VALUES}, ${IOREDIS_TYPE_NAMES} } from 'ioredis';
+// @ts-ignore The installed version of ioredis may lack these names.
+import { ${NEWER_VALUES}, ${NEWER_TYPE_NAMES} } from 'ioredis';
 type ClusterInstance = Cluster;
 declare namespace Redis {
   export type Cluster = ClusterInstance;
   export { Redis as default, Redis, MockOptions, MockServerOptions, ${MOCK_FUNCTIONS} };
   export { ${IOREDIS_VALUES}, ${IOREDIS_TYPE_NAMES} };
+  export { ${NEWER_VALUES}, ${NEWER_TYPE_NAMES} };
 }
 export = Redis;
 `;
@@ -78,6 +88,7 @@ export async function compileLib(esbuild, root) {
     files[name] =
       read(`src/embed/${source}`)
         .replace("'./public.js'", "'../dist/index.cjs'")
+        .replace(/^(?=export class Redis )/m, IGNORE_STATIC_CLUSTER)
         .replace("'./public-dev.js'", "'./dev.cjs'") + suffix;
   for (const [name, names] of Object.entries({ ioredis: IOREDIS_EXPORTS, 'global-setup': 'createGlobalSetup' })) {
     // A file with `export =` may have no other exports.

@@ -290,7 +290,7 @@ export const PARTS = [
     long: ['runtimes'],
   }),
   part('platform-ioredis', 'sextet/ioredis with ioredis 4, 5 and 6 (downloads them)', 'test/platforms/ioredis.mjs', {
-    ci: [9, '4.31.0 5.2.4 6.2.0'],
+    ci: [13, '4.31.0 5.2.4 6.2.0'],
   }),
   part('platform-newest-node', 'smoke test with the newest Node', 'test/platforms/smoke.mjs newest-node', {
     ci: [14, '--quick'],

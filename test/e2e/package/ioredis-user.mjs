@@ -5,6 +5,9 @@ import { setImmediate } from 'node:timers/promises';
 import actual from 'ioredis';
 import Redis, { Cluster, closeAll, clusterOf, configure, ReplyError, serverOf } from 'sextet/ioredis';
 
+const imported = await import('sextet/ioredis');
+for (const name of Object.keys(actual).filter((key) => key.endsWith('Error'))) assert.ok(imported[name], name);
+
 const data = {
   user: { name: 'Ann' },
   tags: new Set(['a']),
