@@ -1,32 +1,70 @@
-/** `sextet/dev`. In production, where `REDIS_URL` is set, it loads no other file of the package. */
-import type { DevClient } from '../dev/client.js';
+/**
+ * `sextet/dev`. In production, where `REDIS_URL` is set, it loads no other file of the package.
+ *
+ * A bundler may copy this file into an application. It therefore has no imports, and finds the package at run time.
+ */
+import type { DevClient, DevServer } from '../dev/client.js';
 import type * as api from '../public-dev.js';
-import path = require('node:path');
 
-/** The client is global, because a hot reload may evaluate this module again. */
-const CLIENT = Symbol.for('sextet.dev');
-const globals = globalThis as { [CLIENT]?: DevClient };
-
-function createClient(): DevClient {
-  const bundle: { DevClient: typeof DevClient } = require('../bin/run-bundle.js').loadBundle('cli');
-  return new bundle.DevClient(path.join(__dirname, '..'));
+interface State {
+  readonly client: DevClient;
+  /** The REST URL that this module has put into the environment. It must not count as the user's. */
+  assignedRestUrl?: string;
 }
 
-const redisUrl: typeof api.redisUrl = async (options = {}) => {
-  if (process.env.REDIS_URL) return process.env.REDIS_URL;
-  globals[CLIENT] ??= createClient();
-  const { url, rest } = await globals[CLIENT].use(options);
-  if (!givenRestUrl()) Object.assign(process.env, rest?.env);
-  return url;
-};
+/** The state is global, because a hot reload may evaluate this module again. */
+const STATE = Symbol.for('sextet.dev');
+const globals = globalThis as { [STATE]?: State };
 
-function givenRestUrl(): string | undefined {
+/** `variable` is the one that would have named an existing server. */
+function createClient(variable: string): DevClient {
+  // `require` throws in a bundled ES module. Node 22 has `getBuiltinModule` only since 22.3.
+  const { createRequire } = process.getBuiltinModule?.('node:module') ?? require('node:module');
+  const path = process.getBuiltinModule?.('node:path') ?? require('node:path');
+  let cause: unknown;
+  for (const origin of [typeof __filename === 'string' && __filename, process.argv[1], 'package.json']) {
+    if (!origin) continue;
+    const load = createRequire(path.resolve(origin));
+    let root: string;
+    try {
+      root = path.dirname(load.resolve('sextet/package.json'));
+    } catch (error) {
+      cause = error;
+      continue;
+    }
+    const bundle: { DevClient: typeof DevClient } = load(path.join(root, 'bin', 'run-bundle.js')).loadBundle('cli');
+    return new bundle.DevClient(root);
+  }
+  throw new Error(`${variable} is not set, and the package sextet is not installed to start a server.`, { cause });
+}
+
+async function useServer(options: api.DevOptions, variable: string): Promise<DevServer> {
+  if (globals[STATE] === undefined) {
+    globals[STATE] = { client: createClient(variable) };
+    const warning = `NODE_ENV is production, but ${variable} is not set. Using a local development server.`;
+    if (process.env.NODE_ENV === 'production') process.emitWarning(warning, 'SextetWarning');
+  }
+  const server = await globals[STATE].client.use(options);
+  if (server.rest && !restUrl()) {
+    Object.assign(process.env, server.rest.env);
+    globals[STATE].assignedRestUrl = server.rest.url;
+  }
+  return server;
+}
+
+const redisUrl: typeof api.redisUrl = async (options = {}) =>
+  process.env.REDIS_URL || (await useServer(options, 'REDIS_URL')).url;
+
+function restUrl(): string | undefined {
   return process.env.UPSTASH_REDIS_REST_URL || process.env.KV_REST_API_URL;
 }
 
 const restCredentials: typeof api.restCredentials = async (options = {}) => {
-  if (!givenRestUrl()) await redisUrl({ ...options, rest: options.rest || true });
-  const [url, token] = [givenRestUrl(), process.env.UPSTASH_REDIS_REST_TOKEN || process.env.KV_REST_API_TOKEN];
+  const [url, token] = [restUrl(), process.env.UPSTASH_REDIS_REST_TOKEN || process.env.KV_REST_API_TOKEN];
+  if (!process.env.REDIS_URL && (!url || url === globals[STATE]?.assignedRestUrl)) {
+    const { rest } = await useServer({ ...options, rest: options.rest || true }, 'UPSTASH_REDIS_REST_URL');
+    return { url: rest!.url, token: rest!.token };
+  }
   if (url && token) return { url, token };
   throw new Error(
     url

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, s
 import { symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { build } from 'esbuild';
 import { afterAll, describe, expect, test } from 'vitest';
 import { DevClient } from '../../../src/embed/dev/client.js';
 import { isAlive } from '../../../src/tools/launch.js';
@@ -121,6 +122,26 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
   test('is not started if REDIS_URL is set', async () => {
     const { url } = await startApp({ dir: 'unused' }, { REDIS_URL: 'rediss://cache.invalid' });
     expect([url, existsSync(join(parent, 'unused'))]).toEqual(['rediss://cache.invalid', false]);
+  });
+
+  test('serves a bundled application, warns once in production, and checks the options of each call', async () => {
+    const project = join(parent, 'bundled');
+    const outfile = join(project, 'out', 'app.mjs');
+    const contents = `import { restCredentials } from './lib/dev.cjs';
+      for (const compat of ['redis-8', 'valkey-9'])
+        await restCredentials({ dir: 'bundled/data', compat }).then(({ url }) => url, String).then(console.log);`;
+    await build({ stdin: { contents, resolveDir: ROOT }, outfile, bundle: true, platform: 'node', format: 'esm' });
+    const run = async () => {
+      const app = startNode([outfile], { NODE_ENV: 'production', UPSTASH_REDIS_REST_URL: '', KV_REST_API_URL: '' });
+      await app.ended;
+      return app;
+    };
+    expect((await run()).out).toContain('UPSTASH_REDIS_REST_URL is not set, and the package sextet');
+    mkdirSync(join(project, 'node_modules'));
+    symlinkSync(ROOT, join(project, 'node_modules', 'sextet'));
+    const { out, err } = await run();
+    expect(out).toMatch(/^http:.*\n.*other options: compat/);
+    expect(err.match(/NODE_ENV is production/g)).toHaveLength(1);
   });
 
   test('serves the command of sextet exec --dir, and has stopped when that exits', async () => {
