@@ -1,5 +1,6 @@
-/** The short form in which `console.log` shows the objects of the API. It never includes a password or a URL. */
+/** The short form in which `console.log` shows the objects of the API. It never includes a password or a token. */
 import { type InspectOptions, inspect } from 'node:util';
+import type { RestEndpoint } from '../tools/rest-endpoint.js';
 
 export const INSPECT: typeof inspect.custom = inspect.custom;
 
@@ -12,4 +13,8 @@ export function summary(name: string, fields: object, options: InspectOptions): 
 export function withSummary<T extends object>(object: T, name: string, fields: object): T {
   const value = (_depth: number, options: InspectOptions): string => summary(name, fields, options);
   return Object.defineProperty(object, INSPECT, { value });
+}
+
+export function withHiddenTokens(endpoint: RestEndpoint): RestEndpoint {
+  return withSummary(endpoint, 'RestEndpoint', { url: endpoint.url });
 }

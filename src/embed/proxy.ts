@@ -15,7 +15,7 @@ import { createRestEndpoint } from '../tools/rest-endpoint.js';
 import { SextetError } from './error.js';
 import { EmbeddedHost } from './in-process/host.js';
 import { VirtualClock } from './in-process/virtual-clock.js';
-import { withSummary } from './inspect.js';
+import { withHiddenTokens, withSummary } from './inspect.js';
 import { freePorts, HOST } from './ports.js';
 import type * as api from './public.js';
 
@@ -94,7 +94,7 @@ export class EmbeddedProxy {
     const note = (text: string): void => void notes.add(decodeText(text));
     const { settings } = this.proxy;
     for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
-      this.rest = createRestEndpoint(rest.port || (await freePorts(1, this.host.random))[0]!, rest);
+      this.rest = withHiddenTokens(createRestEndpoint(rest.port || (await freePorts(1, this.host.random))[0]!, rest));
       settings['rest-bind'] = HOST;
       settings['rest-port'] = this.rest.port;
       settings['rest-token'] = this.rest.token;

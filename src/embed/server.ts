@@ -18,7 +18,7 @@ import type { CommandArg, CommandArgs, CommandRunner } from './connection.js';
 import { commandsFor } from './data.js';
 import { bufferReply, decodeReply } from './decode-reply.js';
 import { SextetError } from './error.js';
-import { INSPECT, summary } from './inspect.js';
+import { INSPECT, summary, withHiddenTokens } from './inspect.js';
 import { rdbFileName, readInputFile } from './input-files.js';
 import { checkDisturbance, configLines, listenerLines, restOptionsOf } from './options.js';
 import { freePorts, HOST } from './ports.js';
@@ -169,8 +169,10 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     const newRest = this.rest === undefined ? restOptionsOf(this.options) : null;
     for (let attempt = 1; this.instance === null; attempt++) {
       if (isAnyPort) [this.port = 0] = await freePorts(1, this.random);
-      if (newRest !== null)
-        this.rest = createRestEndpoint(newRest.port || (await freePorts(1, this.random, [this.port]))[0]!, newRest);
+      if (newRest !== null) {
+        const restPort = newRest.port || (await freePorts(1, this.random, [this.port]))[0]!;
+        this.rest = withHiddenTokens(createRestEndpoint(restPort, newRest));
+      }
       try {
         await keepAlive(this.startAndLoad());
       } catch (error) {
