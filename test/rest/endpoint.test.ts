@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { Agent, request } from 'node:http';
 import { connect } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
+import { inspect } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { environmentOf, startCluster, startServer } from '../../src/embed/start.js';
 
@@ -14,6 +15,7 @@ const READER = { authorization: 'Bearer reader' };
 const BASE64 = { 'upstash-encoding': 'base64' };
 const RESP2 = { 'upstash-response-format': 'resp2' };
 const LOCKING = '#!lua flags=allow-key-locking\n';
+const CALL_ARGV = 'return redis.call(unpack(ARGV))';
 
 async function open({ rest }, line, body = '', headers = {}, options = { agent }) {
   const [method, path] = line.split(' ');
@@ -76,7 +78,6 @@ const EXCHANGES = [
   ['POST /multi-exec',         [['get', 't'], ['del', 't']], READER,  /^400 {"error":"NOPERM/],
   ['POST /multi-exec',         [['get', 't']], READER,                '200 [{"result":"x"}]'],
   ['GET /get/t?_token=reader', '', { authorization: '' },             '200 {"result":"x"}'],
-  ['GET /eval_ro/return%201/0', '', READER,    '200 {"result":1}'],
   ['POST /', ['eval', `${LOCKING}return redis.call('incr', '{k}2')`, 1, 'k'], {}, '200 {"result":1}'],
   ['POST /', ['eval', `${LOCKING}return redis.call('incr', 'j')`, 1, 'k'], {},    /^400 .*Dynamic keys.*Key was: j/],
   ['POST /', ['eval', `${LOCKING}return redis.call('flushall')`, 0], {},          /^400 .*FLUSHALL is not allowed/],
@@ -128,6 +129,25 @@ describe.each([
   test('the read-only token cannot write, list keys or read the configuration', async () => {
     for (const path of 'set/a/1 getdel/a publish/a/1 eval/return/0 keys/* scan/0 config/get/* monitor'.split(' '))
       expect(await call(target, `GET /${path}`, '', READER), path).toMatch(/^400 {"error":"NOPERM/);
+  });
+
+  test('the read-only token cannot run administrative commands through a script', async () => {
+    const run = (...args) => call(target, 'POST /', ['eval_ro', CALL_ARGV, 0, ...args], READER);
+    expect(await run('slowlog', 'reset')).toMatch(/^400 {"error":"NOPERM/);
+    expect(await run('cluster', 'bumpepoch')).toMatch(/^400 {"error":"NOPERM/);
+    expect(await run('ping')).toMatch('nodes' in target ? /^400 {"error":"NOPERM/ : /^200/);
+  });
+
+  test('a script searches all the keys that it asks for, or fails', async () => {
+    const run = (line) => call(target, 'POST /', ['eval', CALL_ARGV, 1, 'a', ...line.split(' ')]);
+    for (const line of ['scan 0 count 5 MATCH {a}:*', 'scan 0 match a', 'keys {a}*'])
+      expect(await run(line), line).toMatch(/^200/);
+    for (const line of ['scan 0', 'scan 0 match a match a:*', 'keys {b}*', 'dbsize', 'flushdb'])
+      expect(await run(line), line).toMatch('nodes' in target ? /^400 .*only one shard/ : /^200/);
+  });
+
+  test('prints no token', () => {
+    expect(inspect(target.rest)).toBe(`RestEndpoint { url: '${target.rest.url}' }`);
   });
 
   test('carries a large value in both directions', async () => {

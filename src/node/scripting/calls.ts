@@ -15,6 +15,7 @@ import type { CommandReply } from '../../scripting/redis-library.js';
 import { Client, NO_CONNECTION } from '../client.js';
 import type { Node } from '../node.js';
 import type { KeyLocks } from './key-locks.js';
+import { checkReadOnlyCall, checkShardCall } from './rest-rules.js';
 
 /** The running script's permissions and state: whether it has written, and which hash slot it uses. */
 export interface RunContext {
@@ -127,7 +128,17 @@ export class Calls {
       if (why !== null) return why;
     }
     if (this.isFullFor(flags, context)) return OUT_OF_MEMORY;
-    return context.locks?.check(table.commands[id]!, request) ?? this.slotRefusal(request, context);
+    return this.restRefusal(request, context) ?? this.slotRefusal(request, context);
+  }
+
+  private restRefusal(request: Request, { locks, readsOnly, caller }: RunContext): string | null {
+    const { table, config, redirector } = this.node;
+    const command = table.commands[request.command]!;
+    const refusal = locks?.check(command, request) ?? null;
+    if (refusal !== null || caller.fromPrimary) return refusal;
+    // A cluster node cannot tell which requests of the proxy came through REST.
+    if (redirector !== null) return config.luaKeyLocking ? checkShardCall(command, request, redirector) : null;
+    return readsOnly && caller.link.requiresToken === true ? checkReadOnlyCall(command) : null;
   }
 
   private get isStale(): boolean {

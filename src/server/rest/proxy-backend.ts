@@ -19,7 +19,11 @@ export function proxyBackend(proxy: ClusterProxy): RestBackend {
       argumentBytes: settings['proto-max-bulk-len'],
       uploadBytes: settings['maxmemory-clients'] / proxy.workers.count,
     }),
-    describe: (request) => proxy.catalog.find(request),
+    describe(request) {
+      const spec = proxy.catalog.find(request);
+      // A node lets EVAL_RO call commands such as CLUSTER DELSLOTS, and does not know which token sent it.
+      return spec?.isScript && spec.isReadOnly ? { ...spec, isReadOnly: false } : spec;
+    },
     accept(link) {
       const client = proxy.accept(link);
       if (client === null) return null;

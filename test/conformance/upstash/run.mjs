@@ -31,7 +31,7 @@ const ALGORITHMS = {
 
 async function checkCommands(redis) {
   same(await redis.flushall(), 'OK');
-  for (const value of ['OK', '', 'é😀"\n', 1.5, true, { a: [1, null] }]) {
+  for (const value of ['OK', '', 'é😀"\n', 1.5, true, null, { a: [1, null] }]) {
     same(await redis.set('a', value, { ex: 1000 }), 'OK');
     same([await redis.get('a'), await redis.mget('a', 'b')], [value, [value, null]]);
   }
@@ -159,6 +159,10 @@ await runSuites('upstash', [], {
         if (name === 'slidingWindow') await rejects(results, /CROSSSLOT.*hash tag/);
         else same(await results, [true, true, true, false]);
       }
+    });
+    await checks.check('without a hash tag, a reset works or names the remedy', async () => {
+      await checkLimiter(() => limiterOf(Ratelimit, 'tokenBucket', { redis, prefix: 'reset' }));
+      await rejects(limiterOf(Ratelimit, 'fixedWindow', { redis }).resetUsedTokens('user'), /hash tag/);
     });
     await checks.check('the rate limiter after a failover', async () => {
       await cluster.failover(cluster.replicasOf(cluster.primaryOf('{moved}'))[0]);
