@@ -2,7 +2,9 @@
  * Tests the doctor's cluster checks. Each row changes the captured output of six healthy servers and lists the prefixes
  * of the expected findings.
  */
-import { refuses, type Row, testRows, type CapturedCluster } from './captured-cluster.js';
+import { expect, test } from 'vitest';
+import { diagnose } from '../../../src/tools/doctor/diagnose.js';
+import { CapturedCluster, refuses, type Row, testRows } from './captured-cluster.js';
 
 const ID_27100 = '297a0841b26ec2ee9b6e286ef079d79cee366650';
 const GHOST = `${'f'.repeat(40)} 127.0.0.1:6382@16382`;
@@ -268,3 +270,12 @@ const ROWS: readonly Row[] = [
 ];
 
 testRows(ROWS);
+
+test('the remedies for a slot with two owners warn of lost keys', () => {
+  const cluster = new CapturedCluster();
+  cluster.at(27101).change('nodes', / 5461-10922/, ' 5460-10922');
+  expect(diagnose(cluster.reports).map(({ remedy }) => remedy)).toEqual([
+    expect.stringMatching(/deletes its keys.*MIGRATE.*SETSLOT/),
+    expect.stringContaining('are lost'),
+  ]);
+});
