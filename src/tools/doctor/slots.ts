@@ -37,7 +37,10 @@ export const withoutOwner: Rule = (report) => {
   if (missing.size > 0) {
     const what = `slots ${formatRanges(rangesOf(missing))} have no owner${effect}`;
     findings.push({
-      ...wrong(what, 'run "sextet cli <primary-host:port> CLUSTER ADDSLOTSRANGE <first> <last>"; if a primary still has keys in these slots (CLUSTER COUNTKEYSINSLOT), choose that one, or the keys become unreachable'),
+      ...wrong(
+        what,
+        'run "sextet cli <primary-host:port> CLUSTER ADDSLOTSRANGE <first> <last>"; if a primary still has keys in these slots (CLUSTER COUNTKEYSINSLOT), choose that one, or the keys become unreachable',
+      ),
       at: [],
     });
   }
