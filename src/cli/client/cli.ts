@@ -143,7 +143,10 @@ async function destinationOf(options: CliOptions, terminal: Terminal, root: stri
   }
   const defaultAddress = { host: LOCALHOST, port: DEFAULT_STANDALONE_PORT };
   const preferences = { defaultAddress, prefersCluster: followsRedirects };
-  const { address, key } = await endpointOf(await resolveServer(named, options, root, preferences));
+  // The forms of redis-cli send only the login that they are given, so a script can check that a password is required.
+  const isLiteral =
+    named !== null && (options.url === null || options.url.includes('://')) && !options[GIVEN].has('dir');
+  const { address, key } = await endpointOf(isLiteral ? named : await resolveServer(named, options, root, preferences));
   // A user who has not chosen a node means the whole cluster.
   const isAnyNode = named === null && address !== defaultAddress && !options.pipe;
   return { address, credentials: key, database, followsRedirects: followsRedirects || isAnyNode, isAnyNode };

@@ -122,6 +122,11 @@ test('the table has every subcommand that connects to a server, and each has the
   expect(missing).toEqual(['proxy --host']);
 });
 
+test.each(['-p $PORT', '-u rediss://127.0.0.1:$PORT'])('cli %s does not log in by itself', async (address) => {
+  setVariables({ SEXTET_DIR: '$DATA' });
+  expect(await run(`cli ${address} --cacert $CA get k`)).toMatch(/NOAUTH/);
+});
+
 describe.each(COMMANDS)('%s', (template, expected) => {
   const [name] = template.split(' ');
 
