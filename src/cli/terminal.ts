@@ -212,7 +212,7 @@ class PlainProgress implements ProgressIndicator {
   constructor(private readonly err: OutputStream) {}
 
   step(text: string): void {
-    const [summary = ''] = text.split(':');
+    const [summary = ''] = text.split(': ');
     if (summary === this.last) return;
     this.last = summary;
     this.note(summary);

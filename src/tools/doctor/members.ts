@@ -2,6 +2,7 @@
  * Checks cluster membership: failed nodes, nodes that do not know each other, and the quorum for failover. What each
  * node reports about itself in CLUSTER NODES is compared with what the other nodes report about it.
  */
+import { counted } from '../user-error.js';
 import { formatAddress, isLoopback } from '../../client/address.js';
 import { field } from '../../client/info.js';
 import { PRIMARIES_FOR_FAILOVER, SLOT_COUNT } from '../plan.js';
@@ -161,7 +162,7 @@ export const failoverQuorum: Rule = (report) => {
   const size = report.topology.members.size;
   if (size < 2 || serving.length === 0) return [];
   if (serving.length < PRIMARIES_FOR_FAILOVER && report.topology.unqueried.length === 0) {
-    const what = `only ${serving.length} primaries serve slots: if one fails, no majority remains for a failover`;
+    const what = `only ${counted(serving.length, 'primary serves', 'primaries serve')} slots: if one fails, no majority remains for a failover`;
     return [{ ...hint(what, 'use at least three primaries'), at: [] }];
   }
   const hosts = groupSizes(serving.map(({ host }) => host));
