@@ -107,6 +107,7 @@ export class DataWatcher implements Watcher {
     this.noteEpoch(machine, view.me.configEpoch, event, effects);
     for (const effect of effects) {
       if (effect.kind === 'RoleChanged' && effect.role === 'replica') this.stepDown(machine, effect.primary.id);
+      if (effect.kind === 'SlotsLost') this.giveBack(machine, effect.slots);
       if (effect.kind === 'RoleChanged') this.topologyChangedAt = this.sim.clock.now;
       if (effect.kind === 'RoleChanged' && effect.role === 'primary')
         this.onPromotion(machine, this.causeOf(machine, event));
@@ -159,16 +160,24 @@ export class DataWatcher implements Watcher {
    * Marks writes as allowed losses when their primary is demoted by a node whose config epoch was created without a
    * vote.
    */
-  private stepDown(machine: Machine, winnerId: string): void {
+  private stepDown(machine: Machine, winnerId: string, keys: readonly Key[] = this.ledger.keys): void {
     const winner = this.sim.machineOf(winnerId);
     if (winner?.node === undefined || winner.node === null || this.epochs.get(winner)?.byVotes !== false) return;
-    for (const key of this.ledger.keys) {
+    for (const key of keys) {
       const mine = key.writes.filter((write) => counts(write) && write.served?.machine === machine.name);
       if (mine.length === 0) continue;
       const found = storedValue(winner.node, key);
       for (const write of mine)
         if (!isIn(found, write)) write.excuse = `${machine.name} was replaced by ${winner.name} without a vote`;
     }
+  }
+
+  /** Like `stepDown`, for a promoted replica that loses only some of its slots to its former primary. */
+  private giveBack(machine: Machine, slots: readonly number[]): void {
+    const winnerId = machine.node?.membership?.cluster.slots.ownerOf(slots[0]!) ?? '';
+    if (this.sim.machineOf(winnerId)?.name !== this.followed.get(machine)) return;
+    const keys = this.ledger.keys.filter(({ slot }) => slots.includes(slot));
+    this.stepDown(machine, winnerId, keys);
   }
 
   private causeOf(machine: Machine, event: Event): PromotionCause {
