@@ -8,6 +8,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { exclusively } from './exclusive.mjs';
 
 /** A prerequisite is missing and cannot be installed automatically. The message says what to do. */
 export class Missing extends Error {}
@@ -133,8 +134,9 @@ function isOfDistribution(entry) {
   return /^Types:(?:.*\s)?deb(?:\s|$)/m.test(entry) && /^URIs:.*\/(?:debian|ubuntu)/m.test(entry);
 }
 
+/** apt-get fails instead of waiting if another one is running. */
 function apt(...args) {
-  run('apt-get', args);
+  exclusively(join(import.meta.dirname, '..', 'build', 'apt'), () => run('apt-get', args));
 }
 
 function run(program, args, cwd = process.cwd()) {

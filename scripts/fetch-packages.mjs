@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { Missing } from './apt.mjs';
+import { exclusively } from './exclusive.mjs';
 
 const FETCH_LIMIT_MS = 600_000;
 
@@ -14,6 +15,10 @@ export const NPM_CALL = 'npm ci --ignore-scripts --no-audit --no-fund';
 
 /** `pins` are the paths of the pin files. Their contents are recorded last, so a match means the install completed. */
 export function fetchPackages(dir, pins, command) {
+  exclusively(dir, () => install(dir, pins, command));
+}
+
+function install(dir, pins, command) {
   const stamp = join(dir, 'fetched.txt');
   const pinned = pins.map((path) => readFileSync(path, 'utf8')).join('');
   if (existsSync(stamp) && readFileSync(stamp, 'utf8') === pinned) return;

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { exclusively } from '../../scripts/exclusive.mjs';
 import { PROJECT } from '../support/programs.mjs';
 
 export const CACHE = join(PROJECT, '.cache', 'platforms');
@@ -21,11 +22,13 @@ export function resolveVersion(name, range) {
 /** Returns the package's directory in the cache. `fill` creates its contents if it does not exist. */
 function cached(name, version, fill) {
   const directory = join(CACHE, `${name.replace('@', '').replace('/', '-')}-${version}`);
-  if (existsSync(directory)) return directory;
-  const staging = `${directory}.new`;
-  rmSync(staging, { recursive: true, force: true });
-  fill(staging);
-  renameSync(staging, directory);
+  exclusively(directory, () => {
+    if (existsSync(directory)) return;
+    const staging = `${directory}.new`;
+    rmSync(staging, { recursive: true, force: true });
+    fill(staging);
+    renameSync(staging, directory);
+  });
   return directory;
 }
 

@@ -1,7 +1,9 @@
 /** Downloads redis-py's source package, which has its tests, and the packages that they need. */
 import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { needPrograms } from '../../../scripts/apt.mjs';
+import { exclusively } from '../../../scripts/exclusive.mjs';
 import { fetchPackages } from '../../../scripts/fetch-packages.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 
@@ -16,7 +18,7 @@ export function fetchRedisPy() {
   fetchPackages(PACKAGES, pin('requirements.txt'), 'python3 -m pip install -q --target . -r requirements.txt');
   const download = 'python3 -m pip download -q --no-deps --no-binary redis -r redis-py-source.txt';
   fetchPackages(DOWNLOADS, pin('redis-py-source.txt'), download);
-  execFileSync('tar', ['xzf', `${RELEASE}.tar.gz`], { cwd: DOWNLOADS });
   const cwd = join(DOWNLOADS, RELEASE);
+  exclusively(cwd, () => existsSync(cwd) || execFileSync('tar', ['xzf', `${RELEASE}.tar.gz`], { cwd: DOWNLOADS }));
   return { cwd, env: { ...process.env, PYTHONPATH: [cwd, PACKAGES].join(delimiter) } };
 }
