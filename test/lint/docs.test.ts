@@ -1,6 +1,7 @@
 /** Checks the Markdown pages against the repository: paths, links, example configurations and lists. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
+import { INDEX, readManual } from '../../scripts/manual.mjs';
 import { GROUPS } from '../../src/commands/groups.js';
 import { DIRECTIVES } from '../../src/node/config/table.js';
 import { TestNode } from '../support/test-node.js';
@@ -69,9 +70,9 @@ describe.each(PAGES)('%s', (path) => {
   });
 });
 
-test('the README links to every page in docs/', () => {
-  const readme = read('README.md');
-  expect(PAGES.filter((path) => path.startsWith('docs/') && !readme.includes(`](${path})`))).toEqual([]);
+test('docs/README.md lists every other page once', () => {
+  const listed = readManual().flatMap(({ pages }) => pages.map(({ path }) => path));
+  expect([...listed, INDEX].sort()).toEqual([...PAGES].sort());
 });
 
 test('the layer table in ARCHITECTURE.md matches the import rules', () => {

@@ -1,0 +1,26 @@
+/** Reads the structure of the manual from its index. The site and the tests of the pages share it. */
+import { readFileSync } from 'node:fs';
+import { posix } from 'node:path';
+
+export const INDEX = 'docs/README.md';
+
+/** The index is in the package, so it links only to packaged pages, and names the others as "Title (`path`)". */
+const ROW = /^\| (?:\[(.+?)\]\((.+?)\)|([^|]+) \(`(.+?)`\)) \|/gm;
+
+/** @returns {{ title: string, pages: { title: string, path: string }[] }[]} paths are relative to the repository */
+export function readManual() {
+  const [, ...sections] = readFileSync(new URL(`../${INDEX}`, import.meta.url), 'utf8').split(/^## /m);
+  return sections.map((section) => ({
+    title: section.split(/\r?\n/)[0],
+    pages: [...section.matchAll(ROW)].map(([, linkText, link, title, path]) =>
+      link ? { title: linkText, path: posix.join('docs', link) } : { title, path },
+    ),
+  }));
+}
+
+/** Returns the anchor that GitHub generates for a heading. */
+export const slugify = (heading) =>
+  heading
+    .toLowerCase()
+    .replace(/[^\w -]/g, '')
+    .replaceAll(' ', '-');
