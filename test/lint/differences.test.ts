@@ -1,4 +1,5 @@
-/** Tests for the rows of docs/DIFFERENCES.md that no other test covers. */
+/** Checks that each entry of docs/DIFFERENCES.md has a test, and tests those that no other file covers. */
+import { existsSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { Cluster } from '../../src/gossip/cluster.js';
 import type { Effect } from '../../src/gossip/step.js';
@@ -7,6 +8,29 @@ import { inMemoryEnv } from '../../src/node/config/env.js';
 import { Config } from '../../src/node/config/config.js';
 import { defaultOptions, idOf, loneNode } from '../gossip/stage/lone-node.js';
 import { TestNode } from '../support/test-node.js';
+
+describe('difference-tests.txt', () => {
+  const fromRoot = (path: string) => new URL(`../../${path}`, import.meta.url);
+  const page = readFileSync(fromRoot('docs/DIFFERENCES.md'), 'utf8');
+  // An entry is a list item or a table row other than the header. The introduction only repeats some of them.
+  const sections = page.slice(page.indexOf('\n## ')).replaceAll('\n  ', ' ');
+  const entries = sections.match(/(?<=^[|-] ).*$(?!\n\|--)/gm) ?? [];
+  const index = readFileSync(fromRoot('test/lint/difference-tests.txt'), 'utf8');
+  const lines = [...index.matchAll(/^(test\/\S+\.(?:ts|mjs)) +(.+)$/gm)].map(([, path, start]) => ({ path, start }));
+
+  test('names a test for every entry of DIFFERENCES.md', () => {
+    expect(entries.length).toBeGreaterThan(30);
+    expect(entries.filter((entry) => !lines.some(({ start }) => entry.startsWith(start)))).toEqual([]);
+  });
+
+  test('identifies exactly one entry in each line', () => {
+    expect(lines.filter(({ start }) => entries.filter((entry) => entry.startsWith(start)).length !== 1)).toEqual([]);
+  });
+
+  test('names only files that exist', () => {
+    expect(lines.filter(({ path }) => !existsSync(fromRoot(path)))).toEqual([]);
+  });
+});
 
 describe('configuration', () => {
   const newConfig = (): Config => new Config(inMemoryEnv(() => null));

@@ -88,12 +88,6 @@ test('the layer table in ARCHITECTURE.md matches the import rules', () => {
 describe('DIFFERENCES.md', () => {
   const text = read('docs/DIFFERENCES.md');
 
-  test('cites a test file in every row', () => {
-    const rows = tableRows(text);
-    expect(rows.length).toBeGreaterThan(30);
-    expect(rows.filter((row) => !/^`test\/[\w./-]+\.(ts|mjs)`$/.test(row.at(-1) ?? ''))).toEqual([]);
-  });
-
   test('lists every command and directive that is flagged as an extension', () => {
     const [, extensions = ''] = text.split('\n## Extensions\n');
     const commands = GROUPS.flatMap(({ rows }) => rows).filter(([, , flags]) => flags.split(' ').includes('extension'));
