@@ -46,9 +46,11 @@ const rowOf = ({ flags, description, defaultText = '', env }: OptionSpec<unknown
   `| \`${flags}\` | ${description} | ${defaultText} | ${env ? `\`${env}\`` : ''} |`;
 const rowsIn = (section: string) => section.split('\n').filter((line) => line.startsWith('| `-'));
 
-test('docs/CLI.md lists the connection options', () => {
+test('docs/CLI.md lists the connection options and the subcommands that take them', () => {
   const section = MANUAL.split(/^#+ /m).find((text) => text.startsWith('Connection options\n')) ?? '';
   expect(rowsIn(section)).toEqual(Object.values(SERVER_OPTIONS).map(rowOf));
+  const names = SUBCOMMANDS.filter(({ options }) => 'url' in options).map(({ name }) => `\`${name}\``);
+  expect(section.split('\n\n')[1].match(/`.*?`/g)).toEqual(names);
 });
 
 describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) => {
@@ -73,12 +75,11 @@ describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) =
     expect(section).toContain(`\n    sextet ${name} [options]${args ? ` ${args}` : ''}\n`);
     const shared = 'url' in options ? [SERVER_OPTIONS, CLIENT_OPTIONS].flatMap(Object.values).map(rowOf) : [];
     expect(rowsIn(section)).toEqual(specs.map(rowOf).filter((row) => !shared.includes(row)));
-    expect(section.includes('(#connection-options)')).toBe(shared.length > 0);
   });
 });
 
 test('the shell examples in docs/CLI.md are valid command lines', () => {
-  const examples = [...MANUAL.matchAll(/^npx sextet (.*?)(?: +#.*)?$/gm)].map(([, line = '']) => line.split(' '));
+  const examples = [...MANUAL.matchAll(/^sextet (.*?)(?: +#.*)?$/gm)].map(([, line = '']) => line.split(' '));
   expect(examples).not.toEqual([]);
   for (const args of examples) expect(parseCommandLine(args, {}).kind).toBe('run');
 });
