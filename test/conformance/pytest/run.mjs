@@ -5,44 +5,20 @@
  * `--only example` runs `python/example`, and `--only plugin` runs `python/tests`. The first run downloads the build
  * backend and the dependencies, at the versions pinned in this directory. It needs pip 22.3 or later.
  */
-import { cpSync, readdirSync, readFileSync } from 'node:fs';
+import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fetchPackages } from '../../../scripts/fetch-packages.mjs';
 import { expect } from '../../support/checks.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';
-import { endRuns, runGroup } from '../harness.mjs';
+import { endRuns } from '../harness.mjs';
+import { expectPassed, installWheel, run } from '../installed.mjs';
 import { runSuites } from '../suites.mjs';
-
-const WHEELS = join(PROJECT, 'build/packages/pytest-plugin');
-const LIMIT_MS = 600_000;
-
-async function run(cwd, program, args, { exitCode = 0, variables = {} } = {}) {
-  const env = { ...process.env, NO_COLOR: '1', PYTHONPATH: '', SEXTET_NODE: '', ...variables };
-  const { text, code, timedOut } = await runGroup(program, args, { cwd, env, limitMs: LIMIT_MS });
-  expect(
-    code === exitCode && !timedOut,
-    `${args.join(' ')} ${timedOut ? 'did not exit' : `exited with ${code}`}\n${text}`,
-  );
-  return text;
-}
 
 /** Returns a function that runs the environment's pytest on a copy of `python/<tests>`. */
 async function install(dir, tests) {
-  const download = 'python3 -m pip download --quiet --requirement requirements.txt';
-  fetchPackages(WHEELS, [join(import.meta.dirname, 'requirements.txt')], download);
-  const pip = (...args) => run(dir, 'python3', ['-m', 'pip', ...args, '--no-index', '--find-links', WHEELS]);
-  await pip('wheel', '--no-deps', join(PROJECT, 'python'));
-  const [wheel] = readdirSync(dir);
-  await run(dir, 'python3', ['-m', 'venv', '--without-pip', 'venv']);
-  await pip('--python', 'venv', 'install', '--no-compile', `./${wheel}`, 'pytest-xdist');
+  await installWheel(dir, 'pytest-xdist');
   cpSync(join(PROJECT, 'python', tests), join(dir, tests), { recursive: true });
   return (args, options) => run(dir, join(dir, 'venv/bin/pytest'), ['-q', tests, ...args], options);
-}
-
-function expectPassed(text, count) {
-  expect(new RegExp(`^${count} passed`, 'm').test(text), `expected ${count} tests to pass\n${text}`);
-  return `${count} tests`;
 }
 
 async function example(checks, dir) {

@@ -6,19 +6,17 @@
  * `--only git` installs the last commit from a git URL, which downloads the build tools. `--only slice` is the tarball
  * with each runner once. The first run also downloads the runners, at the versions pinned in this directory.
  */
-import { cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { fetchPackages, NPM_CALL } from '../../../scripts/fetch-packages.mjs';
-import { expect } from '../../support/checks.mjs';
+import { fetchPackages } from '../../../scripts/fetch-packages.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';
-import { endRuns, runGroup } from '../harness.mjs';
+import { endRuns } from '../harness.mjs';
+import { expectPassed, fetchRunners, packTarball, run } from '../installed.mjs';
 import { runSuites } from '../suites.mjs';
 
-const NODE_DIR = join(PROJECT, 'build/packages/runners');
 const PYTHON_DIR = join(PROJECT, 'build/packages/pytest');
-const LIMIT_MS = 600_000;
 const PYTEST = '-- python3 -m pytest -q -p no:cacheprovider';
 const MOCHA = 'mocha/bin/mocha.js --timeout 120000';
 
@@ -38,27 +36,7 @@ const RUNS = [
   ['pytest on a cluster', false, 2,     `sextet/bin/sextet.js exec --cluster --replicas 1 ${PYTEST} pytest/test_cluster.py`],
 ];
 
-/** Matches the number of passed tests in the summary of each runner. */
-const PASSED = /^(?:\s*Tests:?\s+(\d+) passed|# pass (\d+)|\s*(\d+) passing|(\d+) passed)/m;
-
 const localPath = (name) => join(import.meta.dirname, name);
-
-async function run(cwd, program, args, variables = {}) {
-  const env = { ...process.env, NO_COLOR: '1', PYTHONPATH: PYTHON_DIR, ...variables };
-  const { text, code, timedOut } = await runGroup(program, args, { cwd, env, limitMs: LIMIT_MS });
-  expect(code === 0 && !timedOut, `${args.join(' ')} ${timedOut ? 'did not exit' : `exited with ${code}`}\n${text}`);
-  return text;
-}
-
-/** npm 10 runs `prepare` despite `--ignore-scripts`, which would rebuild `dist/` under other parts. */
-async function packTarball(dir) {
-  const { scripts: _, ...manifest } = JSON.parse(readFileSync(join(PROJECT, 'package.json'), 'utf8'));
-  const source = join(dir, 'source');
-  for (const name of manifest.files) cpSync(join(PROJECT, name), join(source, name), { recursive: true });
-  writeFileSync(join(source, 'package.json'), JSON.stringify(manifest));
-  await run(dir, 'npm', ['pack', '--silent', source]);
-  return join(dir, `${manifest.name}-${manifest.version}.tgz`);
-}
 
 async function gitUrl() {
   const commit = await run(PROJECT, 'git', ['rev-parse', 'HEAD']);
@@ -66,11 +44,10 @@ async function gitUrl() {
 }
 
 async function install(dir, source) {
-  fetchPackages(NODE_DIR, ['package.json', 'package-lock.json'].map(localPath), NPM_CALL);
   const pip = 'python3 -m pip install --quiet --target . --requirement requirements.txt';
   fetchPackages(PYTHON_DIR, [localPath('requirements.txt')], pip);
   const app = join(dir, 'app');
-  await run(dir, 'cp', ['-R', '-P', NODE_DIR, app]);
+  await run(dir, 'cp', ['-R', '-P', fetchRunners(), app]);
   cpSync(localPath('project'), app, { recursive: true });
   await run(app, 'npm', ['install', '--no-audit', '--no-fund', '--prefer-offline', source]);
   return app;
@@ -86,10 +63,8 @@ function suiteFor(sourceIn, runs) {
         await checks.check(`${name}${isFake ? ' with fake timers' : ''}`, async () => {
           const [first, ...args] = command.split(' ');
           const program = first.startsWith('-') ? first : join('node_modules', first);
-          const text = await run(app, process.execPath, [program, ...args], { FAKE_TIMERS: isFake ? 'yes' : 'no' });
-          const passed = Number(PASSED.exec(text)?.slice(1).find(Boolean));
-          expect(passed === tests, `${passed} tests passed instead of ${tests}\n${text}`);
-          return `${passed} tests`;
+          const variables = { PYTHONPATH: PYTHON_DIR, FAKE_TIMERS: isFake ? 'yes' : 'no' };
+          return expectPassed(await run(app, process.execPath, [program, ...args], { variables }), tests);
         });
     });
 }
