@@ -20,6 +20,7 @@ const PACKAGE_OF = {
   'redis-benchmark': 'redis-tools',
   tclsh: 'tcl',
   'dpkg-source': 'dpkg-dev',
+  go: 'golang-go',
   pip3: 'python3-pip',
 };
 

@@ -304,4 +304,7 @@ export const PARTS = [
   part('upstash', "Upstash's and Vercel's clients on the REST endpoint (downloads them)", js('upstash/run.mjs'), {
     ci: [10, ''],
   }),
+  part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
+    ci: [55, '--only node,{django|go}'],
+  }),
 ];

@@ -8,6 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readApi } from '../../../scripts/api-docs.mjs';
+import { withoutIncludes } from '../../../scripts/include-examples.mjs';
 import { freePort } from '../../support/launcher.mjs';
 import { projectWithSextet, run } from './installed.js';
 import { ROOT } from '../cli/cli-runner.js';
@@ -248,7 +249,8 @@ test('every example in the docs type-checks under strict', () => {
   const pages = ['README.md', ...readdirSync(join(ROOT, 'docs')).map((name) => `docs/${name}`)];
   const guides = pages
     .filter((path) => path.endsWith('.md') && path !== 'docs/API.md')
-    .flatMap((path) => [...readFileSync(join(ROOT, path), 'utf8').matchAll(/^```m?[jt]s\n(.*?)^```/gms)])
+    .map((path) => withoutIncludes(readFileSync(join(ROOT, path), 'utf8'))) // those run in their own projects
+    .flatMap((page) => [...page.matchAll(/^```m?[jt]s\n(.*?)^```/gms)])
     .map(([, code = '']) => (code.includes('import assert') ? code : `${IMPORT_ASSERT}\n${code}`));
   const reference = readApi().flatMap(({ names: [module], entries }) => {
     const names = entries.map(({ name, isValue }) => (isValue ? name : `type ${name}`));

@@ -1,0 +1,110 @@
+/**
+ * Runs the projects in `examples/` outside the checkout, with the tarball or the wheel:
+ * `node test/conformance/examples/run.mjs`.
+ *
+ * `--only node`, `django` and `go` share the pinned downloads of other parts. `--only fresh` gives each JavaScript
+ * example its own `npm install`, as a user does.
+ */
+import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { needPrograms } from '../../../scripts/apt.mjs';
+import { expectMatch } from '../../support/checks.mjs';
+import { PROJECT } from '../../support/launcher.mjs';
+import { withTempDir } from '../cluster/nodes.mjs';
+import { endRuns } from '../harness.mjs';
+import { expectPassed, fetchRunners, installWheel, packTarball, run } from '../installed.mjs';
+import { fetchForPython, PYTHON_DIR } from '../packages/install.mjs';
+import { runSuites } from '../suites.mjs';
+
+/** The default of five seconds is too short for a busy machine. */
+const TIMEOUT = '--testTimeout=120000';
+
+/** What running an example inside the checkout leaves there. */
+const LEFTOVERS = ['node_modules', 'package-lock.json', 'venv', '.sextet'];
+
+const NODE_EXAMPLES = {
+  vitest: (app) => npmTest(app, 2, TIMEOUT),
+  jest: (app) => npmTest(app, 2, TIMEOUT),
+  bullmq: (app) => npmTest(app, 1, TIMEOUT),
+  nestjs: (app) => npmTest(app, 1, TIMEOUT),
+  failover: (app) => npmTest(app, 1),
+  upstash: (app) => npmTest(app, 1),
+  development: startTwice,
+};
+
+const manifestOf = (dir) => JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8'));
+
+async function npmTest(app, count, ...args) {
+  return expectPassed(await run(app, 'npm', ['test', '--', ...args]), count);
+}
+
+/** The second start is inside `sextet exec`, which stops the server before the directory is removed. */
+async function startTwice(app) {
+  const variables = { REDIS_URL: '' };
+  expectMatch(await run(app, 'npm', ['start'], { variables }), /^Start number 1$/m, 'the first start');
+  const exec = 'node_modules/.bin/sextet exec --dir .sextet -- npm start'.split(' ');
+  expectMatch(await run(app, process.execPath, exec, { variables }), /^Start number 2$/m, 'the second start');
+}
+
+function copyExample(name, dir) {
+  const filter = (path) => !LEFTOVERS.includes(basename(path));
+  cpSync(join(PROJECT, 'examples', name), join(dir, name), { recursive: true, filter });
+  return join(dir, name);
+}
+
+function link(target, path) {
+  mkdirSync(dirname(path), { recursive: true });
+  symlinkSync(target, path);
+}
+
+/** Links only the packages that the example declares, so that a missing declaration fails. */
+async function linkPackages(app, tarball) {
+  const modules = join(app, 'node_modules');
+  mkdirSync(join(modules, 'sextet'), { recursive: true });
+  await run(join(modules, 'sextet'), 'tar', ['-xzf', tarball, '--strip-components=1']);
+  const { dependencies, devDependencies } = manifestOf(app);
+  const names = Object.keys({ ...dependencies, ...devDependencies });
+  const shared = join(fetchRunners(), 'node_modules');
+  for (const name of names) link(join(shared, name), join(modules, name));
+  for (const name of [...names, 'sextet']) {
+    const { bin = {} } = manifestOf(join(modules, name));
+    for (const [command, path] of Object.entries(typeof bin === 'string' ? { [name]: bin } : bin))
+      link(join(modules, name, path), join(modules, '.bin', command));
+  }
+}
+
+const npmInstall = (app, tarball) => run(app, 'npm', ['install', '--no-audit', '--no-fund', '--save-dev', tarball]);
+
+async function npmExamples(checks, examples, install) {
+  await withTempDir(async (dir) => {
+    const tarball = await packTarball(dir);
+    for (const [name, check] of Object.entries(examples))
+      await checks.check(name, async () => {
+        const app = copyExample(name, dir);
+        await install(app, tarball);
+        return check(app);
+      });
+  });
+}
+
+async function django(dir) {
+  fetchForPython();
+  await installWheel(dir);
+  const variables = { PYTHONPATH: PYTHON_DIR };
+  return expectPassed(await run(copyExample('django', dir), join(dir, 'venv/bin/pytest'), ['-q'], { variables }), 1);
+}
+
+async function go(app) {
+  needPrograms('go');
+  // Without cgo, the build needs no C compiler. Without inlining and vet, it takes much less time.
+  const variables = { CGO_ENABLED: '0', GOFLAGS: '-gcflags=all=-l -vet=off' };
+  expectMatch(await run(app, 'npm', ['test'], { variables }), /^--- PASS: TestLockExpires/m, 'go test');
+}
+
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, endRuns);
+await runSuites('examples', ['npm', 'tar'], {
+  node: (checks) => npmExamples(checks, NODE_EXAMPLES, linkPackages),
+  django: (checks) => checks.check('django', () => withTempDir(django)),
+  go: (checks) => npmExamples(checks, { go }, npmInstall),
+  fresh: (checks) => npmExamples(checks, NODE_EXAMPLES, npmInstall),
+});

@@ -1,0 +1,38 @@
+/** Checks that the manual shows the files of `examples/`, and that CI runs them with the versions that they name. */
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { PAGES, renderIncludes } from '../../scripts/include-examples.mjs';
+
+const ROOT = new URL('../../', import.meta.url);
+const read = (path) => readFileSync(new URL(path, ROOT), 'utf8');
+const lines = (path) => read(path).trim().split('\n');
+
+const EXAMPLES = readdirSync(new URL('examples', ROOT)).filter((name) => !name.includes('.'));
+
+test('included code equals its file (update it with `node scripts/include-examples.mjs`)', () => {
+  for (const path of PAGES) expect(read(path), path).toBe(renderIncludes(read(path)));
+});
+
+test('a region without an end is an error, and does not swallow the text before the next one', () => {
+  const start = '<!-- include LICENSE -->';
+  expect(() => renderIncludes(`${start}\ntext\n${start}\n<!-- /include -->`)).toThrow('Unpaired marker');
+});
+
+describe.each(EXAMPLES)('examples/%s', (name) => {
+  test('has a recipe and a check', () => {
+    expect(read('docs/RECIPES.md')).toContain(`<!-- include examples/${name}/`);
+    expect(read('test/conformance/examples/run.mjs')).toContain(`\n  ${name}: `);
+  });
+
+  test('depends only on the versions that CI installs, and not on sextet from a registry', () => {
+    if (existsSync(new URL(`examples/${name}/requirements.txt`, ROOT))) {
+      const required = lines(`examples/${name}/requirements.txt`);
+      expect(lines('test/conformance/packages/requirements.txt')).toEqual(expect.arrayContaining(required));
+    } else {
+      const { dependencies, devDependencies } = JSON.parse(read(`examples/${name}/package.json`));
+      const pinned = JSON.parse(read('test/conformance/runners/package.json')).dependencies;
+      expect(pinned).toMatchObject({ ...dependencies, ...devDependencies });
+      expect(pinned).not.toHaveProperty('sextet');
+    }
+  });
+});
