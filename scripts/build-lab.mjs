@@ -70,6 +70,7 @@ async function extractCommandDocs() {
 async function buildLab() {
   const { build } = await import('vite');
   const { readDeciders } = await import('./rule-code.mjs');
+  const { withoutProse } = await import('./lab-prose.mjs');
   const replacements = replacing({ ...WITHOUT_MODULES, ...(await extractCommandDocs()) });
   const inputs = new Set();
   const recordInputs = {
@@ -91,7 +92,7 @@ async function buildLab() {
     build: { outDir: OUT, emptyOutDir: true, target: 'es2022', modulePreload: { polyfill: false } },
     worker: {
       format: 'es',
-      plugins: () => [replacements, recordInputs],
+      plugins: () => [replacements, withoutProse, recordInputs],
       rolldownOptions: {
         transform: { inject: { Buffer: ['buffer', 'Buffer'] } },
         // Keeps shared code out of the worker's entry file. A chunk that imports that file could evaluate it again.
