@@ -1,14 +1,13 @@
 /**
  * A background client that sends random GET and SET commands. Each client has ten keys (`user:10` to `user:19` for
- * client 1) and writes increasing numbers to them. The client caches slot owners as a cluster client library does, and
- * falls back to a random node after an error.
+ * client 1) and writes increasing numbers to them. Like a cluster client library, it starts with the slot map and
+ * corrects it on MOVED. After an error it falls back to a random node.
  */
-import { keySlot } from '../../../slots/key-slot.js';
 import { Random } from '../../random.js';
 import type { Simulation } from '../../simulation/simulation.js';
 import type { ClientSnapshot } from '../types.js';
 import { RedirectingClient } from './redirecting-client.js';
-import { redirectionIn } from '../routing.js';
+import { redirectionIn, slotOf } from '../routing.js';
 
 const THINK_MS = [300, 1200] as const;
 const KEYS = 10;
@@ -19,6 +18,8 @@ export interface BackgroundClientEvents {
   readonly onAcknowledged: (client: string, key: string, value: number, endpoint: string) => void;
   /** The `host:port` of the proxy, or else of every running cluster member. */
   readonly endpoints: () => readonly string[];
+  /** The `host:port` of a running node that claims the slot. Undefined behind a proxy. */
+  readonly ownerOf: (slot: number) => string | undefined;
   readonly nameAt: (endpoint: string) => string;
 }
 
@@ -44,7 +45,13 @@ export class BackgroundClient {
   }
 
   start(): void {
+    if (this.isActive) return;
     this.isActive = true;
+    for (let index = 0; index < KEYS; index++) {
+      const slot = slotOf(this.keyAt(index));
+      const owner = this.events.ownerOf(slot);
+      if (owner !== undefined) this.owners.set(slot, owner);
+    }
     if (!this.isBusy) this.think();
   }
 
@@ -56,6 +63,10 @@ export class BackgroundClient {
     this.change({ lost: this.snapshot.lost + count });
   }
 
+  private keyAt(index: number): string {
+    return `user:${this.number}${index}`;
+  }
+
   private think(): void {
     this.isBusy = this.isActive;
     if (this.isActive) this.sim.clock.after(this.random.between(...THINK_MS), () => this.act());
@@ -65,8 +76,8 @@ export class BackgroundClient {
   private act(): void {
     const endpoints = this.events.endpoints();
     if (!this.isActive || endpoints.length === 0) return this.think();
-    const key = `user:${this.number}${this.random.below(KEYS)}`;
-    const slot = keySlot(Buffer.from(key), 0, key.length);
+    const key = this.keyAt(this.random.below(KEYS));
+    const slot = slotOf(key);
     const value = this.random.chance(WRITE_RATIO) ? ++this.written : null;
     const args = value === null ? ['GET', key] : ['SET', key, String(value)];
     const endpoint = this.owners.get(slot) ?? this.random.pick(endpoints);

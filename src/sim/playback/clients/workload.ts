@@ -79,6 +79,10 @@ export class Workload {
       const proxy = this.sim.machines.find(isProxy);
       return (proxy ? [proxy] : this.sim.running.filter(isMember)).map(endpointOf);
     },
+    ownerOf: (slot) => {
+      const owner = this.sim.running.find(({ node }) => node?.membership?.cluster.view.slots.isMine(slot));
+      return owner && !this.sim.machines.some(isProxy) ? endpointOf(owner) : undefined;
+    },
     nameAt: this.nameAt,
   };
 
