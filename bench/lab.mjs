@@ -61,22 +61,32 @@ async function watchFrames(forMs) {
   const [times, from] = [[await frame()], moment()];
   while (times.at(-1) - times[0] < forMs) times.push(await frame());
   const realMs = times.at(-1) - times[0];
-  return { rate: ((times.length - 1) * 1000) / realMs, pace: (moment() - from) / realMs };
+  return { frames: times.length - 1, rate: ((times.length - 1) * 1000) / realMs, pace: (moment() - from) / realMs };
+}
+
+async function processes() {
+  const session = await browser.newBrowserCDPSession();
+  return (await session.send('SystemInfo.getProcessInfo')).processInfo;
+}
+
+/** The CPU time of the whole browser. It depends less on the machine's other work than the frame rate does. */
+async function cpuSeconds() {
+  return sum((await processes()).map(({ cpuTime }) => cpuTime));
 }
 
 async function reportFrames(page, keys) {
   for (const key of keys) await page.keyboard.press(key);
-  const { rate, pace } = await page.evaluate(watchFrames, PLAY_MS);
+  const before = await cpuSeconds();
+  const { frames, rate, pace } = await page.evaluate(watchFrames, PLAY_MS);
+  const cpuMs = (((await cpuSeconds()) - before) * 1000) / frames;
   console.log(
-    `${await page.getByLabel('Speed').innerText()}: ${fixed(rate, 1)} frames a second, speed reached ${fixed(pace)}`,
+    `${await page.getByLabel('Speed').innerText()}: ${fixed(rate, 1)} frames a second, ${fixed(cpuMs, 1)} ms of CPU a frame, speed reached ${fixed(pace)}`,
   );
 }
 
 /** The largest renderer process is the tab with its worker. Shared file mappings are not counted. */
 async function reportMemory(when) {
-  const session = await browser.newBrowserCDPSession();
-  const { processInfo } = await session.send('SystemInfo.getProcessInfo');
-  const sizes = processInfo
+  const sizes = (await processes())
     .filter(({ type }) => type === 'renderer')
     .map(({ id }) => Number(/RssAnon:\s+(\d+)/.exec(readFileSync(`/proc/${id}/status`, 'utf8'))[1]));
   console.log(`memory ${when}: ${Math.round(Math.max(...sizes) / 1024)} MB`);

@@ -2,7 +2,10 @@
 import { describe, expect, test } from 'vitest';
 import { merged, sentenceOf } from '../../src/lab/page/inspect/sentence.js';
 import { badgesOf } from '../../src/lab/page/stage/badges.js';
+import { boxAt, overlap } from '../../src/lab/page/stage/boxes.js';
+import { cardLinesOf } from '../../src/lab/page/stage/client-text.js';
 import { clientsOf, pinsOf } from '../../src/lab/page/stage/clients.js';
+import { diagramOf } from '../../src/lab/page/stage/diagram.js';
 import { computeLayout } from '../../src/lab/page/stage/layout.js';
 import { orderOf, shardsOf } from '../../src/lab/page/stage/shards.js';
 import { firstWall, wallsOf } from '../../src/lab/page/stage/walls.js';
@@ -80,4 +83,35 @@ test('an open slot shows as MIGRATING and IMPORTING, and a client keeps the ASK 
   const clients = clientsOf(picture.clients, marks);
   expect(clients).toMatchObject([{ answer: 'OK', redirection: { kind: 'ASK', from: '7001', to: '7002' } }]);
   expect(pinsOf(undefined, clients, marks, 1500)).toMatchObject([{ slot: 3216 }]);
+});
+
+describe.each([1, 4])('%i background clients', (count) => {
+  const playback = run({ kind: 'clients', count });
+  const pictures = (fromMs: number) => Array.from({ length: 100 }, (_, i) => playback.view(fromMs + i * 50).picture);
+  const healthy = pictures(1);
+  playback.act(5000, { kind: 'failover', node: '7004', how: 'PLAIN' });
+  const later = [...pictures(5000), ...pictures(10_000)];
+  const diagramFor = (picture: Snapshot) => {
+    const { nodes } = healthy[0];
+    const subject = { picture, atMs: picture.atMs, marks: [], initialNodes: nodes, order: orderOf(nodes), focus: [] };
+    return diagramOf(subject, [1079, 590, 16], (text, size) => text.length * size * 0.6);
+  };
+
+  test('send each request to the owner of its key', () => {
+    expect(healthy.at(-1).clients[0].acknowledged).toBeGreaterThan(0);
+    expect(healthy.flatMap(({ clients }) => clients.flatMap(({ redirection }) => redirection ?? []))).toEqual([]);
+  });
+
+  test('explain a MOVED after a failover, and have a line to the node that will reply', () => {
+    const isMoved = ({ answer }) => answer?.includes('MOVED');
+    const picture = later.find(({ clients }) => clients.some(isMoved));
+    const at = picture.clients.findIndex(isMoved);
+    expect(cardLinesOf(clientsOf(picture.clients, [])[at]).at(-1).text).toBe('MOVED: 7004 owns the key');
+    const { routes, boxes } = diagramFor(picture);
+    expect(overlap(boxes.get('7004'), boxAt(routes[at].points.at(-1)), 24)).toBe(true);
+  });
+
+  test('have a card that is only as high as its lines', () => {
+    expect(diagramFor(healthy[0]).boxes.get('client-1').height).toBeLessThan(3 * 16);
+  });
 });

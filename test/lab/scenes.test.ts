@@ -142,6 +142,12 @@ test.each([
   expect(packets.map((packet) => packet.name?.text)).toContain(text);
 });
 
+test('the scene about the ODOWN quorum hides the vote for a leader, which has already begun', () => {
+  const { picture, labels } = diagramAt(named('sentinel'), 3);
+  expect(picture.nodes.some(({ election }) => election)).toBe(true);
+  expect(labels.filter(({ badge }) => badge.votes)).toEqual([]);
+});
+
 describe('the figures of a comparison', () => {
   function figuresOf(name: string): (number | null)[][] {
     const { counterpart, measures } = named(name).comparison!;

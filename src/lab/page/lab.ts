@@ -17,8 +17,10 @@ import type {
 import type { Lesson } from '../../sim/lessons/lesson.js';
 import { LESSONS } from '../../sim/lessons/table.js';
 import type { Backend } from '../backend.js';
+import { marksUntil, verdictsIn } from './marks.js';
 import { orderOf } from './stage/shards.js';
-import { isWaiting, nextPause, type Progress, progressAt } from './story/progress.js';
+import { CourseProgress } from './story/course-progress.js';
+import { askedAt, isWaiting, nextPause, type Progress, progressAt } from './story/progress.js';
 import { Player } from './time/player.js';
 
 export type Selected =
@@ -72,6 +74,10 @@ export class Lab {
   window: WindowName | null = null;
   theme: Theme = 'light';
   readonly player: Player;
+  readonly course = new CourseProgress(() => localStorage);
+  private wantsHint = false;
+  /** The status that a correct verdict earns. It is null for a verdict that a shared link only replays. */
+  private credit: 'shown' | 'solved' | null = null;
   /** Incremented when the run changes or `skip()` is called. A `skip()` in progress stops when this value changes. */
   private revision = 0;
   private readonly listeners = new Set<() => void>();
@@ -138,6 +144,9 @@ export class Lab {
       this.initialNodes = null;
       this.selected = null;
       this.counterpart = null;
+      this.wantsHint = false;
+      this.credit = null;
+      if (scenario.lesson !== null) this.course.reach(scenario.lesson, 'started');
       await this.player.explore(0);
       this.player.atMs = atMs;
       this.player.seek(atMs);
@@ -147,6 +156,7 @@ export class Lab {
   /** Applies the actions in order at the current time. */
   async act(...actions: readonly Action[]): Promise<void> {
     const atMs = this.player.targetMs;
+    if (this.isAsking) this.credit ??= 'solved';
     await this.attempt(async () => {
       for (const action of actions) this.scenario = await this.backend.act(atMs, action);
       if (this.backend.capabilities.time) this.marks = this.marks.filter((mark) => mark.atMs <= atMs);
@@ -166,7 +176,7 @@ export class Lab {
 
   /** The marks up to the displayed time. */
   get pastMarks(): readonly Mark[] {
-    return this.marks.filter(({ atMs }) => atMs <= this.player.atMs);
+    return marksUntil(this.marks, this.player.atMs);
   }
 
   async startLesson({ name, setup }: Lesson): Promise<void> {
@@ -175,7 +185,45 @@ export class Lab {
     this.player.play();
   }
 
-  async snapshotAt(atMs: number): Promise<Snapshot> {
+  async exitLesson(): Promise<void> {
+    await this.open(DEFAULT_SCENARIO);
+    this.autoplay();
+  }
+
+  /** Returns to the picture on which the previous scene paused. */
+  previousScene(): void {
+    const previous = String(progressAt(this.marks, this.player.targetMs).scene - 1);
+    const outcome = this.marks.find(({ kind, text }) => kind === 'outcome' && text === previous);
+    this.player.isPlaying = false;
+    this.player.seek(outcome?.atMs ?? 0);
+  }
+
+  /** The latest verdict on the student's answer. */
+  get verdict(): Mark | undefined {
+    return verdictsIn(this.pastMarks).at(-1);
+  }
+
+  get hasHint(): boolean {
+    const { verdict } = this;
+    return this.isAsking && (verdict ? verdict.kind === 'incorrect' : this.wantsHint);
+  }
+
+  showHint(): void {
+    this.wantsHint = true;
+    this.changed();
+  }
+
+  /** Rewinds to the question, because the solution applies to the state in which the question was asked. */
+  async showSolution(lesson: Lesson): Promise<void> {
+    const askedAtMs = askedAt(lesson, this.marks);
+    const steps = this.scenario.steps.filter(({ atMs }) => atMs < askedAtMs);
+    await this.open({ ...this.scenario, steps }, askedAtMs);
+    this.wantsHint = true;
+    this.credit = 'shown';
+    await this.act(...lesson.question.solution(await this.snapshotAt(askedAtMs)));
+  }
+
+  private async snapshotAt(atMs: number): Promise<Snapshot> {
     const view = await this.backend.view(atMs);
     this.keep(view);
     return view.picture;
@@ -248,6 +296,8 @@ export class Lab {
   private keep({ marks, picture: snapshot, initialNodes, counterpart }: View): void {
     if (marks.length > 0) this.marks = [...this.marks, ...marks].sort((a, b) => a.atMs - b.atMs);
     if (!this.backend.capabilities.time) this.marks = withoutOldEvents(this.marks);
+    if (this.lesson && this.credit && marks.some(({ kind }) => kind === 'correct'))
+      this.course.reach(this.lesson.name, this.credit);
     this.counterpart ??= counterpart ?? null;
     this.initialNodes ??= initialNodes ?? snapshot.nodes;
     this.order = [

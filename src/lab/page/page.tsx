@@ -42,16 +42,18 @@ export function Page({ lab }: { lab: Lab }): JSX.Element {
           <Legend lab={lab} />
         </main>
         <aside>
-          {lab.problem !== null && (
-            <section ref={problem} class="problem" role="alert">
-              {lab.problem}
-            </section>
-          )}
-          <FaultList lab={lab} />
-          <Selection lab={lab} />
-          <Terms lab={lab} />
+          <div class="panels">
+            {lab.problem !== null && (
+              <section ref={problem} class="problem" role="alert">
+                {lab.problem}
+              </section>
+            )}
+            <FaultList lab={lab} />
+            <Selection lab={lab} />
+            <Terms lab={lab} />
+            <Flights lab={lab} />
+          </div>
           <EventLog lab={lab} />
-          <Flights lab={lab} />
         </aside>
       </div>
       <TimeBar lab={lab} />

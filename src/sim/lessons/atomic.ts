@@ -70,7 +70,8 @@ export const ATOMIC: Lesson = {
   comparison: ATOMIC_AND_KEY_BY_KEY,
   question: {
     text: `Move slot ${SLOT} on to 7003 with one command. Which node must get it?`,
-    hint: `Enter ${IMPORT} in the console of the right node.`,
+    given: `The command is ${IMPORT}. Click a node to open its console.`,
+    hint: 'The node that imports a slot starts the migration.',
     check(attempt) {
       if (attempt.actions.some(({ kind }) => kind === 'move'))
         return incorrect('That control migrates key by key. Rewind, and use the console.');

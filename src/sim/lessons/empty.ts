@@ -66,6 +66,7 @@ export const EMPTY: Lesson = {
   ],
   question: {
     text: 'Reproduce what Redis 7.0 does: make both nodes lose the three keys with one restart.',
+    given: 'CONFIG SET cluster-replica-no-failover yes keeps a node from taking over.',
     hint: 'Enter CONFIG SET cluster-replica-no-failover yes on the replica. Then restart its primary.',
     check(attempt) {
       const { before, now } = attempt;

@@ -88,7 +88,7 @@ export const HANDOVER: Lesson = {
   ],
   question: {
     text: 'Make 7001 the primary again without risking a write. Which node must get the command?',
-    hint: 'Enter CLUSTER FAILOVER in the console of the right node.',
+    hint: 'CLUSTER FAILOVER goes to the node that is to be promoted.',
     check(attempt) {
       const command = lastCommand(attempt, /^cluster\s+failover/i);
       const isForced =

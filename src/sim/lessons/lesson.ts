@@ -36,6 +36,8 @@ export interface Scene {
   readonly key?: string;
   /** The details to show. Those of nodes appear on the highlighted nodes, and on a small screen only the first does. */
   readonly facts?: readonly Topic[];
+  /** True to hide the vote count of an election that has begun but belongs to the next scene. */
+  readonly hidesVotes?: boolean;
   /** True if the scene mostly waits for a long timer. It then plays faster. */
   readonly isLong?: boolean;
   readonly actions: readonly Action[];
@@ -77,7 +79,9 @@ export interface Verdict {
 export interface LessonQuestion {
   /** The question and the kind of action that answers it. */
   readonly text: string;
-  /** Says which control or command to use, without giving the answer. */
+  /** A fact that the student needs for the first try and cannot work out, such as the syntax of a command. */
+  readonly given?: string;
+  /** Shown only after an incorrect answer, or on request. */
   readonly hint: string;
   /** Returns null while the outcome is open. The verdict is recorded as a `correct` or `incorrect` mark. */
   readonly check: (attempt: Attempt) => Verdict | null;

@@ -32,7 +32,8 @@ export const MEETING: Lesson = {
   scenes: [
     {
       text: 'Four Redis nodes are running, but they are not a cluster yet.',
-      detail: 'They do not know each other. 7001 rejects a SET because no node owns a hash slot.',
+      detail:
+        'Each is named after its port, and knows no other node. 7001 rejects a SET because no node owns a hash slot.',
       focus: ['7001'],
       actions: [type('7001', 'SET city Rome')],
       ...FIXED_DURATION,

@@ -62,7 +62,8 @@ export const SENTINEL: Lesson = {
     {
       leadIn: 'The sentinels ask each other about 6379.',
       text: 'A quorum of two sentinels turns SDOWN into ODOWN.',
-      detail: 'ODOWN allows a failover to begin.',
+      detail: 'ODOWN allows a failover to begin. A separate vote then decides which sentinel leads it.',
+      hidesVotes: true,
       focus: ['6379'],
       actions: [],
       ...until(

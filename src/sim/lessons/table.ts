@@ -1,4 +1,4 @@
-/** All lessons, in teaching order. */
+/** The course: all lessons in teaching order, grouped into chapters. */
 import { ASK } from './ask.js';
 import { ATOMIC } from './atomic.js';
 import { ELECTION } from './election.js';
@@ -16,20 +16,44 @@ import { SUSPICION } from './suspicion.js';
 import { TIE } from './tie.js';
 import { WAIT } from './wait.js';
 
-export const LESSONS: readonly Lesson[] = [
-  MEETING,
-  SLOTS,
-  GOSSIP,
-  SUSPICION,
-  ELECTION,
-  TIE,
-  HANDOVER,
-  SPLIT_BRAIN,
-  WAIT,
-  ASK,
-  ATOMIC,
-  SPARE,
-  EMPTY,
-  SENTINEL,
-  PROXY,
+export interface Chapter {
+  readonly title: string;
+  /** What the chapter teaches. */
+  readonly summary: string;
+  readonly lessons: readonly Lesson[];
+}
+
+export const COURSE: readonly Chapter[] = [
+  {
+    title: 'The basics',
+    summary: 'How nodes find each other, and which node holds a key.',
+    lessons: [MEETING, SLOTS, GOSSIP],
+  },
+  {
+    title: 'Failover',
+    summary: 'How the nodes agree that a primary has failed, and how they replace it.',
+    lessons: [SUSPICION, ELECTION, TIE, HANDOVER],
+  },
+  {
+    title: 'Lost writes',
+    summary: 'When an acknowledged write can be lost, and what a client can do about it.',
+    lessons: [SPLIT_BRAIN, WAIT],
+  },
+  {
+    title: 'Resharding',
+    summary: 'How keys move between nodes while clients use them.',
+    lessons: [ASK, ATOMIC],
+  },
+  {
+    title: 'Keeping a copy',
+    summary: 'How a shard recovers when it loses its replicas or its data.',
+    lessons: [SPARE, EMPTY],
+  },
+  {
+    title: 'Other designs',
+    summary: 'What changes with Sentinel instead of a cluster, or with a proxy in front of one.',
+    lessons: [SENTINEL, PROXY],
+  },
 ];
+
+export const LESSONS: readonly Lesson[] = COURSE.flatMap(({ lessons }) => lessons);

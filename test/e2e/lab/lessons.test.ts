@@ -15,8 +15,10 @@ const BUTTONS = { kill: 'Kill', pause: 'Pause' } as const;
  * between two gestures and the result would depend on the speed of the machine.
  */
 async function answer(page: Page, [action, ...more]: readonly Action[]): Promise<void> {
-  if (more.length > 0 || (action?.kind !== 'kill' && action?.kind !== 'pause' && action?.kind !== 'type'))
+  if (more.length > 0 || (action?.kind !== 'kill' && action?.kind !== 'pause' && action?.kind !== 'type')) {
+    await button(page, 'Hint').press('Enter');
     return button(page, 'Show me').press('Enter');
+  }
   await node(page, action.node).press('Enter');
   if (action.kind !== 'type')
     return page.locator('.controls').getByRole('button', { name: BUTTONS[action.kind], exact: true }).press('Enter');
@@ -35,6 +37,10 @@ const OVERLAPS = `(() => {
   };
   return all.filter((a) => all.some((b) => a !== b && overlap(a, b))).map((element) => element.textContent);
 })()`;
+
+/** Runs in the page. Returns the texts of the client cards that are too small for them. */
+const CLIPPED = `[...document.querySelectorAll('.client')]
+  .filter((card) => card.scrollHeight > card.clientHeight + 1).map((card) => card.textContent)`;
 
 inBrowser('lessons in the browser', (lab) => {
   let page: Page;
@@ -58,6 +64,7 @@ inBrowser('lessons in the browser', (lab) => {
       await story.getByRole('heading', { name: text }).waitFor();
       await button(page, 'Continue').waitFor();
       expect(await page.evaluate(OVERLAPS)).toEqual([]);
+      expect(await page.evaluate(CLIPPED)).toEqual([]);
       if (lesson.comparison)
         await page.getByRole('columnheader', { name: lesson.comparison.counterpart.title }).waitFor();
       await button(page, 'Continue').press('Enter');

@@ -46,10 +46,37 @@ inBrowser('the page', (lab) => {
 
   test('"Show me" answers the closing question, and the verdict leads to the next lesson', async () => {
     const page = await lab().open(`${lab().address}#v1/seed=1/primaries=3/lesson=slots/atMs=20000`);
+    await button(page, 'Hint').click();
+    await page.getByText('Both keys need the same hash tag.').waitFor();
     await button(page, 'Show me').click();
     await page.getByText('Correct.', { exact: true }).waitFor();
     await button(page, 'Next lesson').click();
     await page.getByText(/^Lesson 3: /).waitFor();
+    await button(page, 'Lessons').click();
+    await page.getByRole('button', { name: /^Hash slots Answer shown/ }).waitFor();
+    await page.getByText('0 of 15 solved').waitFor();
+  });
+
+  test('the hint follows a wrong answer, and the course remembers a right one', async () => {
+    const page = await lab().open(`${lab().address}#v1/seed=1/primaries=3/lesson=slots/atMs=8000`);
+    await button(page, 'Hint').waitFor();
+    expect(await page.locator('.story').innerText()).not.toContain('hash tag');
+    await node(page, '7002').click();
+    const enter = async (line: string): Promise<void> => {
+      await page.getByLabel('Command for 7002').fill(line);
+      await press(page, 'Enter');
+    };
+    await enter('MSET cart full total 20');
+    await page.getByText('Both keys need the same hash tag.').waitFor();
+    const [entry, bar] = await Promise.all(
+      ['.journal li', 'footer'].map((part) => page.locator(part).first().boundingBox()),
+    );
+    expect(entry!.y, 'the event log is in view').toBeLessThan(bar!.y - 20);
+    await enter('MSET {user:1}:cart full {user:1}:total 20');
+    await page.getByText('Correct.', { exact: true }).waitFor();
+    await page.reload();
+    await button(page, 'Lessons').click();
+    await page.getByRole('heading', { name: 'The basics 1 of 3' }).waitFor();
   });
 
   test('on a phone, the diagram stays in view when a node is selected', async () => {
@@ -218,5 +245,11 @@ inBrowser('the page', (lab) => {
     await button(page, 'Continue').waitFor();
     await node(page, '7002', 'down.*FAIL by').waitFor();
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
+    expect(await page.locator('button.main').allInnerTexts()).toEqual(['Continue']);
+    expect(await page.evaluate('getComputedStyle(document.querySelector(".steps")).fontSize')).not.toBe('0px');
+    await button(page, 'Back').click();
+    await page.getByText('1 of 6').waitFor();
+    await button(page, 'Exit lesson').click();
+    await page.getByText(/named after its port/).waitFor();
   });
 });

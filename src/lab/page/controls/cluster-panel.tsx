@@ -6,11 +6,28 @@ import type { Lab } from '../lab.js';
 const MAX_CLIENTS = 6;
 
 export function ClusterPanel({ lab }: { lab: Lab }): JSX.Element {
+  if (lab.lesson)
+    return (
+      <section class="cluster">
+        <details>
+          <summary>Cluster controls</summary>
+          <Controls lab={lab} />
+        </details>
+      </section>
+    );
+  return (
+    <section class="cluster">
+      <h2>Cluster</h2>
+      <Controls lab={lab} />
+    </section>
+  );
+}
+
+function Controls({ lab }: { lab: Lab }): JSX.Element {
   const count = lab.snapshot?.clients.filter(({ name }) => name.startsWith('client')).length ?? 0;
   const setClients = (next: number): void => void lab.act({ kind: 'clients', count: next });
   return (
-    <section>
-      <h2>Cluster</h2>
+    <>
       <p class="muted">
         {lab.can('cut')
           ? 'Select a node, a link or a packet. Drag a line across the diagram to cut the links that it crosses.'
@@ -45,7 +62,13 @@ export function ClusterPanel({ lab }: { lab: Lab }): JSX.Element {
         )}
       </div>
       {lab.can('visit') && <VisitForm lab={lab} />}
-    </section>
+      {lab.backend.capabilities.time && !lab.scenario.sentinels && (
+        <p class="muted">
+          <code>sextet up</code> runs a real cluster from port 7000: 7001 here is its node-1, 7002 its node-2, and so
+          on.
+        </p>
+      )}
+    </>
   );
 }
 

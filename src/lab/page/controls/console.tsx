@@ -2,13 +2,12 @@
 import type { JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Lab } from '../lab.js';
+import { exchangesIn } from '../marks.js';
 
 export function Console({ lab, node }: { lab: Lab; node: string }): JSX.Element | null {
   const [line, setLine] = useState('');
   const history = useRef<HTMLDivElement>(null);
-  const past = lab.marks.filter(
-    ({ kind, who, atMs }) => (kind === 'typed' || kind === 'answer') && who === node && atMs <= lab.player.atMs,
-  );
+  const past = exchangesIn(lab.pastMarks).filter(({ who }) => who === node);
   useEffect(() => {
     if (history.current) history.current.scrollTop = history.current.scrollHeight;
   }, [past.length]);

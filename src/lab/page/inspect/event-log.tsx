@@ -1,6 +1,6 @@
 /** The event log, newest first. Clicking an entry seeks to its time. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import type { Mark } from '../../../sim/playback/types.js';
 import type { Lab } from '../lab.js';
 import { timeText } from '../time/format.js';
@@ -11,13 +11,9 @@ const SHOWN = 100;
 
 export function EventLog({ lab }: { lab: Lab }): JSX.Element {
   const [hasLog, setHasLog] = useState(false);
-  const kinds = hasLog ? [...SHOWN_KINDS, 'log' as const] : SHOWN_KINDS;
-  // Hide the entry "a command is entered on …" if the next entry shows the command itself.
-  const isPreface = (at: number): boolean =>
-    lab.backend.capabilities.time && lab.marks[at]?.kind === 'deed' && lab.marks[at + 1]?.kind === 'typed';
-  const past = merged(
-    lab.marks.filter(({ kind, atMs }, at) => kinds.includes(kind) && !isPreface(at) && atMs <= lab.player.atMs),
-  );
+  const marks = lab.pastMarks;
+  // Preact skips an element that it has already rendered.
+  const entries = useMemo(() => <Entries lab={lab} marks={marks} hasLog={hasLog} />, [lab, marks, hasLog]);
   return (
     <section class="journal">
       <h2>Event log</h2>
@@ -25,6 +21,19 @@ export function EventLog({ lab }: { lab: Lab }): JSX.Element {
         <input type="checkbox" checked={hasLog} onChange={() => setHasLog(!hasLog)} />{' '}
         {lab.backend.capabilities.time ? 'include node logs' : 'include keyspace events, if enabled'}
       </label>
+      {entries}
+    </section>
+  );
+}
+
+function Entries({ lab, marks, hasLog }: { lab: Lab; marks: readonly Mark[]; hasLog: boolean }): JSX.Element {
+  const kinds = hasLog ? [...SHOWN_KINDS, 'log' as const] : SHOWN_KINDS;
+  // Hide the entry "a command is entered on …" if the next entry shows the command itself.
+  const isPreface = (at: number): boolean =>
+    lab.backend.capabilities.time && marks[at]?.kind === 'deed' && marks[at + 1]?.kind === 'typed';
+  const past = merged(marks.filter(({ kind }, at) => kinds.includes(kind) && !isPreface(at)));
+  return (
+    <>
       {past.length === 0 && <p class="muted">No events yet.</p>}
       <ol>
         {past
@@ -36,7 +45,7 @@ export function EventLog({ lab }: { lab: Lab }): JSX.Element {
             </li>
           ))}
       </ol>
-    </section>
+    </>
   );
 }
 

@@ -59,12 +59,14 @@ export function badgesOf(node: NodeSnapshot, nodes: readonly NodeSnapshot[], atM
   return badges;
 }
 
-function electionOf({ election, timers }: NodeSnapshot, atMs: number): Badge | null {
+function electionOf({ kind, election, timers }: NodeSnapshot, atMs: number): Badge | null {
   if (election) {
     const { votes, needed } = election;
+    // Sentinels also count agreement on ODOWN, so the badge says which count this is.
+    const counted = kind === 'sentinel' ? 'leader votes' : 'votes';
     return {
-      text: `${votes} of ${needed} votes`,
-      short: `${votes}/${needed} votes`,
+      text: `${votes} of ${needed} ${counted}`,
+      short: `${votes}/${needed} ${counted}`,
       tone: 'election',
       votes: election,
     };

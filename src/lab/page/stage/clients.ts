@@ -1,6 +1,7 @@
 /** Decides which clients the diagram shows, and which keys it pins to the slot ring. */
 import { redirectionIn, slotOf } from '../../../sim/playback/routing.js';
 import type { ClientSnapshot, Mark, NodeSnapshot } from '../../../sim/playback/types.js';
+import { exchangesIn, marksAfter } from '../marks.js';
 
 export interface Client extends ClientSnapshot {
   /** False for a node's console, which shows a redirection without following it. */
@@ -9,8 +10,8 @@ export interface Client extends ClientSnapshot {
   readonly isStale: boolean;
   /** An earlier request and its reply, if they explain the last one. */
   readonly earlier?: string | undefined;
-  /** The names of the clients that share this card. */
-  readonly members?: readonly string[];
+  /** The clients that share this card. */
+  readonly members?: readonly Client[];
 }
 
 export interface Pin {
@@ -33,7 +34,7 @@ export function isBackground(name: string): boolean {
 
 /** `sinceMs` is the start of the lesson's scene. */
 export function clientsOf(snapshots: readonly ClientSnapshot[], marks: readonly Mark[], sinceMs = 0): Client[] {
-  const exchanges = marks.filter(({ kind }) => kind === 'typed' || kind === 'answer');
+  const exchanges = exchangesIn(marks);
   const isOld = (exchanges.at(-1)?.atMs ?? sinceMs) < sinceMs;
   const clients = snapshots.map((client) => ({
     ...client,
@@ -70,7 +71,7 @@ export function summed(clients: readonly Client[]): Client {
     clients.reduce((total, client) => total + client[counter], 0);
   return {
     name: `${clients.length} background clients`,
-    members: clients.map(({ name }) => name),
+    members: clients,
     request: '',
     node: '',
     answer: null,
@@ -86,7 +87,7 @@ export function summed(clients: readonly Client[]): Client {
 export function lostValue(key: string | undefined, marks: readonly Mark[], nodes: readonly NodeSnapshot[]): Pin[] {
   const held = nodes.flatMap(({ role, value }) => (role === 'primary' ? (value ?? []) : []));
   if (key === undefined || held.length === 0) return [];
-  const exchanges = marks.filter(({ kind }) => kind === 'typed' || kind === 'answer');
+  const exchanges = exchangesIn(marks);
   const write = exchanges.findLast(
     ({ kind, text }, at) =>
       kind === 'typed' &&
@@ -106,8 +107,8 @@ export function pinsOf(
   marks: readonly Mark[],
   atMs: number,
 ): Pin[] {
-  const lost = marks
-    .filter((mark) => mark.kind === 'loss' && atMs - mark.atMs < LOSS_SHOWN_MS)
+  const lost = marksAfter(marks, atMs - LOSS_SHOWN_MS)
+    .filter((mark) => mark.kind === 'loss')
     .flatMap(({ text }) => / to (\S+): /.exec(text)?.[1] ?? []);
   const client = clients.find(({ name }) => name === VISITOR) ?? clients[0];
   const used = keysIn(client?.request ?? '');

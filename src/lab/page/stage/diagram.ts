@@ -6,7 +6,8 @@ import type { Lesson, Scene, Topic } from '../../../sim/lessons/lesson.js';
 import type { LessonRecord, Mark, NodeSnapshot, Snapshot } from '../../../sim/playback/types.js';
 import { progressAt } from '../story/progress.js';
 import { type Badge, badgesOf, CLUSTER_DOWN, eventBadges } from './badges.js';
-import { type Box, boxAt, type MeasureText } from './boxes.js';
+import type { Box, MeasureText } from './boxes.js';
+import { clientBox } from './client-text.js';
 import {
   type Client,
   clientsOf,
@@ -109,10 +110,12 @@ function drawingOf(subject: Subject, size: Size, measure: MeasureText): Drawing 
   const slotKey = scene?.facts?.includes('value') ? undefined : scene?.key;
   const clients = cards.filter(({ isStale, request }) => !isStale || request.split(' ').includes(slotKey ?? ' '));
   const boxes = new Map(nodes.map(({ node, box }) => [node.name, box]));
-  for (const { name, members = [] } of clients) {
-    const box = boxAt(layout.clients.get(name)!, layout.clientWidth, layout.clientHeight);
-    for (const member of [name, ...members]) boxes.set(member, box);
+  for (const client of clients) {
+    const box = clientBox(layout, client, measure);
+    for (const { name } of [client, ...(client.members ?? [])]) boxes.set(name, box);
   }
+  // Outside a scene, the packets of clients that share a card are drawn, and each needs its line.
+  const senders = scene ? clients : clients.flatMap((client) => client.members ?? client);
   return {
     layout,
     picture,
@@ -122,7 +125,7 @@ function drawingOf(subject: Subject, size: Size, measure: MeasureText): Drawing 
     boxes,
     arcs: hasRing ? arcsOf(picture.nodes) : [],
     routes: [
-      ...routesOf(layout, boxes, clients, picture.forwards ?? []),
+      ...routesOf(layout, boxes, senders, picture.forwards ?? []),
       ...promotionsOf(layout, boxes, picture.nodes),
     ],
     pins: hasRing ? pinsFor(subject, clients, layout) : [],
@@ -161,7 +164,7 @@ function drawnNode(
   measure: MeasureText,
 ): DrawnNode {
   const { picture, marks, atMs, focus, selectedNode } = subject;
-  const { facts = [], key } = subject.lesson?.scene ?? {};
+  const { facts = [], key, hidesVotes } = subject.lesson?.scene ?? {};
   const node = picture.nodes.find((one) => one.name === name)!;
   const isInFocus = focus.includes(name);
   const topics =
@@ -173,6 +176,6 @@ function drawnNode(
   const badges = [
     ...events,
     ...badgesOf(node, picture.nodes, atMs).filter((badge) => !isQuiet || badge !== CLUSTER_DOWN),
-  ];
+  ].filter(({ votes }) => !(hidesVotes && votes));
   return { node, lines, badges, shard, isInFocus, box: nodeBox(layout, name, lines, measure) };
 }

@@ -10,7 +10,7 @@ const PATHS = new Map(PACKET_STYLES.map(({ look, path }) => [look, new Path2D(pa
 const LINES: Readonly<Record<Route['kind'], Line>> = {
   request: { width: 2.5, colour: '--clients' },
   redirection: { width: 2, colour: '--warn', dash: [6, 4] },
-  background: { width: 1, colour: '--band' },
+  background: { width: 1.5, colour: '--clients' },
 };
 
 export function drawRoute(pen: Pen, { kind, points }: Route): void {

@@ -29,6 +29,7 @@ export interface Layout {
   readonly isNarrow: boolean;
   /** The width of the slot ring's band. */
   readonly band: number;
+  /** The largest size of a client's card. */
   readonly clientWidth: number;
   readonly clientHeight: number;
   readonly nodes: ReadonlyMap<string, Point>;
@@ -42,7 +43,7 @@ export const SLOTS = 16384;
  */
 const SIDE = 16;
 const CLIENT_ROW = 4.6;
-const CLIENT_HEIGHT = 6;
+const CLIENT_HEIGHT = 7;
 const WIDEST_CLIENT = 20;
 const NARROW_BELOW = 42;
 const SMALL_BELOW = 28;

@@ -12,6 +12,7 @@ export function Legend({ lab }: { lab: Lab }): JSX.Element {
     <div class="key">
       <span class="replication">replication</span>
       <span class="bus">{lab.scenario.sentinels ? 'monitoring' : 'cluster bus'}</span>
+      {lab.can('clients') && <span class="request">request</span>}
       {lab.snapshot?.nodes.some(({ suspects }) => suspects.length > 0) && <span class="suspicion">suspects</span>}
       {hasPackets && (
         <button type="button" class="quiet" aria-expanded={lab.hasLegend} onClick={() => lab.toggleLegend()}>

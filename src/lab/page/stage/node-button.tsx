@@ -19,7 +19,7 @@ export function NodeButton({ lab, drawn }: { lab?: Lab | undefined; drawn: Drawn
   };
   const text = (
     <>
-      <b>{node.name}</b>
+      <b class={/^\d+$/.test(node.name) ? 'port' : ''}>{node.name}</b>
       {lines.map((line, at) => (
         <small key={at}>{line}</small>
       ))}

@@ -81,10 +81,10 @@ export function routesOf(
     ];
   };
   const routesOfClient = ({ name, node, redirection, followsRedirections }: Client): Route[] => {
-    // Background clients get a MOVED for every new key, which would hide what the user is looking at.
+    // A background client's MOVED would hide what the user is looking at, so only its card explains it.
     const kind = isBackground(name) ? 'background' : 'request';
     if (!redirection || (isBackground(name) && redirection.kind !== 'ASK'))
-      return [{ kind, points: pathBetween(layout, boxes, name, node) }];
+      return [{ kind, points: pathBetween(layout, boxes, name, redirection?.to ?? node) }];
     const points = pathBetween(layout, boxes, name, redirection.to);
     const hasRoom = points.length > 1 && distance(points[0]!, points.at(-1)!) > 2 * MIN_LENGTH * layout.unit;
     const retry: Route = hasRoom ? { kind, points, label: 'retry' } : { kind, points };

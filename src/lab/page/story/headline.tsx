@@ -2,16 +2,13 @@
 import type { JSX } from 'preact';
 import type { Lesson } from '../../../sim/lessons/lesson.js';
 import { LESSONS } from '../../../sim/lessons/table.js';
-import type { Mark } from '../../../sim/playback/types.js';
 import type { Lab } from '../lab.js';
 import { useScrollIntoView } from '../scroll-into-view.js';
 import { narrationOf } from './narration.js';
-import { askedAt } from './progress.js';
 
 export function Headline({ lab }: { lab: Lab }): JSX.Element {
-  const { lesson } = lab;
+  const { lesson, verdict, hasHint } = lab;
   const { text, detail } = narrationOf(lab);
-  const verdict = lab.pastMarks.findLast(({ kind }) => kind === 'correct' || kind === 'incorrect');
   const box = useScrollIntoView(lesson ? `${lesson.name} ${lab.progress.scene} ${verdict?.atMs}` : null);
   return (
     <section
@@ -27,11 +24,16 @@ export function Headline({ lab }: { lab: Lab }): JSX.Element {
             <b>{verdict.kind === 'correct' ? 'Correct.' : 'Not yet.'}</b> <span>{verdict.text}</span>
           </p>
         ) : (
-          <p>{detail}</p>
+          (!hasHint || lesson?.question.given) && <p>{detail}</p>
+        )}
+        {hasHint && (
+          <p>
+            <b>Hint:</b> {lesson?.question.hint}
+          </p>
         )}
       </div>
-      <div class="next">
-        {lesson ? <LessonButtons lab={lab} lesson={lesson} verdict={verdict} /> : <StartButtons lab={lab} />}
+      <div class={lesson ? 'next paired' : 'next'}>
+        {lesson ? <LessonButtons lab={lab} lesson={lesson} /> : <StartButtons lab={lab} />}
       </div>
     </section>
   );
@@ -67,21 +69,35 @@ function StartButtons({ lab }: { lab: Lab }): JSX.Element | null {
   );
 }
 
-function LessonButtons({ lab, lesson, verdict }: { lab: Lab; lesson: Lesson; verdict: Mark | undefined }): JSX.Element {
+function LessonButtons({ lab, lesson }: { lab: Lab; lesson: Lesson }): JSX.Element {
   const { isPlaying } = lab.player;
-  if (!lab.isAsking)
-    return (
-      <button type="button" class={isPlaying ? '' : 'main'} onClick={() => lab.playOrPause()}>
-        {isPlaying ? 'Pause' : 'Continue'}
+  return (
+    <>
+      <button type="button" disabled={lab.progress.scene === 0} onClick={() => lab.previousScene()}>
+        Back
       </button>
-    );
+      {lab.isAsking ? (
+        <QuestionButtons lab={lab} lesson={lesson} />
+      ) : (
+        <button type="button" class={isPlaying ? '' : 'main'} onClick={() => lab.playOrPause()}>
+          {isPlaying ? 'Pause' : 'Continue'}
+        </button>
+      )}
+      <button type="button" class="quiet exit" aria-label="Exit lesson" onClick={() => void lab.exitLesson()}>
+        Exit
+      </button>
+    </>
+  );
+}
+
+function QuestionButtons({ lab, lesson }: { lab: Lab; lesson: Lesson }): JSX.Element {
   const next = LESSONS[LESSONS.indexOf(lesson) + 1];
-  const isSolved = verdict?.kind === 'correct';
+  const isSolved = lab.verdict?.kind === 'correct';
   return (
     <>
       {!isSolved && (
-        <button type="button" onClick={() => void showSolution(lab, lesson)}>
-          Show me
+        <button type="button" onClick={() => (lab.hasHint ? void lab.showSolution(lesson) : lab.showHint())}>
+          {lab.hasHint ? 'Show me' : 'Hint'}
         </button>
       )}
       <button
@@ -93,13 +109,4 @@ function LessonButtons({ lab, lesson, verdict }: { lab: Lab; lesson: Lesson; ver
       </button>
     </>
   );
-}
-
-/** Rewinds to the question, because the solution applies to the state in which the question was asked. */
-async function showSolution(lab: Lab, lesson: Lesson): Promise<void> {
-  const askedAtMs = askedAt(lesson, lab.marks);
-  const steps = lab.scenario.steps.filter(({ atMs }) => atMs < askedAtMs);
-  await lab.open({ ...lab.scenario, steps }, askedAtMs);
-  const snapshot = await lab.snapshotAt(askedAtMs);
-  await lab.act(...lesson.question.solution(snapshot));
 }

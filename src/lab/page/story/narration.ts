@@ -13,10 +13,12 @@ export interface Narration {
   readonly focus: readonly string[];
 }
 
+const HOW_TO_ANSWER = 'Click a node for its controls and its console, or drag across the diagram to cut links.';
+
 export function narrationOf({ lesson, progress, snapshot, initialNodes }: Lab): Narration {
   const scene = lesson?.scenes[progress.scene];
   if (scene) return narrate(scene, progress.outcomeAtMs !== null);
-  if (lesson) return say(lesson.question.text, lesson.question.hint);
+  if (lesson) return say(lesson.question.text, lesson.question.given ?? HOW_TO_ANSWER);
   return snapshot === null ? say('Starting the nodes…', '') : describeCluster(snapshot, initialNodes ?? []);
 }
 
@@ -119,6 +121,6 @@ function describeHealthy(nodes: readonly NodeSnapshot[], initial: readonly NodeS
   const share = owners.length === 1 ? '1 primary holds' : `${owners.length} primaries share`;
   return say(
     `This is a Redis Cluster: ${share} all the keys.`,
-    'Each colour is a shard: a primary, the replicas that copy it, and its part of the ring of hash slots.',
+    'Each server is named after its port. A colour is a shard: a primary, its replicas and its part of the slot ring.',
   );
 }

@@ -8,6 +8,7 @@
  */
 import type { Lesson } from '../../../sim/lessons/lesson.js';
 import type { Mark } from '../../../sim/playback/types.js';
+import { sceneMarksIn } from '../marks.js';
 
 export interface Progress {
   /** The zero-based index of the scene. The index after the last scene is the question. */
@@ -18,7 +19,7 @@ export interface Progress {
 }
 
 export function progressAt(marks: readonly Mark[], atMs: number): Progress {
-  const past = marks.filter((mark) => mark.atMs <= atMs && (mark.kind === 'scene' || mark.kind === 'outcome'));
+  const past = sceneMarksIn(marks).filter((mark) => mark.atMs <= atMs);
   const last = past.findLast((mark) => mark.kind === 'outcome' && mark.atMs === atMs) ?? past.at(-1);
   const start = past.find(({ kind, text }) => kind === 'scene' && text === last?.text);
   return {
@@ -30,14 +31,17 @@ export function progressAt(marks: readonly Mark[], atMs: number): Progress {
 
 /** Returns the first time at which the question is shown, or Infinity if the run has not reached it. */
 export function askedAt({ scenes }: Lesson, marks: readonly Mark[]): number {
-  const start = marks.find(({ kind, text }) => kind === 'scene' && Number(text) === scenes.length);
+  const start = sceneMarksIn(marks).find(({ kind, text }) => kind === 'scene' && Number(text) === scenes.length);
   if (start === undefined) return Number.POSITIVE_INFINITY;
-  return marks.some(({ kind, atMs }) => kind === 'outcome' && atMs === start.atMs) ? start.atMs + 1 : start.atMs;
+  return sceneMarksIn(marks).some(({ kind, atMs }) => kind === 'outcome' && atMs === start.atMs)
+    ? start.atMs + 1
+    : start.atMs;
 }
 
 /** Returns the first time after `afterMs` at which playback pauses, or Infinity if none is known yet. */
 export function nextPause(lesson: Lesson, marks: readonly Mark[], afterMs: number): number {
-  const next = marks.find(({ kind, atMs }) => kind === 'outcome' && atMs > afterMs)?.atMs ?? askedAt(lesson, marks);
+  const next =
+    sceneMarksIn(marks).find(({ kind, atMs }) => kind === 'outcome' && atMs > afterMs)?.atMs ?? askedAt(lesson, marks);
   return next > afterMs ? next : Number.POSITIVE_INFINITY;
 }
 

@@ -11,7 +11,7 @@ export function TimeBar({ lab }: { lab: Lab }): JSX.Element | null {
   return (
     <footer>
       <div class="times">
-        <button type="button" class="main" onClick={() => lab.playOrPause()}>
+        <button type="button" class="play" onClick={() => lab.playOrPause()}>
           {player.isPlaying ? 'Pause' : 'Play'}
         </button>
         <button type="button" onClick={() => player.jump(-BACK_MS)}>

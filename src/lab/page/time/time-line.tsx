@@ -3,6 +3,7 @@
  * ticks do not move constantly.
  */
 import type { JSX } from 'preact';
+import { useMemo } from 'preact/hooks';
 import type { Mark } from '../../../sim/playback/types.js';
 import { type Lab, NOTABLE_KINDS } from '../lab.js';
 import { timeText } from './format.js';
@@ -11,19 +12,23 @@ const LENGTHS_S = [10, 20, 30, 60, 120, 180, 300, 600, 1200, 1800, 3600];
 /** Ticks that are closer together than this fraction of the timeline's length are merged. */
 const GRAIN = 1 / 300;
 
-export function TimeLine({ lab }: { lab: Lab }): JSX.Element | null {
+export function TimeLine({ lab }: { lab: Lab }): JSX.Element {
   const { player, marks } = lab;
-  if (!lab.backend.capabilities.time) return null;
   const known = Math.max(player.knownUntilMs, player.atMs);
   const length = (LENGTHS_S.find((seconds) => seconds * 1000 >= known) ?? Math.ceil(known / 3.6e6) * 3600) * 1000;
   const share = (atMs: number): string => `${(atMs / length) * 100}%`;
+  const ticks = useMemo(
+    () =>
+      ticksOf(marks, length).map(({ atMs, kind }) => (
+        <i key={`${atMs} ${kind}`} class={`tick ${kind}`} style={{ left: share(atMs) }} />
+      )),
+    [marks, length],
+  );
   return (
     <div class="line">
       <div class="known" style={{ width: share(known) }} />
       <div class="past" style={{ width: share(player.atMs) }} />
-      {ticksOf(marks, length).map(({ atMs, kind }) => (
-        <i key={`${atMs} ${kind}`} class={`tick ${kind}`} style={{ left: share(atMs) }} />
-      ))}
+      {ticks}
       <input
         type="range"
         min={0}

@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+import { CourseProgress } from '../../src/lab/page/story/course-progress.js';
+
+test('progress survives a reload, never falls, ignores unknown values and can be reset', () => {
+  const items = new Map([['sextet-lab-lesson:tie', '<img>']]);
+  const store = {
+    getItem: items.get.bind(items),
+    setItem: items.set.bind(items),
+    removeItem: items.delete.bind(items),
+  };
+  const visit = () => new CourseProgress(() => store);
+  for (const status of ['started', 'solved', 'shown'] as const) visit().reach('slots', status);
+  expect(['slots', 'tie'].map((name) => visit().statusOf(name))).toEqual(['solved', undefined]);
+  visit().reset('slots');
+  expect(visit().statusOf('slots')).toBeUndefined();
+});
+
+test('progress is kept in memory if the browser blocks its storage', () => {
+  const course = new CourseProgress(() => {
+    throw new Error('SecurityError');
+  });
+  course.reach('slots', 'solved');
+  expect([course.statusOf('slots'), course.isSaved]).toEqual(['solved', false]);
+});
