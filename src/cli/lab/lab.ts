@@ -19,12 +19,15 @@ import { openBrowser } from './browser.js';
 import { LiveApi } from './live-api.js';
 import { PageServer } from './page-server.js';
 
+/** A browser stores the student's progress by port, so the simulator's page prefers the same port every time. */
+const PAGE_PORT = 8379;
+
 const OPTIONS = {
   ...SERVER_OPTIONS,
   port: integerOption('-p, --port <port>', 'port of the server', PORT_RANGE),
   pagePort: integerOption('--page-port <port>', 'port to serve the lab on', {
     ...PORT_RANGE,
-    defaultText: 'a free port',
+    defaultText: `${PAGE_PORT} or a free port`,
   }),
   noOpen: flagOption('--no-open', 'do not open a browser'),
   noColor: NO_COLOR_OPTION,
@@ -56,7 +59,11 @@ async function runLab(options: LabOptions, terminal: Terminal, root: string): Pr
   const watch = endpoints.length === 0 ? null : await Watch.begin(endpoints);
   const api = watch && new LiveApi(watch);
   const server = new PageServer(dir, api);
-  const address = `${await listen(server, options.pagePort ?? 0)}${api === null ? link : `#live=${api.key}`}`;
+  const origin =
+    options.pagePort === undefined && api === null
+      ? await server.listen(PAGE_PORT).catch(() => listen(server, 0))
+      : await listen(server, options.pagePort ?? 0);
+  const address = `${origin}${api === null ? link : `#live=${api.key}`}`;
   const stopRequest = catchStopSignals();
   onParentExit(() => stopRequest.abort());
   terminal.print(`\n  The lab is running at ${terminal.paint('bold', address)}`);

@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
@@ -59,6 +60,13 @@ async function endOf(process: ChildProcess, signal: NodeJS.Signals): Promise<num
   return (await ended)[0];
 }
 
+function isFree(port: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const server = createServer().on('error', () => resolve(false));
+    server.listen(port, '127.0.0.1', () => server.close(() => resolve(true)));
+  });
+}
+
 async function startThree(name: string): Promise<RunningCluster> {
   const dir = new ClusterDirectory(join(tempDir, name));
   const settings = [['requirepass', PASSWORD] as const, ['masterauth', PASSWORD] as const];
@@ -71,6 +79,13 @@ async function startThree(name: string): Promise<RunningCluster> {
   };
   return startCluster(dir, options, { step: () => {}, note: () => {} }, new AbortController().signal);
 }
+
+test('the lab prefers one port, where the browser keeps the progress, and a second lab takes another', async () => {
+  const wasFree = await isFree(8379);
+  const labs = [await startLab(), await startLab()];
+  await Promise.all(labs.map((lab) => lab.end()));
+  expect(labs.map(({ output }) => output.includes(':8379/'))).toEqual([wasFree, false]);
+});
 
 test('the lab moves slots with their keys and kills a node in a sextet cluster', async () => {
   const cluster = await startThree('orders');
