@@ -47,7 +47,9 @@ export function program(shell: ShellContext): string {
   if (isOnPath) return 'sextet';
   const project = findProjectRoot(shell.cwd);
   const isInProject = project !== null && resolvesTo(join(project, 'node_modules', '.bin', 'sextet'), bin);
-  if (isInProject || project === shell.root || /[\\/]_npx[\\/]/.test(shell.root)) return 'npx sextet';
+  if (isInProject || project === shell.root) return 'npx sextet'; // elsewhere, npx would fetch another project
+  // Yarn's Plug'n'Play keeps packages in archives, which plain Node.js cannot read.
+  if (/\.zip[\\/]node_modules[\\/]/.test(shell.root)) return 'yarn run sextet';
   return `node ${shellQuote(displayPath(bin, shell.cwd))}`;
 }
 

@@ -39,6 +39,14 @@ onPosix.each<[string, string, string, string, string]>([
   expect(formatCommand(shell, 'down', join(tree, dir))).toBe(expected.replaceAll('ROOT', tree));
 });
 
+onPosix.each([
+  ["npx's cache", '/cache/_npx/1/node_modules/sextet', 'node /cache/_npx/1/node_modules/sextet/bin/sextet.js down'],
+  ["Yarn's archive", '/cache/sextet.zip/node_modules/sextet', 'yarn run sextet down'],
+])('does not suggest npx for a package in %s', (_, root, expected) => {
+  const cwd = join(tree, 'home');
+  expect(formatCommand({ cwd, environment: {}, root }, 'down', join(cwd, 'sextet-data'))).toBe(expected);
+});
+
 onPosix('includes --dir when SEXTET_DIR is set, because another shell may not set it', () => {
   const shell = {
     cwd: join(tree, 'home'),
