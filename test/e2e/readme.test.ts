@@ -3,7 +3,7 @@
  * what a reader would get.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -26,11 +26,10 @@ afterAll(() => {
   rmSync(tempDir, { recursive: true });
 });
 
-onPosix('the README commands (up, redis-cli, status, doctor and down) succeed when run in order', () => {
-  const hasRedisCli = spawnSync('redis-cli', ['--version']).status === 0;
-  const commands = readmeCommands().filter((line) => /^(redis-cli|npx sextet (up|status|doctor|down))/.test(line));
+onPosix('the README commands (up, cli, status, doctor and down) succeed when run in order', () => {
+  const commands = readmeCommands().filter((line) => /^npx sextet (up|cli|status|doctor|down)/.test(line));
   expect(commands).toHaveLength(5);
-  for (const command of commands.filter((line) => hasRedisCli || !line.startsWith('redis-cli'))) {
+  for (const command of commands) {
     const result = spawnSync(command.replace('7000', env.SEXTET_PORT), {
       shell: true,
       cwd: ROOT,
@@ -54,15 +53,10 @@ onPosix('npm start runs a cluster until Ctrl-C', async () => {
   expect(status.stdout).toContain('is down. Run "npx sextet up');
 });
 
-onPosix('sextet-server starts a single node from a redis.conf', async () => {
-  const command = 'npx sextet-server ./7000/redis.conf --port 7000';
+onPosix('sextet-server starts a single node', async () => {
+  const command = 'npx sextet-server --port 6379';
   expect(readmeCommands()).toContain(command);
-  mkdirSync(join(tempDir, '7000'));
-  writeFileSync(join(tempDir, '7000', 'redis.conf'), 'save ""\n');
-  const [program = '', ...args] = command
-    .replace('./7000', join(tempDir, '7000'))
-    .replace('port 7000', `port ${await freePort()}`)
-    .split(' ');
+  const [program = '', ...args] = [...command.replace('6379', await freePort()).split(' '), '--dir', tempDir];
   const server = new RunningProcess(program, args, { cwd: ROOT, env, detached: true });
   await server.waitForOutput('Ready to accept connections');
   process.kill(-server.child.pid!, 'SIGINT');

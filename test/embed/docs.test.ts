@@ -44,7 +44,7 @@ function runExample(code: string, scope: Record<string, unknown>): Promise<void>
   return new AsyncFunction('assert', ...Object.keys(scope), `{\n${js}\n}`)(assert, ...Object.values(scope));
 }
 
-describe.each(['docs/IN-TESTS.md', 'docs/SENTINEL.md', 'README.md'])('%s', (path) => {
+describe.each(['docs/GETTING-STARTED.md', 'docs/IN-TESTS.md', 'docs/SENTINEL.md', 'README.md'])('%s', (path) => {
   const examples = [...readPage(path).matchAll(/^```js\n(.*?)^```/gms)].map(([, code = '']) => code);
   const modules = {
     sextet: { ...embed, startServer, startCluster, startSentinel },
@@ -57,6 +57,23 @@ describe.each(['docs/IN-TESTS.md', 'docs/SENTINEL.md', 'README.md'])('%s', (path
   test.each(examples)('example %# runs without an error', (code) =>
     runExample(code.replace(/^import (.*) from '(.*)';$/gm, "const $1 = modules['$2'];"), { modules }),
   );
+});
+
+test('docs/ERRORS.md quotes the errors that the servers return', async () => {
+  const [server, cluster] = [await startServer(), await startCluster()];
+  const failures = [
+    () => server.command('HTTL', 'cart'),
+    () => server.command('EVALSHA', '0'.repeat(40), 0),
+    () => cluster.primaries.find((node) => node !== cluster.primaryOf('name')).command('GET', 'name'),
+    () => cluster.primaryOf('a').command('MGET', 'a', 'b'),
+    () => startServer({ port: server.port }),
+  ];
+  const normalize = (text: string): string => text.replace(/(:|port )\d+/g, '$1N').replace(/\s+/g, ' ');
+  const page = normalize(readPage('docs/ERRORS.md'));
+  for (const fail of failures) {
+    const { message } = await fail().catch((error) => error);
+    expect.soft(page.includes(normalize(message)), message).toBe(true);
+  }
 });
 
 describe('docs/API.md', () => {

@@ -7,18 +7,25 @@ import { readmeCommands } from './readme-commands.js';
 const PACKAGE = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
 const NPM_COMMANDS = ['ci', 'install', 'pack'];
 
-test.each(readmeCommands())('%s is a valid command', (command) => {
+const COMMANDS = new Set([...readmeCommands(), ...readmeCommands('docs/GETTING-STARTED.md')]);
+
+test.each([...COMMANDS])('%s is a valid command', (command) => {
   const [program, first = '', ...rest] = command.split(' ');
   if (program === 'npm') {
     expect([...NPM_COMMANDS, ...Object.keys(PACKAGE.scripts)]).toContain(first === 'run' ? rest[0] : first);
-  } else if (program === 'npx') {
+  } else {
+    expect(program).toBe('npx');
     expect(Object.keys(PACKAGE.bin)).toContain(first);
     if (first === 'sextet') expect(() => parseCommandLine(rest, {})).not.toThrow();
-  } else {
-    expect(program).toBe('redis-cli');
   }
 });
 
 test('the README installs the tarball of the current version', () => {
   expect(readmeCommands()).toContain(`npm install --save-dev ../sextet/sextet-${PACKAGE.version}.tgz`);
+});
+
+test('the README and COMMANDS.md give the same total of commands', () => {
+  const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+  const [, total] = /\(docs\/COMMANDS\.md\) has (\d+)/.exec(read('README.md'))!;
+  expect(read('docs/COMMANDS.md')).toContain(`${total} commands`);
 });
