@@ -1,7 +1,7 @@
 /** Checks the Markdown pages against the repository: paths, links, example configurations and lists. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { INDEX, readManual } from '../../scripts/manual.mjs';
+import { INDEX, readManual, slugify } from '../../scripts/manual.mjs';
 import { GROUPS } from '../../src/commands/groups.js';
 import { DIRECTIVES } from '../../src/node/config/table.js';
 import { TestNode } from '../support/test-node.js';
@@ -32,12 +32,7 @@ function tableRows(text: string): string[][] {
 
 /** Returns the anchors that GitHub generates for the headings of a page. */
 function anchors(text: string): string[] {
-  const slugs = captures(text, /^#+ (.*)$/gm).map((heading) =>
-    heading
-      .toLowerCase()
-      .replace(/[^\w -]/g, '')
-      .replaceAll(' ', '-'),
-  );
+  const slugs = captures(text, /^#+ (.*)$/gm).map(slugify);
   return slugs.map((slug, i) => {
     const repeats = slugs.slice(0, i).filter((earlier) => earlier === slug).length;
     return repeats === 0 ? slug : `${slug}-${repeats}`;

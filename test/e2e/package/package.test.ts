@@ -1,9 +1,19 @@
 /** Packs the package, installs it offline in an empty project and runs it there. */
-import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { readApi } from '../../../scripts/api-docs.mjs';
+import { readManual } from '../../../scripts/manual.mjs';
 import { Connection } from '../../../src/tools/net/connection.js';
 import { LONG } from '../../support/tries.js';
 import { freePort } from '../../support/launcher.mjs';
@@ -29,6 +39,24 @@ test('the package has no dependencies and contains no paths from the build machi
     const bytes = readFileSync(join(entry.parentPath, entry.name));
     for (const path of [ROOT, parentDir]) expect(`${entry.name} ${bytes.includes(path)}`).toMatch(/ false$/);
   }
+});
+
+test("the package has every page of the manual except the contributors' pages", () => {
+  for (const { title, pages } of readManual())
+    for (const { path } of pages) expect(existsSync(join(installed, path)), path).toBe(title !== 'Contributing');
+});
+
+test('no page in the package links to a file outside it', () => {
+  const files = readdirSync(installed, { recursive: true });
+  const links = files
+    .filter((path) => path.endsWith('.md'))
+    .flatMap((page) => {
+      const text = readFileSync(join(installed, page), 'utf8');
+      const matches = text.matchAll(/(?:\]\(|^\[.+\]: | (?:href|src)=")(?![a-z]+:)([^)"\s#]+)/gm);
+      return [...matches].map(([, link]) => ({ page, link }));
+    });
+  expect(links.length).toBeGreaterThan(100);
+  expect(links.filter(({ page, link }) => !files.includes(join(page, '..', link, '.')))).toEqual([]);
 });
 
 test('LICENSES.txt and the SBOM cover every bundled package', () => {

@@ -1,0 +1,44 @@
+/** The VitePress configuration. The navigation comes from docs/README.md. */
+import { readManual, slugify } from '../scripts/manual.mjs';
+import { pageName } from './pages.mjs';
+import { PLACEHOLDER } from './relocate.mjs';
+
+export default {
+  title: 'sextet',
+  description: 'A Redis server and cluster for tests and development, without Docker or a native build',
+  base: PLACEHOLDER,
+  head: [['link', { rel: 'icon', href: './logo.svg' }]],
+  ignoreDeadLinks: true, // dead-links.mjs reports them
+  markdown: {
+    anchor: { slugify },
+    attrs: { disable: true }, // would take a hash tag such as {user:1} for attributes
+    languageAlias: { conf: 'ini', mjs: 'js', cjs: 'js' },
+    languages: ['ini', 'js'],
+    config(markdown) {
+      markdown.disable('emoji'); // would replace a part of a key such as cart:100:items
+      // Without v-pre, Vue evaluates {{ }} in inline code.
+      markdown.renderer.rules.code_inline = (tokens, i) =>
+        `<code v-pre>${markdown.utils.escapeHtml(tokens[i].content)}</code>`;
+    },
+  },
+  vite: { esbuild: { tsconfigRaw: '{}' }, build: { chunkSizeWarningLimit: 2000, reportCompressedSize: false } },
+  themeConfig: {
+    logo: '/logo.svg',
+    // As a prefix, a word such as "a" would match every section.
+    search: { provider: 'local', options: { miniSearch: { searchOptions: { prefix: (term) => term.length > 2 } } } },
+    outline: [2, 3],
+    nav: [
+      { text: 'Get started', link: '/getting-started' },
+      { text: 'Manual', link: '/manual' },
+      { text: 'API', link: '/api' },
+      // The lab is a separate application. A target keeps VitePress' router from handling the link.
+      { text: 'Lab', link: '/lab/', target: '_self' },
+    ],
+    sidebar: readManual().map(({ title, pages }) => ({
+      text: title,
+      collapsed: false,
+      items: pages.map(({ title, path }) => ({ text: title, link: `/${pageName(path)}` })),
+    })),
+    footer: { message: 'MIT license. Redis is a trademark of Redis Ltd.; sextet is an independent project.' },
+  },
+};
