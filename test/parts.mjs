@@ -305,7 +305,7 @@ export const PARTS = [
     ci: [10, ''],
   }),
   part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
-    ci: [55, '--only node,{django|go}'],
+    ci: [58, '--only node,{django|go}'],
   }),
   part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', js('site.mjs'), {
     ci: [40, ''],

@@ -41,8 +41,7 @@ export function fetchRunners() {
 export async function packTarball(dir) {
   const { scripts: _, ...manifest } = JSON.parse(readFileSync(join(PROJECT, 'package.json'), 'utf8'));
   const source = join(dir, 'source');
-  const included = manifest.files.filter((name) => !name.startsWith('!'));
-  for (const name of included) cpSync(join(PROJECT, name), join(source, name), { recursive: true });
+  for (const name of manifest.files) cpSync(join(PROJECT, name), join(source, name), { recursive: true });
   writeFileSync(join(source, 'package.json'), JSON.stringify(manifest));
   await run(dir, 'npm', ['pack', '--silent', source]);
   return join(dir, `${manifest.name}-${manifest.version}.tgz`);

@@ -96,7 +96,7 @@ async function django(dir) {
 
 async function go(app) {
   needPrograms('go');
-  // Without cgo, the build needs no C compiler. Without inlining and vet, it takes much less time.
+  // Without cgo, the build needs no C compiler. Inlining and vet only add to the time of a cold build.
   const variables = { CGO_ENABLED: '0', GOFLAGS: '-gcflags=all=-l -vet=off' };
   expectMatch(await run(app, 'npm', ['test'], { variables }), /^--- PASS: TestLockExpires/m, 'go test');
 }

@@ -33,7 +33,7 @@ afterAll(() => rmSync(parentDir, { recursive: true, force: true }));
 test('the package has no dependencies and contains no paths from the build machine', () => {
   expect(readdirSync(join(installed, '..')).filter((name) => !name.startsWith('.'))).toEqual(['sextet']);
   const pages = ['CHANGELOG.md', 'LICENSE', 'README.md', 'SECURITY.md'];
-  expect(readdirSync(installed).sort()).toEqual([...pages, 'bin', 'dist', 'docs', 'lib', 'package.json']);
+  expect(readdirSync(installed).sort()).toEqual([...pages, 'bin', 'dist', 'docs', 'examples', 'lib', 'package.json']);
   for (const entry of readdirSync(installed, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue;
     const bytes = readFileSync(join(entry.parentPath, entry.name));
