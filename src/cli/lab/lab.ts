@@ -60,7 +60,7 @@ async function runLab(options: LabOptions, terminal: Terminal, root: string): Pr
   const api = watch && new LiveApi(watch);
   const server = new PageServer(dir, api);
   const origin =
-    options.pagePort === undefined && api === null
+    options.pagePort === null && api === null
       ? await server.listen(PAGE_PORT).catch(() => listen(server, 0))
       : await listen(server, options.pagePort ?? 0);
   const address = `${origin}${api === null ? link : `#live=${api.key}`}`;
