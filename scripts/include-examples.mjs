@@ -1,7 +1,7 @@
 /**
  * Writes the files of `examples/` into the pages that include them: `node scripts/include-examples.mjs`.
  *
- * A region starts with the line `<!-- include PATH -->` and ends with the line `<!-- /include -->`. The code is stored in
+ * A region starts with the line `<!-- include PATH -->` and ends with `<!-- /include -->`. The code is stored in
  * the page, because the package's Markdown is read without a site generator.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
