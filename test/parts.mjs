@@ -42,10 +42,10 @@ const SKIPPED_UNITS = ['dual-channel-replication', 'replication-rdbchannel', 're
 /** @type {Part[]} */
 export const PARTS = [
   part('vitest', 'all Vitest files with all seeds and sizes', `SEXTET_LONG=1 ${VITEST}`, {
-    ci: [120, 'test/e2e/cli/recovery test/e2e/cli/up test/e2e/embed/processes test/sim/known'],
+    ci: [100, 'test/e2e/cli/recovery test/e2e/cli/up test/e2e/embed/processes test/sim/known'],
   }),
   part('slow-unit', 'the simulations that `npm test` leaves out', `${VITEST} --project slow-unit`, {
-    ci: [220, '--maxWorkers 1'],
+    ci: [190, '--maxWorkers 1'],
   }),
   part('slow-e2e', 'the tools and clusters that `npm test` leaves out', `${VITEST} --project slow-e2e`, {
     ci: [230, ''],
@@ -58,11 +58,11 @@ export const PARTS = [
     ci: [40, '--shard {1..12}/12 --jobs 1'],
   }),
   part('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
-    ci: [55, '--unit {02,19|08,18}'],
+    ci: [45, '--unit {02,19|08,18}'],
     long: ['', '--server alternate'],
   }),
   part('official-external', 'the official suite in external mode', js('run.mjs'), {
-    ci: [100, '--shard {1..3}/3'],
+    ci: [90, '--shard {1..3}/3'],
   }),
   part('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
     ci: [9, '--unit 05'],
@@ -73,7 +73,7 @@ export const PARTS = [
   }),
 
   part('profile-official', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
-    ci: [55, '--profile {valkey-9|redis-8} --shard {1..10}/10'],
+    ci: [45, '--profile {valkey-9|redis-8} --shard {1..10}/10'],
     long: ['valkey-9', 'redis-8'].flatMap((profile) => [
       `--profile ${profile}`,
       `--profile ${profile} --mode spawned --except ${SKIPPED_UNITS}`,

@@ -14,5 +14,7 @@ function build(script: string): void {
 export function setup({ vitest }: TestProject): void {
   if (process.env.SEXTET_SKIP_BUILD) return;
   build('build.mjs');
+  // In CI, `npm ci` has built the lab, and another build would empty dist/lab while other parts copy it.
+  if (process.env.CI) return;
   if (vitest.state.getPaths().some((path) => /\/e2e\/(lab\/|cli\/lab)/.test(path))) build('build-lab.mjs');
 }
