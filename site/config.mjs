@@ -16,6 +16,10 @@ export default {
     languages: ['ini', 'js'],
     config(markdown) {
       markdown.disable('emoji'); // would replace a part of a key such as cart:100:items
+      // The theme styles and scrolls only fenced code, so indented code becomes a fence.
+      markdown.core.ruler.push('fence-indented-code', ({ tokens }) => {
+        for (const token of tokens) if (token.type === 'code_block') token.type = 'fence';
+      });
       // Without v-pre, Vue evaluates {{ }} in inline code.
       markdown.renderer.rules.code_inline = (tokens, i) =>
         `<code v-pre>${markdown.utils.escapeHtml(tokens[i].content)}</code>`;

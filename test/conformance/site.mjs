@@ -84,6 +84,11 @@ await checks.check('on a phone, the menu works and the page fits', async () => {
   await screenshot('phone-page');
 });
 
+await checks.check('an indented code block does not widen the page on a phone', async () => {
+  await open('cli.html');
+  assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 390);
+});
+
 await checks.check('the lab is one click from the first page', async () => {
   await open('index.html');
   await screenshot('phone-home');
