@@ -65,6 +65,11 @@ describe.each(PAGES)('%s', (path) => {
   });
 });
 
+test('a link whose text is a file name leads to that file', () => {
+  const links = PAGES.flatMap((path) => [...read(path).matchAll(/\[([\w-]+\.md)\]\(([^)#]+)/g)]);
+  expect(links.filter(([, name, target]) => !target.endsWith(name)).map(([link]) => link)).toEqual([]);
+});
+
 test('docs/README.md lists every other page once', () => {
   const listed = readManual().flatMap(({ pages }) => pages.map(({ path }) => path));
   expect([...listed, INDEX].sort()).toEqual([...PAGES].sort());
