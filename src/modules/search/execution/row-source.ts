@@ -1,0 +1,27 @@
+/** The matches of a query, as FT.AGGREGATE reads them. */
+
+/** A byte string, or a number for a NUMERIC field, a distance or a JSON number. */
+export type FieldValue = string | number;
+
+/** Reads a value of the current match. Returns undefined if the document has none. */
+export type FieldReader = () => FieldValue | undefined;
+
+/** A cursor over the matches in tie order. It is valid only until the command returns. */
+export interface RowSource {
+  /** The number of matches. */
+  readonly total: number;
+  /** The names under which the query yields vector distances. */
+  readonly distanceNames: readonly string[];
+  /** Moves to the next match. Throws a `SearchError` when the query's time is up. */
+  next(): boolean;
+  key(): string;
+  score(): number;
+  /** When the document was indexed, in microseconds. */
+  stamp(): number;
+  /** The reader of a value that needs no LOAD: a distance or a SORTABLE field. Undefined for any other name. */
+  stored(name: string): FieldReader | undefined;
+  /** LOAD: the reader of a schema field, a hash field, a JSONPath or `__key`. */
+  loader(nameOrPath: string): FieldReader;
+  /** LOAD *: names and values in turn. A JSON document has the one name `$`. */
+  loadAll(): string[];
+}
