@@ -26,6 +26,7 @@ export { PROJECT, SEXTET_SERVER, serverCommand } from './programs.mjs';
  * @property {number} [port] Default: a free port
  * @property {string} [dir] Default: a temporary directory that `stop` removes
  * @property {Config} [config]
+ * @property {NodeJS.ProcessEnv} [env] Additional environment variables.
  * @property {readonly string[]} [args] Arguments after the config file. `{dir}` is replaced.
  * @property {readonly string[]} [command] Replaces the program and config file. `{conf}` and `{port}` are replaced.
  * @property {import('./client.mjs').ClientOptions} [client] How to connect, if not by plain TCP to `port`.
@@ -68,7 +69,7 @@ export class Server {
     /** The port for replicas and MIGRATE: the TLS port if there is one. */
     this.peerPort = peerPort;
     this.dir = dir;
-    this.process = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'] });
+    this.process = spawn(program, args, { stdio: ['ignore', 'pipe', 'pipe'], env: { ...process.env, ...options.env } });
     this.pid = /** @type {number} */ (this.process.pid);
     for (const stream of [this.process.stdout, this.process.stderr]) {
       stream.setEncoding('utf8').on('data', (text) => {

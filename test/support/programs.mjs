@@ -45,27 +45,34 @@ export async function serverCommand(kind) {
   return [await installation];
 }
 
-/**
- * Installs into a temporary directory and renames it, so that other processes never see a partial installation.
- * @param {{ program: string, version: string, variable: string }} server
- */
+/** @param {{ program: string, version: string, variable: string }} server */
 async function install({ program, version, variable }) {
-  const prefix = join(CACHE, `${program}-${version}`);
-  const path = join(prefix, 'bin', program);
-  if (existsSync(path)) return path;
+  return join(await installFromConda(program, version, `set ${variable} to the path of ${program}`), 'bin', program);
+}
+
+/**
+ * Returns the prefix of a conda-forge package. Installs into a temporary directory and renames it, so that other
+ * processes never see a partial installation.
+ * @param {string} name
+ * @param {string} version
+ * @param {string} alternative what the user can do instead, for the error message
+ */
+export async function installFromConda(name, version, alternative) {
+  const prefix = join(CACHE, `${name}-${version}`);
+  if (existsSync(prefix)) return prefix;
   mkdirSync(CACHE, { recursive: true });
   const staging = mkdtempSync(join(CACHE, 'staging-'));
-  const source = ['--override-channels', '-c', 'conda-forge', `${program}=${version}`];
+  const source = ['--override-channels', '-c', 'conda-forge', `${name}=${version}`];
   try {
     await promisify(execFile)('micromamba', ['create', '-y', '-q', '-p', join(staging, 'env'), ...source]);
     renameSync(join(staging, 'env'), prefix);
   } catch (error) {
-    if (existsSync(path)) return path; // another process finished first
+    if (existsSync(prefix)) return prefix; // another process finished first
     const { code, message } = /** @type {NodeJS.ErrnoException} */ (error);
     const reason = code === 'ENOENT' ? 'micromamba is not on PATH. Install micromamba' : `${message.trim()}\nTry again`;
-    throw new Error(`Cannot install ${program} ${version}: ${reason}, or set ${variable} to the path of ${program}.`);
+    throw new Error(`Cannot install ${name} ${version}: ${reason}, or ${alternative}.`);
   } finally {
     rmSync(staging, { recursive: true, force: true });
   }
-  return path;
+  return prefix;
 }
