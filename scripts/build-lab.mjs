@@ -29,15 +29,6 @@ const BROWSER_ALIASES = {
   'redis-errors': join(PACKAGES, 'redis-errors', 'lib', 'modern.js'),
 };
 
-/** A scenario cannot set `loadmodule`, so the lab leaves out the commands and value types of the built-in modules. */
-const WITHOUT_MODULES = {
-  'src/commands/json/rows.ts': 'export const JSON_ROWS = [];',
-  'src/commands/json/docs.ts': 'export const jsonDocs = () => [];',
-  'src/commands/probabilistic/rows.ts': 'export const PROBABILISTIC_ROWS = [];',
-  'src/commands/probabilistic/docs.ts': 'export const probabilisticDocs = () => [];',
-  'src/keyspace/types/modules/constructors.ts': 'export const CONSTRUCTORS = {};',
-};
-
 /** Returns a plugin that replaces source files. `sources` maps paths to their replacements. */
 function replacing(sources) {
   const entries = Object.entries(sources);
@@ -49,7 +40,7 @@ async function extractCommandDocs() {
   const { build } = await import('esbuild');
   const paths = readdirSync(join(ROOT, 'src', 'commands'))
     .map((group) => `src/commands/${group}/docs.ts`)
-    .filter((path) => existsSync(join(ROOT, path)) && !(path in WITHOUT_MODULES));
+    .filter((path) => existsSync(join(ROOT, path)));
   const contents = paths.map((path) => `export * as '${path}' from './${path}';`).join('\n');
   const bundle = await build({ stdin: { contents, resolveDir: ROOT }, bundle: true, format: 'esm', write: false });
   const modules = await import(`data:text/javascript,${encodeURIComponent(bundle.outputFiles[0].text)}`);
@@ -71,7 +62,7 @@ async function buildLab() {
   const { build } = await import('vite');
   const { readDeciders } = await import('./rule-code.mjs');
   const { withoutProse } = await import('./lab-prose.mjs');
-  const replacements = replacing({ ...WITHOUT_MODULES, ...(await extractCommandDocs()) });
+  const replacements = replacing(await extractCommandDocs());
   const inputs = new Set();
   const recordInputs = {
     name: 'inputs',

@@ -42,7 +42,10 @@ import { warmUpServer } from './warm-up.mjs';
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const DIST = join(ROOT, 'dist');
 const LIB = join(ROOT, 'lib');
-const RE2JS = 'node_modules/re2js/build/index.cjs';
+/** Packages of one CommonJS file, which src/server/libraries.ts loads on first use. */
+const LIBRARIES = {
+  re2js: 'node_modules/re2js/build/index.cjs',
+};
 
 // biome-ignore format: a table
 const PROGRAMS = [
@@ -166,8 +169,9 @@ async function buildAll(esbuild) {
   for (const [name, text] of Object.entries(await compileLib(esbuild, ROOT)))
     writeAtomically(join(LIB, name), (tempPath) => writeFileSync(tempPath, text));
   await buildLua(esbuild);
-  writeAtomically(join(DIST, 're2js.cjs'), (tempPath) => copyFileSync(join(ROOT, RE2JS), tempPath));
-  const inputs = [RE2JS];
+  for (const [name, path] of Object.entries(LIBRARIES))
+    writeAtomically(join(DIST, `${name}.cjs`), (tempPath) => copyFileSync(join(ROOT, path), tempPath));
+  const inputs = Object.values(LIBRARIES);
   for (const row of PROGRAMS) inputs.push(...(await buildProgram(esbuild, ...row)));
   writeAtomically(join(DIST, 'index.d.cts'), (tempPath) => copyFileSync(join(ROOT, 'src/embed/public.d.ts'), tempPath));
   writeAtomically(join(DIST, 'LICENSES.txt'), (tempPath) => writeFileSync(tempPath, licencesOf(inputs, ROOT)));

@@ -255,6 +255,12 @@ export class Selector {
     return false;
   }
 
+  readsKey(bytes: Uint8Array, offset: number, length: number): boolean {
+    for (const { permissions, glob } of this.keys.values())
+      if ((permissions & READS) !== 0 && glob.matches(bytes, offset, length)) return true;
+    return this.allKeys;
+  }
+
   /** Whether every key may be read, including keys that the request does not name. */
   get readsAllKeys(): boolean {
     return this.allKeys || ((this.keys.get('*')?.permissions ?? 0) & READS) !== 0;

@@ -235,6 +235,13 @@ export class User implements UserInfo {
     return [this.root, ...this.others].some((each) => each.readsAllKeys && each.checkRequest(check) === null);
   }
 
+  /** Returns a test for the keys that some selector may read, or null if that is true of all keys. */
+  readableKeys(): ((bytes: Uint8Array, offset: number, length: number) => boolean) | null {
+    const selectors = [this.root, ...this.others];
+    if (selectors.some(({ readsAllKeys }) => readsAllKeys)) return null;
+    return (bytes, offset, length) => selectors.some((selector) => selector.readsKey(bytes, offset, length));
+  }
+
   allowsChannel(name: string, isPattern: boolean): boolean {
     return [this.root, ...this.others].some((selector) => selector.allowsChannel(name, isPattern));
   }

@@ -38,6 +38,8 @@ export interface Host {
    * Absent if the host has no such engine.
    */
   readonly compileRegex?: CompileRegex;
+  /** Loads one of the packages that are too large to bundle (server/libraries.ts). */
+  readonly library?: (name: string) => unknown;
   readonly log: LogSink;
   readonly process: ProcessInfo;
   /** Access to the OOM killer scores of processes. Absent if the operating system has none. */

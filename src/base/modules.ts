@@ -3,24 +3,76 @@
  *
  * The values of a module can be loaded, saved and replicated while the module is off. Only its commands are hidden.
  */
+import type { ProfileName } from './profiles.js';
 
-interface ModuleInfo {
-  /** The name, version and options that MODULE LIST and INFO report. */
+/** What the core knows about a module without loading its code (modules/module.ts). */
+export interface ModuleInfo {
+  /** The name, version and options that MODULE LIST and INFO report. A native feature has the name ''. */
   readonly name: string;
   readonly version: number;
   readonly options: string;
   /** The names of the module's file in the known distributions, without the extension. The first is the usual one. */
   readonly files: readonly string[];
+  /** For a module without files: the profile in which it is on. The rows of a native feature name it too. */
+  readonly partOf?: ProfileName;
+  readonly types: readonly ValueTypeInfo[];
+  /** Keyspace events, by their class character. */
+  readonly events: Readonly<Record<string, readonly string[]>>;
+  /** ACL categories, each with the prefix of its commands. */
+  readonly categories: Readonly<Record<string, string>>;
+}
+
+export interface ValueTypeInfo {
+  /** The reply of TYPE. Unless the type is native, these nine characters also identify it in an RDB file. */
+  readonly name: string;
+  /** The encoding version that is written, and the others that can be loaded. */
+  readonly version: number;
+  readonly otherVersions?: readonly number[];
+  /** A native type has its own type byte in RDB version 14, untagged fields, and its own OBJECT ENCODING. */
+  readonly native?: { readonly rdbType: number; readonly encoding: string };
 }
 
 // biome-ignore format: a table
-export const MODULES = {
-  json:  { name: 'ReJSON', version: 20803, options: 'handle-io-errors', files: ['rejson', 'librejson', 'libjson'] },
-  bloom: { name: 'bf',     version: 20802, options: '', files: ['redisbloom', 'rebloom', 'libvalkey_bloom'] },
+const TABLE = {
+  json: {
+    name: 'ReJSON', version: 20803, options: 'handle-io-errors', files: ['rejson', 'librejson', 'libjson'],
+    types: [{ name: 'ReJSON-RL', version: 3 }],
+    events: {
+      d: [
+        'json.set', 'json.mset', 'json.merge', 'json.del', 'json.clear', 'json.numincrby', 'json.nummultby',
+        'json.numpowby', 'json.toggle', 'json.strappend', 'json.arrappend', 'json.arrinsert', 'json.arrpop',
+        'json.arrtrim',
+      ],
+    },
+    categories: { json: 'json.' },
+  },
+  bloom: {
+    name: 'bf', version: 20802, options: '', files: ['redisbloom', 'rebloom', 'libvalkey_bloom'],
+    types: [
+      { name: 'MBbloom--', version: 4 }, { name: 'MBbloomCF', version: 4 }, { name: 'CMSk-TYPE', version: 0 },
+      { name: 'TopK-TYPE', version: 0 }, { name: 'TDIS-TYPE', version: 0 },
+    ],
+    events: {},
+    categories: { bloom: 'bf.', cuckoo: 'cf.', cms: 'cms.', topk: 'topk.', tdigest: 'tdigest.' },
+  },
+  search: {
+    name: 'search', version: 21005, options: 'handle-io-errors', files: ['redisearch', 'libsearch'],
+    types: [{ name: 'trietype0', version: 1 }],
+    events: {},
+    categories: { search: 'ft.' },
+  },
 } as const satisfies Record<string, ModuleInfo>;
 
-export type ModuleName = keyof typeof MODULES;
-export const MODULE_NAMES = Object.keys(MODULES) as readonly ModuleName[];
+type Table = typeof TABLE;
+type ValuesOf<T> = T extends unknown ? T[keyof T] : never;
+export type ModuleName = keyof Table;
+export type ModuleTypeName = Table[ModuleName]['types'][number]['name'];
+export type ModuleEventName = ValuesOf<Table[ModuleName]['events']>[number];
+
+export const MODULES: Readonly<Record<ModuleName, ModuleInfo>> = TABLE;
+export const ALL_MODULE_NAMES = Object.keys(MODULES) as readonly ModuleName[];
+/** The modules that `loadmodule` can switch on. */
+export const MODULE_NAMES = ALL_MODULE_NAMES.filter((module) => MODULES[module].files.length > 0);
 
 /** A `loadmodule` directive that names a built-in module. */
 export interface LoadedModule {
@@ -30,7 +82,7 @@ export interface LoadedModule {
 }
 
 export function isModuleName(name: string): name is ModuleName {
-  return Object.hasOwn(MODULES, name);
+  return MODULE_NAMES.some((module) => module === name);
 }
 
 /** Replaces `all` by every module, and removes duplicates. */
@@ -58,8 +110,16 @@ export function loadedModules(directives: readonly (readonly string[])[]): Loade
   });
 }
 
+/** The modules that a profile lists without a `loadmodule` directive. */
+export function modulesOfProfile(profile: ProfileName): LoadedModule[] {
+  const names = ALL_MODULE_NAMES.filter((module) => MODULES[module].partOf === profile && MODULES[module].name !== '');
+  return names.map((module) => ({ module, path: '', args: [] }));
+}
+
 /** Returns a log message that says how to switch a module on. `subject` is what needs the module. */
 export function describeModuleOff(subject: string, module: ModuleName): string {
+  const { partOf } = MODULES[module];
+  if (partOf !== undefined) return `${subject} needs another profile. Start the server with 'compat ${partOf}'.`;
   return (
     `${subject} needs the built-in ${module} module, which is off. ` +
     `Start the server with 'loadmodule ${moduleFile(module)}'; no such file is needed.`

@@ -1,5 +1,5 @@
 /**
- * All command groups, in the order in which COMMAND lists them.
+ * The command groups of the core, in the order in which COMMAND lists them.
  *
  * To add a group, add a line here. To add a command, add a row to its group's rows.ts and docs.ts.
  */
@@ -17,16 +17,12 @@ import { hashDocs } from './hashes/docs.js';
 import { HASH_ROWS } from './hashes/rows.js';
 import { hyperloglogDocs } from './hyperloglog/docs.js';
 import { HYPERLOGLOG_ROWS } from './hyperloglog/rows.js';
-import { jsonDocs } from './json/docs.js';
-import { JSON_ROWS } from './json/rows.js';
 import { keyDocs } from './keys/docs.js';
 import { KEY_ROWS } from './keys/rows.js';
 import { listDocs } from './lists/docs.js';
 import { LIST_ROWS } from './lists/rows.js';
 import { migrationDocs } from './migration/docs.js';
 import { MIGRATION_ROWS } from './migration/rows.js';
-import { probabilisticDocs } from './probabilistic/docs.js';
-import { PROBABILISTIC_ROWS } from './probabilistic/rows.js';
 import { pubsubDocs } from './pubsub/docs.js';
 import { PUBSUB_ROWS } from './pubsub/rows.js';
 import { replicationDocs, waitDocs } from './replication/docs.js';
@@ -69,6 +65,4 @@ export const GROUPS: readonly CommandGroup[] = [
   { name: 'generic',      rows: WAIT_ROWS,        docs: waitDocs },
   { name: 'generic',      rows: MIGRATION_ROWS,   docs: migrationDocs },
   { name: 'cluster',      rows: CLUSTER_ROWS,     docs: clusterDocs },
-  { name: 'module',       rows: JSON_ROWS,        docs: jsonDocs, module: 'json' },
-  { name: 'module',       rows: PROBABILISTIC_ROWS, docs: probabilisticDocs, module: 'bloom' },
 ];

@@ -206,6 +206,7 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
     } catch (error) {
       this.recoverFromThrow(error, id, session, mark, engine.dirty > dirty);
     }
+    if (engine.feed !== null) engine.feed.deliver();
     if (isTimedAlone && session.waiting && (session.inExec || this.runsOthers[id] === 1)) {
       this.suspend(request, session, mark);
       return false;
@@ -257,6 +258,7 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
     // A script measures its run time from `startedMs`.
     if (this.runsOthers[request.command] === 1) this.startedMs = this.checks.monotonicMs();
     this.handlers[request.command](request, this.out, this.engine.database(session.database), session);
+    this.engine.feed?.deliver();
   }
 
   /** Propagates a command's changes. EXEC and scripts propagate the commands that they ran, as one unit. */

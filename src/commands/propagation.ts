@@ -189,6 +189,7 @@ export class Propagation implements Changes, ArgsBuilder {
   serveBlocked(database: number, request: Request, serve: () => void): void {
     this.inCommand = true;
     serve();
+    this.engine.feed?.deliver();
     this.inCommand = false;
     this.propagateCommand(request, database, false, false);
   }

@@ -24,6 +24,7 @@
  *
  * `movablekeys` and the implied categories are not written in the row. They are derived as in Redis.
  */
+import { ALL_MODULE_NAMES, MODULES } from '../base/modules.js';
 import { isProfileName, type Profile, type ProfileName, profilesIn } from '../base/profiles.js';
 import type { Handler } from './handler.js';
 
@@ -96,18 +97,20 @@ export const CATEGORY = {
   CONNECTION: 1 << 18,
   TRANSACTION: 1 << 19,
   SCRIPTING: 1 << 20,
-  BLOOM: 1 << 22,
-  CUCKOO: 1 << 23,
-  CMS: 1 << 24,
-  TOPK: 1 << 25,
-  TDIGEST: 1 << 26,
-  JSON: 1 << 27,
 } as const;
+const FIRST_MODULE_CATEGORY = 22;
 
-/** The categories that a module adds, each with the prefix of its commands. */
+/** The categories that the modules add, each with the prefix of its commands. */
 export const MODULE_CATEGORIES: ReadonlyMap<string, string> = new Map(
-  Object.entries({ bloom: 'bf.', cuckoo: 'cf.', cms: 'cms.', topk: 'topk.', tdigest: 'tdigest.', json: 'json.' }),
+  ALL_MODULE_NAMES.toSorted().flatMap((module) => Object.entries(MODULES[module].categories)),
 );
+
+const ALL_CATEGORIES: Readonly<Record<string, number>> = {
+  ...CATEGORY,
+  ...Object.fromEntries(
+    [...MODULE_CATEGORIES].map(([name], i) => [name.toUpperCase(), 1 << (FIRST_MODULE_CATEGORY + i)]),
+  ),
+};
 
 /** Key spec flags, in the order of COMMAND INFO. */
 export const KEY_FLAG = {
@@ -158,7 +161,7 @@ export function parseFlags(column: string): Flags {
   let categories = 0;
   if (column === '') return withImpliedCategories(flags, categories);
   for (const word of column.split(' ')) {
-    if (word.startsWith('@')) categories |= bitOf(CATEGORY, word.slice(1).toUpperCase());
+    if (word.startsWith('@')) categories |= bitOf(ALL_CATEGORIES, word.slice(1).toUpperCase());
     else if (!isProfileName(word)) flags |= bitOf(FLAG, word.toUpperCase());
   }
   return withImpliedCategories(flags, categories);
@@ -234,7 +237,7 @@ export function flagNames(flags: number): string[] {
 
 /** The categories of all profiles and modules by name, in the order of ACL CAT. */
 export const CATEGORIES: ReadonlyMap<string, number> = new Map(
-  Object.entries(CATEGORY).map(([name, bit]) => [name.toLowerCase(), bit]),
+  Object.entries(ALL_CATEGORIES).map(([name, bit]) => [name.toLowerCase(), bit]),
 );
 
 /** Returns the categories that a server with these visible commands has. */
@@ -246,7 +249,7 @@ export function categoriesOf(profile: Profile, visible: readonly Flags[]): Reado
 }
 
 export function categoryNames(categories: number): string[] {
-  return namesOf(CATEGORY, categories).map((word) => `@${word.toLowerCase()}`);
+  return namesOf(ALL_CATEGORIES, categories).map((word) => `@${word.toLowerCase()}`);
 }
 
 /** Redis prints RO, RW, OW and RM in upper case and the other key flags in lower case. */

@@ -3,7 +3,7 @@
  *
  *   hash of the lower-case name ──▶ bucket in an open-addressing hash table
  *
- *   buckets  int16[2048]   │ -1 │ 7 │ -1 │ 12 │ …            command ID, or -1 if empty
+ *   buckets  int16[4096]   │ -1 │ 7 │ -1 │ 12 │ …            command ID, or -1 if empty
  *   names    uint8[n × 24] │ g e t 0 0 … │ s e t 0 … │ …      24 bytes per command
  *
  * Subcommands share the table. A subcommand's name is hashed together with the ID of its container command, such as
@@ -29,7 +29,7 @@ export const UNKNOWN_SUBCOMMAND = -2;
  * The size of the hash table. It must be a power of two, and at least three times the number of commands to keep probe
  * sequences short.
  */
-const BUCKETS = 2048;
+const BUCKETS = 4096;
 /** The bytes reserved for each name. The longest name, `count-failure-reports`, has 21 characters. */
 const NAME_MAX = 24;
 const NO_CONTAINER = -1;

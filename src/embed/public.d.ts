@@ -99,7 +99,7 @@ export interface CommonOptions {
    * const server = await startServer({ modules: ['bloom'] });
    * assert.equal(await server.command('BF.ADD', 'seen', 'alice'), 1);
    */
-  readonly modules?: 'all' | readonly ('json' | 'bloom' | 'all')[];
+  readonly modules?: 'all' | readonly ('json' | 'bloom' | 'search' | 'all')[];
   /**
    * The [profile](PROFILES.md): the server whose commands, replies and file formats this one has.
    *
@@ -808,6 +808,7 @@ export type KeyType =
   | 'hash'
   | 'stream'
   | 'ReJSON-RL'
+  | 'trietype0'
   | 'MBbloom--'
   | 'MBbloomCF'
   | 'CMSk-TYPE'

@@ -60,7 +60,6 @@ import {
 } from './entry.js';
 import { EVENT } from './events.js';
 import { TABLE_BYTES } from './slot-table.js';
-import { MODULE_TYPES } from './types/modules/module-type.js';
 import { initRecord, recordOf } from './types/record.js';
 
 /** Keys are also counted per group of slots, so that scanning a nearly empty keyspace takes few steps. */
@@ -188,6 +187,13 @@ export class Database {
     return this.seek(buf, view, off, n);
   }
 
+  /** Returns the entry of a key, even an expired one, or NONE. Changes nothing, not even the cached lookup. */
+  entryOf(buf: Uint8Array, view: DataView, off: number, n: number): number {
+    const { hasher, tables } = this.engine;
+    const hash = hasher.hash(buf, view, off, n);
+    return this.directory === 0 ? NONE : tables.find(this.slotTable(hasher.slot), hash, buf, view, off, n);
+  }
+
   private seek(buf: Uint8Array, view: DataView, off: number, n: number): number {
     const t = (this.table = this.slotTable(this.slot));
     if (t === NONE) return (this.lastEntry = NONE);
@@ -242,7 +248,8 @@ export class Database {
     if (this.lastArg !== k) this.peek(request, k);
     const e = this.newEntry(request.buf, request.view, request.off[k], request.len[k], kind, at, n);
     this.link(e);
-    const { observer } = this.engine;
+    const { observer, feed } = this.engine;
+    if (feed !== null) feed.written(this, request.buf, request.view, request.off[k], request.len[k], EVENT.new);
     if (observer !== null) observer.keyChanged(this.index, request.buf, request.off[k], request.len[k], EVENT.new);
     return e;
   }
@@ -525,6 +532,8 @@ export class Database {
   wrote(request: Request, i: number, event: number, changes: number): void {
     const { engine } = this;
     engine.dirty += changes;
+    if (engine.feed !== null)
+      engine.feed.written(this, request.buf, request.view, request.off[i], request.len[i], event);
     if (engine.observer !== null)
       engine.observer.keyChanged(this.index, request.buf, request.off[i], request.len[i], event);
   }
@@ -553,7 +562,7 @@ export class Database {
   /** The name that the TYPE command returns. */
   typeName(e: number): string {
     if (this.kind(e) !== MODULE) return TYPE_NAMES[this.type(e)];
-    return MODULE_TYPES[this.engine.values.modules.numberAt(this.record(e))].name;
+    return this.engine.values.modules.infoAt(this.record(e)).name;
   }
 
   setKind(e: number, kind: Kind): void {
@@ -722,12 +731,14 @@ export class Database {
     }
     this.link(e);
     this.trackFieldTtls(e);
+    this.engine.feed?.changed(this, e, EVENT.none);
     return true;
   }
 
   /** Removes entry `e` from hash table `t` without freeing the entry. */
   unlink(e: number, t: number): void {
     this.willChange(e);
+    this.engine.feed?.removed(this, e);
     this.countVolatile(t, e, -1);
     this.engine.tables.remove(t, e);
     this.size--;
@@ -821,6 +832,7 @@ export class Database {
    */
   moveSlotTo(slot: number, to: Database): void {
     if (to.directory === 0) to.makeDirectory();
+    this.engine.feed?.slotDropped(this, slot);
     const count = this.keysInSlot(slot);
     this.engine.tables.moveTo(this.slotTable(slot), to.slotTable(slot));
     this.size -= count;

@@ -6,6 +6,8 @@
  *           ├─ databases[0..15]             each allocates 256 KiB of table records at its first write
  *           └─ now, usageBits, statistics   set once per event-loop iteration, read by every command
  */
+import type { CompileRegex } from '../base/host.js';
+import type { ModuleName } from '../base/modules.js';
 import type { ImportingSlots } from './importing-slots.js';
 import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
 import { Slice } from '../base/slice.js';
@@ -15,11 +17,13 @@ import { Database, NO_SNAPSHOT } from './database.js';
 import { EMITTED } from './entry.js';
 import { EVENT, type KeyObserver } from './events.js';
 import { KeyHasher } from './hash.js';
+import type { KeyFeed } from './key-feed.js';
 import { SnapshotScan, type SnapshotGuard } from './snapshot-scan.js';
 import { ReadAhead } from './read-ahead.js';
 import { LazyFree } from './maintenance/lazy-free.js';
 import { NumberList } from './scratch.js';
 import { TableOps } from './slot-table.js';
+import type { TypeProvider } from './types/modules/module-values.js';
 import { TypeValues } from './types/values.js';
 import { Usage, type UsageKind } from './maintenance/usage.js';
 
@@ -30,6 +34,9 @@ export interface EngineOptions {
   readonly random: () => number;
   /** Default: redis-7.0. */
   readonly profile?: Profile;
+  /** The modules whose values can be loaded. Default: none. */
+  readonly modules?: readonly TypeProvider[];
+  readonly compileRegex?: CompileRegex | undefined;
 }
 
 /** Provides access to databases by index. */
@@ -101,6 +108,10 @@ export class Engine {
   readonly lazily = { userDelete: false, expire: false, serverDelete: false };
 
   observer: KeyObserver | null = null;
+  /** Null unless a module listens for key changes. */
+  feed: KeyFeed | null = null;
+  /** Returns a module's state for this server (`instanceOf` in modules/module.ts). */
+  moduleInstance: (name: ModuleName) => unknown = () => null;
   /** Measures how long it takes to free an expired or evicted key. Null while the latency monitor is off. */
   stopwatch: Stopwatch | null = null;
   /** Propagates changes to replicas and the AOF. Null while there are no replicas and the AOF is off. */
@@ -137,6 +148,7 @@ export class Engine {
     this.hasher = new KeyHasher(options.hashKey[0], options.hashKey[1]);
     this.random = options.random;
     this.values = new TypeValues(this.arena, this.tables, this.hasher);
+    this.values.modules.provide(options.modules ?? [], { engine: this, compileRegex: options.compileRegex });
     this.values.limits.listpackSetsAndLists = this.profile.listpackSetsAndLists;
     this.values.limits.shortestScores = this.profile.shortestDoubles;
     this.lazyFree = new LazyFree(this);
@@ -163,6 +175,7 @@ export class Engine {
     this.flushCount++;
     for (const db of this.databases) this.observer?.replacing(db.index, null);
     this.observer?.flushed?.();
+    for (const db of this.databases) this.feed?.flushed(db);
     this.dropAll();
   }
 
@@ -176,6 +189,7 @@ export class Engine {
     this.flushCount++;
     this.observer?.replacing(index, null);
     this.observer?.flushed?.();
+    this.feed?.flushed(db);
     if (count === this.size) this.dropAll();
     else if (this.snapshot !== null) this.detachKeys(db);
     else db.clear();
@@ -189,7 +203,7 @@ export class Engine {
     }
     this.arena.reset();
     this.lazyFree.reset();
-    this.values.streams.nodes.extrasCount = 0;
+    this.values.streams.nodes.extrasCount = this.values.modules.nativeCount = 0;
     for (const db of this.databases) db.reset();
   }
 
@@ -257,6 +271,7 @@ export class Engine {
     this.observer?.replacing(a, b);
     this.observer?.replacing(b, a);
     this.database(a).exchange(this.database(b));
+    if (a !== b) for (const index of [a, b]) this.feed?.swapped(this.database(index));
   }
 
   /** Called by CONFIG RESETSTAT. */
@@ -297,9 +312,11 @@ export class Engine {
     if (tempDatabases === null) throw new Error('there are no temporary databases');
     for (const db of this.databases) {
       this.observer?.replacing(db.index, null); // touches watched keys that exist in the old data
+      this.feed?.flushed(db);
       this.detachKeys(db);
       db.exchange(tempDatabases[db.index] as Database);
       this.observer?.replacing(db.index, null); // touches watched keys that exist in the new data
+      this.feed?.swapped(db);
     }
     this.tempDatabases = null;
     this.observer?.flushed?.();

@@ -4,6 +4,7 @@
  * A handler reports an event by its number. The engine's `KeyObserver`, if any, then updates WATCH, notifications and
  * client tracking.
  */
+import { type ModuleEventName, MODULES } from '../base/modules.js';
 
 /**
  * Each event with its class character in `notify-keyspace-events`: g generic, $ string, l list, s set, h hash, z sorted
@@ -11,7 +12,7 @@
  * distinguishes events that are published under the same name.
  */
 /* biome-ignore format: a table */
-const ROWS = [
+const CORE_ROWS = [
   ['', 'none'],            ['g', 'del'],           ['g', 'rename_from'],    ['g', 'rename_to'],    ['g', 'expire'],
   ['g', 'persist'],        ['g', 'move_from'],     ['g', 'move_to'],        ['g', 'copy_to'],      ['g', 'restore'],
   ['$', 'set'],            ['$', 'setrange'],      ['$', 'incrby'],         ['$', 'incrbyfloat'],  ['$', 'append'],
@@ -27,16 +28,19 @@ const ROWS = [
   ['t', 'xadd'],           ['t', 'xdel'],          ['t', 'xtrim'],          ['t', 'xsetid'],
   ['t', 'xgroup-create'],  ['t', 'xgroup-setid'],  ['t', 'xgroup-destroy'],
   ['t', 'xgroup-createconsumer'],                  ['t', 'xgroup-delconsumer'],
-  ['d', 'json.set'],       ['d', 'json.mset'],     ['d', 'json.merge'],     ['d', 'json.del'],     ['d', 'json.clear'],
-  ['d', 'json.numincrby'], ['d', 'json.nummultby'], ['d', 'json.numpowby'], ['d', 'json.toggle'],
-  ['d', 'json.strappend'], ['d', 'json.arrappend'], ['d', 'json.arrinsert'], ['d', 'json.arrpop'],
-  ['d', 'json.arrtrim'],
   ['x', 'expired'],        ['e', 'evicted'],       ['n', 'new'],            ['m', 'keymiss'],
   ['o', 'overwritten'],    ['c', 'type_changed'],
   ['h', 'hexpire'],        ['h', 'hpersist'],      ['h', 'hexpired'],       ['x', 'hexpired:active'],
 ] as const;
 
-export type EventName = (typeof ROWS)[number][1];
+const ROWS: readonly (readonly [letter: string, name: string])[] = [
+  ...CORE_ROWS,
+  ...Object.values(MODULES)
+    .flatMap(({ events }) => Object.entries(events))
+    .flatMap(([letter, names]) => names.map((name) => [letter, name] as const)),
+];
+
+export type EventName = (typeof CORE_ROWS)[number][1] | ModuleEventName;
 
 /** Maps an event name to its number, for example `EVENT.set`. */
 export const EVENT = Object.fromEntries(ROWS.map(([, name], id) => [name, id])) as Record<EventName, number>;

@@ -45,7 +45,7 @@ const WARNING_INTERVAL_MS = 60_000;
 const BUFFER_BYTES = 128 * MIB;
 
 /** The components that use memory in addition to keys and clients. */
-type MemoryUser = 'backlog' | 'libraries' | 'scripts' | 'busLinks' | 'appendLog' | 'tracking';
+type MemoryUser = 'backlog' | 'libraries' | 'scripts' | 'busLinks' | 'appendLog' | 'tracking' | 'modules';
 
 const zero = (): number => 0;
 
@@ -71,6 +71,7 @@ export class Memory {
     busLinks: zero,
     appendLog: zero,
     tracking: zero,
+    modules: zero,
   };
   /** True while eviction is disabled: during a pause, and on a replica with `replica-ignore-maxmemory`. */
   isUnlimited = false;
@@ -196,7 +197,7 @@ export class Memory {
    * usage does not jump when the first key is added after FLUSHALL.
    */
   private dataBytes(): number {
-    return this.engine.arena.used || DIRECTORY_BYTES;
+    return (this.engine.arena.used || DIRECTORY_BYTES) + this.usageOf.modules();
   }
 
   usedBytes(): number {
@@ -271,7 +272,7 @@ export class Memory {
   private evict(overhead: number, until: number): boolean {
     const { maxmemory, lazyfreeLazyEviction } = this.config;
     const { arena } = this.engine;
-    for (let n = 1; overhead + arena.used > maxmemory; n++) {
+    for (let n = 1; overhead + arena.used + this.usageOf.modules() > maxmemory; n++) {
       if (!this.eviction.evictOne(lazyfreeLazyEviction)) return this.engine.lazyFree.pending > 0;
       if (n % 16 === 0 && this.host.monotonicMs() > until) {
         this.evictSoon();

@@ -9,8 +9,8 @@ import {
   moduleOfPath,
   parseBloomArguments,
 } from '../base/modules.js';
+import type { Engine } from '../keyspace/engine.js';
 import { MODULE_TYPES } from '../keyspace/types/modules/module-type.js';
-import type { ModuleValues } from '../keyspace/types/modules/module-values.js';
 
 /** Returns the log lines that explain why the `loadmodule` directives prevent the start, or null if they are valid. */
 export function moduleRefusal(directives: readonly (readonly string[])[]): string[] | null {
@@ -18,7 +18,7 @@ export function moduleRefusal(directives: readonly (readonly string[])[]): strin
     const module = moduleOfPath(path);
     const settings = module === 'bloom' ? parseBloomArguments(args) : null;
     let reason = typeof settings === 'string' ? settings : null;
-    if (module === null) reason = `only ${MODULE_NAMES.map(moduleFile).join(' and ')} are built in`;
+    if (module === null) reason = `only ${MODULE_NAMES.map(moduleFile).join(', ')} are built in`;
     else if (directives.slice(0, i).some(([earlier = '']) => moduleOfPath(earlier) === module))
       reason = `the ${module} module is already loaded`;
     if (reason !== null)
@@ -30,13 +30,14 @@ export function moduleRefusal(directives: readonly (readonly string[])[]): strin
 /** Logs the modules that are on, and later each type of value that arrives while its module is off. */
 export function logModules(
   modules: readonly LoadedModule[],
-  values: ModuleValues,
+  { values, profile }: Engine,
   log: (level: LogLevel, text: string) => void,
 ): void {
-  for (const { module, path } of modules) log('notice', `Module '${MODULES[module].name}' loaded from ${path}`);
-  values.onFirstUse = (type) => {
-    const { name, module } = MODULE_TYPES[type];
-    if (!modules.some((loaded) => loaded.module === module))
+  for (const { module, path } of modules)
+    if (path !== '') log('notice', `Module '${MODULES[module].name}' loaded from ${path}`);
+  values.modules.onFirstUse = (type) => {
+    const { name, module } = MODULE_TYPES[type]!;
+    if (MODULES[module].partOf !== profile.name && !modules.some((loaded) => loaded.module === module))
       log('warning', describeModuleOff(`Using the keys of type ${name}`, module));
   };
 }

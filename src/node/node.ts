@@ -11,9 +11,9 @@
 import { latin1Of } from '../base/bytes.js';
 import type { Host } from '../base/host.js';
 import { sha256 } from '../base/sha256.js';
-import { GROUPS } from '../commands/groups.js';
 import type { CommandGroup } from '../commands/table.js';
 import { Engine } from '../keyspace/engine.js';
+import { groupsWith } from '../modules/groups.js';
 import { Dumps } from '../persistence/dump.js';
 import type { Request } from '../resp/request.js';
 import { Administration } from './admin/administration.js';
@@ -30,7 +30,7 @@ import { Diagnosis } from './diagnosis/diagnosis.js';
 import { KeyEvents } from './key-events/key-events.js';
 import { Membership } from './cluster/membership.js';
 import { NO_MACHINE, NO_SUPERVISOR } from './machine.js';
-import { logModules } from './modules.js';
+import { RunningModules } from './running-modules.js';
 import { Memory } from './memory.js';
 import { Migration } from './migration/migration.js';
 import type { ClusterHooks } from './cluster/effect-runner.js';
@@ -67,6 +67,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   };
   readonly askingId: number;
   readonly bloomSettings = this.config;
+  readonly runningModules: RunningModules;
   readonly clock: WallClock;
   readonly memory: Memory;
   readonly storage: Storage;
@@ -96,7 +97,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   /** `extraGroups` are commands that the program around the node adds, such as the controls of an embedded server. */
   constructor(host: Host, config: Config, extraGroups: readonly CommandGroup[] = []) {
-    super(host, config, extraGroups.length === 0 ? GROUPS : [...GROUPS, ...extraGroups]);
+    super(host, config, groupsOf(config, extraGroups));
     this.clock = new WallClock(host);
     const random = (): number => (host.random() * 0x1_0000_0000) | 0;
     this.engine = new Engine({
@@ -104,7 +105,10 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
       hashKey: config.hashSeed === '' ? [random(), random()] : hashKeyOf(config.hashSeed),
       random: () => host.random(),
       profile: this.profile,
+      modules: config.builtinModules,
+      compileRegex: host.compileRegex,
     });
+    this.runningModules = new RunningModules(this);
     this.dumps = new Dumps(this.engine, config);
     this.keyEvents = new KeyEvents(
       this.engine,
@@ -133,6 +137,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.server = new Administration(this);
     this.diagnosis = new Diagnosis(this);
     this.compatibility = new ClusterCompatibility(this);
+    this.memory.usageOf.modules = () => this.runningModules.memoryBytes();
     this.memory.usageOf.busLinks = () => this.membership?.linkBytes ?? 0;
     this.memory.expiryCycle.isPaused = () => this.migration.isExecSuspended || this.loading.progress !== null;
     this.memory.onCheckChange = (isOn) => this.checks.set('memory', isOn);
@@ -153,8 +158,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   /** Starts loading the data from disk and starts the periodic tasks. Calls `ready` when loading has finished. */
   override start(ready: () => void = () => {}): void {
-    this.engine.values.modules.compileRegex = this.host.compileRegex;
-    logModules(this.modules, this.engine.values.modules, (level, text) => this.log(level, text));
+    this.runningModules.start();
     this.replication.applyConfiguredRole();
     this.loading.begin(ready);
     super.start();
@@ -178,6 +182,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.replication.aofWaits.check();
     this.migration.tick(now);
     this.scripting.tick();
+    this.runningModules.tick();
     this.membership?.replicated(this.replication.clusterInfo);
     this.membership?.tick();
     this.clusterApi?.tick();
@@ -416,6 +421,11 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.log('warning', `Fatal: can't update cluster config file: ${reason}`);
     this.fatal('the cluster configuration file cannot be written');
   }
+}
+
+function groupsOf({ builtinModules }: Config, extraGroups: readonly CommandGroup[]): readonly CommandGroup[] {
+  const groups = groupsWith(builtinModules);
+  return extraGroups.length === 0 ? groups : [...groups, ...extraGroups];
 }
 
 /** Derives the key of the hash function from `hash-seed`, so that nodes with one seed scan in the same order. */

@@ -3,101 +3,170 @@
  *
  *   │ 0x81 │ type ID, 64 bits │ tag │ field │ tag │ field │ … │ 0 │      ID: nine 6-bit letters, 10 bits of version
  *
+ * A native type has its own type byte, and neither the ID nor the tags.
+ *
  * The type decides which fields there are (keyspace/types/modules/module-type.ts). A long string is written
  * uncompressed and in chunks, so that a large filter does not stall a snapshot.
  */
+import Denque from 'denque';
 import { viewOf } from '../base/bytes.js';
-import { FIELD, type FieldTag, MODULE_TYPES, type ModuleLoader } from '../keyspace/types/modules/module-type.js';
+import {
+  FIELD,
+  type FieldTag,
+  MODULE_TYPES,
+  type ModuleLoader,
+  type ModuleOutput,
+  type ModuleSaver,
+} from '../keyspace/types/modules/module-type.js';
 import type { ModuleValues } from '../keyspace/types/modules/module-values.js';
 import { BAD, MODULE_NAME_CHARS, MORE, moduleName, moduleVersion, OK, type RdbInput, RdbString } from './rdb-input.js';
 import { LENGTH_64, TYPE } from './rdb-layout.js';
 import { RdbOutput } from './rdb-output.js';
+import { NATIVE_TYPES_SINCE } from './versions/formats.js';
 
 const CHUNK_BYTES = 1 << 18;
+const STEP_BYTES = 1 << 16;
+const MAX_COMPRESSED_BYTES = 1 << 20;
 const VERSION_BITS = 10;
 /** The RDB version of the payloads in an AOF. The encoding of module values is the same in all later versions. */
 const PAYLOAD_VERSION = 10;
 
-export class ModuleWriter {
-  private readonly tags: FieldTag[] = [];
-  private readonly fields: (number | Uint8Array)[] = [];
-  private next = 0;
-  /** The number of bytes of the current string that have been written. */
-  private written = 0;
+/** Writes the 64-bit ID of a value type or an aux record. */
+export function writeModuleId(out: RdbOutput, name: string, version: number): void {
+  let id = 0n;
+  for (const letter of name) id = (id << 6n) | BigInt(MODULE_NAME_CHARS.indexOf(letter));
+  id = (id << BigInt(VERSION_BITS)) | BigInt(version);
+  out.length64(Number(id >> 32n), Number(id & 0xffff_ffffn));
+}
+
+export class ModuleWriter implements ModuleOutput {
+  /** Writes that wait for later steps, because this step has written enough. */
+  private readonly deferred = new Denque<() => void>();
+  private readonly scratch = Buffer.alloc(8);
+  private readonly scratchView = viewOf(this.scratch);
+  private saver: ModuleSaver | null = null;
+  private isTagged = true;
+  /** The `pendingBytes` of the output from which writes are deferred. */
+  private limit = 0;
 
   constructor(private readonly out: RdbOutput) {}
 
-  /** Writes the type ID and collects the fields, which `step` then writes. */
+  /** Writes the type ID and, of a small value, the fields. */
   start(modules: ModuleValues, r: number): void {
-    const { name, version } = MODULE_TYPES[modules.numberAt(r)];
-    let id = 0n;
-    for (const letter of name) id = (id << 6n) | BigInt(MODULE_NAME_CHARS.indexOf(letter));
-    id = (id << BigInt(VERSION_BITS)) | BigInt(version);
-    this.out.length64(Number(id >> 32n), Number(id & 0xffff_ffffn));
-    this.tags.length = this.fields.length = this.next = this.written = 0;
-    modules.typeAt(r).save(r, {
-      unsigned: (n) => this.add(FIELD.UNSIGNED, n),
-      double: (x) => this.add(FIELD.DOUBLE, x),
-      string: (bytes) => this.add(FIELD.STRING, bytes),
-    });
+    const { name, version, native } = modules.infoAt(r);
+    this.isTagged = native === undefined;
+    if (this.isTagged) writeModuleId(this.out, name, version);
+    this.deferred.clear();
+    this.limit = this.out.pendingBytes + STEP_BYTES;
+    this.saver = modules.typeAt(r).save(r, this) ?? null;
   }
 
-  private add(tag: FieldTag, field: number | Uint8Array): void {
-    this.tags.push(tag);
-    this.fields.push(field);
-  }
-
-  /** Writes the next field or chunk. Returns true when the value is complete. */
+  /** Does a small piece of work, which may write nothing. Returns true when the value is complete. */
   step(): boolean {
-    const { out, next } = this;
-    if (next === this.fields.length) {
-      out.length(FIELD.END);
-      this.fields.length = 0;
+    this.limit = this.out.pendingBytes + STEP_BYTES;
+    const write = this.deferred.shift();
+    if (write !== undefined) write();
+    else if (this.saver === null) {
+      if (this.isTagged) this.out.length(FIELD.END);
       return true;
-    }
-    const field = this.fields[next];
-    if (this.written === 0) out.length(this.tags[next]);
-    if (typeof field !== 'number') this.writeString(field);
-    else if (this.tags[next] === FIELD.DOUBLE) out.double(field);
-    else out.length(field);
-    if (this.written === 0) this.next++;
+    } else if (this.saver.next().done) this.saver = null;
     return false;
   }
 
-  private writeString(bytes: Uint8Array): void {
-    const { out, written } = this;
-    if (bytes.length <= 4 * CHUNK_BYTES) return out.string(bytes, viewOf(bytes), 0, bytes.length);
-    if (written === 0) out.length(bytes.length);
-    const n = Math.min(CHUNK_BYTES, bytes.length - written);
-    out.raw(bytes, viewOf(bytes), written, n);
-    this.written = written + n === bytes.length ? 0 : written + n;
+  private field(tag: FieldTag, write: () => void): void {
+    if (this.deferred.isEmpty() && this.out.pendingBytes < this.limit) this.writeField(tag, write);
+    else this.deferred.push(() => this.writeField(tag, write));
+  }
+
+  private writeField(tag: FieldTag, write: () => void): void {
+    if (this.isTagged) this.out.length(tag);
+    write();
+  }
+
+  unsigned(n: number): void {
+    this.field(FIELD.UNSIGNED, () => this.out.length(n));
+  }
+
+  unsigned64(high: number, low: number): void {
+    this.field(FIELD.UNSIGNED, () => this.out.length64(high >>> 0, low >>> 0));
+  }
+
+  float(x: number): void {
+    this.field(FIELD.FLOAT, () => this.out.raw(this.scratch, this.scratchView, 0, this.scratch.writeFloatLE(x)));
+  }
+
+  double(x: number): void {
+    this.field(FIELD.DOUBLE, () => this.out.double(x));
+  }
+
+  bits64(high: number, low: number): void {
+    this.field(FIELD.DOUBLE, () => {
+      this.scratchView.setInt32(0, low, true);
+      this.scratchView.setInt32(4, high, true);
+      this.out.raw(this.scratch, this.scratchView, 0, 8);
+    });
+  }
+
+  string(bytes: Uint8Array): void {
+    if (bytes.length > MAX_COMPRESSED_BYTES) this.pieces([bytes]);
+    else this.field(FIELD.STRING, () => this.out.string(bytes, viewOf(bytes), 0, bytes.length));
+  }
+
+  pieces(pieces: readonly Uint8Array[]): void {
+    const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
+    if (length <= MAX_COMPRESSED_BYTES) return this.string(Buffer.concat(pieces));
+    this.field(FIELD.STRING, () => this.out.length(length));
+    for (const piece of pieces)
+      for (let at = 0; at < piece.length; at += CHUNK_BYTES)
+        this.deferred.push(() => this.out.raw(piece, viewOf(piece), at, Math.min(CHUNK_BYTES, piece.length - at)));
   }
 }
 
 /** Creates the payloads of the RESTORE commands with which an AOF rewrite recreates module values. */
 export class ModulePayloads {
+  /** The payload, once `isComplete` is true. The caller takes the pieces. */
+  readonly pieces = new Denque<Uint8Array>();
+  length = 0;
+  isComplete = false;
   private readonly out = new RdbOutput({ compress: false, checksum: true });
   private readonly writer = new ModuleWriter(this.out);
+  private version = PAYLOAD_VERSION;
 
-  of(modules: ModuleValues, r: number): Uint8Array {
-    const { out, writer } = this;
-    out.crc.reset();
-    out.byte(TYPE.MODULE_2);
-    writer.start(modules, r);
-    for (let isDone = false; !isDone; ) isDone = writer.step();
-    out.byte(PAYLOAD_VERSION);
-    out.byte(0);
-    out.checksum();
-    return out.take();
+  start(modules: ModuleValues, r: number): void {
+    const { native } = modules.infoAt(r);
+    this.version = native === undefined ? PAYLOAD_VERSION : NATIVE_TYPES_SINCE;
+    this.length = 0;
+    this.isComplete = false;
+    this.out.crc.reset();
+    this.out.byte(native?.rdbType ?? TYPE.MODULE_2);
+    this.writer.start(modules, r);
+  }
+
+  /** Does a small piece of work. Returns true when the payload is complete. */
+  step(): boolean {
+    const { out } = this;
+    this.isComplete = this.writer.step();
+    if (this.isComplete) {
+      out.byte(this.version);
+      out.byte(0);
+      out.checksum();
+    } else if (out.pendingBytes < CHUNK_BYTES) return false;
+    this.length += out.pendingBytes;
+    this.pieces.push(out.take());
+    return this.isComplete;
   }
 }
 
 /** Builds a module value as its bytes arrive. At most one field is buffered. */
 export class ModuleReader {
+  version = 0;
   number = 0;
+  high = 0;
+  low = 0;
   readonly bytes = new RdbString();
   reason = '';
   private name = '';
+  private isTagged = true;
   private loader: ModuleLoader | null = null;
   private expected: number = FIELD.END;
 
@@ -113,9 +182,16 @@ export class ModuleReader {
     const version = moduleVersion(input);
     const type = modules.find(name, version);
     if (type === null) return this.bad(`Values of the module type '${name}' (version ${version}) cannot be loaded.`);
-    const r = allocate();
+    this.version = version;
+    return this.startType(type, allocate());
+  }
+
+  /** Starts a value whose type is known, in the zeroed record `r`. */
+  startType(type: number, r: number): number {
+    const { modules } = this;
     modules.initialize(r, type);
-    this.name = name;
+    this.name = MODULE_TYPES[type].name;
+    this.isTagged = MODULE_TYPES[type].native === undefined;
     this.loader = modules.get(type).load(r, this);
     return this.resume(this.loader);
   }
@@ -133,13 +209,24 @@ export class ModuleReader {
   }
 
   private readField(input: RdbInput): number {
-    const tag = input.length();
+    const tag = this.isTagged ? input.length() : this.expected;
     if (tag < 0) return tag;
     if (tag !== this.expected) return BAD;
     if (tag === FIELD.STRING) return input.text(this.bytes);
-    if (tag === FIELD.UNSIGNED) return Math.min((this.number = input.length()), OK);
-    if (tag === FIELD.DOUBLE) {
+    if (tag === FIELD.UNSIGNED) {
+      const read = input.length64();
+      if (read !== OK) return read;
+      this.high = input.high;
+      this.low = input.low;
+      this.number = input.high * 2 ** 32 + input.low;
+    } else if (tag === FIELD.FLOAT) {
+      if (!input.has(Float32Array.BYTES_PER_ELEMENT)) return MORE;
+      this.number = input.view.getFloat32(input.p, true);
+      input.p += Float32Array.BYTES_PER_ELEMENT;
+    } else if (tag === FIELD.DOUBLE) {
       if (!input.has(Float64Array.BYTES_PER_ELEMENT)) return MORE;
+      this.low = input.view.getUint32(input.p, true);
+      this.high = input.view.getUint32(input.p + 4, true);
       this.number = input.double();
     }
     return OK;

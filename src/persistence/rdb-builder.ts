@@ -34,6 +34,7 @@ import {
 } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import { RIGHT } from '../keyspace/types/common.js';
+import { nativeTypeNumber } from '../keyspace/types/modules/module-type.js';
 import { INTSET_HEADER } from '../keyspace/types/structures/intset.js';
 import { checkListpack, LISTPACK_FRAME, LISTPACK_HEADER, readEntry } from '../keyspace/types/structures/listpack.js';
 import { ScoreTreeLoader } from '../keyspace/types/structures/score-tree-loader.js';
@@ -124,6 +125,7 @@ export class ValueBuilder {
     if (isStream(type)) return this.startStream(input);
     if (type === TYPE.MODULE_2) return this.startModule(input);
     if (COUNTED.has(type)) return this.startCounted(input);
+    if (this.isNative(type)) return this.startNative(nativeTypeNumber(type));
     const unreadable = UNSUPPORTED_TYPES.get(type);
     if (unreadable !== undefined)
       return this.bad(`Values of type ${typeInFile(type)} (${unreadable}) cannot be loaded.`);
@@ -278,6 +280,15 @@ export class ValueBuilder {
     return r === OK ? ELEMENTS : r;
   }
 
+  private isNative(type: number): boolean {
+    return type > TYPE.STREAM_LISTPACKS_5 && this.entries.engine.values.modules.has(nativeTypeNumber(type));
+  }
+
+  private startNative(type: number): number {
+    const r = this.module.startType(type, this.entries.record(this.allocate(MODULE, 0)));
+    return r === OK ? ELEMENTS : this.bad(this.module.reason);
+  }
+
   private startCounted(input: RdbInput): number {
     const count = input.length();
     if (count < 0) return count;
@@ -308,7 +319,7 @@ export class ValueBuilder {
   step(input: RdbInput): number {
     this.reason = BAD_STRING;
     if (this.type === TYPE.STRING) return this.stepString(input);
-    if (this.type === TYPE.MODULE_2) {
+    if (this.type === TYPE.MODULE_2 || this.isNative(this.type)) {
       const r = this.module.step(input);
       return r === BAD ? this.bad(this.module.reason) : r;
     }

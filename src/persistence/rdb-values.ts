@@ -34,6 +34,7 @@ import {
 } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import { LEFT, RIGHT } from '../keyspace/types/common.js';
+import type { ModuleType } from '../keyspace/types/modules/module-type.js';
 import { readEntry } from '../keyspace/types/structures/listpack.js';
 import { TableCursor } from '../keyspace/types/structures/members.js';
 import { TreeCursor } from '../keyspace/types/structures/score-tree.js';
@@ -140,12 +141,19 @@ const FORMATS: Record<Kind, ValueFormat> = {
     step: null,
   },
   [MODULE]: {
-    type: TYPE.MODULE_2,
-    isHuge: (db, e) => db.engine.values.memory(MODULE, db.record(e)) >= LONG_STRING,
+    type: (db, e) => db.engine.values.modules.infoAt(db.record(e)).native?.rdbType ?? TYPE.MODULE_2,
+    isHuge: (db, e) => isHugeModuleValue(db.engine.values.modules.typeAt(db.record(e)), db.record(e)),
     start: (writer, db, e) => writer.startModule(db, e),
     step: (writer) => writer.module.step(),
   },
 };
+
+/** A module value with this many blocks is huge. Checked first, because measuring its memory can take long. */
+const MANY_BLOCKS = 8192;
+
+function isHugeModuleValue(type: ModuleType, r: number): boolean {
+  return type.freeEffort(r) >= MANY_BLOCKS || type.memory(r) >= LONG_STRING;
+}
 
 /** Returns the type byte of a value. */
 export function typeNumber(db: Database, e: number, format: RdbFormat): number {
@@ -191,7 +199,10 @@ export class ValueWriter {
     const { step } = FORMATS[this.kind];
     if (step === null) return true;
     const target = out.pendingBytes + bytes;
-    while (out.pendingBytes < target) if (step(this)) return true;
+    for (let before = out.pendingBytes; before < target; before = out.pendingBytes) {
+      if (step(this)) return true;
+      if (out.pendingBytes === before && Number.isFinite(bytes)) break; // a module type did work without output
+    }
     return false;
   }
 

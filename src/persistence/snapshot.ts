@@ -137,8 +137,10 @@ export class Snapshot implements SnapshotGuard {
     while (writer.pendingBytes < bytes) {
       const { first } = this.open;
       if (!this.due.isEmpty()) this.flushDue(bytes - writer.pendingBytes);
-      else if (this.chunked !== null) this.continueChunked(this.chunked, bytes - writer.pendingBytes);
-      else if (first !== undefined) {
+      else if (this.chunked !== null) {
+        this.continueChunked(this.chunked, bytes - writer.pendingBytes);
+        if (this.chunked !== null) return 'more'; // a module type may have used up the time without any output
+      } else if (first !== undefined) {
         this.continueOpen(first, bytes - writer.pendingBytes);
         if (!first.isDone) return 'more';
       } else if (this.foundLeft > 0) this.emitFound(bytes);

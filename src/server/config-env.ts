@@ -6,6 +6,7 @@
 import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { Glob } from '../base/glob.js';
+import { BUILTIN_MODULES } from '../modules/builtin.js';
 import type { ConfigEnv } from '../node/config/env.js';
 import { asFileError } from './file-error.js';
 
@@ -24,6 +25,7 @@ export function realConfigEnv(knowsCommand: (name: string) => boolean): ConfigEn
     tryAppend: (path) => errorOf(() => appendFileSync(path, '')),
     standardInput: () => readFileSync(0),
     knowsCommand,
+    modules: BUILTIN_MODULES,
   };
 }
 

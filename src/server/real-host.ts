@@ -10,6 +10,7 @@ import type { Files, Host, LinkEvents, LogSink, OomScores, ProcessInfo, StreamAd
 import type { CertificateInfo, CertificateRole, WasmModule } from '../base/host.js';
 import { asFileError, attempt } from './file-error.js';
 import { RealFiles } from './files.js';
+import { loadLibrary } from './libraries.js';
 import { addressSpaceCheck } from './memory/address-space.js';
 import { heapWatch } from './memory/heap-watch.js';
 import { openLink, openPlaintext, type LinkTarget, type SocketLink } from './net/bus-links.js';
@@ -42,6 +43,7 @@ export class RealHost implements Host {
     if (process.platform === 'linux') this.oomScores = OOM_SCORES;
   }
 
+  readonly library = loadLibrary;
   readonly compileRegex = regexCompiler();
 
   luaModule(): WasmModule {

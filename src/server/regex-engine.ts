@@ -3,16 +3,14 @@
  * a client's pattern or key could take years to match; re2js takes linear time. It is as large as a quarter of the
  * server, so it is a separate file in the build output and is loaded on first use.
  */
-import { existsSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import { fileURLToPath } from 'node:url';
 import type * as Re2js from 're2js';
 import type { CompileRegex, Regex } from '../base/host.js';
+import { loadLibrary } from './libraries.js';
 
 export function regexCompiler(): CompileRegex {
   let engine: typeof Re2js | null = null;
   return (pattern) => {
-    engine ??= loadEngine();
+    engine ??= loadLibrary('re2js') as typeof Re2js;
     try {
       return regexOf(engine.RE2JS.compile(pattern));
     } catch (error) {
@@ -35,9 +33,4 @@ function regexOf(compiled: Re2js.RE2JS): Regex {
       (compiled as unknown as Internals).re2Input.lazyDFA = null;
     },
   };
-}
-
-function loadEngine(): typeof Re2js {
-  const built = fileURLToPath(new URL('re2js.cjs', import.meta.url));
-  return createRequire(import.meta.url)(existsSync(built) ? built : 're2js');
 }

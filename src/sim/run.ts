@@ -5,6 +5,7 @@
  *
  * Safety invariants are checked after every event, and liveness invariants at the end.
  */
+import { BUILTIN_MODULES } from '../modules/builtin.js';
 import { Random } from './random.js';
 import { describeFault, type Fault } from './faults/fault.js';
 import type { ProfileName } from '../base/profiles.js';
@@ -65,6 +66,7 @@ function convergenceMs(primaries: number): number {
 
 export function run(options: RunOptions): RunResult {
   const sim = new Simulation(options.seed);
+  sim.modules = BUILTIN_MODULES;
   sim.trace.isEnabled = options.isTraced;
   sim.trace.hashesContents = options.hashesContents ?? false;
   const ledger = new Ledger();

@@ -3,11 +3,11 @@
  *
  * A row without a handler gets a no-op handler, so that COMMAND describes it too.
  */
-import { GROUPS } from '../../src/commands/groups.js';
 import type { Handler, Session } from '../../src/commands/handler.js';
 import type { Row } from '../../src/commands/row.js';
 import { type Command, CommandTable } from '../../src/commands/table.js';
 import type { Database } from '../../src/keyspace/database.js';
+import { ALL_GROUPS } from '../../src/modules/builtin.js';
 import { Request } from '../../src/resp/request.js';
 import { ReplyWriter } from '../../src/resp/writer.js';
 import { printRawReply, readRawReply } from './raw-reply.js';
@@ -18,7 +18,7 @@ function withHandler([name, arity, flags, keys, since, run, summary]: Row): Row 
   return [name, arity, flags, keys, since, run ?? idle, summary];
 }
 
-export const ALL = new CommandTable(GROUPS.map((group) => ({ ...group, rows: group.rows.map(withHandler) })));
+export const ALL = new CommandTable(ALL_GROUPS.map((group) => ({ ...group, rows: group.rows.map(withHandler) })));
 
 export function commandNamed(name: string): Command {
   const command = ALL.byName(Buffer.from(name));

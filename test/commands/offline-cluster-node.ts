@@ -9,7 +9,6 @@
  */
 import { wrongArity } from '../../src/base/errors.js';
 import type { ClusterApi } from '../../src/commands/cluster/api.js';
-import { GROUPS } from '../../src/commands/groups.js';
 import type { NodeApi, Session } from '../../src/commands/handler.js';
 import { CommandTable, UNKNOWN_SUBCOMMAND } from '../../src/commands/table.js';
 import { Cluster } from '../../src/gossip/cluster.js';
@@ -18,6 +17,7 @@ import { parseNodesConf } from '../../src/gossip/nodes-conf.js';
 import type { AdminCommand, AdminReply } from '../../src/gossip/operator/admin-command.js';
 import type { Event } from '../../src/gossip/step.js';
 import { Engine } from '../../src/keyspace/engine.js';
+import { ALL_GROUPS } from '../../src/modules/builtin.js';
 import { Request } from '../../src/resp/request.js';
 import { ReplyWriter } from '../../src/resp/writer.js';
 import { addressesFor, type EndpointType } from '../../src/slots/endpoint.js';
@@ -25,7 +25,7 @@ import { seeded } from '../golden/seeded.mjs';
 import { stubOf } from '../support/command-runner.js';
 import { printRawReply, type RawReply, readRawReply } from './raw-reply.js';
 
-const TABLE = new CommandTable(GROUPS);
+const TABLE = new CommandTable(ALL_GROUPS);
 const CLOCKS = { nowMs: 100_000, wallMs: 1_700_000_000_000 };
 
 /** The options with which the golden replies were recorded. */

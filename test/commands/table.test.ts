@@ -1,11 +1,11 @@
 /** The command table: construction, lookup and renaming. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { GROUPS } from '../../src/commands/groups.js';
 import type { Handler } from '../../src/commands/handler.js';
 import { keyedOf } from '../../src/commands/keyspace-dispatcher.js';
 import { categoryNames, flagNames, parseFlags, parseKeys, type Row } from '../../src/commands/row.js';
 import { CommandTable, UNKNOWN_COMMAND, UNKNOWN_SUBCOMMAND } from '../../src/commands/table.js';
+import { ALL_GROUPS } from '../../src/modules/builtin.js';
 import { Request } from '../../src/resp/request.js';
 import { ALL, commandNamed } from './full-table.js';
 import { tries } from '../support/tries.js';
@@ -183,7 +183,7 @@ test.each<[column: string, flags: string, categories: string]>([
 
 describe('command rows', () => {
   test('every command has a documentation row, and every documentation row has a command', () => {
-    for (const { rows, docs } of GROUPS) {
+    for (const { rows, docs } of ALL_GROUPS) {
       expect(
         docs()
           .map(([name]) => name)
@@ -221,7 +221,7 @@ describe('command rows', () => {
 
   test('every command except container commands has a handler', () => {
     const containers = new Set(ALL.commands.flatMap(({ container }) => (container === null ? [] : [container.name])));
-    const rows = GROUPS.flatMap(({ rows }) => rows);
+    const rows = ALL_GROUPS.flatMap(({ rows }) => rows);
     expect(rows.filter(([name, , , , , run]) => run === null && !containers.has(name))).toEqual([]);
   });
 });

@@ -4,11 +4,16 @@
  */
 import { expect, test } from 'vitest';
 import { isProfileName } from '../../src/base/profiles.js';
-import { GROUPS } from '../../src/commands/groups.js';
 import type { Row } from '../../src/commands/row.js';
-import { ALIASES, DIRECTIVES, type DirectiveRow } from '../../src/node/config/table.js';
+import { ALL_GROUPS, BUILTIN_MODULES } from '../../src/modules/builtin.js';
+import { directiveRowOf } from '../../src/node/config/directives.js';
+import { ALIASES, DIRECTIVES as CORE_DIRECTIVES, type DirectiveRow } from '../../src/node/config/table.js';
 
-const COMMANDS = GROUPS.flatMap(({ rows }) => rows);
+const COMMANDS = ALL_GROUPS.flatMap(({ rows }) => rows);
+const DIRECTIVES = [
+  ...CORE_DIRECTIVES,
+  ...BUILTIN_MODULES.flatMap(({ settings = [] }) => settings.map(directiveRowOf)),
+];
 const EXTENSION = '[extension](DIFFERENCES.md#extensions)';
 
 const hasFlag = (flags: string, flag: string): boolean => flags.split(' ').includes(flag);
@@ -34,9 +39,9 @@ function commandCells([name, , flags, , since, , summary]: Row): string[] {
   ];
 }
 
-/** Several entries of GROUPS can share a name. */
+/** Several entries of ALL_GROUPS can share a name. */
 function commandSection(group: string): string {
-  const rows = GROUPS.filter(({ name }) => name === group).flatMap(({ rows }) => rows);
+  const rows = ALL_GROUPS.filter(({ name }) => name === group).flatMap(({ rows }) => rows);
   return `### ${group}\n\n${table(['Command', 'Since', 'Summary'], rows.sort(byName).map(commandCells))}`;
 }
 
@@ -53,7 +58,7 @@ function directiveCells([name, kind, initial, range, flags, , description]: Dire
 
 function countTable(): string {
   const count = (rows: readonly Row[]): string => String(rows.filter((row) => !isSubcommand(row)).length);
-  const core = GROUPS.filter(({ module }) => !module).flatMap(({ rows }) => rows);
+  const core = ALL_GROUPS.filter(({ module }) => !module).flatMap(({ rows }) => rows);
   const common = core.filter(([, , flags]) => onlyIn(flags) === '');
   const newer = core.filter((row) => !common.includes(row));
   const ofModules = COMMANDS.filter((row) => !core.includes(row));
@@ -66,7 +71,7 @@ function countTable(): string {
 }
 
 function renderPage(): string {
-  const groups = [...new Set(GROUPS.map(({ name }) => name))];
+  const groups = [...new Set(ALL_GROUPS.map(({ name }) => name))];
   const subcommands = COMMANDS.filter(isSubcommand).length;
   return `# Commands and directives
 

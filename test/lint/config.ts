@@ -17,7 +17,8 @@ const layer = (isPure: boolean, isDataPlane: boolean, mayImport: string): Layer 
   isDataPlane,
 });
 
-const ALL_BELOW_NODE = 'base resp slots client keyspace gossip persistence replication sentinel scripting commands acl';
+const ALL_BELOW_NODE =
+  'base resp slots client keyspace gossip persistence replication sentinel scripting commands modules acl';
 
 // biome-ignore format: a table
 export const LAYERS: ReadonlyMap<string, Layer> = new Map([
@@ -34,6 +35,7 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['sentinel',    layer(true,  false, 'base resp client')],
   ['scripting',   layer(true,  true,  'base resp')],
   ['commands',    layer(true,  true,  'base resp slots keyspace gossip persistence replication scripting')],
+  ['modules',     layer(true,  false, 'base resp slots client keyspace persistence commands')],
   ['acl',         layer(true,  false, 'base resp commands')],
   ['node',        layer(true,  false, ALL_BELOW_NODE)],
   ['proxy',       layer(true,  false, 'base resp slots client')],
@@ -99,10 +101,10 @@ export interface Exemption {
 const ROWS = 'a row is one line';
 
 export const EXEMPT: readonly Exemption[] = [
-  { rule: 'shortLines', path: /^src\/commands\/[a-z-]+\/(rows|command-rows|docs)\.ts$/, reason: ROWS },
+  { rule: 'shortLines', path: /^src\/(commands|modules)\/.+\/(rows|command-rows|docs)\.ts$/, reason: ROWS },
   {
     rule: 'shortFunctions',
-    path: /^src\/commands\/[a-z-]+\/docs\.ts$/,
+    path: /^src\/(commands|modules)\/.+\/docs\.ts$/,
     reason: 'a table of literals that is built on demand',
   },
   { rule: 'noTextEngines', path: /^src\/commands\/(row|docs-syntax)\.ts$/, reason: 'parses static tables at load' },

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { INDEX, readManual, slugify } from '../../scripts/manual.mjs';
-import { GROUPS } from '../../src/commands/groups.js';
+import { ALL_GROUPS } from '../../src/modules/builtin.js';
 import { DIRECTIVES } from '../../src/node/config/table.js';
 import { TestNode } from '../support/test-node.js';
 import { LAYERS } from './config.js';
@@ -90,7 +90,9 @@ describe('DIFFERENCES.md', () => {
 
   test('lists every command and directive that is flagged as an extension', () => {
     const [, extensions = ''] = text.split('\n## Extensions\n');
-    const commands = GROUPS.flatMap(({ rows }) => rows).filter(([, , flags]) => flags.split(' ').includes('extension'));
+    const commands = ALL_GROUPS.flatMap(({ rows }) => rows).filter(([, , flags]) =>
+      flags.split(' ').includes('extension'),
+    );
     const directives = DIRECTIVES.filter(([, , , , flags]) => flags.split(' ').includes('extension'));
     const names = [
       ...commands.map(([name]) => name.replace('|', ' ').toUpperCase()),

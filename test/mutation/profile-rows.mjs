@@ -15,7 +15,7 @@ export const TESTS = [
   'server/banner',
   'node/profiles/',
   'commands/data-types',
-  'commands/json/fpha',
+  'modules/json/fpha',
   'commands/streams/newer-profiles',
   'acl/modules',
   'node/field-ttls',

@@ -1,10 +1,10 @@
 /** A snapshot contains the data as it was when the snapshot started, regardless of concurrent writes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { GROUPS } from '../../src/commands/groups.js';
 import { FLAG } from '../../src/commands/row.js';
 import { CommandTable } from '../../src/commands/table.js';
 import { randomSlot } from '../../src/keyspace/scan.js';
+import { ALL_GROUPS } from '../../src/modules/builtin.js';
 import { RdbLoader } from '../../src/persistence/rdb-reader.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
 import { Snapshot } from '../../src/persistence/snapshot.js';
@@ -331,8 +331,8 @@ describe('snapshot steps', () => {
 test('the anyWrite() test helper covers every write command', () => {
   const known = new Set([...TEMPLATES, ...NEWER_TEMPLATES].map((template) => template.split(' ')[0]?.toLowerCase()));
   const isKnown = (name: string): boolean => known.has(name) || ELSEWHERE.has(name) || name.includes('|');
-  const writing = new CommandTable(GROUPS).commands.filter(
-    ({ flags, module }) => (flags & FLAG.WRITE) !== 0 && module === null, // modules: test/node/modules/values.test.ts
+  const writing = new CommandTable(ALL_GROUPS).commands.filter(
+    ({ flags, module }) => (flags & FLAG.WRITE) !== 0 && module === null, // modules: test/modules/values.test.ts
   );
   expect(writing.map(({ name }) => name).filter((name) => !isKnown(name))).toEqual([]);
 });

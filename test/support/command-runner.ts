@@ -10,19 +10,19 @@
  */
 import { ERRORS, wrongArity } from '../../src/base/errors.js';
 import { DEFAULT_PROFILE } from '../../src/base/profiles.js';
-import { GROUPS } from '../../src/commands/groups.js';
 import type { ServerApi } from '../../src/commands/server/api.js';
 import type { SavingApi } from '../../src/commands/server/saving.js';
 import type { NodeApi, Session } from '../../src/commands/handler.js';
 import { CommandTable } from '../../src/commands/table.js';
 import { Engine } from '../../src/keyspace/engine.js';
 import { EVENT_NAME, type KeyObserver } from '../../src/keyspace/events.js';
+import { ALL_GROUPS, BUILTIN_MODULES } from '../../src/modules/builtin.js';
 import { Dumps } from '../../src/persistence/dump.js';
 import { Request } from '../../src/resp/request.js';
 import { ReplyWriter } from '../../src/resp/writer.js';
 import { seeded } from '../golden/seeded.mjs';
 
-const TABLE = new CommandTable(GROUPS);
+const TABLE = new CommandTable(ALL_GROUPS);
 /** An arbitrary time on a whole second, late enough that tests can use timestamps in the past. */
 export const START_MS = 1_700_000_000_000;
 
@@ -37,7 +37,13 @@ export class CommandRunner implements KeyObserver {
   constructor(databaseCount = 16, overrides: Partial<NodeApi> = {}) {
     const { profile = DEFAULT_PROFILE } = overrides;
     this.reply = new ReplyWriter(profile);
-    this.engine = new Engine({ databaseCount, hashKey: [0x1234_5678, 0x0fed_cba9], random: this.random, profile });
+    this.engine = new Engine({
+      databaseCount,
+      hashKey: [0x1234_5678, 0x0fed_cba9],
+      random: this.random,
+      profile,
+      modules: BUILTIN_MODULES,
+    });
     this.engine.setClock(START_MS);
     this.engine.observer = this;
     const dumps = new Dumps(this.engine, this.settings);
@@ -45,7 +51,7 @@ export class CommandRunner implements KeyObserver {
       engine: this.engine,
       dumps,
       profile,
-      table: profile === DEFAULT_PROFILE ? TABLE : new CommandTable(GROUPS, profile),
+      table: profile === DEFAULT_PROFILE ? TABLE : new CommandTable(ALL_GROUPS, profile),
       modules: [],
       isCluster: false,
       isReplica: false,

@@ -9,6 +9,7 @@
  */
 import type { ByteLink, Files, Host, LinkEvents, LogLevel, StreamAddress, Timer } from '../../src/base/host.js';
 import { MemoryFiles } from '../../src/embed/in-process/memory-files.js';
+import { BUILTIN_MODULES } from '../../src/modules/builtin.js';
 import type { Client } from '../../src/node/client.js';
 import type { BaseClient, Connection } from '../../src/node/connections/base-client.js';
 import type { RespServer } from '../../src/node/connections/resp-server.js';
@@ -16,6 +17,7 @@ import { parseCommandLine } from '../../src/node/config/command-line.js';
 import { inMemoryEnv } from '../../src/node/config/env.js';
 import { Node } from '../../src/node/node.js';
 import { encodeRequest } from '../../src/resp/reply-reader.js';
+import { loadLibrary } from '../../src/server/libraries.js';
 import { seeded } from '../golden/seeded.mjs';
 import { regexCompiler } from '../../src/server/regex-engine.js';
 import { LUA_MODULE } from '../scripting/lua-module.js';
@@ -44,6 +46,7 @@ export class TestHost implements Host {
   private readonly due = new Set<PendingTimer>();
   private iterationCallbacks: (() => void)[] = [];
   readonly random = seeded(7);
+  readonly library = loadLibrary;
   readonly compileRegex = regexCompiler();
   readonly luaModule = (): typeof LUA_MODULE => LUA_MODULE;
   readonly files: Files = new MemoryFiles(this.pages, (ms, run) => void this.after(ms, run));
@@ -208,7 +211,7 @@ export function nodeOn(host: Host, conf: readonly string[]): Node {
   const file = Buffer.from(conf.join('\n'));
   const line = parseCommandLine(
     [CONFIG_PATH],
-    inMemoryEnv((path) => (path === CONFIG_PATH ? file : null)),
+    inMemoryEnv((path) => (path === CONFIG_PATH ? file : null), BUILTIN_MODULES),
   );
   if (!line.ok || !line.run) throw new Error(line.ok ? line.print : line.stderr);
   return new Node(host, line.config);

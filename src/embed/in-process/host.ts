@@ -15,6 +15,7 @@ import type {
   Timer,
 } from '../../base/host.js';
 import { displayText } from '../../base/text.js';
+import { loadLibrary } from '../../server/libraries.js';
 import type { RealHost } from '../../server/real-host.js';
 import { realImmediate } from '../../server/real-timers.js';
 import type { Tls } from '../../server/tls/tls.js';
@@ -79,6 +80,7 @@ export class EmbeddedHost implements Host {
   }
 
   readonly random = (): number => this.context.realHost.random();
+  readonly library = loadLibrary;
   readonly compileRegex = (pattern: string) => this.context.realHost.compileRegex(pattern);
   readonly luaModule = (): ReturnType<Host['luaModule']> => this.context.realHost.luaModule();
   readonly monotonicMs = (): number => this.context.clock.monotonicMs();

@@ -5,6 +5,7 @@
  */
 import type { Server as Listener, Socket } from 'node:net';
 import { displayText } from '../../base/text.js';
+import { BUILTIN_MODULES } from '../../modules/builtin.js';
 import type { Client } from '../../node/client.js';
 import { parseCommandLine } from '../../node/config/command-line.js';
 import { isCommandName } from '../../node/config/command-names.js';
@@ -253,7 +254,7 @@ export class InProcessInstance implements Instance {
 
 function configOf(conf: string): { config: Config; notes: readonly string[] } {
   const file = Buffer.from(conf);
-  const env = inMemoryEnv((path) => (path === CONFIG_PATH ? file : null));
+  const env = inMemoryEnv((path) => (path === CONFIG_PATH ? file : null), BUILTIN_MODULES);
   const line = parseCommandLine([CONFIG_PATH], { ...env, knowsCommand: isCommandName });
   if (line.ok && line.run) return line;
   throw new SextetError('START_FAILED', line.ok ? line.print : displayText(line.stderr || line.log).trim());

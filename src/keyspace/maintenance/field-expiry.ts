@@ -53,8 +53,10 @@ export function deleteExpiredFields(db: Database, e: number, limit: number, even
   }
   engine.expiredFields += count;
   notify(db, e, event);
-  if (values.hashes.count(e) > 0) db.trackFieldTtls(e);
-  else {
+  if (values.hashes.count(e) > 0) {
+    db.trackFieldTtls(e);
+    engine.feed?.written(db, db.bytes(e), db.view(e), db.keyOffset(e), db.keyLength(e), event);
+  } else {
     db.unlink(e, db.tableOf(e));
     if (isBatched) db.propagateDeletion(e, engine.lazily.expire);
     notify(db, e, EVENT.del);
@@ -122,6 +124,7 @@ export class FieldExpiry {
     let deleted = 0;
     for (const e of this.found) if (!db.isExpired(e)) deleted += deleteExpiredFields(db, e, BATCH, event);
     engine.activelyExpiredFields += deleted;
+    engine.feed?.deliver();
     engine.changes?.endDeletions();
     return deleted;
   }

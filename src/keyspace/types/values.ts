@@ -117,7 +117,7 @@ function opsOfKinds(values: TypeValues): Record<Kind, ValueOps> {
     },
     [MODULE]: {
       freeEffort: (r) => modules.typeAt(r).freeEffort(r),
-      freeSome: (r, budget) => modules.typeAt(r).freeSome(r, budget),
+      freeSome: (r, budget) => modules.freeSome(r, budget),
       copy: (from, to) => modules.copy(from, to),
       count: () => 1,
       memory: (r) => modules.typeAt(r).memory(r),
@@ -154,7 +154,7 @@ export class TypeValues {
     this.sets = new SetType(arena, this.intsets, this.listpacks, this.members, this.limits);
     this.sortedSets = new SortedSetType(arena, this.listpacks, this.members, this.tree, this.limits);
     this.streams = new StreamType(arena, this.members, this.tree, this.limits);
-    this.modules = new ModuleValues(arena, hasher);
+    this.modules = new ModuleValues(arena);
     this.ops = opsOfKinds(this);
   }
 

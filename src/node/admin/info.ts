@@ -65,9 +65,12 @@ export function infoText(node: Node, requested: readonly string[]): string {
     ({ names, shown, only = node.profile.name }) =>
       only === node.profile.name && (isShown[shown] || names.some((name) => requested.includes(name))),
   );
-  return selected
-    .map((section) => `# ${section.title}\r\n${formatFields(withProfile(node, section.fields(node)))}`)
-    .join('\r\n');
+  const showsModules = requested.includes('everything') || requested.includes('modules');
+  const sections = [
+    ...selected.map(({ title, fields }) => [title, withProfile(node, fields(node))] as const),
+    ...node.runningModules.infoSections((title) => showsModules || requested.includes(title)),
+  ];
+  return sections.map(([title, fields]) => `# ${title}\r\n${formatFields(fields)}`).join('\r\n');
 }
 
 /**

@@ -8,7 +8,13 @@
  * The fields (`ConfigFields`) are derived from the table, updated on every change and read-only to other modules.
  * `change` is atomic: it sets the new values, runs the node's hooks, and restores the old values if any step fails.
  */
-import { describeModuleOff, loadedModules, type LoadedModule, parseBloomArguments } from '../../base/modules.js';
+import {
+  describeModuleOff,
+  loadedModules,
+  type LoadedModule,
+  type ModuleName,
+  parseBloomArguments,
+} from '../../base/modules.js';
 import { describeOtherProfile, type Profile, PROFILES } from '../../base/profiles.js';
 import { byteString, decodeText } from '../../base/text.js';
 import { ERRORS } from '../../base/errors.js';
@@ -63,6 +69,7 @@ export class Config extends Fields {
   readonly renamedCommands: (readonly [from: string, to: string])[] = [];
   /** The `sentinel` lines without their first word, each with its position for an error report. */
   readonly sentinelLines: { readonly args: readonly string[]; readonly location: string }[] = [];
+  readonly builtinModules: ConfigEnv['modules'];
 
   private readonly directives: Map<string, Directive>;
   private readonly workingDir: WorkingDirectory;
@@ -71,13 +78,14 @@ export class Config extends Fields {
   private readonly hooks = new Map<Act, ConfigHook>();
   private readonly listeners: ((names: readonly string[]) => void)[] = [];
 
-  constructor(env: Pick<ConfigEnv, 'cwd' | 'chdir'>) {
+  constructor(env: Pick<ConfigEnv, 'cwd' | 'chdir' | 'modules'>) {
     super();
     this.workingDir = {
       cwd: () => byteString(env.cwd()),
       chdir: (folder) => env.chdir(decodeText(folder)),
     };
-    this.directives = makeDirectives(this.workingDir);
+    this.builtinModules = env.modules;
+    this.directives = makeDirectives(this.workingDir, env.modules);
     const fields: PropertyDescriptorMap = {};
     for (const { field, setting } of this.directives.values())
       fields[field] = { value: setting.field(), writable: true, enumerable: true };
@@ -90,17 +98,17 @@ export class Config extends Fields {
   }
 
   /** Returns true if the profile has the directive, so that CONFIG GET and CONFIG SET know it. */
-  has(directive: Directive): boolean {
-    return directive.profiles.includes(this.compat) && (directive.row[1] !== 'bloom' || this.bloomModule !== undefined);
+  has({ profiles, module }: Directive): boolean {
+    return profiles.includes(this.compat) && (module === null || this.loaded(module) !== undefined);
   }
 
-  private get bloomModule(): LoadedModule | undefined {
-    return loadedModules(this.modules).find(({ module }) => module === 'bloom');
+  private loaded(name: ModuleName): LoadedModule | undefined {
+    return loadedModules(this.modules).find(({ module }) => module === name);
   }
 
   /** Makes the arguments of `loadmodule` the defaults of their directives. `moduleRefusal` reports invalid ones. */
   applyModuleArguments(): void {
-    const values = parseBloomArguments(this.bloomModule?.args ?? []);
+    const values = parseBloomArguments(this.loaded('bloom')?.args ?? []);
     for (const [name, value] of typeof values === 'string' ? [] : values) {
       const { setting, field } = this.find(name)!;
       if (setting instanceof BloomSetting) setting.setDefault(value, this.given.has(name));
@@ -109,8 +117,8 @@ export class Config extends Fields {
   }
 
   /** Returns the log message for a directive that only other profiles have, or whose module is off. */
-  describeForeign({ name, profiles }: Directive): string {
-    if (profiles.includes(this.compat)) return describeModuleOff(`The directive '${name}'`, 'bloom');
+  describeForeign({ name, profiles, module }: Directive): string {
+    if (module !== null && profiles.includes(this.compat)) return describeModuleOff(`The directive '${name}'`, module);
     return describeOtherProfile(`The directive '${name}'`, profiles, this.profile);
   }
 

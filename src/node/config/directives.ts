@@ -5,6 +5,7 @@
  */
 import { isAuxText } from '../../gossip/node-details.js';
 import { normalizeIp } from '../../base/ip-address.js';
+import type { BuiltinModule, ModuleSetting } from '../../modules/module.js';
 import { parseAnnounceRules } from '../../slots/announce-rules.js';
 import { type ProfileName, profilesIn } from '../../base/profiles.js';
 import { allChoicesOf, PROFILE_ALIASES, PROFILE_CHANGES, rowIn } from './profile-rows.js';
@@ -182,6 +183,7 @@ function infoOf(row: DirectiveRow): Omit<Directive, 'setting'> {
     hidden: traits.includes('hidden') || traits.includes('extension'),
     secret: traits.includes('secret'),
     profiles: profilesIn(traits),
+    module: kind === 'bloom' ? kind : null,
     isFreeText: /^(text|bytes)/.test(kind) || name === 'dir',
   };
 }
@@ -193,7 +195,10 @@ const READ = DIRECTIVES.map((row) => ({
 }));
 
 /** Returns the directives by name, in table order. Each alias directly follows its directive. */
-export function makeDirectives(workingDir: WorkingDirectory): Map<string, Directive> {
+export function makeDirectives(
+  workingDir: WorkingDirectory,
+  modules: readonly BuiltinModule[],
+): Map<string, Directive> {
   const found = new Map<string, Directive>();
   const currentOf = (name: string): number => Number(found.get(name)?.setting.field());
   for (const { info, oldNames } of READ) {
@@ -204,9 +209,16 @@ export function makeDirectives(workingDir: WorkingDirectory): Map<string, Direct
     found.set(info.name, directive);
     for (const old of oldNames) found.set(old, { ...directive, name: old });
   }
+  for (const { name: module, settings = [] } of modules)
+    for (const row of settings.map(directiveRowOf))
+      found.set(row[0], { setting: settingOf(row, row, workingDir), ...infoOf(row), module });
   for (const [profiles, alias, name] of PROFILE_ALIASES)
     found.set(alias, { ...found.get(name)!, name: alias, profiles });
   return found;
+}
+
+export function directiveRowOf([name, kind, initial, range, summary]: ModuleSetting): DirectiveRow {
+  return [name, kind === 'integer' ? 'signed' : kind, initial, range, 'live', '', summary];
 }
 
 /** Creates the directives that depend on the profile, with the profile's default values. */

@@ -5,6 +5,7 @@
  * Paths in this interface are ordinary JavaScript strings, not byte strings.
  */
 import type { CommandGroup } from '../../commands/table.js';
+import type { BuiltinModule } from '../../modules/module.js';
 
 /** The contents of a file, or the system's error message, such as 'No such file or directory'. */
 export type FileRead = { ok: true; bytes: Uint8Array } | { ok: false; error: string };
@@ -21,6 +22,8 @@ export interface ConfigEnv {
   tryAppend(path: string): string | null;
   standardInput(): Uint8Array;
   knowsCommand(name: string): boolean;
+  /** The modules that the program has, whether they are switched on or not. */
+  readonly modules: readonly BuiltinModule[];
   /** Set for a sentinel, which accepts `sentinel` lines and has its own commands and default values. */
   readonly sentinel?: {
     readonly groups: readonly CommandGroup<unknown>[];
@@ -32,7 +35,10 @@ export interface ConfigEnv {
  * Creates an environment that reads files through `read`. `chdir` and `tryAppend` always succeed, and glob patterns
  * match no files.
  */
-export function inMemoryEnv(read: (path: string) => Uint8Array | null): ConfigEnv {
+export function inMemoryEnv(
+  read: (path: string) => Uint8Array | null,
+  modules: readonly BuiltinModule[] = [],
+): ConfigEnv {
   let cwd = '/';
   return {
     cwd: () => cwd,
@@ -47,6 +53,7 @@ export function inMemoryEnv(read: (path: string) => Uint8Array | null): ConfigEn
     matching: () => [],
     tryAppend: () => null,
     standardInput: () => new Uint8Array(0),
+    modules,
     knowsCommand: () => true,
   };
 }

@@ -8,6 +8,7 @@
  *                                  ├── lines()  the CONFIG REWRITE output
  *                                  └── field()  the value of `config.x`
  */
+import type { ModuleName } from '../../base/modules.js';
 import type { Profile, ProfileName } from '../../base/profiles.js';
 import { quote as quoteBytes, splitArguments as splitBytes } from '../../base/quoting.js';
 import type { Act, DirectiveRow } from './table.js';
@@ -59,6 +60,8 @@ export interface Directive {
   readonly secret: boolean;
   /** The profiles that have the directive. */
   readonly profiles: readonly ProfileName[];
+  /** The module that must be on for clients to see the directive. */
+  readonly module: ModuleName | null;
   /** True for values that may contain any character, such as passwords, paths and titles. */
   readonly isFreeText: boolean;
 }

@@ -2,8 +2,8 @@
 import { CommandCatalog } from '../../acl/command-catalog.js';
 import { hasWhitespace, RULE_ERRORS } from '../../acl/rule-error.js';
 import { joinSelectors, type AclContext, User } from '../../acl/user.js';
-import { GROUPS } from '../../commands/groups.js';
-import { MODULE_NAMES } from '../../base/modules.js';
+import { groupsWith } from '../../modules/groups.js';
+import { ALL_MODULE_NAMES } from '../../base/modules.js';
 import { type CommandGroup, commandsOf } from '../../commands/table.js';
 import type { Config } from './config.js';
 import { cText } from './setting.js';
@@ -16,7 +16,7 @@ export class Declarations {
 
   constructor(
     private readonly config: Config,
-    private readonly groups: readonly CommandGroup<unknown>[] = GROUPS,
+    private readonly groups: readonly CommandGroup<unknown>[] = groupsWith(config.builtinModules),
   ) {}
 
   /** Returns Redis' error message for an invalid line, or null. */
@@ -28,7 +28,7 @@ export class Declarations {
     const { rules, open } = joinSelectors(args.slice(1));
     if (open >= 0) return wrong(open, RULE_ERRORS.unknown);
     this.origin ??= {
-      catalog: new CommandCatalog(() => commandsOf(this.groups, undefined, MODULE_NAMES), SILENT),
+      catalog: new CommandCatalog(() => commandsOf(this.groups, undefined, ALL_MODULE_NAMES), SILENT),
       allChannelsByDefault: false,
       isFromFile: true,
     };

@@ -12,7 +12,7 @@
  * HOT path: `received` and `execute` (benchmarks: all).
  */
 import type { Host, LogLevel } from '../../base/host.js';
-import { type LoadedModule, loadedModules } from '../../base/modules.js';
+import { type LoadedModule, loadedModules, modulesOfProfile } from '../../base/modules.js';
 import { errorTextsOf } from '../../base/profile-errors.js';
 import type { Profile } from '../../base/profiles.js';
 import type { Dispatcher } from '../../commands/dispatch.js';
@@ -61,7 +61,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
     groups: readonly CommandGroup<H>[],
   ) {
     this.profile = config.profile;
-    this.modules = loadedModules(config.modules);
+    this.modules = [...modulesOfProfile(this.profile.name), ...loadedModules(config.modules)];
     this.out = new ReplyWriter(this.profile);
     this.table = new CommandTable(
       groups,

@@ -248,7 +248,7 @@ export class SyncLoader {
       isPrimary: false,
       triesNewerVersions: config.rdbVersionCheck === 'relaxed',
     };
-    this.checkSlice(new RdbDryRun(engine.databaseCount, options), 0);
+    this.checkSlice(new RdbDryRun(engine, options), 0);
   }
 
   /**

@@ -98,7 +98,7 @@ const FORMATS: Record<ValueType, AofFormat> = {
   [TYPE_MODULE]: {
     add: null,
     start: (writer, db, e) => writer.startModule(db, e),
-    next: (writer) => writer.nextChunk(),
+    next: (writer) => writer.nextOfModule(),
   },
   [TYPE_STREAM]: { add: null, start: (writer, db, e) => writer.writeStream(db.engine.values, e), next: () => false },
 };
@@ -250,15 +250,27 @@ export class EntryCommands {
     this.written = 0;
   }
 
-  /** A module value is recreated by RESTORE, whose payload is then written like a string. */
+  /** A module value is recreated by RESTORE. The payload's length comes first, so it is built before it is written. */
   startModule(db: Database, e: number): void {
     const { out } = this;
-    const payload = (this.payloads ??= new ModulePayloads()).of(this.values.modules, db.record(e));
+    (this.payloads ??= new ModulePayloads()).start(this.values.modules, db.record(e));
     out.raw(RESTORE);
     bulk(out, this.key);
     out.bulkInteger(0);
-    this.text.set(payload, viewOf(payload), 0, payload.length);
-    this.written = 0;
+  }
+
+  nextOfModule(): boolean {
+    const { out } = this;
+    const payload = this.payloads as ModulePayloads;
+    if (!payload.isComplete) {
+      if (payload.step()) out.raw(`$${payload.length}\r\n`);
+      return true;
+    }
+    out.rawBytes(payload.pieces.shift() as Uint8Array);
+    if (!payload.pieces.isEmpty()) return true;
+    out.raw('\r\n');
+    writeExpire(out, this.key, this.expireAt);
+    return false;
   }
 
   /** Copies the key name, because the key's entry may move in memory between two chunks. */
@@ -271,7 +283,10 @@ export class EntryCommands {
   step(bytes: number): boolean {
     const { out } = this;
     const target = out.mark() + bytes;
-    while (out.mark() < target) if (!this.format.next(this)) return true;
+    for (let before = out.mark(); before < target; before = out.mark()) {
+      if (!this.format.next(this)) return true;
+      if (out.mark() === before && Number.isFinite(bytes)) break; // a module type did work without output
+    }
     return false;
   }
 

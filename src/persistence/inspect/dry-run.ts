@@ -10,8 +10,8 @@ import { RdbLoader } from '../rdb-reader.js';
 import { ENGINE } from './inspector.js';
 
 export class RdbDryRun extends RdbLoader {
-  constructor(databaseCount: number, options: LoadOptions) {
-    const scratch = new Engine(ENGINE);
+  constructor({ databaseCount, values }: Engine, options: LoadOptions) {
+    const scratch = new Engine({ ...ENGINE, modules: values.modules.providers });
     super({ databaseCount, database: () => scratch.database(0) }, options);
   }
 

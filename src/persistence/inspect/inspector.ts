@@ -10,6 +10,7 @@
 import type { Database } from '../../keyspace/database.js';
 import { Engine } from '../../keyspace/engine.js';
 import { NO_EXPIRY } from '../../keyspace/entry.js';
+import type { TypeProvider } from '../../keyspace/types/modules/module-values.js';
 import { readLibrary } from '../functions/library.js';
 import { ELEMENTS, EMPTY } from '../rdb-builder.js';
 import { BAD, MORE, moduleName, moduleVersion, OK } from '../rdb-input.js';
@@ -88,8 +89,9 @@ export class RdbInspector extends RdbLoader {
     checksum: boolean,
     /** The current Unix time in ms. */
     now: number,
+    modules: readonly TypeProvider[] = [],
   ) {
-    const scratch = new Engine(ENGINE);
+    const scratch = new Engine({ ...ENGINE, modules });
     const target = { databaseCount: ALL_DATABASES, database: () => scratch.database(0) };
     super(target, { checksum, now, isPrimary: false });
     this.scratch = scratch;

@@ -8,7 +8,7 @@
 import type { Database } from '../../keyspace/database.js';
 import type { Engine } from '../../keyspace/engine.js';
 import { TYPE } from '../rdb-layout.js';
-import { STREAM } from '../../keyspace/entry.js';
+import { MODULE, STREAM } from '../../keyspace/entry.js';
 import type { Profile } from '../../base/profiles.js';
 
 export interface RdbFormat {
@@ -32,11 +32,15 @@ export const RDB_FORMATS = {
 
 export type RdbVersion = keyof typeof RDB_FORMATS;
 
+/** The version that has the native types of base/modules.ts. */
+export const NATIVE_TYPES_SINCE = 14;
+
 /** The data that not every format can hold. */
 interface Needs {
   readonly hasFieldTtls: boolean;
   /** Entries released by XNACK, or the state of idempotent producers. */
   readonly hasStreamExtras: boolean;
+  readonly hasNativeTypes: boolean;
 }
 
 export interface FormatChoice {
@@ -45,8 +49,10 @@ export interface FormatChoice {
   readonly because: string | null;
 }
 
-function choose(preferred: RdbVersion, { hasFieldTtls, hasStreamExtras }: Needs): FormatChoice {
+function choose(preferred: RdbVersion, { hasFieldTtls, hasStreamExtras, hasNativeTypes }: Needs): FormatChoice {
   const format = RDB_FORMATS[preferred];
+  if (hasNativeTypes && preferred !== NATIVE_TYPES_SINCE)
+    return { format: RDB_FORMATS[NATIVE_TYPES_SINCE], because: 'value types of Redis 8.8' };
   if (hasStreamExtras && format.streamType !== TYPE.STREAM_LISTPACKS_5)
     return { format: RDB_FORMATS[14], because: 'streams with XNACK or IDMP state' };
   if (hasFieldTtls && format.fieldTtls === null) return { format: RDB_FORMATS[12], because: 'hash fields with a TTL' };
@@ -57,7 +63,11 @@ function choose(preferred: RdbVersion, { hasFieldTtls, hasStreamExtras }: Needs)
 export function formatOfDataset(engine: Engine, preferred: RdbVersion): FormatChoice {
   let hasFieldTtls = false;
   for (let i = 0; i < engine.databaseCount; i++) hasFieldTtls ||= engine.database(i).volatileHashCount > 0;
-  return choose(preferred, { hasFieldTtls, hasStreamExtras: engine.values.streams.nodes.extrasCount > 0 });
+  return choose(preferred, {
+    hasFieldTtls,
+    hasStreamExtras: engine.values.streams.nodes.extrasCount > 0,
+    hasNativeTypes: engine.values.modules.nativeCount > 0,
+  });
 }
 
 /** The first Valkey version, as REPLCONF VERSION states it, that reads RDB version 80. */
@@ -86,5 +96,6 @@ export function isReadByServer(profile: Profile, version: number): boolean {
 export function formatOfValue(db: Database, e: number): RdbFormat {
   const { profile, values } = db.engine;
   const hasStreamExtras = db.kind(e) === STREAM && values.streams.hasExtras(e);
-  return choose(profile.rdbVersion, { hasFieldTtls: db.hasFieldTtls(e), hasStreamExtras }).format;
+  const hasNativeTypes = db.kind(e) === MODULE && values.modules.infoAt(db.record(e)).native !== undefined;
+  return choose(profile.rdbVersion, { hasFieldTtls: db.hasFieldTtls(e), hasStreamExtras, hasNativeTypes }).format;
 }

@@ -7,8 +7,9 @@ import { Slice } from '../../base/slice.js';
 import type { Database } from '../../keyspace/database.js';
 import { NONE } from '../../keyspace/entry.js';
 import { HashCursor } from '../../keyspace/types/hash.js';
-import { BLOOM_TYPE, JSON_TYPE } from '../../keyspace/types/modules/module-type.js';
 import { recordOf } from '../../keyspace/types/record.js';
+import { BLOOM_TYPE } from '../../modules/bloom/type-numbers.js';
+import { JSON_TYPE } from '../../modules/json/type-numbers.js';
 import type { Node } from '../../node/node.js';
 import type { Reply } from '../../resp/reply-reader.js';
 import { isShortLived, type Key, type KeyKind, TTL_MS } from './ledger.js';
@@ -97,10 +98,7 @@ function storedFields({ engine }: Database, e: number): string {
 }
 
 function storedElements({ engine }: Database, e: number): string {
-  let text = '';
-  const out = { unsigned() {}, double() {}, string: (bytes: Uint8Array) => (text += Buffer.from(bytes).toString()) };
-  engine.values.modules.get(JSON_TYPE).save(recordOf(engine.arena, e), out);
-  return elementsOf(text);
+  return elementsOf(engine.values.modules.get(JSON_TYPE).compactText(recordOf(engine.arena, e)).toString());
 }
 
 function storedItems({ engine }: Database, e: number, { writes }: Key): string {

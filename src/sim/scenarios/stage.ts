@@ -9,6 +9,7 @@
  * The invariants in `invariants/` are checked throughout, and a violation stops the simulation.
  */
 import { parseRedirect } from '../../client/redirect.js';
+import { BUILTIN_MODULES } from '../../modules/builtin.js';
 import { Ledger } from '../clients/ledger.js';
 import { SlotMigrator } from '../clients/slot-migrator.js';
 import { FaultInjector } from '../faults/injector.js';
@@ -42,6 +43,7 @@ export class Stage {
 
   constructor(setting: StageOptions) {
     const sim = new Simulation(setting.seed);
+    sim.modules = BUILTIN_MODULES;
     this.sim = sim;
     const ledger = new Ledger();
     this.migrator = new SlotMigrator(sim, ledger);

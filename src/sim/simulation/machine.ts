@@ -97,7 +97,7 @@ export class Machine implements Site {
     const file = Buffer.from(conf.join('\n'));
     const line = parseCommandLine(
       [CONFIG_PATH],
-      inMemoryEnv((path) => (path === CONFIG_PATH ? file : null)),
+      inMemoryEnv((path) => (path === CONFIG_PATH ? file : null), this.sim.modules),
     );
     if (!line.ok || !line.run) throw new Error(`invalid configuration: ${line.ok ? line.print : line.stderr}`);
     const node = new Node(instance, line.config);

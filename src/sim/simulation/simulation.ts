@@ -5,6 +5,7 @@
  * `faults/` injects failures, and `invariants/` checks correctness through the `Watcher` interface.
  */
 import type { LogLevel, WasmModule } from '../../base/host.js';
+import type { BuiltinModule } from '../../modules/module.js';
 import { Random } from '../random.js';
 import type { Effect, Event } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
@@ -51,6 +52,8 @@ export class Simulation {
   /** The first invariant violation, or null. The run stops as soon as it is set. */
   violation: Violation | null = null;
   events = 0;
+  /** The modules that the machines can switch on. */
+  modules: readonly BuiltinModule[] = [];
   /** The Lua 5.1 module, or a function that loads it. Needed only if clients run scripts. */
   lua: WasmModule | (() => WasmModule) | null = null;
 

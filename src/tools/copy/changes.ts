@@ -7,10 +7,10 @@
  * That would be slow for a large collection that changes often. For such a key, simple commands are kept and replayed,
  * but only from a known position in one primary's stream. In every case of doubt the key is read again.
  */
-import { GROUPS } from '../../commands/groups.js';
 import { findKeys, KeyPositions } from '../../commands/keys.js';
 import { CommandTable } from '../../commands/table.js';
 import type { StreamPosition } from '../../copy/follow-state.js';
+import { ALL_GROUPS } from '../../modules/builtin.js';
 import type { Request } from '../../resp/request.js';
 import type { Selection } from './job.js';
 
@@ -77,7 +77,7 @@ export class Changes {
 
 export class ChangeCollector {
   private changes = new Changes();
-  private readonly table = new CommandTable(GROUPS);
+  private readonly table = new CommandTable(ALL_GROUPS);
   private readonly positions = new KeyPositions();
 
   constructor(

@@ -8,6 +8,7 @@
 import { Slice } from '../../base/slice.js';
 import { Engine } from '../../keyspace/engine.js';
 import { NO_EXPIRY, NONE } from '../../keyspace/entry.js';
+import { BUILTIN_MODULES } from '../../modules/builtin.js';
 import { AofReader } from '../../persistence/aof/aof-reader.js';
 import { EntryCommands } from '../../persistence/aof/entry-commands.js';
 import { ENGINE } from '../../persistence/inspect/inspector.js';
@@ -27,7 +28,7 @@ export type Command = readonly [name: string, ...args: Buffer[]];
 const EMPTY_TAIL = Buffer.alloc(4);
 
 export class ValueCommands {
-  private readonly engine = new Engine(ENGINE);
+  private readonly engine = new Engine({ ...ENGINE, modules: BUILTIN_MODULES });
   private readonly builder = new ValueBuilder(this.engine);
   private readonly out = new ReplyWriter();
   private readonly writer = new EntryCommands(this.out);

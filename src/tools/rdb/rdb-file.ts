@@ -9,6 +9,7 @@
  * as in redis-check-rdb.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
+import { BUILTIN_MODULES } from '../../modules/builtin.js';
 import { diagnoseFile, HEAD_BYTES, isGzip } from '../../node/persistence/file-kinds.js';
 import { type FoundKey, RdbInspector, type Visitor } from '../../persistence/inspect/inspector.js';
 import { describeSkippedModules } from '../../persistence/rdb-reader.js';
@@ -74,7 +75,7 @@ export class RdbFile {
     private readonly listener: RdbListener,
   ) {
     this.file = withFile(path, () => openSync(path, 'r'));
-    this.inspector = new RdbInspector(this.visitor(), true, Date.now());
+    this.inspector = new RdbInspector(this.visitor(), true, Date.now(), BUILTIN_MODULES);
   }
 
   /** The warning that a server logs for the module data that it skips in this file, or null. */

@@ -42,7 +42,7 @@ const asString = { read: 'GET k', change: 'APPEND k 0' };
 const asSet = { read: 'SORT k ALPHA', change: 'SADD k 0' };
 const asSortedSet = { read: 'ZRANGE k 0 -1 WITHSCORES', change: 'ZINCRBY k 1 m1' };
 
-/** Module values are covered by test/node/modules/values.test.ts. */
+/** Module values are covered by test/modules/values.test.ts. */
 const SAMPLES: Record<Exclude<Kind, typeof MODULE>, Sample> = {
   [STRING]: { create: ['SET k value'], ...asString },
   [STRING_RAW]: { create: ['SET k val', 'APPEND k ue'], ...asString },

@@ -6,34 +6,26 @@
  * All of them share the kind MODULE, like Redis' OBJ_MODULE. `r` is the address of a record. A new record is zeroed,
  * and every operation that frees must accept a record that is zeroed or only partly loaded.
  */
-import type { ModuleName } from '../../../base/modules.js';
+import { ALL_MODULE_NAMES, MODULES, type ModuleTypeName } from '../../../base/modules.js';
 import type { Slice } from '../../../base/slice.js';
 import { TYPE_NAMES } from '../../entry.js';
 
-interface ModuleTypeInfo {
-  /** The nine characters that TYPE returns, and that identify the type in an RDB file. */
-  readonly name: string;
-  /** The version of the RDB encoding. */
-  readonly version: number;
-  readonly module: ModuleName;
+/** The value types of all modules. A type's number is its index; it is never stored in a file. */
+export const MODULE_TYPES = ALL_MODULE_NAMES.flatMap((module) =>
+  MODULES[module].types.map((type) => ({ ...type, name: type.name as ModuleTypeName, module })),
+);
+
+/** The number of a type. It carries the class of the implementation for the compiler. */
+export type ModuleTypeNumber<T extends ModuleType = ModuleType> = number & { readonly implementation?: T };
+
+export function moduleTypeNumber<T extends ModuleType>(name: ModuleTypeName): ModuleTypeNumber<T> {
+  return MODULE_TYPES.findIndex((type) => type.name === name);
 }
 
-export const JSON_TYPE = 0;
-export const BLOOM_TYPE = 1;
-export const CUCKOO_TYPE = 2;
-export const COUNT_MIN_TYPE = 3;
-export const TOP_K_TYPE = 4;
-export const T_DIGEST_TYPE = 5;
-
-// biome-ignore format: a table
-export const MODULE_TYPES = [
-  { name: 'ReJSON-RL', version: 3, module: 'json' },
-  { name: 'MBbloom--', version: 4, module: 'bloom' },
-  { name: 'MBbloomCF', version: 4, module: 'bloom' },
-  { name: 'CMSk-TYPE', version: 0, module: 'bloom' },
-  { name: 'TopK-TYPE', version: 0, module: 'bloom' },
-  { name: 'TDIS-TYPE', version: 0, module: 'bloom' },
-] as const satisfies readonly ModuleTypeInfo[];
+/** Returns the number of the native type that has this RDB type byte, or -1. */
+export function nativeTypeNumber(rdbType: number): number {
+  return MODULE_TYPES.findIndex(({ native }) => native?.rdbType === rdbType);
+}
 
 /** Every name that TYPE can return for an existing key. */
 export const KEY_TYPE_NAMES = [
@@ -42,25 +34,39 @@ export const KEY_TYPE_NAMES = [
 ] as const;
 
 /** The tags that precede the fields of a module value in an RDB file. */
-export const FIELD = { END: 0, UNSIGNED: 2, DOUBLE: 4, STRING: 5 } as const;
-export type FieldTag = typeof FIELD.UNSIGNED | typeof FIELD.DOUBLE | typeof FIELD.STRING;
+export const FIELD = { END: 0, UNSIGNED: 2, FLOAT: 3, DOUBLE: 4, STRING: 5 } as const;
+export type FieldTag = Exclude<(typeof FIELD)[keyof typeof FIELD], typeof FIELD.END>;
 
 /** Receives the fields of a value in order (`RedisModule_SaveUnsigned` and related functions). */
 export interface ModuleOutput {
   unsigned(n: number): void;
+  unsigned64(high: number, low: number): void;
+  float(x: number): void;
   double(x: number): void;
-  /** The bytes are not copied. They must stay unchanged for as long as the value does. */
+  /** Writes a DOUBLE field with these bits. */
+  bits64(high: number, low: number): void;
+  /** The bytes are not copied. They must stay unchanged until `save` is resumed or the value changes. */
   string(bytes: Uint8Array): void;
+  /** Writes one string that consists of these pieces. */
+  pieces(pieces: readonly Uint8Array[]): void;
 }
 
 /** The field that was read last. It is valid until the loader yields again. */
 export interface ModuleInput {
+  /** The encoding version of the value. */
+  readonly version: number;
   readonly number: number;
+  /** The exact bits of an UNSIGNED or DOUBLE field, as unsigned halves. */
+  readonly high: number;
+  readonly low: number;
   readonly bytes: Slice;
 }
 
 /** Yields the tag of each field that it expects next. Returns false if the fields do not form a valid value. */
 export type ModuleLoader = Generator<FieldTag, boolean, void>;
+
+/** Yields after each small piece of work. */
+export type ModuleSaver = Generator<void, void, void>;
 
 export interface ModuleType {
   /** Estimates the number of blocks that freeing releases, to decide on lazy freeing. */
@@ -71,7 +77,12 @@ export interface ModuleType {
   copy?(from: number, to: number): void;
   /** The arena bytes that the value owns. Snapshots call this for every key, so it must cost less than `save`. */
   memory(r: number): number;
-  save(r: number, out: ModuleOutput): void;
+  /**
+   * A type whose values can have many fields returns a generator. Commands run while it is suspended, so it must not
+   * keep shared scratch space across a yield. It is run to its end before a write to the key, or is abandoned.
+   */
+  // biome-ignore lint/suspicious/noConfusingVoidType: a plain method has the return type void
+  save(r: number, out: ModuleOutput): ModuleSaver | void;
   /** Loads a value into a record that has only its type number. The fields are untrusted. */
   load(r: number, input: ModuleInput): ModuleLoader;
 }

@@ -5,9 +5,9 @@
  * joins their cells (union-find). Keys that share a cell by chance only make a group larger than necessary.
  */
 import { quote } from '../../../base/quoting.js';
-import { GROUPS } from '../../../commands/groups.js';
 import { findKeys, KeyPositions } from '../../../commands/keys.js';
 import { CommandTable } from '../../../commands/table.js';
+import { ALL_GROUPS } from '../../../modules/builtin.js';
 import { TYPE } from '../../../persistence/rdb-layout.js';
 import type { Request } from '../../../resp/request.js';
 import { UserError } from '../../user-error.js';
@@ -44,7 +44,7 @@ export class AofPlan implements AofObserver {
   private readonly bytes = new Float32Array(CELLS);
   /** The parent of each cell plus 1, or 0 for the root of a group. */
   private readonly parents = new Int32Array(CELLS);
-  private readonly table = new CommandTable(GROUPS);
+  private readonly table = new CommandTable(ALL_GROUPS);
   private readonly positions = new KeyPositions();
 
   /** `groupBytes` is the intended size of a group. A key with a quarter of that is large. */

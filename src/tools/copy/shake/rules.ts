@@ -1,8 +1,8 @@
 /** The filters and the Lua function of a redis-shake configuration. */
 import type { Regex } from '../../../base/host.js';
-import { GROUPS } from '../../../commands/groups.js';
 import { findKeys, KeyPositions } from '../../../commands/keys.js';
 import { CommandTable } from '../../../commands/table.js';
+import { ALL_GROUPS } from '../../../modules/builtin.js';
 import { ReplyError } from '../../../resp/reply-parser.js';
 import { Request } from '../../../resp/request.js';
 import { regexCompiler } from '../../../server/regex-engine.js';
@@ -31,7 +31,7 @@ export interface CommandInfo {
 }
 
 export class CommandDescriber {
-  private readonly table = new CommandTable(GROUPS);
+  private readonly table = new CommandTable(ALL_GROUPS);
   private readonly positions = new KeyPositions();
 
   /** The first argument of an unknown command, such as one of a module, is taken for its key. */

@@ -3,6 +3,7 @@ import { MODULE_NAMES, moduleFile } from '../../../base/modules.js';
 import type { Address } from '../../../client/address.js';
 import { count, parseInfo, parsePairs } from '../../../client/info.js';
 import type { Outcome, Status } from '../../../copy/protocol.js';
+import { BUILTIN_MODULES } from '../../../modules/builtin.js';
 import { compileLua } from '../../../server/lua-module.js';
 import { Random } from '../../../sim/random.js';
 import { Disk } from '../../../sim/simulation/disk.js';
@@ -95,6 +96,7 @@ export class World {
     isTraced: boolean,
   ) {
     const sim = new Simulation(seed);
+    sim.modules = BUILTIN_MODULES;
     sim.lua = () => (sim.lua = compileLua());
     sim.trace.isEnabled = isTraced;
     sim.trace.note(JSON.stringify(setting));

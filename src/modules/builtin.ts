@@ -1,0 +1,10 @@
+/** The list of built-in modules. A program passes it to its nodes in `ConfigEnv`; the lab passes none. */
+import { bloomModule } from './bloom/module.js';
+import { groupsWith } from './groups.js';
+import { jsonModule } from './json/module.js';
+import type { BuiltinModule } from './module.js';
+
+export const BUILTIN_MODULES: readonly BuiltinModule[] = [jsonModule, bloomModule];
+
+/** The commands of the core and of all modules. */
+export const ALL_GROUPS = groupsWith(BUILTIN_MODULES);

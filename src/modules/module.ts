@@ -1,0 +1,75 @@
+/**
+ * The interface between a built-in module and the server.
+ *
+ *   base/modules.ts     one row with the names that the core knows: files, value types, events, ACL categories
+ *   NAME/module.ts      a `BuiltinModule`, listed in builtin.ts
+ *
+ * The build puts each module into a file of its own, which is loaded when one of its functions is first called. So a
+ * `BuiltinModule` consists of plain data and functions only, and no code outside this directory imports a module.
+ */
+import type { Host, LogLevel } from '../base/host.js';
+import type { ModuleName } from '../base/modules.js';
+import type { Session } from '../commands/handler.js';
+import type { CommandGroup } from '../commands/table.js';
+import type { Database } from '../keyspace/database.js';
+import type { Engine } from '../keyspace/engine.js';
+import type { KeyListener } from '../keyspace/key-feed.js';
+import type { TypeProvider } from '../keyspace/types/modules/module-values.js';
+
+export interface BuiltinModule extends TypeProvider {
+  readonly name: ModuleName;
+  /** Rows name their ACL categories, such as `@read @search`. Handlers propagate with `db.engine.changes`. */
+  readonly commands: Omit<CommandGroup, 'module'>;
+  readonly settings?: readonly ModuleSetting[];
+  /**
+   * Creates the module's state for one server. Called at startup if `loadmodule` names the module, and otherwise when
+   * its state is first needed, such as for a command from the primary.
+   */
+  readonly start?: (context: ModuleContext) => ModuleInstance;
+}
+
+/** A directive. It can be set in the file, on the command line and, while the module is on, by CONFIG SET. */
+export type ModuleSetting =
+  | readonly [name: string, kind: 'integer', initial: number, range: readonly [number, number], summary: string]
+  | readonly [name: string, kind: 'one of', initial: string, choices: readonly string[], summary: string];
+
+/** A module owns no timers, sockets or files, so it has nothing to close when its server stops. */
+export interface ModuleInstance {
+  /** Called about ten times a second, except during the load at startup. */
+  tick?(): void;
+  /** Does background work, after `requestWork`, until `isOver` returns true. Returns true if work remains. */
+  work?(isOver: () => boolean): boolean;
+  /** The bytes held outside `engine.arena`. They count in `used_memory`; with `maxmemory`, each command asks. */
+  memoryBytes?(): number;
+  /** The fields of the INFO section that has the module's name. */
+  info?(): readonly (readonly [name: string, value: string | number])[];
+}
+
+export interface ModuleContext {
+  /** The databases, the cached time and the profile. FLUSHALL resets `engine.arena`, so only values may live there. */
+  readonly engine: Engine;
+  readonly host: Pick<Host, 'monotonicMs' | 'random' | 'compileRegex'>;
+  /** The Unix time in milliseconds, with a fraction. */
+  wallMs(): number;
+  log(level: LogLevel, text: string): void;
+  /** The arguments of the module's `loadmodule` directive. */
+  readonly args: readonly string[];
+  setting(name: string): number | string;
+  /** Like CONFIG SET. Returns the error, or null. */
+  changeSetting(name: string, value: string): string | null;
+  /** Starts the feed of key changes, or ends it with null. Writes cost nothing extra while no module listens. */
+  listen(listener: KeyListener | null): void;
+  /** Has `work` called in slices of about a millisecond. */
+  requestWork(): void;
+  /** Returns a test for the keys that the session's user may read, or null if the user may read all. */
+  keyPermission(session: Session): KeyPermission | null;
+  /** Loads a large package on first use. Its name must be in LIBRARIES of scripts/build.mjs. */
+  library(name: string): unknown;
+}
+
+/** Returns what the module's `start` returned for the server of `db`. */
+export function instanceOf<T extends ModuleInstance>(db: Database, name: ModuleName): T {
+  return db.engine.moduleInstance(name) as T;
+}
+
+export type KeyPermission = (bytes: Uint8Array, offset: number, length: number) => boolean;

@@ -1,0 +1,101 @@
+/** Runs the built-in modules of one node: starts each when it is needed, and gives it its context. */
+import { type ModuleName, MODULES } from '../base/modules.js';
+import { KeyFeed, type KeyListener } from '../keyspace/key-feed.js';
+import type { ModuleContext, ModuleInstance } from '../modules/module.js';
+import type { Field } from './admin/info.js';
+import type { Client } from './client.js';
+import { logModules } from './modules.js';
+import type { Node } from './node.js';
+
+const SLICE_MS = 1;
+
+export class RunningModules {
+  private readonly instances = new Map<ModuleName, ModuleInstance>();
+  private readonly listeners = new Map<ModuleName, KeyListener>();
+  /** The modules that have a slice of work scheduled. */
+  private readonly working = new Set<ModuleName>();
+
+  constructor(private readonly node: Pick<Node, 'engine' | 'host' | 'config' | 'clock' | 'modules' | 'log'>) {
+    node.engine.moduleInstance = (name) => this.instance(name);
+  }
+
+  /** Starts the modules that `loadmodule` names. A module that is part of the profile waits for its first use. */
+  start(): void {
+    const { modules, engine } = this.node;
+    logModules(modules, engine, (level, text) => this.node.log(level, text));
+    for (const { module, path } of modules) if (path !== '') this.instance(module);
+  }
+
+  private instance(name: ModuleName): ModuleInstance {
+    return this.instances.get(name) ?? this.startModule(name);
+  }
+
+  private startModule(name: ModuleName): ModuleInstance {
+    const module = this.node.config.builtinModules.find((each) => each.name === name);
+    const instance = module?.start?.(this.contextOf(name)) ?? {};
+    this.instances.set(name, instance);
+    return instance;
+  }
+
+  private contextOf(name: ModuleName): ModuleContext {
+    const { engine, host, config, clock, modules } = this.node;
+    return {
+      engine,
+      host,
+      args: modules.find(({ module }) => module === name)?.args ?? [],
+      wallMs: () => clock.at(host.monotonicMs()),
+      log: (level, text) => this.node.log(level, text),
+      setting: (setting) => config.find(setting)!.setting.field() as number | string,
+      changeSetting(setting, value) {
+        const change = config.change([setting, value], { isLocal: false, isLoading: false });
+        return change.ok ? null : change.error;
+      },
+      listen: (listener) => this.listen(name, listener),
+      requestWork: () => this.requestWork(name),
+      keyPermission: (session) => (session.isUnrestricted ? null : ((session as Client).user?.readableKeys() ?? null)),
+      library(library) {
+        if (host.library === undefined) throw new Error(`this host cannot load ${library}`);
+        return host.library(library);
+      },
+    };
+  }
+
+  private listen(name: ModuleName, listener: KeyListener | null): void {
+    const { engine } = this.node;
+    if (listener === null) this.listeners.delete(name);
+    else this.listeners.set(name, listener);
+    const feed = engine.feed ?? new KeyFeed(engine);
+    feed.listeners = [...this.listeners.values()];
+    engine.feed = this.listeners.size === 0 ? null : feed;
+  }
+
+  private requestWork(name: ModuleName): void {
+    const { host } = this.node;
+    if (this.working.has(name)) return;
+    this.working.add(name);
+    host.endOfIteration(() => {
+      this.working.delete(name);
+      const deadline = host.monotonicMs() + SLICE_MS;
+      if (this.instances.get(name)?.work?.(() => host.monotonicMs() > deadline)) this.requestWork(name);
+    });
+  }
+
+  tick(): void {
+    for (const instance of this.instances.values()) instance.tick?.();
+  }
+
+  memoryBytes(): number {
+    let bytes = 0;
+    if (this.instances.size > 0) for (const instance of this.instances.values()) bytes += instance.memoryBytes?.() ?? 0;
+    return bytes;
+  }
+
+  /** The INFO sections whose titles `isWanted` accepts. */
+  infoSections(isWanted: (title: string) => boolean): [title: string, fields: readonly Field[]][] {
+    return this.node.modules.flatMap(({ module }) => {
+      const title = MODULES[module].name;
+      const fields = isWanted(title.toLowerCase()) ? this.instances.get(module)?.info?.() : undefined;
+      return fields === undefined ? [] : [[title, fields]];
+    });
+  }
+}
