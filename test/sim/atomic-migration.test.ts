@@ -325,3 +325,21 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     },
   );
 });
+
+test("as in Redis 8.8, both sides cancel if a third node takes a slot and the task's target hears of it first", () => {
+  const run = new Run('redis-8', 1, 0);
+  const { sim, source, target } = run;
+  const third = run.machines[2]!;
+  const { myId } = third.node!.clusterApi!;
+  const taskOf = ({ node }: Machine) => node!.clusterApi!.migrations.records()[0]!;
+  source.command('CONFIG', 'SET', 'rdb-key-save-delay', '100000');
+  run.migrate(-1, () => {});
+  sim.pass(200);
+  source.pause(1200);
+  third.commands(['CLUSTER', 'BUMPEPOCH'], ['CLUSTER', 'SETSLOT', RANGE[0]!, 'NODE', myId]);
+  expect(sim.passUntil(() => target.node!.clusterApi!.slots.ownerOf(Number(RANGE[0])) === myId, 1150)).toBe(true);
+  expect(taskOf(target).state).toBe('accumulate-buffer');
+  expect(run.finish()).toBe(source);
+  expect(taskOf(source).message).toMatch(/^Cancelled due to slots configuration updated/);
+  expect(taskOf(target).message).toMatch(/^Cancelled due to slots belong to different source nodes/);
+});

@@ -40,8 +40,8 @@ export interface Facts {
   readonly isPrimary: boolean;
   /** True after a stall, until this node knows that it has not been replaced. */
   readonly hasStalled: boolean;
-  /** The node that owns all of the job's slots. */
-  readonly owner: 'source' | 'target' | 'other';
+  /** The node that owns all of the job's slots. `split` means that the source still has some, and the target none. */
+  readonly owner: 'source' | 'target' | 'split' | 'other';
   /** True if the peer is marked FAIL, was forgotten, or is no longer a primary. */
   readonly isPeerGone: boolean;
   /** True if the peer is gone, and one of its replicas has been promoted. */
@@ -164,7 +164,11 @@ export class Job {
     const waitedMs = this.awaited.limitMs;
     const isTarget = this.spec.side === 'target';
     const awaitsGrant = isTarget && this.phase === (this.dialect.confirmsPause ? 'paused' : 'streaming');
-    if (owner !== 'source') this.fail({ why: isTarget && owner === 'target' ? 'assigned-to-me' : 'owner-changed' });
+    // As in Redis, the source ends a task that has lost a slot. If the target closed the connection first, the source
+    // would report that instead of the cause. The target goes no further than the snapshot, so it cannot claim.
+    const awaitsSource = owner === 'split' && isTarget && this.phase === 'snapshot' && !this.dialect.confirmsPause;
+    if (owner !== 'source' && !awaitsSource)
+      this.fail({ why: isTarget && owner === 'target' ? 'assigned-to-me' : 'owner-changed' });
     else if (!isPrimary) this.fail({ why: 'demoted' });
     else if (!isPeerKnown) this.fail({ why: 'peer-forgotten' });
     else if (this.awaitsReplicas && now - this.enteredAt > waitedMs) this.fail({ why: 'replicas-behind', waitedMs });
@@ -334,7 +338,7 @@ export class Job {
   private resolveGrant(facts: Facts): void {
     const { now, owner, limits } = facts;
     if (owner === 'target') return this.finish('completed', null);
-    if (owner === 'other' || !facts.isPrimary) return this.fail({ why: 'owner-changed' });
+    if (owner !== 'source' || !facts.isPrimary) return this.fail({ why: 'owner-changed' });
     if (facts.isPeerReplaced && this.fenceReplacedTarget(facts)) return;
     if (this.phase === 'granted') {
       const waitMs = this.isLinkDown ? PROBE_AFTER_MS : Math.max(PROBE_AFTER_MS, limits.pauseTimeoutMs);

@@ -271,7 +271,9 @@ export class JobRunner {
     const { slots } = this.membership.cluster;
     const { sourceId, targetId } = this.job.spec;
     if (containsSlots(slots.bitmapOf(sourceId), this.bitmap)) return 'source';
-    return containsSlots(slots.bitmapOf(targetId), this.bitmap) ? 'target' : 'other';
+    if (containsSlots(slots.bitmapOf(targetId), this.bitmap)) return 'target';
+    const owners = new Set(this.slots.map((slot) => slots.ownerOf(slot)));
+    return owners.has(sourceId) && !owners.has(targetId) ? 'split' : 'other';
   }
 
   private perform(effects: readonly JobEffect[]): void {

@@ -267,8 +267,8 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     if (entry.state !== 'none') entry.retries++;
     if (cluster.role === 'replica') return this.giveUp(entry, 'switching to replica');
     if (this.openSlots !== null) return this.giveUp(entry, 'a slot that is not STABLE');
-    if (owners.size > 1 || sourceId === null || sourceId === cluster.myId)
-      return this.giveUp(entry, 'slots configuration updated');
+    if (owners.size > 1) return this.giveUp(entry, 'slots belong to different source nodes');
+    if (sourceId === null || sourceId === cluster.myId) return this.giveUp(entry, 'slots configuration updated');
     entry.spec = { ...entry.spec, sourceId };
     this.run(entry);
   }
