@@ -173,7 +173,7 @@ export class RdbOutput {
   string(u8: Uint8Array, view: DataView, off: number, n: number): void {
     this.reserve(n + MAX_HEADER_BYTES);
     if (n <= INTEGER_CHARS && this.putInteger(parseInteger(u8, off, n))) return;
-    if (n > COMPRESS_ABOVE && this.mayCompress && this.options.compress && this.putCompressed(u8, view, off, n)) return;
+    if (n > COMPRESS_ABOVE && this.compressed(u8, view, off, n, n - COMPRESS_GAIN)) return;
     this.putLength(n);
     copyBytes(this.u8, this.view, this.end, u8, view, off, n);
     this.end += n;
@@ -199,11 +199,13 @@ export class RdbOutput {
     return true;
   }
 
-  /** Writes a string in the LZF encoding. Returns false and writes nothing if compression saves too few bytes. */
-  private putCompressed(u8: Uint8Array, view: DataView, off: number, n: number): boolean {
+  /** Writes a string in the LZF encoding. Returns false and writes nothing if that is off or exceeds `maxBytes`. */
+  compressed(u8: Uint8Array, view: DataView, off: number, n: number, maxBytes: number): boolean {
+    if (!this.mayCompress || !this.options.compress) return false;
     const { lzf } = this;
-    const compressed = lzf.compress(u8, view, off, n, n - COMPRESS_GAIN);
+    const compressed = lzf.compress(u8, view, off, n, maxBytes);
     if (compressed === 0) return false;
+    this.reserve(compressed + MAX_HEADER_BYTES);
     this.u8[this.end++] = STRING_ENCODING.LZF;
     this.putLength(compressed);
     this.putLength(n);

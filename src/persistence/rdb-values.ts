@@ -6,11 +6,12 @@
  *   large collections    the count, then the elements; sorted sets in descending order, which loads fastest
  *   streams              nodes, counters and groups: at once here, in chunks by streams/open-stream.ts
  *   module values        tagged fields (module-values.ts)
- *   long strings         uncompressed from 1 MiB on, so that no step takes long
+ *   long strings         uncompressed from 1 MiB on unless very repetitive, so that no step takes long
  *
  * HOT path. Variables: `r` is the address of a collection's record. A value must not change while it is written in
  * chunks.
  */
+import { LZF_MAX_RATIO } from '../base/lzf.js';
 import { Slice } from '../base/slice.js';
 import {
   HASH_LISTPACK,
@@ -50,6 +51,11 @@ import { typeInFile } from './versions/rdb-versions.js';
 
 /** Strings of at least this length are written uncompressed and in chunks. */
 export const LONG_STRING = 1 << 20;
+/**
+ * The exception is a string that compresses to this size, such as a sparse bitmap. The compressor stops at the limit,
+ * which bounds its time. Clients notice the file's size: a small file loads without LOADING errors.
+ */
+const REPETITIVE_BYTES = 1 << 15;
 /**
  * A value is written in chunks if it has more than MANY_NODES list nodes or more than MANY_MEMBERS members. The limits
  * are low because a single element can be large.
@@ -283,6 +289,8 @@ export class ValueWriter {
       out.string(db.bytes(e), db.view(e), off, n);
       return true;
     }
+    const mayFit = n <= REPETITIVE_BYTES * LZF_MAX_RATIO;
+    if (mayFit && out.compressed(db.bytes(e), db.view(e), off, n, REPETITIVE_BYTES)) return true;
     out.length(n);
     this.one.set(db.bytes(e), db.view(e), off, n);
     this.next = off;

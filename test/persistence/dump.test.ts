@@ -227,3 +227,14 @@ test.each([
 ])('RESTORE rejects a corrupt payload that Redis accepts: %s', (_, payload) => {
   expect(server.run('RESTORE', 'r', '0', Buffer.from(payload, 'hex'), 'REPLACE')).toBe('-ERR Bad data format\r\n');
 });
+
+test('a string of 2 MB is compressed only if it shrinks to 32 KiB', () => {
+  const counting = Array.from({ length: 300_000 }, (_, i) => i).join();
+  for (const value of ['x'.repeat(2_000_000), counting]) {
+    server.run('SET', 'k', value);
+    const payload = payloadOf('k');
+    expect(payload.length < value.length).toBe(value !== counting);
+    expect(restore(payload)).toBe(true);
+    expect(describeKey('r') === describeKey('k')).toBe(true);
+  }
+});

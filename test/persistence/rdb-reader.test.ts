@@ -214,7 +214,7 @@ test('a file without a checksum loads and sets checksumMissing', () => {
 
 test('a long string is loaded incrementally, and freed if the load is aborted', () => {
   const from = quietServer();
-  const value = Buffer.from(Array.from({ length: (1 << 20) + 5 }, (_, i) => (i * 7919) & 255));
+  const value = Buffer.from(Array.from({ length: (1 << 20) + 5 }, (_, i) => Math.imul(i, i) >>> 11));
   from.run('SET', 'before', 'x');
   from.run('SET', 'long', value);
   from.run('PEXPIREAT', 'long', '4102444800000');
