@@ -5,6 +5,7 @@
  *   src/cli/main.ts       ─▶ dist/cli.cjs    + cli.….cache    ─▶ bin/sextet.js
  *   src/embed/public.d.ts ─▶ dist/index.d.cts                 ─▶ the types of `import 'sextet'`
  *   src/embed/lib/        ─▶ lib/                             ─▶ the package's entry points (build-lib.mjs)
+ *   src/modules/NAME/     ─▶ dist/modules/NAME.cjs            ─▶ loaded when the module is needed (build-modules.mjs)
  *   wasmoon-lua5.1        ─▶ dist/lua51.wasm                  ─▶ loaded when the first script runs
  *   re2js                 ─▶ dist/re2js.cjs                   ─▶ loaded for the first user-supplied pattern
  *   the bundled packages  ─▶ dist/LICENSES.txt, dist/sbom.cdx.json
@@ -35,6 +36,7 @@ import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { cacheName, howToBuild } from '../bin/run-bundle.js';
 import { compileLib } from './build-lib.mjs';
+import { buildModules } from './build-modules.mjs';
 import { licencesOf } from './licences.mjs';
 import { sbomOf } from './sbom.mjs';
 import { warmUpServer } from './warm-up.mjs';
@@ -62,29 +64,34 @@ const PARAMETERS = 'exports, require, module, __filename, __dirname, CallersErro
 /** Replaces `import.meta.url` with the URL of the bundle. */
 const BUNDLE_URL = "const __bundleUrl = require('node:url').pathToFileURL(__filename).href;";
 
-async function bundle(esbuild, name, entry) {
+const OPTIONS = {
+  absWorkingDir: ROOT,
+  bundle: true,
+  write: false,
+  metafile: true,
+  platform: 'node',
+  target: 'node20.19',
+  format: 'cjs',
+  sourcemap: false,
+  // V8 cannot treat a field as constant or infer its shape if it is first defined as undefined and then assigned.
+  tsconfigRaw: { compilerOptions: { useDefineForClassFields: false } },
+  // Inlines constants across modules. Names and line breaks stay, because readable stack traces are worth 6 ms.
+  minifySyntax: true,
+  legalComments: 'none',
+  // The bundle is ASCII and already wrapped in a function, so the loader needs no second copy of it (4 MB of RSS).
+  charset: 'ascii',
+  define: { 'import.meta.url': '__bundleUrl', SEXTET_VERSION: JSON.stringify(version) },
+  logLevel: 'warning',
+};
+
+async function bundle(esbuild, plugins, name, entry) {
   const result = await esbuild.build({
-    absWorkingDir: ROOT,
+    ...OPTIONS,
+    plugins,
     entryPoints: [entry],
     outfile: join(DIST, `${name}.cjs`),
-    bundle: true,
-    write: false,
-    metafile: true,
-    platform: 'node',
-    target: 'node20.19',
-    format: 'cjs',
-    sourcemap: false,
-    // V8 cannot treat a field as constant or infer its shape if it is first defined as undefined and then assigned.
-    tsconfigRaw: { compilerOptions: { useDefineForClassFields: false } },
-    // Inlines constants across modules. Names and line breaks stay, because readable stack traces are worth 6 ms.
-    minifySyntax: true,
-    legalComments: 'none',
-    // The bundle is ASCII and already wrapped in a function, so the loader needs no second copy of it (4 MB of RSS).
-    charset: 'ascii',
     footer: { js: '})' },
     banner: { js: `(function (${PARAMETERS}) { 'use strict';\n${BUNDLE_URL}` },
-    define: { 'import.meta.url': '__bundleUrl', SEXTET_VERSION: JSON.stringify(version) },
-    logLevel: 'warning',
   });
   return { code: Buffer.from(result.outputFiles[0].contents), inputs: Object.keys(result.metafile.inputs) };
 }
@@ -119,12 +126,12 @@ function removeCaches(name) {
 }
 
 /** Returns the paths of the bundled source files. */
-async function buildProgram(esbuild, name, entry, program, warmUp) {
+async function buildProgram(esbuild, plugins, name, entry, program, warmUp) {
   const [path, cachePath] = [join(DIST, `${name}.cjs`), join(DIST, cacheName(name))];
   const [tempPath, tempCachePath] = [tempPathOf(path), tempPathOf(cachePath)];
   const startedAt = performance.now();
   try {
-    const { code, inputs } = await bundle(esbuild, name, entry);
+    const { code, inputs } = await bundle(esbuild, plugins, name, entry);
     if (isUpToDate(path, code, cachePath)) {
       console.log(`build: dist/${name}.cjs is up to date`);
       return inputs;
@@ -165,14 +172,17 @@ async function buildLua(esbuild) {
 }
 
 async function buildAll(esbuild) {
-  for (const dir of [DIST, LIB]) mkdirSync(dir, { recursive: true });
+  for (const dir of [join(DIST, 'modules'), LIB]) mkdirSync(dir, { recursive: true });
   for (const [name, text] of Object.entries(await compileLib(esbuild, ROOT)))
     writeAtomically(join(LIB, name), (tempPath) => writeFileSync(tempPath, text));
   await buildLua(esbuild);
   for (const [name, path] of Object.entries(LIBRARIES))
     writeAtomically(join(DIST, `${name}.cjs`), (tempPath) => copyFileSync(join(ROOT, path), tempPath));
-  const inputs = Object.values(LIBRARIES);
-  for (const row of PROGRAMS) inputs.push(...(await buildProgram(esbuild, ...row)));
+  const modules = await buildModules(esbuild, OPTIONS);
+  for (const [name, text] of modules.files)
+    writeAtomically(join(DIST, 'modules', `${name}.cjs`), (tempPath) => writeFileSync(tempPath, text));
+  const inputs = [...Object.values(LIBRARIES), ...modules.inputs];
+  for (const row of PROGRAMS) inputs.push(...(await buildProgram(esbuild, [modules.plugin], ...row)));
   writeAtomically(join(DIST, 'index.d.cts'), (tempPath) => copyFileSync(join(ROOT, 'src/embed/public.d.ts'), tempPath));
   writeAtomically(join(DIST, 'LICENSES.txt'), (tempPath) => writeFileSync(tempPath, licencesOf(inputs, ROOT)));
   writeAtomically(join(DIST, 'sbom.cdx.json'), (tempPath) => writeFileSync(tempPath, sbomOf(inputs, ROOT)));

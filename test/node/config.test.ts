@@ -317,7 +317,7 @@ describe('unimplemented features', () => {
   test('modules that are not built in prevent startup', () => {
     expect(startRefusal(configOf(''))).toBe(null);
     expect(startRefusal(configOf('loadmodule /m.so\n'))).toEqual([
-      'Module /m.so failed to load: only rejson.so and redisbloom.so are built in',
+      expect.stringMatching(/^Module .m.so failed to load: only rejson.so, redisbloom.so, .* are built in$/),
       "Can't load module from /m.so: server aborting",
     ]);
     expect(startRefusal(configOf('a.b c\n'))?.[0]).toContain('Module Configuration detected');

@@ -62,7 +62,7 @@ test('no page in the package links to a file outside it', () => {
 test('LICENSES.txt and the SBOM cover every bundled package', () => {
   const licences = readFileSync(join(installed, 'dist', 'LICENSES.txt'), 'utf8');
   const bundled = new Set<string>();
-  for (const name of ['server.cjs', 'cli.cjs']) {
+  for (const name of ['server.cjs', 'cli.cjs', 'modules/search.cjs']) {
     const text = readFileSync(join(installed, 'dist', name), 'utf8');
     for (const [, one = ''] of text.matchAll(/^\s*\/\/ node_modules\/((?:@[^/]+\/)?[^/\n]+)\//gm)) bundled.add(one);
   }
@@ -137,7 +137,7 @@ test.runIf(LONG)('npm pack builds the package in a fresh clone', () => {
   symlinkSync(join(ROOT, 'node_modules'), join(clone, 'node_modules'), 'junction');
   const { code, out } = run(clone, 'npm', 'pack', '--json', '--offline');
   expect(code).toBe(0);
-  for (const name of ['server.cjs', 'cli.cjs', 'lua51.wasm', 're2js.cjs', 'index.d.cts'])
+  for (const name of ['server.cjs', 'cli.cjs', 'lua51.wasm', 're2js.cjs', 'modules/json.cjs', 'index.d.cts'])
     expect(out).toContain(`"dist/${name}"`);
   for (const name of ['sextet.cjs', 'vitest.mjs', 'jest.d.cts']) expect(out).toContain(`"lib/${name}"`);
 });
