@@ -335,7 +335,8 @@ declare global {
       constructor(module: Module, imports?: Record<string, Record<string, unknown>>);
       readonly exports: Record<string, unknown>;
     }
-    interface Memory {
+    class Memory {
+      constructor(pages: { initial: number });
       readonly buffer: ArrayBuffer;
       grow(pages: number): number;
     }

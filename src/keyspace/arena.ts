@@ -79,6 +79,8 @@ export class Arena {
    */
   isShort = false;
   onShort: () => void = () => {};
+  /** Called once by the next `reset`, for owners of other memory that they have added to `used` and `reserved`. */
+  readonly resetListeners: (() => void)[] = [];
   /** The maximum number of segments. Tests set a lower limit. */
   segmentLimit = MAX_SEGS;
 
@@ -163,6 +165,7 @@ export class Arena {
 
   /** Frees all blocks at once. */
   reset(): void {
+    for (const listener of this.resetListeners.splice(0)) listener();
     for (const { buffer } of this.u8) this.pool.release(buffer);
     this.i32.length = this.u8.length = this.f64.length = this.view.length = 0;
     this.segFree.length = this.segHint.length = this.unusedSegs.length = 0;

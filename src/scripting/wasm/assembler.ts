@@ -1,6 +1,6 @@
 /**
- * Assembles the fast paths of lua-fast-paths.ts. It reads a subset of the WebAssembly text format: folded instructions,
- * named locals and labels, and functions by index. It validates nothing, because V8 validates the patched module.
+ * Assembles the fast paths of lua-fast-paths.ts and the vector kernels. It reads a subset of the WebAssembly text
+ * format: folded instructions, named locals and labels, and functions by index. V8 validates the result.
  */
 import { leb128, OP, splitLocals } from './instructions.js';
 
@@ -18,8 +18,19 @@ const OPCODES: Readonly<Record<string, number>> = {
   'i32.add': 0x6a, 'i32.sub': 0x6b, 'i32.and': 0x71, 'i32.shr_u': 0x76,
   'i64.div_u': 0x80, 'i64.rem_u': 0x82,
   'i32.wrap_i64': 0xa7, 'i64.trunc_f64_s': 0xb0, 'f64.convert_i64_s': 0xb9,
+  'f64.store': 0x39, 'f32.add': 0x92, 'f64.add': 0xa0, 'f64.convert_i32_s': 0xb7, 'f64.promote_f32': 0xbb,
 };
-const VALUE_TYPES: Readonly<Record<string, number>> = { i32: 0x7f, i64: 0x7e };
+const SIMD_PREFIX = 0xfd;
+// biome-ignore format: a table
+const SIMD_OPCODES: Readonly<Record<string, number>> = {
+  'v128.load': 0x00, 'v128.load8x8_s': 0x01, 'v128.load8x8_u': 0x02, 'v128.load16x4_s': 0x03, 'v128.store': 0x0b,
+  'i32x4.splat': 0x11, 'i32x4.extract_lane': 0x1b, 'f32x4.extract_lane': 0x1f, 'f64x2.extract_lane': 0x21,
+  'v128.and': 0x4e, 'v128.xor': 0x51, 'i8x16.popcnt': 0x62,
+  'i16x8.extadd_pairwise_i8x16_u': 0x7d, 'i32x4.extadd_pairwise_i16x8_u': 0x7f,
+  'i32x4.shl': 0xab, 'i32x4.add': 0xae, 'i32x4.dot_i16x8_s': 0xba,
+  'f32x4.add': 0xe4, 'f32x4.sub': 0xe5, 'f32x4.mul': 0xe6, 'f64x2.add': 0xf0, 'f64x2.sub': 0xf1, 'f64x2.mul': 0xf2,
+};
+const VALUE_TYPES: Readonly<Record<string, number>> = { i32: 0x7f, i64: 0x7e, v128: 0x7b };
 const NO_RESULT = 0x40;
 
 /**
@@ -40,6 +51,36 @@ export function prepend(body: Buffer, source: string): Buffer {
   return Buffer.concat([leb128(groups + locals.length), declarations, Buffer.from([...added, ...code]), instructions]);
 }
 
+/**
+ * Assembles a module that imports `env.memory` and exports the given functions. Their sources are as for `prepend`.
+ * They return nothing.
+ */
+export function assembleModule(functions: Readonly<Record<string, string>>): Uint8Array<ArrayBuffer> {
+  const sized = (bytes: Uint8Array | number[]): number[] => [...leb128(bytes.length), ...bytes];
+  const text = (name: string): number[] => sized(Buffer.from(name));
+  const section = (id: number, items: number[][]): number[] => [
+    id,
+    ...sized([...leb128(items.length), ...items.flat()]),
+  ];
+  const sources = Object.values(functions);
+  const types = sources.map((source) => {
+    const parameters = parse(source).filter(([head]) => head === 'param');
+    return [0x60, ...sized(parameters.map(([, , type]) => VALUE_TYPES[type as string]!)), 0];
+  });
+  const imports = [[...text('env'), ...text('memory'), 2, 0, 0]];
+  const indexes = sources.map((_, i) => [...leb128(i)]);
+  const exported = Object.keys(functions).map((name, i) => [...text(name), 0, ...leb128(i)]);
+  const bodies = sources.map((source) => sized(prepend(Buffer.from([0, OP.END]), source)));
+  const sections = [
+    section(1, types),
+    section(2, imports),
+    section(3, indexes),
+    section(7, exported),
+    section(10, bodies),
+  ];
+  return Uint8Array.from([...Buffer.from('\0asm'), 1, 0, 0, 0, ...sections.flat()]);
+}
+
 function parse(source: string): Expression[] {
   const open: Expression[][] = [[]];
   const spaced = source.replaceAll('(', ' ( ').replaceAll(')', ' ) ').replaceAll('\n', ' ');
@@ -56,7 +97,7 @@ function parse(source: string): Expression[] {
 /** `labels` has the names of the enclosing blocks, innermost first. */
 function emit(expression: Expression, locals: ReadonlyMap<Expression, number>, labels: readonly string[]): number[] {
   const [name, ...rest] = expression as [string, ...Expression[]];
-  const op = OPCODES[name];
+  const op = name in SIMD_OPCODES ? SIMD_PREFIX : OPCODES[name];
   if (op === undefined) throw new Error(`unknown WebAssembly instruction ${name}`);
   const immediate = rest.find((each) => typeof each === 'string') ?? '';
   const operands = rest.filter((each) => typeof each !== 'string');
@@ -71,11 +112,22 @@ function emit(expression: Expression, locals: ReadonlyMap<Expression, number>, l
   if (op === OP.BLOCK || op === OP.LOOP) return block(operands);
   if (op === OP.IF) return [...all(operands.slice(0, 1)), ...block(operands[1]!.slice(1))]; // (if condition (then …))
   const code = [...all(operands), op];
+  if (op === SIMD_PREFIX) return [...code, ...simdSuffix(SIMD_OPCODES[name]!, immediate)];
   if (name.startsWith('local.')) return [...code, ...leb128(locals.get(immediate)!)];
   if (name.startsWith('br')) return [...code, labels.indexOf(immediate)];
   if (name.endsWith('.const')) return [...code, ...signedLeb128(BigInt(immediate))];
-  if (op >= OP.LOAD && op < OP.CONST) return [...code, 0, ...leb128(Number(immediate.replace('offset=', '')))];
+  if (op >= OP.LOAD && op < OP.CONST) return [...code, ...memoryArgument(immediate)];
   return op === OP.CALL ? [...code, ...leb128(Number(immediate))] : code;
+}
+
+function memoryArgument(immediate: string): number[] {
+  return [0, ...leb128(Number(immediate.replace('offset=', '')))];
+}
+
+/** The opcode, followed by the offset of a memory access or by a lane number. */
+function simdSuffix(op: number, immediate: string): number[] {
+  if (op <= SIMD_OPCODES['v128.store']!) return [op, ...memoryArgument(immediate)];
+  return immediate === '' ? [...leb128(op)] : [op, Number(immediate)];
 }
 
 function signedLeb128(n: bigint): number[] {

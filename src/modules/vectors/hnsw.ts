@@ -1,0 +1,323 @@
+/**
+ * A hierarchical navigable small world graph (Malkov and Yashunin) over the first `count` vectors of a store.
+ *
+ * It differs from the published algorithm in three ways, which all keep vectors reachable:
+ *
+ * - A full node gives up only a link that is part of a triangle, so an insertion never splits a layer.
+ * - The neighbors of a removed node are joined by a spanning tree.
+ * - Equal vectors form a chain behind the first of them, and do not count towards the width of a search. Otherwise
+ *   they would fill each other's links and trap every search that comes near.
+ *
+ * HOT path (benchmark: `--parts vectors`).
+ */
+import { Links } from './links.js';
+import { UNDEFINED_DISTANCE, type VectorStore } from './vector-store.js';
+import type { Neighbors } from './workspace.js';
+
+export const MAX_LEVEL = 16;
+const NONE = -1;
+
+export type Accepts = (id: number) => boolean;
+
+export class Hnsw extends Links {
+  private entry = NONE;
+
+  constructor(
+    private readonly store: VectorStore,
+    m: number,
+  ) {
+    super(store.memory, m);
+  }
+
+  get topLevel(): number {
+    return this.entry === NONE ? 0 : this.level(this.entry);
+  }
+
+  /**
+   * Returns about `width` accepted vectors near the store's target, nearest first, with up to `copies` duplicates of
+   * each. The search ends early after it has expanded `effort` nodes. The list is valid until any graph is used again.
+   */
+  search(width: number, copies: number, accepts: Accepts | null, effort: number): Neighbors {
+    if (this.entry === NONE) return this.memory.workspace.found.clear();
+    return this.searchLayer(this.descend(0), 0, width, copies, accepts, effort);
+  }
+
+  /** Puts a node without links into the layers up to `level`. */
+  place(node: number, level: number): void {
+    this.setLevel(node, level);
+    if (this.entry === NONE || level > this.topLevel) this.entry = node;
+  }
+
+  /** Links a node that was appended or detached. `random` is in [0, 1) and decides its level. */
+  attach(node: number, width: number, random: number): void {
+    const { store } = this;
+    const level = Math.min(MAX_LEVEL, Math.floor(Math.log(1 / (1 - random)) / Math.log(this.m)));
+    store.setTarget(node);
+    const ownDistance = store.distanceTo(node);
+    if (ownDistance === UNDEFINED_DISTANCE) return this.setLevel(node, NONE);
+    if (this.entry === NONE) return this.place(node, level);
+    // The bottom layer comes first, because it shows whether the vector is a duplicate.
+    for (let layer = 0; layer <= Math.min(level, this.topLevel); layer++) {
+      store.setTarget(node);
+      const found = this.searchLayer(this.descend(layer), layer, Math.max(width, this.m), 0, null, Infinity);
+      if (layer === 0) {
+        const original = this.findEqual(node, found, ownDistance);
+        this.setLevel(node, original === NONE ? level : 0);
+        if (original !== NONE) return this.chain(node, original);
+      }
+      this.linkDiverse(node, found, layer);
+    }
+    if (level > this.topLevel) this.entry = node;
+  }
+
+  /** Takes a node out of all layers. Its vector must still be in the store. */
+  detach(node: number): void {
+    if (node === this.entry) this.entry = this.nextEntry();
+    for (let layer = this.level(node); layer >= 0; layer--) {
+      const duplicate = this.linkedDuplicate(node, layer);
+      const orphans = this.neighbors(node, layer, this.memory.workspace.found);
+      for (let i = 0; i < orphans.count; i++) this.unlink(node, orphans.ids[i], layer);
+      if (duplicate === NONE) this.rejoin(orphans, layer);
+      else for (let i = 0; i < orphans.count; i++) this.join(duplicate, orphans.ids[i], layer);
+    }
+    this.setLevel(node, NONE);
+  }
+
+  /** Removes a node and gives its index to the last one. The caller then does the same in the store. */
+  remove(node: number): void {
+    const last = this.count - 1;
+    this.detach(node);
+    this.renumber(last, node);
+    if (this.entry === last) this.entry = node;
+    this.truncate(last);
+  }
+
+  /** Connects two nodes: by a link if both can make room, and otherwise through other nodes. */
+  join(a: number, b: number, layer: number): void {
+    if (a === b || this.areLinked(a, b, layer)) return;
+    const from = this.nearestWithRoom(a, layer);
+    const to = this.nearestWithRoom(b, layer);
+    if (from !== NONE && to !== NONE && from !== to && !this.areLinked(from, to, layer)) this.link(from, to, layer);
+  }
+
+  // ---- searching -----------------------------------------------------------
+
+  /** Walks greedily through the layers above `layer`, and returns the node at which to enter it. */
+  private descend(layer: number): number {
+    let node = this.entry;
+    for (let above = this.topLevel; above > layer; above--)
+      node = this.searchLayer(node, above, 1, 0, null, Infinity).ids[0];
+    return node;
+  }
+
+  private searchLayer(
+    start: number,
+    layer: number,
+    width: number,
+    copies: number,
+    accepts: Accepts | null,
+    effort: number,
+  ): Neighbors {
+    const { store } = this;
+    const { workspace } = this.memory;
+    const mark = workspace.newMark(this.count);
+    const { marks, batch } = workspace;
+    const frontier = workspace.frontier.clear();
+    const found = workspace.found.clear();
+    const duplicates = workspace.others.clear();
+    marks[start] = mark;
+    frontier.push(start, store.distanceTo(start));
+    let bound = accepts === null || accepts(start) ? found.offer(start, frontier.distances[0], width) : Infinity;
+    for (let expanded = 0; expanded < effort && frontier.count > 0 && frontier.distances[0] <= bound; expanded++) {
+      const node = frontier.ids[0];
+      const nodeDistance = frontier.distances[0];
+      frontier.pop();
+      this.unmarkedNeighbors(node, layer, mark);
+      store.measure(batch);
+      const { ids, distances, count } = batch;
+      for (let i = 0; i < count; i++) {
+        const id = ids[i];
+        const distance = distances[i];
+        if (distance === nodeDistance && this.degree(id, layer) <= 2 && store.areEqual(id, node)) {
+          if (
+            copies === 0 ||
+            (duplicates.count >= copies && duplicates.distances[duplicates.count - copies] === distance)
+          )
+            continue;
+          frontier.push(id, distance);
+          if (accepts === null || accepts(id)) duplicates.append(id, distance);
+        } else if (distance < bound) {
+          frontier.push(id, distance);
+          if (accepts === null || accepts(id)) bound = found.offer(id, distance, width);
+        }
+      }
+    }
+    for (let i = 0; i < duplicates.count; i++)
+      if (duplicates.distances[i] <= bound) found.offer(duplicates.ids[i], duplicates.distances[i], this.count);
+    return found.sortOffers();
+  }
+
+  /** Marks the neighbors, and leaves those that were not marked before in the workspace's batch. */
+  private unmarkedNeighbors(node: number, layer: number, mark: number): void {
+    const { marks, batch } = this.memory.workspace;
+    const words = this.wordsOf(node, layer);
+    const list = this.listAt(node, layer);
+    const degree = words[list];
+    while (batch.ids.length < degree) batch.append(0, 0);
+    const { ids } = batch;
+    let count = 0;
+    for (let i = 1; i <= degree; i++) {
+      const id = words[list + i];
+      ids[count] = id;
+      count += +(marks[id] !== mark); // a branch here would be unpredictable
+      marks[id] = mark;
+    }
+    batch.count = count;
+  }
+
+  // ---- linking -------------------------------------------------------------
+
+  /**
+   * Links a new node to its nearest candidates, but skips each one that is nearer to a chosen candidate than to the
+   * node. The links then point in different directions.
+   */
+  private linkDiverse(node: number, candidates: Neighbors, layer: number): void {
+    const { store } = this;
+    const { batch } = this.memory.workspace;
+    const skipped = this.memory.workspace.others.clear();
+    const { ids, distances } = candidates;
+    const nearest = ids[0];
+    const wanted = layer === 0 ? this.m + (this.m >> 1) : this.m;
+    for (let at = 0; at < candidates.count && this.degree(node, layer) < wanted; at++) {
+      if (!this.makeRoom(ids[at], layer)) continue;
+      this.link(node, ids[at], layer);
+      batch.clear();
+      for (let i = at + 1; i < candidates.count; i++) batch.append(ids[i], 0);
+      store.setTarget(ids[at]);
+      store.measure(batch);
+      candidates.count = at + 1;
+      for (let i = 0; i < batch.count; i++) {
+        const distance = distances[at + 1 + i];
+        if (batch.distances[i] < distance) skipped.push(batch.ids[i], distance);
+        else candidates.append(batch.ids[i], distance);
+      }
+    }
+    for (; skipped.count > 0 && this.degree(node, layer) < this.m >> 1; skipped.pop())
+      if (!this.isFull(skipped.ids[0], layer)) this.link(node, skipped.ids[0], layer);
+    if (this.degree(node, layer) === 0) this.splice(node, nearest, this.neighbor(nearest, layer, 0), layer);
+  }
+
+  /** If the node is full, removes its longest link for which there is a detour over one other node. */
+  private makeRoom(node: number, layer: number): boolean {
+    if (!this.isFull(node, layer)) return true;
+    const { workspace } = this.memory;
+    const mark = workspace.newMark(this.count);
+    this.unmarkedNeighbors(node, layer, mark);
+    this.store.setTarget(node);
+    this.store.measure(workspace.batch);
+    const { ids, distances, count } = workspace.batch;
+    let longest = NONE;
+    for (let i = 0; i < count; i++) {
+      if (longest !== NONE && distances[i] <= distances[longest]) continue;
+      if (this.degree(ids[i], layer) > this.m >> 1 && this.hasMarkedNeighbor(ids[i], layer, mark)) longest = i;
+    }
+    if (longest !== NONE) this.unlink(node, ids[longest], layer);
+    return longest !== NONE;
+  }
+
+  private hasMarkedNeighbor(node: number, layer: number, mark: number): boolean {
+    const { marks } = this.memory.workspace;
+    const words = this.wordsOf(node, layer);
+    const list = this.listAt(node, layer);
+    for (let at = list + words[list]; at > list; at--) if (marks[words[at]] === mark) return true;
+    return false;
+  }
+
+  /** The node that can take another link and is the fewest hops from `start`. */
+  private nearestWithRoom(start: number, layer: number): number {
+    if (this.makeRoom(start, layer)) return start;
+    const { workspace } = this.memory;
+    const mark = workspace.newMark(this.count);
+    const queue = workspace.frontier.clear();
+    queue.append(start, 0);
+    for (let at = 0; at < queue.count; at++) {
+      if (!this.isFull(queue.ids[at], layer)) return queue.ids[at];
+      this.unmarkedNeighbors(queue.ids[at], layer, mark);
+      for (let i = 0; i < workspace.batch.count; i++) queue.append(workspace.batch.ids[i], 0);
+    }
+    return NONE;
+  }
+
+  /** Puts a node into the link between `a` and `b`. */
+  private splice(node: number, a: number, b: number, layer: number): void {
+    this.unlink(a, b, layer);
+    this.link(node, a, layer);
+    this.link(node, b, layer);
+  }
+
+  // ---- duplicates ----------------------------------------------------------
+
+  private findEqual(node: number, { ids, distances, count }: Neighbors, ownDistance: number): number {
+    for (let i = 0; i < count && distances[i] <= ownDistance; i++) if (this.store.areEqual(node, ids[i])) return ids[i];
+    return NONE;
+  }
+
+  private linkedDuplicate(node: number, layer: number): number {
+    for (let i = this.degree(node, layer) - 1; i >= 0; i--)
+      if (this.store.areEqual(node, this.neighbor(node, layer, i))) return this.neighbor(node, layer, i);
+    return NONE;
+  }
+
+  private chain(node: number, original: number): void {
+    const next = this.linkedDuplicate(original, 0);
+    if (next !== NONE) this.splice(node, original, next, 0);
+    else if (this.makeRoom(original, 0)) this.link(node, original, 0);
+    else this.splice(node, original, this.neighbor(original, 0, 0), 0);
+  }
+
+  // ---- removing ------------------------------------------------------------
+
+  private nextEntry(): number {
+    const { entry } = this;
+    for (let layer = this.level(entry); layer >= 0; layer--)
+      if (this.degree(entry, layer) > 0) return this.neighbor(entry, layer, 0);
+    for (let node = 0; node < this.count; node++) if (node !== entry && this.level(node) >= 0) return node;
+    return NONE;
+  }
+
+  /**
+   * Joins the former neighbors of a node by a minimum spanning tree (Prim's algorithm). One that is left with few links
+   * also gets a link to the nearest other one.
+   */
+  private rejoin(orphans: Neighbors, layer: number): void {
+    const { ids, distances, count } = orphans;
+    // For each orphan outside the tree, its nearest one inside. The distance is NaN for those inside.
+    const nearest = this.memory.workspace.others.clear();
+    for (let i = 0; i < count; i++) nearest.append(ids[0], Infinity);
+    for (let at = 0, left = count; left > 0; left--) {
+      const node = ids[at];
+      this.join(node, nearest.ids[at], layer);
+      nearest.distances[at] = NaN;
+      this.store.setTarget(node);
+      this.store.measure(orphans);
+      if (this.degree(node, layer) < this.maxDegree(layer) * 0.75) this.linkNearest(node, orphans, layer);
+      let least = Infinity;
+      for (let i = 0; i < count; i++) {
+        if (distances[i] < nearest.distances[i]) {
+          nearest.ids[i] = node;
+          nearest.distances[i] = distances[i];
+        }
+        if (nearest.distances[i] < least) least = nearest.distances[(at = i)];
+      }
+    }
+  }
+
+  private linkNearest(node: number, { ids, distances, count }: Neighbors, layer: number): void {
+    let best = NONE;
+    for (let i = 0; i < count; i++) {
+      if (ids[i] === node || (best !== NONE && distances[i] >= distances[best])) continue;
+      if (!this.isFull(ids[i], layer) && !this.areLinked(node, ids[i], layer)) best = i;
+    }
+    if (best !== NONE) this.link(node, ids[best], layer);
+  }
+}

@@ -1,0 +1,204 @@
+/**
+ * Growable arrays of fixed-size records in WebAssembly memory, which is the only memory that the kernels can read.
+ *
+ *   shared segment   │ scratch │ array │ (freed) │ array │ array │ unused …
+ *   own segment      │ scratch │ one large array, which grows in place …
+ *
+ * A WebAssembly memory reserves gigabytes of address space and never shrinks. Small arrays therefore share segments,
+ * and memory is returned by moving arrays out of a sparse segment and dropping it. Records refer to each other by
+ * index, so a move is a plain copy. An address or view is valid until any array of the server changes its length.
+ *
+ * The records count in the arena's `used`, and so in `used_memory`. A reset of the arena frees all arrays.
+ */
+import type { Arena } from '../../keyspace/arena.js';
+import { NO_MEMORY, OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
+import type { Kernel } from './kernels.js';
+import { Workspace } from './workspace.js';
+
+const PAGE_BYTES = 1 << 16;
+/** Laid out by vector-store.ts. Pages that are never touched cost nothing. */
+export const SCRATCH_BYTES = 17 * PAGE_BYTES;
+const SHARED_BYTES = 16 << 20;
+const MAX_SHARED_ARRAY_BYTES = 4 << 20;
+const MAX_ARRAY_BYTES = 2 ** 32 - SCRATCH_BYTES - PAGE_BYTES;
+const TOO_LARGE = 'the limit of 4 GiB of vectors per index or vector set is reached';
+
+export class Segment {
+  u8!: Uint8Array;
+  i8!: Int8Array;
+  i32!: Int32Array;
+  f32!: Float32Array;
+  f64!: Float64Array;
+  readonly arrays = new Set<Records>();
+  /** The end of the last array, and the total size of the arrays that are still there. */
+  top = SCRATCH_BYTES;
+  liveBytes = 0;
+  private readonly memory: WebAssembly.Memory;
+  private readonly kernels = new Map<WebAssembly.Module, Kernel>();
+
+  constructor(bytes: number) {
+    this.memory = new WebAssembly.Memory({ initial: Math.ceil((SCRATCH_BYTES + bytes) / PAGE_BYTES) });
+    this.createViews();
+  }
+
+  growTo(bytes: number): void {
+    this.memory.grow(Math.max(0, Math.ceil((SCRATCH_BYTES + bytes - this.u8.length) / PAGE_BYTES)));
+    this.createViews();
+  }
+
+  kernel(code: WebAssembly.Module): Kernel {
+    let kernel = this.kernels.get(code);
+    if (kernel === undefined) {
+      const { widen, compare } = new WebAssembly.Instance(code, { env: { memory: this.memory } }).exports;
+      kernel = { widen, compare } as Kernel;
+      this.kernels.set(code, kernel);
+    }
+    return kernel;
+  }
+
+  private createViews(): void {
+    const { buffer } = this.memory;
+    this.u8 = new Uint8Array(buffer);
+    this.i8 = new Int8Array(buffer);
+    this.i32 = new Int32Array(buffer);
+    this.f32 = new Float32Array(buffer);
+    this.f64 = new Float64Array(buffer);
+  }
+}
+
+const memories = new WeakMap<Arena, VectorMemory>();
+
+/** The segments that are charged to one arena. */
+export class VectorMemory {
+  /** True after a reset of the arena. Nothing that was allocated before may be used or freed. */
+  isReset = false;
+  readonly workspace = new Workspace();
+  private current: Segment | null = null;
+
+  private constructor(readonly arena: Arena) {
+    memories.set(arena, this);
+    arena.resetListeners.push(() => {
+      this.isReset = true;
+      memories.delete(arena);
+    });
+  }
+
+  static of(arena: Arena): VectorMemory {
+    return memories.get(arena) ?? new VectorMemory(arena);
+  }
+
+  /** Changes the room of an array and keeps its records. Returns false if the OS refuses the memory. */
+  resize(array: Records, bytes: number): boolean {
+    const { current } = this;
+    const { segment, room } = array;
+    if (!this.tryMove(array, Math.ceil(bytes / 16) * 16)) return false;
+    if (room > 0) this.dropIfSparse(segment);
+    if (current !== null && current !== this.current) this.dropIfSparse(current);
+    return true;
+  }
+
+  private tryMove(array: Records, bytes: number): boolean {
+    if (bytes > array.room && !this.arena.pool.canAllocate(bytes - array.room)) return false;
+    try {
+      if (array.room > MAX_SHARED_ARRAY_BYTES && bytes > array.room) array.segment.growTo(bytes);
+      else this.move(array, bytes);
+    } catch (error) {
+      if (error instanceof RangeError) return false;
+      throw error;
+    }
+    this.arena.reserved += bytes - array.room;
+    array.room = bytes;
+    return true;
+  }
+
+  private move(array: Records, bytes: number): void {
+    const { segment: from, base, room } = array;
+    const to = bytes === 0 ? null : this.segmentFor(bytes);
+    if (room > 0) {
+      to?.u8.set(from.u8.subarray(base, base + array.count * array.stride), to.top);
+      from.arrays.delete(array);
+      from.liveBytes -= room;
+    }
+    array.segment = to!;
+    if (to === null) return;
+    array.base = to.top;
+    to.top += bytes;
+    to.liveBytes += bytes;
+    to.arrays.add(array);
+  }
+
+  private segmentFor(bytes: number): Segment {
+    if (bytes > MAX_SHARED_ARRAY_BYTES) return new Segment(bytes);
+    if (this.current === null || this.current.top + bytes > this.current.u8.length)
+      this.current = new Segment(SHARED_BYTES);
+    return this.current;
+  }
+
+  /** The garbage collector releases a segment that no array refers to. */
+  private dropIfSparse(segment: Segment): void {
+    const takenBytes = segment.top - SCRATCH_BYTES;
+    if (segment.liveBytes * 2 >= takenBytes) return;
+    if (segment !== this.current) for (const array of segment.arrays) this.tryMove(array, array.room);
+    else if (segment.liveBytes > 0) return;
+    else if (takenBytes > SCRATCH_BYTES) this.current = null;
+    else segment.top = SCRATCH_BYTES;
+  }
+}
+
+export class Records {
+  /** An array without room has no segment. */
+  segment: Segment = null!;
+  base = 0;
+  room = 0;
+  count = 0;
+
+  constructor(
+    readonly memory: VectorMemory,
+    readonly stride: number,
+  ) {}
+
+  get bytes(): number {
+    return this.count * this.stride;
+  }
+
+  address(id: number): number {
+    return this.base + id * this.stride;
+  }
+
+  word(id: number, index: number): number {
+    return this.segment.i32[(this.address(id) >>> 2) + index];
+  }
+
+  setWord(id: number, index: number, value: number): void {
+    this.segment.i32[(this.address(id) >>> 2) + index] = value;
+  }
+
+  /** Makes room for `count` records in all, or throws `OutOfMemoryError`. */
+  reserve(count: number): void {
+    const needed = count * this.stride;
+    if (needed <= this.room) return;
+    if (needed > MAX_ARRAY_BYTES) throw new OutOfMemoryError(TOO_LARGE);
+    const bytes = Math.min(MAX_ARRAY_BYTES, Math.max(needed, this.room * 1.25));
+    if (!this.memory.resize(this, bytes)) throw new OutOfMemoryError(NO_MEMORY);
+  }
+
+  /** Appends a zeroed record and returns its index. */
+  append(): number {
+    this.reserve(this.count + 1);
+    const address = this.address(this.count);
+    this.segment.u8.fill(0, address, address + this.stride);
+    this.memory.arena.used += this.stride;
+    return this.count++;
+  }
+
+  copy(from: number, to: number): void {
+    this.segment.u8.copyWithin(this.address(to), this.address(from), this.address(from + 1));
+  }
+
+  /** Keeps the first `count` records. */
+  truncate(count: number): void {
+    this.memory.arena.used -= (this.count - count) * this.stride;
+    this.count = count;
+    if (count * this.stride * 4 < this.room) this.memory.resize(this, count * this.stride * 1.25);
+  }
+}
