@@ -146,6 +146,8 @@ export interface Session extends ConnectionSession {
   isImportSource: boolean;
   /** The CLIENT TRACKING state, or null while tracking is off. */
   readonly tracking: TrackingState | null;
+  /** Set by SCRIPT DEBUG. */
+  scriptDebug: 'no' | 'yes' | 'sync';
   /** Set by MONITOR. */
   monitor: boolean;
   /** True for the internal client through which scripts call commands. */

@@ -118,8 +118,9 @@ export class Client extends BaseClient implements Session {
    */
   applyGuard: ApplyGuard | null = null;
   isScript = false;
+  scriptDebug: Session['scriptDebug'] = 'no';
   suspension: ExecSuspension | null = null;
-  /** Set once an atomic slot migration has taken over the connection. It then receives all input. */
+  /** Set once an atomic slot migration or the Lua debugger has taken over the connection and all its input. */
   peerChannel: { receive(bytes: Uint8Array): void; down(reason: string): void } | null = null;
 
   /** The replication state if this client is, or is about to become, a replica of this node. */

@@ -96,7 +96,11 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   readonly blocking = new Blocking(this);
 
   /** `extraGroups` are commands that the program around the node adds, such as the controls of an embedded server. */
-  constructor(host: Host, config: Config, extraGroups: readonly CommandGroup[] = []) {
+  constructor(
+    host: Host,
+    config: Config,
+    private readonly extraGroups: readonly CommandGroup[] = [],
+  ) {
     super(host, config, groupsOf(config, extraGroups));
     this.clock = new WallClock(host);
     const random = (): number => (host.random() * 0x1_0000_0000) | 0;
@@ -148,6 +152,13 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.updateTime(host.monotonicMs());
     for (const [from, to] of config.renamedCommands)
       this.table.rename(Buffer.from(from, 'latin1'), Buffer.from(to, 'latin1'));
+  }
+
+  /** Creates an empty node with the same command table, so that this node's ACL users apply to it. */
+  createSibling(host: Host, config: Config): Node {
+    const sibling = new Node(host, config, this.extraGroups);
+    sibling.runningModules.start();
+    return sibling;
   }
 
   private applyConfig(): void {

@@ -40,24 +40,36 @@ export interface ScriptError {
   readonly isCounted: boolean;
 }
 
+/** Decides at which lines a debugged script is suspended. */
+export interface LineTracer {
+  /** True from a stop until the script goes on. */
+  readonly isStopping: boolean;
+  /** Called before each line of Lua code. `record` is the hook's lua_Debug. */
+  stopsAtLine(thread: number, record: number): boolean;
+  /** Called if a C function keeps the script from being suspended. An inner thread may have yielded already. */
+  cannotStop(hasYielded: boolean): void;
+}
+
 const FINISHED: SliceResult = { kind: 'finished' };
 const SUSPENDED: SliceResult = { kind: 'suspended' };
 const OUT_OF_MEMORY: ScriptError = { text: 'ERR not enough memory', location: '', isCounted: false };
 
 const YIELD = 1;
-/** The hook masks LUA_MASKRET and LUA_MASKCOUNT. The work counter in lua-loops.ts triggers the count hook. */
+/** LUA_MASKRET, LUA_MASKLINE and LUA_MASKCOUNT. The work counter in lua-loops.ts triggers the count hook. */
 const ON_RETURN = 2;
+const ON_LINE = 4;
 const ON_COUNT = 8;
-/** LUA_HOOKCOUNT, the event number in lua_Debug. */
+/** LUA_HOOKLINE and LUA_HOOKCOUNT, the event numbers in lua_Debug. */
+const NEW_LINE = 2;
 const COUNTED = 3;
 const ROUNDS = 100_000;
 /** Offsets of `nCcalls` and `baseCcalls` in Lua 5.1.5's lua_State. A thread can yield only if they are equal. */
 const OPEN_CALLS = 52;
 const BASE_CALLS = 54;
-/** The size of lua_Debug, and the offsets of its `source` and `currentline` fields. */
-const RECORD_BYTES = 100;
-const SOURCE = 16;
-const LINE = 20;
+/** The size of lua_Debug, and the offsets of its fields. */
+export const DEBUG_RECORD = { bytes: 100, name: 4, source: 16, line: 20 } as const;
+/** The time limit for code that the user of the debugger enters. */
+const ASIDE_MS = 1000;
 /** Source names of stack frames that are not user code. */
 const NO_SCRIPTS: ReadonlySet<string> = new Set(['=[C]', '=(tail call)', '=sandbox']);
 const TOO_LONG = 'script stopped: it was in a C function for too long';
@@ -97,6 +109,8 @@ export class Interpreter {
   deadline = Number.POSITIVE_INFINITY;
   /** True if the running script has already exceeded the time limit inside a C function. */
   private wasStuck = false;
+  /** Must be set before the first script begins. */
+  tracer: LineTracer | null = null;
 
   constructor(
     readonly lua: Lua,
@@ -114,7 +128,7 @@ export class Interpreter {
     lua.checkTimeout = () => {
       if (this.isStuck(this.now())) throw new EndlessLoop();
     };
-    this.record = api.malloc(RECORD_BYTES);
+    this.record = api.malloc(DEBUG_RECORD.bytes);
     const error = lua.load(Buffer.from(SANDBOX, 'latin1'), '=sandbox');
     if (error !== null) throw new Error(error);
     pushLibraries(state);
@@ -255,6 +269,32 @@ export class Interpreter {
     return { kind: 'failed', error };
   }
 
+  /**
+   * Runs a whole function while the script is suspended. Pushes its result onto the main thread's stack and returns
+   * null, or returns its error message.
+   */
+  callAside(chunk: Chunk, args: readonly string[]): string | null {
+    const { lua } = this;
+    const { api, state } = lua;
+    let error: string | null = null;
+    this.deadline = this.now() + ASIDE_MS - this.hardLimitMs;
+    this.wasStuck = false;
+    const failure = lua.protect(() => {
+      const thread = api.lua_newthread(state);
+      this.hookAt(thread, ON_COUNT, ROUNDS);
+      if (api.lua_checkstack(thread, args.length + 1) === 0) error = 'too many arguments';
+      else {
+        api.lua_rawgeti(thread, REGISTRY, chunk);
+        for (const text of args) lua.pushText(thread, text);
+        if (api.lua_pcall(thread, args.length, 1, 0) === 0) api.lua_xmove(thread, state, 1);
+        else error = lua.text(thread, -1) || this.errorOf(thread).text;
+      }
+      api.lua_remove(state, error === null ? -2 : -1);
+    });
+    this.wasStuck = false;
+    return failure ?? error;
+  }
+
   /** Aborts the script by discarding its Lua thread. No error is raised, so pcall cannot prevent the abort. */
   drop(): void {
     if (this.thread === 0) return;
@@ -310,8 +350,8 @@ export class Interpreter {
     const { lua, record } = this;
     for (let level = 0; lua.api.lua_getstack(thread, level, record) !== 0; level++) {
       lua.api.lua_getinfo(thread, lua.name('Sl'), record);
-      const source = lua.cText(lua.view.getUint32(record + SOURCE, true));
-      if (!NO_SCRIPTS.has(source)) return `, on ${source}:${lua.view.getInt32(record + LINE, true)}.`;
+      const source = lua.cText(lua.view.getUint32(record + DEBUG_RECORD.source, true));
+      if (!NO_SCRIPTS.has(source)) return `, on ${source}:${lua.view.getInt32(record + DEBUG_RECORD.line, true)}.`;
     }
     return '';
   }
@@ -324,18 +364,29 @@ export class Interpreter {
   }
 
   private hookAt(thread: number, events: number, rounds: number): void {
-    this.lua.api.lua_sethook(thread, this.hook, events, 0);
+    this.lua.api.lua_sethook(thread, this.hook, this.tracer === null ? events : events | ON_LINE, 0);
     this.lua.hookAfter(rounds);
   }
 
   private onHook(thread: number, record: number): void {
     const { api, view } = this.lua;
+    if (view.getUint32(record, true) === NEW_LINE) return this.onLine(thread, record);
     // On a return event, the script may just have left a C function, so try to suspend it at the next instruction.
     if (view.getUint32(record, true) !== COUNTED) return this.hookAt(thread, ON_COUNT, 0);
     const now = this.now();
-    if (now < this.deadline) return this.lua.hookAfter(ROUNDS);
+    // After a stop, the outer threads must reach the sandbox's own yield, where the debugger expects them.
+    if (now < this.deadline || this.tracer?.isStopping) return this.lua.hookAfter(ROUNDS);
     if (!this.canYield(thread)) return this.awaitReturn(thread, now);
     this.hookAt(thread, ON_COUNT, ROUNDS);
+    this.location = this.locationOf(thread);
+    api.lua_yield(thread, 0);
+  }
+
+  private onLine(thread: number, record: number): void {
+    const { api } = this.lua;
+    // If the count hook has just yielded, Lua reports the line again when the thread is resumed.
+    if (api.lua_status(thread) === YIELD || !this.tracer?.stopsAtLine(thread, record)) return;
+    if (!this.canYield(thread)) return this.tracer.cannotStop(false);
     this.location = this.locationOf(thread);
     api.lua_yield(thread, 0);
   }
@@ -363,6 +414,7 @@ export class Interpreter {
 
   private pushCanYield(thread: number): number {
     const can = this.canYield(thread);
+    if (!can) this.tracer?.cannotStop(true);
     if (!can) this.awaitReturn(thread, this.now());
     this.lua.api.lua_pushboolean(thread, can ? 1 : 0);
     return 1;

@@ -48,6 +48,15 @@ export interface ScriptApi {
   mayRun(request: Request): boolean | 'wrong-arity' | null;
 }
 
+/** The debugger's view of the library. */
+export interface ScriptObserver {
+  /** `request` is null if the arguments are invalid. A string is the reason why the command did not run. */
+  called(request: Request | null, reply: CommandReply | string): void;
+  breakpoint(): void;
+  /** Implements redis.debug, whose arguments are on the stack. */
+  debug(state: number): void;
+}
+
 export const LOG_LEVEL = { LOG_DEBUG: 0, LOG_VERBOSE: 1, LOG_NOTICE: 2, LOG_WARNING: 3 } as const;
 export const REPL_FLAGS = { REPL_NONE: 0, REPL_AOF: 1, REPL_SLAVE: 2, REPL_REPLICA: 2, REPL_ALL: 3 } as const;
 
@@ -62,6 +71,7 @@ const SHORT_CHARS = 15;
 const DIGITS_BYTES = 1024;
 
 export class RedisLibrary {
+  observer: ScriptObserver | null = null;
   private readonly request: Request;
   private readonly fromReply: FromReply;
   private readonly values: LuaValues;
@@ -123,11 +133,16 @@ export class RedisLibrary {
       api.lua_pushboolean(state, 1);
       return 1;
     };
-    const no: Native = (state) => {
-      api.lua_pushboolean(state, 0);
+    const breakpoint: Native = (state) => {
+      this.observer?.breakpoint();
+      api.lua_pushboolean(state, this.observer === null ? 0 : 1);
       return 1;
     };
-    return { replicate_commands: yes, breakpoint: no, debug: () => 0 };
+    const debug: Native = (state) => {
+      this.observer?.debug(state);
+      return 0;
+    };
+    return { replicate_commands: yes, breakpoint, debug };
   }
 
   private natives(): Record<string, Native> {
@@ -150,13 +165,17 @@ export class RedisLibrary {
     const { lua } = this;
     const error = this.read(state);
     if (error === null) this.run(state);
-    else this.pushField(state, 'err', this.node.reword(error));
+    else {
+      this.observer?.called(null, this.node.reword(error));
+      this.pushField(state, 'err', this.node.reword(error));
+    }
     return raises && this.isError(state) ? lua.api.lua_error(state) : 1;
   }
 
   private run(state: number): void {
     const { node } = this;
     const reply = node.run(this.request);
+    this.observer?.called(this.request, reply);
     this.values.clear(state); // pop the arguments, to leave stack space for a deeply nested reply
     if (typeof reply === 'string') return this.pushError(state, reply);
     try {

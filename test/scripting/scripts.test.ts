@@ -151,10 +151,6 @@ test('small commands in a script do not read the clock, but a large command is t
 describe('differences from Redis', () => {
   const ask = (...words: string[]): string => new TestNode().connect().run(...words);
 
-  test('SCRIPT DEBUG is not supported', () => {
-    expect(ask('SCRIPT', 'DEBUG', 'yes')).toBe('-ERR This server has no debugger for scripts\r\n');
-  });
-
   test('MIGRATE is not allowed in a script', () => {
     const reply = ask('EVAL', "return redis.pcall('migrate','127.0.0.1','1','k',0,1000)", '0');
     expect(reply).toBe('-ERR This Redis command is not allowed from script\r\n');

@@ -56,6 +56,8 @@ export interface ScriptingApi {
   feedMonitors(request: Request, session: Session): void;
   /** Runs a script or function and writes its reply. If it is suspended, the handler is called again later. */
   run(call: ScriptCall, reply: ReplyWriter, session: Session): void;
+  /** Runs an EVAL, which `evaluate` performs, under the debugger. The connection is closed afterwards. */
+  debug(request: Request, reply: ReplyWriter, session: Session, evaluate: () => void): void;
   /** Implements SCRIPT FLUSH. */
   flushScripts(): void;
   /** Kills the running script or function. Returns an error message or null. */

@@ -23,6 +23,13 @@ function evalSource(isReadOnly: boolean): Handler {
   };
 }
 
+function debuggable(handler: Handler): Handler {
+  // A function of its own, so that an ordinary EVAL allocates no closure context.
+  const debug: Handler = (request, reply, db, session) =>
+    session.node.scripting.debug(request, reply, session, () => handler(request, reply, db, session));
+  return (request, reply, db, session) => (session.scriptDebug === 'no' ? handler : debug)(request, reply, db, session);
+}
+
 /** EVALSHA sha1 numkeys key … argument … */
 function evalDigest(isReadOnly: boolean): Handler {
   return (request, reply, _db, session) => {
@@ -30,6 +37,7 @@ function evalDigest(isReadOnly: boolean): Handler {
     scripting.feedMonitors(request, session);
     const script = scripting.knownScript(request, 1);
     if (request.len[1] !== 40) return reply.error(ERRORS.NO_SCRIPT);
+    if (session.scriptDebug !== 'no') return reply.error('ERR Please use EVAL instead of EVALSHA for debugging');
     const keys = readKeyCount(request, reply);
     if (keys < 0) return;
     if (script === null) reply.error(ERRORS.NO_SCRIPT);
@@ -37,8 +45,8 @@ function evalDigest(isReadOnly: boolean): Handler {
   };
 }
 
-export const evaluate = evalSource(false);
-export const evaluateReadOnly = evalSource(true);
+export const evaluate = debuggable(evalSource(false));
+export const evaluateReadOnly = debuggable(evalSource(true));
 export const evaluateDigest = evalDigest(false);
 export const evaluateDigestReadOnly = evalDigest(true);
 
@@ -84,9 +92,10 @@ export const scriptKill: Handler = (_request, reply, _db, { node }) => {
   else reply.error(why);
 };
 
-/** SCRIPT DEBUG accepts NO and rejects YES and SYNC, because sextet has no Lua debugger. */
-export const scriptDebug: Handler = (request, reply) => {
-  if (request.is(2, 'no')) reply.ok();
-  else if (request.is(2, 'yes') || request.is(2, 'sync')) reply.error('ERR This server has no debugger for scripts');
-  else reply.error('ERR Use SCRIPT DEBUG YES/SYNC/NO');
+export const scriptDebug: Handler = (request, reply, _db, session) => {
+  const mode = (['no', 'yes', 'sync'] as const).find((each) => request.is(2, each));
+  if (mode === undefined) return reply.error('ERR Use SCRIPT DEBUG YES/SYNC/NO');
+  if (session.inExec) return reply.error('ERR SCRIPT DEBUG must be called outside a pipeline');
+  session.scriptDebug = mode;
+  reply.ok();
 };

@@ -37,7 +37,7 @@ export const SCRIPT_ROWS: readonly Row[] = [
   ['evalsha',          -3,  `${RUNS} may_replicate`,          'RW access update @2:numkeys', '2.6.0', evaluateDigest, 'Runs a cached Lua script, given its SHA-1.'],
   ['evalsha_ro',       -3,  `readonly ${RUNS}`,               'RO access @2:numkeys',        '7.0.0', evaluateDigestReadOnly, 'Runs a cached Lua script that may not write, given its SHA-1.'],
   ['script',           -2,  '',                               '',  '2.6.0', null,            'Groups the subcommands that manage the script cache.'],
-  ['script|debug',     3,   'noscript @scripting',            '',  '3.2.0', scriptDebug,     'Sets the script debugging mode. Only NO is supported.'],
+  ['script|debug',     3,   'noscript @scripting',            '',  '3.2.0', scriptDebug,     'Sets the script debugging mode.'],
   ['script|exists',    -3,  'noscript @scripting',            '',  '2.6.0', scriptExists,    'Checks which of the given SHA-1 digests are in the script cache.'],
   ['script|flush',     -2,  'noscript @scripting',            '',  '2.6.0', scriptFlush,     'Empties the script cache.'],
   ['script|help',      2,   'loading stale @scripting',       '',  '5.0.0', scriptHelp,      'Lists the SCRIPT subcommands.'],

@@ -20,6 +20,8 @@ import { checkReadOnlyCall, checkShardCall } from './rest-rules.js';
 /** The running script's permissions and state: whether it has written, and which hash slot it uses. */
 export interface RunContext {
   readonly caller: Client;
+  /** The node whose role and slots apply. It differs from the script's node in a forked debugging session. */
+  readonly origin: Node;
   readonly readsOnly: boolean;
   readonly ignoresMemory: boolean;
   readonly crossesSlots: boolean;
@@ -116,7 +118,7 @@ export class Calls {
     const flags = table.flags[id]!;
     const isMeantForClients = (flags & FLAG.NOSCRIPT) !== 0 && !this.node.server.debug.ignoresNoScript;
     if (isMeantForClients || id === this.migrateId) return ERRORS.NOT_FROM_SCRIPT;
-    if (this.isStale && (flags & FLAG.STALE) === 0) return STALE;
+    if (isStale(context.origin) && (flags & FLAG.STALE) === 0) return STALE;
     const denied = context.caller.isUnrestricted
       ? null
       : this.node.access.checkInScript(request, context.caller, this.client.database);
@@ -141,13 +143,7 @@ export class Calls {
     return readsOnly && caller.link.requiresToken === true ? checkReadOnlyCall(command) : null;
   }
 
-  private get isStale(): boolean {
-    const { replication, config } = this.node;
-    return replication.isReplica && !replication.isConnected && !config.replicaServeStaleData;
-  }
-
-  private writeRefusal({ caller }: RunContext): string | null {
-    const { node } = this;
+  private writeRefusal({ caller, origin: node }: RunContext): string | null {
     if (caller.fromPrimary) return null;
     if (node.replication.isReplica && node.config.replicaReadOnly) return ERRORS.READ_ONLY_REPLICA;
     return diskError(node) ?? (hasGoodReplicas(node) ? null : ERRORS.NO_REPLICAS);
@@ -158,7 +154,7 @@ export class Calls {
   }
 
   private slotRefusal(request: Request, context: RunContext): string | null {
-    const { redirector } = this.node;
+    const { redirector } = context.origin;
     const { caller } = context;
     if (redirector === null || caller.fromPrimary) return null;
     this.client.readOnly = caller.readOnly;
@@ -171,6 +167,10 @@ export class Calls {
     context.slot = slot;
     return null;
   }
+}
+
+function isStale({ replication, config }: Node): boolean {
+  return replication.isReplica && !replication.isConnected && !config.replicaServeStaleData;
 }
 
 /** Converts a cluster redirect to a script error, because a script cannot be redirected. */

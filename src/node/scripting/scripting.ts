@@ -28,6 +28,8 @@ import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { pushArguments, ScriptArguments } from './arguments.js';
 import { Calls, type RunContext } from './calls.js';
+import { DebugForks } from './debug-fork.js';
+import { DebugSession, MAX_DEBUG_INPUT_BYTES } from './debug-session.js';
 import { causeOfBreak, type Engine, isWorthReplacing, makeEngine } from './engine.js';
 import { Functions } from './functions.js';
 import { acceptsKeyLocking, KeyLocks } from './key-locks.js';
@@ -82,6 +84,10 @@ export class Scripting implements ScriptingApi {
   readonly functions: Functions;
   private engine: ScriptEngine | null = null;
   private running: Running | null = null;
+  private debugSession: DebugSession | null = null;
+  private debugForks: DebugForks | null = null;
+  /** The node of which this one is a copy for SCRIPT DEBUG YES. */
+  parent: Node | null = null;
 
   constructor(private readonly node: Node) {
     this.calls = new Calls(node);
@@ -200,14 +206,15 @@ export class Scripting implements ScriptingApi {
 
   run(call: ScriptCall, reply: ReplyWriter, session: Session): void {
     const client = session as Client;
-    const { node, running } = this;
+    const { running } = this;
     if (running !== null) return this.resume(running, reply);
     const context = this.contextOf(call, client);
-    const refusal = refusalOf(node, call, context);
+    const refusal = refusalOf(context.origin, call, context);
     if (refusal !== null) return reply.error(refusal);
     const isFunction = 'library' in call.program;
     const engine = isFunction ? this.functions.engine() : this.start();
     if (typeof engine === 'string') return reply.error(`ERR ${engine}`);
+    this.debugSession?.attach(engine, (call.program as Script).code);
     const failure = isFunction ? this.beginFunction(engine, call) : this.beginScript(engine as ScriptEngine, call);
     if (failure !== null) {
       this.reclaim(engine);
@@ -220,6 +227,33 @@ export class Scripting implements ScriptingApi {
     this.calls.client.isUnrestricted = client.isUnrestricted;
     this.calls.client.resp = 2;
     this.pass(this.running, isFunction ? 2 : 0, reply);
+  }
+
+  debug(request: Request, reply: ReplyWriter, session: Session, evaluate: () => void): void {
+    const client = session as Client;
+    const { node } = this;
+    if (this.debugSession === null) {
+      if (client.inExec) return reply.error('ERR A script cannot be debugged inside a transaction');
+      if (request.len[1]! > MAX_DEBUG_INPUT_BYTES) return reply.error('ERR A debugged script is limited to 1 MiB');
+      if (client.scriptDebug === 'yes') {
+        const error = (this.debugForks ??= new DebugForks(node)).begin(request, client);
+        return error === null ? undefined : reply.error(error);
+      }
+      const effect = this.parent === null ? 'All other clients wait until it ends' : 'It works on a copy of the data';
+      node.log('warning', `Client id=${client.id} has started a Lua debugging session. ${effect}.`);
+      this.debugSession = new DebugSession(node, client);
+      this.discardEngine(); // The line hook would slow down other scripts, so the session has an engine of its own.
+    }
+    const mark = reply.mark();
+    evaluate();
+    if (client.waiting) return;
+    const result = reply.takeFrom(mark);
+    reply.raw(this.debugSession.end());
+    reply.rawBytes(result);
+    this.debugSession = null;
+    this.discardEngine();
+    client.closeAfterReply();
+    node.host.endOfIteration(() => node.close(client));
   }
 
   /** Prepares a script to run and sets KEYS and ARGV. Returns null on success, or an error message. */
@@ -248,15 +282,17 @@ export class Scripting implements ScriptingApi {
     const { flags } = program;
     const isDeclared = (flags & UNDECLARED) === 0;
     const neverWrites = isDeclared && (flags & SCRIPT_FLAG['no-writes']) !== 0;
+    const origin = this.parent ?? this.node;
     this.lastContext = {
       caller,
+      origin,
       readsOnly: isReadOnly || neverWrites,
       ignoresMemory: neverWrites || (flags & SCRIPT_FLAG['allow-oom']) !== 0,
       crossesSlots: !isDeclared || (flags & SCRIPT_FLAG['allow-cross-slot-keys']) !== 0,
-      wasOutOfMemory: this.node.config.maxmemory > 0 && this.node.checks.wasOutOfMemory,
+      wasOutOfMemory: origin.config.maxmemory > 0 && origin.checks.wasOutOfMemory,
       locks: (flags & SCRIPT_FLAG['allow-key-locking']) === 0 ? null : new KeyLocks(request, FIRST_KEY, keys),
       hasWritten: false,
-      slot: isDeclared ? (this.node.redirector?.slotOf(request, request.command) ?? -1) : -1,
+      slot: isDeclared ? (origin.redirector?.slotOf(request, request.command) ?? -1) : -1,
     };
     return this.lastContext;
   }
@@ -300,6 +336,7 @@ export class Scripting implements ScriptingApi {
       // Redis updates its cached time while it serves the clients of a busy script. TIME shows that; TTLs do not.
       if (this.isOverThreshold(engine)) this.node.clock.advanceFrozen(this.node.engine.now);
       if (!this.mustEnd(client)) return this.suspend(running);
+      this.debugSession?.debugger?.detach();
       if (!running.context.hasWritten && !client.fromPrimary && this.node.host.monotonicMs() > until)
         return this.abort(running, TOO_LATE, reply);
       pass = this.resumeSafely(engine, 0);
@@ -339,7 +376,7 @@ export class Scripting implements ScriptingApi {
    */
   private resumeSafely(engine: Engine, args: number): SliceResult | string {
     try {
-      return engine.interpreter.resume(SLICE_MS, args);
+      return (this.debugSession?.debugger ?? engine.interpreter).resume(SLICE_MS, args);
     } catch (thrown) {
       const cause = this.calls.isRunning ? null : causeOfBreak(engine, thrown);
       if (cause === null) throw thrown;
@@ -366,7 +403,7 @@ export class Scripting implements ScriptingApi {
 
   private isOverThreshold({ interpreter }: Engine): boolean {
     const limit = this.node.config.busyReplyThreshold;
-    return limit > 0 && interpreter.ranMs >= limit;
+    return limit > 0 && interpreter.ranMs >= limit && !this.debugSession?.debugger?.isAttached;
   }
 
   private suspend(running: Running): void {
@@ -380,7 +417,7 @@ export class Scripting implements ScriptingApi {
     if (client.inExec && !node.profile.pushesAfterReply) node.writeQueuedPushes(client);
     if (!client.inExec) client.suspension = { next: 0, replies: Buffer.alloc(0) };
     node.pause('migrate', 'all', Number.POSITIVE_INFINITY);
-    node.migration.resumeExecSoon();
+    if (!this.debugSession?.awaitsClient()) node.migration.resumeExecSoon();
   }
 
   private becomeBusy(running: Running, ranMs: number): void {

@@ -64,6 +64,7 @@ export interface LuaApi {
   lua_gc(state: Address, what: number, data: number): number;
   lua_getstack(state: Address, level: number, record: Address): number;
   lua_getinfo(state: Address, what: Address, record: Address): number;
+  lua_getlocal(state: Address, record: Address, n: number): Address;
   luaL_newstate(): Address;
   luaL_loadbuffer(state: Address, at: Address, length: number, name: Address): number;
   luaL_ref(state: Address, table: number): number;
