@@ -44,9 +44,10 @@ import { warmUpServer } from './warm-up.mjs';
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const DIST = join(ROOT, 'dist');
 const LIB = join(ROOT, 'lib');
-/** Packages of one CommonJS file, which src/server/libraries.ts loads on first use. */
+/** Packages of one file, which src/server/libraries.ts loads on first use. */
 const LIBRARIES = {
-  re2js: 'node_modules/re2js/build/index.cjs',
+  're2js.cjs': 'node_modules/re2js/build/index.cjs',
+  'snowball.wasm': 'node_modules/multilingual-stemmer/dist/browser/index_bg.wasm',
 };
 
 // biome-ignore format: a table
@@ -177,7 +178,7 @@ async function buildAll(esbuild) {
     writeAtomically(join(LIB, name), (tempPath) => writeFileSync(tempPath, text));
   await buildLua(esbuild);
   for (const [name, path] of Object.entries(LIBRARIES))
-    writeAtomically(join(DIST, `${name}.cjs`), (tempPath) => copyFileSync(join(ROOT, path), tempPath));
+    writeAtomically(join(DIST, name), (tempPath) => copyFileSync(join(ROOT, path), tempPath));
   const modules = await buildModules(esbuild, OPTIONS);
   for (const [name, text] of modules.files)
     writeAtomically(join(DIST, 'modules', `${name}.cjs`), (tempPath) => writeFileSync(tempPath, text));

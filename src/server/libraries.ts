@@ -4,8 +4,17 @@ import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { runInThisContext } from 'node:vm';
 
+/** WebAssembly files, which are returned as bytes, and their paths when the server runs from source. */
+const BINARIES: Readonly<Record<string, string>> = {
+  'snowball.wasm': '../../node_modules/multilingual-stemmer/dist/browser/index_bg.wasm',
+};
+
 /** `name` must be in LIBRARIES of scripts/build.mjs. From source, the installed package is loaded. */
 export function loadLibrary(name: string): unknown {
+  if (name in BINARIES) {
+    const copy = new URL(name, import.meta.url);
+    return readFileSync(existsSync(copy) ? copy : new URL(BINARIES[name]!, import.meta.url));
+  }
   const built = fileURLToPath(new URL(name.concat('.cjs'), import.meta.url));
   return createRequire(import.meta.url)(existsSync(built) ? built : name);
 }

@@ -67,6 +67,8 @@ export const PACKAGE_IMPORTERS: ReadonlyMap<string, string> = new Map([
   ['pino', 'src/server/logger.ts'],
   ['smol-toml', 'src/tools/copy/shake/config.ts'],
   ['re2js', 'src/server/regex-engine.ts'],
+  ['porter2', 'src/modules/search/text/languages.ts'],
+  ['double-metaphone', 'src/modules/search/text/phonetics.ts'],
   ['denque', 'src/'], // a simple data structure, allowed everywhere
   ['vitest', 'src/embed/'], // an optional peer dependency, for `sextet/vitest`
   ['vite', 'src/embed/lib/vite.cts'], // an optional peer dependency, for `sextet/vite`

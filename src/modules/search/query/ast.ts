@@ -20,14 +20,17 @@ export interface TermNode extends NodeOptions {
   kind: 'term';
   text: string;
   expanded: boolean;
-  /** The word was quoted, so it gets no expansions. */
+  /** The word is quoted or a number, so it gets no expansions. */
   verbatim: boolean;
 }
 
 /** `text*`, `*text`, `*text*` and `w'te?t'`. Only a wildcard pattern keeps its backslashes. */
 export interface PatternNode extends NodeOptions {
   kind: 'prefix' | 'suffix' | 'infix' | 'wildcard';
+  /** In lower case. */
   text: string;
+  /** As the query spells it, for FT.EXPLAIN. */
+  source: string;
 }
 
 export interface FuzzyNode extends NodeOptions {

@@ -1,0 +1,33 @@
+/** Numbers as Search reads and prints them. */
+import { formatScore, parseDouble } from '../../base/numbers.js';
+
+/** Like C's `strtod` on the whole text. Returns NaN for anything else. */
+export function parseNumber(text: string): number {
+  return /^-?\d{1,15}(\.\d{1,15})?$/.test(text)
+    ? Number(text)
+    : parseDouble(Buffer.from(text, 'latin1'), 0, text.length);
+}
+
+/** Like C's `%.{digits}g`. */
+export function formatGeneral(x: number, digits: number): string {
+  if (x === 0 || !Number.isFinite(x)) return formatScore(x);
+  let [mantissa, exponent] = x.toExponential(digits - 1).split('e');
+  // JavaScript rounds an exact tie up, and C rounds it to even.
+  const tie = /^(.*[02468])50{30}e(.*)$/.exec(Number.isInteger(x * 2 ** 20) ? x.toExponential(digits + 30) : '');
+  if (tie !== null) [, mantissa, exponent] = tie;
+  if (Number(exponent) >= -4 && Number(exponent) < digits) return String(Number(`${mantissa}e${exponent}`));
+  return `${Number(mantissa)}e${exponent[0]}${exponent.slice(1).padStart(2, '0')}`;
+}
+
+/** Like C's `%f`. */
+export function formatFixed(x: number): string {
+  if (!Number.isFinite(x)) return formatScore(x);
+  if (Object.is(x, -0)) return '-0.000000';
+  return Math.abs(x) < 1e21 ? x.toFixed(6) : `${BigInt(x)}.000000`;
+}
+
+/** A number in a reply: all digits of a 64-bit integer, and otherwise 12 significant digits. */
+export function formatNumber(x: number): string {
+  if (Number.isSafeInteger(x)) return String(x);
+  return Number.isInteger(x) && x < 2 ** 63 && x >= -(2 ** 63) ? String(BigInt(x)) : formatGeneral(x, 12);
+}

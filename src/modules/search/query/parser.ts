@@ -1,0 +1,248 @@
+/** Parses the operators and the text clauses of a query. */
+import { SearchError } from '../search-error.js';
+import { lowerCase } from '../text/case.js';
+import { removeEscapes, SEPARATORS } from '../text/characters.js';
+import { childrenOf, createNode, type QueryNode } from './ast.js';
+import { parseAttributes } from './attributes.js';
+import { parseBrackets, parseComparison, parseKnn, parseMissing, parseTags } from './field-clauses.js';
+import { Lexer, type QueryContext, type Token } from './lexer.js';
+import { validateQuery } from './validate.js';
+
+export type { QueryContext };
+
+export const MAX_QUERY_DEPTH = 256;
+
+/** The operator whose operand is being read. */
+type Operator = 'none' | 'and' | 'or' | 'not' | 'optional' | 'field';
+/** Null stands for a clause of stop words only. */
+type Clause = QueryNode | null;
+
+const TIGHT: readonly Token[] = ['number', '%', 'pattern', 'parameter'];
+const OPERANDS: readonly Token[] = [...TIGHT, 'word', 'stop-word', 'phrase', 'field', 'ismissing', '('];
+
+/**
+ * The tokens that continue the operand of each operator, as FT.EXPLAIN of the real module shows them. Precedence
+ * depends on the next token: in dialect 2, `-a b` is `(-a) b`, but `-a b*` is `-(a b*)`.
+ */
+const CONTINUES: Record<'legacy' | 'current', Record<Operator, ReadonlySet<Token>>> = {
+  legacy: {
+    none: new Set([...OPERANDS, '|', '=>', '"', '-', '~']),
+    optional: new Set([...OPERANDS, '|', '=>', '"', '-']),
+    not: new Set([...OPERANDS, '|', '=>']),
+    and: new Set(['|', '=>']),
+    or: new Set(['=>']),
+    field: new Set(['|']),
+  },
+  current: {
+    none: new Set([...OPERANDS, '=>', '"', '-', '~', '|']),
+    or: new Set([...OPERANDS, '=>', '"', '-', '~']),
+    and: new Set([...TIGHT, '=>']),
+    not: new Set([...TIGHT, '=>']),
+    optional: new Set([...TIGHT, '=>']),
+    field: new Set(TIGHT),
+  },
+};
+
+/** Throws a `SearchError` for an invalid query. */
+export function parseQuery(text: string, context: QueryContext): QueryNode {
+  const lexer = new Lexer(text, context);
+  const root = new Parser(lexer).query() ?? createNode({ kind: 'empty' });
+  lexer.finish();
+  validateQuery(root, context.definition);
+  if (context.inFields != null) restrict(root, textFields(context, context.inFields));
+  return root;
+}
+
+class Parser {
+  private readonly continues: Record<Operator, ReadonlySet<Token>>;
+  private depth = 0;
+  private fieldClauses = 0;
+  /** Only opening parentheses have been read, so `*` may follow. */
+  private isAtStart = true;
+
+  constructor(private readonly lexer: Lexer) {
+    this.continues = CONTINUES[lexer.isLegacy ? 'legacy' : 'current'];
+  }
+
+  query(): Clause {
+    return this.lexer.is('end') ? null : this.expression('none', false);
+  }
+
+  /** With `isTextOnly`, the expression cannot name a field. */
+  private expression(operator: Operator, isTextOnly: boolean): Clause {
+    const { lexer } = this;
+    if (++this.depth > MAX_QUERY_DEPTH) throw tooDeep();
+    const fieldClauses = this.fieldClauses;
+    let left = this.operand(isTextOnly);
+    let isInUnion = false;
+    let height = this.depth;
+    while (this.continues[operator].has(lexer.token)) {
+      const previous = left;
+      if (left?.kind === 'all' && (!lexer.is('=>') || lexer.isLegacy || this.depth > 1)) break;
+      if (isTextOnly && (lexer.is('field') || lexer.is('ismissing'))) break;
+      if (lexer.accept('=>')) {
+        const allowsKnn = this.depth === 1 && !lexer.isLegacy;
+        if (allowsKnn && (lexer.is('[') || left?.kind === 'all')) return parseKnn(lexer, left);
+        parseAttributes(lexer, left);
+      } else if (lexer.accept('|')) {
+        // A union that starts with two text clauses takes no other kind, so `a|b|c @n:[1 2]` is `(a|b|c) @n:[1 2]`.
+        const isTextUnion = isInUnion && !lexer.isLegacy && fieldClauses === this.fieldClauses;
+        left = join('union', left, this.expression('or', isTextOnly || isTextUnion));
+        isInUnion = true;
+      } else {
+        left = join('intersect', left, this.expression('and', isTextOnly));
+        isInUnion = false;
+      }
+      if (left !== previous && ++height > MAX_QUERY_DEPTH) throw tooDeep();
+    }
+    this.depth--;
+    return left;
+  }
+
+  private operand(isTextOnly: boolean): Clause {
+    const { lexer } = this;
+    const allowsStar = this.isAtStart;
+    this.isAtStart &&= lexer.is('(') && !lexer.isLegacy;
+    switch (lexer.token) {
+      case '(': {
+        lexer.advance();
+        const inner = this.expression('none', isTextOnly);
+        lexer.expect(')');
+        return inner;
+      }
+      case '-':
+      case '~': {
+        const kind = lexer.is('-') ? 'not' : 'optional';
+        lexer.advance();
+        const child = this.expression(kind, isTextOnly);
+        return child && createNode({ kind, child });
+      }
+      case '*':
+        if (!allowsStar) throw lexer.syntaxError();
+        lexer.advance();
+        return createNode({ kind: 'all' });
+      case 'field':
+      case 'ismissing':
+        if (isTextOnly) throw lexer.syntaxError();
+        this.fieldClauses++;
+        return lexer.is('field') ? this.fieldClause() : parseMissing(lexer);
+      case 'pattern':
+        return this.pattern();
+      case '%':
+        return this.fuzzy();
+      case 'phrase':
+        return this.phrase();
+      case '"':
+        return this.legacyPhrase();
+      case 'stop-word':
+        lexer.advance();
+        return null;
+      default:
+        return lexer.isLegacy ? this.legacyWords('intersect') : this.word();
+    }
+  }
+
+  private word(): Clause {
+    const { lexer } = this;
+    const { token } = lexer;
+    const source = lowerCase(lexer.takeTerm());
+    if (token !== 'parameter' && lexer.context.stopWords.has(source)) return null;
+    const isNumber = token === 'number' || (token === 'parameter' && !Number.isNaN(Number(source)));
+    return termNode(removeEscapes(source), isNumber);
+  }
+
+  /** In dialect 1, adjacent words are one operand. A stop word ends the operand only as its second word. */
+  private legacyWords(kind: 'intersect' | 'exact'): QueryNode {
+    const { lexer } = this;
+    const children: QueryNode[] = [];
+    do {
+      children.push(termNode(removeEscapes(lowerCase(lexer.takeTerm())), kind === 'exact'));
+      while (children.length > 1 && lexer.is('stop-word')) lexer.advance();
+    } while (lexer.isTerm());
+    return children.length === 1 ? children[0] : createNode({ kind, children });
+  }
+
+  private legacyPhrase(): QueryNode {
+    const { lexer } = this;
+    lexer.advance();
+    // In later dialects, a quote is a token only if it is not closed.
+    if (!lexer.isLegacy) throw lexer.syntaxError();
+    const node = this.legacyWords('exact');
+    lexer.expect('"');
+    return node;
+  }
+
+  private phrase(): QueryNode {
+    const text = this.lexer.takeValue();
+    if (text === '') return termNode('', true);
+    const children: QueryNode[] = [];
+    let start = 0;
+    for (let at = 0; start < text.length; at++) {
+      if (text[at] === '\\') at++;
+      // A dollar sign stays in its word, and starts no parameter.
+      else if (at >= text.length || (SEPARATORS[text.charCodeAt(at)] === 1 && text[at] !== '$')) {
+        this.lexer.countToken();
+        if (at > start) children.push(termNode(removeEscapes(lowerCase(text.slice(start, at))), true));
+        start = at + 1;
+      }
+    }
+    return createNode({ kind: 'exact', children });
+  }
+
+  private pattern(): QueryNode {
+    const { patternKind: kind, isParameter } = this.lexer;
+    const value = this.lexer.takeValue();
+    const text = lowerCase(kind === 'wildcard' ? value : removeEscapes(value));
+    return createNode({ kind, text, source: isParameter && kind !== 'wildcard' ? text : value });
+  }
+
+  private fuzzy(): QueryNode {
+    const { lexer } = this;
+    let distance = 0;
+    while (distance < 3 && lexer.accept('%')) distance++;
+    const text = removeEscapes(lowerCase(lexer.is('stop-word') ? lexer.takeValue() : lexer.takeTerm()));
+    for (let i = 0; i < distance; i++) lexer.expect('%');
+    return createNode({ kind: 'fuzzy', text, distance });
+  }
+
+  private fieldClause(): Clause {
+    const { lexer } = this;
+    const names = [removeEscapes(lexer.takeValue())];
+    if (lexer.is('comparison')) return parseComparison(lexer, names[0]);
+    while (lexer.accept('|')) names.push(removeEscapes(lexer.expect(lexer.is('number') ? 'number' : 'word')));
+    lexer.expect(':');
+    if (names.length === 1 && lexer.accept('{')) return parseTags(lexer, names[0]);
+    if (names.length === 1 && lexer.accept('[')) return parseBrackets(lexer, names[0]);
+    const clause = this.expression('field', !lexer.isLegacy);
+    if (clause !== null) restrict(clause, textFields(lexer.context, names));
+    return clause;
+  }
+}
+
+const tooDeep = (): SearchError => new SearchError(`The query is nested more than ${MAX_QUERY_DEPTH} levels deep`);
+
+function termNode(text: string, verbatim: boolean): QueryNode {
+  return createNode({ kind: 'term', text, expanded: false, verbatim });
+}
+
+/** A left operand of the same kind takes in the right one, even if it has parentheses or attributes. */
+function join(kind: 'intersect' | 'union', left: Clause, right: Clause): Clause {
+  if (left === null || right === null) return left ?? right;
+  if (left.kind !== kind || left.fields !== null) return createNode({ kind, children: [left, right] });
+  left.children.push(right);
+  return left;
+}
+
+function textFields({ definition }: QueryContext, names: readonly string[]): string[] {
+  const found: string[] = [];
+  for (const { type, name, noIndex } of definition.fields)
+    if (type === 'TEXT' && !noIndex && names.includes(name)) found.push(name);
+  return found;
+}
+
+function restrict(node: QueryNode, fields: readonly string[]): void {
+  // The restrictions of a node's descendants are at least as narrow as its own.
+  if (node.fields?.every((name) => fields.includes(name))) return;
+  node.fields = node.fields?.filter((name) => fields.includes(name)) ?? fields;
+  for (const child of childrenOf(node)) restrict(child, fields);
+}
