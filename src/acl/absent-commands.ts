@@ -5,7 +5,7 @@
 
 const IN_REDIS_8 = new Set(
   `arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring
-  arscan arseek arset hotkeys hotkeys|get hotkeys|help hotkeys|reset hotkeys|start hotkeys|stop vadd vcard vdim vemb
+  arscan arseek arset vadd vcard vdim vemb
   vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim`.split(/\s+/),
 );
 

@@ -29,6 +29,7 @@ import type { PubSubApi } from './pubsub/api.js';
 import type { ReplicationApi } from './replication/api.js';
 import type { ScriptingApi } from './scripts/api.js';
 import type { ConfigApi } from './server/config.js';
+import type { HotKeysApi } from './server/hotkeys.js';
 import type { ServerApi } from './server/api.js';
 import type { CommandTable } from './table.js';
 import type { Wait } from './blocking.js';
@@ -208,6 +209,7 @@ export interface NodeApi extends ConnectionApi {
   readonly dumps: Dumps;
   /** Used by EVAL and SCRIPT. */
   readonly scripting: ScriptingApi;
+  readonly diagnosis: HotKeysApi;
   readonly migration: MigrationApi;
   /** Used by INFO, DEBUG, SAVE and the other server commands. */
   readonly server: ServerApi;

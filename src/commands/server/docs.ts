@@ -160,6 +160,23 @@ export const serverDocs = (): readonly DocRow[] => [
     'type',
     { tips: 'request_policy:all_nodes response_policy:all_succeeded' },
   ],
+  ['hotkeys', 'Depends on subcommand.', ''],
+  [
+    'hotkeys|get',
+    'O(K) where K is the number of tracked keys',
+    '',
+    { tips: 'nondeterministic_output request_policy:special response_policy:special' },
+  ],
+  ['hotkeys|help', 'O(1)', ''],
+  ['hotkeys|reset', 'O(1)', '', { tips: 'request_policy:special' }],
+  [
+    'hotkeys|start',
+    'O(1)',
+    'METRICS=metrics{count:integer CPU? NET?} COUNT=k:integer? DURATION=seconds:integer? SAMPLE=ratio:integer? ' +
+      'SLOTS=slots{count:integer slot:integer*}?',
+    { tips: 'request_policy:special' },
+  ],
+  ['hotkeys|stop', 'O(1)', '', { tips: 'request_policy:special' }],
   ['slowlog', 'Depends on subcommand.', ''],
   [
     'slowlog|get',

@@ -20,6 +20,7 @@ import { lolwut } from './lolwut.js';
 import { memoryDoctor, memoryHelp, memoryMallocStats, memoryPurge, memoryStats, memoryUsage } from './memory.js';
 import { moduleHelp, moduleList, moduleLoad, moduleUnload } from './modules.js';
 import { monitor } from './monitor.js';
+import { hotkeysGet, hotkeysHelp, hotkeysReset, hotkeysStart, hotkeysStop } from './hotkeys.js';
 import { slowlogGet, slowlogHelp, slowlogLen, slowlogReset } from './slowlog.js';
 import { restore } from '../keys/dump.js';
 import { backgroundRewrite, backgroundSave, lastSave, save } from './saving.js';
@@ -76,6 +77,12 @@ export const SERVER_ROWS: readonly Row[] = [
   ['commandlog|help',         2,    'loading stale valkey-9',                           '',      '8.1.0',  commandlogHelp,         'Lists the COMMANDLOG subcommands.'],
   ['commandlog|len',          3,    'admin loading stale valkey-9',                     '',      '8.1.0',  commandlogLen,          'Returns the number of entries in a log.'],
   ['commandlog|reset',        3,    'admin loading stale valkey-9',                     '',      '8.1.0',  commandlogReset,        'Empties a log.'],
+  ['hotkeys',                 -2,   'redis-8',                                          '',      '8.6.0',  null,                   'Groups the subcommands that find the most used keys.'],
+  ['hotkeys|get',             2,    'admin noscript redis-8',                           '',      '8.6.0',  hotkeysGet,             'Returns the keys with the most CPU time and traffic.'],
+  ['hotkeys|help',            2,    'loading stale redis-8',                            '',      '8.6.1',  hotkeysHelp,            'Lists the HOTKEYS subcommands.'],
+  ['hotkeys|reset',           2,    'admin noscript redis-8',                           '',      '8.6.0',  hotkeysReset,           'Discards the results of a tracking.'],
+  ['hotkeys|start',           -2,   'admin noscript redis-8',                           '',      '8.6.0',  hotkeysStart,           'Starts to track the cost of keys.'],
+  ['hotkeys|stop',            2,    'admin noscript redis-8',                           '',      '8.6.0',  hotkeysStop,            'Ends the tracking and keeps its results.'],
   ['slowlog',                 -2,   '',                                                 '',      '2.2.12', null,                   'Groups the subcommands of the slow log.'],
   ['slowlog|get',             -2,   'admin loading stale',                              '',      '2.2.12', slowlogGet,             'Lists the most recent slow log entries.'],
   ['slowlog|help',            2,    'loading stale',                                    '',      '6.2.0',  slowlogHelp,            'Lists the SLOWLOG subcommands.'],

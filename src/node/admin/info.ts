@@ -31,6 +31,14 @@ interface Section {
 
 const loadedModuleFields = (node: Node): readonly Field[] => moduleFields(node.modules);
 
+function hotKeyFields({ diagnosis: { hotKeys } }: Node): readonly Field[] {
+  if (hotKeys === null) return [];
+  return [
+    ['hotkeys-tracking-active', Number(hotKeys.isActive)],
+    ['hotkeys-cmd-cpu-time', Math.floor(hotKeys.overheadMs)],
+  ];
+}
+
 const VALKEY = 'valkey-9';
 const REDIS = 'redis-8';
 
@@ -45,6 +53,7 @@ const SECTIONS: readonly Section[] = [
   { names: ['stats'],                  title: 'Stats',        shown: 'default', fields: statsFields },
   { names: ['replication'],            title: 'Replication',  shown: 'default', fields: replicationFields },
   { names: ['cpu'],                    title: 'CPU',          shown: 'default', fields: cpuFields },
+  { names: ['hotkeys'],                title: 'Hotkeys',      shown: 'default', fields: hotKeyFields, only: REDIS },
   { names: ['module_list', 'modules'], title: 'Modules',      shown: 'default', fields: loadedModuleFields },
   { names: ['commandstats'],           title: 'Commandstats', shown: 'all',     fields: commandFields },
   { names: ['errorstats'],             title: 'Errorstats',   shown: 'default', fields: errorFields },

@@ -235,13 +235,14 @@ export class Blocking {
   private completeCommand({ client, request }: Waiter, write: (reply: ReplyWriter) => void): void {
     const { dispatcher, diagnosis, checks, host } = this.node;
     const began = host.monotonicMs();
+    const { pushedBytes } = client;
     const hasFailed = this.unblockWith(client, write);
     const now = host.monotonicMs();
     const micros = (now - began) * 1000;
     this.node.clusterApi?.slotCounters?.countServing(request, micros);
     dispatcher.stats.recordUnblocked(request.command, micros, hasFailed, checks.latencyTracking);
     dispatcher.begin(now);
-    diagnosis.onUnblocked(request, client, micros);
+    diagnosis.onUnblocked(request, client, micros, client.pushedBytes - pushedBytes);
   }
 
   // ── other ways to unblock ─────────────────────────────────────────────────

@@ -1,14 +1,15 @@
 /**
- * Connects the dispatcher to the slow log, the latency monitor and MONITOR.
+ * Connects the dispatcher to the slow log, the latency monitor, HOTKEYS and MONITOR.
  *
  *   dispatcher ── took ──▶ slow log, latency monitor        settings: slowlog-*, latency-monitor-threshold
  *              └─ ran ───▶ monitors ──▶ reply queue
  *
- * Each command is timed individually (`timeEach`) only if the latency monitor is on or the slow log threshold is low.
+ * Each command is timed individually (`timeEach`) only for HOTKEYS, the latency monitor or a low slow log threshold.
  * Otherwise fast commands share one clock reading, since they stay far below the default slow log threshold.
  */
 import { decimalLength } from '../../base/bytes.js';
 import { QUICK_BYTES } from '../../commands/dispatch.js';
+import type { HotKeyOptions, HotKeysApi } from '../../commands/server/hotkeys.js';
 import type { LatencyApi, LatencyEvent } from '../../commands/server/latency.js';
 import type { Stopwatch } from '../../keyspace/engine.js';
 import type { Histogram } from '../../commands/statistics/histogram.js';
@@ -16,6 +17,7 @@ import type { Command } from '../../commands/table.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
+import { HotKeys } from './hot-keys.js';
 import { diagnose } from './latency-doctor.js';
 import { drawLatency } from './latency-graph.js';
 import { LatencyMonitor } from './latency-monitor.js';
@@ -25,7 +27,8 @@ import { SlowLog } from './slowlog.js';
 /** At or below this slow log threshold, in µs, fast commands must be timed individually too. */
 const PRECISE_TIMING_MICROS = 1000;
 
-export class Diagnosis {
+export class Diagnosis implements HotKeysApi {
+  hotKeys: HotKeys | null = null;
   readonly slowlog: SlowLog;
   /** The other two logs of COMMANDLOG. */
   readonly largeRequests: SlowLog;
@@ -86,7 +89,15 @@ export class Diagnosis {
     this.slowlog.maxArguments = config.slowlogEntryMaxArgc;
     this.slowlog.maxBytes = config.slowlogEntryMaxStringLen;
     const isPrecise = slowerThan >= 0 && slowerThan <= PRECISE_TIMING_MICROS;
-    checks.set('timeEach', this.configureSizeLogs() || this.events.isOn || isPrecise);
+    checks.set(
+      'timeEach',
+      this.configureSizeLogs() || this.events.isOn || isPrecise || this.hotKeys?.isActive === true,
+    );
+  }
+
+  trackHotKeys(options: HotKeyOptions): void {
+    this.hotKeys = new HotKeys(options, this.node.host, () => this.applyConfig());
+    this.applyConfig();
   }
 
   /** Returns true if a threshold is so low that the dispatcher must also report quick commands. */
@@ -124,6 +135,9 @@ export class Diagnosis {
       this.largeReplies.recordCommand(command, request, client, this.node.dispatcher.replyBytes);
     }
     this.events.recordCommand(command, wholeMicros);
+    // A script is charged to its declared keys, and a blocked command when it is served.
+    if (this.hotKeys?.isActive && !client.isScript && !client.waiting)
+      this.hotKeys.record(command, request, micros, wireSizeOf(request) + this.node.dispatcher.replyBytes);
   }
 
   /** Records a command that paused all other clients while it ran. The whole pause counts as its execution time. */
@@ -135,9 +149,11 @@ export class Diagnosis {
   }
 
   /** Records the time spent serving a command that was blocked. */
-  onUnblocked(request: Request, client: Client, micros: number): void {
+  onUnblocked(request: Request, client: Client, micros: number, replyBytes: number): void {
     const command = this.node.table.commands[request.command];
-    if (command !== undefined) this.recordSlow(command, request, client, Math.round(micros));
+    if (command === undefined) return;
+    this.recordSlow(command, request, client, Math.round(micros));
+    if (this.hotKeys?.isActive) this.hotKeys.record(command, request, micros, wireSizeOf(request) + replyBytes);
     this.events.addSample('command-unblocking', micros / 1000);
   }
 

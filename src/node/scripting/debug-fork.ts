@@ -4,6 +4,7 @@
  * debugging client as its only one.
  */
 import { FileError, type Files, type Host } from '../../base/host.js';
+import { RdbLoader } from '../../persistence/rdb-reader.js';
 import { RdbWriter } from '../../persistence/rdb-writer.js';
 import { formatOfDataset } from '../../persistence/versions/formats.js';
 import type { Request } from '../../resp/request.js';
@@ -11,7 +12,6 @@ import { type Client, NO_CONNECTION } from '../client.js';
 import type { Config } from '../config/config.js';
 import { refused } from '../config/setting.js';
 import type { Node } from '../node.js';
-import { KeyLoad } from '../persistence/key-load.js';
 import { writeAll } from '../persistence/rdb-file.js';
 
 /** The data is copied in one step, which must stay well below the node timeout. */
@@ -76,10 +76,10 @@ function twinOf({ link, id, database, resp, user, isUnrestricted, readOnly, aski
 /** Returns an error message or null. */
 function copyData(from: Node, to: Node): string | null {
   const { format } = formatOfDataset(from.engine, from.profile.rdbVersion);
-  const load = new KeyLoad(to, to.engine, { isPrimary: false, replaces: false });
+  const loader = new RdbLoader(to.engine, { isPrimary: false, checksum: false, now: from.engine.now });
   let error: string | null = null;
   writeAll(from, new RdbWriter({ compress: false, checksum: false, usage: 'none', format }), [], (bytes) => {
-    const fed = error === null ? load.tryFeed(bytes) : null;
+    const fed = error === null ? loader.feed(bytes) : null;
     if (fed?.kind === 'broken') error = fed.reason;
   });
   return error;
