@@ -1,0 +1,103 @@
+/** Turns an expression into a function of a row. */
+import { SearchError } from '../search-error.js';
+import { FUNCTIONS } from './functions.js';
+import type { Expression, Operator } from './parser.js';
+import { areEqual, compareValues, type Environment, isTrue, type Row, sizeOf, toNumber, type Value } from './value.js';
+
+/** Throws a `SearchError` if the row lacks a property or a value has the wrong type. */
+export type Evaluator = (row: Row) => Value;
+
+export interface Bindings {
+  readonly environment: Environment;
+  /** Throws if there is no such property. */
+  columnOf(name: string): number;
+  /** The column with the query terms that the document matched, or undefined if the rows are not documents. */
+  matchedTermsColumn(): number | undefined;
+}
+
+const OPERATIONS: Record<Exclude<Operator, '&&' | '||'>, (a: Value, b: Value) => number> = {
+  '==': (a, b) => Number(areEqual(a, b)),
+  '!=': (a, b) => Number(!areEqual(a, b)),
+  '<': (a, b) => Number(compareValues(a, b, true) < 0),
+  '<=': (a, b) => Number(compareValues(a, b, true) <= 0),
+  '>': (a, b) => Number(compareValues(a, b, true) > 0),
+  '>=': (a, b) => Number(compareValues(a, b, true) >= 0),
+  '+': (a, b) => numberOf(a) + numberOf(b),
+  '-': (a, b) => numberOf(a) - numberOf(b),
+  '*': (a, b) => numberOf(a) * numberOf(b),
+  '/': (a, b) => numberOf(a) / (numberOf(b) || Number.NaN),
+  '%': (a, b) => Math.trunc(numberOf(a)) % Math.trunc(numberOf(b)),
+  '^': (a, b) => power(numberOf(a), numberOf(b)),
+};
+
+export function compileExpression(expression: Expression, bindings: Bindings): Evaluator {
+  switch (expression.kind) {
+    case 'constant':
+      return () => expression.value;
+    case 'property':
+      return compileProperty(expression.name, bindings);
+    case 'not': {
+      const operand = compileExpression(expression.operand, bindings);
+      return (row) => Number(!isTrue(operand(row)));
+    }
+    case 'call':
+      return compileCall(expression.name, expression.args, bindings);
+    case 'chain': {
+      const first = compileExpression(expression.first, bindings);
+      const links = expression.rest.map(([operator, right]) => link(operator, compileExpression(right, bindings)));
+      return (row) => {
+        let value = first(row);
+        for (const apply of links) value = apply(value, row);
+        return value;
+      };
+    }
+    default:
+      return expression satisfies never;
+  }
+}
+
+function compileProperty(name: string, bindings: Bindings): Evaluator {
+  const column = bindings.columnOf(name);
+  return (row) => {
+    const value = row[column];
+    if (value === undefined) throw new SearchError(`${name}: has no value, consider using EXISTS if applicable`);
+    if (typeof value === 'string') bindings.environment.scan(value.length);
+    return value;
+  };
+}
+
+function link(operator: Operator, right: Evaluator): (left: Value, row: Row) => number {
+  if (operator === '&&') return (left, row) => Number(isTrue(left) && isTrue(right(row)));
+  if (operator === '||') return (left, row) => Number(isTrue(left) || isTrue(right(row)));
+  const operation = OPERATIONS[operator];
+  return (left, row) => operation(left, right(row));
+}
+
+function compileCall(name: string, args: readonly Expression[], bindings: Bindings): Evaluator {
+  if (name === 'exists' && args.length === 1 && args[0].kind === 'property') {
+    const column = bindings.columnOf(args[0].name);
+    return (row) => Number(row[column] !== undefined);
+  }
+  const evaluators = args.map((argument) => compileExpression(argument, bindings));
+  if (name === 'matched_terms') {
+    const column = bindings.matchedTermsColumn();
+    evaluators.unshift((row) => (column === undefined ? null : (row[column] ?? null)));
+  }
+  const call = FUNCTIONS.get(name)!;
+  const { environment } = bindings;
+  return (row) => {
+    const values = evaluators.map((evaluate) => evaluate(row));
+    const result = call(values, environment);
+    environment.reserve(sizeOf(result));
+    return result;
+  };
+}
+
+function numberOf(value: Value): number {
+  const number = toNumber(value);
+  if (number === undefined) throw new SearchError('Could not convert value to a number');
+  return number;
+}
+
+/** In C, unlike JavaScript, every power of 1 is 1. */
+const power = (base: number, exponent: number): number => (base === 1 ? 1 : base ** exponent);
