@@ -15,18 +15,42 @@ import type { Database } from '../keyspace/database.js';
 import type { Engine } from '../keyspace/engine.js';
 import type { KeyListener } from '../keyspace/key-feed.js';
 import type { TypeProvider } from '../keyspace/types/modules/module-values.js';
+import type { AuxRecord } from '../persistence/module-aux.js';
 
 export interface BuiltinModule extends TypeProvider {
   readonly name: ModuleName;
   /** Rows name their ACL categories, such as `@read @search`. Handlers propagate with `db.engine.changes`. */
   readonly commands: Omit<CommandGroup, 'module'>;
   readonly settings?: readonly ModuleSetting[];
+  readonly aux?: AuxFormat;
   /**
    * Creates the module's state for one server. Called at startup if `loadmodule` names the module, and otherwise when
    * its state is first needed, such as for a command from the primary.
    */
   readonly start?: (context: ModuleContext) => ModuleInstance;
 }
+
+/** The module's state outside keys. The instance saves and loads it, and deletes it when database 0 is flushed. */
+export interface AuxFormat {
+  /** The names of the record types. */
+  readonly names: readonly string[];
+  /** The command that returns the encoded records, for clients that cannot take a snapshot. */
+  readonly dumpCommand: string;
+  /** Converts a record to commands, for an AOF without a preamble and for tools. */
+  readonly definitions: (record: AuxRecord, skipped: OnSkipped) => Definition[];
+}
+
+/** One named part of the state outside keys, such as an index. All strings are byte strings. */
+export interface Definition {
+  /** For messages, with the name quoted: `search index "books"`. */
+  readonly label: string;
+  readonly create: readonly (readonly string[])[];
+  /** Deletes the definition, but no keys. */
+  readonly drop: readonly (readonly string[])[];
+}
+
+/** Receives a sentence about data that cannot be read. Such data does not keep the keys from loading. */
+export type OnSkipped = (message: string) => void;
 
 /** A directive. It can be set in the file, on the command line and, while the module is on, by CONFIG SET. */
 export type ModuleSetting =
@@ -41,6 +65,10 @@ export interface ModuleInstance {
   work?(isOver: () => boolean): boolean;
   /** The bytes held outside `engine.arena`. They count in `used_memory`; with `maxmemory`, each command asks. */
   memoryBytes?(): number;
+  /** Returns no record for an empty state, so that a server without the module can open the file. */
+  saveAux?(): AuxRecord[];
+  /** Returns the number of definitions loaded. */
+  loadAux?(record: AuxRecord, skipped: OnSkipped): number;
   /** The fields of the INFO section that has the module's name. */
   info?(): readonly (readonly [name: string, value: string | number])[];
 }

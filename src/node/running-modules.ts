@@ -1,7 +1,10 @@
 /** Runs the built-in modules of one node: starts each when it is needed, and gives it its context. */
-import { type ModuleName, MODULES } from '../base/modules.js';
+import { describeModuleOff, type ModuleName, MODULES } from '../base/modules.js';
 import { KeyFeed, type KeyListener } from '../keyspace/key-feed.js';
+import { definitionsOf, moduleOfAux } from '../modules/definitions.js';
 import type { ModuleContext, ModuleInstance } from '../modules/module.js';
+import type { KeyWriter } from '../persistence/key-writer.js';
+import type { AuxRecord } from '../persistence/module-aux.js';
 import type { Field } from './admin/info.js';
 import type { Client } from './client.js';
 import { logModules } from './modules.js';
@@ -83,6 +86,23 @@ export class RunningModules {
   tick(): void {
     for (const instance of this.instances.values()) instance.tick?.();
   }
+
+  saveAux(writer: KeyWriter): void {
+    const records = [...this.instances.values()].flatMap((instance) => instance.saveAux?.() ?? []);
+    if (records.length === 0) return;
+    const definitions = () => definitionsOf(this.node.config.builtinModules, records, this.warn);
+    writer.moduleAux(records, () => definitions().flatMap(({ create }) => create));
+  }
+
+  loadAux(record: AuxRecord): void {
+    const { config, modules } = this.node;
+    const { name } = moduleOfAux(config.builtinModules, record.name)!;
+    const count = this.instance(name).loadAux?.(record, this.warn) ?? 0;
+    if (count > 0 && !modules.some(({ module }) => module === name))
+      this.warn(describeModuleOff(`Using the data of type ${record.name}`, name));
+  }
+
+  private readonly warn = (text: string): void => this.node.log('warning', text);
 
   memoryBytes(): number {
     let bytes = 0;

@@ -11,6 +11,7 @@
 import type { MemberKind } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import type { TypeValues } from '../keyspace/types/values.js';
+import type { AuxRecord } from './module-aux.js';
 import type { StreamFormat } from './streams/stream-format.js';
 
 /**
@@ -40,6 +41,8 @@ export interface KeyWriter {
   begin(aux: readonly (readonly [name: string, value: string])[]): void;
   /** Writes a function library. Libraries must be written before the first key. */
   library(code: Uint8Array): void;
+  /** Writes the state of modules outside keys, in one of its two forms. It must precede the first key. */
+  moduleAux(records: readonly AuxRecord[], commands: () => readonly (readonly string[])[]): void;
   /** Selects the database for the following keys. `keys` and `volatileKeys` are size hints for the loader. */
   selectDatabase(index: number, keys: number, volatileKeys: number): void;
   /** Writes a complete key. */

@@ -1,11 +1,18 @@
 /** The option and result types of the RDB loader. */
 import type { Database } from '../keyspace/database.js';
 import type { Slice } from '../base/slice.js';
+import type { AuxRecord } from './module-aux.js';
 
 /** The databases into which keys are loaded. */
 export interface LoadTarget {
   readonly databaseCount: number;
   database(index: number): Database;
+}
+
+export interface AuxReceiver {
+  /** The records of other types are skipped. */
+  knows(name: string): boolean;
+  take(record: AuxRecord): void;
 }
 
 export interface LoadOptions {
@@ -22,6 +29,7 @@ export interface LoadOptions {
    * fail.
    */
   readonly replaces?: boolean;
+  readonly moduleAux?: AuxReceiver | undefined;
   /** Called when an empty collection is skipped. */
   readonly skipped?: (key: Uint8Array) => void;
   /** Called when an expired key is dropped. */

@@ -22,8 +22,9 @@ import { Libraries } from './functions/libraries.js';
 import { readCode } from './functions/library-encoding.js';
 import { ModuleValueSkipper } from './inspect/module-value.js';
 import { describeDatabase, type FeedResult, type LoadOptions, type LoadTarget } from './load-types.js';
+import { AuxReader } from './module-aux.js';
 import { ELEMENTS, EMPTY, UNKNOWN_TYPE, ValueBuilder } from './rdb-builder.js';
-import { BAD, MORE, moduleName, OK, RdbInput, RdbString } from './rdb-input.js';
+import { BAD, MORE, moduleName, moduleVersion, OK, RdbInput, RdbString } from './rdb-input.js';
 import { CHECKSUM_BYTES, CHECKSUM_SINCE, LENGTH_64, MAGIC_BYTES, OPCODE, UNSUPPORTED_TYPES } from './rdb-layout.js';
 import {
   describeNewerType,
@@ -89,6 +90,7 @@ export class RdbLoader {
   private from = 0; // the input position when the current `feed` call began
   private header = NO_HEADER;
   private reason = '';
+  private auxReader: AuxReader | null = null;
 
   constructor(
     private readonly target: LoadTarget,
@@ -190,7 +192,7 @@ export class RdbLoader {
     if (stage === STAGE.ELEMENTS) return this.finishKey(this.stepValue());
     if (stage === STAGE.MAGIC) return this.readMagic();
     if (stage === STAGE.CHECKSUM) return this.readChecksum();
-    if (stage === STAGE.MODULE_AUX) return this.skipModuleAux();
+    if (stage === STAGE.MODULE_AUX) return this.stepModuleAux();
     return stage === STAGE.DONE ? OK : this.bad('The load has already failed.');
   }
 
@@ -329,15 +331,17 @@ export class RdbLoader {
     if (name === MORE) return MORE;
     if (this.input.u8[start] !== LENGTH_64) return this.bad('Invalid module type ID.');
     this.auxModule = name;
+    this.auxReader = this.options.moduleAux?.knows(name) ? new AuxReader(name, moduleVersion(this.input)) : null;
     this.skipper.begin();
     this.stage = STAGE.MODULE_AUX;
     return OK;
   }
 
-  protected skipModuleAux(): number {
-    const r = this.skipper.step(this.input);
+  protected stepModuleAux(): number {
+    const r = (this.auxReader ?? this.skipper).step(this.input);
     if (r !== OK) return this.checkLength(r);
-    if (this.skippedModules.size < MAX_SKIPPED_MODULES) this.skippedModules.add(this.auxModule);
+    if (this.auxReader !== null) this.options.moduleAux?.take(this.auxReader);
+    else if (this.skippedModules.size < MAX_SKIPPED_MODULES) this.skippedModules.add(this.auxModule);
     this.stage = STAGE.OPCODE;
     return OK;
   }
@@ -460,7 +464,7 @@ export class RdbLoader {
 /** Returns the warning for the module aux records that a load skips. */
 export function describeSkippedModules(names: ReadonlySet<string>): string {
   const types = [...names].map((name) => `'${name}'`).join(', ');
-  return `Module data that belongs to no key, such as search indexes, is skipped and will not be saved again: ${types}`;
+  return `Module data that belongs to no key is skipped and will not be saved again: ${types}`;
 }
 
 /** Formats a key for an error message. Long keys are truncated, and unprintable bytes are escaped. */

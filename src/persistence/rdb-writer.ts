@@ -5,6 +5,7 @@
  * HOT path. Variables: `e` is the entry address of a key.
  */
 import { parseRangesText } from '../slots/atomic/dialect.js';
+import { type AuxRecord, encodeAuxRecords } from './module-aux.js';
 import { SLOT_IMPORT, SLOT_IMPORT_AUX } from './versions/rdb-versions.js';
 import { viewOf } from '../base/bytes.js';
 import { EXTRA, KIND_MASK, KIND_SHIFT, type MemberKind } from '../keyspace/entry.js';
@@ -89,6 +90,10 @@ export class RdbWriter implements KeyWriter {
 
   library(code: Uint8Array): void {
     writeLibrary(this.out, code);
+  }
+
+  moduleAux(records: readonly AuxRecord[]): void {
+    this.append(encodeAuxRecords(records));
   }
 
   selectDatabase(index: number, keys: number, volatileKeys: number): void {

@@ -4,7 +4,9 @@
  */
 import { REDACTED } from '../../base/text.js';
 import { OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
+import { moduleOfAux } from '../../modules/definitions.js';
 import type { FeedResult, LoadOptions, LoadTarget } from '../../persistence/load-types.js';
+import type { AuxRecord } from '../../persistence/module-aux.js';
 import { describeSkippedModules, RdbLoader } from '../../persistence/rdb-reader.js';
 import type { Node } from '../node.js';
 
@@ -18,6 +20,8 @@ export function describeOutOfMemory({ engine }: Node, { message }: OutOfMemoryEr
 
 export class KeyLoad {
   readonly loader: RdbLoader;
+  /** The aux records of a load into temporary databases, which take effect only with the swap. */
+  readonly pendingAux: AuxRecord[] = [];
   private readonly isChecked: boolean;
   private hasLoggedAux = false;
 
@@ -35,6 +39,10 @@ export class KeyLoad {
       hidesKeys: config.hideUserDataFromLog,
       now: engine.now,
       keepsExpiredFields: !node.profile.dropsFieldsOnLoad,
+      moduleAux: {
+        knows: (name) => moduleOfAux(config.builtinModules, name) !== undefined,
+        take: (record) => (target === engine ? node.runningModules.loadAux(record) : this.pendingAux.push(record)),
+      },
       skipped: (key) => this.skipped(key),
     });
     node.storage.saving.loaded({ usedMemBytes: 0 });

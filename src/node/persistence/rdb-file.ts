@@ -155,6 +155,7 @@ export function writeAll(node: Node, writer: KeyWriter, aux: Aux, put: (bytes: U
     };
   engine.withExpiredKeys(() => {
     writer.begin(aux);
+    node.runningModules.saveAux(writer);
     writeLibraries(node, writer);
     for (let i = 0; i < engine.databaseCount; i++) {
       const db = engine.database(i);

@@ -106,6 +106,7 @@ export class SnapshotFile {
     const { node, options } = this;
     this.changes = node.storage.saving.changes;
     this.snapshot = new Snapshot(node.engine, options.writer, options.aux(), node.host.process.heap);
+    node.runningModules.saveAux(options.writer);
     writeLibraries(node, options.writer);
     return this.snapshot;
   }

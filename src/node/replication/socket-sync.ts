@@ -42,6 +42,7 @@ export class SocketSync extends FullSync {
     this.writer = writer;
     this.snapshot = filter.withoutKeys ? null : new Snapshot(engine, this.writer, aux, node.host.process.heap);
     if (this.snapshot === null) this.writer.begin(aux);
+    else node.runningModules.saveAux(this.writer);
     if (!filter.withoutFunctions) writeLibraries(node, this.writer);
     if (this.snapshot === null) this.writer.end();
     this.broadcast(Buffer.concat([Buffer.from('$EOF:'), this.mark, Buffer.from('\r\n')]));

@@ -331,6 +331,7 @@ export class SyncLoader {
       this.log('notice', 'MASTER <-> REPLICA sync: Swapping active DB with loaded DB');
       node.migration.finishExec();
       node.engine.swapInTempDatabases();
+      for (const record of keys.pendingAux) node.runningModules.loadAux(record);
       this.log('notice', 'MASTER <-> REPLICA sync: Discarding old DB in background');
     }
     const error = node.storage.libraries.adopt(keys.loader.libraries);

@@ -70,6 +70,13 @@ export class AofWriter implements KeyWriter {
     out.bulkBytes(code);
   }
 
+  moduleAux(_records: unknown, commands: () => readonly (readonly string[])[]): void {
+    for (const args of commands()) {
+      this.out.arrayHeader(args.length);
+      for (const arg of args) this.out.bulkText(arg);
+    }
+  }
+
   selectDatabase(index: number): void {
     const { out } = this;
     out.arrayHeader(2);

@@ -12,6 +12,7 @@ import { Engine } from '../../keyspace/engine.js';
 import { NO_EXPIRY } from '../../keyspace/entry.js';
 import type { TypeProvider } from '../../keyspace/types/modules/module-values.js';
 import { readLibrary } from '../functions/library.js';
+import type { AuxReceiver } from '../load-types.js';
 import { ELEMENTS, EMPTY } from '../rdb-builder.js';
 import { BAD, MORE, moduleName, moduleVersion, OK } from '../rdb-input.js';
 import { RDB_TYPE_NAMES, OPCODE, TYPE } from '../rdb-layout.js';
@@ -90,10 +91,11 @@ export class RdbInspector extends RdbLoader {
     /** The current Unix time in ms. */
     now: number,
     modules: readonly TypeProvider[] = [],
+    moduleAux?: AuxReceiver,
   ) {
     const scratch = new Engine({ ...ENGINE, modules });
     const target = { databaseCount: ALL_DATABASES, database: () => scratch.database(0) };
-    super(target, { checksum, now, isPrimary: false });
+    super(target, { checksum, now, isPrimary: false, moduleAux });
     this.scratch = scratch;
   }
 
@@ -167,8 +169,8 @@ export class RdbInspector extends RdbLoader {
     return r;
   }
 
-  protected override skipModuleAux(): number {
-    const r = super.skipModuleAux();
+  protected override stepModuleAux(): number {
+    const r = super.stepModuleAux();
     if (r === OK) this.visitor.extra('module', this.auxModule, this.offset);
     return r;
   }

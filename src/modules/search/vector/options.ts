@@ -14,7 +14,7 @@ export interface VectorOptions {
   readonly epsilon: number;
 }
 
-const DEFAULTS = { m: 16, efConstruction: 200, efRuntime: 10, epsilon: 0.01 };
+export const DEFAULTS = { m: 16, efConstruction: 200, efRuntime: 10, epsilon: 0.01 };
 const MISSING = 'Expected an argument, but none provided';
 const UNKNOWN = 'Unknown argument';
 
