@@ -21,6 +21,8 @@ const SILENT_COMMANDS: readonly { names: RegExp; scopes: readonly AuditScope[]; 
   { names: /^(swapdb|debug|pfdebug)$/,                                  scopes: ALL_SCOPES,    mayRead: false },
   { names: /^(flushall|flushdb|sflush|cluster\|flushslot)$/,            scopes: ['deleted'],   mayRead: false },
   { names: /^function\|(load|delete|flush|restore)$/,                   scopes: ['functions'], mayRead: false },
+  { names: /^ft\._?(create|alter|drop|alias|synupdate|dict(add|del))/i, scopes: ['functions'], mayRead: false },
+  { names: /^ft\.sug(add|del)$/i,                                       scopes: ['modules'],   mayRead: false },
   { names: /^x(readgroup|ack|ackdel|nack|claim|autoclaim|cfgset|idmprecord)$/, scopes: ['streams'], mayRead: true },
   { names: /^((?!json\.|ft\.).*\..*|vadd|vrem|vsetattr)$/,              scopes: ['modules'],   mayRead: true },
 ];

@@ -40,6 +40,8 @@ export interface FollowState {
   ledger: 'complete' | 'partial' | 'missing';
   /** The names of the function libraries that this copy has loaded. */
   libraries: readonly string[];
+  /** The search indexes and dictionaries that this copy has created, each with the commands that delete it. */
+  definitions: readonly { readonly label: string; readonly drop: readonly (readonly string[])[] }[];
   /** The Unix time in ms until which a verified cutover holds the source paused. */
   heldUntil: number;
   /** The `writeMark` of each primary of the target when a cutover was verified. Empty once another run has begun. */
@@ -47,7 +49,14 @@ export interface FollowState {
 }
 
 /** The values of the fields that a file may lack. */
-const OPTIONAL = { needsFlush: false, ledger: 'missing', libraries: [], heldUntil: 0, verifiedMarks: [] } as const;
+const OPTIONAL = {
+  needsFlush: false,
+  ledger: 'missing',
+  libraries: [],
+  definitions: [],
+  heldUntil: 0,
+  verifiedMarks: [],
+} as const;
 
 export function newState(job: string, needsFlush: boolean): FollowState {
   const positions = { checkpoints: [], needsPruning: false, read: [], written: [], sourceNodes: [], targetNodes: [] };

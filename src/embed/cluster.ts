@@ -173,7 +173,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
         const problem = `it has keys in database ${other.database}, and a cluster has only database 0`;
         throw new SextetError('START_FAILED', `Cannot load ${this.options.rdb}: ${problem}`);
       }
-      for (const primary of this.primaries) await primary.write([functionsCommand(state)]);
+      for (const primary of this.primaries) await primary.write([functionsCommand(state), ...state.definitionCommands]);
       await this.write(state.keys.map(restoreCommand));
     } finally {
       await server.close();

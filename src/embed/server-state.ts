@@ -5,9 +5,13 @@
  * see a restore as they see any other write. Only the parts that differ are restored, except for the keys.
  */
 import { keyCountsOf, parseInfo } from '../client/info.js';
+import { BUILTIN_MODULES } from '../modules/builtin.js';
+import { definitionsOf, dumpCommandsOf } from '../modules/definitions.js';
 import { DIRECTIVES } from '../node/config/table.js';
+import { decodeAuxRecords } from '../persistence/module-aux.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { applicationClients, bytesOf, type CommandArgs, type CommandRunner, executeAll, listOf } from './connection.js';
+import { SextetError } from './error.js';
 
 const SCAN_COUNT = 10_000;
 const HIDDEN_DIRECTIVE = /hidden|extension/;
@@ -35,6 +39,8 @@ export interface ServerState extends Settings {
   /** A replica gets its keys and functions from its primary. */
   readonly isReplica: boolean;
   readonly keys: readonly DumpedKey[];
+  /** The commands that create the state of modules outside keys, such as search indexes. FLUSHALL deletes it. */
+  readonly definitionCommands: readonly CommandArgs[];
   /** The commands that write `keys`. */
   readonly keyCommands: readonly CommandArgs[];
 }
@@ -65,7 +71,18 @@ export async function captureState(runner: CommandRunner): Promise<ServerState> 
   const databases = isReplica ? [] : [...keyCountsOf(info).keys()];
   const keys: DumpedKey[] = [];
   for (const database of databases) for await (const key of dumpDatabase(runner, database)) keys.push(key);
-  return { ...settings, isReplica, keys, keyCommands: keys.flatMap(withSelect) };
+  const definitionCommands = isReplica ? [] : await readDefinitions(runner);
+  return { ...settings, isReplica, definitionCommands, keys, keyCommands: keys.flatMap(withSelect) };
+}
+
+async function readDefinitions(runner: CommandRunner): Promise<CommandArgs[]> {
+  const names = dumpCommandsOf(BUILTIN_MODULES, bytesOf(await runner.execute(['INFO', 'modules'])));
+  const dumps = await Promise.all(names.map((name) => runner.execute([name])));
+  const records = dumps.flatMap((dump) => decodeAuxRecords(dump as Buffer) ?? []);
+  const definitions = definitionsOf(BUILTIN_MODULES, records, (message) => {
+    throw new SextetError('UNSUPPORTED', `Cannot take a snapshot. ${message}`);
+  });
+  return definitions.flatMap(({ create }) => create.map(([name = '', ...args]) => [name, ...args.map(toBuffer)]));
 }
 
 function withSelect(key: DumpedKey, i: number, keys: readonly DumpedKey[]): CommandArgs[] {
@@ -113,7 +130,9 @@ export async function restoreState(runner: CommandRunner, state: ServerState): P
     if (current.functions !== state.functions) commands.push(functionsCommand(state));
   }
   const resets = STATISTICS_RESETS.map((line) => line.split(' '));
-  await Promise.all([commands, state.keyCommands, resets].map((batch) => executeAll(runner, batch)));
+  await Promise.all(
+    [commands, state.definitionCommands, state.keyCommands, resets].map((batch) => executeAll(runner, batch)),
+  );
 }
 
 function configCommands(current: Settings, wanted: Settings): CommandArgs[] {

@@ -57,6 +57,7 @@ export async function checkRdbFile(path: string, terminal: Terminal): Promise<Rd
   terminal.print(`[info] ${stats.volatileKeys} expires`);
   terminal.print(`[info] ${stats.expired} already expired`);
   if (file.libraries > 0) terminal.print(`[info] ${file.libraries} function libraries`);
+  for (const label of file.definitions) terminal.print(`[info] ${label}`);
   if (file.moduleWarning !== null) terminal.print(`[warning] ${file.moduleWarning}`);
   if (file.emptyKeys > 0) terminal.print(`[info] ${file.emptyKeys} empty keys, which are skipped on load`);
   for (const line of describeUnloadable(stats)) terminal.print(`[info] ${line}`);

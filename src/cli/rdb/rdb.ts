@@ -123,6 +123,7 @@ async function report(paths: readonly string[], top: number, terminal: Terminal)
   const file = await scanFiles(paths, text, terminal);
   terminal.print(text.text(terminal));
   if (file.libraries > 0) terminal.print(`\nFunction libraries: ${file.libraries}`);
+  if (file.definitions.length > 0) terminal.print(`\nDefinitions: ${file.definitions.join(', ')}`);
   if (file.moduleWarning !== null) terminal.print(`\n${file.moduleWarning}`);
   return exitCodeOf(file, terminal);
 }

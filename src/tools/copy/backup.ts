@@ -8,11 +8,13 @@ import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync } fr
 import { join } from 'node:path';
 import { viewOf } from '../../base/bytes.js';
 import { Crc64 } from '../../base/crc64.js';
+import { encodeAuxRecords } from '../../persistence/module-aux.js';
 import { OPCODE } from '../../persistence/rdb-layout.js';
 import { asFileError } from '../../server/file-error.js';
 import { configText } from '../redis-conf.js';
 import { UserError, withFile } from '../user-error.js';
 import { type Deployment, describeLocation } from '../net/deployment.js';
+import { NO_DEFINITIONS, readAuxRecords } from './definitions.js';
 import { distinctKeys } from './distinct-keys.js';
 import { writeAtomically, writeDurably } from './files.js';
 import { NO_LIBRARIES, readLibraries, unionOf } from './functions.js';
@@ -121,6 +123,9 @@ function snapshotContent(link: ReplicaLink): RdbContent {
 function scannedContent(source: Deployment, report: Report): RdbContent {
   async function* records(count: (keys: number) => void): AsyncGenerator<Buffer> {
     yield Buffer.from(rdbMagic(source.format));
+    const auxRecords = await readAuxRecords(source);
+    if (auxRecords === null) report.note(NO_DEFINITIONS);
+    else yield Buffer.from(encodeAuxRecords(auxRecords));
     const libraries = await readLibraries(source);
     if (libraries === null) report.note(NO_LIBRARIES);
     for (const code of unionOf(libraries ?? []).values())

@@ -54,6 +54,8 @@ export class Changes {
   /** Commands that sextet does not know. The source must name their keys. */
   readonly unknown: { readonly database: number; readonly args: readonly Buffer[] }[] = [];
   hasFunctions = false;
+  /** The commands that have changed the state of a module outside keys, as byte strings. */
+  readonly definitionCommands: string[][] = [];
   /** Keys were deleted without being named. */
   hasFlush = false;
   /** Databases were swapped, so any key may have changed. */
@@ -119,6 +121,8 @@ export class ChangeCollector {
       changes.hasSlotMove = true;
       changes.hasFlush ||= name === 'sflush' || command?.name === 'cluster|flushslot';
     } else if (command === undefined) changes.unknown.push({ database, args: this.copyOf(request) });
+    else if (command.module !== null && command.keySpecs.length === 0)
+      changes.definitionCommands.push(this.copyOf(request).map((arg) => arg.toString('latin1')));
     else {
       const count = findKeys(command, request, positions);
       const keyAt = (i: number): Buffer => request.bytes(positions.at[i] as number);

@@ -113,6 +113,7 @@ export class FollowSession {
       }),
     );
     await this.mirror.copyLibraries(snapshots > 0 ? transfer.snapshotLibraries : null);
+    await this.mirror.copyDefinitions(snapshots > 0 ? transfer.auxRecords.splice(0) : null);
   }
 
   private watch(feed: StreamFeed | NotificationFeed): void {

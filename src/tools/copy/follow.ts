@@ -10,6 +10,7 @@ import { Deployment, type Location } from '../net/deployment.js';
 import { Interrupted } from '../net/errors.js';
 import { UserError } from '../user-error.js';
 import type { Comparison } from './compare.js';
+import { copiesDefinitions, distinctDefinitions, readAuxRecords } from './definitions.js';
 import { FollowSession } from './follow-session.js';
 import type { Claim, FollowStore } from './follow-store.js';
 import { readLibraries, unionOf } from './functions.js';
@@ -267,8 +268,9 @@ function loadState({ store, description }: FollowOptions): FollowState | null {
   return state;
 }
 
-/** Throws if the target has a selected key or a library, which a follower would overwrite. */
-async function refuseUsedTarget(target: Deployment, { selection }: Job): Promise<void> {
+/** Throws if the target has a selected key, a definition or a library, which a follower would overwrite. */
+async function refuseUsedTarget(target: Deployment, job: Job): Promise<void> {
+  const { selection } = job;
   for (const database of (await target.keyCounts()).keys()) {
     if (selection.sourceOf(database) === null) continue;
     for await (const all of scanKeys(target, database)) {
@@ -279,6 +281,10 @@ async function refuseUsedTarget(target: Deployment, { selection }: Job): Promise
       );
     }
   }
+  const records = copiesDefinitions(job) ? await readAuxRecords(target) : null;
+  const [definition] = distinctDefinitions(records ?? [], job.report);
+  if (definition !== undefined)
+    throw new UserError(`The target already has the ${definition.label}. Use --replace to let the copy overwrite it.`);
   const [library] = selection.hasFunctions ? unionOf((await readLibraries(target)) ?? []).keys() : [];
   if (library !== undefined)
     throw new UserError(

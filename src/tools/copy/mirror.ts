@@ -8,6 +8,7 @@ import { type Address, formatAddress } from '../../client/address.js';
 import type { AuditScope } from '../../copy/audit.js';
 import type { FollowState } from '../../copy/follow-state.js';
 import type { Applied, Losses } from '../../copy/protocol.js';
+import type { AuxRecord } from '../../persistence/module-aux.js';
 import { ReplyError } from '../../resp/reply-parser.js';
 import { Batch } from '../net/batch.js';
 import type { Deployment } from '../net/deployment.js';
@@ -17,6 +18,14 @@ import { isRedis6 } from '../net/server-format.js';
 import { Spool } from '../net/spool.js';
 import { type Changes, idOf, parseId } from './changes.js';
 import { Comparer } from './compare.js';
+import {
+  copiesDefinitions,
+  distinctDefinitions,
+  NO_DEFINITIONS,
+  readAuxRecords,
+  runOnPrimaries,
+  writeDefinitions,
+} from './definitions.js';
 import { type Libraries, NO_LIBRARIES, readLibraries, unionOf, writeLibraries } from './functions.js';
 import { isSelected, type Job } from './job.js';
 import { askEach, KEYS_PER_BATCH, readKeys, releaseEntries, scanKeys, selectKeys, slotOf } from './key-reader.js';
@@ -67,6 +76,8 @@ export class Mirror {
     const differing = await this.auditValues(audits);
     const keptKeys = audits.includes('deleted') ? await this.prune() : null;
     if (changes.hasFunctions || audits.includes('functions')) await this.copyLibraries(null, changes.hasFunctions);
+    if (changes.definitionCommands.length > 0 || changes.hasFlush || audits.includes('functions') || keptKeys !== null)
+      await this.copyDefinitions(null, changes);
     const auditMs = audits.length > 0 ? source.host.monotonicMs() - startedAt : 0;
     return { dumpMs, auditMs, repaired: job.report.copied + job.report.deleted - before, differing, keptKeys };
   }
@@ -263,6 +274,33 @@ export class Mirror {
         losses.set(address, { address, copied: counts.copied + 1, lost: counts.lost + Number(i < missing.length) });
       }
     return [...losses.values()];
+  }
+
+  /** Reads the definitions again if the source can dump them. Otherwise uses its snapshots, or replays its commands. */
+  async copyDefinitions(inSnapshots: readonly AuxRecord[] | null, changes?: Changes): Promise<void> {
+    const { source, target, job, state, beforeWrite } = this.options;
+    if (!copiesDefinitions(job)) return;
+    const records = (await readAuxRecords(source)) ?? inSnapshots;
+    if (records === null) return this.replayDefinitions(changes);
+    const definitions = distinctDefinitions(records, job.report);
+    const obsolete = state.definitions.filter((old) => !definitions.some(({ label }) => label === old.label));
+    if (definitions.length + obsolete.length === 0) return;
+    const current = definitions.map(({ label, drop }) => ({ label, drop }));
+    state.definitions = [...obsolete, ...current];
+    await beforeWrite();
+    for (const { drop } of obsolete) await runOnPrimaries(target, drop, job.report);
+    await writeDefinitions(target, definitions, job);
+    if (await waitForReplicas(target, state.written, job.report)) state.definitions = current;
+  }
+
+  /** A primary replicates these commands in a form that can be repeated. */
+  private async replayDefinitions(changes: Changes | undefined): Promise<void> {
+    const { target, job, beforeWrite } = this.options;
+    if (!this.hasStreams) return job.report.noteOnce(NO_DEFINITIONS);
+    if (changes?.hasFlush) job.report.noteOnce('The source was flushed. The target keeps its search indexes.');
+    if (changes === undefined || changes.definitionCommands.length === 0) return;
+    await beforeWrite();
+    await runOnPrimaries(target, changes.definitionCommands, job.report);
   }
 
   /** `inSnapshots` are used if the source refuses FUNCTION. `hasChanged` means that its stream had such a command. */

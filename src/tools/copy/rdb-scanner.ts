@@ -6,6 +6,9 @@
  */
 import { viewOf } from '../../base/bytes.js';
 import { Crc64 } from '../../base/crc64.js';
+import { BUILTIN_MODULES } from '../../modules/builtin.js';
+import { moduleOfAux } from '../../modules/definitions.js';
+import { type AuxRecord, decodeAuxRecords } from '../../persistence/module-aux.js';
 import {
   CHECKSUM_BYTES,
   CHECKSUM_SINCE,
@@ -18,7 +21,7 @@ import { isNewerOpcode, type RdbHeader, readHeader, typeIn } from '../../persist
 import { UserError } from '../user-error.js';
 import { release, SPOOL_ABOVE_BYTES, Spool } from '../net/spool.js';
 import { stringChunks } from './string-chunks.js';
-import type { Entry, Value } from './value.js';
+import { bytesOf, typeNameOf, type Entry, type Value } from './value.js';
 import {
   CorruptData,
   headBytesOf,
@@ -30,7 +33,6 @@ import {
   readLength,
   STRING,
   skipLengths,
-  skipModuleData,
   skipParts,
   Window,
 } from './value-layout.js';
@@ -45,6 +47,7 @@ export class UnknownEncoding extends UserError {}
 export class RdbScanner {
   /** The code of the function libraries found so far. */
   readonly libraries: Buffer[] = [];
+  readonly auxRecords: AuxRecord[] = [];
   readonly aux = new Map<string, string>();
   /** The magic string and version. */
   header: Buffer = Buffer.alloc(0);
@@ -115,7 +118,7 @@ export class RdbScanner {
     else if (code === OPCODE.RESIZEDB) yield* skipLengths(window, 2);
     else if (code === OPCODE.IDLE) yield* skipLengths(window, 1);
     else if (code === OPCODE.FREQ) window.skip(1);
-    else if (code === OPCODE.MODULE_AUX) yield* this.skipModuleAux();
+    else if (code === OPCODE.MODULE_AUX) yield* this.readModuleAux();
     else if (code === SLOT_INFO) yield* skipLengths(window, 3);
     else if (code === VALKEY_SLOT_IMPORT && header.flavor.name === 'Valkey') {
       yield* skipParts(window, STRING);
@@ -123,10 +126,14 @@ export class RdbScanner {
     } else throw new UnknownEncoding(`the RDB opcode ${code} is not supported`);
   }
 
-  /** Module data that belongs to no key, such as a search index, cannot be sent to a running server. */
-  private *skipModuleAux(): Parser<void> {
-    this.aux.set('module-aux', 'yes');
-    yield* skipModuleData(this.window);
+  /** An aux record has the layout of a module value. */
+  private *readModuleAux(): Parser<void> {
+    const value = yield* this.readValue(TYPE.MODULE_2);
+    const isKnown = moduleOfAux(BUILTIN_MODULES, typeNameOf(value)) !== undefined;
+    const records = isKnown ? decodeAuxRecords(Buffer.concat([Buffer.of(OPCODE.MODULE_AUX), bytesOf(value)])) : null;
+    release(value.bytes);
+    if (records === null) this.aux.set('module-aux', 'yes');
+    else this.auxRecords.push(...records);
   }
 
   private *readChecksum({ version }: RdbHeader): Parser<void> {

@@ -4,11 +4,19 @@ import { pipeline } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { type Address, formatAddress } from '../../client/address.js';
 import { isGzip } from '../../node/persistence/file-kinds.js';
+import type { AuxRecord } from '../../persistence/module-aux.js';
 import { asFileError } from '../../server/file-error.js';
 import { sizeOf } from '../aof-file.js';
 import { isZlibError } from '../rdb/gunzip.js';
 import { UserError } from '../user-error.js';
 import type { Deployment } from '../net/deployment.js';
+import {
+  copiesDefinitions,
+  distinctDefinitions,
+  NO_DEFINITIONS,
+  readAuxRecords,
+  writeDefinitions,
+} from './definitions.js';
 import { distinctKeys } from './distinct-keys.js';
 import { type Libraries, librariesOf, NO_LIBRARIES, readLibraries, unionOf, writeLibraries } from './functions.js';
 import { isSelected, type Job, type Report } from './job.js';
@@ -31,6 +39,8 @@ export class Transfer {
   readonly writer: KeyWriter;
   /** The libraries in the snapshots and files that have been read. */
   readonly snapshotLibraries: Libraries = new Map();
+  /** Their aux records, until these are copied. */
+  readonly auxRecords: AuxRecord[] = [];
   private guard: Promise<TargetGuard | null> | null = null;
 
   constructor(
@@ -76,6 +86,7 @@ export class Transfer {
       if (libraries === null) job.report.noteOnce(NO_LIBRARIES);
       else await writeLibraries(this.target, unionOf(libraries), job);
     }
+    await this.copyDefinitions(links === null ? source : null);
     await source.refresh();
     if (source.slotMap !== slotMap || source.isMigrating)
       throw new UserError(`Slots of the source moved during the copy, so keys may be missing. ${USE_FOLLOW}`);
@@ -115,12 +126,24 @@ export class Transfer {
       this.noteOtherData(scanner);
     }
     if (this.job.selection.hasFunctions) await writeLibraries(this.target, this.snapshotLibraries, this.job);
+    await this.copyDefinitions(null);
   }
 
-  noteOtherData({ aux, libraries }: RdbScanner): void {
+  /** Takes the definitions from `source` if it was scanned, and otherwise from the snapshots. */
+  private async copyDefinitions(source: Deployment | null): Promise<void> {
+    const { job } = this;
+    if (!copiesDefinitions(job)) return;
+    const records = source === null ? this.auxRecords.splice(0) : await readAuxRecords(source);
+    if (records === null) return job.report.noteOnce(NO_DEFINITIONS);
+    await this.begin(); // a later flush of the target would delete them
+    await writeDefinitions(this.target, distinctDefinitions(records, job.report), job);
+  }
+
+  noteOtherData({ aux, auxRecords, libraries }: RdbScanner): void {
+    this.auxRecords.push(...auxRecords);
     for (const [name, code] of librariesOf(libraries)) this.snapshotLibraries.set(name, code);
     if (aux.has('module-aux'))
-      this.job.report.noteOnce('Module data that belongs to no key, such as search indexes, is not copied.');
+      this.job.report.noteOnce('The data of other modules than Search is not copied where it belongs to no key.');
   }
 
   /** Writes the selected entries, and releases all. */

@@ -151,7 +151,7 @@ export function* skipLengths(window: Window, count: number): Parser<void> {
 }
 
 /** Skips a module's type ID and its tagged fields. */
-export function* skipModuleData(window: Window): Parser<void> {
+function* skipModuleData(window: Window): Parser<void> {
   yield* readLength(window);
   for (let tag = yield* readLength(window); tag !== 0; tag = yield* readLength(window)) {
     const part = MODULE_PARTS[tag];

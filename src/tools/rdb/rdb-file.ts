@@ -10,6 +10,7 @@
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { BUILTIN_MODULES } from '../../modules/builtin.js';
+import { definitionsOf, moduleOfAux } from '../../modules/definitions.js';
 import { diagnoseFile, HEAD_BYTES, isGzip } from '../../node/persistence/file-kinds.js';
 import { type FoundKey, RdbInspector, type Visitor } from '../../persistence/inspect/inspector.js';
 import { describeSkippedModules } from '../../persistence/rdb-reader.js';
@@ -60,6 +61,9 @@ export class RdbFile {
   emptyKeys = 0;
   /** The number of function libraries read so far. */
   libraries = 0;
+  /** The labels of the search indexes and other definitions read so far. */
+  readonly definitions: string[] = [];
+  private readonly skipped: string[] = [];
   private readonly file: number;
   private readonly inspector: RdbInspector;
   private readonly chunk = Buffer.allocUnsafe(CHUNK_BYTES);
@@ -75,13 +79,20 @@ export class RdbFile {
     private readonly listener: RdbListener,
   ) {
     this.file = withFile(path, () => openSync(path, 'r'));
-    this.inspector = new RdbInspector(this.visitor(), true, Date.now(), BUILTIN_MODULES);
+    this.inspector = new RdbInspector(this.visitor(), true, Date.now(), BUILTIN_MODULES, {
+      knows: (name) => moduleOfAux(BUILTIN_MODULES, name) !== undefined,
+      take: (record) => {
+        const definitions = definitionsOf(BUILTIN_MODULES, [record], (message) => this.skipped.push(message));
+        for (const { label } of definitions) this.definitions.push(label);
+      },
+    });
   }
 
   /** The warning that a server logs for the module data that it skips in this file, or null. */
   get moduleWarning(): string | null {
     const { skippedModules } = this.inspector;
-    return skippedModules.size === 0 ? null : describeSkippedModules(skippedModules);
+    const unknown = skippedModules.size === 0 ? [] : [describeSkippedModules(skippedModules)];
+    return [...this.skipped, ...unknown].join('. ') || null;
   }
 
   /** The number of RDB bytes parsed so far. */

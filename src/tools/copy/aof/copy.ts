@@ -13,6 +13,7 @@ import type { Request } from '../../../resp/request.js';
 import { pause } from '../../wait.js';
 import { SPLITTABLE } from '../changes.js';
 import { withDeployment } from '../../net/deployment.js';
+import { distinctDefinitions } from '../definitions.js';
 import type { Job } from '../job.js';
 import { releaseEntries } from '../key-reader.js';
 import { RdbScanner } from '../rdb-scanner.js';
@@ -65,6 +66,13 @@ export class AofCopy {
   private async divide(source: AofSource): Promise<void> {
     const scanner = new RdbScanner();
     await this.transfer.writeAll(this.finalEntries(source, scanner));
+    // Later commands may change the definitions of the base.
+    for (const { create } of distinctDefinitions(scanner.auxRecords.splice(0), this.job.report))
+      for (const args of create)
+        this.group(FIRST_GROUP).addCommand(
+          args.map((arg) => Buffer.from(arg, 'latin1')),
+          0,
+        );
     this.transfer.noteOtherData(scanner);
     for (const code of scanner.libraries)
       this.group(FIRST_GROUP).addCommand([Buffer.from('FUNCTION'), Buffer.from('LOAD'), code], 0);

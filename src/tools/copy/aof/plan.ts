@@ -91,6 +91,7 @@ export class AofPlan implements AofObserver {
     if (/^(flushall|flushdb|swapdb)$/.test(name)) return { of: 'databases', name };
     if (/^(function\||script\||s?publish$|ping$)/.test(name)) return { of: 'no data', name };
     const count = findKeys(command, request, positions);
+    if (count === 0 && command.module !== null) return { of: 'no data', name }; // a definition, such as an index
     if (count === 0 || command.group === 'scripting' || (name === 'sort' && hasPattern(request)))
       return { of: 'unnamed keys', name };
     return { of: 'keys', name, keys: [...positions.at.subarray(0, count)] };

@@ -1,0 +1,110 @@
+/** Copies the state of modules that belongs to no key, such as search indexes. It is part of database 0. */
+import { BUILTIN_MODULES } from '../../modules/builtin.js';
+import { definitionsOf, dumpCommandsOf } from '../../modules/definitions.js';
+import type { Definition } from '../../modules/module.js';
+import { type AuxRecord, decodeAuxRecords } from '../../persistence/module-aux.js';
+import { ReplyError } from '../../resp/reply-parser.js';
+import type { Connection } from '../net/connection.js';
+import type { Deployment } from '../net/deployment.js';
+import { errorOf, isTransient, withoutArguments } from '../net/errors.js';
+import type { Job, Report } from './job.js';
+
+type Commands = Definition['create'];
+
+export const NO_DEFINITIONS =
+  'Search indexes and dictionaries are not copied: this source shows them only in a snapshot, which needs PSYNC.';
+
+export function copiesDefinitions({ selection }: Job): boolean {
+  return selection.hasFunctions && selection.databaseFor(0) === 0;
+}
+
+/** Returns null if the node has a module with such state but cannot dump it, like every server but sextet. */
+async function recordsOn(link: Connection): Promise<AuxRecord[] | null> {
+  const records: AuxRecord[] = [];
+  for (const command of dumpCommandsOf(BUILTIN_MODULES, String(await ask(link, ['INFO', 'modules'])))) {
+    const reply = await ask(link, [command]);
+    const dumped = Buffer.isBuffer(reply) ? decodeAuxRecords(reply) : null;
+    if (dumped === null) return null;
+    records.push(...dumped);
+  }
+  return records;
+}
+
+/** All primaries of a cluster have the same definitions. */
+export async function readAuxRecords(source: Deployment): Promise<AuxRecord[] | null> {
+  return recordsOn(await source.link(source.primaries[0]!));
+}
+
+/** The snapshots of several shards repeat each definition. */
+export function distinctDefinitions(records: readonly AuxRecord[], report: Report): Definition[] {
+  const all = definitionsOf(BUILTIN_MODULES, records, (reason) => report.problem({ database: 0, key: null, reason }));
+  return [...new Map(all.map((definition) => [definition.label, definition])).values()];
+}
+
+/** The primaries are visited in turn, because a cluster may pass a definition on by itself. */
+export async function writeDefinitions(
+  target: Deployment,
+  definitions: readonly Definition[],
+  job: Job,
+): Promise<void> {
+  if (definitions.length === 0) return;
+  const refusals = new Map<string, string>();
+  for (const [i, address] of target.primaries.entries()) {
+    const link = await target.link(address);
+    const present = distinctDefinitions((await recordsOn(link)) ?? [], job.report);
+    for (const definition of definitions) {
+      const old = present.find(({ label }) => label === definition.label);
+      const existing = i > 0 && old === undefined ? 'skip' : job.existing;
+      const refusal = await writeDefinition(link, definition, old, { ...job, existing });
+      if (refusal !== null) refusals.set(definition.label, refusal);
+    }
+  }
+  for (const [label, why] of refusals) reportRefusal(job.report, label, why);
+}
+
+/** Returns the reason for a refusal, or null. `old` is undefined also if the node cannot list its definitions. */
+async function writeDefinition(
+  link: Connection,
+  wanted: Definition,
+  old: Definition | undefined,
+  job: Job,
+): Promise<string | null> {
+  if (old === undefined) {
+    const refusal = job.isDryRun ? null : await run(link, wanted.create);
+    if (!refusal?.includes('Index already exists')) return refusal;
+  } else if (contentOf(old) === contentOf(wanted)) return null;
+  if (job.existing === 'error') return 'the target has one with this name';
+  return job.existing === 'skip' || job.isDryRun ? null : run(link, [...(old ?? wanted).drop, ...wanted.create]);
+}
+
+const contentOf = ({ create }: Definition): string => JSON.stringify(create);
+
+/** Sends commands to every primary. Deleting what is already gone is no problem. */
+export async function runOnPrimaries(target: Deployment, commands: Commands, report: Report): Promise<void> {
+  for (const args of commands)
+    for (const address of target.primaries) {
+      const refusal = await run(await target.link(address), [args]);
+      if (refusal === null || /unknown index name|index not found/i.test(refusal)) continue;
+      reportRefusal(report, `command ${args[0]}`, refusal);
+    }
+}
+
+function reportRefusal(report: Report, subject: string, why: string): void {
+  if (why.includes('unknown command')) report.noteOnce(`The ${subject} is not copied: the target lacks its module.`);
+  else report.problem({ database: 0, key: null, reason: `${subject}: ${why}` });
+}
+
+/** Returns the first error, or null. */
+async function run(link: Connection, commands: Commands): Promise<string | null> {
+  for (const args of commands) {
+    const reply = await ask(link, args);
+    if (reply instanceof ReplyError) return withoutArguments(reply);
+  }
+  return null;
+}
+
+async function ask(link: Connection, args: readonly string[]): Promise<unknown> {
+  const reply = await link.ask(...args.map((arg) => Buffer.from(arg, 'latin1')));
+  if (reply instanceof ReplyError && isTransient(reply)) throw errorOf(`${link.name} refused ${args[0]}`, reply);
+  return reply;
+}
