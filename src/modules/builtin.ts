@@ -3,8 +3,9 @@ import { bloomModule } from './bloom/module.js';
 import { groupsWith } from './groups.js';
 import { jsonModule } from './json/module.js';
 import type { BuiltinModule } from './module.js';
+import { searchModule } from './search/module.js';
 
-export const BUILTIN_MODULES: readonly BuiltinModule[] = [jsonModule, bloomModule];
+export const BUILTIN_MODULES: readonly BuiltinModule[] = [jsonModule, bloomModule, searchModule];
 
 /** The commands of the core and of all modules. */
 export const ALL_GROUPS = groupsWith(BUILTIN_MODULES);

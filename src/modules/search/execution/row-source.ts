@@ -16,6 +16,8 @@ export interface RowSource {
   next(): boolean;
   key(): string;
   score(): number;
+  /** The text terms of the query that the document has. */
+  matchedTerms(): string[];
   /** When the document was indexed, in microseconds. */
   stamp(): number;
   /** The reader of a value that needs no LOAD: a distance or a SORTABLE field. Undefined for any other name. */

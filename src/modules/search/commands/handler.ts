@@ -1,0 +1,42 @@
+/** Connects the handlers of Search, which take strings and throw their errors, to the command table. */
+import type { Handler, Session } from '../../../commands/handler.js';
+import { MAX_TEXT_BYTES } from '../../../resp/request.js';
+import type { ReplyWriter } from '../../../resp/writer.js';
+import { instanceOf } from '../../module.js';
+import { sliceOf } from '../index/key-reader.js';
+import type { Search } from '../search.js';
+import { SearchError } from '../search-error.js';
+
+/** `args` are byte strings, starting with the name of the command. */
+export type SearchHandler = (search: Search, args: string[], reply: ReplyWriter, session: Session) => void;
+
+const MAX_ARGUMENTS = 1 << 20;
+const TOO_LARGE = `ERR a Search command is limited to ${MAX_ARGUMENTS} arguments and ${MAX_TEXT_BYTES >> 20} MiB`;
+
+export function handler(run: SearchHandler): Handler {
+  return (request, reply, db, session) => {
+    if (request.argc > MAX_ARGUMENTS || request.totalBytes() > MAX_TEXT_BYTES) return reply.error(TOO_LARGE);
+    const args: string[] = [];
+    for (let i = 0; i < request.argc; i++) args.push(request.text(i));
+    const mark = reply.mark();
+    try {
+      run(instanceOf<Search>(db, 'search'), args, reply, session);
+    } catch (error) {
+      if (!(error instanceof SearchError)) throw error;
+      reply.dropFrom(mark);
+      reply.error(error.message);
+    }
+  };
+}
+
+/** Counts a change, and sends `command` with the arguments after `args[0]` to the replicas and the AOF. */
+export function propagate({ context: { engine } }: Search, command: string, args: readonly string[]): void {
+  engine.dirty++;
+  const builder = engine.changes?.instead(0, args.length).text(command);
+  for (const arg of args.slice(1)) builder?.slice(sliceOf(arg));
+}
+
+/** Whether the command is a form for replicas, such as FT._CREATEIFNX, which succeeds if there is nothing to do. */
+export function isConditional(args: readonly string[]): boolean {
+  return /IFN?X$/i.test(args[0]);
+}

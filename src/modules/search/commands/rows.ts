@@ -1,0 +1,43 @@
+/** The command table rows of Search. See row.ts for the columns. As in Redis 8, the name of an index is not a key. */
+import type { Row } from '../../../commands/row.js';
+import { ftConfig } from './config.js';
+import { ftAliasAdd, ftAliasDel, ftAliasUpdate, ftAlter, ftCreate, ftList } from './definitions.js';
+import { ftDrop } from './drop.js';
+import { handler } from './handler.js';
+import { ftInfo } from './info.js';
+import { ftProfile } from './profile.js';
+import { ftSearch } from './search.js';
+import { ftDictChange, ftDictDump, ftSynDump, ftSynUpdate, ftTagVals } from './words.js';
+
+const READ = 'readonly module';
+const WRITE = 'write module';
+const GROW = 'write denyoom module';
+const ADMIN = 'admin module';
+
+// biome-ignore format: a table
+export const SEARCH_ROWS: readonly Row[] = [
+  ['ft.create',        -1, GROW,  '', '1.0.0', handler(ftCreate),      'Creates an index.'],
+  ['ft.alter',         -1, GROW,  '', '1.0.0', handler(ftAlter),       'Adds fields to an index.'],
+  ['ft.dropindex',     -1, WRITE, '', '2.0.0', handler(ftDrop),        'Deletes an index.'],
+  ['ft.drop',          -1, WRITE, '', '1.0.0', handler(ftDrop),        'Deletes an index and its documents.'],
+  ['ft._list',         -1, READ,  '', '2.0.0', handler(ftList),        'Returns the names of all indexes.'],
+  ['ft.info',          -1, READ,  '', '1.0.0', handler(ftInfo),        'Returns the definition and statistics of an index.'],
+  ['ft.search',        -1, READ,  '', '1.0.0', handler(ftSearch),      'Returns the documents that match a query.'],
+  ['ft.profile',       -1, READ,  '', '2.2.0', handler(ftProfile),     'Runs a query and reports where its time went.'],
+  ['ft.tagvals',       -1, READ,  '', '1.0.0', handler(ftTagVals),     'Returns the distinct values of a TAG field.'],
+  ['ft.aliasadd',      -1, GROW,  '', '1.0.0', handler(ftAliasAdd),    'Adds an alias to an index.'],
+  ['ft.aliasupdate',   -1, GROW,  '', '1.0.0', handler(ftAliasUpdate), 'Adds an alias, or moves it to another index.'],
+  ['ft.aliasdel',      -1, WRITE, '', '1.0.0', handler(ftAliasDel),    'Deletes an alias.'],
+  ['ft.synupdate',     -1, GROW,  '', '1.2.0', handler(ftSynUpdate),   'Adds terms to a synonym group.'],
+  ['ft.syndump',       -1, READ,  '', '1.2.0', handler(ftSynDump),     'Returns the synonym groups of each term.'],
+  ['ft.dictadd',       -1, GROW,  '', '1.4.0', handler(ftDictChange),  'Adds words to a dictionary.'],
+  ['ft.dictdel',       -1, WRITE, '', '1.4.0', handler(ftDictChange),  'Deletes words from a dictionary.'],
+  ['ft.dictdump',      -1, READ,  '', '1.4.0', handler(ftDictDump),    'Returns the words of a dictionary.'],
+  ['ft.config',        -1, ADMIN, '', '1.0.0', handler(ftConfig),      'Reads or changes an option of Search.'],
+  ['ft._createifnx',   -1, GROW,  '', '2.0.0', handler(ftCreate),      'The replicated form of FT.CREATE.'],
+  ['ft._alterifnx',    -1, GROW,  '', '2.0.0', handler(ftAlter),       'The replicated form of FT.ALTER.'],
+  ['ft._dropindexifx', -1, WRITE, '', '2.0.0', handler(ftDrop),        'The replicated form of FT.DROPINDEX.'],
+  ['ft._dropifx',      -1, WRITE, '', '2.0.0', handler(ftDrop),        'The replicated form of FT.DROP.'],
+  ['ft._aliasaddifnx', -1, GROW,  '', '2.0.0', handler(ftAliasAdd),    'The replicated form of FT.ALIASADD.'],
+  ['ft._aliasdelifx',  -1, WRITE, '', '2.0.0', handler(ftAliasDel),    'The replicated form of FT.ALIASDEL.'],
+];

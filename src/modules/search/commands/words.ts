@@ -1,0 +1,61 @@
+/** The commands for synonyms, dictionaries and the values of tags. */
+import type { Session } from '../../../commands/handler.js';
+import type { ReplyWriter } from '../../../resp/writer.js';
+import { checkArity, fail } from '../arguments.js';
+import { IndexView } from '../execution/index-view.js';
+import { writeValue } from '../reply-value.js';
+import type { Search } from '../search.js';
+import { lowerCase } from '../text/case.js';
+import { propagate } from './handler.js';
+
+export function ftSynUpdate(search: Search, args: readonly string[], reply: ReplyWriter): void {
+  checkArity(args, 4);
+  const index = search.open(args[1], 'Unknown index name').definition.name;
+  const skipScan = args[3].toUpperCase() === 'SKIPINITIALSCAN';
+  const terms = args.slice(skipScan ? 4 : 3).map(lowerCase);
+  search.catalog.apply({ kind: 'synonyms', index, group: args[2], terms, skipScan });
+  propagate(search, 'FT.SYNUPDATE', args);
+  reply.ok();
+}
+
+export function ftSynDump(search: Search, args: readonly string[], reply: ReplyWriter): void {
+  checkArity(args, 2, 2);
+  const { synonyms } = search.open(args[1], 'Unknown index name');
+  writeValue(reply, { map: [...synonyms.keys()].sort().flatMap((term) => [term, synonyms.get(term)!]) });
+}
+
+/** FT.DICTADD and FT.DICTDEL. */
+export function ftDictChange(search: Search, args: readonly string[], reply: ReplyWriter): void {
+  checkArity(args, 3);
+  const command = args[0].toUpperCase();
+  const isAdding = command === 'FT.DICTADD';
+  const known = search.catalog.dictionaries.get(args[1]) ?? new Set();
+  const words = [...new Set(args.slice(2))].filter((word) => word !== '' && known.has(word) !== isAdding);
+  if (words.length > 0) {
+    search.catalog.apply({ kind: isAdding ? 'add-words' : 'delete-words', dictionary: args[1], words });
+    propagate(search, command, args);
+  }
+  reply.integer(words.length);
+}
+
+export function ftDictDump(search: Search, args: readonly string[], reply: ReplyWriter): void {
+  checkArity(args, 2, 2);
+  writeValue(reply, { set: [...(search.catalog.dictionaries.get(args[1]) ?? [])].sort() });
+}
+
+export function ftTagVals(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
+  checkArity(args, 3, 3);
+  const view = new IndexView(search, search.open(args[1], 'Unknown Index name'), search.scopeOf(session));
+  writeValue(reply, { set: tagValues(view, args[2]) });
+}
+
+export function tagValues(view: IndexView, name: string): string[] {
+  const { field, tags } = view.index.field(name) ?? fail('No such field');
+  if (field.type !== 'TAG') fail('Not a tag field');
+  const values: string[] = [];
+  tags?.each((tag) => {
+    view.budget.allocate(32 + tags.names.nameLength(tag));
+    if (view.frequency(tag) > 0) values.push(tags.names.name(tag));
+  });
+  return values.sort();
+}

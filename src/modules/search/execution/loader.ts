@@ -1,0 +1,130 @@
+/** Reads the values of matches: distances, SORTABLE columns, and fields of the keys. */
+import { ARRAY, OBJECT } from '../../json/document/slots.js';
+import { parseNumber } from '../number-text.js';
+import { type KeyReader, ValuePath } from '../index/key-reader.js';
+import type { ReplyValue } from '../reply-value.js';
+import type { Execution } from './execution.js';
+import type { FieldValue } from './row-source.js';
+
+/** Returns undefined for a missing value, and null for a JSON null. */
+export type ValueReader<T = FieldValue> = (doc: number) => T | null | undefined;
+
+export class Loader {
+  /** From dialect 3 on, the value of a JSONPath is the array of all its matches. */
+  readonly isMultiValue: boolean;
+  private doc = 0;
+  private entry = 0;
+
+  constructor(private readonly execution: Execution) {
+    const { index, options } = execution;
+    this.isMultiValue = index.reader.isJson && (options.dialect >= 3 || options.expand);
+  }
+
+  /** Opens the key of a document. */
+  open(doc: number): KeyReader {
+    const { index, view } = this.execution;
+    view.budget.spend(8);
+    if (doc !== this.doc || index.reader.entry !== this.entry) this.entry = index.read((this.doc = doc)).entry;
+    return index.reader;
+  }
+
+  /** The reader of a distance or a SORTABLE field. */
+  stored(name: string): ((doc: number) => FieldValue | undefined) | undefined {
+    const distances = this.execution.distances.get(name);
+    if (distances !== undefined) return (doc) => distances.get(doc);
+    const column = this.execution.index.field(name)?.sortColumn;
+    return column ? (doc) => column.get(doc) : undefined;
+  }
+
+  /** The reader of the value that orders documents: a stored one, or else the first one in the key. */
+  sortKey(name: string): ValueReader {
+    const stored = this.stored(name);
+    if (stored !== undefined || !this.isMultiValue) return stored ?? this.first(name);
+    const path = this.pathOf(name);
+    return (doc) => {
+      const reader = this.open(doc);
+      const { slots, arrays } = reader.json;
+      const [s] = reader.matches(path, 1);
+      if (s === undefined) return undefined;
+      if (slots.type(s) !== ARRAY) return reader.scalar(s);
+      return arrays.length(s) === 0 ? undefined : reader.scalar(arrays.at(s, 0));
+    };
+  }
+
+  /** The reader of a distance, a schema field, a hash field, a JSONPath or `__key`. */
+  value(name: string): ValueReader {
+    const { index, distances } = this.execution;
+    if (distances.has(name)) return this.stored(name)!;
+    if (name === '__key') return (doc) => index.documents.key(doc);
+    if (!this.isMultiValue) return this.first(name);
+    return this.allMatches(name, (reader, slots) => {
+      const texts = slots.map((s) => this.counted(reader.serialize(s)));
+      return `[${texts.join(',')}]`;
+    });
+  }
+
+  /** The reader of a JSON value for FORMAT EXPAND. */
+  expanded(name: string): ValueReader<ReplyValue> {
+    return this.allMatches(name, (reader, slots) => slots.map((s) => this.expand(reader, s)));
+  }
+
+  /** The names and values of a hash, in turn, without the fields for the language, score and payload. */
+  hashFields(doc: number): string[] {
+    const { languageField, scoreField, payloadField } = this.execution.index.definition;
+    const reader = this.open(doc);
+    const fields: string[] = [];
+    reader.eachField((field, value) => {
+      const name = this.counted(reader.text(field));
+      if (name === languageField || name === scoreField || name === payloadField) return;
+      fields.push(name, this.counted(reader.text(value)));
+    });
+    return fields;
+  }
+
+  private first(name: string): ValueReader {
+    const { index, view } = this.execution;
+    const path = this.pathOf(name);
+    const isNumeric = !index.reader.isJson && index.field(name)?.field.type === 'NUMERIC';
+    return (doc) => {
+      const value = this.open(doc).first(path);
+      if (typeof value !== 'string') return value;
+      view.budget.spend(value.length >> 3);
+      // A field that was added with SKIPINITIALSCAN has not been validated.
+      const number = isNumeric ? parseNumber(value) : Number.NaN;
+      return Number.isNaN(number) ? value : number;
+    };
+  }
+
+  private allMatches<T>(name: string, convert: (reader: KeyReader, slots: number[]) => T): ValueReader<T> {
+    const path = this.pathOf(name);
+    return (doc) => {
+      const reader = this.open(doc);
+      const slots = reader.matches(path);
+      return slots.length === 0 ? undefined : convert(reader, slots);
+    };
+  }
+
+  private pathOf(name: string): ValuePath {
+    const { index } = this.execution;
+    // A name that is not a JSONPath must match nothing, but would pass for a legacy path.
+    return index.field(name)?.path ?? new ValuePath(index.reader.isJson && !name.startsWith('$') ? '$[' : name);
+  }
+
+  private expand(reader: KeyReader, s: number): ReplyValue {
+    const { slots, objects } = reader.json;
+    this.execution.view.budget.allocate(32);
+    if (slots.type(s) === ARRAY) return reader.elements(s).map((element) => this.expand(reader, element));
+    if (slots.type(s) === OBJECT) {
+      const members = Array.from({ length: objects.size(s) }, (_, m) => [objects.nameAt(s, m), objects.valueAt(s, m)]);
+      return { map: members.flat().map((member) => this.expand(reader, member)) };
+    }
+    const value = reader.scalar(s);
+    if (typeof value === 'string') return this.counted(value);
+    return value === null || Number.isSafeInteger(value) ? value : { double: value };
+  }
+
+  private counted(text: string): string {
+    this.execution.view.budget.allocate(text.length + 32);
+    return text;
+  }
+}

@@ -1,0 +1,60 @@
+/** Finds the terms of a dictionary that match a prefix, suffix, infix, wildcard pattern or fuzzy word. */
+import { fail } from '../arguments.js';
+import { bytesOf } from '../index/blocks.js';
+import type { TermDictionary } from '../index/term-dictionary.js';
+import { matchesWildcard } from '../text/wildcard.js';
+import { EditDistance } from './edit-distance.js';
+import type { IndexView } from './index-view.js';
+
+export interface Pattern {
+  readonly kind: 'prefix' | 'suffix' | 'infix' | 'wildcard' | 'fuzzy';
+  readonly text: string;
+  readonly distance?: number;
+}
+
+/** Returns the terms of visible documents, in byte order. */
+export function expandPattern(view: IndexView, dictionary: TermDictionary, pattern: Pattern): string[] {
+  const { search, budget } = view;
+  const { kind, text } = pattern;
+  if (kind !== 'fuzzy' && kind !== 'wildcard' && text.length < search.limit('search-min-prefix')) return [];
+  const limit = search.limit('search-max-prefix-expansions');
+  const matches = testOf(view, dictionary, pattern);
+  const found = new Set<number>();
+  const [prefix, part] = literalsOf(pattern);
+  dictionary.eachCandidate(prefix, part, (term) => {
+    budget.spend(dictionary.names.nameLength(term) * (1 + (text.length >> 4)));
+    if (found.has(term) || !matches(term) || view.frequency(term) === 0) return;
+    budget.allocate(dictionary.names.nameLength(term));
+    if (found.add(term).size <= limit) return;
+    fail(`The pattern \`${text}\` matches more than ${limit} terms. Narrow it, or raise search-max-prefix-expansions.`);
+  });
+  return Array.from(found, (term) => dictionary.names.name(term)).sort();
+}
+
+/** What every match starts with, and what it contains. */
+function literalsOf({ kind, text }: Pattern): [prefix: string, part: string] {
+  if (kind === 'fuzzy') return ['', ''];
+  if (kind !== 'wildcard') return kind === 'prefix' ? [text, ''] : ['', text];
+  const parts = text.split(/[*?\\]/);
+  return [parts[0], parts.reduce((longest, part) => (part.length > longest.length ? part : longest))];
+}
+
+function testOf({ index }: IndexView, { names }: TermDictionary, pattern: Pattern): (term: number) => boolean {
+  const { kind, text } = pattern;
+  if (kind === 'wildcard') return (term) => matchesWildcard(text, names.name(term));
+  if (kind === 'fuzzy') {
+    const word = new EditDistance(text, pattern.distance!);
+    return (term) => word.isNear(bytesOf(index.arena, term), names.nameOffset(term), names.nameLength(term));
+  }
+  return (term) => {
+    const bytes = bytesOf(index.arena, term);
+    const start = names.nameOffset(term);
+    const last = start + names.nameLength(term) - text.length;
+    for (let at = kind === 'suffix' ? Math.max(last, start) : start; at <= last; at++) {
+      let i = 0;
+      while (i < text.length && bytes[at + i] === text.charCodeAt(i)) i++;
+      if (i === text.length || kind === 'prefix') return i === text.length;
+    }
+    return false;
+  };
+}

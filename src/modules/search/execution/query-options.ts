@@ -1,0 +1,118 @@
+/** The options that FT.SEARCH and FT.AGGREGATE share, and the query tree that they lead to. */
+import { type Arguments, fail, toInteger } from '../arguments.js';
+import type { SearchIndex } from '../index/search-index.js';
+import { createNode, type QueryNode } from '../query/ast.js';
+import { expandQuery } from '../query/expand.js';
+import { parseQuery } from '../query/parser.js';
+import type { Search } from '../search.js';
+import { languageNamed, stemmerFor } from '../text/languages.js';
+import { NO_STOP_WORDS } from '../text/stop-words.js';
+import { SCORERS, type ScorerName } from './scorer.js';
+
+export interface QueryOptions {
+  text: string;
+  dialect: number;
+  params: Map<string, string> | null;
+  verbatim: boolean;
+  noStopWords: boolean;
+  language: string | null;
+  /** -1 for none. */
+  slop: number;
+  inOrder: boolean;
+  inFields: string[] | null;
+  inKeys: string[] | null;
+  /** The conditions of FILTER and GEOFILTER. */
+  filters: QueryNode[];
+  scorer: ScorerName;
+  payload: string | null;
+  timeoutMs: number | null;
+  /** FORMAT EXPAND: JSON values become nested replies. */
+  expand: boolean;
+}
+
+export function createQueryOptions(search: Search, text: string): QueryOptions {
+  return {
+    text,
+    dialect: search.limit('search-default-dialect'),
+    params: null,
+    verbatim: false,
+    noStopWords: false,
+    language: null,
+    slop: -1,
+    inOrder: false,
+    inFields: null,
+    inKeys: null,
+    filters: [],
+    scorer: scorerNamed(String(search.setting('search-default-scorer')).toUpperCase()),
+    payload: null,
+    timeoutMs: null,
+    expand: false,
+  };
+}
+
+function scorerNamed(name: string): ScorerName {
+  return SCORERS.find((scorer) => scorer === name) ?? fail(`No such scorer ${name}`);
+}
+
+/** Consumes one option. Returns false if the next argument is none of them. */
+export function readQueryOption(reader: Arguments, options: QueryOptions): boolean {
+  if (reader.accept('DIALECT')) {
+    const dialect = toInteger(reader.next('Need an argument for DIALECT'));
+    options.dialect =
+      dialect >= 1 && dialect <= 4 ? dialect : fail('DIALECT requires a non negative integer >=1 and <= 4');
+  } else if (reader.accept('TIMEOUT')) {
+    const timeoutMs = toInteger(reader.next('Need argument for TIMEOUT'));
+    options.timeoutMs = timeoutMs >= 0 ? timeoutMs : fail('TIMEOUT requires a non negative integer');
+  } else if (reader.accept('FORMAT')) {
+    options.expand = reader.accept('EXPAND');
+    if (!options.expand && !reader.accept('STRING')) {
+      fail(`FORMAT ${reader.next('Need an argument for FORMAT')} is not supported`);
+    }
+  } else if (reader.accept('EXPANDER')) {
+    // As in Redis, a name that is not known expands nothing.
+    if (!['DEFAULT', 'SBSTEM', 'SYNONYM', 'PHONETIC'].includes(reader.text('EXPANDER'))) options.verbatim = true;
+  } else if (reader.accept('PARAMS')) readParams(reader.list('PARAMS'), options);
+  else if (reader.accept('VERBATIM')) options.verbatim = true;
+  else if (reader.accept('NOSTOPWORDS')) options.noStopWords = true;
+  else if (reader.accept('LANGUAGE'))
+    options.language = languageNamed(reader.text('LANGUAGE')) ?? fail('No such language');
+  else if (reader.accept('SLOP')) options.slop = reader.integer('SLOP');
+  else if (reader.accept('INORDER')) options.inOrder = true;
+  else if (reader.accept('INFIELDS')) options.inFields = reader.list('INFIELDS');
+  else if (reader.accept('INKEYS')) options.inKeys = reader.list('INKEYS');
+  else if (reader.accept('SCORER')) options.scorer = scorerNamed(reader.text('SCORER'));
+  else if (reader.accept('PAYLOAD')) options.payload = reader.text('PAYLOAD');
+  else return false;
+  return true;
+}
+
+function readParams(list: readonly string[], options: QueryOptions): void {
+  if (options.params !== null) fail('Multiple PARAMS are not allowed. Parameters can be defined only once');
+  if (list.length === 0 || list.length % 2 !== 0) fail('Parameters must be specified in PARAM VALUE pairs');
+  options.params = new Map();
+  for (let i = 0; i < list.length; i += 2) {
+    if (options.params.has(list[i])) fail(`Duplicate parameter \`${list[i]}\``);
+    options.params.set(list[i], list[i + 1]);
+  }
+}
+
+/** Parses the query, and adds the filters and the expansions of its words. */
+export function prepareQuery(search: Search, index: SearchIndex, options: QueryOptions): QueryNode {
+  const { definition, synonyms } = index;
+  const { dialect, params } = options;
+  const stopWords = options.noStopWords ? NO_STOP_WORDS : index.stopWords;
+  const inFields = options.inFields?.length ? options.inFields : null;
+  let root = parseQuery(options.text, { definition, dialect, params, stopWords, inFields });
+  index.usage.dialects |= 1 << dialect;
+  if (options.filters.length > 0) root = withFilters(root, options.filters.slice().reverse());
+  if (options.verbatim) return root;
+  const stem = stemmerFor(options.language ?? definition.language, search.context.library);
+  return expandQuery(root, { definition, synonyms, stem });
+}
+
+function withFilters(node: QueryNode | null, filters: QueryNode[]): QueryNode {
+  if (node?.kind === 'knn') return { ...node, filter: withFilters(node.filter, filters) };
+  if (node?.kind === 'intersect' || node?.kind === 'exact')
+    return { ...node, children: [...filters, ...node.children] };
+  return createNode({ kind: 'intersect', children: node === null ? filters : [...filters, node] });
+}

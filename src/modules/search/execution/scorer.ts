@@ -1,0 +1,138 @@
+/** The scoring functions, and their wording for EXPLAINSCORE. HOT path (benchmark: search). */
+import type { SearchIndex } from '../index/search-index.js';
+import type { DocumentIterator } from './iterator.js';
+import type { Statistics } from './scope.js';
+
+export const SCORERS = ['TFIDF', 'TFIDF.DOCNORM', 'BM25', 'BM25STD', 'DISMAX', 'DOCSCORE', 'HAMMING'] as const;
+export type ScorerName = (typeof SCORERS)[number];
+export type Explanation = string | readonly [string, readonly Explanation[]];
+
+/** Scores equal those of Redis to the last digit only with these constants in single precision. */
+const K1 = Math.fround(1.2);
+const K1_PLUS_1 = Math.fround(K1 + 1);
+const B = 0.5;
+
+/** Like C's %.2f, which rounds exact halves to even. */
+function fixed(x: number): string {
+  return (x % 0.5 === 0.125 ? x - 0.001 : x).toFixed(2);
+}
+
+export class Scorer {
+  private doc = 0;
+  private readonly averageLength: number;
+  private readonly isTfidf: boolean;
+  private readonly scores: Float32Array;
+  /** The largest frequency of each document for TFIDF, and otherwise its length. */
+  private readonly norms: Int32Array;
+
+  /** `name` must be an element of SCORERS, not a copy, so that comparisons are fast. */
+  constructor(
+    readonly name: ScorerName,
+    private readonly index: SearchIndex,
+    private readonly statistics: Statistics,
+    private readonly payload: string | null,
+  ) {
+    this.averageLength = statistics.totalLength / statistics.documents;
+    this.isTfidf = name === 'TFIDF' || name === 'TFIDF.DOCNORM';
+    this.scores = index.documents.scores.values;
+    this.norms = (name === 'TFIDF' ? index.documents.norms : index.documents.lengths).values;
+  }
+
+  /** The score of `doc`, which is the current match of `root`. It is never NaN, which has no order. */
+  score(root: DocumentIterator, doc: number): number {
+    this.doc = doc;
+    const { name } = this;
+    if (name === 'DOCSCORE') return this.scores[doc];
+    if (name === 'HAMMING') return 1 / (1 + this.differingBits());
+    const words = root.score(this);
+    if (name === 'DISMAX') return words || 0;
+    const score = words * this.scores[doc];
+    if (name === 'BM25STD') return score || 0;
+    return (this.isTfidf ? score / this.norms[doc] : score) / root.spread() || 0;
+  }
+
+  idf(frequency: number): number {
+    const { documents } = this.statistics;
+    if (this.name !== 'BM25STD') return 31 - Math.clz32(1 + (documents + 1) / frequency);
+    return Math.log(Math.fround(1 + Math.fround((documents - frequency + 0.5) / (frequency + 0.5))));
+  }
+
+  term(weight: number, frequency: number, idf: number): number {
+    if (this.isTfidf) return weight * frequency * idf;
+    if (this.name === 'DISMAX') return weight * frequency;
+    if (this.name === 'BM25') return (idf * frequency) / (frequency + K1 * (1 - B + B * this.averageLength));
+    const length = this.averageLength > 0 ? (B * this.norms[this.doc]) / this.averageLength : B;
+    return (weight * idf * frequency * K1_PLUS_1) / (frequency + K1 * (1 - B + length));
+  }
+
+  /** The share of a condition that is not a term, such as a range. */
+  constant(weight: number, frequency: number): number {
+    if (this.name === 'BM25STD') return 0;
+    return this.name === 'BM25' ? this.term(1, frequency, weight) : weight * frequency;
+  }
+
+  wildcard(): number {
+    return this.term(1, 1, 1);
+  }
+
+  explain(root: DocumentIterator): Explanation {
+    const doc = (this.doc = root.doc);
+    if (this.name === 'DOCSCORE') return `Document's score is ${fixed(this.scores[doc])}`;
+    if (this.name === 'DISMAX') return root.explain(this);
+    if (this.name === 'HAMMING') {
+      const bits = this.differingBits();
+      if (!Number.isFinite(bits)) return 'Payloads provided to scorer vary in length';
+      return `String length is ${this.payload?.length}. Bit count is ${bits}. Result is (1 / count + 1) = ${fixed(1 / (1 + bits))}`;
+    }
+    if (this.isTfidf && this.scores[doc] === 0) return 'Document score is 0';
+    const family = this.isTfidf ? 'TFIDF' : 'BM25';
+    const words = `words ${family} ${fixed(root.score(this))} * document score ${fixed(this.scores[doc])}`;
+    const norm = this.isTfidf ? ` / norm ${this.norms[doc]}` : '';
+    const slop = this.name === 'BM25STD' ? '' : ` / slop ${root.spread()}`;
+    return [`Final ${family} : ${words}${norm}${slop}`, [root.explain(this)]];
+  }
+
+  explainTerm(text: string, weight: number, frequency: number, idf: number): string {
+    const score = fixed(this.term(weight, frequency, idf));
+    if (this.isTfidf) return `(TFIDF ${score} = Weight ${fixed(weight)} * TF ${frequency} * IDF ${fixed(idf)})`;
+    if (this.name === 'DISMAX') return this.explainConstant(weight, frequency);
+    if (this.name === 'BM25') return `(${score} = IDF ${fixed(idf)} * ${this.explainSaturation(frequency)})`;
+    const f = `F ${fixed(frequency)}`;
+    const factors = `${weight === 1 ? '' : `Weight ${fixed(weight)} * `}IDF ${fixed(idf)}`;
+    const lengths = `Doc Len ${this.norms[this.doc]} / Average Doc Len ${fixed(this.averageLength)}`;
+    return `${text}: (${score} = ${factors} * (${f} * (k1 1.2 + 1)) / (${f} + k1 1.2 * (1 - b 0.5 + b 0.5 * ${lengths})))`;
+  }
+
+  explainConstant(weight: number, frequency: number): string {
+    const product = `${fixed(this.constant(weight, frequency))} = Weight ${fixed(weight)} *`;
+    if (this.isTfidf) return `(TFIDF ${product} Frequency ${frequency})`;
+    if (this.name === 'DISMAX') return `DISMAX ${product} Frequency ${frequency}`;
+    if (this.name === 'BM25STD') return 'Irrelevant token -> score is 0';
+    return frequency === 0 ? 'Frequency 0 -> value 0' : `(${product} ${this.explainSaturation(frequency)})`;
+  }
+
+  explainWildcard(): string {
+    return this.name === 'BM25STD' ? this.explainTerm('*', 1, 1, 1) : this.explainConstant(1, 1);
+  }
+
+  explainGroup(weight: number, total: number): string {
+    if (this.name === 'DISMAX')
+      return `${fixed(weight * total)} = Weight ${fixed(weight)} * children DISMAX ${fixed(total)}`;
+    return `(Weight ${fixed(weight)} * ${this.isTfidf ? 'total children TFIDF' : 'children BM25'} ${fixed(total)})`;
+  }
+
+  private explainSaturation(frequency: number): string {
+    return `F ${frequency} / (F ${frequency} + k1 1.2 * (1 - b 0.5 + b 0.5 * Average Len ${fixed(this.averageLength)}))`;
+  }
+
+  /** Infinity if the payloads cannot be compared. */
+  private differingBits(): number {
+    const own = this.index.payload(this.doc);
+    if (!own || own.length !== this.payload?.length) return Number.POSITIVE_INFINITY;
+    let count = 0;
+    for (let i = 0; i < own.length; i++) {
+      for (let bits = own.charCodeAt(i) ^ this.payload.charCodeAt(i); bits !== 0; bits &= bits - 1) count++;
+    }
+    return count;
+  }
+}

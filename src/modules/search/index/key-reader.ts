@@ -1,0 +1,151 @@
+/** Reads the values of one hash or JSON key without side effects. Expired keys and fields count as missing. */
+import { latin1Of, viewOf } from '../../../base/bytes.js';
+import { Slice } from '../../../base/slice.js';
+import type { Database } from '../../../keyspace/database.js';
+import { NO_EXPIRY, NONE, TYPE_HASH, WRONG } from '../../../keyspace/entry.js';
+import { HashCursor, type HashType } from '../../../keyspace/types/hash.js';
+import { documentsOf, rootOf } from '../../json/commands/key.js';
+import type { JsonDocuments } from '../../json/document/documents.js';
+import type { Path } from '../../json/document/path.js';
+import { parsePath } from '../../json/document/path-parser.js';
+import { ARRAY, BOOLEAN, isContainer, isNumber, NULL, STRING } from '../../json/document/slots.js';
+import { fail } from '../arguments.js';
+
+/** Longer strings come close to the limit of V8. */
+const MAX_VALUE_MIB = 256;
+/** Up to this length, `latin1Of` is faster than a call of native code. */
+const SHORT_TEXT = 12;
+
+export function sliceOf(text: string): Slice {
+  const bytes = Buffer.from(text, 'latin1');
+  return new Slice().set(bytes, viewOf(bytes), 0, bytes.length);
+}
+
+/** A hash field or a JSONPath, which is prepared on first use. */
+export class ValuePath {
+  private slice: Slice | null = null;
+  private parsed: Path | null = null;
+
+  constructor(readonly text: string) {}
+
+  get field(): Slice {
+    return (this.slice ??= sliceOf(this.text));
+  }
+
+  get json(): Path {
+    return (this.parsed ??= parsePath(this.text));
+  }
+}
+
+export class KeyReader {
+  entry = NONE;
+  private root = NONE;
+  private readonly hashes: HashType;
+  private readonly slice = new Slice();
+  private readonly cursor = new HashCursor();
+  private readonly buffers = new WeakMap<Uint8Array, Buffer>();
+
+  constructor(
+    readonly db: Database,
+    readonly isJson: boolean,
+  ) {
+    this.hashes = db.engine.values.hashes;
+  }
+
+  get json(): JsonDocuments {
+    return documentsOf(this.db);
+  }
+
+  /** Makes `e` the current key. Returns false if it is missing or has another type. */
+  open(e: number): boolean {
+    const { db, hashes } = this;
+    this.entry = e;
+    if (e === NONE || db.isExpired(e)) return false;
+    if (this.isJson) return (this.root = rootOf(db, e)) !== WRONG;
+    if (db.type(e) !== TYPE_HASH) return false;
+    return !db.hasFieldTtls(e) || hashes.ttls.countBefore(e, db.engine.expiredBefore) < hashes.count(e);
+  }
+
+  /** When the key or the next of its fields expires. */
+  nextExpiry(): number {
+    const { db, entry, hashes, cursor } = this;
+    let at = db.expireAt(entry);
+    const earliest = db.hasFieldTtls(entry) ? hashes.ttls.earliest(entry) : NO_EXPIRY;
+    if (earliest >= db.engine.expiredBefore) return Math.min(at, earliest);
+    for (hashes.start(entry, cursor); hashes.next(cursor); ) {
+      if (cursor.expireAt >= db.engine.expiredBefore) at = Math.min(at, cursor.expireAt);
+    }
+    return at;
+  }
+
+  /** Points `out` at the value of a hash field. */
+  field(path: ValuePath, out: Slice): boolean {
+    return this.hashes.getWithTtl(this.entry, path.field, out) >= this.db.engine.expiredBefore;
+  }
+
+  /** The slices are valid during the call. */
+  eachField(visit: (name: Slice, value: Slice) => void): void {
+    const { hashes, cursor } = this;
+    for (hashes.start(this.entry, cursor); hashes.next(cursor); ) {
+      if (cursor.expireAt >= this.db.engine.expiredBefore) visit(cursor.field, cursor.value);
+    }
+  }
+
+  /** The slots that a JSONPath matches. An invalid path matches nothing. */
+  matches({ json: path }: ValuePath, limit = Number.POSITIVE_INFINITY): number[] {
+    const { query } = this.json;
+    const slots: number[] = [];
+    if (path.error !== null) return slots;
+    if (!query.run(this.root, path.selectors, limit)) fail(query.error!);
+    for (let i = 0; i < query.matches.count; i++) slots.push(query.matches.slot(i));
+    return slots;
+  }
+
+  elements(array: number): number[] {
+    const { arrays } = this.json;
+    const slots: number[] = [];
+    for (let i = 0, length = arrays.length(array); i < length; i++) slots.push(arrays.at(array, i));
+    return slots;
+  }
+
+  /** The value of a hash field, or the first match of a JSONPath. */
+  first(path: ValuePath): string | number | null | undefined {
+    if (!this.isJson) return this.field(path, this.slice) ? this.text(this.slice) : undefined;
+    const slots = this.matches(path, 1);
+    return slots.length === 0 ? undefined : this.scalar(slots[0]);
+  }
+
+  /** A JSON value. A boolean becomes 0 or 1, and a container its JSON text. */
+  scalar(s: number): string | number | null {
+    const { slots } = this.json;
+    const type = slots.type(s);
+    if (type === STRING) return this.text(slots.string(s, this.slice));
+    if (isContainer(type)) return this.serialize(s);
+    if (type === BOOLEAN) return Number(slots.boolean(s));
+    return type === NULL ? null : slots.number(s);
+  }
+
+  /** A JSON value as nested arrays of numbers. Any other value but null becomes its JSON text. */
+  numbers(s: number): unknown {
+    const { slots } = this.json;
+    const type = slots.type(s);
+    if (isNumber(type)) return slots.number(s);
+    if (type === ARRAY) return this.elements(s).map((element) => this.numbers(element));
+    return type === NULL ? null : this.serialize(s);
+  }
+
+  serialize(s: number): string {
+    const { serializer } = this.json;
+    serializer.start().value(s);
+    const { u8, view, length } = serializer.out;
+    return this.text(this.slice.set(u8, view, 0, length));
+  }
+
+  text({ u8, off, len }: Slice): string {
+    if (len <= SHORT_TEXT) return latin1Of(u8, off, len);
+    if (len > MAX_VALUE_MIB << 20) fail(`Search cannot read a value of more than ${MAX_VALUE_MIB} MiB`);
+    let buffer = this.buffers.get(u8);
+    if (buffer === undefined) this.buffers.set(u8, (buffer = Buffer.from(u8.buffer, u8.byteOffset, u8.length)));
+    return buffer.toString('latin1', off, off + len);
+  }
+}

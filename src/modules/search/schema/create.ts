@@ -1,0 +1,90 @@
+/** Converts between the arguments of FT.CREATE and an index definition. */
+import { Arguments, fail } from '../arguments.js';
+import { parseNumber } from '../number-text.js';
+import { compileFilter } from '../expression/filter.js';
+import { lowerCase } from '../text/case.js';
+import { languageNamed } from '../text/languages.js';
+import type { IndexDefinition } from './definition.js';
+import { fieldArguments, parseFields } from './fields.js';
+
+type Draft = { -readonly [Name in keyof IndexDefinition]: IndexDefinition[Name] };
+
+export const INDEX_FLAGS = [
+  ['NOFREQS', 'noFreqs'],
+  ['NOFIELDS', 'noFields'],
+  ['NOOFFSETS', 'noOffsets'],
+  ['NOHL', 'noHighlight'],
+  ['MAXTEXTFIELDS', 'maxTextFields'],
+  ['SKIPINITIALSCAN', 'skipInitialScan'],
+] as const;
+
+const TEXT_OPTIONS = [
+  ['FILTER', 'filter'],
+  ['LANGUAGE', 'language'],
+  ['LANGUAGE_FIELD', 'languageField'],
+  ['SCORE_FIELD', 'scoreField'],
+  ['PAYLOAD_FIELD', 'payloadField'],
+] as const;
+
+/** `args[0]` is the name of the command. */
+export function parseCreate(args: readonly string[]): IndexDefinition {
+  const draft: Draft = {
+    name: args[1],
+    on: 'HASH',
+    prefixes: [],
+    filter: null,
+    language: 'english',
+    languageField: null,
+    score: 1,
+    scoreField: null,
+    payloadField: null,
+    maxTextFields: false,
+    noOffsets: false,
+    noHighlight: false,
+    noFields: false,
+    noFreqs: false,
+    skipInitialScan: false,
+    temporaryMs: null,
+    stopWords: null,
+    fields: [],
+  };
+  const reader = new Arguments(args, 2);
+  while (!reader.accept('SCHEMA')) readOption(reader, draft);
+  if (draft.prefixes.length === 0) draft.prefixes = [''];
+  if (!(draft.score >= 0 && draft.score <= 1)) fail('Invalid score');
+  draft.language = languageNamed(draft.language) ?? fail('Invalid language');
+  draft.noHighlight ||= draft.noOffsets;
+  if (draft.filter !== null) compileFilter(draft.filter);
+  draft.fields = parseFields(reader, draft);
+  return draft;
+}
+
+function readOption(reader: Arguments, draft: Draft): void {
+  const word = reader.peek();
+  const argument = reader.next('No schema found');
+  const flag = INDEX_FLAGS.find(([keyword]) => keyword === word);
+  const text = TEXT_OPTIONS.find(([keyword]) => keyword === word);
+  if (flag !== undefined) draft[flag[1]] = true;
+  else if (text !== undefined) draft[text[1]] = reader.text(word);
+  else if (word === 'PREFIX') draft.prefixes = reader.list(word);
+  else if (word === 'SCORE') draft.score = parseNumber(reader.text(word));
+  else if (word === 'TEMPORARY') draft.temporaryMs = Math.min(reader.unsigned(word), 2 ** 40) * 1000;
+  else if (word === 'STOPWORDS') draft.stopWords = [...new Set(reader.list(word).map(lowerCase))].sort();
+  else if (word !== 'ON') fail(`Unknown argument \`${argument}\``);
+  else if (reader.accept('HASH')) draft.on = 'HASH';
+  else if (reader.accept('JSON')) draft.on = 'JSON';
+  else fail(`Invalid rule type: ${reader.text(word)}`);
+}
+
+/** The arguments of FT.CREATE, from the name of the index on. */
+export function createArguments(definition: IndexDefinition): string[] {
+  const { name, on, prefixes, score, temporaryMs, stopWords, fields } = definition;
+  return [
+    [name, 'ON', on, 'PREFIX', String(prefixes.length), ...prefixes, 'SCORE', String(score)],
+    TEXT_OPTIONS.flatMap(([keyword, option]) => (definition[option] === null ? [] : [keyword, definition[option]])),
+    INDEX_FLAGS.filter(([, flag]) => definition[flag]).map(([keyword]) => keyword),
+    temporaryMs === null ? [] : ['TEMPORARY', String(Math.ceil(temporaryMs / 1000))],
+    stopWords === null ? [] : ['STOPWORDS', String(stopWords.length), ...stopWords],
+    ['SCHEMA', ...fields.flatMap(fieldArguments)],
+  ].flat();
+}

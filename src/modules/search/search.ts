@@ -1,0 +1,165 @@
+/** The state of Search on one server. The indexes follow the catalog and the feed of key changes. */
+import type { Session } from '../../commands/handler.js';
+import type { Database } from '../../keyspace/database.js';
+import { EVENT } from '../../keyspace/events.js';
+import type { KeyListener } from '../../keyspace/key-feed.js';
+import type { ModuleContext, ModuleInstance } from '../module.js';
+import { fail } from './arguments.js';
+import { expireTemporary } from './commands/drop.js';
+import type { Profiler } from './execution/profiler.js';
+import { Budget, type Scope } from './execution/scope.js';
+import { InitialScan } from './index/initial-scan.js';
+import { SearchIndex } from './index/search-index.js';
+import { Catalog, type CatalogChange } from './schema/catalog.js';
+import type { SettingName } from './schema/settings.js';
+
+/** The page tables of an index's arena. */
+const INDEX_OVERHEAD_BYTES = 120 << 10;
+
+export class Search implements ModuleInstance, KeyListener {
+  readonly catalog = new Catalog();
+  readonly indexes = new Map<string, SearchIndex>();
+  /** The indexes that are being built. */
+  readonly scans = new Map<SearchIndex, InitialScan>();
+  /** Set while FT.PROFILE runs its query. */
+  profiler: Profiler | null = null;
+
+  constructor(readonly context: ModuleContext) {
+    this.catalog.listeners.push((change) => this.follow(change));
+  }
+
+  setting(name: SettingName): number | string {
+    return this.context.setting(name);
+  }
+
+  limit(name: SettingName): number {
+    return this.context.setting(name) as number;
+  }
+
+  /** Finds an index by its name or an alias, and counts the use. Call `settle` before reading its contents. */
+  open(name: string, error?: string): SearchIndex {
+    const entry = this.catalog.resolve(name) ?? fail(error ?? `${name}: no such index`);
+    const index = this.indexes.get(entry.definition.name)!;
+    index.usage.count++;
+    if (entry.definition.temporaryMs !== null) index.usage.lastAt = this.context.wallMs();
+    return index;
+  }
+
+  /** The scope of a query on this server alone. Its time starts now. */
+  scopeOf(session: Session, options?: { readonly timeoutMs: number | null }): Scope {
+    const ceiling = this.limit('search-max-timeout');
+    const timeoutMs = Math.min((options?.timeoutMs ?? this.limit('search-timeout')) || ceiling, ceiling);
+    const budget = new Budget(this.context.host, timeoutMs);
+    return { hasSlot: null, mayRead: this.context.keyPermission(session), statistics: null, budget };
+  }
+
+  /** Finishes the building of an index and applies expiry, or throws if the time does not suffice. */
+  settle(index: SearchIndex, budget: Budget): void {
+    const { name } = index.definition;
+    const scan = this.scans.get(index);
+    if (scan !== undefined) {
+      if (!scan.run(() => budget.isOver())) {
+        const percent = Math.floor(scan.progress * 100);
+        fail(`${name}: the index is still being built (${percent}%). Retry when FT.INFO shows indexing 0.`);
+      }
+      this.scans.delete(index);
+    }
+    while (index.expireNext()) budget.spend(100);
+    if (index.isBroken) fail(`${name}: the index ran out of memory. Drop it and create it again.`);
+  }
+
+  tick(): void {
+    for (const index of this.indexes.values()) {
+      index.arena.trim();
+      if (index.expireNext()) this.context.requestWork();
+      expireTemporary(this, index);
+    }
+  }
+
+  work(isOver: () => boolean): boolean {
+    for (const [index, scan] of this.scans) {
+      if (!scan.run(isOver)) return true;
+      this.scans.delete(index);
+    }
+    for (const index of this.indexes.values()) {
+      while (index.expireNext()) if (isOver()) return true;
+      for (const { vectors } of index.fields) while (!index.isBroken && vectors?.work()) if (isOver()) return true;
+    }
+    return false;
+  }
+
+  memoryBytes(): number {
+    let bytes = 0;
+    for (const { arena } of this.indexes.values()) bytes += arena.used + INDEX_OVERHEAD_BYTES;
+    return bytes;
+  }
+
+  info(): [string, number][] {
+    const fields = [...this.indexes.values()].flatMap((index) => index.fields);
+    return [
+      ['search_number_of_indexes', this.indexes.size],
+      ['search_number_of_active_indexes_indexing', this.scans.size],
+      ['search_used_memory_indexes', this.memoryBytes()],
+      ['search_vectors_waiting', fields.reduce((sum, { vectors }) => sum + (vectors?.waiting ?? 0), 0)],
+    ];
+  }
+
+  changed(db: Database, e: number, event: number): void {
+    if (db.index !== 0) return;
+    const cause = event === EVENT.expire || event === EVENT.persist ? 'ttl' : 'write';
+    for (const index of this.indexes.values()) if (index.covers(e)) index.update(e, cause);
+  }
+
+  removed(db: Database, e: number): void {
+    if (db.index !== 0) return;
+    for (const index of this.indexes.values()) if (index.covers(e)) index.removeKey(e);
+  }
+
+  slotDropped(db: Database, slot: number): void {
+    if (db.index === 0 && db.keysInSlot(slot) > 0)
+      db.engine.tables.each(db.slotTable(slot), (e) => this.removed(db, e));
+  }
+
+  flushed(db: Database): void {
+    if (db.index === 0) this.catalog.apply({ kind: 'clear' });
+  }
+
+  swapped(db: Database): void {
+    if (db.index === 0) for (const name of this.catalog.indexes.keys()) this.startScan(this.create(name));
+  }
+
+  private follow(change: CatalogChange): void {
+    if (change.kind === 'create') {
+      const index = this.create(change.definition.name);
+      if (!change.skipScan) this.startScan(index);
+    } else if (change.kind === 'alter' || change.kind === 'synonyms') {
+      const index = this.indexes.get(change.index)!;
+      index.redefine(this.catalog.indexes.get(change.index)!);
+      if (!change.skipScan) this.startScan(index);
+    } else if (change.kind === 'drop') this.free(change.index);
+    else if (change.kind === 'clear') for (const name of this.indexes.keys()) this.free(name);
+    // Dictionaries need the feed only to learn of a flush.
+    this.context.listen(this.indexes.size + this.catalog.dictionaries.size > 0 ? this : null);
+  }
+
+  private create(name: string): SearchIndex {
+    this.free(name);
+    const index = new SearchIndex(this.context, this.catalog.indexes.get(name)!);
+    this.indexes.set(name, index);
+    return index;
+  }
+
+  private free(name: string): void {
+    const index = this.indexes.get(name);
+    if (index === undefined) return;
+    this.indexes.delete(name);
+    this.scans.delete(index);
+    index.free();
+  }
+
+  private startScan(index: SearchIndex): void {
+    if (index.db.size === 0) return;
+    this.scans.set(index, new InitialScan(index));
+    this.context.requestWork();
+  }
+}
