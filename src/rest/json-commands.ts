@@ -3,7 +3,6 @@
  * before its shape can be checked.
  */
 import { ERRORS } from '../base/errors.js';
-import { byteString } from '../base/text.js';
 import { Refusal } from './refusal.js';
 
 /** The name and the arguments of a command, as byte strings. */
@@ -19,6 +18,17 @@ const VALUE_HEAP_BYTES = 256;
 const LITERAL = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false/y;
 const BYTE_ORDER_MARK = '\xef\xbb\xbf';
 const [SPACE, QUOTE, BACKSLASH] = [0x20, 0x22, 0x5c];
+const ESCAPED: Readonly<Record<string, string>> = {
+  b: '\b',
+  f: '\f',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  '"': '"',
+  '/': '/',
+  '\\': '\\',
+};
+const UNICODE_ESCAPE_LENGTH = 6;
 
 export class CommandReader {
   private at: number;
@@ -85,8 +95,8 @@ export class CommandReader {
       if (byte === BACKSLASH || byte < SPACE) isPlain = false;
       if (byte === BACKSLASH) end++;
     }
-    const text = isPlain && end < body.length ? body.slice(at + 1, end) : unquote(body.slice(at, end + 1));
-    if (text === null) return this.expected('a valid JSON string');
+    const text = isPlain ? body.slice(at + 1, end) : decodeEscapes(body.slice(at + 1, end));
+    if (text === null || end >= body.length) return this.expected('a valid JSON string');
     this.at = end + 1;
     return text;
   }
@@ -110,13 +120,34 @@ export class CommandReader {
   }
 }
 
-function unquote(quoted: string): string | null {
-  try {
-    // Only a \u escape can stand for more than one byte.
-    if (!quoted.includes('\\u')) return JSON.parse(quoted);
-    return byteString(JSON.parse(Buffer.from(quoted, 'latin1').toString()));
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    throw error;
+/** Returns null if the text is invalid. Bytes outside of escapes stay as they are, also if they are not UTF-8. */
+function decodeEscapes(text: string): string | null {
+  const out = Buffer.allocUnsafe(text.length); // no escape is shorter than its bytes
+  let length = 0;
+  for (let at = 0; at < text.length; ) {
+    const byte = text.charCodeAt(at);
+    if (byte < SPACE) return null;
+    if (byte !== BACKSLASH) out[length++] = text.charCodeAt(at++);
+    else if (text[at + 1] === 'u') {
+      const [first, second] = [codeUnitAt(text, at), codeUnitAt(text, at + UNICODE_ESCAPE_LENGTH)];
+      if (first < 0) return null;
+      const isPair = (first & 0xfc00) === 0xd800 && (second & 0xfc00) === 0xdc00;
+      length += out.write(isPair ? String.fromCharCode(first, second) : String.fromCharCode(first), length);
+      at += UNICODE_ESCAPE_LENGTH * (isPair ? 2 : 1);
+    } else {
+      const character = ESCAPED[text.charAt(at + 1)];
+      if (character === undefined) return null;
+      out[length++] = character.charCodeAt(0);
+      at += 2;
+    }
   }
+  return out.toString('latin1', 0, length);
+}
+
+/** The value of the Unicode escape at `at`, or -1 if there is none. */
+function codeUnitAt(text: string, at: number): number {
+  if (!text.startsWith('\\u', at)) return -1;
+  let unit = 0;
+  for (let i = 2; i < UNICODE_ESCAPE_LENGTH; i++) unit = unit * 16 + Number.parseInt(text.charAt(at + i), 16);
+  return Number.isNaN(unit) ? -1 : unit;
 }
