@@ -42,20 +42,20 @@ const SKIPPED_UNITS = ['dual-channel-replication', 'replication-rdbchannel', 're
 /** @type {Part[]} */
 export const PARTS = [
   part('vitest', 'all Vitest files with all seeds and sizes', `SEXTET_LONG=1 ${VITEST}`, {
-    ci: [100, 'test/e2e/cli/recovery test/e2e/cli/up test/e2e/embed/processes test/sim/known'],
+    ci: [73, 'test/e2e/cli/recovery test/e2e/cli/up test/e2e/embed/processes test/sim/known'],
   }),
   part('slow-unit', 'the simulations that `npm test` leaves out', `${VITEST} --project slow-unit`, {
-    ci: [190, '--maxWorkers 1'],
+    ci: [88, '--maxWorkers 1'],
   }),
   part('slow-e2e', 'the tools and clusters that `npm test` leaves out', `${VITEST} --project slow-e2e`, {
-    ci: [230, ''],
+    ci: [171, ''],
   }),
 
   part('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
-    ci: [200, '--beyond-external --shard {1..6}/6'],
+    ci: [276, '--beyond-external --shard {1..6}/6'],
   }),
   part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
-    ci: [40, '--shard {1..12}/12 --jobs 1'],
+    ci: [62, '--shard {1..12}/12 --jobs 1'],
   }),
   part('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
     ci: [45, '--unit {02,19|08,18}'],
@@ -65,7 +65,7 @@ export const PARTS = [
     ci: [90, '--shard {1..3}/3'],
   }),
   part('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
-    ci: [9, '--unit 05'],
+    ci: [8, '--unit 05'],
     long: ['', '--sentinel alternate --server alternate', '--server real', '--tls'],
   }),
   part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls'), {
@@ -73,7 +73,7 @@ export const PARTS = [
   }),
 
   part('profile-official', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
-    ci: [45, '--profile {valkey-9|redis-8} --shard {1..10}/10'],
+    ci: [58, '--profile {valkey-9|redis-8} --shard {1..10}/10'],
     long: ['valkey-9', 'redis-8'].flatMap((profile) => [
       `--profile ${profile}`,
       `--profile ${profile} --mode spawned --except ${SKIPPED_UNITS}`,
@@ -81,25 +81,25 @@ export const PARTS = [
     ]),
   }),
   part('profile-diff', 'a million random commands against Valkey and Redis 8', js('differential/run.mjs'), {
-    ci: [4, '--profile valkey-9 --cases 15', '--profile redis-8 --cases 15'],
+    ci: [3, '--profile valkey-9 --cases 15', '--profile redis-8 --cases 15'],
     long: ['--profile valkey-9 --cases 6667', '--profile redis-8 --cases 6667'],
   }),
 
   part('diff-commands', 'random commands: replies and keys', js('differential/run.mjs'), {
-    ci: [7, '--cases 40', '--cases 20 --cluster'],
+    ci: [6, '--cases 40', '--cases 20 --cluster'],
     long: ['--cases 2000', '--cases 1000 --cluster'],
   }),
   part('diff-stories', 'random sessions of several clients', js('differential/scenarios.mjs'), {
-    ci: [21, '--cases 100'],
+    ci: [14, '--cases 100'],
   }),
   part('diff-scripts', 'random Lua scripts', js('differential/scripts.mjs'), {
-    ci: [16, '--cases 50'],
+    ci: [13, '--cases 50'],
     long: ['--cases 2000 --limit 7200'],
   }),
   part('diff-refusals', 'scripts on replicas, out of memory, with the cluster down', js('differential/refusals.mjs'), {
-    ci: [4, '--cases 4'],
+    ci: [3, '--cases 4'],
   }),
-  part('diff-endless', 'scripts that never end', js('differential/endless.mjs'), { ci: [1, '--cases 2'] }),
+  part('diff-endless', 'scripts that never end', js('differential/endless.mjs'), { ci: [2, '--cases 2'] }),
   part('diff-libraries', 'random values through cjson, cmsgpack, struct and bit', js('differential/libraries.mjs'), {
     ci: [2, '--cases 500'],
   }),
@@ -112,20 +112,20 @@ export const PARTS = [
     { ci: [2, '--cases 30'] },
   ),
 
-  part('rdb-round-trip', 'RDB files to redis-server and back', ts('rdb/round-trip.ts'), { ci: [7, '1'] }),
+  part('rdb-round-trip', 'RDB files to redis-server and back', ts('rdb/round-trip.ts'), { ci: [6, '1'] }),
   part('rdb-libraries', 'function libraries in RDB files', ts('rdb/libraries.ts'), { ci: [4, ''] }),
   part('rdb-restore', 'forged RESTORE payloads: which server accepts which', ts('rdb/differential.ts'), {
-    ci: [3, '1000'],
+    ci: [2, '1000'],
   }),
   part('rdb-fuzz', 'damaged RDB files, nodes.conf files and payloads', ts('rdb/fuzz.ts'), {
-    ci: [12, 'file 500', 'conf 500', 'restore 500'],
+    ci: [7, 'file 500', 'conf 500', 'restore 500'],
     long: ['file 100000', 'conf 100000', 'restore 100000'],
   }),
-  part('rdb-memory', 'the estimates of `sextet rdb` against MEMORY USAGE', ts('rdb/memory.ts'), { ci: [14, ''] }),
+  part('rdb-memory', 'the estimates of `sextet rdb` against MEMORY USAGE', ts('rdb/memory.ts'), { ci: [7, ''] }),
 
-  part('aof-round-trip', 'append-only files to redis-server and back', ts('aof/round-trip.ts'), { ci: [17, '1'] }),
+  part('aof-round-trip', 'append-only files to redis-server and back', ts('aof/round-trip.ts'), { ci: [13, '1'] }),
   part('aof-both-ways', 'the same between processes, with redis-check-aof', ts('aof/both-ways.mjs'), {
-    ci: [9, '1'],
+    ci: [7, '1'],
   }),
   part('aof-kills', 'SIGKILL under writers', js('aof/kills.mjs'), {
     ci: [3, '--rounds 2'],
@@ -134,30 +134,30 @@ export const PARTS = [
   part('aof-disk-full', 'a full tmpfs (needs permission to mount)', js('aof/disk-full.mjs'), { ci: [4, ''] }),
 
   part('replication-pairs', 'sextet and redis-server replicate each other', js('replication/run.mjs'), {
-    ci: [98, ''],
+    ci: [92, ''],
   }),
   part('replication-stream', 'the replication stream of random commands', js('replication/stream-diff.mjs'), {
-    ci: [27, '--cases 8', '--cases 2 --volatile'],
+    ci: [29, '--cases 8', '--cases 2 --volatile'],
     long: ['', '--volatile'],
   }),
 
   part('cluster-mixed', 'clusters of sextet and redis-server, managed with redis-cli', js('cluster/run.mjs'), {
-    ci: [111, ''],
+    ci: [73, ''],
   }),
   part('cluster-failovers', 'failovers under writers, accounting for each write', js('cluster/failovers/rounds.mjs'), {
-    ci: [9, '--rounds 1'],
+    ci: [8, '--rounds 1'],
     long: ['', '--how failover', '--rounds 20 --tls --users'],
   }),
   part('cluster-workers', 'consumer groups while primaries are killed', js('cluster/failovers/workers.mjs'), {
-    ci: [10, '--seconds 3'],
+    ci: [9, '--seconds 3'],
     long: ['', '--how failover'],
   }),
   part('cluster-resharding', 'slots move under writers', js('cluster/under-load.mjs'), {
-    ci: [5, '--slots 30 --keys 200'],
+    ci: [4, '--slots 30 --keys 200'],
     long: ['', '--kills'],
   }),
   part('cluster-modern', 'migration and replacement beside Valkey and Redis 8', js('cluster/modern/run.mjs'), {
-    ci: [15, '--only passwords --family valkey-9', '--only bus --family redis-8'],
+    ci: [18, '--only passwords --family valkey-9', '--only bus --family redis-8'],
   }),
   part('cluster-speed', 'the duration of `redis-cli --cluster reshard`', js('cluster/speed.mjs'), {
     ci: [5, '--slots 20 --keys 5 --rounds 1'],
@@ -176,31 +176,31 @@ export const PARTS = [
     long: ['', '--server real --failovers 10 --threads 2'],
   }),
   part('proxy-sim', 'the proxy in the simulator, with clients that leave', 'bin/sextet.js sim --proxy', {
-    ci: [15, '--seeds 6 --jobs 1'],
+    ci: [6, '--seeds 6 --jobs 1'],
     long: ['--seeds 1500'],
   }),
   part('proxy-diff', 'the commands that the proxy parses or combines, and one server', js('proxy/differential.mjs'), {
-    ci: [13, '--profile redis-7.0 --rounds 1'],
+    ci: [8, '--profile redis-7.0 --rounds 1'],
     long: ['', '--server real --seed 2'],
   }),
   part('proxy-redis-py', "redis-py's standalone tests through the proxy (downloads them)", js('proxy/redis-py.mjs'), {
-    ci: [20, '--profile redis-8 --protocol 3 --only acl,slowlog,client_,scan,zunion,zinter,config_,script'],
+    ci: [21, '--profile redis-8 --protocol 3 --only acl,slowlog,client_,scan,zunion,zinter,config_,script'],
   }),
   part('containers', 'clients behind NAT, in network namespaces (Linux)', js('containers/nat.mjs'), {
     ci: [7, '--only compose --clients redis-cli'],
   }),
   part('metrics', 'the metrics port against promtool and redis_exporter', js('containers/metrics.mjs'), {
-    ci: [15, ''],
+    ci: [9, ''],
   }),
 
   part('limits-memory', 'huge requests to a server with little memory', js('limits/run.mjs'), {
-    ci: [5, '--rounds 1 --requests 400 --seed 2'],
+    ci: [3, '--rounds 1 --requests 400 --seed 2'],
   }),
   part('limits-many', '150,000 repetitions of each repeatable argument', js('limits/many.mjs'), {
-    ci: [12, '--cases 6'],
+    ci: [13, '--cases 6'],
   }),
   part('limits-heap', 'commands on large values with a small JavaScript heap', js('limits/heap.mjs'), {
-    ci: [36, '--heap 32 --size 400000 --only GEO|WATCH|SETUSER'],
+    ci: [26, '--heap 32 --size 400000 --only GEO|WATCH|SETUSER'],
   }),
 
   part('sentinel-live', 'sentinels with client libraries, Redis and Valkey (downloads it)', js('sentinel/live.mjs'), {
@@ -208,7 +208,7 @@ export const PARTS = [
     long: ['', '--only valkey'],
   }),
   part('sentinel-sim', 'Sentinel deployments in the simulator', 'bin/sextet.js sim --sentinel', {
-    ci: [21, '--from 41 --seeds 20 --jobs 1'],
+    ci: [9, '--from 41 --seeds 20 --jobs 1'],
     long: ['--seeds 1000'],
   }),
 
@@ -217,61 +217,61 @@ export const PARTS = [
     long: ['--huge', '--huge --scan'],
   }),
   part('copy-sim', '`sextet copy` in the simulator, against its six guarantees', 'bin/sextet.js sim --copy', {
-    ci: [31, '--from 11 --seeds 15 --jobs 1'],
+    ci: [16, '--from 11 --seeds 15 --jobs 1'],
     long: ['--seeds 1000'],
   }),
   part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
-    ci: [38, '--only 1-f,1-same-b,1-key,2-,3-,4-r,5-no-events-acl,5-silent,6-fail,6-shut,second,delayed,read-'],
+    ci: [31, '--only 1-f,1-same-b,1-key,2-,3-,4-r,5-no-events-acl,5-silent,6-fail,6-shut,second,delayed,read-'],
     long: ['real', 'valkey', 'redis8', 'ours'].map((kind) => `--server ${kind}`),
   }),
   part('copy-memory', 'the memory of copy, compare, backup and restore with huge keys', js('copy/memory.mjs'), {
-    ci: [14, '--mb 192 --limit 192 --types list --only PSYNC'],
+    ci: [9, '--mb 192 --limit 192 --types list --only PSYNC'],
   }),
   part('copy-follow', '`sextet copy --follow` under writers, kills, failovers and reshards', js('copy/follow.mjs'), {
-    ci: [28, '--rounds 3'],
+    ci: [17, '--rounds 3'],
     long: ['', '--rounds 30 --source ours --target ours'],
   }),
 
   part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs'), {
-    ci: [41, '--only passwords,terminals,guide,pitfalls'],
+    ci: [40, '--only passwords,terminals,guide,pitfalls'],
   }),
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs'), {
-    ci: [61, '--only bullmq,redlock,rq,cluster'],
+    ci: [39, '--only bullmq,redlock,rq,cluster'],
   }),
   part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
-    ci: [66, '--only slice'],
+    ci: [49, '--only slice'],
     long: ['--only tarball,git'],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
-    ci: [94, 'test/e2e/lab/page'],
+    ci: [64, 'test/e2e/lab/page'],
     long: ['test/e2e/lab/ test/e2e/cli/lab'],
   }),
 
   // These download the real modules or redis-py's source package.
   part('modules-json', 'random JSON commands and dumps, beside RedisJSON', js('modules/json-differential.mjs'), {
-    ci: [5, '--commands 3000'],
+    ci: [4, '--commands 3000'],
   }),
   part('modules-redis-py', "redis-py's tests of JSON and the probabilistic types", js('modules/redis-py.mjs'), {
-    ci: [20, '--protocol 3'],
+    ci: [10, '--protocol 3'],
   }),
   part('modules-node-redis', "node-redis' JSON and Bloom clients during a failover", js('modules/node-redis.mjs'), {
-    ci: [10, ''],
+    ci: [9, ''],
   }),
 
   part('formats', 'files, payloads and replication with Valkey and Redis 8', js('formats/exchange.mjs'), {
     ci: [8, '--rounds 1 --commands 300 --own-profile --servers {redis8|valkey}'],
   }),
   part('reference-servers', 'the launcher starts Valkey and Redis 8 (downloads them)', js('servers.mjs'), {
-    ci: [1, ''],
+    ci: [2, ''],
   }),
   part('mutations-unit', 'the unit tests catch each seeded fault', 'test/mutation/faults.mjs', {
     ci: [23, '--shard {1..60}/60'],
   }),
   part('mutations-profiles', 'a test fails for each profile row that is set back', 'test/mutation/profiles.mjs', {
-    ci: [47, ''],
+    ci: [26, ''],
   }),
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs', {
-    ci: [26, 'while-loading claim-before shard-id small-load second-vote'],
+    ci: [9, 'while-loading claim-before shard-id small-load second-vote'],
   }),
   part('mutations-proxy', 'the simulator catches each seeded fault of the proxy', 'test/mutation/proxy-sim.mjs', {
     ci: [6, 'P4-abandoned'],
@@ -280,7 +280,7 @@ export const PARTS = [
     ci: [20, '{same-data prunes evictions|not-paused assumed acknowledges}'],
   }),
   part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/allocations.mjs', {
-    ci: [9, '--until INCR'],
+    ci: [5, '--until INCR'],
   }),
   part('platform-wine', 'smoke test with Node for Windows under Wine', 'test/platforms/smoke.mjs wine', {
     noSlice: 'Wine is too large to install on every run. test/server/windows-files.test.ts imitates the file system.',
@@ -293,21 +293,21 @@ export const PARTS = [
     ci: [13, '4.31.0 5.2.4 6.2.0'],
   }),
   part('platform-newest-node', 'smoke test with the newest Node', 'test/platforms/smoke.mjs newest-node', {
-    ci: [14, '--quick'],
+    ci: [11, '--quick'],
   }),
   part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
-    ci: [25, '--only example'],
+    ci: [10, '--only example'],
   }),
   part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs', {
-    ci: [5, ''],
+    ci: [7, ''],
   }),
   part('upstash', "Upstash's and Vercel's clients on the REST endpoint (downloads them)", js('upstash/run.mjs'), {
-    ci: [10, ''],
+    ci: [5, ''],
   }),
   part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
     ci: [58, '--only node,{django|go}'],
   }),
   part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', js('site.mjs'), {
-    ci: [40, ''],
+    ci: [27, ''],
   }),
 ];
