@@ -4,6 +4,7 @@ import type { Database } from '../../keyspace/database.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { KeyListener } from '../../keyspace/key-feed.js';
 import type { ModuleContext, ModuleInstance } from '../module.js';
+import { Cursors } from './aggregate/cursors.js';
 import { fail } from './arguments.js';
 import { expireTemporary } from './commands/drop.js';
 import type { Profiler } from './execution/profiler.js';
@@ -21,10 +22,12 @@ export class Search implements ModuleInstance, KeyListener {
   readonly indexes = new Map<string, SearchIndex>();
   /** The indexes that are being built. */
   readonly scans = new Map<SearchIndex, InitialScan>();
+  readonly cursors: Cursors;
   /** Set while FT.PROFILE runs its query. */
   profiler: Profiler | null = null;
 
   constructor(readonly context: ModuleContext) {
+    this.cursors = new Cursors(context.host);
     this.catalog.listeners.push((change) => this.follow(change));
   }
 
@@ -69,6 +72,7 @@ export class Search implements ModuleInstance, KeyListener {
   }
 
   tick(): void {
+    this.cursors.expire();
     for (const index of this.indexes.values()) {
       index.arena.trim();
       if (index.expireNext()) this.context.requestWork();
@@ -89,7 +93,7 @@ export class Search implements ModuleInstance, KeyListener {
   }
 
   memoryBytes(): number {
-    let bytes = 0;
+    let bytes = this.cursors.bytes;
     for (const { arena } of this.indexes.values()) bytes += arena.used + INDEX_OVERHEAD_BYTES;
     return bytes;
   }
@@ -153,6 +157,7 @@ export class Search implements ModuleInstance, KeyListener {
     const index = this.indexes.get(name);
     if (index === undefined) return;
     this.indexes.delete(name);
+    this.cursors.deleteAllOf(name);
     this.scans.delete(index);
     index.free();
   }

@@ -2,6 +2,7 @@
 import type { Session } from '../../../commands/handler.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import type { KeyPermission } from '../../module.js';
+import { MAX_CURSORS_PER_INDEX } from '../aggregate/cursors.js';
 import { checkArity } from '../arguments.js';
 import { IndexView } from '../execution/index-view.js';
 import type { Failures } from '../index/field-index.js';
@@ -49,7 +50,12 @@ export function ftInfo(search: Search, args: readonly string[], reply: ReplyWrit
     number_of_uses: usage.count,
     cleaning: 0,
     gc_stats: record(Object.fromEntries(GC_FIELDS.map((name) => [name, double(0)]))),
-    cursor_stats: record({ global_idle: 0, global_total: 0, index_capacity: 128, index_total: 0 }),
+    cursor_stats: record({
+      global_idle: search.cursors.size,
+      global_total: search.cursors.size,
+      index_capacity: MAX_CURSORS_PER_INDEX,
+      index_total: search.cursors.countOf(index.definition.name),
+    }),
     stopwords_list: definition.stopWords ?? undefined,
     dialect_stats: record(Object.fromEntries([1, 2, 3, 4].map((n) => [`dialect_${n}`, (usage.dialects >> n) & 1]))),
     'Index Errors': describeFailures(index.failures, scope.mayRead),

@@ -5,10 +5,14 @@ import { Arguments, checkArity, fail } from '../arguments.js';
 import { Profiler } from '../execution/profiler.js';
 import { writeValue } from '../reply-value.js';
 import type { Search } from '../search.js';
+import { ftAggregate } from './aggregate.js';
 import type { SearchHandler } from './handler.js';
 import { ftSearch } from './search.js';
 
-const COMMANDS = new Map<string, SearchHandler>([['SEARCH', ftSearch]]);
+const COMMANDS = new Map<string, SearchHandler>([
+  ['SEARCH', ftSearch],
+  ['AGGREGATE', ftAggregate],
+]);
 
 export function ftProfile(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
   checkArity(args, 5);

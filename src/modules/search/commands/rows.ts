@@ -1,8 +1,10 @@
 /** The command table rows of Search. See row.ts for the columns. As in Redis 8, the name of an index is not a key. */
 import type { Row } from '../../../commands/row.js';
+import { ftAggregate, ftCursor } from './aggregate.js';
 import { ftConfig } from './config.js';
 import { ftAliasAdd, ftAliasDel, ftAliasUpdate, ftAlter, ftCreate, ftList } from './definitions.js';
 import { ftDrop } from './drop.js';
+import { ftExplain, ftExplainCli } from './explain.js';
 import { handler } from './handler.js';
 import { ftInfo } from './info.js';
 import { ftProfile } from './profile.js';
@@ -23,6 +25,10 @@ export const SEARCH_ROWS: readonly Row[] = [
   ['ft._list',         -1, READ,  '', '2.0.0', handler(ftList),        'Returns the names of all indexes.'],
   ['ft.info',          -1, READ,  '', '1.0.0', handler(ftInfo),        'Returns the definition and statistics of an index.'],
   ['ft.search',        -1, READ,  '', '1.0.0', handler(ftSearch),      'Returns the documents that match a query.'],
+  ['ft.aggregate',     -1, READ,  '', '1.1.0', handler(ftAggregate),   'Groups, sorts and transforms the matches of a query.'],
+  ['ft.cursor',        -1, READ,  '', '1.1.0', handler(ftCursor),      'Reads or deletes a cursor of FT.AGGREGATE.'],
+  ['ft.explain',       -1, READ,  '', '1.0.0', handler(ftExplain),     'Returns the syntax tree of a query.'],
+  ['ft.explaincli',    -1, READ,  '', '1.0.0', handler(ftExplainCli),  'Returns the syntax tree of a query, line by line.'],
   ['ft.profile',       -1, READ,  '', '2.2.0', handler(ftProfile),     'Runs a query and reports where its time went.'],
   ['ft.tagvals',       -1, READ,  '', '1.0.0', handler(ftTagVals),     'Returns the distinct values of a TAG field.'],
   ['ft.aliasadd',      -1, GROW,  '', '1.0.0', handler(ftAliasAdd),    'Adds an alias to an index.'],

@@ -7,7 +7,7 @@ import { RELATIONS } from './field-clauses.js';
 
 const OPENINGS = { intersect: 'INTERSECT {', exact: 'EXACT {', union: 'UNION {', not: 'NOT{', optional: 'OPTIONAL{' };
 
-/** Passes each line to `print`, so that the whole text never has to be in the heap. */
+/** Passes each line to `print`, which can limit the length by throwing. */
 export function explainQuery(node: QueryNode, print: (line: string) => void, indent = ''): void {
   const showsFields = node.fields !== null && node.kind !== 'numeric' && node.kind !== 'geo';
   const fields = showsFields ? `@${node.fields!.join('|') || 'NULL'}:` : '';
@@ -72,7 +72,7 @@ function describe(node: QueryNode): [opening: string, closing?: string] {
 function describeWord(kind: TagValue['kind'], text: string): string {
   if (kind === 'term') return text || '""';
   if (kind === 'wildcard') return `WILDCARD{${text.replace(/\\(.)/gs, '$1')}}`;
-  return `${kind.toUpperCase()}{${kind === 'prefix' ? '' : '*'}${text}${kind === 'suffix' ? '' : '*'}}`;
+  return `${kind.toUpperCase()}{${kind === 'prefix' ? '' : '*'}${removeEscapes(text)}${kind === 'suffix' ? '' : '*'}}`;
 }
 
 function describeVector(node: KnnNode | VectorRangeNode): string {

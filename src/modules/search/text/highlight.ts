@@ -5,6 +5,7 @@ import type { Tokenizer } from './tokenizer.js';
 
 type Tags = readonly [open: string, close: string];
 
+const NO_TAGS: Tags = ['', ''];
 /** Tags and separators repeat, so a short command could otherwise ask for a value that exhausts the heap. */
 const MAX_MARKUP_BYTES = 16 * 1024 * 1024;
 
@@ -45,13 +46,14 @@ export class Highlighting {
 
   render(field: string, text: string, tokenizer: Tokenizer, language: string, matchOf: MatchOf): string {
     if (this.fieldNames.length > 0 && !this.tags.has(field) && !this.styles.has(field)) return text;
-    const tags = this.tags.get(field) ?? this.tags.get(null) ?? ['', ''];
+    const tags = this.tags.get(field) ?? this.tags.get(null) ?? NO_TAGS;
     const style = this.styles.get(field) ?? this.styles.get(null);
     tokenizer.reset(Buffer.from(text, 'latin1'), 0, text.length, language);
     const markup = tags[0].length + tags[1].length + (style?.separator.length ?? 0);
     const fragments = findFragments(tokenizer, matchOf, Math.floor(MAX_MARKUP_BYTES / Math.max(64, markup)));
     if (style === undefined) return withTags(text, 0, text.length, fragments, tags);
-    if (fragments.length === 0) return squeeze(openingOf(text, style));
+    // As in the real module, HIGHLIGHT keeps a text without matches from being shortened.
+    if (fragments.length === 0) return tags === NO_TAGS ? squeeze(openingOf(text, style)) : text;
     return summarize(text, fragments, style)
       .map(({ start, end, fragment }) => squeeze(withTags(text, start, end, [fragment], tags)) + style.separator)
       .join('');

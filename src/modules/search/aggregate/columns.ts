@@ -1,0 +1,88 @@
+/** Gives each property of the rows a column, while the steps are compiled. */
+import { fail } from '../arguments.js';
+import type { FieldReader, RowSource } from '../execution/row-source.js';
+import type { Row, Value } from '../expression/value.js';
+import { findField, type IndexDefinition } from '../schema/definition.js';
+
+/** The part of a `RowSource` that an aggregation reads. */
+export type Source = Pick<
+  RowSource,
+  'distanceNames' | 'next' | 'score' | 'stored' | 'loader' | 'loadAll' | 'matchedTerms'
+>;
+
+const missing = (): undefined => undefined;
+
+/**
+ * A column is written once: a step that redefines a name gives it a new column. So all values of a document can be read
+ * as it enters the pipeline, and no later step needs the source.
+ */
+export class Columns {
+  /** In the order of the reply. */
+  readonly byName = new Map<string, number>();
+  /** The column with the names and values of LOAD *. */
+  allFields: number | undefined;
+  /** The names whose values are the normalized ones of SORTABLE fields, which LOAD replaces. */
+  private readonly sortables = new Set<string>();
+  private terms: number | undefined;
+  private readonly readers: (() => Value | undefined)[] = [];
+
+  /** The rows after GROUPBY have no source. */
+  constructor(
+    private readonly source: Source | null,
+    private readonly definition: IndexDefinition,
+  ) {}
+
+  define(name: string, read: FieldReader = missing): number {
+    this.sortables.delete(name);
+    this.byName.set(name, this.readers.length);
+    return this.readers.push(read) - 1;
+  }
+
+  /** Finds a property that needs no LOAD. */
+  find(name: string): number | undefined {
+    if (this.allFields !== undefined && this.definition.on === 'HASH') this.loadFromSchema(name);
+    const read = this.byName.has(name) ? undefined : this.source?.stored(name);
+    if (read !== undefined) {
+      this.define(name, read);
+      this.sortables.add(name);
+    }
+    return this.byName.get(name);
+  }
+
+  /** Also loads a field of the schema. */
+  findOrLoad(name: string): number | undefined {
+    if (this.find(name) === undefined) this.loadFromSchema(name);
+    return this.byName.get(name);
+  }
+
+  load(path: string, name: string): void {
+    const source = this.documents();
+    if (!this.byName.has(name) || this.sortables.has(name)) this.define(name, source.loader(path));
+  }
+
+  loadAll(): void {
+    const source = this.documents();
+    this.allFields ??= this.readers.push(() => source.loadAll()) - 1;
+  }
+
+  matchedTerms(): number | undefined {
+    const { source } = this;
+    if (source !== null) this.terms ??= this.readers.push(() => source.matchedTerms()) - 1;
+    return this.terms;
+  }
+
+  /** Reads the source's current document. `count` sees each value before the next one is read. */
+  read(count: (value: Value | undefined) => void): Row {
+    const row: Row = new Array(this.readers.length);
+    for (let i = 0; i < row.length; i++) count((row[i] = this.readers[i]()));
+    return row;
+  }
+
+  private loadFromSchema(name: string): void {
+    if (this.source !== null && findField(this.definition, name) !== undefined) this.load(name, name);
+  }
+
+  private documents(): Source {
+    return this.source ?? fail('LOAD cannot be applied after projectors or reducers');
+  }
+}
