@@ -5,6 +5,7 @@
  *    applications       cluster-enabled nodes under the workloads in applications/workloads.mjs
  *    defaults           redis-benchmark's default tests at depths 16 and 64, beside Valkey
  *    memory             memory per key                    slot-migration   atomic slot migration, beside Valkey
+ *    vectors            FLAT and HNSW fields of Search    vector-sets      both on 20,000 × --scale embeddings
  * Beside Debian's Redis 7.0.15:
  *    throughput         the default tests                 scripts          EVALSHA
  *    streams            stream commands                   types            bitmaps, HyperLogLog, geo, SORT
@@ -52,6 +53,7 @@ import { measureSentinel } from './sentinel.mjs';
 import { measureSlotMigration } from './slot-migration.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
 import { STREAMS, TYPES } from './types.mjs';
+import { measureVectorFields, measureVectorSets } from './wordnet/vectors.mjs';
 
 const { values: options } = parseArgs({
   options: {
@@ -131,6 +133,8 @@ const measure = {
   types: (verdicts) => commands(TYPES, 'types ', verdicts),
   modules: (verdicts) =>
     measureModules({ rounds, scale: size.scale, keys: Number(options.keys ?? size.keys) }, verdicts),
+  vectors: (verdicts) => measureVectorFields({ rounds, scale: size.scale }, verdicts),
+  'vector-sets': (verdicts) => measureVectorSets({ rounds, scale: size.scale }, verdicts),
   single: () => measureSingle({ rounds, scale: size.scale, start }),
   fresh: (verdicts) => measureFresh({ rounds, start }, verdicts),
   visits: (verdicts) => measureVisits({ rounds, start }, verdicts),

@@ -68,7 +68,7 @@ function stubOf(path, exports) {
 
 function facadeOf(module, header, code) {
   const needed = [...code.matchAll(/fromCore\("([^"#]+)#([^"]+)"\)/g)];
-  const exported = `${module.name}Module`;
+  const exported = `${module.name.replace(/-(.)/g, (_, letter) => letter.toUpperCase())}Module`;
   // A module that is on is loaded at startup, not by a client's first command.
   const { start: _, ...rest } = module;
   return `

@@ -5,8 +5,7 @@
 
 const IN_REDIS_8 = new Set(
   `arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring
-  arscan arseek arset vadd vcard vdim vemb
-  vgetattr vinfo vismember vlinks vrandmember vrange vrem vsetattr vsim`.split(/\s+/),
+  arscan arseek arset`.split(/\s+/),
 );
 
 /** Search and TimeSeries, which most distributions of Redis 8 load, and valkey-bloom's BF.LOAD. */

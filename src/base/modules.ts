@@ -15,6 +15,8 @@ export interface ModuleInfo {
   readonly files: readonly string[];
   /** For a module without files: the profile in which it is on. The rows of a native feature name it too. */
   readonly partOf?: ProfileName;
+  /** True if COMMAND and arity errors spell the module's commands in upper case. */
+  readonly isUpperCase?: boolean;
   readonly types: readonly ValueTypeInfo[];
   /** Keyspace events, by their class character. */
   readonly events: Readonly<Record<string, readonly string[]>>;
@@ -61,18 +63,28 @@ const TABLE = {
     events: {},
     categories: { search: 'ft.' },
   },
+  'vector-sets': {
+    name: 'vectorset', version: 1, options: 'handle-io-errors|handle-repl-async-load', files: [], partOf: 'redis-8',
+    isUpperCase: true,
+    types: [{ name: 'vectorset', version: 0 }],
+    events: {},
+    categories: {},
+  },
 } as const satisfies Record<string, ModuleInfo>;
 
 type Table = typeof TABLE;
 type ValuesOf<T> = T extends unknown ? T[keyof T] : never;
 export type ModuleName = keyof Table;
+export type LoadableModuleName = { [N in ModuleName]: Table[N]['files'] extends readonly [] ? never : N }[ModuleName];
 export type ModuleTypeName = Table[ModuleName]['types'][number]['name'];
 export type ModuleEventName = ValuesOf<Table[ModuleName]['events']>[number];
 
 export const MODULES: Readonly<Record<ModuleName, ModuleInfo>> = TABLE;
 export const ALL_MODULE_NAMES = Object.keys(MODULES) as readonly ModuleName[];
 /** The modules that `loadmodule` can switch on. */
-export const MODULE_NAMES = ALL_MODULE_NAMES.filter((module) => MODULES[module].files.length > 0);
+export const MODULE_NAMES = ALL_MODULE_NAMES.filter(
+  (module): module is LoadableModuleName => MODULES[module].files.length > 0,
+);
 
 /** A `loadmodule` directive that names a built-in module. */
 export interface LoadedModule {
@@ -81,12 +93,12 @@ export interface LoadedModule {
   readonly args: readonly string[];
 }
 
-export function isModuleName(name: string): name is ModuleName {
+export function isModuleName(name: string): name is LoadableModuleName {
   return MODULE_NAMES.some((module) => module === name);
 }
 
 /** Replaces `all` by every module, and removes duplicates. */
-export function expandModules(names: readonly (ModuleName | 'all')[]): ModuleName[] {
+export function expandModules(names: readonly (LoadableModuleName | 'all')[]): LoadableModuleName[] {
   return [...new Set(names.flatMap((name) => (name === 'all' ? MODULE_NAMES : [name])))];
 }
 

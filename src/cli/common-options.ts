@@ -1,5 +1,5 @@
 /** Options and limits that several subcommands share. */
-import { expandModules, isModuleName, MODULE_NAMES, type ModuleName } from '../base/modules.js';
+import { expandModules, isModuleName, MODULE_NAMES, type LoadableModuleName } from '../base/modules.js';
 import { parseSetting, type Setting } from '../tools/redis-conf.js';
 import { UserError } from '../tools/user-error.js';
 import { PROFILE_NAMES } from '../base/profiles.js';
@@ -23,11 +23,11 @@ export const MODULES_OPTION = {
   description:
     `built-in modules, separated by commas: ${MODULE_NAMES.join(', ')}, or all; ` +
     'use all with --compat redis-8 in place of the redis:8 image',
-  parse: (values: readonly string[]): ModuleName[] =>
+  parse: (values: readonly string[]): LoadableModuleName[] =>
     expandModules(values.flatMap((text) => text.split(',')).map(parseModule)),
 };
 
-function parseModule(name: string): ModuleName | 'all' {
+function parseModule(name: string): LoadableModuleName | 'all' {
   if (name === 'all' || isModuleName(name)) return name;
   throw new UsageError(`--modules expects ${MODULE_NAMES.join(', ')} or all, got "${name}"`);
 }

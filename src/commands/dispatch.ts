@@ -118,7 +118,7 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     if (id < 0) return this.replyError(request, session, unknownCommandError(request, session.node.profile), id);
     const arity = this.table.arity[id];
     if (arity > 0 ? request.argc !== arity : request.argc < -arity)
-      return this.reject(request, session, wrongArity(this.table.commands[id].name), id);
+      return this.reject(request, session, wrongArity(this.table.commands[id].shownName), id);
     if ((this.table.flags[id] & FLAG.PROTECTED) !== 0) {
       const error = this.checks.checkProtected(this.table.commands[id].name, session);
       if (error !== null) return this.replyError(request, session, error, id);

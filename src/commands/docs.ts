@@ -16,7 +16,7 @@ export function writeInfo(reply: ReplyWriter, table: CommandTable<unknown>, comm
   const { range, subcommands } = command;
   const [, , , extras] = table.docOf(command);
   reply.arrayHeader(10);
-  reply.bulkText(command.name);
+  reply.bulkText(command.shownName);
   reply.integer(command.arity);
   const flags = flagNames(command.flags).map((flag) =>
     flag === 'skip_slowlog' ? table.profile.skipSlowlogFlag : flag,

@@ -13,7 +13,7 @@
  *
  * HOT path (all benchmarks): `find` and the typed arrays are used for every command.
  */
-import type { ModuleName } from '../base/modules.js';
+import { type ModuleName, MODULES } from '../base/modules.js';
 import { DEFAULT_PROFILE, type Profile, PROFILE_NAMES, type ProfileName } from '../base/profiles.js';
 import type { Request } from '../resp/request.js';
 import type { DocRow } from './docs-syntax.js';
@@ -60,6 +60,8 @@ export interface Command<H = unknown> {
   readonly id: number;
   /** The full name, such as `get` or `config|get`. */
   readonly name: string;
+  /** The name in the case in which the real server reports it. */
+  readonly shownName: string;
   readonly group: string;
   readonly arity: number;
   /** The command's flags, as a bit mask of FLAG values. */
@@ -368,6 +370,7 @@ class RowReader {
     const command: Command = {
       id: this.commands.length,
       name: row[0],
+      shownName: this.module !== null && MODULES[this.module].isUpperCase ? row[0].toUpperCase() : row[0],
       group,
       arity: row[1],
       flags: flags | (movable ? FLAG.MOVABLEKEYS : 0),

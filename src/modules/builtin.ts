@@ -4,8 +4,9 @@ import { groupsWith } from './groups.js';
 import { jsonModule } from './json/module.js';
 import type { BuiltinModule } from './module.js';
 import { searchModule } from './search/module.js';
+import { vectorSetsModule } from './vector-sets/module.js';
 
-export const BUILTIN_MODULES: readonly BuiltinModule[] = [jsonModule, bloomModule, searchModule];
+export const BUILTIN_MODULES: readonly BuiltinModule[] = [jsonModule, bloomModule, searchModule, vectorSetsModule];
 
 /** The commands of the core and of all modules. */
 export const ALL_GROUPS = groupsWith(BUILTIN_MODULES);

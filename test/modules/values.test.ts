@@ -18,6 +18,9 @@ interface Sample {
   /** Each of these changes the value, in this order. Together they use every write command of the type. */
   readonly changes: readonly string[];
   readonly read: string;
+  /** Replaces DUMP in comparisons, for a type whose equal values can have different payloads. */
+  readonly contents?: string;
+  readonly conf?: readonly string[];
 }
 
 const SAMPLES: Record<(typeof MODULE_TYPES)[number]['name'], Sample> = {
@@ -58,13 +61,21 @@ const SAMPLES: Record<(typeof MODULE_TYPES)[number]['name'], Sample> = {
     changes: ['TDIGEST.RESET k', 'TDIGEST.ADD k 1 2', 'TDIGEST.MERGE k 1 k'],
     read: 'TDIGEST.QUANTILE k 0.1 0.5',
   },
+  vectorset: {
+    create: ['1 2 3 a SETATTR {"n":1}', '3 1 1 b', '0 5 1 c'].map((rest) => `VADD k REDUCE 2 VALUES 3 ${rest}`),
+    changes: ['VADD k REDUCE 2 VALUES 3 -4 1 0 d', 'VSETATTR k b {}', 'VREM k a'],
+    read: 'VSIM k ELE b WITHSCORES WITHATTRIBS',
+    contents: 'VSIM k VALUES 3 1 1 7 WITHSCORES WITHATTRIBS',
+    conf: ['compat redis-8'],
+  },
 };
 
 const payloadOf = (reply: string) => Buffer.from(reply.slice(reply.indexOf('\n') + 1, -2), 'latin1');
 
-describe.each(Object.entries(SAMPLES))('a value of type %s', (type, { create, changes, read }) => {
+describe.each(Object.entries(SAMPLES))('a value of type %s', (type, sample) => {
+  const { create, changes, read, contents = 'DUMP k', conf = ON } = sample;
   type Server = Pick<ReturnType<typeof serverWithAof>, 'cmd'>;
-  const stateOf = (server: Server) => ['TYPE k', 'PEXPIRETIME k', 'DUMP k'].map((command) => server.cmd(command));
+  const stateOf = (server: Server) => ['TYPE k', 'PEXPIRETIME k', contents].map((command) => server.cmd(command));
 
   function withKey<S extends Server>(server: S): S {
     for (const command of [...create, `PEXPIREAT k ${EXPIRE_AT}`]) expect(server.cmd(command)).not.toMatch(/^-/);
@@ -72,7 +83,7 @@ describe.each(Object.entries(SAMPLES))('a value of type %s', (type, { create, ch
   }
 
   test('has its name in TYPE and SCAN, keeps its TTL when it changes, and is no string', () => {
-    const client = withKey(new TestNode(...ON).connect());
+    const client = withKey(new TestNode(...conf).connect());
     for (const change of changes) client.cmd(change);
     expect(stateOf(client).slice(0, 2)).toEqual([`+${type}\r\n`, `:${EXPIRE_AT}\r\n`]);
     expect(client.cmd(`SCAN 0 COUNT 100000 TYPE ${type}`)).toBe('*2\r\n$1\r\n0\r\n*1\r\n$1\r\nk\r\n');
@@ -80,7 +91,7 @@ describe.each(Object.entries(SAMPLES))('a value of type %s', (type, { create, ch
   });
 
   test('survives DEBUG RELOAD, RENAME and RESTORE', () => {
-    const server = withKey(serverWithAof([...ON, DEBUG]));
+    const server = withKey(serverWithAof([...conf, DEBUG]));
     const before = stateOf(server);
     expect(['DEBUG RELOAD', `RENAME k ${'x'.repeat(300)}`].map((command) => server.cmd(command))).toEqual([OK, OK]);
     const payload = payloadOf(server.cmd(`DUMP ${'x'.repeat(300)}`));
@@ -89,30 +100,33 @@ describe.each(Object.entries(SAMPLES))('a value of type %s', (type, { create, ch
   });
 
   test.each(['yes', 'no'])('survives an AOF rewrite with preamble %s, changes during it, and a restart', (preamble) => {
-    const server = withKey(serverWithAof([...ON, `aof-use-rdb-preamble ${preamble}`]));
+    const server = withKey(serverWithAof([...conf, `aof-use-rdb-preamble ${preamble}`]));
     server.cmd('BGREWRITEAOF');
     for (const change of changes) server.cmd(change);
     server.pass(200);
     expect(server.field('aof_rewrites')).toBe('1');
-    expect(serverWithAof(ON, server.disk).cmd(read)).toBe(server.cmd(read));
+    expect(serverWithAof(conf, server.disk).cmd(read)).toBe(server.cmd(read));
   });
 
   test('reaches a replica whose module is off, by a full sync and by the stream', () => {
-    const all = standaloneNodes(1, ...ON);
+    const all = standaloneNodes(1, DEBUG, ...conf);
     const primary = all.node(0);
-    const replica = new PeerNode(all, 1, ['cluster-enabled no']);
+    const replica = new PeerNode(all, 1, ['cluster-enabled no', DEBUG]);
     all.nodes.push(replica);
     const onPrimary = withKey({ cmd: (line: string) => primary.run(...line.split(' ')) });
     follow(replica, primary);
     all.advance(200);
     for (const change of changes) onPrimary.cmd(change);
     all.advance(50);
-    expect(replica.run('DUMP', 'k')).toBe(primary.run('DUMP', 'k'));
-    expect(replica.log.join('\n')).toContain(`Using the keys of type ${type} needs the built-in`);
+    const compared = sample.contents === undefined ? ['DUMP', 'k'] : ['DEBUG', 'DIGEST-VALUE', 'k'];
+    expect(replica.run(...compared)).toBe(primary.run(...compared));
+    expect(replica.log.join('\n')).toContain(
+      `Using the keys of type ${type} needs ${conf === ON ? 'the built-in' : 'another profile'}`,
+    );
   });
 
   test('aborts a transaction that watches it and invalidates a tracking client, on every change', () => {
-    const node = new TestNode(...ON);
+    const node = new TestNode(...conf);
     const [writer, reader] = [withKey(node.connect()), node.connect()];
     for (const command of ['HELLO 3', 'CLIENT TRACKING ON']) reader.cmd(command);
     for (const change of changes) {
@@ -124,7 +138,7 @@ describe.each(Object.entries(SAMPLES))('a value of type %s', (type, { create, ch
   });
 
   test('owns the memory that MEMORY USAGE reports, and frees it on expiry', () => {
-    const node = new TestNode(...ON);
+    const node = new TestNode(...conf);
     const client = node.connect();
     const { arena } = node.node.engine;
     const usedAfterExpiry = () => {
@@ -142,7 +156,7 @@ describe.each(Object.entries(SAMPLES))('a value of type %s', (type, { create, ch
   });
 
   test('a damaged payload is refused or gives a usable value, and leaks no memory', () => {
-    const node = new TestNode(...ON, DEBUG, 'rdbcompression no');
+    const node = new TestNode(...conf, DEBUG, 'rdbcompression no');
     const client = withKey(node.connect());
     const payload = payloadOf(client.cmd('DUMP k'));
     client.cmd('DEBUG SET-SKIP-CHECKSUM-VALIDATION 1');

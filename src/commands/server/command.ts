@@ -37,7 +37,7 @@ export function commandDocs(request: Request, reply: ReplyWriter, _db: unknown, 
   const commands = request.argc === 2 ? table.topLevel : named(request, table);
   reply.mapHeader(commands.length);
   for (const command of commands) {
-    reply.bulkText(command.name);
+    reply.bulkText(command.shownName);
     writeDocs(reply, table, command);
   }
 }
@@ -66,7 +66,7 @@ export function commandList(request: Request, reply: ReplyWriter, _db: unknown, 
   const unlisted = mode === 'sentinel' ? FLAG.EXTENSION : 0;
   const found = table.visible.filter((command) => (command.flags & unlisted) === 0 && filter(command));
   reply.arrayHeader(found.length);
-  for (const command of found) reply.bulkText(command.name);
+  for (const command of found) reply.bulkText(command.shownName);
 }
 
 /** Parses COMMAND LIST [FILTERBY MODULE name | ACLCAT category | PATTERN pattern]. Returns null on a syntax error. */

@@ -15,6 +15,10 @@ import { UNDEFINED_DISTANCE, type VectorStore } from './vector-store.js';
 import type { Neighbors } from './workspace.js';
 
 export const MAX_LEVEL = 16;
+/** Up to this many vectors are always scanned, so their results are exact. */
+export const ALWAYS_SCANNED = 1000;
+/** Expanding one node of the graph takes about as long as scanning this many vectors. */
+export const EXPANSION_COST = 30;
 const NONE = -1;
 
 export type Accepts = (id: number) => boolean;

@@ -58,7 +58,10 @@ export abstract class VectorStore extends Records {
   }
 
   areEqual(a: number, b: number): boolean {
-    for (let i = HEADER_BYTES / 4; i < this.stride / 4; i++) if (this.word(a, i) !== this.word(b, i)) return false;
+    const { i32 } = this.segment;
+    const first = this.header(a) >>> 2;
+    const second = this.header(b) >>> 2;
+    for (let i = HEADER_BYTES / 4; i < this.stride / 4; i++) if (i32[first + i] !== i32[second + i]) return false;
     return true;
   }
 

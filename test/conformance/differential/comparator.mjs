@@ -9,7 +9,7 @@
  *    clocks             may differ by `skewMs`; an expiry time that the client gave as a timestamp may not
  *    DUMP payloads      must restore to the same value
  *    stream lag         `lag` and `entries-read` may differ after the commands in which Redis miscounts them
- *    HELLO              the client ID may differ; sextet lacks the built-in modules `lua` and `vectorset`
+ *    HELLO              the client ID may differ; sextet lacks the built-in module `lua`
  *
  * The first three need the contents or the encoding of a key. The caller therefore sends `probeFor(args)` directly
  * before each such request. Requests are arrays of latin1 strings; replies come from `decodeTagged`.
@@ -248,7 +248,7 @@ function sameClientList({ args, theirs, ours }) {
 }
 
 function sameHello({ theirs, ours }) {
-  const hasBuiltIn = (modules) => modules.length === 2 && ['$lua', '$vectorset'].includes(modules[1][2]);
+  const hasBuiltIn = (modules) => modules.length === 2 && modules[1][2] === '$lua';
   return isEqualBut(
     theirs,
     ours,

@@ -32,6 +32,14 @@ export const SUITES = {
   },
 };
 
+/** Returns the path of the verified source archive of a row of SUITES. */
+export function getArchive(suite) {
+  const archive = process.env[suite.variable] ?? download(suite);
+  if (createHash('sha256').update(readFileSync(archive)).digest('hex') !== suite.sha256)
+    throw new Missing(`${archive} is not the source archive of ${suite.name}-${suite.version}`);
+  return archive;
+}
+
 /** Returns the test directory of a profile's suite. */
 export function getSuite(profile) {
   needPrograms('tclsh');
@@ -41,9 +49,7 @@ export function getSuite(profile) {
   const done = join(ROOT, directory, '.ready');
   const changes = JSON.stringify(HARNESS_CHANGES);
   if (existsSync(done) && readFileSync(done, 'utf8') === changes) return tests;
-  const archive = process.env[suite.variable] ?? download(suite);
-  if (createHash('sha256').update(readFileSync(archive)).digest('hex') !== suite.sha256)
-    throw new Missing(`${archive} is not the source archive of ${directory}`);
+  const archive = getArchive(suite);
   mkdirSync(join(ROOT, directory), { recursive: true });
   const members = [
     '--strip-components=1',

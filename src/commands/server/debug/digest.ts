@@ -71,7 +71,7 @@ const ADD_VALUE: Record<ValueType, (digest: Digest, db: Database, e: number) => 
   [TYPE_SET]: addSet,
   [TYPE_ZSET]: addSortedSet,
   [TYPE_HASH]: addHash,
-  [TYPE_MODULE]: () => {}, // the real modules add nothing either, and digests are compared with theirs
+  [TYPE_MODULE]: addModuleValue,
   [TYPE_STREAM]: addStream,
 };
 
@@ -80,6 +80,15 @@ function addValue(digest: Digest, db: Database, e: number): void {
   digest.number(type);
   ADD_VALUE[type](digest, db, e);
   if (db.expireAt(e) !== Number.POSITIVE_INFINITY) digest.xor(EXPIRE_MARKER);
+}
+
+/** Most real module types add nothing, and digests are compared with theirs. */
+function addModuleValue(digest: Digest, db: Database, e: number): void {
+  const type = db.engine.values.modules.typeAt(db.record(e));
+  if (type.digest === undefined) return;
+  const sequences = new Digest();
+  type.digest(db.record(e), (...sequence) => sequences.xor(mixed(...sequence)));
+  digest.xor(sequences.bytes);
 }
 
 function stringOf(db: Database, e: number): Uint8Array {

@@ -8,7 +8,7 @@
  */
 import type { Arena } from '../../../keyspace/arena.js';
 import { OutOfMemoryError } from '../../../keyspace/memory/segment-pool.js';
-import { Hnsw } from '../../vectors/hnsw.js';
+import { ALWAYS_SCANNED, EXPANSION_COST, Hnsw } from '../../vectors/hnsw.js';
 import { type Records, VectorMemory } from '../../vectors/memory.js';
 import { BATCH, QUERY, UNDEFINED_DISTANCE, type VectorStore } from '../../vectors/vector-store.js';
 import type { Neighbors } from '../../vectors/workspace.js';
@@ -31,10 +31,6 @@ export interface VectorQuery {
   readonly checkTime: () => void;
 }
 
-/** Up to this many vectors are always scanned, so their results are exact. */
-const ALWAYS_SCANNED = 1000;
-/** Expanding one node of the graph takes about as long as scanning this many vectors. */
-const EXPANSION_COST = 30;
 const RANGE_WIDTH = 32;
 const INSERTIONS_PER_STEP = 2;
 
@@ -132,8 +128,10 @@ export class VectorIndex {
   within(query: VectorQuery, radius: number): VectorHits | string {
     const parameters = this.prepare(query, 'range');
     if (typeof parameters === 'string') return parameters;
-    if (radius < 0)
-      return `Error parsing vector similarity query: negative radius (${radius === -Infinity ? '-inf' : formatDistance(radius)}) given in a range query`;
+    if (radius < 0) {
+      const shown = radius === -Infinity ? '-inf' : formatDistance(radius);
+      return `Error parsing vector similarity query: negative radius (${shown}) given in a range query`;
+    }
     const rounded = this.options.type === 'FLOAT64' ? radius : Math.fround(radius);
     const hits = new Collector(Infinity, Math.min(rounded, UNDEFINED_DISTANCE / 2));
     const reach = radius * (1 + (parameters.EPSILON ?? this.options.epsilon));

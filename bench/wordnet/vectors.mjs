@@ -1,0 +1,188 @@
+/**
+ * `--parts vectors` and `--parts vector-sets`: the nearest 10 among WordNet's embeddings, beside Redis 8.8 and its
+ * Search module. Requests are sent 16 at a time. Costs are CPU time, which includes Redis' threads and our background
+ * linking. For each EF of Redis, sextet runs with the first EF that reaches the same recall.
+ */
+import { startWithModules } from '../../test/conformance/modules/real-modules.mjs';
+import { blobOf, times } from '../../test/conformance/vectors/draw.mjs';
+import { Client } from '../../test/support/client.mjs';
+import { residentKiB } from '../../test/support/process-stats.mjs';
+import { decode } from '../../test/support/resp.mjs';
+import { until } from '../../test/support/until.mjs';
+import { fixed, median, sum } from '../numbers.mjs';
+import { DIMENSION, embeddings } from './data.mjs';
+
+const COUNT = 20_000;
+const DEPTH = 16;
+const K = 10;
+const MAX_EF = 2000;
+/** Two of the 2,000 expected neighbors. Some definitions occur twice, and their order is arbitrary. */
+const RECALL_TOLERANCE = 0.001;
+
+class Contender {
+  static async start(kind, modules) {
+    const server = await startWithModules(modules, { kind, config: kind === 'ours' ? { compat: 'redis-8' } : {} });
+    return Object.assign(new Contender(), { server, client: await Client.connect(server.port) });
+  }
+
+  async info(section, ...fields) {
+    const text = await this.client.call('INFO', section);
+    return sum(fields.map((field) => Number(new RegExp(`^${field}:(.*)`, 'm').exec(text)[1])));
+  }
+
+  async send(commands) {
+    const replies = [];
+    for (let at = 0; at < commands.length; at += DEPTH)
+      replies.push(...(await this.client.pipeline(commands.slice(at, at + DEPTH))));
+    const error = replies.find((reply) => reply.toString('latin1', 0, 1) === '-');
+    if (error !== undefined) throw new Error(`${this.server.kind}: ${error}`);
+    return replies;
+  }
+
+  /** CPU microseconds per command, up to the end of `settle`. */
+  async cost(commands, settle = () => {}) {
+    const before = await this.info('cpu', 'used_cpu_sys', 'used_cpu_user');
+    await this.send(commands);
+    await settle();
+    return (((await this.info('cpu', 'used_cpu_sys', 'used_cpu_user')) - before) * 1e6) / commands.length;
+  }
+
+  async warmCost(commands, rounds) {
+    const costs = [];
+    for (let round = 0; round <= rounds; round++) costs.push(await this.cost(commands));
+    return median(costs.slice(1));
+  }
+
+  async load(commands, settle) {
+    const memory = async () => [await this.info('memory', 'used_memory'), residentKiB(this.server.pid) * 1024];
+    const before = await memory();
+    const cost = await this.cost(commands, settle);
+    const [used, resident] = (await memory()).map((bytes, i) => (bytes - before[i]) / commands.length);
+    return { cost, used, resident };
+  }
+
+  async names(commands) {
+    return (await this.send(commands)).map((reply) => decode(reply).slice(-K));
+  }
+
+  async recall(commands, truth) {
+    const found = (await this.names(commands)).flatMap((names, i) => names.filter((name) => truth[i].includes(name)));
+    return found.length / truth.flat().length;
+  }
+
+  stop() {
+    this.client.close();
+    return this.server.stop();
+  }
+}
+
+class Comparison {
+  figures = {};
+
+  constructor(title, rounds, verdicts) {
+    Object.assign(this, { rounds, verdicts });
+    console.log(`\n${title.padEnd(60)}    sextet     redis  ratio`);
+  }
+
+  async start(modules) {
+    this.pair = [await Contender.start('ours', modules), await Contender.start('redis8', modules)];
+  }
+
+  async each(run) {
+    return [await run(this.pair[0]), await run(this.pair[1])];
+  }
+
+  row(name, bar, [ours, real], ratio = real / ours) {
+    this.figures[name] = { ours, real };
+    const cells = [ours, real].map((value) => fixed(value, 1).padStart(10)).join('');
+    console.log(`${name.padEnd(60)}${cells}${fixed(ratio).padStart(7)}  ${this.verdicts.judge(bar, name, ratio)}`);
+  }
+
+  memory(name, [ours, real]) {
+    for (const kind of ['used', 'resident'])
+      this.row(
+        `${name}, ${kind} bytes per vector`,
+        'memory of a type',
+        [ours[kind], real[kind]],
+        ours[kind] / real[kind],
+      );
+  }
+
+  async command(name, commands) {
+    this.row(`${name}, µs`, 'vector command', await this.each((each) => each.warmCost(commands, this.rounds)));
+  }
+
+  async search(name, queriesAt, truth) {
+    const [ours, real] = this.pair;
+    for (const realEf of [10, 50, 200]) {
+      const wanted = await real.recall(queriesAt(realEf), truth);
+      let ef = realEf;
+      let recall;
+      while ((recall = await ours.recall(queriesAt(ef), truth)) < wanted - RECALL_TOLERANCE && ef < MAX_EF)
+        ef = Math.ceil(ef * 1.1);
+      const costs = await this.each((each) => each.warmCost(queriesAt(each === ours ? ef : realEf), this.rounds));
+      this.row(
+        `${name}, EF ${ef} / ${realEf}, recall ${fixed(recall, 3)} / ${fixed(wanted, 3)}, µs`,
+        'graph search',
+        costs,
+      );
+    }
+  }
+}
+
+export async function measureVectorFields({ rounds, scale }, verdicts) {
+  const { vectors, queries } = embeddings(COUNT * scale);
+  const table = new Comparison(`VECTOR fields, ${vectors.length} vectors`, rounds, verdicts);
+  const writes = vectors.map((vector, i) => ['HSET', `doc:${i}`, 'v', blobOf(vector)]);
+  const rest = 'NOCONTENT TIMEOUT 0 DIALECT 2 PARAMS 2 q'.split(' ');
+  const knn = (option) =>
+    queries.map((query) => ['FT.SEARCH', 'i', `*=>[KNN ${K} @v $q ${option}]`, ...rest, blobOf(query)]);
+  const load = async (algorithm, bar) => {
+    await table.start(['search']);
+    const loads = await table.each(async (each) => {
+      const field = `v VECTOR ${algorithm} 6 TYPE FLOAT32 DIM ${DIMENSION} DISTANCE_METRIC COSINE`;
+      await each.client.call('FT.CREATE', 'i', 'SCHEMA', ...field.split(' '));
+      const isLinked = async () =>
+        each !== table.pair[0] || (await each.info('search', 'search_vectors_waiting')) === 0;
+      return each.load(writes, () => until(isLinked, { intervalMs: 250, timeoutMs: 3_600_000 }));
+    });
+    table.row(`${algorithm} build, µs per vector`, bar, [loads[0].cost, loads[1].cost], loads[0].cost / loads[1].cost);
+    table.memory(algorithm, loads);
+  };
+  await load('FLAT', '');
+  const truth = await table.pair[1].names(knn(''));
+  await table.command('FLAT', knn(''));
+  await table.each((each) => each.stop());
+  await load('HNSW', 'graph build');
+  await table.search('HNSW', (ef) => knn(`EF_RUNTIME ${ef}`), truth);
+  const recall = await table.pair[0].recall(knn('EF_RUNTIME 50'), truth);
+  console.log(`recall at EF 50: ${fixed(recall, 4)}  ${scale > 1 ? '' : verdicts.judge('graph recall', '', recall)}`);
+  await table.each((each) => each.stop());
+  return { ...table.figures, recall };
+}
+
+export async function measureVectorSets({ rounds, scale }, verdicts) {
+  const { vectors, queries } = embeddings(COUNT * scale);
+  const table = new Comparison(`vector sets, ${vectors.length} vectors`, rounds, verdicts);
+  const some = (count, verb, rest = () => []) =>
+    times(count, (i) => [verb, 's', `doc:${i % vectors.length}`, ...rest(i)]);
+  // A thread for each query would cost Redis more CPU time.
+  const vsim = (...options) => queries.map((query) => ['VSIM', 's', 'FP32', blobOf(query), 'NOTHREAD', ...options]);
+  await table.start([]);
+  const loads = await table.each((each) =>
+    each.load(vectors.map((vector, i) => ['VADD', 's', 'FP32', blobOf(vector), `doc:${i}`])),
+  );
+  table.row('VADD, µs', 'vector command', [loads[0].cost, loads[1].cost]);
+  table.memory('VADD', loads);
+  await table.search('VSIM', (ef) => vsim('EF', ef), await table.pair[1].names(vsim('TRUTH')));
+  await table.command(
+    'VSETATTR',
+    some(vectors.length, 'VSETATTR', (i) => [`{"kind":"noun","n":${i % 10}}`]),
+  );
+  await table.command('VSIM FILTER', vsim('FILTER', '.n < 3', 'WITHSCORES'));
+  for (const verb of ['VGETATTR', 'VISMEMBER']) await table.command(verb, some(COUNT, verb));
+  await table.command('VEMB', some(500, 'VEMB'));
+  table.row('VREM, µs', 'vector command', await table.each((each) => each.cost(some(vectors.length / 4, 'VREM'))));
+  await table.each((each) => each.stop());
+  return table.figures;
+}

@@ -1,0 +1,104 @@
+/**
+ * Moves vector sets between sextet and Redis 8.8 in both directions: in files, by replication and with their slot. The
+ * receiver must have the same digest, and must find the nearest elements through the graph that it was given.
+ */
+import { Checks, expect, expectSame } from '../../support/checks.mjs';
+import { Client } from '../../support/client.mjs';
+import { moveSlot, startCluster } from '../../support/cluster.mjs';
+import { startServer, stopAll } from '../../support/launcher.mjs';
+import { until } from '../../support/until.mjs';
+import { finish } from '../harness.mjs';
+import { blobOf, drawFrom, times } from './draw.mjs';
+
+const DEBUG = { 'enable-debug-command': 'yes', 'repl-diskless-sync-delay': 0 };
+/** Only the first set is too large to be scanned. All keys are in the first half of the slots. */
+const SETS = [
+  { key: '{b}graph', count: 1800, before: [], after: ['M', 6, 'EF', 40] },
+  { key: '{b}bits', count: 50, before: [], after: ['BIN'] },
+  { key: '{b}reduced', count: 50, before: ['REDUCE', 5], after: ['NOQUANT', 'CAS'] },
+];
+const { random, below } = drawFrom(1);
+const vector = () => ['FP32', blobOf(new Float32Array(times(8, () => random() - 0.5)))];
+const digests = (client) => client.call('DEBUG', 'DIGEST-VALUE', ...SETS.map(({ key }) => key));
+
+/** Only adds new names, because Redis 8.8 does not replicate a VADD that replaces a vector. */
+async function write(client, share) {
+  for (const { key, count, before, after } of SETS) {
+    const add = (i) => ['VADD', key, ...before, ...vector(), share === 1 ? i : random(), ...after];
+    const change = (i) => (i % 2 === 0 ? ['VREM', key, below(count)] : ['VSETATTR', key, below(count), `{"n":${i}}`]);
+    const replies = await client.pipeline([...times(count * share, add), ...times(count / 25, change)]);
+    expect(
+      replies.every((reply) => reply.toString()[0] === ':'),
+      `a write to ${key} failed`,
+    );
+  }
+}
+
+async function expectSets(client, expected) {
+  expectSame(await digests(client), expected, 'digests');
+  let found = 0;
+  for (const query of times(30, () => ['VSIM', SETS[0].key, ...vector(), 'EF', 40])) {
+    const truth = await client.call(...query, 'TRUTH');
+    found += (await client.call(...query)).filter((name) => truth.includes(name)).length;
+  }
+  expect(found >= 280, `the graph gave ${found} of 300 neighbors`);
+}
+
+async function start(kind, options = {}) {
+  const server = await startServer({
+    kind,
+    ...options,
+    config: { ...DEBUG, ...(kind === 'ours' ? { compat: 'redis-8' } : {}) },
+  });
+  return { server, client: await Client.connect(server.port) };
+}
+
+async function checkStandalone(checks, from, to) {
+  const { server, client } = await start(from);
+  await write(client, 1);
+  await checks.check(`${to} opens a file of ${from}`, async () => {
+    await client.call('SAVE');
+    await expectSets((await start(to, { args: ['--dir', server.dir] })).client, await digests(client));
+  });
+  await checks.check(`${to} replicates ${from}`, async () => {
+    const replica = (await start(to)).client;
+    await replica.call('REPLICAOF', '127.0.0.1', server.port);
+    await until(async () => (await replica.call('INFO', 'replication')).includes('master_link_status:up'));
+    await write(client, 0.1);
+    await client.call('SET', 'done', 1);
+    await until(() => replica.call('EXISTS', 'done'));
+    await expectSets(replica, await digests(client));
+  });
+}
+
+async function moveAtomically(slot, source, target) {
+  const id = await target.call('CLUSTER', 'MIGRATION', 'IMPORT', slot, slot);
+  const status = async (node) => String(await node.call('CLUSTER', 'MIGRATION', 'STATUS', 'ID', id));
+  for (const node of [target, source])
+    await until(async () => (await status(node)).includes('completed'), { describe: () => status(node) });
+  await until(async () => (await source.call('DBSIZE')) === 0);
+}
+
+async function checkCluster(checks) {
+  const { nodes } = await startCluster({ layout: [[{ kind: 'redis8' }], [{ profile: 'redis-8' }]], config: DEBUG, nodeTimeoutMs: 4000 });
+  const slot = await nodes[0].call('CLUSTER', 'KEYSLOT', 'b');
+  await write(nodes[0].client, 1);
+  for (const [how, move] of Object.entries({ 'by MIGRATE': moveSlot, atomically: moveAtomically })) {
+    for (const [source, target] of [nodes, nodes.toReversed()]) {
+      await checks.check(`a slot moves from ${source.kind} to ${target.kind} ${how}`, async () => {
+        await write(source.client, 0.1);
+        const expected = await digests(source);
+        await move(slot, source, target);
+        await expectSets(target, expected);
+      });
+    }
+  }
+}
+
+await finish(async () => {
+  const checks = new Checks();
+  await checkStandalone(checks, 'ours', 'redis8');
+  await checkStandalone(checks, 'redis8', 'ours');
+  await checkCluster(checks);
+  checks.printSummary();
+}, stopAll);

@@ -1,0 +1,109 @@
+/** Vector sets against a Map, and their limits. ../vectors/recorded.test.ts compares them with Redis. */
+import { expect, test } from 'vitest';
+import { VECTOR_SET_TYPE } from '../../../src/modules/vector-sets/vector-sets.js';
+import { blobOf, drawFrom, times } from '../../conformance/vectors/draw.mjs';
+import { serverWithAof } from '../../node/persistence/aof/aof-server.js';
+import { decode, toBytes } from '../../support/resp.mjs';
+import { TestNode } from '../../support/test-node.js';
+import { tries } from '../../support/tries.js';
+import { faultsOf } from '../vectors/invariants.js';
+
+const CONF = ['compat redis-8', 'enable-debug-command yes'];
+
+function start() {
+  const node = new TestNode(...CONF);
+  const client = node.connect();
+  return { node, engine: node.node.engine, call: (...args) => decode(client.runBytes(args.map(toBytes))) };
+}
+
+test('a set equals its model through additions, updates, removals and reloads', () => {
+  const { node, engine, call } = start();
+  const { below, pick, random } = drawFrom(1);
+  const model = new Map();
+  const steps = tries(200_000, 4000);
+  for (let step = 1; step <= steps; step++) {
+    const name = `${pick('', 'a long prefix ')}${below(1000)}`;
+    if (random() < 0.2) expect(call('VREM', 'k', name)).toBe(+model.delete(name));
+    else {
+      const vector = times(4, () => below(6) - 2.5);
+      const options = ['NOQUANT', 'M', 4, 'EF', 20, 'SETATTR', `{"step":${step}}`];
+      expect(call('VADD', 'k', 'VALUES', 4, ...vector, name, ...options)).toBe(+!model.has(name));
+      model.set(name, { vector, step });
+    }
+    if (step % 1000 !== 0) continue;
+    expect(faultsOf(engine.values.modules.get(VECTOR_SET_TYPE).sets.find(Boolean).graph)).toEqual([]);
+    expect(call('VRANGE', 'k', '[5', '+')).toEqual([...model.keys()].filter((key) => key >= '5').sort());
+    expect(call('DEBUG', 'RELOAD')).toBe('OK');
+  }
+  let found = 0;
+  for (const [name, { vector, step }] of [...model].slice(-100)) {
+    expect(call('VEMB', 'k', name).map(Number)).toEqual(vector.map((x) => expect.closeTo(x, 5)));
+    found += call('VSIM', 'k', 'ELE', name, 'EF', 10, 'FILTER-EF', 60, 'FILTER', `.step == ${step}`).includes(name);
+  }
+  expect(found).toBeGreaterThan(97);
+  for (const n of [100, 900])
+    expect(new Set(call('VRANDMEMBER', 'k', n).filter((name) => model.has(name))).size).toBe(n);
+  const rest = engine.arena.used - call('MEMORY', 'USAGE', 'k');
+  call('UNLINK', 'k');
+  node.advance(1000);
+  expect(call('INFO', 'memory')).toContain('lazyfreed_objects:1');
+  expect(Math.abs(engine.arena.used - rest)).toBeLessThanOrEqual(32);
+});
+
+test('a snapshot writes a set as it was, while it and other sets change', () => {
+  const server = serverWithAof(CONF);
+  const client = server.connect();
+  const { random } = drawFrom(2);
+  const add = (key, name) =>
+    client.run('VADD', key, 'FP32', blobOf(new Float32Array(2048).map(random)), `${name}`, 'NOQUANT', 'EF', '1');
+  for (let i = 0; i < 150; i++) add('k', i);
+  server.cmd('BGREWRITEAOF');
+  for (let i = 0; i < 20; i++) {
+    add('other', i);
+    if (i > 2) server.cmd(`VREM k ${i}`);
+    server.pass(1);
+  }
+  server.pass(2000);
+  expect(server.field('aof_rewrites')).toBe('1');
+  expect(serverWithAof(CONF, server.disk).cmd('DEBUG DIGEST')).toBe(server.cmd('DEBUG DIGEST'));
+});
+
+test('vectors count towards maxmemory, and FLUSHALL frees them', () => {
+  const { engine, call } = start();
+  const limit = Number(/used_memory:(\d+)/.exec(call('INFO', 'memory'))[1]) + 2_000_000;
+  call('CONFIG', 'SET', 'maxmemory', limit, 'maxmemory-policy', 'allkeys-random');
+  for (let i = 0; i < 40; i++) expect(call('VADD', i, 'FP32', Buffer.alloc(100_000), 'a', 'NOQUANT')).toBe(1);
+  expect(call('DBSIZE')).toBeLessThan(22);
+  call('FLUSHALL');
+  expect(engine.values.modules.get(VECTOR_SET_TYPE).sets).toEqual([null]);
+});
+
+test('a set that gets no memory is not created', () => {
+  const { engine, call } = start();
+  call('SET', 'other', 1);
+  const { used } = engine.arena;
+  engine.arena.pool.canAllocate = () => false;
+  expect(call('VADD', 'k', 'VALUES', 1, 1, 'a').message).toMatch(/^OOM/);
+  expect([call('EXISTS', 'k'), engine.arena.used]).toEqual([0, used]);
+});
+
+const filter = (text) => ['VSIM', 'k', 'ELE', 'a', 'FILTER', text];
+
+test.each([
+  ['invalid vector specification', ['VADD', 'n', 'FP32', Buffer.alloc(4 * 65_537), 'a']],
+  ['REDUCE exceeds', ['VADD', 'n', 'REDUCE', 65_536, 'FP32', Buffer.alloc(4 * 65_536), 'a']],
+  ['more than 1000 operands', filter('('.repeat(100_000))],
+  ['more than 1000 operands', filter('1+'.repeat(100_000))],
+  ['longer than 1048576 bytes', filter(' '.repeat(2 ** 20 + 1))],
+  ['syntax error', filter('1 1 +')],
+])('a command beyond a limit is refused: %s', (error, command) => {
+  const { call } = start();
+  call('VADD', 'k', 'VALUES', 1, 1, 'a');
+  expect([call(...command).message, call('DBSIZE')]).toEqual([expect.stringContaining(error), 1]);
+});
+
+test('FILTER accepts a double negation and null before a parenthesis, and ignores a deeply nested field', () => {
+  const { call } = start();
+  call('VADD', 'k', 'VALUES', 1, 1, 'a', 'SETATTR', `{"x":null,"deep":${'['.repeat(100_000)}`);
+  expect([call(...filter('not not (.x == null)')), call(...filter('.deep'))]).toEqual([['a'], []]);
+});
