@@ -254,6 +254,13 @@ export const PARTS = [
   part('modules-redis-py', "redis-py's tests of JSON and the probabilistic types", js('modules/redis-py.mjs'), {
     ci: [10, '--protocol 3'],
   }),
+  part('modules-vectors', 'random vector and shape commands, beside Redis 8.8', js('vectors/differential.mjs'), {
+    ci: [5, '--cases 12 --seed 101'],
+  }),
+  part('modules-vector-interop', 'vector sets move to and from Redis 8.8', js('vectors/interop.mjs'), { ci: [8, ''] }),
+  part('modules-suites', "other projects' tests of Redis 8's types (downloads them)", js('modules/suites.mjs'), {
+    ci: [12, '--sources redis-py'],
+  }),
   part('modules-node-redis', "node-redis' JSON and Bloom clients during a failover", js('modules/node-redis.mjs'), {
     ci: [9, ''],
   }),

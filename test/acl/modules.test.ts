@@ -15,8 +15,11 @@ const wordsOf = (reply: string) => reply.split('\r\n').filter((line) => /^[a-z]/
 function allowedBy(profile: string, rules: string): string[] {
   const server = new TestNode(`compat ${profile}`, ...MODULES, `user u on nopass ${rules}`);
   const client = server.connect();
-  const names = server.node.table.visible.filter(({ module }) => module !== null).map(({ name }) => name);
-  return names.filter((name) => client.cmd(`ACL DRYRUN u ${name} k 1 k`) === OK);
+  const commands = server.node.table.visible.filter(({ module }) => module !== null);
+  const argsOf = (arity: number) => (arity === -1 ? ' k 1 k' : ' k'.repeat(Math.abs(arity) - 1));
+  return commands
+    .filter(({ name, arity }) => client.cmd(`ACL DRYRUN u ${name}${argsOf(arity)}`) === OK)
+    .map(({ name }) => name);
 }
 
 describe.each(['redis-8', 'valkey-9'])('%s', (profile) => {

@@ -46,7 +46,9 @@ function unpack(archive, ...members) {
 
 async function python(cwd, args, ...paths) {
   const { env } = fetchRedisPy();
-  const PYTHONPATH = [...paths, env.PYTHONPATH, pip('suites-requirements.txt', 'install --no-compile --target .')].join(delimiter);
+  const PYTHONPATH = [...paths, env.PYTHONPATH, pip('suites-requirements.txt', 'install --no-compile --target .')].join(
+    delimiter,
+  );
   return (await runGroup('python3', args, { cwd, env: { ...env, PYTHONPATH }, limitMs: LIMIT_MS })).text;
 }
 
@@ -75,12 +77,18 @@ const SOURCES = {
 
 async function main() {
   const kind = options.server;
-  const config = { 'enable-debug-command': 'yes', 'repl-diskless-sync-delay': 0, ...(kind === 'ours' ? { compat: 'redis-8' } : {}) };
+  const config = {
+    'enable-debug-command': 'yes',
+    'repl-diskless-sync-delay': 0,
+    ...(kind === 'ours' ? { compat: 'redis-8' } : {}),
+  };
   const isChosen = (list, name) => list?.split(',').includes(name) ?? true;
   const totals = { passed: 0, failed: 0 };
   for (const [type, modules, source, passes, args] of ROWS) {
     if (!isChosen(options.types, type) || !isChosen(options.sources, source)) continue;
-    const text = await SOURCES[source](args, async () => String((await startWithModules(modules, { kind, config })).port));
+    const text = await SOURCES[source](args, async () =>
+      String((await startWithModules(modules, { kind, config })).port),
+    );
     await stopAll();
     const summary = text.trim().split('\n').at(-1);
     const count = (word) => Number(new RegExp(`(\\d+) ${word}`).exec(summary)?.[1] ?? 0);

@@ -80,7 +80,11 @@ async function moveAtomically(slot, source, target) {
 }
 
 async function checkCluster(checks) {
-  const { nodes } = await startCluster({ layout: [[{ kind: 'redis8' }], [{ profile: 'redis-8' }]], config: DEBUG, nodeTimeoutMs: 4000 });
+  const { nodes } = await startCluster({
+    layout: [[{ kind: 'redis8' }], [{ profile: 'redis-8' }]],
+    config: DEBUG,
+    nodeTimeoutMs: 4000,
+  });
   const slot = await nodes[0].call('CLUSTER', 'KEYSLOT', 'b');
   await write(nodes[0].client, 1);
   for (const [how, move] of Object.entries({ 'by MIGRATE': moveSlot, atomically: moveAtomically })) {

@@ -51,7 +51,7 @@ export function intersects(a: Shape, b: Shape, spend: Spend): boolean {
  */
 export function isWithin(inner: Shape, outer: Shape, spend: Spend): boolean {
   const [[first]] = inner.rings;
-  if (isPoint(outer)) return isPoint(inner) && areSame(first, outer.rings[0][0]);
+  if (isPoint(outer)) return false; // for the real module, not even an equal point
   if (isPoint(inner)) return place(outer, first, spend) === 'inside';
   const sides = [inner, outer].flatMap(sidesOf);
   const conflict = (s: Side, t: Side): boolean => {

@@ -66,7 +66,8 @@ export function parseVectorOptions(
   if (typeof announced === 'string') return bad('number of parameters', announced);
   const count = Number(announced.value);
   if (count % 2 !== 0) {
-    const advice = 'expected even number as algorithm parameters (should be submitted as named arguments)';
+    const reason = algorithm === 'FLAT' ? 'as algorithm parameters (' : '(as algorithm parameters ';
+    const advice = `expected even number ${reason}should be submitted as named arguments)`;
     return `Bad number of arguments for vector similarity index: got ${count} but ${advice}`;
   }
   const options: Partial<Record<keyof VectorOptions, string | number>> = { algorithm, ...DEFAULTS };
