@@ -53,6 +53,7 @@ export const FUNCTIONS: ReadonlyMap<string, Implementation> = new Map(
     name,
     (args, environment) => {
       if (args.length >= minArgs && args.length <= maxArgs) return implementation(args, environment);
+      if (Object.hasOwn(Math, name)) throw new SearchError(`Invalid number of arguments for ${name}`);
       throw new SearchError(`Invalid arguments for function '${name === 'timefmt' ? 'time' : name}'`);
     },
   ]),
@@ -109,7 +110,7 @@ function substring(args: readonly Value[]): string {
     return Math.trunc(value);
   });
   if (typeof args[0] !== 'string') throw new SearchError('Invalid type for substr. Expected string');
-  return detach(args[0].slice(offset).slice(0, length));
+  return offset < -args[0].length ? '' : detach(args[0].slice(offset).slice(0, length));
 }
 
 /** In V8 a slice keeps its whole source alive, which the memory limits would not see. Short slices are copies. */

@@ -67,7 +67,7 @@ class Parser {
 
   private operand(depth: number): Expression {
     const { text } = this;
-    if (this.accept('number')) return { kind: 'constant', value: Number(text) };
+    if (this.token === 'number' || this.token === '-') return { kind: 'constant', value: this.number() };
     if (this.accept('string')) return { kind: 'constant', value: removeEscapes(text) };
     if (this.accept('property')) return { kind: 'property', name: removeEscapes(text) };
     if (this.accept('!')) return { kind: 'not', operand: this.expression(PRECEDENCE['&&'], depth) };
@@ -76,6 +76,14 @@ class Parser {
     const inner = this.expression(0, depth);
     this.expect(')');
     return inner;
+  }
+
+  private number(): number {
+    let sign = 1;
+    while (this.accept('-')) sign = -sign;
+    const { text } = this;
+    this.expect('number');
+    return sign * Number(text);
   }
 
   private symbol(text: string, depth: number): Expression {

@@ -16,7 +16,7 @@ export interface ExpansionContext {
   readonly stem: Stemmer | null;
 }
 
-/** Changes the tree in place, and returns its new root. As in the real module, `-` and `~` stop the expansion. */
+/** Changes the tree in place, and returns its new root. As in the real module, `-`, `~` and KNN stop the expansion. */
 export function expandQuery(root: QueryNode, context: ExpansionContext): QueryNode {
   return new Expansion(context).expand(root);
 }
@@ -30,7 +30,6 @@ class Expansion {
     if (node.kind === 'term') return node.verbatim ? node : this.expandTerm(node);
     if (node.kind === 'intersect' || node.kind === 'union')
       node.children = node.children.map((child) => this.expand(child));
-    else if (node.kind === 'knn' && node.filter !== null) node.filter = this.expand(node.filter);
     return node;
   }
 

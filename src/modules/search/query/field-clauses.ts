@@ -40,9 +40,9 @@ export function parseTags(lexer: Lexer, field: string): QueryNode {
 
 function parseTag(lexer: Lexer): TagValue {
   const kind = lexer.is('pattern') ? lexer.patternKind : 'term';
-  const standsAlone = lexer.is('pattern') || lexer.is('phrase') || lexer.is('stop-word');
-  const words = [standsAlone ? lexer.takeValue() : lexer.takeTerm()];
-  while (!standsAlone && (lexer.isTerm() || (words.length > 1 && lexer.is('stop-word')))) {
+  const standsAlone = lexer.is('pattern') || lexer.is('stop-word');
+  const words = [standsAlone || lexer.is('phrase') ? lexer.takeValue() : lexer.takeTerm()];
+  while (!standsAlone && (lexer.isTerm() || lexer.is('phrase') || (words.length > 1 && lexer.is('stop-word')))) {
     // The real module drops the stop words after the second word.
     if (words.length > 1 && !lexer.isParameter && lexer.context.stopWords.has(lowerCase(lexer.text))) lexer.advance();
     else words.push(lexer.takeValue());
@@ -120,8 +120,9 @@ function parseNamedClause(lexer: Lexer, field: string): QueryNode {
   const { offset } = lexer;
   const name = lexer.takeValue();
   const argumentOffset = lexer.offset;
+  const isShape = lexer.is('parameter');
   const argument = parseBound(lexer, false);
-  if (argument.parameter !== null && lexer.accept(']')) {
+  if (isShape && lexer.accept(']')) {
     const relation = RELATIONS.find((candidate) => candidate === name.toUpperCase());
     if (relation !== undefined) return createNode({ kind: 'shape', field, relation, wkt: argument.text });
     throw new SearchError(`Syntax error: Expecting a geoshape predicate at offset ${argumentOffset}`);

@@ -167,10 +167,11 @@ export class Lexer {
       end = this.quoteEnd(start);
       if (end === 0) return false;
       text = query.slice(start + 1, end - 1);
+      if (text === '') return start === at && this.emit(token, end, text);
     } else if (query[start] === '$') {
       token = 'parameter';
       end = wordEnd(query, start + 1);
-      if (end === start + 1) return false;
+      if (end === start + 1 || (this.isLegacy && start > at)) return false;
       text = query.slice(start + 1, end);
       this.isParameter = true;
     } else {
@@ -206,6 +207,7 @@ export class Lexer {
     const text = this.query.slice(quote + 1, end - 1);
     if (quote === at) return this.emit(text === '' ? 'phrase' : 'single-quoted', end, text);
     this.patternKind = 'wildcard';
+    this.at = quote + 1; // the offset in an error message
     this.isParameter = text[0] === '$';
     return this.emit('pattern', end, this.isParameter ? text.slice(1) : text);
   }

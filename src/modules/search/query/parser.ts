@@ -31,7 +31,7 @@ const CONTINUES: Record<'legacy' | 'current', Record<Operator, ReadonlySet<Token
     not: new Set([...OPERANDS, '|', '=>']),
     and: new Set(['|', '=>']),
     or: new Set(['=>']),
-    field: new Set(['|']),
+    field: new Set(['|', '=>']),
   },
   current: {
     none: new Set([...OPERANDS, '=>', '"', '-', '~', '|']),
@@ -68,15 +68,21 @@ class Parser {
     return this.lexer.is('end') ? null : this.expression('none', false);
   }
 
-  /** With `isTextOnly`, the expression cannot name a field. */
-  private expression(operator: Operator, isTextOnly: boolean): Clause {
+  /**
+   * With `isTextOnly`, the expression cannot name a field. With `mayStartUnion`, an expression that names no field takes
+   * in the following alternatives: `@n:[1 2]|a|b|c` is `@n:[1 2]|a|(b|c)`. The nesting affects scores.
+   */
+  private expression(operator: Operator, isTextOnly: boolean, mayStartUnion = false): Clause {
     const { lexer } = this;
     if (++this.depth > MAX_QUERY_DEPTH) throw tooDeep();
     const fieldClauses = this.fieldClauses;
     let left = this.operand(isTextOnly);
     let isInUnion = false;
     let height = this.depth;
-    while (this.continues[operator].has(lexer.token)) {
+    for (;;) {
+      const isText = fieldClauses === this.fieldClauses;
+      const takesAlternative = mayStartUnion && lexer.is('|') && (isText || isInUnion);
+      if (!takesAlternative && !this.continues[operator].has(lexer.token)) break;
       const previous = left;
       if (left?.kind === 'all' && (!lexer.is('=>') || lexer.isLegacy || this.depth > 1)) break;
       if (isTextOnly && (lexer.is('field') || lexer.is('ismissing'))) break;
@@ -86,9 +92,8 @@ class Parser {
         parseAttributes(lexer, left);
       } else if (lexer.accept('|')) {
         // A union that starts with two text clauses takes no other kind, so `a|b|c @n:[1 2]` is `(a|b|c) @n:[1 2]`.
-        const isTextUnion = isInUnion && !lexer.isLegacy && fieldClauses === this.fieldClauses;
-        left = join('union', left, this.expression('or', isTextOnly || isTextUnion));
-        isInUnion = true;
+        left = join('union', left, this.expression('or', isTextOnly || (isInUnion && isText), isInUnion && !isText));
+        isInUnion = !lexer.isLegacy;
       } else {
         left = join('intersect', left, this.expression('and', isTextOnly));
         isInUnion = false;
@@ -151,14 +156,14 @@ class Parser {
     return termNode(removeEscapes(source), isNumber);
   }
 
-  /** In dialect 1, adjacent words are one operand. A stop word ends the operand only as its second word. */
+  /** In dialect 1, adjacent words are one operand. A stop word in second place ends it, as does a later number. */
   private legacyWords(kind: 'intersect' | 'exact'): QueryNode {
     const { lexer } = this;
     const children: QueryNode[] = [];
     do {
       children.push(termNode(removeEscapes(lowerCase(lexer.takeTerm())), kind === 'exact'));
       while (children.length > 1 && lexer.is('stop-word')) lexer.advance();
-    } while (lexer.isTerm());
+    } while (lexer.is('word') || (lexer.is('number') && (kind === 'exact' || children.length === 1)));
     return children.length === 1 ? children[0] : createNode({ kind, children });
   }
 

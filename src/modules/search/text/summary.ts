@@ -27,7 +27,7 @@ export interface Passage {
   readonly fragment: Fragment;
 }
 
-const MAX_GAP_WORDS = 8;
+const MAX_GAP_WORDS = 7;
 /** LEN counts words, but the real module's summaries have this many bytes for each, whatever the text. */
 const BYTES_PER_WORD = 6;
 
