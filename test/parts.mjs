@@ -317,4 +317,12 @@ export const PARTS = [
   part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', js('site.mjs'), {
     ci: [27, ''],
   }),
+  part(
+    'search-language',
+    'random queries and aggregations, beside the real module',
+    js('modules/search-language.mjs'),
+    {
+      ci: [7, '--commands 1500'],
+    },
+  ),
 ];
