@@ -11,9 +11,12 @@ export function parseNumber(text: string): number {
 /** Like C's `%.{digits}g`. */
 export function formatGeneral(x: number, digits: number): string {
   if (x === 0 || !Number.isFinite(x)) return formatScore(x);
+  const mayBeTie = Number.isInteger(x * 2 ** 20);
+  if (!mayBeTie && Math.abs(x) >= 1e-4 && Math.abs(x) < 10 ** (digits - 1))
+    return x.toPrecision(digits).replace(/\.0*$|(\.\d*[1-9])0+$/, '$1');
   let [mantissa, exponent] = x.toExponential(digits - 1).split('e');
   // JavaScript rounds an exact tie up, and C rounds it to even.
-  const tie = /^(.*[02468])50{30}e(.*)$/.exec(Number.isInteger(x * 2 ** 20) ? x.toExponential(digits + 30) : '');
+  const tie = /^(.*[02468])50{30}e(.*)$/.exec(mayBeTie ? x.toExponential(digits + 30) : '');
   if (tie !== null) [, mantissa, exponent] = tie;
   if (Number(exponent) >= -4 && Number(exponent) < digits) return String(Number(`${mantissa}e${exponent}`));
   return `${Number(mantissa)}e${exponent[0]}${exponent.slice(1).padStart(2, '0')}`;

@@ -64,6 +64,15 @@ describe('limits', () => {
     expect(shared.call(`FT.AGGREGATE hashes * ${steps}`)).toEqual([1, ['x', '20001']]);
   });
 
+  test('TIMEOUT ends a GROUPBY within the combinations of one row', () => {
+    const { node, call } = start();
+    let now = node.host.monotonicMs();
+    node.host.monotonicMs = () => now++;
+    const lists = `APPLY split("${'x,'.repeat(200)}") AS a APPLY @a AS b`;
+    const reply = call(`FT.AGGREGATE hashes * LIMIT 0 1 ${lists} GROUPBY 2 @a @b TIMEOUT 50`);
+    expect(reply.message).toBe('Timeout limit was reached');
+  });
+
   test('highlighting with huge tags is refused', () => {
     expect(shared.call('FT.SEARCH texts dog HIGHLIGHT TAGS x', 'x'.repeat(9e6)).message).toContain('Cannot highlight');
   });

@@ -1,8 +1,9 @@
 /** Gives each property of the rows a column, while the steps are compiled. */
 import { fail } from '../arguments.js';
 import type { FieldReader, RowSource } from '../execution/row-source.js';
-import type { Row, Value } from '../expression/value.js';
+import { type Row, sizeOf, type Value } from '../expression/value.js';
 import { findField, type IndexDefinition } from '../schema/definition.js';
+import type { Meter } from './meter.js';
 
 /** The part of a `RowSource` that an aggregation reads. */
 export type Source = Pick<
@@ -71,10 +72,11 @@ export class Columns {
     return this.terms;
   }
 
-  /** Reads the source's current document. `count` sees each value before the next one is read. */
-  read(count: (value: Value | undefined) => void): Row {
+  /** Reads the source's current document. Each value is counted before the next one is read. */
+  read(meter: Meter): Row {
+    meter.startRow();
     const row: Row = new Array(this.readers.length);
-    for (let i = 0; i < row.length; i++) count((row[i] = this.readers[i]()));
+    for (let i = 0; i < row.length; i++) meter.reserve(sizeOf((row[i] = this.readers[i]())));
     return row;
   }
 

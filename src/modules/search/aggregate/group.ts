@@ -2,13 +2,14 @@
 import { isList, type Row, sizeOf, type Value } from '../expression/value.js';
 import type { Meter } from './meter.js';
 import { identityOf, MAP_ENTRY_BYTES, type Reducer } from './reducers.js';
+import type { RowStream } from './streams.js';
 
 /**
  * Returns a row for each group, in the order in which the groups first appear: the values of `columns`, and then the
  * results of `reducers`. A row with a list belongs to the group of each element.
  */
 export function groupRows(
-  rows: Iterable<Row>,
+  next: RowStream,
   columns: readonly number[],
   reducers: readonly Reducer[],
   meter: Meter,
@@ -39,7 +40,7 @@ export function groupRows(
     }
     add(row);
   };
-  for (const row of rows) addCombinations(row, 0);
+  for (let row = next(); row !== undefined; row = next()) addCombinations(row, 0);
   return groups.map((row, group) => {
     meter.scan(MAP_ENTRY_BYTES * reducers.length);
     return row.concat(reducers.map((reducer) => reducer.result(group)));

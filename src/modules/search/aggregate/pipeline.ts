@@ -1,5 +1,5 @@
 /**
- * Runs the steps of an aggregation over any source of rows. Each step is a generator that pulls from the one before it,
+ * Runs the steps of an aggregation over any source of rows. Each step pulls from the one before it,
  * so only GROUPBY, SORTBY and the result hold rows.
  *
  * The constructor asks the source for every reader that it will use, before the first row is read. A caller can thus
@@ -9,7 +9,7 @@ import { fail } from '../arguments.js';
 import type { Budget } from '../execution/scope.js';
 import { compileExpression, type Evaluator } from '../expression/compile.js';
 import type { Expression } from '../expression/parser.js';
-import { isTrue, type Row, sizeOf, type Value } from '../expression/value.js';
+import { type Row, sizeOf, type Value } from '../expression/value.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { Columns, type Source } from './columns.js';
 import { groupRows } from './group.js';
@@ -17,6 +17,7 @@ import { Meter } from './meter.js';
 import { createReducer } from './reducers.js';
 import { topRows } from './sort.js';
 import type { Aggregation, GroupStep, OrderStep, Step } from './steps.js';
+import { apply, buffered, filter, page, type RowStream } from './streams.js';
 
 export interface PipelineContext {
   /** GROUPBY, REDUCE and SORTBY load its fields by themselves. */
@@ -24,7 +25,7 @@ export interface PipelineContext {
   readonly budget: Pick<Budget, 'spend'>;
   /** In [0, 1). */
   readonly random: () => number;
-  /** Called when a step has produced its last row. */
+  /** Gets the number of rows of each step at the end. */
   readonly profiler: { stage(type: string, count: number): void } | null;
 }
 
@@ -46,7 +47,8 @@ const DEFAULT_SORTED_ROWS = 10;
 export class Pipeline {
   private readonly meter: Meter;
   private columns: Columns;
-  private rows: Iterable<Row>;
+  private rows: RowStream;
+  private readonly stages: { type: string; count: number }[] = [];
   private read = 0;
   private isGrouped = false;
 
@@ -68,7 +70,7 @@ export class Pipeline {
     const rows: Value[][] = [];
     const progress: number[] = [];
     let bytes = 0;
-    for (const row of this.rows) {
+    for (let row = this.rows(); row !== undefined; row = this.rows()) {
       const fields = this.fieldsOf(row);
       const size = sizeOf(fields);
       this.meter.hold(size);
@@ -77,6 +79,7 @@ export class Pipeline {
       progress.push(this.read);
     }
     progress.push(this.read);
+    for (const { type, count } of this.stages) this.context.profiler?.stage(type, count);
     return { rows, progress, bytes };
   }
 
@@ -123,7 +126,9 @@ export class Pipeline {
         sign: isDescending ? -1 : 1,
       }));
       const reversesTies = !this.isGrouped && columns.at(-1)?.sign === -1;
-      this.append('Sorter', topRows(this.rows, columns, end, reversesTies, this.meter));
+      const { rows, meter } = this;
+      const collect = (): Row[] => topRows(rows, columns, end, reversesTies, meter);
+      this.append('Sorter', buffered(collect, meter));
     }
     if (keys === null || offset > 0)
       this.append(count === 0 ? 'Counter' : 'Pager/Limiter', page(this.rows, offset, end));
@@ -139,34 +144,32 @@ export class Pipeline {
       if (this.columns.byName.has(name)) fail(`Property \`${name}\` specified more than once`);
       this.columns.define(name);
     }
-    this.append(
-      'Grouper',
-      this.groups(() => groupRows(rows, keys, reducers, meter)),
-    );
+    const collect = (): Row[] => {
+      const groups = groupRows(rows, keys, reducers, meter);
+      this.read = groups.length;
+      return groups;
+    };
+    this.append('Grouper', buffered(collect, meter));
   }
 
-  private append(type: string, rows: Iterable<Row>): void {
-    const { profiler } = this.context;
-    this.rows = profiler === null ? rows : counted(rows, (count) => profiler.stage(type, count));
+  private append(type: string, next: RowStream): void {
+    this.rows = next;
+    if (this.context.profiler === null) return;
+    const stage = { type, count: 0 };
+    this.stages.push(stage);
+    this.rows = () => {
+      const row = next();
+      if (row !== undefined) stage.count++;
+      return row;
+    };
   }
 
-  private *documents(source: Source, columns: Columns): Generator<Row> {
-    const reserve = (value: Value | undefined): void => this.meter.reserve(sizeOf(value));
-    while (source.next()) {
+  private documents(source: Source, columns: Columns): RowStream {
+    return () => {
+      if (!source.next()) return undefined;
       this.read++;
-      this.meter.startRow();
-      yield columns.read(reserve);
-    }
-  }
-
-  private *groups(collect: () => Row[]): Generator<Row> {
-    // Each row leaves the list before later steps add values to it, which the list would otherwise keep alive.
-    const groups = collect().reverse();
-    this.read = groups.length;
-    while (groups.length > 0) {
-      this.meter.startRow();
-      yield groups.pop()!;
-    }
+      return columns.read(this.meter);
+    };
   }
 
   private fieldsOf(row: Row): Value[] {
@@ -177,38 +180,5 @@ export class Pipeline {
     for (let i = 0; i < loaded.length; i += 2) if (!byName.has(loaded[i])) fields.push(loaded[i], loaded[i + 1]);
     // A copy has no spare capacity.
     return fields.slice();
-  }
-}
-
-function* apply(rows: Iterable<Row>, evaluate: Evaluator, column: number): Generator<Row> {
-  for (const row of rows) {
-    row[column] = evaluate(row);
-    yield row;
-  }
-}
-
-function* filter(rows: Iterable<Row>, evaluate: Evaluator): Generator<Row> {
-  for (const row of rows) if (isTrue(evaluate(row))) yield row;
-}
-
-/** An empty page reads all rows, because `LIMIT 0 0` asks for their number. */
-function* page(rows: Iterable<Row>, start: number, end: number): Generator<Row> {
-  let position = 0;
-  for (const row of rows) {
-    if (position++ < start || start === end) continue;
-    yield row;
-    if (position === end) return;
-  }
-}
-
-function* counted(rows: Iterable<Row>, report: (count: number) => void): Generator<Row> {
-  let count = 0;
-  try {
-    for (const row of rows) {
-      count++;
-      yield row;
-    }
-  } finally {
-    report(count);
   }
 }

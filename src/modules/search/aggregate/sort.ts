@@ -1,6 +1,7 @@
 /** SORTBY. */
 import { compareValues, type Row, sizeOf } from '../expression/value.js';
 import type { Meter } from './meter.js';
+import type { RowStream } from './streams.js';
 
 export interface SortColumn {
   readonly column: number;
@@ -19,13 +20,13 @@ const ENTRY_BYTES = 48;
  * Returns the first `count` rows in order, and holds at most twice as many. A missing value comes last in both
  * directions. Equal rows keep their order, or with `reversesTies` get the opposite one.
  */
-export function* topRows(
-  rows: Iterable<Row>,
+export function topRows(
+  next: RowStream,
   keys: readonly SortColumn[],
   count: number,
   reversesTies: boolean,
   meter: Meter,
-): Generator<Row> {
+): Row[] {
   const compare = (a: Entry, b: Entry): number => {
     for (const { column, sign } of keys) {
       const x = a.row[column];
@@ -42,7 +43,7 @@ export function* topRows(
   const trim = (): void => entries.sort(compare).splice(count).forEach(release);
   let worst: Entry | undefined;
   let position = 0;
-  for (const row of rows) {
+  for (let row = next(); row !== undefined; row = next()) {
     const entry = { row, position: position++ };
     if (worst !== undefined && compare(entry, worst) > 0) continue;
     meter.hold(ENTRY_BYTES + sizeOf(row));
@@ -51,10 +52,5 @@ export function* topRows(
     worst = entries.at(-1);
   }
   trim();
-  // Each row leaves the list before later steps add values to it, which the list would otherwise keep alive.
-  for (entries.reverse(); entries.length > 0; ) {
-    release(entries.at(-1)!);
-    meter.startRow();
-    yield entries.pop()!.row;
-  }
+  return entries.map(({ row }) => row);
 }

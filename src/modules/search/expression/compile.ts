@@ -45,6 +45,7 @@ export function compileExpression(expression: Expression, bindings: Bindings): E
     case 'chain': {
       const first = compileExpression(expression.first, bindings);
       const links = expression.rest.map(([operator, right]) => link(operator, compileExpression(right, bindings)));
+      if (links.length === 1) return (row) => links[0](first(row), row);
       return (row) => {
         let value = first(row);
         for (const apply of links) value = apply(value, row);
@@ -86,7 +87,8 @@ function compileCall(name: string, args: readonly Expression[], bindings: Bindin
   const call = FUNCTIONS.get(name)!;
   const { environment } = bindings;
   return (row) => {
-    const values = evaluators.map((evaluate) => evaluate(row));
+    const values: Value[] = new Array(evaluators.length);
+    for (let i = 0; i < values.length; i++) values[i] = evaluators[i](row);
     const result = call(values, environment);
     environment.reserve(sizeOf(result));
     return result;

@@ -60,7 +60,7 @@ export const FUNCTIONS: ReadonlyMap<string, Implementation> = new Map(
 );
 
 function ofNumber(compute: (x: number) => number): Implementation {
-  return ([value]) => compute(toNumber(value) ?? Number.NaN);
+  return (args) => compute(toNumber(args[0]) ?? Number.NaN);
 }
 
 function ofTime(compute: (date: Date) => number): Implementation {

@@ -38,6 +38,7 @@ export function toText(value: Value): string {
  * number. If that fails, the two compare as text, or with `isStrict` the comparison throws.
  */
 export function compareValues(a: Value, b: Value, isStrict = false): number {
+  if (typeof a === 'number' && typeof b === 'number') return a < b ? -1 : a > b ? 1 : 0;
   if (a === null || b === null) return Number(a !== null) - Number(b !== null);
   if (isList(a) && isList(b)) return a.length && b.length ? compareValues(a[0], b[0]) : a.length - b.length;
   if (typeof a === 'number' || typeof b === 'number') {

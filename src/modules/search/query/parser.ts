@@ -74,16 +74,15 @@ class Parser {
    */
   private expression(operator: Operator, isTextOnly: boolean, mayStartUnion = false): Clause {
     const { lexer } = this;
-    if (++this.depth > MAX_QUERY_DEPTH) throw tooDeep();
+    if (++this.depth > MAX_QUERY_DEPTH)
+      throw new SearchError(`The query is nested more than ${MAX_QUERY_DEPTH} levels deep`);
     const fieldClauses = this.fieldClauses;
     let left = this.operand(isTextOnly);
     let isInUnion = false;
-    let height = this.depth;
     for (;;) {
       const isText = fieldClauses === this.fieldClauses;
       const takesAlternative = mayStartUnion && lexer.is('|') && (isText || isInUnion);
       if (!takesAlternative && !this.continues[operator].has(lexer.token)) break;
-      const previous = left;
       if (left?.kind === 'all' && (!lexer.is('=>') || lexer.isLegacy || this.depth > 1)) break;
       if (isTextOnly && (lexer.is('field') || lexer.is('ismissing'))) break;
       if (lexer.accept('=>')) {
@@ -98,7 +97,6 @@ class Parser {
         left = join('intersect', left, this.expression('and', isTextOnly));
         isInUnion = false;
       }
-      if (left !== previous && ++height > MAX_QUERY_DEPTH) throw tooDeep();
     }
     this.depth--;
     return left;
@@ -223,8 +221,6 @@ class Parser {
     return clause;
   }
 }
-
-const tooDeep = (): SearchError => new SearchError(`The query is nested more than ${MAX_QUERY_DEPTH} levels deep`);
 
 function termNode(text: string, verbatim: boolean): QueryNode {
   return createNode({ kind: 'term', text, expanded: false, verbatim });
