@@ -72,10 +72,12 @@ async function departure(args, ours, real, agreeWith) {
     return 'a cursor ends without an empty batch';
   if (args[0] === 'FT.AGGREGATE') {
     if (isInvalid(ours) && /["']/.test(args.at(-3).replace(/"[^"]*"|'[^']*'/g, ''))) return 'an unclosed quote';
+    if (await agreeWith(-3, /(log2?|sqrt)\(-/g, '$1(')) return 'the sign of NaN';
     const isHugeRemainder = /\^|exp|log|sqrt|\/|% .* %/.test(args.at(-3)) && (await agreeWith(-3, / % /g, ' + '));
     return isHugeRemainder && 'the remainder of a number that has no 64-bit integer';
   }
   if (String(real).includes('INDEXEMPTY') && /\{.*""/.test(args[2])) return 'an empty text after a tag clause';
+  if (/^-No such parameter `\w*[^\w`]/.test(real) && /[<>=]\W?\$/.test(args[2])) return 'a malformed comparison';
   if (/\|.*\|/.test(args[2]) && (await agreeWith(2, /\b(the|of|a)\b/g, 'z'))) return 'a stop word in a union';
   return (await agreeWith(2, MALFORMED_COMPARISON, '@n:[1 2]')) && 'a malformed comparison';
 }

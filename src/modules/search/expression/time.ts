@@ -1,4 +1,5 @@
 /** C's `strftime` and `strptime`, in the C locale and UTC. */
+import { upperCase } from '../text/case.js';
 
 const DAY_MS = 86_400_000;
 const DAYS = 'Sunday Monday Tuesday Wednesday Thursday Friday Saturday'.split(' ');
@@ -54,7 +55,7 @@ const WORDS: Readonly<Record<string, readonly [pattern: RegExp, write: (date: Da
 };
 
 const PADDINGS: Readonly<Record<string, string>> = { '-': '', _: ' ', 0: '0' };
-const CONVERSION = /%([-_0^]?)[EO]?(.)/gs;
+const CONVERSION = /%([-_0^]*)(\d{0,2})[EO]?(.)/gs;
 
 /** Counts from 0. */
 export function dayOfYear(date: Date): number {
@@ -62,13 +63,16 @@ export function dayOfYear(date: Date): number {
 }
 
 export function formatTime(date: Date, template: string): string {
-  return expand(template).replace(CONVERSION, (all, flag: string, letter: string) => {
+  return expand(template).replace(CONVERSION, (all, flags: string, width: string, letter: string) => {
+    const chosen: string | undefined = PADDINGS[flags.replaceAll('^', '').slice(-1)];
     if (letter in NUMBERS) {
       const [, max, padding, read] = NUMBERS[letter];
-      return String(read(date)).padStart(String(max).length, padding && (PADDINGS[flag] ?? padding));
+      return String(read(date))
+        .padStart(String(max).length, padding && (chosen ?? padding))
+        .padStart(Number(width), (chosen ?? (padding || '0')) || ' ');
     }
     const word = WORDS[letter]?.[1](date) ?? all;
-    return flag === '^' ? word.toUpperCase() : word;
+    return (flags.includes('^') ? upperCase(word) : word).padStart(Number(width), chosen || ' ');
   });
 }
 
@@ -76,7 +80,7 @@ export function formatTime(date: Date, template: string): string {
 export function parseTime(text: string, template: string): number | null {
   const fields: Partial<Record<string, number>> = {};
   let rest = text;
-  for (const [literal, letter] of expand(template).matchAll(/%[-_0^]?[EO]?(.)|./gs)) {
+  for (const [literal, letter] of expand(template).matchAll(/%[-_0^]*\d{0,2}[EO]?(.)|./gs)) {
     if (letter in NUMBERS || literal.trim() === '') rest = rest.trimStart();
     const read = letter === undefined ? literal.trim() : readField(rest, letter, fields);
     if (read === undefined || !rest.startsWith(read)) return null;
@@ -127,7 +131,7 @@ function ordinalOfWeekday(fields: Partial<Record<string, number>>, newYearWeekda
 }
 
 function expand(template: string): string {
-  return template.replace(CONVERSION, (all, _flag, letter: string) => SHORTHANDS[letter] ?? all);
+  return template.replace(CONVERSION, (all, _flags, _width, letter: string) => SHORTHANDS[letter] ?? all);
 }
 
 /** An ISO week belongs to the year of its Thursday. */

@@ -9,7 +9,8 @@ const OPENINGS = { intersect: 'INTERSECT {', exact: 'EXACT {', union: 'UNION {',
 
 /** Passes each line to `print`, which can limit the length by throwing. */
 export function explainQuery(node: QueryNode, print: (line: string) => void, indent = ''): void {
-  const showsFields = node.fields !== null && node.kind !== 'numeric' && node.kind !== 'geo';
+  const showsFields =
+    node.fields !== null && (node.fields.length === 0 || (node.kind !== 'numeric' && node.kind !== 'geo'));
   const fields = showsFields ? `@${node.fields!.join('|') || 'NULL'}:` : '';
   const [opening, closing] = describe(node);
   if (closing === undefined) return print(indent + fields + opening + describeOptions(node));

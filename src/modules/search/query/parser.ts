@@ -84,7 +84,7 @@ class Parser {
       const takesAlternative = mayStartUnion && lexer.is('|') && (isText || isInUnion);
       if (!takesAlternative && !this.continues[operator].has(lexer.token)) break;
       if (left?.kind === 'all' && (!lexer.is('=>') || lexer.isLegacy || this.depth > 1)) break;
-      if (isTextOnly && (lexer.is('field') || lexer.is('ismissing'))) break;
+      if (isTextOnly && lexer.is('field')) break;
       if (lexer.accept('=>')) {
         const allowsKnn = this.depth === 1 && !lexer.isLegacy;
         if (allowsKnn && (lexer.is('[') || left?.kind === 'all')) return parseKnn(lexer, left);
