@@ -190,6 +190,12 @@ export class Comparer {
   private digestOf(value: Value, horizon: number, hasReadState = true): string {
     const ordered = createHash('sha256');
     let sum = 0n;
+    const addUnordered = (...sequence: Uint8Array[]): void => {
+      const hash = createHash('sha256').update(joined(sequence));
+      sum += BigInt(`0x${hash.digest('hex')}`);
+    };
+    // The payloads of equal vector sets have different graphs.
+    if (this.converter.digest(value, addUnordered)) return String(sum);
     const add = (command: Command): void => {
       const [name, , ...args] = command;
       const width = UNORDERED[name];
@@ -197,14 +203,7 @@ export class Comparer {
       else if (name === 'APPEND') ordered.update(args[0] as Buffer);
       else if (width === undefined)
         ordered.update(joined(name === 'RPUSH' ? args : [Buffer.from(`${name} ${args.length}`), ...args]));
-      else
-        for (let i = 0; i < args.length; i += width)
-          sum += BigInt(
-            `0x${createHash('sha256')
-              .update(name)
-              .update(joined(args.slice(i, i + width)))
-              .digest('hex')}`,
-          );
+      else for (let i = 0; i < args.length; i += width) addUnordered(Buffer.from(name), ...args.slice(i, i + width));
     };
     for (const commands of this.converter.pieces(NO_KEY, value)) withoutExpiringFields(commands, horizon).forEach(add);
     if (isStream(value.type))
@@ -266,6 +265,6 @@ function withoutReadState([name, ...args]: Command): Command[] {
 }
 
 /** Joins byte strings with their lengths, so that different lists give different bytes. */
-function joined(parts: readonly Buffer[]): Buffer {
+function joined(parts: readonly Uint8Array[]): Buffer {
   return Buffer.concat(parts.flatMap((part) => [Buffer.from(`${part.length}:`), part]));
 }

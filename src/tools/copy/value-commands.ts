@@ -5,9 +5,12 @@
  *
  * These are the server's own RDB loader and AOF writer, so every encoding that a node can load can be converted.
  */
+import type { ModuleTypeName } from '../../base/modules.js';
 import { Slice } from '../../base/slice.js';
+import type { Database } from '../../keyspace/database.js';
 import { Engine } from '../../keyspace/engine.js';
 import { NO_EXPIRY, NONE } from '../../keyspace/entry.js';
+import { moduleTypeNumber } from '../../keyspace/types/modules/module-type.js';
 import { BUILTIN_MODULES } from '../../modules/builtin.js';
 import { AofReader } from '../../persistence/aof/aof-reader.js';
 import { EntryCommands } from '../../persistence/aof/entry-commands.js';
@@ -18,7 +21,7 @@ import { TYPE } from '../../persistence/rdb-layout.js';
 import { isStream } from '../../persistence/streams/stream-builder.js';
 import { ReplyWriter } from '../../resp/writer.js';
 import { stringChunks } from './string-chunks.js';
-import { bytesOf, lengthBytes, type Value } from './value.js';
+import { bytesOf, lengthBytes, typeNameOf, type Value } from './value.js';
 import { CorruptData, type Layout } from './value-layout.js';
 
 /** A command's name is a string, and its arguments are bytes. */
@@ -62,26 +65,43 @@ export class ValueCommands {
     return this.commandsOf(key, value.type, empty).filter(([name]) => name !== 'XADD');
   }
 
-  private commandsOf(key: Buffer, type: number, parts: readonly Buffer[]): Command[] {
-    const { builder, out, writer } = this;
+  /** Passes the unordered parts of a module value to `add`. Returns false if its type defines no such digest. */
+  digest(value: Value, add: (...sequence: Uint8Array[]) => void): boolean {
+    const { modules } = this.engine.values;
+    if (value.type !== TYPE.MODULE_2) return false;
+    const type = modules.get(moduleTypeNumber(typeNameOf(value) as ModuleTypeName));
+    if (type.digest === undefined) return false;
+    this.withEntry(Buffer.alloc(0), value.type, [bytesOf(value)], (db, e) => type.digest?.(db.record(e), add));
+    return true;
+  }
+
+  private withEntry(key: Buffer, type: number, parts: readonly Buffer[], use: (db: Database, e: number) => void): void {
+    const { builder } = this;
     const input = new RdbInput(false);
     input.accept(Buffer.concat(parts));
     try {
       let result = builder.start(input, type, Slice.of(key), NO_EXPIRY);
       if (result === ELEMENTS) result = builder.step(input);
-      if (result === EMPTY) return [];
+      if (result === EMPTY) return;
       if (result !== OK) throw new CorruptData(builder.reason);
       // A hash is marked as having field TTLs only once it is in a database.
       const [db, e] = [this.engine.database(0), builder.entry];
       builder.entry = NONE;
       db.insert(e);
-      writer.start(db, e);
-      writer.step(Number.POSITIVE_INFINITY);
+      use(db, e);
       db.unlink(e, db.tableOf(e));
       db.release(e);
     } finally {
       builder.abandon();
     }
+  }
+
+  private commandsOf(key: Buffer, type: number, parts: readonly Buffer[]): Command[] {
+    const { out, writer } = this;
+    this.withEntry(key, type, parts, (db, e) => {
+      writer.start(db, e);
+      writer.step(Number.POSITIVE_INFINITY);
+    });
     const reader = new AofReader(0);
     reader.feed(out.takeFrom(0));
     const commands: Command[] = [];

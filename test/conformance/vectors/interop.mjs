@@ -2,10 +2,12 @@
  * Moves vector sets between sextet and Redis 8.8 in both directions: in files, by replication and with their slot. The
  * receiver must have the same digest, and must find the nearest elements through the graph that it was given.
  */
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
 import { Checks, expect, expectSame } from '../../support/checks.mjs';
 import { Client } from '../../support/client.mjs';
 import { moveSlot, startCluster } from '../../support/cluster.mjs';
-import { startServer, stopAll } from '../../support/launcher.mjs';
+import { PROJECT, startServer, stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { finish } from '../harness.mjs';
 import { blobOf, drawFrom, times } from './draw.mjs';
@@ -59,6 +61,15 @@ async function checkStandalone(checks, from, to) {
   await checks.check(`${to} opens a file of ${from}`, async () => {
     await client.call('SAVE');
     await expectSets((await start(to, { args: ['--dir', server.dir] })).client, await digests(client));
+  });
+  await checks.check(`sextet copy and compare work from ${from} to ${to}`, async () => {
+    const target = await start(to);
+    const run = (tool) =>
+      spawnSync(process.execPath, [join(PROJECT, 'bin/sextet.js'), tool, server.port, target.server.port]).status;
+    expectSame([run('copy'), run('compare')], [0, 0], 'exit codes');
+    await expectSets(target.client, await digests(client));
+    await target.client.call('VSETATTR', SETS[0].key, await client.call('VRANDMEMBER', SETS[0].key), 'changed');
+    expectSame(run('compare'), 1, 'the exit code after a change');
   });
   await checks.check(`${to} replicates ${from}`, async () => {
     const replica = (await start(to)).client;

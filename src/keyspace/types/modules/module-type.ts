@@ -83,7 +83,7 @@ export interface ModuleType {
    */
   // biome-ignore lint/suspicious/noConfusingVoidType: a plain method has the return type void
   save(r: number, out: ModuleOutput): ModuleSaver | void;
-  /** For DEBUG DIGEST, if the real type has one. The order of the sequences does not affect the digest. */
+  /** For DEBUG DIGEST and `sextet compare`, if the real type has a digest. The sequences have no order. */
   digest?(r: number, add: (...sequence: Uint8Array[]) => void): void;
   /** Loads a value into a record that has only its type number. The fields are untrusted. */
   load(r: number, input: ModuleInput): ModuleLoader;
