@@ -14,6 +14,8 @@ import { DIMENSION, embeddings } from './data.mjs';
 
 const COUNT = 20_000;
 const DEPTH = 16;
+/** Before each row, so that the time of V8's compiler does not count. */
+const WARM_UP_MICROSECONDS = 800_000;
 const K = 10;
 const MAX_EF = 2000;
 /** Two of the 2,000 expected neighbors. Some definitions occur twice, and their order is arbitrary. */
@@ -49,8 +51,9 @@ class Contender {
 
   async warmCost(commands, rounds) {
     const costs = [];
-    for (let round = 0; round <= rounds; round++) costs.push(await this.cost(commands));
-    return median(costs.slice(1));
+    for (let spent = 0; spent < WARM_UP_MICROSECONDS; ) spent += (await this.cost(commands)) * commands.length;
+    for (let round = 0; round < rounds; round++) costs.push(await this.cost(commands));
+    return median(costs);
   }
 
   async load(commands, settle) {

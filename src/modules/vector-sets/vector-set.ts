@@ -21,6 +21,7 @@ export const MAX_DIMENSION = 65_536;
 export const DEFAULT_M = 16;
 export const MIN_M = 4;
 export const MAX_M = 4096;
+const EFFORT_PER_RESULT = 100;
 /** The size of a set's three objects on the JavaScript heap, which also counts as used memory. */
 const HANDLE_BYTES = 384;
 
@@ -139,13 +140,14 @@ export class VectorSet {
 
   /**
    * Returns a list that starts with the `count` nearest accepted elements. The set is scanned if that is no slower than
-   * a search of this width. `effort` limits the search.
+   * a search of this width. `effort` limits the steps of a filtered search, or is 0 for the default.
    */
   nearest(values: Float32Array, count: number, width: number, accepts: Accepts | null, effort: number): Neighbors {
     this.store.write(QUERY, values);
     this.store.setTarget(QUERY);
-    if (this.count <= Math.max(ALWAYS_SCANNED, width * EXPANSION_COST)) return this.scan(count, accepts);
-    const found = this.graph.search(width, count, accepts, effort);
+    if (this.count <= Math.min(effort || Infinity, Math.max(ALWAYS_SCANNED, width * EXPANSION_COST)))
+      return this.scan(count, accepts);
+    const found = this.graph.search(width, count, accepts, effort || count * EFFORT_PER_RESULT);
     // A graph from a file may be disconnected.
     return found.count < count && accepts === null ? this.scan(count, null) : found;
   }

@@ -5,7 +5,7 @@
  *
  * - A full node gives up only a link that is part of a triangle, so an insertion never splits a layer.
  * - The neighbors of a removed node are joined by a spanning tree.
- * - Equal vectors form a chain behind the first of them, and do not count towards the width of a search. Otherwise
+ * - Equal vectors form a chain behind one of them, and do not count towards the width of a search. Otherwise
  *   they would fill each other's links and trap every search that comes near.
  *
  * HOT path (benchmark: `--parts vectors`).
@@ -39,7 +39,7 @@ export class Hnsw extends Links {
 
   /**
    * Returns about `width` accepted vectors near the store's target, nearest first, with up to `copies` duplicates of
-   * each. The search ends early after it has expanded `effort` nodes. The list is valid until any graph is used again.
+   * each. The search ends early after `effort` steps. The list is valid until any graph is used again.
    */
   search(width: number, copies: number, accepts: Accepts | null, effort: number): Neighbors {
     if (this.entry === NONE) return this.memory.workspace.found.clear();
@@ -62,14 +62,16 @@ export class Hnsw extends Links {
     if (this.entry === NONE) return this.place(node, level);
     // The bottom layer comes first, because it shows whether the vector is a duplicate.
     for (let layer = 0; layer <= Math.min(level, this.topLevel); layer++) {
+      if (node === this.entry) return;
       store.setTarget(node);
       const found = this.searchLayer(this.descend(layer), layer, Math.max(width, this.m), 0, null, Infinity);
-      if (layer === 0) {
-        const original = this.findEqual(node, found, ownDistance);
-        this.setLevel(node, original === NONE ? level : 0);
-        if (original !== NONE) return this.chain(node, original);
+      const original = layer === 0 ? this.findEqual(node, found, ownDistance) : NONE;
+      if (original !== NONE && level <= this.level(original)) return this.chain(node, original, 0);
+      if (original !== NONE) this.takeOver(node, original, level);
+      else {
+        if (layer === 0) this.setLevel(node, level);
+        this.linkDiverse(node, found, layer);
       }
-      this.linkDiverse(node, found, layer);
     }
     if (level > this.topLevel) this.entry = node;
   }
@@ -132,7 +134,7 @@ export class Hnsw extends Links {
     marks[start] = mark;
     frontier.push(start, store.distanceTo(start));
     let bound = accepts === null || accepts(start) ? found.offer(start, frontier.distances[0], width) : Infinity;
-    for (let expanded = 0; expanded < effort && frontier.count > 0 && frontier.distances[0] <= bound; expanded++) {
+    for (let steps = 1; steps < effort && frontier.count > 0 && frontier.distances[0] <= bound; steps++) {
       const node = frontier.ids[0];
       const nodeDistance = frontier.distances[0];
       frontier.pop();
@@ -220,13 +222,17 @@ export class Hnsw extends Links {
     this.store.setTarget(node);
     this.store.measure(workspace.batch);
     const { ids, distances, count } = workspace.batch;
-    let longest = NONE;
-    for (let i = 0; i < count; i++) {
-      if (longest !== NONE && distances[i] <= distances[longest]) continue;
-      if (this.degree(ids[i], layer) > this.m >> 1 && this.hasMarkedNeighbor(ids[i], layer, mark)) longest = i;
+    for (let left = count; left > 0; left--) {
+      let longest = 0;
+      for (let i = 1; i < left; i++) if (distances[i] > distances[longest]) longest = i;
+      const other = ids[longest];
+      if (this.degree(other, layer) > this.m >> 1 && this.hasMarkedNeighbor(other, layer, mark)) {
+        this.unlink(node, other, layer);
+        return true;
+      }
+      workspace.batch.removeAt(longest);
     }
-    if (longest !== NONE) this.unlink(node, ids[longest], layer);
-    return longest !== NONE;
+    return false;
   }
 
   private hasMarkedNeighbor(node: number, layer: number, mark: number): boolean {
@@ -272,7 +278,15 @@ export class Hnsw extends Links {
     return NONE;
   }
 
-  private chain(node: number, original: number): void {
+  /** Only the head of a chain may be in upper layers, because a search must not enter in the middle of a chain. */
+  private takeOver(node: number, original: number, level: number): void {
+    this.chain(node, original, level);
+    this.detach(original);
+    this.chain(original, node, 0);
+  }
+
+  private chain(node: number, original: number, level: number): void {
+    this.setLevel(node, level);
     const next = this.linkedDuplicate(original, 0);
     if (next !== NONE) this.splice(node, original, next, 0);
     else if (this.makeRoom(original, 0)) this.link(node, original, 0);
@@ -294,24 +308,26 @@ export class Hnsw extends Links {
    * also gets a link to the nearest other one.
    */
   private rejoin(orphans: Neighbors, layer: number): void {
-    const { ids, distances, count } = orphans;
-    // For each orphan outside the tree, its nearest one inside. The distance is NaN for those inside.
+    const { ids, distances } = orphans;
+    // `orphans` keeps those outside the tree, and `nearest` has the nearest node inside for each.
     const nearest = this.memory.workspace.others.clear();
-    for (let i = 0; i < count; i++) nearest.append(ids[0], Infinity);
-    for (let at = 0, left = count; left > 0; left--) {
+    for (let i = 0; i < orphans.count; i++) nearest.append(ids[0], Infinity);
+    for (let at = 0; orphans.count > 0; ) {
       const node = ids[at];
       this.join(node, nearest.ids[at], layer);
-      nearest.distances[at] = NaN;
+      orphans.removeAt(at);
+      nearest.removeAt(at);
       this.store.setTarget(node);
       this.store.measure(orphans);
       if (this.degree(node, layer) < this.maxDegree(layer) * 0.75) this.linkNearest(node, orphans, layer);
-      let least = Infinity;
-      for (let i = 0; i < count; i++) {
-        if (distances[i] < nearest.distances[i]) {
+      const isFull = this.isFull(node, layer);
+      at = 0;
+      for (let i = 0; i < orphans.count; i++) {
+        if (distances[i] < nearest.distances[i] && (!isFull || this.areLinked(node, ids[i], layer))) {
           nearest.ids[i] = node;
           nearest.distances[i] = distances[i];
         }
-        if (nearest.distances[i] < least) least = nearest.distances[(at = i)];
+        if (nearest.distances[i] < nearest.distances[at]) at = i;
       }
     }
   }
@@ -319,7 +335,7 @@ export class Hnsw extends Links {
   private linkNearest(node: number, { ids, distances, count }: Neighbors, layer: number): void {
     let best = NONE;
     for (let i = 0; i < count; i++) {
-      if (ids[i] === node || (best !== NONE && distances[i] >= distances[best])) continue;
+      if (best !== NONE && distances[i] >= distances[best]) continue;
       if (!this.isFull(ids[i], layer) && !this.areLinked(node, ids[i], layer)) best = i;
     }
     if (best !== NONE) this.link(node, ids[best], layer);

@@ -18,8 +18,8 @@ import { Workspace } from './workspace.js';
 const PAGE_BYTES = 1 << 16;
 /** Laid out by vector-store.ts. Pages that are never touched cost nothing. */
 export const SCRATCH_BYTES = 17 * PAGE_BYTES;
-const SHARED_BYTES = 16 << 20;
-const MAX_SHARED_ARRAY_BYTES = 4 << 20;
+const SHARED_BYTES = 8 << 20;
+const MAX_SHARED_ARRAY_BYTES = 2 << 20;
 const MAX_ARRAY_BYTES = 2 ** 32 - SCRATCH_BYTES - PAGE_BYTES;
 const TOO_LARGE = 'the limit of 4 GiB of vectors per index or vector set is reached';
 
@@ -35,6 +35,8 @@ export class Segment {
   liveBytes = 0;
   private readonly memory: WebAssembly.Memory;
   private readonly kernels = new Map<WebAssembly.Module, Kernel>();
+  private lastCode: WebAssembly.Module | null = null;
+  private lastKernel: Kernel | null = null;
 
   constructor(bytes: number) {
     this.memory = new WebAssembly.Memory({ initial: Math.ceil((SCRATCH_BYTES + bytes) / PAGE_BYTES) });
@@ -47,13 +49,15 @@ export class Segment {
   }
 
   kernel(code: WebAssembly.Module): Kernel {
+    if (code === this.lastCode) return this.lastKernel!;
     let kernel = this.kernels.get(code);
     if (kernel === undefined) {
       const { widen, compare } = new WebAssembly.Instance(code, { env: { memory: this.memory } }).exports;
       kernel = { widen, compare } as Kernel;
       this.kernels.set(code, kernel);
     }
-    return kernel;
+    this.lastCode = code;
+    return (this.lastKernel = kernel);
   }
 
   private createViews(): void {
@@ -121,7 +125,7 @@ export class VectorMemory {
     }
     array.segment = to!;
     if (to === null) return;
-    array.base = to.top;
+    array.base = to.top | 0;
     to.top += bytes;
     to.liveBytes += bytes;
     to.arrays.add(array);
@@ -178,7 +182,9 @@ export class Records {
     const needed = count * this.stride;
     if (needed <= this.room) return;
     if (needed > MAX_ARRAY_BYTES) throw new OutOfMemoryError(TOO_LARGE);
-    const bytes = Math.min(MAX_ARRAY_BYTES, Math.max(needed, this.room * 1.25));
+    // Unused room in whole pages is not resident, but the copies that a moving array leaves behind are.
+    const factor = this.room >= PAGE_BYTES && this.room <= MAX_SHARED_ARRAY_BYTES ? 3 : 1.25;
+    const bytes = Math.min(MAX_ARRAY_BYTES, Math.max(needed, this.room * factor));
     if (!this.memory.resize(this, bytes)) throw new OutOfMemoryError(NO_MEMORY);
   }
 

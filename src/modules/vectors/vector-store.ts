@@ -81,15 +81,17 @@ export abstract class VectorStore extends Records {
   protected compare({ ids, distances, count }: Neighbors): void {
     const { i32, f64 } = this.segment;
     const kernel = this.segment.kernel(this.code);
+    const { base, stride, scratch } = this;
     let touched = 0;
     for (let from = 0; from < count; from += BATCH) {
       const n = Math.min(BATCH, count - from);
       for (let i = 0; i < n; i++) {
-        const header = this.header(ids[from + i]);
+        const id = ids[from + i];
+        const header = id === QUERY ? scratch : (base + Math.imul(id, stride)) | 0;
         i32[2 * i] = header + HEADER_BYTES;
         touched ^= i32[header >>> 2]; // overlaps the cache misses of the batch
       }
-      kernel.compare(this.scratch + SLOT_BYTES, this.stride - HEADER_BYTES, n * 8);
+      kernel.compare(scratch + SLOT_BYTES, stride - HEADER_BYTES, n * 8);
       for (let i = 0; i < n; i++) distances[from + i] = f64[i];
     }
     this.memory.workspace.touched = touched & 1;

@@ -19,6 +19,12 @@ export class Neighbors {
     this.distances[this.count++] = distance;
   }
 
+  /** The last entry takes the place of the removed one. */
+  removeAt(at: number): void {
+    this.ids[at] = this.ids[--this.count];
+    this.distances[at] = this.distances[this.count];
+  }
+
   push(id: number, distance: number): void {
     if (this.count === this.ids.length) this.grow();
     const { ids, distances } = this;

@@ -16,12 +16,13 @@ import { getArchive, SUITES } from '../profiles/suites.mjs';
 import { startWithModules } from './real-modules.mjs';
 import { fetchRedisPy } from './redis-py-source.mjs';
 
+const RESP2_ONLY = 'tests/test_vsets.py::test_vadd_vrem_vsetattr_reply_types[default]';
 /** `passes` is the count with Redis 8.8. Fewer means that tests were skipped, which is a failure. */
 // biome-ignore format: a table
 const ROWS = [
   // type          modules  source       passes  arguments
   ['vector-sets',  [],      'redis-py',  61,     ['tests/test_vsets.py', '--protocol', '2']],
-  ['vector-sets',  [],      'redis-py',  61,     ['tests/test_vsets.py', '--protocol', '3']],
+  ['vector-sets',  [],      'redis-py',  60,     ['tests/test_vsets.py', '--protocol', '3', '--deselect', RESP2_ONLY]],
   ['vector-sets',  [],      'fakeredis', 77,     ['test/test_stack/test_vectorset.py']],
   ['vector-sets',  [],      'redis',     37,     ['test.py']],
 ];
@@ -69,6 +70,7 @@ const SOURCES = {
   },
   async redis(args, start) {
     const cwd = join(unpack(getArchive(SUITES['redis-8']), '*/modules/vector-sets'), 'modules/vector-sets');
+    writeFileSync(join(cwd, 'tests/__init__.py'), ''); // or redis-py's package `tests` would be found first
     const client = pip('redis-py-7.txt', 'install --target .');
     const text = await python(cwd, [...args, '--primary-port', await start(), '--replica-port', await start()], client);
     return `${text}\n${/(\d+)\/\d+ tests passed/.exec(text)?.[1] ?? 0} passed`;

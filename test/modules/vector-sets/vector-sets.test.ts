@@ -1,6 +1,8 @@
 /** Vector sets against a Map, and their limits. ../vectors/recorded.test.ts compares them with Redis. */
 import { expect, test } from 'vitest';
+import { writeFloat } from '../../../src/modules/vector-sets/commands/floats.js';
 import { VECTOR_SET_TYPE } from '../../../src/modules/vector-sets/vector-sets.js';
+import { ReplyWriter } from '../../../src/resp/writer.js';
 import { blobOf, drawFrom, times } from '../../conformance/vectors/draw.mjs';
 import { serverWithAof } from '../../node/persistence/aof/aof-server.js';
 import { decode, toBytes } from '../../support/resp.mjs';
@@ -85,6 +87,24 @@ test('a set that gets no memory is not created', () => {
   engine.arena.pool.canAllocate = () => false;
   expect(call('VADD', 'k', 'VALUES', 1, 1, 'a').message).toMatch(/^OOM/);
   expect([call('EXISTS', 'k'), engine.arena.used]).toEqual([0, used]);
+});
+
+test('a float reads back exactly, and nearly always has the digits of the general formatter', () => {
+  const { random, below } = drawFrom(3);
+  const reply = new ReplyWriter(start().engine.profile);
+  const powers = times(40, (i) => 2 ** (i - 26));
+  const floats = [
+    ...powers,
+    ...times(tries(500_000, 5000), () => Math.fround((random() - 0.5) * 10 ** (below(11) - 6))),
+  ];
+  const texts = floats.map((x) =>
+    [() => writeFloat(reply, x), () => reply.double(x)].map((write) => {
+      write();
+      return decode(reply.takeFrom(0));
+    }),
+  );
+  expect(floats.filter((x, i) => Number(texts[i][0]) !== x)).toEqual([]);
+  expect(texts.filter(([fast, general]) => fast !== general).length / floats.length).toBeLessThan(0.02);
 });
 
 const filter = (text) => ['VSIM', 'k', 'ELE', 'a', 'FILTER', text];

@@ -79,13 +79,13 @@ export class QuantizedStore extends VectorStore {
     this.compare(list);
     const { ids, distances, count } = list;
     const { f32, f64 } = this.segment;
-    const { isProduct, factor } = this;
+    const { isProduct, factor, base, stride } = this;
     const target = this.header(this.target) >>> 2;
     const squares = f64[target >>> 1];
     const scale = f32[target + SCALE];
     const error = f32[target + ERROR];
     for (let i = 0; i < count; i++) {
-      const header = this.address(ids[i]) >>> 2;
+      const header = (base + Math.imul(ids[i], stride)) >>> 2;
       const product = distances[i] * scale * f32[header + SCALE];
       const squaredDistance = squares + f64[header >>> 1] - 2 * product;
       const separation = MIN_SEPARATION * (error + f32[header + ERROR]);

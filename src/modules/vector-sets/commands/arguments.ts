@@ -10,6 +10,7 @@ import type { ReplyWriter } from '../../../resp/writer.js';
 import { moduleRecord } from '../../module-keys.js';
 import { MAX_DIMENSION, type VectorSet } from '../vector-set.js';
 import { VECTOR_SET_TYPE, type VectorSets } from '../vector-sets.js';
+import { writeFloat } from './floats.js';
 
 export const INVALID_VECTOR = 'ERR invalid vector specification';
 export const MAX_EF = 1_000_000;
@@ -43,13 +44,6 @@ export function writeAttributes(reply: ReplyWriter, db: Database, set: VectorSet
   const text = db.engine.slices[0];
   if (set.readAttributes(id, text)) writeSlice(reply, text);
   else reply.nil();
-}
-
-/** V8's formatter is much faster than `reply.double`. It rarely picks other digits for the same value. */
-export function writeFloat(reply: ReplyWriter, x: number): void {
-  if (!(Math.abs(x) >= 1e-3 && Math.abs(x) < 1e4)) reply.double(x);
-  else if (reply.resp === 3) reply.raw(`,${x}\r\n`);
-  else reply.bulkText(String(x));
 }
 
 export function writeScore(reply: ReplyWriter, distance: number): void {

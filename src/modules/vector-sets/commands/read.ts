@@ -8,16 +8,8 @@ import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { LENGTH, Q8, QUANTIZATIONS, RANGE } from '../unit-store.js';
 import type { VectorSet } from '../vector-set.js';
-import {
-  replyWrongArity,
-  setIn,
-  setsOf,
-  sliceAt,
-  writeAttributes,
-  writeFloat,
-  writeScore,
-  writeSlice,
-} from './arguments.js';
+import { replyWrongArity, setIn, setsOf, sliceAt, writeAttributes, writeScore, writeSlice } from './arguments.js';
+import { writeFloat } from './floats.js';
 
 function reader(write: (reply: ReplyWriter, set: VectorSet | null, request: Request, db: Database) => void): Handler {
   return (request, reply, db) => {

@@ -24,7 +24,6 @@ import {
 } from './arguments.js';
 
 const SYNTAX = 'ERR syntax error in VSIM command';
-const EFFORT_PER_RESULT = 100;
 
 class Options {
   withScores = false;
@@ -100,7 +99,7 @@ function search(set: VectorSet, vector: Float32Array, { count, ef, isExact, filt
   if (filter === null) return set.nearest(vector, count, width, null, Infinity);
   const reader = new AttributeReader();
   const accepts = (id: number): boolean => set.readAttributes(id, reader.text) && filter(reader);
-  return set.nearest(vector, count, width, accepts, effort || count * EFFORT_PER_RESULT);
+  return set.nearest(vector, count, width, accepts, isExact ? Infinity : effort);
 }
 
 function writeResults(reply: ReplyWriter, db: Database, set: VectorSet, found: Neighbors, options: Options): void {
