@@ -32,6 +32,24 @@ test.each(Object.keys(GENERATORS))('the recorded %s commands get the replies of 
   }
 });
 
+// The real module explains both forms alike.
+test.each([
+  [1, '-x (y)', '-(x y)'],
+  [1, '-x -y', '(-x) (-y)'],
+  [1, '~x -y', '~(x (-y))'],
+  [1, '@t:x|y', '@t:(x|y)'],
+  [1, '@t:x y*', '(@t:x) y*'],
+  [1, '@g:{x} y|z', '@g:{x} (y|z)'],
+  [2, '-x y', '(-x) y'],
+  [2, '-x y*', '-(x y*)'],
+  [2, '@t:x|y', '(@t:x)|y'],
+  [2, '@t:x y*', '@t:(x y*)'],
+  [2, '@g:{x} y|z', '(@g:{x} y)|z'],
+])('dialect %i reads %s as %s', (dialect, query, meaning) => {
+  const explain = (text: string) => shared.call('FT.EXPLAIN queries', text, 'DIALECT', String(dialect));
+  expect(explain(query)).toBe(explain(meaning));
+});
+
 describe('limits', () => {
   test.each([
     ['parentheses', '('.repeat(50_000), 'nested more than 256'],

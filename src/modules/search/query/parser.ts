@@ -69,8 +69,8 @@ class Parser {
   }
 
   /**
-   * With `isTextOnly`, the expression cannot name a field. With `mayStartUnion`, an expression that names no field takes
-   * in the following alternatives: `@n:[1 2]|a|b|c` is `@n:[1 2]|a|(b|c)`. The nesting affects scores.
+   * With `isTextOnly`, the expression cannot name a field. With `mayStartUnion`, an expression that names no field
+   * takes in the following alternatives: `@n:[1 2]|a|b|c` is `@n:[1 2]|a|(b|c)`. The nesting affects scores.
    */
   private expression(operator: Operator, isTextOnly: boolean, mayStartUnion = false): Clause {
     const { lexer } = this;
