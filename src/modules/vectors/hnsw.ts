@@ -101,6 +101,7 @@ export class Hnsw extends Links {
   /** Connects two nodes: by a link if both can make room, and otherwise through other nodes. */
   join(a: number, b: number, layer: number): void {
     if (a === b || this.areLinked(a, b, layer)) return;
+    if ((this.isFull(a, layer) || this.isFull(b, layer)) && this.haveCommonNeighbor(a, b, layer)) return;
     const from = this.nearestWithRoom(a, layer);
     const to = this.nearestWithRoom(b, layer);
     if (from !== NONE && to !== NONE && from !== to && !this.areLinked(from, to, layer)) this.link(from, to, layer);
@@ -185,7 +186,8 @@ export class Hnsw extends Links {
 
   /**
    * Links a new node to its nearest candidates, but skips each one that is nearer to a chosen candidate than to the
-   * node. The links then point in different directions.
+   * node. The links then point in different directions. Skipped candidates fill the node up to half, which raises
+   * recall at no cost per query.
    */
   private linkDiverse(node: number, candidates: Neighbors, layer: number): void {
     const { store } = this;
@@ -208,7 +210,7 @@ export class Hnsw extends Links {
         else candidates.append(batch.ids[i], distance);
       }
     }
-    for (; skipped.count > 0 && this.degree(node, layer) < this.m >> 1; skipped.pop())
+    for (; skipped.count > 0 && this.degree(node, layer) < this.maxDegree(layer) >> 1; skipped.pop())
       if (!this.isFull(skipped.ids[0], layer)) this.link(node, skipped.ids[0], layer);
     if (this.degree(node, layer) === 0) this.splice(node, nearest, this.neighbor(nearest, layer, 0), layer);
   }
@@ -233,6 +235,12 @@ export class Hnsw extends Links {
       workspace.batch.removeAt(longest);
     }
     return false;
+  }
+
+  private haveCommonNeighbor(a: number, b: number, layer: number): boolean {
+    const mark = this.memory.workspace.newMark(this.count);
+    this.unmarkedNeighbors(a, layer, mark);
+    return this.hasMarkedNeighbor(b, layer, mark);
   }
 
   private hasMarkedNeighbor(node: number, layer: number, mark: number): boolean {

@@ -18,6 +18,8 @@ import { Workspace } from './workspace.js';
 const PAGE_BYTES = 1 << 16;
 /** Laid out by vector-store.ts. Pages that are never touched cost nothing. */
 export const SCRATCH_BYTES = 17 * PAGE_BYTES;
+/** V8 collects garbage for every 64 MiB that are reserved, so a small index must not reserve much. */
+const FIRST_SHARED_BYTES = 1 << 19;
 const SHARED_BYTES = 8 << 20;
 const MAX_SHARED_ARRAY_BYTES = 2 << 20;
 const MAX_ARRAY_BYTES = 2 ** 32 - SCRATCH_BYTES - PAGE_BYTES;
@@ -134,7 +136,9 @@ export class VectorMemory {
   private segmentFor(bytes: number): Segment {
     if (bytes > MAX_SHARED_ARRAY_BYTES) return new Segment(bytes);
     if (this.current === null || this.current.top + bytes > this.current.u8.length)
-      this.current = new Segment(SHARED_BYTES);
+      this.current = new Segment(
+        this.current === null && bytes <= FIRST_SHARED_BYTES ? FIRST_SHARED_BYTES : SHARED_BYTES,
+      );
     return this.current;
   }
 
