@@ -325,4 +325,7 @@ export const PARTS = [
       ci: [7, '--commands 1500'],
     },
   ),
+  part('modules-search-storage', 'search indexes move to and from RediSearch', js('modules/search-storage.mjs'), {
+    ci: [15, ''],
+  }),
 ];

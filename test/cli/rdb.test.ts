@@ -12,7 +12,7 @@ import { scanFile } from '../../src/cli/file-scan.js';
 import { rdbCommand, runRdb } from '../../src/cli/rdb/rdb.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { UserError } from '../../src/tools/user-error.js';
-import { goldenFile, handMade } from '../persistence/files.js';
+import { fileOfUnknownModule, goldenFile, handMade } from '../persistence/files.js';
 import { ClosedPipe, FakeStream } from './fake-stream.js';
 
 const dir = mkdtempSync(join(tmpdir(), 'rdb-cli-'));
@@ -32,9 +32,9 @@ async function run(command: 'check-rdb' | 'rdb', bytes: Uint8Array, ...args: str
 const seven = goldenFile('seven.rdb').bytes;
 
 test.each(['check-rdb', 'rdb'] as const)('%s names the module data that a server would skip', async (command) => {
-  const { code, lines } = await run(command, goldenFile('search-aux.rdb').bytes);
+  const { code, lines } = await run(command, fileOfUnknownModule());
   expect(code).toBe(0);
-  expect(lines).toContainEqual(expect.stringMatching(/belongs to no key.*: 'scdtype00', 'ft_index0'$/));
+  expect(lines).toContainEqual(expect.stringMatching(/belongs to no key.*: 'tcdtype00', 'gt_index0'$/));
 });
 
 describe('a repeated key', () => {

@@ -64,9 +64,11 @@ async function recordFile(client, group) {
 const groups = process.argv.slice(2);
 if (groups.length === 0) groups.push(...readdirSync(DIR).map((name) => name.replace('.txt', '')));
 for (const group of groups) {
-  const args = group === 'json' ? ['--loadmodule', realModulePath('json')] : [];
+  const isSearch = group.startsWith('search');
+  const modules = isSearch ? ['search', 'json'] : group === 'json' ? ['json'] : [];
+  const args = modules.flatMap((name) => ['--loadmodule', realModulePath(name)]);
   await withServer(
-    { kind: REFERENCE_OF[group] ?? 'real', config: { 'enable-debug-command': 'yes' }, args },
+    { kind: REFERENCE_OF[group] ?? (isSearch ? 'redis8' : 'real'), config: { 'enable-debug-command': 'yes' }, args },
     async (_, client) => {
       await recordFile(client, group);
       client.close();

@@ -7,7 +7,7 @@ import { PeerNode } from '../support/test-network.js';
 import { TestNode } from '../support/test-node.js';
 import { serverWithAof } from '../node/persistence/aof/aof-server.js';
 
-const ON = ['loadmodule rejson.so', 'loadmodule redisbloom.so'];
+const ON = ['loadmodule rejson.so', 'loadmodule redisbloom.so', 'loadmodule redisearch.so'];
 const DEBUG = 'enable-debug-command yes';
 const OK = '+OK\r\n';
 const EXPIRE_AT = '4000000000000';
@@ -28,6 +28,11 @@ const SAMPLES: Record<(typeof MODULE_TYPES)[number]['name'], Sample> = {
     create: ['JSON.SET k $ {"a":[1,1.0,"x"],"n":9007199254740993}'],
     changes: ['JSON.ARRAPPEND k $.a null', 'JSON.NUMINCRBY k $.n 1', 'JSON.DEL k $.a[0]'],
     read: 'JSON.GET k',
+  },
+  trietype0: {
+    create: ['FT.SUGADD k hello 1 PAYLOAD p', 'FT.SUGADD k Help 2', 'FT.SUGADD k world 3'],
+    changes: ['FT.SUGADD k hello 4 INCR PAYLOAD q', 'FT.SUGDEL k Help'],
+    read: 'FT.SUGGET k h FUZZY WITHSCORES WITHPAYLOADS',
   },
   'MBbloom--': {
     create: ['BF.RESERVE k 0.01 10', `BF.MADD k ${items(80)}`],

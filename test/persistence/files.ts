@@ -88,3 +88,9 @@ export function writtenBy(
   writer.end();
   return Buffer.concat([...parts, writer.take()]);
 }
+
+/** A file of RediSearch without a checksum, with the first letter of each aux record's type changed. */
+export function fileOfUnknownModule(): Buffer {
+  const hex = goldenFile('search-aux.rdb').bytes.toString('hex');
+  return Buffer.from(hex.replaceAll('f781b1', 'f781b5').replaceAll('f7817e', 'f78182'), 'hex');
+}

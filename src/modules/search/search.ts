@@ -3,8 +3,9 @@ import type { Session } from '../../commands/handler.js';
 import type { Database } from '../../keyspace/database.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { KeyListener } from '../../keyspace/key-feed.js';
-import type { ModuleContext, ModuleInstance } from '../module.js';
 import { Cursors } from './aggregate/cursors.js';
+import type { AuxRecord } from '../../persistence/module-aux.js';
+import type { ModuleContext, ModuleInstance, OnSkipped } from '../module.js';
 import { fail } from './arguments.js';
 import { expireTemporary } from './commands/drop.js';
 import type { Profiler } from './execution/profiler.js';
@@ -13,6 +14,7 @@ import { InitialScan } from './index/initial-scan.js';
 import { SearchIndex } from './index/search-index.js';
 import { Catalog, type CatalogChange } from './schema/catalog.js';
 import type { SettingName } from './schema/settings.js';
+import { loadCatalog, saveCatalog } from './storage/records.js';
 
 /** The page tables of an index's arena. */
 const INDEX_OVERHEAD_BYTES = 120 << 10;
@@ -106,6 +108,14 @@ export class Search implements ModuleInstance, KeyListener {
       ['search_used_memory_indexes', this.memoryBytes()],
       ['search_vectors_waiting', fields.reduce((sum, { vectors }) => sum + (vectors?.waiting ?? 0), 0)],
     ];
+  }
+
+  saveAux(): AuxRecord[] {
+    return saveCatalog(this.catalog);
+  }
+
+  loadAux(record: AuxRecord, skipped: OnSkipped): number {
+    return loadCatalog(this.catalog, record, skipped);
   }
 
   changed(db: Database, e: number, event: number): void {

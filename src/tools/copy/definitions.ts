@@ -77,7 +77,7 @@ async function writeDefinition(
   return job.existing === 'skip' || job.isDryRun ? null : run(link, [...(old ?? wanted).drop, ...wanted.create]);
 }
 
-const contentOf = ({ create }: Definition): string => JSON.stringify(create);
+export const contentOf = ({ create }: Definition): string => JSON.stringify(create);
 
 /** Sends commands to every primary. Deleting what is already gone is no problem. */
 export async function runOnPrimaries(target: Deployment, commands: Commands, report: Report): Promise<void> {

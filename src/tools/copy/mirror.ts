@@ -19,6 +19,7 @@ import { Spool } from '../net/spool.js';
 import { type Changes, idOf, parseId } from './changes.js';
 import { Comparer } from './compare.js';
 import {
+  contentOf,
   copiesDefinitions,
   distinctDefinitions,
   NO_DEFINITIONS,
@@ -61,6 +62,8 @@ export class Mirror {
   /** True if changes come from replication streams, whose positions allow a replay. */
   hasStreams = false;
   private dumpMs = 0;
+  /** A target that cannot list its definitions would otherwise rebuild every index whenever one changes. */
+  private writtenDefinitions = new Set<string>();
 
   constructor(private readonly options: MirrorOptions) {}
 
@@ -283,13 +286,17 @@ export class Mirror {
     const records = (await readAuxRecords(source)) ?? inSnapshots;
     if (records === null) return this.replayDefinitions(changes);
     const definitions = distinctDefinitions(records, job.report);
-    const obsolete = state.definitions.filter((old) => !definitions.some(({ label }) => label === old.label));
-    if (definitions.length + obsolete.length === 0) return;
     const current = definitions.map(({ label, drop }) => ({ label, drop }));
+    // A dictionary with other words has other commands to delete it, so its old form is obsolete too.
+    const kept = new Set(current.map((each) => JSON.stringify(each)));
+    const obsolete = state.definitions.filter((old) => !kept.has(JSON.stringify(old)));
+    const changed = definitions.filter((definition) => !this.writtenDefinitions.has(contentOf(definition)));
+    if (changed.length + obsolete.length === 0) return;
     state.definitions = [...obsolete, ...current];
     await beforeWrite();
     for (const { drop } of obsolete) await runOnPrimaries(target, drop, job.report);
-    await writeDefinitions(target, definitions, job);
+    await writeDefinitions(target, changed, job);
+    this.writtenDefinitions = new Set(definitions.map(contentOf));
     if (await waitForReplicas(target, state.written, job.report)) state.definitions = current;
   }
 

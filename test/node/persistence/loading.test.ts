@@ -1,7 +1,7 @@
 /** What clients can do to a node that is loading, and the module records that a load skips. */
 import { describe, expect, test } from 'vitest';
 import { peek } from '../../../src/persistence/rdb-peek.js';
-import { feedAll, goldenFile, startLoading } from '../../persistence/files.js';
+import { feedAll, fileOfUnknownModule, startLoading } from '../../persistence/files.js';
 import { connectedReplica } from '../../support/one-link.js';
 import { TestConnection } from '../../support/test-node.js';
 import { ServerWithFiles } from './server-with-files.js';
@@ -113,14 +113,14 @@ describe('a small RDB', () => {
   });
 });
 
-describe('the aux records of RediSearch', () => {
-  const { bytes } = goldenFile('search-aux.rdb');
-  const warning = expect.stringMatching(/^warning: Module data that belongs to no key.*: 'scdtype00', 'ft_index0'$/);
+describe('the aux records of an unknown module', () => {
+  const bytes = fileOfUnknownModule();
+  const warning = expect.stringMatching(/^warning: Module data that belongs to no key.*: 'tcdtype00', 'gt_index0'$/);
 
   test.each([1, 7, 1000])('are skipped in chunks of %i bytes', (size) => {
     const { server, loader } = startLoading();
     expect(feedAll(loader, bytes, size).kind).toBe('done');
-    expect([[...loader.skippedModules], server.engine.size]).toEqual([['scdtype00', 'ft_index0'], 1]);
+    expect([[...loader.skippedModules], server.engine.size]).toEqual([['tcdtype00', 'gt_index0'], 1]);
   });
 
   test.each([

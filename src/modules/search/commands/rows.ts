@@ -1,6 +1,9 @@
 /** The command table rows of Search. See row.ts for the columns. As in Redis 8, the name of an index is not a key. */
 import type { Row } from '../../../commands/row.js';
 import { ftAggregate, ftCursor } from './aggregate.js';
+import { ftSpellcheck } from '../spelling/spellcheck.js';
+import { ftDump } from '../storage/dump.js';
+import { ftSugadd, ftSugdel, ftSugget, ftSuglen } from '../suggestions/commands.js';
 import { ftConfig } from './config.js';
 import { ftAliasAdd, ftAliasDel, ftAliasUpdate, ftAlter, ftCreate, ftList } from './definitions.js';
 import { ftDrop } from './drop.js';
@@ -39,6 +42,12 @@ export const SEARCH_ROWS: readonly Row[] = [
   ['ft.dictadd',       -1, GROW,  '', '1.4.0', handler(ftDictChange),  'Adds words to a dictionary.'],
   ['ft.dictdel',       -1, WRITE, '', '1.4.0', handler(ftDictChange),  'Deletes words from a dictionary.'],
   ['ft.dictdump',      -1, READ,  '', '1.4.0', handler(ftDictDump),    'Returns the words of a dictionary.'],
+  ['ft.spellcheck',    -1, READ,  '', '1.4.0', handler(ftSpellcheck),  'Returns corrections for the words of a query.'],
+  ['ft.sugadd',        -1, GROW,  'RW access update @1', '1.0.0', ftSugadd, 'Adds a suggestion, or changes its score.'],
+  ['ft.sugdel',        -1, WRITE, 'RW access update @1', '1.0.0', ftSugdel, 'Deletes a suggestion.'],
+  ['ft.sugget',        -1, READ,  'RO access @1',        '1.0.0', ftSugget, 'Returns the best suggestions for a prefix.'],
+  ['ft.suglen',        -1, READ,  'RO access @1',        '1.0.0', ftSuglen, 'Returns the number of suggestions.'],
+  ['ft._dump',         -1, `${READ} extension`, '', '2.10.0', handler(ftDump), 'Returns all definitions in the form of an RDB file.'],
   ['ft.config',        -1, ADMIN, '', '1.0.0', handler(ftConfig),      'Reads or changes an option of Search.'],
   ['ft._createifnx',   -1, GROW,  '', '2.0.0', handler(ftCreate),      'The replicated form of FT.CREATE.'],
   ['ft._alterifnx',    -1, GROW,  '', '2.0.0', handler(ftAlter),       'The replicated form of FT.ALTER.'],
