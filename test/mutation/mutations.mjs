@@ -70,7 +70,7 @@ const MUTATIONS = [
   ['failed-import-stays',        'node/cluster/slot-migration/slot-migrations.ts', 'failure !== null && isPrimary',         'false', 1832],
   ['field-ttl-saved-late',       'persistence/rdb-values.ts',             'values.members.expireAt(m))',                    'values.members.expireAt(m) + 1)', 25],
   ['filter-count-not-saved',     'modules/bloom/types/bloom-filters.ts', 'of [items, layers.length',                       'of [0, layers.length', 6],
-  ['document-saved-empty',       'modules/json/document/json-type.ts',      'copyOf(text.u8, 0, text.length)',                "Buffer.from('[]')", 6],
+  ['document-saved-empty',       'modules/json/document/json-type.ts',      'this.compactText(r)',                            "Buffer.from('[]')", 6],
 ];
 
 if (process.argv[2] === CHILD) await hunt(process.argv[3], Number(process.argv[4]), process.argv[5]);
