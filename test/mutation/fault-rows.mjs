@@ -167,13 +167,13 @@ export const FAULTS = [
   ['demoted-primary-stays-up',       'sentinel/down.ts',                       "instance.reportedRole === 'slave' &&",                         'false &&',                                 'sentinel/failover'],
 
   // ── JSON ──────────────────────────────────────────────────────────────────
-  ['arrtrim-excludes-stop',          'modules/json/commands/arrays.ts',                'nearest(stop, length) + 1',                                    'nearest(stop, length)',                    'modules/json/commands/replies'],
-  ['arrinsert-refuses-the-end',      'modules/json/commands/arrays.ts',                'Math.abs(index ?? 0) >',                                       'Math.abs(index ?? 0) >=',                  'modules/json/commands/replies'],
-  ['arrappend-ignores-depth',        'modules/json/commands/arrays.ts',                'matches.depth(i) + 1 + depth',                                 'depth',                                    'modules/json/commands/documents'],
-  ['arrpop-is-not-a-write',          'modules/json/commands/arrays.ts',                'count > 0 || path.isLegacy',                                   'path.isLegacy',                            'modules/json/commands/documents'],
-  ['json-nx-overwrites',             'modules/json/commands/set.ts',                   "mode === 'nx' ? 'skip' : 'replace'",                           "'replace'",                                'modules/json/commands/replies'],
-  ['json-xx-adds-a-member',          'modules/json/commands/set.ts',                   "if (mode === 'xx') return 'skip';",                            '',                                         'modules/json/commands/replies'],
-  ['json-merge-replaces',            'modules/json/commands/set.ts',                   'matches.count === 1 && !isMerge',                              'matches.count === 1',                      'modules/json/commands/replies'],
+  ['arrtrim-excludes-stop',          'modules/json/commands/arrays.ts',                'nearest(stop, length) + 1',                                    'nearest(stop, length)',                    'modules/json/replies'],
+  ['arrinsert-refuses-the-end',      'modules/json/commands/arrays.ts',                'Math.abs(index ?? 0) >',                                       'Math.abs(index ?? 0) >=',                  'modules/json/replies'],
+  ['arrappend-ignores-depth',        'modules/json/commands/arrays.ts',                'matches.depth(i) + 1 + depth',                                 'depth',                                    'modules/json/documents'],
+  ['arrpop-is-not-a-write',          'modules/json/commands/arrays.ts',                'count > 0 || path.isLegacy',                                   'path.isLegacy',                            'modules/json/documents'],
+  ['json-nx-overwrites',             'modules/json/commands/set.ts',                   "mode === 'nx' ? 'skip' : 'replace'",                           "'replace'",                                'modules/json/replies'],
+  ['json-xx-adds-a-member',          'modules/json/commands/set.ts',                   "if (mode === 'xx') return 'skip';",                            '',                                         'modules/json/replies'],
+  ['json-merge-replaces',            'modules/json/commands/set.ts',                   'matches.count === 1 && !isMerge',                              'matches.count === 1',                      'modules/json/replies'],
 
   // ── scripting ─────────────────────────────────────────────────────────────
   ['script-bypasses-acl',            'node/scripting/calls.ts',                'if (denied !== null) return denied;',                          '',                                         'acl/acl'],
