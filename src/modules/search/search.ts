@@ -10,6 +10,7 @@ import { fail } from './arguments.js';
 import { expireTemporary } from './commands/drop.js';
 import type { Profiler } from './execution/profiler.js';
 import { Budget, type Scope } from './execution/scope.js';
+import { TermSums } from './execution/term-sums.js';
 import { InitialScan } from './index/initial-scan.js';
 import { SearchIndex } from './index/search-index.js';
 import { Catalog, type CatalogChange } from './schema/catalog.js';
@@ -25,6 +26,7 @@ export class Search implements ModuleInstance, KeyListener {
   /** The indexes that are being built. */
   readonly scans = new Map<SearchIndex, InitialScan>();
   readonly cursors: Cursors;
+  readonly termSums = new TermSums();
   /** Set while FT.PROFILE runs its query. */
   profiler: Profiler | null = null;
 

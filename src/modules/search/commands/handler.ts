@@ -1,9 +1,10 @@
 /** Connects the handlers of Search, which take strings and throw their errors, to the command table. */
+import { latin1Of } from '../../../base/bytes.js';
 import type { Handler, Session } from '../../../commands/handler.js';
 import { MAX_TEXT_BYTES } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { instanceOf } from '../../module.js';
-import { sliceOf } from '../index/key-reader.js';
+import { SHORT_TEXT, sliceOf } from '../index/key-reader.js';
 import type { Search } from '../search.js';
 import { SearchError } from '../search-error.js';
 
@@ -17,7 +18,9 @@ export function handler(run: SearchHandler): Handler {
   return (request, reply, db, session) => {
     if (request.argc > MAX_ARGUMENTS || request.totalBytes() > MAX_TEXT_BYTES) return reply.error(TOO_LARGE);
     const args: string[] = [];
-    for (let i = 0; i < request.argc; i++) args.push(request.text(i));
+    const { buf, off, len } = request;
+    for (let i = 0; i < request.argc; i++)
+      args.push(len[i] <= SHORT_TEXT ? latin1Of(buf, off[i], len[i]) : request.text(i));
     const mark = reply.mark();
     try {
       run(instanceOf<Search>(db, 'search'), args, reply, session);

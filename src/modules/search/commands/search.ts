@@ -3,7 +3,7 @@ import { formatScore } from '../../../base/numbers.js';
 import type { Session } from '../../../commands/handler.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { fail } from '../arguments.js';
-import { executeSearch, type Hit, type SearchResult } from '../execution/hits.js';
+import { executeSearch, type SearchResult } from '../execution/hits.js';
 import type { Explanation } from '../execution/scorer.js';
 import { type ReplyValue, simple, writeDouble, writeValue } from '../reply-value.js';
 import type { Search } from '../search.js';
@@ -13,35 +13,33 @@ export function ftSearch(search: Search, args: readonly string[], reply: ReplyWr
   const plan = parseSearch(search, args);
   const index = search.open(args[1]);
   if (plan.query.expand && reply.resp === 2) fail('EXPAND format is only supported with RESP3');
-  replySearch(reply, plan, executeSearch(search, index, plan, search.scopeOf(session, plan.query)));
+  replySearch(reply, plan, executeSearch(search, index, plan, search.scopeOf(session, plan.query), true));
 }
 
-export function replySearch(reply: ReplyWriter, plan: SearchPlan, { total, hits }: SearchResult): void {
+export function replySearch(reply: ReplyWriter, plan: SearchPlan, result: SearchResult): void {
+  const { total, hits } = result;
   const parts =
     1 + Number(plan.withScores) + Number(plan.withPayloads) + Number(plan.withSortKeys) + Number(!plan.noContent);
   if (reply.resp === 2) {
     reply.arrayHeader(1 + hits.length * parts);
     reply.integer(total);
-    for (const hit of hits) writeHit(reply, plan, hit);
+    for (let i = 0; i < hits.length; i++) writeHit(reply, plan, result, i);
     return;
   }
   reply.raw('%5\r\n+attributes\r\n*0\r\n+total_results\r\n');
   reply.integer(total);
   reply.raw(`+format\r\n+${plan.query.expand ? 'EXPAND' : 'STRING'}\r\n+results\r\n`);
   reply.arrayHeader(hits.length);
-  for (const hit of hits) {
+  for (let i = 0; i < hits.length; i++) {
     reply.mapHeader(parts + 1);
-    writeHit(reply, plan, hit);
+    writeHit(reply, plan, result, i);
     reply.raw('+values\r\n*0\r\n');
   }
   reply.raw('+warning\r\n*0\r\n');
 }
 
-function writeHit(
-  reply: ReplyWriter,
-  plan: SearchPlan,
-  { key, score, explanation, payload, sortKey, fields }: Hit,
-): void {
+function writeHit(reply: ReplyWriter, plan: SearchPlan, { hits, writeFields }: SearchResult, i: number): void {
+  const { key, score, explanation, payload, sortKey, fields } = hits[i];
   label(reply, 'id').bulkText(key);
   if (explanation !== null) writeValue(label(reply, 'score'), [{ double: score }, explanationValue(explanation)]);
   else if (plan.withScores) writeDouble(label(reply, 'score'), score);
@@ -51,7 +49,9 @@ function writeHit(
     writeValue(label(reply, 'sortkey'), sortKey === null ? null : text);
   }
   if (plan.noContent) return;
-  label(reply, 'extra_attributes').mapHeader(fields.length / 2);
+  label(reply, 'extra_attributes');
+  if (writeFields !== undefined) return writeFields(reply, i);
+  reply.mapHeader(fields.length / 2);
   for (const value of fields) writeValue(reply, value);
 }
 

@@ -14,7 +14,7 @@ import { AllIterator, EmptyIterator, type FieldFilter, SetIterator, TermIterator
 import { Intersection, Negation, Optional, Union } from './operators.js';
 import { expandPattern, type Pattern } from './patterns.js';
 import { prepareQuery, type QueryOptions } from './query-options.js';
-import { inCircle, inRange } from './ranges.js';
+import { inCircle, RangeIterator } from './ranges.js';
 import type { Scope, Statistics } from './scope.js';
 import { Scorer } from './scorer.js';
 
@@ -87,7 +87,7 @@ export class Execution {
     const { index, view } = this;
     switch (node.kind) {
       case 'term':
-        return weighted(this.term(index.terms, node.text, this.fieldFilter(node)), node.weight);
+        return weighted(this.word(node.text, this.fieldFilter(node)), node.weight);
       case 'prefix':
       case 'suffix':
       case 'infix':
@@ -118,7 +118,8 @@ export class Execution {
         return this.tags(node);
       case 'numeric': {
         const target = index.field(node.field);
-        const set = target?.field.type === 'NUMERIC' && target.numbers ? inRange(view, target.numbers, node) : null;
+        const set =
+          target?.field.type === 'NUMERIC' && target.numbers ? new RangeIterator(view, target.numbers, node) : null;
         return set?.estimate ? set : null;
       }
       case 'geo':
@@ -145,11 +146,18 @@ export class Execution {
   }
 
   private fieldFilter({ fields }: QueryNode): FieldFilter {
-    if (fields === null) return null;
+    if (fields === null || this.index.definition.noFields) return null;
     const filter: boolean[] = [];
     for (const { field } of this.index.fields) if (field.type === 'TEXT') filter.push(fields.includes(field.name));
-    if (this.index.definition.noFields) return filter.fill(false);
     return filter.includes(false) ? filter : null;
+  }
+
+  /** A word that occurs only in other fields counts as unknown. */
+  private word(text: string, fields: FieldFilter): TermIterator | null {
+    const probe = this.term(this.index.terms, text, fields);
+    if (probe === null || fields === null) return probe;
+    const found = this.view.share(`${fields.join()} ${text}`, Number(this.next(probe) !== END));
+    return found === 0 ? null : this.term(this.index.terms, text, fields);
   }
 
   private term(dictionary: TermDictionary, text: string, fields: FieldFilter): TermIterator | null {
@@ -184,7 +192,7 @@ export class Execution {
     if (first.length + node.children.length === 1) return first[0] ?? this.build(node.children[0]);
     const children = first.concat(node.children.map((child) => this.build(child) ?? new EmptyIterator()));
     if (children.length === 0) return null;
-    const inOrder = node.kind === 'exact' || (node.inOrder ?? this.options.inOrder);
+    const inOrder = node.kind === 'exact' || node.inOrder || this.options.inOrder;
     const slop = node.kind === 'exact' ? 0 : node.slop >= 0 ? node.slop : this.options.slop;
     return weighted(
       new Intersection(children, slop < 0 && inOrder ? END : slop, inOrder, this.view.budget),
@@ -195,7 +203,8 @@ export class Execution {
   private union(parts: (DocumentIterator | null)[], name: string, weight: number): DocumentIterator | null {
     const children = parts.filter((child) => child !== null);
     if (children.length === 0) return null;
-    return weighted(children.length === 1 ? children[0] : new Union(children, name, false, this.view.budget), weight);
+    const isSingle = (name === 'TAG' ? parts : children).length === 1;
+    return weighted(isSingle ? children[0] : new Union(children, name, false, this.view.budget), weight);
   }
 
   private tags(node: TagNode): DocumentIterator | null {

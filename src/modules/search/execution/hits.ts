@@ -1,4 +1,5 @@
 /** Executes the plan of FT.SEARCH. The result is plain data, so the results of several shards can be merged. */
+import type { ReplyWriter } from '../../../resp/writer.js';
 import { fail } from '../arguments.js';
 import type { SearchPlan } from '../commands/search-plan.js';
 import type { SearchIndex } from '../index/search-index.js';
@@ -30,20 +31,29 @@ export interface SearchResult {
   readonly total: number;
   /** The page that LIMIT selects. */
   readonly hits: readonly Hit[];
+  /** Present if the hits are whole hashes that were not loaded. Writes the fields of hit `i`. */
+  readonly writeFields?: (reply: ReplyWriter, i: number) => void;
 }
 
-export function executeSearch(search: Search, index: SearchIndex, plan: SearchPlan, scope: Scope): SearchResult {
+/** With `repliesAtOnce`, hashes may be left in the keyspace, from where the reply copies them. */
+export function executeSearch(
+  search: Search,
+  index: SearchIndex,
+  plan: SearchPlan,
+  scope: Scope,
+  repliesAtOnce = false,
+): SearchResult {
   if (plan.query.expand && !index.reader.isJson) fail('EXPAND format is only supported with JSON');
   if (plan.highlighting !== null && index.definition.noHighlight) {
     fail('Cannot use highlight/summarize because NOOFSETS was specified at index level');
   }
   const execution = new Execution(search, index, plan.query, scope);
   const root = execution.iterator();
+  if (plan.count === 0) return { total: count(execution, root), hits: [] };
   const { sortBy } = plan;
   if (sortBy !== null && !execution.distances.has(sortBy) && index.field(sortBy) === undefined) {
     fail(`Property \`${sortBy}\` not loaded nor in schema`);
   }
-  if (plan.count === 0) return { total: count(execution, root), hits: [] };
   const loader = new Loader(execution);
   const scorer = sortBy === null || plan.withScores ? execution.scorer() : null;
   const ranking = new Ranking(execution.view, plan.offset + plan.count, plan.direction);
@@ -52,9 +62,18 @@ export function executeSearch(search: Search, index: SearchIndex, plan: SearchPl
   if (scorer !== null) search.profiler?.stage('Scorer', total);
   const page = ranking.sorted().slice(plan.offset);
   search.profiler?.stage('Sorter', page.length);
-  const hits = load(execution, loader, plan, page);
+  const isDirect = repliesAtOnce && returnsPlainHashes(execution, plan);
+  const hits = load(execution, plan.noContent || isDirect ? null : new Content(execution, loader, plan), plan, page);
   if (!plan.noContent) search.profiler?.stage('Loader', page.length);
-  return { total, hits };
+  return isDirect
+    ? { total, hits, writeFields: (reply, i) => index.read(page[i].doc).writeHash(reply) }
+    : { total, hits };
+}
+
+function returnsPlainHashes({ index, distances }: Execution, { returned, sortBy, highlighting }: SearchPlan): boolean {
+  const { on, languageField, scoreField, payloadField } = index.definition;
+  if (on !== 'HASH' || distances.size > 0) return false;
+  return (returned ?? sortBy ?? highlighting ?? languageField ?? scoreField ?? payloadField) === null;
 }
 
 function count(execution: Execution, root: DocumentIterator): number {
@@ -73,7 +92,11 @@ function rank(
   scorer: Scorer | null,
   sortKey: ValueReader | null,
 ): number {
-  const { hidden, budget } = execution.view;
+  const { hidden, budget, search } = execution.view;
+  if (scorer !== null && sortKey === null && search.profiler === null) {
+    const total = search.termSums.rank(execution.view, root, scorer, ranking);
+    if (total >= 0) return total;
+  }
   let total = 0;
   for (let doc = root.seek(1); doc !== END; doc = root.seek(doc + 1)) {
     if (hidden !== null && hidden[doc] !== 0) continue;
@@ -83,9 +106,8 @@ function rank(
   return total;
 }
 
-function load(execution: Execution, loader: Loader, plan: SearchPlan, page: readonly Ranked[]): Hit[] {
+function load(execution: Execution, content: Content | null, plan: SearchPlan, page: readonly Ranked[]): Hit[] {
   const { index, query } = execution;
-  const content = plan.noContent ? null : new Content(execution, loader, plan);
   const nearest = query.kind === 'knn' ? execution.distances.get(query.distanceName!) : undefined;
   const hits = page.map(({ doc, score, sortKey }): Hit => {
     const key = index.documents.key(doc);

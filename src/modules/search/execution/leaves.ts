@@ -64,7 +64,7 @@ export class TermIterator extends DocumentIterator {
     private readonly index: SearchIndex,
     private readonly type: 'TEXT' | 'TAG' | 'MISSING',
     private readonly text: string,
-    term: number,
+    private readonly term: number,
     frequency: number,
   ) {
     super(1, frequency);
@@ -90,6 +90,23 @@ export class TermIterator extends DocumentIterator {
       this.data = words[at + 1];
       if (this.fields === null || this.isIn(this.fields)) return this.doc;
     }
+  }
+
+  /** Adds this term's share to `sums` for all its documents, and marks them in `seen`. Call it before `seek`. */
+  addShares(scorer: Scorer, seen: Int32Array, sums: Float64Array): void {
+    const { fields } = this;
+    const idf = scorer.idf(this.estimate);
+    for (const cursor = new ListCursor(this.index.postings.pairs, this.term); cursor.nextPage(); ) {
+      for (let { words, at, end } = cursor; at < end; at += 2) {
+        const doc = (scorer.doc = this.doc = words[at]);
+        this.data = words[at + 1];
+        if (fields !== null && !this.isIn(fields)) continue;
+        const share = scorer.term(1, this.frequency(), idf);
+        sums[doc] = (seen[doc >> 5] & (1 << doc)) === 0 ? share : sums[doc] + share;
+        seen[doc >> 5] |= 1 << doc;
+      }
+    }
+    this.doc = 0;
   }
 
   override score(scorer: Scorer): number {

@@ -1,5 +1,5 @@
 /** Reads the values of matches: distances, SORTABLE columns, and fields of the keys. */
-import { ARRAY, OBJECT } from '../../json/document/slots.js';
+import { ARRAY, isNumber, OBJECT, STRING } from '../../json/document/slots.js';
 import { parseNumber } from '../number-text.js';
 import { type KeyReader, ValuePath } from '../index/key-reader.js';
 import type { ReplyValue } from '../reply-value.js';
@@ -39,7 +39,7 @@ export class Loader {
   /** The reader of the value that orders documents: a stored one, or else the first one in the key. */
   sortKey(name: string): ValueReader {
     const stored = this.stored(name);
-    if (stored !== undefined || !this.isMultiValue) return stored ?? this.first(name);
+    if (stored !== undefined || !this.execution.index.reader.isJson) return stored ?? this.first(name);
     const path = this.pathOf(name);
     return (doc) => {
       const reader = this.open(doc);
@@ -57,7 +57,11 @@ export class Loader {
     if (distances.has(name)) return this.stored(name)!;
     if (name === '__key') return (doc) => index.documents.key(doc);
     if (!this.isMultiValue) return this.first(name);
+    const isSortable = index.field(name)?.field.sortable;
     return this.allMatches(name, (reader, slots) => {
+      // As in Redis, the only string or number of a SORTABLE field is not put into an array.
+      const type = reader.json.slots.type(slots[0]);
+      if (isSortable && slots.length === 1 && (type === STRING || isNumber(type))) return reader.scalar(slots[0]);
       const texts = slots.map((s) => this.counted(reader.serialize(s)));
       return `[${texts.join(',')}]`;
     });
@@ -95,7 +99,7 @@ export class Loader {
     };
   }
 
-  private allMatches<T>(name: string, convert: (reader: KeyReader, slots: number[]) => T): ValueReader<T> {
+  private allMatches<T>(name: string, convert: (reader: KeyReader, slots: number[]) => T | null): ValueReader<T> {
     const path = this.pathOf(name);
     return (doc) => {
       const reader = this.open(doc);

@@ -15,7 +15,7 @@ abstract class Group extends DocumentIterator {
   protected readonly lists: Positions[] = [];
 
   constructor(
-    protected readonly children: readonly DocumentIterator[],
+    readonly children: readonly DocumentIterator[],
     estimate: number,
     protected readonly budget: Budget,
   ) {
@@ -87,14 +87,10 @@ export class Intersection extends Group {
     private readonly inOrder: boolean,
     budget: Budget,
   ) {
-    const cost = (child: DocumentIterator): number =>
-      child instanceof Intersection ? child.estimate / child.children.length : child.estimate;
-    const bySize = children.slice().sort((a, b) => cost(a) - cost(b));
-    super(
-      inOrder ? children : bySize,
-      children.reduce((min, child) => Math.min(min, child.estimate), END),
-      budget,
-    );
+    const bySize = children.slice().sort((a, b) => a.estimate - b.estimate);
+    // The order affects `spread`. Redis puts nested intersections first.
+    const rank = (child: DocumentIterator): number => (child instanceof Intersection ? 0 : child.estimate);
+    super(inOrder ? children : children.slice().sort((a, b) => rank(a) - rank(b)), bySize[0].estimate, budget);
     this.bySize = bySize;
   }
 

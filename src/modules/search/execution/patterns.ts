@@ -6,6 +6,8 @@ import { matchesWildcard } from '../text/wildcard.js';
 import { EditDistance } from './edit-distance.js';
 import type { IndexView } from './index-view.js';
 
+const MAX_PATTERN_BYTES = 1024;
+
 export interface Pattern {
   readonly kind: 'prefix' | 'suffix' | 'infix' | 'wildcard' | 'fuzzy';
   readonly text: string;
@@ -17,23 +19,33 @@ export function expandPattern(view: IndexView, dictionary: TermDictionary, patte
   const { search, budget } = view;
   const { kind, text } = pattern;
   if (kind !== 'fuzzy' && kind !== 'wildcard' && text.length < search.limit('search-min-prefix')) return [];
+  // One comparison takes time in proportion to the product of both lengths, and cannot be interrupted.
+  if (text.length > MAX_PATTERN_BYTES) fail(`A pattern or fuzzy word is limited to ${MAX_PATTERN_BYTES} bytes`);
   const limit = search.limit('search-max-prefix-expansions');
-  const matches = testOf(view, dictionary, pattern);
+  const { names } = dictionary;
   const found = new Set<number>();
-  const [prefix, part] = literalsOf(pattern);
-  dictionary.eachCandidate(prefix, part, (term) => {
-    budget.spend(dictionary.names.nameLength(term) * (1 + (text.length >> 4)));
-    if (found.has(term) || !matches(term) || view.frequency(term) === 0) return;
-    budget.allocate(dictionary.names.nameLength(term));
+  const offer = (term: number, isMatch: boolean): void => {
+    budget.spend(names.nameLength(term) * (1 + (text.length >> 4)));
+    if (!isMatch || found.has(term) || view.frequency(term) === 0) return;
+    budget.allocate(names.nameLength(term));
     if (found.add(term).size <= limit) return;
     fail(`The pattern \`${text}\` matches more than ${limit} terms. Narrow it, or raise search-max-prefix-expansions.`);
-  });
+  };
+  if (kind === 'fuzzy') {
+    const word = new EditDistance(text, pattern.distance!);
+    dictionary.eachUnlessSkipped((term) => {
+      offer(term, word.isNear(bytesOf(view.index.arena, term), names.nameOffset(term), names.nameLength(term)));
+      return word.deadPrefix;
+    });
+  } else {
+    const matches = testOf(view, dictionary, pattern);
+    dictionary.eachCandidate(...literalsOf(pattern), (term) => offer(term, matches(term)));
+  }
   return Array.from(found, (term) => dictionary.names.name(term)).sort();
 }
 
 /** What every match starts with, and what it contains. */
 function literalsOf({ kind, text }: Pattern): [prefix: string, part: string] {
-  if (kind === 'fuzzy') return ['', ''];
   if (kind !== 'wildcard') return kind === 'prefix' ? [text, ''] : ['', text];
   const parts = text.split(/[*?\\]/);
   return [parts[0], parts.reduce((longest, part) => (part.length > longest.length ? part : longest))];
@@ -42,10 +54,6 @@ function literalsOf({ kind, text }: Pattern): [prefix: string, part: string] {
 function testOf({ index }: IndexView, { names }: TermDictionary, pattern: Pattern): (term: number) => boolean {
   const { kind, text } = pattern;
   if (kind === 'wildcard') return (term) => matchesWildcard(text, names.name(term));
-  if (kind === 'fuzzy') {
-    const word = new EditDistance(text, pattern.distance!);
-    return (term) => word.isNear(bytesOf(index.arena, term), names.nameOffset(term), names.nameLength(term));
-  }
   return (term) => {
     const bytes = bytesOf(index.arena, term);
     const start = names.nameOffset(term);

@@ -4,27 +4,64 @@ import { locate } from '../../../commands/geo/grid.js';
 import { type NumberIndex, numberOfWords } from '../index/number-index.js';
 import type { GeoNode, NumericNode } from '../query/ast.js';
 import type { IndexView } from './index-view.js';
+import { DocumentIterator, END, type IteratorProfile } from './iterator.js';
 import { SetIterator } from './leaves.js';
 
 export const METERS = { m: 1, km: 1000, mi: 1609.34, ft: 0.3048 };
 
-export function inRange(view: IndexView, numbers: NumberIndex, node: NumericNode): SetIterator {
-  let count = 0;
-  numbers.scan(node, (_, at, end) => {
-    count += (end - at) / 3;
-  });
-  const term = `${node.minExclusive ? '(' : ''}${node.min} - ${node.maxExclusive ? '(' : ''}${node.max}`;
-  const set = new SetIterator({ type: 'NUMERIC', term }, count, view.index.documents.limit);
-  view.budget.allocate(set.bytes);
-  view.budget.spend(count >> 2);
-  numbers.scan(node, (words, at, end) => {
-    for (; at < end; at += 3) {
-      if (view.shows(words[at + 2])) set.add(words[at + 2]);
-      else count--;
+/** Testing one document costs about as much as collecting this many. */
+const PROBE_COST = 16;
+
+/**
+ * Beside a rare term, it is cheaper to test a few documents than to collect a wide range. So the range is collected
+ * only when the tests have cost as much as that.
+ */
+export class RangeIterator extends DocumentIterator {
+  private readonly term: string;
+  private count = 0;
+  private probes = 0;
+  private set: SetIterator | null = null;
+
+  constructor(
+    private readonly view: IndexView,
+    private readonly numbers: NumberIndex,
+    private readonly node: NumericNode,
+  ) {
+    super(1, 0);
+    const { hidden } = view;
+    numbers.scan(node, (words, at, end) => {
+      this.count += (end - at) / 3;
+      if (hidden !== null) for (; at < end; at += 3) this.count -= hidden[words[at + 2]];
+    });
+    view.budget.spend(this.count >> 2);
+    this.term = `${node.minExclusive ? '(' : ''}${node.min} - ${node.maxExclusive ? '(' : ''}${node.max}`;
+    this.estimate = view.share(`${this.term} ${node.field}`, this.count);
+  }
+
+  seek(target: number): number {
+    const { documents, postings } = this.view.index;
+    for (; this.probes * PROBE_COST < this.count; target++) {
+      this.probes++;
+      if (target >= documents.limit) return (this.doc = END);
+      if (postings.hasNumber(target, this.numbers, this.node)) return (this.doc = target);
     }
-  });
-  set.estimate = view.share(`${term} ${node.field}`, count);
-  return set;
+    return (this.doc = (this.set ??= this.collect()).seek(target));
+  }
+
+  profile(): IteratorProfile {
+    return { type: 'NUMERIC', term: this.term, size: this.estimate };
+  }
+
+  private collect(): SetIterator {
+    const { view } = this;
+    const set = new SetIterator(this.profile(), this.count, view.index.documents.limit);
+    view.budget.allocate(set.bytes);
+    view.budget.spend(this.count >> 2);
+    this.numbers.scan(this.node, (words, at, end) => {
+      for (; at < end; at += 3) if (view.shows(words[at + 2])) set.add(words[at + 2]);
+    });
+    return set;
+  }
 }
 
 export function inCircle(view: IndexView, numbers: NumberIndex, node: GeoNode): number[] {

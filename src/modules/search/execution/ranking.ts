@@ -27,6 +27,13 @@ export class Ranking {
     private readonly direction: number,
   ) {}
 
+  /** Whether a document with at most this score cannot enter a ranking by score. */
+  excludes(doc: number, score: number): boolean {
+    if (this.best.length < this.size) return false;
+    const worst = this.best[0];
+    return score < worst.score || (score === worst.score && this.view.compareTies(doc, worst.doc) > 0);
+  }
+
   offer(doc: number, score: number, sortKey: FieldValue | null): void {
     const { best, spare, size } = this;
     if (best.length < size) {
@@ -34,7 +41,7 @@ export class Ranking {
       if (best.push({ doc, score, sortKey }) === size) for (let i = size >> 1; i >= 0; i--) this.sink(i, best[i]);
       return;
     }
-    if (this.direction === 0 && score < best[0].score) return;
+    if (this.direction === 0 && this.excludes(doc, score)) return;
     spare.doc = doc;
     spare.score = score;
     spare.sortKey = sortKey;

@@ -11,6 +11,8 @@ export type Explanation = string | readonly [string, readonly Explanation[]];
 const K1 = Math.fround(1.2);
 const K1_PLUS_1 = Math.fround(K1 + 1);
 const B = 0.5;
+/** Covers the effect of adding the same shares in another order. */
+const ROUNDING_MARGIN = 1e-9;
 
 /** Like C's %.2f, which rounds exact halves to even. */
 function fixed(x: number): string {
@@ -18,7 +20,10 @@ function fixed(x: number): string {
 }
 
 export class Scorer {
-  private doc = 0;
+  /** The document that is being scored. */
+  doc = 0;
+  /** Whether `bound` applies. */
+  readonly isSum: boolean;
   private readonly averageLength: number;
   private readonly isTfidf: boolean;
   private readonly scores: Float32Array;
@@ -34,6 +39,7 @@ export class Scorer {
   ) {
     this.averageLength = statistics.totalLength / statistics.documents;
     this.isTfidf = name === 'TFIDF' || name === 'TFIDF.DOCNORM';
+    this.isSum = this.isTfidf || name === 'BM25' || name === 'BM25STD';
     this.scores = index.documents.scores.values;
     this.norms = (name === 'TFIDF' ? index.documents.norms : index.documents.lengths).values;
   }
@@ -49,6 +55,12 @@ export class Scorer {
     const score = words * this.scores[doc];
     if (name === 'BM25STD') return score || 0;
     return (this.isTfidf ? score / this.norms[doc] : score) / root.spread() || 0;
+  }
+
+  /** At least the score of a document whose terms' shares add up to `sum`. Those of TFIDF are exact integers. */
+  bound(doc: number, sum: number): number {
+    const score = Math.abs(sum * this.scores[doc]);
+    return this.isTfidf ? score / this.norms[doc] : score * (1 + ROUNDING_MARGIN);
   }
 
   idf(frequency: number): number {

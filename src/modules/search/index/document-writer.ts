@@ -5,10 +5,12 @@ import { MIN_PHONETIC_LENGTH, MIN_STEM_LENGTH, MULTI_TEXT_SLOP } from '../schema
 import { type Stemmer, stemmerFor } from '../text/languages.js';
 import { soundOf } from '../text/phonetics.js';
 import { Tokenizer } from '../text/tokenizer.js';
+import { getWord, setWord } from './blocks.js';
 import type { FieldIndex } from './field-index.js';
 import { type FieldValues, splitTags } from './field-values.js';
 import { MAX_FREQUENCY } from './postings.js';
 import type { SearchIndex } from './search-index.js';
+import { STEM } from './term-dictionary.js';
 
 /** A stem counts for this part of its field's weight, and at least 1. */
 const STEM_WEIGHT = 0.2;
@@ -66,28 +68,49 @@ export class DocumentWriter {
 
   private addText({ u8, off, len }: Slice, field: TextField, id: number): void {
     const { tokenizer } = this;
-    if (len === 0 && field.indexEmpty) this.addWord('', field, id);
+    const { terms } = this.index;
+    if (len === 0 && field.indexEmpty) this.addWord(terms.intern(''), 0, field, id);
     tokenizer.reset(u8, off, off + len, this.language);
-    while (tokenizer.next()) this.addWord(tokenizer.text(), field, id);
+    while (tokenizer.next()) {
+      const { token, length } = tokenizer;
+      this.addWord(terms.names.findBytes(token, length) || terms.intern(tokenizer.text()), length, field, id);
+    }
   }
 
-  private addWord(word: string, field: TextField, id: number): void {
-    const { synonyms } = this.index;
+  private addWord(term: number, length: number, field: TextField, id: number): void {
+    const { synonyms, terms } = this.index;
     const frequency = Math.max(1, Math.floor(field.weight));
     this.position++;
     this.length += frequency;
-    this.addTerm(word, id, frequency);
-    if (this.stem !== null && !field.noStem && word.length >= MIN_STEM_LENGTH) {
-      const stem = this.stem(word);
-      if (stem !== word) this.addTerm(`+${stem}`, id, Math.max(1, Math.floor(field.weight * STEM_WEIGHT)));
+    this.addTerm(term, id, frequency);
+    if (this.stem !== null && !field.noStem && length >= MIN_STEM_LENGTH) {
+      const stem = this.stemOf(term, this.stem);
+      if (stem !== term) this.addTerm(stem, id, Math.max(1, Math.floor(field.weight * STEM_WEIGHT)));
     }
-    if (synonyms.size > 0) for (const group of synonyms.get(word) ?? []) this.addTerm(`~${group}`, id, frequency);
-    const sound = field.phonetic && word.length >= MIN_PHONETIC_LENGTH ? soundOf(word) : null;
-    if (sound !== null) this.addTerm(sound, id, frequency);
+    if (synonyms.size === 0 && !field.phonetic) return;
+    const word = terms.names.name(term);
+    for (const group of synonyms.get(word) ?? []) this.addTerm(terms.intern(`~${group}`), id, frequency);
+    const sound = field.phonetic && length >= MIN_PHONETIC_LENGTH ? soundOf(word) : null;
+    if (sound !== null) this.addTerm(terms.intern(sound), id, frequency);
   }
 
-  private addTerm(text: string, id: number, frequency: number): void {
-    const { postings, terms } = this.index;
-    this.norm = Math.max(this.norm, postings.addTerm(terms.intern(text), id, this.position, frequency));
+  /**
+   * Returns the term of a word's stem, or the word's own term. The cache is safe only if every document with the word
+   * also has its stem, because the stem's term then lives at least as long. A word with an escaped marker can be
+   * another word's expansion, so it does not qualify.
+   */
+  private stemOf(term: number, stem: Stemmer): number {
+    const { arena, terms, stemsAllWords } = this.index;
+    const cached = stemsAllWords ? getWord(arena, term, STEM) : 0;
+    if (cached !== 0) return cached;
+    const word = terms.names.name(term);
+    const root = stem(word);
+    const found = root === word ? term : terms.intern(`+${root}`);
+    if (!'+<~'.includes(word[0])) setWord(arena, term, STEM, found);
+    return found;
+  }
+
+  private addTerm(term: number, id: number, frequency: number): void {
+    this.norm = Math.max(this.norm, this.index.postings.addTerm(term, id, this.position, frequency));
   }
 }

@@ -132,7 +132,7 @@ export function splitTags(text: string, { separator, caseSensitive, indexEmpty }
   let count = 0;
   for (const part of parts) {
     const tag = separator === '' ? part : trim(part);
-    if (tag !== '' || indexEmpty) parts[count++] = caseSensitive ? tag : lowerCase(tag);
+    if (tag !== '' || indexEmpty || separator === '') parts[count++] = caseSensitive ? tag : lowerCase(tag);
   }
   return count === parts.length ? parts : parts.slice(0, count);
 }

@@ -4,6 +4,7 @@ import { Slice } from '../../../base/slice.js';
 import type { Database } from '../../../keyspace/database.js';
 import { NO_EXPIRY, NONE, TYPE_HASH, WRONG } from '../../../keyspace/entry.js';
 import { HashCursor, type HashType } from '../../../keyspace/types/hash.js';
+import type { ReplyWriter } from '../../../resp/writer.js';
 import { documentsOf, rootOf } from '../../json/commands/key.js';
 import type { JsonDocuments } from '../../json/document/documents.js';
 import type { Path } from '../../json/document/path.js';
@@ -14,7 +15,7 @@ import { fail } from '../arguments.js';
 /** Longer strings come close to the limit of V8. */
 const MAX_VALUE_MIB = 256;
 /** Up to this length, `latin1Of` is faster than a call of native code. */
-const SHORT_TEXT = 12;
+export const SHORT_TEXT = 12;
 
 export function sliceOf(text: string): Slice {
   const bytes = Buffer.from(text, 'latin1');
@@ -88,6 +89,18 @@ export class KeyReader {
     const { hashes, cursor } = this;
     for (hashes.start(this.entry, cursor); hashes.next(cursor); ) {
       if (cursor.expireAt >= this.db.engine.expiredBefore) visit(cursor.field, cursor.value);
+    }
+  }
+
+  writeHash(reply: ReplyWriter): void {
+    const { hashes, cursor, db, entry } = this;
+    const { field, value } = cursor;
+    const now = db.engine.expiredBefore;
+    reply.mapHeader(hashes.count(entry) - (db.hasFieldTtls(entry) ? hashes.ttls.countBefore(entry, now) : 0));
+    for (hashes.start(entry, cursor); hashes.next(cursor); ) {
+      if (cursor.expireAt < now) continue;
+      reply.bulk(field.u8, field.view, field.off, field.len);
+      reply.bulk(value.u8, value.view, value.off, value.len);
     }
   }
 

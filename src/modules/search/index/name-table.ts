@@ -7,6 +7,7 @@
  *
  * HOT path (benchmark: search).
  */
+import { sameBytes } from '../../../base/bytes.js';
 import type { Arena } from '../../../keyspace/arena.js';
 import { allocText, bytesOf, Column, getWord, readText, setWord, startOf, wordsOf } from './blocks.js';
 
@@ -48,6 +49,19 @@ export class NameTable {
     return 0;
   }
 
+  /** Like `find`, for the first `length` bytes of `name`. */
+  findBytes(name: Uint8Array, length: number): number {
+    const { arena, next } = this;
+    let hash = this.seed;
+    for (let i = 0; i < length; i++) hash = this.mix(hash, name[i]);
+    let entry = this.buckets.values[this.bucketOf(hash)];
+    for (; entry !== 0; entry = getWord(arena, entry, next)) {
+      if (getWord(arena, entry, next + 1) !== hash || this.nameLength(entry) !== length) continue;
+      if (sameBytes(bytesOf(arena, entry), this.nameOffset(entry), name, 0, length)) break;
+    }
+    return entry;
+  }
+
   /** The name must be new. The owner's words start as 0. */
   add(name: string): number {
     if (this.size > this.mask + this.split) this.splitBucket();
@@ -86,11 +100,13 @@ export class NameTable {
 
   private hash(name: string): number {
     let hash = this.seed;
-    for (let i = 0; i < name.length; i++) {
-      hash = Math.imul(hash ^ name.charCodeAt(i), 0x9e3779b1);
-      hash = ((hash ^ (hash >>> 15)) + this.seed) | 0;
-    }
+    for (let i = 0; i < name.length; i++) hash = this.mix(hash, name.charCodeAt(i));
     return hash;
+  }
+
+  private mix(hash: number, byte: number): number {
+    const product = Math.imul(hash ^ byte, 0x9e3779b1);
+    return ((product ^ (product >>> 15)) + this.seed) | 0;
   }
 
   private bucketOf(hash: number): number {

@@ -55,7 +55,10 @@ export class NumberIndex {
     const low = lowWord(max);
     do {
       const { words, at, end } = cursor;
-      const stop = this.triples.lowerBound(words, at, (end - at) / 3, high, low, maxExclusive ? 0 : MAX_WORD);
+      const stop =
+        words[end - 3] < high
+          ? end
+          : this.triples.lowerBound(words, at, (end - at) / 3, high, low, maxExclusive ? 0 : MAX_WORD);
       visit(words, at, stop);
       if (stop < end) return;
     } while (cursor.nextPage());

@@ -14,7 +14,7 @@
 import type { Arena } from '../../../keyspace/arena.js';
 import { getWord, setWord, startOf, wordsOf } from './blocks.js';
 import type { DocumentTable } from './document-table.js';
-import { highWord, lowWord, type NumberIndex } from './number-index.js';
+import { highWord, lowWord, type NumberIndex, numberOfWords, type NumberRange } from './number-index.js';
 import { SortedLists } from './sorted-lists.js';
 import { OWNER, SCRATCH, TermDictionary } from './term-dictionary.js';
 
@@ -145,6 +145,20 @@ export class Postings {
     this.records -= words[start] + words[start + 1];
     arena.free(record);
     this.documents.records.values[doc] = 0;
+  }
+
+  /** Whether a document exists and has a value of this index in the range. */
+  hasNumber(doc: number, { list }: NumberIndex, { min, max, minExclusive, maxExclusive }: NumberRange): boolean {
+    if (this.documents.keys.values[doc] === 0) return false;
+    const record = this.documents.records.values[doc];
+    const words = wordsOf(this.arena, record);
+    const start = startOf(record);
+    for (let at = start + HEADER + words[start], left = words[start + 1]; left > 0; left--, at += 3) {
+      if (words[at] !== list) continue;
+      const value = numberOfWords(words[at + 1], words[at + 2]);
+      if ((minExclusive ? value > min : value >= min) && (maxExclusive ? value < max : value <= max)) return true;
+    }
+    return false;
   }
 
   private isInline(i: number): boolean {

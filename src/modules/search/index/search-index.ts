@@ -41,6 +41,8 @@ export class SearchIndex {
   readonly fields: FieldIndex[] = [];
   readonly writer: DocumentWriter;
   readonly failures = new Failures();
+  /** Whether all text is stemmed, and in one language. Once false, it stays so. */
+  stemsAllWords = false;
   totalLength = 0;
   /** How often a document was indexed. */
   writes = 0;
@@ -82,6 +84,8 @@ export class SearchIndex {
   redefine({ definition, synonyms }: CatalogEntry): void {
     this.definition = definition;
     this.synonyms = synonyms;
+    this.stemsAllWords =
+      definition.languageField === null && !definition.fields.some((field) => field.type === 'TEXT' && field.noStem);
     for (const field of definition.fields.slice(this.fields.length)) {
       const index = new FieldIndex(field, this);
       this.fields.push(index);
@@ -216,7 +220,11 @@ export class SearchIndex {
   private score(): number {
     const { score, scoreField } = this.definition;
     if (scoreField === null) return score;
-    const value = parseNumber(String(this.reader.first(this.pathOf(scoreField))));
+    const { reader } = this;
+    const path = this.pathOf(scoreField);
+    // Of all JSON values, only a number has a text that parses as one.
+    const text = reader.isJson ? reader.matches(path, 1).map((s) => reader.serialize(s))[0] : reader.first(path);
+    const value = parseNumber(String(text));
     return Number.isNaN(value) ? score : value;
   }
 

@@ -98,6 +98,8 @@ export class SortedLists {
     let high = getWord(this.arena, list, PAGES) - 1;
     if (high <= low) return low;
     const directory = getWord(this.arena, list, ROOT);
+    // A cursor mostly wants its next page, and a new document the last one.
+    if (low > 0 && !this.endsBefore(directory, low, a, b, c)) return low;
     if (this.endsBefore(directory, high, a, b, c)) return high;
     while (low < high) {
       const middle = (low + high) >> 1;

@@ -13,6 +13,8 @@ import { LIST_WORDS, ListCursor, MIN_WORD, type SortedLists } from './sorted-lis
 export const OWNER = LIST_WORDS;
 /** The word of an entry that is free for the writer of the current document. */
 export const SCRATCH = LIST_WORDS + 1;
+/** The word of an entry that caches the term of its stem (see document-writer.ts). */
+export const STEM = LIST_WORDS + 2;
 const SORTED_BYTES = 8;
 
 /** Four bytes as a word with the same order. `padding` stands for the bytes after the end. */
@@ -32,7 +34,7 @@ export class TermDictionary {
     readonly id: number,
     seed: number,
   ) {
-    this.names = new NameTable(triples.arena, SCRATCH + 1, seed);
+    this.names = new NameTable(triples.arena, STEM + 1, seed);
     this.byPrefix = triples.create();
   }
 
@@ -73,6 +75,22 @@ export class TermDictionary {
   eachCandidate(prefix: string, part: string, visit: (term: number) => void): void {
     if (this.bySuffix !== 0 && part.length > prefix.length) this.scan(this.bySuffix, part, visit);
     else this.scan(this.byPrefix, prefix, visit);
+  }
+
+  /** Visits the terms in order. If `visit` returns n > 0, terms that start with the same n bytes may be skipped. */
+  eachUnlessSkipped(visit: (term: number) => number): void {
+    const { triples } = this;
+    const cursor = new ListCursor(triples, this.byPrefix);
+    while (cursor.at < cursor.end || cursor.nextPage()) {
+      const { words, at, end } = cursor;
+      const bytes = visit(words[at + 2]);
+      cursor.at += 3;
+      if (bytes === 0 || bytes >= SORTED_BYTES) continue;
+      const high = bytes < 4 ? words[at] | (-1 >>> (bytes * 8)) : words[at];
+      const low = bytes > 4 ? words[at + 1] | (-1 >>> ((bytes - 4) * 8)) : ~MIN_WORD;
+      cursor.at = triples.lowerBound(words, cursor.at, (end - cursor.at) / 3, high, low, ~MIN_WORD);
+      if (cursor.at === end && !cursor.seekPage(high, low, ~MIN_WORD)) return;
+    }
   }
 
   private scan(list: number, prefix: string, visit: (term: number) => void): void {
