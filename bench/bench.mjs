@@ -5,6 +5,7 @@
  *    applications       cluster-enabled nodes under the workloads in applications/workloads.mjs
  *    defaults           redis-benchmark's default tests at depths 16 and 64, beside Valkey
  *    memory             memory per key                    slot-migration   atomic slot migration, beside Valkey
+ *    search             indexing, and text, tag and numeric queries on 82,000 × --scale documents
  *    vectors            FLAT and HNSW fields of Search    vector-sets      both on 20,000 × --scale embeddings
  * Beside Debian's Redis 7.0.15:
  *    throughput         the default tests                 scripts          EVALSHA
@@ -53,6 +54,7 @@ import { measureSentinel } from './sentinel.mjs';
 import { measureSlotMigration } from './slot-migration.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
 import { STREAMS, TYPES } from './types.mjs';
+import { measureSearch } from './wordnet/text.mjs';
 import { measureVectorFields, measureVectorSets } from './wordnet/vectors.mjs';
 
 const { values: options } = parseArgs({
@@ -133,6 +135,7 @@ const measure = {
   types: (verdicts) => commands(TYPES, 'types ', verdicts),
   modules: (verdicts) =>
     measureModules({ rounds, scale: size.scale, keys: Number(options.keys ?? size.keys) }, verdicts),
+  search: (verdicts) => measureSearch({ rounds, scale: size.scale }, verdicts),
   vectors: (verdicts) => measureVectorFields({ rounds, scale: size.scale }, verdicts),
   'vector-sets': (verdicts) => measureVectorSets({ rounds, scale: size.scale }, verdicts),
   single: () => measureSingle({ rounds, scale: size.scale, start }),

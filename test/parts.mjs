@@ -317,6 +317,9 @@ export const PARTS = [
   part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', js('site.mjs'), {
     ci: [27, ''],
   }),
+  part('search', 'random schemas, writes and searches beside RediSearch', js('search/differential.mjs'), {
+    ci: [10, '--rounds 100'],
+  }),
   part(
     'search-language',
     'random queries and aggregations, beside the real module',

@@ -1,0 +1,180 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { Arena } from '../../../src/keyspace/arena.js';
+import { ListCursor, SortedLists } from '../../../src/modules/search/index/sorted-lists.js';
+import { createArguments, parseCreate } from '../../../src/modules/search/schema/create.js';
+import { SearchGenerator } from '../../conformance/search/generator.mjs';
+import { comparable } from '../../conformance/search/rounds.mjs';
+import { seeded } from '../../golden/seeded.mjs';
+import { decode, toBytes } from '../../support/resp.mjs';
+import { TestNode } from '../../support/test-node.js';
+import { seeds } from '../../support/tries.js';
+
+function start(...conf: string[]) {
+  const node = new TestNode('loadmodule redisearch.so', 'loadmodule rejson.so', 'compat redis-8', ...conf);
+  const client = node.connect();
+  const raw = (args: (string | number)[]) => client.runBytes(args.map(toBytes));
+  const call = (line: string, ...more: string[]) => decode(raw([...line.split(' '), ...more]));
+  const info = (name: string) => {
+    const fields = call('FT.INFO i');
+    return fields[fields.indexOf(name) + 1];
+  };
+  return { node, raw, call, info };
+}
+
+test('replies equal the recorded ones of the real module', () => {
+  const { raw } = start();
+  const lines = readFileSync(new URL('../../golden/modules/search.jsonl', import.meta.url), 'utf8');
+  for (const line of lines.trim().split('\n')) {
+    const [args, expected] = JSON.parse(line);
+    const reply = raw(args);
+    if (expected !== undefined) expect(comparable(args, reply), args.join(' ')).toBe(expected);
+  }
+});
+
+test.each(seeds(200, 6))('after writes and expiry, an index equals a rebuilt one (seed %i)', (seed) => {
+  const { node, raw, call } = start('search-tie-order key', 'enable-debug-command yes');
+  const generator = new SearchGenerator(seed, 40);
+  const key = () => generator.pick(generator.keys);
+  call(`DEBUG SET-ACTIVE-EXPIRE ${seed % 2}`);
+  generator.define('live').forEach(raw);
+  for (let i = 0; i < 200; i++) {
+    raw(generator.write());
+    const others = [
+      `RENAME ${key()} ${key()}`,
+      `PEXPIRE ${key()} 50`,
+      `HPEXPIRE ${key()} 30 FIELDS 2 t g`,
+      `PERSIST ${key()}`,
+      `MOVE ${key()} 1`,
+    ];
+    if (i % 2 === 0) call(generator.pick(others));
+    node.advance(2);
+  }
+  generator.define('rebuilt').forEach(raw);
+  expect(call('FT.SEARCH live *')[0]).toBeGreaterThan(0);
+  for (let i = 0; i < 30; i++) {
+    const { args } = generator.search('live');
+    expect(String(raw(args)), args.join(' ')).toBe(String(raw(args.with(1, 'rebuilt'))));
+  }
+  const definition = parseCreate(
+    ['', 'i', ...generator.options, 'SCHEMA', ...generator.schema(['t', 'g'])].map(String),
+  );
+  expect(parseCreate(['', ...createArguments(definition)])).toEqual(definition);
+});
+
+test.each([2, 3] as const)('a sorted list of width %i equals a model, and frees its pages', (width) => {
+  const arena = new Arena();
+  const lists = new SortedLists(arena, width);
+  const list = lists.create();
+  const empty = arena.used;
+  const model = new Set<number>();
+  const random = seeded(width);
+  for (const fullness of [0.9, 0.2, 0.7, 0]) {
+    for (let i = 0; i < 1500; i++) {
+      const n = ((i * 7) % 1500) - 700;
+      const isWanted = random() < fullness;
+      if (isWanted !== model.has(n)) lists[isWanted ? 'insert' : 'remove'](list, width === 2 ? n : n >> 4, n, 0);
+      model[isWanted ? 'add' : 'delete'](n);
+    }
+    const found = [];
+    for (const cursor = new ListCursor(lists, list); cursor.nextPage(); ) {
+      for (let { at } = cursor; at < cursor.end; at += width) found.push(cursor.words[at + 1]);
+    }
+    expect(found).toEqual([...model].sort((a, b) => a - b));
+  }
+  expect(arena.used).toBe(empty);
+});
+
+test('queries span many pages and terms, and memory stays level under updates', () => {
+  const { call, info } = start();
+  call('FT.CREATE i SCHEMA t TEXT WITHSUFFIXTRIE SORTABLE g TAG n NUMERIC');
+  const sizes = ['a', 'b', 'c', 'd'].map((round) => {
+    for (let i = 0; i < 600; i++) call(`HSET k${i} t all,${round}x${i} g ${i % 3} n ${i - 300}`);
+    return Number(info('total_index_memory_sz_mb'));
+  });
+  expect(sizes[3]).toBeLessThan(sizes[1] * 1.05);
+  const totals = {
+    'dx*': 600,
+    'cx*': 0,
+    'dx1* @g:{0}': 36,
+    '*99': 6,
+    '%dx599%': 25,
+    'all @n:[(-200 200]': 400,
+    '@n:[7 7]': 1,
+  };
+  for (const [query, total] of Object.entries(totals)) expect(call('FT.SEARCH i', query)[0], query).toBe(total);
+  for (let i = 0; i < 600; i++) call(`DEL k${i}`);
+  expect(['num_docs', 'num_terms', 'num_records'].map(info)).toEqual([0, 0, 0]);
+});
+
+test('a query past a limit fails instead of returning a part', () => {
+  const { node, call, info } = start('search-max-prefix-expansions 2');
+  call('FT.CREATE i SCHEMA t TEXT');
+  for (let i = 0; i < 400; i++) call(`HSET k${i} t word${i}`);
+  expect(String(call('FT.SEARCH i word*'))).toContain('matches more than 2 terms');
+  call('HSET large t', 'x'.repeat(8 << 20));
+  expect(String(info('Index Errors'))).toContain('limited to 8 MiB');
+  let now = node.host.monotonicMs();
+  node.host.monotonicMs = () => (now += 2);
+  expect(String(call('FT.SEARCH i * SORTBY t LIMIT 0 400 TIMEOUT 1'))).toContain('Timeout limit was reached');
+  for (const line of ['MULTI', 'FT.CREATE j SCHEMA t TEXT', 'FT.SEARCH j * TIMEOUT 1']) call(line);
+  expect(String(call('EXEC'))).toContain('still being built');
+  expect(call('FT.SEARCH j * LIMIT 0 0')).toEqual([400]);
+});
+
+test('keys that the user may not read affect no result or score, and cannot be deleted', () => {
+  const { call, info } = start();
+  call('FT.CREATE i SCHEMA t TEXT g TAG n NUMERIC');
+  call('HSET mine t tea g a');
+  const answers = () => [
+    ...['FT.SEARCH i tea|sec* WITHSCORES SCORER BM25STD', 'FT.TAGVALS i g'].map((line) => call(line)),
+    info('num_docs'),
+  ];
+  const before = answers();
+  for (const line of [
+    'HSET other t tea,secret g b',
+    'HSET bad n secret',
+    'ACL SETUSER u on >p +@all ~mine',
+    'AUTH u p',
+  ])
+    call(line);
+  expect(answers()).toEqual(before);
+  expect(String(info('Index Errors'))).not.toContain('secret');
+  expect(String(call('FT.DROPINDEX i DD'))).toContain('NOPERM');
+  expect(String(call('FT.CREATE j TEMPORARY 1 SCHEMA t TEXT'))).toContain('NOPERM');
+});
+
+test('a TEMPORARY index expires with its documents when it is idle', () => {
+  const { node, call } = start();
+  for (const line of ['FT.CREATE i PREFIX 1 d TEMPORARY 1 SCHEMA t TEXT', 'HSET d t x', 'HSET kept t x']) call(line);
+  for (let i = 0; i < 2; i++) {
+    node.advance(800);
+    expect(call('FT.SEARCH i x NOCONTENT')).toEqual([1, 'd']);
+  }
+  node.advance(1200);
+  expect([call('FT._LIST'), call('KEYS *')]).toEqual([[], ['kept']]);
+});
+
+test('aliases, dictionaries, options, profiles and dropping', () => {
+  const { call } = start();
+  for (const [line, expected] of [
+    ['HSET d t x', /^1$/],
+    ['FT.CREATE i SKIPINITIALSCAN SCHEMA t TEXT', /OK/],
+    ['FT.ALIASADD a i', /OK/],
+    ['FT.ALIASADD a i', /Alias already exists/],
+    ['FT.SEARCH a x', /^0$/],
+    ['FT.SYNUPDATE a group x y', /OK/],
+    ['FT.SYNDUMP a', /^x,group,y,group$/],
+    ['FT.PROFILE a SEARCH QUERY y', /^1,d,t,x,Total profile time.*Term,~group,Time,0,Counter,1,/],
+    ['FT.DICTADD w b a a', /^2$/],
+    ['FT.DICTDEL w b c', /^1$/],
+    ['FT.DICTDUMP w', /^a$/],
+    ['FT.CONFIG SET MAXSEARCHRESULTS 5', /OK/],
+    ['FT.SEARCH a x LIMIT 0 6', /LIMIT exceeds maximum of 5/],
+    ['FT.DROPINDEX a DD', /OK/],
+    ['DBSIZE', /^0$/],
+    ['FT.ALIASDEL a', /Alias does not exist/],
+  ] as const) {
+    expect(String(call(line)), line).toMatch(expected);
+  }
+});
