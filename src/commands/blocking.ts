@@ -31,6 +31,8 @@ export interface Wait {
   readonly survivesRoleChange?: boolean;
   /** Writes the reply after a timeout or CLIENT UNBLOCK. */
   timedOut(reply: ReplyWriter): void;
+  /** Called when the client is unblocked for any reason, or has disconnected. */
+  ended?(): void;
 }
 
 const AWAITABLE_TYPES = [TYPE_LIST, TYPE_ZSET, TYPE_STREAM] as const;

@@ -7,7 +7,7 @@
  * The build puts each module into a file of its own, which is loaded when one of its functions is first called. So a
  * `BuiltinModule` consists of plain data and functions only, and no code outside this directory imports a module.
  */
-import type { Host, LogLevel } from '../base/host.js';
+import type { ByteLink, Host, LinkEvents, LogLevel } from '../base/host.js';
 import type { ModuleName } from '../base/modules.js';
 import type { Session } from '../commands/handler.js';
 import type { CommandGroup } from '../commands/table.js';
@@ -16,6 +16,7 @@ import type { Engine } from '../keyspace/engine.js';
 import type { KeyListener } from '../keyspace/key-feed.js';
 import type { TypeProvider } from '../keyspace/types/modules/module-values.js';
 import type { AuxRecord } from '../persistence/module-aux.js';
+import type { ShardNode } from './shards/shard-node.js';
 
 export interface BuiltinModule extends TypeProvider {
   readonly name: ModuleName;
@@ -59,6 +60,8 @@ export type ModuleSetting =
 
 /** A module owns no timers, sockets or files, so it has nothing to close when its server stops. */
 export interface ModuleInstance {
+  /** A `Shards` (shards/shards.ts), if the module has commands that cover the whole cluster. */
+  readonly shards?: { accept(firstByte: number, link: ByteLink): LinkEvents | null; tick(): void };
   /** Called about ten times a second, except during the load at startup. */
   tick?(): void;
   /** Does background work, after `requestWork`, until `isOver` returns true. Returns true if work remains. */
@@ -77,6 +80,8 @@ export interface ModuleContext {
   /** The databases, the cached time and the profile. FLUSHALL resets `engine.arena`, so only values may live there. */
   readonly engine: Engine;
   readonly host: Pick<Host, 'monotonicMs' | 'random' | 'compileRegex'>;
+  /** For `Shards`. */
+  readonly node: ShardNode;
   /** The Unix time in milliseconds, with a fraction. */
   wallMs(): number;
   log(level: LogLevel, text: string): void;

@@ -4,6 +4,7 @@
  * Each check has a bit in `alert`, and the dispatcher skips it while that bit is clear.
  */
 import { ALERT, type CommandChecks } from '../commands/command-checks.js';
+import type { Session } from '../commands/handler.js';
 import type { IndexName } from '../commands/heap-use.js';
 import { FLAG } from '../commands/row.js';
 import type { Request } from '../resp/request.js';
@@ -15,9 +16,18 @@ import { awaitsFailover, type FlagSummary, needsDataset, redirectedFlags, refusa
 
 /**
  * Why clients are paused: CLIENT PAUSE, a manual failover, a shutdown that waits for replicas, a running MIGRATE, a
- * promotion that is not yet persisted, the handoff of an atomic slot migration, or a small load.
+ * promotion that is not yet persisted, the handoff of an atomic slot migration, a small load, or a query that
+ * counts the keys of an open slot.
  */
-export type PauseCause = 'command' | 'failover' | 'shutdown' | 'migrate' | 'claim' | 'slot-migration' | 'load';
+export type PauseCause =
+  | 'command'
+  | 'failover'
+  | 'shutdown'
+  | 'migrate'
+  | 'claim'
+  | 'slot-migration'
+  | 'load'
+  | 'query';
 
 interface Pause {
   readonly kind: 'all' | 'writes';
@@ -42,6 +52,8 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   wasOutOfMemory = false;
   /** Set while an atomic slot migration hands off slots. Returns true for a request that must wait for the outcome. */
   isHeld: ((request: Request, client: Client) => boolean) | null = null;
+  /** Like `isHeld`, for the queries of modules (modules/shards/holds.ts). */
+  readonly holds = new Set<(request: Request, session: Session) => boolean>();
 
   set(bit: keyof typeof ALERT, on: boolean): void {
     this.alert = on ? this.alert | ALERT[bit] : this.alert & ~ALERT[bit];
@@ -180,7 +192,10 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
    */
   endPause(cause: PauseCause): Client[] {
     this.pauses.delete(cause);
-    this.set('paused', this.pauses.size > 0 || this.isHeld !== null || this.node.loading.wait.isActive);
+    this.set(
+      'paused',
+      this.pauses.size + this.holds.size > 0 || this.isHeld !== null || this.node.loading.wait.isActive,
+    );
     return this.waiting.splice(0);
   }
 
@@ -197,7 +212,9 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     const pausedFlags =
       FLAG.WRITE | FLAG.MAY_REPLICATE | (awaitsFailover(this.node, client) ? redirectedFlags(client) : 0);
     const isPaused = pause !== null && (pause.kind === 'all' || this.wouldRun(pausedFlags, request, client));
-    if (!isPaused && this.isHeld?.(request, client) !== true && !this.awaitsLoad(request, client)) return false;
+    let isHeld = isPaused || this.isHeld?.(request, client) === true;
+    for (const holds of this.holds) isHeld ||= holds(request, client);
+    if (!isHeld && !this.awaitsLoad(request, client)) return false;
     client.waiting = client.postponed = true;
     this.waiting.push(client);
     return true;

@@ -338,6 +338,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     const opening = Membership.open(this.host, this.config, this);
     if (!opening.ok) return opening.log;
     this.membership = opening.membership;
+    this.membership.divertLink = (firstByte, link) => this.runningModules.divertLink(firstByte, link);
     const api = (this.clusterApi = new NodeCluster(opening.membership, this));
     const { cluster } = opening.membership;
     this.redirector = new Redirector(cluster, this.table, this.engine, this.config, this.scripting, api);

@@ -1,4 +1,5 @@
 /** Runs the built-in modules of one node: starts each when it is needed, and gives it its context. */
+import type { ByteLink, LinkEvents } from '../base/host.js';
 import { describeModuleOff, type ModuleName, MODULES } from '../base/modules.js';
 import { KeyFeed, type KeyListener } from '../keyspace/key-feed.js';
 import { definitionsOf, moduleOfAux } from '../modules/definitions.js';
@@ -18,7 +19,7 @@ export class RunningModules {
   /** The modules that have a slice of work scheduled. */
   private readonly working = new Set<ModuleName>();
 
-  constructor(private readonly node: Pick<Node, 'engine' | 'host' | 'config' | 'clock' | 'modules' | 'log'>) {
+  constructor(private readonly node: Node) {
     node.engine.moduleInstance = (name) => this.instance(name);
   }
 
@@ -45,6 +46,7 @@ export class RunningModules {
     return {
       engine,
       host,
+      node: this.node,
       args: modules.find(({ module }) => module === name)?.args ?? [],
       wallMs: () => clock.at(host.monotonicMs()),
       log: (level, text) => this.node.log(level, text),
@@ -84,7 +86,17 @@ export class RunningModules {
   }
 
   tick(): void {
-    for (const instance of this.instances.values()) instance.tick?.();
+    for (const instance of this.instances.values()) {
+      instance.shards?.tick();
+      instance.tick?.();
+    }
+  }
+
+  /** Offers the modules a connection to the bus port. Returns null if its first byte belongs to none of them. */
+  divertLink(firstByte: number, link: ByteLink): LinkEvents | null {
+    let events: LinkEvents | null = null;
+    for (const { shards } of this.instances.values()) events ??= shards?.accept(firstByte, link) ?? null;
+    return events;
   }
 
   saveAux(writer: KeyWriter): void {

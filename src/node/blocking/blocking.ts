@@ -131,7 +131,9 @@ export class Blocking {
   /** Removes the blocking state of a client that has disconnected or is being unblocked. */
   forget(client: Client): void {
     const { node } = this;
-    this.waiters.get(client)?.timer?.cancel();
+    const waiter = this.waiters.get(client);
+    waiter?.timer?.cancel();
+    waiter?.wait.ended?.();
     if (!this.waiters.delete(client)) return;
     this.polled.delete(client);
     node.keyEvents.awaited.forget(client);

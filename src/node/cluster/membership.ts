@@ -58,6 +58,8 @@ interface Listener {
  */
 class PeerLink implements LinkEvents {
   readonly link: ByteLink;
+  /** The module that has taken over the link, or null. Undefined until the first byte arrives. */
+  diverted: LinkEvents | null | undefined;
 
   constructor(
     readonly id: LinkId,
@@ -74,10 +76,12 @@ class PeerLink implements LinkEvents {
 
   onBytes(bytes: Uint8Array): void {
     this.listener.bytes(this, bytes);
+    this.diverted?.onBytes(bytes);
   }
 
   onDown(reason: string): void {
     this.listener.down(this, reason);
+    this.diverted?.onDown(reason);
   }
 }
 
@@ -106,6 +110,8 @@ export class Membership {
    * Called with each event and its effects, before the effects run. The simulator uses this hook to check invariants.
    */
   onStep: ((event: Event, effects: readonly Effect[]) => void) | null = null;
+  /** Lets a module take over an inbound link that does not carry bus packets (modules/shards/channel.ts). */
+  divertLink: (firstByte: number, link: ByteLink) => LinkEvents | null = () => null;
 
   private constructor(
     readonly cluster: Cluster,
@@ -303,11 +309,15 @@ export class Membership {
   }
 
   private connect(id: LinkId, ip: string, busPort: number): void {
+    const open = (events: LinkEvents): ByteLink => this.openLink(ip, busPort, events);
+    this.links.set(id, new PeerLink(id, this.listener, this.newSplitter(), open));
+  }
+
+  openLink(ip: string, busPort: number, events: LinkEvents): ByteLink {
     const from = this.config.bindSourceAddr;
     const isSecure = this.config.tlsCluster;
     const address = { host: ip, port: busPort, isSecure, ...(from === '' ? {} : { from }) };
-    const open = (events: LinkEvents): ByteLink => this.host.connect(address, events);
-    this.links.set(id, new PeerLink(id, this.listener, this.newSplitter(), open));
+    return this.host.connect(address, events);
   }
 
   private newSplitter(): PacketSplitter {
@@ -321,6 +331,8 @@ export class Membership {
   };
 
   private onBytes(peer: PeerLink, bytes: Uint8Array): void {
+    if (peer.diverted === undefined && peer.id < 0) peer.diverted = this.divertLink(bytes[0]!, peer.link);
+    if (peer.diverted) return this.listener.down(peer, 'taken over by a module');
     const packets = peer.splitter.push(bytes);
     for (let next = 0; next < packets.length; ) {
       const packet = packets[next++]!;

@@ -1,0 +1,125 @@
+/** Delivers requests to other nodes and to this one. Each request gets one response, never within the call. */
+import type { ByteLink, LinkEvents } from '../../base/host.js';
+import { Channel } from './channel.js';
+import type { ShardRequest, ShardResponse } from './protocol.js';
+import type { Responder } from './responder.js';
+import type { Member, ShardNode } from './shard-node.js';
+
+/** The first byte of a connection, by module. */
+const TAGS = { search: '\xf1', timeseries: '\xf2' };
+const VERSION = 1;
+const UNREACHABLE = 'it is not reachable';
+/** A node that rejects a connection logs a warning, so the next attempt waits. */
+const REJECTED_MS = 500;
+/** A connection that owes a response for this long is replaced. */
+const SILENCE_MS = 30_000;
+
+export type ShardedModule = keyof typeof TAGS;
+type Respond = (response: ShardResponse) => void;
+
+interface Peer {
+  readonly channel: Channel;
+  readonly pending: Map<number, Respond>;
+  activeAt: number;
+  hasAnswered: boolean;
+}
+
+export class Peers<Q> {
+  private readonly peers = new Map<string, Peer>();
+  private readonly rejectedAt = new Map<string, number>();
+  private lastId = 0;
+
+  constructor(
+    private readonly node: ShardNode,
+    private readonly module: ShardedModule,
+    private readonly responder: Responder<Q>,
+  ) {}
+
+  /** Omit `respond` for a request that has no response. */
+  send(to: string, request: ShardRequest, respond?: Respond): void {
+    const { host, membership } = this.node;
+    const later: Respond = (response) => host.endOfIteration(() => respond?.(response));
+    if (to === membership!.cluster.myId)
+      return host.endOfIteration(() => this.responder.serve('local:', request, later));
+    const member = membership!.cluster.node(to);
+    if (member === null || member.address.ip === '') return later({ kind: 'lost', reason: UNREACHABLE });
+    if (this.hasRejected(to, REJECTED_MS)) return later({ kind: 'refused', reason: this.rejection });
+    const peer = this.peers.get(to) ?? this.connect(member);
+    const id = ++this.lastId;
+    if (peer.pending.size === 0) peer.activeAt = host.monotonicMs();
+    if (respond !== undefined) peer.pending.set(id, respond);
+    peer.channel.send(id, request);
+  }
+
+  hasRejected(id: string, withinMs: number): boolean {
+    const at = this.rejectedAt.get(id);
+    return at !== undefined && this.node.host.monotonicMs() - at < withinMs;
+  }
+
+  tick(): void {
+    const { host, membership } = this.node;
+    for (const [id, { channel, pending, activeAt }] of this.peers) {
+      const isSilent = pending.size > 0 && host.monotonicMs() - activeAt > SILENCE_MS;
+      if (isSilent || membership?.cluster.node(id)?.health !== 'ok') channel.close(UNREACHABLE);
+    }
+  }
+
+  accept(firstByte: number, link: ByteLink): LinkEvents | null {
+    if (firstByte !== TAGS[this.module].charCodeAt(0)) return null;
+    const { cluster } = this.node.membership!;
+    const origin = `${++this.lastId}:`;
+    const channel: Channel = new Channel(this.node.host, () => link, {
+      greeted: (line) => cluster.view.table.all().some(({ id }) => line === this.greeting(id, cluster.myId)),
+      received: (id, request) => this.serve(origin, channel, id, request as ShardRequest),
+      closed: () => this.responder.holds.releaseAll(origin),
+    });
+    return channel;
+  }
+
+  /** A request of another shape, as from another version, must not stop this node. */
+  private serve(origin: string, channel: Channel, id: number, request: ShardRequest): void {
+    try {
+      this.responder.serve(origin, request, (response) => channel.send(id, response));
+    } catch (error) {
+      if (!(error instanceof TypeError)) throw error;
+      this.node.host.log.log(
+        'warning',
+        `Invalid ${this.module} request on the cluster bus: ${JSON.stringify(error.message)}`,
+      );
+      channel.close('');
+    }
+  }
+
+  private greeting(from: string, to: string): string {
+    return `${TAGS[this.module]}sextet ${VERSION} ${from} ${to}`;
+  }
+
+  private get rejection(): string {
+    return `it closed the connection; every shard must be a sextet server with the ${this.module} module`;
+  }
+
+  private connect({ id, address }: Member): Peer {
+    const { host, membership } = this.node;
+    const pending = new Map<number, Respond>();
+    const channel: Channel = new Channel(host, (events) => membership!.openLink(address.ip, address.busPort, events), {
+      received: (requestId, response) => {
+        const respond = pending.get(requestId);
+        pending.delete(requestId);
+        peer.activeAt = host.monotonicMs();
+        peer.hasAnswered = true;
+        this.rejectedAt.delete(id);
+        respond?.(response as ShardResponse);
+      },
+      closed: (reason) => {
+        const isRejected = channel.isUp && !peer.hasAnswered && reason !== UNREACHABLE;
+        if (isRejected) this.rejectedAt.set(id, host.monotonicMs());
+        this.peers.delete(id);
+        for (const respond of pending.values()) respond({ kind: 'lost', reason: isRejected ? this.rejection : reason });
+      },
+    });
+    const peer: Peer = { channel, pending, activeAt: 0, hasAnswered: false };
+    this.peers.set(id, peer);
+    channel.writeLine(this.greeting(membership!.cluster.myId, id));
+    return peer;
+  }
+}

@@ -1,0 +1,167 @@
+/** A shard's side of the protocol in gather.ts. */
+import { latin1Of } from '../../base/bytes.js';
+import { Glob } from '../../base/glob.js';
+import type { Database } from '../../keyspace/database.js';
+import type { KeyPermission } from '../module.js';
+import { MAX_MESSAGE_MIB } from './channel.js';
+import { sizeOf } from './codec.js';
+import { Holds } from './holds.js';
+import {
+  type Layout,
+  type OpenSlots,
+  openSlotsOf,
+  type Question,
+  type ShardRequest,
+  type ShardResponse,
+} from './protocol.js';
+import type { ClusterFacts, ShardNode } from './shard-node.js';
+
+/** An answer must cover exactly the keys that pass both tests. Null stands for a test that every key passes. */
+export interface ShardScope {
+  readonly hasSlot: ((slot: number) => boolean) | null;
+  readonly mayRead: KeyPermission | null;
+}
+
+export interface ShardService<Q> {
+  /** The class of the module's errors. Their messages are error replies. */
+  readonly Error: new (
+    message: string,
+  ) => Error;
+  /** Runs outside any command. Returns plain data (codec.ts) that does not change afterwards. */
+  answer(question: Q, scope: ShardScope): unknown;
+}
+
+/** Listing this many keys takes about a tenth of a second. */
+const MAX_OPEN_KEYS = 500_000;
+
+export class Responder<Q> {
+  readonly holds: Holds;
+  private foreignKeys = { state: '', exist: false };
+
+  constructor(
+    private readonly node: ShardNode,
+    private readonly service: ShardService<Q>,
+  ) {
+    this.holds = new Holds(node);
+  }
+
+  private get cluster(): ClusterFacts {
+    return this.node.membership!.cluster;
+  }
+
+  /** `origin` names the connection, to which its holds belong. */
+  serve(origin: string, request: ShardRequest, respond: (response: ShardResponse) => void): void {
+    if (request.kind === 'release') return this.holds.release(origin + request.hold);
+    if (request.kind !== 'hold') return respond(this.responseTo(origin, request));
+    this.holds.acquire(origin + request.hold, (isGranted) =>
+      respond(isGranted ? this.responseTo(origin, request) : { kind: 'refused', reason: 'a MIGRATE is still running' }),
+    );
+  }
+
+  /** Returns why the data cannot be read or written now, or null. */
+  obstacle(writes: boolean): string | null {
+    const { loading, replication, scripting, migration, checks, host } = this.node;
+    if (loading.progress !== null || replication.loading !== null) return 'it is loading its data';
+    if (scripting.busyReply !== null || migration.isExecSuspended) return 'it is running a script or a transaction';
+    if (host.process.heap?.isShort()) return 'its heap is nearly full';
+    if (writes && this.cluster.role === 'replica') return 'it is a replica';
+    return writes && checks.pause !== null ? 'its writes are paused' : null;
+  }
+
+  private responseTo(origin: string, request: ShardRequest): ShardResponse {
+    const { node, cluster } = this;
+    const now = node.host.monotonicMs();
+    node.membership?.wakeIfLate(now);
+    const layout: Layout = {
+      owned: cluster.slots.rangesOf(cluster.myId),
+      migrating: cluster.moves.migrations().filter(({ slot }) => cluster.slots.isMine(slot)),
+      importing: cluster.moves.imports().map(({ slot }) => slot),
+    };
+    const reason =
+      this.obstacle('question' in request && request.question.writes) ?? this.refusal(origin, request, layout);
+    if (reason !== null) return { kind: 'refused', reason };
+    node.updateTime(now);
+    try {
+      const value = this.execute(request, layout);
+      if (sizeOf(value) <= MAX_MESSAGE_MIB << 20) return { kind: 'answer', value, layout };
+      return {
+        kind: 'error',
+        message: `ERR The answer of a shard is larger than ${MAX_MESSAGE_MIB} MiB. Narrow the query.`,
+      };
+    } catch (error) {
+      if (!(error instanceof this.service.Error)) throw error;
+      return { kind: 'error', message: error.message };
+    } finally {
+      node.engine.feed?.deliver();
+      node.engine.changes?.endDeletions();
+    }
+  }
+
+  private refusal(origin: string, request: ShardRequest, layout: Layout): string | null {
+    const { role, health } = this.cluster;
+    if (request.kind === 'call') return null;
+    if (role === 'replica') return 'it is a replica';
+    if (health.state !== 'ok' && !this.node.config.clusterAllowReadsWhenDown) return 'it sees the cluster as down';
+    if (request.kind !== 'ask' || request.open === null) return null;
+    const { hold, slots } = request.open;
+    const isUnchanged =
+      this.holds.isGranted(origin + hold) && openSlotsOf(layout).every((slot) => slots.includes(slot));
+    return isUnchanged ? null : 'its keys moved during the query';
+  }
+
+  private execute(request: ShardRequest, layout: Layout): unknown {
+    if (request.kind === 'list-keys') return this.listKeys(request.slots);
+    if (request.kind === 'call') return this.answer(request.question, null);
+    if (request.kind !== 'ask' || (request.open === null && openSlotsOf(layout).length > 0)) return null;
+    return this.answer(request.question, request.open);
+  }
+
+  private answer({ body, readable }: Question, open: OpenSlots | null): unknown {
+    const { slots } = this.cluster;
+    const shared = new Set(open?.slots);
+    const hasSlot = this.hasForeignKeys() ? (slot: number) => slots.isMine(slot) || shared.has(slot) : null;
+    return this.service.answer(body as Q, { hasSlot, mayRead: keyTest(readable, new Set(open?.skipped)) });
+  }
+
+  private databases(): Database[] {
+    const { engine } = this.node;
+    return Array.from({ length: engine.databaseCount }, (_, i) => engine.database(i)).filter(({ size }) => size > 0);
+  }
+
+  /** Whether some key is in a slot of another shard, as during an import. */
+  private hasForeignKeys(): boolean {
+    const { engine } = this.node;
+    const { slots, myId } = this.cluster;
+    const state = `${slots.version} ${engine.dirty} ${engine.size} ${engine.flushCount}`;
+    if (state === this.foreignKeys.state) return this.foreignKeys.exist;
+    let owned = 0;
+    for (const db of this.databases())
+      for (const { from, to } of slots.rangesOf(myId))
+        for (let slot = from; slot <= to; slot++) owned += db.keysInSlot(slot);
+    this.foreignKeys = { state, exist: owned !== engine.size };
+    return this.foreignKeys.exist;
+  }
+
+  /** Only database 0 takes part in cluster-wide commands. */
+  private listKeys(slots: readonly number[]): string[][] {
+    const db = this.node.engine.database(0);
+    if (slots.reduce((sum, slot) => sum + db.keysInSlot(slot), 0) > MAX_OPEN_KEYS)
+      throw new this.service.Error(`TRYAGAIN Slots with more than ${MAX_OPEN_KEYS} keys are being migrated key by key`);
+    return slots.map((slot) => {
+      const keys: string[] = [];
+      if (db.keysInSlot(slot) === 0) return keys;
+      db.engine.tables.each(db.slotTable(slot), (e) => {
+        if (!db.isExpired(e)) keys.push(latin1Of(db.bytes(e), db.keyOffset(e), db.keyLength(e)));
+      });
+      return keys;
+    });
+  }
+}
+
+function keyTest(readable: Question['readable'], skipped: ReadonlySet<string>): KeyPermission | null {
+  if (readable === null && skipped.size === 0) return null;
+  const globs = readable?.map((pattern) => new Glob(Buffer.from(pattern, 'latin1')));
+  return (bytes, offset, length) =>
+    (globs?.some((glob) => glob.matches(bytes, offset, length)) ?? true) &&
+    (skipped.size === 0 || !skipped.has(latin1Of(bytes, offset, length)));
+}

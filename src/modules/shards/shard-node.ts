@@ -1,0 +1,51 @@
+/** What the code of this directory needs from the node. Modules use it only through `Shards`. */
+import type { ByteLink, Host, LinkEvents } from '../../base/host.js';
+import type { Session } from '../../commands/handler.js';
+import type { Engine } from '../../keyspace/engine.js';
+import type { Request } from '../../resp/request.js';
+import type { ReplyWriter } from '../../resp/writer.js';
+import type { SlotMap } from '../../slots/slot-map.js';
+import type { SlotMoves } from '../../slots/slot-moves.js';
+
+export interface Member {
+  readonly id: string;
+  readonly address: { readonly ip: string; readonly port: number; readonly busPort: number };
+  readonly role: string;
+  readonly health: string;
+}
+
+export interface ClusterFacts {
+  readonly myId: string;
+  readonly role: 'primary' | 'replica';
+  readonly health: { readonly state: 'ok' | 'fail' };
+  readonly slots: SlotMap<string>;
+  readonly moves: SlotMoves;
+  readonly view: { readonly table: { all(): readonly Member[] } };
+  node(id: string): Member | null;
+}
+
+export interface ShardNode {
+  readonly host: Host;
+  readonly engine: Engine;
+  readonly config: { readonly clusterAllowReadsWhenDown: boolean };
+  /** Null outside cluster mode. */
+  readonly membership: {
+    readonly cluster: ClusterFacts;
+    openLink(ip: string, busPort: number, events: LinkEvents): ByteLink;
+    wakeIfLate(now: number): void;
+  } | null;
+  readonly checks: {
+    readonly pause: object | null;
+    readonly holds: Set<(request: Request, session: Session) => boolean>;
+    isPausedFor(cause: 'migrate'): boolean;
+    set(bit: 'paused', on: boolean): void;
+  };
+  readonly blocking: { unblockWith(session: Session, write: (reply: ReplyWriter) => void): boolean };
+  readonly dispatcher: { readonly inCommand: boolean };
+  readonly migration: { readonly isExecSuspended: boolean };
+  readonly scripting: { readonly busyReply: unknown };
+  readonly replication: { readonly loading: unknown };
+  readonly loading: { readonly progress: unknown };
+  unpause(cause: 'query'): void;
+  updateTime(now: number): void;
+}
