@@ -49,11 +49,8 @@ class Contender {
     return (((await this.info('cpu', 'used_cpu_sys', 'used_cpu_user')) - before) * 1e6) / commands.length;
   }
 
-  async warmCost(commands, rounds) {
-    const costs = [];
+  async warmUp(commands) {
     for (let spent = 0; spent < WARM_UP_MICROSECONDS; ) spent += (await this.cost(commands)) * commands.length;
-    for (let round = 0; round < rounds; round++) costs.push(await this.cost(commands));
-    return median(costs);
   }
 
   async load(commands, settle) {
@@ -111,8 +108,16 @@ class Comparison {
       );
   }
 
+  /** The servers take turns, so that a change in the machine's speed affects both. */
+  async costs(commandsOf) {
+    await this.pair[0].warmUp(commandsOf(this.pair[0]));
+    const rounds = [];
+    while (rounds.length < this.rounds) rounds.push(await this.each((each) => each.cost(commandsOf(each))));
+    return [0, 1].map((i) => median(rounds.map((costs) => costs[i])));
+  }
+
   async command(name, commands) {
-    this.row(`${name}, µs`, 'vector command', await this.each((each) => each.warmCost(commands, this.rounds)));
+    this.row(`${name}, µs`, 'vector command', await this.costs(() => commands));
   }
 
   async search(name, queriesAt, truth) {
@@ -123,7 +128,7 @@ class Comparison {
       let recall;
       while ((recall = await ours.recall(queriesAt(ef), truth)) < wanted - RECALL_TOLERANCE && ef < MAX_EF)
         ef = Math.ceil(ef * 1.1);
-      const costs = await this.each((each) => each.warmCost(queriesAt(each === ours ? ef : realEf), this.rounds));
+      const costs = await this.costs((each) => queriesAt(each === ours ? ef : realEf));
       this.row(
         `${name}, EF ${ef} / ${realEf}, recall ${fixed(recall, 3)} / ${fixed(wanted, 3)}, µs`,
         'graph search',

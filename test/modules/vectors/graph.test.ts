@@ -113,6 +113,15 @@ test.each(Object.entries(DATA))('a graph of %s keeps its recall while most of th
   expect(arena.used).toBe(0);
 });
 
+test('duplicates do not keep a search from the vectors around them', () => {
+  const { random } = drawFrom(6);
+  const { index, encode, query } = setUp({ dimension: 8, efRuntime: 10 });
+  const vectors = times(2000, (doc) => times(8, doc % 10 === 9 ? random : drawFrom(doc % 10).random));
+  for (const [doc, vector] of vectors.entries()) index.add(doc, [encode(vector)]);
+  while (index.work());
+  expect(vectors.filter((vector) => index.nearest(query(vector), 1).distances[0] > 0).length).toBe(0);
+});
+
 test('a graph answers filters, ranges and documents with many vectors as a scan does', () => {
   const { random } = drawFrom(5);
   const [graph, flat] = ['HNSW', 'FLAT'].map((algorithm) => setUp({ algorithm, dimension: 2, efRuntime: 12 }));
