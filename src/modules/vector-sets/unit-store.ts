@@ -85,11 +85,13 @@ export class UnitStore extends VectorStore {
     const { ids, distances, count } = list;
     const { quantization, base, stride } = this;
     const { f32 } = this.segment;
-    const scale = this.float(this.target, RANGE) / 127 ** 2;
+    const scale = Math.fround(this.float(this.target, RANGE) / 127);
     for (let i = 0; i < count; i++) {
       let cosine = distances[i];
-      if (quantization === Q8) cosine *= scale * f32[(base + Math.imul(ids[i], stride)) >>> 2];
-      else if (quantization === BIN) cosine = 1 - (2 * cosine) / this.dimension;
+      if (quantization === Q8) {
+        const range = f32[((base + Math.imul(ids[i], stride)) >>> 2) + RANGE];
+        cosine = Math.fround(cosine * Math.fround(scale * Math.fround(range / 127)));
+      } else if (quantization === BIN) cosine = 1 - (2 * cosine) / this.dimension;
       if (!(Math.abs(cosine) <= 1)) cosine = Math.sign(cosine) || 0;
       distances[i] = Math.fround(1 - cosine);
     }

@@ -107,6 +107,12 @@ test('a float reads back exactly, and nearly always has the digits of the genera
   expect(texts.filter(([fast, general]) => fast !== general).length / floats.length).toBeLessThan(0.02);
 });
 
+test('scores are rounded as in Redis, so the diagonal has the score 1 with itself', () => {
+  const { call } = start();
+  call('VADD', 'k', 'VALUES', 2, 1, 1, 'a');
+  expect(call('VSIM', 'k', 'VALUES', 2, 1, 1, 'WITHSCORES')).toEqual(['a', '1']);
+});
+
 const filter = (text) => ['VSIM', 'k', 'ELE', 'a', 'FILTER', text];
 
 test.each([
