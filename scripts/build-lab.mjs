@@ -6,6 +6,7 @@
  */
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { luaOnDemand } from './lab-lua.mjs';
 import { labSizes } from './lab-sizes.mjs';
 import { licencesOf } from './licences.mjs';
 import { sbomOf } from './sbom.mjs';
@@ -83,7 +84,7 @@ async function buildLab() {
     build: { outDir: OUT, emptyOutDir: true, target: 'es2022', modulePreload: { polyfill: false } },
     worker: {
       format: 'es',
-      plugins: () => [replacements, withoutProse, recordInputs],
+      plugins: () => [replacements, luaOnDemand, withoutProse, recordInputs],
       rolldownOptions: {
         transform: { inject: { Buffer: ['buffer', 'Buffer'] } },
         // Keeps shared code out of the worker's entry file. A chunk that imports that file could evaluate it again.

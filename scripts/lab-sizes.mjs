@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 const ASSETS = join(import.meta.dirname, '..', 'dist', 'lab', 'assets');
 
 /** The parts that are downloaded on first use, and the names of their files. */
-const ON_DEMAND = { sentinel: /^sentinel-/, proxy: /^proxy-/, docs: /^command-docs-/, lua: /\.wasm$/ };
+const ON_DEMAND = { sentinel: /^sentinel-/, proxy: /^proxy-/, docs: /^command-docs-/, lua: /^lua-|\.wasm$/ };
 
 /** Returns the bytes that every visit downloads, and the bytes of each part that is loaded on demand. */
 export function labSizes() {

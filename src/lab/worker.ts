@@ -2,7 +2,7 @@
  * The Web Worker that runs the simulation. The worker only responds to calls, so virtual time advances only on request.
  */
 import { LESSONS } from '../sim/lessons/table.js';
-import { luaFrom } from '../sim/playback/lua.js';
+import type { luaFrom } from '../sim/playback/lua.js';
 import { type Service, type ServiceName, serviceNameOf } from '../sim/playback/services/service.js';
 import { download, takeDownloadFailure } from './download.js';
 import { PlaybackHost } from './playback-host.js';
@@ -15,16 +15,22 @@ const SERVICE_MODULES: Readonly<Record<ServiceName, () => Promise<{ SERVICE: Ser
   proxy: () => import('../sim/playback/services/proxy.js'),
 };
 
+/** Finds every command that needs Lua, also if it is typed with escapes. A false match only costs a download. */
+const MAY_NEED_LUA = /eval|script|function|fcall|\\/i;
+
+let compileLua: typeof luaFrom;
 let lua: ReturnType<typeof luaFrom> | undefined;
 const services: Partial<Record<ServiceName, Service>> = {};
-const host = new PlaybackHost({ lessons: LESSONS, lua: () => (lua ??= download(LUA, luaFrom)), services });
+const host = new PlaybackHost({ lessons: LESSONS, lua: () => (lua ??= download(LUA, compileLua)), services });
 
 async function handle(call: Call): Promise<CallResult> {
   const name = call.method === 'open' ? serviceNameOf(...call.args) : null;
   try {
     if (name !== null) services[name] ??= (await SERVICE_MODULES[name]()).SERVICE;
+    if (MAY_NEED_LUA.test(JSON.stringify(call.args).replaceAll("'", '')))
+      compileLua ??= (await import('../sim/playback/lua.js')).luaFrom;
   } catch (error) {
-    return { id: call.id, problem: `Cannot load the ${name}: ${error}. Reload the page.` };
+    return { id: call.id, problem: `Cannot load the ${name ?? 'Lua libraries'}: ${error}. Reload the page.` };
   }
   const result = host.handle(call);
   const problem = takeDownloadFailure();

@@ -79,6 +79,6 @@ inBrowser('lessons in the browser', (lab) => {
     await story.getByText(verdict!.text).waitFor();
     const { steps } = await expectSameUnderNode(page);
     expect(steps.map(({ action }) => action)).toEqual(solution);
-    expect(downloads.filter((url) => url.endsWith('.wasm'))).toEqual([]);
+    expect(downloads.filter((url) => /\/lua-|\.wasm$/.test(url))).toEqual([]);
   });
 });
