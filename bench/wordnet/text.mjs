@@ -8,7 +8,7 @@ import { encode } from '../../test/support/resp.mjs';
 import { fixed, median, thousands } from '../numbers.mjs';
 import { nouns } from './data.mjs';
 
-const SCHEMA = 'word TAG definition TEXT category TAG size NUMERIC SORTABLE'.split(' ');
+const SCHEMA = 'word TAG definition TEXT category TAG SORTABLE size NUMERIC SORTABLE'.split(' ');
 const BATCH = 500;
 const DEPTH = 16;
 const ROUND_MICROS = 150_000;
@@ -26,7 +26,10 @@ const QUERIES = {
   range: ['@size:[100 110]'],
   'sorted range': ['@size:[100 110]', 'SORTBY', 'size'],
   'word, tag and range': ['water @category:{6} @size:[50 150]'],
+  GROUPBY: ['*', 'GROUPBY', 1, '@category', 'REDUCE', 'COUNT', 0],
 };
+
+const commandOf = (args) => [args.includes('GROUPBY') ? 'FT.AGGREGATE' : 'FT.SEARCH', 'nouns', ...args];
 
 async function infoNumber(client, section, ...names) {
   const info = await client.call('INFO', section);
@@ -60,7 +63,7 @@ async function timeWrites({ client }, batches) {
 }
 
 async function timeQuery({ client }, args, micros) {
-  const batch = Buffer.concat(Array(DEPTH).fill(encode('FT.SEARCH', 'nouns', ...args)));
+  const batch = Buffer.concat(Array(DEPTH).fill(encode(...commandOf(args))));
   const before = await cpuMicros(client);
   for (let batches = 1; ; batches++) {
     await send(client, batch);
@@ -107,7 +110,7 @@ export async function measureSearch({ rounds, scale }, verdicts) {
   // All queries warm up first, so that none is measured on code that was compiled for it alone.
   for (const args of Object.values(QUERIES)) await timeQuery(sides[0], args, ROUND_MICROS * 3);
   for (const [name, args] of Object.entries(QUERIES)) {
-    const totals = await both(async ({ client }) => (await client.call('FT.SEARCH', 'nouns', ...args))[0]);
+    const totals = await both(async ({ client }) => (await client.call(...commandOf(args)))[0]);
     if (totals[0] !== totals[1]) throw new Error(`The servers find ${totals.join(' and ')} documents for ${args[0]}`);
     const times = [];
     for (let round = 0; round < rounds; round++) times.push(await both((side) => timeQuery(side, args, ROUND_MICROS)));

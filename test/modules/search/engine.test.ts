@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { Arena } from '../../../src/keyspace/arena.js';
+import { EditDistance } from '../../../src/modules/search/execution/edit-distance.js';
 import { ListCursor, SortedLists } from '../../../src/modules/search/index/sorted-lists.js';
 import { createArguments, parseCreate } from '../../../src/modules/search/schema/create.js';
 import { SearchGenerator } from '../../conformance/search/generator.mjs';
@@ -83,6 +84,28 @@ test.each([2, 3] as const)('a sorted list of width %i equals a model, and frees 
     expect(found).toEqual([...model].sort((a, b) => a - b));
   }
   expect(arena.used).toBe(empty);
+});
+
+test.each([1, 2, 3])('fuzzy matching within %i edits equals the definition of the distance', (limit) => {
+  const generator = new SearchGenerator(limit);
+  const word = () => generator.several(0, 6, () => generator.pick('abé')).join('');
+  const isNear = (a: string, b: string, edits: number): boolean => {
+    if (edits < 0 || a === '' || b === '') return a.length + b.length <= edits;
+    if (a[0] === b[0]) return isNear(a.slice(1), b.slice(1), edits);
+    return [1, 2, 3].some((drop) => isNear(a.slice(drop & 1), b.slice(drop >> 1), edits - 1));
+  };
+  for (const query of Array.from({ length: 30 }, word)) {
+    const distance = new EditDistance(Buffer.from(query).toString('latin1'), limit);
+    const terms = Array.from({ length: 40 }, word).sort();
+    const found = terms.filter((term) => distance.isNear(Buffer.from(term), 0, Buffer.byteLength(term)));
+    expect(found, query).toEqual(terms.filter((term) => isNear(query, term, limit)));
+  }
+});
+
+test('every command is in the ACL category search', () => {
+  const { call } = start();
+  expect(call('ACL CAT search').sort()).toEqual(call('COMMAND LIST FILTERBY MODULE search').sort());
+  expect(call('ACL CAT write')).toContain('ft.dropindex');
 });
 
 test('queries span many pages and terms, and memory stays level under updates', () => {

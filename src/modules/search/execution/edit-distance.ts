@@ -3,11 +3,16 @@
  * limit, which a library that takes two strings cannot do.
  */
 export class EditDistance {
-  /** After a failed test, the number of leading bytes that no match can start with, or 0 if there are none. */
-  deadPrefix = 0;
   /** Each element has the bytes of one character. */
   private readonly word: number[] = [];
-  private readonly row: Int32Array;
+  /**
+   * A row for each number of characters read. Element k of a row has bit j set if those characters are within k edits
+   * of the word's prefix that is `j - limit` characters longer. Other prefixes differ too much in length.
+   */
+  private readonly rows: Int32Array;
+  /** The characters that `rows` is valid for. Sorted terms share prefixes, whose rows are reused. */
+  private readonly read: Int32Array;
+  private valid = 0;
 
   constructor(
     word: string,
@@ -19,29 +24,46 @@ export class EditDistance {
         character = (character << 8) | word.charCodeAt(at++);
       this.word.push(character);
     }
-    this.row = new Int32Array(this.word.length + 1);
+    this.read = new Int32Array(this.word.length + limit + 1);
+    this.rows = new Int32Array((this.read.length + 1) * (limit + 1));
+    for (let k = 0; k <= limit; k++) this.rows[k] = ((2 << Math.min(k, this.word.length)) - 1) << limit;
+  }
+
+  /** The length of the shortest prefix of ASCII text that no match can start with, or 0 if there is none. */
+  deadPrefix(ascii: Uint8Array, length: number): number {
+    for (let i = 0; i < length; i++) if (!this.step(i, ascii[i])) return i + 1;
+    return 0;
   }
 
   isNear(bytes: Uint8Array, offset: number, length: number): boolean {
-    const { word, row, limit } = this;
-    this.deadPrefix = 0;
-    for (let i = 0; i < row.length; i++) row[i] = i;
-    for (let at = offset, end = offset + length; at < end; ) {
+    const { word, rows, limit } = this;
+    let count = 0;
+    for (let at = offset, end = offset + length; at < end; count++) {
       let character = bytes[at++];
       while (at < end && isContinuation(bytes[at])) character = (character << 8) | bytes[at++];
-      let diagonal = row[0]++;
-      let best = row[0];
-      for (let i = 1; i < row.length; i++) {
-        const distance = Math.min(row[i] + 1, row[i - 1] + 1, word[i - 1] === character ? diagonal : diagonal + 1);
-        diagonal = row[i];
-        row[i] = distance;
-        best = Math.min(best, distance);
-      }
-      if (best <= limit) continue;
-      this.deadPrefix = at - offset;
-      return false;
+      if (!this.step(count, character)) return false;
     }
-    return row[word.length] <= limit;
+    const missing = word.length - count;
+    return missing <= limit && (rows[count * (limit + 1) + limit] & (1 << (missing + limit))) !== 0;
+  }
+
+  /** Reads the character after `count` others. Returns false if no match is possible any more. */
+  private step(count: number, character: number): boolean {
+    if (count < this.valid && this.read[count] === character) return true;
+    const { word, rows, limit } = this;
+    const width = Math.min(2 * limit + 1, word.length - count + limit);
+    let equal = 0;
+    for (let j = Math.max(0, limit - count); j < width; j++) if (word[count + j - limit] === character) equal |= 1 << j;
+    const from = count * (limit + 1);
+    let bits = 0;
+    for (let k = 0, fewer = 0; k <= limit; fewer = rows[from + k++]) {
+      // A match, a substitution, an insertion or a deletion.
+      bits = ((rows[from + k] & equal) | fewer | (fewer >> 1) | (bits << 1)) & ((1 << width) - 1);
+      rows[from + limit + 1 + k] = bits;
+    }
+    this.read[count] = character;
+    this.valid = bits === 0 ? count : count + 1;
+    return bits !== 0;
   }
 }
 

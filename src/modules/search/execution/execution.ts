@@ -66,6 +66,7 @@ export class Execution {
 
   /** What this server contributes to the statistics of the query. The scope must have none. */
   statistics(): Statistics {
+    this.view.isRecording = true;
     this.filter(this.query.kind === 'knn' ? this.query.filter : this.query);
     const { documents, totalLength, frequencies } = this.view;
     return { documents, totalLength, frequencies };

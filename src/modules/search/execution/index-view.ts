@@ -8,6 +8,8 @@ import type { Budget, Scope, Statistics } from './scope.js';
 export class IndexView implements Statistics {
   documents: number;
   totalLength: number;
+  /** Whether `frequencies` is filled. Only a cluster needs them. */
+  isRecording = false;
   readonly frequencies = new Map<string, number>();
   /** 1 for each document outside the scope. Null if there is none. */
   hidden: Uint8Array | null = null;
@@ -52,7 +54,7 @@ export class IndexView implements Statistics {
   /** Records a local count, and returns the count that scores must use. */
   share(name: string, count: number): number {
     if (this.statistics !== this) return Math.max(this.statistics.frequencies.get(name) ?? 0, count);
-    if (count > 0) this.frequencies.set(name, count);
+    if (this.isRecording && count > 0) this.frequencies.set(name, count);
     return count;
   }
 

@@ -96,12 +96,18 @@ export class TermIterator extends DocumentIterator {
   addShares(scorer: Scorer, seen: Int32Array, sums: Float64Array): void {
     const { fields } = this;
     const idf = scorer.idf(this.estimate);
+    const isPlain = scorer.isTfidf && this.hasFrequencies && fields === null;
     for (const cursor = new ListCursor(this.index.postings.pairs, this.term); cursor.nextPage(); ) {
       for (let { words, at, end } = cursor; at < end; at += 2) {
-        const doc = (scorer.doc = this.doc = words[at]);
-        this.data = words[at + 1];
-        if (fields !== null && !this.isIn(fields)) continue;
-        const share = scorer.term(1, this.frequency(), idf);
+        const doc = words[at];
+        const data = words[at + 1];
+        let share = (data >> FREQUENCY_SHIFT) * idf;
+        if (!isPlain || data < 0) {
+          scorer.doc = this.doc = doc;
+          this.data = data;
+          if (fields !== null && !this.isIn(fields)) continue;
+          share = scorer.term(1, this.frequency(), idf);
+        }
         sums[doc] = (seen[doc >> 5] & (1 << doc)) === 0 ? share : sums[doc] + share;
         seen[doc >> 5] |= 1 << doc;
       }

@@ -33,10 +33,15 @@ export function expandPattern(view: IndexView, dictionary: TermDictionary, patte
   };
   if (kind === 'fuzzy') {
     const word = new EditDistance(text, pattern.distance!);
-    dictionary.eachUnlessSkipped((term) => {
-      offer(term, word.isNear(bytesOf(view.index.arena, term), names.nameOffset(term), names.nameLength(term)));
-      return word.deadPrefix;
-    });
+    const isNear = (term: number): boolean =>
+      word.isNear(bytesOf(view.index.arena, term), names.nameOffset(term), names.nameLength(term));
+    dictionary.eachUnlessRejected(
+      (head, length) => {
+        budget.spend(length);
+        return word.deadPrefix(head, length);
+      },
+      (term) => offer(term, isNear(term)),
+    );
   } else {
     const matches = testOf(view, dictionary, pattern);
     dictionary.eachCandidate(...literalsOf(pattern), (term) => offer(term, matches(term)));

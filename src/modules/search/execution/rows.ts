@@ -27,10 +27,14 @@ class Rows implements RowSource {
     const { view, query, distances } = execution;
     for (const root = execution.iterator(); execution.next(root) !== END; ) this.docs.push(root.doc);
     const nearest = query.kind === 'knn' ? distances.get(query.distanceName!) : undefined;
-    this.docs.sort((a, b) => {
-      view.budget.spend(1);
-      return (nearest && nearest.get(a)! - nearest.get(b)!) || view.compareTies(a, b);
-    });
+    // Until documents are updated or deleted, their numbers are in the order of indexing.
+    let sorted = 1;
+    while (sorted < this.docs.length && view.compareTies(this.docs[sorted - 1], this.docs[sorted]) < 0) sorted++;
+    if (nearest !== undefined || sorted < this.docs.length)
+      this.docs.sort((a, b) => {
+        view.budget.spend(1);
+        return (nearest && nearest.get(a)! - nearest.get(b)!) || view.compareTies(a, b);
+      });
     this.total = this.docs.length;
     this.distanceNames = [...distances.keys()];
     this.values = new Loader(execution);

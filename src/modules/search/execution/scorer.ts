@@ -25,7 +25,7 @@ export class Scorer {
   /** Whether `bound` applies. */
   readonly isSum: boolean;
   private readonly averageLength: number;
-  private readonly isTfidf: boolean;
+  readonly isTfidf: boolean;
   private readonly scores: Float32Array;
   /** The largest frequency of each document for TFIDF, and otherwise its length. */
   private readonly norms: Int32Array;

@@ -5,11 +5,14 @@ import type { FieldValue } from '../execution/row-source.js';
 import type { Field } from '../schema/definition.js';
 import { ShapeIndex } from '../shapes/shape-index.js';
 import { VectorIndex } from '../vector/vector-index.js';
-import { allocText, Column, readText } from './blocks.js';
+import { allocText, bytesOf, Column, getWord, readText, startOf } from './blocks.js';
 import { ValuePath } from './key-reader.js';
 import { NumberIndex } from './number-index.js';
 import type { SearchIndex } from './search-index.js';
 import type { TermDictionary } from './term-dictionary.js';
+
+const CACHED_TEXTS = 256;
+const MAX_CACHED_BYTES = 40;
 
 /** The documents that could not be indexed, for FT.INFO. */
 export class Failures {
@@ -27,6 +30,7 @@ export class Failures {
 /** The values of a SORTABLE field: numbers with NaN for none, or addresses of strings with 0 for none. */
 export class SortColumn {
   private readonly column: Column<Float64Array>;
+  private readonly texts: string[] = new Array(CACHED_TEXTS).fill('');
   private textBytes = 0;
 
   constructor(
@@ -49,7 +53,21 @@ export class SortColumn {
   get(doc: number): FieldValue | undefined {
     const value = this.column.values[doc];
     if (this.isNumeric) return Number.isNaN(value) ? undefined : value;
-    return value === 0 ? undefined : readText(this.arena, 0, value);
+    return value === 0 ? undefined : this.text(value);
+  }
+
+  /** Sorting and grouping read the same few values again and again, so short ones are kept as strings. */
+  private text(block: number): string {
+    const length = getWord(this.arena, block, 0);
+    if (length > MAX_CACHED_BYTES) return readText(this.arena, 0, block);
+    const bytes = bytesOf(this.arena, block);
+    const start = (startOf(block) + 1) * 4;
+    let slot = 0;
+    for (let i = 0; i < length; i++) slot = (slot * 31 + bytes[start + i]) & (CACHED_TEXTS - 1);
+    const cached = this.texts[slot];
+    let isSame = cached.length === length;
+    for (let i = 0; isSame && i < length; i++) isSame = cached.charCodeAt(i) === bytes[start + i];
+    return isSame ? cached : (this.texts[slot] = readText(this.arena, 0, block));
   }
 
   set(doc: number, value: FieldValue | undefined): void {

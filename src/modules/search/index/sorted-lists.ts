@@ -98,8 +98,10 @@ export class SortedLists {
     let high = getWord(this.arena, list, PAGES) - 1;
     if (high <= low) return low;
     const directory = getWord(this.arena, list, ROOT);
-    // A cursor mostly wants its next page, and a new document the last one.
-    if (low > 0 && !this.endsBefore(directory, low, a, b, c)) return low;
+    // A cursor mostly wants one of its next pages, and a new document the last one.
+    for (let near = low > 0 ? 3 : 0; near > 0 && low < high; near--, low++) {
+      if (!this.endsBefore(directory, low, a, b, c)) return low;
+    }
     if (this.endsBefore(directory, high, a, b, c)) return high;
     while (low < high) {
       const middle = (low + high) >> 1;
@@ -238,6 +240,7 @@ export class ListCursor {
     const { lists } = this;
     this.page = lists.findPage(this.list, this.page + 1, a, b, c) - 1;
     this.nextPage();
+    if (this.words[this.at] > a) return true;
     this.at = lists.lowerBound(this.words, this.at, (this.end - this.at) / lists.width, a, b, c);
     return this.at < this.end;
   }

@@ -77,18 +77,33 @@ export class TermDictionary {
     else this.scan(this.byPrefix, prefix, visit);
   }
 
-  /** Visits the terms in order. If `visit` returns n > 0, terms that start with the same n bytes may be skipped. */
-  eachUnlessSkipped(visit: (term: number) => number): void {
+  /**
+   * Visits the terms that `reject` lets pass. It gets the first bytes of a term, which need no access to the entry. If
+   * it returns n > 0, all terms that start with the same n bytes are skipped.
+   */
+  eachUnlessRejected(reject: (head: Uint8Array, length: number) => number, visit: (term: number) => void): void {
     const { triples } = this;
+    const head = new Uint8Array(SORTED_BYTES);
     const cursor = new ListCursor(triples, this.byPrefix);
     while (cursor.at < cursor.end || cursor.nextPage()) {
       const { words, at, end } = cursor;
-      const bytes = visit(words[at + 2]);
+      let length = 0;
+      // The head ends before padding, and before a UTF-8 sequence, which may be cut.
+      for (; length < SORTED_BYTES - 1; length++) {
+        head[length] = (words[at + (length >> 2)] ^ MIN_WORD) >> (24 - length * 8);
+        if (head[length] === 0 || head[length] >= 0x80) break;
+      }
+      const bytes = reject(head, length);
       cursor.at += 3;
-      if (bytes === 0 || bytes >= SORTED_BYTES) continue;
+      if (bytes === 0) {
+        visit(words[at + 2]);
+        continue;
+      }
       const high = bytes < 4 ? words[at] | (-1 >>> (bytes * 8)) : words[at];
       const low = bytes > 4 ? words[at + 1] | (-1 >>> ((bytes - 4) * 8)) : ~MIN_WORD;
-      cursor.at = triples.lowerBound(words, cursor.at, (end - cursor.at) / 3, high, low, ~MIN_WORD);
+      let next = words[end - 3] < high ? end : at + 3;
+      while (next < end && (words[next] < high || (words[next] === high && words[next + 1] <= low))) next += 3;
+      cursor.at = next;
       if (cursor.at === end && !cursor.seekPage(high, low, ~MIN_WORD)) return;
     }
   }
