@@ -128,7 +128,8 @@ export class SearchGenerator {
   }
 
   insert(key) {
-    const names = [...NAMES, 'rank'].filter(() => this.maybe(0.8)).concat('extra');
+    const isComplete = this.schema(NAMES).includes('NOINDEX'); // see `roundOf`
+    const names = [...NAMES, 'rank'].filter(() => this.maybe(0.8) || isComplete).concat('extra');
     const entries = names.map((name) => [name, this.value(name)]);
     return this.isJson
       ? ['JSON.SET', key, '$', JSON.stringify(Object.fromEntries(entries))]
@@ -166,7 +167,10 @@ export class SearchGenerator {
       if (['the', 'of', 'x', 'water'].includes(single)) uses.add('stop');
       return single;
     }
-    if (this.maybe(0.4)) return `"${word()} ${word()}"`;
+    if (this.maybe(0.4)) {
+      uses.add('phrase');
+      return `"${word()} ${word()}"`;
+    }
     uses.add('pattern');
     return this.pick([
       'ru*',

@@ -16,10 +16,12 @@ const INTERSECTIONS = 'and optional slop FILTER GEOFILTER INKEYS';
  */
 const WRONG_MATCHES = [
   ['pattern', 'WITHSUFFIXTRIE'], // with a suffix trie, it ignores fields and misses terms
-  ['slop SLOP', `pattern or expansion optional not ${CONDITIONS}`], // positions get lost, or are required of non-text
-  ['special', 'PHONETIC'], // it refuses the empty string for a phonetic field
+  ['slop SLOP', `pattern or expansion optional not NOOFFSETS ${CONDITIONS}`], // it loses or lacks positions
+  ['special', 'INDEXEMPTY', 'and or optional'], // after a tag clause, it refuses the empty string in a TEXT field
+  ['phrase', 'FILTER GEOFILTER INKEYS'], // the filter becomes a word of the phrase
   ['not', INTERSECTIONS, 'field INFIELDS'], // a skip within a negated field can lose a match
   ['null', 'RETURN SORTBY'], // it leaves out the null of a SORTABLE field
+  ['NOINDEX', 'field INFIELDS'], // a restriction to such a field also empties intersections without text
   ['stop', 'or'], // a stop word removes other members of its union
   ['SORTBY', 'arrays'], // it cannot sort by an array
   ['SORTBY', 'JSON', 'dialect-3'], // sorting changes the format of some values
@@ -27,10 +29,10 @@ const WRONG_MATCHES = [
 const WRONG_SCORES = [
   ['pattern'], // which of several matching terms counts depends on earlier documents
   [INTERSECTIONS, 'or expansion tags'], // so does which members of a nested union count
-  ['arrays', `or ${INTERSECTIONS}`, 'TFIDF TFIDF.DOCNORM BM25'], // distances between array elements can differ by 1
+  ['optional', 'field INFIELDS'], // the order differs in rare cases
   ['PHONETIC'], // a short word repeats the sound of the word before it
   ['SORTBY', 'TFIDF TFIDF.DOCNORM BM25'], // it reports some low scores as 0
-  ['weight', 'BM25STD tags'], // the weight counts never or twice
+  ['weight', 'BM25STD tags or'], // the weight counts never or twice
   [CONDITIONS, `or ${INTERSECTIONS}`, 'TFIDF TFIDF.DOCNORM BM25'], // conditions without positions add to the distance
   ['range geo FILTER GEOFILTER', 'EXPLAINSCORE'], // the explanation shows the shape of its tree of ranges
 ];
@@ -72,12 +74,15 @@ function sortFields(value) {
   return isFields ? [value[0], ...pairsOf(value).sort().flat()] : value.map(sortFields);
 }
 
-/** The real module divides 0 by 0 for a document without text, and NaN has no place in the order. */
-export const isUndefined = (reply) => /"[$,]-?nan"/.test(reply);
+/**
+ * The real module divides 0 by 0 for a document without text, and NaN has no place in the order. It also
+ * cannot sort a mix of JSON booleans and strings.
+ */
+export const isUndefined = (reply) => /"[$,]-?nan"|^-Error converting string/.test(reply);
 
 export function comparable(args, frame) {
   const reply = decodeTagged(frame);
-  if (!Array.isArray(reply)) return reply;
+  if (!Array.isArray(reply)) return reply.replace(/(?<=^-Syntax error) .*/, '');
   if (args[0] === 'FT.INFO')
     return JSON.stringify(pairsOf(reply).map((pair) => (INFO_FIELDS.test(pair[0]) ? pair : pair[0])));
   if (args[0] === 'FT.TAGVALS') return JSON.stringify(reply.sort());

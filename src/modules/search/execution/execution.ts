@@ -184,7 +184,10 @@ export class Execution {
       true,
       view.budget,
     );
-    const count = texts.reduce((sum, text) => sum + view.frequency(dictionary.names.find(text)), 0);
+    const count =
+      view.statistics === view
+        ? union.estimate
+        : texts.reduce((sum, text) => sum + view.frequency(dictionary.names.find(text)), 0);
     union.estimate = view.share(`${dictionary.id} ${pattern.distance} ${name}`, count);
     return union.estimate === 0 ? null : union;
   }

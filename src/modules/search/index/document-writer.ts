@@ -70,6 +70,7 @@ export class DocumentWriter {
     const { tokenizer } = this;
     const { terms } = this.index;
     if (len === 0 && field.indexEmpty) this.addWord(terms.intern(''), 0, field, id);
+    else if (len === 0) this.position++; // as in Redis
     tokenizer.reset(u8, off, off + len, this.language);
     while (tokenizer.next()) {
       const { token, length } = tokenizer;

@@ -21,6 +21,15 @@ export const MIN_WORD = -0x80000000;
 const PAGE_RECORDS = 128;
 const NO_WORDS = new Int32Array(0);
 
+/** Up to this many words, a loop is faster than the call of `copyWithin`. */
+const SHORT_MOVE = 64;
+
+function shift(words: Int32Array, start: number, end: number, by: number): void {
+  if (end - start > SHORT_MOVE) words.copyWithin(start + by, start, end);
+  else if (by < 0) for (let i = start; i < end; i++) words[i + by] = words[i];
+  else for (let i = end - 1; i >= start; i--) words[i + by] = words[i];
+}
+
 export class SortedLists {
   constructor(
     readonly arena: Arena,
@@ -67,7 +76,7 @@ export class SortedLists {
     const left = this.pageSize(list, page) - 1;
     const words = wordsOf(arena, block);
     const at = this.lowerBound(words, startOf(block), left, a, b, c);
-    words.copyWithin(at, at + width, startOf(block) + (left + 1) * width);
+    shift(words, at + width, startOf(block) + (left + 1) * width, -width);
     setWord(arena, list, SIZE, this.size(list) - 1);
     if (getWord(arena, list, PAGES) > 0) {
       this.setPageSize(list, page, left);
@@ -141,7 +150,7 @@ export class SortedLists {
     let at = end;
     if (count > 0 && !this.isBefore(words, end - width, a, b, c)) {
       at = this.lowerBound(words, startOf(block), count, a, b, c);
-      words.copyWithin(at + width, at, end);
+      shift(words, at, end, width);
     }
     words[at] = a;
     words[at + 1] = b;
