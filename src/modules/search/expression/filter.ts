@@ -4,7 +4,7 @@ import { compileExpression } from './compile.js';
 import { parseExpression } from './parser.js';
 import { isTrue } from './value.js';
 
-export type KeyFilter = (read: (name: string) => string | number | undefined) => boolean;
+export type KeyFilter = (read: (name: string) => string | number | null | undefined) => boolean;
 
 /** A limit on bytes rather than time, so that a replica reaches the same decision as its primary. */
 const MAX_BYTES_PER_KEY = 64 * 1024 * 1024;

@@ -213,7 +213,7 @@ export class SearchIndex {
     if (this.filter === null) return true;
     return this.filter((name) => {
       if (name === '__key') return key;
-      return this.reader.first(this.field(name)?.path ?? this.pathOf(name)) ?? undefined;
+      return this.reader.first(this.field(name)?.path ?? this.pathOf(name));
     });
   }
 
