@@ -174,3 +174,6 @@ export function parseBloomArguments(args: readonly string[]): Map<string, number
   }
   return values;
 }
+
+/** The code of a module is unavailable. The command that needed it has not started. */
+export class ModuleLoadError extends Error {}

@@ -1,8 +1,9 @@
 /** Large packages and the built-in modules are separate files in the build output, and are loaded on first use. */
-import { existsSync, readFileSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { runInThisContext } from 'node:vm';
+import { ALL_MODULE_NAMES, ModuleLoadError } from '../base/modules.js';
 
 /** WebAssembly files, which are returned as bytes, and their paths when the server runs from source. */
 const BINARIES: Readonly<Record<string, string>> = {
@@ -19,15 +20,41 @@ export function loadLibrary(name: string): unknown {
   return createRequire(import.meta.url)(existsSync(built) ? built : name);
 }
 
+/** The descriptors of the module files that have not been read yet. */
+const openFiles = new Map<string, number>();
+const urlOfModule = (name: string): URL => new URL('modules/'.concat(name, '.cjs'), import.meta.url);
+
+/**
+ * Lets a long-running server load the modules of its own build after an upgrade has replaced them. On Windows, open
+ * files would make that upgrade fail.
+ */
+export function openModuleFiles(): void {
+  if (process.platform === 'win32') return;
+  for (const name of ALL_MODULE_NAMES)
+    if (existsSync(urlOfModule(name))) openFiles.set(name, openSync(urlOfModule(name), 'r'));
+}
+
+function readModuleFile(name: string): string {
+  const descriptor = openFiles.get(name);
+  openFiles.delete(name);
+  try {
+    return readFileSync(descriptor ?? fileURLToPath(urlOfModule(name)), 'latin1');
+  } catch (error) {
+    throw new ModuleLoadError(`Cannot load the module ${name}: ${(error as Error).message}`);
+  } finally {
+    if (descriptor !== undefined) closeSync(descriptor);
+  }
+}
+
 /**
  * Returns the exports of a module's file. Only the facades of scripts/build-modules.mjs call this. The file is not
  * loaded by `require`, which under Jest would run it with other globals than the server's.
  */
 export function loadModuleFile(name: string, header: string, core: Readonly<Record<string, unknown>>): unknown {
   const file = `modules/${name}.cjs`;
-  const code = readFileSync(fileURLToPath(new URL(file, import.meta.url)), 'latin1');
+  const code = readModuleFile(name);
   if (!code.startsWith(header))
-    throw new Error(`dist/${file} belongs to another build of sextet. Restart the server after an upgrade.`);
+    throw new ModuleLoadError(`dist/${file} belongs to another build of sextet. Restart the server after an upgrade.`);
   const bundle = { exports: {} };
   const evaluate = runInThisContext(code, { filename: `sextet/dist/${file}` });
   evaluate(createRequire(import.meta.url), bundle, (id: string) => core[id]);

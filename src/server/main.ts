@@ -9,6 +9,7 @@ import { decodeText } from '../base/text.js';
 import type { LogLevel } from '../base/host.js';
 import { isCommandName } from '../node/config/command-names.js';
 import { Node } from '../node/node.js';
+import { openModuleFiles } from './libraries.js';
 import { logStartup, readyLines, showLogo, warnIfOpen } from './banner.js';
 import { reportCrashes } from './crash.js';
 import { daemonize, writePidFile } from './daemon.js';
@@ -35,11 +36,13 @@ import { RealSupervisor } from './supervisor.js';
 import { Tls } from './tls/tls.js';
 
 export function main(): void {
+  openModuleFiles();
   void (isSentinelMode(process.argv) ? startSentinel : start)(installSignalHandlers());
 }
 
 /** Runs a server like `main`, and calls `onReady` once it has loaded its data. */
 export function runServer(onReady: () => void): void {
+  openModuleFiles();
   void start(installSignalHandlers(), new Set(), onReady);
 }
 
