@@ -35,7 +35,7 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['sentinel',    layer(true,  false, 'base resp client')],
   ['scripting',   layer(true,  true,  'base resp')],
   ['commands',    layer(true,  true,  'base resp slots keyspace gossip persistence replication scripting')],
-  ['modules',     layer(true,  false, 'base resp slots client keyspace persistence scripting commands')],
+  ['modules',     layer(true,  true,  'base resp slots client keyspace persistence scripting commands')],
   ['acl',         layer(true,  false, 'base resp commands')],
   ['node',        layer(true,  false, ALL_BELOW_NODE)],
   ['proxy',       layer(true,  false, 'base resp slots client')],

@@ -1,11 +1,13 @@
 /** Numbers as Search reads and prints them. */
 import { formatScore, parseDouble } from '../../base/numbers.js';
+import { skipDecimal } from '../scanning.js';
+
+const TIE = '5'.padEnd(31, '0');
 
 /** Like C's `strtod` on the whole text. Returns NaN for anything else. */
 export function parseNumber(text: string): number {
-  return /^-?\d{1,15}(\.\d{1,15})?$/.test(text)
-    ? Number(text)
-    : parseDouble(Buffer.from(text, 'latin1'), 0, text.length);
+  const x = text !== '' && skipDecimal(text, 0, '-', '') === text.length ? Number(text) : Number.NaN;
+  return Number.isFinite(x) ? x : parseDouble(Buffer.from(text, 'latin1'), 0, text.length);
 }
 
 /** Like C's `%.{digits}g`. */
@@ -13,11 +15,12 @@ export function formatGeneral(x: number, digits: number): string {
   if (x === 0 || !Number.isFinite(x)) return formatScore(x);
   const mayBeTie = Number.isInteger(x * 2 ** 20);
   if (!mayBeTie && Math.abs(x) >= 1e-4 && Math.abs(x) < 10 ** (digits - 1))
-    return x.toPrecision(digits).replace(/\.0*$|(\.\d*[1-9])0+$/, '$1');
+    return String(Number(x.toPrecision(digits)));
   let [mantissa, exponent] = x.toExponential(digits - 1).split('e');
   // JavaScript rounds an exact tie up, and C rounds it to even.
-  const tie = /^(.*[02468])50{30}e(.*)$/.exec(mayBeTie ? x.toExponential(digits + 30) : '');
-  if (tie !== null) [, mantissa, exponent] = tie;
+  const [exact, exactExponent] = mayBeTie ? x.toExponential(digits + 30).split('e') : [''];
+  if (exact.endsWith(TIE) && Number(exact.at(-TIE.length - 1)) % 2 === 0)
+    [mantissa, exponent] = [exact.slice(0, -TIE.length), exactExponent];
   if (Number(exponent) >= -4 && Number(exponent) < digits) return String(Number(`${mantissa}e${exponent}`));
   return `${Number(mantissa)}e${exponent[0]}${exponent.slice(1).padStart(2, '0')}`;
 }

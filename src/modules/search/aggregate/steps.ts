@@ -122,7 +122,8 @@ function readSort(reader: Arguments, step: OrderStep): void {
   const keys: SortKey[] = (step.keys = []);
   for (const word of reader.list('SORTBY')) {
     if (word[0] === '@') keys.push({ name: word.slice(1), isDescending: false });
-    else if (keys.length === 0 || !/^(ASC|DESC)$/i.test(word)) fail(`MISSING ASC or DESC after sort field (${word})`);
+    else if (keys.length === 0 || !['ASC', 'DESC'].includes(word.toUpperCase()))
+      fail(`MISSING ASC or DESC after sort field (${word})`);
     else keys.push({ name: keys.pop()!.name, isDescending: word.toUpperCase() === 'DESC' });
     if (keys.length > MAX_SORT_KEYS) fail(`Cannot sort by more than ${MAX_SORT_KEYS} fields`);
   }

@@ -23,7 +23,8 @@ export function ftDrop(search: Search, args: readonly string[], reply: ReplyWrit
   const { name, temporaryMs } = index.definition;
   const option = args[2]?.toUpperCase() ?? '';
   if (!['', 'DD', 'KEEPDOCS', KEEP].includes(option)) fail(`Unknown argument \`${args[2]}\``);
-  const deletes = option === 'DD' || (option === '' && (temporaryMs !== null || !/INDEX/i.test(args[0])));
+  const deletes =
+    option === 'DD' || (option === '' && (temporaryMs !== null || !args[0].toUpperCase().includes('INDEX')));
   const keys: string[] = [];
   if (deletes) {
     search.settle(index, search.scopeOf(session, { timeoutMs: 0 }).budget);

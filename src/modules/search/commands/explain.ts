@@ -1,5 +1,6 @@
 /** FT.EXPLAIN and FT.EXPLAINCLI. */
 import type { ReplyWriter } from '../../../resp/writer.js';
+import { oneLine } from '../../scanning.js';
 import { checkArity, fail } from '../arguments.js';
 import { prepareQuery, type QueryOptions } from '../execution/query-options.js';
 import { explainQuery } from '../query/explain.js';
@@ -18,7 +19,7 @@ export function ftExplainCli(search: Search, args: readonly string[], reply: Rep
   const lines = explain(search, args);
   reply.arrayHeader(lines.length);
   // A parameter can contain a line break, which would end a simple string.
-  for (const line of lines) reply.simple(line.replace(/[\r\n]/g, ' '));
+  for (const line of lines) reply.simple(oneLine(line));
 }
 
 /** The last line is empty. */

@@ -41,5 +41,5 @@ export function propagate({ context: { engine } }: Search, command: string, args
 
 /** Whether the command is a form for replicas, such as FT._CREATEIFNX, which succeeds if there is nothing to do. */
 export function isConditional(args: readonly string[]): boolean {
-  return /IFN?X$/i.test(args[0]);
+  return ['IFX', 'IFNX'].some((suffix) => args[0].toUpperCase().endsWith(suffix));
 }

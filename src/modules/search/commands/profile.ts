@@ -29,10 +29,10 @@ export function ftProfile(search: Search, args: readonly string[], reply: ReplyW
   }
   const result = reply.takeFrom(mark);
   // A map gets the profile as one more member. Any other reply is paired with it.
-  const header = /^%(\d+)\r\n/.exec(result.toString('latin1', 0, 8));
+  const header = result[0] === '%'.charCodeAt(0) ? result.toString('latin1', 0, result.indexOf('\n') + 1) : null;
   if (header === null) reply.arrayHeader(2);
-  else reply.mapHeader(Number(header[1]) + 1);
-  reply.rawBytes(result.subarray(header?.[0].length));
+  else reply.mapHeader(Number(header.slice(1)) + 1);
+  reply.rawBytes(result.subarray(header?.length));
   if (header !== null) reply.simple('profile');
   writeValue(reply, profiler.report());
 }

@@ -52,7 +52,7 @@ export function expandPattern(view: IndexView, dictionary: TermDictionary, patte
 /** What every match starts with, and what it contains. */
 function literalsOf({ kind, text }: Pattern): [prefix: string, part: string] {
   if (kind !== 'wildcard') return kind === 'prefix' ? [text, ''] : ['', text];
-  const parts = text.split(/[*?\\]/);
+  const parts = text.replaceAll('?', '*').replaceAll('\\', '*').split('*');
   return [parts[0], parts.reduce((longest, part) => (part.length > longest.length ? part : longest))];
 }
 

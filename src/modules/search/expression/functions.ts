@@ -1,6 +1,7 @@
 /** The functions of expressions. Their arguments are checked when they are called, as in the real module. */
 import { exactDistance } from '../../../commands/geo/distance.js';
 import type { Position } from '../../../commands/geo/grid.js';
+import { skipUntil } from '../../scanning.js';
 import { SearchError } from '../search-error.js';
 import { lowerCase, upperCase } from '../text/case.js';
 import { dayOfYear, formatTime, parseTime } from './time.js';
@@ -189,7 +190,9 @@ function geoDistance(args: readonly Value[]): number {
 
 function positionOf(args: readonly Value[]): Position {
   const isText = args.length === 1 && typeof args[0] === 'string';
-  const parts = isText ? (/^([^ ,]*)[ ,](.*)$/.exec(toText(args[0]))?.slice(1) ?? []) : args;
+  const text = isText ? toText(args[0]) : '';
+  const at = skipUntil(text, 0, ' ,');
+  const parts = !isText ? args : at < text.length ? [text.slice(0, at), text.slice(at + 1)] : [];
   const [longitude = Number.NaN, latitude = Number.NaN] = parts.map(toNumber);
   if (isText && Number.isNaN(longitude + latitude)) throw new SearchError('Invalid geo string');
   return { longitude, latitude };

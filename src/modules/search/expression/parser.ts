@@ -1,6 +1,7 @@
 /** Parses the expressions of APPLY and FILTER. */
+import { closingQuote, LETTERS, skipAny, skipDecimal, WORD_CHARACTERS } from '../../scanning.js';
 import { SearchError } from '../search-error.js';
-import { closingQuote, removeEscapes, wordEnd } from '../text/characters.js';
+import { removeEscapes, wordEnd } from '../text/characters.js';
 import { FUNCTIONS } from './functions.js';
 import type { Value } from './value.js';
 
@@ -25,7 +26,7 @@ export type Operator = keyof typeof PRECEDENCE;
 export const MAX_EXPRESSION_BYTES = 256 * 1024;
 export const MAX_EXPRESSION_DEPTH = 256;
 
-const TOKEN = /(-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)|([a-zA-Z]\w*)|\|\||&&|[=!<>]=|[-+*/%^<>!(),]/y;
+const PUNCTUATION = '|| && == != <= >= - + * / % ^ < > ! ( ) ,'.split(' ');
 
 export function parseExpression(source: string): Expression {
   if (source.length > MAX_EXPRESSION_BYTES)
@@ -120,10 +121,11 @@ class Parser {
         if (end < 0) return this.emit('unclosed', at, source.length, source.slice(at + 1));
         return this.emit('string', at, end + 1, source.slice(at + 1, end));
       }
-      TOKEN.lastIndex = at;
-      const [all, number, symbol] = TOKEN.exec(source) ?? [];
-      if (all === undefined) continue;
-      return this.emit(number ? 'number' : symbol ? 'symbol' : all, at, TOKEN.lastIndex, number ?? symbol ?? this.text);
+      const isSymbol = LETTERS.includes(source[at]);
+      const end = isSymbol ? skipAny(source, at, WORD_CHARACTERS) : skipDecimal(source, at, '-', '+-');
+      if (end > at) return this.emit(isSymbol ? 'symbol' : 'number', at, end, source.slice(at, end));
+      const mark = PUNCTUATION.find((each) => source.startsWith(each, at));
+      if (mark !== undefined) return this.emit(mark, at, at + mark.length, this.text);
     }
     this.token = 'end';
   }

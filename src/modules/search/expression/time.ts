@@ -1,4 +1,5 @@
 /** C's `strftime` and `strptime`, in the C locale and UTC. */
+import { DIGITS, isInteger, skipAny, skipDigits, skipUntil, SPACES } from '../../scanning.js';
 import { upperCase } from '../text/case.js';
 
 const DAY_MS = 86_400_000;
@@ -38,24 +39,54 @@ const NUMBERS: Readonly<Record<string, NumberRow>> = {
   Y: [0, 9999, '',  (date) => date.getUTCFullYear()],
 };
 
-const patternOf = (names: readonly string[]): RegExp =>
-  new RegExp(`^(${names.map((name) => `${name}|${name.slice(0, 3)}`).join('|')})`, 'i');
+/** Returns the length of the word at the start of the text, or -1. */
+type WordReader = (text: string) => number;
+
+const oneOf =
+  (names: readonly string[]): WordReader =>
+  (text) =>
+    [...names, ...names.map((name) => name.slice(0, 3))].find(
+      (name) => upperCase(text.slice(0, name.length)) === upperCase(name),
+    )?.length ?? -1;
+
+const zoneName: WordReader = (text) => skipUntil(text, skipAny(text, 0, ' '), SPACES);
+
+/** `Z`, `+01`, `+0130` or `+01:30`. */
+const zoneOffset: WordReader = (text) => {
+  const start = skipAny(text, 0, ' ');
+  if (text[start] === 'Z') return start + 1;
+  if (skipAny(text, start, '+-') === start || skipDigits(text, start + 1) < start + 3) return -1;
+  const minutes = skipAny(text, start + 3, ':', 1);
+  return skipDigits(text, minutes) >= minutes + 2 ? minutes + 2 : start + 3;
+};
 
 // biome-ignore format: a table
-const WORDS: Readonly<Record<string, readonly [pattern: RegExp, write: (date: Date) => string]>> = {
-  a:   [patternOf(DAYS),               (date) => DAYS[date.getUTCDay()].slice(0, 3)],
-  A:   [patternOf(DAYS),               (date) => DAYS[date.getUTCDay()]],
-  b:   [patternOf(MONTHS),             (date) => MONTHS[date.getUTCMonth()].slice(0, 3)],
-  B:   [patternOf(MONTHS),             (date) => MONTHS[date.getUTCMonth()]],
-  p:   [/^[ap]m/i,                     (date) => (date.getUTCHours() < 12 ? 'AM' : 'PM')],
-  P:   [/^[ap]m/i,                     (date) => (date.getUTCHours() < 12 ? 'am' : 'pm')],
-  z:   [/^ *(Z|[+-]\d\d(:?\d\d)?)/,    () => '+0000'],
-  Z:   [/^ *\S*/,                      () => 'GMT'],
-  '%': [/^%/,                          () => '%'],
+const WORDS: Readonly<Record<string, readonly [read: WordReader, write: (date: Date) => string]>> = {
+  a:   [oneOf(DAYS),                   (date) => DAYS[date.getUTCDay()].slice(0, 3)],
+  A:   [oneOf(DAYS),                   (date) => DAYS[date.getUTCDay()]],
+  b:   [oneOf(MONTHS),                 (date) => MONTHS[date.getUTCMonth()].slice(0, 3)],
+  B:   [oneOf(MONTHS),                 (date) => MONTHS[date.getUTCMonth()]],
+  p:   [oneOf(['AM', 'PM']),           (date) => (date.getUTCHours() < 12 ? 'AM' : 'PM')],
+  P:   [oneOf(['AM', 'PM']),           (date) => (date.getUTCHours() < 12 ? 'am' : 'pm')],
+  z:   [zoneOffset,                    () => '+0000'],
+  Z:   [zoneName,                      () => 'GMT'],
+  '%': [oneOf(['%']),                  () => '%'],
 };
 
 const PADDINGS: Readonly<Record<string, string>> = { '-': '', _: ' ', 0: '0' };
-const CONVERSION = /%([-_0^]*)(\d{0,2})[EO]?(.)/gs;
+
+/** Yields each conversion, such as `%_3d`, and each other character, whose letter is ''. */
+function* partsOf(template: string): Generator<{ all: string; flags: string; width: string; letter: string }> {
+  for (let at = 0; at < template.length; ) {
+    const isConversion = template[at] === '%';
+    const widthAt = isConversion ? skipAny(template, at + 1, '-_0^') : at;
+    const modifierAt = isConversion ? skipAny(template, widthAt, DIGITS, 2) : at;
+    const last = isConversion ? skipAny(template, modifierAt, 'EO', 1) : at;
+    const [flags, width] = [template.slice(at + 1, widthAt), template.slice(widthAt, modifierAt)];
+    yield { all: template.slice(at, last + 1), flags, width, letter: isConversion ? template.charAt(last) : '' };
+    at = last + 1;
+  }
+}
 
 /** Counts from 0. */
 export function dayOfYear(date: Date): number {
@@ -63,7 +94,7 @@ export function dayOfYear(date: Date): number {
 }
 
 export function formatTime(date: Date, template: string): string {
-  return expand(template).replace(CONVERSION, (all, flags: string, width: string, letter: string) => {
+  return Array.from(partsOf(expand(template)), ({ all, flags, width, letter }) => {
     const chosen: string | undefined = PADDINGS[flags.replaceAll('^', '').slice(-1)];
     if (letter in NUMBERS) {
       const [, max, padding, read] = NUMBERS[letter];
@@ -73,16 +104,16 @@ export function formatTime(date: Date, template: string): string {
     }
     const word = WORDS[letter]?.[1](date) ?? all;
     return (flags.includes('^') ? upperCase(word) : word).padStart(Number(width), chosen || ' ');
-  });
+  }).join('');
 }
 
 /** Returns the Unix time in seconds. Like the real module, it ignores a time zone and any text after the format. */
 export function parseTime(text: string, template: string): number | null {
   const fields: Partial<Record<string, number>> = {};
   let rest = text;
-  for (const [literal, letter] of expand(template).matchAll(/%[-_0^]*\d{0,2}[EO]?(.)|./gs)) {
+  for (const { all: literal, letter } of partsOf(expand(template))) {
     if (letter in NUMBERS || literal.trim() === '') rest = rest.trimStart();
-    const read = letter === undefined ? literal.trim() : readField(rest, letter, fields);
+    const read = letter === '' ? literal.trim() : readField(rest, letter, fields);
     if (read === undefined || !rest.startsWith(read)) return null;
     rest = rest.slice(read.length);
   }
@@ -94,12 +125,13 @@ function readField(text: string, letter: string, fields: Partial<Record<string, 
   if (letter in NUMBERS) {
     const [min, max] = NUMBERS[letter];
     let digits = '';
-    while (/\d/.test(text[digits.length] ?? '') && digits.length < String(max).length && Number(digits) * 10 <= max)
+    while (isInteger(text.charAt(digits.length)) && digits.length < String(max).length && Number(digits) * 10 <= max)
       digits += text[digits.length];
     fields[letter] = Number(digits);
     return digits !== '' && Number(digits) >= min && Number(digits) <= max ? digits : undefined;
   }
-  const word = WORDS[letter]?.[0].exec(text)?.[0];
+  const length = WORDS[letter]?.[0](text) ?? -1;
+  const word = length < 0 ? undefined : text.slice(0, length);
   const indexIn = (names: readonly string[]): number =>
     names.findIndex((name) => name.toLowerCase().startsWith(word?.toLowerCase() ?? ''));
   if ('aA'.includes(letter)) fields.w = indexIn(DAYS);
@@ -131,7 +163,7 @@ function ordinalOfWeekday(fields: Partial<Record<string, number>>, newYearWeekda
 }
 
 function expand(template: string): string {
-  return template.replace(CONVERSION, (all, _flags, _width, letter: string) => SHORTHANDS[letter] ?? all);
+  return Array.from(partsOf(template), ({ all, letter }) => SHORTHANDS[letter] ?? all).join('');
 }
 
 /** An ISO week belongs to the year of its Thursday. */

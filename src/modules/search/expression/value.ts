@@ -1,4 +1,5 @@
 /** The values of expressions and aggregations, and how they convert and compare. */
+import { skipAny, SPACES } from '../../scanning.js';
 import { formatNumber, parseNumber } from '../number-text.js';
 import { SearchError } from '../search-error.js';
 
@@ -25,7 +26,7 @@ export function isTrue(value: Value): boolean {
 export function toNumber(value: Value | undefined): number | undefined {
   if (typeof value === 'number') return value;
   if (typeof value !== 'string') return undefined;
-  const number = value === '' ? 0 : parseNumber(value.replace(/^[\t-\r ]+/, ''));
+  const number = value === '' ? 0 : parseNumber(value.slice(skipAny(value, 0, SPACES)));
   return Number.isNaN(number) ? undefined : number;
 }
 

@@ -2,6 +2,7 @@
 import { isSpace, parseDouble } from '../../../base/numbers.js';
 import { Slice } from '../../../base/slice.js';
 import { LATITUDE_MAX, LONGITUDE_MAX, scoreOf } from '../../../commands/geo/grid.js';
+import { isAscii, skipUntil } from '../../scanning.js';
 import { ARRAY, BOOLEAN, isNumber, NULL, OBJECT, STRING } from '../../json/document/slots.js';
 import { fail, orFail } from '../arguments.js';
 import { parseNumber } from '../number-text.js';
@@ -109,10 +110,10 @@ function checkType(json: number, field: FieldType): void {
 
 function geohashOf(text: string): number {
   if (text.length > 128) fail('Geo string cannot be longer than 128 bytes');
-  const at = text.search(/[ ,]/);
+  const at = skipUntil(text, 0, ' ,');
   const longitude = parseNumber(text.slice(0, at));
   const latitude = parseNumber(text.slice(at + 1).trimStart());
-  if (at < 0 || Number.isNaN(longitude) || Number.isNaN(latitude)) fail('Invalid geo string');
+  if (at === text.length || Number.isNaN(longitude) || Number.isNaN(latitude)) fail('Invalid geo string');
   if (Math.abs(longitude) > LONGITUDE_MAX || Math.abs(latitude) > LATITUDE_MAX) {
     fail(`Invalid geo coordinates: ${longitude.toFixed(6)}, ${latitude.toFixed(6)}`);
   }
@@ -121,7 +122,7 @@ function geohashOf(text: string): number {
 
 /** Sort keys, unlike terms, ignore the case of all alphabets. */
 function foldCase(text: string): string {
-  if (!/[\x80-\xff]/.test(text)) return text.toLowerCase();
+  if (isAscii(text)) return text.toLowerCase();
   const decoded = Buffer.from(text, 'latin1').toString();
   if (decoded.includes('\ufffd')) return lowerCase(text);
   return Buffer.from(decoded.toUpperCase().toLowerCase()).toString('latin1');

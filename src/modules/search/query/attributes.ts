@@ -1,4 +1,5 @@
 /** The attributes after a clause: `=>{$weight: 2; $slop: 1}`. */
+import { isInteger } from '../../scanning.js';
 import { parseNumber } from '../number-text.js';
 import { SearchError } from '../search-error.js';
 import type { QueryNode } from './ast.js';
@@ -33,11 +34,11 @@ function setAttribute(node: QueryNode, name: string, value: string): boolean {
       return node.weight >= 0;
     case 'slop':
       node.slop = Number(value);
-      return /^[+-]?\d+$/.test(value) && node.slop >= -1;
+      return isInteger(value, '+-') && node.slop >= -1;
     case 'inorder':
     case 'phonetic':
-      node[key === 'inorder' ? 'inOrder' : key] = /^(true|1)$/i.test(value);
-      return /^(true|false|1|0)$/i.test(value);
+      node[key === 'inorder' ? 'inOrder' : key] = ['true', '1'].includes(value.toLowerCase());
+      return ['true', 'false', '1', '0'].includes(value.toLowerCase());
   }
   const isVector = node.kind === 'knn' || node.kind === 'vector-range';
   if (isVector && VECTOR_ATTRIBUTES.includes(key)) node.attributes.push([name, value]);

@@ -1,4 +1,5 @@
 /** Prints a query's tree in the format of FT.EXPLAIN. */
+import { decodeEscapes } from '../../scanning.js';
 import { formatFixed, formatGeneral } from '../number-text.js';
 import { lowerCase } from '../text/case.js';
 import { removeEscapes } from '../text/characters.js';
@@ -72,7 +73,7 @@ function describe(node: QueryNode): [opening: string, closing?: string] {
 
 function describeWord(kind: TagValue['kind'], text: string): string {
   if (kind === 'term') return text || '""';
-  if (kind === 'wildcard') return `WILDCARD{${text.replace(/\\(.)/gs, '$1')}}`;
+  if (kind === 'wildcard') return `WILDCARD{${decodeEscapes(text, (byte) => byte)}}`;
   return `${kind.toUpperCase()}{${kind === 'prefix' ? '' : '*'}${removeEscapes(text)}${kind === 'suffix' ? '' : '*'}}`;
 }
 

@@ -1,4 +1,5 @@
 /** Parses the clauses for fields other than TEXT. */
+import { isInteger } from '../../scanning.js';
 import { parseNumber } from '../number-text.js';
 import { findField } from '../schema/definition.js';
 import { SearchError } from '../search-error.js';
@@ -92,9 +93,9 @@ export function parseKnn(lexer: Lexer, left: QueryNode | null): QueryNode {
   const { offset } = lexer;
   const command = lexer.expect('word');
   const countName = lexer.text;
-  if (!lexer.is('parameter') && !(lexer.is('number') && /^\d+$/.test(countName))) throw lexer.syntaxError();
+  if (!lexer.is('parameter') && !(lexer.is('number') && isInteger(countName))) throw lexer.syntaxError();
   const count = lexer.takeValue();
-  if (!/^\+?\d+$/.test(count)) lexer.defer(`Invalid numeric value (${count}) for parameter \`${countName}\``);
+  if (!isInteger(count, '+')) lexer.defer(`Invalid numeric value (${count}) for parameter \`${countName}\``);
   const field = removeEscapes(lexer.expect('field'));
   const parameter = lexer.text;
   const blob = takeParameter(lexer);

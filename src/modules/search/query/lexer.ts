@@ -1,8 +1,9 @@
 /** Splits a query into tokens, one at a time. Punctuation that has no meaning in the dialect is skipped. */
+import { closingQuote, skipAny, skipDecimal, SPACES } from '../../scanning.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { SearchError } from '../search-error.js';
 import { lowerCase } from '../text/case.js';
-import { closingQuote, wordEnd } from '../text/characters.js';
+import { wordEnd } from '../text/characters.js';
 import type { StopWords } from '../text/stop-words.js';
 import type { PatternNode } from './ast.js';
 
@@ -38,9 +39,7 @@ export const MAX_QUERY_BYTES = 8 * 1024 * 1024;
 export const MAX_QUERY_TOKENS = 250_000;
 
 const PUNCTUATION = '(){}[]|-~*%:;"';
-const LEGACY_NUMBER = /-?\d+(\.\d+)?([eE]-?\d+)?|[+-]?inf/y;
-const NUMBER = /[+-]?(\d+(\.\d+)?(e[+-]?\d+)?|inf)/iy;
-const COMPARISON = /[\t-\r ]*([<>]=?|[!=]=)/y;
+const COMPARISONS = ['<=', '>=', '!=', '==', '<', '>'];
 
 export class Lexer {
   /** Dialect 1. Dialects 2 to 4 share one grammar. */
@@ -195,9 +194,11 @@ export class Lexer {
   private numberEnd(start: number): number {
     const code = this.query.charCodeAt(start);
     if (code > 0x39 && (code | 0x20) !== 0x69) return start; // not a sign, a digit or the i of inf
-    const pattern = this.isLegacy ? LEGACY_NUMBER : NUMBER;
-    pattern.lastIndex = start;
-    return pattern.test(this.query) ? pattern.lastIndex : start;
+    const unsigned = skipAny(this.query, start, '+-', 1);
+    const word = this.query.slice(unsigned, unsigned + 3);
+    if ((this.isLegacy ? word : word.toLowerCase()) === 'inf') return unsigned + 3;
+    const signs = this.isLegacy ? '-' : '+-';
+    return skipDecimal(this.query, start, signs, signs);
   }
 
   private scanSingleQuoted(at: number): boolean {
@@ -222,11 +223,11 @@ export class Lexer {
 
   private scanComparison(): boolean {
     if (this.query[this.at] === ':') return false;
-    COMPARISON.lastIndex = this.at;
-    const match = COMPARISON.exec(this.query);
-    if (match === null) return false;
-    this.operator = match[1];
-    return this.emit('comparison', COMPARISON.lastIndex, this.text);
+    const start = skipAny(this.query, this.at, SPACES);
+    const operator = COMPARISONS.find((each) => this.query.startsWith(each, start));
+    if (operator === undefined) return false;
+    this.operator = operator;
+    return this.emit('comparison', start + operator.length, this.text);
   }
 
   private emit(token: Token, end: number, text: string): true {

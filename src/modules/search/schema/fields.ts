@@ -69,7 +69,9 @@ function readTextOption(reader: Arguments, field: Draft<TextField>): boolean {
   else if (reader.accept('WEIGHT')) field.weight = reader.double('weight');
   else if (!reader.accept('PHONETIC')) return false;
   else
-    field.phonetic = /^dm:(en|fr|pt|es)$/.test(reader.next('PHONETIC requires an argument')) || fail(PHONETIC_FORMAT);
+    field.phonetic =
+      ['dm:en', 'dm:fr', 'dm:pt', 'dm:es'].includes(reader.next('PHONETIC requires an argument')) ||
+      fail(PHONETIC_FORMAT);
   return true;
 }
 

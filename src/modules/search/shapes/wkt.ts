@@ -1,4 +1,5 @@
 /** Parses and validates a POINT or POLYGON in the well-known text format. A ring may be open, and run either way. */
+import { oneLine, skipAny, skipUntil, SPACES } from '../../scanning.js';
 import {
   areSame,
   contacts,
@@ -36,7 +37,7 @@ export function parseShape(text: string, system: CoordinateSystem): Shape | stri
 }
 
 class Parser {
-  private readonly pattern = /[(),]|[^\s(),]+/g;
+  private at = 0;
   private token: string | undefined;
   private pointCount = 0;
 
@@ -86,7 +87,9 @@ class Parser {
   }
 
   private advance(): void {
-    this.token = this.pattern.exec(this.text)?.[0];
+    const start = skipAny(this.text, this.at, SPACES);
+    this.at = Math.max(start + 1, skipUntil(this.text, start, `(),${SPACES}`));
+    this.token = this.text.slice(start, this.at) || undefined;
   }
 
   private accept(token: string): boolean {
@@ -101,7 +104,7 @@ class Parser {
 
   private error(what: string): ShapeError {
     const at = this.token === undefined ? '' : ` at '${this.token.slice(0, QUOTED_LENGTH)}'`;
-    return new ShapeError(`${what}${at} in '${this.text.slice(0, QUOTED_LENGTH).replace(/\s/g, ' ')}'`);
+    return new ShapeError(`${what}${at} in '${oneLine(this.text.slice(0, QUOTED_LENGTH))}'`);
   }
 }
 

@@ -24,7 +24,7 @@ export interface CheckedWord {
 }
 
 /** Stems, sounds and synonym groups are terms, but not words. */
-const EXPANSION = /^[+<~]/;
+const EXPANSION_MARKERS = '+<~';
 
 export function checkSpelling(view: IndexView, { words, distance, included, excluded }: SpellingPlan): CheckedWord[] {
   const { budget } = view;
@@ -37,7 +37,7 @@ export function checkSpelling(view: IndexView, { words, distance, included, excl
     for (const word of nearWords(included, text, distance, budget)) corrections.set(word, 0);
     for (const word of expandPattern(view, terms, { kind: 'fuzzy', text, distance })) {
       const term = terms.names.find(word);
-      if (word !== '' && !EXPANSION.test(word) && isInFields(view, term, fields))
+      if (word !== '' && !EXPANSION_MARKERS.includes(word[0]) && isInFields(view, term, fields))
         corrections.set(word, view.frequency(term));
     }
     return [checked];

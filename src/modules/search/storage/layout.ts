@@ -63,7 +63,9 @@ export const ELEMENT_BYTES = [4, 8, 2, 2, 1, 1];
 export const METRICS = ['L2', 'IP', 'COSINE'] as const;
 export const LANGUAGES = `english arabic basque catalan chinese danish dutch finnish french german greek hindi hungarian
   italian indonesian irish lithuanian nepali norwegian portuguese romanian russian spanish swedish tamil turkish
-  armenian serbian yiddish`.split(/\s+/);
+  armenian serbian yiddish`
+  .replaceAll('\n ', '')
+  .split(' ');
 
 export function packFlags<Name extends string>(
   bits: Record<Name, number>,

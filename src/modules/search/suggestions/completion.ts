@@ -109,7 +109,10 @@ export class Completer {
   private *charactersAfter(head: string): Generator<string> {
     const { trees, r } = this;
     for (let node = trees.seek(r, `${head}\x01`); node !== 0 && trees.comparePrefix(node, head) === 0; ) {
-      const [character] = /^.[\x80-\xbf]*/s.exec(trees.key(node).slice(head.length)) as RegExpExecArray;
+      const key = trees.key(node);
+      let end = head.length + 1;
+      while ((key.charCodeAt(end) & 0xc0) === 0x80) end++;
+      const character = key.slice(head.length, end);
       yield character;
       node = trees.seek(r, `${head}${character}\xff`);
     }

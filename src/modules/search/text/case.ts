@@ -1,5 +1,5 @@
 /** Case conversion of byte strings. Only ASCII letters change, because the other bytes are parts of UTF-8 sequences. */
-import { isAscii } from './characters.js';
+import { isAscii } from '../../scanning.js';
 
 export function lowerCase(text: string): string {
   return isAscii(text) ? text.toLowerCase() : flipCase(text, 0x41);

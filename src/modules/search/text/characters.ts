@@ -1,8 +1,10 @@
 /** Character classes and escapes, as the C locale defines them. Bytes above 127 are always part of a word. */
+import { decodeEscapes, DIGITS, isAscii, LETTERS } from '../../scanning.js';
 
 export const BACKSLASH = 0x5c;
 
-const isPunctuation = (code: number): boolean => /[!-/:-@[-`{-~]/.test(String.fromCharCode(code));
+const isPunctuation = (code: number): boolean =>
+  code > 0x20 && code < 0x7f && !(LETTERS + DIGITS).includes(String.fromCharCode(code));
 const tableOf = (test: (code: number) => boolean): Uint8Array =>
   Uint8Array.from({ length: 256 }, (_, code) => Number(test(code)));
 
@@ -16,7 +18,7 @@ export const WORD_BYTES = tableOf((code) => code === 0x5f || (code > 0x20 && cod
 export const ESCAPABLE = tableOf((code) => isPunctuation(code) || code === 0x20 || (code >= 0x09 && code <= 0x0d));
 
 export function removeEscapes(text: string): string {
-  return text.includes('\\') ? text.replace(/\\([\t-\r -/:-@[-`{-~])/g, '$1') : text;
+  return decodeEscapes(text, (byte) => (ESCAPABLE[byte] === 1 ? byte : -1));
 }
 
 /** Returns the end of the word, with its escapes, that starts at `at`. */
@@ -30,17 +32,5 @@ export function wordEnd(text: string, at: number): number {
   return at;
 }
 
-/** Returns the index of the quote that closes the one at `at`, or -1. */
-export function closingQuote(text: string, at: number): number {
-  const quote = text.charCodeAt(at);
-  for (let i = at + 1; i < text.length; i++) {
-    const code = text.charCodeAt(i);
-    if (code === quote) return i;
-    if (code === BACKSLASH) i++;
-  }
-  return -1;
-}
-
-export const isAscii = (text: string): boolean => !/[\x80-\uffff]/.test(text);
 export const decodeUtf8 = (bytes: string): string => (isAscii(bytes) ? bytes : Buffer.from(bytes, 'latin1').toString());
 export const encodeUtf8 = (text: string): string => (isAscii(text) ? text : Buffer.from(text).toString('latin1'));

@@ -1,4 +1,6 @@
 /** The HIGHLIGHT and SUMMARIZE options of FT.SEARCH. */
+import { isSpace } from '../../../base/numbers.js';
+import { isInteger, mapBytes } from '../../scanning.js';
 import { SearchError } from '../search-error.js';
 import { findFragments, type Fragment, type MatchOf, openingOf, type SummaryStyle, summarize } from './summary.js';
 import type { Tokenizer } from './tokenizer.js';
@@ -79,10 +81,11 @@ function withTags(text: string, start: number, end: number, fragments: readonly 
   return result + text.slice(at, end);
 }
 
-const squeeze = (text: string): string => text.replace(/[\t-\r ]{2,}|[\t-\r]/g, ' ');
+const squeeze = (text: string): string =>
+  mapBytes(text, (byte, previous) => (!isSpace(byte) ? byte : isSpace(previous) ? -1 : 0x20));
 const badArguments = (option: string): SearchError => new SearchError(`Bad arguments for ${option}`);
 
 function countOf(text: string | undefined, option: string): number {
-  if (!/^\d{1,10}$/.test(text ?? '')) throw badArguments(option);
+  if (text === undefined || text.length > 10 || !isInteger(text)) throw badArguments(option);
   return Number(text);
 }

@@ -5,12 +5,16 @@
 import { latin1Of } from '../../../base/bytes.js';
 import { isSpace, parseDouble } from '../../../base/numbers.js';
 import { Slice } from '../../../base/slice.js';
+import { decodeEscapes, DIGITS } from '../../scanning.js';
 
 /** Booleans are the numbers 0 and 1. Strings are byte strings. */
 export type Value = number | string | null | readonly Value[];
 
 const [QUOTE, BACKSLASH, COMMA, COLON, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from('"\\,:[]{}');
-const IS_IN_NUMBER = Uint8Array.from({ length: 256 }, (_, byte) => +/[\d.eE+-]/.test(String.fromCharCode(byte)));
+const IS_IN_NUMBER = Uint8Array.from(
+  { length: 256 },
+  (_, byte) => +`${DIGITS}.eE+-`.includes(String.fromCharCode(byte)),
+);
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 const MAX_DEPTH = 128;
 /** A field is built on the JavaScript heap. */
@@ -63,7 +67,7 @@ export class AttributeReader {
     const from = this.at + 1;
     if (!this.skipString()) return undefined;
     const text = latin1Of(this.text.u8, from, this.at - from - 1);
-    return text.includes('\\') ? text.replace(/\\(.)/gs, (_, letter) => ESCAPES[letter] ?? letter) : text;
+    return decodeEscapes(text, (byte) => ESCAPES[String.fromCharCode(byte)]?.charCodeAt(0) ?? byte);
   }
 
   private scalar(): Value | undefined {

@@ -1,4 +1,5 @@
 /** Compiles the FILTER expression of VSIM into a test of an element's attributes. */
+import { closingQuote, DIGITS, isInteger, LETTERS, oneLine, skipAny, SPACES, WORD_CHARACTERS } from '../../scanning.js';
 import type { AttributeReader, Value } from './attributes.js';
 
 export type Filter = (attributes: AttributeReader) => boolean;
@@ -48,11 +49,9 @@ const OPERATORS: Readonly<Record<string, readonly [precedence: number, combine: 
 };
 const SYNONYMS: Readonly<Record<string, string>> = { '||': 'or', '&&': 'and' };
 
-const OPERATOR = /\*\*|[<>=!]=|&&|\|\||and|or|in|[-+*/%<>]/y;
-const NUMBER = /-?\d[\d.eE]*|-\.\d+/y;
-const STRING = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/sy;
-/** What looks like an operator or a keyword. */
-const WORD = /[a-z+\-*%/!()<>=|&]+/iy;
+const OPERATOR = '** <= >= == != && || and or in - + * / % < >'.split(' ');
+/** The characters of what looks like an operator or a keyword. */
+const WORD = `${LETTERS}+-*%/!()<>=|&`;
 
 class FilterError extends Error {}
 
@@ -79,7 +78,7 @@ class Parser {
   filter(): Filter {
     const { fields, values } = this;
     const term = this.expression(0);
-    if (this.take(/$/y) === null) throw this.unexpected();
+    if (this.peek() !== '') throw this.unexpected();
     return (attributes) => {
       for (let i = 0; i < fields.length; i++) {
         const value = attributes.field(fields[i]);
@@ -93,7 +92,7 @@ class Parser {
   /** Parses the operators that bind more tightly than `above`. Only `**` groups to the right. */
   private expression(above: number): Term {
     let term = this.operand();
-    for (let token = this.take(OPERATOR); token !== null; token = this.take(OPERATOR)) {
+    for (let token = this.take(...OPERATOR); token !== null; token = this.take(...OPERATOR)) {
       const [precedence, combine] = OPERATORS[SYNONYMS[token] ?? token];
       if (precedence <= above) {
         this.at -= token.length;
@@ -108,61 +107,80 @@ class Parser {
     const { fields, values } = this;
     if (++this.operandCount > MAX_OPERANDS)
       throw new FilterError(`ERR FILTER expression has more than ${MAX_OPERANDS} operands`);
-    if (this.take(/not|!(?!=)/y) !== null) {
+    if (this.take('!=') !== null) throw this.errorAt(0);
+    if (this.take('not', '!') !== null) {
       const negated = this.operand();
       return () => +!isTrue(negated());
     }
-    if (this.take(/\(/y) !== null) {
+    if (this.take('(') !== null) {
       const inner = this.expression(0);
-      if (this.take(/\)/y) === null) throw this.unexpected();
+      if (this.take(')') === null) throw this.unexpected();
       return inner;
     }
-    const name = this.take(/\.[\w-]*/y)?.slice(1);
-    if (name !== undefined) {
+    if (this.take('.') !== null) {
+      const name = this.takeTo(skipAny(this.text, this.at, `${WORD_CHARACTERS}-`));
       const index = fields.includes(name) ? fields.indexOf(name) : fields.push(name) - 1;
       return () => values[index];
     }
-    if (this.take(/null\b/y) !== null) return () => null;
-    const value = this.take(/\[/y) === null ? this.literal() : this.list();
+    if (this.takeNull()) return () => null;
+    const value = this.take('[') === null ? this.literal() : this.list();
     if (value === undefined) throw this.unexpected();
     return () => value;
   }
 
   /** A backslash keeps a quote from ending a string, but stays in the string. */
   private literal(): Value | undefined {
-    const digits = this.take(NUMBER);
-    if (digits === null) return this.take(STRING)?.slice(1, -1);
+    const first = this.peek();
+    const { text, at } = this;
+    const quoteAt = first === '"' || first === "'" ? closingQuote(text, at) : -1;
+    if (quoteAt >= 0) return this.takeTo(quoteAt + 1).slice(1, -1);
+    const isFraction = text.startsWith('-.', at);
+    const start = isFraction ? at + 2 : skipAny(text, at, '-', 1);
+    if (!isInteger(text.charAt(start))) return undefined;
+    const digits = this.takeTo(skipAny(text, start, isFraction ? DIGITS : `${DIGITS}.eE`));
     if (Number.isNaN(Number(digits))) throw this.errorAt(this.at);
     return Number(digits);
   }
 
   private list(): Value {
     const items: Value[] = [];
-    while (this.take(/]/y) === null) {
+    while (this.take(']') === null) {
       const item = this.literal();
-      if (item === undefined || this.take(/,|(?=])/y) === null) throw this.errorAt(this.at);
+      if (item === undefined || (this.peek() !== ']' && this.take(',') === null)) throw this.errorAt(this.at);
       items.push(item);
     }
     return items;
   }
 
-  private take(pattern: RegExp): string | null {
-    while (' \t\n\r\v\f'.includes(this.text[this.at] ?? '.')) this.at++;
-    pattern.lastIndex = this.at;
-    const token = pattern.exec(this.text)?.[0] ?? null;
-    this.at += token?.length ?? 0;
-    return token;
+  /** Skips white space. Returns the next character, or '' at the end. */
+  private peek(): string {
+    this.at = skipAny(this.text, this.at, SPACES);
+    return this.text.charAt(this.at);
+  }
+
+  private take(...tokens: string[]): string | null {
+    this.peek();
+    const token = tokens.find((each) => this.text.startsWith(each, this.at));
+    return token === undefined ? null : this.takeTo(this.at + token.length);
+  }
+
+  private takeTo(end: number): string {
+    return this.text.slice(this.at, (this.at = end));
+  }
+
+  private takeNull(): boolean {
+    this.peek();
+    return skipAny(this.text, this.at, WORD_CHARACTERS) === this.at + 'null'.length && this.take('null') !== null;
   }
 
   /** Redis quotes what follows an unknown word, and the whole expression if a known token is in the wrong place. */
   private unexpected(): FilterError {
-    if (this.take(OPERATOR) !== null || this.take(/not|null\b|[\d.'"[()!]/y) !== null) return this.errorAt(0);
-    this.take(WORD);
-    return this.errorAt(this.at);
+    if (this.take(...OPERATOR, 'not', ...DIGITS, ...`.'"[()!`) !== null || this.takeNull()) return this.errorAt(0);
+    return this.errorAt(skipAny(this.text, this.at, WORD));
   }
 
   private errorAt(at: number): FilterError {
     const near = this.text.slice(at < this.text.length ? at : 0);
-    return new FilterError(`ERR syntax error in FILTER expression near: ${near.replace(/[\r\n]/g, ' ')}`);
+    return new FilterError(`ERR syntax error in FILTER expression near: ${oneLine(near)}`);
   }
 }
