@@ -173,7 +173,8 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
         const problem = `it has keys in database ${other.database}, and a cluster has only database 0`;
         throw new SextetError('START_FAILED', `Cannot load ${this.options.rdb}: ${problem}`);
       }
-      for (const primary of this.primaries) await primary.write([functionsCommand(state), ...state.definitionCommands]);
+      for (const primary of this.primaries) await primary.write([functionsCommand(state)]);
+      await this.primaries[0]?.write(state.definitionCommands);
       await this.write(state.keys.map(restoreCommand));
     } finally {
       await server.close();
@@ -576,7 +577,12 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
   private async apply({ layout, advancedMs }: ClusterSnapshot<N>): Promise<void> {
     this.clock.advancedMs = advancedMs;
-    await Promise.all(layout.map((saved) => saved.node.apply(saved)));
+    await Promise.all(
+      layout.map((saved) => saved.node.apply({ ...saved, state: { ...saved.state, definitionCommands: [] } })),
+    );
+    // Definitions belong to the whole cluster, so they follow the last FLUSHALL, and one node passes them on.
+    const holder = layout.find(({ state }) => state.definitionCommands.length > 0);
+    await holder?.node.write(holder.state.definitionCommands);
     await Promise.all(this.primaries.map((primary) => this.untilReplicated(primary)));
   }
 

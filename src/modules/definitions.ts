@@ -11,8 +11,11 @@ export function definitionsOf(
   modules: readonly BuiltinModule[],
   records: readonly AuxRecord[],
   skipped: OnSkipped,
+  withInternal = false,
 ): Definition[] {
-  return records.flatMap((record) => moduleOfAux(modules, record.name)?.aux?.definitions(record, skipped) ?? []);
+  return records
+    .flatMap((record) => moduleOfAux(modules, record.name)?.aux?.definitions(record, skipped) ?? [])
+    .filter(({ isInternal }) => withInternal || !isInternal);
 }
 
 /** The commands that read the aux records of a server, given its reply to INFO modules. */

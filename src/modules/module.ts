@@ -37,6 +37,8 @@ export interface AuxFormat {
   readonly names: readonly string[];
   /** The command that returns the encoded records, for clients that cannot take a snapshot. */
   readonly dumpCommand: string;
+  /** The first argument of the commands that replicate an internal definition. */
+  readonly internalName?: string;
   /** Converts a record to commands, for an AOF without a preamble and for tools. */
   readonly definitions: (record: AuxRecord, skipped: OnSkipped) => Definition[];
 }
@@ -45,6 +47,8 @@ export interface AuxFormat {
 export interface Definition {
   /** For messages, with the name quoted: `search index "books"`. */
   readonly label: string;
+  /** True for the bookkeeping of a cluster, which stays in its own files. */
+  readonly isInternal?: boolean;
   readonly create: readonly (readonly string[])[];
   /** Deletes the definition, but no keys. */
   readonly drop: readonly (readonly string[])[];

@@ -102,7 +102,7 @@ export class RunningModules {
   saveAux(writer: KeyWriter): void {
     const records = [...this.instances.values()].flatMap((instance) => instance.saveAux?.() ?? []);
     if (records.length === 0) return;
-    const definitions = () => definitionsOf(this.node.config.builtinModules, records, this.warn);
+    const definitions = () => definitionsOf(this.node.config.builtinModules, records, this.warn, true);
     writer.moduleAux(records, () => definitions().flatMap(({ create }) => create));
   }
 

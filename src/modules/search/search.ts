@@ -6,7 +6,10 @@ import type { KeyListener } from '../../keyspace/key-feed.js';
 import { Cursors } from './aggregate/cursors.js';
 import type { AuxRecord } from '../../persistence/module-aux.js';
 import type { ModuleContext, ModuleInstance, OnSkipped } from '../module.js';
+import { Shards } from '../shards/shards.js';
 import { fail } from './arguments.js';
+import type { Question } from './cluster/questions.js';
+import { SearchCluster } from './cluster/search-cluster.js';
 import { expireTemporary } from './commands/drop.js';
 import type { Profiler } from './execution/profiler.js';
 import { Budget, type Scope } from './execution/scope.js';
@@ -15,6 +18,7 @@ import { InitialScan } from './index/initial-scan.js';
 import { SearchIndex } from './index/search-index.js';
 import { Catalog, type CatalogChange } from './schema/catalog.js';
 import type { SettingName } from './schema/settings.js';
+import { SearchError } from './search-error.js';
 import { loadCatalog, saveCatalog } from './storage/records.js';
 
 /** The page tables of an index's arena. */
@@ -26,21 +30,29 @@ export class Search implements ModuleInstance, KeyListener {
   /** The indexes that are being built. */
   readonly scans = new Map<SearchIndex, InitialScan>();
   readonly cursors: Cursors;
+  readonly shards: Shards<Question>;
+  readonly cluster = new SearchCluster(this);
+  /** The coordinator's settings, while this node answers as a shard. */
+  borrowedSettings: Readonly<Record<string, number | string>> | null = null;
   readonly termSums = new TermSums();
   /** Set while FT.PROFILE runs its query. */
   profiler: Profiler | null = null;
 
   constructor(readonly context: ModuleContext) {
     this.cursors = new Cursors(context.host);
+    this.shards = new Shards(context, 'search', {
+      Error: SearchError,
+      answer: (question, scope) => this.cluster.answer(question, scope),
+    });
     this.catalog.listeners.push((change) => this.follow(change));
   }
 
   setting(name: SettingName): number | string {
-    return this.context.setting(name);
+    return this.borrowedSettings?.[name] ?? this.context.setting(name);
   }
 
   limit(name: SettingName): number {
-    return this.context.setting(name) as number;
+    return this.setting(name) as number;
   }
 
   /** Finds an index by its name or an alias, and counts the use. Call `settle` before reading its contents. */
@@ -77,14 +89,16 @@ export class Search implements ModuleInstance, KeyListener {
 
   tick(): void {
     this.cursors.expire();
+    this.cluster.tick();
     for (const index of this.indexes.values()) {
       index.arena.trim();
       if (index.expireNext()) this.context.requestWork();
-      expireTemporary(this, index);
+      if (this.shards.cluster === null) expireTemporary(this, index);
     }
   }
 
   work(isOver: () => boolean): boolean {
+    this.cluster.storeFlushed();
     for (const [index, scan] of this.scans) {
       if (!scan.run(isOver)) return true;
       this.scans.delete(index);
@@ -137,7 +151,9 @@ export class Search implements ModuleInstance, KeyListener {
   }
 
   flushed(db: Database): void {
-    if (db.index === 0) this.catalog.apply({ kind: 'clear' });
+    if (db.index !== 0) return;
+    this.cluster.willFlush();
+    this.catalog.apply({ kind: 'clear' });
   }
 
   swapped(db: Database): void {

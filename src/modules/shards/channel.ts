@@ -16,7 +16,7 @@ export const MAX_MESSAGE_MIB = 64;
 const MAX_LINE_BYTES = (7 * MAX_MESSAGE_MIB) << 20;
 const MAX_GREETING_BYTES = 128;
 const MAX_QUEUED_BYTES = 4 << 20;
-const DRAIN_POLL_MS = 2;
+const DRAIN_POLL_MS = 1;
 
 export interface ChannelEvents {
   /** Checks the first line. Absent on the side that sends it. */

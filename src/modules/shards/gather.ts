@@ -33,7 +33,7 @@ export interface Answer<T = unknown> {
 
 export type Failure =
   | { readonly why: 'error'; readonly message: string }
-  | { readonly why: 'unavailable'; readonly node: string; readonly reason: string }
+  | { readonly why: 'unavailable'; readonly node: string; readonly reason: string; readonly isLost?: boolean }
   | { readonly why: 'unassigned'; readonly slot: number };
 
 export type Outcome = readonly Answer[] | Failure;
@@ -60,6 +60,8 @@ export function* gather(topology: Topology, question: Question, hold: number): E
     const failure = 'why' in outcome ? outcome : checkCover(outcome, topology);
     if (failure === null) return outcome;
     if (failure.why === 'error' || attempt === RETRY_DELAYS_MS.length) return failure;
+    // A new connection is worth a try, but a failover takes longer than a client should wait.
+    if (failure.why === 'unavailable' && failure.isLost && attempt > 0) return failure;
     yield { kind: 'wait', ms: RETRY_DELAYS_MS[attempt] };
   }
 }
@@ -121,7 +123,8 @@ function outcomeOf(ids: readonly string[], responses: readonly ShardResponse[], 
     const node = ids[i];
     if (response.kind === 'answer') answers.push({ node, value: response.value, layout: response.layout });
     else if (response.kind === 'error') return { why: 'error', message: response.message };
-    else if (!optional.includes(node)) return { why: 'unavailable', node, reason: response.reason };
+    else if (!optional.includes(node))
+      return { why: 'unavailable', node, reason: response.reason, isLost: response.kind === 'lost' };
   }
   return answers;
 }

@@ -42,7 +42,7 @@ export class Peers<Q> {
     if (to === membership!.cluster.myId)
       return host.endOfIteration(() => this.responder.serve('local:', request, later));
     const member = membership!.cluster.node(to);
-    if (member === null || member.address.ip === '') return later({ kind: 'lost', reason: UNREACHABLE });
+    if (member?.health !== 'ok' || member.address.ip === '') return later({ kind: 'lost', reason: UNREACHABLE });
     if (this.hasRejected(to, REJECTED_MS)) return later({ kind: 'refused', reason: this.rejection });
     const peer = this.peers.get(to) ?? this.connect(member);
     const id = ++this.lastId;

@@ -27,7 +27,10 @@ export interface ShardService<Q> {
   readonly Error: new (
     message: string,
   ) => Error;
-  /** Runs outside any command. Returns plain data (codec.ts) that does not change afterwards. */
+  /**
+   * Runs outside any command; its writes propagate as one transaction.
+   * Returns plain data (codec.ts) that does not change afterwards.
+   */
   answer(question: Q, scope: ShardScope): unknown;
 }
 
@@ -65,7 +68,7 @@ export class Responder<Q> {
     if (scripting.busyReply !== null || migration.isExecSuspended) return 'it is running a script or a transaction';
     if (host.process.heap?.isShort()) return 'its heap is nearly full';
     if (writes && this.cluster.role === 'replica') return 'it is a replica';
-    return writes && checks.pause !== null ? 'its writes are paused' : null;
+    return writes && (checks.pause ?? checks.isHeld) !== null ? 'its writes are paused' : null;
   }
 
   private responseTo(origin: string, request: ShardRequest): ShardResponse {
@@ -77,8 +80,8 @@ export class Responder<Q> {
       migrating: cluster.moves.migrations().filter(({ slot }) => cluster.slots.isMine(slot)),
       importing: cluster.moves.imports().map(({ slot }) => slot),
     };
-    const reason =
-      this.obstacle('question' in request && request.question.writes) ?? this.refusal(origin, request, layout);
+    const writes = 'question' in request && request.question.writes;
+    const reason = this.obstacle(writes) ?? this.refusal(origin, request, layout);
     if (reason !== null) return { kind: 'refused', reason };
     node.updateTime(now);
     try {
@@ -93,7 +96,7 @@ export class Responder<Q> {
       return { kind: 'error', message: error.message };
     } finally {
       node.engine.feed?.deliver();
-      node.engine.changes?.endDeletions();
+      node.dispatcher.propagation.endUnit(!writes);
     }
   }
 

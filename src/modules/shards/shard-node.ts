@@ -36,12 +36,13 @@ export interface ShardNode {
   } | null;
   readonly checks: {
     readonly pause: object | null;
+    readonly isHeld: unknown;
     readonly holds: Set<(request: Request, session: Session) => boolean>;
     isPausedFor(cause: 'migrate'): boolean;
     set(bit: 'paused', on: boolean): void;
   };
   readonly blocking: { unblockWith(session: Session, write: (reply: ReplyWriter) => void): boolean };
-  readonly dispatcher: { readonly inCommand: boolean };
+  readonly dispatcher: { readonly inCommand: boolean; readonly propagation: { endUnit(unwrapped: boolean): void } };
   readonly migration: { readonly isExecSuspended: boolean };
   readonly scripting: { readonly busyReply: unknown };
   readonly replication: { readonly loading: unknown };

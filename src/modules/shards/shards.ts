@@ -67,6 +67,12 @@ export class Shards<Q> implements Topology {
     return this.cluster !== null && this.responder.obstacle(true) === null;
   }
 
+  /** False between commands and during a load. */
+  get isInClientCommand(): boolean {
+    const { dispatcher, loading, replication } = this.node;
+    return dispatcher.inCommand && loading.progress === null && replication.loading === null;
+  }
+
   /** False if this node has all keys, or if the command comes from its primary or its AOF. */
   isNeeded(session: Session): boolean {
     const { cluster } = this;

@@ -36,11 +36,18 @@ export function refusal(node: Node, id: number, { flags, lacks }: FlagSummary, c
   const error = diskError(node);
   if (error !== null && (writes || node.table.commands[id]?.name === 'ping')) return error;
   if (writes && !hasGoodReplicas(node)) return ERRORS.NO_REPLICAS;
-  if (writes && replication.isReplica && config.replicaReadOnly && !client.fromPrimary) return ERRORS.READ_ONLY_REPLICA;
+  if (writes && replication.isReplica && config.replicaReadOnly && !client.fromPrimary && !isForwarded(node, id))
+    return ERRORS.READ_ONLY_REPLICA;
   if (replication.isReplica && !replication.isConnected && !config.replicaServeStaleData && (lacks & FLAG.STALE) !== 0)
     return ERRORS.MASTER_DOWN;
   if (!needsDataset(node, flags, lacks)) return null;
   return node.loading.wait.holds(client) ? null : ERRORS.LOADING; // `postpone` holds the command
+}
+
+/** In a cluster, a module passes a write without keys, such as FT.CREATE, to the primaries. */
+function isForwarded({ isCluster, table }: Node, id: number): boolean {
+  const { module, keySpecs } = table.commands[id]!;
+  return isCluster && module !== null && keySpecs.length === 0;
 }
 
 /** True if a load is running, and a command with these flags cannot run until it ends. */

@@ -23,8 +23,8 @@ export function runOnPrivateLink(
     command: encodeRequest(request),
     slot,
     links: client.privateLinks,
-    // A second XREAD with the ID `$` would skip the entries that were added in between.
-    isRepeatable: spec.isReadOnly && !isBlocking,
+    // A second XREAD with the ID `$` would skip the entries added in between, and a second FT.CURSOR READ rows.
+    isRepeatable: spec.isReadOnly && !isBlocking && spec.name !== 'ft.cursor',
     isWrite: !spec.isReadOnly,
     isScript: spec.isScript,
     scripts: script === '' ? [] : [script],

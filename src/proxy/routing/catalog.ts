@@ -29,6 +29,7 @@ export interface CommandSpec {
   /** True if the command may change data. A command such as PUBLISH is neither a write nor read-only. */
   readonly isWrite: boolean;
   readonly isBlocking: boolean;
+  readonly isOfModule: boolean;
   readonly isAllowedInMulti: boolean;
   /** True for EVAL, FCALL and their variants, which can access keys that they do not declare. */
   readonly isScript: boolean;
@@ -112,6 +113,7 @@ export class Catalog {
       isReadOnly: flags.includes('readonly'),
       isWrite: flags.includes('write') || (isScript && !name.endsWith('_ro')),
       isBlocking: flags.includes('blocking') || BLOCKING_IN_REDIS_6.includes(name),
+      isOfModule: flags.includes('module'),
       isAllowedInMulti: !flags.includes('no_multi'),
       isScript,
       keySpecs: declared.length > 0 ? declared.filter((spec) => spec !== null) : legacyKeySpecs(keyRange, isScript),

@@ -10,7 +10,7 @@ import { CROSS_SLOT, keysOf, NO_SLOT, slotOfKey } from './keys.js';
 
 export type Route =
   | { readonly to: 'slot' | 'any-primary' | 'proxy' | 'all-primaries' | 'all-nodes' | 'split' | 'set-operation' }
-  | { readonly to: 'private-link'; readonly why: 'blocking' | 'large' | 'hidden-keys' }
+  | { readonly to: 'private-link'; readonly why: 'blocking' | 'large' | 'hidden-keys' | 'all-shards' }
   | { readonly to: 'nowhere'; readonly why: 'not-atomic' | 'cross-slot-disabled'; readonly keys: readonly string[] };
 
 /** The smallest `proto-max-bulk-len`. A node may close the connection of a larger request, so it must not be shared. */
@@ -37,6 +37,8 @@ export function route(spec: CommandSpec, request: Request, slot: number, splitsC
   if (request.off[last] + request.len[last] - request.start > LARGE_REQUEST_BYTES)
     return { to: 'private-link', why: 'large' };
   if (slot !== NO_SLOT) return TO_SLOT;
+  // A command such as FT.SEARCH must see the client's earlier writes, and must not delay other clients.
+  if (spec.isOfModule) return { to: 'private-link', why: 'all-shards' };
   return spec.hasHiddenKeys ? { to: 'private-link', why: 'hidden-keys' } : TO_ANY;
 }
 
@@ -81,6 +83,7 @@ export function describeRoute(decision: Route, name: string): string {
 
 const PRIVATE_REASONS = {
   blocking: 'it may block',
+  'all-shards': 'its node may wait for the other shards',
   large: 'it is larger than 1 MiB',
   'hidden-keys': 'only a node can find its keys',
 };

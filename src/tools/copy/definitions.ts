@@ -81,7 +81,8 @@ export const contentOf = ({ create }: Definition): string => JSON.stringify(crea
 
 /** Sends commands to every primary. Deleting what is already gone is no problem. */
 export async function runOnPrimaries(target: Deployment, commands: Commands, report: Report): Promise<void> {
-  for (const args of commands)
+  const internal = BUILTIN_MODULES.flatMap(({ aux }) => aux?.internalName ?? []);
+  for (const args of commands.filter(([, name = '']) => !internal.includes(name)))
     for (const address of target.primaries) {
       const refusal = await run(await target.link(address), [args]);
       if (refusal === null || /unknown index name|index not found/i.test(refusal)) continue;

@@ -12,6 +12,14 @@ export const MAX_IDLE_MS = 300_000;
 /** Each cursor counts at least this much, which bounds their number over all indexes. */
 const CURSOR_BYTES = 16 * 1024;
 
+/** In a cluster, an ID starts with 28 bits of its node's ID. It has 52 bits, as some clients keep it in a double. */
+const IDS_PER_NODE = 2 ** 24;
+const baseOf = (nodeId: string): number => Number.parseInt(nodeId.slice(0, 7), 16) * IDS_PER_NODE;
+
+export function isCursorOf(id: number, nodeId: string): boolean {
+  return id > 0 && id - (id % IDS_PER_NODE) === baseOf(nodeId);
+}
+
 export interface Cursor {
   readonly index: string;
   /** The user and the user's key patterns. The rows are valid only for these. */
@@ -38,12 +46,13 @@ export class Cursors {
   }
 
   /** Returns the ID. It is random, so that one from before a restart or from another node finds nothing. */
-  add(cursor: Cursor): number {
+  add(cursor: Cursor, nodeId?: string): number {
     this.expire();
     if (this.countOf(cursor.index) >= MAX_CURSORS_PER_INDEX) fail('Too many cursors allocated for index');
     if (this.bytes + cursor.result.bytes > MAX_AGGREGATION_MIB * 2 ** 20)
       fail(`Open cursors are limited to ${MAX_AGGREGATION_MIB} MiB. Read them to the end, or use FT.CURSOR DEL.`);
-    let id = 1 + Math.floor(this.host.random() * 2 ** 30);
+    const [base, range] = nodeId === undefined ? [0, 2 ** 30] : [baseOf(nodeId), IDS_PER_NODE / 2];
+    let id = base + 1 + Math.floor(this.host.random() * range);
     while (this.open.has(id)) id++;
     this.open.set(id, { cursor, expiresAt: this.host.monotonicMs() + cursor.maxIdleMs });
     this.bytes += CURSOR_BYTES + cursor.result.bytes;

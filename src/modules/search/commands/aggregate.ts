@@ -78,11 +78,15 @@ export function replyAggregate(
   if (result.rows.length > limit) fail(`The result has more than ${limit} rows (search-max-aggregate-results)`);
   if (plan.cursor === null) return writeRows(reply, result, 0, result.rows.length);
   const cursor = { ...plan.cursor, index, owner: ownerOf(session), result, position: 0 };
-  writeBatch(search, search.cursors.add(cursor), cursor, reply);
+  writeBatch(search, search.cursors.add(cursor, search.shards.cluster?.myId), cursor, reply);
 }
 
 /** As in the real module, the ID alone finds the cursor, whatever index the command names. */
 export function ftCursor(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
+  useCursor(search, args, reply, ownerOf(session));
+}
+
+export function useCursor(search: Search, args: readonly string[], reply: ReplyWriter, owner: string): void {
   checkArity(args, 4);
   const id = toInteger(args[3]);
   if (Number.isNaN(id)) fail('Bad cursor ID');
@@ -90,11 +94,11 @@ export function ftCursor(search: Search, args: readonly string[], reply: ReplyWr
   if (subcommand === 'READ') {
     const count = args.length > 4 ? toInteger(args[5] ?? '') : 0;
     if (!(count >= 0)) fail('Bad value for COUNT');
-    const cursor = search.cursors.use(id, ownerOf(session)) ?? fail('Cursor not found');
+    const cursor = search.cursors.use(id, owner) ?? fail('Cursor not found');
     if (count > 0) cursor.count = count;
     writeBatch(search, id, cursor, reply);
   } else if (subcommand === 'DEL') {
-    if (search.cursors.use(id, ownerOf(session)) === undefined) fail('Cursor does not exist');
+    if (search.cursors.use(id, owner) === undefined) fail('Cursor does not exist');
     search.cursors.delete(id);
     reply.ok();
   } else if (subcommand === 'GC') reply.integer(search.cursors.expire());
@@ -112,7 +116,7 @@ function readCursorOptions(reader: Arguments): AggregatePlan['cursor'] {
   }
 }
 
-function ownerOf(session: Session): string {
+export function ownerOf(session: Session): string {
   const user = session.node.acl.userOf(session);
   return user === null ? '' : [user.name, ...[user.root, ...user.others].map(({ keyRules }) => keyRules)].join('\n');
 }

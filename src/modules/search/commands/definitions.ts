@@ -24,7 +24,7 @@ export function ftCreate(search: Search, args: readonly string[], reply: ReplyWr
   reply.ok();
 }
 
-function checkMayDeleteAll(session: Session): void {
+export function checkMayDeleteAll(session: Session): void {
   const user = session.isUnrestricted ? null : session.node.acl.userOf(session);
   if (user === null || [user.root, ...user.others].some(({ keyRules }) => keyRules === '~*')) return;
   fail('NOPERM A TEMPORARY index deletes its documents, so it needs the permission for all keys');

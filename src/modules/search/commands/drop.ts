@@ -7,11 +7,12 @@ import type { ReplyWriter } from '../../../resp/writer.js';
 import { checkArity, fail } from '../arguments.js';
 import { sliceOf } from '../index/key-reader.js';
 import type { SearchIndex } from '../index/search-index.js';
+import type { IndexDefinition } from '../schema/definition.js';
 import type { Search } from '../search.js';
 import { isConditional, propagate } from './handler.js';
 
 const REPLICATED = 'FT._DROPINDEXIFX';
-const KEEP = '_FORCEKEEPDOCS';
+export const KEEP = '_FORCEKEEPDOCS';
 /** About ten milliseconds of work. */
 const DELETIONS_PER_TICK = 2000;
 
@@ -20,13 +21,9 @@ export function ftDrop(search: Search, args: readonly string[], reply: ReplyWrit
   checkArity(args, 2, 3);
   if (isConditional(args) && search.catalog.resolve(args[1]) === undefined) return reply.ok();
   const index = search.open(args[1], 'Unknown Index name');
-  const { name, temporaryMs } = index.definition;
-  const option = args[2]?.toUpperCase() ?? '';
-  if (!['', 'DD', 'KEEPDOCS', KEEP].includes(option)) fail(`Unknown argument \`${args[2]}\``);
-  const deletes =
-    option === 'DD' || (option === '' && (temporaryMs !== null || !args[0].toUpperCase().includes('INDEX')));
+  const { name } = index.definition;
   const keys: string[] = [];
-  if (deletes) {
+  if (deletesDocuments(args, index.definition)) {
     search.settle(index, search.scopeOf(session, { timeoutMs: 0 }).budget);
     index.documents.each((doc) => keys.push(index.documents.key(doc)));
     checkPermission(session, keys);
@@ -37,9 +34,15 @@ export function ftDrop(search: Search, args: readonly string[], reply: ReplyWrit
   reply.ok();
 }
 
+export function deletesDocuments(args: readonly string[], { temporaryMs }: IndexDefinition): boolean {
+  const option = args[2]?.toUpperCase() ?? '';
+  if (!['', 'DD', 'KEEPDOCS', KEEP].includes(option)) fail(`Unknown argument \`${args[2]}\``);
+  return option === 'DD' || (option === '' && (temporaryMs !== null || !args[0].toUpperCase().includes('INDEX')));
+}
+
 const deletion = (key: string): Request => Request.of('del', Buffer.from(key, 'latin1'));
 
-function checkPermission(session: Session, keys: readonly string[]): void {
+export function checkPermission(session: Session, keys: readonly string[]): void {
   const { acl } = session.node;
   const user = session.isUnrestricted ? null : acl.userOf(session);
   if (user !== null && keys.some((key) => acl.checkPermissions(user, deletion(key), 0, session) !== null)) {
@@ -47,7 +50,7 @@ function checkPermission(session: Session, keys: readonly string[]): void {
   }
 }
 
-function deleteKey({ db }: SearchIndex, key: string): boolean {
+export function deleteKey({ db }: SearchIndex, key: string): boolean {
   const request = deletion(key);
   const e = db.peek(request, 1);
   if (e === NONE) return false;

@@ -23,7 +23,9 @@ export function handler(run: SearchHandler): Handler {
       args.push(len[i] <= SHORT_TEXT ? latin1Of(buf, off[i], len[i]) : request.text(i));
     const mark = reply.mark();
     try {
-      run(instanceOf<Search>(db, 'search'), args, reply, session);
+      const search = instanceOf<Search>(db, 'search');
+      if (search.shards.cluster === null || session.fromPrimary) run(search, args, reply, session);
+      else search.cluster.run(run, args, request, reply, session);
     } catch (error) {
       if (!(error instanceof SearchError)) throw error;
       reply.dropFrom(mark);

@@ -5,6 +5,7 @@ import type { KeyPermission } from '../../module.js';
 import { MAX_CURSORS_PER_INDEX } from '../aggregate/cursors.js';
 import { checkArity } from '../arguments.js';
 import { IndexView } from '../execution/index-view.js';
+import type { Scope } from '../execution/scope.js';
 import type { Failures } from '../index/field-index.js';
 import type { SearchIndex } from '../index/search-index.js';
 import { double, record, type ReplyValue, simple, writeValue } from '../reply-value.js';
@@ -28,19 +29,31 @@ const GC_FIELDS = [
 
 export function ftInfo(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
   checkArity(args, 2);
-  const index = search.open(args[1], 'Unknown index name');
+  writeValue(
+    reply,
+    describeIndex(search, args[1], (options) => search.scopeOf(session, options), reply.resp),
+  );
+}
+
+export function describeIndex(
+  search: Search,
+  name: string,
+  scopeOf: (options: { timeoutMs: number }) => Scope,
+  resp: number,
+): ReplyValue {
+  const index = search.open(name, 'Unknown index name');
   const { definition, usage } = index;
-  const { budget } = search.scopeOf(session, { timeoutMs: BUILD_MS });
+  const { budget } = scopeOf({ timeoutMs: BUILD_MS });
   if (search.scans.get(index)?.run(() => budget.isOver())) search.scans.delete(index);
   const scan = search.scans.get(index);
-  const scope = search.scopeOf(session, { timeoutMs: 0 });
+  const scope = scopeOf({ timeoutMs: 0 });
   const view = new IndexView(search, index, scope, scan !== undefined || index.isBroken);
   const flags = INDEX_FLAGS.filter(([, flag]) => definition[flag] && flag !== 'skipInitialScan');
-  const info = record({
+  return record({
     index_name: simple(definition.name),
     index_options: flags.map(([keyword]) => simple(keyword)),
     index_definition: describeRule(definition),
-    attributes: definition.fields.map((field) => describeField(field, reply.resp)),
+    attributes: definition.fields.map((field) => describeField(field, resp)),
     num_docs: view.documents,
     ...describeSize(index),
     hash_indexing_failures: index.failures.count,
@@ -67,7 +80,6 @@ export function ftInfo(search: Search, args: readonly string[], reply: ReplyWrit
       }),
     ),
   });
-  writeValue(reply, info);
 }
 
 function describeRule(definition: IndexDefinition): ReplyValue {

@@ -27,7 +27,7 @@ export function ftSpellcheck(search: Search, args: string[], reply: ReplyWriter,
   writeValue(reply, spellingReply(plan, checkSpelling(view, plan), view.documents, reply.resp === 3));
 }
 
-function parseSpellcheck(search: Search, index: SearchIndex, args: string[]): Plan {
+export function parseSpellcheck(search: Search, index: SearchIndex, args: string[]): Plan {
   const options = { ...createQueryOptions(search, args[2]), verbatim: true, noStopWords: true };
   const included: ReadonlySet<string>[] = [];
   const excluded: ReadonlySet<string>[] = [];
@@ -53,8 +53,8 @@ function wordsOf(node: QueryNode): TermNode[] {
   return node.kind === 'term' ? [node] : childrenOf(node).flatMap(wordsOf);
 }
 
-function spellingReply(
-  { showsCounts }: Plan,
+export function spellingReply(
+  { showsCounts }: Pick<Plan, 'showsCounts'>,
   words: readonly CheckedWord[],
   documents: number,
   isResp3: boolean,

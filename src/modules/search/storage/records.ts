@@ -18,6 +18,8 @@ import { INDEX_VERSION, type StoredIndex } from './layout.js';
 const INDEXES = 'ft_index0';
 const DICTIONARIES = 'scdtype00';
 const WORDS_PER_COMMAND = 1000;
+/** Holds the versions of a cluster's definitions (cluster/versions.ts). */
+export const VERSIONS_DICTIONARY = '__sextet:versions';
 
 interface Dictionary {
   readonly dictionary: string;
@@ -27,6 +29,7 @@ interface Dictionary {
 export const AUX_FORMAT: AuxFormat = {
   names: [INDEXES, DICTIONARIES],
   dumpCommand: 'FT._DUMP',
+  internalName: VERSIONS_DICTIONARY,
   definitions: (record, skipped) =>
     decodeRecord(record, skipped).map((item) => ('words' in item ? dictionaryCommands(item) : indexCommands(item))),
 };
@@ -98,7 +101,7 @@ const quoted = (text: string): string => quote(Buffer.from(text, 'latin1'));
 const labelOf = ({ definition }: StoredIndex): string => `search index ${quoted(definition.name)}`;
 
 /** Like a load, the commands index all keys, whether these arrive earlier or later. */
-function indexCommands(index: StoredIndex): Definition {
+export function indexCommands(index: StoredIndex): Definition {
   const { definition, synonyms, aliases } = index;
   const { name } = definition;
   const create = [['FT.CREATE', ...createArguments({ ...definition, skipInitialScan: false })]];
@@ -114,11 +117,12 @@ function indexCommands(index: StoredIndex): Definition {
   return { label: labelOf(index), create, drop: [['FT.DROPINDEX', name, '_FORCEKEEPDOCS']] };
 }
 
-function dictionaryCommands({ dictionary, words }: Dictionary): Definition {
+export function dictionaryCommands({ dictionary, words }: Dictionary): Definition {
   const batches: string[][] = [];
   for (let i = 0; i < words.length; i += WORDS_PER_COMMAND) batches.push(words.slice(i, i + WORDS_PER_COMMAND));
   return {
     label: `search dictionary ${quoted(dictionary)}`,
+    isInternal: dictionary === VERSIONS_DICTIONARY,
     create: batches.map((batch) => ['FT.DICTADD', dictionary, ...batch]),
     drop: batches.map((batch) => ['FT.DICTDEL', dictionary, ...batch]),
   };

@@ -1,0 +1,111 @@
+/**
+ * Changes a definition in the whole cluster.
+ *
+ *   synchronize all ──▶ run on the owner of slot 0 ──▶ repeat on all ──▶ reply
+ *
+ * The first step fails, without a change, if a shard is unavailable. The second orders concurrent commands. Should two
+ * nodes both act as that owner, the higher version wins everywhere.
+ */
+import type { Asking, WriteReply } from '../../shards/shards.js';
+import { checkArity, fail } from '../arguments.js';
+import { checkMayDeleteAll } from '../commands/definitions.js';
+import { checkPermission, deleteKey, deletesDocuments, KEEP } from '../commands/drop.js';
+import { isConditional, propagate } from '../commands/handler.js';
+import { IndexView } from '../execution/index-view.js';
+import type { SearchIndex } from '../index/search-index.js';
+import { parseCreate } from '../schema/create.js';
+import { SearchError } from '../search-error.js';
+import type { Change } from './catalog-copy.js';
+import { collect } from './parts.js';
+import type { Coordinator, Part, PartContext } from './questions.js';
+import { synchronize } from './synchronize.js';
+
+const UNKNOWN_INDEX = 'Unknown Index name';
+
+export function* changeEverywhere({ search, cluster }: Coordinator, args: string[]): Asking<WriteReply> {
+  yield* synchronize(cluster);
+  const leader = search.shards.ownerOf(0) ?? fail('CLUSTERDOWN Hash slot 0 is not served');
+  const change = yield* cluster.ask<Change>(leader, { kind: 'change', args }, 'writes');
+  try {
+    const repeated = yield* cluster.askAll<boolean>({ kind: 'repeat', change }, 'writes');
+    if (repeated.some(({ value }) => !value)) yield* synchronize(cluster);
+  } catch (error) {
+    if (!(error instanceof SearchError)) throw error;
+    fail(`${error.message}. The change was made on other shards, and spreads when the cluster has recovered.`);
+  }
+  return (reply) => reply.raw(change.reply);
+}
+
+export function createEverywhere(coordinator: Coordinator, args: string[]): Asking<WriteReply> {
+  checkArity(args, 5);
+  if (!coordinator.session.isUnrestricted && parseCreate(args).temporaryMs !== null)
+    checkMayDeleteAll(coordinator.session);
+  return changeEverywhere(coordinator, args);
+}
+
+/** The documents go first, so that the command can be repeated after a failure. */
+export function* dropEverywhere(coordinator: Coordinator, args: string[]): Asking<WriteReply> {
+  checkArity(args, 2, 3);
+  yield* synchronize(coordinator.cluster);
+  const [target] = yield* collect(coordinator, DROP_TARGET, args);
+  if (target === null) return (reply) => reply.ok();
+  const { name, deletes } = target;
+  if (deletes && coordinator.session.isUnrestricted) yield* collect(coordinator, DELETE_DOCUMENTS, ['all', name]);
+  else if (deletes) {
+    const keys = (yield* collect(coordinator, LIST_DOCUMENTS, ['', name])).flat();
+    checkPermission(coordinator.session, keys);
+    yield* collect(coordinator, DELETE_DOCUMENTS, ['listed', name, ...keys]);
+  }
+  return yield* changeEverywhere(coordinator, [isConditional(args) ? 'FT._DROPINDEXIFX' : 'FT.DROPINDEX', name, KEEP]);
+}
+
+/** Drops a TEMPORARY index if no shard has used it for its time. A write uses it on one shard only. */
+export function* expireEverywhere(coordinator: Coordinator, index: SearchIndex): Asking<void> {
+  const { search } = coordinator;
+  const { name, temporaryMs } = index.definition;
+  const idleMs = Math.min(...(yield* collect(coordinator, IDLE_TIME, ['', name])));
+  if (idleMs < temporaryMs!) index.usage.lastAt = search.context.wallMs() - idleMs;
+  else if (search.indexes.get(name) === index) yield* dropEverywhere(coordinator, ['FT.DROPINDEX', name]);
+}
+
+const DROP_TARGET: Part<{ name: string; deletes: boolean } | null> = {
+  name: 'drop-target',
+  run({ search, args }) {
+    if (isConditional(args) && search.catalog.resolve(args[1]) === undefined) return null;
+    const { definition } = search.open(args[1], UNKNOWN_INDEX);
+    return { name: definition.name, deletes: deletesDocuments(args, definition) };
+  },
+};
+
+/** Includes the documents that the user may not read, which make the command fail. */
+function documentsOf({ search, args, scope }: PartContext): string[] {
+  const index = search.open(args[1], UNKNOWN_INDEX);
+  const view = new IndexView(search, index, { ...scope({ timeoutMs: 0 }), mayRead: null });
+  const keys: string[] = [];
+  index.documents.each((doc) => view.shows(doc) && keys.push(index.documents.key(doc)));
+  return keys;
+}
+
+const LIST_DOCUMENTS: Part<string[]> = { name: 'list-documents', run: documentsOf };
+
+const DELETE_DOCUMENTS: Part<void> = {
+  name: 'delete-documents',
+  access: 'writes',
+  run(context) {
+    const { search, args } = context;
+    const index = search.open(args[1], UNKNOWN_INDEX);
+    const listed = args[0] === 'all' ? null : new Set(args.slice(2));
+    for (const key of documentsOf(context))
+      if ((listed?.has(key) ?? true) && deleteKey(index, key)) propagate(search, 'DEL', ['', key]);
+    // The DELs span slots, so they must not form a transaction.
+    search.context.engine.changes?.endDeletions();
+  },
+};
+
+const IDLE_TIME: Part<number> = {
+  name: 'idle-time',
+  run: ({ search, args }) =>
+    search.context.wallMs() - (search.indexes.get(args[1]) ?? fail(UNKNOWN_INDEX)).usage.lastAt,
+};
+
+export const CHANGE_PARTS = [DROP_TARGET, LIST_DOCUMENTS, DELETE_DOCUMENTS, IDLE_TIME];

@@ -1,0 +1,71 @@
+/** FT.SEARCH in a cluster: a shard returns its best hits up to the end of the page, scored with shared statistics. */
+import type { Asking, WriteReply } from '../../shards/shards.js';
+import { fail } from '../arguments.js';
+import { replySearch } from '../commands/search.js';
+import { parseSearch } from '../commands/search-plan.js';
+import { Execution } from '../execution/execution.js';
+import { executeSearch, type Hit, type SearchResult } from '../execution/hits.js';
+import { prepareQuery, type QueryOptions } from '../execution/query-options.js';
+import { compareSortKeys } from '../execution/ranking.js';
+import type { Statistics } from '../execution/scope.js';
+import type { SearchIndex } from '../index/search-index.js';
+import type { KnnNode } from '../query/ast.js';
+import type { Search } from '../search.js';
+import { collect, collectStatistics } from './parts.js';
+import type { Coordinator, Part, PartContext } from './questions.js';
+
+export function* searchEverywhere(coordinator: Coordinator, args: string[]): Asking<WriteReply> {
+  const { search, session } = coordinator;
+  const plan = parseSearch(search, args);
+  const { direction, offset, count } = plan;
+  const usesScores = count > 0 && (plan.sortBy === null || plan.withScores || plan.highlighting !== null);
+  const statistics = usesScores ? yield* collectStatistics(coordinator, STATISTICS, args) : null;
+  const results = yield* collect(coordinator, HITS, args, statistics);
+
+  const { budget } = search.scopeOf(session, plan.query);
+  const byKey = search.setting('search-tie-order') === 'key';
+  const ties = (a: Hit, b: Hit): number => (byKey ? 0 : a.stamp - b.stamp) || (a.key < b.key ? -1 : 1);
+  const [{ k }] = results;
+  const hits = results.flatMap((result) => result.hits);
+  if (hits.length > k) hits.sort((a, b) => a.distance! - b.distance! || ties(a, b)).length = k;
+  hits.sort((a, b) => {
+    budget.spend(1);
+    if (direction === 0) return b.score - a.score || ties(a, b);
+    return compareSortKeys(a.sortKey, b.sortKey, direction) || direction * ties(a, b);
+  });
+  const matches = results.reduce((sum, { total }) => sum + total, 0);
+  return (reply) => replySearch(reply, plan, { total: Math.min(k, matches), hits: hits.slice(offset, offset + count) });
+}
+
+export function knnOf(search: Search, index: SearchIndex, options: QueryOptions): KnnNode | null {
+  const query = options.text.includes('=>') ? prepareQuery(search, index, options) : null;
+  return query?.kind === 'knn' ? query : null;
+}
+
+export function statisticsOf({ search, args, scope }: PartContext, options: QueryOptions): Statistics {
+  const index = search.open(args[1]);
+  index.usage.count--; // the query itself follows
+  return new Execution(search, index, options, scope(options)).statistics();
+}
+
+const STATISTICS: Part<Statistics> = {
+  name: 'search-statistics',
+  run: (context) => statisticsOf(context, parseSearch(context.search, context.args).query),
+};
+
+/** `k` is infinite without KNN. With it, a shard returns all its neighbors, because any of them may be on the page. */
+const HITS: Part<SearchResult & { k: number }> = {
+  name: 'hits',
+  run({ search, args, resp, scope }) {
+    const plan = parseSearch(search, args);
+    const index = search.open(args[1]);
+    if (plan.query.expand && resp === 2) fail('EXPAND format is only supported with RESP3');
+    const k = knnOf(search, index, plan.query)?.k;
+    if (plan.count > 0) plan.count = k || plan.offset + plan.count;
+    plan.offset = 0;
+    const { total, hits } = executeSearch(search, index, plan, scope(plan.query));
+    return { total, hits, k: k ?? Number.POSITIVE_INFINITY };
+  },
+};
+
+export const SEARCH_PARTS = [STATISTICS, HITS];

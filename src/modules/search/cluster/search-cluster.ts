@@ -1,0 +1,174 @@
+/** Connects Search to the cluster: coordinates its commands, answers as a shard and keeps the definitions current. */
+import { ERRORS } from '../../../base/errors.js';
+import type { Session } from '../../../commands/handler.js';
+import { FLAG } from '../../../commands/row.js';
+import type { Request } from '../../../resp/request.js';
+import type { ReplyWriter } from '../../../resp/writer.js';
+import type { ShardScope } from '../../shards/responder.js';
+import type { Asker, Asking, WriteReply } from '../../shards/shards.js';
+import { isCursorOf } from '../aggregate/cursors.js';
+import { fail } from '../arguments.js';
+import { ftAggregate, ftCursor, ownerOf, useCursor } from '../commands/aggregate.js';
+import { ftCreate } from '../commands/definitions.js';
+import { ftDrop } from '../commands/drop.js';
+import type { SearchHandler } from '../commands/handler.js';
+import { ftInfo } from '../commands/info.js';
+import { ftProfile } from '../commands/profile.js';
+import { ftSearch } from '../commands/search.js';
+import { ftDictChange, ftTagVals } from '../commands/words.js';
+import type { Search } from '../search.js';
+import { ftSpellcheck } from '../spelling/spellcheck.js';
+import { VERSIONS_DICTIONARY } from '../storage/records.js';
+import { CatalogCopy, CHANGES, INTERNAL_SESSION } from './catalog-copy.js';
+import { CHANGE_PARTS, changeEverywhere, createEverywhere, dropEverywhere, expireEverywhere } from './changes.js';
+import { SEARCH_PARTS, searchEverywhere } from './hits.js';
+import { answerPart } from './parts.js';
+import type { ClusterCommand, Coordinator, Part, Question } from './questions.js';
+import {
+  infoEverywhere,
+  profileEverywhere,
+  REPORT_PARTS,
+  spellcheckEverywhere,
+  tagValuesEverywhere,
+} from './reports.js';
+import { AGGREGATE_PARTS, aggregateEverywhere } from './rows.js';
+import { pull } from './synchronize.js';
+
+const WRITERS = new Set(CHANGES.values());
+
+/** The cluster-wide form of each handler. The others read only definitions, which every node has. */
+const COMMANDS = new Map<SearchHandler, ClusterCommand>([
+  ...[...WRITERS].map((handler) => [handler, changeEverywhere] as const),
+  [ftCreate, createEverywhere],
+  [ftDrop, dropEverywhere],
+  [ftSearch, searchEverywhere],
+  [ftAggregate, aggregateEverywhere],
+  [ftInfo, infoEverywhere],
+  [ftTagVals, tagValuesEverywhere],
+  [ftSpellcheck, spellcheckEverywhere],
+  [ftProfile, profileEverywhere],
+]);
+
+const PARTS: readonly Part<unknown>[] = [...SEARCH_PARTS, ...AGGREGATE_PARTS, ...REPORT_PARTS, ...CHANGE_PARTS];
+
+const PULL_INTERVAL_MS = 1000;
+/** A change that is this new is probably on its way as a command, which spares the others a rebuild of the index. */
+const FRESH_MS = 500;
+
+export class SearchCluster {
+  readonly copy: CatalogCopy;
+  private pullCount = 0;
+  /** When each background task may start again. */
+  private readonly dueAt = { pull: 0, expiry: 0 };
+
+  constructor(private readonly search: Search) {
+    this.copy = new CatalogCopy(search);
+  }
+
+  /** Runs a client's command in cluster mode. */
+  run(handler: SearchHandler, args: string[], request: Request, reply: ReplyWriter, session: Session): void {
+    const { search } = this;
+    const { shards } = search;
+    if (handler === ftDictChange && args[1] === VERSIONS_DICTIONARY) fail('ERR This dictionary is reserved');
+    const command = handler === ftCursor ? this.forwardingOf(args) : shards.isNeeded(session) && COMMANDS.get(handler);
+    const { name, flags } = session.node.table.commands[request.command]!;
+    if (command) {
+      args[0] = name.toUpperCase();
+      shards.run(request, reply, session, (cluster) => command({ search, cluster, session }, args));
+    } else if (session.node.isReplica && (flags & FLAG.WRITE) !== 0) reply.error(ERRORS.READ_ONLY_REPLICA);
+    else if (WRITERS.has(handler)) this.copy.record(() => handler(search, args, reply, session));
+    else handler(search, args, reply, session);
+  }
+
+  /** Clients send FT.CURSOR to any node, but the rows are on the one that ran FT.AGGREGATE. */
+  private forwardingOf(args: readonly string[]): ClusterCommand | null {
+    const { myId, view } = this.search.shards.cluster!;
+    const cursor = Number(args[3]);
+    const holder = view.table.all().find(({ id }) => isCursorOf(cursor, id));
+    if (holder === undefined || isCursorOf(cursor, myId)) return null;
+    return function* ({ cluster, session }: Coordinator): Asking<WriteReply> {
+      const bytes = yield* cluster.ask<string>(holder.id, {
+        kind: 'cursor',
+        args,
+        resp: session.resp,
+        owner: ownerOf(session),
+      });
+      return (reply) => reply.rawBytes(Buffer.from(bytes, 'latin1'));
+    };
+  }
+
+  answer(question: Question, scope: ShardScope): unknown {
+    const { search, copy } = this;
+    switch (question.kind) {
+      case 'part':
+        return answerPart(search, PARTS.find(({ name }) => name === question.part)!, question, scope);
+      case 'digest':
+        return copy.versions.digest;
+      case 'versions':
+        return copy.versions.all;
+      case 'compare': {
+        const isFresh = search.context.host.monotonicMs() - copy.changedAt < FRESH_MS;
+        return isFresh || question.digest === copy.versions.digest ? new Map() : copy.versions.all;
+      }
+      case 'states':
+        return copy.statesOf(question.items);
+      case 'adopt':
+        return copy.adopt(question.states);
+      case 'change':
+        return copy.change(question.args);
+      case 'repeat':
+        return copy.repeat(question.change);
+      case 'cursor':
+        return copy.render(question.resp, (reply) => useCursor(search, question.args, reply, question.owner));
+    }
+  }
+
+  /**
+   * FLUSHALL on a shard deletes the definitions of the cluster. Otherwise the shards would restore them to each other
+   * while a client flushes one after the other. A load, or a flush of a node without slots, stays local.
+   */
+  willFlush(): void {
+    const { shards, context } = this.search;
+    const { cluster } = shards;
+    if (cluster === null) return;
+    const deletes = shards.isInClientCommand && cluster.slots.countOf(cluster.myId) > 0;
+    this.copy.versions.willClear(deletes);
+    if (deletes) context.requestWork();
+  }
+
+  storeFlushed(): void {
+    if (!this.search.shards.mayWrite) return;
+    this.copy.versions.storeFlushed();
+    this.search.context.engine.changes?.endDeletions();
+  }
+
+  tick(): void {
+    const { search } = this;
+    const { shards, context } = search;
+    if (!shards.mayWrite) return;
+    const { myId } = shards.cluster!;
+    this.storeFlushed();
+    const neighbors = shards.neighbors();
+    if (neighbors.length > 0)
+      this.startIfDue('pull', (cluster) =>
+        pull(cluster, this.copy.versions, neighbors[this.pullCount++ % neighbors.length], myId),
+      );
+    if (shards.ownerOf(0) !== myId) return;
+    for (const index of search.indexes.values()) {
+      const { temporaryMs } = index.definition;
+      if (temporaryMs !== null && context.wallMs() >= index.usage.lastAt + temporaryMs)
+        this.startIfDue('expiry', (cluster) => expireEverywhere({ search, cluster, session: INTERNAL_SESSION }, index));
+    }
+  }
+
+  private startIfDue(task: 'pull' | 'expiry', work: (cluster: Asker<Question>) => Asking<void>): void {
+    const { shards, context } = this.search;
+    if (context.host.monotonicMs() < this.dueAt[task]) return;
+    this.dueAt[task] = Number.POSITIVE_INFINITY;
+    shards.runInBackground(work, (error) => {
+      this.dueAt[task] = context.host.monotonicMs() + (task === 'pull' || error !== null ? PULL_INTERVAL_MS : 0);
+      if (error !== null)
+        context.log('verbose', `The ${task} of search definitions is postponed: ${JSON.stringify(error)}`);
+    });
+  }
+}
