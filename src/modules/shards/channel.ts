@@ -12,8 +12,8 @@ import type { ByteLink, Host, LinkEvents } from '../../base/host.js';
 import { Decoder, Encoder } from './codec.js';
 
 export const MAX_MESSAGE_MIB = 64;
-/** JSON needs up to six characters for a byte. */
-const MAX_LINE_BYTES = (7 * MAX_MESSAGE_MIB) << 20;
+/** Leaves room for the envelope, and for the keys of open slots. */
+const MAX_HELD_BYTES = (2 * MAX_MESSAGE_MIB) << 20;
 const MAX_GREETING_BYTES = 128;
 const MAX_QUEUED_BYTES = 4 << 20;
 const DRAIN_POLL_MS = 1;
@@ -43,8 +43,8 @@ export class Channel implements LinkEvents {
     this.link = open(this);
   }
 
-  writeLine(line: string): void {
-    this.link.write(Buffer.from(`${line}\n`, 'latin1'));
+  write(text: string): void {
+    this.link.write(Buffer.from(text, 'latin1'));
   }
 
   send(id: number, message: object): void {
@@ -56,7 +56,7 @@ export class Channel implements LinkEvents {
   private readonly flush = (): void => {
     if (this.isClosed) return;
     if (this.link.queuedBytes() > MAX_QUEUED_BYTES) return void this.host.after(DRAIN_POLL_MS, this.flush);
-    this.writeLine(this.encoder.nextLine());
+    this.write(this.encoder.nextChunk());
     if (!this.encoder.isEmpty) this.host.endOfIteration(this.flush);
   };
 
@@ -65,22 +65,26 @@ export class Channel implements LinkEvents {
   }
 
   onBytes(bytes: Uint8Array): void {
-    const lines = latin1Of(bytes, 0, bytes.length).split('\n');
-    lines[0] = this.line + lines[0];
-    this.line = lines.pop()!;
-    for (const line of lines) if (!this.isClosed) this.onLine(line);
-    const held = this.line.length + this.decoder.bytes;
-    if (held > (this.awaitsGreeting ? MAX_GREETING_BYTES : MAX_LINE_BYTES)) this.close('its message is too large');
+    if (this.isClosed) return;
+    const text = latin1Of(bytes, 0, bytes.length);
+    this.onChunk(this.awaitsGreeting ? this.readGreeting(text) : text);
+    const held = this.decoder.bytes;
+    if (held > MAX_HELD_BYTES) this.close('its message is too large');
     else if (held > 0 && this.host.process.heap?.isShort()) this.close('its message does not fit into the heap');
   }
 
-  private onLine(line: string): void {
-    if (this.awaitsGreeting) {
-      this.awaitsGreeting = false;
-      if (!this.events.greeted?.(line)) this.close('it is not a member of the cluster');
-      return;
-    }
-    for (const value of this.decoder.read(line) ?? [null]) {
+  /** Returns what follows a valid greeting. */
+  private readGreeting(text: string): string {
+    const end = text.indexOf('\n');
+    this.line += end < 0 ? text : text.slice(0, end);
+    if (end < 0 && this.line.length <= MAX_GREETING_BYTES) return '';
+    this.awaitsGreeting = false;
+    if (!this.events.greeted?.(this.line)) this.close('it is not a member of the cluster');
+    return this.isClosed ? '' : text.slice(end + 1);
+  }
+
+  private onChunk(text: string): void {
+    for (const value of this.decoder.read(text) ?? [null]) {
       const [id, message] = Array.isArray(value) ? value : [];
       if (typeof id !== 'number' || typeof message?.kind !== 'string') return this.close('its message is malformed');
       this.events.received(id, message);

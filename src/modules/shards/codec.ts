@@ -1,17 +1,19 @@
 /**
- * Encodes plain data as lines of JSON, so that a large value is written and read in slices.
+ * Encodes plain data as a stream of tokens, so that a large value is written and read in slices.
  *
- *   { a: [1, NaN] }  ──▶  [["object",2],"a",["array",2],1,["number","NaN"]]
+ *   { id: [1.5, null] }  ──▶  o2:s2:ida2:n1.5:c2:
  *
- * A line is a list of tokens, and a value may span lines. Plain data consists of byte strings, numbers, booleans, null,
- * undefined, arrays, Float64Arrays, Maps and objects without methods.
+ * A token is a letter, a number and a colon. The number is the value, a length, or an index of CONSTANTS. Plain data
+ * consists of byte strings, numbers, booleans, null, undefined, arrays, Float64Arrays, Maps and simple objects.
  */
-const LINE_BYTES = 64 << 10;
+const CONSTANTS: readonly unknown[] = [false, true, null, undefined];
+const MAX_TOKEN_LENGTH = 32;
+const CHUNK_BYTES = 64 << 10;
 const TOKEN_BYTES = 16;
 
 function kindOf(value: object): string {
-  if (Array.isArray(value)) return 'array';
-  return value instanceof Float64Array ? 'doubles' : value instanceof Map ? 'map' : 'object';
+  if (Array.isArray(value)) return 'a';
+  return value instanceof Float64Array ? 'd' : value instanceof Map ? 'm' : 'o';
 }
 
 function childrenOf(value: object): ArrayLike<unknown> {
@@ -22,12 +24,12 @@ function childrenOf(value: object): ArrayLike<unknown> {
   return children;
 }
 
-function assemble(kind: unknown, children: unknown[]): unknown {
-  if (kind === 'array') return children;
-  if (kind === 'doubles') return Float64Array.from(children as number[]);
+function assemble(kind: string, children: unknown[]): unknown {
+  if (kind === 'a') return children;
+  if (kind === 'd') return Float64Array.from(children as number[]);
   const entries: [string, unknown][] = [];
   for (let i = 0; i < children.length; i += 2) entries.push([children[i] as string, children[i + 1]]);
-  return kind === 'map' ? new Map(entries) : Object.fromEntries(entries);
+  return kind === 'm' ? new Map(entries) : Object.fromEntries(entries);
 }
 
 /** About the heap that the value takes. */
@@ -41,10 +43,9 @@ export function sizeOf(value: unknown): number {
 
 const tokenSize = (value: unknown): number => TOKEN_BYTES + (typeof value === 'string' ? value.length : 0);
 
-function scalarToken(value: unknown): unknown {
-  if (value === undefined) return ['undefined'];
-  if (Object.is(value, -0)) return ['number', '-0'];
-  return typeof value === 'number' && !Number.isFinite(value) ? ['number', String(value)] : value;
+function scalarToken(value: unknown): string {
+  if (typeof value === 'string') return `s${value.length}:${value}`;
+  return typeof value === 'number' ? `n${Object.is(value, -0) ? '-0' : value}:` : `c${CONSTANTS.indexOf(value)}:`;
 }
 
 export class Encoder {
@@ -60,62 +61,85 @@ export class Encoder {
     this.queue.push(value);
   }
 
-  nextLine(): string {
+  nextChunk(): string {
     const { stack } = this;
     if (stack.length === 0) {
       stack.push({ children: this.queue, at: 0 });
       this.queue = [];
     }
-    const tokens: unknown[] = [];
-    for (let bytes = 0; stack.length > 0 && bytes < LINE_BYTES; ) {
+    const tokens: string[] = [];
+    for (let bytes = 0; stack.length > 0 && bytes < CHUNK_BYTES; ) {
       const top = stack[stack.length - 1];
       const value = top.children[top.at++];
       if (top.at === top.children.length) stack.pop();
       bytes += tokenSize(value);
       if (typeof value === 'object' && value !== null) {
         const children = childrenOf(value);
-        tokens.push([kindOf(value), children.length]);
+        tokens.push(`${kindOf(value)}${children.length}:`);
         if (children.length > 0) stack.push({ children, at: 0 });
       } else tokens.push(scalarToken(value));
     }
-    return JSON.stringify(tokens);
+    return tokens.join('');
   }
 }
 
 export class Decoder {
-  /** The size of the incomplete value. */
-  bytes = 0;
-  private readonly stack: { readonly kind: unknown; readonly length: unknown; readonly children: unknown[] }[] = [];
+  private text = '';
+  /** The length that `text` must reach before its first token is complete. */
+  private needed = 0;
+  private decodedBytes = 0;
+  private readonly stack: { readonly kind: string; readonly length: number; readonly children: unknown[] }[] = [];
 
-  /** Returns the values that the line completes, or null if it is malformed. */
-  read(line: string): unknown[] | null {
-    const values: unknown[] = [];
-    try {
-      for (const token of JSON.parse(line)) this.readToken(token, values);
-    } catch (error) {
-      if (error instanceof SyntaxError || error instanceof TypeError) return null;
-      throw error;
-    }
-    return values;
+  /** The size of the incomplete value. */
+  get bytes(): number {
+    return this.decodedBytes + this.text.length;
   }
 
-  private readToken(token: unknown, values: unknown[]): void {
-    const { stack } = this;
-    let value = token;
-    this.bytes += tokenSize(token);
-    if (Array.isArray(token)) {
-      const [kind, detail] = token;
-      if (kind === 'undefined') value = undefined;
-      else if (kind === 'number') value = Number(detail);
-      else if (detail === 0) value = assemble(kind, []);
-      else return void stack.push({ kind, length: detail, children: [] });
+  /** Returns the values that the chunk completes, or null if it is malformed. */
+  read(chunk: string): unknown[] | null {
+    const values: unknown[] = [];
+    this.text += chunk;
+    if (this.text.length < this.needed) return values;
+    this.needed = 0;
+    try {
+      const end = this.readTokens(this.text, values);
+      this.text = this.text.slice(end);
+      return end < 0 ? null : values;
+    } catch (error) {
+      if (error instanceof TypeError || error instanceof RangeError) return null; // a key that is not a string
+      throw error;
     }
-    for (; stack.length > 0; stack.pop()) {
+  }
+
+  /** Returns the offset of the first incomplete token, or -1 for an invalid one. */
+  private readTokens(text: string, values: unknown[]): number {
+    for (let at = 0; ; ) {
+      const start = text.indexOf(':', at) + 1;
+      if (start === 0) return text.length - at > MAX_TOKEN_LENGTH ? -1 : at;
+      const kind = text[at];
+      const number = Number(text.slice(at + 1, start - 1));
+      if (kind !== 'n' && !('scadmo'.includes(kind) && Number.isInteger(number) && number >= 0)) return -1;
+      const end = kind === 's' ? start + number : start;
+      if (end > text.length) {
+        this.needed = end - at;
+        return at;
+      }
+      this.decodedBytes += TOKEN_BYTES + end - start;
+      if (kind === 's') this.add(text.slice(start, end), values);
+      else if (kind === 'n' || kind === 'c') this.add(kind === 'n' ? number : CONSTANTS[number], values);
+      else if (number === 0) this.add(assemble(kind, []), values);
+      else this.stack.push({ kind, length: number, children: [] });
+      at = end;
+    }
+  }
+
+  private add(value: unknown, values: unknown[]): void {
+    for (const { stack } = this; stack.length > 0; stack.pop()) {
       const { kind, length, children } = stack[stack.length - 1];
-      if (children.push(value) !== length) return;
+      if (children.push(value) < length) return;
       value = assemble(kind, children);
     }
-    this.bytes = 0;
+    this.decodedBytes = 0;
     values.push(value);
   }
 }

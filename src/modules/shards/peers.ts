@@ -119,7 +119,7 @@ export class Peers<Q> {
     });
     const peer: Peer = { channel, pending, activeAt: 0, hasAnswered: false };
     this.peers.set(id, peer);
-    channel.writeLine(this.greeting(membership!.cluster.myId, id));
+    channel.write(`${this.greeting(membership!.cluster.myId, id)}\n`);
     return peer;
   }
 }

@@ -173,7 +173,9 @@ export class Shards<Q> implements Topology {
     if (this.context.keyPermission(session) === null) return null;
     const user = session.node.acl.userOf(session)!;
     const rules = [user.root, ...user.others].flatMap(({ keyRules }) => keyRules.split(' '));
-    return rules.filter((rule) => /^(%RW?)?~/.test(rule)).map((rule) => rule.slice(rule.indexOf('~') + 1));
+    return rules
+      .filter((rule) => rule.startsWith('~') || rule.startsWith('%R'))
+      .map((rule) => rule.slice(rule.indexOf('~') + 1));
   }
 
   private asker(readable: Question['readable']): Asker<Q> {

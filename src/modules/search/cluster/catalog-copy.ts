@@ -134,7 +134,7 @@ export class CatalogCopy {
   }
 
   private run(args: readonly string[]): string {
-    const handler = CHANGES.get(args[0].replace(/^FT\._?|IFN?X$/g, ''))!;
+    const handler = CHANGES.get(args[0].slice('FT.'.length).replace('_', '').split('IF')[0])!;
     return this.render(2, (reply) => handler(this.search, [...args], reply, INTERNAL_SESSION));
   }
 }

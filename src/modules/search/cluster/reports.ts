@@ -21,12 +21,12 @@ export function* infoEverywhere(coordinator: Coordinator, args: string[]): Askin
   return (reply) => writeValue(reply, info);
 }
 
-const SAME_ON_ALL = /^(index_(name|options|definition|capacity)|attributes|stopwords_list)$/;
+const SAME_ON_ALL = 'index_name index_options index_definition index_capacity attributes stopwords_list'.split(' ');
 
 /** The values have one shape, because the shards have one definition. */
 function mergeInfo(name: string, values: readonly ReplyValue[]): ReplyValue {
   const [first] = values;
-  if (SAME_ON_ALL.test(name) || first === null) return first;
+  if (SAME_ON_ALL.includes(name) || first === null) return first;
   if (typeof first === 'number') return mergeNumbers(name, values as number[]);
   if (typeof first === 'string' || 'simple' in first) return values.find((value) => textOf(value) !== 'N/A') ?? first;
   if ('double' in first)
@@ -51,7 +51,7 @@ const textOf = (value: ReplyValue): string =>
   typeof value === 'string' ? value : (value as { simple: string }).simple;
 
 function mergeNumbers(name: string, numbers: readonly number[]): number {
-  if (/^(indexing|number_of_uses|dialect_\d)$/.test(name)) return Math.max(...numbers);
+  if (name === 'indexing' || name === 'number_of_uses' || name.startsWith('dialect_')) return Math.max(...numbers);
   const known = numbers.filter((number) => !Number.isNaN(number));
   return name === 'percent_indexed' || name.endsWith('_avg') ? sum(known) / known.length : sum(numbers);
 }

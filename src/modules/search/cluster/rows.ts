@@ -29,7 +29,7 @@ interface Table {
   readonly values: readonly (Value | undefined)[];
 }
 
-const usesTerms = (args: readonly string[]): boolean => args.some((arg) => /matched_terms/i.test(arg));
+const usesTerms = (args: readonly string[]): boolean => args.some((arg) => arg.toLowerCase().includes('matched_terms'));
 
 export function* aggregateEverywhere(coordinator: Coordinator, args: string[]): Asking<WriteReply> {
   const { search, session } = coordinator;

@@ -105,9 +105,10 @@ export class Versions {
     if (change.kind === 'clear') this.stored.clear();
     if (!('dictionary' in change) || change.dictionary !== VERSIONS_DICTIONARY) return;
     for (const word of change.words) {
-      const [, version, item] = /^(\d{15}\S*) ([iad]:.*)$/s.exec(word) ?? [];
+      const [version] = word.split(' ', 1);
+      const item = word.slice(version.length + 1);
       if (change.kind === 'delete-words') this.stored.delete(item);
-      else if (item !== undefined) this.stored.set(item, version);
+      else this.stored.set(item, version);
     }
   }
 
