@@ -283,6 +283,9 @@ export const PARTS = [
   part('mutations-proxy', 'the simulator catches each seeded fault of the proxy', 'test/mutation/proxy-sim.mjs', {
     ci: [6, 'P4-abandoned'],
   }),
+  part('mutations-search', 'the simulator catches each seeded fault of Search', 'test/mutation/search-sim.mjs', {
+    ci: [6, 'F2-cover'],
+  }),
   part('mutations-copy', 'the simulator catches each removed safeguard of `sextet copy`', 'test/mutation/copy.mjs', {
     ci: [20, '{same-data prunes evictions|not-paused assumed acknowledges}'],
   }),
@@ -328,6 +331,14 @@ export const PARTS = [
       ci: [7, '--commands 1500'],
     },
   ),
+  part('search-cluster', 'a cluster answers Search commands like one server', js('search/cluster.mjs'), {
+    ci: [11, '--rounds 4 --reshard 100'],
+    long: ['--compat redis-7.0', '--compat valkey-9', '--compat redis-8'],
+  }),
+  part('search-sim', 'Search in a simulated cluster', 'bin/sextet.js sim --search', {
+    ci: [8, '--seeds 3 --jobs 1'],
+    long: ['--seeds 300'],
+  }),
   part('modules-search-storage', 'search indexes move to and from RediSearch', js('modules/search-storage.mjs'), {
     ci: [15, ''],
   }),

@@ -28,7 +28,7 @@ const MAX_SEED = 0xffff_ffff;
 const FIRST_SEED = 1;
 const MAX_JOBS = 1024;
 /** The flags that select another simulation than that of a cluster. */
-const KINDS = ['sentinel', 'copy', 'proxy'] as const;
+const KINDS = ['sentinel', 'copy', 'proxy', 'search'] as const;
 
 const OPTIONS = {
   nodes: integerOption('--nodes <n>', 'total number of nodes', {
@@ -46,6 +46,7 @@ const OPTIONS = {
   sentinel: flagOption('--sentinel', 'simulate a primary with replicas and sentinels instead of a cluster'),
   copy: flagOption('--copy', 'simulate "sextet copy" between two deployments instead of a cluster'),
   proxy: flagOption('--proxy', 'simulate "sextet proxy" and its clients in front of a cluster'),
+  search: flagOption('--search', 'simulate Search queries and index definitions in a cluster'),
   compat: { ...COMPAT_OPTION, defaultText: 'depends on the seed' },
   seeds: withDefault(
     integerOption('--seeds <n>', 'number of seeds to run', { min: 1, max: MAX_SEED, env: 'SEXTET_SEEDS' }),

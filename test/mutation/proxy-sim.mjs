@@ -5,15 +5,7 @@
  *   node test/mutation/proxy-sim.mjs       all rows
  *   node test/mutation/proxy-sim.mjs P4    rows whose name or file contains one of these words
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import { bundleWith } from './bundle.mjs';
-import { chosenRows, proveRows } from './exchange.mjs';
-
-const ENTRY = "export * from './src/sim/proxy/run.ts';";
-const SEEDS = 40;
+import { proveBySeeds } from './seeded.mjs';
 
 // biome-ignore format: a table
 const MUTATIONS = [
@@ -28,25 +20,4 @@ const MUTATIONS = [
   ['P6-recovery-never-ends',      'proxy/clients/forwarder.ts',  'isRecovering = next !== null',              'isRecovering = true',    1],
 ];
 
-const directory = mkdtempSync(join(tmpdir(), 'sextet-mutations-'));
-
-async function load(row) {
-  const bundle = join(directory, `${row?.[0] ?? 'original'}.mjs`);
-  await bundleWith(row, ENTRY, bundle);
-  const { runProxy } = await import(pathToFileURL(bundle).href);
-  return (seed) => runProxy({ seed, isTraced: false }).violation;
-}
-
-const original = await load(null);
-await proveRows(chosenRows(MUTATIONS, process.argv.slice(2)), async (row) => {
-  const [name, , , , from] = row;
-  const mutant = await load(row);
-  for (let seed = from; seed < from + SEEDS; seed++) {
-    const violation = mutant(seed);
-    if (!violation?.invariant.startsWith(name.slice(0, 2))) continue;
-    if (original(seed) !== null) return { missedAs: `: seed ${seed} fails without the mutation` };
-    return { by: `seed ${seed}: ${violation.message.slice(0, 80)}` };
-  }
-  return { missedAs: '' };
-});
-rmSync(directory, { recursive: true });
+await proveBySeeds(MUTATIONS, "export { runProxy as run } from './src/sim/proxy/run.ts';");

@@ -2,6 +2,7 @@
 import type { ProfileName } from '../../base/profiles.js';
 import { runProxy } from '../../sim/proxy/run.js';
 import { describeFaults, type RunOptions, type RunResult, run } from '../../sim/run.js';
+import { runSearch } from '../../sim/search/run.js';
 import { runSentinels } from '../../sim/sentinel/run.js';
 import { usualFor } from '../../sim/setting.js';
 import { shrink } from '../../sim/shrink.js';
@@ -9,7 +10,7 @@ import { runCopy } from '../../tools/copy/simulation/run.js';
 
 /** The options that the user gave. Each simulation draws the others from the seed, or has a default. */
 export interface SeedSetting {
-  readonly kind: 'cluster' | 'sentinel' | 'copy' | 'proxy';
+  readonly kind: 'cluster' | 'sentinel' | 'copy' | 'proxy' | 'search';
   readonly primaries?: number;
   readonly replicasEach?: number;
   readonly chaosMs?: number;
@@ -63,6 +64,13 @@ export const SIMULATIONS: Readonly<Record<SeedSetting['kind'], SeededSimulation>
     run(seed, setting, isTraced) {
       const result = runProxy({ seed, ...setting, isTraced });
       return reportOf(seed, result, result.writes);
+    },
+  },
+  search: {
+    labels: { answered: 'queries answered', failed: 'refused', changes: 'definitions changed' },
+    run(seed, setting, isTraced) {
+      const result = runSearch({ seed, ...setting, isTraced });
+      return reportOf(seed, result, result.counts);
     },
   },
   copy: {

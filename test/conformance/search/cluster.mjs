@@ -24,7 +24,9 @@ const { values: options } = parseArgs({
 
 const SHOWN_FAILURES = 6;
 const SETTINGS = ['--search-tie-order', 'key', '--search-timeout', '0', '--compat', options.compat];
-const ARGS = ['--loadmodule', 'redisearch.so', '--loadmodule', 'rejson.so', ...SETTINGS];
+/** The fields of a hash table have another order in each process. */
+const LISTPACKS = ['--hash-max-listpack-value', '10000'];
+const ARGS = ['--loadmodule', 'redisearch.so', '--loadmodule', 'rejson.so', ...SETTINGS, ...LISTPACKS];
 const VECTORS =
   'FT.CREATE vectors PREFIX 1 v: SCHEMA t TEXT n NUMERIC v VECTOR FLAT 6 TYPE UINT8 DIM 2 DISTANCE_METRIC L2';
 const counts = { results: 0, errors: 0, different: 0, 'key-by-key moves': 0, 'atomic moves': 0 };

@@ -67,7 +67,9 @@ export class Execution {
   /** What this server contributes to the statistics of the query. The scope must have none. */
   statistics(): Statistics {
     this.view.isRecording = true;
-    this.filter(this.query.kind === 'knn' ? this.query.filter : this.query);
+    const node = this.query.kind === 'knn' ? this.query.filter : this.query;
+    // The terms count also on a shard that has none of INKEYS.
+    if (this.filter(node) === null && node !== null && this.options.inKeys !== null) this.build(node);
     const { documents, totalLength, frequencies } = this.view;
     return { documents, totalLength, frequencies };
   }

@@ -1,0 +1,90 @@
+/** The invariants of Search in a cluster. They read the nodes directly. */
+import { viewOf } from '../../base/bytes.js';
+import { NONE } from '../../keyspace/entry.js';
+import type { PartQuestion } from '../../modules/search/cluster/questions.js';
+import type { Search } from '../../modules/search/search.js';
+import type { Node } from '../../node/node.js';
+import { slotOfKey } from '../../proxy/routing/keys.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Simulation } from '../simulation/simulation.js';
+
+export const INVARIANTS = {
+  rebuilt: 'F1: an index equals one that is rebuilt from the keys',
+  once: 'F2: a query counts each document once, or fails',
+  definitions: 'F3: definitions converge, and a dropped index does not return',
+  live: 'F4: queries succeed after the faults',
+} as const;
+
+export const INDEX = 'docs';
+const REBUILT = 'rebuilt';
+const QUERIES = ['*', 'red|green', '@g:{blue}', '@n:[2 6]'];
+
+const searchOf = (node: Node): Search => node.engine.moduleInstance('search') as Search;
+
+export function ownersOf(sim: Simulation, slot: number): Machine[] {
+  return sim.running.filter(({ node }) => node?.membership?.cluster.slots.isMine(slot));
+}
+
+/** Whether a client finds the key through every node that claims its slot. Faults may lose keys. */
+export function isReadable(sim: Simulation, key: string): boolean {
+  const bytes = Buffer.from(key);
+  const slot = slotOfKey(key);
+  const has = (node?: Node | null): boolean =>
+    (node?.engine.database(0).entryOf(bytes, viewOf(bytes), 0, bytes.length) ?? NONE) !== NONE;
+  const targetOf = (node: Node | null) => sim.machineOf(node?.membership?.cluster.moves.migratingTo(slot) ?? '')?.node;
+  const owners = ownersOf(sim, slot);
+  return owners.length > 0 && owners.every(({ node }) => has(node) || has(targetOf(node)));
+}
+
+/** The second index exists only during the check, and is not propagated. */
+export function checkRebuilt(sim: Simulation, machine: Machine): void {
+  const { instance, node } = machine;
+  if (instance === null || node === null) return;
+  machine.deliver(instance, () => {
+    const search = searchOf(node);
+    const entry = search.catalog.indexes.get(INDEX);
+    if (entry === undefined || node.loading.progress !== null || node.replication.loading !== null) return;
+    search.catalog.apply({
+      kind: 'create',
+      definition: { ...entry.definition, name: REBUILT },
+      synonyms: entry.synonyms,
+    });
+    const query = QUERIES.find((text) => localHits(search, INDEX, text) !== localHits(search, REBUILT, text));
+    search.catalog.apply({ kind: 'drop', index: REBUILT });
+    if (query !== undefined) sim.violate(INVARIANTS.rebuilt, `${machine.name} has other hits for ${query}`);
+  });
+}
+
+function localHits(search: Search, index: string, query: string): string {
+  const args = ['FT.SEARCH', index, query, ...'NOCONTENT WITHSCORES SCORER BM25STD LIMIT 0 1000'.split(' ')];
+  const question: PartQuestion = {
+    kind: 'part',
+    part: 'hits',
+    args,
+    resp: 2,
+    statistics: null,
+    profile: null,
+    settings: {},
+  };
+  const answer = search.cluster.answer(question, { hasSlot: null, mayRead: null });
+  return JSON.stringify(answer, ['error', 'value', 'total', 'hits', 'key', 'score']);
+}
+
+/** Returns how the nodes' definitions are wrong, or null. */
+export function describeDivergence(sim: Simulation, dropped: readonly string[]): string | null {
+  const views = new Map<string, string>();
+  for (const { name, node } of sim.running) {
+    const { catalog, cluster } = searchOf(node!);
+    const returned = dropped.find((index) => catalog.indexes.has(index));
+    if (returned !== undefined) return `${name} has the dropped index ${returned}`;
+    const { versions } = cluster.copy;
+    views.set(
+      [...versions.all.keys()]
+        .sort()
+        .flatMap((item) => versions.commandsOf(item))
+        .join('; '),
+      name,
+    );
+  }
+  return views.size > 1 ? [...views].map(([view, name]) => `${name} has ${view}`).join('\n') : null;
+}

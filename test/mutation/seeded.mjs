@@ -1,0 +1,35 @@
+/** Proves mutations with a seeded simulation. The name of a row starts with the invariant that must catch it. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { bundleWith } from './bundle.mjs';
+import { chosenRows, proveRows } from './exchange.mjs';
+
+const SEEDS = 40;
+
+/** `entry` is source text that exports the simulation as `run`. */
+export async function proveBySeeds(mutations, entry) {
+  const directory = mkdtempSync(join(tmpdir(), 'sextet-mutations-'));
+
+  async function load(row) {
+    const bundle = join(directory, `${row?.[0] ?? 'original'}.mjs`);
+    await bundleWith(row, entry, bundle);
+    const { run } = await import(pathToFileURL(bundle).href);
+    return (seed) => run({ seed, isTraced: false }).violation;
+  }
+
+  const original = await load(null);
+  await proveRows(chosenRows(mutations, process.argv.slice(2)), async (row) => {
+    const [name, , , , from] = row;
+    const mutant = await load(row);
+    for (let seed = from; seed < from + SEEDS; seed++) {
+      const violation = mutant(seed);
+      if (!violation?.invariant.startsWith(name.slice(0, 2))) continue;
+      if (original(seed) !== null) return { missedAs: `: seed ${seed} fails without the mutation` };
+      return { by: `seed ${seed}: ${violation.message.slice(0, 80)}` };
+    }
+    return { missedAs: '' };
+  });
+  rmSync(directory, { recursive: true });
+}
