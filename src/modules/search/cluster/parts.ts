@@ -50,12 +50,16 @@ export function* collectStatistics(
   args: string[],
 ): Asking<Statistics> {
   const total = { documents: 0, totalLength: 0, frequencies: new Map<string, number>() };
-  for (const { documents, totalLength, frequencies } of yield* collect(coordinator, part, args)) {
+  const shares = yield* collect(coordinator, part, args);
+  for (const { documents, totalLength, frequencies } of shares) {
     total.documents += documents;
     total.totalLength += totalLength;
     for (const [name, count] of frequencies) total.frequencies.set(name, count + (total.frequencies.get(name) ?? 0));
   }
-  return total;
+  if (shares[0].bestScore === undefined) return total;
+  // Scores depend on the sums, so the best one takes another round.
+  const scored = yield* collect(coordinator, part, args, total);
+  return { ...total, bestScore: Math.max(...scored.map(({ bestScore }) => bestScore!)) };
 }
 
 export function answerPart<T>(search: Search, part: Part<T>, question: PartQuestion, keys: ShardScope): PartAnswer<T> {

@@ -16,12 +16,14 @@ import { ftInfo } from '../commands/info.js';
 import { ftProfile } from '../commands/profile.js';
 import { ftSearch } from '../commands/search.js';
 import { ftDictChange, ftTagVals } from '../commands/words.js';
+import { ftHybrid } from '../hybrid/command.js';
 import type { Search } from '../search.js';
 import { ftSpellcheck } from '../spelling/spellcheck.js';
 import { VERSIONS_DICTIONARY } from '../storage/records.js';
 import { CatalogCopy, CHANGES, INTERNAL_SESSION } from './catalog-copy.js';
 import { CHANGE_PARTS, changeEverywhere, createEverywhere, dropEverywhere, expireEverywhere } from './changes.js';
 import { SEARCH_PARTS, searchEverywhere } from './hits.js';
+import { HYBRID_PARTS, hybridEverywhere } from './hybrid.js';
 import { answerPart } from './parts.js';
 import type { ClusterCommand, Coordinator, Part, Question } from './questions.js';
 import {
@@ -43,13 +45,20 @@ const COMMANDS = new Map<SearchHandler, ClusterCommand>([
   [ftDrop, dropEverywhere],
   [ftSearch, searchEverywhere],
   [ftAggregate, aggregateEverywhere],
+  [ftHybrid, hybridEverywhere],
   [ftInfo, infoEverywhere],
   [ftTagVals, tagValuesEverywhere],
   [ftSpellcheck, spellcheckEverywhere],
   [ftProfile, profileEverywhere],
 ]);
 
-const PARTS: readonly Part<unknown>[] = [...SEARCH_PARTS, ...AGGREGATE_PARTS, ...REPORT_PARTS, ...CHANGE_PARTS];
+const PARTS: readonly Part<unknown>[] = [
+  ...SEARCH_PARTS,
+  ...AGGREGATE_PARTS,
+  ...HYBRID_PARTS,
+  ...REPORT_PARTS,
+  ...CHANGE_PARTS,
+];
 
 const PULL_INTERVAL_MS = 1000;
 /** A change that is this new is probably on its way as a command, which spares the others a rebuild of the index. */

@@ -105,7 +105,7 @@ export function useCursor(search: Search, args: readonly string[], reply: ReplyW
   else fail('Unknown subcommand');
 }
 
-function readCursorOptions(reader: Arguments): AggregatePlan['cursor'] {
+export function readCursorOptions(reader: Arguments): AggregatePlan['cursor'] {
   const positive = (option: string): number =>
     reader.unsigned(option) || fail(`Bad arguments for ${option}: ${OUT_OF_BOUNDS}`);
   const options = { count: DEFAULT_CURSOR_COUNT, maxIdleMs: MAX_IDLE_MS };

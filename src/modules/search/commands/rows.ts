@@ -1,11 +1,13 @@
 /** The command table rows of Search. See row.ts for the columns. As in Redis 8, the name of an index is not a key. */
 import type { Row } from '../../../commands/row.js';
 import { ftAggregate, ftCursor } from './aggregate.js';
+import { ftHybrid } from '../hybrid/command.js';
 import { ftSpellcheck } from '../spelling/spellcheck.js';
 import { ftDump } from '../storage/dump.js';
 import { ftSugadd, ftSugdel, ftSugget, ftSuglen } from '../suggestions/commands.js';
 import { ftConfig } from './config.js';
 import { ftAliasAdd, ftAliasDel, ftAliasUpdate, ftAlter, ftCreate, ftList } from './definitions.js';
+import { ftAdd, ftDel, ftGet, ftMget } from './documents.js';
 import { ftDrop } from './drop.js';
 import { ftExplain, ftExplainCli } from './explain.js';
 import { handler } from './handler.js';
@@ -29,6 +31,7 @@ export const SEARCH_ROWS: readonly Row[] = [
   ['ft.info',          -1, READ,  '', '1.0.0', handler(ftInfo),        'Returns the definition and statistics of an index.'],
   ['ft.search',        -1, READ,  '', '1.0.0', handler(ftSearch),      'Returns the documents that match a query.'],
   ['ft.aggregate',     -1, READ,  '', '1.1.0', handler(ftAggregate),   'Groups, sorts and transforms the matches of a query.'],
+  ['ft.hybrid',        -1, READ,  '', '8.4.0', handler(ftHybrid),      'Fuses the results of a text query and a vector query.'],
   ['ft.cursor',        -1, READ,  '', '1.1.0', handler(ftCursor),      'Reads or deletes a cursor of FT.AGGREGATE.'],
   ['ft.explain',       -1, READ,  '', '1.0.0', handler(ftExplain),     'Returns the syntax tree of a query.'],
   ['ft.explaincli',    -1, READ,  '', '1.0.0', handler(ftExplainCli),  'Returns the syntax tree of a query, line by line.'],
@@ -47,6 +50,10 @@ export const SEARCH_ROWS: readonly Row[] = [
   ['ft.sugdel',        -1, WRITE, 'RW access update @1', '1.0.0', ftSugdel, 'Deletes a suggestion.'],
   ['ft.sugget',        -1, READ,  'RO access @1',        '1.0.0', ftSugget, 'Returns the best suggestions for a prefix.'],
   ['ft.suglen',        -1, READ,  'RO access @1',        '1.0.0', ftSuglen, 'Returns the number of suggestions.'],
+  ['ft.add',           -4, GROW,  'RW access update @2', '1.0.0', handler(ftAdd), 'Writes a document as a hash.'],
+  ['ft.del',           -3, WRITE, 'RM delete @2',        '1.0.0', handler(ftDel), 'Deletes the key of a document.'],
+  ['ft.get',           3,  READ,  'RO access @2',        '1.0.0', handler(ftGet), 'Returns the fields of a document.'],
+  ['ft.mget',          -3, READ,  'RO access @2..-1',    '1.0.0', handler(ftMget), 'Returns the fields of several documents.'],
   ['ft._dump',         -1, `${READ} extension`, '', '2.10.0', handler(ftDump), 'Returns all definitions in the form of an RDB file.'],
   ['ft.config',        -1, ADMIN, '', '1.0.0', handler(ftConfig),      'Reads or changes an option of Search.'],
   ['ft._createifnx',   -1, GROW,  '', '2.0.0', handler(ftCreate),      'The replicated form of FT.CREATE.'],

@@ -16,7 +16,7 @@ import { expandPattern, type Pattern } from './patterns.js';
 import { prepareQuery, type QueryOptions } from './query-options.js';
 import { inCircle, RangeIterator } from './ranges.js';
 import type { Scope, Statistics } from './scope.js';
-import { Scorer } from './scorer.js';
+import { NormalizedScorer, Scorer } from './scorer.js';
 
 /** About the heap that a term's iterator takes. */
 const ITERATOR_BYTES = 400;
@@ -61,17 +61,40 @@ export class Execution {
   }
 
   scorer(): Scorer {
-    return new Scorer(this.options.scorer, this.index, this.view.statistics, this.options.payload);
+    const { scorer, payload, tanhFactor } = this.options;
+    const { statistics } = this.view;
+    if (scorer === 'BM25STD.TANH')
+      return new NormalizedScorer(this.index, statistics, `tanh(score / ${tanhFactor})`, (x) =>
+        Math.tanh(x / tanhFactor),
+      );
+    if (scorer !== 'BM25STD.NORM') return new Scorer(scorer, this.index, statistics, payload);
+    const best = (statistics.bestScore ?? this.bestScore()) || 1;
+    return new NormalizedScorer(this.index, statistics, `score / best score ${best.toFixed(2)}`, (x) => x / best);
   }
 
-  /** What this server contributes to the statistics of the query. The scope must have none. */
+  /** KNN is left out, because a shard does not know which of its neighbors remain. */
+  private bestScore(): number {
+    const root = this.filter(this.query.kind === 'knn' ? this.query.filter : this.query);
+    const scorer = new Scorer('BM25STD', this.index, this.view.statistics, null);
+    let best = 0;
+    while (root !== null && this.next(root) !== END) best = Math.max(best, scorer.score(root, root.doc));
+    return best;
+  }
+
+  /** This server's share of the query's statistics. With the sums in the scope, only `bestScore` counts. */
   statistics(): Statistics {
     this.view.isRecording = true;
     const node = this.query.kind === 'knn' ? this.query.filter : this.query;
     // The terms count also on a shard that has none of INKEYS.
     if (this.filter(node) === null && node !== null && this.options.inKeys !== null) this.build(node);
     const { documents, totalLength, frequencies } = this.view;
-    return { documents, totalLength, frequencies };
+    if (this.options.scorer !== 'BM25STD.NORM') return { documents, totalLength, frequencies };
+    return {
+      documents,
+      totalLength,
+      frequencies,
+      bestScore: this.view.statistics === this.view ? 0 : this.bestScore(),
+    };
   }
 
   /** The whole query but for KNN, with INKEYS. */

@@ -3,11 +3,25 @@ import { ARRAY, isNumber, OBJECT, STRING } from '../../json/document/slots.js';
 import { parseNumber } from '../number-text.js';
 import { type KeyReader, ValuePath } from '../index/key-reader.js';
 import type { ReplyValue } from '../reply-value.js';
+import type { IndexDefinition } from '../schema/definition.js';
 import type { Execution } from './execution.js';
 import type { FieldValue } from './row-source.js';
+import type { Budget } from './scope.js';
 
 /** Returns undefined for a missing value, and null for a JSON null. */
 export type ValueReader<T = FieldValue> = (doc: number) => T | null | undefined;
+
+/** The names and values of the open hash, in turn, without the fields for the language, score and payload. */
+export function contentOfHash(reader: KeyReader, definition: IndexDefinition, budget: Budget): string[] {
+  const { languageField, scoreField, payloadField } = definition;
+  const fields: string[] = [];
+  reader.eachField((field, value) => {
+    budget.allocate(field.len + value.len + 64);
+    const name = reader.text(field);
+    if (name !== languageField && name !== scoreField && name !== payloadField) fields.push(name, reader.text(value));
+  });
+  return fields;
+}
 
 export class Loader {
   /** From dialect 3 on, the value of a JSONPath is the array of all its matches. */
@@ -72,17 +86,9 @@ export class Loader {
     return this.allMatches(name, (reader, slots) => slots.map((s) => this.expand(reader, s)));
   }
 
-  /** The names and values of a hash, in turn, without the fields for the language, score and payload. */
   hashFields(doc: number): string[] {
-    const { languageField, scoreField, payloadField } = this.execution.index.definition;
-    const reader = this.open(doc);
-    const fields: string[] = [];
-    reader.eachField((field, value) => {
-      const name = this.counted(reader.text(field));
-      if (name === languageField || name === scoreField || name === payloadField) return;
-      fields.push(name, this.counted(reader.text(value)));
-    });
-    return fields;
+    const { index, view } = this.execution;
+    return contentOfHash(this.open(doc), index.definition, view.budget);
   }
 
   private first(name: string): ValueReader {

@@ -24,11 +24,16 @@ export interface QueryOptions {
   /** The conditions of FILTER and GEOFILTER. */
   filters: QueryNode[];
   scorer: ScorerName;
+  tanhFactor: number;
   payload: string | null;
   timeoutMs: number | null;
   /** FORMAT EXPAND: JSON values become nested replies. */
   expand: boolean;
+  /** Changes the parsed query, for FT.HYBRID. */
+  rewrite: ((root: QueryNode) => QueryNode) | null;
 }
+
+const DEFAULT_TANH_FACTOR = 4;
 
 export function createQueryOptions(search: Search, text: string): QueryOptions {
   return {
@@ -44,9 +49,11 @@ export function createQueryOptions(search: Search, text: string): QueryOptions {
     inKeys: null,
     filters: [],
     scorer: scorerNamed(String(search.setting('search-default-scorer')).toUpperCase()),
+    tanhFactor: DEFAULT_TANH_FACTOR,
     payload: null,
     timeoutMs: null,
     expand: false,
+    rewrite: null,
   };
 }
 
@@ -81,6 +88,8 @@ export function readQueryOption(reader: Arguments, options: QueryOptions): boole
   else if (reader.accept('INFIELDS')) options.inFields = reader.list('INFIELDS');
   else if (reader.accept('INKEYS')) options.inKeys = reader.list('INKEYS');
   else if (reader.accept('SCORER')) options.scorer = scorerNamed(reader.text('SCORER'));
+  else if (reader.accept('BM25STD_TANH_FACTOR'))
+    options.tanhFactor = reader.unsigned('BM25STD_TANH_FACTOR') || fail('BM25STD_TANH_FACTOR must be at least 1');
   else if (reader.accept('PAYLOAD')) options.payload = reader.text('PAYLOAD');
   else return false;
   return true;
@@ -105,6 +114,7 @@ export function prepareQuery(search: Search, index: SearchIndex, options: QueryO
   let root = parseQuery(options.text, { definition, dialect, params, stopWords, inFields });
   index.usage.dialects |= 1 << dialect;
   if (options.filters.length > 0) root = withFilters(root, options.filters.slice().reverse());
+  if (options.rewrite !== null) root = options.rewrite(root);
   if (options.verbatim) return root;
   const stem = stemmerFor(options.language ?? definition.language, search.context.library);
   return expandQuery(root, { definition, synonyms, stem });

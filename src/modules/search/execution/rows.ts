@@ -9,13 +9,34 @@ import type { FieldReader, RowSource } from './row-source.js';
 import type { Scope } from './scope.js';
 
 export function openRows(search: Search, index: SearchIndex, options: QueryOptions, scope: Scope): RowSource {
-  return new Rows(new Execution(search, index, options, scope));
+  const execution = new Execution(search, index, options, scope);
+  return new Rows(execution, matchesOf(execution));
+}
+
+/** The rows of chosen documents. Only those that match the query have a score and matched terms. */
+export function rowsOf(execution: Execution, docs: readonly number[]): RowSource {
+  return new Rows(execution, docs);
+}
+
+function matchesOf(execution: Execution): number[] {
+  const docs: number[] = [];
+  const { view, query, distances } = execution;
+  for (const root = execution.iterator(); execution.next(root) !== END; ) docs.push(root.doc);
+  const nearest = query.kind === 'knn' ? distances.get(query.distanceName!) : undefined;
+  // Until documents are updated or deleted, their numbers are in the order of indexing.
+  let sorted = 1;
+  while (sorted < docs.length && view.compareTies(docs[sorted - 1], docs[sorted]) < 0) sorted++;
+  if (nearest !== undefined || sorted < docs.length)
+    docs.sort((a, b) => {
+      view.budget.spend(1);
+      return (nearest && nearest.get(a)! - nearest.get(b)!) || view.compareTies(a, b);
+    });
+  return docs;
 }
 
 class Rows implements RowSource {
   readonly total: number;
   readonly distanceNames: readonly string[];
-  private readonly docs: number[] = [];
   private readonly values: Loader;
   private at = -1;
   /** Computed on first use. */
@@ -23,18 +44,11 @@ class Rows implements RowSource {
   private terms: Map<number, string[]> | null = null;
   private rootReader: FieldReader | null = null;
 
-  constructor(private readonly execution: Execution) {
-    const { view, query, distances } = execution;
-    for (const root = execution.iterator(); execution.next(root) !== END; ) this.docs.push(root.doc);
-    const nearest = query.kind === 'knn' ? distances.get(query.distanceName!) : undefined;
-    // Until documents are updated or deleted, their numbers are in the order of indexing.
-    let sorted = 1;
-    while (sorted < this.docs.length && view.compareTies(this.docs[sorted - 1], this.docs[sorted]) < 0) sorted++;
-    if (nearest !== undefined || sorted < this.docs.length)
-      this.docs.sort((a, b) => {
-        view.budget.spend(1);
-        return (nearest && nearest.get(a)! - nearest.get(b)!) || view.compareTies(a, b);
-      });
+  constructor(
+    private readonly execution: Execution,
+    private readonly docs: readonly number[],
+  ) {
+    const { view, distances } = execution;
     this.total = this.docs.length;
     this.distanceNames = [...distances.keys()];
     this.values = new Loader(execution);

@@ -8,6 +8,8 @@ export interface Statistics {
   readonly totalLength: number;
   /** The number of documents of each term and range of a query, by an opaque name. */
   readonly frequencies: ReadonlyMap<string, number>;
+  /** The highest BM25STD score of the query. Only BM25STD.NORM has it. */
+  readonly bestScore?: number;
 }
 
 export interface Scope {

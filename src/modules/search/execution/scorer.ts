@@ -3,7 +3,17 @@ import type { SearchIndex } from '../index/search-index.js';
 import type { DocumentIterator } from './iterator.js';
 import type { Statistics } from './scope.js';
 
-export const SCORERS = ['TFIDF', 'TFIDF.DOCNORM', 'BM25', 'BM25STD', 'DISMAX', 'DOCSCORE', 'HAMMING'] as const;
+export const SCORERS = [
+  'TFIDF',
+  'TFIDF.DOCNORM',
+  'BM25',
+  'BM25STD',
+  'BM25STD.NORM',
+  'BM25STD.TANH',
+  'DISMAX',
+  'DOCSCORE',
+  'HAMMING',
+] as const;
 export type ScorerName = (typeof SCORERS)[number];
 export type Explanation = string | readonly [string, readonly Explanation[]];
 
@@ -146,5 +156,27 @@ export class Scorer {
       for (let bits = own.charCodeAt(i) ^ this.payload.charCodeAt(i); bits !== 0; bits &= bits - 1) count++;
     }
     return count;
+  }
+}
+
+/** BM25STD.NORM and BM25STD.TANH, which map the scores of BM25STD to the range from 0 to 1. */
+export class NormalizedScorer extends Scorer {
+  override readonly isSum = false;
+
+  constructor(
+    index: SearchIndex,
+    statistics: Statistics,
+    private readonly formula: string,
+    private readonly normalize: (score: number) => number,
+  ) {
+    super('BM25STD', index, statistics, null);
+  }
+
+  override score(root: DocumentIterator, doc: number): number {
+    return this.normalize(super.score(root, doc)) || 0;
+  }
+
+  override explain(root: DocumentIterator): Explanation {
+    return [`Normalized BM25 : ${fixed(this.score(root, root.doc))} = ${this.formula}`, [super.explain(root)]];
   }
 }

@@ -2,7 +2,7 @@
 import type { ModuleSetting } from '../../module.js';
 
 const INT_MAX = 2 ** 31 - 1;
-const SCORERS = ['tfidf', 'tfidf.docnorm', 'bm25', 'bm25std', 'dismax', 'docscore'];
+const SCORERS = ['tfidf', 'tfidf.docnorm', 'bm25', 'bm25std', 'bm25std.norm', 'bm25std.tanh', 'dismax', 'docscore'];
 
 // biome-ignore format: a table
 export const SETTINGS = [

@@ -1,0 +1,79 @@
+/** FT.HYBRID. One server finishes a query like the coordinator of a cluster with one shard. */
+import type { Session } from '../../../commands/handler.js';
+import type { ReplyWriter } from '../../../resp/writer.js';
+import type { WriteReply } from '../../shards/shards.js';
+import type { AggregateResult } from '../aggregate/pipeline.js';
+import { createPipeline, ownerOf, writeField } from '../commands/aggregate.js';
+import type { Budget } from '../execution/scope.js';
+import { record, writeDouble, writeValue } from '../reply-value.js';
+import type { Search } from '../search.js';
+import { type CandidateTable, findCandidates } from './candidates.js';
+import { FusedRows } from './fused-rows.js';
+import { fuse, type Match } from './fusion.js';
+import { type HybridPlan, parseHybrid } from './plan.js';
+
+/** Clients expect a positive time, also from a clock that is coarse or stands still. */
+const MIN_REPORTED_MS = 0.001;
+
+export function ftHybrid(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
+  const query = new HybridQuery(search, args, session);
+  const scope = search.scopeOf(session, query.plan.query);
+  query.finish([findCandidates(search, search.open(args[1]), query.plan, scope)], scope.budget)(reply);
+}
+
+export class HybridQuery {
+  readonly plan: HybridPlan;
+  private readonly startedAt: number;
+
+  constructor(
+    private readonly search: Search,
+    args: readonly string[],
+    private readonly session: Session,
+  ) {
+    this.startedAt = search.context.host.monotonicMs();
+    this.plan = parseHybrid(search, args);
+  }
+
+  finish(tables: readonly CandidateTable[], budget: Budget): WriteReply {
+    const { search, plan } = this;
+    const [{ definition, metric, columns }] = tables;
+    const candidates = tables.flatMap((table) => table.candidates);
+    const { all, text, vector } = fuse(plan, metric, candidates, budget);
+    const runSteps = (matches: Match[]): AggregateResult => {
+      const source = new FusedRows(plan, matches, (column) => columns.indexOf(column));
+      return createPipeline(search, definition, plan.aggregation, source, budget).run();
+    };
+    if (plan.cursor !== null) {
+      const results = [text, vector].map(runSteps);
+      return (reply) => this.writeCursors(reply, definition.name, results);
+    }
+    const result = runSteps(all);
+    const isGrouped = plan.aggregation.steps.some(({ kind }) => kind === 'group');
+    return (reply) => this.writeRows(reply, isGrouped ? result.progress.at(-1)! : all.length, result);
+  }
+
+  private writeCursors(reply: ReplyWriter, index: string, results: readonly AggregateResult[]): void {
+    const { cursors, shards } = this.search;
+    const cursor = { ...this.plan.cursor!, index, owner: ownerOf(this.session), position: 0 };
+    const ids: number[] = [];
+    try {
+      for (const result of results) ids.push(cursors.add({ ...cursor, result }, shards.cluster?.myId));
+    } catch (error) {
+      for (const id of ids) cursors.delete(id);
+      throw error;
+    }
+    writeValue(reply, record({ SEARCH: ids[0], VSIM: ids[1], warnings: [] }));
+  }
+
+  private writeRows(reply: ReplyWriter, total: number, { rows }: AggregateResult): void {
+    reply.mapHeader(4);
+    reply.raw(`+total_results\r\n:${total}\r\n+results\r\n`);
+    reply.arrayHeader(rows.length);
+    for (const row of rows) {
+      reply.mapHeader(row.length / 2);
+      for (const field of row) writeField(reply, field);
+    }
+    reply.raw('+warnings\r\n*0\r\n+execution_time\r\n');
+    writeDouble(reply, Math.max(MIN_REPORTED_MS, this.search.context.host.monotonicMs() - this.startedAt));
+  }
+}
