@@ -62,6 +62,7 @@ const VECTOR_CLAUSES = [
   ['KNN 2 K 30', (docs) => docs.slice(0, 30)],
   ['KNN 2 K 4 FILTER @g:{g1}', (docs) => docs.filter(({ n }) => n % 2).slice(0, 4)],
   ['FILTER 3 @n>33 POLICY ADHOC', (docs) => docs.filter(({ n }) => n > 33)],
+  ['KNN 2 K 3 FILTER cups', (docs) => docs.filter(({ text }) => text.includes('cup')).slice(0, 3)],
   ['RANGE 2 RADIUS 5', (docs) => docs.filter(({ distance }) => distance <= 5)],
   ['RANGE 2 RADIUS 9 FILTER @n<20', (docs) => docs.filter(({ n, distance }) => n < 20 && distance <= 9)],
 ];

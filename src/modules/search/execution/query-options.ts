@@ -29,7 +29,7 @@ export interface QueryOptions {
   timeoutMs: number | null;
   /** FORMAT EXPAND: JSON values become nested replies. */
   expand: boolean;
-  /** Changes the parsed query, for FT.HYBRID. */
+  /** Changes the expanded query, for FT.HYBRID. */
   rewrite: ((root: QueryNode) => QueryNode) | null;
 }
 
@@ -114,10 +114,11 @@ export function prepareQuery(search: Search, index: SearchIndex, options: QueryO
   let root = parseQuery(options.text, { definition, dialect, params, stopWords, inFields });
   index.usage.dialects |= 1 << dialect;
   if (options.filters.length > 0) root = withFilters(root, options.filters.slice().reverse());
-  if (options.rewrite !== null) root = options.rewrite(root);
-  if (options.verbatim) return root;
-  const stem = stemmerFor(options.language ?? definition.language, search.context.library);
-  return expandQuery(root, { definition, synonyms, stem });
+  if (!options.verbatim) {
+    const stem = stemmerFor(options.language ?? definition.language, search.context.library);
+    root = expandQuery(root, { definition, synonyms, stem });
+  }
+  return options.rewrite?.(root) ?? root;
 }
 
 function withFilters(node: QueryNode | null, filters: QueryNode[]): QueryNode {
