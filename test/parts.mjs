@@ -342,4 +342,11 @@ export const PARTS = [
   part('modules-search-storage', 'search indexes move to and from RediSearch', js('modules/search-storage.mjs'), {
     ci: [15, ''],
   }),
+  part('search-suites', "redis-py's and RedisVL's tests of Search (downloads them)", js('search/suites/run.mjs'), {
+    ci: [30, '--only {redis-py-resp2|redis-py-resp3|redisvl}'],
+  }),
+  part('search-frameworks', 'Redis OM, LangChain.js and LangGraph (downloads them)', js('examples/run.mjs'), {
+    ci: [20, '--only search'],
+    long: ['--only search'],
+  }),
 ];

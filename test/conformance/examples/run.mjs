@@ -8,6 +8,7 @@
 import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { needPrograms } from '../../../scripts/apt.mjs';
+import { fetchPackages, NPM_CALL } from '../../../scripts/fetch-packages.mjs';
 import { expectMatch } from '../../support/checks.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';
@@ -31,6 +32,8 @@ const NODE_EXAMPLES = {
   upstash: (app) => npmTest(app, 1),
   development: startTwice,
 };
+
+const search = (app) => npmTest(app, 3);
 
 const manifestOf = (dir) => JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8'));
 
@@ -58,19 +61,30 @@ function link(target, path) {
 }
 
 /** Links only the packages that the example declares, so that a missing declaration fails. */
-async function linkPackages(app, tarball) {
+async function linkPackages(app, tarball, downloads = fetchRunners()) {
   const modules = join(app, 'node_modules');
   mkdirSync(join(modules, 'sextet'), { recursive: true });
   await run(join(modules, 'sextet'), 'tar', ['-xzf', tarball, '--strip-components=1']);
   const { dependencies, devDependencies } = manifestOf(app);
   const names = Object.keys({ ...dependencies, ...devDependencies });
-  const shared = join(fetchRunners(), 'node_modules');
+  const shared = join(downloads, 'node_modules');
   for (const name of names) link(join(shared, name), join(modules, name));
   for (const name of [...names, 'sextet']) {
     const { bin = {} } = manifestOf(join(modules, name));
     for (const [command, path] of Object.entries(typeof bin === 'string' ? { [name]: bin } : bin))
       link(join(modules, name, path), join(modules, '.bin', command));
   }
+}
+
+/** No other part needs these frameworks, so they have a lock file of their own. */
+function linkSearchPackages(app, tarball) {
+  const downloads = join(PROJECT, 'build/packages/search');
+  fetchPackages(
+    downloads,
+    [join(app, 'package.json'), join(import.meta.dirname, 'search/package-lock.json')],
+    NPM_CALL,
+  );
+  return linkPackages(app, tarball, downloads);
 }
 
 const npmInstall = (app, tarball) => run(app, 'npm', ['install', '--no-audit', '--no-fund', '--save-dev', tarball]);
@@ -106,5 +120,6 @@ await runSuites('examples', ['npm', 'tar'], {
   node: (checks) => npmExamples(checks, NODE_EXAMPLES, linkPackages),
   django: (checks) => checks.check('django', () => withTempDir(django)),
   go: (checks) => npmExamples(checks, { go }, npmInstall),
-  fresh: (checks) => npmExamples(checks, NODE_EXAMPLES, npmInstall),
+  search: (checks) => npmExamples(checks, { search }, linkSearchPackages),
+  fresh: (checks) => npmExamples(checks, { ...NODE_EXAMPLES, search }, npmInstall),
 });
