@@ -3,7 +3,8 @@ import { startServer } from '../../../src/embed/start.js';
 
 /** The replies of RediSearch 2.10.5. */
 const SCRIPT = [
-  ['FT.CREATE i PREFIX 1 d SCORE_FIELD s PAYLOAD_FIELD p LANGUAGE_FIELD l SCHEMA t TEXT n NUMERIC', 'OK'],
+  ['FT.CREATE i PREFIX 1 d SCORE_FIELD __score PAYLOAD_FIELD __payload LANGUAGE_FIELD __language SCHEMA t TEXT', 'OK'],
+  ['FT.ALTER i SCHEMA ADD n NUMERIC', 'OK'],
   ['FT.ADD i d1 1 FIELDS t a old 1', 'OK'],
   ['FT.ADD i d1 1 FIELDS t b', 'Document already exists'],
   ['FT.ADD i d1 0.5 REPLACE LANGUAGE german PAYLOAD x FIELDS t b', 'OK'],
