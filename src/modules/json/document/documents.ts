@@ -15,7 +15,7 @@ import { JsonObjects } from './objects.js';
 import { JsonParser } from './parser.js';
 import { PathCache } from './path-cache.js';
 import { JsonQuery } from './query.js';
-import { RegexCache } from './regex-cache.js';
+import { RegexCache } from '../../regex-cache.js';
 import { JsonSerializer } from './serializer.js';
 import { JsonSlots } from './slots.js';
 import { JsonTrees } from './trees.js';

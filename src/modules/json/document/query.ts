@@ -13,7 +13,7 @@ import type { JsonArrays } from './arrays.js';
 import { Matches } from './matches.js';
 import { type JsonObjects, NOT_FOUND } from './objects.js';
 import { type Filter, MISSING, Operand, type Operator, type Selector, type Term } from './path.js';
-import { MAX_PATTERN_BYTES, MAX_PROGRAM_SIZE, type RegexCache } from './regex-cache.js';
+import { MAX_PATTERN_BYTES, MAX_PROGRAM_SIZE, type RegexCache } from '../../regex-cache.js';
 import { ARRAY, BOOLEAN, INT64, isContainer, isNumber, type JsonSlots, NULL, OBJECT, STRING } from './slots.js';
 import type { JsonTrees } from './trees.js';
 

@@ -1,11 +1,11 @@
 /**
- * The compiled regular expressions of `=~` filters. The engine comes from the Host and runs in linear time.
+ * The compiled regular expressions of `=~` filters and ARGREP. The Host's engine runs in linear time.
  *
  * A query holds its expressions until it ends, so it compiles each pattern once. What it holds depends only on the
  * query, never on earlier ones, so a replica counts the same steps as its primary.
  */
-import type { CompileRegex, Regex } from '../../../base/host.js';
-import type { Slice } from '../../../base/slice.js';
+import type { CompileRegex, Regex } from '../base/host.js';
+import type { Slice } from '../base/slice.js';
 
 /** Compiled expressions are on the JavaScript heap, and `a{1000}` has a thousand instructions, so both are limited. */
 export const MAX_PATTERN_BYTES = 1024;
