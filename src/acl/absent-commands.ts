@@ -3,13 +3,7 @@
  * not invalidate an ACL file that was written for such a server.
  */
 
-const IN_REDIS_8 = new Set(
-  `arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop arring
-  arscan arseek arset`.split(/\s+/),
-);
-
 /** Search and TimeSeries, which most distributions of Redis 8 load, and valkey-bloom's BF.LOAD. */
 const IN_MODULES = /^(@search|@timeseries|bf\.load|(_?ft|search|ts|timeseries)\.[\w|-]+)$/;
 
-export const isAbsentBuiltIn = (name: string): boolean => IN_REDIS_8.has(name);
 export const isOfAbsentModule = (name: string): boolean => IN_MODULES.test(name);

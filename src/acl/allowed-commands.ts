@@ -72,7 +72,7 @@ export class AllowedCommands {
   apply(rule: string, isFromFile: boolean): RuleError | null {
     const allowed = rule.startsWith('+');
     const name = lowerCase(rule.slice(1));
-    const isForeign = isFromFile ? this.catalog.isHidden(name) : this.catalog.isAbsent(name);
+    const isForeign = isFromFile && this.catalog.isHidden(name);
     const error = isForeign ? null : this.applyKnown(rule, name, allowed);
     if (error !== null) return error;
     if (isForeign) for (const command of this.catalog.coveredBy(name)) this.set(command, allowed);

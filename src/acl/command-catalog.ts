@@ -6,7 +6,7 @@
 import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
 import { CATEGORIES, categoriesOf, MODULE_CATEGORIES } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
-import { isAbsentBuiltIn, isOfAbsentModule } from './absent-commands.js';
+import { isOfAbsentModule } from './absent-commands.js';
 
 /**
  * Describes a command's channel arguments: only the first argument is a channel, all arguments are channel names, or
@@ -50,14 +50,9 @@ export class CommandCatalog {
     return this.names.get(name) ?? null;
   }
 
-  /** Returns true if `name` is a command that the profile's server has and sextet lacks. */
-  isAbsent(name: string): boolean {
-    return this.profile.aclKnowsArrays && isAbsentBuiltIn(name);
-  }
-
   /** Returns true if `name` is a command or `@category` that only other profiles, modules or servers have. */
   isHidden(name: string): boolean {
-    if (isAbsentBuiltIn(name) || isOfAbsentModule(name)) return true;
+    if (isOfAbsentModule(name)) return true;
     if (name.startsWith('@')) return CATEGORIES.has(name.slice(1)) && !this.categories.has(name.slice(1));
     return this.find(name) === null && this.commands.some((command) => command.name === name);
   }

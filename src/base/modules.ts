@@ -70,6 +70,12 @@ const TABLE = {
     events: {},
     categories: {},
   },
+  arrays: {
+    name: '', version: 0, options: '', files: [], partOf: 'redis-8',
+    types: [{ name: 'array', version: 0, native: { rdbType: 28, encoding: 'sliced-array' } }],
+    events: { a: ['arset', 'armset', 'ardel', 'ardelrange', 'arinsert', 'arring', 'arseek'] },
+    categories: {},
+  },
 } as const satisfies Record<string, ModuleInfo>;
 
 type Table = typeof TABLE;

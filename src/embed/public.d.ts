@@ -809,6 +809,7 @@ export type KeyType =
   | 'stream'
   | 'ReJSON-RL'
   | 'trietype0'
+  | 'array'
   | 'vectorset'
   | 'MBbloom--'
   | 'MBbloomCF'

@@ -64,6 +64,7 @@ export const TYPE = {
   // Streams with idempotent producers (Redis 8.6), and also with entries released by XNACK (Redis 8.8).
   STREAM_LISTPACKS_4: 26,
   STREAM_LISTPACKS_5: 27,
+  ARRAY: 28,
 } as const;
 
 /** Types encoded as a count followed by elements. */
@@ -98,7 +99,6 @@ export const SINGLE_STRING: ReadonlySet<number> = new Set([
 /** Descriptions of the types that cannot be loaded, for the error message. */
 export const UNSUPPORTED_TYPES: ReadonlyMap<number, string> = new Map([
   [TYPE.MODULE, 'module'],
-  [28, 'array, since Redis 8.8'],
   [29, 'template hash, since Redis 8.10'],
   [30, 'template hash, since Redis 8.10'],
   [31, 'template hash, since Redis 8.10'],
@@ -153,6 +153,7 @@ export const RDB_TYPE_NAMES: ReadonlyMap<number, string> = new Map([
   [TYPE.STREAM_LISTPACKS_3, 'stream-v3'],
   [TYPE.STREAM_LISTPACKS_4, 'stream-v4'],
   [TYPE.STREAM_LISTPACKS_5, 'stream-v5'],
+  [TYPE.ARRAY, 'array'],
   [TYPE.HASH_FIELDS_TTL_RC, 'hash-hashtable-md-pre-release'],
   [TYPE.HASH_LISTPACK_TTL_RC, 'hash-listpack-md-pre-release'],
   [TYPE.HASH_FIELDS_TTL, 'hash-hashtable-md'],

@@ -66,6 +66,12 @@ const SAMPLES: Record<(typeof MODULE_TYPES)[number]['name'], Sample> = {
     changes: ['TDIGEST.RESET k', 'TDIGEST.ADD k 1 2', 'TDIGEST.MERGE k 1 k'],
     read: 'TDIGEST.QUANTILE k 0.1 0.5',
   },
+  array: {
+    create: [`ARINSERT k ${items(20)}`, 'ARMSET k 5000 1234567.89 18446744073709551614 a-longer-string'],
+    changes: ['ARSET k 3 x', 'ARDELRANGE k 5 9', 'ARSEEK k 15', 'ARRING k 4 y'],
+    read: 'ARSCAN k 0 18446744073709551614',
+    conf: ['compat redis-8'],
+  },
   vectorset: {
     create: ['1 2 3 a SETATTR {"n":1}', '3 1 1 b', '0 5 1 c'].map((rest) => `VADD k REDUCE 2 VALUES 3 ${rest}`),
     changes: ['VADD k REDUCE 2 VALUES 3 -4 1 0 d', 'VSETATTR k b {}', 'VREM k a'],

@@ -205,8 +205,8 @@ test.each([16, 79, 83])('RESTORE rejects a payload of the unknown RDB version %i
 });
 
 test('RESTORE names a type that sextet does not have', () => {
-  const reply = '-ERR Bad data format: Values of type 28 (array, since Redis 8.8) cannot be loaded.\r\n';
-  expect(server.run('RESTORE', 'r', '0', sealed(Buffer.of(28, 0), [14, 0]), 'REPLACE')).toBe(reply);
+  const reply = '-ERR Bad data format: Values of type 29 (template hash, since Redis 8.10) cannot be loaded.\r\n';
+  expect(server.run('RESTORE', 'r', '0', sealed(Buffer.of(29, 0), [15, 0]), 'REPLACE')).toBe(reply);
 });
 
 test('RESTORE rejects a payload of version 10 with a Redis 7.2 encoding, as Redis 7.0 does', () => {

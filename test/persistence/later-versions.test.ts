@@ -67,7 +67,6 @@ describe('hashes from the Redis 7.4 release candidates', () => {
 });
 
 test.each<[string, number[], string]>([
-  ['REDIS0014', [28, 1, 97], "Values of type 28 (array, since Redis 8.8) cannot be loaded. (key 'a' in DB 0, type 28)"],
   ['REDIS0013', [243, 1], 'The file contains module key metadata (since Redis 8.6), which'],
   ['VALKEY081', [23, 1, 97], 'Values of type 23 (path hash, since Valkey 9.2) cannot be loaded.'],
 ])('the load error for a %s file names the unsupported data (bytes %j)', (magic, bytes, words) => {

@@ -36,6 +36,9 @@ export class TypeLimits {
   streamNodeMaxBytes = 4096;
   streamNodeMaxEntries = 100;
   /** The `stream-idmp-duration` (in seconds) and `stream-idmp-maxsize` settings, which a new stream adopts. */
+  arraySliceSize = 4096;
+  arraySparseKmax = 10;
+  arraySparseKmin = 5;
   streamIdmpDuration = IDMP_DEFAULT;
   streamIdmpMaxsize = IDMP_DEFAULT;
 }

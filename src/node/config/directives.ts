@@ -114,6 +114,10 @@ const CORRECTIONS = new Map<string, Correction>([
   ['repl-backlog-size', (size, { inFile }) => (inFile || size > BACKLOG_MIN ? size : BACKLOG_MIN)],
 ]);
 
+const NUMBER_CHECKS = new Map<string, (value: bigint) => string | null>([
+  ['array-slice-size', (size) => ((size & (size - 1n)) === 0n ? null : 'array-slice-size must be a power of two')],
+]);
+
 const noCheck: Check = () => null;
 
 function specialOf(row: DirectiveRow, workingDir: WorkingDirectory): Setting {
@@ -159,7 +163,7 @@ function settingOf(row: DirectiveRow, base: DirectiveRow, workingDir: WorkingDir
     case 'special list':
       return specialOf(row, workingDir);
     default:
-      return new NumberSetting(row, CORRECTIONS.get(row[0]) ?? ((value) => value));
+      return new NumberSetting(row, CORRECTIONS.get(row[0]) ?? ((value) => value), NUMBER_CHECKS.get(row[0]));
   }
 }
 

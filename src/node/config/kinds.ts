@@ -74,6 +74,7 @@ export class NumberSetting implements Setting {
   constructor(
     row: DirectiveRow,
     private readonly correct: (value: bigint, context: SetContext) => bigint,
+    private readonly check?: (value: bigint) => string | null,
   ) {
     const [name, kind, initial, range] = row;
     const shape = SHAPES.get(kind);
@@ -88,7 +89,7 @@ export class NumberSetting implements Setting {
     const read = this.read(cText(args[0] ?? ''), args[0] ?? '');
     if (read === null) return refused(this.unreadable());
     const value = this.shape.unsigned ? BigInt.asUintN(64, read) : BigInt.asIntN(64, read);
-    const wrong = this.outOfRange(value);
+    const wrong = this.outOfRange(value) ?? this.check?.(value) ?? null;
     if (wrong !== null) return refused(wrong);
     if (value === this.value) return taken(false);
     this.value = this.correct(value, context);

@@ -257,7 +257,7 @@ export const NOTIFY_BITS = [
   ['V',       1 << 21,   'subkeyspaceevent channels'],
 ] as const;
 
-const ALL_LETTERS = 'g$lshzxetd';
+const ALL_LETTERS = 'g$lshzxetda';
 const OUTSIDE_ALL = 'KEmSTIV';
 /** The classes that only Redis 8 has. */
 const REDIS_8_LETTERS = 'ocaSTIV';
@@ -278,7 +278,9 @@ export class NotifyEvents extends Special<number> {
       if (!letters.includes(char) && !(atStartup && REDIS_8_LETTERS.includes(char)))
         return refused(`Invalid event class character. Use '${letters}'.`);
     }
-    this.value = bitsOf(chars) | (chars.includes('A') ? ALL_BITS : 0);
+    // Where a client cannot name the class of arrays, all the other classes amount to `A`.
+    const isAll = chars.includes('A') || (added === '' && (bitsOf(`${chars}a`) & ALL_BITS) === ALL_BITS);
+    this.value = bitsOf(chars) | (isAll ? ALL_BITS : 0);
     return taken(true);
   }
 

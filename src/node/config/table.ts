@@ -95,6 +95,8 @@ export type Kind =
 export type Act =
   | 'aof-gc'
   | 'appendonly'
+  | 'array-kmax'
+  | 'array-kmin'
   | 'bind'
   | 'cluster-flags'
   | 'cluster-hostname'
@@ -409,8 +411,8 @@ export const DIRECTIVES = [
   ['lazyexpire-nested-arbitrary-keys',      'yes/no',            'yes',         null,         'live hidden redis-8', '', 'Let SCAN and RANDOMKEY delete expired keys inside a transaction or script.'],
   ['lookahead',                             'signed',            16,            POSITIVE,     'live redis-8', '', 'Number of pipelined commands to parse ahead.'],
   ['array-slice-size',                      'unsigned',          4096,          [256, 65_536], 'live redis-8', '', 'Number of elements per slice of an array.'],
-  ['array-sparse-kmax',                     'unsigned',          10,            [0, 256],     'live redis-8', '', 'Elements from which a slice of an array becomes dense.'],
-  ['array-sparse-kmin',                     'unsigned',          5,             [0, 256],     'live redis-8', '', 'Elements below which a slice of an array becomes sparse.'],
+  ['array-sparse-kmax',                     'unsigned',          10,            [0, 256],     'live redis-8', 'array-kmax', 'Elements from which a slice of an array becomes dense.'],
+  ['array-sparse-kmin',                     'unsigned',          5,             [0, 256],     'live redis-8', 'array-kmin', 'Elements below which a slice of an array becomes sparse.'],
   ['vset-force-single-threaded-execution',  'yes/no',            'no',          null,         'live redis-8', '', 'Run vector set commands on the main thread.'],
 
   // The bloom module

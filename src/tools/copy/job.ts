@@ -31,7 +31,7 @@ export interface Filters {
 
 /** The type of any module has a name of nine characters. */
 export function isTypeName(name: string): boolean {
-  return name.length === 9 || [...KEY_TYPE_NAMES, 'array'].includes(name.toLowerCase());
+  return name.length === 9 || KEY_TYPE_NAMES.some((known) => known === name.toLowerCase());
 }
 
 export function includesType(types: readonly string[], name: string): boolean {

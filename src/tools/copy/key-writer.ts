@@ -38,7 +38,7 @@ import {
   type Value,
 } from './value.js';
 import { ValueCommands } from './value-commands.js';
-import { CorruptData, type Layout } from './value-layout.js';
+import { CorruptData, type Layout, isModuleValue } from './value-layout.js';
 
 /** Larger values are sent in pieces, so that neither this process nor the target holds a large request. */
 const MAX_PAYLOAD_BYTES = 4 << 20;
@@ -185,10 +185,10 @@ export class KeyWriter {
   refusalOf(value: Value): string | null {
     const { format } = this.target;
     const { type, layout } = value;
-    if (this.job.lacksRestore && (isStream(type) || type === TYPE.MODULE_2 || !isDecodable(value)))
+    if (this.job.lacksRestore && (isStream(type) || isModuleValue(type) || !isDecodable(value)))
       return `a value of type ${typeNameOf(value)} needs RESTORE, which the target refuses`;
     if (canLoad(format, type)) return null;
-    if (!isDecodable(value)) return `${format.name} has no values of type ${typeNameOf(value)}`;
+    if (!isDecodable(value) || isModuleValue(type)) return `${format.name} has no values of type ${typeNameOf(value)}`;
     if (isStream(type)) {
       const { released, producers } = layout as Layout;
       if (released > 0) return `${format.name} cannot hold stream entries that XNACK has released`;
@@ -226,7 +226,7 @@ export class KeyWriter {
     } else {
       if (this.job.lacksRestore) return false;
       const size = type === TYPE.STRING ? readStringHeader(value).length : sizeOf(value);
-      const isDivisible = type !== TYPE.MODULE_2 && isDecodable(value);
+      const isDivisible = !isModuleValue(type) && isDecodable(value);
       const payload = size > MAX_PAYLOAD_BYTES && isDivisible ? null : this.payloadFor(key, value);
       if (payload === null) return false;
       const time = expireAt === null ? '0' : timeText(expireAt);

@@ -22,7 +22,7 @@ import { isStream } from '../../persistence/streams/stream-builder.js';
 import { ReplyWriter } from '../../resp/writer.js';
 import { stringChunks } from './string-chunks.js';
 import { bytesOf, lengthBytes, typeNameOf, type Value } from './value.js';
-import { CorruptData, type Layout } from './value-layout.js';
+import { CorruptData, type Layout, isModuleValue } from './value-layout.js';
 
 /** A command's name is a string, and its arguments are bytes. */
 export type Command = readonly [name: string, ...args: Buffer[]];
@@ -45,7 +45,7 @@ export class ValueCommands {
         yield [[name, key, chunk]];
         name = 'APPEND';
       }
-    } else if (layout === null || type === TYPE.MODULE_2) yield this.commandsOf(key, type, [bytesOf(value)]);
+    } else if (layout === null || isModuleValue(type)) yield this.commandsOf(key, type, [bytesOf(value)]);
     else {
       const head = bytesOf(value, 0, layout.headBytes);
       for (const { from, to, count } of layout.pieces) {
@@ -68,7 +68,7 @@ export class ValueCommands {
   /** Passes the unordered parts of a module value to `add`. Returns false if its type defines no such digest. */
   digest(value: Value, add: (...sequence: Uint8Array[]) => void): boolean {
     const { modules } = this.engine.values;
-    if (value.type !== TYPE.MODULE_2) return false;
+    if (!isModuleValue(value.type)) return false;
     const type = modules.get(moduleTypeNumber(typeNameOf(value) as ModuleTypeName));
     if (type.digest === undefined) return false;
     this.withEntry(Buffer.alloc(0), value.type, [bytesOf(value)], (db, e) => type.digest?.(db.record(e), add));

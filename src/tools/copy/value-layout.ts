@@ -39,6 +39,8 @@ const ELEMENTS: ReadonlyMap<number, readonly number[]> = new Map([
 ]);
 /** The operand of each tag in module data. */
 const MODULE_PARTS: Readonly<Record<number, number>> = { 1: LENGTH, 2: LENGTH, 3: 4, 4: 8, 5: STRING };
+/** The operand of each tag in an array. */
+const ARRAY_PARTS: readonly number[] = [STRING, 8, 8, STRING];
 
 export class CorruptData extends UserError {}
 
@@ -127,7 +129,12 @@ export function isSingleString(type: number): boolean {
 }
 
 export function isKnownType(type: number): boolean {
-  return isSingleString(type) || ELEMENTS.has(type) || isStream(type) || type === TYPE.MODULE_2;
+  return isSingleString(type) || ELEMENTS.has(type) || isStream(type) || isModuleValue(type);
+}
+
+/** Types that a module implements. They have no pieces, and only RESTORE recreates them. */
+export function isModuleValue(type: number): boolean {
+  return type === TYPE.MODULE_2 || type === TYPE.ARRAY;
 }
 
 export function headBytesOf(type: number): number {
@@ -160,13 +167,25 @@ function* skipModuleData(window: Window): Parser<void> {
   }
 }
 
+/** modules/arrays/array-type.ts shows the encoding. */
+function* skipArray(window: Window): Parser<void> {
+  const count = yield* readLength(window);
+  if ((yield* readLength(window)) !== 0) yield* readLength(window);
+  for (let i = 0; i < count; i++) {
+    while (!window.skip(LENGTH)) yield;
+    const part = ARRAY_PARTS[yield* readLength(window)];
+    if (part === undefined) throw new CorruptData(`invalid array element at offset ${window.offset}`);
+    while (!window.skip(part)) yield;
+  }
+}
+
 /** Moves past a value of a known type that is not a single string. */
 export function* readLayout(window: Window, type: number): Parser<Layout> {
   const start = window.offset;
   const headBytes = headBytesOf(type);
   const layout: Layout = { headBytes, pieces: [], tailAt: 0, groupsAt: 0, optional: [], released: 0, producers: 0 };
-  if (type === TYPE.MODULE_2) {
-    yield* skipModuleData(window);
+  if (isModuleValue(type)) {
+    yield* type === TYPE.ARRAY ? skipArray(window) : skipModuleData(window);
     return layout;
   }
   window.skip(headBytes);

@@ -57,6 +57,7 @@ export function typeNameOf(value: Value): string {
     input.accept(bytesOf(value, 0, 9));
     return String(moduleName(input));
   }
+  if (type === TYPE.ARRAY) return 'array';
   if (!isKnownType(type))
     return (UNSUPPORTED_TYPES.get(type) ?? RDB_TYPE_NAMES.get(type))?.split(',')[0] ?? `type ${type}`;
   return TYPE_NAMES.get(type) ?? (isStream(type) ? 'stream' : 'hash');
@@ -69,7 +70,7 @@ export function isDecodable(value: Value): boolean {
 }
 
 export function hasFieldTtlEncoding(type: number): boolean {
-  return type >= TYPE.HASH_FIELDS_TTL_RC && !isStream(type);
+  return type >= TYPE.HASH_FIELDS_TTL_RC && !isStream(type) && type !== TYPE.ARRAY;
 }
 
 /** Returns the value inside a DUMP payload. */

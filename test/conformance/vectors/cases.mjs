@@ -1,12 +1,14 @@
 /** The families of random cases, and how far a reply may differ from the real server's. */
 import { isDeepStrictEqual as same } from 'node:util';
 import { decode, decodeTagged } from '../../support/resp.mjs';
+import { arrayCommands } from './array-cases.mjs';
 import { times } from './draw.mjs';
 import { shapeCommands, vectorCommands } from './field-cases.mjs';
 import { setCommands } from './set-cases.mjs';
 
 export const FAMILIES = {
   sets: { modules: [], commands: (seed, length) => [['HELLO', seed % 3 === 0 ? 3 : 2], ...setCommands(seed, length)] },
+  arrays: { modules: [], commands: arrayCommands },
   vectors: { modules: ['search', 'json'], commands: vectorCommands },
   shapes: { modules: ['search'], commands: shapeCommands },
 };
@@ -29,6 +31,7 @@ function isSameRanking(ours, real) {
 /** Each gets both decoded replies, which are arrays. */
 const COMPARE = {
   HELLO: (ours, real) => same(ours.at(-1), real.at(-1)),
+  ARINFO: (ours, real) => real.every((x, i) => x === ours[i] || (i % 2 === 1 && /dir|dense|sparse/.test(real[i - 1]))),
   VLINKS: (ours) => ours.length > 0 && ours.every(Array.isArray),
   VRANDMEMBER: (ours, real, command) =>
     ours.length === real.length && (command[2] !== 99 || same(ours.sort(), real.sort())),

@@ -1,8 +1,9 @@
 /**
- * Moves vector sets between sextet and Redis 8.8 in both directions: in files, by replication and with their slot. The
+ * Moves vector sets and an array to and from Redis 8.8: in files, by replication and with their slot. The
  * receiver must have the same digest, and must find the nearest elements through the graph that it was given.
  */
 import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { Checks, expect, expectSame } from '../../support/checks.mjs';
 import { Client } from '../../support/client.mjs';
@@ -21,10 +22,27 @@ const SETS = [
 ];
 const { random, below } = drawFrom(1);
 const vector = () => ['FP32', blobOf(new Float32Array(times(8, () => random() - 0.5)))];
-const digests = (client) => client.call('DEBUG', 'DIGEST-VALUE', ...SETS.map(({ key }) => key));
+const ARRAY = '{b}array';
+const LAST_INDEX = '18446744073709551614';
+const digests = async (client) => [
+  await client.call('DEBUG', 'DIGEST-VALUE', ...SETS.map(({ key }) => key)),
+  createHash('sha1')
+    .update(String(await client.call('ARSCAN', ARRAY, 0, LAST_INDEX)))
+    .digest('hex'),
+  await client.call('ARNEXT', ARRAY),
+];
+
+async function writeArray(client, share) {
+  const values = times(2000 * share, (i) => [below(1e9) - 5e8, random() * 10 ** below(19), 'x'.repeat(i % 40)]).flat();
+  await client.call('ARRING', ARRAY, 5000, ...values);
+  await client.call('ARMSET', ARRAY, LAST_INDEX, 'last', below(2 ** 40), '-0.0');
+  await client.call('ARDELRANGE', ARRAY, 10, 20);
+  await client.call('ARINSERT', ARRAY, 'next');
+}
 
 /** Only adds new names, because Redis 8.8 does not replicate a VADD that replaces a vector. */
 async function write(client, share) {
+  await writeArray(client, share);
   for (const { key, count, before, after } of SETS) {
     const add = (i) => ['VADD', key, ...before, ...vector(), share === 1 ? i : random(), ...after];
     const change = (i) => (i % 2 === 0 ? ['VREM', key, below(count)] : ['VSETATTR', key, below(count), `{"n":${i}}`]);
@@ -110,10 +128,32 @@ async function checkCluster(checks) {
   }
 }
 
+async function checkCommands() {
+  const [ours, real] = [(await start('ours')).client, (await start('redis8')).client];
+  const [a, b] = [await ours.call('COMMAND', 'LIST'), await real.call('COMMAND', 'LIST')];
+  expectSame(
+    a.filter((name) => !b.includes(name)),
+    ['cluster|explain'],
+    "sextet's own commands",
+  );
+  expectSame(
+    b.filter((name) => !a.includes(name)),
+    [],
+    'missing commands',
+  );
+  const describe = async (client, name) => [
+    await client.call('COMMAND', 'INFO', name),
+    (await client.call('COMMAND', 'DOCS', name))[1].at(-1),
+  ];
+  for (const name of await real.call('ACL', 'CAT', 'array'))
+    expectSame(await describe(ours, name), await describe(real, name), name);
+}
+
 await finish(async () => {
   const checks = new Checks();
   await checkStandalone(checks, 'ours', 'redis8');
   await checkStandalone(checks, 'redis8', 'ours');
   await checkCluster(checks);
+  await checks.check('COMMAND LIST is the same, and so is the description of each array command', checkCommands);
   checks.printSummary();
 }, stopAll);

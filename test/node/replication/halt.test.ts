@@ -93,19 +93,19 @@ test('after a failed write, a replica reports slave_priority 0 and no offset in 
   const { host, node, handshake, sync, info } = replicaOfTest();
   sync();
   host.sent = '';
-  host.receive(resp('SET a 1', 'ARSET h secret', 'REPLCONF GETACK *'));
+  host.receive(resp('SET a 1', 'XNEW h secret', 'REPLCONF GETACK *'));
   handshake();
   host.advance(2000);
   expect(host.sent).not.toContain('ACK');
   expect(host.sent).toContain(resp('PSYNC ? -1'));
   expect(auxOf(node).map(([name]) => name)).not.toContain('repl-offset');
-  expect(node.replication.clusterInfo).toMatchObject({ offset: 0, synced: false, halt: { command: 'arset' } });
+  expect(node.replication.clusterInfo).toMatchObject({ offset: 0, synced: false, halt: { command: 'xnew' } });
   expect(info()).toMatchObject({
     slave_priority: 0,
-    slave_halted_error: "ERR unknown command 'ARSET'",
+    slave_halted_error: "ERR unknown command 'XNEW'",
     slave_halted_offset: resp('SET a 1').length,
   });
-  expect(host.lines.filter((line) => line.includes('ARSET'))).toHaveLength(1);
+  expect(host.lines.filter((line) => line.includes('XNEW'))).toHaveLength(1);
 });
 
 test('after three lost full syncs a replica announces Valkey 9, which is what Valkey needs to send field TTLs', () => {
@@ -133,7 +133,7 @@ test.each([
   ['an unknown REPLCONF option', 'yes', ['REPLCONF', 'future', '1'], true],
   ['a script that writes and then fails', 'yes', ['EVAL', "redis.call('set','b',1) redis.call('incr','a')", '0'], true],
   ['a script that fails before it writes', 'yes', ['EVAL', "redis.call('incr','a')", '0'], false],
-  ['a script with an unknown command', 'yes', ['EVAL', "redis.call('set','b',1) redis.call('arset')", '0'], false],
+  ['a script with an unknown command', 'yes', ['EVAL', "redis.call('set','b',1) redis.call('xnew')", '0'], false],
   ['an unknown script', 'yes', ['EVALSHA', ID, '0'], false],
   ['a conflict', 'yes', ['INCR', 'a'], false],
   ['a conflict', 'no', ['INCR', 'a'], true],

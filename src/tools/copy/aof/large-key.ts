@@ -1,5 +1,4 @@
 /** Builds a large key of an AOF by running its history in the target, so that this machine never holds the value. */
-import { TYPE } from '../../../persistence/rdb-layout.js';
 import { Interrupted } from '../../net/errors.js';
 import { UserError } from '../../user-error.js';
 import type { Argument } from '../../net/batch.js';
@@ -10,6 +9,7 @@ import type { KeyWriter } from '../key-writer.js';
 import type { StagedKey } from '../staged-key.js';
 import { type Entry, hasFieldTtlEncoding } from '../value.js';
 import { Group } from './group.js';
+import { isModuleValue } from '../value-layout.js';
 
 const ALSO_REPLAYABLE = /^(del|unlink|persist|pexpireat|xsetid|xgroup\|\w+)$/;
 /**
@@ -32,7 +32,7 @@ export class LargeKey extends Group {
   override addEntry(entry: Entry, header: Buffer): void {
     const { type } = entry.value;
     this.isReplayable &&= entry.database === this.sourceDatabase;
-    this.isReplayable &&= type !== TYPE.MODULE_2 && !hasFieldTtlEncoding(type);
+    this.isReplayable &&= !isModuleValue(type) && !hasFieldTtlEncoding(type);
     super.addEntry(entry, header);
   }
 

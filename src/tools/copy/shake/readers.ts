@@ -10,7 +10,6 @@ import {
   silentScopesOf,
 } from '../../../copy/audit.js';
 import { AofReader } from '../../../persistence/aof/aof-reader.js';
-import { TYPE } from '../../../persistence/rdb-layout.js';
 import { isStream } from '../../../persistence/streams/stream-builder.js';
 import type { Request } from '../../../resp/request.js';
 import { sizeOf as sizeOfFile } from '../../aof-file.js';
@@ -30,6 +29,7 @@ import { bytesOf, type Entry, isDecodable, payloadOf, READ_BYTES, sizeOf } from 
 import { type Command, ValueCommands } from '../value-commands.js';
 import type { ShakeConfig } from './config.js';
 import type { ShakeCommand } from './rules.js';
+import { isModuleValue } from '../value-layout.js';
 
 /** Resolves when the commands have been written. */
 export type Emit = (commands: readonly ShakeCommand[]) => Promise<void>;
@@ -183,7 +183,7 @@ export class CommandReader {
       const isLarge =
         entry !== null &&
         sizeOf(entry.value) > MAX_RESTORE_BYTES &&
-        entry.value.type !== TYPE.MODULE_2 &&
+        !isModuleValue(entry.value.type) &&
         isDecodable(entry.value);
       if (isChange && (entry === null || isLarge)) add(['DEL', keys[i] as Buffer]);
       if (entry === null) continue;

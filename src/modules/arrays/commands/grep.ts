@@ -1,0 +1,143 @@
+/** ARGREP. */
+import { latin1Of } from '../../../base/bytes.js';
+import { ERRORS } from '../../../base/errors.js';
+import { Glob } from '../../../base/glob.js';
+import type { Regex } from '../../../base/host.js';
+import { Slice } from '../../../base/slice.js';
+import type { Database } from '../../../keyspace/database.js';
+import type { Request } from '../../../resp/request.js';
+import type { ReplyWriter } from '../../../resp/writer.js';
+import { MAX_PROGRAM_SIZE, type RegexCache } from '../../regex-cache.js';
+import { ARRAY_TYPE } from '../array-type.js';
+import { type Index, plus } from '../indexes.js';
+import { checkIndexes, INVALID, indexAt, lookupArray, readLimit, replyIndex, replyVisited } from './arguments.js';
+
+const MAX_PREDICATES = 250;
+const MAX_REGEX_BYTES = 2048;
+const KINDS = ['exact', 'match', 'glob', 're'] as const;
+/** Up to this length, a loop is cheaper than a call of Buffer's search. */
+const MAX_LOOP_BYTES = 64;
+
+type Predicate = (value: Slice) => boolean;
+
+interface Options {
+  readonly patterns: { readonly kind: (typeof KINDS)[number]; readonly bytes: Buffer }[];
+  needsAll: boolean;
+  ignoresCase: boolean;
+  withValues: boolean;
+  limit: number;
+}
+
+/** Returns null after replying with an error. */
+function readOptions(request: Request, reply: ReplyWriter): Options | null {
+  const options: Options = { patterns: [], needsAll: false, ignoresCase: false, withValues: false, limit: Infinity };
+  const refuse = (error: string): null => {
+    reply.error(error);
+    return null;
+  };
+  for (let i = 4; i < request.argc; i++) {
+    const kind = KINDS.find((word) => request.is(i, word));
+    if (request.is(i, 'and') || request.is(i, 'or')) options.needsAll = request.is(i, 'and');
+    else if (request.is(i, 'nocase')) options.ignoresCase = true;
+    else if (request.is(i, 'withvalues')) options.withValues = true;
+    else if (i + 1 === request.argc) return refuse(ERRORS.SYNTAX);
+    else if (request.is(i, 'limit')) options.limit = readLimit(request, ++i, reply);
+    else if (kind === undefined) return refuse(ERRORS.SYNTAX);
+    else options.patterns.push({ kind, bytes: request.bytes(++i) });
+    if (options.limit === INVALID) return null;
+    if (options.patterns.length > MAX_PREDICATES)
+      return refuse(`ERR too many predicates, maximum is ${MAX_PREDICATES}`);
+  }
+  return options.patterns.length === 0 ? refuse(ERRORS.SYNTAX) : options;
+}
+
+const lower = (byte: number): number => (byte >= 0x41 && byte <= 0x5a ? byte + 0x20 : byte);
+
+function contains({ u8, off, len }: Slice, needle: Uint8Array, ignoresCase: boolean): boolean {
+  if (len > MAX_LOOP_BYTES) {
+    const text = ignoresCase ? u8.subarray(off, off + len).map(lower) : u8.subarray(off, off + len);
+    return Buffer.from(text.buffer, text.byteOffset, len).indexOf(needle) >= 0;
+  }
+  for (let at = off; at + needle.length <= off + len; at++) {
+    let i = 0;
+    while (i < needle.length && (ignoresCase ? lower(u8[at + i]) : u8[at + i]) === needle[i]) i++;
+    if (i === needle.length) return true;
+  }
+  return false;
+}
+
+/** The engine reads UTF-8, but Redis matches bytes. So each byte becomes one character. */
+function bytesAsCharacters(value: Slice): Slice {
+  const { u8, off, len } = value;
+  for (let i = off; i < off + len; i++) if (u8[i] >= 0x80) return Slice.of(Buffer.from(latin1Of(u8, off, len)));
+  return value;
+}
+
+function compileRegex(bytes: Buffer, ignoresCase: boolean, regexes: RegexCache | null): Regex | string {
+  if (bytes.length === 0) return 'ERR regular expression is empty';
+  if (bytes.length > MAX_REGEX_BYTES) return `ERR regular expression is too long, maximum is ${MAX_REGEX_BYTES} bytes`;
+  const text = bytes.toString('latin1');
+  let source = ignoresCase ? '(?si)' : '(?s)';
+  for (let i = 0; i < text.length; i++) {
+    source += text[i];
+    if (text[i] !== '\\') continue;
+    const escaped = text.charAt(++i);
+    if (escaped >= '1' && escaped <= '9') return 'ERR regular expression backreferences are not supported';
+    source += escaped === '<' || escaped === '>' ? 'b' : escaped;
+  }
+  const regex = regexes?.get(Slice.of(Buffer.from(source)));
+  regexes?.endQuery();
+  return regex ?? 'ERR invalid regular expression: not in the syntax of RE2';
+}
+
+/** Returns the predicates, or an error. */
+function compile({ patterns, ignoresCase }: Options, regexes: RegexCache | null): Predicate[] | string {
+  const predicates: Predicate[] = [];
+  let instructions = 0;
+  for (const { kind, bytes } of patterns) {
+    if (kind === 're') {
+      const regex = compileRegex(bytes, ignoresCase, regexes);
+      if (typeof regex === 'string') return regex;
+      instructions += regex.programSize();
+      if (instructions > MAX_PROGRAM_SIZE)
+        return `ERR regular expressions are too complex, maximum is ${MAX_PROGRAM_SIZE} instructions`;
+      predicates.push((value) => regexes!.search(regex, bytesAsCharacters(value)));
+    } else if (kind === 'glob') {
+      const glob = new Glob(bytes, ignoresCase ? 'any-case' : 'exact');
+      predicates.push(({ u8, off, len }) => glob.matches(u8, off, len));
+    } else {
+      const needle = ignoresCase ? bytes.map(lower) : bytes;
+      predicates.push(
+        (value) => (kind === 'match' || value.len === needle.length) && contains(value, needle, ignoresCase),
+      );
+    }
+  }
+  return predicates;
+}
+
+export function argrep(request: Request, reply: ReplyWriter, db: Database): void {
+  const isSign = (i: number, sign: string): boolean => request.len[i] === 1 && request.text(i) === sign;
+  if (![2, 3].every((i) => isSign(i, '-') || isSign(i, '+') || checkIndexes(request, reply, i, i + 1))) return;
+  const options = readOptions(request, reply);
+  if (options === null) return;
+  const predicates = compile(options, db.engine.values.modules.get(ARRAY_TYPE).regexes);
+  if (typeof predicates === 'string') return reply.error(predicates);
+  const array = lookupArray(request, reply, db);
+  if (array === false) return;
+  if (array === null) return reply.arrayHeader(0);
+  const bound = (i: number): Index =>
+    isSign(i, '-') ? 0 : isSign(i, '+') ? plus(array.length, -1) : indexAt(request, i);
+  const matches = (value: Slice): boolean => {
+    for (const predicate of predicates) if (predicate(value) !== options.needsAll) return !options.needsAll;
+    return options.needsAll;
+  };
+  const mark = reply.mark();
+  let count = 0;
+  array.scan(bound(2), bound(3), (cell) => {
+    if (!matches(array.cells.read(cell))) return true;
+    if (options.withValues) replyVisited(reply, array, cell);
+    else replyIndex(reply, array.visited);
+    return ++count < options.limit;
+  });
+  reply.arrayAt(mark, count);
+}

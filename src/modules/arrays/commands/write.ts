@@ -1,0 +1,119 @@
+/** The commands that change arrays. HOT path. */
+import type { Slice } from '../../../base/slice.js';
+import { integerAt } from '../../../commands/arguments.js';
+import type { Database } from '../../../keyspace/database.js';
+import { EVENT } from '../../../keyspace/events.js';
+import type { Request } from '../../../resp/request.js';
+import type { ReplyWriter } from '../../../resp/writer.js';
+import { createModuleValue, replyWrongArity } from '../../module-keys.js';
+import { ARRAY_TYPE } from '../array-type.js';
+import { INDEX_LIMIT, type Index, modulo, plus } from '../indexes.js';
+import { fitRing } from '../ring.js';
+import type { SparseArray } from '../sparse-array.js';
+import { arrayOf, checkIndexes, INVALID, INVALID_INDEX, indexAt, replyIndex } from './arguments.js';
+
+function findOrCreate(request: Request, reply: ReplyWriter, db: Database): SparseArray | false {
+  const array = arrayOf(db, db.find(request, 1), reply);
+  return array ?? db.engine.values.modules.get(ARRAY_TYPE).at(createModuleValue(db, request, 1, ARRAY_TYPE));
+}
+
+const valueAt = (request: Request, i: number, db: Database): Slice => db.engine.slices[0].argument(request, i);
+const overflows = (start: Index, count: number): boolean =>
+  typeof start === 'bigint' && plus(start, count) > INDEX_LIMIT;
+
+export function arset(request: Request, reply: ReplyWriter, db: Database): void {
+  if (!checkIndexes(request, reply, 2, 3)) return;
+  const start = indexAt(request, 2);
+  const count = request.argc - 3;
+  if (overflows(start, count)) return reply.error('ERR array index overflow');
+  const array = findOrCreate(request, reply, db);
+  if (array === false) return;
+  const before = array.count;
+  for (let i = 0; i < count; i++) array.set(plus(start, i), valueAt(request, 3 + i, db));
+  const added = array.count - before;
+  db.wrote(request, 1, EVENT.arset, count);
+  reply.integer(added);
+}
+
+export function armset(request: Request, reply: ReplyWriter, db: Database): void {
+  if (request.argc % 2 !== 0) return replyWrongArity(request, reply);
+  const array = checkIndexes(request, reply, 2, request.argc, 2) && findOrCreate(request, reply, db);
+  if (array === false) return;
+  const before = array.count;
+  for (let i = 2; i < request.argc; i += 2) array.set(indexAt(request, i), valueAt(request, i + 1, db));
+  const added = array.count - before;
+  db.wrote(request, 1, EVENT.armset, request.argc / 2 - 1);
+  reply.integer(added);
+}
+
+/** Each range has `width` arguments. */
+function deleteRanges(request: Request, reply: ReplyWriter, db: Database, width: number, event: number): void {
+  if (request.argc % width !== 0) return replyWrongArity(request, reply);
+  if (!checkIndexes(request, reply, 2, request.argc)) return;
+  const e = db.find(request, 1);
+  const array = arrayOf(db, e, reply);
+  if (array === false) return;
+  if (array === null) return reply.integer(0);
+  const before = array.count;
+  for (let i = 2; i < request.argc; i += width) {
+    const from = indexAt(request, i);
+    const to = indexAt(request, i + width - 1);
+    array.delete(from < to ? from : to, from < to ? to : from);
+  }
+  const left = array.count;
+  if (left < before) db.wrote(request, 1, event, before - left);
+  if (left === 0) {
+    db.remove(e);
+    db.wrote(request, 1, EVENT.del, 0);
+  }
+  reply.integer(before - left);
+}
+
+export function ardel(request: Request, reply: ReplyWriter, db: Database): void {
+  deleteRanges(request, reply, db, 1, EVENT.ardel);
+}
+
+export function ardelrange(request: Request, reply: ReplyWriter, db: Database): void {
+  deleteRanges(request, reply, db, 2, EVENT.ardelrange);
+}
+
+export function arinsert(request: Request, reply: ReplyWriter, db: Database): void {
+  const array = findOrCreate(request, reply, db);
+  if (array === false) return;
+  const start = array.cursor;
+  const count = request.argc - 2;
+  if (overflows(start, count)) return reply.error('ERR insert index overflow');
+  for (let i = 0; i < count; i++) array.set(plus(start, i), valueAt(request, 2 + i, db));
+  array.cursor = plus(start, count);
+  db.wrote(request, 1, EVENT.arinsert, count);
+  replyIndex(reply, plus(start, count - 1));
+}
+
+export function arring(request: Request, reply: ReplyWriter, db: Database): void {
+  const rounded = integerAt(request, 2);
+  if (!(rounded > 0)) return reply.error(Number.isNaN(rounded) ? 'ERR invalid size' : 'ERR size must be positive');
+  const size = indexAt(request, 2);
+  const array = findOrCreate(request, reply, db);
+  if (array === false) return;
+  fitRing(array, size);
+  let next = array.cursor;
+  for (let i = 3; i < request.argc; i++) {
+    const index = modulo(next, size);
+    array.set(index, valueAt(request, i, db));
+    next = plus(index, 1);
+  }
+  array.cursor = next;
+  db.wrote(request, 1, EVENT.arring, request.argc - 3);
+  replyIndex(reply, plus(next, -1));
+}
+
+export function arseek(request: Request, reply: ReplyWriter, db: Database): void {
+  const index = indexAt(request, 2);
+  if (index === INVALID) return reply.error(INVALID_INDEX);
+  const array = arrayOf(db, db.find(request, 1), reply);
+  if (array === false) return;
+  if (array === null) return reply.integer(0);
+  array.cursor = index;
+  db.wrote(request, 1, EVENT.arseek, 1);
+  reply.integer(1);
+}

@@ -1,0 +1,85 @@
+import { expect, test } from 'vitest';
+import { Slice } from '../../../src/base/slice.js';
+import { Arena } from '../../../src/keyspace/arena.js';
+import { INDEX_LIMIT, type Index, indexOf, plus } from '../../../src/modules/arrays/indexes.js';
+import { NO_CELL, SparseArray } from '../../../src/modules/arrays/sparse-array.js';
+import { drawFrom } from '../../conformance/vectors/draw.mjs';
+import { TestNode } from '../../support/test-node.js';
+
+test.each([256, 4096])('an array with slices of %i behaves like a Map and frees all its memory', (arraySliceSize) => {
+  const { below, pick } = drawFrom(arraySliceSize);
+  const arena = new Arena();
+  const array = new SparseArray(arena, { arraySliceSize, arraySparseKmax: 10, arraySparseKmin: 5 }).open(
+    arena.alloc(32),
+  );
+  const empty = arena.used;
+  const model = new Map<Index, string>();
+  const anyIndex = () =>
+    indexOf(pick(0n, 0n, 2n ** 32n - 300n, 2n ** 53n - 300n, 2n ** 64n - 20_000n) + BigInt(below(pick(600, 9000))));
+  const between = (a: Index, b: Index) => [...model].filter(([i]) => (i >= a && i <= b) || (i >= b && i <= a));
+  for (let step = 0; step < 1500; step++) {
+    const from = anyIndex();
+    const to = plus(from, below(pick(1, 5, step % 3 === 0 ? 2000 : 90)));
+    if (step % 3 === 0) {
+      array.delete(from, to);
+      for (const [index] of between(from, to)) model.delete(index);
+    } else {
+      for (let index = from; index <= to; index = plus(index, 1)) {
+        model.set(index, `${pick('-', 'x')}${step}.0123456789`.slice(0, below(18)));
+        array.set(index, Slice.of(model.get(index)!));
+      }
+    }
+    const probe = anyIndex();
+    const cell = array.find(probe);
+    expect(cell === NO_CELL ? undefined : String(array.cells.read(cell))).toBe(model.get(probe));
+    expect([array.count, array.bytes]).toEqual([model.size, arena.used - empty]);
+    if (step % 20 !== 1) continue;
+    const found: unknown[] = [];
+    array.scan(from, probe, (at) => found.push([array.visited, array.cells.read(at).toString()]) > 0);
+    expect(found.join()).toBe(
+      between(from, probe)
+        .sort(([a], [b]) => (a < b === from < probe ? -1 : 1))
+        .join(),
+    );
+    expect(array.length).toBe(
+      plus(
+        [...model.keys()].reduce((a, b) => (a > b ? a : b)),
+        1,
+      ),
+    );
+  }
+  array.deleteSome(10);
+  expect(array.count).toBeGreaterThan(0);
+  array.delete(0, INDEX_LIMIT);
+  expect(arena.used).toBe(empty);
+});
+
+test('array-slice-size is a power of two, and applies to new arrays', () => {
+  const client = new TestNode('compat redis-8').connect();
+  client.cmd('ARMSET old 0 a 300 b');
+  expect(client.cmd('CONFIG SET array-slice-size 300')).toContain('array-slice-size must be a power of two');
+  client.cmd('CONFIG SET array-slice-size 256');
+  client.cmd('ARMSET new 0 a 300 b');
+  expect(client.cmd('ARINFO old')).toContain('slices\r\n:1');
+  expect(client.cmd('ARINFO new')).toContain('slices\r\n:2');
+});
+
+test('ARGREP refuses invalid and huge expressions', () => {
+  const client = new TestNode('compat redis-8').connect();
+  expect(client.cmd('ARGREP k - + RE (')).toContain('invalid regular expression');
+  expect(client.cmd(`ARGREP k - + RE ${'a{999}b'.repeat(11)}`)).toContain('too complex');
+});
+
+test('array-sparse-kmax stays above array-sparse-kmin, and decides when a slice becomes dense', () => {
+  const client = new TestNode('compat redis-8').connect();
+  expect(client.cmd('CONFIG SET array-sparse-kmin 10')).toContain('must be less');
+  expect(client.cmd('CONFIG SET array-sparse-kmax 5')).toContain('must be greater');
+  for (const [kmax, dense] of [
+    [10, 1],
+    [100, 0],
+  ]) {
+    client.cmd(`CONFIG SET array-sparse-kmax ${kmax}`);
+    client.cmd(`ARINSERT ${kmax}${' x'.repeat(30)}`);
+    expect(client.cmd(`ARINFO ${kmax} FULL`)).toContain(`dense-slices\r\n:${dense}`);
+  }
+});
