@@ -6,6 +6,7 @@
  *    defaults           redis-benchmark's default tests at depths 16 and 64, beside Valkey
  *    memory             memory per key                    slot-migration   atomic slot migration, beside Valkey
  *    search             indexing, and text, tag and numeric queries on 82,000 × --scale documents
+ *    arrays             speed, memory and stalls beside Redis 8.8
  *    vectors            FLAT and HNSW fields of Search    vector-sets      both on 20,000 × --scale embeddings
  * Beside Debian's Redis 7.0.15:
  *    throughput         the default tests                 scripts          EVALSHA
@@ -55,6 +56,7 @@ import { measureSlotMigration } from './slot-migration.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
 import { STREAMS, TYPES } from './types.mjs';
 import { measureSearch } from './wordnet/text.mjs';
+import { measureArrays } from './arrays.mjs';
 import { measureVectorFields, measureVectorSets } from './wordnet/vectors.mjs';
 
 const { values: options } = parseArgs({
@@ -136,6 +138,7 @@ const measure = {
   modules: (verdicts) =>
     measureModules({ rounds, scale: size.scale, keys: Number(options.keys ?? size.keys) }, verdicts),
   search: (verdicts) => measureSearch({ rounds, scale: size.scale }, verdicts),
+  arrays: (verdicts) => measureArrays(verdicts),
   vectors: (verdicts) => measureVectorFields({ rounds, scale: size.scale }, verdicts),
   'vector-sets': (verdicts) => measureVectorSets({ rounds, scale: size.scale }, verdicts),
   single: () => measureSingle({ rounds, scale: size.scale, start }),

@@ -76,7 +76,7 @@ class Contender {
   }
 }
 
-class Comparison {
+export class Comparison {
   figures = {};
 
   constructor(title, rounds, verdicts) {

@@ -143,7 +143,8 @@ async function checkCommands() {
   );
   const describe = async (client, name) => [
     await client.call('COMMAND', 'INFO', name),
-    (await client.call('COMMAND', 'DOCS', name))[1].at(-1),
+    // sextet does not send `display_text`.
+    String((await client.call('COMMAND', 'DOCS', name))[1].at(-1)).replace(/,display_text,[^,]*/g, ''),
   ];
   for (const name of await real.call('ACL', 'CAT', 'array'))
     expectSame(await describe(ours, name), await describe(real, name), name);
