@@ -132,7 +132,7 @@ async function main() {
   const command = `--cluster reshard 127.0.0.1:${nodes[0].port} ${flags} --cluster-yes`;
   const before = turn;
   await during(promisify(execFile)('redis-cli', command.split(' '), { timeout: 300_000 }), () =>
-    Promise.all([vectorQuery(g), ['FT.SEARCH', 'vectors', '*', 'LIMIT', 0, 0]].map(send)),
+    Promise.all([vectorQuery(g), ['FT.SEARCH', 'vectors', '*', 'LIMIT', g.pick([0, 0, 200]), 3]].map(send)),
   );
   console.log({ ...counts, 'queries during reshard': turn - before });
   printSummary(counts.results + counts.errors, counts.different);

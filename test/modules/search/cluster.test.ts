@@ -93,6 +93,21 @@ test('one of several concurrent FT.CREATE commands succeeds', async () => {
   ]);
 });
 
+test('a command that waits for a shard ends with its client', async () => {
+  const [node, paused] = cluster.primaries;
+  const client = connect(node);
+  const id = await run(client, 'CLIENT ID');
+  await run(paused, 'CLIENT PAUSE 300 WRITE');
+  run(client, 'FT.DROPINDEX idx').catch(() => {});
+  await expect.poll(() => run(node, `CLIENT LIST ID ${id}`)).toContain('flags=b');
+  client.disconnect();
+  await expect.poll(() => run(node, `CLIENT LIST ID ${id}`)).toBe('');
+  for (let i = 0; i < 10; i++) {
+    await cluster.advance(200);
+    expect(await keysOn(node)).toEqual(KEYS);
+  }
+});
+
 test('FLUSHALL on one shard drops the index everywhere, and DEBUG RELOAD does not', async () => {
   const [first, second] = cluster.primaries;
   await run(first, 'DEBUG RELOAD');

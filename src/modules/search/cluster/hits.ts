@@ -2,7 +2,7 @@
 import type { Asking, WriteReply } from '../../shards/shards.js';
 import { fail } from '../arguments.js';
 import { replySearch } from '../commands/search.js';
-import { parseSearch } from '../commands/search-plan.js';
+import { parseSearch, type SearchPlan } from '../commands/search-plan.js';
 import { Execution } from '../execution/execution.js';
 import { executeSearch, type Hit, type SearchResult } from '../execution/hits.js';
 import { prepareQuery, type QueryOptions } from '../execution/query-options.js';
@@ -14,14 +14,33 @@ import type { Search } from '../search.js';
 import { collect, collectStatistics } from './parts.js';
 import type { Coordinator, Part, PartContext } from './questions.js';
 
+type ShardHits = SearchResult & { readonly k: number };
+
+/** Writes may shift a page by this many hits between two rounds. Beyond that, a last round loads all hits. */
+const PAGE_MARGIN = 50;
+
 export function* searchEverywhere(coordinator: Coordinator, args: string[]): Asking<WriteReply> {
-  const { search, session } = coordinator;
-  const plan = parseSearch(search, args);
-  const { direction, offset, count } = plan;
+  const plan = parseSearch(coordinator.search, args);
+  const { offset, count } = plan;
   const usesScores = count > 0 && (plan.sortBy === null || plan.withScores || plan.highlighting !== null);
   const statistics = usesScores ? yield* collectStatistics(coordinator, STATISTICS, args) : null;
-  const results = yield* collect(coordinator, HITS, args, statistics);
+  let keys: string[] | undefined;
+  // On a deep page, the skipped hits would be most of the traffic, so a round without fields finds the page first.
+  if (offset > PAGE_MARGIN && count > 0 && !plan.noContent) {
+    const { hits } = merge(coordinator, plan, yield* collect(coordinator, HITS, args, statistics, []));
+    keys = hits.slice(offset - PAGE_MARGIN, offset + count + PAGE_MARGIN).map(({ key }) => key);
+  }
+  for (; ; keys = undefined) {
+    const { total, hits } = merge(coordinator, plan, yield* collect(coordinator, HITS, args, statistics, keys));
+    const page = hits.slice(offset, offset + count);
+    const loaded = keys && new Set(keys);
+    if (page.every(({ key }) => loaded?.has(key) ?? true))
+      return (reply) => replySearch(reply, plan, { total, hits: page });
+  }
+}
 
+function merge({ search, session }: Coordinator, plan: SearchPlan, results: readonly ShardHits[]): SearchResult {
+  const { direction } = plan;
   const { budget } = search.scopeOf(session, plan.query);
   const byKey = search.setting('search-tie-order') === 'key';
   const ties = (a: Hit, b: Hit): number => (byKey ? 0 : a.stamp - b.stamp) || (a.key < b.key ? -1 : 1);
@@ -34,7 +53,7 @@ export function* searchEverywhere(coordinator: Coordinator, args: string[]): Ask
     return compareSortKeys(a.sortKey, b.sortKey, direction) || direction * ties(a, b);
   });
   const matches = results.reduce((sum, { total }) => sum + total, 0);
-  return (reply) => replySearch(reply, plan, { total: Math.min(k, matches), hits: hits.slice(offset, offset + count) });
+  return { total: Math.min(k, matches), hits };
 }
 
 export function knnOf(search: Search, index: SearchIndex, options: QueryOptions): KnnNode | null {
@@ -54,15 +73,16 @@ const STATISTICS: Part<Statistics> = {
 };
 
 /** `k` is infinite without KNN. With it, a shard returns all its neighbors, because any of them may be on the page. */
-const HITS: Part<SearchResult & { k: number }> = {
+const HITS: Part<ShardHits> = {
   name: 'hits',
-  run({ search, args, resp, scope }) {
+  run({ search, args, resp, scope, keys }) {
     const plan = parseSearch(search, args);
     const index = search.open(args[1]);
     if (plan.query.expand && resp === 2) fail('EXPAND format is only supported with RESP3');
     const k = knnOf(search, index, plan.query)?.k;
     if (plan.count > 0) plan.count = k || plan.offset + plan.count;
     plan.offset = 0;
+    if (keys !== undefined) plan.loadedKeys = new Set(keys);
     const { total, hits } = executeSearch(search, index, plan, scope(plan.query));
     return { total, hits, k: k ?? Number.POSITIVE_INFINITY };
   },

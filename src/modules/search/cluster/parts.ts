@@ -28,10 +28,11 @@ export function* collect<T>(
   part: Part<T>,
   args: string[],
   statistics: Statistics | null = null,
+  keys?: readonly string[],
 ): Asking<T[]> {
   const settings = Object.fromEntries(SHARED_SETTINGS.map((name) => [name, search.setting(name)]));
   const options = { resp: session.resp, profile: profile?.detail ?? null, settings };
-  const question: PartQuestion = { kind: 'part', part: part.name, args, statistics, ...options };
+  const question: PartQuestion = { kind: 'part', part: part.name, args, statistics, keys, ...options };
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const answers = yield* cluster.askAll<PartAnswer<T>>(question, part.access);
     if (answers.every(({ value }) => value.version === answers[0].value.version)) {
@@ -74,7 +75,11 @@ export function answerPart<T>(search: Search, part: Part<T>, question: PartQuest
   search.borrowedSettings = question.settings;
   search.profiler = profile === null ? null : new Profiler(search.context.host, profile === 'limited', resp);
   try {
-    return { version, value: part.run({ search, args, resp, scope }), report: search.profiler?.report() };
+    return {
+      version,
+      value: part.run({ search, args, resp, scope, keys: question.keys }),
+      report: search.profiler?.report(),
+    };
   } catch (error) {
     if (!(error instanceof SearchError)) throw error;
     return { version, error: error.message };

@@ -12,6 +12,8 @@ export interface PartQuestion {
   readonly args: string[];
   readonly resp: number;
   readonly statistics: Statistics | null;
+  /** The documents whose fields the coordinator needs. Default: all. */
+  readonly keys?: readonly string[] | undefined;
   readonly profile: 'full' | 'limited' | null;
   /** The coordinator's settings apply on all shards, so that these agree on the dialect, scorer and order. */
   readonly settings: Readonly<Record<string, number | string>>;
@@ -32,6 +34,7 @@ export interface PartContext {
   readonly search: Search;
   readonly args: string[];
   readonly resp: number;
+  readonly keys?: PartQuestion['keys'];
   scope(options?: { readonly timeoutMs: number | null }): Scope;
 }
 

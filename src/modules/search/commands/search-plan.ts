@@ -18,6 +18,8 @@ export interface SearchPlan {
   returned: Map<string, string> | null;
   highlighting: Highlighting | null;
   noContent: boolean;
+  /** In a cluster, only these hits get their fields. Default: all. */
+  loadedKeys?: ReadonlySet<string>;
   withScores: boolean;
   explainScore: boolean;
   withPayloads: boolean;

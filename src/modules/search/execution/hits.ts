@@ -111,7 +111,7 @@ function load(execution: Execution, content: Content | null, plan: SearchPlan, p
   const nearest = query.kind === 'knn' ? execution.distances.get(query.distanceName!) : undefined;
   const hits = page.map(({ doc, score, sortKey }): Hit => {
     const key = index.documents.key(doc);
-    const fields = content?.load(doc) ?? [];
+    const fields = content === null || plan.loadedKeys?.has(key) === false ? [] : content.load(doc);
     const payload = plan.withPayloads ? index.payload(doc) : null;
     execution.view.budget.allocate(160 + key.length + (payload?.length ?? 0));
     const stamp = index.documents.stamps.values[doc];
