@@ -117,7 +117,7 @@ test.each(['redis-8', 'valkey-9'])('the indexes of both shards follow an atomic 
   source.run('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
   source.run('CLUSTER', 'MEET', '127.0.0.1', String(target.port));
   all.advance(5000);
-  for (const node of all.nodes) createIndexes(node);
+  createIndexes(source); // the target fetches them
   for (let i = 0; i < 40; i++) source.run(...argsOf('HSET %k t %w'));
   const slot = ['3300', '3300']; // of {b}
   if (profile === 'redis-8') target.run('CLUSTER', 'MIGRATION', 'IMPORT', ...slot);
