@@ -41,6 +41,9 @@ export function licencesOf(inputs, root) {
   ]);
   const terms = mitTerms(root);
   const inLua = IN_LUA.map(({ title, copyright }) => [title, `Copyright (C) ${copyright}\n\n${terms}`]);
+  // The stemmers' package contains Snowball's code without its licence.
+  if (inputs.some((path) => path.includes('multilingual-stemmer')))
+    packages.push(['Snowball', readFileSync(join(import.meta.dirname, 'snowball-licence.txt'), 'utf8')]);
   return [
     HEADER,
     ...[...packages, ...inLua].map(([name, text]) => `${'='.repeat(80)}\n${name}\n\n${text.trim()}\n`),
