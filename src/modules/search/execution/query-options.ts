@@ -2,7 +2,7 @@
 import { type Arguments, fail, toInteger } from '../arguments.js';
 import type { SearchIndex } from '../index/search-index.js';
 import { createNode, type QueryNode } from '../query/ast.js';
-import { expandQuery } from '../query/expand.js';
+import { type Expander, expandQuery } from '../query/expand.js';
 import { parseQuery } from '../query/parser.js';
 import type { Search } from '../search.js';
 import { languageNamed, stemmerFor } from '../text/languages.js';
@@ -14,6 +14,7 @@ export interface QueryOptions {
   dialect: number;
   params: Map<string, string> | null;
   verbatim: boolean;
+  expander: Expander;
   noStopWords: boolean;
   language: string | null;
   /** -1 for none. */
@@ -41,6 +42,7 @@ export function createQueryOptions(search: Search, text: string): QueryOptions {
     dialect: search.limit('search-default-dialect'),
     params: null,
     verbatim: false,
+    expander: 'DEFAULT',
     noStopWords: false,
     language: null,
     slop: -1,
@@ -76,8 +78,10 @@ export function readQueryOption(reader: Arguments, options: QueryOptions): boole
       fail(`FORMAT ${reader.next('Need an argument for FORMAT')} is not supported`);
     }
   } else if (reader.accept('EXPANDER')) {
+    const name = reader.text('EXPANDER');
+    if (['SBSTEM', 'SYNONYM', 'PHONETIC'].includes(name)) options.expander = name as Expander;
     // As in Redis, a name that is not known expands nothing.
-    if (!['DEFAULT', 'SBSTEM', 'SYNONYM', 'PHONETIC'].includes(reader.text('EXPANDER'))) options.verbatim = true;
+    else if (name !== 'DEFAULT') options.verbatim = true;
   } else if (reader.accept('PARAMS')) readParams(reader.list('PARAMS'), options);
   else if (reader.accept('VERBATIM')) options.verbatim = true;
   else if (reader.accept('NOSTOPWORDS')) options.noStopWords = true;
@@ -116,7 +120,7 @@ export function prepareQuery(search: Search, index: SearchIndex, options: QueryO
   if (options.filters.length > 0) root = withFilters(root, options.filters.slice().reverse());
   if (!options.verbatim) {
     const stem = stemmerFor(options.language ?? definition.language, search.context.library);
-    root = expandQuery(root, { definition, synonyms, stem });
+    root = expandQuery(root, { definition, synonyms, stem, expander: options.expander });
   }
   return options.rewrite?.(root) ?? root;
 }

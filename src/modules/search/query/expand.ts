@@ -9,7 +9,11 @@ import { createNode, type GroupNode, type QueryNode, type TermNode } from './ast
 import { MAX_QUERY_TOKENS } from './lexer.js';
 import { searches } from './validate.js';
 
+/** DEFAULT combines the other three. */
+export type Expander = 'DEFAULT' | 'SBSTEM' | 'SYNONYM' | 'PHONETIC';
+
 export interface ExpansionContext {
+  readonly expander: Expander;
   readonly definition: IndexDefinition;
   readonly synonyms: Synonyms;
   /** Null for Chinese, where a word is segmented instead. */
@@ -34,14 +38,17 @@ class Expansion {
   }
 
   private expandTerm(node: TermNode): QueryNode {
-    const { definition, synonyms, stem } = this.context;
+    const { definition, synonyms, stem, expander } = this.context;
     const { text } = node;
     const children: QueryNode[] = [node];
-    for (const group of synonyms.get(text) ?? []) children.push(this.variant(node, `~${group}`));
+    const isDefault = expander === 'DEFAULT';
+    if (isDefault || expander === 'SYNONYM')
+      for (const group of synonyms.get(text) ?? []) children.push(this.variant(node, `~${group}`));
     const hasPhonetics = definition.fields.some((field) => searches(node, field) && field.phonetic);
     if (node.phonetic !== null && !hasPhonetics) throw new SearchError('field does not support phonetics');
-    const sound = (node.phonetic ?? hasPhonetics) ? soundOf(text) : null;
+    const sound = (isDefault ? (node.phonetic ?? hasPhonetics) : expander === 'PHONETIC') ? soundOf(text) : null;
     if (sound !== null) children.push(this.variant(node, sound));
+    if (!isDefault && expander !== 'SBSTEM') return children.length === 1 ? node : groupNode('union', node, children);
     if (stem === null) {
       const ranges = chineseWords(Buffer.from(text, 'latin1'), 0, text.length);
       const words = Array.from(ranges, ([start, end]) => this.variant(node, text.slice(start, end)));
