@@ -89,6 +89,8 @@ export interface ModuleContext {
   /** The Unix time in milliseconds, with a fraction. */
   wallMs(): number;
   log(level: LogLevel, text: string): void;
+  /** Returns true if the JavaScript heap has room for this many more bytes. V8 ends the process when it is full. */
+  hasHeap(bytes: number): boolean;
   /** The arguments of the module's `loadmodule` directive. */
   readonly args: readonly string[];
   setting(name: string): number | string;

@@ -48,6 +48,7 @@ export class RunningModules {
       host,
       node: this.node,
       args: modules.find(({ module }) => module === name)?.args ?? [],
+      hasHeap: (bytes) => host.process.heap?.canAllocate(bytes) ?? true,
       wallMs: () => clock.at(host.monotonicMs()),
       log: (level, text) => this.node.log(level, text),
       setting: (setting) => config.find(setting)!.setting.field() as number | string,

@@ -68,7 +68,7 @@ export class Search implements ModuleInstance, KeyListener {
   scopeOf(session: Session, options?: { readonly timeoutMs: number | null }): Scope {
     const ceiling = this.limit('search-max-timeout');
     const timeoutMs = Math.min((options?.timeoutMs ?? this.limit('search-timeout')) || ceiling, ceiling);
-    const budget = new Budget(this.context.host, timeoutMs);
+    const budget = new Budget(this.context.host, timeoutMs, this.context.hasHeap);
     return { hasSlot: null, mayRead: this.context.keyPermission(session), statistics: null, budget };
   }
 
@@ -111,7 +111,7 @@ export class Search implements ModuleInstance, KeyListener {
   }
 
   memoryBytes(): number {
-    let bytes = this.cursors.bytes;
+    let bytes = this.cursors.bytes + this.catalog.wordBytes;
     for (const { arena } of this.indexes.values()) bytes += arena.used + INDEX_OVERHEAD_BYTES;
     return bytes;
   }

@@ -1,10 +1,14 @@
 /** Connects the handlers of Search, which take strings and throw their errors, to the command table. */
 import { latin1Of } from '../../../base/bytes.js';
+import { ERRORS } from '../../../base/errors.js';
 import type { Handler, Session } from '../../../commands/handler.js';
-import { MAX_TEXT_BYTES } from '../../../resp/request.js';
+import { FLAG } from '../../../commands/row.js';
+import type { Database } from '../../../keyspace/database.js';
+import { MAX_TEXT_BYTES, type Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { instanceOf } from '../../module.js';
 import { SHORT_TEXT, sliceOf } from '../index/key-reader.js';
+import { MAX_QUERY_TOKENS } from '../query/lexer.js';
 import type { Search } from '../search.js';
 import { SearchError } from '../search-error.js';
 
@@ -12,11 +16,15 @@ import { SearchError } from '../search-error.js';
 export type SearchHandler = (search: Search, args: string[], reply: ReplyWriter, session: Session) => void;
 
 const MAX_ARGUMENTS = 1 << 20;
+const SMALL_BYTES = 8192;
+/** The heap that an argument, or a word of a query with its expansions, can take. */
+const OBJECT_BYTES = 640;
 const TOO_LARGE = `ERR a Search command is limited to ${MAX_ARGUMENTS} arguments and ${MAX_TEXT_BYTES >> 20} MiB`;
 
 export function handler(run: SearchHandler): Handler {
   return (request, reply, db, session) => {
     if (request.argc > MAX_ARGUMENTS || request.totalBytes() > MAX_TEXT_BYTES) return reply.error(TOO_LARGE);
+    if (!session.fromPrimary && !fitsHeap(request, db, session)) return reply.error(ERRORS.HEAP_FULL);
     const args: string[] = [];
     const { buf, off, len } = request;
     for (let i = 0; i < request.argc; i++)
@@ -32,6 +40,14 @@ export function handler(run: SearchHandler): Handler {
       reply.error(error.message);
     }
   };
+}
+
+/** A definition stays on the heap, and a long query becomes a large tree. */
+function fitsHeap(request: Request, db: Database, { node }: Session): boolean {
+  const bytes = request.totalBytes();
+  if (bytes < SMALL_BYTES && (node.table.flags[request.command] & FLAG.DENYOOM) === 0) return true;
+  const objects = Math.max(request.argc, Math.min(bytes / 2, MAX_QUERY_TOKENS));
+  return instanceOf<Search>(db, 'search').context.hasHeap(4 * bytes + objects * OBJECT_BYTES);
 }
 
 /** Counts a change, and sends `command` with the arguments after `args[0]` to the replicas and the AOF. */

@@ -4,15 +4,29 @@ import type { ReplyWriter } from '../../../resp/writer.js';
 import { checkArity, fail } from '../arguments.js';
 import { IndexView } from '../execution/index-view.js';
 import { writeValue } from '../reply-value.js';
+import { bytesOfWords } from '../schema/catalog.js';
 import type { Search } from '../search.js';
 import { lowerCase } from '../text/case.js';
 import { propagate } from './handler.js';
 
-export function ftSynUpdate(search: Search, args: readonly string[], reply: ReplyWriter): void {
+/** They are on the JavaScript heap, and a snapshot writes them in one step. */
+const MAX_WORD_MIB = 64;
+
+function checkRoom({ catalog }: Search, words: readonly string[], session: Session): void {
+  if (!session.fromPrimary && catalog.wordBytes + bytesOfWords(words) > MAX_WORD_MIB * 2 ** 20)
+    fail(`Dictionaries and synonyms are limited to ${MAX_WORD_MIB} MiB`);
+}
+
+export function ftSynUpdate(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
   checkArity(args, 4);
   const index = search.open(args[1], 'Unknown index name').definition.name;
   const skipScan = args[3].toUpperCase() === 'SKIPINITIALSCAN';
   const terms = args.slice(skipScan ? 4 : 3).map(lowerCase);
+  checkRoom(
+    search,
+    terms.flatMap((term) => [term, args[2]]),
+    session,
+  );
   search.catalog.apply({ kind: 'synonyms', index, group: args[2], terms, skipScan });
   propagate(search, 'FT.SYNUPDATE', args);
   reply.ok();
@@ -25,12 +39,13 @@ export function ftSynDump(search: Search, args: readonly string[], reply: ReplyW
 }
 
 /** FT.DICTADD and FT.DICTDEL. */
-export function ftDictChange(search: Search, args: readonly string[], reply: ReplyWriter): void {
+export function ftDictChange(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
   checkArity(args, 3);
   const command = args[0].toUpperCase();
   const isAdding = command === 'FT.DICTADD';
   const known = search.catalog.dictionaries.get(args[1]) ?? new Set();
   const words = [...new Set(args.slice(2))].filter((word) => word !== '' && known.has(word) !== isAdding);
+  if (isAdding) checkRoom(search, words, session);
   if (words.length > 0) {
     search.catalog.apply({ kind: isAdding ? 'add-words' : 'delete-words', dictionary: args[1], words });
     propagate(search, command, args);

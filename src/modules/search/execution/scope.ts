@@ -1,4 +1,5 @@
 /** What one execution of a query may see and spend. */
+import { ERRORS } from '../../../base/errors.js';
 import type { KeyPermission } from '../../module.js';
 import { SearchError } from '../search-error.js';
 
@@ -34,6 +35,7 @@ export class Budget {
   constructor(
     private readonly clock: { monotonicMs(): number },
     timeoutMs: number,
+    private readonly hasHeap: (bytes: number) => boolean,
   ) {
     this.deadline = clock.monotonicMs() + timeoutMs;
   }
@@ -48,7 +50,10 @@ export class Budget {
   }
 
   spend(steps: number): void {
-    if ((this.steps -= steps) < 0) this.checkTime();
+    if ((this.steps -= steps) >= 0) return;
+    // Allocations count as steps, so little is allocated between two checks.
+    if (!this.hasHeap(0)) throw new SearchError(ERRORS.HEAP_FULL);
+    this.checkTime();
   }
 
   allocate(bytes: number): void {

@@ -17,7 +17,7 @@ import { type KeyReader, sliceOf } from './key-reader.js';
 
 /** Bounds the time of one write. It also keeps positions within their 24 bits. */
 export const MAX_DOCUMENT_BYTES = 8 << 20;
-export const TOO_LARGE = `The indexed values of a document are limited to ${MAX_DOCUMENT_BYTES >> 20} MiB`;
+export const TOO_LARGE = `Indexed values are limited to ${MAX_DOCUMENT_BYTES >> 20} MiB, or 1 MiB with WITHSUFFIXTRIE`;
 const NUMBER_BYTES = 8;
 const MAX_QUOTED_BYTES = 256;
 const NOTHING: readonly never[] = [];

@@ -25,6 +25,12 @@ import { KeyReader, ValuePath } from './key-reader.js';
 import { Postings } from './postings.js';
 import type { TermDictionary } from './term-dictionary.js';
 
+/** With WITHSUFFIXTRIE, each byte of a new word is an insertion. It counts this often toward a document's limit. */
+const SUFFIX_COST = 8;
+/** The scratch arrays of Postings, for a text of one-letter words. */
+const HEAP_PER_BYTE = 32;
+const SMALL_DOCUMENT_BYTES = 64 * 1024;
+
 export class SearchIndex {
   definition: IndexDefinition;
   synonyms: Synonyms;
@@ -186,13 +192,17 @@ export class SearchIndex {
     try {
       for (const field of this.fields) {
         const values = readValues(this.reader, field);
-        if ((bytes += values?.bytes ?? 0) > MAX_DOCUMENT_BYTES) fail(TOO_LARGE);
+        const dictionary = field.field.type === 'TEXT' ? this.terms : field.tags;
+        bytes += (values?.bytes ?? 0) * (dictionary?.hasSuffixes ? SUFFIX_COST : 1);
+        if (bytes > MAX_DOCUMENT_BYTES) fail(TOO_LARGE);
         all.push(values);
       }
     } catch (error) {
       if (error instanceof SearchError) this.fields[all.length].failures.add(key, error.message);
       throw error;
     }
+    if (bytes > SMALL_DOCUMENT_BYTES && !this.context.hasHeap(bytes * HEAP_PER_BYTE))
+      throw new OutOfMemoryError('the JavaScript heap is too small for this document');
     return all;
   }
 

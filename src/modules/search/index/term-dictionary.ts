@@ -61,6 +61,10 @@ export class TermDictionary {
     this.names.remove(term);
   }
 
+  get hasSuffixes(): boolean {
+    return this.bySuffix !== 0;
+  }
+
   indexSuffixes(): void {
     if (this.bySuffix !== 0) return;
     this.bySuffix = this.triples.create();

@@ -7,7 +7,7 @@ import type { Field, IndexDefinition } from './definition.js';
 /** Maps a lower-case term to the IDs of its synonym groups. */
 export type Synonyms = ReadonlyMap<string, readonly string[]>;
 
-/** Immutable. A change replaces the entry. */
+/** A change of the definition replaces the entry. The synonyms grow in place. */
 export interface CatalogEntry {
   readonly definition: IndexDefinition;
   readonly synonyms: Synonyms;
@@ -24,8 +24,17 @@ export type CatalogChange =
   | { kind: 'add-words' | 'delete-words'; dictionary: string; words: readonly string[] }
   | { kind: 'clear' };
 
+/** The heap that a word takes besides its text. */
+const WORD_BYTES = 64;
+
+export function bytesOfWords(words: readonly string[]): number {
+  return words.reduce((sum, word) => sum + WORD_BYTES + word.length, 0);
+}
+
 export class Catalog {
-  private readonly entries = new Map<string, CatalogEntry>();
+  /** The memory of the dictionaries and synonyms. */
+  wordBytes = 0;
+  private readonly entries = new Map<string, CatalogEntry & { synonyms: Map<string, readonly string[]> }>();
   private readonly targets = new Map<string, string>();
   private readonly words = new Map<string, Set<string>>();
   readonly indexes: ReadonlyMap<string, CatalogEntry> = this.entries;
@@ -53,7 +62,8 @@ export class Catalog {
     switch (change.kind) {
       case 'create': {
         const { definition, synonyms = new Map() } = change;
-        this.entries.set(definition.name, { definition, synonyms });
+        this.entries.set(definition.name, { definition, synonyms: new Map(synonyms) });
+        this.wordBytes += bytesOfSynonyms(synonyms);
         break;
       }
       case 'alter': {
@@ -62,13 +72,11 @@ export class Catalog {
         this.entries.set(change.index, { definition: { ...definition, fields }, synonyms });
         break;
       }
-      case 'synonyms': {
-        const { definition, synonyms } = this.entries.get(change.index)!;
-        this.entries.set(change.index, { definition, synonyms: withGroup(synonyms, change.group, change.terms) });
-        break;
-      }
+      case 'synonyms':
+        return this.addGroup(change.index, change.group, change.terms);
       case 'drop':
         for (const alias of this.aliasesOf(change.index)) this.targets.delete(alias);
+        this.wordBytes -= bytesOfSynonyms(this.entries.get(change.index)?.synonyms ?? new Map());
         this.entries.delete(change.index);
         break;
       case 'set-alias':
@@ -80,25 +88,37 @@ export class Catalog {
       case 'add-words':
       case 'delete-words': {
         const words = this.words.get(change.dictionary) ?? new Set();
-        for (const word of change.words) words[change.kind === 'add-words' ? 'add' : 'delete'](word);
+        for (const word of change.words) {
+          const { size } = words;
+          words[change.kind === 'add-words' ? 'add' : 'delete'](word);
+          this.wordBytes += (words.size - size) * bytesOfWords([word]);
+        }
         if (words.size > 0) this.words.set(change.dictionary, words);
         else this.words.delete(change.dictionary);
         break;
       }
       case 'clear':
         for (const map of [this.entries, this.targets, this.words]) map.clear();
+        this.wordBytes = 0;
         break;
       default:
         change satisfies never;
     }
   }
+
+  private addGroup(index: string, group: string, terms: readonly string[]): void {
+    const { synonyms } = this.entries.get(index)!;
+    for (const term of terms) {
+      const groups = synonyms.get(term) ?? [];
+      if (groups.includes(group)) continue;
+      synonyms.set(term, [...groups, group]);
+      this.wordBytes += bytesOfWords([term, group]);
+    }
+  }
 }
 
-function withGroup(synonyms: Synonyms, group: string, terms: readonly string[]): Synonyms {
-  const result = new Map(synonyms);
-  for (const term of terms) {
-    const groups = result.get(term) ?? [];
-    if (!groups.includes(group)) result.set(term, [...groups, group]);
-  }
-  return result;
+function bytesOfSynonyms(synonyms: Synonyms): number {
+  let bytes = 0;
+  for (const [term, groups] of synonyms) for (const group of groups) bytes += bytesOfWords([term, group]);
+  return bytes;
 }

@@ -1,0 +1,54 @@
+import { expect, test } from 'vitest';
+import { TestNode } from '../../support/test-node.js';
+
+function start(schema = 't TEXT') {
+  const server = new TestNode('loadmodule redisearch.so');
+  const client = server.connect();
+  client.cmd(`FT.CREATE i SCHEMA ${schema}`);
+  return { server, client, usedBytes: () => server.node.runningModules.memoryBytes() };
+}
+
+test('with a full JavaScript heap, large queries and new definitions fail, and an index can be dropped', () => {
+  const { server, client } = start();
+  for (let i = 0; i < 20; i++) client.run('HSET', `k${i}`, 't', 'x'.repeat(30_000));
+  server.host.process.heap.canAllocate = () => false;
+  const lines = [
+    'FT.AGGREGATE i * LOAD *',
+    'FT.SEARCH i * RETURN 1 t',
+    'FT.DICTADD d w',
+    `FT.EXPLAIN i ${'b|'.repeat(5000)}c`,
+  ];
+  for (const line of lines) expect(client.cmd(line).slice(0, 99), line.slice(0, 20)).toMatch(/^-OOM .*heap/);
+  expect(client.cmd('FT.SEARCH i * LIMIT 0 0')).toBe('*1\r\n:20\r\n');
+  expect(client.run('HSET', 'large', 't', 'x'.repeat(100_000))).toBe(':1\r\n');
+  expect(client.cmd('FT.SEARCH i *')).toMatch(/ran out of memory/);
+  expect(client.cmd('FT.DROPINDEX i')).toBe('+OK\r\n');
+});
+
+test('dictionaries and synonyms count in used_memory and are limited', () => {
+  const { client, usedBytes } = start();
+  const before = usedBytes();
+  for (const line of ['FT.DICTADD d one two two', 'FT.SYNUPDATE i g one two', 'FT.SYNUPDATE i g one']) client.cmd(line);
+  expect(usedBytes() - before).toBe(4 * 67 + 2 * 65);
+  const terms = Array.from({ length: 65 }, (_, i) => `t${i}`);
+  expect(client.run('FT.SYNUPDATE', 'i', 'g'.repeat(1 << 20), ...terms)).toMatch(/limited to 64 MiB/);
+  for (const line of ['FT.DICTDEL d one two', 'FT.DROPINDEX i']) client.cmd(line);
+  expect(usedBytes()).toBe(0);
+});
+
+test('WITHSUFFIXTRIE lowers the limit of a document', () => {
+  const { client } = start('t TEXT WITHSUFFIXTRIE');
+  client.run('HSET', 'k', 't', 'x'.repeat(1 << 20));
+  expect(client.cmd('FT.INFO i')).toContain('1 MiB with WITHSUFFIXTRIE');
+});
+
+// The terms are those that RediSearch 2.10.5 shows.
+test.each([
+  ['SBSTEM', ['+run', 'run']],
+  ['SYNONYM', ['~g']],
+  ['PHONETIC', ['<RNNK']],
+])('EXPANDER %s adds only its own kind of term', (name, terms) => {
+  const { client } = start();
+  client.cmd('FT.SYNUPDATE i g running');
+  expect(client.cmd(`FT.EXPLAIN i running EXPANDER ${name}`).match(/\S+(?=\(expanded)/g)).toEqual(terms);
+});
