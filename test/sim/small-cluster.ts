@@ -1,5 +1,6 @@
 /** A simulated cluster of three primaries, with shorthands for scenarios that a test drives step by step. */
 import { expect } from 'vitest';
+import { BUILTIN_MODULES } from '../../src/modules/builtin.js';
 import { CONF } from '../../src/sim/setting.js';
 import { addMachines, formCluster } from '../../src/sim/simulation/formation.js';
 import type { Machine } from '../../src/sim/simulation/machine.js';
@@ -17,6 +18,7 @@ export const idOf = (machine: Machine): string => machine.node!.clusterApi!.myId
 /** The first primary owns the slots 0 to 5460, including 3300 (`b`). Machine `3 + i` replicates primary `i % 3`. */
 export function smallCluster(replicasEach: number, ...conf: readonly string[]) {
   const sim = new Simulation(1);
+  sim.modules = BUILTIN_MODULES;
   const shape = { primaries: 3, replicasEach, firstPort: 7001, conf: [...CONF, ...conf] };
   const machines = addMachines(sim, shape);
   expect(formCluster(sim, machines, shape)).toBe(true);

@@ -1,11 +1,13 @@
 /** The values that simulated clients write. */
 import { expect, test } from 'vitest';
+import { BUILTIN_MODULES } from '../../src/modules/builtin.js';
 import { isIn, Ledger } from '../../src/sim/clients/ledger.js';
 import { FORMATS, MAX_FILTER_ITEMS, storedValue } from '../../src/sim/clients/values.js';
 import { Simulation } from '../../src/sim/simulation/simulation.js';
 
 test('no false positive hides a write that a Bloom filter has lost', () => {
   const sim = new Simulation(1);
+  sim.modules = BUILTIN_MODULES;
   const machine = sim.addMachine(7001, ['loadmodule redisbloom.so']);
   machine.boot();
   machine.command('CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
