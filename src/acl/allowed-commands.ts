@@ -57,6 +57,10 @@ export class AllowedCommands {
     return false;
   }
 
+  allowsNamed(name: string): boolean {
+    return this.isAll || this.bits?.[this.catalog.find(name)?.id ?? -1] === 1;
+  }
+
   setAll(allowed: boolean): void {
     this.isAll = this.allowsFutureCommands = allowed;
     this.bits = null;

@@ -116,6 +116,10 @@ export class Selector {
     return this.allKeys && this.allChannels && this.commands.isAll && this.databases === null;
   }
 
+  allowsOnAllKeys(commands: readonly string[]): boolean {
+    return this.allKeys && this.databases === null && commands.every((name) => this.commands.allowsNamed(name));
+  }
+
   // ── rules ─────────────────────────────────────────────────────────────────
 
   /** A file may have database rules in every profile. They are enforced there too. */

@@ -235,6 +235,11 @@ export class User implements UserInfo {
     return [this.root, ...this.others].some((each) => each.readsAllKeys && each.checkRequest(check) === null);
   }
 
+  /** Whether a single selector allows the named commands, and reading and writing every key. */
+  allowsOnAllKeys(commands: readonly string[]): boolean {
+    return [this.root, ...this.others].some((selector) => selector.allowsOnAllKeys(commands));
+  }
+
   /** Returns a test for the keys that some selector may read, or null if that is true of all keys. */
   readableKeys(): ((bytes: Uint8Array, offset: number, length: number) => boolean) | null {
     const selectors = [this.root, ...this.others];

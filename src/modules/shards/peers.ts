@@ -1,12 +1,15 @@
 /** Delivers requests to other nodes and to this one. Each request gets one response, never within the call. */
 import type { ByteLink, LinkEvents } from '../../base/host.js';
 import { Channel } from './channel.js';
+import { Credentials } from './credentials.js';
+import { admit, initiate } from './handshake.js';
 import type { ShardRequest, ShardResponse } from './protocol.js';
 import type { Responder } from './responder.js';
 import type { Member, ShardNode } from './shard-node.js';
 
 /** The first byte of a connection, by module. */
 const TAGS = { search: '\xf1', timeseries: '\xf2' };
+const EQUIVALENT_COMMANDS = { search: ['ft.create', 'ft.search', 'ft.dropindex'], timeseries: ['ts.mrange'] };
 const VERSION = 1;
 const UNREACHABLE = 'it is not reachable';
 /** A node that rejects a connection logs a warning, so the next attempt waits. */
@@ -21,19 +24,21 @@ interface Peer {
   readonly channel: Channel;
   readonly pending: Map<number, Respond>;
   activeAt: number;
-  hasAnswered: boolean;
 }
 
 export class Peers<Q> {
   private readonly peers = new Map<string, Peer>();
   private readonly rejectedAt = new Map<string, number>();
+  private readonly credentials: Credentials;
   private lastId = 0;
 
   constructor(
     private readonly node: ShardNode,
     private readonly module: ShardedModule,
     private readonly responder: Responder<Q>,
-  ) {}
+  ) {
+    this.credentials = new Credentials(node, EQUIVALENT_COMMANDS[module]);
+  }
 
   /** Omit `respond` for a request that has no response. */
   send(to: string, request: ShardRequest, respond?: Respond): void {
@@ -44,6 +49,7 @@ export class Peers<Q> {
     const member = membership!.cluster.node(to);
     if (member?.health !== 'ok' || member.address.ip === '') return later({ kind: 'lost', reason: UNREACHABLE });
     if (this.hasRejected(to, REJECTED_MS)) return later({ kind: 'refused', reason: this.rejection });
+    this.peers.get(to)?.channel.closeIfRevoked();
     const peer = this.peers.get(to) ?? this.connect(member);
     const id = ++this.lastId;
     if (peer.pending.size === 0) peer.activeAt = host.monotonicMs();
@@ -68,8 +74,10 @@ export class Peers<Q> {
     if (firstByte !== TAGS[this.module].charCodeAt(0)) return null;
     const { cluster } = this.node.membership!;
     const origin = `${++this.lastId}:`;
+    const isMember = (line: string): boolean =>
+      cluster.view.table.all().some(({ id }) => line === this.greeting(id, cluster.myId));
     const channel: Channel = new Channel(this.node.host, () => link, {
-      greeted: (line) => cluster.view.table.all().some(({ id }) => line === this.greeting(id, cluster.myId)),
+      handshake: (send) => admit(this.node.host, this.credentials, isMember, send),
       received: (id, request) => this.serve(origin, channel, id, request as ShardRequest),
       closed: () => this.responder.holds.releaseAll(origin),
     });
@@ -102,24 +110,23 @@ export class Peers<Q> {
     const { host, membership } = this.node;
     const pending = new Map<number, Respond>();
     const channel: Channel = new Channel(host, (events) => membership!.openLink(address.ip, address.busPort, events), {
+      handshake: (send) => initiate(host, this.credentials, this.greeting(membership!.cluster.myId, id), send),
       received: (requestId, response) => {
         const respond = pending.get(requestId);
         pending.delete(requestId);
         peer.activeAt = host.monotonicMs();
-        peer.hasAnswered = true;
         this.rejectedAt.delete(id);
         respond?.(response as ShardResponse);
       },
       closed: (reason) => {
-        const isRejected = channel.isUp && !peer.hasAnswered && reason !== UNREACHABLE;
+        const isRejected = channel.isUp && !channel.hasReceived && reason !== UNREACHABLE;
         if (isRejected) this.rejectedAt.set(id, host.monotonicMs());
         this.peers.delete(id);
         for (const respond of pending.values()) respond({ kind: 'lost', reason: isRejected ? this.rejection : reason });
       },
     });
-    const peer: Peer = { channel, pending, activeAt: 0, hasAnswered: false };
+    const peer: Peer = { channel, pending, activeAt: 0 };
     this.peers.set(id, peer);
-    channel.write(`${this.greeting(membership!.cluster.myId, id)}\n`);
     return peer;
   }
 }

@@ -24,10 +24,25 @@ export interface ClusterFacts {
   node(id: string): Member | null;
 }
 
+export interface ShardUser {
+  readonly name: string;
+  readonly enabled: boolean;
+  readonly noPassword: boolean;
+  readonly digests: ReadonlySet<string>;
+  allowsOnAllKeys(commands: readonly string[]): boolean;
+}
+
 export interface ShardNode {
   readonly host: Host;
   readonly engine: Engine;
-  readonly config: { readonly clusterAllowReadsWhenDown: boolean };
+  readonly config: {
+    readonly clusterAllowReadsWhenDown: boolean;
+    readonly clusterNodeTimeout: number;
+    readonly masterauth: string;
+  };
+  readonly access: {
+    readonly users: { readonly default: ShardUser; all(): ShardUser[]; find(name: string): ShardUser | null };
+  };
   /** Null outside cluster mode. */
   readonly membership: {
     readonly cluster: ClusterFacts;

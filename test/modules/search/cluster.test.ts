@@ -76,6 +76,29 @@ test('the key permissions of the caller apply on shards that do not know the use
   expect(await keysOn(node)).toEqual(KEYS);
 });
 
+test.each([
+  ['another password', 'resetpass >other', 'off', '', false],
+  ['no password', 'nopass', 'off', '', false],
+  ['the password for a disabled user', 'resetpass >other', 'off ~* +@all', '', false],
+  ['the password for a user of some keys', 'resetpass >other', 'on ~doc:* +@all', '', false],
+  ['the password for a user of some commands', 'resetpass >other', 'on ~* +@all -ft.dropindex', '', false],
+  ['the password for an administrator', 'resetpass >other', 'on ~* +@all -debug', '', true],
+  ['the password as masterauth', 'resetpass >other', 'off', 'secret', true],
+])('nodes must share a password: one has %s', async (_, defaultRules, rules, masterauth, isShared) => {
+  const [node, odd] = cluster.primaries;
+  const client = connect(odd);
+  expect(await keysOn(client)).toEqual(KEYS);
+  await run(client, `ACL SETUSER default ${defaultRules}`);
+  await run(client, `ACL SETUSER second reset >secret ${rules}`);
+  await run(client, `CONFIG SET masterauth ${masterauth}`);
+  const answers = await Promise.all([node, client].map((each) => keysOn(each).catch(({ message }) => message)));
+  await run(client, 'CONFIG SET masterauth secret');
+  await run(client, 'ACL SETUSER default resetpass >secret');
+  const refusal = (id) => expect.stringContaining(`${id}) cannot answer: it shares no password`);
+  expect(answers).toEqual(isShared ? [KEYS, KEYS] : [refusal(odd.id), refusal('')]);
+  expect(await keysOn(node)).toEqual(KEYS);
+});
+
 test('MULTI and scripts get an error instead of the answer of one shard', async () => {
   const client = connect(cluster.primaries[0]);
   const [[error]] = await client.multi().call('FT.SEARCH', 'idx', '*').exec();
