@@ -66,7 +66,7 @@ export class Search implements ModuleInstance, KeyListener {
 
   /** The scope of a query on this server alone. Its time starts now. */
   scopeOf(session: Session, options?: { readonly timeoutMs: number | null }): Scope {
-    const ceiling = this.limit('search-max-timeout');
+    const ceiling = Math.min(this.limit('search-max-timeout'), this.shards.maxBlockingMs);
     const timeoutMs = Math.min((options?.timeoutMs ?? this.limit('search-timeout')) || ceiling, ceiling);
     const budget = new Budget(this.context.host, timeoutMs, this.context.hasHeap);
     return { hasSlot: null, mayRead: this.context.keyPermission(session), statistics: null, budget };

@@ -62,6 +62,11 @@ export class Shards<Q> implements Topology {
     return this.node.membership?.cluster ?? null;
   }
 
+  /** How long one step of a command may block this node. After half the node timeout, it counts as stalled. */
+  get maxBlockingMs(): number {
+    return this.cluster === null ? Number.POSITIVE_INFINITY : Math.ceil(this.node.config.clusterNodeTimeout / 4);
+  }
+
   /** Whether the module may write outside a command now. */
   get mayWrite(): boolean {
     return this.cluster !== null && this.responder.obstacle(true) === null;
