@@ -1,5 +1,6 @@
 /** An index that has followed any history answers like one that is built from the keys afterwards. */
 import { expect, test } from 'vitest';
+import { startTestServer } from '../../embed/scenarios/helpers.js';
 import { seeded } from '../../golden/seeded.mjs';
 import { pair } from '../../support/replication.js';
 import { decode } from '../../support/resp.mjs';
@@ -108,6 +109,32 @@ test.each(seeds(12, 2))('on a primary and its replica, seed %i', (seed) => {
       matches += expectRebuilt(nodes.replica, `replica after ${name}`) + expectRebuilt(nodes.primary, `after ${name}`);
     }
   expect(matches).toBeGreaterThan(100);
+});
+
+test.each(seeds(12, 1))('after restore() of an embedded server, seed %i', async (seed) => {
+  const config = { 'search-tie-order': 'key' };
+  const server = await startTestServer({ modules: 'all', compat: 'redis-8', clock: 'manual', config });
+  const { argsOf } = workload(seed);
+  // Some writes meet a key of the wrong type, and fail.
+  const write = () => Promise.allSettled(Array.from({ length: 60 }, () => server.command(...argsOf())));
+  const answers = (index) => Promise.all(QUERIES.map((query) => server.command('FT.SEARCH', index, query, ...OPTIONS)));
+  let matches = 0;
+  for (const [name, schema] of Object.entries(SCHEMAS)) {
+    await server.command('FT.CREATE', name, ...schema.split(' '));
+    await write();
+    const saved = await answers(name);
+    await server.snapshot();
+    await write();
+    await server.advance(50);
+    await server.restore();
+    expect(await answers(name)).toEqual(saved);
+    await write();
+    await server.advance(50);
+    await server.command('FT.CREATE', `fresh-${name}`, ...schema.split(' '));
+    expect(await answers(name)).toEqual(await answers(`fresh-${name}`));
+    for (const [count] of saved) matches += count;
+  }
+  expect(matches).toBeGreaterThan(0);
 });
 
 test.each(['redis-8', 'valkey-9'])('the indexes of both shards follow an atomic slot move in %s', (profile) => {
