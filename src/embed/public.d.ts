@@ -91,8 +91,8 @@ export interface CommonOptions {
    */
   readonly control?: boolean;
   /**
-   * Switches on built-in [modules](MODULES.md): JSON, and Bloom filters with the other probabilistic types. Use
-   * `'all'` with `compat: 'redis-8'` in place of the `redis:8` image.
+   * Switches on built-in [modules](MODULES.md): JSON, Search, and Bloom filters with the other probabilistic types.
+   * Use `'all'` with `compat: 'redis-8'` in place of the `redis:8` image.
    *
    * @default []
    * @example
