@@ -230,9 +230,9 @@ export class User implements UserInfo {
     return denied;
   }
 
-  /** Whether a single selector allows the request and also allows reading every key. */
-  readsAllKeysWith(check: AclCheck): boolean {
-    return [this.root, ...this.others].some((each) => each.readsAllKeys && each.checkRequest(check) === null);
+  /** The selectors that allow the whole request. Only they grant access to keys that the request does not name. */
+  selectorsAllowing(check: AclCheck): Selector[] {
+    return [this.root, ...this.others].filter((selector) => selector.checkRequest(check) === null);
   }
 
   /** Whether a single selector allows the named commands, and reading and writing every key. */
@@ -240,11 +240,9 @@ export class User implements UserInfo {
     return [this.root, ...this.others].some((selector) => selector.allowsOnAllKeys(commands));
   }
 
-  /** Returns a test for the keys that some selector may read, or null if that is true of all keys. */
-  readableKeys(): ((bytes: Uint8Array, offset: number, length: number) => boolean) | null {
-    const selectors = [this.root, ...this.others];
-    if (selectors.some(({ readsAllKeys }) => readsAllKeys)) return null;
-    return (bytes, offset, length) => selectors.some((selector) => selector.readsKey(bytes, offset, length));
+  /** Whether a single selector allows the request and also allows reading every key. */
+  readsAllKeysWith(check: AclCheck): boolean {
+    return this.selectorsAllowing(check).some(({ readsAllKeys }) => readsAllKeys);
   }
 
   allowsChannel(name: string, isPattern: boolean): boolean {

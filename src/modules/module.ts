@@ -16,6 +16,7 @@ import type { Engine } from '../keyspace/engine.js';
 import type { KeyListener } from '../keyspace/key-feed.js';
 import type { TypeProvider } from '../keyspace/types/modules/module-values.js';
 import type { AuxRecord } from '../persistence/module-aux.js';
+import type { Request } from '../resp/request.js';
 import type { ShardNode } from './shards/shard-node.js';
 
 export interface BuiltinModule extends TypeProvider {
@@ -100,8 +101,8 @@ export interface ModuleContext {
   listen(listener: KeyListener | null): void;
   /** Has `work` called in slices of about a millisecond. */
   requestWork(): void;
-  /** Returns a test for the keys that the session's user may read, or null if the user may read all. */
-  keyPermission(session: Session): KeyPermission | null;
+  /** Returns a test for the keys that the session's user may read with this request, or null for all keys. */
+  keyPermission(request: Request, session: Session): KeyPermission | null;
   /** Loads a large package on first use. Its name must be in LIBRARIES of scripts/build.mjs. */
   library(name: string): unknown;
 }

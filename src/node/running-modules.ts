@@ -7,7 +7,6 @@ import type { ModuleContext, ModuleInstance } from '../modules/module.js';
 import type { KeyWriter } from '../persistence/key-writer.js';
 import type { AuxRecord } from '../persistence/module-aux.js';
 import type { Field } from './admin/info.js';
-import type { Client } from './client.js';
 import { logModules } from './modules.js';
 import type { Node } from './node.js';
 
@@ -58,7 +57,11 @@ export class RunningModules {
       },
       listen: (listener) => this.listen(name, listener),
       requestWork: () => this.requestWork(name),
-      keyPermission: (session) => (session.isUnrestricted ? null : ((session as Client).user?.readableKeys() ?? null)),
+      keyPermission(request, session) {
+        if (session.mayReadAllKeys(request)) return null;
+        const selectors = session.node.acl.selectorsAllowing(request, session);
+        return (bytes, offset, length) => selectors.some((selector) => selector.readsKey(bytes, offset, length));
+      },
       library(library) {
         if (host.library === undefined) throw new Error(`this host cannot load ${library}`);
         return host.library(library);

@@ -12,6 +12,7 @@ export interface SelectorInfo {
   readonly keyRules: string;
   readonly channelRules: string;
   readonly databaseRules: string;
+  readsKey(bytes: Uint8Array, offset: number, length: number): boolean;
 }
 
 export interface UserInfo {
@@ -70,6 +71,8 @@ export interface AclApi {
     from: number,
     session: ConnectionSession,
   ): { readonly lack: DeniedResource; readonly at: number } | null;
+  /** Returns the selectors of the session's user that allow the whole request. The session must have a user. */
+  selectorsAllowing(request: Request, session: ConnectionSession): readonly SelectorInfo[];
   /** Returns the ACL LOG entries, newest first. */
   denials(): readonly Denial[];
   resetLog(): void;

@@ -5,14 +5,14 @@ import { EVENT } from '../../keyspace/events.js';
 import type { KeyListener } from '../../keyspace/key-feed.js';
 import { Cursors } from './aggregate/cursors.js';
 import type { AuxRecord } from '../../persistence/module-aux.js';
-import type { ModuleContext, ModuleInstance, OnSkipped } from '../module.js';
+import type { KeyPermission, ModuleContext, ModuleInstance, OnSkipped } from '../module.js';
 import { Shards } from '../shards/shards.js';
 import { fail } from './arguments.js';
 import type { Question } from './cluster/questions.js';
 import { SearchCluster } from './cluster/search-cluster.js';
 import { expireTemporary } from './commands/drop.js';
 import type { Profiler } from './execution/profiler.js';
-import { Budget, type Scope } from './execution/scope.js';
+import { Budget, NO_KEYS, type Scope } from './execution/scope.js';
 import { TermSums } from './execution/term-sums.js';
 import { InitialScan } from './index/initial-scan.js';
 import { SearchIndex } from './index/search-index.js';
@@ -37,6 +37,8 @@ export class Search implements ModuleInstance, KeyListener {
   readonly termSums = new TermSums();
   /** Set while FT.PROFILE runs its query. */
   profiler: Profiler | null = null;
+  /** The keys that the running command may read. Between commands, there are none. */
+  mayRead: KeyPermission | null = NO_KEYS;
 
   constructor(readonly context: ModuleContext) {
     this.cursors = new Cursors(context.host);
@@ -69,7 +71,7 @@ export class Search implements ModuleInstance, KeyListener {
     const ceiling = Math.min(this.limit('search-max-timeout'), this.shards.maxBlockingMs);
     const timeoutMs = Math.min((options?.timeoutMs ?? this.limit('search-timeout')) || ceiling, ceiling);
     const budget = new Budget(this.context.host, timeoutMs, this.context.hasHeap);
-    return { hasSlot: null, mayRead: this.context.keyPermission(session), statistics: null, budget };
+    return { hasSlot: null, mayRead: session.isUnrestricted ? null : this.mayRead, statistics: null, budget };
   }
 
   /** Finishes the building of an index and applies expiry, or throws if the time does not suffice. */

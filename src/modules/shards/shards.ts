@@ -96,7 +96,7 @@ export class Shards<Q> implements Topology {
     if (session.database !== 0) return reply.error(ONE_DATABASE);
     const finish = (write: WriteReply): void =>
       void this.node.blocking.unblockWith(session, (out) => this.write(out, write));
-    const task = this.start(command(this.asker(this.readableBy(session))), finish, (error) =>
+    const task = this.start(command(this.asker(this.readableBy(request, session))), finish, (error) =>
       finish((out) => out.error(error)),
     );
     session.block(request, {
@@ -174,10 +174,9 @@ export class Shards<Q> implements Topology {
   }
 
   /** The patterns travel with the question, because the other nodes may not know the user. */
-  private readableBy(session: Session): Question['readable'] {
-    if (this.context.keyPermission(session) === null) return null;
-    const user = session.node.acl.userOf(session)!;
-    const rules = [user.root, ...user.others].flatMap(({ keyRules }) => keyRules.split(' '));
+  private readableBy(request: Request, session: Session): Question['readable'] {
+    if (this.context.keyPermission(request, session) === null) return null;
+    const rules = session.node.acl.selectorsAllowing(request, session).flatMap(({ keyRules }) => keyRules.split(' '));
     return rules
       .filter((rule) => rule.startsWith('~') || rule.startsWith('%R'))
       .map((rule) => rule.slice(rule.indexOf('~') + 1));

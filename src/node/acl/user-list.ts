@@ -9,7 +9,7 @@ import { hasWhitespace } from '../../acl/rule-error.js';
 import type { User } from '../../acl/user.js';
 import { NO_ACL_FILE } from '../../base/errors.js';
 import { type Host, type LogLevel, replaceFile } from '../../base/host.js';
-import type { AclApi, Denial, DeniedResource, UserInfo } from '../../commands/acl/api.js';
+import type { AclApi, Denial, DeniedResource, SelectorInfo, UserInfo } from '../../commands/acl/api.js';
 import type { ConnectionSession } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { BaseClient } from '../connections/base-client.js';
@@ -147,6 +147,12 @@ export class UserList implements AclApi {
     const check = access.prepareCheck(request, table.findAt(request, from), from, (session as BaseClient).database);
     const lack = (user as User).checkRequest(check);
     return lack === null ? null : { lack, at: check.deniedIndex };
+  }
+
+  selectorsAllowing(request: Request, session: ConnectionSession): readonly SelectorInfo[] {
+    const { access, table } = this.node;
+    const { user, database } = session as BaseClient;
+    return user!.selectorsAllowing(access.prepareCheck(request, table.findAt(request, 0), 0, database));
   }
 
   denials(): readonly Denial[] {

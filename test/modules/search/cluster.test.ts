@@ -69,7 +69,7 @@ test('the cluster clients of ioredis and node-redis work', async () => {
 
 test('the key permissions of the caller apply on shards that do not know the user', async () => {
   const node = otherThan(cluster.primaryOf('{1}'));
-  await run(node, 'ACL SETUSER limited on >pw +@all %R~doc:{1}* %W~doc:{2}*');
+  await run(node, 'ACL SETUSER limited on >pw +@all %R~doc:{1}* %W~doc:{2}* (+ttl ~doc:*)');
   const client = connect(node, { username: 'limited', password: 'pw' });
   expect(await keysOn(client)).toEqual(['doc:{1}1', 'doc:{1}7']);
   await expect(run(client, 'FT.DROPINDEX idx DD')).rejects.toThrow('NOPERM');

@@ -167,6 +167,21 @@ test('keys that the user may not read affect no result or score, and cannot be d
   expect(String(call('FT.CREATE j TEMPORARY 1 SCHEMA t TEXT'))).toContain('NOPERM');
 });
 
+test('only the selectors that allow a command contribute their keys', () => {
+  const { call } = start();
+  call('FT.CREATE i SCHEMA t TEXT');
+  for (const key of 'abc') call(`HSET ${key} t tea`);
+  call('ACL SETUSER u on >p +@all ~a', '(+ft.search|i ~b)', '(+ft.search|j ~c)', '(+ttl ~*)');
+  call('AUTH u p');
+  expect(call('FT.SEARCH i * NOCONTENT')).toEqual([2, 'a', 'b']);
+  expect(call('EVAL', "return redis.call('FT.SEARCH', 'i', '*', 'NOCONTENT')", '0')).toEqual([2, 'a', 'b']);
+  expect(call('FT.AGGREGATE i * LOAD 1 __key')).toEqual([1, ['__key', 'a']]);
+  expect(String(call('FT.CREATE j TEMPORARY 1 SCHEMA t TEXT'))).toContain('NOPERM');
+  call('ACL SETUSER u', '(+del ~*)');
+  call('FT.CREATE j TEMPORARY 1 SCHEMA t TEXT');
+  expect(call('FT._LIST')).toHaveLength(2);
+});
+
 test('a TEMPORARY index expires with its documents when it is idle', () => {
   const { node, call } = start();
   for (const line of ['FT.CREATE i PREFIX 1 d TEMPORARY 1 SCHEMA t TEXT', 'HSET d t x', 'HSET kept t x']) call(line);

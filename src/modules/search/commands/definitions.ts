@@ -1,5 +1,6 @@
 /** The commands that create indexes, add fields and manage aliases. */
 import type { Session } from '../../../commands/handler.js';
+import { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { Arguments, checkArity, fail } from '../arguments.js';
 import { simple, writeValue } from '../reply-value.js';
@@ -25,9 +26,10 @@ export function ftCreate(search: Search, args: readonly string[], reply: ReplyWr
 }
 
 export function checkMayDeleteAll(session: Session): void {
-  const user = session.isUnrestricted ? null : session.node.acl.userOf(session);
-  if (user === null || [user.root, ...user.others].some(({ keyRules }) => keyRules === '~*')) return;
-  fail('NOPERM A TEMPORARY index deletes its documents, so it needs the permission for all keys');
+  if (session.isUnrestricted) return;
+  const selectors = session.node.acl.selectorsAllowing(Request.of('del', ''), session);
+  if (selectors.some(({ keyRules }) => keyRules === '~*')) return;
+  fail('NOPERM A TEMPORARY index deletes its documents, so it needs the permission to DEL all keys');
 }
 
 export function ftAlter(search: Search, args: readonly string[], reply: ReplyWriter): void {

@@ -7,6 +7,7 @@ import type { Database } from '../../../keyspace/database.js';
 import { MAX_TEXT_BYTES, type Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { instanceOf } from '../../module.js';
+import { NO_KEYS } from '../execution/scope.js';
 import { SHORT_TEXT, sliceOf } from '../index/key-reader.js';
 import { MAX_QUERY_TOKENS } from '../query/lexer.js';
 import type { Search } from '../search.js';
@@ -30,14 +31,17 @@ export function handler(run: SearchHandler): Handler {
     for (let i = 0; i < request.argc; i++)
       args.push(len[i] <= SHORT_TEXT ? latin1Of(buf, off[i], len[i]) : request.text(i));
     const mark = reply.mark();
+    const search = instanceOf<Search>(db, 'search');
+    search.mayRead = search.context.keyPermission(request, session);
     try {
-      const search = instanceOf<Search>(db, 'search');
       if (search.shards.cluster === null || session.fromPrimary) run(search, args, reply, session);
       else search.cluster.run(run, args, request, reply, session);
     } catch (error) {
       if (!(error instanceof SearchError)) throw error;
       reply.dropFrom(mark);
       reply.error(error.message);
+    } finally {
+      search.mayRead = NO_KEYS;
     }
   };
 }

@@ -22,6 +22,8 @@ export interface Scope {
   readonly budget: Budget;
 }
 
+export const NO_KEYS: KeyPermission = () => false;
+
 /** The clock is read after this many steps, each of which takes some tens of nanoseconds. */
 const STEPS_PER_CHECK = 8192;
 const MAX_QUERY_MIB = 512;
