@@ -133,3 +133,11 @@ test('FILTER accepts a double negation and null before a parenthesis, and ignore
   call('VADD', 'k', 'VALUES', 1, 1, 'a', 'SETATTR', `{"x":null,"deep":${'['.repeat(100_000)}`);
   expect([call(...filter('not not (.x == null)')), call(...filter('.deep'))]).toEqual([['a'], []]);
 });
+
+test('FILTER refuses a field that does not fit in the JavaScript heap', () => {
+  const { node, call } = start();
+  call('VADD', 'k', 'VALUES', 1, 1, 'a', 'SETATTR', JSON.stringify({ list: Array(50_000).fill([]), n: 1 }));
+  node.host.process.heap.canAllocate = (bytes) => bytes < 1 << 20;
+  expect(String(call('VSIM', 'k', 'ELE', 'a', 'FILTER', '1 in .list'))).toMatch(/OOM .*heap/);
+  expect(call('VSIM', 'k', 'ELE', 'a', 'FILTER', '.n == 1')).toEqual(['a']);
+});

@@ -5,8 +5,9 @@ import type { Handler } from '../../../commands/handler.js';
 import type { Database } from '../../../keyspace/database.js';
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
+import { instanceOf, type ModuleContext, type ModuleInstance } from '../../module.js';
 import type { Neighbors } from '../../vectors/workspace.js';
-import { AttributeReader, FieldTooLargeError, MAX_FIELD_BYTES } from '../filter/attributes.js';
+import { AttributeReader, FieldTooLargeError } from '../filter/attributes.js';
 import { compileFilter, type Filter, MAX_FILTER_BYTES } from '../filter/expression.js';
 import type { VectorSet } from '../vector-set.js';
 import {
@@ -65,6 +66,10 @@ class Options {
   }
 }
 
+export interface VectorSetsInstance extends ModuleInstance {
+  readonly context: ModuleContext;
+}
+
 /** VSIM key (ELE element | FP32 blob | VALUES n value …) [option …] */
 export const vsim: Handler = (request, reply, db) => {
   const set = setIn(db, db.lookup(request, 1), reply);
@@ -87,17 +92,22 @@ export const vsim: Handler = (request, reply, db) => {
   const invalid = options.read(request, optionsAt);
   if (invalid !== null) return reply.error(invalid);
   try {
-    writeResults(reply, db, set, search(set, vector, options), options);
+    writeResults(reply, db, set, search(db, set, vector, options), options);
   } catch (error) {
     if (!(error instanceof FieldTooLargeError)) throw error;
-    reply.error(`ERR FILTER cannot read an attribute of more than ${MAX_FIELD_BYTES} bytes`);
+    reply.error(error.message);
   }
 };
 
-function search(set: VectorSet, vector: Float32Array, { count, ef, isExact, filter, effort }: Options): Neighbors {
+function search(
+  db: Database,
+  set: VectorSet,
+  vector: Float32Array,
+  { count, ef, isExact, filter, effort }: Options,
+): Neighbors {
   const width = isExact ? set.count : Math.max(count, ef);
   if (filter === null) return set.nearest(vector, count, width, null, Infinity);
-  const reader = new AttributeReader();
+  const reader = new AttributeReader(instanceOf<VectorSetsInstance>(db, 'vector-sets').context.hasHeap);
   const accepts = (id: number): boolean => set.readAttributes(id, reader.text) && filter(reader);
   return set.nearest(vector, count, width, accepts, isExact ? Infinity : effort);
 }

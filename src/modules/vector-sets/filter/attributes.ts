@@ -3,6 +3,7 @@
  * name counts, text after it need not be valid JSON, and `\u` escapes are not decoded. HOT path.
  */
 import { latin1Of } from '../../../base/bytes.js';
+import { ERRORS } from '../../../base/errors.js';
 import { isSpace, parseDouble } from '../../../base/numbers.js';
 import { Slice } from '../../../base/slice.js';
 import { decodeEscapes, DIGITS } from '../../scanning.js';
@@ -18,7 +19,11 @@ const IS_IN_NUMBER = Uint8Array.from(
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 const MAX_DEPTH = 128;
 /** A field is built on the JavaScript heap. */
-export const MAX_FIELD_BYTES = 1 << 24;
+const MAX_FIELD_BYTES = 1 << 24;
+/** Attributes up to this size are read without asking whether the heap has room. */
+const SMALL_BYTES = 1 << 15;
+/** Two brackets become an array with spare capacity. */
+const LIST_HEAP_PER_BYTE = 96;
 
 export class FieldTooLargeError extends Error {}
 
@@ -26,6 +31,8 @@ export class AttributeReader {
   readonly text = new Slice();
   private at = 0;
   private end = 0;
+
+  constructor(private readonly hasHeap: (bytes: number) => boolean) {}
 
   /** Returns undefined if the field is missing, invalid, or has an object in it. */
   field(name: string): Value | undefined {
@@ -43,9 +50,14 @@ export class AttributeReader {
   }
 
   private limitedValue(): Value | undefined {
+    if (this.text.len <= SMALL_BYTES) return this.value(0);
     const from = this.at;
-    if (this.end - from > MAX_FIELD_BYTES) this.skipValue();
-    if (this.at - from > MAX_FIELD_BYTES) throw new FieldTooLargeError();
+    const heapPerByte = this.peek() === OPEN_LIST ? LIST_HEAP_PER_BYTE : 2;
+    this.skipValue();
+    const bytes = this.at - from;
+    if (bytes > MAX_FIELD_BYTES)
+      throw new FieldTooLargeError(`ERR FILTER cannot read an attribute of more than ${MAX_FIELD_BYTES} bytes`);
+    if (!this.hasHeap(bytes * heapPerByte)) throw new FieldTooLargeError(ERRORS.HEAP_FULL);
     this.at = from;
     return this.value(0);
   }
