@@ -25,6 +25,18 @@ test('with a full JavaScript heap, large queries and new definitions fail, and a
   expect(client.cmd('FT.DROPINDEX i')).toBe('+OK\r\n');
 });
 
+test.each([
+  ['TAG', ''],
+  ['VECTOR FLAT 6 TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2', [1]],
+])('many small JSON values are not read into a full JavaScript heap: %s', (type, value) => {
+  const server = new TestNode('loadmodule redisearch.so', 'loadmodule rejson.so');
+  const client = server.connect();
+  client.cmd(`FT.CREATE i ON JSON SCHEMA $[*] AS f ${type}`);
+  server.host.process.heap.canAllocate = (bytes) => bytes < 4 << 20;
+  expect(client.run('JSON.SET', 'k', '$', JSON.stringify(Array(30_000).fill(value)))).toBe('+OK\r\n');
+  expect(client.cmd('FT.SEARCH i * NOCONTENT')).toMatch(/ran out of memory/);
+});
+
 test('dictionaries and synonyms count in used_memory and are limited', () => {
   const { client, usedBytes } = start();
   const before = usedBytes();

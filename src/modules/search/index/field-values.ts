@@ -19,6 +19,9 @@ import { type KeyReader, sliceOf } from './key-reader.js';
 export const MAX_DOCUMENT_BYTES = 8 << 20;
 export const TOO_LARGE = `Indexed values are limited to ${MAX_DOCUMENT_BYTES >> 20} MiB, or 1 MiB with WITHSUFFIXTRIE`;
 const NUMBER_BYTES = 8;
+/** The heap that a JSON value takes as a slice or a vector, and as a number in an array. */
+const OBJECT_HEAP_BYTES = 256;
+const NUMBER_HEAP_BYTES = 32;
 const MAX_QUOTED_BYTES = 256;
 const NOTHING: readonly never[] = [];
 
@@ -32,10 +35,13 @@ export class FieldValues {
   bytes = 0;
 }
 
+/** Throws unless the JavaScript heap has room. */
+type ClaimHeap = (bytes: number) => void;
+
 /** Returns null if the key lacks the field. */
-export function readValues(reader: KeyReader, index: FieldIndex): FieldValues | null {
+export function readValues(reader: KeyReader, index: FieldIndex, claimHeap: ClaimHeap): FieldValues | null {
   const { field } = index;
-  const values = reader.isJson ? readJson(reader, index) : readHash(reader, index);
+  const values = reader.isJson ? readJson(reader, index, claimHeap) : readHash(reader, index);
   if (values === null) return null;
   const { texts, numbers } = values;
   values.bytes = numbers.length * NUMBER_BYTES;
@@ -65,17 +71,19 @@ function readHash(reader: KeyReader, { field, path, value }: FieldIndex): FieldV
   return values;
 }
 
-function readJson(reader: KeyReader, { field, path }: FieldIndex): FieldValues | null {
+function readJson(reader: KeyReader, { field, path }: FieldIndex, claimHeap: ClaimHeap): FieldValues | null {
   const { slots, arrays } = reader.json;
-  const matches = reader.matches(path, MAX_DOCUMENT_BYTES + 1);
+  const matches = reader.matches(path, MAX_DOCUMENT_BYTES / NUMBER_BYTES + 1);
   if (matches.length === 0) return null;
   const values = new FieldValues();
   const only = matches.length === 1 ? slots.type(matches[0]) : null;
   if (only === NULL) return values;
   if (only !== null) checkType(only, field.type);
-  if ((only === ARRAY ? arrays.length(matches[0]) : matches.length) * NUMBER_BYTES > MAX_DOCUMENT_BYTES)
-    fail(TOO_LARGE);
+  const count = only === ARRAY ? arrays.length(matches[0]) : matches.length;
+  if (count * NUMBER_BYTES > MAX_DOCUMENT_BYTES) fail(TOO_LARGE);
   if (field.type === 'VECTOR') {
+    const elements = matches.reduce((sum, s) => sum + (slots.type(s) === ARRAY ? arrays.length(s) : 0), 0);
+    claimHeap(matches.length * OBJECT_HEAP_BYTES + elements * NUMBER_HEAP_BYTES);
     values.vectors = orFail(
       vectorsOfJson(
         field.vector,
@@ -85,6 +93,7 @@ function readJson(reader: KeyReader, { field, path }: FieldIndex): FieldValues |
     return values;
   }
   if (only === null && field.type === 'GEOSHAPE') checkType(ARRAY, field.type);
+  claimHeap(count * (field.type === 'NUMERIC' ? NUMBER_HEAP_BYTES : OBJECT_HEAP_BYTES));
   const items = (only === ARRAY ? reader.elements(matches[0]) : matches).filter((s) => slots.type(s) !== NULL);
   if (only === BOOLEAN) values.texts = [sliceOf(String(slots.boolean(items[0])))];
   else if (field.type === 'NUMERIC') {

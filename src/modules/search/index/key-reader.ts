@@ -138,12 +138,13 @@ export class KeyReader {
     return type === NULL ? null : slots.number(s);
   }
 
-  /** A JSON value as nested arrays of numbers. Any other value but null becomes its JSON text. */
+  /** A number, null, or an array in which all but numbers become NaN. Any other value becomes its JSON text. */
   numbers(s: number): unknown {
     const { slots } = this.json;
     const type = slots.type(s);
     if (isNumber(type)) return slots.number(s);
-    if (type === ARRAY) return this.elements(s).map((element) => this.numbers(element));
+    if (type === ARRAY)
+      return this.elements(s).map((item) => (isNumber(slots.type(item)) ? slots.number(item) : Number.NaN));
     return type === NULL ? null : this.serialize(s);
   }
 

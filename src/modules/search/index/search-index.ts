@@ -191,7 +191,7 @@ export class SearchIndex {
     let bytes = key.length;
     try {
       for (const field of this.fields) {
-        const values = readValues(this.reader, field);
+        const values = readValues(this.reader, field, this.claimHeap);
         const dictionary = field.field.type === 'TEXT' ? this.terms : field.tags;
         bytes += (values?.bytes ?? 0) * (dictionary?.hasSuffixes ? SUFFIX_COST : 1);
         if (bytes > MAX_DOCUMENT_BYTES) fail(TOO_LARGE);
@@ -201,10 +201,14 @@ export class SearchIndex {
       if (error instanceof SearchError) this.fields[all.length].failures.add(key, error.message);
       throw error;
     }
-    if (bytes > SMALL_DOCUMENT_BYTES && !this.context.hasHeap(bytes * HEAP_PER_BYTE))
-      throw new OutOfMemoryError('the JavaScript heap is too small for this document');
+    this.claimHeap(bytes * HEAP_PER_BYTE);
     return all;
   }
+
+  private readonly claimHeap = (bytes: number): void => {
+    if (bytes > SMALL_DOCUMENT_BYTES * HEAP_PER_BYTE && !this.context.hasHeap(bytes))
+      throw new OutOfMemoryError('the JavaScript heap is too small for this document');
+  };
 
   private remove(doc: number): void {
     if (doc === 0) return;
