@@ -70,6 +70,17 @@ describe('SCRIPT DEBUG YES', () => {
     expect(send('r', 'set', 'a', '1')).toContain('<error> -NOREPLICAS');
   });
 
+  test('the copy has its own search indexes', () => {
+    const server = new TestNode('loadmodule redisearch.so');
+    const other = server.connect();
+    other.cmd('FT.CREATE i SCHEMA t TEXT');
+    other.cmd('HSET a t tea');
+    const { send } = debug(server, 'YES', 'return 1');
+    send('r', 'HSET', 'b', 't', 'tea');
+    expect(send('r', 'FT.SEARCH', 'i', 'tea', 'LIMIT', '0', '0')).toContain('<reply> [2]');
+    expect(other.cmd('FT.SEARCH i tea LIMIT 0 0')).toBe('*1\r\n:1\r\n');
+  });
+
   test('a fifth session and a large dataset are refused', () => {
     const server = new TestNode();
     const sessions = Array.from({ length: 5 }, () => debug(server, 'YES', 'return 1'));

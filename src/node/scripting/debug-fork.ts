@@ -4,6 +4,7 @@
  * debugging client as its only one.
  */
 import { FileError, type Files, type Host } from '../../base/host.js';
+import type { AuxRecord } from '../../persistence/module-aux.js';
 import { RdbLoader } from '../../persistence/rdb-reader.js';
 import { RdbWriter } from '../../persistence/rdb-writer.js';
 import { formatOfDataset } from '../../persistence/versions/formats.js';
@@ -76,12 +77,16 @@ function twinOf({ link, id, database, resp, user, isUnrestricted, readOnly, aski
 /** Returns an error message or null. */
 function copyData(from: Node, to: Node): string | null {
   const { format } = formatOfDataset(from.engine, from.profile.rdbVersion);
-  const loader = new RdbLoader(to.engine, { isPrimary: false, checksum: false, now: from.engine.now });
+  const records: AuxRecord[] = [];
+  const moduleAux = { knows: () => true, take: (record: AuxRecord) => records.push(record) };
+  const loader = new RdbLoader(to.engine, { isPrimary: false, checksum: false, now: from.engine.now, moduleAux });
   let error: string | null = null;
   writeAll(from, new RdbWriter({ compress: false, checksum: false, usage: 'none', format }), [], (bytes) => {
     const fed = error === null ? loader.feed(bytes) : null;
     if (fed?.kind === 'broken') error = fed.reason;
   });
+  // An index that is defined after its keys is built in slices, which keeps this step short.
+  if (error === null) for (const record of records) to.runningModules.loadAux(record);
   return error;
 }
 
