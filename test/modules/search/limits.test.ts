@@ -37,6 +37,15 @@ test.each([
   expect(client.cmd('FT.SEARCH i * NOCONTENT')).toMatch(/ran out of memory/);
 });
 
+test('a query fails if the matches of a JSONPath do not fit in the JavaScript heap', () => {
+  const server = new TestNode('loadmodule redisearch.so', 'loadmodule rejson.so');
+  const client = server.connect();
+  client.cmd('FT.CREATE i ON JSON SCHEMA $.t TAG');
+  client.run('JSON.SET', 'k', '$', JSON.stringify(Array(40_000).fill(1)));
+  server.host.process.heap.canAllocate = (bytes) => bytes < 1 << 20;
+  expect(client.cmd('FT.SEARCH i * RETURN 1 $[*] DIALECT 3').slice(0, 99)).toMatch(/^-OOM .*heap/);
+});
+
 test('dictionaries and synonyms count in used_memory and are limited', () => {
   const { client, usedBytes } = start();
   const before = usedBytes();

@@ -109,7 +109,7 @@ export class Loader {
     const path = this.pathOf(name);
     return (doc) => {
       const reader = this.open(doc);
-      const slots = reader.matches(path);
+      const slots = reader.matches(path, Number.POSITIVE_INFINITY, this.execution.view.budget);
       return slots.length === 0 ? undefined : convert(reader, slots);
     };
   }
@@ -122,9 +122,11 @@ export class Loader {
 
   private expand(reader: KeyReader, s: number): ReplyValue {
     const { slots, objects } = reader.json;
-    this.execution.view.budget.allocate(32);
-    if (slots.type(s) === ARRAY) return reader.elements(s).map((element) => this.expand(reader, element));
+    const { budget } = this.execution.view;
+    budget.allocate(32);
+    if (slots.type(s) === ARRAY) return reader.elements(s, budget).map((element) => this.expand(reader, element));
     if (slots.type(s) === OBJECT) {
+      budget.claimArray(4 * objects.size(s)); // a pair takes as much as four elements
       const members = Array.from({ length: objects.size(s) }, (_, m) => [objects.nameAt(s, m), objects.valueAt(s, m)]);
       return { map: members.flat().map((member) => this.expand(reader, member)) };
     }

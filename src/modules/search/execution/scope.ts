@@ -26,6 +26,7 @@ export const NO_KEYS: KeyPermission = () => false;
 
 /** The clock is read after this many steps, each of which takes some tens of nanoseconds. */
 const STEPS_PER_CHECK = 8192;
+const ELEMENT_BYTES = 32;
 const MAX_QUERY_MIB = 512;
 
 /** Ends a query with an error when it has used up its time or its working memory. */
@@ -56,6 +57,11 @@ export class Budget {
     // Allocations count as steps, so little is allocated between two checks.
     if (!this.hasHeap(0)) throw new SearchError(ERRORS.HEAP_FULL);
     this.checkTime();
+  }
+
+  /** Checks that the heap has room for an array of this length, and for its growth and one copy. */
+  claimArray(length: number): void {
+    if (length > STEPS_PER_CHECK && !this.hasHeap(length * ELEMENT_BYTES)) throw new SearchError(ERRORS.HEAP_FULL);
   }
 
   allocate(bytes: number): void {

@@ -11,6 +11,7 @@ import type { Path } from '../../json/document/path.js';
 import { parsePath } from '../../json/document/path-parser.js';
 import { ARRAY, BOOLEAN, isContainer, isNumber, NULL, STRING } from '../../json/document/slots.js';
 import { fail } from '../arguments.js';
+import type { Budget } from '../execution/scope.js';
 
 /** Longer strings come close to the limit of V8. */
 const MAX_VALUE_MIB = 256;
@@ -105,17 +106,19 @@ export class KeyReader {
   }
 
   /** The slots that a JSONPath matches. An invalid path matches nothing. */
-  matches({ json: path }: ValuePath, limit = Number.POSITIVE_INFINITY): number[] {
+  matches({ json: path }: ValuePath, limit = Number.POSITIVE_INFINITY, budget?: Budget): number[] {
     const { query } = this.json;
     const slots: number[] = [];
     if (path.error !== null) return slots;
     if (!query.run(this.root, path.selectors, limit)) fail(query.error!);
+    budget?.claimArray(query.matches.count);
     for (let i = 0; i < query.matches.count; i++) slots.push(query.matches.slot(i));
     return slots;
   }
 
-  elements(array: number): number[] {
+  elements(array: number, budget?: Budget): number[] {
     const { arrays } = this.json;
+    budget?.claimArray(arrays.length(array));
     const slots: number[] = [];
     for (let i = 0, length = arrays.length(array); i < length; i++) slots.push(arrays.at(array, i));
     return slots;
