@@ -1,5 +1,6 @@
 /** A shard's side of the protocol in gather.ts. */
 import { latin1Of } from '../../base/bytes.js';
+import { ERRORS } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
 import type { Database } from '../../keyspace/database.js';
 import type { KeyPermission } from '../module.js';
@@ -71,6 +72,13 @@ export class Responder<Q> {
     return writes && (checks.pause ?? checks.isHeld) !== null ? 'its writes are paused' : null;
   }
 
+  /** Returns the error reply for an exception of work that changes no data, which includes all of a coordinator's. */
+  recover(error: unknown): string {
+    if (error instanceof this.service.Error) return error.message;
+    this.node.host.log.log('warning', `Unexpected ${error instanceof Error ? error.stack : error}`);
+    return ERRORS.INTERNAL_ERROR;
+  }
+
   private responseTo(origin: string, request: ShardRequest): ShardResponse {
     const { node, cluster } = this;
     const now = node.host.monotonicMs();
@@ -92,8 +100,8 @@ export class Responder<Q> {
         message: `ERR The answer of a shard is larger than ${MAX_MESSAGE_MIB} MiB. Narrow the query.`,
       };
     } catch (error) {
-      if (!(error instanceof this.service.Error)) throw error;
-      return { kind: 'error', message: error.message };
+      if (writes && !(error instanceof this.service.Error)) throw error;
+      return { kind: 'error', message: this.recover(error) };
     } finally {
       node.engine.feed?.deliver();
       node.dispatcher.propagation.endUnit(!writes);

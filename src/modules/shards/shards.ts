@@ -157,8 +157,7 @@ export class Shards<Q> implements Topology {
     try {
       done(yield* work);
     } catch (error) {
-      if (!(error instanceof this.service.Error)) throw error;
-      failed(error.message);
+      failed(this.responder.recover(error));
     }
   }
 
@@ -167,9 +166,8 @@ export class Shards<Q> implements Topology {
     try {
       write(reply);
     } catch (error) {
-      if (!(error instanceof this.service.Error)) throw error;
       reply.dropFrom(mark);
-      reply.error(error.message);
+      reply.error(this.responder.recover(error));
     }
   }
 

@@ -1,8 +1,10 @@
 /** Search in an embedded cluster with a password, TLS and a clock that stands still. */
 import { Cluster as IoCluster, Redis } from 'ioredis';
 import { createCluster } from 'redis';
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { startCluster } from '../../../src/embed/start.js';
+import { Search } from '../../../src/modules/search/search.js';
+import { Shards } from '../../../src/modules/shards/shards.js';
 
 const KEYS = Array.from({ length: 12 }, (_, i) => `doc:{${i % 6}}${i}`);
 let cluster = null;
@@ -97,6 +99,16 @@ test.each([
   const refusal = (id) => expect.stringContaining(`${id}) cannot answer: it shares no password`);
   expect(answers).toEqual(isShared ? [KEYS, KEYS] : [refusal(odd.id), refusal('')]);
   expect(await keysOn(node)).toEqual(KEYS);
+});
+
+test.each([
+  ['a shard', Search.prototype, 'settle'],
+  ['the coordinator', Shards.prototype, 'primaries'],
+])('an unexpected exception on %s fails only the query', async (_, prototype, method) => {
+  const spy = vi.spyOn(prototype, method).mockImplementationOnce(() => 'x'.repeat(-1));
+  onTestFinished(() => spy.mockRestore());
+  await expect(keysOn(cluster.primaries[0])).rejects.toThrow('internal server error');
+  expect(await keysOn(cluster.primaries[0])).toEqual(KEYS);
 });
 
 test('MULTI and scripts get an error instead of the answer of one shard', async () => {
