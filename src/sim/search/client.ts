@@ -1,4 +1,5 @@
 /** A client that queries and changes definitions through random nodes, one command at a time. */
+import { ERRORS } from '../../base/errors.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { SimConnection } from '../clients/connection.js';
 import { TAGS } from '../clients/ledger.js';
@@ -58,6 +59,9 @@ export class SearchClient implements Party {
       isOver = true;
       connection.close();
       if (reply instanceof ReplyError) sim.trace.note(`${this.name}: ${line} on ${port}: ${reply.text}`);
+      // Faults excuse other errors, but this one reports a bug.
+      if (reply instanceof ReplyError && reply.text.startsWith(ERRORS.INTERNAL_ERROR))
+        throw new Error(`${line}: ${reply.text}`);
       done(reply);
     };
     const connection = new SimConnection(sim.network, this, address, port, end);
