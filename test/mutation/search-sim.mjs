@@ -15,7 +15,7 @@ const MUTATIONS = [
   ['F2-cover-not-checked', 'modules/shards/gather.ts',    'checkCover(outcome, topology)',  'null',  1],
   ['F2-migrate-not-held',  'modules/shards/holds.ts',     "['migrate', 'cluster|setslot']", '[]',    2],
   ['F2-imports-count',     'modules/shards/responder.ts', 'owned !== engine.size',          'false', 1],
-  ['F3-no-tombstones',     `${CLUSTER}versions.ts`,       '...this.flushed, ...this.stored', '',     1],
+  ['F3-no-tombstones',     `${CLUSTER}versions.ts`,       '...this.flushed, ...this.stored', '',     3],
   ['F4-cover-never-full',  'modules/shards/gather.ts',    'next === SLOT_COUNT',            'false', 1],
 ];
 
