@@ -3,6 +3,7 @@ import { Cluster as IoCluster, Redis } from 'ioredis';
 import { createCluster } from 'redis';
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { startCluster } from '../../../src/embed/start.js';
+import { Budget } from '../../../src/modules/search/execution/scope.js';
 import { Search } from '../../../src/modules/search/search.js';
 import { Shards } from '../../../src/modules/shards/shards.js';
 
@@ -181,4 +182,21 @@ test('a shard that cannot answer is named, and no definition changes', async () 
   await expect(run(node, 'FT.DROPINDEX idx')).rejects.toThrow(message);
   await cluster.settle();
   expect(await keysOn(node)).toEqual(KEYS);
+});
+
+test('FT.DROPINDEX DD continues in another request when the time of a shard is up', async () => {
+  const sizes = new Set();
+  const isOver = vi.spyOn(Budget.prototype, 'isOver').mockReturnValue(true);
+  const { open } = Search.prototype;
+  const opened = vi.spyOn(Search.prototype, 'open').mockImplementation(function (...args) {
+    const index = open.apply(this, args);
+    sizes.add(index.documents.size);
+    return index;
+  });
+  onTestFinished(() => {
+    for (const spy of [isOver, opened]) spy.mockRestore();
+  });
+  expect(await run(cluster, 'FT.DROPINDEX idx DD')).toBe('OK');
+  for (const node of cluster.primaries) expect(await run(node, 'DBSIZE')).toBe(0);
+  expect([...sizes]).toContain(1); // each shard began with an even number
 });

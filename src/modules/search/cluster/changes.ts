@@ -9,8 +9,8 @@
 import type { Asking, WriteReply } from '../../shards/shards.js';
 import { checkArity, fail } from '../arguments.js';
 import { checkMayDeleteAll } from '../commands/definitions.js';
-import { checkPermission, deleteKey, deletesDocuments, KEEP } from '../commands/drop.js';
-import { isConditional, propagate } from '../commands/handler.js';
+import { checkPermission, deleteAndPropagate, deletesDocuments, KEEP } from '../commands/drop.js';
+import { isConditional } from '../commands/handler.js';
 import { IndexView } from '../execution/index-view.js';
 import type { SearchIndex } from '../index/search-index.js';
 import { parseCreate } from '../schema/create.js';
@@ -50,13 +50,17 @@ export function* dropEverywhere(coordinator: Coordinator, args: string[]): Askin
   const [target] = yield* collect(coordinator, DROP_TARGET, args);
   if (target === null) return (reply) => reply.ok();
   const { name, deletes } = target;
-  if (deletes && coordinator.session.isUnrestricted) yield* collect(coordinator, DELETE_DOCUMENTS, ['all', name]);
+  if (deletes && coordinator.session.isUnrestricted) yield* deleteDocuments(coordinator, ['all', name]);
   else if (deletes) {
     const keys = (yield* collect(coordinator, LIST_DOCUMENTS, ['', name])).flat();
     checkPermission(coordinator.session, keys);
-    yield* collect(coordinator, DELETE_DOCUMENTS, ['listed', name, ...keys]);
+    yield* deleteDocuments(coordinator, ['listed', name, ...keys]);
   }
   return yield* changeEverywhere(coordinator, [isConditional(args) ? 'FT._DROPINDEXIFX' : 'FT.DROPINDEX', name, KEEP]);
+}
+
+function* deleteDocuments(coordinator: Coordinator, args: string[]): Asking<void> {
+  for (let hasMore = true; hasMore; ) hasMore = (yield* collect(coordinator, DELETE_DOCUMENTS, args)).includes(true);
 }
 
 /** Drops a TEMPORARY index if no shard has used it for its time. A write uses it on one shard only. */
@@ -78,27 +82,48 @@ const DROP_TARGET: Part<{ name: string; deletes: boolean } | null> = {
 };
 
 /** Includes the documents that the user may not read, which make the command fail. */
-function documentsOf({ search, args, scope }: PartContext): string[] {
-  const index = search.open(args[1], UNKNOWN_INDEX);
-  const view = new IndexView(search, index, { ...scope({ timeoutMs: 0 }), mayRead: null });
-  const keys: string[] = [];
-  index.documents.each((doc) => view.shows(doc) && keys.push(index.documents.key(doc)));
-  return keys;
+function viewOf({ search, args, scope }: PartContext): IndexView {
+  return new IndexView(search, search.open(args[1], UNKNOWN_INDEX), { ...scope({ timeoutMs: 0 }), mayRead: null });
 }
 
-const LIST_DOCUMENTS: Part<string[]> = { name: 'list-documents', run: documentsOf };
+const STRING_BYTES = 32;
+const DELETION_SLICE_MS = 250;
 
-const DELETE_DOCUMENTS: Part<void> = {
+const LIST_DOCUMENTS: Part<string[]> = {
+  name: 'list-documents',
+  run(context) {
+    const view = viewOf(context);
+    const { documents } = view.index;
+    const keys: string[] = [];
+    documents.each((doc) => {
+      if (!view.shows(doc)) return;
+      const key = documents.key(doc);
+      view.budget.allocate(key.length + STRING_BYTES);
+      keys.push(key);
+    });
+    return keys;
+  },
+};
+
+/** Returns true if it stopped early, so that heartbeats continue. */
+const DELETE_DOCUMENTS: Part<boolean> = {
   name: 'delete-documents',
   access: 'writes',
   run(context) {
     const { search, args } = context;
-    const index = search.open(args[1], UNKNOWN_INDEX);
+    const view = viewOf(context);
+    const { index } = view;
     const listed = args[0] === 'all' ? null : new Set(args.slice(2));
-    for (const key of documentsOf(context))
-      if ((listed?.has(key) ?? true) && deleteKey(index, key)) propagate(search, 'DEL', ['', key]);
+    const { budget } = context.scope({ timeoutMs: DELETION_SLICE_MS });
+    let hasMore = false;
+    index.documents.each((doc) => {
+      if (hasMore || !view.shows(doc)) return;
+      const key = index.documents.key(doc);
+      hasMore = (listed?.has(key) ?? true) && deleteAndPropagate(search, index, key) && budget.isOver();
+    });
     // The DELs span slots, so they must not form a transaction.
     search.context.engine.changes?.endDeletions();
+    return hasMore;
   },
 };
 

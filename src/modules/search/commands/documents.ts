@@ -18,7 +18,7 @@ import { writeValue } from '../reply-value.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import type { Search } from '../search.js';
 import { languageNamed } from '../text/languages.js';
-import { deleteKey } from './drop.js';
+import { deleteAndPropagate } from './drop.js';
 import { propagate } from './handler.js';
 
 /** `Request.of` takes its arguments on the stack. */
@@ -42,7 +42,7 @@ export function ftAdd(search: Search, args: readonly string[], reply: ReplyWrite
   if (index.reader.open(entry)) {
     if (!flags.has('REPLACE')) fail('Document already exists');
     if (condition !== null && !holds(condition, index, search.scopeOf(session).budget)) return reply.simple('NOADD');
-    if (!flags.has('PARTIAL')) remove(search, index, args[2]);
+    if (!flags.has('PARTIAL')) deleteAndPropagate(search, index, args[2]);
   } else if (flags.has('NOCREATE')) fail('Document does not exist');
   if (fields.length === 0) return reply.ok();
   hmset(request, reply, index.db);
@@ -53,7 +53,7 @@ export function ftAdd(search: Search, args: readonly string[], reply: ReplyWrite
 export function ftDel(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
   checkArity(args, 3, 4);
   if (args.length === 4 && args[3].toUpperCase() !== 'DD') fail(`Unknown argument \`${args[3]}\``);
-  reply.integer(Number(remove(search, open(search, args[1], session), args[2])));
+  reply.integer(Number(deleteAndPropagate(search, open(search, args[1], session), args[2])));
 }
 
 export function ftMget(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
@@ -71,12 +71,6 @@ export function ftGet(search: Search, args: readonly string[], reply: ReplyWrite
 /** The permissions for the keys were checked for the selected database. */
 function open(search: Search, name: string, session: Session, error = 'Unknown Index name'): SearchIndex {
   return session.database === 0 ? search.open(name, error) : fail('The documents of an index are in database 0');
-}
-
-function remove(search: Search, index: SearchIndex, key: string): boolean {
-  const existed = deleteKey(index, key);
-  if (existed) propagate(search, 'DEL', ['', key]);
-  return existed;
 }
 
 function fieldsOf(index: SearchIndex, doc: number, budget: Budget): string[] | null {

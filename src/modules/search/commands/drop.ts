@@ -22,14 +22,15 @@ export function ftDrop(search: Search, args: readonly string[], reply: ReplyWrit
   if (isConditional(args) && search.catalog.resolve(args[1]) === undefined) return reply.ok();
   const index = search.open(args[1], 'Unknown Index name');
   const { name } = index.definition;
-  const keys: string[] = [];
+  const { documents } = index;
   if (deletesDocuments(args, index.definition)) {
     search.settle(index, search.scopeOf(session, { timeoutMs: 0 }).budget);
-    index.documents.each((doc) => keys.push(index.documents.key(doc)));
-    checkPermission(session, keys);
+    // The keys are read one at a time, because all of them might not fit in the JavaScript heap.
+    if (!session.isUnrestricted) documents.each((doc) => checkPermission(session, [documents.key(doc)]));
+    index.isBroken = true;
+    documents.each((doc) => deleteAndPropagate(search, index, documents.key(doc)));
   }
   search.catalog.apply({ kind: 'drop', index: name });
-  for (const key of keys) if (deleteKey(index, key)) propagate(search, 'DEL', ['', key]);
   propagate(search, REPLICATED, ['', name, KEEP]);
   reply.ok();
 }
@@ -50,7 +51,13 @@ export function checkPermission(session: Session, keys: readonly string[]): void
   }
 }
 
-export function deleteKey({ db }: SearchIndex, key: string): boolean {
+export function deleteAndPropagate(search: Search, index: SearchIndex, key: string): boolean {
+  const existed = deleteKey(index, key);
+  if (existed) propagate(search, 'DEL', ['', key]);
+  return existed;
+}
+
+function deleteKey({ db }: SearchIndex, key: string): boolean {
   const request = deletion(key);
   const e = db.peek(request, 1);
   if (e === NONE) return false;

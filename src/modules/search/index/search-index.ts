@@ -52,7 +52,7 @@ export class SearchIndex {
   totalLength = 0;
   /** How often a document was indexed. */
   writes = 0;
-  /** Set when an allocation failed in mid-write. The structures are then inconsistent, and must not be used. */
+  /** Set when an allocation failed in mid-write, or just before a drop. The index then stops following its keys. */
   isBroken = false;
   /** For FT.INFO and TEMPORARY. `dialects` has a bit for each dialect. */
   readonly usage = { count: 0, lastAt: 0, dialects: 0, scanMs: 0 };
