@@ -11,7 +11,7 @@
  */
 import { ERRORS } from '../base/errors.js';
 import type { Engine } from '../keyspace/engine.js';
-import { OutOfMemoryError } from '../keyspace/memory/segment-pool.js';
+import { HeapFullError, OutOfMemoryError } from '../keyspace/memory/segment-pool.js';
 import { FIRST_DECLARED, KEYED } from '../keyspace/read-ahead.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
@@ -241,7 +241,8 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
       return this.checks.failPrimaryCommand(this.table.commands[id].name, error.message);
     if (hasWritten || !(isFull || (id !== this.execId && isRecoverable(error, this.table.flags[id])))) throw error;
     this.out.dropFrom(mark);
-    this.out.error(isFull ? ERRORS.OUT_OF_MEMORY : ERRORS.INTERNAL_ERROR);
+    if (error instanceof HeapFullError) this.out.error(`OOM ${error.message}`);
+    else this.out.error(isFull ? ERRORS.OUT_OF_MEMORY : ERRORS.INTERNAL_ERROR);
     if (!isFull) session.node.log('warning', `Unexpected ${error instanceof Error ? error.stack : error}`);
   }
 

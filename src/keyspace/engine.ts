@@ -59,6 +59,8 @@ export class Engine {
   readonly tables = new TableOps(this.arena);
   readonly hasher: KeyHasher;
   readonly random: () => number;
+  /** Limits the number of values that keep objects on the JavaScript heap. */
+  heapLimitBytes = Number.POSITIVE_INFINITY;
   readonly ahead = new ReadAhead(this);
   /** The operations of each value type. */
   readonly values: TypeValues;

@@ -108,7 +108,8 @@ export class Memory {
     engine.usageClock.random = engine.random;
     engine.lazyFree.onWork = () => this.freeSoon();
     engine.arena.onShort = () => this.updateCheck();
-    const { canAllocate } = host.process;
+    const { canAllocate, heap } = host.process;
+    if (heap !== undefined) engine.heapLimitBytes = heap.limitBytes;
     if (canAllocate !== undefined) engine.arena.pool.canAllocate = (bytes) => canAllocate(bytes + BUFFER_BYTES);
     this.applyConfig();
   }

@@ -21,6 +21,9 @@ export const SEG_BYTES = 1 << 24;
 /** Thrown when there is not enough memory for a command, before anything has changed. */
 export class OutOfMemoryError extends Error {}
 
+/** The JavaScript heap is too small for another value. */
+export class HeapFullError extends OutOfMemoryError {}
+
 export const NO_MEMORY = 'the operating system refused to allocate more memory';
 export const NO_ADDRESSES = 'the limit of 32 GiB of data per server is reached';
 

@@ -7,6 +7,7 @@ import { Slice } from '../../base/slice.js';
 import type { Arena } from '../../keyspace/arena.js';
 import type { Engine } from '../../keyspace/engine.js';
 import { SEG_MASK, SEG_SHIFT } from '../../keyspace/entry.js';
+import { HeapFullError } from '../../keyspace/memory/segment-pool.js';
 import {
   type ModuleInput,
   type ModuleLoader,
@@ -23,6 +24,9 @@ import { MAX_DIMENSION, VectorSet } from './vector-set.js';
 
 export const VECTOR_SET_TYPE = moduleTypeNumber<VectorSets>('vectorset');
 
+/** Five times what a set takes. The limit ignores the current use of the heap, so that what was saved loads again. */
+const HEAP_BYTES_PER_SET = 2048;
+
 export class VectorSets implements ModuleType {
   readonly names: Names;
   /** The vector of the running command, before and after its projection. */
@@ -33,7 +37,7 @@ export class VectorSets implements ModuleType {
   private freeIndexes: number[] = [];
   private nextUid = 0;
 
-  constructor(engine: Engine) {
+  constructor(private readonly engine: Engine) {
     this.arena = engine.arena;
     this.names = new Names(engine);
   }
@@ -44,6 +48,9 @@ export class VectorSets implements ModuleType {
 
   /** Creates a set that belongs to no key yet. */
   create(dimension: number, quantization: number, m: number): VectorSet {
+    const limit = Math.floor(this.engine.heapLimitBytes / HEAP_BYTES_PER_SET);
+    if (this.sets.length - this.freeIndexes.length > limit)
+      throw new HeapFullError(`the JavaScript heap allows ${limit} vector sets; raise --max-old-space-size`);
     return new VectorSet(
       this.names,
       new UnitStore(VectorMemory.of(this.arena), dimension, quantization),

@@ -141,3 +141,15 @@ test('FILTER refuses a field that does not fit in the JavaScript heap', () => {
   expect(String(call('VSIM', 'k', 'ELE', 'a', 'FILTER', '1 in .list'))).toMatch(/OOM .*heap/);
   expect(call('VSIM', 'k', 'ELE', 'a', 'FILTER', '.n == 1')).toEqual(['a']);
 });
+
+test('the size of the JavaScript heap limits the number of sets', () => {
+  const { node, engine, call } = start();
+  expect(engine.heapLimitBytes).toBe(node.host.process.heap.limitBytes);
+  engine.heapLimitBytes = 4096;
+  const add = (key, name = 'a') => String(call('VADD', key, 'VALUES', 1, 1, name));
+  expect([add('one'), add('two'), add('two', 'b')]).toEqual(['1', '1', '1']);
+  expect(add('three')).toMatch(/OOM .*heap/);
+  const restore = "return redis.pcall('RESTORE', 'three', 0, redis.call('DUMP', 'one'))";
+  expect(String(call('EVAL', restore, 0))).toMatch(/OOM .*heap/);
+  expect([call('DEBUG', 'RELOAD'), call('DBSIZE'), call('DEL', 'one'), add('three')]).toEqual(['OK', 2, 1, '1']);
+});
