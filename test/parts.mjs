@@ -200,7 +200,7 @@ export const PARTS = [
     ci: [13, '--cases 6'],
   }),
   part('limits-heap', 'commands on large values with a small JavaScript heap', js('limits/heap.mjs'), {
-    ci: [26, '--heap 32 --size 400000 --only GEO|WATCH|SETUSER'],
+    ci: [32, '--heap 32 --size 400000 --only GEO|WATCH|SETUSER|DROPINDEX'],
   }),
 
   part('sentinel-live', 'sentinels with client libraries, Redis and Valkey (downloads it)', js('sentinel/live.mjs'), {

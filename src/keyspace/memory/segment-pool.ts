@@ -21,7 +21,7 @@ export const SEG_BYTES = 1 << 24;
 /** Thrown when there is not enough memory for a command, before anything has changed. */
 export class OutOfMemoryError extends Error {}
 
-/** The JavaScript heap is too small for another value. */
+/** The JavaScript heap is too small. The client gets the message. */
 export class HeapFullError extends OutOfMemoryError {}
 
 export const NO_MEMORY = 'the operating system refused to allocate more memory';

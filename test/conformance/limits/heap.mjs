@@ -25,6 +25,7 @@ const HEAP_BYTES = Number(options.heap) * 2 ** 20;
 const BATCH = 1000;
 
 // In these tables `[…]` is repeated, `#` is a counter, `@` is the size, and `_` is a space inside an argument.
+// `^` is a real at sign, and `\` a real underscore.
 
 /** A command that builds a collection, and commands that must succeed on it. */
 const COLLECTIONS = [
@@ -81,12 +82,61 @@ const LISTENERS = [
   ['MONITOR', "EVAL for_i=1,@_do_redis.call('GET',i)_end 0"],
 ];
 
+const PADDING = 'x'.repeat(100);
+const WITH_MODULES = [
+  ...['--compat', 'redis-8', '--loadmodule', 'redisearch.so'],
+  ...['--search-timeout', '0', '--search-max-timeout', '60000'],
+];
+
+/** A first command, a repeated one, and commands that may be refused for their size. */
+const MODULES = [
+  ['FT.CREATE drop SCHEMA n NUMERIC', `HSET k#${PADDING} n 1`, 'FT.DROPINDEX drop DD'],
+  ['PING', 'VADD k# VALUES 1 1 a', 'DEBUG RELOAD'],
+  [
+    'FT.CREATE i SCHEMA t TEXT g TAG n NUMERIC',
+    `HSET k#${PADDING} t word# g tag#${PADDING} n #`,
+    'FT.TAGVALS i g',
+    'FT.SEARCH i * LIMIT 0 @',
+    'FT.SEARCH i * NOCONTENT SORTBY g LIMIT 0 @',
+    'FT.SEARCH i word2*',
+    'FT.SEARCH i ^n:[0_@]',
+    'FT.SPELLCHECK i word12x4 DISTANCE 4',
+    'FT.AGGREGATE i * GROUPBY 1 ^g',
+    'FT.AGGREGATE i * ADDSCORES WITHCURSOR',
+  ],
+  [
+    'FT.CREATE i SCHEMA v VECTOR FLAT 6 TYPE UINT8 DIM 1 DISTANCE\\METRIC L2',
+    'HSET k# v a',
+    'FT.SEARCH i *=>[KNN_@_^v_$q] PARAMS 2 q a DIALECT 2',
+    'FT.SEARCH i ^v:[VECTOR\\RANGE_9_$q] PARAMS 2 q a DIALECT 2',
+  ],
+  [
+    'FT.CREATE i SCHEMA t TEXT p GEO s GEOSHAPE FLAT',
+    'HSET k# t same p 1,1.# s POINT(1_1.#)',
+    'FT.SEARCH i ^s:[DISJOINT_$q] PARAMS 2 q POINT(5_5) DIALECT 3',
+    'FT.SEARCH i ^p:[1_1_999_km] NOCONTENT LIMIT @ 1',
+    'FT.SEARCH i same WITHSCORES EXPLAINSCORE NOCONTENT LIMIT 0 @',
+    'FT.AGGREGATE i same APPLY matched\\terms() AS m',
+  ],
+  ['PING', `FT.SUGADD s word#${PADDING} #`, 'FT.SUGGET s w MAX @', 'FT.SUGGET s wo FUZZY MAX @', 'DEBUG RELOAD'],
+  [
+    'PING',
+    `VADD s VALUES 2 # 999 e#${PADDING} M 4 EF 4`,
+    'VRANGE s - + -1',
+    `VRANDMEMBER s ${SIZE >> 1}`,
+    `VSIM s VALUES 2 1 1 COUNT ${Math.min(SIZE, 1e6)} TRUTH`,
+    'DEBUG RELOAD',
+  ],
+  ['PING', `ARMSET a [#0000 v${PADDING}]`, 'ARSCAN a 0 @0000', 'ARGREP a - + MATCH v WITHVALUES', 'ARINFO a FULL'],
+];
+
 /** Encodes a request, with `count` repetitions numbered from `first`. */
 function encode(line, first = 1, count = SIZE) {
   const repeat = (_, part) => Array.from({ length: count }, (_, i) => part.replaceAll('#', first + i)).join(' ');
   const expanded = line.replaceAll('@', SIZE).replace(/(?<= )\[(.*?)\]/g, repeat);
+  const literal = (sign) => ({ _: ' ', '^': '@', '\\': '_' })[sign];
   const words = expanded.replaceAll('#', first).split(' ');
-  return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word.replaceAll('_', ' ')}\r\n`).join('')}`;
+  return `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word.replace(/[_^\\]/g, literal)}\r\n`).join('')}`;
 }
 
 /** Sends a request SIZE times, or in SIZE / BATCH parts if it has a repeated part. Returns the first error reply. */
@@ -112,6 +162,19 @@ async function useCollection(server, [fill, ...commands]) {
     if (reply.toString('latin1', 0, 1) === '-') throw new Error(`${command}: ${reply}`);
   }
   return 'served';
+}
+
+async function useModule(server, [first, fill, ...commands]) {
+  const client = await server.connect();
+  const send = async (line) => {
+    const reply = String(await client.exchange(encode(line)).catch((error) => `-${error.message}`));
+    if (!reply.startsWith('-')) return 'served';
+    if (/^-OOM|limit|more than/.test(reply)) return 'refused';
+    throw new Error(`${line}: ${reply}`);
+  };
+  const outcomes = [await send(first), (await sendAll(await server.connect(), fill)) === null ? 'served' : 'refused'];
+  for (const line of commands) outcomes.push(await send(line));
+  return outcomes.join(' ');
 }
 
 async function sendWide(server, row) {
@@ -174,13 +237,14 @@ const CASES = [
   ...REPEATED.map((row) => [`repeated: ${row.join('; ')}`, (server) => accumulate(server, row)]),
   ...LISTENERS.map((row) => [`listener: ${row.join('; ')}`, (server) => notifyListener(server, row)]),
   ...CROWDS.map((line) => [`crowd: ${line}`, (server) => gatherCrowd(server, line)]),
+  ...MODULES.map((row) => [`module: ${row.join('; ')}`, (server) => useModule(server, row), WITH_MODULES]),
 ];
 
 const checks = new Checks();
 const chosen = CASES.filter(([title]) => new RegExp(options.only).test(title));
-for (const [title, run] of sliceOf(chosen, options)) {
+for (const [title, run, flags = []] of sliceOf(chosen, options)) {
   const server = await startServer({
-    command: [process.execPath, `--max-old-space-size=${options.heap}`, SEXTET_SERVER, '{conf}'],
+    command: [process.execPath, `--max-old-space-size=${options.heap}`, SEXTET_SERVER, '{conf}', ...flags],
     config: { maxmemory: '1gb', 'enable-debug-command': 'yes' },
   });
   try {

@@ -73,3 +73,13 @@ test.each([
   client.cmd('FT.SYNUPDATE i g running');
   expect(client.cmd(`FT.EXPLAIN i running EXPANDER ${name}`).match(/\S+(?=\(expanded)/g)).toEqual(terms);
 });
+
+test('many neighbors or suggestions are not collected in a full JavaScript heap', () => {
+  const { server, client } = start('v VECTOR FLAT 6 TYPE UINT8 DIM 1 DISTANCE_METRIC L2');
+  for (let i = 0; i < 5000; i++) for (const line of [`HSET k${i} v a`, `FT.SUGADD s w${i} 1`]) client.cmd(line);
+  server.host.process.heap.canAllocate = (bytes) => bytes < 100_000;
+  for (const query of ['*=>[KNN 1 @v $q]', '@v:[VECTOR_RANGE 1 $q]'])
+    expect(client.run('FT.SEARCH', 'i', query, ...'PARAMS 2 q a DIALECT 2'.split(' '))).toMatch(/^-OOM .*heap/);
+  expect(client.cmd('FT.SUGGET s w MAX 5000').slice(0, 99)).toMatch(/^-OOM .*heap/);
+  expect(client.cmd('FT.SUGGET s w MAX 1')).toBe('*1\r\n$2\r\nw0\r\n');
+});

@@ -38,6 +38,7 @@ function setUp(changes) {
     candidates: null,
     accepts: null,
     checkTime() {},
+    claimHits() {},
     ...more,
   });
   return { arena, index, encode, query };

@@ -303,6 +303,7 @@ export class Execution {
       candidates: node.kind === 'knn' ? this.candidates(node) : null,
       accepts: view.hidden === null ? null : (doc: number) => view.shows(doc),
       checkTime: () => view.budget.checkTime(),
+      claimHits: (count: number) => view.budget.claimArray(6 * count), // a hit takes as much as six elements
     };
     const { docs, distances } = orFail(
       node.kind === 'knn' ? vectors.nearest(query, node.k) : vectors.within(query, node.radius),

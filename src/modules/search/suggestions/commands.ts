@@ -8,8 +8,10 @@ import { EVENT } from '../../../keyspace/events.js';
 import { moduleTypeNumber } from '../../../keyspace/types/modules/module-type.js';
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
+import { instanceOf } from '../../module.js';
 import { createModuleValue, moduleRecord, replyItemError } from '../../module-keys.js';
 import { writeDouble } from '../reply-value.js';
+import type { Search } from '../search.js';
 import { Completer } from './completion.js';
 import { COUNT, foldedCharacters, isTooLong, MAX_CHARACTERS, SCORE, type SuggestionTrees } from './suggestion-trees.js';
 
@@ -65,7 +67,8 @@ export function ftSugget(request: Request, reply: ReplyWriter, db: Database): vo
   const prefix = request.text(2);
   if (foldedCharacters(prefix).length > MAX_PREFIX.characters) return reply.error('Invalid query');
   const trees = treesOf(db);
-  const all = new Completer(trees, r, prefix, options.max).run(options.fuzzy === true);
+  const { hasHeap } = instanceOf<Search>(db, 'search').context;
+  const all = new Completer(trees, r, prefix, options.max, hasHeap).run(options.fuzzy === true);
   const found = options.trim ? all.filter(({ rank }) => all[0].rank <= 0 || rank >= all[0].rank * TRIM_RATIO) : all;
   reply.arrayHeader(found.length * (1 + (options.withscores ? 1 : 0) + (options.withpayloads ? 1 : 0)));
   for (const { node, rank } of found) {

@@ -5,6 +5,7 @@
  *
  * A suggestion that equals the lower-case prefix has the score 2^31. Equal ranks are in alphabetical order.
  */
+import { HeapFullError } from '../../../keyspace/memory/segment-pool.js';
 import {
   BEST,
   CHARACTERS,
@@ -19,6 +20,9 @@ import {
 
 const EXACT_SCORE = 2 ** 31;
 const EDIT_FACTOR = Math.exp(-2);
+const COMPLETIONS_PER_CHECK = 256;
+/** What growing and sorting the list takes for each completion. */
+const SORT_BYTES = 32;
 
 export interface Completion {
   readonly node: number;
@@ -39,6 +43,7 @@ export class Completer {
     private readonly r: number,
     private readonly prefix: string,
     private readonly max: number,
+    private readonly hasHeap: (bytes: number) => boolean,
   ) {
     this.characters = foldedCharacters(prefix);
     this.folded = this.characters.join('');
@@ -81,7 +86,10 @@ export class Completer {
   private offer(node: number, score: number, factor: number): void {
     const rank = this.rankOf(score, factor, this.trees.word(node, CHARACTERS));
     if (this.worst !== null && rank < this.worst.rank) return;
-    if (this.found.push({ node, key: this.trees.key(node), rank }) >= 2 * this.max) this.keepBest();
+    const count = this.found.push({ node, key: this.trees.key(node), rank });
+    if (count % COMPLETIONS_PER_CHECK === 0 && !this.hasHeap(count * SORT_BYTES))
+      throw new HeapFullError('the JavaScript heap has no room for so many suggestions; lower MAX');
+    if (count >= 2 * this.max) this.keepBest();
   }
 
   private keepBest(): void {

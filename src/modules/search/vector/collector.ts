@@ -5,6 +5,8 @@ export interface VectorHits {
   readonly distances: number[];
 }
 
+const HITS_PER_CLAIM = 4096;
+
 export class Collector {
   private readonly distances = new Map<number, number>();
   private pruneAt: number;
@@ -13,6 +15,7 @@ export class Collector {
   constructor(
     private readonly k: number,
     public bound: number,
+    private readonly claim: (hits: number) => void,
   ) {
     this.pruneAt = k;
   }
@@ -23,6 +26,7 @@ export class Collector {
 
   add(doc: number, distance: number): void {
     if (distance < (this.distances.get(doc) ?? Infinity)) this.distances.set(doc, distance);
+    if (this.count % HITS_PER_CLAIM === 0) this.claim(this.count);
     if (this.count >= this.pruneAt) this.prune();
   }
 

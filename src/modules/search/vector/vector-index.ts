@@ -29,6 +29,8 @@ export interface VectorQuery {
   readonly accepts: ((doc: number) => boolean) | null;
   /** Throws if the query has run out of time. */
   readonly checkTime: () => void;
+  /** Throws unless the JavaScript heap has room to sort this many hits. */
+  readonly claimHits: (count: number) => void;
 }
 
 const RANGE_WIDTH = 32;
@@ -118,7 +120,7 @@ export class VectorIndex {
   nearest(query: VectorQuery, k: number): VectorHits | string {
     const parameters = this.prepare(query, query.candidates === null ? 'knn' : 'hybrid');
     if (typeof parameters === 'string') return parameters;
-    const hits = new Collector(k, UNDEFINED_DISTANCE);
+    const hits = new Collector(k, UNDEFINED_DISTANCE, query.claimHits);
     if (k === 0) return hits.finish();
     const { EF_RUNTIME = this.options.efRuntime, BATCH_SIZE = 0, HYBRID_POLICY } = parameters;
     return this.collect(query, hits, Math.max(k, EF_RUNTIME, BATCH_SIZE), k, HYBRID_POLICY, () => hits.count >= k);
@@ -133,7 +135,7 @@ export class VectorIndex {
       return `Error parsing vector similarity query: negative radius (${shown}) given in a range query`;
     }
     const rounded = this.options.type === 'FLOAT64' ? radius : Math.fround(radius);
-    const hits = new Collector(Infinity, Math.min(rounded, UNDEFINED_DISTANCE / 2));
+    const hits = new Collector(Infinity, Math.min(rounded, UNDEFINED_DISTANCE / 2), query.claimHits);
     const reach = radius * (1 + (parameters.EPSILON ?? this.options.epsilon));
     // The far end of a search is its least complete part, so half of it must be out of reach.
     return this.collect(
