@@ -29,7 +29,7 @@ const WRONG_MATCHES = [
 const WRONG_SCORES = [
   ['pattern'], // which of several matching terms counts depends on earlier documents
   [INTERSECTIONS, 'or expansion tags'], // so does which members of a nested union count
-  ['optional', 'field INFIELDS'], // the order differs in rare cases
+  ['optional', 'field INFIELDS phrase'], // it can score an optional clause that the document does not match
   ['PHONETIC'], // a short word repeats the sound of the word before it
   ['SORTBY', 'TFIDF TFIDF.DOCNORM BM25'], // it reports some low scores as 0
   ['weight', 'BM25STD tags or'], // the weight counts never or twice

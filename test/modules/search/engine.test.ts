@@ -216,3 +216,11 @@ test('aliases, dictionaries, options, profiles and dropping', () => {
     expect(String(call(line)), line).toMatch(expected);
   }
 });
+
+test.each(['@u:tea', '"tea cup"'])('a document that has only the words of %s does not match that clause', (clause) => {
+  const { call } = start();
+  for (const line of ['FT.CREATE i SCHEMA t TEXT u TEXT', 'HSET a t tea,cup u tea', 'HSET b t cup,red,tea']) call(line);
+  const search = (query) => call('FT.SEARCH i', query, ...'WITHSCORES VERBATIM SCORER BM25STD DIALECT 2'.split(' '));
+  expect(search('red').slice(0, 2)).toEqual([1, 'b']);
+  for (const operator of '~-') expect(search(`red ${operator}(${clause})`)).toEqual(search('red'));
+});
