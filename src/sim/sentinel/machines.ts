@@ -26,7 +26,7 @@ abstract class ConfiguredMachine extends Machine {
   }
 
   protected environment(): ConfigEnv {
-    return inMemoryEnv((path) => this.disk.inode(path)?.bytes ?? null);
+    return inMemoryEnv((path) => this.disk.inode(path)?.bytes ?? null, this.sim.modules);
   }
 }
 

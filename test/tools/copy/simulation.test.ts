@@ -27,3 +27,9 @@ test('an expiry time may differ by the clock error only after its slot has migra
   expireAt(world.target, 1000);
   expect(world.describeDifference()).not.toBeNull();
 });
+
+test('a standalone server has the modules that its configuration loads', () => {
+  const sides = { source: 'single', target: 'single', sourceLines: [], targetLines: [] };
+  const world = new World(1, { ...sides, sourceRules: '', targetRules: '', hasBloom: true }, false);
+  expect(world.target.run(['BF.ADD', 'filter', 'a'])).toBe(1);
+});
