@@ -63,6 +63,17 @@ const TABLE = {
     events: {},
     categories: { search: 'ft.' },
   },
+  timeseries: {
+    name: 'timeseries', version: 11202, options: '', files: ['redistimeseries'],
+    types: [{ name: 'TSDB-TYPE', version: 8, otherVersions: [7] }],
+    events: {
+      d: [
+        'ts.create', 'ts.alter', 'ts.add', 'ts.add:dest', 'ts.incrby', 'ts.decrby', 'ts.del', 'ts.createrule:src',
+        'ts.createrule:dest', 'ts.deleterule:src', 'ts.deleterule:dest',
+      ],
+    },
+    categories: { timeseries: 'ts.' },
+  },
   'vector-sets': {
     name: 'vectorset', version: 1, options: 'handle-io-errors|handle-repl-async-load', files: [], partOf: 'redis-8',
     isUpperCase: true,

@@ -99,7 +99,7 @@ export interface CommonOptions {
    * const server = await startServer({ modules: ['bloom'] });
    * assert.equal(await server.command('BF.ADD', 'seen', 'alice'), 1);
    */
-  readonly modules?: 'all' | readonly ('json' | 'bloom' | 'search' | 'all')[];
+  readonly modules?: 'all' | readonly ('json' | 'bloom' | 'search' | 'timeseries' | 'all')[];
   /**
    * The [profile](PROFILES.md): the server whose commands, replies and file formats this one has.
    *
@@ -810,6 +810,7 @@ export type KeyType =
   | 'ReJSON-RL'
   | 'trietype0'
   | 'array'
+  | 'TSDB-TYPE'
   | 'vectorset'
   | 'MBbloom--'
   | 'MBbloomCF'

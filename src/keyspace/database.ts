@@ -538,6 +538,13 @@ export class Database {
       engine.observer.keyChanged(this.index, request.buf, request.off[i], request.len[i], event);
   }
 
+  /** Emits a keyspace event for a key that the command has changed but does not name. */
+  wroteEntry(e: number, event: number): void {
+    const { feed, observer } = this.engine;
+    feed?.written(this, this.bytes(e), this.view(e), this.keyOffset(e), this.keyLength(e), event);
+    observer?.keyChanged(this.index, this.bytes(e), this.keyOffset(e), this.keyLength(e), event);
+  }
+
   /** Emits Redis 8's events for a value that replaces the one of the key in argument `i`. */
   overwrote(request: Request, i: number, oldType: ValueType, newType: ValueType): void {
     if (!this.engine.profile.overwriteEvents) return;

@@ -16,6 +16,7 @@ import { EVENT } from './events.js';
 /**
  * A listener may read the entry `e` during the call, but must not look up or change keys. Logically expired keys and
  * fields are reported only when they are deleted. The reads and claims of a stream's consumer groups are not reported.
+ * The new name of a renamed key is reported between commands, so `entryOf` and `willChange` are safe there.
  */
 export interface KeyListener {
   /**

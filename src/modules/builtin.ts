@@ -5,12 +5,14 @@ import { groupsWith } from './groups.js';
 import { jsonModule } from './json/module.js';
 import type { BuiltinModule } from './module.js';
 import { searchModule } from './search/module.js';
+import { timeseriesModule } from './timeseries/module.js';
 import { vectorSetsModule } from './vector-sets/module.js';
 
 export const BUILTIN_MODULES: readonly BuiltinModule[] = [
   jsonModule,
   bloomModule,
   searchModule,
+  timeseriesModule,
   vectorSetsModule,
   arraysModule,
 ];

@@ -61,6 +61,7 @@ export type OnSkipped = (message: string) => void;
 /** A directive. It can be set in the file, on the command line and, while the module is on, by CONFIG SET. */
 export type ModuleSetting =
   | readonly [name: string, kind: 'integer', initial: number, range: readonly [number, number], summary: string]
+  | readonly [name: string, kind: 'text', initial: string, errorOf: (value: string) => string | null, summary: string]
   | readonly [name: string, kind: 'one of', initial: string, choices: readonly string[], summary: string];
 
 /** A module owns no timers, sockets or files, so it has nothing to close when its server stops. */

@@ -7,7 +7,12 @@ import { PeerNode } from '../support/test-network.js';
 import { TestNode } from '../support/test-node.js';
 import { serverWithAof } from '../node/persistence/aof/aof-server.js';
 
-const ON = ['loadmodule rejson.so', 'loadmodule redisbloom.so', 'loadmodule redisearch.so'];
+const ON = [
+  'loadmodule rejson.so',
+  'loadmodule redisbloom.so',
+  'loadmodule redisearch.so',
+  'loadmodule redistimeseries.so',
+];
 const DEBUG = 'enable-debug-command yes';
 const OK = '+OK\r\n';
 const EXPIRE_AT = '4000000000000';
@@ -71,6 +76,21 @@ const SAMPLES: Record<(typeof MODULE_TYPES)[number]['name'], Sample> = {
     changes: ['ARSET k 3 x', 'ARDELRANGE k 5 9', 'ARSEEK k 15', 'ARRING k 4 y'],
     read: 'ARSCAN k 0 18446744073709551614',
     conf: ['compat redis-8'],
+  },
+  'TSDB-TYPE': {
+    create: [
+      'TS.CREATE k CHUNK_SIZE 48 LABELS a b',
+      ...[1, 2, 3, 4, 5, 6, 7, 8].map((i) => `TS.ADD k ${i ** 3} 1.${i}`),
+    ],
+    changes: [
+      'TS.ADD k 5 1',
+      'TS.MADD k 600 2',
+      'TS.INCRBY k 3',
+      'TS.DECRBY k 1',
+      'TS.DEL k 8 30',
+      'TS.ALTER k LABELS a c',
+    ],
+    read: 'TS.RANGE k - +',
   },
   vectorset: {
     create: ['1 2 3 a SETATTR {"n":1}', '3 1 1 b', '0 5 1 c'].map((rest) => `VADD k REDUCE 2 VALUES 3 ${rest}`),

@@ -214,15 +214,18 @@ export function makeDirectives(
     for (const old of oldNames) found.set(old, { ...directive, name: old });
   }
   for (const { name: module, settings = [] } of modules)
-    for (const row of settings.map(directiveRowOf))
-      found.set(row[0], { setting: settingOf(row, row, workingDir), ...infoOf(row), module });
+    for (const each of settings) {
+      const row = directiveRowOf(each);
+      const setting = each[1] === 'text' ? new Text(row, each[3]) : settingOf(row, row, workingDir);
+      found.set(row[0], { setting, ...infoOf(row), module });
+    }
   for (const [profiles, alias, name] of PROFILE_ALIASES)
     found.set(alias, { ...found.get(name)!, name: alias, profiles });
   return found;
 }
 
 export function directiveRowOf([name, kind, initial, range, summary]: ModuleSetting): DirectiveRow {
-  return [name, kind === 'integer' ? 'signed' : kind, initial, range, 'live', '', summary];
+  return [name, kind === 'integer' ? 'signed' : kind, initial, kind === 'text' ? null : range, 'live', '', summary];
 }
 
 /** Creates the directives that depend on the profile, with the profile's default values. */

@@ -18,6 +18,7 @@ import { fetchRedisPy } from './redis-py-source.mjs';
 
 const FAKEREDIS_ARRAYS = 'test/test_mixins/test_specific_redis_versions/test_redis_8_8_array_commands.py';
 const RESP2_ONLY = 'tests/test_vsets.py::test_vadd_vrem_vsetattr_reply_types[default]';
+const SERIES = ['timeseries'];
 /** `passes` is the count with Redis 8.8. Fewer means that tests were skipped, which is a failure. */
 // biome-ignore format: a table
 const ROWS = [
@@ -26,6 +27,9 @@ const ROWS = [
   ['vector-sets',  [],      'redis-py',  60,     ['tests/test_vsets.py', '--protocol', '3', '--deselect', RESP2_ONLY]],
   ['vector-sets',  [],      'fakeredis', 77,     ['test/test_stack/test_vectorset.py']],
   ['vector-sets',  [],      'redis',     37,     ['test.py']],
+  ['timeseries',   SERIES,  'redis-py',  60,     ['tests/test_timeseries.py', '--protocol', '2']],
+  ['timeseries',   SERIES,  'redis-py',  60,     ['tests/test_timeseries.py', '--protocol', '3']],
+  ['timeseries',   SERIES,  'fakeredis', 62,     ['test/test_stack/test_timeseries.py']],
   ['arrays',       [],      'redis-py',  90,     ['tests/test_commands.py', '-k', 'test_ar', '--protocol', '2']],
   ['arrays',       [],      'fakeredis', 51,     [FAKEREDIS_ARRAYS]],
 ];

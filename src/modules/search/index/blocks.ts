@@ -66,4 +66,9 @@ export class Column<T extends Int32Array | Float32Array | Float64Array> {
     if (this.block !== 0) arena.free(this.block);
     this.block = block;
   }
+
+  /** The column cannot be used afterwards. */
+  free(): void {
+    if (this.block !== 0) this.arena.free(this.block);
+  }
 }

@@ -85,6 +85,11 @@ export class NameTable {
     this.size--;
   }
 
+  /** Frees an empty table. */
+  free(): void {
+    this.buckets.free();
+  }
+
   name(entry: number): string {
     return readText(this.arena, this.next + 2, entry);
   }

@@ -1,0 +1,157 @@
+/**
+ * Adds and deletes samples. Each stored sample is propagated with its timestamp and its duplicate policy.
+ *
+ * HOT path (benchmark: timeseries).
+ */
+import { integerAt } from '../../../commands/arguments.js';
+import type { Handler } from '../../../commands/handler.js';
+import type { Database } from '../../../keyspace/database.js';
+import { NONE } from '../../../keyspace/entry.js';
+import { EVENT } from '../../../keyspace/events.js';
+import type { Request } from '../../../resp/request.js';
+import type { ReplyWriter } from '../../../resp/writer.js';
+import { replyItemError } from '../../module-keys.js';
+import { activeRules, compactAppended, compactChanged, originOf } from '../compaction.js';
+import { timeSeriesOf } from '../instance.js';
+import { blockIn, seriesIn, storeOf } from '../keys.js';
+import { bucketStart } from '../query/bucket.js';
+import { fail } from '../series-error.js';
+import { bucketingOf } from '../storage/rules.js';
+import { MAX_TIME } from '../storage/samples.js';
+import { IGNORE_TIME, IGNORE_VALUE, LAST, POLICIES, POLICY, RULES, type Series } from '../storage/series.js';
+import { doubleAt, failArity, indexOf, isSymbol } from './arguments.js';
+import { createForSample, readPolicy } from './define.js';
+import { readBounds } from './query-syntax.js';
+
+const BLOCKED = 'ERR TSDB: Error at upsert, update is not supported when DUPLICATE_POLICY is set to BLOCK mode';
+const NOT_LATEST = 'TSDB: timestamp must be equal to or higher than the maximum existing timestamp';
+const BEYOND_RETENTION =
+  'When a series has compactions, deleting samples or compaction buckets beyond the series retention period is not possible';
+const ADDED = EVENT['ts.add'];
+const [MINUS, POINT, ZERO] = Buffer.from('-.0');
+
+const isDigit = (byte: number): boolean => byte >= ZERO && byte <= ZERO + 9;
+
+/** A value is written as in JSON. Returns NaN otherwise. */
+function valueAt(request: Request, i: number): number {
+  const { buf, off, len } = request;
+  const first = buf[off[i]] === MINUS ? off[i] + 1 : off[i];
+  const last = off[i] + len[i] - 1;
+  const isPadded = first < last && buf[first] === ZERO && isDigit(buf[first + 1]);
+  return !isDigit(buf[first]) || isPadded || buf[last] === POINT ? Number.NaN : doubleAt(request, i);
+}
+
+function timeAt(request: Request, i: number, db: Database): number {
+  if (i === request.argc) return Number.NaN;
+  return isSymbol(request, i, '*') ? db.engine.now : integerAt(request, i);
+}
+
+function checkTime(time: number): string | null {
+  if (Number.isNaN(time)) return 'ERR TSDB: invalid timestamp';
+  if (time < 0) return 'ERR TSDB: invalid timestamp, must be a nonnegative integer';
+  return time > MAX_TIME ? `ERR TSDB: invalid timestamp, must be at most ${MAX_TIME}` : null;
+}
+
+export function policyOf(db: Database, { fields }: Series): number {
+  return fields.word(POLICY) || POLICIES.indexOf(String(timeSeriesOf(db).context.setting('ts-duplicate-policy')));
+}
+
+/** Whether a sample is within the IGNORE limits of the last one. */
+function isRedundant(db: Database, series: Series, time: number, value: number): boolean {
+  const { fields, lastTime } = series;
+  if (time - lastTime > fields.get(IGNORE_TIME) || time < lastTime || lastTime < 0) return false;
+  return Math.abs(value - series.lastValue) <= fields.get(IGNORE_VALUE) && originOf(db, series) === null;
+}
+
+/** Returns the error, or null. A `policy` of 0 stands for that of the series. */
+function store(db: Database, series: Series, time: number, value: number, policy: number): string | null {
+  const { lastTime } = series;
+  const hasRules = series.fields.word(RULES) !== 0;
+  if (time > lastTime) {
+    series.append(time, value);
+    if (hasRules) compactAppended(db, series, lastTime, time, value);
+    return null;
+  }
+  if (time < series.retainedFrom) return 'ERR TSDB: Timestamp is older than retention';
+  if (!series.upsert(time, value, policy || policyOf(db, series))) return BLOCKED;
+  if (hasRules) compactChanged(db, series, time, time);
+  return null;
+}
+
+/** Adds the sample after the key in argument `k`. Replies and returns null, or returns the error. */
+function addSample(request: Request, k: number, reply: ReplyWriter, db: Database, hasOptions: boolean): string | null {
+  const value = valueAt(request, k + 2);
+  const time = timeAt(request, k + 1, db);
+  const invalid = Number.isNaN(value) ? 'ERR TSDB: invalid value' : checkTime(time);
+  if (invalid !== null) return invalid;
+  const e = db.find(request, k);
+  const block = e === NONE && hasOptions ? createForSample(db, request).fields.block : blockIn(db, e);
+  if (block === 0) return 'ERR TSDB: the key is not a TSDB key';
+  const series = storeOf(db).current.moveTo(block);
+  const policyAt = hasOptions && e !== NONE ? indexOf(request, 'on_duplicate', 4) : 0;
+  const policy = policyAt === 0 ? 0 : readPolicy(request, policyAt + 1);
+  if (isRedundant(db, series, time, value) && (policy || policyOf(db, series)) === LAST) {
+    reply.integer(series.lastTime);
+    return null;
+  }
+  const error = store(db, series, time, value, policy);
+  if (error !== null) return error;
+  db.wrote(request, k, ADDED, 1);
+  const command = db.engine.changes?.instead(db.index, 6).text('TS.ADD').argument(request, k).integer(time);
+  command
+    ?.argument(request, k + 2)
+    .text('ON_DUPLICATE')
+    .text(POLICIES[policy || policyOf(db, series)]);
+  reply.integer(time);
+  return null;
+}
+
+export const add: Handler = (request, reply, db) => {
+  const error = addSample(request, 1, reply, db, true);
+  if (error !== null) reply.error(error);
+};
+
+export const madd: Handler = (request, reply, db, session) => {
+  if (request.argc % 3 !== 1) failArity(request);
+  reply.arrayHeader((request.argc - 1) / 3);
+  for (let k = 1; k < request.argc; k += 3) {
+    const error = addSample(request, k, reply, db, false);
+    if (error !== null) replyItemError(reply, session, error);
+  }
+};
+
+function counter(sign: number, event: number): Handler {
+  return (request, reply, db) => {
+    const e = db.find(request, 1);
+    let series = e === NONE ? null : seriesIn(db, e);
+    const step = doubleAt(request, 2);
+    if (Number.isNaN(step)) fail('invalid increase/decrease value');
+    const at = indexOf(request, 'timestamp', 3);
+    const time = at === 0 ? db.engine.now : timeAt(request, at + 1, db);
+    const invalid = checkTime(time);
+    if (invalid !== null) return reply.error(invalid);
+    series ??= createForSample(db, request);
+    if (time < series.lastTime) return reply.error(NOT_LATEST);
+    const value = series.lastValue + sign * step;
+    if (isRedundant(db, series, time, value)) return reply.integer(series.lastTime);
+    store(db, series, time, value, LAST);
+    db.wrote(request, 1, event, 1);
+    const command = db.engine.changes?.instead(db.index, 5).argument(request, 0).argument(request, 1);
+    command?.argument(request, 2).text('TIMESTAMP').integer(time);
+    reply.integer(time);
+  };
+}
+
+export const incrby = counter(1, EVENT['ts.incrby']);
+export const decrby = counter(-1, EVENT['ts.decrby']);
+
+export const del: Handler = (request, reply, db) => {
+  const [from, to] = readBounds(request, 2);
+  const series = seriesIn(db, db.find(request, 1));
+  for (const rule of activeRules(db, series))
+    if (Math.max(0, bucketStart(from, bucketingOf(rule))) < series.retainedFrom) fail(BEYOND_RETENTION);
+  const deleted = series.delete(from, to);
+  if (deleted > 0) compactChanged(db, series, from, to);
+  db.wrote(request, 1, EVENT['ts.del'], 1);
+  reply.integer(deleted);
+};

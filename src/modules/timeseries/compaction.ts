@@ -1,0 +1,151 @@
+/**
+ * Keeps the destinations of compaction rules up to date. A bucket is written when a later one begins.
+ *
+ * A source and its destination name each other, and a rule counts only while both do. A rule without its destination
+ * is hidden but kept, because MIGRATE moves the two keys one at a time. It catches up when the destination is back.
+ *
+ * HOT path (benchmark: timeseries) for a sample within the open bucket.
+ */
+import type { Database } from '../../keyspace/database.js';
+import { EVENT } from '../../keyspace/events.js';
+import { blockIn, entryNamed, storeOf } from './keys.js';
+import { accumulate, accumulateEdge, bucketStart, lastSampleOf, resultOf, TOTAL, TWA } from './query/bucket.js';
+import { queryRange } from './query/range.js';
+import {
+  bucketingOf,
+  DESTINATION,
+  destinationName,
+  NEXT_RULE,
+  OPEN_UNTIL,
+  openBucket,
+  openedAt,
+  removeRules,
+  rulesOf,
+  setDestination,
+} from './storage/rules.js';
+import type { Sample } from './storage/samples.js';
+import { LAST, NAME, RULES, Series, SOURCE } from './storage/series.js';
+import type { Struct } from './storage/struct.js';
+
+/** An expired key counts until it is deleted, so that a replica decides as its primary did. */
+function partner(db: Database, series: Series, text: number): Series | null {
+  const block = text === 0 ? 0 : blockIn(db, entryNamed(db, text));
+  return block === 0 || block === series.fields.block ? null : new Series(db.arena).moveTo(block);
+}
+
+export function destinationOf(db: Database, source: Series, rule: Struct): Series | null {
+  const destination = partner(db, source, rule.word(DESTINATION));
+  return destination?.source === source.name ? destination : null;
+}
+
+export function activeRules(db: Database, series: Series): Struct[] {
+  return rulesOf(series).filter((rule) => destinationOf(db, series, rule) !== null);
+}
+
+/** The rule that writes to a series. */
+export function originOf(db: Database, series: Series): { source: Series; rule: Struct } | null {
+  const source = partner(db, series, series.fields.word(SOURCE));
+  const rule = source && rulesOf(source).find((each) => destinationName(each) === series.name);
+  return source && rule ? { source, rule } : null;
+}
+
+/** The open bucket of the rule that writes to a series (LATEST). */
+export function latestOf(db: Database, series: Series): Sample | null {
+  const rule = originOf(db, series)?.rule;
+  if (rule === undefined || rule.get(TOTAL.COUNT) === 0) return null;
+  return [openedAt(rule), resultOf(rule, bucketingOf(rule).aggregator)];
+}
+
+/** Lets a running snapshot save a series that the command has not looked up. */
+function willChange(db: Database, series: Series): Series {
+  db.willChange(entryNamed(db, series.fields.word(NAME)));
+  return series;
+}
+
+/** Tells the partners of a series its new name. The series itself still has the old one. */
+export function renameInRules(db: Database, series: Series, name: string): void {
+  removeRules(series, (rule) => destinationOf(db, series, rule) === null);
+  for (const destination of rulesOf(series).map((rule) => destinationOf(db, series, rule)!))
+    willChange(db, destination).source = name;
+  const origin = originOf(db, series);
+  if (origin === null) series.source = null;
+  else {
+    removeRules(willChange(db, origin.source), (rule) => destinationName(rule) === name);
+    setDestination(origin.rule, name);
+  }
+}
+
+/** Call this after a sample was appended. `previous` is the time of the sample before it, or -1. */
+export function compactAppended(db: Database, series: Series, previous: number, time: number, value: number): void {
+  const rule = storeOf(db).currentRule;
+  for (let block = series.fields.word(RULES); block !== 0; block = rule.word(NEXT_RULE)) {
+    if (rule.moveTo(block).get(OPEN_UNTIL) === 0) openBucket(rule, time);
+    if (time < rule.get(OPEN_UNTIL)) accumulate(rule, time, value);
+    else closeBucket(db, series, rule, previous, [time, value]);
+  }
+}
+
+function closeBucket(db: Database, series: Series, rule: Struct, previous: number, next: Sample): void {
+  const destination = destinationOf(db, series, rule);
+  if (destination === null) return;
+  if (previous >= rule.get(OPEN_UNTIL)) return recompute(db, series, rule, openedAt(rule), next[0]);
+  const { aggregator } = bucketingOf(rule);
+  const last = aggregator === TWA ? lastSampleOf(rule) : null;
+  accumulateEdge(rule, last, next, rule.get(OPEN_UNTIL));
+  put(willChange(db, destination), openedAt(rule), resultOf(rule, aggregator));
+  db.wroteEntry(entryNamed(db, rule.word(DESTINATION)), EVENT['ts.add:dest']);
+  openBucket(rule, next[0]);
+  accumulateEdge(rule, last, next, openedAt(rule));
+  accumulate(rule, next[0], next[1]);
+}
+
+function put(series: Series, time: number, value: number): void {
+  if (time > series.lastTime) series.append(time, value);
+  else if (time >= series.retainedFrom) series.upsert(time, value, LAST);
+}
+
+/** Call this after samples within a range were inserted, replaced or deleted. */
+export function compactChanged(db: Database, series: Series, from: number, to: number): void {
+  for (const rule of rulesOf(series)) {
+    // A time-weighted average also depends on the nearest samples outside its bucket.
+    if (bucketingOf(rule).aggregator !== TWA) recompute(db, series, rule, from, to);
+    else recompute(db, series, rule, series.before(from)?.[0] ?? from, series.after(to)?.[0] ?? to);
+  }
+}
+
+/** Computes the buckets that overlap a range from the samples. The bucket of the last sample becomes the open one. */
+function recompute(db: Database, series: Series, rule: Struct, from: number, to: number): void {
+  const bucketing = bucketingOf(rule);
+  const destination = destinationOf(db, series, rule);
+  const wasOpen = rule.get(OPEN_UNTIL) !== 0;
+  if (destination === null) {
+    // Going back makes the rule catch up from there.
+    if (wasOpen && from < rule.get(OPEN_UNTIL)) refill(series, rule, Math.min(from, series.lastTime));
+    return;
+  }
+  const isBehind = wasOpen && series.lastTime >= rule.get(OPEN_UNTIL);
+  const open = Math.max(0, bucketStart(series.lastTime, bucketing));
+  const start = Math.max(0, Math.min(bucketStart(from, bucketing), isBehind ? openedAt(rule) : open));
+  const end = bucketStart(isBehind ? Math.max(to, open) : to, bucketing) + bucketing.duration;
+  const hasGoneBack = openedAt(rule) > open;
+  if (end > open) refill(series, rule, series.lastTime);
+  if (start === open && !hasGoneBack) return;
+  const closedEnd = Math.min(end, open);
+  const aggregation = { ...bucketing, reportsEmpty: false, offset: 0 };
+  const range = { from: start, to: closedEnd, isReversed: false, times: null, values: null, aggregation };
+  const buckets = queryRange(series, { ...range, count: Number.POSITIVE_INFINITY }, null);
+  willChange(db, destination).delete(start, end - 1);
+  for (let i = 0; i < buckets.length && buckets[i] < closedEnd; i += 2) put(destination, buckets[i], buckets[i + 1]);
+  db.wroteEntry(entryNamed(db, rule.word(DESTINATION)), EVENT['ts.add:dest']);
+}
+
+/** Opens the bucket that contains `time`, with its stored samples. */
+function refill(series: Series, rule: Struct, time: number): void {
+  openBucket(rule, time);
+  const start = openedAt(rule);
+  if (bucketingOf(rule).aggregator === TWA) accumulateEdge(rule, series.before(start), series.after(start - 1), start);
+  series.scan(Math.max(start, series.retainedFrom), rule.get(OPEN_UNTIL) - 1, false, ({ numbers, count }) => {
+    for (let i = 0; i < 2 * count; i += 2) accumulate(rule, numbers[i], numbers[i + 1]);
+    return true;
+  });
+}

@@ -1,0 +1,44 @@
+/** The part of a multi-series command that each shard runs. Questions and answers are plain data. */
+import type { Database } from '../../../keyspace/database.js';
+import { NONE } from '../../../keyspace/entry.js';
+import { keySlot } from '../../../slots/key-slot.js';
+import type { ShardScope } from '../../shards/responder.js';
+import { latestOf } from '../compaction.js';
+import { blockIn, entryNamed, storeOf } from '../keys.js';
+import type { Label, Matcher } from '../storage/labels.js';
+import type { Sample } from '../storage/samples.js';
+import { NAME } from '../storage/series.js';
+import { checkResultCount, queryRange, type RangeQuery } from './range.js';
+
+export interface Selection {
+  readonly matchers: readonly Matcher[];
+  readonly needsLabels: boolean;
+  readonly wantsLatest: boolean;
+  readonly range: RangeQuery | null;
+}
+
+export interface Selected {
+  readonly key: string;
+  readonly labels: readonly Label[];
+  readonly last: Sample | null;
+  /** Times and values in turn, if the selection has a range. */
+  readonly samples: Float64Array | null;
+}
+
+export function select(db: Database, selection: Selection, { hasSlot, mayRead }: ShardScope): Selected[] {
+  const { labels, current: series } = storeOf(db);
+  const found: Selected[] = [];
+  let total = 0;
+  for (const block of labels.find(selection.matchers)) {
+    const e = entryNamed(db, series.moveTo(block).fields.word(NAME));
+    if (e === NONE || blockIn(db, e) !== block || db.isExpired(e)) continue;
+    if (mayRead?.(db.bytes(e), db.keyOffset(e), db.keyLength(e)) === false) continue;
+    if (hasSlot?.(keySlot(db.bytes(e), db.keyOffset(e), db.keyLength(e))) === false) continue;
+    const latest = selection.wantsLatest ? latestOf(db, series) : null;
+    const samples = selection.range && queryRange(series, selection.range, latest).slice();
+    checkResultCount((total += (samples?.length ?? 0) / 2));
+    const last = latest ?? (series.chunkCount === 0 ? null : ([series.lastTime, series.lastValue] as const));
+    found.push({ key: series.name, labels: selection.needsLabels ? labels.of(series) : [], last, samples });
+  }
+  return found;
+}

@@ -1,0 +1,286 @@
+/**
+ * A movable view of one series: its options, and its samples in chunks. No chunk is empty.
+ *
+ *   series ──▶ directory   │ unused │ header │ header │ … │ unused │      by time; retention advances the start
+ *
+ * HOT path (benchmark: timeseries).
+ */
+import type { Arena } from '../../../keyspace/arena.js';
+import { allocText, readText } from '../../search/index/blocks.js';
+import {
+  appendSample,
+  COUNT,
+  clearChunk,
+  DATA,
+  decodeChunk,
+  encodeChunk,
+  FIRST_TIME,
+  HEADER_LENGTH,
+  IS_PLAIN,
+  LAST_TIME,
+  LAST_VALUE,
+  NO_LIMIT,
+  replaceLastValue,
+  SIZE,
+  usedBytes,
+} from './chunk.js';
+import { type Sample, Samples } from './samples.js';
+import { Struct } from './struct.js';
+
+// Doubles
+export const RETENTION = 0;
+export const IGNORE_TIME = 1;
+export const IGNORE_VALUE = 2;
+// Words. NAME and SOURCE own a text. WAS_UNLINKED tells a renamed series from a copied or restored one.
+export const CHUNK_SIZE = 6;
+export const UNCOMPRESSED = 7;
+export const POLICY = 8;
+export const NAME = 9;
+export const SOURCE = 10;
+export const RULES = 11;
+export const LABELS = 12;
+export const LABEL_COUNT = 13;
+export const WAS_UNLINKED = 14;
+const DIRECTORY = 15;
+const FIRST_CHUNK = 16;
+const CHUNK_COUNT = 17;
+export const SERIES_LENGTH = 9;
+
+/** The duplicate policies, by their number in files. 0 stands for the server's default. */
+export const POLICIES = ['', 'block', 'last', 'first', 'min', 'max', 'sum'];
+export const BLOCK = 1;
+export const LAST = 2;
+
+export const MAX_CHUNK_SIZE = 1 << 20;
+export const isChunkSize = (bytes: number): boolean => bytes >= 48 && bytes <= MAX_CHUNK_SIZE && bytes % 8 === 0;
+
+/** Late samples may enlarge a chunk by this factor, so that one of them does not leave two half-empty chunks. */
+const SPLIT_FACTOR = 1.2;
+const decoded = new Samples();
+
+function resolve(policy: number, old: number, value: number): number {
+  switch (POLICIES[policy]) {
+    case 'first':
+      return old;
+    case 'min':
+      return old < value ? old : value;
+    case 'max':
+      return old > value ? old : value;
+    case 'sum':
+      return old + value;
+    default:
+      return value;
+  }
+}
+
+export class Series {
+  readonly fields: Struct;
+  private readonly header: Struct;
+
+  constructor(readonly arena: Arena) {
+    this.fields = new Struct(arena);
+    this.header = new Struct(arena);
+  }
+
+  moveTo(block: number): this {
+    this.fields.moveTo(block);
+    return this;
+  }
+
+  get name(): string {
+    return readText(this.arena, 0, this.fields.word(NAME));
+  }
+
+  set name(name: string) {
+    this.fields.own(NAME, allocText(this.arena, 0, name));
+  }
+
+  get source(): string | null {
+    return this.fields.word(SOURCE) === 0 ? null : readText(this.arena, 0, this.fields.word(SOURCE));
+  }
+
+  set source(name: string | null) {
+    this.fields.own(SOURCE, name === null ? 0 : allocText(this.arena, 0, name));
+  }
+
+  get chunkCount(): number {
+    return this.fields.word(CHUNK_COUNT);
+  }
+
+  /** -1 for an empty series. */
+  get lastTime(): number {
+    return this.chunkCount === 0 ? -1 : this.chunk(this.chunkCount - 1).get(LAST_TIME);
+  }
+
+  get lastValue(): number {
+    return this.chunkCount === 0 ? 0 : this.chunk(this.chunkCount - 1).get(LAST_VALUE);
+  }
+
+  /** Older samples are hidden, and are freed once their whole chunk is older. */
+  get retainedFrom(): number {
+    const retention = this.fields.get(RETENTION);
+    return retention === 0 ? 0 : Math.max(0, this.lastTime - retention);
+  }
+
+  /** The view is valid until the next use of the series. */
+  chunk(i: number): Struct {
+    return this.header.moveTo(this.fields.word(DIRECTORY), (this.fields.word(FIRST_CHUNK) + i) * HEADER_LENGTH);
+  }
+
+  /** `time` must be after the last sample. */
+  append(time: number, value: number): void {
+    const { chunkCount } = this;
+    if (chunkCount > 0) {
+      const chunk = this.chunk(chunkCount - 1);
+      if (appendSample(chunk, time, value, chunk.word(SIZE) * 8)) return;
+      this.removeChunks(0, this.chunkAt(this.retainedFrom));
+    }
+    appendSample(this.insertChunk(this.chunkCount), time, value, NO_LIMIT);
+  }
+
+  /** `time` must not be after the last sample. Returns false if the policy refuses a duplicate. */
+  upsert(time: number, value: number, policy: number): boolean {
+    const i = this.chunkAt(time);
+    const chunk = this.chunk(i);
+    if (time === chunk.get(LAST_TIME)) {
+      if (policy === BLOCK) return false;
+      if (replaceLastValue(chunk, resolve(policy, chunk.get(LAST_VALUE), value))) return true;
+    }
+    decodeChunk(chunk, decoded);
+    const at = decoded.indexOf(time);
+    const exists = decoded.numbers[2 * at] === time;
+    if (exists && policy === BLOCK) return false;
+    if (!exists) decoded.shift(at, at + 1);
+    const { numbers, count } = decoded;
+    numbers[2 * at] = time;
+    numbers[2 * at + 1] = exists ? resolve(policy, numbers[2 * at + 1], value) : value;
+    const kept = usedBytes(chunk) > chunk.word(SIZE) * SPLIT_FACTOR ? (count + 1) >> 1 : count;
+    if (kept < count) {
+      encodeChunk(this.insertChunk(i + 1), decoded, kept, count);
+      this.chunk(i).own(DATA, 0);
+    }
+    encodeChunk(this.chunk(i), decoded, 0, kept);
+    return true;
+  }
+
+  /** Returns the number of deleted samples. Both bounds are inclusive. */
+  delete(from: number, to: number): number {
+    if (from > to) return 0;
+    let deleted = 0;
+    let covered = 0;
+    let coveredEnd = 0;
+    for (let i = this.chunkAt(from); i < this.chunkCount && this.chunk(i).get(FIRST_TIME) <= to; i++) {
+      const chunk = this.chunk(i);
+      deleted += chunk.word(COUNT);
+      if (chunk.get(FIRST_TIME) >= from && chunk.get(LAST_TIME) <= to) {
+        covered++;
+        coveredEnd = i + 1;
+        continue;
+      }
+      decodeChunk(chunk, decoded);
+      decoded.shift(decoded.indexOf(to + 1), decoded.indexOf(from));
+      encodeChunk(chunk, decoded, 0, decoded.count);
+      deleted -= decoded.count;
+    }
+    this.removeChunks(coveredEnd - covered, coveredEnd);
+    return deleted;
+  }
+
+  /**
+   * Passes the samples of a range to `visit`, a chunk at a time, until it returns false. `visit` may change the list,
+   * but must not use any series.
+   */
+  scan(from: number, to: number, isReversed: boolean, visit: (samples: Samples) => boolean): void {
+    if (from > to) return;
+    const first = this.chunkAt(from);
+    const last = Math.min(this.chunkAt(to), this.chunkCount - 1);
+    for (let n = 0; n <= last - first; n++) {
+      decodeChunk(this.chunk(isReversed ? last - n : first + n), decoded, to);
+      decoded.count = decoded.indexOf(to + 1);
+      decoded.shift(decoded.indexOf(from), 0);
+      if (isReversed) decoded.reverse();
+      if (decoded.count > 0 && !visit(decoded)) return;
+    }
+  }
+
+  /** The nearest retained sample before `time`. */
+  before(time: number): Sample | null {
+    return this.firstOf(this.retainedFrom, time - 1, true);
+  }
+
+  after(time: number): Sample | null {
+    return this.firstOf(Math.max(this.retainedFrom, time + 1), this.lastTime, false);
+  }
+
+  countFrom(time: number): number {
+    const first = this.chunkAt(time);
+    let count = 0;
+    for (let i = first; i < this.chunkCount; i++) count += this.chunk(i).word(COUNT);
+    if (count === 0) return 0;
+    decodeChunk(this.chunk(first), decoded, time);
+    return count - decoded.indexOf(time);
+  }
+
+  get chunkBytes(): number {
+    let bytes = this.fields.ownedBytes(DIRECTORY);
+    for (let i = 0; i < this.chunkCount; i++) bytes += this.chunk(i).ownedBytes(DATA);
+    return bytes;
+  }
+
+  /** The caller must fill the chunk. */
+  insertChunk(i: number): Struct {
+    const { fields, chunkCount } = this;
+    if ((fields.word(FIRST_CHUNK) + chunkCount + 1) * HEADER_LENGTH * 8 > fields.ownedBytes(DIRECTORY))
+      this.resizeDirectory();
+    const chunk = this.chunk(i);
+    const { doubles, at } = chunk;
+    doubles.copyWithin(at + HEADER_LENGTH, at, at + (chunkCount - i) * HEADER_LENGTH);
+    doubles.fill(0, at, at + HEADER_LENGTH);
+    clearChunk(chunk);
+    chunk.setWord(SIZE, fields.word(CHUNK_SIZE));
+    chunk.setWord(IS_PLAIN, fields.word(UNCOMPRESSED));
+    fields.setWord(CHUNK_COUNT, chunkCount + 1);
+    return chunk;
+  }
+
+  removeChunks(from: number, to: number): void {
+    if (from === to) return;
+    const { fields, chunkCount } = this;
+    for (let i = from; i < to; i++) this.chunk(i).own(DATA, 0);
+    const { doubles, at } = this.chunk(0);
+    if (from === 0) fields.setWord(FIRST_CHUNK, fields.word(FIRST_CHUNK) + to);
+    else doubles.copyWithin(at + from * HEADER_LENGTH, at + to * HEADER_LENGTH, at + chunkCount * HEADER_LENGTH);
+    fields.setWord(CHUNK_COUNT, chunkCount - (to - from));
+    if (this.chunkCount === 0) fields.own(DIRECTORY, 0);
+  }
+
+  private resizeDirectory(): void {
+    const { fields, chunkCount } = this;
+    const fresh = new Struct(this.arena).allocate((chunkCount + 1 + (chunkCount >> 3)) * HEADER_LENGTH);
+    const { doubles, at } = this.chunk(0);
+    fresh.doubles.set(doubles.subarray(at, at + chunkCount * HEADER_LENGTH), fresh.at);
+    fields.own(DIRECTORY, fresh.block);
+    fields.setWord(FIRST_CHUNK, 0);
+  }
+
+  /** The index of the first chunk that ends at or after `time`. */
+  private chunkAt(time: number): number {
+    const { doubles, at } = this.chunk(0);
+    let low = 0;
+    for (let high = this.chunkCount; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if (doubles[at + middle * HEADER_LENGTH + LAST_TIME] < time) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  private firstOf(from: number, to: number, isReversed: boolean): Sample | null {
+    let sample: Sample | null = null;
+    this.scan(from, to, isReversed, ({ numbers }) => {
+      sample = [numbers[0], numbers[1]];
+      return false;
+    });
+    return sample;
+  }
+}

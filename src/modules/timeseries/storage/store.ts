@@ -1,0 +1,127 @@
+/**
+ * The value type `TSDB-TYPE`. A record moves with its key, so it only points to the series.
+ *
+ *   record   │ type │ address of the series, or 0 │
+ */
+import type { Arena } from '../../../keyspace/arena.js';
+import type { Engine } from '../../../keyspace/engine.js';
+import type {
+  ModuleInput,
+  ModuleLoader,
+  ModuleOutput,
+  ModuleSaver,
+  ModuleType,
+} from '../../../keyspace/types/modules/module-type.js';
+import { getWord, setWord } from '../../search/index/blocks.js';
+import { BITS, DATA, dataOf, HEADER_LENGTH, reserveBits } from './chunk.js';
+import { LabelIndex } from './labels.js';
+import { loadSeries, saveSeries } from './rdb.js';
+import { DESTINATION, RULE_LENGTH, removeRules, rulesOf } from './rules.js';
+import {
+  CHUNK_SIZE,
+  IGNORE_TIME,
+  IGNORE_VALUE,
+  LABELS,
+  NAME,
+  POLICY,
+  RETENTION,
+  SERIES_LENGTH,
+  Series,
+  SOURCE,
+  UNCOMPRESSED,
+} from './series.js';
+import { Struct } from './struct.js';
+
+export class SeriesStore implements ModuleType {
+  readonly labels: LabelIndex;
+  /** Views for the running command. The methods here use others, because any lookup can save or free a value. */
+  readonly current: Series;
+  readonly currentRule: Struct;
+  private readonly arena: Arena;
+  private count = 0;
+
+  /** `onUse` is called when the first series appears and when the last one is freed. */
+  constructor(
+    engine: Engine,
+    private readonly onUse: (hasSeries: boolean) => void,
+  ) {
+    this.arena = engine.arena;
+    this.labels = new LabelIndex(engine);
+    this.current = new Series(this.arena);
+    this.currentRule = new Struct(this.arena);
+  }
+
+  create(r: number, name: string): Series {
+    const series = new Series(this.arena);
+    setWord(this.arena, r, 1, series.fields.allocate(SERIES_LENGTH).block);
+    if (this.count++ === 0) this.onUse(true);
+    if (!this.arena.resetListeners.includes(this.forgetAll)) this.arena.resetListeners.push(this.forgetAll);
+    series.name = name;
+    return series;
+  }
+
+  freeEffort(r: number): number {
+    return this.at(r)?.chunkCount ?? 0;
+  }
+
+  freeSome(r: number, budget: number): boolean {
+    const series = this.at(r);
+    if (series === null) return true;
+    series.removeChunks(0, Math.min(budget, series.chunkCount));
+    if (series.chunkCount > 0) return false;
+    this.labels.set(series, []);
+    removeRules(series);
+    series.source = null;
+    series.fields.own(NAME, 0);
+    this.arena.free(series.fields.block);
+    setWord(this.arena, r, 1, 0);
+    if (--this.count === 0) this.onUse(false);
+    return true;
+  }
+
+  copy(from: number, to: number): void {
+    const original = this.at(from)!;
+    const copy = this.create(to, original.name);
+    for (const field of [RETENTION, IGNORE_TIME, IGNORE_VALUE]) copy.fields.set(field, original.fields.get(field));
+    for (const field of [CHUNK_SIZE, UNCOMPRESSED, POLICY]) copy.fields.setWord(field, original.fields.word(field));
+    this.labels.set(copy, this.labels.of(original));
+    for (let i = 0; i < original.chunkCount; i++) {
+      const source = original.chunk(i);
+      const target = copy.insertChunk(i);
+      for (let word = 0; word < 2 * HEADER_LENGTH; word++) if (word !== DATA) target.setWord(word, source.word(word));
+      reserveBits(target, source.word(BITS));
+      dataOf(target).set(dataOf(source));
+    }
+  }
+
+  memory(r: number): number {
+    const series = this.at(r);
+    return series === null ? 0 : this.bytesOf(series);
+  }
+
+  bytesOf(series: Series): number {
+    let bytes = SERIES_LENGTH * 8 + series.chunkBytes + this.labels.sharedBytes(series);
+    for (const field of [NAME, SOURCE, LABELS]) bytes += series.fields.ownedBytes(field);
+    for (const rule of rulesOf(series)) bytes += RULE_LENGTH * 8 + rule.ownedBytes(DESTINATION);
+    return bytes;
+  }
+
+  save(r: number, out: ModuleOutput): ModuleSaver {
+    return saveSeries(this.at(r)!, this.labels, out);
+  }
+
+  load(r: number, input: ModuleInput): ModuleLoader {
+    return loadSeries(this.create(r, ''), this.labels, input);
+  }
+
+  private at(r: number): Series | null {
+    const block = getWord(this.arena, r, 1);
+    return block === 0 ? null : new Series(this.arena).moveTo(block);
+  }
+
+  private readonly forgetAll = (): void => {
+    this.count = 0;
+    this.labels.forget();
+    this.onUse(false);
+  };
+}
