@@ -51,7 +51,7 @@ export class TimeSeries implements ModuleInstance {
   constructor(readonly context: ModuleContext) {
     this.shards = new Shards(context, 'timeseries', {
       Error: SeriesError,
-      answer: (selection, scope) => select(context.engine.database(0), selection, scope),
+      answer: (selection, scope) => select(context, context.engine.database(0), selection, scope),
     });
     const { args } = context;
     for (let i = 0; i < args.length; i += 2) {

@@ -84,7 +84,7 @@ const LISTENERS = [
 
 const PADDING = 'x'.repeat(100);
 const WITH_MODULES = [
-  ...['--compat', 'redis-8', '--loadmodule', 'redisearch.so'],
+  ...['--compat', 'redis-8', '--loadmodule', 'redisearch.so', '--loadmodule', 'redistimeseries.so'],
   ...['--search-timeout', '0', '--search-max-timeout', '60000'],
 ];
 
@@ -125,6 +125,26 @@ const MODULES = [
     'VRANGE s - + -1',
     `VRANDMEMBER s ${SIZE >> 1}`,
     `VSIM s VALUES 2 1 1 COUNT ${Math.min(SIZE, 1e6)} TRUTH`,
+    'DEBUG RELOAD',
+  ],
+  [
+    'PING',
+    `TS.ADD k#${PADDING} 1 1 LABELS a b id #${PADDING}`,
+    'TS.QUERYINDEX a=b',
+    'TS.MGET WITHLABELS FILTER a=b',
+    'TS.MRANGE - + FILTER a=b',
+    'TS.MRANGE - + FILTER a=b GROUPBY id REDUCE sum',
+    'DEBUG RELOAD',
+  ],
+  [
+    'TS.CREATE t UNCOMPRESSED CHUNK\\SIZE 48 LABELS a b',
+    'TS.MADD [t #000 0.#]',
+    'TS.RANGE t - +',
+    'TS.RANGE t - + AGGREGATION avg 1 EMPTY',
+    'TS.MREVRANGE - + FILTER a=b GROUPBY a REDUCE sum',
+    'TS.INFO t DEBUG',
+    'TS.ALTER t LABELS [a# b]',
+    `TS.QUERYINDEX a=(${'ab,'.repeat(SIZE)}c)`,
     'DEBUG RELOAD',
   ],
   ['PING', `ARMSET a [#0000 v${PADDING}]`, 'ARSCAN a 0 @0000', 'ARGREP a - + MATCH v WITHVALUES', 'ARINFO a FULL'],

@@ -4,11 +4,13 @@ import { decode, decodeTagged } from '../../support/resp.mjs';
 import { arrayCommands } from './array-cases.mjs';
 import { times } from './draw.mjs';
 import { shapeCommands, vectorCommands } from './field-cases.mjs';
+import { seriesCommands } from './series-cases.mjs';
 import { setCommands } from './set-cases.mjs';
 
 export const FAMILIES = {
   sets: { modules: [], commands: (seed, length) => [['HELLO', seed % 3 === 0 ? 3 : 2], ...setCommands(seed, length)] },
   arrays: { modules: [], commands: arrayCommands },
+  series: { modules: ['timeseries'], commands: seriesCommands },
   vectors: { modules: ['search', 'json'], commands: vectorCommands },
   shapes: { modules: ['search'], commands: shapeCommands },
 };
@@ -19,6 +21,12 @@ export const goldenFile = (family) => new URL(`../../golden/modules/vectors-${fa
 const isClose = (a, b) => Math.abs(a - b) <= 1e-5 * (1 + Math.abs(b));
 const rowsOf = (items, width) => times(items.length / width, (i) => items.slice(i * width, (i + 1) * width));
 const typesOf = (tagged) => [tagged].flat(9).map((item) => item[0]);
+/** The path of a loaded module and the order of modules vary. */
+const modulesOf = (hello) =>
+  hello
+    .at(-1)
+    .map((module) => module.with(5, module[5] !== ''))
+    .sort();
 
 /** Rows are `[name, score, …]`. Ties may be in any order, and any of those that tie for last may be there. */
 function isSameRanking(ours, real) {
@@ -28,10 +36,22 @@ function isSameRanking(ours, real) {
   return ours.length === real.length && ours.every((row, i) => isClose(row[1], real[i][1]) && isKnown(row));
 }
 
+/** The last digits of a computed sample may differ. Equal numbers must be written alike. */
+function isSameSeries(ours, real) {
+  if (!Array.isArray(ours) || !Array.isArray(real)) return ours === real;
+  if (ours.length !== real.length) return false;
+  if (typeof real[0] !== 'number') return real.every((item, i) => isSameSeries(ours[i], item));
+  const error = Math.abs(ours[1] - real[1]) / (1 + Math.abs(real[1]));
+  return same(ours, real) || (ours[0] === real[0] && error > 0 && error < 1e-9);
+}
+const SERIES_READS = ['TS.GET', 'TS.MGET', 'TS.RANGE', 'TS.REVRANGE', 'TS.MRANGE', 'TS.MREVRANGE'];
+
 /** Each gets both decoded replies, which are arrays. */
 const COMPARE = {
-  HELLO: (ours, real) => same(ours.at(-1), real.at(-1)),
+  HELLO: (ours, real) => same(modulesOf(ours), modulesOf(real)),
   ARINFO: (ours, real) => real.every((x, i) => x === ours[i] || (i % 2 === 1 && /dir|dense|sparse/.test(real[i - 1]))),
+  ...Object.fromEntries(SERIES_READS.map((name) => [name, isSameSeries])),
+  'TS.INFO': (ours, real) => real.every((x, i) => same(x, ours[i]) || /memoryUsage|chunkCount/.test(real[i - 1])),
   VLINKS: (ours) => ours.length > 0 && ours.every(Array.isArray),
   VRANDMEMBER: (ours, real, command) =>
     ours.length === real.length && (command[2] !== 99 || same(ours.sort(), real.sort())),

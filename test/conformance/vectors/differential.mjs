@@ -1,8 +1,8 @@
 /**
- * Sends random commands for vector sets, arrays, VECTOR fields and GEOSHAPE fields to sextet and to Redis 8.8 with the
- * real Search module. After a case of a value type, each server restores the other's dumps and continues with them.
+ * Sends random commands for vector sets, arrays, time series, VECTOR and GEOSHAPE fields to sextet and to Redis 8.8
+ * with the real modules. After a case of a value type, each server restores the other's dumps and uses them.
  *
- *   --families a,b   sets, arrays, vectors or shapes. Default: all
+ *   --families a,b   sets, arrays, series, vectors or shapes. Default: all
  *   --cases N        the cases of each family, of 200 commands. Default: 300
  *   --seed N         the first seed. Default: 1
  *   --record         records test/golden/modules/vectors-*.txt instead
@@ -40,7 +40,9 @@ async function compare(clients, commands) {
 async function runCase(clients, family, seed) {
   const commands = FAMILIES[family].commands(seed, 200);
   const difference = await compare(clients, [['FLUSHALL'], ...commands]);
-  if (difference !== null || FAMILIES[family].modules.length > 0) return difference;
+  if (difference !== null || FAMILIES[family].modules.includes('search')) return difference;
+  // The real module drops the rules of a restored series.
+  if (commands.some(([name, , key]) => name === 'TS.CREATERULE' && key === 'd1')) return null;
   for (const key of KEYS) {
     if ((await clients[1].call('EXISTS', key)) === 0) continue;
     const frames = await Promise.all(clients.map((client) => client.callRaw('DUMP', key)));

@@ -155,7 +155,7 @@ test('reading stops before the transaction in which the given time has passed', 
 
 test.each([
   [`SET a ${LONG}`, 'garbage', 'is damaged after offset'],
-  [`SET a ${LONG}; TS.ADD series 1 1`, '', 'the command "TS.ADD", which sextet does not know'],
+  [`SET a ${LONG}; GRAPH.QUERY g q`, '', 'the command "GRAPH.QUERY", which sextet does not know'],
 ])('nothing is written from an AOF that cannot be loaded (%#)', async (commands, tail, message) => {
   await expect(copy(aof(commands, tail))).rejects.toThrow(message);
   expect(await keys()).toEqual([]);

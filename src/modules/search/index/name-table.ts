@@ -85,6 +85,10 @@ export class NameTable {
     this.size--;
   }
 
+  get bucketBytes(): number {
+    return this.buckets.values.byteLength;
+  }
+
   /** Frees an empty table. */
   free(): void {
     this.buckets.free();

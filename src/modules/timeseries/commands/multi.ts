@@ -5,7 +5,7 @@ import type { ReplyWriter } from '../../../resp/writer.js';
 import { writeValue } from '../../search/reply-value.js';
 import { timeSeriesOf } from '../instance.js';
 import { AGGREGATORS } from '../query/bucket.js';
-import { reduceSeries } from '../query/groups.js';
+import { memberQuery, reduceSeries } from '../query/groups.js';
 import type { RangeQuery } from '../query/range.js';
 import { type Selected, type Selection, select } from '../query/selection.js';
 import { fail } from '../series-error.js';
@@ -25,11 +25,10 @@ function selecting(parse: (request: Request) => Plan): Handler {
   return (request, reply, db, session) => {
     const { selection, write } = parse(request);
     const { shards, context } = timeSeriesOf(db);
-    if (!shards.isNeeded(session))
-      return write(
-        reply,
-        select(db, selection, { hasSlot: null, mayRead: context.keyPermission(session) }).sort(byKey),
-      );
+    if (!shards.isNeeded(session)) {
+      const scope = { hasSlot: null, mayRead: context.keyPermission(request, session) };
+      return write(reply, select(context, db, selection, scope).sort(byKey));
+    }
     shards.run(request, reply, session, function* (cluster) {
       const answers = yield* cluster.askAll<Selected[]>(selection);
       return (out) => write(out, answers.flatMap(({ value }) => value).sort(byKey));
@@ -88,7 +87,7 @@ export function mrange(isReversed: boolean): Handler {
     const reducer = choiceAt(request, groupAt + 3, AGGREGATORS);
     if (reducer < 1 || ['first', 'last', 'twa'].includes(AGGREGATORS[reducer])) fail('Invalid reducer type');
     const write = groupWriter(range, choice, request.text(groupAt + 1), reducer);
-    return { selection: { ...selection, range, needsLabels: true }, write };
+    return { selection: { ...selection, range: memberQuery(range), needsLabels: true }, write };
   });
 }
 

@@ -10,6 +10,7 @@ import { boundedAt, choiceAt, doubleAt, failArity, indexOf, isSymbol } from './a
 const MAX_TIMES = 128;
 const MAX_SELECTED_LABELS = 50;
 const MAX_MATCHERS = 1000;
+const MAX_VALUES = 100_000;
 /** The keywords that end a list of labels or filters. */
 const KEYWORDS = 'withlabels aggregation limit groupby reduce filter filter_by_value filter_by_ts count'.split(' ');
 
@@ -119,7 +120,12 @@ export function readLabelChoice(request: Request): LabelChoice {
 export function readMatchers(request: Request, from: number, to: number): Matcher[] {
   if (to - from > MAX_MATCHERS) fail(`a query is limited to ${MAX_MATCHERS} filters`);
   const matchers: Matcher[] = [];
-  for (let i = from; i < to; i++) matchers.push(parseMatcher(request.text(i)) ?? fail('failed parsing labels'));
+  for (let i = from, valueCount = 0; i < to; i++) {
+    const matcher = parseMatcher(request.text(i)) ?? fail('failed parsing labels');
+    valueCount += matcher.values?.length ?? 0;
+    if (valueCount > MAX_VALUES) fail(`the filters of a query are limited to ${MAX_VALUES} values`);
+    matchers.push(matcher);
+  }
   if (!matchers.some(({ values, wantsHit }) => wantsHit && values !== null))
     fail('please provide at least one matcher');
   return matchers;
@@ -133,6 +139,6 @@ function parseMatcher(text: string): Matcher | null {
   const value = text.slice(equals + 1);
   if (value === '') return { name, values: null, wantsHit: isNegated };
   if (value[0] !== '(') return { name, values: [value], wantsHit: !isNegated };
-  const values = value === '()' ? [] : value.slice(1, -1).split(',');
+  const values = value === '()' ? [] : value.slice(1, -1).split(',', MAX_VALUES + 1);
   return value.endsWith(')') && !values.includes('') ? { name, values, wantsHit: !isNegated } : null;
 }

@@ -5,7 +5,8 @@ import { seriesIn, storeOf } from '../keys.js';
 import { AGGREGATORS } from '../query/bucket.js';
 import { queryRange } from '../query/range.js';
 import { double, type ReplyValue, record, simple, writeValue } from '../../search/reply-value.js';
-import { fail } from '../series-error.js';
+import { timeSeriesOf } from '../instance.js';
+import { checkHeap, fail } from '../series-error.js';
 import { COUNT, FIRST_TIME, LAST_TIME, sizeOf } from '../storage/chunk.js';
 import { bucketingOf, destinationName } from '../storage/rules.js';
 import {
@@ -40,6 +41,8 @@ export function range(isReversed: boolean): Handler {
   };
 }
 
+const CHUNK_DESCRIPTION_BYTES = 600;
+
 function describeChunk(startTimestamp: number, endTimestamp: number, samples: number, size: number): ReplyValue {
   const bytesPerSample = double(samples === 0 ? 0 : Math.fround(size / samples));
   return record({ startTimestamp, endTimestamp, samples, size, bytesPerSample });
@@ -56,6 +59,10 @@ function describeChunks(series: Series): ReplyValue {
 export const info: Handler = (request, reply, db) => {
   const series = seriesIn(db, db.lookup(request, 1));
   const { fields } = series;
+  const isDebug = indexOf(request, 'debug', 2) > 0;
+  const memoryUsage = storeOf(db).bytesOf(series);
+  const textBytes = memoryUsage - series.chunkBytes;
+  checkHeap(timeSeriesOf(db).context, textBytes + (isDebug ? series.chunkCount * CHUNK_DESCRIPTION_BYTES : 0));
   const labels = storeOf(db).labels.of(series);
   const rules = activeRules(db, series).map((rule) => {
     const { aggregator, duration, alignment } = bucketingOf(rule);
@@ -64,7 +71,7 @@ export const info: Handler = (request, reply, db) => {
   const showsPolicy = fields.word(POLICY) !== 0 || db.engine.profile.name === 'redis-8';
   const description = record({
     totalSamples: series.countFrom(series.retainedFrom),
-    memoryUsage: storeOf(db).bytesOf(series),
+    memoryUsage,
     firstTimestamp: series.after(-1)?.[0] ?? 0,
     lastTimestamp: Math.max(0, series.lastTime),
     retentionTime: fields.get(RETENTION),
@@ -77,7 +84,7 @@ export const info: Handler = (request, reply, db) => {
     rules: reply.resp === 3 ? { map: rules.flat() } : rules.map((rule) => rule.flat()),
     ignoreMaxTimeDiff: fields.get(IGNORE_TIME),
     ignoreMaxValDiff: double(fields.get(IGNORE_VALUE)),
-    ...(indexOf(request, 'debug', 2) > 0 && { keySelfName: series.name, Chunks: describeChunks(series) }),
+    ...(isDebug && { keySelfName: series.name, Chunks: describeChunks(series) }),
   });
   writeValue(reply, description);
 };

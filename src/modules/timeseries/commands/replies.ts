@@ -15,7 +15,7 @@ const MAX_SCALED = 1e9;
 /** RESP2 has scientific notation below 1, such as 2.5E-1. */
 function formatValue(value: number, resp: number): string {
   const size = Math.abs(value);
-  if (size >= (resp === 3 ? 0.001 : 1) && size < 1e16) return String(value);
+  if (resp === 3 ? size >= 0.001 && size < 1e4 : size >= 1 && size < 1e16) return String(value);
   if (resp === 3 || size === 0) return Number.isNaN(value) ? 'nan' : formatShortest(value);
   return value.toExponential().replace('+', '').replace('e', 'E');
 }

@@ -27,7 +27,7 @@ export const SERIES_ROWS: readonly Row[] = [
   ['ts.get',        -1, READ,  RO,   '1.0.0', handler(get, 2, 3),        'Returns the last sample.'],
   ['ts.incrby',     -1, GROW,  RW,   '1.0.0', handler(incrby, 3),        'Stores the last value plus a number.'],
   ['ts.info',       -1, READ,  RO,   '1.0.0', handler(info, 2, 3),       'Describes a time series.'],
-  ['ts.madd',       -1, GROW,  EACH, '1.0.0', handler(madd, 4),          'Adds samples to existing time series.'],
+  ['ts.madd',       -1, GROW,  EACH, '1.0.0', madd,                      'Adds samples to existing time series.'],
   ['ts.mget',       -1, READ,  '',   '1.0.0', handler(mget, 3),          'Returns the last samples, by labels.'],
   ['ts.mrange',     -1, READ,  '',   '1.0.0', handler(mrange(false), 4), 'Returns time ranges, by labels.'],
   ['ts.mrevrange',  -1, READ,  '',   '1.4.0', handler(mrange(true), 4),  'Like TS.MRANGE, newest first.'],

@@ -3,6 +3,7 @@
  *
  * HOT path (benchmark: timeseries).
  */
+import { wrongArity } from '../../../base/errors.js';
 import { integerAt } from '../../../commands/arguments.js';
 import type { Handler } from '../../../commands/handler.js';
 import type { Database } from '../../../keyspace/database.js';
@@ -19,7 +20,7 @@ import { fail } from '../series-error.js';
 import { bucketingOf } from '../storage/rules.js';
 import { MAX_TIME } from '../storage/samples.js';
 import { IGNORE_TIME, IGNORE_VALUE, LAST, POLICIES, POLICY, RULES, type Series } from '../storage/series.js';
-import { doubleAt, failArity, indexOf, isSymbol } from './arguments.js';
+import { doubleAt, indexOf, isSymbol } from './arguments.js';
 import { createForSample, readPolicy } from './define.js';
 import { readBounds } from './query-syntax.js';
 
@@ -32,13 +33,16 @@ const [MINUS, POINT, ZERO] = Buffer.from('-.0');
 
 const isDigit = (byte: number): boolean => byte >= ZERO && byte <= ZERO + 9;
 
-/** A value is written as in JSON. Returns NaN otherwise. */
+/** A value is written as in JSON, or in hexadecimal. Returns NaN otherwise. */
 function valueAt(request: Request, i: number): number {
   const { buf, off, len } = request;
   const first = buf[off[i]] === MINUS ? off[i] + 1 : off[i];
-  const last = off[i] + len[i] - 1;
-  const isPadded = first < last && buf[first] === ZERO && isDigit(buf[first + 1]);
-  return !isDigit(buf[first]) || isPadded || buf[last] === POINT ? Number.NaN : doubleAt(request, i);
+  const end = off[i] + len[i];
+  let p = first;
+  while (p < end && isDigit(buf[p])) p++;
+  if (p === first || (p > first + 1 && buf[first] === ZERO)) return Number.NaN;
+  const isValid = p === end || buf[p] !== POINT || (p + 1 < end && isDigit(buf[p + 1]));
+  return isValid ? doubleAt(request, i) : Number.NaN;
 }
 
 function timeAt(request: Request, i: number, db: Database): number {
@@ -112,7 +116,7 @@ export const add: Handler = (request, reply, db) => {
 };
 
 export const madd: Handler = (request, reply, db, session) => {
-  if (request.argc % 3 !== 1) failArity(request);
+  if (request.argc === 1 || request.argc % 3 !== 1) return reply.error(wrongArity('ts.madd'));
   reply.arrayHeader((request.argc - 1) / 3);
   for (let k = 1; k < request.argc; k += 3) {
     const error = addSample(request, k, reply, db, false);

@@ -81,7 +81,8 @@ function average({ doubles, at }: Totals): number {
 
 function weightedAverage({ doubles, at }: Totals): number {
   const span = doubles[at + TOTAL.LAST_AT] - doubles[at + TOTAL.AREA_FROM];
-  return span === 0 ? doubles[at + TOTAL.LAST] : doubles[at + TOTAL.AREA] / span;
+  // The span of a reverse query is negative. Adding 0 turns the resulting -0 into 0.
+  return span === 0 ? doubles[at + TOTAL.LAST] : doubles[at + TOTAL.AREA] / span + 0;
 }
 
 const total =

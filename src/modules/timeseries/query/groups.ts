@@ -1,22 +1,29 @@
 /** GROUPBY: combines the samples of several series by timestamp. */
-import { Samples } from '../storage/samples.js';
+import { MAX_TIME, Samples } from '../storage/samples.js';
 import { AGGREGATORS, accumulate, clearTotals, createTotals, resultOf, TOTAL } from './bucket.js';
 import type { RangeQuery } from './range.js';
 
-/** The lists have times and values in turn, in the order of the query. NaN stands for an empty bucket. */
+/** The query for each series. With GROUPBY, `first` and `last` follow time, and not the direction of the reply. */
+export function memberQuery(query: RangeQuery): RangeQuery {
+  const isOrdered = ['first', 'last'].includes(AGGREGATORS[query.aggregation?.aggregator ?? 0]);
+  return query.isReversed && isOrdered ? { ...query, isReversed: false, count: MAX_TIME } : query;
+}
+
+/** The lists are the results of `memberQuery`. NaN stands for an empty bucket. */
 export function reduceSeries(lists: readonly Float64Array[], reducer: number, query: RangeQuery): Float64Array {
-  const all = merge(lists, query.isReversed ? -1 : 1);
+  const { isReversed, count } = memberQuery(query);
+  const all = merge(lists, isReversed ? -1 : 1);
   const out = new Samples();
   const totals = createTotals();
-  const ofNothing = AGGREGATORS[reducer] === 'count' ? 0 : Number.NaN;
-  for (let i = 0; i < all.length && out.count < query.count; ) {
+  for (let i = 0; i < all.length && out.count < count; ) {
     const time = all[i];
     clearTotals(totals);
     for (; i < all.length && all[i] === time; i += 2)
       if (!Number.isNaN(all[i + 1])) accumulate(totals, time, all[i + 1]);
-    out.push(time, totals.doubles[TOTAL.COUNT] === 0 ? ofNothing : resultOf(totals, reducer));
+    out.push(time, totals.doubles[TOTAL.COUNT] === 0 ? Number.NaN : resultOf(totals, reducer));
   }
-  return out.view();
+  if (isReversed !== query.isReversed) out.reverse();
+  return out.view().subarray(0, 2 * query.count);
 }
 
 /** The merge is stable, so sums are rounded in the same way wherever the series are stored. */

@@ -2,6 +2,8 @@
 import type { Database } from '../../../keyspace/database.js';
 import { NONE } from '../../../keyspace/entry.js';
 import { keySlot } from '../../../slots/key-slot.js';
+import type { ModuleContext } from '../../module.js';
+import { checkHeap, UNCHECKED_BYTES } from '../series-error.js';
 import type { ShardScope } from '../../shards/responder.js';
 import { latestOf } from '../compaction.js';
 import { blockIn, entryNamed, storeOf } from '../keys.js';
@@ -25,20 +27,35 @@ export interface Selected {
   readonly samples: Float64Array | null;
 }
 
-export function select(db: Database, selection: Selection, { hasSlot, mayRead }: ShardScope): Selected[] {
+/** About the heap that a series or a label takes, without its text. */
+const OBJECT_BYTES = 128;
+
+export function select(
+  context: ModuleContext,
+  db: Database,
+  selection: Selection,
+  { hasSlot, mayRead }: ShardScope,
+): Selected[] {
   const { labels, current: series } = storeOf(db);
   const found: Selected[] = [];
   let total = 0;
-  for (const block of labels.find(selection.matchers)) {
+  let bytes = 0;
+  let checkedBytes = 0;
+  labels.find(selection.matchers, (block) => {
     const e = entryNamed(db, series.moveTo(block).fields.word(NAME));
-    if (e === NONE || blockIn(db, e) !== block || db.isExpired(e)) continue;
-    if (mayRead?.(db.bytes(e), db.keyOffset(e), db.keyLength(e)) === false) continue;
-    if (hasSlot?.(keySlot(db.bytes(e), db.keyOffset(e), db.keyLength(e))) === false) continue;
+    if (e === NONE || blockIn(db, e) !== block || db.isExpired(e)) return;
+    if (mayRead?.(db.bytes(e), db.keyOffset(e), db.keyLength(e)) === false) return;
+    if (hasSlot?.(keySlot(db.bytes(e), db.keyOffset(e), db.keyLength(e))) === false) return;
     const latest = selection.wantsLatest ? latestOf(db, series) : null;
     const samples = selection.range && queryRange(series, selection.range, latest).slice();
     checkResultCount((total += (samples?.length ?? 0) / 2));
     const last = latest ?? (series.chunkCount === 0 ? null : ([series.lastTime, series.lastValue] as const));
-    found.push({ key: series.name, labels: selection.needsLabels ? labels.of(series) : [], last, samples });
-  }
+    const selected = { key: series.name, labels: selection.needsLabels ? labels.of(series) : [], last, samples };
+    found.push(selected);
+    bytes += OBJECT_BYTES + selected.key.length;
+    for (const label of selected.labels) bytes += OBJECT_BYTES + label[0].length + label[1].length;
+    // Sorting, grouping and encoding need about as much again.
+    if (bytes > checkedBytes + UNCHECKED_BYTES) checkHeap(context, (checkedBytes = bytes));
+  });
   return found;
 }

@@ -57,13 +57,15 @@ export class LabelIndex {
 
   /** A series' share of the terms that it uses, and of their slots in the hash table. */
   sharedBytes({ arena, fields }: Series): number {
+    if (this.terms === null) return 0;
+    const slot = this.terms.bucketBytes / this.terms.size;
     let bytes = 0;
-    for (const term of this.termsOf(fields.block)) bytes += (arena.capacity(term) + 4) / getWord(arena, term, COUNT);
+    for (const term of this.termsOf(fields.block)) bytes += (arena.capacity(term) + slot) / getWord(arena, term, COUNT);
     return Math.round(bytes);
   }
 
-  /** Returns the blocks of the matching series. One matcher must ask for values; the rarest such is walked. */
-  find(matchers: readonly Matcher[]): Set<number> {
+  /** Visits the block of each matching series. One matcher must ask for values; the rarest such is walked. */
+  find(matchers: readonly Matcher[], visit: (series: number) => void): void {
     const { arena } = this.engine;
     const tests = matchers.map(({ name, values, wantsHit }) => {
       const terms = new Set(values?.map((value) => this.terms?.find(`${name},${value}`) ?? 0));
@@ -74,14 +76,23 @@ export class LabelIndex {
       return { terms, cost, isHit, wantsHit };
     });
     const rarest = tests.reduce((a, b) => (b.cost < a.cost ? b : a));
-    const found = new Set<number>();
     for (const term of rarest.terms)
       for (let link = getWord(arena, term, FIRST_LINK); link !== 0; link = getWord(arena, link, NEXT)) {
         const series = getWord(arena, link, SERIES);
-        if (tests.every((test) => test === rarest || this.termsOf(series).some(test.isHit) === test.wantsHit))
-          found.add(series);
+        // A series may repeat a label's name, and is then reached more than once.
+        if (this.firstLink(series, rarest.isHit) !== link) continue;
+        if (tests.every((test) => test === rarest || (this.firstLink(series, test.isHit) !== 0) === test.wantsHit))
+          visit(series);
       }
-    return found;
+  }
+
+  /** The first link of a series whose term is a hit, or 0. */
+  private firstLink(series: number, isHit: (term: number) => boolean): number {
+    const { arena } = this.engine;
+    let link = getWord(arena, series, LABELS);
+    for (let left = getWord(arena, series, LABEL_COUNT); left > 0; left--, link += LINK_LENGTH)
+      if (isHit(getWord(arena, link, TERM))) return link;
+    return 0;
   }
 
   private termsOf(series: number): number[] {
