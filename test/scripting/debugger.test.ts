@@ -105,6 +105,17 @@ describe('SCRIPT DEBUG SYNC', () => {
     expect(other.take()).toBe('$1\r\n2\r\n');
   });
 
+  test('SIGTERM lets the script finish and then stops the server', () => {
+    const server = new TestNode();
+    const exitCodes = [];
+    server.node.machine = { block() {}, crash() {}, cleanUp() {}, exit: (code) => exitCodes.push(code) };
+    const { client, send } = debug(server, 'SYNC', 'redis.call("incr", "n")\nreturn redis.call("incr", "n")');
+    send('s');
+    server.node.server.shutdown.signal('SIGTERM');
+    server.advance(200);
+    expect([client.take(), exitCodes[0]]).toEqual(['*1\r\n+<endsession>\r\n:2\r\n', 0]);
+  });
+
   test('a role change ends the session', () => {
     const server = new TestNode();
     const { client, send } = debug(server, 'SYNC', 'redis.call("incr", "n")\nreturn redis.call("incr", "n")');
@@ -113,6 +124,13 @@ describe('SCRIPT DEBUG SYNC', () => {
     server.advance(100);
     expect(client.take()).toBe('*1\r\n+<endsession>\r\n:2\r\n');
   });
+});
+
+test.each(['YES', 'SYNC'])('the idle timeout does not end a session in the mode %s', (mode) => {
+  const server = new TestNode('timeout 1');
+  const { send } = debug(server, mode, 'return 7');
+  server.advance(5000);
+  expect(send('c')).toBe('*1\r\n+<endsession>\r\n:7\r\n');
 });
 
 test('an endless loop stops the script, and fails in eval', () => {

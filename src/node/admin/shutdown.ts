@@ -44,6 +44,7 @@ export class Shutdown implements ShutdownApi {
     }
     node.log('warning', node.replication.loading === null ? RECEIVED[signal] : RECEIVED_LOADING);
     this.wanted = signal;
+    if (node.migration.isExecSuspended) node.scripting.endDebugSession();
   }
 
   /** Called ten times a second. */

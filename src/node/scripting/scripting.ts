@@ -256,6 +256,11 @@ export class Scripting implements ScriptingApi {
     node.host.endOfIteration(() => node.close(client));
   }
 
+  /** Lets a script that the debugger has stopped run to its end. Until then, the node cannot shut down. */
+  endDebugSession(): void {
+    this.debugSession?.onDown();
+  }
+
   /** Prepares a script to run and sets KEYS and ARGV. Returns null on success, or an error message. */
   private beginScript(engine: ScriptEngine, { program, request, keys }: ScriptCall): string | null {
     const script = program as Script;

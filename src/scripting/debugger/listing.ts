@@ -14,7 +14,7 @@ export class Listing {
   ) {
     let end = source.length;
     while (source[end - 1] === '\n' || source[end - 1] === '\r') end--;
-    this.lines = source.slice(0, end).split('\n');
+    this.lines = end === 0 ? [] : source.slice(0, end).split('\n');
   }
 
   format(line: number): string {

@@ -60,6 +60,7 @@ export const SESSIONS = {
   abort: ['redis.call("set", KEYS[1], "written")\nreturn 1', 's,a'],
   'unknown commands': ['return 1', 'x,ping,s 1'],
   'a shebang and CRLF': ['#!lua\r\nlocal a = 1\r\nreturn a\r\n\r\n', 'w,s,s'],
+  'an empty script': ['', 'b 1,c'],
   'a syntax error': ['return (', ''],
   'a refused script': ['#!lua flags=no-writes\nreturn redis.call("del", KEYS[1])', 's'],
   FLUSHALL: ['redis.call("flushall")\nreturn redis.call("dbsize")', 'r dbsize,c'],
