@@ -100,6 +100,14 @@ async function checkStandalone(checks, from, to) {
   });
 }
 
+async function checkAof() {
+  const { server, client } = await start('ours', { args: ['--appendonly', 'yes'] });
+  await write(client, 0.1);
+  await client.call('VADD', SETS[1].key, ...vector(), 'cas', 'CAS', 'SETATTR', 'cas', 'BIN', 'CAS');
+  const reader = await start('redis8', { args: ['--appendonly', 'yes', '--dir', server.dir] });
+  await expectSets(reader.client, await digests(client));
+}
+
 async function moveAtomically(slot, source, target) {
   const id = await target.call('CLUSTER', 'MIGRATION', 'IMPORT', slot, slot);
   const status = async (node) => String(await node.call('CLUSTER', 'MIGRATION', 'STATUS', 'ID', id));
@@ -154,6 +162,7 @@ await finish(async () => {
   const checks = new Checks();
   await checkStandalone(checks, 'ours', 'redis8');
   await checkStandalone(checks, 'redis8', 'ours');
+  await checks.check('redis8 opens an AOF of ours, also after VADD with CAS', checkAof);
   await checkCluster(checks);
   await checks.check('COMMAND LIST is the same, and so is the description of each array command', checkCommands);
   checks.printSummary();

@@ -1,4 +1,4 @@
-/** VADD, VREM and VSETATTR. They are replicated as they are and publish no events of their own, as in Redis. */
+/** VADD, VREM and VSETATTR. They publish no events of their own, as in Redis. */
 import { integerAt } from '../../../commands/arguments.js';
 import type { Handler } from '../../../commands/handler.js';
 import type { Database } from '../../../keyspace/database.js';
@@ -35,6 +35,7 @@ interface AddOptions {
   m: number;
   ef: number;
   attributesAt: number;
+  casCount: number;
 }
 
 /** Returns an error, or null. CAS asks Redis to use a thread, and does not change the result. */
@@ -48,7 +49,8 @@ function readOptions(request: Request, from: number, options: AddOptions): strin
     } else if (hasValue && request.is(i, 'm')) {
       options.m = integerAt(request, ++i);
       if (!(options.m >= MIN_M && options.m <= MAX_M)) return 'ERR invalid M';
-    } else if (!request.is(i, 'cas')) {
+    } else if (request.is(i, 'cas')) options.casCount++;
+    else {
       options.quantization = QUANTIZATIONS.findIndex(({ option }) => request.is(i, option));
       if (options.quantization < 0) return 'ERR invalid option after element';
     }
@@ -80,6 +82,17 @@ function createSet(request: Request, db: Database, { dimension, reduced, quantiz
   }
 }
 
+/** Redis 8.8 crashes when it loads an AOF in which a VADD has CAS. */
+function propagateWithoutCas(request: Request, db: Database, optionsAt: number, casCount: number): void {
+  const command = db.engine.changes?.instead(db.index, request.argc - casCount);
+  if (command === undefined) return;
+  for (let i = 0; i < optionsAt; i++) command.argument(request, i);
+  for (let i = optionsAt; i < request.argc; i++) {
+    if (!request.is(i, 'cas')) command.argument(request, i);
+    if (request.is(i, 'setattr')) command.argument(request, ++i);
+  }
+}
+
 /** VADD key [REDUCE dim] vector element [CAS] [NOQUANT | Q8 | BIN] [EF n] [SETATTR json] [M n] */
 export const vadd: Handler = (request, reply, db) => {
   const { values, projected } = setsOf(db);
@@ -90,7 +103,7 @@ export const vadd: Handler = (request, reply, db) => {
   if (dimension === 0 || (reduces && !(reduced > 0 && reduced <= dimension))) return reply.error(INVALID_VECTOR);
   const nameAt = vectorEnd(request, vectorAt, dimension);
   if (nameAt === request.argc) return replyWrongArity(request, reply);
-  const options = { dimension, reduced, quantization: Q8, m: DEFAULT_M, ef: DEFAULT_EF, attributesAt: 0 };
+  const options = { dimension, reduced, quantization: Q8, m: DEFAULT_M, ef: DEFAULT_EF, attributesAt: 0, casCount: 0 };
   const invalid = readOptions(request, nameAt + 1, options);
   if (invalid !== null) return reply.error(invalid);
   let set = setIn(db, db.find(request, 1), reply);
@@ -104,6 +117,7 @@ export const vadd: Handler = (request, reply, db) => {
   const vector = set.projection?.apply(values, projected) ?? values;
   const id = set.put(sliceAt(request, nameAt, db), vector, Math.min(options.ef, MAX_USEFUL_EF), db.engine.random());
   if (options.attributesAt > 0) set.setAttributes(id, sliceAt(request, options.attributesAt, db), set.count > before);
+  if (options.casCount > 0) propagateWithoutCas(request, db, nameAt + 1, options.casCount);
   db.wrote(request, 1, EVENT.none, 1);
   reply.boolean(set.count > before);
 };
