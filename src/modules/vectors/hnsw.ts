@@ -4,7 +4,7 @@
  * It differs from the published algorithm in three ways, which all keep vectors reachable:
  *
  * - A full node gives up only a link that is part of a triangle, so an insertion never splits a layer.
- * - The neighbors of a removed node are joined by a spanning tree.
+ * - The neighbors of a removed node are joined unless they have a short path to each other.
  * - Equal vectors form a chain behind one of them, and do not count towards the width of a search. Otherwise
  *   they would fill each other's links and trap every search that comes near.
  *
@@ -112,8 +112,21 @@ export class Hnsw extends Links {
   /** Walks greedily through the layers above `layer`, and returns the node at which to enter it. */
   private descend(layer: number): number {
     let node = this.entry;
-    for (let above = this.topLevel; above > layer; above--)
-      node = this.searchLayer(node, above, 1, 0, null, Infinity).ids[0];
+    let distance = this.store.distanceTo(node);
+    const { workspace } = this.memory;
+    const { batch } = workspace;
+    const mark = workspace.newMark(this.count);
+    for (let above = this.topLevel; above > layer; ) {
+      const from = node;
+      this.unmarkedNeighbors(from, above, mark);
+      this.store.measure(batch);
+      for (let i = 0; i < batch.count; i++) {
+        if (batch.distances[i] >= distance) continue;
+        distance = batch.distances[i];
+        node = batch.ids[i];
+      }
+      if (node === from) above--;
+    }
     return node;
   }
 
@@ -311,41 +324,54 @@ export class Hnsw extends Links {
     return NONE;
   }
 
-  /**
-   * Joins the former neighbors of a node by a minimum spanning tree (Prim's algorithm). One that is left with few links
-   * also gets a link to the nearest other one.
-   */
+  /** Keeps the former neighbors of a node connected, and gives a new link to each one that is left with few. */
   private rejoin(orphans: Neighbors, layer: number): void {
-    const { ids, distances } = orphans;
-    // `orphans` keeps those outside the tree, and `nearest` has the nearest node inside for each.
-    const nearest = this.memory.workspace.others.clear();
-    for (let i = 0; i < orphans.count; i++) nearest.append(ids[0], Infinity);
-    for (let at = 0; orphans.count > 0; ) {
-      const node = ids[at];
-      this.join(node, nearest.ids[at], layer);
-      orphans.removeAt(at);
-      nearest.removeAt(at);
-      this.store.setTarget(node);
-      this.store.measure(orphans);
-      if (this.degree(node, layer) < this.maxDegree(layer) * 0.75) this.linkNearest(node, orphans, layer);
-      const isFull = this.isFull(node, layer);
-      at = 0;
-      for (let i = 0; i < orphans.count; i++) {
-        if (distances[i] < nearest.distances[i] && (!isFull || this.areLinked(node, ids[i], layer))) {
-          nearest.ids[i] = node;
-          nearest.distances[i] = distances[i];
-        }
-        if (nearest.distances[i] < nearest.distances[at]) at = i;
-      }
+    const joined = this.takeConnected(orphans, layer);
+    for (let i = 0; i < orphans.count; i++) {
+      const node = orphans.ids[i];
+      if (!this.linkNearest(node, joined, layer)) this.join(node, joined.ids[joined.count - 1], layer);
+      joined.append(node, 0);
     }
+    const few = this.maxDegree(layer) * 0.8;
+    for (let i = 0; i < joined.count; i++)
+      if (this.degree(joined.ids[i], layer) < few) this.linkNearest(joined.ids[i], joined, layer);
   }
 
-  private linkNearest(node: number, { ids, distances, count }: Neighbors, layer: number): void {
-    let best = NONE;
-    for (let i = 0; i < count; i++) {
-      if (best !== NONE && distances[i] >= distances[best]) continue;
-      if (!this.isFull(ids[i], layer) && !this.areLinked(node, ids[i], layer)) best = i;
+  /** Moves one node to the returned list, and then each node that is at most two links away from one in that list. */
+  private takeConnected(nodes: Neighbors, layer: number): Neighbors {
+    const { workspace } = this.memory;
+    const connected = workspace.others.clear();
+    const mark = workspace.newMark(this.count);
+    for (let before = -1; before < connected.count; ) {
+      before = connected.count;
+      for (let i = nodes.count - 1; i >= 0; i--) {
+        const node = nodes.ids[i];
+        if (connected.count > 0 && !this.hasMarkedNeighbor(node, layer, mark)) continue;
+        workspace.marks[node] = mark;
+        this.unmarkedNeighbors(node, layer, mark);
+        connected.append(node, 0);
+        nodes.removeAt(i);
+      }
     }
-    if (best !== NONE) this.link(node, ids[best], layer);
+    return connected;
+  }
+
+  /** Links a node to the nearest candidate that has room and is not its neighbor. Returns false if it cannot. */
+  private linkNearest(node: number, candidates: Neighbors, layer: number): boolean {
+    const { workspace } = this.memory;
+    const mark = workspace.newMark(this.count);
+    this.unmarkedNeighbors(node, layer, mark);
+    const batch = workspace.batch.clear();
+    for (let i = 0; i < candidates.count; i++) {
+      const id = candidates.ids[i];
+      if (id !== node && workspace.marks[id] !== mark && !this.isFull(id, layer)) batch.append(id, 0);
+    }
+    if (batch.count === 0 || this.isFull(node, layer)) return false;
+    this.store.setTarget(node);
+    this.store.measure(batch);
+    let best = 0;
+    for (let i = 1; i < batch.count; i++) if (batch.distances[i] < batch.distances[best]) best = i;
+    this.link(node, batch.ids[best], layer);
+    return true;
   }
 }

@@ -9,7 +9,7 @@ import { assembleModule } from '../../scripting/wasm/assembler.js';
 
 export interface Kernel {
   widen(vector: number, bytes: number, target: number): void;
-  /** The batch has 8 bytes for each vector and starts at address 0. It must not be empty. */
+  /** The batch has 8 bytes for each vector and starts at address 0. */
   compare(target: number, bytes: number, batchEnd: number): void;
 }
 
@@ -57,12 +57,15 @@ export type Operation = keyof typeof TERMS;
 
 const advance = (local: string, by: number): string =>
   `(local.set ${local} (i32.add (local.get ${local}) (i32.const ${by})))`;
+const each = (code: (i: number) => string): string => [0, 1, 2, 3].map(code).join(' ');
 const below = (a: string, b: string): string => `(i32.lt_u (local.get ${a}) (local.get ${b}))`;
+const whileBelow = (a: string, b: string, body: string): string =>
+  `(if ${below(a, b)} (then (loop $while ${body} (br_if $while ${below(a, b)}))))`;
 
-/** The sum of the lanes of `$sum0`, as a double. */
-function total(lanes: Lanes): string {
+/** The sum of the lanes of a local, as a double. */
+function total(lanes: Lanes, local: string): string {
   const add = `${lanes.slice(0, 3)}.add`;
-  const lane = (i: number): string => `(${lanes}.extract_lane ${i} (local.get $sum0))`;
+  const lane = (i: number): string => `(${lanes}.extract_lane ${i} (local.get ${local}))`;
   const two = `(${add} ${lane(0)} ${lane(1)})`;
   if (lanes === 'f64x2') return two;
   return `(${lanes === 'f32x4' ? 'f64.promote_f32' : 'f64.convert_i32_s'} (${add} (${add} ${two} ${lane(2)}) ${lane(3)}))`;
@@ -77,40 +80,63 @@ function widen({ load, step }: Element): string {
       (br_if $next (local.get $bytes)))`;
 }
 
+/** Prepares a loop over the vector at `$a0`. */
+const START_SUMS = `
+  (local.set $b (local.get $target))
+  (local.set $end (i32.add (local.get $a0) (local.get $bytes)))
+  ${each((i) => `(local.set $sum${i} ${splat(0)})`)}`;
+
+/**
+ * Compares four vectors at a time while the batch has that many. Their cache misses overlap, and they share the loads
+ * of the target. Only integers allow this: a floating-point sum would depend on the vector's position in the batch.
+ */
+function compareGroups({ lanes, load, step }: Element, operation: Operation): string {
+  const term = (i: number, part: number): string =>
+    TERMS[operation](lanes, load(`offset=${part * step} (local.get $a${i})`), '(local.get $part)');
+  const accumulate = (part: number): string => `
+    (local.set $part ${plain(`offset=${part * 16} (local.get $b)`)})
+    ${each((i) => `(local.set $sum${i} (i32x4.add (local.get $sum${i}) ${term(i, part)}))`)}`;
+  // A longer loop body has more values than V8 can keep in registers.
+  const sixteenBytes = `
+    ${accumulate(0)} ${step === 8 ? accumulate(1) : ''}
+    ${each((i) => advance(`$a${i}`, 16))} ${advance('$b', (16 / step) * 16)}`;
+  const oneGroup = `
+    ${each((i) => `(local.set $a${i} (i32.load offset=${i * 8} (local.get $item)))`)}
+    ${START_SUMS}
+    ${whileBelow('$a0', '$end', sixteenBytes)}
+    ${each((i) => `(f64.store offset=${i * 8} (local.get $item) ${total(lanes, `$sum${i}`)})`)}
+    ${advance('$item', 32)}`;
+  return `
+    (local.set $groupsEnd (i32.and (local.get $batchEnd) (i32.const -32)))
+    ${whileBelow('$item', '$groupsEnd', oneGroup)}`;
+}
+
 /** Four sums are kept, so that an addition does not wait for the previous one. */
-function compare({ lanes, load, step }: Element, operation: Operation): string {
-  const each = (code: (i: number) => string): string => [0, 1, 2, 3].map(code).join(' ');
+function compare(element: Element, operation: Operation): string {
+  const { lanes, load, step } = element;
   const addTo = (i: number, value: string): string =>
     `(local.set $sum${i} (${lanes}.add (local.get $sum${i}) ${value}))`;
   const accumulate = (i: number): string =>
     addTo(
       i,
-      TERMS[operation](lanes, load(`offset=${i * step} (local.get $a)`), plain(`offset=${i * 16} (local.get $b)`)),
+      TERMS[operation](lanes, load(`offset=${i * step} (local.get $a0)`), plain(`offset=${i * 16} (local.get $b)`)),
     );
+  const next = (parts: number): string => `${advance('$a0', parts * step)} ${advance('$b', parts * 16)}`;
+  const oneVector = `
+    (local.set $a0 (i32.load (local.get $item)))
+    (local.set $foursEnd (i32.add (local.get $a0) (i32.and (local.get $bytes) (i32.const ${-4 * step}))))
+    ${START_SUMS}
+    ${whileBelow('$a0', '$foursEnd', `${each(accumulate)} ${next(4)}`)}
+    ${whileBelow('$a0', '$end', `${accumulate(0)} ${next(1)}`)}
+    ${addTo(0, '(local.get $sum1)')} ${addTo(2, '(local.get $sum3)')} ${addTo(0, '(local.get $sum2)')}
+    (f64.store (local.get $item) ${total(lanes, '$sum0')})
+    ${advance('$item', 8)}`;
   return `
     (param $target i32) (param $bytes i32) (param $batchEnd i32)
-    (local $item i32) (local $a i32) (local $b i32) (local $end i32) (local $foursEnd i32)
-    (local $difference v128) ${each((i) => `(local $sum${i} v128)`)}
-    (loop $vectors
-      (local.set $a (i32.load (local.get $item)))
-      (local.set $b (local.get $target))
-      (local.set $end (i32.add (local.get $a) (local.get $bytes)))
-      (local.set $foursEnd (i32.add (local.get $a) (i32.and (local.get $bytes) (i32.const ${-4 * step}))))
-      ${each((i) => `(local.set $sum${i} ${splat(0)})`)}
-      (if ${below('$a', '$foursEnd')} (then
-        (loop $fours
-          ${each(accumulate)}
-          ${advance('$a', 4 * step)} ${advance('$b', 64)}
-          (br_if $fours ${below('$a', '$foursEnd')}))))
-      (if ${below('$a', '$end')} (then
-        (loop $rest
-          ${accumulate(0)}
-          ${advance('$a', step)} ${advance('$b', 16)}
-          (br_if $rest ${below('$a', '$end')}))))
-      ${addTo(0, '(local.get $sum1)')} ${addTo(2, '(local.get $sum3)')} ${addTo(0, '(local.get $sum2)')}
-      (f64.store (local.get $item) ${total(lanes)})
-      ${advance('$item', 8)}
-      (br_if $vectors ${below('$item', '$batchEnd')}))`;
+    (local $item i32) (local $b i32) (local $end i32) (local $foursEnd i32) (local $groupsEnd i32)
+    (local $difference v128) (local $part v128) ${each((i) => `(local $a${i} i32) (local $sum${i} v128)`)}
+    ${lanes === 'i32x4' ? compareGroups(element, operation) : ''}
+    ${whileBelow('$item', '$batchEnd', oneVector)}`;
 }
 
 /** Compiled code is immutable, so all servers of a process share it. */

@@ -22,6 +22,14 @@ export const SCRATCH_BYTES = 17 * PAGE_BYTES;
 const FIRST_SHARED_BYTES = 1 << 19;
 const SHARED_BYTES = 8 << 20;
 const MAX_SHARED_ARRAY_BYTES = 2 << 20;
+/**
+ * A few arrays get their own segment early, and with room to spare. They then leave no large copies behind, and rarely
+ * grow their memory. Growing detaches a buffer, after which V8 checks every access to any typed array of the process.
+ * That makes a graph search a tenth slower.
+ */
+const SPARE_SEGMENTS = 8;
+const MIN_SPARE_ARRAY_BYTES = 1 << 18;
+const SPARE_BYTES = 48 << 20;
 const MAX_ARRAY_BYTES = 2 ** 32 - SCRATCH_BYTES - PAGE_BYTES;
 const TOO_LARGE = 'the limit of 4 GiB of vectors per index or vector set is reached';
 
@@ -40,13 +48,18 @@ export class Segment {
   private lastCode: WebAssembly.Module | null = null;
   private lastKernel: Kernel | null = null;
 
-  constructor(bytes: number) {
+  constructor(
+    bytes: number,
+    readonly isShared: boolean,
+  ) {
     this.memory = new WebAssembly.Memory({ initial: Math.ceil((SCRATCH_BYTES + bytes) / PAGE_BYTES) });
     this.createViews();
   }
 
   growTo(bytes: number): void {
-    this.memory.grow(Math.max(0, Math.ceil((SCRATCH_BYTES + bytes - this.u8.length) / PAGE_BYTES)));
+    const missingBytes = SCRATCH_BYTES + bytes - this.u8.length;
+    if (missingBytes <= 0) return;
+    this.memory.grow(Math.ceil(missingBytes / PAGE_BYTES));
     this.createViews();
   }
 
@@ -80,6 +93,7 @@ export class VectorMemory {
   isReset = false;
   readonly workspace = new Workspace();
   private current: Segment | null = null;
+  private ownSegmentCount = 0;
 
   private constructor(readonly arena: Arena) {
     memories.set(arena, this);
@@ -106,7 +120,7 @@ export class VectorMemory {
   private tryMove(array: Records, bytes: number): boolean {
     if (bytes > array.room && !this.arena.pool.canAllocate(bytes - array.room)) return false;
     try {
-      if (array.room > MAX_SHARED_ARRAY_BYTES && bytes > array.room) array.segment.growTo(bytes);
+      if (array.hasOwnSegment && bytes > array.room) array.segment.growTo(bytes);
       else this.move(array, bytes);
     } catch (error) {
       if (error instanceof RangeError) return false;
@@ -124,6 +138,7 @@ export class VectorMemory {
       to?.u8.set(from.u8.subarray(base, base + array.count * array.stride), to.top);
       from.arrays.delete(array);
       from.liveBytes -= room;
+      if (!from.isShared) this.ownSegmentCount--;
     }
     array.segment = to!;
     if (to === null) return;
@@ -131,13 +146,17 @@ export class VectorMemory {
     to.top += bytes;
     to.liveBytes += bytes;
     to.arrays.add(array);
+    if (!to.isShared) this.ownSegmentCount++;
   }
 
   private segmentFor(bytes: number): Segment {
-    if (bytes > MAX_SHARED_ARRAY_BYTES) return new Segment(bytes);
+    if (bytes >= MIN_SPARE_ARRAY_BYTES && this.ownSegmentCount < SPARE_SEGMENTS)
+      return new Segment(Math.max(bytes, SPARE_BYTES), false);
+    if (bytes > MAX_SHARED_ARRAY_BYTES) return new Segment(bytes, false);
     if (this.current === null || this.current.top + bytes > this.current.u8.length)
       this.current = new Segment(
         this.current === null && bytes <= FIRST_SHARED_BYTES ? FIRST_SHARED_BYTES : SHARED_BYTES,
+        true,
       );
     return this.current;
   }
@@ -169,6 +188,10 @@ export class Records {
     return this.count * this.stride;
   }
 
+  get hasOwnSegment(): boolean {
+    return this.room > 0 && !this.segment.isShared;
+  }
+
   address(id: number): number {
     return this.base + id * this.stride;
   }
@@ -187,7 +210,7 @@ export class Records {
     if (needed <= this.room) return;
     if (needed > MAX_ARRAY_BYTES) throw new OutOfMemoryError(TOO_LARGE);
     // Unused room in whole pages is not resident, but the copies that a moving array leaves behind are.
-    const factor = this.room >= PAGE_BYTES && this.room <= MAX_SHARED_ARRAY_BYTES ? 3 : 1.25;
+    const factor = this.room >= PAGE_BYTES && !this.hasOwnSegment ? 3 : 1.25;
     const bytes = Math.min(MAX_ARRAY_BYTES, Math.max(needed, this.room * factor));
     if (!this.memory.resize(this, bytes)) throw new OutOfMemoryError(NO_MEMORY);
   }

@@ -82,18 +82,15 @@ export abstract class VectorStore extends Records {
     const { i32, f64 } = this.segment;
     const kernel = this.segment.kernel(this.code);
     const { base, stride, scratch } = this;
-    let touched = 0;
     for (let from = 0; from < count; from += BATCH) {
       const n = Math.min(BATCH, count - from);
       for (let i = 0; i < n; i++) {
         const id = ids[from + i];
         const header = id === QUERY ? scratch : (base + Math.imul(id, stride)) | 0;
         i32[2 * i] = header + HEADER_BYTES;
-        touched ^= i32[header >>> 2]; // overlaps the cache misses of the batch
       }
       kernel.compare(scratch + SLOT_BYTES, stride - HEADER_BYTES, n * 8);
       for (let i = 0; i < n; i++) distances[from + i] = f64[i];
     }
-    this.memory.workspace.touched = touched & 1;
   }
 }

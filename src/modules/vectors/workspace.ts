@@ -98,8 +98,6 @@ export class Workspace {
   readonly others = new Neighbors();
   /** A vector is marked if its entry equals the value that `newMark` returned last. */
   marks = new Uint16Array(INITIAL_LENGTH);
-  /** Receives prefetched words, so that V8 does not remove their loads. */
-  touched = 0;
   private mark = 0;
 
   newMark(count: number): number {

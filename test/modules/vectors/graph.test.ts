@@ -161,6 +161,21 @@ test('arrays share segments, keep their records when they move, and leave sparse
   expect(segmentsOf(kept)).toBeLessThan(3);
 });
 
+test('one of the first large arrays grows without moving or detaching its buffer', () => {
+  const memory = VectorMemory.of(new Arena());
+  for (let round = 0; round < 10; round++) {
+    const array = new Records(memory, 1 << 18);
+    array.append();
+    const { u8 } = array.segment;
+    array.reserve(100);
+    expect(array.segment.u8 === u8).toBe(true);
+    array.setWord(0, 0, 7);
+    if (round === 0) array.reserve(300);
+    expect([array.word(0, 0), array.segment.u8.length >= array.base + array.room]).toEqual([7, true]);
+    array.truncate(0);
+  }
+});
+
 test('a lack of memory leaves an index as it was', () => {
   const { arena, index, encode, query } = setUp({ dimension: 1 });
   index.add(0, [encode([5])]);

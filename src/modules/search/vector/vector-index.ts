@@ -8,7 +8,7 @@
  */
 import type { Arena } from '../../../keyspace/arena.js';
 import { OutOfMemoryError } from '../../../keyspace/memory/segment-pool.js';
-import { ALWAYS_SCANNED, EXPANSION_COST, Hnsw } from '../../vectors/hnsw.js';
+import { type Accepts, ALWAYS_SCANNED, EXPANSION_COST, Hnsw } from '../../vectors/hnsw.js';
 import { type Records, VectorMemory } from '../../vectors/memory.js';
 import { BATCH, QUERY, UNDEFINED_DISTANCE, type VectorStore } from '../../vectors/vector-store.js';
 import type { Neighbors } from '../../vectors/workspace.js';
@@ -34,6 +34,8 @@ export interface VectorQuery {
 }
 
 const RANGE_WIDTH = 32;
+/** An unfiltered search of this width takes about a millisecond, so it need not check the time. */
+const MAX_UNTIMED_WIDTH = 256;
 const INSERTIONS_PER_STEP = 2;
 
 export class VectorIndex {
@@ -185,7 +187,7 @@ export class VectorIndex {
     if (graph !== null && matching > ALWAYS_SCANNED && policy !== 'ADHOC_BF') {
       const affordable = matching / EXPANSION_COST;
       for (; scanFrom === 0 && (width * store.count) / matching < affordable; width *= 4) {
-        const found = graph.search(width, copies, this.filterOf(query), Infinity);
+        const found = graph.search(width, copies, this.filterOf(query, width), Infinity);
         this.gather(found, query, hits);
         if (found.count < width) break;
         if (isEnough(found)) scanFrom = graph.count;
@@ -195,7 +197,8 @@ export class VectorIndex {
     return hits.finish();
   }
 
-  private filterOf({ candidates, accepts, checkTime }: VectorQuery): (id: number) => boolean {
+  private filterOf({ candidates, accepts, checkTime }: VectorQuery, width: number): Accepts | null {
+    if (candidates === null && accepts === null && width <= MAX_UNTIMED_WIDTH) return null;
     const { owners } = this;
     const matches = candidates === null ? null : new Uint8Array(owners.heads.count);
     if (candidates !== null) for (let i = 0; i < candidates.length; i++) matches![candidates[i]] = 1;
