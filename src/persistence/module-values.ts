@@ -120,6 +120,11 @@ export class ModuleWriter implements ModuleOutput {
       for (let at = 0; at < piece.length; at += CHUNK_BYTES)
         this.deferred.push(() => this.out.raw(piece, viewOf(piece), at, Math.min(CHUNK_BYTES, piece.length - at)));
   }
+
+  flush(): void {
+    while (!this.deferred.isEmpty()) this.deferred.shift()!();
+    this.limit = this.out.pendingBytes + STEP_BYTES;
+  }
 }
 
 /** Creates the payloads of the RESTORE commands with which an AOF rewrite recreates module values. */

@@ -23,7 +23,7 @@ import type { StreamGuard } from '../keyspace/types/stream-guard.js';
 import type { MemberGuard } from '../keyspace/types/structures/members.js';
 import type { OpenGroup } from './streams/open-group.js';
 import { OpenStream } from './streams/open-stream.js';
-import type { KeyWriter } from './key-writer.js';
+import type { ChunkedEntry, KeyWriter } from './key-writer.js';
 
 /**
  * Each visited bucket counts as BUCKET_BYTES against the byte budget of a step. A step may always visit MIN_BUCKETS
@@ -121,7 +121,36 @@ export class OpenMembers {
   }
 }
 
-export type OpenValue = OpenMembers | OpenStream;
+/** A module value whose type tracks the changes itself (`ModuleType.freeze`). The fields are as in `OpenMembers`. */
+export class OpenModuleValue {
+  record: number;
+  orphan = NONE;
+  isDone = false;
+  readonly close: () => void;
+  private readonly entry: ChunkedEntry;
+
+  constructor(
+    engine: Engine,
+    db: Database,
+    e: number,
+    readonly index: number,
+    readonly writer: KeyWriter,
+  ) {
+    this.record = db.record(e);
+    this.close = engine.values.modules.typeAt(this.record).freeze!(this.record);
+    this.entry = writer.startEntry(db, e);
+  }
+
+  get heldBytes(): number {
+    return this.writer.pendingBytes;
+  }
+
+  writeChunk(bytes: number): void {
+    this.isDone = this.entry.writeChunk(bytes);
+  }
+}
+
+export type OpenValue = OpenMembers | OpenStream | OpenModuleValue;
 
 /** The large collections and streams that a snapshot is writing incrementally, in output order. */
 export class OpenValues implements MemberGuard, StreamGuard {
@@ -172,7 +201,7 @@ export class OpenValues implements MemberGuard, StreamGuard {
     if (value === undefined) throw new Error('no value is open');
     const { engine } = this;
     this.byRecord.delete(value.record);
-    if (value instanceof OpenStream) value.close();
+    if (!(value instanceof OpenMembers)) value.close();
     if (this.queue.length === 0) this.reset();
     const { orphan, record } = value;
     if (orphan !== NONE) engine.lazyFree.take(orphan, kindOf(engine.arena, orphan), record);

@@ -14,16 +14,16 @@
  * by index, so SWAPDB and flushes do not affect it.
  *
  * Compared with fork, this design has two costs. First, a command that changes an unwritten value has to wait until the
- * value is written, except for very large sets, hashes, sorted sets and streams. Second, keys that are written ahead of
- * the scan stay in memory until the caller takes the output.
+ * value is written, except for very large sets, hashes, sorted sets, streams and vector sets. Second, keys that are
+ * written ahead of the scan stay in memory until the caller takes the output.
  */
 import Denque from 'denque';
 import type { Heap } from '../base/host.js';
 import type { Database } from '../keyspace/database.js';
 import type { Engine } from '../keyspace/engine.js';
-import { hasMembers, type Kind, NONE, STREAM } from '../keyspace/entry.js';
+import { hasMembers, type Kind, MODULE, NONE, STREAM } from '../keyspace/entry.js';
 import type { SnapshotScan, SnapshotGuard, SnapshotProgress } from '../keyspace/snapshot-scan.js';
-import { bucketsFor, OpenMembers, type OpenValue, OpenValues } from './open-value.js';
+import { bucketsFor, OpenMembers, OpenModuleValue, type OpenValue, OpenValues } from './open-value.js';
 import { OpenStream } from './streams/open-stream.js';
 import type { ChunkedEntry, KeyWriter } from './key-writer.js';
 
@@ -264,6 +264,8 @@ export class Snapshot implements SnapshotGuard {
     const db = this.engine.database(0);
     const kind = db.kind(e);
     if (kind === STREAM) return this.writer.isHuge(db, e) && this.canOpenStream(e);
+    if (kind === MODULE)
+      return this.engine.values.modules.typeAt(db.record(e)).freeze !== undefined && this.writer.isHuge(db, e);
     return hasMembers(kind) && this.engine.values.members.count(db.record(e)) > this.writer.openAbove;
   }
 
@@ -286,7 +288,8 @@ export class Snapshot implements SnapshotGuard {
     db.putMark(e);
     this.keys++;
     writer.selectDatabase(index, keys, volatileKeys);
-    const Open = this.engine.database(0).kind(e) === STREAM ? OpenStream : OpenMembers;
+    const kind = this.engine.database(0).kind(e);
+    const Open = kind === STREAM ? OpenStream : kind === MODULE ? OpenModuleValue : OpenMembers;
     this.open.open(new Open(this.engine, this.engine.database(index), e, index, writer));
   }
 
@@ -302,7 +305,7 @@ export class Snapshot implements SnapshotGuard {
   }
 
   keeps(e: number, kind: Kind, record: number): boolean {
-    return (hasMembers(kind) || kind === STREAM) && this.open.keeps(e, record);
+    return (hasMembers(kind) || kind === STREAM || kind === MODULE) && this.open.keeps(e, record);
   }
 
   recordMoved(from: number, to: number): void {

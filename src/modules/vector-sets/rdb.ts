@@ -18,6 +18,7 @@ import {
   readNumbers,
 } from '../../keyspace/types/modules/module-type.js';
 import { MAX_LEVEL } from '../vectors/hnsw.js';
+import type { NodeGuard } from '../vectors/links.js';
 import { GraphLoader } from './graph-loader.js';
 import { Projection } from './projection.js';
 import { LENGTH, QUANTIZATIONS, RANGE } from './unit-store.js';
@@ -31,29 +32,57 @@ const { UNSIGNED, STRING } = FIELD;
 
 const bytesOf = ({ u8, off, len }: Slice): Uint8Array => u8.subarray(off, off + len);
 
-/** Vectors are copied, because a write to another set can move them while the saver is suspended. */
-export function* saveSet(set: VectorSet, out: ModuleOutput): ModuleSaver {
-  const { store, graph, projection, count, attributeCount } = set;
-  const text = new Slice();
-  out.unsigned(store.dimension);
-  out.unsigned(count);
-  out.unsigned(store.quantization + 256 * graph.m);
-  out.unsigned((projection === null ? 0 : HAS_PROJECTION) | (attributeCount === 0 ? 0 : HAS_ATTRIBUTES));
-  if (projection !== null) {
+/**
+ * Writes a set as it is at construction. Elements carry their ids and may come in any order, so a snapshot lets the set
+ * change: an element is written just before the first change to its vector, attributes, links or id.
+ */
+export class SetWriter implements NodeGuard {
+  private readonly isWritten: Uint8Array;
+  private readonly hasAttributes: boolean;
+  private readonly firstUid: number;
+  private readonly text = new Slice();
+
+  constructor(
+    private readonly set: VectorSet,
+    private readonly out: ModuleOutput,
+  ) {
+    const { store, graph, projection, count } = set;
+    this.isWritten = new Uint8Array(count);
+    this.hasAttributes = set.attributeCount > 0;
+    this.firstUid = Math.max(1, set.writeCount - count + 1);
+    out.unsigned(store.dimension);
+    out.unsigned(count);
+    out.unsigned(store.quantization + 256 * graph.m);
+    out.unsigned((projection === null ? 0 : HAS_PROJECTION) | (this.hasAttributes ? HAS_ATTRIBUTES : 0));
+    if (projection === null) return;
     out.unsigned(projection.inputs);
-    out.string(Buffer.from(projection.raw));
+    out.string(Buffer.from(projection.raw)); // a write to another set can move the matrix before it is written
   }
-  for (let id = 0; id < count; id++) {
+
+  *writeElements(): ModuleSaver {
+    for (let id = 0; id < this.isWritten.length; id++) {
+      if (this.isWritten[id] === 1) continue;
+      this.write(id);
+      yield;
+    }
+  }
+
+  willChange(id: number): void {
+    if (id < this.isWritten.length && this.isWritten[id] === 0) this.write(id);
+  }
+
+  private write(id: number): void {
+    const { set, out, text } = this;
+    this.isWritten[id] = 1;
     out.string(bytesOf(set.nameOf(id)));
-    if (attributeCount > 0) out.string(bytesOf(set.readAttributes(id, text) ? text : text.text('')));
-    out.string(Buffer.from(store.raw(id)));
-    saveNumbers(set, id, out);
-    yield;
+    if (this.hasAttributes) out.string(bytesOf(set.readAttributes(id, text) ? text : text.text('')));
+    out.string(set.store.raw(id));
+    saveNumbers(set, id, this.firstUid, out);
+    out.flush();
   }
 }
 
-function saveNumbers({ store, graph, count, writeCount }: VectorSet, id: number, out: ModuleOutput): void {
-  const firstUid = Math.max(1, writeCount - count + 1);
+function saveNumbers({ store, graph }: VectorSet, id: number, firstUid: number, out: ModuleOutput): void {
   const level = graph.level(id);
   let numbers = 3;
   for (let layer = 0; layer <= level; layer++) numbers += 2 + graph.degree(id, layer);

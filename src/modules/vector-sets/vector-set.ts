@@ -90,6 +90,7 @@ export class VectorSet {
     let needsLinks = true;
     if (id < 0) id = this.append(name);
     else {
+      graph.guard?.willChange(id);
       store.write(QUERY, values);
       needsLinks = !store.areEqual(id, QUERY);
       if (needsLinks) graph.detach(id);
@@ -181,6 +182,7 @@ export class VectorSet {
   }
 
   private clearAttributes(id: number): void {
+    this.graph.guard?.willChange(id);
     const block = this.store.word(id, ATTRIBUTES);
     if (block === 0) return;
     this.arenaBytes -= this.arena.capacity(block);

@@ -18,7 +18,7 @@ import {
 } from '../../keyspace/types/modules/module-type.js';
 import { VectorMemory } from '../vectors/memory.js';
 import { Names } from './names.js';
-import { loadSet, saveSet } from './rdb.js';
+import { loadSet, SetWriter } from './rdb.js';
 import { UnitStore } from './unit-store.js';
 import { MAX_DIMENSION, VectorSet } from './vector-set.js';
 
@@ -36,6 +36,8 @@ export class VectorSets implements ModuleType {
   private sets: (VectorSet | null)[] = [null];
   private freeIndexes: number[] = [];
   private nextUid = 0;
+  /** True between `freeze` and the `save` that follows it. */
+  private isFreezing = false;
 
   constructor(private readonly engine: Engine) {
     this.arena = engine.arena;
@@ -85,7 +87,19 @@ export class VectorSets implements ModuleType {
   }
 
   save(r: number, out: ModuleOutput): ModuleSaver {
-    return saveSet(this.at(r)!, out);
+    const set = this.at(r)!;
+    const writer = new SetWriter(set, out);
+    if (this.isFreezing) set.graph.guard = writer;
+    this.isFreezing = false;
+    return writer.writeElements();
+  }
+
+  freeze(r: number): () => void {
+    const { graph } = this.at(r)!;
+    this.isFreezing = true;
+    return () => {
+      graph.guard = null;
+    };
   }
 
   load(r: number, input: ModuleInput): ModuleLoader {

@@ -15,7 +15,13 @@ const LEVEL = 0;
 const UPPER = 1;
 const BOTTOM_LIST = 2;
 
+export interface NodeGuard {
+  /** Called before the level, the links or the index of a node change. */
+  willChange(node: number): void;
+}
+
 export class Links extends Records {
+  guard: NodeGuard | null = null;
   private upperBytes = 0;
 
   constructor(
@@ -36,6 +42,7 @@ export class Links extends Records {
 
   /** Changes the level of a node that has no links. */
   setLevel(node: number, level: number): void {
+    this.guard?.willChange(node);
     const { arena } = this.memory;
     const before = arena.used;
     const block = level > 0 ? arena.alloc(level * (this.m + 1) * 4) : 0;
@@ -96,9 +103,11 @@ export class Links extends Records {
 
   /** Gives a node the index of another one, which must be in no layer. */
   protected renumber(from: number, to: number): void {
+    this.guard?.willChange(from);
     for (let layer = this.level(from); layer >= 0; layer--) {
       for (let i = this.degree(from, layer) - 1; i >= 0; i--) {
         const other = this.neighbor(from, layer, i);
+        this.guard?.willChange(other);
         this.wordsOf(other, layer)[this.find(other, from, layer)] = to;
       }
     }
@@ -123,12 +132,14 @@ export class Links extends Records {
   }
 
   private addHalf(node: number, other: number, layer: number): void {
+    this.guard?.willChange(node);
     const words = this.wordsOf(node, layer);
     const list = this.listAt(node, layer);
     words[list + ++words[list]] = other;
   }
 
   private removeHalf(node: number, other: number, layer: number): void {
+    this.guard?.willChange(node);
     const words = this.wordsOf(node, layer);
     const list = this.listAt(node, layer);
     words[this.find(node, other, layer)] = words[list + words[list]];

@@ -2,6 +2,9 @@
 import { expect, test } from 'vitest';
 import { writeFloat } from '../../../src/modules/vector-sets/commands/floats.js';
 import { VECTOR_SET_TYPE } from '../../../src/modules/vector-sets/vector-sets.js';
+import { RdbLoader } from '../../../src/persistence/rdb-reader.js';
+import { RdbWriter } from '../../../src/persistence/rdb-writer.js';
+import { Snapshot } from '../../../src/persistence/snapshot.js';
 import { ReplyWriter } from '../../../src/resp/writer.js';
 import { blobOf, drawFrom, times } from '../../conformance/vectors/draw.mjs';
 import { serverWithAof } from '../../node/persistence/aof/aof-server.js';
@@ -52,8 +55,52 @@ test('a set equals its model through additions, updates, removals and reloads', 
   expect(Math.abs(engine.arena.used - rest)).toBeLessThanOrEqual(32);
 });
 
-test('a snapshot writes a set as it was, while it and other sets change', () => {
-  const server = serverWithAof(CONF);
+function startSnapshot() {
+  const { engine, call } = start();
+  const { random } = drawFrom(4);
+  const add = (name) =>
+    call('VADD', 'k', 'VALUES', 3, ...times(3, random), name, 'M', 4, 'EF', 8, 'SETATTR', `${random()}`.padEnd(4000));
+  times(300, add);
+  const writer = new RdbWriter({ compress: false, checksum: true, usage: 'none' });
+  return { engine, call, add, writer, snapshot: new Snapshot(engine, writer, []) };
+}
+
+test.each(['DUMP k', 'DEL k', 'UNLINK k', 'RENAME k longer-name', 'EXPIRE k 100', 'MOVE k 1', 'FLUSHDB'])(
+  'a write during a snapshot saves only the elements that it changes, also with %s in between',
+  (command) => {
+    const { call, add, writer, snapshot } = startSnapshot();
+    const { below } = drawFrom(5);
+    const contents = (run) => [
+      run('DEBUG', 'DIGEST'),
+      times(300, (name) => run('VLINKS', 'k', name).map((layer) => layer.sort())),
+    ];
+    const expected = contents(call);
+    add('new');
+    expect(snapshot.heldBytes).toBeLessThan(100_000);
+    for (let step = 0; snapshot.step(writer.pendingBytes + 1) === 'more'; step++) {
+      if (step === 4) call(...command.split(' '));
+      if (step === 8) call('DEL', 'longer-name');
+      if (step > 20) continue;
+      call('VREM', 'k', below(300));
+      call('VSETATTR', 'k', below(300), step % 2 === 0 ? '' : '{}');
+      add(below(600));
+    }
+    const copy = start();
+    new RdbLoader(copy.engine, { isPrimary: true, checksum: true, now: 0 }).feed(Buffer.from(writer.take()));
+    expect(contents(copy.call)).toEqual(expected);
+  },
+);
+
+test('a cancelled snapshot releases a set', () => {
+  const { engine, call, snapshot } = startSnapshot();
+  const { sets } = engine.values.modules.get(VECTOR_SET_TYPE);
+  call('VREM', 'k', 1);
+  snapshot.cancel();
+  expect(sets[1].graph.guard).toBe(null);
+});
+
+test.each(['yes', 'no'])('an AOF rewrite with the preamble %s keeps sets that change meanwhile', (preamble) => {
+  const server = serverWithAof([...CONF, `aof-use-rdb-preamble ${preamble}`]);
   const client = server.connect();
   const { random } = drawFrom(2);
   const add = (key, name) =>

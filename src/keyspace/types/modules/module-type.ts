@@ -49,6 +49,8 @@ export interface ModuleOutput {
   string(bytes: Uint8Array): void;
   /** Writes one string that consists of these pieces. */
   pieces(pieces: readonly Uint8Array[]): void;
+  /** Writes all earlier fields now, so that their bytes may change. */
+  flush(): void;
 }
 
 /** The field that was read last. It is valid until the loader yields again. */
@@ -83,6 +85,11 @@ export interface ModuleType {
    */
   // biome-ignore lint/suspicious/noConfusingVoidType: a plain method has the return type void
   save(r: number, out: ModuleOutput): ModuleSaver | void;
+  /**
+   * Lets the saver that is created next go on across writes to the key. The type must write each part of the value
+   * before it changes, until the returned function is called. The value is not freed meanwhile.
+   */
+  freeze?(r: number): () => void;
   /** For DEBUG DIGEST and `sextet compare`, if the real type has a digest. The sequences have no order. */
   digest?(r: number, add: (...sequence: Uint8Array[]) => void): void;
   /** Loads a value into a record that has only its type number. The fields are untrusted. */
