@@ -8,6 +8,7 @@
  * slot: only voters count towards a quorum.
  */
 
+import type { DurableState } from './durable/state.js';
 import { NO_DETAILS, type NodeDetails } from './node-details.js';
 import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
 import { SlotMap } from '../slots/slot-map.js';
@@ -45,6 +46,7 @@ export interface ClusterOptions {
   replicaValidityFactor: number; // 0 disables the replica data age check
   replicaPingPeriodMs: Millis;
   migrationBarrier: number; // replicas that a primary must keep after a replica migration
+  isDurable?: boolean; // durability quorum
   profile?: Profile; // default: redis-7.0
 }
 
@@ -135,6 +137,9 @@ export class ClusterState {
   readonly links = new Map<LinkId, LinkRecord>();
   /** Maps each node removed by CLUSTER FORGET to the time at which gossip may add it again. */
   readonly forgotten = new Map<NodeId, Millis>();
+
+  /** Null unless `durability quorum` is set. Its shard records then decide roles and slots. */
+  durable: DurableState | null = null;
 
   currentEpoch = 0; // the highest epoch seen: the cluster's logical clock
   lastVoteEpoch = 0;

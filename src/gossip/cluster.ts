@@ -7,12 +7,18 @@
  *   UPDATE                 ──▶ slot-claims
  *   FAILOVER_AUTH_REQUEST  ──▶ failover/voter
  *   FAILOVER_AUTH_ACK      ──▶ failover/candidate
+ *   MODULE                 ──▶ durable/: under `durability quorum` it replaces the elections and the slot claims
  *   AdminCommand           ──▶ operator/: the CLUSTER subcommands that change state
  *
  * The decisions are pure functions, each tested with a truth table: see failover/vote, failover/election, slot-claims
  * and members/coverage. This file only dispatches events to the code that collects the inputs of those decisions.
  */
 
+import { executeDurably } from './durable/commands.js';
+import { sendStatus } from './durable/exchange.js';
+import { admits, onDurableInput, onDurableMessage, onDurableTick, settle } from './durable/protocol.js';
+import { DurableState } from './durable/state.js';
+import type { AdminCommand } from './operator/admin-command.js';
 import type { LightPacket } from './bus/light-packet.js';
 import { batchSize, type MessageBatch } from './bus/message-batch.js';
 import { FLAG } from './bus/packet-layout.js';
@@ -60,6 +66,7 @@ export class Cluster {
         ? new ClusterState(options, randomId(random), random, clocks.nowMs)
         : restore(saved, options, random, clocks.nowMs);
     if (saved === null) this.state.startedAt = NEVER;
+    if (options.isDurable) this.state.durable = new DurableState(this.state, saved?.durable);
   }
 
   step(event: Event, clocks: Clocks): Effect[] {
@@ -155,8 +162,9 @@ export class Cluster {
       case 'ResetStatistics':
         return state.resetCounters();
       case 'AdminCommand':
-        ctx.requireWritten();
-        return ctx.emit({ kind: 'Reply', reply: executeAdminCommand(state, event.command, ctx) });
+        return this.execute(event.command, ctx);
+      case 'Durable':
+        return onDurableInput(state.durable!, event.input, ctx);
       case 'Configured':
         return this.configure(event.options, ctx);
       case 'Replicated':
@@ -172,6 +180,14 @@ export class Cluster {
       default:
         return event satisfies never;
     }
+  }
+
+  private execute(command: AdminCommand, ctx: StepContext): void {
+    const { durable } = this.state;
+    ctx.requireWritten();
+    const reply = durable ? executeDurably(durable, command, ctx) : executeAdminCommand(this.state, command, ctx);
+    if (durable) settle(durable, ctx);
+    ctx.emit({ kind: 'Reply', reply });
   }
 
   private start(ctx: StepContext): void {
@@ -194,7 +210,8 @@ export class Cluster {
     abortOnTimeout(state, ctx);
     agreeIfCaughtUp(state, ctx);
     trackOrphans(state, ctx);
-    if (state.me.role === 'replica') {
+    if (state.durable !== null) onDurableTick(state.durable, ctx);
+    else if (state.me.role === 'replica') {
       checkSubReplica(state, ctx);
       advanceElection(state, ctx);
       migrateIfNeeded(state, ctx);
@@ -208,6 +225,7 @@ export class Cluster {
     link.up = true;
     const { ip, busPort } = link.node.address;
     sendFirstPacket(this.state, link.node, ctx);
+    if (this.state.durable !== null) sendStatus(this.state.durable, [link.node], ctx);
     ctx.log('debug', `Connecting with Node ${link.node.id} at ${ip}:${busPort}`);
   }
 
@@ -292,6 +310,7 @@ export class Cluster {
     const link = state.links.get(id);
     if (!link) return; // we closed the link while the packet was in flight
     state.countReceived(packet.type, 1, byteCount);
+    if (state.durable !== null && !admits(state.durable, packet, link, ctx)) return;
     const found = state.table.get(packet.sender.senderId);
     const sender = found && found !== state.me && !found.inHandshake ? found : null;
     if (sender) processHeader(state, sender, packet, link, ctx);
@@ -328,7 +347,8 @@ export class Cluster {
       case 'MEET':
         return; // handled by processHeartbeat
       case 'MODULE':
-        return; // modules are not supported
+        if (state.durable !== null) onDurableMessage(state.durable, sender, packet.body.payload, ctx);
+        return; // the messages of Redis modules are ignored
       default:
         return packet satisfies never;
     }

@@ -110,6 +110,7 @@ function forgetByGossip(state: ClusterState, bytes: Uint8Array, sender: Node, ct
   const node = state.table.get(idIn(bytes));
   if (bytes.length < ID_BYTES + TTL_BYTES || node === null) return;
   if (node === state.me || node === sender || node.id === state.me.primaryId) return;
+  if (state.durable !== null && state.slotCount(node) > 0) return;
   state.forgotten.set(node.id, ctx.now + Number(viewOf(bytes).getBigUint64(ID_BYTES)) * 1000);
   forgetNode(state, node, ctx);
   ctx.save('a node was forgotten');

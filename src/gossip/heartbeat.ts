@@ -47,7 +47,7 @@ export function buildHeader(state: ClusterState): Sender {
     slots: state.slots.snapshotOf(shardPrimary.id),
     replOffset: state.announcedOffset(),
     clusterState: state.health.state === 'ok' ? STATE.ok : STATE.fail,
-    messageFlags: paused ? MESSAGE_FLAG.paused : 0,
+    messageFlags: (paused ? MESSAGE_FLAG.paused : 0) | (state.durable ? MESSAGE_FLAG.durable : 0),
   };
 }
 
@@ -69,6 +69,8 @@ function heartbeat(state: ClusterState, type: HeartbeatName, receiver: Node | Ca
  * time.
  */
 function gossipTargets(state: ClusterState, receiver: Node | Capabilities): Node[] {
+  // A node that turns out to lack the mode would keep these entries, and never get an answer from their nodes.
+  if (state.durable !== null && 'inHandshake' in receiver && receiver.inHandshake) return [];
   const suspects: Node[] = [];
   const rest: Node[] = [];
   for (const node of state.table.all()) {

@@ -16,6 +16,7 @@
  * wall time. Slot ownership is stored in `slots/slot-map.ts`, by node ID.
  */
 
+import type { SavedShards } from './durable/state.js';
 import { type AuxField, NO_DETAILS, type NodeDetails } from './node-details.js';
 import type { SlotMove } from '../slots/slot-moves.js';
 import type { SlotRange } from '../slots/slot-set.js';
@@ -95,6 +96,7 @@ export interface SavedCluster {
   nodes: SavedNode[];
   currentEpoch: number;
   lastVoteEpoch: number;
+  durable?: SavedShards; // present under `durability quorum`
   haltedOffset?: number; // absent unless this replica has halted and not synced since
   emptiedEpoch?: number; // absent unless the shard was emptied; see failover/rescue.ts
   migrating: SlotMove<NodeId>[]; // our slots that are migrating to another node

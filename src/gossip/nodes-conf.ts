@@ -6,13 +6,15 @@
  *    vars currentEpoch 6 lastVoteEpoch 5
  *
  * Two variables are sextet extensions, written only when they are set: `emptiedEpoch` (see failover/rescue.ts) and
- * `haltedOffset`, which keeps a halted replica out of elections after a restart. Redis skips them.
+ * `haltedOffset`, which keeps a halted replica out of elections after a restart. Redis skips them. Under
+ * `durability quorum` a line with the shard records (durable/codec.ts) precedes the variables. Redis refuses it.
  *
  * The file records votes and slot ownership, so misreading it is worse than refusing to start. The parser validates
  * every field and reports the line and the reason. It is stricter than Redis, which accepts any text as a number and
  * two owners for one slot. A file that Redis wrote is accepted and formatted back byte for byte.
  */
 
+import { formatSavedShards, parseSavedShards } from './durable/codec.js';
 import { splitArguments } from '../base/quoting.js';
 import { SLOT_COUNT, type SlotRange } from '../slots/slot-set.js';
 import { flagsOfNode, formatNodeLine } from './text/node-line.js';
@@ -23,6 +25,7 @@ export type ConfFault =
   | LineFault
   | { why: 'bad-quotes' }
   | { why: 'cut-line' }
+  | { why: 'bad-shards' }
   | { why: 'bad-variable'; name: string }
   | { why: 'node-repeated'; id: NodeId }
   | { why: 'slot-repeated'; slot: number }
@@ -74,6 +77,7 @@ class ConfReader {
     if (!bytes) return { why: 'bad-quotes' };
     const fields = bytes.map((token) => token.toString('latin1'));
     if (fields.length === 0) return null;
+    if (fields[0] === 'quorum') return this.readShards(fields.slice(1));
     return fields[0]!.toLowerCase() === 'vars' ? this.readVariables(fields) : this.readNode(fields);
   }
 
@@ -95,6 +99,13 @@ class ConfReader {
     // Raise the current epoch to the highest config epoch, in case the file was edited by hand.
     for (const node of saved.nodes) saved.currentEpoch = Math.max(saved.currentEpoch, node.configEpoch);
     return saved;
+  }
+
+  private readShards(fields: string[]): ConfFault | null {
+    const shards = parseSavedShards(fields);
+    if (shards === null || this.saved.durable !== undefined) return { why: 'bad-shards' };
+    this.saved.durable = shards;
+    return null;
   }
 
   private readVariables(fields: string[]): ConfFault | null {
@@ -195,6 +206,7 @@ export function formatNodesConf(saved: SavedCluster): string {
     text += node.myself ? formatNodeLine(line, saved.migrating, saved.importing) : formatNodeLine(line, [], []);
     text += '\n';
   }
+  if (saved.durable !== undefined) text += `quorum ${formatSavedShards(saved.durable)}\n`;
   const emptied = saved.emptiedEpoch === undefined ? '' : ` ${EMPTIED_EPOCH} ${saved.emptiedEpoch}`;
   const halted = saved.haltedOffset === undefined ? '' : ` ${HALTED_OFFSET} ${saved.haltedOffset}`;
   return `${text}vars currentEpoch ${saved.currentEpoch} lastVoteEpoch ${saved.lastVoteEpoch}${emptied}${halted}\n`;
@@ -208,6 +220,8 @@ export function describeConfFault(fault: ConfFault): string {
   switch (fault.why) {
     case 'bad-quotes':
       return 'unbalanced quotes';
+    case 'bad-shards':
+      return 'invalid shard records';
     case 'cut-line':
       return 'the line has no newline and may be truncated. If it is complete, add a newline (Redis would accept it as is)';
     case 'too-few-fields':

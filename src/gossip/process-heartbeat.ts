@@ -150,9 +150,28 @@ function processKnownSender(
   sender: Node,
   ctx: StepContext,
 ): void {
-  const { flags, primaryId, configEpoch, slots } = packet.sender;
+  const { flags, primaryId, configEpoch } = packet.sender;
   sender.noFailover = (flags & FLAG.noFailover) !== 0;
   if (packet.type === 'PING' && link.inbound) updateAddress(state, sender, statedAddress(packet, link), ctx);
+  if (state.durable === null) processClaim(state, packet, sender, ctx);
+  else if (state.slotCount(sender) === 0) onRoleChange(state, sender, primaryId, ctx); // only a record moves slots
+  // A new epoch would keep a superseded primary from following its successor.
+  if (configEpoch === state.me.configEpoch && !mayHoldFencedClaim(state, ctx) && !isSupersededBy(state, sender))
+    resolveCollision(state, sender, ctx);
+
+  for (const entry of packet.body.entries) {
+    const node = state.table.get(entry.nodeId);
+    if (node) processGossipEntry(state, node, entry, sender, ctx);
+    else addFromGossip(state, entry, ctx);
+  }
+  processExtensions(state, packet.body.extensions, sender, ctx);
+  // After the extensions, because a replica that has left the shard announces its new shard ID in them.
+  if (state.durable === null) followIfSuperseded(state, sender, ctx);
+  endYield(state);
+}
+
+function processClaim(state: ClusterState, packet: Heartbeat, sender: Node, ctx: StepContext): void {
+  const { primaryId, configEpoch, slots } = packet.sender;
   if (primaryId === '' && configEpoch === state.me.configEpoch) yieldToPromotedReplica(state, sender, slots);
   const { infersFailover, correctsReplicaClaims } = state.rules;
   if (infersFailover) inferFailover(state, sender, packet.sender, ctx);
@@ -165,19 +184,6 @@ function processKnownSender(
     if (sender.role === 'primary' && state.profile.replicatedSetSlot) takeReleasedImports(state, sender, ctx);
     if (sender.role === 'primary' || correctsReplicaClaims) correctOldClaim(state, sender, configEpoch, slots, ctx);
   } else confirmClaim(state, sender, slots);
-  // A new epoch would keep a superseded primary from following its successor.
-  if (configEpoch === state.me.configEpoch && !mayHoldFencedClaim(state, ctx) && !isSupersededBy(state, sender))
-    resolveCollision(state, sender, ctx);
-
-  for (const entry of packet.body.entries) {
-    const node = state.table.get(entry.nodeId);
-    if (node) processGossipEntry(state, node, entry, sender, ctx);
-    else addFromGossip(state, entry, ctx);
-  }
-  processExtensions(state, packet.body.extensions, sender, ctx);
-  // After the extensions, because a replica that has left the shard announces its new shard ID in them.
-  followIfSuperseded(state, sender, ctx);
-  endYield(state);
 }
 
 /**

@@ -14,6 +14,7 @@
  * Events and effects are plain data, so that a run can be recorded and replayed.
  */
 
+import type { DurableInput } from './durable/protocol.js';
 import type { LightPacket, MessageType } from './bus/light-packet.js';
 import type { MessageBatch } from './bus/message-batch.js';
 import type { Handoff } from './slot-handoff.js';
@@ -54,6 +55,7 @@ export type Event =
   | { kind: 'VerifyPrimary' } // before a sync, see members/addresses.ts
   | { kind: 'Loaded'; populatedSlots: readonly number[] } // data was loaded from disk; these slots have keys
   | { kind: 'Handoff'; handoff: Handoff } // a step of an atomic slot migration
+  | { kind: 'Durable'; input: DurableInput } // only under `durability quorum`
   | { kind: 'Publish'; batch: MessageBatch };
 
 /**
@@ -87,6 +89,8 @@ export type Durability = 'soon' | 'written' | 'durable' | 'confirmed';
 
 export type LogLevel = 'debug' | 'verbose' | 'notice' | 'warning';
 
+export type DurableChange = 'stepped-down' | 'copy-discarded' | 'round-wanted';
+
 export type Effect =
   | { kind: 'Save'; reasons: readonly string[]; durability: Durability; state: SavedCluster }
   | { kind: 'Connect'; link: LinkId; nodeId: NodeId; ip: string; busPort: number }
@@ -104,6 +108,8 @@ export type Effect =
   | { kind: 'Resync'; verdict: ResyncVerdict } // exactly one per ResyncOffered
   | { kind: 'StateChanged'; state: 'ok' | 'fail' }
   | { kind: 'Published'; channel: Uint8Array; message: Uint8Array; sharded: boolean } // deliver to local subscribers
+  | { kind: 'Durable'; change: DurableChange }
+  | { kind: 'Fsync' } // block until the Save is on disk
   | { kind: 'Reply'; reply: AdminReply } // exactly one per AdminCommand
   | { kind: 'Log'; level: LogLevel; text: string; isVerbatim?: true };
 

@@ -132,6 +132,8 @@ export class Client extends BaseClient implements Session {
   waitOffset = 0;
   /** The same position in the AOF, for WAITAOF. */
   aofPosition = 0;
+  /** True if the client's next output may depend on the data. See durable/held-output.ts. */
+  hasUsedData = false;
 
   constructor(id: number, node: ClientOwner, link: Connection, now: number) {
     super(id, node, link, now);

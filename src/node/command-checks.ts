@@ -16,8 +16,8 @@ import { awaitsFailover, type FlagSummary, needsDataset, redirectedFlags, refusa
 
 /**
  * Why clients are paused: CLIENT PAUSE, a manual failover, a shutdown that waits for replicas, a running MIGRATE, a
- * promotion that is not yet persisted, the handoff of an atomic slot migration, a small load, or a query that
- * counts the keys of an open slot.
+ * promotion that is not yet persisted, the handoff of an atomic slot migration, a small load, a query that
+ * counts the keys of an open slot, or the withheld output of `durability quorum`.
  */
 export type PauseCause =
   | 'command'
@@ -27,7 +27,8 @@ export type PauseCause =
   | 'claim'
   | 'slot-migration'
   | 'load'
-  | 'query';
+  | 'query'
+  | 'durability';
 
 interface Pause {
   readonly kind: 'all' | 'writes';

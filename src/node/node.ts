@@ -8,6 +8,7 @@
  *
  * A node uses no global state, so several nodes can run in one process.
  */
+import { DurableMode } from './durable/durable-mode.js';
 import { latin1Of } from '../base/bytes.js';
 import type { Host } from '../base/host.js';
 import { sha256 } from '../base/sha256.js';
@@ -81,6 +82,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   membership: Membership | null = null;
   clusterApi: NodeCluster | null = null;
   redirector: Redirector | null = null;
+  /** Null unless `durability quorum` is set. */
+  durable: DurableMode | null = null;
   internalAuth: ((session: ConnectionSession, secret: string) => boolean) | null = null;
   /** Stops the process after an error that could make the node serve incorrect data. */
   fatal: (reason: string) => void = (reason) => {
@@ -224,7 +227,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   override execute(request: Request, client: Client): void {
-    if (client.replicaState === null) this.dispatcher.execute(request, client);
+    if (this.durable !== null) this.durable.execute(request, client);
+    else if (client.replicaState === null) this.dispatcher.execute(request, client);
     else serveReplica(this, client, request);
   }
 
@@ -271,6 +275,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.checks.forget(client);
     this.blocking.forget(client);
     this.replication.forget(client);
+    this.durable?.onLinkClosed(client);
     this.clusterApi?.setSlot.forget(client);
     client.peerChannel?.down('');
     this.diagnosis.monitors.forget(client);
@@ -344,6 +349,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.redirector = new Redirector(cluster, this.table, this.engine, this.config, this.scripting, api);
     if (this.profile.internalSecret)
       this.internalAuth = (session, secret) => api.migrations.authenticate(session as Client, secret);
+    if (cluster.view.durable !== null) this.durable = new DurableMode(this, opening.membership, cluster.view.durable);
     this.checks.set('cluster', true);
     watchClusterConfig(this.config, opening.membership);
     this.updateExpiry();
@@ -361,7 +367,9 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   /** Deletes the keys of slots that another node now owns. */
-  slotsLost(slots: readonly number[]): void {
+  slotsLost(lost: readonly number[]): void {
+    const slots = this.durable?.deletableAmong(lost) ?? lost;
+    if (this.durable !== null && slots.length === 0) return;
     if (this.loading.defersDeletion(slots)) return;
     const { dirtySlot } = wordingOf(this.profile);
     if (dirtySlot) for (const slot of slots) if (this.hasKeysIn(slot)) this.log('notice', dirtySlot(slot));
@@ -374,7 +382,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.storage.emptyAll();
   }
 
-  private hasKeysIn(slot: number): boolean {
+  hasKeysIn(slot: number): boolean {
     const { engine } = this;
     for (let i = 0; i < engine.databaseCount; i++) if (engine.database(i).keysInSlot(slot) > 0) return true;
     return false;
@@ -422,6 +430,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   stepDone(): void {
     this.pubsub.unsubscribeLostSlots();
     this.clusterApi?.clusterChanged();
+    this.durable?.stepDone();
   }
 
   promotionPending(isPending: boolean): void {

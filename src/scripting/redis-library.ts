@@ -40,7 +40,7 @@ export interface ScriptApi {
   /** Implements redis.setresp: selects the protocol version of command replies. */
   setProtocol(resp: 2 | 3): void;
   /** Implements redis.set_repl: selects where subsequent writes are propagated. */
-  setPropagation(targets: number): void;
+  setPropagation(targets: number): string | null; // returns why it is refused
   /**
    * Implements redis.acl_check_cmd: returns whether the user may run the command, or null if the command does not
    * exist.
@@ -308,8 +308,8 @@ export class RedisLibrary {
     if (!(targets >= REPL_FLAGS.REPL_NONE && targets <= REPL_FLAGS.REPL_ALL)) {
       return this.fail(state, 'Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.');
     }
-    this.node.setPropagation(targets);
-    return 0;
+    const refusal = this.node.setPropagation(targets);
+    return refusal ? this.fail(state, refusal) : 0;
   }
 
   private aclCheck(state: number): number {

@@ -55,8 +55,10 @@ export interface ReplicationApi {
   /** Returns the replica's name for log messages. */
   nameOf(session: Session): string;
   acked(session: Session, offset: number): void;
-  /** Sends REPLCONF ACK with the current offset to the primary. */
-  sendAck(): void;
+  /** Takes the ECHO argument of REPLCONF ACK, which replicas send under `durability quorum`. */
+  echoed(session: Session, echo: string): void;
+  /** Sends REPLCONF ACK with the current offset to the primary. `round` is the argument of GETACK. */
+  sendAck(session: Session, round: string): void;
 
   /**
    * Returns the replication offset at the end of the client's previous command. The offset includes that command even

@@ -101,11 +101,12 @@ function ack(request: Request, i: number, _reply: ReplyWriter, session: Session)
     if (integerAt(request, i + 2) > state.fsyncedOffset) state.fsyncedOffset = integerAt(request, i + 2);
   }
   if (session.isReplica && !Number.isNaN(offset)) api.acked(session, offset);
+  if (session.isReplica && request.is(request.argc - 2, 'echo')) api.echoed(session, request.text(request.argc - 1));
   return true;
 }
 
-function getAck(_request: Request, _i: number, _reply: ReplyWriter, session: Session): boolean {
-  session.node.replicationApi.sendAck();
+function getAck(request: Request, i: number, _reply: ReplyWriter, session: Session): boolean {
+  session.node.replicationApi.sendAck(session, request.text(i));
   return true;
 }
 

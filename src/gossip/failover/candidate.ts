@@ -33,6 +33,7 @@ const LOG_GRACE_MS = 5000; // logging starts this long plus one node timeout aft
  * advances one step per tick or received vote.
  */
 export function advanceElection(state: ClusterState, ctx: StepContext): void {
+  if (state.durable !== null) return; // see durable/election.ts
   for (;;) {
     const input = candidacy(state, ctx.now);
     if (state.election !== null && input.ahead < state.election.ahead) recordProgress(state, ctx);

@@ -83,7 +83,9 @@ export function processPausedOffset(state: ClusterState, sender: Node, messageFl
 export function agreeIfCaughtUp(state: ClusterState, ctx: StepContext): void {
   const { manualFailover, me } = state;
   if (!manualFailover || me.role !== 'replica' || manualFailover.agreed) return;
-  if (manualFailover.primaryOffset !== me.replOffset || state.data !== 'synced') return;
+  // Under `durability quorum`, rounds keep advancing the offset of a paused primary.
+  const isAhead = state.durable !== null && me.replOffset > (manualFailover.primaryOffset ?? Infinity);
+  if ((manualFailover.primaryOffset !== me.replOffset && !isAhead) || state.data !== 'synced') return;
   manualFailover.agreed = true;
   ctx.log('warning', 'All master replication stream processed, manual failover can start.');
 }

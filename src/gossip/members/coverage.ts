@@ -20,6 +20,7 @@ const COVERAGE = {
 export type NotServing =
   | { why: 'not-judged-yet' }
   | { why: 'just-started'; leftMs: Millis }
+  | { why: 'durability'; reason: string } // see durable/report.ts
   | { why: 'no-voters' } // no node owns a slot, so there is no quorum to reach
   | { why: 'slots-unassigned'; count: number }
   | { why: 'slot-owner-failed'; nodeId: NodeId }
@@ -75,6 +76,8 @@ export function describeNotServing(reason: NotServing): string {
       return 'this node has not evaluated the cluster state yet';
     case 'just-started':
       return `this primary has just started and may have been replaced; it waits another ${reason.leftMs} ms`;
+    case 'durability':
+      return reason.reason;
     case 'no-voters':
       return 'no node serves a slot';
     case 'slots-unassigned':

@@ -4,6 +4,8 @@
  * Code that changes one of the inputs sets `healthIsStale`. The state is then evaluated once, at the end of the step.
  */
 
+import { reasonNotToServe } from '../durable/report.js';
+import type { ClusterHealth } from './coverage.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
@@ -15,7 +17,8 @@ export function updateHealth(state: ClusterState, ctx: StepContext): void {
   state.healthIsStale = false;
   const input = healthInputOf(state, ctx.now);
   const before = state.health;
-  const health = judgeHealth(input);
+  const unproven = state.durable && reasonNotToServe(state.durable);
+  const health: ClusterHealth = unproven ? { state: 'fail', why: 'durability', reason: unproven } : judgeHealth(input);
   if (health.state === 'fail' && health.why === 'in-minority') state.inMinorityAt = ctx.now;
   state.health = health;
   if (health.state !== before.state) {

@@ -37,7 +37,7 @@ export function reconcile(populatedSlots: readonly number[], myId: NodeId, recor
 }
 
 export function adoptLoadedSlots(state: ClusterState, populatedSlots: readonly number[], ctx: StepContext): void {
-  if (state.me.role === 'replica') return;
+  if (state.me.role === 'replica' || state.durable !== null) return;
   const { slots, moves, me } = state;
   const adoption = reconcile(populatedSlots, me.id, {
     ownerOf: (slot) => slots.ownerOf(slot),

@@ -55,7 +55,7 @@ export type AdminRefusal =
   | { why: 'replicate-a-replica' }
   | { why: 'replicate-with-data' }
   | { why: 'reset-with-keys' }
-  | { why: 'save-failed'; reason: string }
+  | { why: 'save-failed' | 'durability'; reason: string }
   | { why: 'failover-on-primary' }
   | { why: 'failover-primary-unknown' }
   | { why: 'failover-primary-down' };
@@ -89,6 +89,8 @@ export function describeAdminRefusal(refusal: AdminRefusal): string {
       return `I'm already the owner of hash slot ${refusal.slot}`;
     case 'slot-holds-keys':
       return `Can't assign hashslot ${refusal.slot} to a different node while I still hold keys for this hash slot.`;
+    case 'durability':
+      return `Refused under 'durability quorum': ${refusal.reason}.`;
     case 'save-failed':
       return `error saving the cluster node config: ${refusal.reason}`;
     case 'epoch-negative':

@@ -6,6 +6,7 @@
  * silent. The reason is in the voter's own CLUSTER EXPLAIN.
  */
 
+import { explainDurability } from '../durable/report.js';
 import type { ClusterState, VoteRecord } from '../cluster-state.js';
 import { describeNotPromoted, type ElectionStep, judgeCandidacy, type NotPromoted } from '../failover/election.js';
 import { candidacy } from '../failover/candidate.js';
@@ -69,6 +70,7 @@ function explainCluster(state: ClusterState, now: Millis): ExplainValue {
     ['failover', explainFailover(state, now)],
     ['migration', explainMigration(state, now)],
     ['votes', [...state.verdicts].map(([id, record]) => explainVote(id, record, now))],
+    ...(state.durable === null ? [] : [['durability', explainDurability(state.durable)] as const]),
   ]);
 }
 
@@ -92,7 +94,7 @@ function summarizeHealth(state: ClusterState, node: Node, now: Millis): ExplainV
 
 /** Explains the state of this replica's failover election. Returns null on a primary. */
 function explainFailover(state: ClusterState, now: Millis): ExplainValue {
-  if (state.me.role !== 'replica') return null;
+  if (state.me.role !== 'replica' || state.durable !== null) return null;
   const facts = candidacy(state, now);
   const judgement = judgeCandidacy(facts, now);
   const { epoch, votes } = state.election ?? { epoch: null, votes: new Set<NodeId>() };
@@ -142,7 +144,7 @@ function missingVoteReason(voter: Node, epoch: number): Because<'silence'> {
 }
 
 function explainMigration(state: ClusterState, now: Millis): ExplainValue {
-  if (state.me.role !== 'replica') return null;
+  if (state.me.role !== 'replica' || state.durable !== null) return null;
   const verdict = judgeMigration(migration(state, now));
   return new Map<string, ExplainValue>([
     ['reason', verdict.go ? 'go' : verdict.because.why],

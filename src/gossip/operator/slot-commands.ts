@@ -25,11 +25,15 @@ import {
   type SetSlotAction,
 } from './admin-command.js';
 
-export function addSlots(state: ClusterState, slots: readonly number[], ctx: StepContext): AdminReply {
-  const refusal = firstRefusal(slots, (slot) => {
+export function judgeAddSlots(state: ClusterState, slots: readonly number[]): AdminRefusal | null {
+  return firstRefusal(slots, (slot) => {
     const owner = state.ownerOf(slot);
     return owner && { why: 'slot-busy', slot, ownerId: owner.id };
   });
+}
+
+export function addSlots(state: ClusterState, slots: readonly number[], ctx: StepContext): AdminReply {
+  const refusal = judgeAddSlots(state, slots);
   if (refusal) return refuse(refusal);
   for (const slot of slots) {
     state.moves.import(slot, null); // we own the slot now

@@ -137,6 +137,7 @@ function movesAndEpochs(state: ClusterState): Omit<SavedCluster, 'nodes'> {
     lastVoteEpoch,
     ...emptied,
     ...halted,
+    ...(state.durable === null ? {} : { durable: state.durable.saved }),
     migrating: moves.migrations(),
     importing: moves.imports(),
   };

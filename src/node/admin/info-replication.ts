@@ -33,6 +33,7 @@ export function replicationFields(node: Node): readonly Field[] {
     ['connected_slaves', replicas.size],
     ...goodReplicas(node),
     ...[...replicas.clients].map((client, i): Field => [`slave${i}`, replicaLine(node, client)]),
+    ...(node.durable?.infoFields ?? []),
     ['master_failover_state', replication.failover.state],
     ['master_replid', history.id],
     ['master_replid2', history.secondId],

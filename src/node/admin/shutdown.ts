@@ -123,7 +123,9 @@ export class Shutdown implements ShutdownApi {
     if (!this.isSafe(options) || !this.abortSnapshots(options)) return false;
     node.clusterApi?.migrations.interrupt('shutdown');
     node.storage.aof.finish();
-    if (this.saves(options) && !node.storage.saving.saveForShutdown() && !this.mayExitUnsaved(options)) return false;
+    const isSaved = this.saves(options) && node.storage.saving.saveForShutdown();
+    if (this.saves(options) && !isSaved && !this.mayExitUnsaved(options)) return false;
+    node.durable?.onShutdown(isSaved);
     if (options.failover) this.handOver();
     node.membership?.finish();
     node.machine.cleanUp();

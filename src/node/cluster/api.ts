@@ -1,6 +1,7 @@
 /**
  * Implements `ClusterApi`, the interface through which the CLUSTER command handlers query and control the cluster core.
  */
+import { refuseBecause } from '../../gossip/durable/commands.js';
 import type { BusSwitch, ClusterApi, LinkReport } from '../../commands/cluster/api.js';
 import type { Session } from '../../commands/handler.js';
 import type { NodeId } from '../../gossip/node-table.js';
@@ -135,6 +136,9 @@ export class NodeCluster implements ClusterApi {
   }
 
   execute(adminCommand: AdminCommand): AdminReply {
+    const { node } = this;
+    if (node.durable && adminCommand.name === 'DELSLOTS' && adminCommand.slots.some((slot) => node.hasKeysIn(slot)))
+      return refuseBecause('the keys in these slots would be lost');
     return this.membership.adminCommand(adminCommand);
   }
 

@@ -9,6 +9,7 @@
  *
  * A failed save stops the node. With `cluster-config-save-behavior best-effort`, all three proceed without the save.
  */
+import type { DurableChange } from '../../gossip/step.js';
 import { type ByteLink, FileError, type Host } from '../../base/host.js';
 import type { LinkId } from '../../gossip/node-table.js';
 import { encodeBatch } from '../../gossip/bus/message-batch.js';
@@ -24,6 +25,7 @@ export interface ClusterHooks {
   primaryVerified(): void;
   slotsLost(slots: readonly number[]): void;
   keysOutdated(): void;
+  readonly durable: { onChange(change: DurableChange): void } | null;
   writesPaused(untilMs: number): void;
   writesResumed(): void;
   /** Called when the core needs the current replication state immediately. */
@@ -114,6 +116,10 @@ export class EffectRunner {
         return hooks.slotsLost(effect.slots);
       case 'KeysOutdated':
         return hooks.keysOutdated();
+      case 'Durable':
+        return hooks.durable?.onChange(effect.change);
+      case 'Fsync':
+        return this.syncNow();
       case 'Reply':
       case 'Resync':
         return; // the caller of `step` handles these effects

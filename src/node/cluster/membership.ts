@@ -7,6 +7,8 @@
  *
  * The core makes all protocol decisions. This layer only executes its effects, in order.
  */
+import type { DurableInput } from '../../gossip/durable/protocol.js';
+import { savedModeConflict } from '../config/durability.js';
 import type { BusSwitch } from '../../commands/cluster/api.js';
 import { decodeLightPacket, LIGHT_BIT, LIGHT_HEADER_SIZE } from '../../gossip/bus/light-packet.js';
 import type { MessageBatch, PublishArguments } from '../../gossip/bus/message-batch.js';
@@ -113,6 +115,9 @@ export class Membership {
   /** Lets a module take over an inbound link that does not carry bus packets (modules/shards/channel.ts). */
   divertLink: (firstByte: number, link: ByteLink) => LinkEvents | null = () => null;
 
+  /** Returns true if published messages must wait, in which case it calls `send` later. */
+  withholdsMessages: ((bytes: Uint8Array, send: () => void) => boolean) | null = null;
+
   private constructor(
     readonly cluster: Cluster,
     private readonly host: Host,
@@ -145,6 +150,8 @@ export class Membership {
       const where = `${path}, line ${read.line}: ${describeConfFault(read.fault)}`;
       return refuse('Unrecoverable error: corrupted cluster config file.', where);
     }
+    const conflict = read && savedModeConflict(config, read.saved);
+    if (conflict) return refuse(conflict);
     const clocks = { nowMs: host.monotonicMs(), wallMs: host.wallMs() };
     const cluster = new Cluster(optionsOf(config, busPortOf(config)), read?.saved ?? null, () => host.random(), clocks);
     for (const line of read?.warnings ?? []) host.log.log('warning', line);
@@ -220,6 +227,7 @@ export class Membership {
   }
 
   private sendMessages(batch: MessageBatch, isLast: boolean): void {
+    if (this.withholdsMessages?.(batch.packets, () => this.step({ kind: 'Publish', batch }))) return;
     if (!isLast) for (const { id, link } of this.links.values()) if (id > 0) link.cork?.(); // the outbound links
     this.step({ kind: 'Publish', batch });
   }
@@ -234,6 +242,7 @@ export class Membership {
    * contains any keys.
    */
   mayResync(offer: ResyncOffer): boolean {
+    if (this.cluster.view.durable !== null) return true; // decided before the transfer
     const effects = this.step({ kind: 'ResyncOffered', offer });
     return effects.some((effect) => effect.kind === 'Resync' && effect.verdict.may);
   }
@@ -256,6 +265,10 @@ export class Membership {
     const probe = beginProbe(this.cluster.view);
     this.step({ kind: 'Handoff', handoff });
     return probe;
+  }
+
+  durable(input: DurableInput): void {
+    this.step({ kind: 'Durable', input });
   }
 
   reconfigure(): void {
@@ -464,6 +477,7 @@ function detailsOf(config: Config): NodeDetails {
 function optionsOf(config: Config, ownBusPort: number): ClusterOptions {
   return {
     profile: config.profile,
+    isDurable: config.durability === 'quorum',
     ...announcedPorts(config, ownBusPort),
     announceIp: isAnnounceable(config) ? config.clusterAnnounceIp : '',
     hostname: config.clusterAnnounceHostname,

@@ -8,6 +8,7 @@
  * The fields (`ConfigFields`) are derived from the table, updated on every change and read-only to other modules.
  * `change` is atomic: it sets the new values, runs the node's hooks, and restores the old values if any step fails.
  */
+import { durabilityConflict } from './durability.js';
 import {
   describeModuleOff,
   loadedModules,
@@ -219,7 +220,7 @@ export class Config extends Fields {
       if (directive.act !== '' && !acts.has(directive.act)) acts.set(directive.act, directive);
     }
     for (const name of changed) {
-      const wrong = checkAnnounced(name, this);
+      const wrong = checkAnnounced(name, this) ?? durabilityConflict(this, name);
       if (wrong === null) continue;
       this.restore(pairs, before);
       return failed(name, wrong, log);

@@ -32,6 +32,7 @@ const ULONG = [0, ULONG_MAX] as const;
 const MEGABYTE_UP = [1_048_576, LONG_MAX] as const;
 const PORT = [0, 65_535] as const;
 const NONE_OR_LONG = [-1, LONG_MAX] as const;
+const DURABILITIES = ['async', 'quorum'] as const;
 const SAVE_MODES = ['sync', 'best-effort'] as const;
 const PER_CENT = [1, 99] as const;
 const PER_MILLE = [0, 1000] as const;
@@ -276,6 +277,7 @@ export const DIRECTIVES = [
   ['cluster-compatibility-sample-ratio',   'signed',            0,             [0, 100],     'live redis-8', '',            'Percentage of requests that are checked for `cluster_incompatible_ops` in INFO.'],
   ['cluster-slot-migration-sync-buffer-drain-timeout', 'signed',    60_000,        LONG,         'live hidden redis-8', '',     'Milliseconds that the source of a slot migration waits for the target to catch up.'],
   ['cluster-slot-migration-max-archived-tasks', 'signed',         32,            POSITIVE,     'live hidden redis-8', '',     'Number of slot migrations that CLUSTER MIGRATION STATUS remembers.'],
+  ['durability',                           'one of',            'async',       DURABILITIES, 'start extension', '',            'Experimental: with quorum, a cluster keeps every acknowledged write.'],
   ['cluster-announce-rules',               'text',              '',            null,         'live extension', '',             'Node addresses to give to the clients of each network.'],
   ['cluster-link-sendbuf-limit',           'unsigned memory',   0,             ULONG,        'live',        '',            'Unsent bytes at which a bus link is closed. 0 means no limit.'],
 

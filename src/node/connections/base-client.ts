@@ -79,6 +79,8 @@ export class BaseClient implements ConnectionSession, Recipient {
   postponed = false;
   pushed: Buffer[] | null = null;
   pushedBytes = 0;
+  /** The output that an `OutputGate` withholds. */
+  heldBytes = 0;
   /**
    * The number of writes since the socket's queue was last empty. This is an upper bound on the writes that are still
    * queued.
@@ -153,7 +155,7 @@ export class BaseClient implements ConnectionSession, Recipient {
 
   /** The size of the replies and push messages that have not been sent yet. */
   get outputBytes(): number {
-    return this.link.queuedBytes() + this.pushedBytes;
+    return this.link.queuedBytes() + this.pushedBytes + this.heldBytes;
   }
 
   /** The class that selects the output buffer limits. As in Redis, a monitor is a normal client. */
@@ -164,6 +166,7 @@ export class BaseClient implements ConnectionSession, Recipient {
 
   /** Whether the idle timeout applies to this client. */
   get mayBeIdle(): boolean {
+    if (this.heldBytes > 0) return false;
     return !this.waiting && !this.monitor && !this.isSubscribed && !this.isReplica && !this.fromPrimary;
   }
 

@@ -58,7 +58,13 @@ export interface ReplyLink {
   close(): void;
 }
 
+export interface OutputGate {
+  /** Returns true if it has copied the bytes, to pass them to `ReplyQueue.transmit` later. */
+  withholds(to: Recipient, bytes: Buffer): boolean;
+}
+
 export class ReplyQueue {
+  gate: OutputGate | null = null;
   /** The number of bytes sent to clients (part of `total_net_output_bytes` in INFO). */
   sentBytes = 0;
   /** The number of socket writes (`total_writes_processed` in INFO). */
@@ -247,6 +253,11 @@ export class ReplyQueue {
   }
 
   private write(to: Recipient, bytes: Buffer): number {
+    return this.gate?.withholds(to, bytes) ? 0 : this.transmit(to, bytes);
+  }
+
+  /** Writes to the socket, and returns the number of bytes that are queued there. */
+  transmit(to: Recipient, bytes: Buffer): number {
     if (this.writeAof !== null || this.replicate !== null) this.prepare();
     this.sentBytes += bytes.length;
     to.sentBytes += bytes.length;

@@ -57,6 +57,7 @@ export class StartupLoader {
     this.ready = ready;
     try {
       if (!aof.directory.read()) return this.exit();
+      this.node.durable?.beforeLoading();
       if (this.node.config.appendonly) this.beginAof();
       else this.beginRdb();
     } catch (error) {
@@ -147,6 +148,7 @@ export class StartupLoader {
     if (this.lostSlots.size > 0 && !node.isReplica) node.slotsLost([...this.lostSlots]);
     this.lostSlots.clear();
     node.membership?.loaded(populatedSlots(node));
+    node.durable?.onLoaded();
     node.replication.begin();
     this.ready();
   }
@@ -168,7 +170,7 @@ export class StartupLoader {
   }
 }
 
-function populatedSlots({ engine }: Node): number[] {
+export function populatedSlots({ engine }: Node): number[] {
   const databases = Array.from({ length: engine.databaseCount }, (_, i) => engine.database(i));
   const used = databases.filter((db) => db.size > 0);
   const slots: number[] = [];

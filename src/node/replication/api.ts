@@ -49,7 +49,7 @@ export class NodeReplication implements ReplicationApi {
   }
 
   hasUnsentReplies(session: Session): boolean {
-    return this.node.out.mark() > 0 || (session as Client).link.queuedBytes() > 0;
+    return this.node.out.mark() > 0 || (session as Client).link.queuedBytes() + (session as Client).heldBytes > 0;
   }
 
   startSync(session: Session, request: PsyncRequest | null): string {
@@ -67,8 +67,13 @@ export class NodeReplication implements ReplicationApi {
     this.replication.acked();
   }
 
-  sendAck(): void {
-    this.replication.primaryLink.sendAck();
+  echoed(session: Session, echo: string): void {
+    this.node.durable?.onEcho(session as Client, echo);
+  }
+
+  sendAck(session: Session, round: string): void {
+    if (this.node.durable !== null && session.fromPrimary && round !== '*') this.node.durable.onRound(round);
+    else this.replication.primaryLink.sendAck();
   }
 
   lastOffsetOf(session: Session): number {

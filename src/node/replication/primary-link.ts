@@ -204,6 +204,7 @@ export class PrimaryLink {
   private beginSync(id: string | null, offset: number): void {
     const { throttle } = this;
     if (this.link === null || throttle === null) return;
+    if (this.node.durable?.acceptsFullSync() === false) return this.step({ kind: 'SyncRefused' });
     this.syncId = id;
     this.syncOffset = offset;
     this.sendsAcks = id !== null;
@@ -244,6 +245,7 @@ export class PrimaryLink {
     this.interruptions.startedAt = null;
     this.canResume = this.isSynced = true;
     this.stream = new PrimaryStream(node, link, node.replication.history.offset, database, this.listener);
+    node.durable?.onRound('0:0');
   }
 
   private closeStream(): void {
@@ -282,6 +284,7 @@ export class PrimaryLink {
     this.halt = { ...write, offset };
     this.canResume = this.isSynced = false;
     node.replication.replicas.disconnectAll(); // sub-replicas cannot sync until our link is up again
+    node.durable?.renewCopy();
     node.offsetWanted(); // tell the cluster core now, or a vote could still promote this replica
   }
 
@@ -297,7 +300,8 @@ export class PrimaryLink {
     this.node.replyQueue.prepare(); // flush the AOF before acknowledging
     const { aof } = this.node.storage;
     const fsynced = this.node.profile.acksFsyncs && aof.state === 'on' ? aof.log.durableOffset : -1;
-    this.link?.write(encodeRequest(['REPLCONF', 'ACK', offset, ...(fsynced < 0 ? [] : ['FACK', String(fsynced)])]));
+    const extras = [...(fsynced < 0 ? [] : ['FACK', String(fsynced)]), ...(this.node.durable?.echoArguments() ?? [])];
+    this.link?.write(encodeRequest(['REPLCONF', 'ACK', offset, ...extras]));
   }
 
   /** Sends a newline while the RDB is being checked or loaded, so that the primary does not time out the link. */

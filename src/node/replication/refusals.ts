@@ -30,6 +30,8 @@ export function refusal(node: Node, id: number, { flags, lacks }: FlagSummary, c
   const { replication, config } = node;
   const { busyReply } = node.scripting;
   if (busyReply !== null && (lacks & FLAG.ALLOW_BUSY) !== 0) return busyReply;
+  const unproven = node.durable?.refusal(id, flags);
+  if (unproven) return unproven;
   const writes = (flags & FLAG.WRITE) !== 0;
   const redirect = (flags & redirectedFlags(client)) !== 0 ? redirectOf(node, client) : null;
   if (redirect !== null) return awaitsFailover(node, client) ? null : redirect; // `postpone` holds the command
@@ -78,10 +80,10 @@ export function diskError({ storage }: Node): string | null {
   return error === null ? null : aofWriteError(error);
 }
 
-export function hasGoodReplicas({ replication, config }: Node): boolean {
+export function hasGoodReplicas({ replication, config, durable }: Node): boolean {
   const { minReplicasToWrite, minReplicasMaxLag } = config;
   if (replication.isReplica || minReplicasToWrite === 0 || minReplicasMaxLag === 0) return true;
-  return replication.replicas.goodCount >= minReplicasToWrite;
+  return (durable?.state.inSyncReplicas ?? replication.replicas.goodCount) >= minReplicasToWrite;
 }
 
 /**
@@ -100,6 +102,7 @@ export class WriteGuard {
       replication.isReplica ||
       replication.loading !== null ||
       this.needsReplicas ||
+      this.node.durable?.refusesSome === true ||
       storage.saving.refusesWrites ||
       storage.aof.error !== null;
     checks.set('rejectsSome', refusesSome);

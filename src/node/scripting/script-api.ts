@@ -3,6 +3,7 @@
  *
  * The library itself, `src/scripting/redis-library.ts`, does not depend on the node.
  */
+import { TARGET } from '../../commands/propagation-targets.js';
 import type { LogLevel } from '../../base/host.js';
 import type { Profile } from '../../base/profiles.js';
 import type { Request } from '../../resp/request.js';
@@ -44,8 +45,11 @@ export class NodeScriptApi implements ScriptApi {
     this.calls.client.resp = resp;
   }
 
-  setPropagation(whom: number): void {
+  setPropagation(whom: number): string | null {
+    if (this.node.durable !== null && whom !== TARGET.ALL)
+      return "Refused under 'durability quorum': a write that skips the replicas or the AOF can be lost.";
     this.node.dispatcher.propagation.setTargets(whom);
+    return null;
   }
 
   mayRun(request: Request): boolean | 'wrong-arity' | null {

@@ -51,7 +51,7 @@ export type Failure =
   | { why: 'replicas-behind'; waitedMs: number }
   | { why: 'timeout' | 'unexpected-message' | 'unknown-message' | 'flushed' | 'out-of-memory' }
   | { why: 'output-limit' | 'owner-changed' | 'assigned-to-me' | 'demoted' | 'promoted' | 'restarted' | 'resynced' }
-  | { why: 'stalled' }
+  | { why: 'stalled' | 'handoff-undecided' }
   | { why: 'pause-timeout' | 'drain-timeout' | 'grant-timeout' | 'not-claimed' | 'claim-lost' | 'peer-forgotten' }
   | { why: 'user-request' | 'client-pause' | 'shutdown' };
 
@@ -166,6 +166,7 @@ const FAILURE_TEXTS = {
   'pause-timeout': 'Timed out before streaming completed',
   'drain-timeout': 'Sync buffer drain timeout',
   'grant-timeout': 'Connection lost to source: it was silent for too long before the handoff',
+  'handoff-undecided': 'An earlier handoff of these slots is still undecided',
   stalled: 'The target stalled before the handoff, and may have been replaced',
   'not-claimed': 'Unpaused before migration completed',
   'peer-forgotten': 'The other node was removed from the cluster',

@@ -20,7 +20,8 @@
  *    that outranks any claim the target may have saved.
  * 3. The target holds all commands for the slots until the source, or a majority of the primaries, has seen its claim.
  *
- * Redis and Valkey resume writes on a timer instead, which can lose writes (docs/SLOT-MIGRATION.md).
+ * Redis and Valkey resume writes on a timer instead, which can lose writes (docs/SLOT-MIGRATION.md). Under
+ * `durability quorum` the shard records decide the handoff, in place of rules 2 and 3 (gossip/durable/transfers.ts).
  */
 import type { Channel, Dialect, Failure, HandshakeStep, JobSpec, Message, Outcome, Phase } from './dialect.js';
 
@@ -38,6 +39,8 @@ const CONFIRM_MS = 2000;
 export interface Facts {
   readonly now: number;
   readonly isPrimary: boolean;
+  /** Set under `durability quorum`. `blocked` means that an earlier handoff of the slots is undecided. */
+  readonly handoff?: 'blocked' | 'undecided' | 'decided' | undefined;
   /** True after a stall, until this node knows that it has not been replaced. */
   readonly hasStalled: boolean;
   /** The node that owns all of the job's slots. `split` means that the source still has some, and the target none. */
@@ -90,6 +93,7 @@ export type JobEffect =
   | { kind: 'Hold'; commands: 'writes' | 'all' } // for the job's slots, until Finished
   | { kind: 'RequestAcks' } // from this node's replicas
   | { kind: 'Claim' | 'Probe' | 'Fence' } // see gossip/slot-handoff.ts
+  | { kind: 'RequestHandoff' } // from the shard's leader
   | { kind: 'Finished'; outcome: Outcome };
 
 export class Job {
@@ -160,7 +164,7 @@ export class Job {
     return this.effects;
   }
 
-  private checkPreconditions({ now, isPrimary, isPeerKnown, owner, limits }: Facts): void {
+  private checkPreconditions({ now, isPrimary, isPeerKnown, owner, limits, handoff }: Facts): void {
     const waitedMs = this.awaited.limitMs;
     const isTarget = this.spec.side === 'target';
     const awaitsGrant = isTarget && this.phase === (this.dialect.confirmsPause ? 'paused' : 'streaming');
@@ -170,6 +174,7 @@ export class Job {
     if (owner !== 'source' && !awaitsSource)
       this.fail({ why: isTarget && owner === 'target' ? 'assigned-to-me' : 'owner-changed' });
     else if (!isPrimary) this.fail({ why: 'demoted' });
+    else if (handoff === 'blocked') this.fail({ why: 'handoff-undecided' });
     else if (!isPeerKnown) this.fail({ why: 'peer-forgotten' });
     else if (this.awaitsReplicas && now - this.enteredAt > waitedMs) this.fail({ why: 'replicas-behind', waitedMs });
     else if (awaitsGrant && now - this.heardAt > GRANT_WINDOW_MS) this.fail({ why: 'grant-timeout' });
@@ -307,13 +312,14 @@ export class Job {
   private grant(facts: Facts): void {
     this.effects.push({ kind: 'Hold', commands: 'all' });
     this.send({ kind: 'grant' }, facts);
+    if (facts.handoff !== undefined) this.effects.push({ kind: 'RequestHandoff' });
     this.enter('granted', facts);
   }
 
   private claim(facts: Facts): void {
     // A promoted replica has deleted its copy, and the claim's epoch could overrule its election.
     if (facts.hasStalled) return this.fail({ why: 'stalled' });
-    this.effects.push({ kind: 'Hold', commands: 'all' }, { kind: 'Claim' });
+    this.effects.push({ kind: 'Hold', commands: 'all' }, { kind: facts.handoff ? 'RequestHandoff' : 'Claim' });
     this.enter('claiming', facts);
   }
 
@@ -335,7 +341,16 @@ export class Job {
     this.enter('paused', facts);
   }
 
+  private awaitRecords({ handoff, isPrimary, owner }: Facts): void {
+    if (!isPrimary) return this.fail({ why: 'demoted' });
+    if (handoff !== 'decided') return;
+    const isSource = this.spec.side === 'source';
+    if (isSource ? owner !== 'source' : owner === 'target') this.finish('completed', null);
+    else this.fail({ why: isSource ? 'not-claimed' : 'claim-lost' });
+  }
+
   private resolveGrant(facts: Facts): void {
+    if (facts.handoff !== undefined) return this.awaitRecords(facts);
     const { now, owner, limits } = facts;
     if (owner === 'target') return this.finish('completed', null);
     if (owner !== 'source' || !facts.isPrimary) return this.fail({ why: 'owner-changed' });
@@ -386,6 +401,7 @@ export class Job {
   }
 
   private resolveClaim(facts: Facts): void {
+    if (facts.handoff !== undefined) return this.awaitRecords(facts);
     if (facts.owner !== 'target') return this.fail({ why: 'claim-lost' });
     const isSourceSilent = facts.now - this.enteredAt >= REPEAT_MS;
     const isSeen = facts.hasPeerAnswered || (isSourceSilent && facts.hasQuorumAnswered);

@@ -6,6 +6,8 @@
  *   target   PeerChannel ──┬─ CLUSTER SYNCSLOTS … ──▶ Job
  *                          └─ other commands ──────▶ SlotImporter
  */
+import { sha256 } from '../../../base/sha256.js';
+import { isHandingOff, isUndecided } from '../../../gossip/durable/transfers.js';
 import type { Timer } from '../../../base/host.js';
 import type { MigrationSwitches } from '../../../commands/cluster/api.js';
 import { mayBeReplaced } from '../../../gossip/members/coverage.js';
@@ -66,6 +68,8 @@ export class JobRunner {
   private readonly throttle: KeyThrottle;
   private readonly loadThrottle: KeyThrottle;
   private probe: Probe | null = null;
+  /** The job's name in the shard records, once it has requested its handoff there. */
+  private handoffId: string | null = null;
   private streamBytes = 0;
   private lastUnsentBytes = 0;
   /** The most that one slice of the scan has produced. A huge key does not count towards the output limit. */
@@ -218,7 +222,8 @@ export class JobRunner {
       : config.clusterSlotMigrationHandoffMaxLagBytes;
     return {
       now: node.host.monotonicMs(),
-      isPrimary: role === 'primary',
+      isPrimary: role === 'primary' && view.durable?.isServing !== false,
+      handoff: this.handoffState(),
       hasStalled: hasStalled(view, node.host.monotonicMs()),
       owner: this.slotOwner(),
       isPeerGone: this.isPeerGone,
@@ -267,6 +272,21 @@ export class JobRunner {
     return offsets.sort((a, b) => b - a)[ids.length - 1] ?? 0;
   }
 
+  private handoffState(): Facts['handoff'] {
+    const { durable } = this.membership.cluster.view;
+    if (durable === null) return undefined;
+    if (this.handoffId === null) return isUndecided(durable, this.job.spec.ranges) ? 'blocked' : 'undecided';
+    return isHandingOff(durable, this.handoffId) ? 'undecided' : 'decided';
+  }
+
+  private requestHandoff(): void {
+    const { name, side, ranges } = this.job.spec;
+    this.node.replyQueue.prepare(); // our own AOF must have the keys too
+    // The peer chooses the name, which may contain any byte.
+    const job = (this.handoffId = sha256(Buffer.from(name, 'latin1')).slice(0, 40));
+    this.membership.durable({ what: 'handoff', request: { job, side, slots: ranges } });
+  }
+
   private slotOwner(): Facts['owner'] {
     const { slots } = this.membership.cluster;
     const { sourceId, targetId } = this.job.spec;
@@ -300,6 +320,9 @@ export class JobRunner {
         case 'Claim':
           this.node.replyQueue.prepare(); // the AOF and the replicas get the keys before other nodes see the claim
           this.probe = this.membership.handoff({ step: 'claim', ranges: this.job.spec.ranges });
+          break;
+        case 'RequestHandoff':
+          this.requestHandoff();
           break;
         case 'Probe':
         case 'Fence':

@@ -170,6 +170,7 @@ export class Aof implements AofApi {
     this.recordEndOffset();
     this.state = 'off';
     this.updateSink();
+    this.node.durable?.updateFile();
     this.rewriting.cancel();
     this.node.writeGuard.update();
   }
@@ -258,6 +259,7 @@ export class Aof implements AofApi {
     log.totalBytes = (directory.sizeOf(directory.manifest.base?.name ?? '') ?? 0) + log.fileBytes;
     this.rewriting.baseBytes = log.totalBytes;
     this.state = 'on';
+    this.node.durable?.updateFile();
   }
 
   /**

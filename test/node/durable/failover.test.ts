@@ -1,0 +1,103 @@
+import { expect, test } from 'vitest';
+import { ALWAYS, durableCluster, idOf, info, text } from './cluster.js';
+
+const ONE = '$1\r\n1\r\n';
+
+test('replies to reads and writes wait for the replica, and other replies do not', () => {
+  const { sim, primary, replica, send, until } = durableCluster();
+  replica.pause(700);
+  const [write, read] = [send(primary, ['SET', 'b', '1'], ['PING'], ['QUIT']), send(primary, ['GET', 'b'])];
+  sim.pass(600);
+  expect([write.read(), read.read(), text(primary, 'PING')]).toEqual(['', '', '+PONG\r\n']);
+  expect(info(primary, 'durability_state')).toBe('awaiting-replica');
+  until(() => write.client.gone);
+  expect([write.read(), read.read()]).toEqual(['+OK\r\n+PONG\r\n+OK\r\n', ONE]);
+});
+
+test('a silent replica is removed, and is not elected with old data', () => {
+  const { sim, primary, replica, call } = durableCluster();
+  replica.pause(3000);
+  expect(call(primary, 'SET', 'b', '1')).toBe('+OK\r\n');
+  expect(info(primary, 'in_sync_replicas')).toBe('0');
+  primary.kill('test');
+  sim.pass(10_000);
+  expect(info(replica, 'durability_state')).toBe('no-leader');
+  expect(text(replica, 'CLUSTER', 'FAILOVER', 'FORCE')).toContain('not in the in-sync set');
+  expect(call(replica, 'CLUSTER', 'FAILOVER', 'TAKEOVER')).toMatch(/^\+OK acknowledged writes .* are lost/);
+  expect(call(replica, 'SET', 'b', '2')).toBe('+OK\r\n');
+});
+
+test('a primary that restarts empty serves nothing, and gets the data back', () => {
+  const { primary, replica, call, healed } = durableCluster();
+  call(primary, 'SET', 'b', '1');
+  primary.kill('test');
+  primary.boot();
+  for (const args of [['GET', 'b'], ['DBSIZE'], ['FLUSHALL']]) expect(call(primary, ...args)).toMatch(/^-CLUSTERDOWN/);
+  healed();
+  expect([call(replica, 'GET', 'b'), call(primary, 'DBSIZE')]).toEqual([ONE, ':1\r\n']);
+});
+
+test('one shard with two replicas elects although no primary can report the failure', () => {
+  const { machines, primary, call, until } = durableCluster([], { primaries: 1, replicasEach: 2 });
+  call(primary, 'SET', 'b', '1');
+  primary.kill('test');
+  until(() => machines.slice(1).some((machine) => call(machine, 'GET', 'b') === ONE));
+});
+
+test('a leader without a majority closes the connections that wait', () => {
+  const { machines, primary, send, until } = durableCluster();
+  for (const machine of machines.slice(3)) machine.pause(60_000);
+  const write = send(primary, ['SET', 'b', '1']);
+  until(() => write.client.gone);
+  expect(write.read()).toBe('');
+});
+
+test.each([
+  ['a power failure with appendfsync always', ALWAYS, (machine) => machine.losePower(), true],
+  ['SHUTDOWN SAVE', [], (machine) => machine.command('SHUTDOWN', 'SAVE', 'NOW'), true],
+  ['SHUTDOWN with an AOF', ['appendonly yes'], (machine) => machine.command('SHUTDOWN', 'NOW'), true],
+  ['a kill with appendfsync everysec', ['appendonly yes'], (machine) => machine.kill('test'), false],
+])('after %s on all nodes, a shard serves only proven data', (_, lines, stop, serves) => {
+  const { sim, machines, primary, call } = durableCluster(lines);
+  call(primary, 'SET', 'b', '1');
+  sim.pass(50);
+  for (const machine of machines) stop(machine);
+  for (const machine of machines) machine.boot();
+  sim.pass(5000);
+  expect(call(primary, 'GET', 'b')).toMatch(serves ? ONE : '-CLUSTERDOWN');
+});
+
+test('a manual failover redirects the commands that arrive during it', () => {
+  const { sim, primary, replica, send, healed } = durableCluster();
+  expect(text(replica, 'CLUSTER', 'FAILOVER')).toBe('+OK\r\n');
+  const clients = Array.from({ length: 150 }, (_, i) => {
+    sim.pass(2);
+    return send(primary, i % 2 ? ['INCR', 'b'] : ['STRLEN', 'b']);
+  });
+  sim.pass(1000);
+  healed();
+  expect(info(replica, 'role')).toBe('master');
+  for (const { read } of clients) expect(read()).toMatch(/^:|^-MOVED/);
+});
+
+test('min-replicas-to-write never acknowledges a write with fewer copies', () => {
+  const { primary, replica, send, call, until } = durableCluster(['min-replicas-to-write 1']);
+  replica.pause(60_000);
+  const write = send(primary, ['SET', 'b', '1']);
+  until(() => write.client.gone);
+  expect(write.read()).toBe('');
+  expect(call(primary, 'SET', 'b', '2')).toMatch(/^-NOREPLICAS/);
+});
+
+test.each(['valkey-9', 'redis-8'])('a slot moves by atomic migration under %s', (profile) => {
+  const { sim, machines, primary, call, until } = durableCluster([`compat ${profile}`]);
+  const target = machines[1];
+  call(primary, 'SET', 'b', '1');
+  sim.pass(2000);
+  if (profile === 'redis-8') call(target, 'CLUSTER', 'MIGRATION', 'IMPORT', '3300', '3300');
+  else call(primary, 'CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', '3300', '3300', 'NODE', idOf(target));
+  until(() => call(target, 'GET', 'b') === ONE);
+  expect(call(primary, 'DBSIZE')).toBe(':0\r\n');
+  target.kill('test');
+  until(() => call(machines[4], 'GET', 'b') === ONE);
+});

@@ -1,0 +1,81 @@
+import { expect, test } from 'vitest';
+import { ALWAYS, CONF, durableCluster, idOf, info, text } from './cluster.js';
+
+test('operations that would break the promise are refused with the reason', () => {
+  const { sim, machines, primary, replica, call } = durableCluster(['cluster-replica-no-failover yes']);
+  const other = idOf(machines[1]);
+  call(primary, 'SET', 'b', '1');
+  expect(call(primary, 'CLUSTER', 'SETSLOT', '3300', 'MIGRATING', other)).toMatch(/open slot.*compat valkey-9/);
+  expect(call(primary, 'CLUSTER', 'DELSLOTS', '3300')).toContain('would be lost');
+  expect(call(primary, 'CLUSTER', 'DELSLOTS', '16000')).toContain('only the leader');
+  expect(call(primary, 'CLUSTER', 'FORGET', other)).toContain('a shard with slots');
+  expect(call(primary, 'CONFIG', 'SET', 'no-appendfsync-on-rewrite', 'yes')).toContain('would lose writes');
+  expect(call(replica, 'CONFIG', 'SET', 'replica-read-only', 'no')).toContain('must equal its primary');
+  expect(call(primary, 'CONFIG', 'SET', 'durability', 'async')).toContain('immutable');
+  primary.kill('test');
+  sim.pass(100);
+  expect(call(replica, 'CLUSTER', 'REPLICATE', other)).toContain('last complete copy');
+  expect(call(replica, 'CLUSTER', 'RESET')).toContain('last complete copy');
+});
+
+test('a node joins as a voter and an in-sync replica, and leaves with a new ID', () => {
+  const { sim, machines, primary, call, until } = durableCluster();
+  const added = sim.addMachine(7006, CONF);
+  const counts = () => `${info(primary, 'durability_voters')} ${info(primary, 'in_sync_replicas')}`;
+  added.boot();
+  call(added, 'CLUSTER', 'MEET', primary.address, '7000');
+  until(() => call(added, 'CLUSTER', 'REPLICATE', idOf(primary)) === '+OK\r\n');
+  until(() => counts() === '7 2');
+  const id = idOf(added);
+  for (const machine of machines) call(machine, 'CLUSTER', 'FORGET', id);
+  until(() => counts() === '6 1');
+  expect(call(added, 'CLUSTER', 'RESET', 'SOFT')).toBe('+OK\r\n');
+  expect(idOf(added)).not.toBe(id);
+});
+
+test('a node without the mode cannot join from either side', () => {
+  const { sim, primary, call } = durableCluster();
+  const plain = sim.addMachine(7006, ['cluster-node-timeout 2000']);
+  plain.boot();
+  call(plain, 'CLUSTER', 'MEET', primary.address, '7000');
+  call(primary, 'CLUSTER', 'MEET', plain.address, '7006');
+  sim.pass(6000);
+  expect(text(primary, 'CLUSTER', 'INFO')).toContain('cluster_known_nodes:6');
+  expect(text(plain, 'CLUSTER', 'INFO')).toContain('cluster_known_nodes:1');
+});
+
+test('a slot that two shards take at once is contested until one of them deletes it', () => {
+  const { sim, machines, primary, call, until, healed } = durableCluster();
+  call(primary, 'CLUSTER', 'DELSLOTS', '0');
+  sim.pass(500);
+  for (const machine of machines.slice(0, 2)) expect(text(machine, 'CLUSTER', 'ADDSLOTS', '0')).toBe('+OK\r\n');
+  until(() => info(primary, 'durability_state') === 'slots-contested');
+  expect(call(primary, 'GET', 'b')).toMatch(/^-CLUSTERDOWN/);
+  call(primary, 'CLUSTER', 'DELSLOTS', '0');
+  healed();
+});
+
+test.each([
+  ['appendfsync', 'no'],
+  ['appendonly', 'no'],
+])('after CONFIG SET %s %s, a crashed node does not vouch for its files', (...setting) => {
+  const { sim, primary, replica, call } = durableCluster(ALWAYS);
+  call(primary, 'CONFIG', 'SET', ...setting);
+  replica.kill('test');
+  expect(call(primary, 'SET', 'b', '1')).toBe('+OK\r\n');
+  primary.losePower();
+  primary.boot();
+  sim.pass(5000);
+  expect(text(primary, 'CLUSTER', 'EXPLAIN')).toContain('no copy with every acknowledged write is left');
+});
+
+test('a published message waits for the round, on this node and on the bus', () => {
+  const { sim, machines, primary, replica, send, until } = durableCluster();
+  const subscribers = machines.slice(0, 2).map((machine) => send(machine, ['SUBSCRIBE', 'news']));
+  sim.pass(100);
+  replica.pause(500);
+  send(primary, ['PUBLISH', 'news', 'hello']);
+  sim.pass(400);
+  for (const { read } of subscribers) expect(read()).not.toContain('hello');
+  until(() => subscribers.every(({ read }) => read().includes('hello')));
+});
