@@ -163,6 +163,10 @@ export const PARTS = [
     ci: [5, '--slots 20 --keys 5 --rounds 1'],
     long: ['--keys 20'],
   }),
+  part('linearizability', 'Porcupine checks histories of processes under faults (Go)', js('linearizability/run.mjs'), {
+    ci: [28, '--rounds 3 --profile {valkey-9|redis-8}', '--rounds 1 --durability async'],
+    long: ['--profile redis-7.0', '--profile valkey-9', '--profile redis-8', '--durability async'],
+  }),
   part('soak', 'six processes under kills, pauses, partitions and slot migrations (Linux)', js('soak/run.mjs'), {
     ci: [29, '--rounds 4 --server mixed --seed 7 --profile {redis-7.0|valkey-9|redis-8}'],
     long: ['redis-7.0', 'valkey-9', 'redis-8'].flatMap((name) => [
