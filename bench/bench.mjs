@@ -8,6 +8,7 @@
  *    search             indexing, and text, tag and numeric queries on 82,000 × --scale documents
  *    arrays             speed, memory and stalls beside Redis 8.8
  *    vectors            FLAT and HNSW fields of Search    vector-sets      both on 20,000 × --scale embeddings
+ *    durable            `durability quorum`, beside the plain mode and Valkey's WAIT
  * Beside Debian's Redis 7.0.15:
  *    throughput         the default tests                 scripts          EVALSHA
  *    streams            stream commands                   types            bitmaps, HyperLogLog, geo, SORT
@@ -41,6 +42,7 @@ import { measureApplications, PEERS } from './applications/applications.mjs';
 import { WORKLOADS } from './applications/workloads.mjs';
 import { measureCluster } from './cluster.mjs';
 import { measureCopy } from './copy.mjs';
+import { measureDurable } from './durable.mjs';
 import { measureEmbedded } from './embedded/embedded.mjs';
 import { measureAof, measureFresh, measureSingle, measureTls, measureVisits } from './latency/pairs.mjs';
 import { measureFieldExpiry } from './latency/field-expiry.mjs';
@@ -141,6 +143,7 @@ const measure = {
   arrays: (verdicts) => measureArrays(verdicts),
   vectors: (verdicts) => measureVectorFields({ rounds, scale: size.scale }, verdicts),
   'vector-sets': (verdicts) => measureVectorSets({ rounds, scale: size.scale }, verdicts),
+  durable: (verdicts) => measureDurable({ rounds, scale: size.scale }, verdicts),
   single: () => measureSingle({ rounds, scale: size.scale, start }),
   fresh: (verdicts) => measureFresh({ rounds, start }, verdicts),
   visits: (verdicts) => measureVisits({ rounds, start }, verdicts),

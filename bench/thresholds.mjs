@@ -35,6 +35,8 @@ const THRESHOLDS = [
   ['graph search',             0.9,     null,  'queries per CPU second at equal recall, ours / redis 8'],
   ['graph recall',             0.99,    null,  'of the nearest 10 of 20,000, at EF 50'],
   ['graph build',              null,    1.3,   'CPU time, ours / redis 8'],
+  ['quorum beside WAIT',       1.0,     null,  'throughput, durability quorum / valkey with SET and WAIT 1'],
+  ['quorum beside plain',      0.7,     null,  'throughput, durability quorum / durability async'],
   ['fresh p99.9',              null,    2,     'of the first 10,000 requests, ours / redis'],
   ['visit cpu',                null,    1.2,   'CPU per short connection, ours / redis: 35 us against 29'],
   ['aof',                      1.0,     null,  'share of throughput retained with AOF, ours / redis'],
