@@ -6,6 +6,7 @@
  *    defaults           redis-benchmark's default tests at depths 16 and 64, beside Valkey
  *    memory             memory per key                    slot-migration   atomic slot migration, beside Valkey
  *    search             indexing, and text, tag and numeric queries on 82,000 × --scale documents
+ *    timeseries         speed, memory and stalls beside RedisTimeSeries
  *    arrays             speed, memory and stalls beside Redis 8.8
  *    vectors            FLAT and HNSW fields of Search    vector-sets      both on 20,000 × --scale embeddings
  *    durable            `durability quorum`, beside the plain mode and Valkey's WAIT
@@ -58,6 +59,7 @@ import { measureSlotMigration } from './slot-migration.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
 import { STREAMS, TYPES } from './types.mjs';
 import { measureSearch } from './wordnet/text.mjs';
+import { measureTimeSeries } from './timeseries.mjs';
 import { measureArrays } from './arrays.mjs';
 import { measureVectorFields, measureVectorSets } from './wordnet/vectors.mjs';
 
@@ -140,6 +142,7 @@ const measure = {
   modules: (verdicts) =>
     measureModules({ rounds, scale: size.scale, keys: Number(options.keys ?? size.keys) }, verdicts),
   search: (verdicts) => measureSearch({ rounds, scale: size.scale }, verdicts),
+  timeseries: (verdicts) => measureTimeSeries(verdicts),
   arrays: (verdicts) => measureArrays(verdicts),
   vectors: (verdicts) => measureVectorFields({ rounds, scale: size.scale }, verdicts),
   'vector-sets': (verdicts) => measureVectorSets({ rounds, scale: size.scale }, verdicts),

@@ -30,6 +30,7 @@ const THRESHOLDS = [
   ['modules P=16 each test',   1.0,     null,  'throughput, ours / redis with the real modules'],
   ['search',                   1.0,     null,  'requests per CPU second, ours / redis 8'],
   ['search memory',            null,    1.0,   'per document with its index, ours / redis 8'],
+  ['time series command',      1.0,     null,  'requests per CPU second, ours / redis 8'],
   ['array command',            1.0,     null,  'requests per CPU second, ours / redis 8'],
   ['vector command',           1.0,     null,  'requests per CPU second, ours / redis 8'],
   ['graph search',             0.9,     null,  'queries per CPU second at equal recall, ours / redis 8'],

@@ -258,10 +258,13 @@ export const PARTS = [
   part('modules-redis-py', "redis-py's tests of JSON and the probabilistic types", js('modules/redis-py.mjs'), {
     ci: [10, '--protocol 3'],
   }),
-  part('modules-vectors', 'random array, vector and shape commands, beside Redis 8.8', js('vectors/differential.mjs'), {
+  part('modules-vectors', 'random arrays, series, vectors, shapes, beside Redis 8.8', js('vectors/differential.mjs'), {
     ci: [5, '--cases 12 --seed 101'],
   }),
   part('modules-vector-interop', 'vector sets and arrays move to and from Redis 8.8', js('vectors/interop.mjs'), {
+    ci: [8, ''],
+  }),
+  part('modules-timeseries', 'time series move to and from the real module', js('modules/timeseries.mjs'), {
     ci: [8, ''],
   }),
   part('modules-suites', "other projects' tests of Redis 8's types (downloads them)", js('modules/suites.mjs'), {

@@ -67,8 +67,9 @@ const TABLE = {
     name: 'timeseries', version: 11202, options: '', files: ['redistimeseries'],
     types: [{ name: 'TSDB-TYPE', version: 8, otherVersions: [7] }],
     events: {
+      g: ['ts.incrby', 'ts.decrby'],
       d: [
-        'ts.create', 'ts.alter', 'ts.add', 'ts.add:dest', 'ts.incrby', 'ts.decrby', 'ts.del', 'ts.createrule:src',
+        'ts.create', 'ts.alter', 'ts.add', 'ts.add:dest', 'ts.del', 'ts.createrule:src',
         'ts.createrule:dest', 'ts.deleterule:src', 'ts.deleterule:dest',
       ],
     },

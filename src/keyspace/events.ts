@@ -8,7 +8,7 @@ import { type ModuleEventName, MODULES } from '../base/modules.js';
 
 /**
  * Each event with its class character in `notify-keyspace-events`: g generic, $ string, l list, s set, h hash, z sorted
- * set, t stream, d module, x expired, e evicted, n new, m miss, o overwritten, c type changed. A suffix after a colon
+ * set, t stream, d module, x expired, e evicted, n new, m miss, o overwritten, c type changed. A suffix after a slash
  * distinguishes events that are published under the same name.
  */
 /* biome-ignore format: a table */
@@ -30,7 +30,7 @@ const CORE_ROWS = [
   ['t', 'xgroup-createconsumer'],                  ['t', 'xgroup-delconsumer'],
   ['x', 'expired'],        ['e', 'evicted'],       ['n', 'new'],            ['m', 'keymiss'],
   ['o', 'overwritten'],    ['c', 'type_changed'],
-  ['h', 'hexpire'],        ['h', 'hpersist'],      ['h', 'hexpired'],       ['x', 'hexpired:active'],
+  ['h', 'hexpire'],        ['h', 'hpersist'],      ['h', 'hexpired'],       ['x', 'hexpired/active'],
 ] as const;
 
 const ROWS: readonly (readonly [letter: string, name: string])[] = [
@@ -45,7 +45,7 @@ export type EventName = (typeof CORE_ROWS)[number][1] | ModuleEventName;
 /** Maps an event name to its number, for example `EVENT.set`. */
 export const EVENT = Object.fromEntries(ROWS.map(([, name], id) => [name, id])) as Record<EventName, number>;
 export const EVENT_CLASS: readonly string[] = ROWS.map(([letter]) => letter);
-export const EVENT_NAME: readonly string[] = ROWS.map(([, name]) => name.split(':')[0]);
+export const EVENT_NAME: readonly string[] = ROWS.map(([, name]) => name.split('/')[0]);
 
 /** Events for which Redis does not call `signalModifiedKey`: they neither abort WATCH nor invalidate tracked keys. */
 export const NON_MODIFYING_EVENTS: ReadonlySet<number> = new Set(

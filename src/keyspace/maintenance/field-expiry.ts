@@ -120,7 +120,7 @@ export class FieldExpiry {
 
   private expireFound(db: Database): number {
     const { engine } = this;
-    const event = engine.profile.fieldTtlDialect === 'valkey' ? EVENT['hexpired:active'] : EVENT.hexpired;
+    const event = engine.profile.fieldTtlDialect === 'valkey' ? EVENT['hexpired/active'] : EVENT.hexpired;
     let deleted = 0;
     for (const e of this.found) if (!db.isExpired(e)) deleted += deleteExpiredFields(db, e, BATCH, event);
     engine.activelyExpiredFields += deleted;

@@ -1,5 +1,6 @@
 /**
- * Keeps the destinations of compaction rules up to date. A bucket is written when a later one begins.
+ * Keeps the destinations of compaction rules up to date. A bucket is written when a later one begins. Rules treat
+ * a NaN sample as absent.
  *
  * A source and its destination name each other, and a rule counts only while both do. A rule without its destination
  * is hidden but kept, because MIGRATE moves the two keys one at a time. It catches up when the destination is back.
@@ -117,18 +118,19 @@ export function compactChanged(db: Database, series: Series, from: number, to: n
 function recompute(db: Database, series: Series, rule: Struct, from: number, to: number): void {
   const bucketing = bucketingOf(rule);
   const destination = destinationOf(db, series, rule);
+  const last = series.lastNumberTime;
   const wasOpen = rule.get(OPEN_UNTIL) !== 0;
   if (destination === null) {
     // Going back makes the rule catch up from there.
-    if (wasOpen && from < rule.get(OPEN_UNTIL)) refill(series, rule, Math.min(from, series.lastTime));
+    if (wasOpen && from < rule.get(OPEN_UNTIL)) refill(series, rule, Math.min(from, last));
     return;
   }
-  const isBehind = wasOpen && series.lastTime >= rule.get(OPEN_UNTIL);
-  const open = Math.max(0, bucketStart(series.lastTime, bucketing));
+  const isBehind = wasOpen && last >= rule.get(OPEN_UNTIL);
+  const open = Math.max(0, bucketStart(last, bucketing));
   const start = Math.max(0, Math.min(bucketStart(from, bucketing), isBehind ? openedAt(rule) : open));
   const end = bucketStart(isBehind ? Math.max(to, open) : to, bucketing) + bucketing.duration;
   const hasGoneBack = openedAt(rule) > open;
-  if (end > open) refill(series, rule, series.lastTime);
+  if (end > open) refill(series, rule, last);
   if (start === open && !hasGoneBack) return;
   const closedEnd = Math.min(end, open);
   const aggregation = { ...bucketing, reportsEmpty: false, offset: 0 };
@@ -145,7 +147,8 @@ function refill(series: Series, rule: Struct, time: number): void {
   const start = openedAt(rule);
   if (bucketingOf(rule).aggregator === TWA) accumulateEdge(rule, series.before(start), series.after(start - 1), start);
   series.scan(Math.max(start, series.retainedFrom), rule.get(OPEN_UNTIL) - 1, false, ({ numbers, count }) => {
-    for (let i = 0; i < 2 * count; i += 2) accumulate(rule, numbers[i], numbers[i + 1]);
+    for (let i = 0; i < 2 * count; i += 2)
+      if (!Number.isNaN(numbers[i + 1])) accumulate(rule, numbers[i], numbers[i + 1]);
     return true;
   });
 }

@@ -1,7 +1,7 @@
 /** The defaults for new series: Redis 8's directives, and the older arguments of `loadmodule`. */
 import type { ModuleSetting } from '../module.js';
 import { isInteger } from '../scanning.js';
-import { AGGREGATORS, type Bucketing } from './query/bucket.js';
+import { AGGREGATORS, type Bucketing, TWA } from './query/bucket.js';
 import { MAX_RULES } from './storage/rules.js';
 import { MAX_TIME } from './storage/samples.js';
 import { isChunkSize, POLICIES } from './storage/series.js';
@@ -22,8 +22,8 @@ export function parseCompactionPolicy(text: string): (Bucketing & { retention: n
     const [name, bucket, kept, offset = '0', extra] = rule.split(':');
     const aggregator = AGGREGATORS.indexOf(name.toLowerCase());
     const [duration, retention, alignment] = [bucket, kept, offset].map(durationOf);
-    if (aggregator < 1 || extra !== undefined || !(duration > 0 && duration + retention + alignment <= MAX_TIME))
-      return null;
+    if (aggregator < 1 || aggregator > TWA || extra !== undefined) return null;
+    if (!(duration > 0 && duration + retention + alignment <= MAX_TIME)) return null;
     rules.push({ aggregator, duration, retention, alignment });
   }
   return rules.length > MAX_RULES ? null : rules;

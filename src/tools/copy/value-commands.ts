@@ -70,8 +70,9 @@ export class ValueCommands {
     const { modules } = this.engine.values;
     if (!isModuleValue(value.type)) return false;
     const type = modules.get(moduleTypeNumber(typeNameOf(value) as ModuleTypeName));
-    if (type.digest === undefined) return false;
-    this.withEntry(Buffer.alloc(0), value.type, [bytesOf(value)], (db, e) => type.digest?.(db.record(e), add));
+    const digest = (type.digest ?? type.contents)?.bind(type);
+    if (digest === undefined) return false;
+    this.withEntry(Buffer.alloc(0), value.type, [bytesOf(value)], (db, e) => digest(db.record(e), add));
     return true;
   }
 

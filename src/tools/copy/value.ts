@@ -1,8 +1,8 @@
 /** A value in its RDB encoding, as it travels from a source to a target, and the DUMP payloads around it. */
 import { viewOf } from '../../base/bytes.js';
 import { Crc64 } from '../../base/crc64.js';
-import { MODULE_TYPES } from '../../keyspace/types/modules/module-type.js';
-import { moduleName, RdbInput } from '../../persistence/rdb-input.js';
+import { findModuleType } from '../../keyspace/types/modules/module-type.js';
+import { moduleName, moduleVersion, RdbInput } from '../../persistence/rdb-input.js';
 import { LENGTH_32, OPCODE, RDB_TYPE_NAMES, TYPE, UNSUPPORTED_TYPES } from '../../persistence/rdb-layout.js';
 import { isStream } from '../../persistence/streams/stream-builder.js';
 import { headerOfPayload, typeIn, typeInFile } from '../../persistence/versions/rdb-versions.js';
@@ -49,14 +49,17 @@ export function sizeOf({ from, to }: Value): number {
   return to - from;
 }
 
+function moduleIdOf(value: Value): { name: string; version: number } {
+  const input = new RdbInput(false);
+  input.accept(bytesOf(value, 0, 9));
+  const name = moduleName(input);
+  return { name: String(name), version: typeof name === 'string' ? moduleVersion(input) : -1 };
+}
+
 /** Returns the name that the TYPE command gives the value. */
 export function typeNameOf(value: Value): string {
   const { type } = value;
-  if (type === TYPE.MODULE_2) {
-    const input = new RdbInput(false);
-    input.accept(bytesOf(value, 0, 9));
-    return String(moduleName(input));
-  }
+  if (type === TYPE.MODULE_2) return moduleIdOf(value).name;
   if (type === TYPE.ARRAY) return 'array';
   if (!isKnownType(type))
     return (UNSUPPORTED_TYPES.get(type) ?? RDB_TYPE_NAMES.get(type))?.split(',')[0] ?? `type ${type}`;
@@ -66,7 +69,8 @@ export function typeNameOf(value: Value): string {
 /** True if sextet can decode the value, and not only pass it on. */
 export function isDecodable(value: Value): boolean {
   if (value.type !== TYPE.MODULE_2) return isKnownType(value.type);
-  return MODULE_TYPES.some(({ name }) => name === typeNameOf(value));
+  const { name, version } = moduleIdOf(value);
+  return findModuleType(name, version) >= 0;
 }
 
 export function hasFieldTtlEncoding(type: number): boolean {

@@ -19,10 +19,9 @@ import { fetchRedisPy } from './redis-py-source.mjs';
 const FAKEREDIS_ARRAYS = 'test/test_mixins/test_specific_redis_versions/test_redis_8_8_array_commands.py';
 const RESP2_ONLY = 'tests/test_vsets.py::test_vadd_vrem_vsetattr_reply_types[default]';
 const SERIES = ['timeseries'];
-const NEWER = ['-k', 'not count_nan and not range_multiple_aggregators'];
 /** These expect that LATEST has no effect outside database 0, and that an empty series has allocated a chunk. */
 const SERIES_QUIRKS = ['-k', 'Strict2 and not _latest and not test_uncompressed'];
-/** `passes` is the count with Redis 8.8. Fewer means that tests were skipped, which is a failure. */
+/** `passes` is the count for Redis 8.8, whose TimeSeries is newer than our reference. Fewer is a failure. */
 // biome-ignore format: a table
 const ROWS = [
   // type          modules  source       passes  arguments
@@ -30,8 +29,8 @@ const ROWS = [
   ['vector-sets',  [],      'redis-py',  60,     ['tests/test_vsets.py', '--protocol', '3', '--deselect', RESP2_ONLY]],
   ['vector-sets',  [],      'fakeredis', 77,     ['test/test_stack/test_vectorset.py']],
   ['vector-sets',  [],      'redis',     37,     ['test.py']],
-  ['timeseries',   SERIES,  'redis-py',  62,     ['tests/test_timeseries.py', '--protocol', '2', ...NEWER]],
-  ['timeseries',   SERIES,  'redis-py',  62,     ['tests/test_timeseries.py', '--protocol', '3', ...NEWER]],
+  ['timeseries',   SERIES,  'redis-py',  70,     ['tests/test_timeseries.py', '--protocol', '2']],
+  ['timeseries',   SERIES,  'redis-py',  70,     ['tests/test_timeseries.py', '--protocol', '3']],
   ['timeseries',   SERIES,  'fakeredis', 57,     ['test/test_stack/test_timeseries.py', ...SERIES_QUIRKS]],
   ['arrays',       [],      'redis-py',  90,     ['tests/test_commands.py', '-k', 'test_ar', '--protocol', '2']],
   ['arrays',       [],      'fakeredis', 51,     [FAKEREDIS_ARRAYS]],

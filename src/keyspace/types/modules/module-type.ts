@@ -92,6 +92,8 @@ export interface ModuleType {
   freeze?(r: number): () => void;
   /** For DEBUG DIGEST and `sextet compare`, if the real type has a digest. The sequences have no order. */
   digest?(r: number, add: (...sequence: Uint8Array[]) => void): void;
+  /** Like `digest`, but only for `sextet compare`: for a type whose equal values can have different payloads. */
+  contents?: ModuleType['digest'];
   /** Loads a value into a record that has only its type number. The fields are untrusted. */
   load(r: number, input: ModuleInput): ModuleLoader;
 }
@@ -104,4 +106,11 @@ export function* readNumbers(input: ModuleInput, ...tags: readonly FieldTag[]): 
     numbers.push(input.number);
   }
   return numbers;
+}
+
+/** Returns the number of the type that reads this encoding version, or -1. */
+export function findModuleType(name: string, version: number): number {
+  return MODULE_TYPES.findIndex(
+    (info) => info.name === name && (info.version === version || info.otherVersions?.includes(version)),
+  );
 }

@@ -5,7 +5,7 @@ import { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import type { Engine } from '../../engine.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
-import { MODULE_TYPES, type ModuleType, type ModuleTypeNumber } from './module-type.js';
+import { findModuleType, MODULE_TYPES, type ModuleType, type ModuleTypeNumber } from './module-type.js';
 
 /** What a type may use. Tools load values without a server, so a type cannot rely on its module's instance. */
 export interface TypeContext {
@@ -60,9 +60,7 @@ export class ModuleValues {
 
   /** Returns the number of the type with this name and encoding version, or null. */
   find(name: string, version: number): ModuleTypeNumber | null {
-    const type = MODULE_TYPES.findIndex(
-      (info) => info.name === name && (info.version === version || info.otherVersions?.includes(version)),
-    );
+    const type = findModuleType(name, version);
     return this.has(type) ? type : null;
   }
 

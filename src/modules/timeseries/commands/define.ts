@@ -12,7 +12,7 @@ import { createModuleValue } from '../../module-keys.js';
 import { activeRules, destinationOf, originOf } from '../compaction.js';
 import { timeSeriesOf } from '../instance.js';
 import { requestFor, SERIES_TYPE, seriesIn, storeOf } from '../keys.js';
-import { AGGREGATORS } from '../query/bucket.js';
+import { AGGREGATORS, TWA } from '../query/bucket.js';
 import { fail, SeriesError } from '../series-error.js';
 import { CHUNK_SIZES, parseCompactionPolicy } from '../settings.js';
 import { isLabel, type Label, MAX_LABELS } from '../storage/labels.js';
@@ -29,7 +29,7 @@ import {
   UNCOMPRESSED,
 } from '../storage/series.js';
 import { boundedAt, choiceAt, doubleAt, failArity, indexOf } from './arguments.js';
-import { readAggregator } from './query-syntax.js';
+import { readAggregators } from './query-syntax.js';
 
 interface Options {
   labels: readonly Label[];
@@ -186,7 +186,9 @@ export const alter: Handler = (request, reply, db) => {
 
 export const createRule: Handler = (request, reply, db) => {
   if (!request.is(3, 'aggregation')) failArity(request);
-  const bucketing = { ...readAggregator(request, 4), alignment: request.argc > 6 ? boundedAt(request, 6) : 0 };
+  const { aggregators, duration } = readAggregators(request, 4);
+  if (aggregators.length > 1 || aggregators[0] > TWA) fail('a rule takes one aggregator, and not countNaN or countAll');
+  const bucketing = { aggregator: aggregators[0], duration, alignment: request.argc > 6 ? boundedAt(request, 6) : 0 };
   if (!(bucketing.alignment >= 0)) fail("Couldn't parse alignTimestamp");
   if (request.same(1, 2)) fail('the source key and destination key should be different');
   const source = seriesIn(db, db.find(request, 1));

@@ -4,9 +4,9 @@ import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { writeValue } from '../../search/reply-value.js';
 import { timeSeriesOf } from '../instance.js';
-import { AGGREGATORS } from '../query/bucket.js';
+import { AGGREGATORS, TWA } from '../query/bucket.js';
 import { memberQuery, reduceSeries } from '../query/groups.js';
-import type { RangeQuery } from '../query/range.js';
+import type { ColumnQuery } from '../query/columns.js';
 import { type Selected, type Selection, select } from '../query/selection.js';
 import { fail } from '../series-error.js';
 import type { Label } from '../storage/labels.js';
@@ -47,6 +47,7 @@ function selectionOf(request: Request, filterAt: number, end: number, choice: La
   return {
     matchers: readMatchers(request, filterAt + 1, end),
     needsLabels: choice === 'all' || choice.length > 0,
+    needsLast: false,
     wantsLatest: indexOf(request, 'latest', 1) > 0,
     range: null,
   };
@@ -61,7 +62,7 @@ export const mget = selecting((request) => {
   const filterAt = indexOf(request, 'filter', 1) || failArity(request);
   const choice = readLabelChoice(request);
   return {
-    selection: selectionOf(request, filterAt, request.argc, choice),
+    selection: { ...selectionOf(request, filterAt, request.argc, choice), needsLast: true },
     write(reply, found) {
       startEntries(reply, found.length);
       for (const { key, labels, last } of found) {
@@ -85,21 +86,22 @@ export function mrange(isReversed: boolean): Handler {
     if (groupAt === request.argc) return { selection: { ...selection, range }, write: rangeWriter(range, choice) };
     if (groupAt + 4 !== request.argc || !request.is(groupAt + 2, 'reduce')) failArity(request);
     const reducer = choiceAt(request, groupAt + 3, AGGREGATORS);
-    if (reducer < 1 || ['first', 'last', 'twa'].includes(AGGREGATORS[reducer])) fail('Invalid reducer type');
+    if (reducer < 1 || reducer >= TWA || ['first', 'last'].includes(AGGREGATORS[reducer])) fail('Invalid reducer type');
+    if (range.aggregators.length > 1) fail('GROUPBY is not allowed with more than one aggregator');
     const write = groupWriter(range, choice, request.text(groupAt + 1), reducer);
     return { selection: { ...selection, range: memberQuery(range), needsLabels: true }, write };
   });
 }
 
-function rangeWriter({ aggregation }: RangeQuery, choice: LabelChoice): Plan['write'] {
-  const aggregators = aggregation === null ? [] : [AGGREGATORS[aggregation.aggregator]];
+function rangeWriter(range: ColumnQuery, choice: LabelChoice): Plan['write'] {
+  const aggregators = range.aggregators.map((aggregator) => AGGREGATORS[aggregator]);
   return (reply, found) => {
     startEntries(reply, found.length);
     for (const { key, labels, samples } of found) {
       startEntry(reply, key, reply.resp === 3 ? 3 : 2);
       writeChosen(reply, labels, choice);
       if (reply.resp === 3) writeValue(reply, { map: ['aggregators', aggregators] });
-      writeSamples(reply, samples!);
+      writeSamples(reply, samples!, aggregators.length);
     }
   };
 }
@@ -115,7 +117,7 @@ function groupsOf(found: readonly Selected[], name: string): [value: string, mem
   return [...groups].sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-function groupWriter(range: RangeQuery, choice: LabelChoice, name: string, reducer: number): Plan['write'] {
+function groupWriter(range: ColumnQuery, choice: LabelChoice, name: string, reducer: number): Plan['write'] {
   return (reply, found) => {
     const groups = groupsOf(found, name);
     startEntries(reply, groups.length);

@@ -2,11 +2,13 @@
 import type { Request } from '../../../resp/request.js';
 import { AGGREGATORS } from '../query/bucket.js';
 import type { Aggregation, RangeQuery } from '../query/range.js';
+import type { ColumnQuery } from '../query/columns.js';
 import { fail } from '../series-error.js';
 import type { Matcher } from '../storage/labels.js';
 import { MAX_TIME } from '../storage/samples.js';
 import { boundedAt, choiceAt, doubleAt, failArity, indexOf, isSymbol } from './arguments.js';
 
+const MAX_AGGREGATORS = 16;
 const MAX_TIMES = 128;
 const MAX_SELECTED_LABELS = 50;
 const MAX_MATCHERS = 1000;
@@ -21,21 +23,28 @@ export function readBounds(request: Request, at: number): [from: number, to: num
   return to >= 0 ? [from, to] : fail('wrong toTimestamp');
 }
 
-export function readAggregator(request: Request, at: number): { aggregator: number; duration: number } {
-  const aggregator = choiceAt(request, at, AGGREGATORS);
+function parseAggregators(list: string): number[] {
+  const names = list.toLowerCase().split(',', MAX_AGGREGATORS + 1);
+  if (names.length > MAX_AGGREGATORS) fail(`a query is limited to ${MAX_AGGREGATORS} aggregators`);
+  return names.map((name) => AGGREGATORS.indexOf(name));
+}
+
+export function readAggregators(request: Request, at: number): { aggregators: number[]; duration: number } {
   const duration = boundedAt(request, at + 1);
   if (Number.isNaN(duration)) fail("Couldn't parse AGGREGATION");
-  if (aggregator < 1) fail('Unknown aggregation type');
-  return duration > 0 ? { aggregator, duration } : fail('bucketDuration must be greater than zero');
+  const only = choiceAt(request, at, AGGREGATORS);
+  const aggregators = only >= 0 ? [only] : parseAggregators(request.text(at));
+  if (Math.min(...aggregators) < 1) fail('Unknown aggregation type');
+  return duration > 0 ? { aggregators, duration } : fail('bucketDuration must be greater than zero');
 }
 
 /** `first` is the index of the lower bound. */
-export function readRange(request: Request, first: number, isReversed: boolean): RangeQuery {
+export function readRange(request: Request, first: number, isReversed: boolean): ColumnQuery {
   const [from, to] = readBounds(request, first);
   const count = readCount(request, first);
-  const aggregation = readAggregation(request, first);
+  const [aggregation, aggregators] = readAggregation(request, first);
   const values = readValues(request, first);
-  return { from, to, isReversed, count, aggregation, values, times: readTimes(request, first) };
+  return { from, to, isReversed, count, aggregation, aggregators, values, times: readTimes(request, first) };
 }
 
 function readCount(request: Request, first: number): number {
@@ -47,13 +56,13 @@ function readCount(request: Request, first: number): number {
   return count > 0 ? count : fail(Number.isNaN(count) ? "Couldn't parse COUNT" : 'Invalid COUNT value');
 }
 
-function readAggregation(request: Request, first: number): Aggregation | null {
+function readAggregation(request: Request, first: number): [Aggregation | null, aggregators: number[]] {
   const at = indexOf(request, 'aggregation', first);
   if (at === 0) {
     readAlignment(request, first, false);
-    return null;
+    return [null, []];
   }
-  const { aggregator, duration } = readAggregator(request, at + 1);
+  const { aggregators, duration } = readAggregators(request, at + 1);
   const emptyAt = indexOf(request, 'empty', first);
   if (emptyAt > 0 && emptyAt !== at + 3 && emptyAt !== at + 5)
     fail('EMPTY flag should be the 3rd or 5th flag after AGGREGATION flag');
@@ -64,7 +73,8 @@ function readAggregation(request: Request, first: number): Aggregation | null {
   const stamp = stampAt === 0 ? 0 : choiceAt(request, stampAt + 1, ['-', '~', '+', 'start', 'mid', 'end']);
   if (stamp < 0) fail('unknown BUCKETTIMESTAMP parameter');
   const offset = Math.floor((duration / 2) * (stamp % 3));
-  return { aggregator, duration, alignment: readAlignment(request, first, true), reportsEmpty: emptyAt > 0, offset };
+  const alignment = readAlignment(request, first, true);
+  return [{ aggregator: aggregators[0], duration, alignment, reportsEmpty: emptyAt > 0, offset }, aggregators];
 }
 
 function readAlignment(request: Request, first: number, hasAggregation: boolean): number {

@@ -3,7 +3,7 @@ import type { Handler } from '../../../commands/handler.js';
 import { activeRules, latestOf, originOf } from '../compaction.js';
 import { seriesIn, storeOf } from '../keys.js';
 import { AGGREGATORS } from '../query/bucket.js';
-import { queryRange } from '../query/range.js';
+import { queryColumns } from '../query/columns.js';
 import { double, type ReplyValue, record, simple, writeValue } from '../../search/reply-value.js';
 import { timeSeriesOf } from '../instance.js';
 import { checkHeap, fail } from '../series-error.js';
@@ -37,7 +37,8 @@ export function range(isReversed: boolean): Handler {
   return (request, reply, db) => {
     const series = seriesIn(db, db.lookup(request, 1));
     const latest = indexOf(request, 'latest', 4) > 0 ? latestOf(db, series) : null;
-    writeSamples(reply, queryRange(series, readRange(request, 2, isReversed), latest));
+    const query = readRange(request, 2, isReversed);
+    writeSamples(reply, queryColumns(series, query, latest), query.aggregators.length);
   };
 }
 
@@ -72,7 +73,7 @@ export const info: Handler = (request, reply, db) => {
   const description = record({
     totalSamples: series.countFrom(series.retainedFrom),
     memoryUsage,
-    firstTimestamp: series.after(-1)?.[0] ?? 0,
+    firstTimestamp: series.firstTime,
     lastTimestamp: Math.max(0, series.lastTime),
     retentionTime: fields.get(RETENTION),
     chunkCount: Math.max(1, series.chunkCount),

@@ -23,14 +23,21 @@ function formatValue(value: number, resp: number): string {
 /** Writes the time at index `i` and the value after it. */
 function writePair(reply: ReplyWriter, numbers: Float64Array, i: number): void {
   reply.reserve(MAX_SAMPLE_BYTES);
-  const { buf, view, resp } = reply;
+  const { buf, view } = reply;
   view.setInt32(reply.pos, PAIR_HEADER, true);
   buf[reply.pos + 4] = COLON;
-  let p = writeDigits(buf, reply.pos + 5, numbers[i]);
+  const p = writeDigits(buf, reply.pos + 5, numbers[i]);
   view.setUint16(p, CRLF, true);
-  buf[p + 2] = resp === 3 ? COMMA : PLUS;
-  p += 3;
-  const value = numbers[i + 1];
+  reply.pos = p + 2;
+  writeNumber(reply, numbers, i + 1);
+}
+
+/** The caller reserves the space. */
+function writeNumber(reply: ReplyWriter, numbers: Float64Array, i: number): void {
+  const { buf, view, resp } = reply;
+  let p = reply.pos;
+  buf[p++] = resp === 3 ? COMMA : PLUS;
+  const value = numbers[i];
   const size = Math.abs(value);
   const scaled = Math.round(size * DECIMAL_SCALE);
   if ((size >= 1 || Object.is(value, 0)) && size < MAX_SCALED && scaled / DECIMAL_SCALE === size) {
@@ -60,7 +67,20 @@ export function writeOptionalSample(reply: ReplyWriter, sample: Sample | null): 
   else writeSample(reply, sample[0], sample[1]);
 }
 
-export function writeSamples(reply: ReplyWriter, numbers: Float64Array): void {
+function writeRows(reply: ReplyWriter, numbers: Float64Array, width: number): void {
+  reply.arrayHeader(numbers.length / width);
+  for (let i = 0; i < numbers.length && !reply.isOverLimit; i += width) {
+    reply.arrayHeader(width);
+    reply.integer(numbers[i]);
+    for (let k = 1; k < width; k++) {
+      reply.reserve(MAX_SAMPLE_BYTES);
+      writeNumber(reply, numbers, i + k);
+    }
+  }
+}
+
+export function writeSamples(reply: ReplyWriter, numbers: Float64Array, aggregatorCount = 1): void {
+  if (aggregatorCount > 1) return writeRows(reply, numbers, 1 + aggregatorCount);
   reply.arrayHeader(numbers.length / 2);
   for (let i = 0; i < numbers.length && !reply.isOverLimit; i += 2) writePair(reply, numbers, i);
 }

@@ -19,12 +19,13 @@ import { bucketStart } from '../query/bucket.js';
 import { fail } from '../series-error.js';
 import { bucketingOf } from '../storage/rules.js';
 import { MAX_TIME } from '../storage/samples.js';
-import { IGNORE_TIME, IGNORE_VALUE, LAST, POLICIES, POLICY, RULES, type Series } from '../storage/series.js';
+import { BLOCK, IGNORE_TIME, IGNORE_VALUE, LAST, POLICIES, POLICY, RULES, type Series } from '../storage/series.js';
 import { doubleAt, indexOf, isSymbol } from './arguments.js';
 import { createForSample, readPolicy } from './define.js';
 import { readBounds } from './query-syntax.js';
 
 const BLOCKED = 'ERR TSDB: Error at upsert, update is not supported when DUPLICATE_POLICY is set to BLOCK mode';
+const MIXED_WITH_NAN = 'ERR TSDB: Error at upsert, the policies MIN, MAX and SUM cannot combine NaN with a number';
 const NOT_LATEST = 'TSDB: timestamp must be equal to or higher than the maximum existing timestamp';
 const BEYOND_RETENTION =
   'When a series has compactions, deleting samples or compaction buckets beyond the series retention period is not possible';
@@ -72,12 +73,15 @@ function store(db: Database, series: Series, time: number, value: number, policy
   const { lastTime } = series;
   const hasRules = series.fields.word(RULES) !== 0;
   if (time > lastTime) {
+    const compacts = hasRules && !Number.isNaN(value);
+    const previous = compacts ? series.lastNumberTime : -1;
     series.append(time, value);
-    if (hasRules) compactAppended(db, series, lastTime, time, value);
+    if (compacts) compactAppended(db, series, previous, time, value);
     return null;
   }
   if (time < series.retainedFrom) return 'ERR TSDB: Timestamp is older than retention';
-  if (!series.upsert(time, value, policy || policyOf(db, series))) return BLOCKED;
+  const chosen = policy || policyOf(db, series);
+  if (!series.upsert(time, value, chosen)) return chosen === BLOCK ? BLOCKED : MIXED_WITH_NAN;
   if (hasRules) compactChanged(db, series, time, time);
   return null;
 }
@@ -86,7 +90,7 @@ function store(db: Database, series: Series, time: number, value: number, policy
 function addSample(request: Request, k: number, reply: ReplyWriter, db: Database, hasOptions: boolean): string | null {
   const value = valueAt(request, k + 2);
   const time = timeAt(request, k + 1, db);
-  const invalid = Number.isNaN(value) ? 'ERR TSDB: invalid value' : checkTime(time);
+  const invalid = Number.isNaN(value) && !request.is(k + 2, 'nan') ? 'ERR TSDB: invalid value' : checkTime(time);
   if (invalid !== null) return invalid;
   const e = db.find(request, k);
   const block = e === NONE && hasOptions ? createForSample(db, request).fields.block : blockIn(db, e);

@@ -1,9 +1,11 @@
 /** The aggregators, and the running totals of one time bucket. HOT path (benchmark: timeseries). */
 import type { Sample } from '../storage/samples.js';
 
-/** By their number in files. */
-export const AGGREGATORS = ' min max sum avg count first last range std.p std.s var.p var.s twa'.split(' ');
+/** By their number in files. Encoding version 8 has none after `twa`, so rules cannot use those. */
+export const AGGREGATORS =
+  ' min max sum avg count first last range std.p std.s var.p var.s twa countnan countall'.split(' ');
 export const TWA = AGGREGATORS.indexOf('twa');
+export const COUNT_NAN = AGGREGATORS.indexOf('countnan');
 
 export interface Bucketing {
   readonly aggregator: number;
@@ -13,7 +15,8 @@ export interface Bucketing {
 
 /** The start of the bucket that contains `time`. The first bucket may start before 0; it is reported as 0. */
 export function bucketStart(time: number, { duration, alignment }: Bucketing): number {
-  const offset = (time - alignment) % duration;
+  // The same as `%`, which is slow for doubles. The quotient of safe integers never rounds up to the next integer.
+  const offset = time - alignment - Math.trunc((time - alignment) / duration) * duration;
   return time - (offset < 0 ? offset + duration : offset);
 }
 
@@ -57,6 +60,35 @@ export function accumulate({ doubles, at }: Totals, time: number, value: number)
   doubles[at + TOTAL.LAST_AT] = time;
 }
 
+/**
+ * Like `accumulate` without the area, for the numbers from index `from` up to `to`, of which there is at least one.
+ * The totals stay in local variables, which is faster.
+ */
+export function accumulateRun({ doubles, at }: Totals, numbers: Float64Array, from: number, to: number): void {
+  let sum = doubles[at + TOTAL.SUM];
+  let squares = doubles[at + TOTAL.SQUARES];
+  let scaled = doubles[at + TOTAL.SCALED_SUM];
+  let min = doubles[at + TOTAL.MIN];
+  let max = doubles[at + TOTAL.MAX];
+  for (let i = from + 1; i < to; i += 2) {
+    const value = numbers[i];
+    sum += value;
+    squares += value * value;
+    scaled += value * SCALE;
+    if (value < min) min = value;
+    if (value > max) max = value;
+  }
+  if (doubles[at + TOTAL.COUNT] === 0) doubles[at + TOTAL.FIRST] = numbers[from + 1];
+  doubles[at + TOTAL.COUNT] += (to - from) >> 1;
+  doubles[at + TOTAL.SUM] = sum;
+  doubles[at + TOTAL.SQUARES] = squares;
+  doubles[at + TOTAL.SCALED_SUM] = scaled;
+  doubles[at + TOTAL.MIN] = min;
+  doubles[at + TOTAL.MAX] = max;
+  doubles[at + TOTAL.LAST] = numbers[to - 1];
+  doubles[at + TOTAL.LAST_AT] = numbers[to - 2];
+}
+
 /** For a time-weighted average: adds the point at which the line between two samples crosses a bucket's edge. */
 export function accumulateEdge(totals: Totals, a: Sample | null, b: Sample | null, edge: number): void {
   if (a !== null && b !== null) accumulate(totals, edge, interpolate(a, b, edge));
@@ -95,6 +127,8 @@ const FORMULAS: Record<string, (totals: Totals) => number> = {
   sum: total(TOTAL.SUM),
   avg: average,
   count: total(TOTAL.COUNT),
+  countnan: total(TOTAL.COUNT),
+  countall: total(TOTAL.COUNT),
   first: total(TOTAL.FIRST),
   last: total(TOTAL.LAST),
   range: ({ doubles, at }) => doubles[at + TOTAL.MAX] - doubles[at + TOTAL.MIN],
@@ -105,6 +139,10 @@ const FORMULAS: Record<string, (totals: Totals) => number> = {
   twa: weightedAverage,
 };
 const RESULTS = AGGREGATORS.map((name) => FORMULAS[name]);
+
+export function resultOfNothing(aggregator: number): number {
+  return AGGREGATORS[aggregator] === 'sum' || AGGREGATORS[aggregator].startsWith('count') ? 0 : Number.NaN;
+}
 
 /** The bucket must not be empty. */
 export const resultOf = (totals: Totals, aggregator: number): number => RESULTS[aggregator](totals);

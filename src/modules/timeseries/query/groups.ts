@@ -1,16 +1,16 @@
 /** GROUPBY: combines the samples of several series by timestamp. */
 import { MAX_TIME, Samples } from '../storage/samples.js';
 import { AGGREGATORS, accumulate, clearTotals, createTotals, resultOf, TOTAL } from './bucket.js';
-import type { RangeQuery } from './range.js';
+import type { ColumnQuery } from './columns.js';
 
 /** The query for each series. With GROUPBY, `first` and `last` follow time, and not the direction of the reply. */
-export function memberQuery(query: RangeQuery): RangeQuery {
+export function memberQuery(query: ColumnQuery): ColumnQuery {
   const isOrdered = ['first', 'last'].includes(AGGREGATORS[query.aggregation?.aggregator ?? 0]);
   return query.isReversed && isOrdered ? { ...query, isReversed: false, count: MAX_TIME } : query;
 }
 
 /** The lists are the results of `memberQuery`. NaN stands for an empty bucket. */
-export function reduceSeries(lists: readonly Float64Array[], reducer: number, query: RangeQuery): Float64Array {
+export function reduceSeries(lists: readonly Float64Array[], reducer: number, query: ColumnQuery): Float64Array {
   const { isReversed, count } = memberQuery(query);
   const all = merge(lists, isReversed ? -1 : 1);
   const out = new Samples();

@@ -6,6 +6,7 @@ import {
   AGGREGATORS,
   accumulate,
   accumulateEdge,
+  accumulateRun,
   type Bucketing,
   bucketStart,
   clearTotals,
@@ -13,6 +14,8 @@ import {
   interpolate,
   lastSampleOf,
   resultOf,
+  resultOfNothing,
+  COUNT_NAN,
   TWA,
 } from './bucket.js';
 
@@ -107,12 +110,24 @@ class BucketStream {
   }
 
   add({ numbers, count }: Samples): void {
-    const { duration } = this.aggregation;
+    const { duration, aggregator } = this.aggregation;
     for (let i = 0; i < 2 * count; i += 2) {
+      if (Number.isNaN(numbers[i + 1]) ? aggregator < COUNT_NAN : aggregator === COUNT_NAN) continue;
       const time = numbers[i];
       if (!(time >= this.start && time < this.start + duration)) this.open([time, numbers[i + 1]]);
-      accumulate(totals, time, numbers[i + 1]);
+      if (aggregator >= TWA) accumulate(totals, time, numbers[i + 1]);
+      else i = this.addRun(numbers, i, 2 * count) - 2;
     }
+  }
+
+  /** Adds the samples up to the next bucket or NaN, and returns the index after them. */
+  private addRun(numbers: Float64Array, from: number, length: number): number {
+    const { start } = this;
+    const end = start + this.aggregation.duration;
+    let to = from + 2;
+    while (to < length && numbers[to] < end && numbers[to] >= start && !Number.isNaN(numbers[to + 1])) to += 2;
+    accumulateRun(totals, numbers, from, to);
+    return to;
   }
 
   end(): void {
@@ -134,7 +149,7 @@ class BucketStream {
     let gap = this.start + step;
     if (Number.isNaN(gap)) gap = bucketStart(query.isReversed ? query.to : query.from, aggregation);
     else {
-      this.previous = lastSampleOf(totals);
+      if (this.isWeighted || aggregation.reportsEmpty) this.previous = lastSampleOf(totals);
       if (this.isWeighted) accumulateEdge(totals, this.previous, next, this.edge(this.start, !query.isReversed));
       this.report(this.start, resultOf(totals, aggregation.aggregator));
     }
@@ -145,9 +160,8 @@ class BucketStream {
   }
 
   private emptyValue(start: number, previous: Sample, next: Sample): number {
-    const name = AGGREGATORS[this.aggregation.aggregator];
-    if (name === 'sum' || name === 'count') return 0;
-    if (!this.isWeighted) return name === 'last' ? previous[1] : Number.NaN;
+    const { aggregator } = this.aggregation;
+    if (!this.isWeighted) return AGGREGATORS[aggregator] === 'last' ? previous[1] : resultOfNothing(aggregator);
     const [a, b] = this.query.isReversed ? [next, previous] : [previous, next];
     return (interpolate(a, b, this.edge(start, false)) + interpolate(a, b, this.edge(start, true))) / 2;
   }

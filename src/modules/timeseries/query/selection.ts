@@ -9,26 +9,31 @@ import { latestOf } from '../compaction.js';
 import { blockIn, entryNamed, storeOf } from '../keys.js';
 import type { Label, Matcher } from '../storage/labels.js';
 import type { Sample } from '../storage/samples.js';
-import { NAME } from '../storage/series.js';
-import { checkResultCount, queryRange, type RangeQuery } from './range.js';
+import { NAME, type Series } from '../storage/series.js';
+import { checkResultCount } from './range.js';
+import { type ColumnQuery, queryColumns } from './columns.js';
 
 export interface Selection {
   readonly matchers: readonly Matcher[];
   readonly needsLabels: boolean;
+  readonly needsLast: boolean;
   readonly wantsLatest: boolean;
-  readonly range: RangeQuery | null;
+  readonly range: ColumnQuery | null;
 }
 
 export interface Selected {
   readonly key: string;
   readonly labels: readonly Label[];
   readonly last: Sample | null;
-  /** Times and values in turn, if the selection has a range. */
+  /** The result of `queryColumns`, if the selection has a range. */
   readonly samples: Float64Array | null;
 }
 
 /** About the heap that a series or a label takes, without its text. */
 const OBJECT_BYTES = 128;
+
+const lastOf = (series: Series): Sample | null =>
+  series.chunkCount === 0 ? null : [series.lastTime, series.lastValue];
 
 export function select(
   context: ModuleContext,
@@ -47,9 +52,9 @@ export function select(
     if (mayRead?.(db.bytes(e), db.keyOffset(e), db.keyLength(e)) === false) return;
     if (hasSlot?.(keySlot(db.bytes(e), db.keyOffset(e), db.keyLength(e))) === false) return;
     const latest = selection.wantsLatest ? latestOf(db, series) : null;
-    const samples = selection.range && queryRange(series, selection.range, latest).slice();
+    const samples = selection.range && queryColumns(series, selection.range, latest).slice();
     checkResultCount((total += (samples?.length ?? 0) / 2));
-    const last = latest ?? (series.chunkCount === 0 ? null : ([series.lastTime, series.lastValue] as const));
+    const last = selection.needsLast ? (latest ?? lastOf(series)) : null;
     const selected = { key: series.name, labels: selection.needsLabels ? labels.of(series) : [], last, samples };
     found.push(selected);
     bytes += OBJECT_BYTES + selected.key.length;

@@ -72,7 +72,9 @@ export class LabelIndex {
       terms.delete(0);
       let cost = wantsHit && values !== null ? 0 : Number.POSITIVE_INFINITY;
       for (const term of terms) cost += getWord(arena, term, COUNT);
-      const isHit = (term: number): boolean => (values === null ? this.labelOf(term)[0] === name : terms.has(term));
+      const [only] = terms.size === 1 ? terms : [0];
+      const isHit = (term: number): boolean =>
+        only !== 0 ? term === only : values === null ? this.labelOf(term)[0] === name : terms.has(term);
       return { terms, cost, isHit, wantsHit };
     });
     const rarest = tests.reduce((a, b) => (b.cost < a.cost ? b : a));

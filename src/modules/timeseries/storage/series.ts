@@ -50,6 +50,7 @@ export const SERIES_LENGTH = 9;
 export const POLICIES = ['', 'block', 'last', 'first', 'min', 'max', 'sum'];
 export const BLOCK = 1;
 export const LAST = 2;
+const FIRST = 3;
 
 export const MAX_CHUNK_SIZE = 1 << 20;
 export const isChunkSize = (bytes: number): boolean => bytes >= 48 && bytes <= MAX_CHUNK_SIZE && bytes % 8 === 0;
@@ -71,6 +72,11 @@ function resolve(policy: number, old: number, value: number): number {
     default:
       return value;
   }
+}
+
+/** A comparison or a sum of a number and NaN has no meaning. */
+function refuses(policy: number, old: number, value: number): boolean {
+  return policy === BLOCK || (policy > FIRST && Number.isNaN(old) !== Number.isNaN(value));
 }
 
 export class Series {
@@ -116,6 +122,19 @@ export class Series {
     return this.chunkCount === 0 ? 0 : this.chunk(this.chunkCount - 1).get(LAST_VALUE);
   }
 
+  /** The time of the last sample that is not NaN, or -1. */
+  get lastNumberTime(): number {
+    return Number.isNaN(this.lastValue) ? (this.before(this.lastTime)?.[0] ?? -1) : this.lastTime;
+  }
+
+  /** The time of the first retained sample, or 0. */
+  get firstTime(): number {
+    if (this.chunkCount === 0) return 0;
+    const from = this.retainedFrom;
+    decodeChunk(this.chunk(this.chunkAt(from)), decoded, from);
+    return decoded.numbers[2 * decoded.indexOf(from)];
+  }
+
   /** Older samples are hidden, and are freed once their whole chunk is older. */
   get retainedFrom(): number {
     const retention = this.fields.get(RETENTION);
@@ -143,13 +162,13 @@ export class Series {
     const i = this.chunkAt(time);
     const chunk = this.chunk(i);
     if (time === chunk.get(LAST_TIME)) {
-      if (policy === BLOCK) return false;
+      if (refuses(policy, chunk.get(LAST_VALUE), value)) return false;
       if (replaceLastValue(chunk, resolve(policy, chunk.get(LAST_VALUE), value))) return true;
     }
     decodeChunk(chunk, decoded);
     const at = decoded.indexOf(time);
     const exists = decoded.numbers[2 * at] === time;
-    if (exists && policy === BLOCK) return false;
+    if (exists && refuses(policy, decoded.numbers[2 * at + 1], value)) return false;
     if (!exists) decoded.shift(at, at + 1);
     const { numbers, count } = decoded;
     numbers[2 * at] = time;
@@ -203,7 +222,7 @@ export class Series {
     }
   }
 
-  /** The nearest retained sample before `time`. */
+  /** The nearest retained sample before `time` that is not NaN. */
   before(time: number): Sample | null {
     return this.firstOf(this.retainedFrom, time - 1, true);
   }
@@ -277,9 +296,10 @@ export class Series {
 
   private firstOf(from: number, to: number, isReversed: boolean): Sample | null {
     let sample: Sample | null = null;
-    this.scan(from, to, isReversed, ({ numbers }) => {
-      sample = [numbers[0], numbers[1]];
-      return false;
+    this.scan(from, to, isReversed, ({ numbers, count }) => {
+      for (let i = 0; i < 2 * count && sample === null; i += 2)
+        if (!Number.isNaN(numbers[i + 1])) sample = [numbers[i], numbers[i + 1]];
+      return sample === null;
     });
     return sample;
   }

@@ -32,6 +32,8 @@ import {
 } from './series.js';
 import { Struct } from './struct.js';
 
+const DIGEST_SAMPLES = 1024;
+
 export class SeriesStore implements ModuleType {
   readonly labels: LabelIndex;
   /** Views for the running command. The methods here use others, because any lookup can save or free a value. */
@@ -108,6 +110,28 @@ export class SeriesStore implements ModuleType {
 
   save(r: number, out: ModuleOutput): ModuleSaver {
     return saveSeries(this.at(r)!, this.labels, out);
+  }
+
+  /** Leaves out the boundaries of chunks, and the rules, which the real module's DUMP lacks. */
+  contents(r: number, add: (...sequence: Uint8Array[]) => void): void {
+    const series = this.at(r)!;
+    const limits = [RETENTION, IGNORE_TIME, IGNORE_VALUE].map((field) => series.fields.get(field));
+    const options = [CHUNK_SIZE, UNCOMPRESSED, POLICY].map((field) => series.fields.word(field));
+    add(...[...limits, ...options, ...this.labels.of(series).flat()].map((item) => Buffer.from(String(item))));
+    const batch = new Float64Array(2 * DIGEST_SAMPLES);
+    let length = 0;
+    const flush = (): void => {
+      add(new Uint8Array(batch.buffer, 0, 8 * length));
+      length = 0;
+    };
+    series.scan(series.retainedFrom, series.lastTime, false, (samples) => {
+      for (const number of samples.view()) {
+        batch[length++] = number;
+        if (length === batch.length) flush();
+      }
+      return true;
+    });
+    flush();
   }
 
   load(r: number, input: ModuleInput): ModuleLoader {

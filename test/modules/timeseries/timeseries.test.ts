@@ -1,0 +1,153 @@
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { drawFrom, times } from '../../conformance/vectors/draw.mjs';
+import { serverWithAof } from '../../node/persistence/aof/aof-server.js';
+import { pair } from '../../support/replication.js';
+import { decode } from '../../support/resp.mjs';
+import { TestNode } from '../../support/test-node.js';
+
+const ON = 'loadmodule redistimeseries.so';
+const RULE = 'TS.CREATE a; TS.CREATE b; TS.CREATERULE a b AGGREGATION sum 10';
+
+/** `run` takes commands separated by semicolons, and returns the last reply as a flat list. */
+function start(...conf: string[]) {
+  const node = new TestNode(ON, 'enable-debug-command yes', ...conf);
+  const client = node.connect();
+  const run = (lines: string): string => {
+    const reply = lines.split('; ').reduce((_, line) => client.cmd(line), '');
+    return reply[0] === '-' ? reply : String(decode(Buffer.from(reply, 'latin1')));
+  };
+  const numbers = (line: string): number[] => run(line).split(',').filter(Boolean).map(Number);
+  const dump = (key: string): Buffer => {
+    const reply = client.runBytes(['DUMP', key]);
+    return Buffer.from(reply.subarray(reply.indexOf(10) + 1, -2));
+  };
+  return { node, client, run, numbers, dump };
+}
+
+test.each([
+  ['COMPRESSED', 1],
+  ['COMPRESSED', 2 ** 31],
+  ['UNCOMPRESSED', 100],
+])('a %s series with steps of %i and its rules behave like a Map, and free all memory', (encoding, unit) => {
+  const { below, pick, random } = drawFrom(unit);
+  const { node, run, numbers } = start();
+  const model = new Map<number, number>();
+  const bucket = 20 * unit;
+  run(`TS.CREATE k ENCODING ${encoding} CHUNK_SIZE 48 DUPLICATE_POLICY LAST LABELS a b`);
+  for (const name of ['sum', 'twa']) run(`TS.CREATE ${name}; TS.CREATERULE k ${name} AGGREGATION ${name} ${bucket}`);
+  for (let step = 0, now = 0; step < 400; step++) {
+    const time = pick(below(now), now, (now += below(9 * unit)), now);
+    if (below(8) === 0) {
+      const [from, to] = [Math.max(0, time - below(3 * bucket)), time];
+      const deleted = [...model.keys()].filter((at) => at >= from && at <= to && model.delete(at));
+      expect(numbers(`TS.DEL k ${from} ${to}`)).toEqual([deleted.length]);
+    } else {
+      model.set(time, pick(1, below(99), random() - 0.5, below(1e4) / 100, Number.NaN));
+      run(`TS.ADD k ${time} ${model.get(time)}`);
+    }
+    if (step % 50 === 0) expect(run(`TS.ALTER k CHUNK_SIZE ${pick(48, 256)}; DEBUG RELOAD`)).toBe('OK');
+    if (below(3) > 0) continue;
+    const samples = [...model].sort(([a], [b]) => a - b);
+    const older = samples.filter(([at]) => at <= time).reverse();
+    expect(numbers(`TS.REVRANGE k - ${time}`).join()).toBe(older.join());
+    const sums = new Map<number, number>();
+    for (const [at, value] of samples)
+      if (!Number.isNaN(value)) sums.set(at - (at % bucket), (sums.get(at - (at % bucket)) ?? 0) + value);
+    expect(numbers('TS.RANGE sum - + LATEST').join()).toBe([...sums].join());
+    expect(run('TS.RANGE twa - + LATEST')).toBe(run(`TS.RANGE k - + AGGREGATION twa ${bucket}`));
+  }
+  const other = start();
+  for (const each of [run, other.run]) each('MSET k 1 sum 1 twa 1; DEL k sum twa');
+  expect(node.node.engine.arena.used).toBe(other.node.node.engine.arena.used);
+});
+
+test('the label index follows the keys of each database', () => {
+  const { below, pick } = drawFrom(1);
+  const { node, run } = start();
+  for (let step = 0; step < 600; step++) {
+    const [a, b] = times(2, () => `k${below(5)}`);
+    const labels = `LABELS x ${below(3)} x ${below(3)}`;
+    const moves = [`RENAME ${a} ${b}`, `COPY ${a} ${b} REPLACE`, `MOVE ${a} ${below(2)}`, `SELECT ${below(2)}`];
+    const removals = [`UNLINK ${a}`, `SET ${a} 1`, `PEXPIRE ${a} 1`, pick('FLUSHDB ASYNC', 'FLUSHALL', 'SWAPDB 0 1')];
+    run(pick(`TS.CREATE ${a} ${labels}`, `TS.ALTER ${a} ${labels}`, pick(...moves), pick(...moves, ...removals)));
+    node.advance(1);
+    const found = run('TS.QUERYINDEX x=(0,1)');
+    const keys = ['k0', 'k1', 'k2', 'k3', 'k4'];
+    expect(found).toBe(keys.filter((key) => /,x,[01]/.test(run(`TS.INFO ${key}`))).join());
+  }
+});
+
+test.each([
+  ['TS.RANGE k - + AGGREGATION avg 10', '0,2,30,5'],
+  ['TS.RANGE k - + AGGREGATION max,countNaN,countAll 10', '0,3,1,3,10,NaN,1,1,30,5,0,1'],
+  ['TS.REVRANGE k - + COUNT 2 AGGREGATION sum,countNaN 10', '30,5,0,10,0,1'],
+  ['TS.REVRANGE k - + AGGREGATION sum 10 EMPTY', '30,5,20,0,10,0,0,4'],
+  ['TS.RANGE k 2 9 AGGREGATION twa 2 EMPTY COUNT 1', /^2,2\.76/],
+  ['TS.ADD k 2 1 ON_DUPLICATE SUM', /cannot combine NaN/],
+  ['TS.CREATERULE k d AGGREGATION countAll 10', /a rule takes one aggregator/],
+  ['TS.MRANGE - + AGGREGATION min,max 1 FILTER a=b GROUPBY a REDUCE sum', /GROUPBY is not allowed/],
+  ['TS.ADD k 9007199254740992 1', /must be at most/],
+  ['TS.ADD k 9007199254740991 1; TS.RANGE k - + AGGREGATION sum 1 EMPTY', /limited to 10000000 samples/],
+])('%s gives %s', (line, expected) => {
+  const reply = start().run(`TS.CREATE k; TS.MADD k 1 1 k 2 NaN k 3 3 k 11 nan k 31 5; ${line}`);
+  expect(reply).toMatch(typeof expected === 'string' ? new RegExp(`^${expected}$`) : expected);
+});
+
+test('retention frees old chunks', () => {
+  const { run, numbers } = start();
+  run('TS.CREATE k RETENTION 10 CHUNK_SIZE 48');
+  for (let i = 0; i < 1000; i++) run(`TS.ADD k ${i} 0.${i}`);
+  expect(numbers('MEMORY USAGE k')[0]).toBeLessThan(1000);
+});
+
+test('a rule catches up when its destination is restored', () => {
+  const { client, run, dump } = start();
+  run(`${RULE}; TS.MADD a 1 1 a 11 2`);
+  const payload = dump('b');
+  run('DEL b; TS.MADD a 21 3 a 2 5');
+  client.run('RESTORE', 'b', '0', payload);
+  expect(run('TS.ADD a 31 1; TS.RANGE b - +')).toBe('0,6,10,2,20,3');
+});
+
+test('rules follow RENAME in a script, but not COPY', () => {
+  const script = "redis.call('RENAME','a','c')redis.call('RENAME','b','d')redis.call('TS.ADD','c',11,2)";
+  expect(start().run(`${RULE}; TS.ADD a 1 1; EVAL ${script} 0; COPY c e; TS.ADD e 21 1; TS.RANGE d - +`)).toBe('0,1');
+});
+
+test('rules survive an AOF rewrite without a preamble', () => {
+  const server = serverWithAof([ON, 'aof-use-rdb-preamble no']);
+  for (const line of `${RULE}; TS.ADD a 1 1; BGREWRITEAOF; TS.ADD a 11 2; RENAME a c`.split('; ')) server.cmd(line);
+  server.pass(200);
+  expect(serverWithAof([ON], server.disk).cmd('TS.RANGE b - + LATEST')).toMatch(/:0\s+\+1.*:10\s+\+2/s);
+});
+
+test('a replica does not depend on its own directives', () => {
+  const { all, primary, replica } = pair(ON);
+  const settings = 'ts-compaction-policy max:10m:1h ts-duplicate-policy sum ts-retention-policy 500';
+  for (const line of [`CONFIG SET ${settings}`, 'DEL k', 'TS.ADD k 1 1', 'TS.ADD k 1 2', 'TS.INCRBY k 1'])
+    primary.run(...line.split(' '));
+  all.advance(50);
+  expect(replica.run('TS.GET', 'k_MAX_10')).toBe('*2\r\n:0\r\n+3\r\n');
+  expect(replica.run('DUMP', 'k')).toBe(primary.run('DUMP', 'k'));
+});
+
+test('key permissions apply to queries by labels and to the destination of a rule', () => {
+  const { run } = start('compat redis-8', 'user u on nopass ~a +@timeseries');
+  expect(run('TS.CREATE a LABELS x 1; TS.CREATE b LABELS x 1; AUTH u p; TS.QUERYINDEX x=1')).toBe('a');
+  expect(run('TS.CREATERULE a b AGGREGATION sum 1')).toMatch(/^-NOPERM/);
+});
+
+test('encoding version 9 is refused by name', () => {
+  const { node, client, run, dump } = start();
+  run('TS.CREATE k; DEBUG SET-SKIP-CHECKSUM-VALIDATION 1');
+  const payload = dump('k');
+  payload[9] = 9;
+  expect(client.run('RESTORE', 'new', '0', payload) + node.log.join()).toMatch(/^-ERR.*TSDB-TYPE.*version 9/s);
+});
+
+test('the examples of the manual run', () => {
+  const { run } = start();
+  const page = readFileSync(new URL('../../../docs/TIMESERIES.md', import.meta.url), 'utf8');
+  for (const line of page.match(/(?<=`)TS\.[^`]+/g)!) expect(run(line), line).not.toMatch(/ERR/);
+});
