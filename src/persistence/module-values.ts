@@ -10,6 +10,7 @@
  */
 import Denque from 'denque';
 import { viewOf } from '../base/bytes.js';
+import type { Slice } from '../base/slice.js';
 import {
   FIELD,
   type FieldTag,
@@ -27,6 +28,7 @@ import { NATIVE_TYPES_SINCE } from './versions/formats.js';
 const CHUNK_BYTES = 1 << 18;
 const STEP_BYTES = 1 << 16;
 const MAX_COMPRESSED_BYTES = 1 << 20;
+const MAX_SCRATCH_BYTES = 32;
 const VERSION_BITS = 10;
 /** The RDB version of the payloads in an AOF. The encoding of module values is the same in all later versions. */
 const PAYLOAD_VERSION = 10;
@@ -73,22 +75,29 @@ export class ModuleWriter implements ModuleOutput {
     return false;
   }
 
-  private field(tag: FieldTag, write: () => void): void {
-    if (this.deferred.isEmpty() && this.out.pendingBytes < this.limit) this.writeField(tag, write);
-    else this.deferred.push(() => this.writeField(tag, write));
+  /** Writes the tag, unless the field has to wait for a later step. Frequent fields use this to avoid a closure. */
+  private begin(tag: FieldTag): boolean {
+    if (!this.deferred.isEmpty() || this.out.pendingBytes >= this.limit) return false;
+    if (this.isTagged) this.out.length(tag);
+    return true;
   }
 
-  private writeField(tag: FieldTag, write: () => void): void {
-    if (this.isTagged) this.out.length(tag);
-    write();
+  private field(tag: FieldTag, write: () => void): void {
+    if (this.begin(tag)) return write();
+    this.deferred.push(() => {
+      if (this.isTagged) this.out.length(tag);
+      write();
+    });
   }
 
   unsigned(n: number): void {
-    this.field(FIELD.UNSIGNED, () => this.out.length(n));
+    if (this.begin(FIELD.UNSIGNED)) this.out.length(n);
+    else this.field(FIELD.UNSIGNED, this.out.length.bind(this.out, n));
   }
 
   unsigned64(high: number, low: number): void {
-    this.field(FIELD.UNSIGNED, () => this.out.length64(high >>> 0, low >>> 0));
+    if (this.begin(FIELD.UNSIGNED)) this.out.length64(high >>> 0, low >>> 0);
+    else this.field(FIELD.UNSIGNED, this.out.length64.bind(this.out, high >>> 0, low >>> 0));
   }
 
   float(x: number): void {
@@ -100,11 +109,20 @@ export class ModuleWriter implements ModuleOutput {
   }
 
   bits64(high: number, low: number): void {
-    this.field(FIELD.DOUBLE, () => {
-      this.scratchView.setInt32(0, low, true);
-      this.scratchView.setInt32(4, high, true);
-      this.out.raw(this.scratch, this.scratchView, 0, 8);
-    });
+    if (this.begin(FIELD.DOUBLE)) this.writeBits(high, low);
+    else this.field(FIELD.DOUBLE, this.writeBits.bind(this, high, low));
+  }
+
+  private writeBits(high: number, low: number): void {
+    this.scratchView.setInt32(0, low, true);
+    this.scratchView.setInt32(4, high, true);
+    this.out.raw(this.scratch, this.scratchView, 0, 8);
+  }
+
+  slice(value: Slice): void {
+    const { u8, off, len } = value;
+    if (len <= MAX_COMPRESSED_BYTES && this.begin(FIELD.STRING)) this.out.slice(value);
+    else this.string(len <= MAX_SCRATCH_BYTES ? value.copy() : u8.subarray(off, off + len));
   }
 
   string(bytes: Uint8Array): void {
@@ -174,6 +192,7 @@ export class ModuleReader {
   private isTagged = true;
   private loader: ModuleLoader | null = null;
   private expected: number = FIELD.END;
+  private input: RdbInput | null = null;
 
   constructor(private readonly modules: ModuleValues) {}
 
@@ -198,7 +217,7 @@ export class ModuleReader {
     this.name = MODULE_TYPES[type].name;
     this.isTagged = MODULE_TYPES[type].native === undefined;
     this.loader = modules.get(type).load(r, this);
-    return this.resume(this.loader);
+    return this.resume(this.loader, null);
   }
 
   /** Reads the available fields. Returns OK after the last one, or MORE or BAD. */
@@ -209,8 +228,18 @@ export class ModuleReader {
       if (read === MORE) return input.rewind(start);
       if (read !== OK) return this.corrupt();
       if (this.loader === null) return OK;
-      if (this.resume(this.loader) !== OK) return BAD;
+      if (this.resume(this.loader, input) !== OK) return BAD;
     }
+  }
+
+  tryRead(tag: FieldTag): boolean {
+    const { input } = this;
+    if (input === null) return false;
+    const start = input.p;
+    this.expected = tag;
+    if (this.readField(input) === OK) return true;
+    input.p = start;
+    return false;
   }
 
   private readField(input: RdbInput): number {
@@ -237,8 +266,10 @@ export class ModuleReader {
     return OK;
   }
 
-  private resume(loader: ModuleLoader): number {
+  private resume(loader: ModuleLoader, input: RdbInput | null): number {
+    this.input = input;
     const next = loader.next();
+    this.input = null;
     this.expected = next.done ? FIELD.END : next.value;
     if (!next.done) return OK;
     this.loader = null;

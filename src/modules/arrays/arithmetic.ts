@@ -2,11 +2,10 @@
 import { addLongDouble, type LongDouble, parseLongDouble } from '../../base/long-double.js';
 import { formatGrisu } from '../../base/shortest-double.js';
 import type { Slice } from '../../base/slice.js';
+import { DOT, MAX_DECIMAL_BYTES, MINUS, NINE, ZERO } from './characters.js';
 
-const [MINUS, DOT, ZERO, NINE, LOWER_I] = [0x2d, 0x2e, 0x30, 0x39, 0x69];
+const LOWER_I = 0x69;
 const PRECISION = 17;
-/** A double tells all decimal numbers of this many digits apart. */
-const MAX_SHORT_BYTES = 15;
 
 /** The text that Redis stores as this double. It always has a decimal point. */
 export function textOfDouble(x: number): string {
@@ -16,14 +15,19 @@ export function textOfDouble(x: number): string {
 }
 
 const BITS = new DataView(new ArrayBuffer(8));
+/** By the exponent field of a double. */
+const POWERS_OF_TWO = Float64Array.from({ length: 2048 }, (_, exponent) => {
+  BITS.setUint16(6, exponent << 4, true);
+  return BITS.getFloat64(0, true);
+});
 
 /**
  * Redis stores a value as a double if its two lowest bits are zero and it prints as the same text. AROP then sees that
  * double instead of the more precise long double, which shows in the last digit of a reply.
  */
 function hasSpareBits(x: number): boolean {
-  BITS.setFloat64(0, x);
-  return (BITS.getUint8(7) & 3) === 0;
+  BITS.setFloat64(0, x, true);
+  return (BITS.getUint8(0) & 3) === 0;
 }
 
 /** A number such as -12.5, as `digits / scale`. Both are exact. */
@@ -38,7 +42,7 @@ export class ShortDecimal {
 
   parse({ u8, off, len }: Slice): boolean {
     const start = u8[off] === MINUS ? off + 1 : off;
-    if (len > MAX_SHORT_BYTES || start >= off + len) return false;
+    if (len > MAX_DECIMAL_BYTES || start >= off + len) return false;
     let digits = 0;
     let scale = 0;
     for (let at = start; at < off + len; at++) {
@@ -47,19 +51,31 @@ export class ShortDecimal {
       else if (u8[at] === DOT && scale === 0 && at > start) scale = 1;
       else return false;
     }
-    this.digits = start === off ? digits : -digits;
-    this.scale = scale || 1;
     const isPadded = u8[off + len - 1] === ZERO || (u8[start] === ZERO && u8[start + 1] !== DOT);
-    const printsWithExponent = scale > 1e6 && (digits * 1e3 < scale || digits >= 1e4 * scale);
-    this.isDouble = scale <= 1 || (!isPadded && !printsWithExponent && hasSpareBits(this.value));
+    this.set(start === off ? digits : -digits, scale || 1, isPadded);
     return true;
+  }
+
+  /** `isPadded` tells that the text has a needless zero at one end. */
+  set(digits: number, scale: number, isPadded: boolean): this {
+    this.digits = digits;
+    this.scale = scale;
+    const printsWithExponent = scale > 1e6 && (Math.abs(digits) * 1e3 < scale || Math.abs(digits) >= 1e4 * scale);
+    this.isDouble = scale === 1 || (!isPadded && !printsWithExponent && hasSpareBits(this.value));
+    return this;
+  }
+
+  toLong(): LongDouble {
+    if (this.isDouble) return toLong(this.value);
+    const text = Buffer.from(String(this.value));
+    return parseLongDouble(text, 0, text.length)!;
   }
 }
 
+export const mayBeNumber = ({ u8, off }: Slice): boolean => u8[off] <= NINE || (u8[off] | 0x20) === LOWER_I;
+
 export function parseLong(value: Slice): LongDouble | null {
-  const { u8, off, len } = value;
-  const mayBeNumber = u8[off] <= NINE || (u8[off] | 0x20) === LOWER_I;
-  const long = mayBeNumber ? parseLongDouble(u8, off, len) : null;
+  const long = parseLongDouble(value.u8, value.off, value.len);
   if (long === null) return null;
   const text = value.toString();
   const x = text.includes('.') && !text.includes('e') ? Number(text) : Number.NaN;
@@ -72,9 +88,8 @@ export function compareLong(a: LongDouble, b: LongDouble): number {
   return Number((a.m << BigInt(a.e - e)) - (b.m << BigInt(b.e - e)));
 }
 
-export function truncateToInt64(value: Slice): bigint | null {
-  const x = parseLong(value);
-  if (x === null || x.infinite !== 0) return null;
+export function truncateToInt64(x: LongDouble): bigint | null {
+  if (x.infinite !== 0) return null;
   const n = x.e >= 0 ? x.m << BigInt(x.e) : x.m / (1n << BigInt(-x.e));
   return BigInt.asIntN(64, n) === n ? n : null;
 }
@@ -98,7 +113,7 @@ export function formatGeneral({ m, e, infinite }: LongDouble): string {
   return exponent < 0 ? `0.${'0'.repeat(-exponent - 1)}${digits}` : withPoint(exponent + 1);
 }
 
-export function toLong(x: number): LongDouble {
+function toLong(x: number): LongDouble {
   let e = 0;
   while (!Number.isInteger(x * 2 ** -e)) e--;
   return { m: BigInt(x * 2 ** -e), e, infinite: 0 };
@@ -125,10 +140,19 @@ export class LongSum {
   private infinite = 0;
   private readonly decimal = new ShortDecimal();
 
-  add(value: Slice): void {
-    if (this.long === null && this.decimal.parse(value)) return this.addShort(this.decimal);
-    const x = parseLong(value);
-    if (x === null) return;
+  addIntegers(values: Int32Array, count: number): void {
+    // Below 2^53, no partial sum of integers is rounded, so their order does not matter.
+    if (this.long !== null || this.low !== 0 || !Number.isInteger(this.high) || Math.abs(this.high) > 2 ** 52) {
+      for (let i = 0; i < count; i++) this.addShort(this.decimal.set(values[i], 1, false));
+      return;
+    }
+    let sum = this.high;
+    for (let i = 0; i < count; i++) sum += values[i];
+    this.high = sum;
+    this.isEmpty = false;
+  }
+
+  addLong(x: LongDouble): void {
     this.isEmpty = false;
     if (x.infinite !== 0) this.infinite += x.infinite * Infinity;
     if (this.infinite !== 0) return;
@@ -145,7 +169,9 @@ export class LongSum {
     return this.long ?? addLongDouble(toLong(this.high), toLong(this.low))!;
   }
 
-  private addShort({ digits, scale, value, isDouble }: ShortDecimal): void {
+  addShort(term: ShortDecimal): void {
+    if (this.long !== null) return this.addLong(term.toLong());
+    const { digits, scale, value, isDouble } = term;
     this.isEmpty = false;
     let rest = sumError(this.high, value) + this.low;
     if (!isDouble) {
@@ -161,10 +187,8 @@ export class LongSum {
 
   /** Rounds `rest` so that `x + rest` has 64 significant bits, by adding a double whose last bit is the 64th. */
   private roundRest(x: number, rest: number): number {
-    BITS.setFloat64(0, x);
-    BITS.setUint32(0, BITS.getUint32(0) & 0x7ff0_0000);
-    BITS.setUint32(4, 0);
-    const power = BITS.getFloat64(0);
+    BITS.setFloat64(0, x, true);
+    const power = POWERS_OF_TWO[(BITS.getUint16(6, true) >> 4) & 0x7ff];
     const isBelowPower = Math.abs(x) === power && x * rest < 0;
     const shifter = (power * (isBelowPower ? 0.75 : 1.5)) / 2 ** 11;
     return rest + shifter - shifter;

@@ -3,11 +3,12 @@
  *
  *   │ count │ 0, or 1 and the last inserted index │ index │ tag │ value │ index │ tag │ value │ …
  *
- * Every value is written as a string. Redis chooses its own representation when it loads one.
+ * A value is written as an integer or a string. Redis chooses its own representation when it loads one.
  */
 import { Slice } from '../../base/slice.js';
 import {
   FIELD,
+  type FieldTag,
   type ModuleInput,
   type ModuleLoader,
   type ModuleOutput,
@@ -26,8 +27,17 @@ export const ARRAY_TYPE = moduleTypeNumber<ArrayType>('array');
 
 const TAG = { STRING: 0, INTEGER: 1, DOUBLE: 2, SHORT_STRING: 3 } as const;
 const ELEMENTS_PER_STEP = 128;
-/** Shorter values may be in the scratch space of `Cells`. */
-const MIN_UNCOPIED_BYTES = 16;
+
+const writeIndex = (out: ModuleOutput, index: Index): void => out.unsigned64(highOf(index), lowOf(index));
+
+function writeElement(out: ModuleOutput, { cells, visited }: SparseArray, cell: number): void {
+  const isInteger = cells.isInteger(cell);
+  writeIndex(out, visited);
+  out.unsigned(isInteger ? TAG.INTEGER : TAG.STRING);
+  if (!isInteger) return out.slice(cells.read(cell));
+  const n = cells.integer(cell);
+  out.bits64(highOf(n), lowOf(n));
+}
 
 export class ArrayType implements ModuleType {
   readonly regexes: RegexCache | null;
@@ -51,7 +61,7 @@ export class ArrayType implements ModuleType {
   }
 
   freeSome(r: number, budget: number): boolean {
-    this.at(r).deleteSome(budget);
+    this.at(r).delete(0, INDEX_LIMIT, budget);
     return this.at(r).pages === 0;
   }
 
@@ -60,13 +70,7 @@ export class ArrayType implements ModuleType {
   }
 
   copy(from: number, to: number): void {
-    const source = this.at(from);
-    const target = this.target.open(to);
-    target.cursor = source.cursor;
-    source.scan(0, INDEX_LIMIT, (cell) => {
-      target.set(source.visited, source.cells.read(cell));
-      return true;
-    });
+    this.target.open(to).copyFrom(this.at(from));
   }
 
   digest(r: number, add: (...sequence: Uint8Array[]) => void): void {
@@ -79,18 +83,14 @@ export class ArrayType implements ModuleType {
   }
 
   *save(r: number, out: ModuleOutput): ModuleSaver {
-    const writeIndex = (index: Index): void => out.unsigned64(highOf(index), lowOf(index));
     const { count, cursor } = this.at(r);
     out.unsigned(count);
     out.unsigned(cursor === 0 ? 0 : 1);
-    if (cursor !== 0) writeIndex(plus(cursor, -1));
+    if (cursor !== 0) writeIndex(out, plus(cursor, -1));
     for (let written = 0, next: Index = 0; written < count; ) {
       const array = this.at(r);
       array.scan(next, INDEX_LIMIT, (cell) => {
-        const value = array.cells.read(cell);
-        writeIndex(array.visited);
-        out.unsigned(TAG.STRING);
-        out.string(value.len < MIN_UNCOPIED_BYTES ? value.copy() : value.u8.subarray(value.off, value.off + value.len));
+        writeElement(out, array, cell);
         return ++written % ELEMENTS_PER_STEP !== 0;
       });
       next = plus(array.visited, 1);
@@ -107,22 +107,36 @@ export class ArrayType implements ModuleType {
       if (last === INDEX_LIMIT) return false;
       this.at(r).cursor = plus(last, 1);
     }
+    let array = this.at(r);
     for (let i = 0, previous: Index = -1; i < count; i++) {
-      yield FIELD.UNSIGNED;
+      if (!input.tryRead(FIELD.UNSIGNED)) array = yield* this.waitFor(FIELD.UNSIGNED, r);
       const index = fromHalves(input.high, input.low);
-      yield FIELD.UNSIGNED;
+      if (!input.tryRead(FIELD.UNSIGNED)) array = yield* this.waitFor(FIELD.UNSIGNED, r);
       const tag = input.number;
-      if (index <= previous || index === INDEX_LIMIT || tag > TAG.SHORT_STRING) return false;
-      yield tag === TAG.INTEGER || tag === TAG.DOUBLE ? FIELD.DOUBLE : FIELD.STRING;
-      if (tag === TAG.DOUBLE && !Number.isFinite(input.number)) return false;
-      this.at(r).set(index, this.valueIn(input, tag));
+      if (index <= previous || (typeof index === 'bigint' && index === INDEX_LIMIT) || tag > TAG.SHORT_STRING)
+        return false;
+      const field = tag === TAG.INTEGER || tag === TAG.DOUBLE ? FIELD.DOUBLE : FIELD.STRING;
+      if (!input.tryRead(field)) array = yield* this.waitFor(field, r);
+      if (!this.loadValue(array, index, input, tag)) return false;
       previous = index;
     }
     return true;
   }
 
-  private valueIn(input: ModuleInput, tag: number): Slice {
-    if (tag === TAG.INTEGER) return this.number.int64(input.high | 0, input.low);
-    return tag === TAG.DOUBLE ? this.number.text(textOfDouble(input.number)) : input.bytes;
+  /** Opens the view again, because commands may use it while the loader waits. */
+  private *waitFor(field: FieldTag, r: number): Generator<FieldTag, SparseArray, void> {
+    yield field;
+    return this.at(r);
+  }
+
+  private loadValue(array: SparseArray, index: Index, input: ModuleInput, tag: number): boolean {
+    if (tag === TAG.INTEGER) {
+      const n = (input.high | 0) * 0x1_0000_0000 + input.low;
+      if (Math.abs(n) <= Number.MAX_SAFE_INTEGER) array.setInteger(index, n);
+      else array.set(index, this.number.int64(input.high, input.low));
+    } else if (tag !== TAG.DOUBLE) array.set(index, input.bytes);
+    else if (Number.isFinite(input.number)) array.set(index, this.number.text(textOfDouble(input.number)));
+    else return false;
+    return true;
   }
 }

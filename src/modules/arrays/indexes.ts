@@ -12,17 +12,20 @@ export function plus(index: Index, n: number): Index {
 }
 
 export function modulo(index: Index, size: Index): Index {
+  if (index < size) return index;
   return typeof index === 'number' && typeof size === 'number' ? index % size : indexOf(BigInt(index) % BigInt(size));
 }
 
+/** The halves are signed, as in an Int32Array, so that V8 does not box them. */
 export function highOf(index: Index): number {
-  return typeof index === 'number' ? Math.floor(index / 2 ** 32) : Number(index >> 32n);
+  return typeof index === 'number' ? Math.floor(index / 0x1_0000_0000) | 0 : Number(index >> 32n) | 0;
 }
 
 export function lowOf(index: Index): number {
-  return typeof index === 'number' ? index >>> 0 : Number(index & 0xffff_ffffn);
+  return typeof index === 'number' ? index | 0 : Number(index & 0xffff_ffffn) | 0;
 }
 
 export function fromHalves(high: number, low: number): Index {
-  return high < 2 ** 21 ? high * 2 ** 32 + low : (BigInt(high) << 32n) | BigInt(low);
+  if (high === 0) return low >>> 0;
+  return high >>> 21 === 0 ? high * 0x1_0000_0000 + (low >>> 0) : (BigInt(high >>> 0) << 32n) | BigInt(low >>> 0);
 }

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { Slice } from '../../../src/base/slice.js';
 import { Arena } from '../../../src/keyspace/arena.js';
 import { INDEX_LIMIT, type Index, indexOf, plus } from '../../../src/modules/arrays/indexes.js';
-import { NO_CELL, SparseArray } from '../../../src/modules/arrays/sparse-array.js';
+import { NO_CELL } from '../../../src/modules/arrays/layout.js';
+import { SparseArray } from '../../../src/modules/arrays/sparse-array.js';
 import { drawFrom } from '../../conformance/vectors/draw.mjs';
 import { TestNode } from '../../support/test-node.js';
 
@@ -48,7 +49,7 @@ test.each([256, 4096])('an array with slices of %i behaves like a Map and frees 
       ),
     );
   }
-  array.deleteSome(10);
+  array.delete(0, INDEX_LIMIT, 10);
   expect(array.count).toBeGreaterThan(0);
   array.delete(0, INDEX_LIMIT);
   expect(arena.used).toBe(empty);

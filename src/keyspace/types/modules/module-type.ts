@@ -47,6 +47,8 @@ export interface ModuleOutput {
   bits64(high: number, low: number): void;
   /** The bytes are not copied. They must stay unchanged until `save` is resumed or the value changes. */
   string(bytes: Uint8Array): void;
+  /** Like `string`, but the slice may be reused at once, and so may its bytes if there are at most 32. */
+  slice(value: Slice): void;
   /** Writes one string that consists of these pieces. */
   pieces(pieces: readonly Uint8Array[]): void;
   /** Writes all earlier fields now, so that their bytes may change. */
@@ -62,6 +64,8 @@ export interface ModuleInput {
   readonly high: number;
   readonly low: number;
   readonly bytes: Slice;
+  /** Reads the next field if it has arrived, which is faster than yielding. After false, the loader must yield the tag. */
+  tryRead(tag: FieldTag): boolean;
 }
 
 /** Yields the tag of each field that it expects next. Returns false if the fields do not form a valid value. */

@@ -8,13 +8,14 @@ import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { moduleRecord } from '../../module-keys.js';
 import { ARRAY_TYPE } from '../array-type.js';
+import { MINUS, NINE, PLUS, ZERO } from '../characters.js';
 import { INDEX_LIMIT, type Index, indexOf } from '../indexes.js';
-import { NO_CELL, type SparseArray } from '../sparse-array.js';
+import { NO_CELL } from '../layout.js';
+import type { SparseArray } from '../sparse-array.js';
 
 /** The result for an argument that has been answered with an error. */
 export const INVALID = -1;
 const MAX_INDEX_DIGITS = 20;
-const [PLUS, MINUS, ZERO, NINE] = [0x2b, 0x2d, 0x30, 0x39];
 
 /** Follows C's `strtoull`, which allows leading spaces, a sign and zeros, and negates modulo 2^64. */
 function parseUnusualIndex(bytes: Buffer): Index {
@@ -43,14 +44,17 @@ export function indexAt(request: Request, i: number): Index {
 
 export const INVALID_INDEX = 'ERR invalid array index';
 
+/** Returns the index of an element, or INVALID after replying with an error. */
+export function readIndex(request: Request, reply: ReplyWriter, i: number): Index {
+  const index = indexAt(request, i);
+  if (typeof index === 'number' ? index !== INVALID : index !== INDEX_LIMIT) return index;
+  reply.error(INVALID_INDEX);
+  return INVALID;
+}
+
 /** Checks every `step`th argument from `start` to before `end`. Replies with an error unless all are indexes. */
 export function checkIndexes(request: Request, reply: ReplyWriter, start: number, end: number, step = 1): boolean {
-  for (let i = start; i < end; i += step) {
-    const index = indexAt(request, i);
-    if (typeof index === 'number' ? index !== INVALID : index !== INDEX_LIMIT) continue;
-    reply.error(INVALID_INDEX);
-    return false;
-  }
+  for (let i = start; i < end; i += step) if (readIndex(request, reply, i) === INVALID) return false;
   return true;
 }
 
@@ -83,6 +87,7 @@ export function replyIndex(reply: ReplyWriter, index: Index): void {
 
 export function replyCell(reply: ReplyWriter, array: SparseArray, cell: number): void {
   if (cell === NO_CELL) return reply.nil();
+  if (array.cells.isInteger(cell)) return reply.bulkInteger(array.cells.integer(cell));
   const { u8, view, off, len } = array.cells.read(cell);
   reply.bulk(u8, view, off, len);
 }

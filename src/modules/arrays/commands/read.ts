@@ -6,13 +6,13 @@ import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { replyWrongArity } from '../../module-keys.js';
 import { INDEX_LIMIT, type Index, plus } from '../indexes.js';
-import { cellsBefore } from '../ring.js';
 import type { SparseArray } from '../sparse-array.js';
 import {
   checkIndexes,
   INVALID,
   indexAt,
   lookupArray,
+  readIndex,
   readLimit,
   replyCell,
   replyIndex,
@@ -27,9 +27,15 @@ function replyAt(reply: ReplyWriter, array: SparseArray | null, index: Index): v
   else replyCell(reply, array, array.find(index));
 }
 
+function replyRange(reply: ReplyWriter, array: SparseArray | null, from: Index, count: number, step: number): void {
+  for (let i = 0, distance = 0; i < count; i++, distance += step) replyAt(reply, array, plus(from, distance));
+}
+
 export function arget(request: Request, reply: ReplyWriter, db: Database): void {
   const array = lookupArray(request, reply, db);
-  if (array !== false && checkIndexes(request, reply, 2, 3)) replyAt(reply, array, indexAt(request, 2));
+  if (array === false) return;
+  const index = readIndex(request, reply, 2);
+  if (index !== INVALID) replyAt(reply, array, index);
 }
 
 export function armget(request: Request, reply: ReplyWriter, db: Database): void {
@@ -65,7 +71,7 @@ export function argetrange(request: Request, reply: ReplyWriter, db: Database): 
   const count = Math.abs(distance) + 1;
   if (count > MAX_RANGE) return reply.error(`ERR range exceeds maximum of ${MAX_RANGE} items`);
   reply.arrayHeader(count);
-  for (let i = 0; i < count; i++) replyAt(reply, array, plus(from, distance < 0 ? -i : i));
+  replyRange(reply, array, from, count, distance < 0 ? -1 : 1);
 }
 
 export function arscan(request: Request, reply: ReplyWriter, db: Database): void {
@@ -94,9 +100,19 @@ export function arlastitems(request: Request, reply: ReplyWriter, db: Database):
   const array = lookupArray(request, reply, db);
   if (array === false) return;
   if (array === null) return reply.arrayHeader(0);
-  const cells = cellsBefore(array, array.cursor, count);
-  reply.arrayHeader(cells.length);
-  for (const cell of isNewestFirst ? cells : cells.reverse()) replyCell(reply, array, cell);
+  const { cursor, length } = array;
+  const total = Math.min(count, array.count);
+  // The positions before the cursor are the newest. Older ones continue at the end of the array.
+  const newer = Math.min(total, Number(cursor));
+  const older = total - newer;
+  reply.arrayHeader(total);
+  if (isNewestFirst) {
+    replyRange(reply, array, plus(cursor, -1), newer, -1);
+    replyRange(reply, array, plus(length, -1), older, -1);
+  } else {
+    replyRange(reply, array, plus(length, -older), older, 1);
+    replyRange(reply, array, plus(cursor, -newer), newer, 1);
+  }
 }
 
 export function arinfo(request: Request, reply: ReplyWriter, db: Database): void {

@@ -1,7 +1,8 @@
 /** AROP. Redis computes with long doubles. Their emulation is slow, so doubles are used where they agree. */
-import { type LongDouble, parseLongDouble } from '../../../base/long-double.js';
-import { Slice } from '../../../base/slice.js';
+import type { LongDouble } from '../../../base/long-double.js';
+import type { Slice } from '../../../base/slice.js';
 import type { Database } from '../../../keyspace/database.js';
+import { SEG_MASK, SEG_SHIFT } from '../../../keyspace/entry.js';
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { replyWrongArity } from '../../module-keys.js';
@@ -9,99 +10,179 @@ import {
   compareLong,
   formatGeneral,
   LongSum,
+  mayBeNumber,
   parseLong,
   ShortDecimal,
-  toLong,
   truncateToInt64,
 } from '../arithmetic.js';
-import { highOf, lowOf } from '../indexes.js';
+import { type Cells, digitsOf } from '../cells.js';
+import { MAX_DECIMAL_BYTES } from '../characters.js';
+import { highOf, type Index, lowOf } from '../indexes.js';
+import { FORM_SHIFT, INTEGER } from '../layout.js';
+import type { SparseArray } from '../sparse-array.js';
 import { checkIndexes, indexAt, lookupArray } from './arguments.js';
 
 interface Reducer {
-  add(value: Slice): void;
+  /** Consecutive 32-bit integers arrive in batches, because a call for each would cost more than the arithmetic. */
+  addIntegers(values: Int32Array, count: number): void;
+  addShort(x: ShortDecimal): void;
+  addLong(x: LongDouble): void;
   reply(reply: ReplyWriter): void;
 }
 
-function counter(wanted: Slice | null): Reducer {
+class Sum extends LongSum implements Reducer {
+  reply(reply: ReplyWriter): void {
+    if (this.isEmpty) reply.nil();
+    else reply.bulkText(this.format());
+  }
+}
+
+class Extreme implements Reducer {
+  private readonly short = new ShortDecimal().set(Number.NaN, 1, false);
+  private long: LongDouble | null = null;
+
+  /** `sign` is 1 for the maximum and -1 for the minimum. */
+  constructor(private readonly sign: number) {}
+
+  addIntegers(values: Int32Array, count: number): void {
+    const flip = this.sign >> 1;
+    let best = values[0] ^ flip;
+    for (let i = 1; i < count; i++) best = Math.max(best, values[i] ^ flip);
+    if (this.isBetter(best ^ flip)) this.short.set(best ^ flip, 1, false);
+  }
+
+  addShort(x: ShortDecimal): void {
+    if (this.isBetter(x.value)) this.short.set(x.digits, x.scale, !x.isDouble);
+  }
+
+  addLong(x: LongDouble): void {
+    if (this.long === null || this.sign * compareLong(x, this.long) > 0) this.long = x;
+  }
+
+  reply(reply: ReplyWriter): void {
+    if (!Number.isNaN(this.short.value)) this.addLong(this.short.toLong());
+    const { long, short } = this;
+    if (long === null) reply.nil();
+    else
+      reply.bulkText(long.m === 0n && long.infinite === 0 && Object.is(short.value, -0) ? '-0' : formatGeneral(long));
+  }
+
+  private isBetter(x: number): boolean {
+    return !(this.sign * x <= this.sign * this.short.value);
+  }
+}
+
+class Bitwise implements Reducer {
+  private high: number;
+  private low: number;
+  private isEmpty = true;
+
+  constructor(private readonly operation: 'and' | 'or' | 'xor') {
+    this.high = this.low = operation === 'and' ? -1 : 0;
+  }
+
+  addIntegers(values: Int32Array, count: number): void {
+    let bits = values[0];
+    if (this.operation === 'and') for (let i = 1; i < count; i++) bits &= values[i];
+    else if (this.operation === 'or') for (let i = 1; i < count; i++) bits |= values[i];
+    else for (let i = 1; i < count; i++) bits ^= values[i];
+    this.add(bits);
+  }
+
+  addShort(x: ShortDecimal): void {
+    this.add(Math.trunc(x.value));
+  }
+
+  addLong(x: LongDouble): void {
+    const n = truncateToInt64(x);
+    if (n !== null) this.add(n);
+  }
+
+  reply(reply: ReplyWriter): void {
+    if (this.isEmpty) reply.nil();
+    else reply.bigInteger((BigInt(this.high) << 32n) | BigInt(this.low >>> 0));
+  }
+
+  private add(n: number | bigint): void {
+    this.high = this.combine(this.high, highOf(n));
+    this.low = this.combine(this.low, lowOf(n));
+    this.isEmpty = false;
+  }
+
+  private combine(a: number, b: number): number {
+    return this.operation === 'and' ? a & b : this.operation === 'or' ? a | b : a ^ b;
+  }
+}
+
+const OPERATIONS = ['sum', 'min', 'max', 'and', 'or', 'xor', 'match', 'used'] as const;
+const SCALES = Float64Array.from({ length: MAX_DECIMAL_BYTES }, (_, places) => Number(`1e${places}`));
+const BATCH = new Int32Array(1024);
+const DECIMAL = new ShortDecimal();
+
+/** Copies the integers from the word `start` on into BATCH, up to the first other cell. Returns their number. */
+function gatherIntegers(i32: Int32Array, start: number, most: number, stride: number): number {
+  const batch = BATCH;
   let count = 0;
-  return {
-    add(value) {
-      if (wanted === null || value.equals(wanted)) count++;
-    },
-    reply: (reply) => reply.integer(count),
-  };
+  for (let at = start; count < most; at = (at + stride) | 0) {
+    const word = i32[at];
+    if (i32[at + 1] !== ((INTEGER << FORM_SHIFT) | ((word >> 31) & 0xff_ffff))) break;
+    batch[count++] = word;
+  }
+  return count;
 }
 
-function sum(): Reducer {
-  const total = new LongSum();
-  return {
-    add: (value) => total.add(value),
-    reply: (reply) => (total.isEmpty ? reply.nil() : reply.bulkText(total.format())),
-  };
+function addText(reducer: Reducer, value: Slice): void {
+  if (!mayBeNumber(value)) return;
+  if (DECIMAL.parse(value)) return reducer.addShort(DECIMAL);
+  const x = parseLong(value);
+  if (x !== null) reducer.addLong(x);
 }
 
-/** `sign` is 1 for the maximum and -1 for the minimum. */
-function extreme(sign: number): Reducer {
-  const decimal = new ShortDecimal();
-  let short = Number.NaN;
-  let best: LongDouble | null = null;
-  let isDouble = false;
-  const offer = (x: LongDouble | null): void => {
-    if (x !== null && (best === null || sign * compareLong(x, best) > 0)) best = x;
-  };
-  return {
-    add(value) {
-      if (!decimal.parse(value)) return offer(parseLong(value));
-      if (sign * decimal.value <= sign * short) return;
-      short = decimal.value;
-      isDouble = decimal.isDouble;
-    },
-    reply(reply) {
-      const text = Buffer.from(String(short));
-      offer(isDouble ? toLong(short) : parseLongDouble(text, 0, text.length));
-      if (best === null) reply.nil();
-      else reply.bulkText(best.m === 0n && best.infinite === 0 && Object.is(short, -0) ? '-0' : formatGeneral(best));
-    },
-  };
+function addCells(reducer: Reducer, cells: Cells, i32: Int32Array, first: number, count: number, step: number): void {
+  for (let left = count, cell = step > 0 ? first : first + count - 1; left > 0; ) {
+    const at = (cell & SEG_MASK) << 1;
+    const places = (i32[at + 1] >> FORM_SHIFT) - INTEGER;
+    const gathered = places === 0 ? gatherIntegers(i32, at, Math.min(left, BATCH.length), 2 * step) : 0;
+    if (gathered > 0) reducer.addIntegers(BATCH, gathered);
+    else if (places >= 0) {
+      const digits = digitsOf(i32[at], i32[at + 1]);
+      reducer.addShort(DECIMAL.set(digits, SCALES[places], Math.trunc(digits / 10) * 10 === digits));
+    } else if (i32[at + 1] !== 0) addText(reducer, cells.read(cell));
+    left -= gathered || 1;
+    cell += (gathered || 1) * step;
+  }
 }
 
-function bitwise(initial: number, combine: (a: number, b: number) => number): Reducer {
-  const decimal = new ShortDecimal();
-  let [high, low, isEmpty] = [initial, initial, true];
-  return {
-    add(value) {
-      const n = decimal.parse(value) ? Math.trunc(decimal.value) : truncateToInt64(value);
-      if (n === null) return;
-      high = combine(high, highOf(n));
-      low = combine(low, lowOf(n));
-      isEmpty = false;
-    },
-    reply: (reply) => (isEmpty ? reply.nil() : reply.bigInteger((BigInt(high) << 32n) | BigInt(low >>> 0))),
-  };
+function countEqual(array: SparseArray, from: Index, to: Index, wanted: Slice): number {
+  let total = 0;
+  array.scanPages(from, to, (first, count) => {
+    total += array.cells.countEqual(first, count, wanted);
+    return true;
+  });
+  return total;
 }
-
-const REDUCERS: readonly (readonly [name: string, create: (request: Request) => Reducer])[] = [
-  ['sum', sum],
-  ['min', () => extreme(-1)],
-  ['max', () => extreme(1)],
-  ['and', () => bitwise(-1, (a, b) => a & b)],
-  ['or', () => bitwise(0, (a, b) => a | b)],
-  ['xor', () => bitwise(0, (a, b) => a ^ b)],
-  ['match', (request) => counter(new Slice().argument(request, 5))],
-  ['used', () => counter(null)],
-];
 
 export function arop(request: Request, reply: ReplyWriter, db: Database): void {
   if (!checkIndexes(request, reply, 2, 4)) return;
-  const [name, create] = REDUCERS.find(([word]) => request.is(4, word)) ?? [];
-  if (create === undefined) return reply.error('ERR unknown operation');
+  const name = OPERATIONS.find((word) => request.is(4, word));
+  if (name === undefined) return reply.error('ERR unknown operation');
   if (name === 'match' && request.argc !== 6) return reply.error('ERR MATCH requires a value argument');
   if (name !== 'match' && request.argc !== 5) return replyWrongArity(request, reply);
   const array = lookupArray(request, reply, db);
   if (array === false) return;
-  const reducer = create(request);
-  array?.scan(indexAt(request, 2), indexAt(request, 3), (cell) => {
-    reducer.add(array.cells.read(cell));
+  if (array === null) return name === 'match' || name === 'used' ? reply.integer(0) : reply.nil();
+  const from = indexAt(request, 2);
+  const to = indexAt(request, 3);
+  if (name === 'used') return reply.integer(array.countBetween(from, to));
+  if (name === 'match') return reply.integer(countEqual(array, from, to, db.engine.slices[0].argument(request, 5)));
+  const reducer =
+    name === 'sum'
+      ? new Sum()
+      : name === 'min' || name === 'max'
+        ? new Extreme(name === 'max' ? 1 : -1)
+        : new Bitwise(name);
+  array.scanPages(from, to, (first, count) => {
+    addCells(reducer, array.cells, db.arena.i32[first >>> SEG_SHIFT], first, count, from <= to ? 1 : -1);
     return true;
   });
   reducer.reply(reply);

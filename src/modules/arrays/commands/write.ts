@@ -8,12 +8,31 @@ import type { ReplyWriter } from '../../../resp/writer.js';
 import { createModuleValue, replyWrongArity } from '../../module-keys.js';
 import { ARRAY_TYPE } from '../array-type.js';
 import { INDEX_LIMIT, type Index, modulo, plus } from '../indexes.js';
-import { fitRing } from '../ring.js';
+import { needsUnrolling, unroll } from '../ring.js';
 import type { SparseArray } from '../sparse-array.js';
-import { arrayOf, checkIndexes, INVALID, INVALID_INDEX, indexAt, replyIndex } from './arguments.js';
+import { arrayOf, checkIndexes, INVALID, INVALID_INDEX, indexAt, readIndex, replyIndex } from './arguments.js';
 
-function findOrCreate(request: Request, reply: ReplyWriter, db: Database): SparseArray | false {
+/** Upper bounds on what a write allocates: for an argument, for each position of a page, and relative to the array. */
+const ARGUMENT_BYTES = 40;
+const POSITION_BYTES = 10;
+const MAX_GROWTH = 6;
+/** The arena's reserve covers this much, and also the pages at both ends of a consecutive write. */
+const UNCLAIMED_BYTES = 1 << 20;
+
+const bytesOfElements = (request: Request): number =>
+  Math.ceil(1.25 * request.totalBytes()) + request.argc * ARGUMENT_BYTES;
+
+/**
+ * Throws `OutOfMemoryError` if the write could fail half-way. The size of the request does not tell: each of the
+ * `scattered` elements can make a whole page grow.
+ */
+function findOrCreate(request: Request, reply: ReplyWriter, db: Database, scattered = 0): SparseArray | false {
   const array = arrayOf(db, db.find(request, 1), reply);
+  if (array === false) return false;
+  let bytes = bytesOfElements(request);
+  if (scattered > 0 && array !== null)
+    bytes += Math.min(Math.min(scattered, array.pages) * array.pageSize * POSITION_BYTES, array.bytes * MAX_GROWTH);
+  if (bytes > UNCLAIMED_BYTES) db.arena.claim(bytes);
   return array ?? db.engine.values.modules.get(ARRAY_TYPE).at(createModuleValue(db, request, 1, ARRAY_TYPE));
 }
 
@@ -22,8 +41,8 @@ const overflows = (start: Index, count: number): boolean =>
   typeof start === 'bigint' && plus(start, count) > INDEX_LIMIT;
 
 export function arset(request: Request, reply: ReplyWriter, db: Database): void {
-  if (!checkIndexes(request, reply, 2, 3)) return;
-  const start = indexAt(request, 2);
+  const start = readIndex(request, reply, 2);
+  if (start === INVALID) return;
   const count = request.argc - 3;
   if (overflows(start, count)) return reply.error('ERR array index overflow');
   const array = findOrCreate(request, reply, db);
@@ -37,7 +56,8 @@ export function arset(request: Request, reply: ReplyWriter, db: Database): void 
 
 export function armset(request: Request, reply: ReplyWriter, db: Database): void {
   if (request.argc % 2 !== 0) return replyWrongArity(request, reply);
-  const array = checkIndexes(request, reply, 2, request.argc, 2) && findOrCreate(request, reply, db);
+  const array =
+    checkIndexes(request, reply, 2, request.argc, 2) && findOrCreate(request, reply, db, request.argc / 2 - 1);
   if (array === false) return;
   const before = array.count;
   for (let i = 2; i < request.argc; i += 2) array.set(indexAt(request, i), valueAt(request, i + 1, db));
@@ -95,7 +115,7 @@ export function arring(request: Request, reply: ReplyWriter, db: Database): void
   const size = indexAt(request, 2);
   const array = findOrCreate(request, reply, db);
   if (array === false) return;
-  fitRing(array, size);
+  if (needsUnrolling(array, size)) unroll(array, size, bytesOfElements(request));
   let next = array.cursor;
   for (let i = 3; i < request.argc; i++) {
     const index = modulo(next, size);
