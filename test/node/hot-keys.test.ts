@@ -24,6 +24,7 @@ test('the traffic of keys equals what Redis 8.8 reports, and the fast path retur
   const [fields] = decode(client.runBytes(['HOTKEYS', 'GET']));
   expect(fields.slice(0, 2)).toEqual(['tracking-active', 0]);
   expect(fields.at(-1)).toEqual(['a', 121, 'outer', 69, 'b', 18, 'c', 18, 'd', 18]);
+  expect(fields.slice(-4, -2)).toEqual(['total-net-bytes', 244]);
   expect(server.node.checks.alert).toBe(alert);
 });
 

@@ -24,6 +24,8 @@ export class HotKeys implements HotKeyTracking {
   overheadMs = 0;
   private readonly cpu = new Metric();
   private readonly net = new Metric();
+  /** The sum of the keys' shares, which are rounded down. */
+  private keyBytes = 0;
   private readonly positions = new KeyPositions();
   private readonly startedAt: number;
   private readonly start: Clocks;
@@ -65,6 +67,7 @@ export class HotKeys implements HotKeyTracking {
     if (options.sample > 1 && host.random() * options.sample >= 1) return;
     cpu.sampled += micros;
     net.sampled += bytes;
+    this.keyBytes += bytes - (bytes % count);
     const beganAt = host.monotonicMs();
     for (let k = 0; k < count; k++) {
       const i = positions.at[k]!;
@@ -92,7 +95,7 @@ export class HotKeys implements HotKeyTracking {
       [true,        'collection-duration-ms',                    end.monotonicMs - start.monotonicMs],
       [options.cpu, 'total-cpu-time-user-ms',                    end.userMs - start.userMs],
       [options.cpu, 'total-cpu-time-sys-ms',                     end.systemMs - start.systemMs],
-      [options.net, 'total-net-bytes',                           net.sampled],
+      [options.net, 'total-net-bytes',                           this.keyBytes],
       [options.cpu, 'by-cpu-time-us',                            cpu.keys.top(options.count).flat()],
       [options.net, 'by-net-bytes',                              net.keys.top(options.count).flat()],
     ];
