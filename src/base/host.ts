@@ -59,8 +59,8 @@ export interface CertificateInfo {
 export type CompileRegex = (pattern: string) => Regex | null;
 
 export interface Regex {
-  /** Whether the expression matches any part of the text. */
-  test(utf8: Uint8Array): boolean;
+  /** Whether the expression matches any part of the text. Bytes are read as UTF-8. */
+  test(text: Uint8Array | string): boolean;
   /** The number of instructions, a measure of the expression's memory and of its time per byte. */
   programSize(): number;
   /** Frees the states that searches have added to the expression's automaton. */

@@ -68,9 +68,13 @@ export class RegexCache {
   }
 
   search(regex: Regex, { u8, off, len }: Slice): boolean {
-    const isFound = regex.test(u8.subarray(off, off + len));
+    return this.searchText(regex, u8.subarray(off, off + len));
+  }
+
+  searchText(regex: Regex, text: Uint8Array | string): boolean {
+    const isFound = regex.test(text);
     this.withStates.add(regex);
-    this.searchedBytes += 1 + len; // an empty text also creates a state
+    this.searchedBytes += 1 + text.length; // an empty text also creates a state
     if (this.searchedBytes > MAX_SEARCHED_BYTES) this.dropStates();
     return isFound;
   }

@@ -109,14 +109,8 @@ export class ModuleWriter implements ModuleOutput {
   }
 
   bits64(high: number, low: number): void {
-    if (this.begin(FIELD.DOUBLE)) this.writeBits(high, low);
-    else this.field(FIELD.DOUBLE, this.writeBits.bind(this, high, low));
-  }
-
-  private writeBits(high: number, low: number): void {
-    this.scratchView.setInt32(0, low, true);
-    this.scratchView.setInt32(4, high, true);
-    this.out.raw(this.scratch, this.scratchView, 0, 8);
+    if (this.begin(FIELD.DOUBLE)) this.out.bits64(high, low);
+    else this.field(FIELD.DOUBLE, this.out.bits64.bind(this.out, high, low));
   }
 
   slice(value: Slice): void {

@@ -128,10 +128,13 @@ export class RdbOutput {
 
   /** Writes a timestamp or another integer below 2^53 as 64 bits, little endian. */
   int64(n: number): void {
+    this.bits64(Math.floor(n / TWO_32), n | 0);
+  }
+
+  bits64(high: number, low: number): void {
     this.reserve(8);
-    const hi = Math.floor(n / TWO_32);
-    this.view.setInt32(this.end, n - hi * TWO_32, true);
-    this.view.setInt32(this.end + 4, hi, true);
+    this.view.setInt32(this.end, low, true);
+    this.view.setInt32(this.end + 4, high, true);
     this.end += 8;
   }
 

@@ -27,7 +27,7 @@ interface Internals {
 
 function regexOf(compiled: Re2js.RE2JS): Regex {
   return {
-    test: (utf8) => compiled.test(utf8),
+    test: (text) => compiled.test(text),
     programSize: () => compiled.programSize(),
     dropStates() {
       (compiled as unknown as Internals).re2Input.lazyDFA = null;

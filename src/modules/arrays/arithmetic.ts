@@ -138,6 +138,7 @@ export class LongSum {
   private low = 0;
   private long: LongDouble | null = null;
   private infinite = 0;
+  private isNegativeZero = true;
   private readonly decimal = new ShortDecimal();
 
   addIntegers(values: Int32Array, count: number): void {
@@ -149,10 +150,12 @@ export class LongSum {
     let sum = this.high;
     for (let i = 0; i < count; i++) sum += values[i];
     this.high = sum;
+    this.isNegativeZero = false;
     this.isEmpty = false;
   }
 
   addLong(x: LongDouble): void {
+    this.isNegativeZero = false;
     this.isEmpty = false;
     if (x.infinite !== 0) this.infinite += x.infinite * Infinity;
     if (this.infinite !== 0) return;
@@ -161,6 +164,7 @@ export class LongSum {
   }
 
   format(): string {
+    if (this.isNegativeZero) return '-0';
     if (this.infinite === 0) return formatGeneral(this.total());
     return Number.isNaN(this.infinite) ? 'nan' : this.infinite > 0 ? 'inf' : '-inf';
   }
@@ -172,6 +176,7 @@ export class LongSum {
   addShort(term: ShortDecimal): void {
     if (this.long !== null) return this.addLong(term.toLong());
     const { digits, scale, value, isDouble } = term;
+    this.isNegativeZero &&= Object.is(digits, -0);
     this.isEmpty = false;
     let rest = sumError(this.high, value) + this.low;
     if (!isDouble) {

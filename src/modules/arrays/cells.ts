@@ -41,7 +41,8 @@ export class Cells {
   }
 
   integer(cell: number): number {
-    return digitsOf(this.words.get(cell, 0), this.words.get(cell, 1));
+    const i32 = this.arena.i32[cell >>> SEG_SHIFT];
+    return digitsOf(i32[(cell & SEG_MASK) << 1], i32[((cell & SEG_MASK) << 1) + 1]);
   }
 
   read(cell: number): Slice {

@@ -53,8 +53,10 @@ export class Directory {
     const root = this.words.get(r, RECORD_ROOT);
     this.r = r;
     this.root = root;
-    this.height = root === 0 ? 0 : this.words.get(root, NODE_HEIGHT);
-    this.pageBits = root === 0 ? 31 - Math.clz32(pageSize) : this.words.get(root, ROOT_PAGE_BITS);
+    const i32 = this.arena.i32[root >>> SEG_SHIFT];
+    const at = (root & SEG_MASK) << 1;
+    this.height = root === 0 ? 0 : i32[at + NODE_HEIGHT];
+    this.pageBits = root === 0 ? 31 - Math.clz32(pageSize) : i32[at + ROOT_PAGE_BITS];
   }
 
   get pages(): number {
@@ -147,15 +149,13 @@ export class Directory {
     let end = i32[((node & SEG_MASK) << 1) + NODE_SIZE];
     // The guess is right for an array without missing pages, and for appending. The entry after it confirms that.
     const guess = Math.min(end - 1, ((low - i32[first + LOW]) >>> this.pageBits) >>> (level * FANOUT_BITS));
-    for (
-      let position = guess;
-      start < end;
-      position = start === position + 1 && position === guess ? start : (start + end) >> 1
-    ) {
+    for (let position = guess; start < end; ) {
       const at = first + position * ENTRY_UNITS * 2;
       const isAfter = i32[at + HIGH] === high ? i32[at + LOW] >>> 0 > low >>> 0 : i32[at + HIGH] >>> 0 > high >>> 0;
       if (isAfter) end = position;
+      else if (i32[at + LOW] === low && i32[at + HIGH] === high) return position;
       else start = position + 1;
+      position = position === guess && !isAfter ? start : (start + end) >> 1;
     }
     return start - 1;
   }

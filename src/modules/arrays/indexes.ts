@@ -18,6 +18,7 @@ export function modulo(index: Index, size: Index): Index {
 
 /** The halves are signed, as in an Int32Array, so that V8 does not box them. */
 export function highOf(index: Index): number {
+  if (typeof index === 'number' && (index | 0) === index) return index >> 31;
   return typeof index === 'number' ? Math.floor(index / 0x1_0000_0000) | 0 : Number(index >> 32n) | 0;
 }
 

@@ -17,8 +17,8 @@
  * This file has no imports, because esbuild inlines only the constants of such files.
  */
 export const RECORD_ROOT = 1;
-export const RECORD_CURSOR_HIGH = 2;
-export const RECORD_CURSOR_LOW = 3;
+/** In the arena's units of 8 bytes. */
+export const CURSOR_UNIT = 1;
 export const TOTAL_COUNT = 2;
 export const TOTAL_BYTES = 3;
 
@@ -26,7 +26,6 @@ export const NODE_SIZE = 0;
 export const NODE_HEIGHT = 1;
 export const ROOT_PAGES = 2;
 export const ROOT_PAGE_BITS = 3;
-/** In the arena's units of 8 bytes. */
 export const HEADER_UNITS = 2;
 export const ENTRY_UNITS = 3;
 export const FANOUT_BITS = 8;

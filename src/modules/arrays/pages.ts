@@ -92,6 +92,10 @@ export class Pages {
     return i32[at + BLOCK] + offset;
   }
 
+  hasLong(page: number): boolean {
+    return (this.words.get(page, SHAPE) & HAS_LONG) !== 0;
+  }
+
   markLong(page: number): void {
     this.words.set(page, SHAPE, this.words.get(page, SHAPE) | HAS_LONG);
   }
@@ -102,7 +106,7 @@ export class Pages {
     const block = words.get(page, BLOCK);
     let used = words.get(page, USED);
     const isAll = end - start === used;
-    const cleared = isAll && !(words.get(page, SHAPE) & HAS_LONG) ? 0 : cells.clear(block + start, end - start);
+    const cleared = isAll && !this.hasLong(page) ? 0 : cells.clear(block + start, end - start);
     const count = isAll ? 0 : words.get(page, COUNT) - cleared;
     words.set(page, COUNT, count);
     if (count === 0) {
@@ -138,12 +142,12 @@ export class Pages {
   }
 
   /** Fills a zeroed page with cells, none of which is empty. */
-  fill(page: number, pairs: Int32Array): void {
+  fill(page: number, pairs: Int32Array, hasLong: boolean): void {
     const count = pairs.length >> 1;
     const block = this.arena.alloc(count * CELL_BYTES);
     this.arena.i32[block >>> SEG_SHIFT].set(pairs, (block & SEG_MASK) << 1);
     this.words.set(page, COUNT, count);
-    this.setBlock(page, block, count, count | DENSE | HAS_LONG);
+    this.setBlock(page, block, count, count | DENSE | (hasLong ? HAS_LONG : 0));
   }
 
   private claimSlowly(page: number, offset: number): number {

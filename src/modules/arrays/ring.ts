@@ -13,8 +13,9 @@ function countRun(array: SparseArray, end: Index, limit: number): number {
 }
 
 /** True for a ring that is too long, or that has wrapped short of `size`. */
-export function needsUnrolling({ length, cursor }: SparseArray, size: Index): boolean {
-  return size < length || (size > length && cursor > 0 && cursor < length);
+export function needsUnrolling(array: SparseArray, size: Index): boolean {
+  const { length } = array;
+  return size < length || (size > length && array.cursor > 0 && array.cursor < length);
 }
 
 /** Moves the newest elements to the start, oldest first. Elements older than a gap are dropped. */

@@ -9,7 +9,7 @@ import { SEG_MASK, SEG_SHIFT } from '../../keyspace/entry.js';
 import { allocate } from '../../keyspace/scratch.js';
 import { Cells } from './cells.js';
 import { Directory } from './directory.js';
-import { fromHalves, highOf, INDEX_LIMIT, type Index, lowOf, plus } from './indexes.js';
+import { highOf, INDEX_LIMIT, type Index, lowOf, plus } from './indexes.js';
 import {
   BLOCK,
   CELL_BYTES,
@@ -18,8 +18,7 @@ import {
   LOW,
   NO_CELL,
   NO_PAGE,
-  RECORD_CURSOR_HIGH,
-  RECORD_CURSOR_LOW,
+  CURSOR_UNIT,
   TOTAL_BYTES,
   TOTAL_COUNT,
   USED,
@@ -38,7 +37,7 @@ export class SparseArray {
   private recentHigh = 0;
   private recentLow = 0;
   private visitedPage = NO_PAGE;
-  private visitedCell = NO_CELL;
+  private visitedSlot = 0;
 
   constructor(
     private readonly arena: Arena,
@@ -81,17 +80,16 @@ export class SparseArray {
 
   /** The index at which ARINSERT writes next. */
   get cursor(): Index {
-    return fromHalves(this.words.get(this.r, RECORD_CURSOR_HIGH), this.words.get(this.r, RECORD_CURSOR_LOW));
+    return this.words.index(this.r + CURSOR_UNIT, 0);
   }
 
   set cursor(index: Index) {
-    this.words.set(this.r, RECORD_CURSOR_HIGH, highOf(index));
-    this.words.set(this.r, RECORD_CURSOR_LOW, lowOf(index));
+    this.words.setPair(this.r + CURSOR_UNIT, highOf(index), lowOf(index));
   }
 
   /** The index of the element that `scan` visited last. */
   get visited(): Index {
-    return this.indexAt(this.visitedPage, this.visitedCell - this.words.get(this.visitedPage, BLOCK));
+    return this.indexAt(this.visitedPage, this.visitedSlot);
   }
 
   find(index: Index): number {
@@ -160,7 +158,7 @@ export class SparseArray {
     let deleted = 0;
     let page = directory.seek(highOf(high), lowOf(high));
     for (let isFirst = true; page !== NO_PAGE && deleted <= budget; isFirst = false) {
-      const isLast = fromHalves(words.get(page, HIGH), words.get(page, LOW)) <= low;
+      const isLast = words.index(page, 0) <= low;
       const count = words.get(page, COUNT);
       const end = isFirst ? this.slotFrom(page, high, 1) : words.get(page, USED);
       this.blocks.clear(page, isLast ? this.slotFrom(page, low, 0) : 0, end);
@@ -197,11 +195,13 @@ export class SparseArray {
     const pairs = allocate(Int32Array, 2 * total);
     this.arena.claim(total * CELL_BYTES + extraBytes);
     let taken = 0;
+    let hasLong = false;
     const take = (first: number, count: number): boolean => {
       const at = (first & SEG_MASK) << 1;
       const run = this.arena.i32[first >>> SEG_SHIFT].subarray(at, at + 2 * count);
       pairs.set(run, taken);
-      run.fill(0);
+      hasLong ||= this.blocks.hasLong(this.visitedPage);
+      run.fill(0); // so that `delete` does not free the long values
       taken += run.length;
       return true;
     };
@@ -209,7 +209,7 @@ export class SparseArray {
     this.delete(0, INDEX_LIMIT);
     const before = this.arena.used;
     for (let i = 0; i < total; i += this.pageSize)
-      this.blocks.fill(this.directory.insert(0, i | 0), pairs.subarray(2 * i, 2 * (i + this.pageSize)));
+      this.blocks.fill(this.directory.insert(0, i | 0), pairs.subarray(2 * i, 2 * (i + this.pageSize)), hasLong);
     this.addTotal(TOTAL_COUNT, total);
     this.addTotal(TOTAL_BYTES, this.arena.used - before);
   }
@@ -264,9 +264,10 @@ export class SparseArray {
 
   private scanCells(first: number, count: number, step: number, visit: (cell: number) => boolean): boolean {
     const i32 = this.arena.i32[first >>> SEG_SHIFT];
+    const block = this.words.get(this.visitedPage, BLOCK);
     for (let cell = first, left = count; left > 0; cell += step, left--) {
       if (i32[((cell & SEG_MASK) << 1) + 1] === 0) continue;
-      this.visitedCell = cell;
+      this.visitedSlot = cell - block;
       if (!visit(cell)) return false;
     }
     return true;
@@ -281,7 +282,7 @@ export class SparseArray {
   }
 
   private indexAt(page: number, slot: number): Index {
-    return fromHalves(this.words.get(page, HIGH), this.words.get(page, LOW) | this.blocks.offsetAt(page, slot));
+    return this.words.index(page, this.blocks.offsetAt(page, slot));
   }
 
   private total(which: number): number {

@@ -2,6 +2,7 @@
 import { copyBytes } from '../../base/bytes.js';
 import type { Arena } from '../../keyspace/arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../keyspace/entry.js';
+import { fromHalves, type Index } from './indexes.js';
 
 export class Words {
   private readonly i32: Int32Array[];
@@ -20,6 +21,13 @@ export class Words {
 
   add(address: number, i: number, n: number): void {
     this.i32[address >>> SEG_SHIFT][((address & SEG_MASK) << 1) + i] += n;
+  }
+
+  /** Reads the halves of an index, and adds an offset within its page. */
+  index(address: number, offset: number): Index {
+    const i32 = this.i32[address >>> SEG_SHIFT];
+    const at = (address & SEG_MASK) << 1;
+    return fromHalves(i32[at], i32[at + 1] | offset);
   }
 
   setPair(address: number, first: number, second: number): void {

@@ -5,6 +5,7 @@ import { INDEX_LIMIT, type Index, indexOf, plus } from '../../../src/modules/arr
 import { NO_CELL } from '../../../src/modules/arrays/layout.js';
 import { SparseArray } from '../../../src/modules/arrays/sparse-array.js';
 import { drawFrom } from '../../conformance/vectors/draw.mjs';
+import { decode } from '../../support/resp.mjs';
 import { TestNode } from '../../support/test-node.js';
 
 test.each([256, 4096])('an array with slices of %i behaves like a Map and frees all its memory', (arraySliceSize) => {
@@ -83,4 +84,40 @@ test('array-sparse-kmax stays above array-sparse-kmin, and decides when a slice 
     client.cmd(`ARINSERT ${kmax}${' x'.repeat(30)}`);
     expect(client.cmd(`ARINFO ${kmax} FULL`)).toContain(`dense-slices\r\n:${dense}`);
   }
+});
+
+test('a value that resembles a number keeps its text, also in a snapshot that is written in steps', () => {
+  const client = new TestNode('compat redis-8', 'enable-debug-command yes').connect();
+  const texts = '0 00 . 0. .0 0.0 0.05 1.50 01.5 1.2.3 - 2147483648 4294967296 9007199254740991 9007199254740993';
+  const values = ['x'.repeat(70_000), ...`${texts} 0.0000000000001`.split(' ').flatMap((text) => [text, `-${text}`])];
+  client.cmd('CONFIG SET rdbcompression no');
+  client.run('ARINSERT', 'k', ...values);
+  expect(client.cmd('DEBUG RELOAD')).toBe('+OK\r\n');
+  expect(decode(client.runBytes(['ARLASTITEMS', 'k', '99']))).toEqual(values);
+});
+
+// The replies of Redis 8.8.
+test.each([
+  ['ARGREP k - + RE [\\1]', [1]],
+  ['ARGREP k - + RE [\\d]', [1, 2]],
+  ['ARGREP k - + RE [\\]', [1]],
+  ['ARGREP k - + RE a{,2}b', [0, 1]],
+  ['AROP k 3 3 SUM', '-0'],
+])('%s', (line, expected) => {
+  const client = new TestNode('compat redis-8').connect();
+  client.run('ARINSERT', 'k', 'ab', 'a\\b', 'd', '-0.0');
+  expect(decode(client.runBytes(line.split(' ')))).toEqual(expected);
+});
+
+test.each([
+  ['Ea', 'arset armset arinsert arseek arring ardel ardelrange'],
+  ['Egdnm', 'new keymiss del'],
+])('the notification classes %s have the events of Redis 8.8', (classes, events) => {
+  const server = new TestNode('compat redis-8', `notify-keyspace-events ${classes}`);
+  const [client, listener] = [server.connect(), server.connect()];
+  listener.cmd('PSUBSCRIBE *');
+  const writes = ['ARSET k 0 a b c', 'ARMSET k 9 x', 'ARINSERT k y', 'ARSEEK k 2', 'ARRING k 5 z', 'ARDEL k 0'];
+  for (const line of [...writes, 'ARDEL k 77', 'ARSEEK no 1', 'ARGET no 1', 'ARDELRANGE k 0 99']) client.cmd(line);
+  server.advance(1);
+  expect(listener.take().match(/(?<=__:)\w+/g)).toEqual(events.split(' '));
 });

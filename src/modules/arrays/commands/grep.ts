@@ -17,6 +17,8 @@ const MAX_REGEX_BYTES = 2048;
 const KINDS = ['exact', 'match', 'glob', 're'] as const;
 /** Up to this length, a loop is cheaper than a call of Buffer's search. */
 const MAX_LOOP_BYTES = 64;
+const STAR = 0x2a;
+const GLOB_BYTES = Buffer.from('*?[\\');
 
 type Predicate = (value: Slice) => boolean;
 
@@ -58,7 +60,11 @@ function contains({ u8, off, len }: Slice, needle: Uint8Array, ignoresCase: bool
     const text = ignoresCase ? u8.subarray(off, off + len).map(lower) : u8.subarray(off, off + len);
     return Buffer.from(text.buffer, text.byteOffset, len).indexOf(needle) >= 0;
   }
-  for (let at = off; at + needle.length <= off + len; at++) {
+  if (needle.length === 0) return true;
+  const caseBit = ignoresCase ? 0x20 : 0;
+  const first = needle[0] | caseBit;
+  for (let at = off, last = off + len - needle.length; at <= last; at++) {
+    if ((u8[at] | caseBit) !== first) continue;
     let i = 0;
     while (i < needle.length && (ignoresCase ? lower(u8[at + i]) : u8[at + i]) === needle[i]) i++;
     if (i === needle.length) return true;
@@ -66,25 +72,42 @@ function contains({ u8, off, len }: Slice, needle: Uint8Array, ignoresCase: bool
   return false;
 }
 
-/** The engine reads UTF-8, but Redis matches bytes. So each byte becomes one character. */
-function bytesAsCharacters(value: Slice): Slice {
-  const { u8, off, len } = value;
-  for (let i = off; i < off + len; i++) if (u8[i] >= 0x80) return Slice.of(Buffer.from(latin1Of(u8, off, len)));
-  return value;
+/** Returns the position after the bracket expression that opens at `start`. A leading `]` is one of its members. */
+function bracketEnd(text: string, start: number): number {
+  const first = text[start + 1] === '^' ? start + 2 : start + 1;
+  for (let i = first; i < text.length; i++) {
+    if (text[i] === ']' && i > first) return i + 1;
+    if (text.startsWith('[:', i)) i = Math.max(i, text.indexOf(':]', i) + 1);
+  }
+  return text.length;
+}
+
+/** Translates the POSIX syntax, in which a backslash between brackets is literal. Returns null for a backreference. */
+function toRe2(text: string): string | null {
+  let source = '';
+  for (let i = 0; i < text.length; ) {
+    const token = text.slice(i, text[i] === '[' ? bracketEnd(text, i) : text[i] === '\\' ? i + 2 : i + 1);
+    i += token.length;
+    if (token >= '\\1' && token <= '\\9') return null;
+    if (token[0] === '[') source += token.replaceAll('\\', '\\\\');
+    else if (token === '{' && text[i] === ',') source += '{0';
+    else source += token === '\\<' || token === '\\>' ? '\\b' : token;
+  }
+  return source;
+}
+
+/** True for a glob such as `*error*`, which is a search for a substring. */
+function isSubstringGlob(bytes: Buffer): boolean {
+  const isEnclosed = bytes.length > 2 && bytes[0] === STAR && bytes.at(-1) === STAR;
+  return isEnclosed && !bytes.subarray(1, -1).some((byte) => GLOB_BYTES.includes(byte));
 }
 
 function compileRegex(bytes: Buffer, ignoresCase: boolean, regexes: RegexCache | null): Regex | string {
   if (bytes.length === 0) return 'ERR regular expression is empty';
   if (bytes.length > MAX_REGEX_BYTES) return `ERR regular expression is too long, maximum is ${MAX_REGEX_BYTES} bytes`;
-  const text = bytes.toString('latin1');
-  let source = ignoresCase ? '(?si)' : '(?s)';
-  for (let i = 0; i < text.length; i++) {
-    source += text[i];
-    if (text[i] !== '\\') continue;
-    const escaped = text.charAt(++i);
-    if (escaped >= '1' && escaped <= '9') return 'ERR regular expression backreferences are not supported';
-    source += escaped === '<' || escaped === '>' ? 'b' : escaped;
-  }
+  const translated = toRe2(bytes.toString('latin1'));
+  if (translated === null) return 'ERR regular expression backreferences are not supported';
+  const source = (ignoresCase ? '(?si)' : '(?s)') + translated;
   const regex = regexes?.get(Slice.of(Buffer.from(source)));
   regexes?.endQuery();
   return regex ?? 'ERR invalid regular expression: not in the syntax of RE2';
@@ -101,14 +124,16 @@ function compile({ patterns, ignoresCase }: Options, regexes: RegexCache | null)
       instructions += regex.programSize();
       if (instructions > MAX_PROGRAM_SIZE)
         return `ERR regular expressions are too complex, maximum is ${MAX_PROGRAM_SIZE} instructions`;
-      predicates.push((value) => regexes!.search(regex, bytesAsCharacters(value)));
-    } else if (kind === 'glob') {
+      // Redis matches bytes, so each byte becomes one character.
+      predicates.push(({ u8, off, len }) => regexes!.searchText(regex, latin1Of(u8, off, len)));
+    } else if (kind === 'glob' && !isSubstringGlob(bytes)) {
       const glob = new Glob(bytes, ignoresCase ? 'any-case' : 'exact');
       predicates.push(({ u8, off, len }) => glob.matches(u8, off, len));
     } else {
-      const needle = ignoresCase ? bytes.map(lower) : bytes;
+      const literal = kind === 'glob' ? bytes.subarray(1, -1) : bytes;
+      const needle = ignoresCase ? literal.map(lower) : literal;
       predicates.push(
-        (value) => (kind === 'match' || value.len === needle.length) && contains(value, needle, ignoresCase),
+        (value) => (kind !== 'exact' || value.len === needle.length) && contains(value, needle, ignoresCase),
       );
     }
   }
@@ -127,10 +152,11 @@ export function argrep(request: Request, reply: ReplyWriter, db: Database): void
   if (array === null) return reply.arrayHeader(0);
   const bound = (i: number): Index =>
     isSign(i, '-') ? 0 : isSign(i, '+') ? plus(array.length, -1) : indexAt(request, i);
-  const matches = (value: Slice): boolean => {
+  const combined = (value: Slice): boolean => {
     for (const predicate of predicates) if (predicate(value) !== options.needsAll) return !options.needsAll;
     return options.needsAll;
   };
+  const matches = predicates.length === 1 ? predicates[0] : combined;
   const mark = reply.mark();
   let count = 0;
   array.scan(bound(2), bound(3), (cell) => {

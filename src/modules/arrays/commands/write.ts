@@ -19,8 +19,7 @@ const MAX_GROWTH = 6;
 /** The arena's reserve covers this much, and also the pages at both ends of a consecutive write. */
 const UNCLAIMED_BYTES = 1 << 20;
 
-const bytesOfElements = (request: Request): number =>
-  Math.ceil(1.25 * request.totalBytes()) + request.argc * ARGUMENT_BYTES;
+const bytesOfElements = (request: Request): number => 1.25 * request.totalBytes() + request.argc * ARGUMENT_BYTES;
 
 /**
  * Throws `OutOfMemoryError` if the write could fail half-way. The size of the request does not tell: each of the
@@ -112,7 +111,7 @@ export function arinsert(request: Request, reply: ReplyWriter, db: Database): vo
 export function arring(request: Request, reply: ReplyWriter, db: Database): void {
   const rounded = integerAt(request, 2);
   if (!(rounded > 0)) return reply.error(Number.isNaN(rounded) ? 'ERR invalid size' : 'ERR size must be positive');
-  const size = indexAt(request, 2);
+  const size = rounded <= Number.MAX_SAFE_INTEGER ? rounded : indexAt(request, 2);
   const array = findOrCreate(request, reply, db);
   if (array === false) return;
   if (needsUnrolling(array, size)) unroll(array, size, bytesOfElements(request));
