@@ -41,7 +41,6 @@ const KNOWN = [
   // tests                                     reason
   [/test_acl_log$/,                            'expects a denial for CLIENT SETINFO, which the proxy always allows'],
   [/test_transaction_with_empty_error_command/, 'a transaction over several slots'],
-  [/::test_(hotkeys_|ar[a-z]+_)/,              'sextet has no HOTKEYS and no arrays'],
   [/test_bgsave$/,                             'expects a save to end within 0.3 seconds'],
   [/^(redis-7.0|valkey-9) .*test_(acl_getuser_setuser|xgroup_create_entriesread)$/, 'also fails on the real server'],
   [/^valkey-9 .*test_lolwut$/,                 'also fails on the real server'],
