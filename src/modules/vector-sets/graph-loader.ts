@@ -6,13 +6,20 @@
  */
 import type { Hnsw } from '../vectors/hnsw.js';
 
+/** Limits the memory that the untrusted count of a file reserves. */
+const MAX_NEAR_IDS = 1 << 22;
+
 function mix(n: number): number {
   const product = Math.imul(n ^ (n >>> 16) ^ (n / 2 ** 32), 0x9e3779b1);
   return product ^ (product >>> 15);
 }
 
 export class GraphLoader {
-  /** A hash table from the ids in the file to node + 1. A Map would be on the heap, and hold only 2^24 entries. */
+  /** Node + 1 for the ids around the file's first one. These are usually all, and an array has fewer cache misses. */
+  private readonly near: Int32Array;
+  private nearFrom = 0;
+  private tableCount = 0;
+  /** A hash table from the other ids to node + 1. A Map would be on the heap, and hold only 2^24 entries. */
   private table = new Float64Array(16);
   private checksum = 0;
   private node = -1;
@@ -20,15 +27,22 @@ export class GraphLoader {
   /** Redis lets a node exceed its number of links if a new node would otherwise have none. */
   private readonly excess: [number, number, number][] = [];
 
-  constructor(private readonly graph: Hnsw) {}
+  constructor(private readonly graph: Hnsw, count: number) {
+ this.near = new Int32Array(Math.min(2 * count, MAX_NEAR_IDS));
+}
 
   /** Starts the next node. Returns false if its id is taken. */
   addNode(uid: number, level: number): boolean {
-    if (this.table[this.slotOf(uid) + 1] !== 0) return false;
+    if (this.node < 0) this.nearFrom = uid - this.near.length / 2;
+    if (this.nodeOf(uid) >= 0) return false;
     this.uid = uid;
     this.graph.place(++this.node, level);
+    if (this.isNear(uid)) {
+ this.near[uid - this.nearFrom] = this.node + 1;
+ return true;
+}
     this.insert(uid, this.node + 1);
-    if (this.node * 4 < this.table.length) return true;
+    if (++this.tableCount * 4 < this.table.length) return true;
     const old = this.table;
     this.table = new Float64Array(old.length * 2);
     for (let at = 0; at < old.length; at += 2) if (old[at + 1] !== 0) this.insert(old[at], old[at + 1]);
@@ -37,7 +51,7 @@ export class GraphLoader {
 
   addLink(uid: number, layer: number): boolean {
     const { graph, node } = this;
-    const other = this.table[this.slotOf(uid) + 1] - 1;
+    const other = this.nodeOf(uid);
     const hash = mix(mix(mix(Math.min(uid, this.uid)) + Math.max(uid, this.uid)) + layer);
     this.checksum = (this.checksum + (other < 0 ? hash : -hash)) | 0;
     if (other < 0) return true;
@@ -51,6 +65,15 @@ export class GraphLoader {
     if (this.checksum !== 0) return false;
     for (const link of this.excess) this.graph.join(...link);
     return true;
+  }
+
+  private isNear(uid: number): boolean {
+    return uid >= this.nearFrom && uid < this.nearFrom + this.near.length;
+  }
+
+  /** The node with this id, or -1 if it has not been read. */
+  private nodeOf(uid: number): number {
+    return (this.isNear(uid) ? this.near[uid - this.nearFrom] : this.table[this.slotOf(uid) + 1]) - 1;
   }
 
   private slotOf(uid: number): number {

@@ -110,7 +110,7 @@ export function* loadSet(
   const set = create(dimension, quantization, m);
   const { store } = set;
   if (flags & HAS_PROJECTION && !(yield* loadProjection(input, set))) return false;
-  const links = new GraphLoader(set.graph);
+  const links = new GraphLoader(set.graph, count);
   const numbers: number[] = [];
   for (let id = 0; id < count; id++) {
     yield STRING;

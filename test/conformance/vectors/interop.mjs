@@ -103,6 +103,11 @@ async function checkStandalone(checks, from, to) {
 async function checkAof() {
   const { server, client } = await start('ours', { args: ['--appendonly', 'yes'] });
   await write(client, 0.1);
+  // The attribute makes the set large enough for a snapshot to write the changed elements first.
+  await client.call('VSETATTR', SETS[0].key, await client.call('VRANDMEMBER', SETS[0].key), 'x'.repeat(2 << 20));
+  const names = await client.call('VRANDMEMBER', SETS[0].key, 5);
+  await client.pipeline([['BGREWRITEAOF'], ...names.map((name) => ['VREM', SETS[0].key, name])]);
+  await until(async () => (await client.call('INFO', 'persistence')).includes('aof_rewrite_in_progress:0'));
   await client.call('VADD', SETS[1].key, ...vector(), 'cas', 'CAS', 'SETATTR', 'cas', 'BIN', 'CAS');
   const reader = await start('redis8', { args: ['--appendonly', 'yes', '--dir', server.dir] });
   await expectSets(reader.client, await digests(client));
@@ -162,7 +167,7 @@ await finish(async () => {
   const checks = new Checks();
   await checkStandalone(checks, 'ours', 'redis8');
   await checkStandalone(checks, 'redis8', 'ours');
-  await checks.check('redis8 opens an AOF of ours, also after VADD with CAS', checkAof);
+  await checks.check('redis8 opens an AOF of ours, after changes during its rewrite and VADD with CAS', checkAof);
   await checkCluster(checks);
   await checks.check('COMMAND LIST is the same, and so is the description of each array command', checkCommands);
   checks.printSummary();

@@ -1,6 +1,7 @@
 /** Vector sets against a Map, and their limits. ../vectors/recorded.test.ts compares them with Redis. */
 import { expect, test } from 'vitest';
 import { writeFloat } from '../../../src/modules/vector-sets/commands/floats.js';
+import { GraphLoader } from '../../../src/modules/vector-sets/graph-loader.js';
 import { VECTOR_SET_TYPE } from '../../../src/modules/vector-sets/vector-sets.js';
 import { RdbLoader } from '../../../src/persistence/rdb-reader.js';
 import { RdbWriter } from '../../../src/persistence/rdb-writer.js';
@@ -53,6 +54,17 @@ test('a set equals its model through additions, updates, removals and reloads', 
   node.advance(1000);
   expect(call('INFO', 'memory')).toContain('lazyfreed_objects:1');
   expect(Math.abs(engine.arena.used - rest)).toBeLessThanOrEqual(32);
+});
+
+test.each([1, -1, 7, 2 ** 33])('a graph loads from ids that are %d apart', (gap) => {
+  const { graph } = start().engine.values.modules.get(VECTOR_SET_TYPE).create(1, 0, 4);
+  const loader = new GraphLoader(graph, 100);
+  const uid = (node) => 500 + (node % 100) * gap;
+  for (let node = 0; node < 100; node++) {
+    loader.addNode(uid(graph.append()), 0);
+    for (const other of [node + 1, node + 99]) loader.addLink(uid(other), 0);
+  }
+  expect([loader.addNode(uid(50), 0), loader.finish(), faultsOf(graph)]).toEqual([false, true, []]);
 });
 
 function startSnapshot() {
