@@ -14,6 +14,7 @@ import { DIMENSION, embeddings } from './data.mjs';
 
 const COUNT = 20_000;
 const DEPTH = 16;
+const WRITES_PER_TURN = 1000;
 /** Before each row, so that the time of V8's compiler does not count. */
 const WARM_UP_MICROSECONDS = 800_000;
 const K = 10;
@@ -53,12 +54,20 @@ class Contender {
     for (let spent = 0; spent < WARM_UP_MICROSECONDS; ) spent += (await this.cost(commands)) * commands.length;
   }
 
+  async memory() {
+    return [await this.info('memory', 'used_memory'), residentKiB(this.server.pid) * 1024];
+  }
+
+  /** The bytes per item that were added since `before`, a result of `memory`. */
+  async growth(before, count) {
+    const [used, resident] = (await this.memory()).map((bytes, i) => (bytes - before[i]) / count);
+    return { used, resident };
+  }
+
   async load(commands, settle) {
-    const memory = async () => [await this.info('memory', 'used_memory'), residentKiB(this.server.pid) * 1024];
-    const before = await memory();
+    const before = await this.memory();
     const cost = await this.cost(commands, settle);
-    const [used, resident] = (await memory()).map((bytes, i) => (bytes - before[i]) / commands.length);
-    return { cost, used, resident };
+    return { cost, ...(await this.growth(before, commands.length)) };
   }
 
   async names(commands) {
@@ -120,6 +129,17 @@ export class Comparison {
     this.row(`${name}, µs`, 'vector command', await this.costs(() => commands));
   }
 
+  /** For commands that cannot be repeated. The servers take turns with parts of the list. */
+  async writes(name, commands) {
+    const means = [0, 0];
+    for (let at = 0; at < commands.length; at += WRITES_PER_TURN) {
+      const part = commands.slice(at, at + WRITES_PER_TURN);
+      for (const [i, each] of this.pair.entries())
+        means[i] += ((await each.cost(part)) * part.length) / commands.length;
+    }
+    this.row(`${name}, µs`, 'vector command', means);
+  }
+
   async search(name, queriesAt, truth) {
     const [ours, real] = this.pair;
     for (const realEf of [10, 50, 200]) {
@@ -177,11 +197,12 @@ export async function measureVectorSets({ rounds, scale }, verdicts) {
   // A thread for each query would cost Redis more CPU time.
   const vsim = (...options) => queries.map((query) => ['VSIM', 's', 'FP32', blobOf(query), 'NOTHREAD', ...options]);
   await table.start([]);
-  const loads = await table.each((each) =>
-    each.load(vectors.map((vector, i) => ['VADD', 's', 'FP32', blobOf(vector), `doc:${i}`])),
+  const before = await table.each((each) => each.memory());
+  await table.writes(
+    'VADD',
+    vectors.map((vector, i) => ['VADD', 's', 'FP32', blobOf(vector), `doc:${i}`]),
   );
-  table.row('VADD, µs', 'vector command', [loads[0].cost, loads[1].cost]);
-  table.memory('VADD', loads);
+  table.memory('VADD', await Promise.all(table.pair.map((each, i) => each.growth(before[i], vectors.length))));
   await table.search('VSIM', (ef) => vsim('EF', ef), await table.pair[1].names(vsim('TRUTH')));
   await table.command(
     'VSETATTR',
@@ -190,7 +211,7 @@ export async function measureVectorSets({ rounds, scale }, verdicts) {
   await table.command('VSIM FILTER', vsim('FILTER', '.n < 3', 'WITHSCORES'));
   for (const verb of ['VGETATTR', 'VISMEMBER']) await table.command(verb, some(COUNT, verb));
   await table.command('VEMB', some(500, 'VEMB'));
-  table.row('VREM, µs', 'vector command', await table.each((each) => each.cost(some(vectors.length / 4, 'VREM'))));
+  await table.writes('VREM', some(vectors.length / 4, 'VREM'));
   await table.each((each) => each.stop());
   return table.figures;
 }
