@@ -70,6 +70,16 @@ describe('SCRIPT DEBUG YES', () => {
     expect(send('r', 'set', 'a', '1')).toContain('<error> -NOREPLICAS');
   });
 
+  test('the script can inspect the cluster but not change it', () => {
+    const server = new TestNode('cluster-enabled yes', 'compat redis-8');
+    server.node.join();
+    const { send } = debug(server, 'YES', 'return 1');
+    expect(send('r', 'cluster', 'keyslot', 'x')).toContain('<reply> 16287');
+    expect(send('r', 'cluster', 'addslots', '1')).toContain('cannot administer the cluster');
+    expect(send('r', 'cluster', 'info')).toContain('cluster_slots_assigned:0');
+    expect(send('r', 'info', 'everything')).toContain('<reply> "# Server');
+  });
+
   test('the copy has its own search indexes', () => {
     const server = new TestNode('loadmodule redisearch.so');
     const other = server.connect();

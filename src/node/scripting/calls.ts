@@ -38,6 +38,7 @@ const STALE = 'ERR Can not execute the command on a stale replica';
 const READS_ONLY = 'ERR Write commands are not allowed from read-only scripts.';
 const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
 const OTHER_SLOT = 'ERR Script attempted to access keys that do not hash to the same slot';
+const CLUSTER_IN_COPY = 'ERR SCRIPT DEBUG YES cannot administer the cluster. Use SCRIPT DEBUG SYNC.';
 const NO_MEMORY_FOR_REPLY = 'ERR not enough memory for a command reply';
 
 const NO_LIMIT = (): boolean => true;
@@ -66,7 +67,7 @@ export class Calls {
     const { out, dispatcher, table } = node;
     request.command = table.find(request);
     if (request.command < 0) this.node.dispatcher.resolveHidden(request, this.client);
-    const refusal = this.refusalOf(request, context);
+    const refusal = this.refusalOf(request, context) ?? this.lendCluster(request, context.origin);
     if (refusal !== null) {
       if (request.command >= 0) dispatcher.stats.rejected[request.command]!++;
       dispatcher.countBlockedError(refusal);
@@ -107,6 +108,18 @@ export class Calls {
   done(): void {
     if (this.taken === null) this.node.out.dropFrom(this.mark);
     this.taken = null;
+  }
+
+  /**
+   * The copy of a node for SCRIPT DEBUG YES has not joined the cluster. A command that changes nothing gets the
+   * original's view of it. Returns an error message or null.
+   */
+  private lendCluster(request: Request, origin: Node): string | null {
+    const { node } = this;
+    if (origin === node || origin.clusterApi === null) return null;
+    const mayChange = (node.table.flags[request.command]! & (FLAG.ADMIN | FLAG.WRITE)) !== 0;
+    node.clusterApi = mayChange ? null : origin.clusterApi;
+    return mayChange && request.is(0, 'cluster') ? CLUSTER_IN_COPY : null;
   }
 
   private refusalOf(request: Request, context: RunContext): string | null {
