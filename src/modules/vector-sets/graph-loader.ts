@@ -27,9 +27,12 @@ export class GraphLoader {
   /** Redis lets a node exceed its number of links if a new node would otherwise have none. */
   private readonly excess: [number, number, number][] = [];
 
-  constructor(private readonly graph: Hnsw, count: number) {
- this.near = new Int32Array(Math.min(2 * count, MAX_NEAR_IDS));
-}
+  constructor(
+    private readonly graph: Hnsw,
+    count: number,
+  ) {
+    this.near = new Int32Array(Math.min(2 * count, MAX_NEAR_IDS));
+  }
 
   /** Starts the next node. Returns false if its id is taken. */
   addNode(uid: number, level: number): boolean {
@@ -38,9 +41,9 @@ export class GraphLoader {
     this.uid = uid;
     this.graph.place(++this.node, level);
     if (this.isNear(uid)) {
- this.near[uid - this.nearFrom] = this.node + 1;
- return true;
-}
+      this.near[uid - this.nearFrom] = this.node + 1;
+      return true;
+    }
     this.insert(uid, this.node + 1);
     if (++this.tableCount * 4 < this.table.length) return true;
     const old = this.table;
