@@ -42,7 +42,8 @@ export const REAL_HOST: ClientHost = {
     const isSecure = tls !== null && 'host' in address;
     const target = 'host' in address ? { host: address.host, port: address.port } : { path: address.path };
     const socket = isSecure ? connectSecurely(address, tls) : connect(target);
-    socket.setNoDelay(true).setKeepAlive(true, KEEPALIVE_MS);
+    // Under Wine, an option that is set during the connection attempt makes it fail.
+    socket.once('connect', () => socket.setNoDelay(true).setKeepAlive(true, KEEPALIVE_MS));
     socket.once(isSecure ? 'secureConnect' : 'connect', () => onUp(certificateExpiryOf(socket)));
     socket.on('data', onBytes);
     // A host name with several addresses fails with one error for each, and without a message of its own.
