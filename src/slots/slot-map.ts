@@ -12,6 +12,7 @@
  */
 
 import {
+  clearRange,
   clearSlot,
   emptyBitmap,
   hasSlot,
@@ -119,6 +120,21 @@ export class SlotMap<Owner = string> {
     this.assigned += to - from + 1;
     this.owners.fill(owner, from, to + 1);
     if (owner === this.me) setRange(this.mine, range);
+    this.changes++;
+  }
+
+  /** Unassigns a range whose slots all have the same owner, or none. */
+  release(range: SlotRange): void {
+    const { from, to } = range;
+    const owner = this.ownerOf(from);
+    if (owner === null) return;
+    const owned = this.ownedForUpdate(owner);
+    clearRange(owned.bitmap, range);
+    owned.count -= to - from + 1;
+    if (owned.count === 0) this.byOwner.delete(owner);
+    this.assigned -= to - from + 1;
+    this.owners.fill(null, from, to + 1);
+    clearRange(this.mine, range);
     this.changes++;
   }
 

@@ -53,6 +53,13 @@ export function setRange(bitmap: Uint8Array, { from, to }: SlotRange): void {
   bitmap.fill(0xff, from >> 3, end >> 3);
 }
 
+export function clearRange(bitmap: Uint8Array, { from, to }: SlotRange): void {
+  let [start, end] = [from, to + 1];
+  while (start < end && start % 8 !== 0) clearSlot(bitmap, start++);
+  while (start < end && end % 8 !== 0) clearSlot(bitmap, --end);
+  bitmap.fill(0, start >> 3, end >> 3);
+}
+
 export function clearSlot(bitmap: Uint8Array, slot: number): void {
   bitmap[slot >> 3]! &= ~(1 << (slot & 7));
 }

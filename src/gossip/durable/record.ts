@@ -4,7 +4,7 @@
  * Only the shard's leader writes records, one at a time. A record is committed when a majority of its voters has stored
  * it without having promised a higher term. The data itself takes the ordinary replication stream.
  */
-import { emptyBitmap, rangesIn, type SlotRange, setRange } from '../../slots/slot-set.js';
+import { clearRange, emptyBitmap, rangesIn, type SlotRange, setRange } from '../../slots/slot-set.js';
 import type { NodeId } from '../node-table.js';
 
 export type ShardId = string;
@@ -69,8 +69,9 @@ export function withSlots(ranges: readonly SlotRange[], added: readonly SlotRang
 }
 
 export function withoutSlots(ranges: readonly SlotRange[], removed: readonly SlotRange[]): SlotRange[] {
-  const mask = bitmapOfRanges(removed);
-  return rangesIn(bitmapOfRanges(ranges).map((byte, i) => byte & ~mask[i]!));
+  const bitmap = bitmapOfRanges(ranges);
+  for (const range of removed) clearRange(bitmap, range);
+  return rangesIn(bitmap);
 }
 
 export function commonSlots(a: readonly SlotRange[], b: readonly SlotRange[]): SlotRange[] {

@@ -74,20 +74,31 @@ function updateSlots(state: DurableState, ctx: StepContext): void {
   const assignments = assignmentsOf(state, records);
   const inputs = assignments.map(({ owner, slots }) => `${owner?.id} ${formatRanges(slots)}`).join();
   if (state.topology === `${cluster.slots.version} ${inputs}`) return;
-  const owners = new Array<Node | null>(SLOT_COUNT).fill(null);
-  for (const { owner, slots } of assignments) for (const { from, to } of slots) owners.fill(owner, from, to + 1);
-  for (let slot = 0; slot < SLOT_COUNT; slot++) {
-    const owner = owners[slot] ?? null;
-    if (cluster.slots.ownerOf(slot) === (owner?.id ?? null)) continue;
-    cluster.slots.assign(slot, owner?.id ?? null);
-    if (owner !== null) becomePrimary(cluster, owner, ctx);
-  }
+  assignSlots(state, assignments, ctx);
   // We have a higher slot epoch than every shard that had one of our slots before us.
   const own = state.own?.committed;
   const rivals = own ? records.filter((each) => each !== own && each.slotEpoch >= own.slotEpoch) : [];
   state.contested = rivals.flatMap(({ slots }) => commonSlots(slots, own?.slots ?? []));
   state.topology = `${cluster.slots.version} ${inputs}`;
   ctx.save('slots changed their owner');
+}
+
+/** Works on the ranges in which neither the old nor the new owner changes, since there are usually few. */
+function assignSlots({ cluster }: DurableState, assignments: readonly Assignment[], ctx: StepContext): void {
+  const { slots } = cluster;
+  const indexes = new Int32Array(SLOT_COUNT).fill(-1);
+  for (const [i, each] of assignments.entries()) for (const { from, to } of each.slots) indexes.fill(i, from, to + 1);
+  const ranges = [...assignments.flatMap((each) => each.slots), ...slots.holders.flatMap((id) => slots.rangesOf(id))];
+  const bounds = [...new Set(ranges.flatMap(({ from, to }) => [from, to + 1]))].sort((a, b) => a - b);
+  for (const [i, from] of bounds.slice(0, -1).entries()) {
+    const owner = assignments[indexes[from]!]?.owner ?? null;
+    if (slots.ownerOf(from) === (owner?.id ?? null)) continue;
+    const range = { from, to: bounds[i + 1]! - 1 };
+    slots.release(range);
+    if (owner === null) continue;
+    slots.assignFree(range, owner.id);
+    becomePrimary(cluster, owner, ctx);
+  }
 }
 
 /** Later assignments override earlier ones. Only the record of our own shard can assign a slot to this node. */

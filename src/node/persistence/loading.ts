@@ -8,7 +8,7 @@
  */
 import { FileError } from '../../base/host.js';
 import { OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
-import { SLOT_COUNT } from '../../slots/slot-set.js';
+import { emptyBitmap, SLOT_COUNT, setSlot, slotsIn } from '../../slots/slot-set.js';
 import type { Node } from '../node.js';
 import type { Loading } from '../replication/sync-loader.js';
 import { AofLoad, findAof } from './aof/aof-load.js';
@@ -173,8 +173,8 @@ export class StartupLoader {
 export function populatedSlots({ engine }: Node): number[] {
   const databases = Array.from({ length: engine.databaseCount }, (_, i) => engine.database(i));
   const used = databases.filter((db) => db.size > 0);
-  const slots: number[] = [];
-  if (used.length === 0) return slots;
-  for (let slot = 0; slot < SLOT_COUNT; slot++) if (used.some((db) => db.keysInSlot(slot) > 0)) slots.push(slot);
-  return slots;
+  const populated = emptyBitmap();
+  for (const db of used)
+    for (let slot = 0; slot < SLOT_COUNT; slot++) if (db.keysInSlot(slot) > 0) setSlot(populated, slot);
+  return slotsIn(populated);
 }
