@@ -380,6 +380,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   keysOutdated(): void {
     this.storage.emptyAll();
+    this.durable?.onEmptied();
   }
 
   hasKeysIn(slot: number): boolean {

@@ -79,3 +79,17 @@ test('a published message waits for the round, on this node and on the bus', () 
   for (const { read } of subscribers) expect(read()).not.toContain('hello');
   until(() => subscribers.every(({ read }) => read().includes('hello')));
 });
+
+test('the keys that CLUSTER RESET has deleted do not return from the AOF', () => {
+  const { primary, replica, call, until } = durableCluster(ALWAYS, { primaries: 1, replicasEach: 2 });
+  const serves = () => until(() => text(replica, 'CLUSTER', 'INFO').includes('cluster_state:ok'));
+  call(primary, 'SET', 'b', 'old');
+  call(replica, 'CLUSTER', 'RESET');
+  call(replica, 'CLUSTER', 'ADDSLOTSRANGE', '0', '16383');
+  serves();
+  expect(call(replica, 'APPEND', 'b', 'new')).toBe(':3\r\n');
+  replica.losePower();
+  replica.boot();
+  serves();
+  expect(call(replica, 'GET', 'b')).toBe('$3\r\nnew\r\n');
+});
