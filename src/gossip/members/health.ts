@@ -15,7 +15,7 @@ import { downMessage, type HealthInput, judgeHealth } from './coverage.js';
 /** Re-evaluates the cluster state. If the state has changed, logs it and emits StateChanged. */
 export function updateHealth(state: ClusterState, ctx: StepContext): void {
   state.healthIsStale = false;
-  const input = healthInputOf(state, ctx.now);
+  const input = withShardVoters(state, healthInputOf(state, ctx.now));
   const before = state.health;
   const unproven = state.durable && reasonNotToServe(state.durable);
   const health: ClusterHealth = unproven ? { state: 'fail', why: 'durability', reason: unproven } : judgeHealth(input);
@@ -67,4 +67,12 @@ function healthInputOf(state: ClusterState, now: Millis): HealthInput {
     nodeTimeoutMs: state.options.nodeTimeoutMs,
     stall: state.stall && { gapMs: state.stall.gapMs, heard: state.stall.heard.size },
   };
+}
+
+/** Under `durability quorum`, a shard that reaches a majority of its own voters does not need the other primaries. */
+function withShardVoters({ durable }: ClusterState, input: HealthInput): HealthInput {
+  const voters = durable?.own?.committed?.voters;
+  if (!durable || !voters || input.voters === 0 || 2 * input.reachableVoters > input.voters) return input;
+  const reachableVoters = voters.filter((id) => durable.isReachable(id)).length;
+  return { ...input, voters: voters.length, reachableVoters, stall: null };
 }

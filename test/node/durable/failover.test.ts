@@ -101,3 +101,12 @@ test.each(['valkey-9', 'redis-8'])('a slot moves by atomic migration under %s', 
   target.kill('test');
   until(() => call(machines[4], 'GET', 'b') === ONE);
 });
+
+test('a shard with a majority of all nodes serves while the other of two primaries cannot be replaced', () => {
+  const { sim, machines, primary, call } = durableCluster(['cluster-require-full-coverage no'], { primaries: 2 });
+  for (const machine of [machines[1], machines[3]]) machine.kill('test');
+  machines[3].boot();
+  sim.pass(6000);
+  expect(info(machines[3], 'durability_state')).toBe('no-leader');
+  expect(call(primary, 'SET', 'b', '1')).toBe('+OK\r\n');
+});
