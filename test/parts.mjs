@@ -295,6 +295,14 @@ export const PARTS = [
   part('mutations-search', 'the simulator catches each seeded fault of Search', 'test/mutation/search-sim.mjs', {
     ci: [6, 'F2-cover'],
   }),
+  part(
+    'mutations-durable',
+    'the simulator catches each removed rule of `durability quorum`',
+    'test/mutation/durable-sim.mjs',
+    {
+      ci: [7, 'after-timeout'],
+    },
+  ),
   part('mutations-copy', 'the simulator catches each removed safeguard of `sextet copy`', 'test/mutation/copy.mjs', {
     ci: [20, '{same-data prunes evictions|not-paused assumed acknowledges}'],
   }),
@@ -343,6 +351,10 @@ export const PARTS = [
   part('search-cluster', 'a cluster answers Search commands like one server', js('search/cluster.mjs'), {
     ci: [11, '--rounds 4 --reshard 100'],
     long: ['--compat redis-7.0', '--compat valkey-9', '--compat redis-8'],
+  }),
+  part('durable-sim', '`durability quorum` in a simulated cluster', 'bin/sextet.js sim --durability quorum', {
+    ci: [8, '--seeds 12 --jobs 1'],
+    long: ['--seeds 2000'],
   }),
   part('search-sim', 'Search in a simulated cluster', 'bin/sextet.js sim --search', {
     ci: [8, '--seeds 3 --jobs 1'],

@@ -3,12 +3,14 @@
  * trace of a single seed, a named scenario (`sim story`) or a lab link.
  */
 import { availableParallelism } from 'node:os';
+import { CHAOS_MS } from '../sim/durable/setting.js';
 import { KNOWN_BUGS, type Scenario, SCENARIOS, traceScenario } from '../sim/scenarios/table.js';
 import { USUAL } from '../sim/setting.js';
 import { COMPAT_OPTION, MAX_NODES } from './common-options.js';
 import { runSeedRange } from './seeds/range.js';
 import { type SeedSetting, SIMULATIONS } from './seeds/simulations.js';
 import {
+  choiceOption,
   flagOption,
   integerOption,
   type ParsedOptions,
@@ -28,7 +30,7 @@ const MAX_SEED = 0xffff_ffff;
 const FIRST_SEED = 1;
 const MAX_JOBS = 1024;
 /** The flags that select another simulation than that of a cluster. */
-const KINDS = ['sentinel', 'copy', 'proxy', 'search'] as const;
+const KINDS = ['sentinel', 'copy', 'proxy', 'search', 'durability'] as const;
 
 const OPTIONS = {
   nodes: integerOption('--nodes <n>', 'total number of nodes', {
@@ -47,6 +49,9 @@ const OPTIONS = {
   copy: flagOption('--copy', 'simulate "sextet copy" between two deployments instead of a cluster'),
   proxy: flagOption('--proxy', 'simulate "sextet proxy" and its clients in front of a cluster'),
   search: flagOption('--search', 'simulate Search queries and index definitions in a cluster'),
+  durability: choiceOption('--durability <mode>', 'simulate a cluster that must keep every acknowledged write', [
+    'quorum',
+  ]),
   compat: { ...COMPAT_OPTION, defaultText: 'depends on the seed' },
   seeds: withDefault(
     integerOption('--seeds <n>', 'number of seeds to run', { min: 1, max: MAX_SEED, env: 'SEXTET_SEEDS' }),
@@ -62,7 +67,7 @@ const OPTIONS = {
   minutes: integerOption('--minutes <n>', 'virtual minutes during which faults are injected', {
     min: 1,
     max: 24 * 60,
-    defaultText: `${USUAL.chaosMs / 1000} seconds`,
+    defaultText: `${USUAL.chaosMs / 1000} seconds, or ${CHAOS_MS / 1000} with --durability`,
   }),
 };
 
@@ -122,8 +127,10 @@ async function runSeeds(options: SimOptions, terminal: Terminal, root: string): 
 
 /** Returns the `sextet` arguments that rerun one seed with the same options and print its full trace. */
 export function commandFor(seed: number, options: SimOptions): string {
-  const kinds = KINDS.filter((kind) => options[kind]).map((kind) => `--${kind}`);
-  const given = (['nodes', 'replicas', 'minutes', 'compat'] as const).filter((name) => options[name] !== null);
+  const kinds = KINDS.filter((kind) => options[kind] === true).map((kind) => `--${kind}`);
+  const given = (['durability', 'nodes', 'replicas', 'minutes', 'compat'] as const).filter(
+    (name) => options[name] !== null,
+  );
   return ['sim', ...kinds, '--seed', seed, ...given.map((name) => `--${name} ${options[name]}`)].join(' ');
 }
 

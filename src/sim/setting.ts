@@ -109,11 +109,11 @@ export function settingFor({ seed, compat: named }: Pick<RunShape, 'seed' | 'com
   return { compat, conf, kinds, isAtomic: random.chance(ATOMIC_SHARE) && PROFILES[compat].slotMigration !== null };
 }
 
-function drawLines(table: typeof OPTIONAL_DIRECTIVES, random: Random): string[] {
+export function drawLines(table: typeof OPTIONAL_DIRECTIVES, random: Random): string[] {
   return table.flatMap(([share, lines]) => (random.chance(share) ? lines : []));
 }
 
-function drawRow<T>(table: readonly (readonly [share: number, row: T])[], random: Random): T {
+export function drawRow<T>(table: readonly (readonly [share: number, row: T])[], random: Random): T {
   let left = random.next();
   const row = table.find(([share]) => (left -= share) < 0) ?? table[0];
   if (row === undefined) throw new Error('cannot draw from an empty table');

@@ -3,10 +3,17 @@ import { pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { exchanged, ROOT } from './exchange.mjs';
 
-/** `entry` is the text of the entry module. With a null `row`, nothing is mutated. Only the bundle is written. */
-export async function bundleWith(row, entry, outfile) {
-  const mutation = row === null ? null : exchanged(row);
-  const take = (asked) => (asked.path === mutation?.path ? { contents: mutation.contents, loader: 'ts' } : null);
+/**
+ * `entry` is the text of the entry module. With a null `row`, nothing is mutated. `further` has more edits of the form
+ * `[file, original, replacement]`. Only the bundle is written.
+ */
+export async function bundleWith(row, entry, outfile, further = []) {
+  const mutated = new Map();
+  for (const edit of row === null ? [] : [row, ...further.map((each) => [row[0], ...each])]) {
+    const { path } = exchanged(edit);
+    mutated.set(path, exchanged(edit, mutated.get(path)).contents);
+  }
+  const take = ({ path }) => (mutated.has(path) ? { contents: mutated.get(path), loader: 'ts' } : null);
   await build({
     stdin: { contents: entry, resolveDir: ROOT, loader: 'ts' },
     plugins: [{ name: 'mutation', setup: ({ onLoad }) => onLoad({ filter: /\.ts$/ }, take) }],

@@ -12,9 +12,9 @@ import { printSummary } from '../support/checks.mjs';
 export const ROOT = join(import.meta.dirname, '..', '..');
 
 /** @returns the path of the row's file and its mutated contents. The original string must occur exactly once. */
-export function exchanged([name, file, text, other]) {
+export function exchanged([name, file, text, other], source) {
   const path = join(ROOT, 'src', file);
-  const parts = readFileSync(path, 'utf8').split(text);
+  const parts = (source ?? readFileSync(path, 'utf8')).split(text);
   if (parts.length !== 2) throw new Error(`${name}: ${file} has ${parts.length - 1} times "${text}"`);
   return { path, contents: parts.join(other) };
 }

@@ -1,12 +1,14 @@
 /** The mutation runners are slow, so these tests notice early when a change to the source outdates a row. */
 import { readdirSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { DURABLE_MUTATIONS } from './durable-rows.mjs';
 import { chosenRows, exchanged } from './exchange.mjs';
 import { FAULTS } from './fault-rows.mjs';
 import { INSTRUMENTATION, TESTS } from './profile-rows.mjs';
 
 test('the pattern of every mutation occurs exactly once in its source file', () => {
-  for (const row of [...FAULTS, ...INSTRUMENTATION]) expect.soft(() => exchanged(row)).not.toThrow();
+  for (const row of [...FAULTS, ...INSTRUMENTATION, ...DURABLE_MUTATIONS])
+    expect.soft(() => exchanged(row)).not.toThrow();
 });
 
 test('every test file that a mutation names exists', () => {

@@ -6,15 +6,13 @@ import { pathToFileURL } from 'node:url';
 import { bundleWith } from './bundle.mjs';
 import { chosenRows, proveRows } from './exchange.mjs';
 
-const SEEDS = 40;
-
-/** `entry` is source text that exports the simulation as `run`. */
-export async function proveBySeeds(mutations, entry) {
+/** `entry` is source text that exports the simulation as `run`. A row may have further edits after its seed. */
+export async function proveBySeeds(mutations, entry, seeds = 40) {
   const directory = mkdtempSync(join(tmpdir(), 'sextet-mutations-'));
 
   async function load(row) {
     const bundle = join(directory, `${row?.[0] ?? 'original'}.mjs`);
-    await bundleWith(row, entry, bundle);
+    await bundleWith(row, entry, bundle, row?.slice(5));
     const { run } = await import(pathToFileURL(bundle).href);
     return (seed) => run({ seed, isTraced: false }).violation;
   }
@@ -23,7 +21,7 @@ export async function proveBySeeds(mutations, entry) {
   await proveRows(chosenRows(mutations, process.argv.slice(2)), async (row) => {
     const [name, , , , from] = row;
     const mutant = await load(row);
-    for (let seed = from; seed < from + SEEDS; seed++) {
+    for (const seed of typeof from === 'string' ? [from] : Array.from({ length: seeds }, (_, i) => from + i)) {
       const violation = mutant(seed);
       if (!violation?.invariant.startsWith(name.slice(0, 2))) continue;
       if (original(seed) !== null) return { missedAs: `: seed ${seed} fails without the mutation` };

@@ -1,5 +1,6 @@
 /** The seeded simulations of `sextet sim`. Settings and reports are plain data, because they pass between threads. */
 import type { ProfileName } from '../../base/profiles.js';
+import { runDurable } from '../../sim/durable/run.js';
 import { runProxy } from '../../sim/proxy/run.js';
 import { describeFaults, type RunOptions, type RunResult, run } from '../../sim/run.js';
 import { runSearch } from '../../sim/search/run.js';
@@ -10,7 +11,7 @@ import { runCopy } from '../../tools/copy/simulation/run.js';
 
 /** The options that the user gave. Each simulation draws the others from the seed, or has a default. */
 export interface SeedSetting {
-  readonly kind: 'cluster' | 'sentinel' | 'copy' | 'proxy' | 'search';
+  readonly kind: 'cluster' | 'sentinel' | 'copy' | 'proxy' | 'search' | 'durability';
   readonly primaries?: number;
   readonly replicasEach?: number;
   readonly chaosMs?: number;
@@ -70,6 +71,22 @@ export const SIMULATIONS: Readonly<Record<SeedSetting['kind'], SeededSimulation>
     labels: { answered: 'queries answered', failed: 'refused', changes: 'definitions changed' },
     run(seed, setting, isTraced) {
       const result = runSearch({ seed, ...setting, isTraced });
+      return reportOf(seed, result, result.counts);
+    },
+  },
+  durability: {
+    labels: {
+      acknowledged: 'writes acknowledged',
+      refused: 'refused',
+      unknown: 'with an unknown outcome',
+      reads: 'reads',
+      faults: 'faults',
+      elections: 'elections',
+      handoffs: 'slot handoffs',
+      stranded: 'shards left without a listed copy or a majority',
+    },
+    run(seed, setting, isTraced) {
+      const result = runDurable({ seed, ...setting, isTraced });
       return reportOf(seed, result, result.counts);
     },
   },

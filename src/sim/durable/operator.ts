@@ -1,0 +1,29 @@
+/** An operator who keeps the membership in order: forgets lost nodes, introduces new ones, and makes them replicas. */
+import type { Machine } from '../simulation/machine.js';
+import type { Simulation } from '../simulation/simulation.js';
+import { type Observer, stateOf } from './observer.js';
+
+/** Runs a command on a machine, and notes it in the trace. */
+export function operate(machine: Machine, ...args: readonly string[]): void {
+  const reply = machine.command(...args)?.toString() || 'no reply';
+  machine.sim.trace.note(`${args.join(' ')} at ${machine.name}: ${reply.trim()}`);
+}
+
+/** `spares` stay primaries, so that a migration can make them a new shard. */
+export function repairMembership(sim: Simulation, observer: Observer, spares: readonly Machine[] = []): void {
+  const ids = [...observer.ids.values()];
+  const [smallest] = observer.shards.sort((a, b) => a.inSync.length - b.inSync.length);
+  for (const machine of sim.running.filter((each) => stateOf(each) !== null && !each.isPaused)) {
+    const { table, me, slots } = stateOf(machine)!.cluster;
+    for (const { id, inHandshake } of table.all())
+      if (!inHandshake && !ids.includes(id) && slots.countOf(id) === 0) operate(machine, 'CLUSTER', 'FORGET', id);
+    for (const [other, id] of observer.ids)
+      if (other.isRunning && table.get(id) === null) operate(machine, 'CLUSTER', 'MEET', other.address, other.name);
+    const isUnused = !observer.shards.some(({ shard }) => shard === stateOf(machine)?.shardId);
+    if (!isUnused || !smallest || me.primaryId === smallest.primary || spares.includes(machine)) continue;
+    // A node that has left its shard loads the old keys again if it crashes before it has saved.
+    if (me.role === 'primary' && stateOf(machine)?.shardId === null && machine.node?.engine.size)
+      operate(machine, 'FLUSHALL');
+    operate(machine, 'CLUSTER', 'REPLICATE', smallest.primary);
+  }
+}
