@@ -74,8 +74,8 @@ export class SetWriter implements NodeGuard {
   private write(id: number): void {
     const { set, out, text } = this;
     this.isWritten[id] = 1;
-    out.string(bytesOf(set.nameOf(id)));
-    if (this.hasAttributes) out.string(bytesOf(set.readAttributes(id, text) ? text : text.text('')));
+    out.slice(set.nameOf(id));
+    if (this.hasAttributes) out.slice(set.readAttributes(id, text) ? text : text.text(''));
     out.string(set.store.raw(id));
     saveNumbers(set, id, this.firstUid, out);
     out.flush();
@@ -128,7 +128,7 @@ export function* loadSet(
     const length = input.number;
     if (length < 3 || length > MAX_NUMBERS) return false;
     for (let i = 0; i < length; i++) {
-      yield UNSIGNED;
+      if (!input.tryRead(UNSIGNED)) yield UNSIGNED;
       numbers[i] = input.number;
     }
     store.setWord(id, RANGE, input.high);
