@@ -80,6 +80,7 @@ export class DurableFaults {
   /** Makes one node fail for the rest of the run. Returns false if the cluster can spare none. */
   failOneNode(): boolean {
     const { sim, random } = this;
+    if (sim.clock.now < this.bannedUntil) return false; // gossip can remove the forgotten node again
     const dispensable = sim.machines.filter((machine) => this.hasOtherCopy(machine));
     if (sim.machines.length < 3 || dispensable.length === 0) return false;
     const victim = random.pick(dispensable);

@@ -25,7 +25,9 @@ export class Recovery {
       const record = [committed, ...stored].sort(comparePositions).at(-1)!;
       const hasMajority = 2 * record.voters.filter((id) => ids.includes(id)).length > record.voters.length;
       const isEmpty = [committed, record].every(({ slots, transfers }) => slots.length + transfers.length === 0);
-      return isEmpty || (hasMajority && observer.holdersOf(record).length > 0) ? [] : [committed];
+      // The nodes of a shard without slots can simply join another one, unless they have the keys of a failed import.
+      const hasKeys = sim.machines.some((each) => stateOf(each)?.shardId === record.shard && each.node?.engine.size);
+      return (isEmpty && !hasKeys) || (hasMajority && observer.holdersOf(record).length > 0) ? [] : [committed];
     });
   }
 
