@@ -85,10 +85,11 @@ function leave(state: DurableState, command: AdminCommand, ctx: StepContext): Ad
   if (own !== undefined && state.isListed) {
     const { record } = own;
     const isChanging = state.transfers.length > 0 || (leadership?.handoffs.size ?? 0) > 0;
-    if (isChanging) return refuseBecause('the shard is handing off slots. Try again');
-    const hasLeader = cluster.table.get(record.primary)?.inboundLink != null && state.isReachable(record.primary);
+    // The bus links do not tell, because CLUSTER FORGET closes them just before `del-node` resets this node.
+    const hasLeader = state.hasPrimaryLink && state.isReachable(record.primary) && !state.hasResigned(record);
+    if (isChanging && !hasLeader) return refuseBecause('the shard is handing off slots. Try again');
     const isEmpty = 'holdsKeys' in command && !command.holdsKeys;
-    if (cluster.me.role === 'replica' && !isEmpty && (!hasLeader || state.hasResigned(record)))
+    if (cluster.me.role === 'replica' && !isEmpty && !hasLeader)
       return refuseBecause('the shard has no reachable leader, so this replica may have its last complete copy');
   }
   const reply = executeAdminCommand(cluster, command, ctx);

@@ -68,6 +68,8 @@ export class DurableState {
   readonly shards = new Map<ShardId, StoredShard>();
   /** Null until the data is loaded. */
   copy: CopyId | null = null;
+  /** True on a replica whose replication link is up. The node reports it before each CLUSTER command. */
+  hasPrimaryLink = false;
   leadership: Leadership | null = null;
   candidacy: Candidacy | null = null;
   /** When the next election starts, or null if none is needed. */

@@ -139,6 +139,7 @@ export class NodeCluster implements ClusterApi {
     const { node } = this;
     if (node.durable && adminCommand.name === 'DELSLOTS' && adminCommand.slots.some((slot) => node.hasKeysIn(slot)))
       return refuseBecause('the keys in these slots would be lost');
+    if (node.durable) this.membership.durable({ what: 'primary-link', isUp: node.replication.isConnected });
     return this.membership.adminCommand(adminCommand);
   }
 

@@ -274,6 +274,7 @@ export class DurableMode {
       ['durability_state', judgeOwnShard(state)[0]],
       ['durability_term', record?.term ?? 0],
       ['durability_voters', record?.voters.length ?? 0],
+      ['durability_handoffs', record?.transfers.length ?? 0],
       ['durability_held_bytes', this.output.bytes],
       ['in_sync_replicas', state.inSyncReplicas],
       ['in_sync_nodes', record?.inSync.map(({ node }) => node).join() ?? ''],

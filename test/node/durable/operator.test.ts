@@ -26,6 +26,7 @@ test('a node joins as a voter and an in-sync replica, and leaves with a new ID',
   call(added, 'CLUSTER', 'MEET', primary.address, '7000');
   until(() => call(added, 'CLUSTER', 'REPLICATE', idOf(primary)) === '+OK\r\n');
   until(() => counts() === '7 2');
+  call(primary, 'SET', 'b', '1');
   const id = idOf(added);
   for (const machine of machines) call(machine, 'CLUSTER', 'FORGET', id);
   until(() => counts() === '6 1');
