@@ -14,7 +14,7 @@ from .handles import Cluster, Server
 
 BRIDGE = pytest.StashKey[Bridge]()
 KINDS = {"server": (Server, "startServer"), "cluster": (Cluster, "startCluster")}
-CLUSTER_DEFAULTS = {"primaries": 3, "replicas": 1, "proxy": False}
+CLUSTER_DEFAULTS = {"primaries": 3, "replicas": 1, "proxy": False, "durability": "async"}
 
 
 def pytest_configure(config: pytest.Config) -> None:

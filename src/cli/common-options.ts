@@ -1,4 +1,5 @@
 /** Options and limits that several subcommands share. */
+import { DURABILITY_MODES } from '../client/durability.js';
 import { expandModules, isModuleName, MODULE_NAMES, type LoadableModuleName } from '../base/modules.js';
 import { parseSetting, type Setting } from '../tools/redis-conf.js';
 import { UserError } from '../tools/user-error.js';
@@ -48,6 +49,13 @@ function parseDirective(text: string): Setting {
     throw error instanceof UserError ? new UsageError(error.message) : error;
   }
 }
+
+export const DURABILITY_OPTION = choiceOption(
+  '--durability <mode>',
+  'experimental: with quorum, a cluster keeps every acknowledged write',
+  DURABILITY_MODES,
+  { defaultText: 'async' },
+);
 
 export const COMPAT_OPTION = choiceOption('--compat <profile>', 'the server to behave as', PROFILE_NAMES, {
   defaultText: 'redis-7.0',

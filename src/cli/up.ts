@@ -6,6 +6,7 @@
  *    nodes are running detached             ─▶ restart the stopped nodes
  *    no node is running                     ─▶ start the cluster
  */
+import { QUORUM_DIRECTIVES } from '../client/durability.js';
 import { moduleFile } from '../base/modules.js';
 import { startCluster, DEFAULT_SHAPE, type RunningCluster } from '../tools/cluster.js';
 import { ClusterDirectory } from '../tools/cluster-directory.js';
@@ -24,6 +25,7 @@ import {
   COMPAT_OPTION,
   CONFIG_OPTION,
   DIR_OPTION,
+  DURABILITY_OPTION,
   MAX_NODES,
   MODULES_OPTION,
   NO_COLOR_OPTION,
@@ -84,6 +86,7 @@ const OPTIONS = {
   tls: flagOption('--tls', 'use TLS for clients and nodes, with generated certificates'),
   modules: MODULES_OPTION,
   compat: COMPAT_OPTION,
+  durability: DURABILITY_OPTION,
   ...PROXY_OPTIONS,
   ...REST_OPTIONS,
   ...EXPOSURE_OPTIONS,
@@ -112,6 +115,7 @@ export const upCommand: Subcommand<typeof OPTIONS> = {
     'up --standalone',
     'up --standalone --rest',
     'up --sentinel',
+    'up --durability quorum --compat redis-8',
     'up --bind 0.0.0.0 --password secret --metrics-port 9121',
     'up --detach --nodes 9 --replicas 2 --port 7100',
     'up --tls --password secret --config maxmemory=64mb',
@@ -127,7 +131,10 @@ async function runUp(options: UpOptions, terminal: Terminal, root: string): Prom
   if (options.noProxy && wantsProxy(options)) throw new UsageError('use only one of --proxy and --no-proxy');
   if (mode !== null && (options.publicHost !== null || options.announce.length > 0))
     throw new UsageError('--public-host and --announce apply only to a cluster');
+  if (mode !== null && options.durability === 'quorum')
+    throw new UsageError(`--durability quorum needs a cluster, so it does not apply to ${mode}`);
   const clusterDir = new ClusterDirectory(options.dir);
+  checkDurability(options, clusterDir);
   checkRestOptions(options, clusterDir);
   const found = await terminal.withProgress(async (progress) => {
     await clearOrphans(clusterDir, progress);
@@ -145,6 +152,16 @@ async function runUp(options: UpOptions, terminal: Terminal, root: string): Prom
   }
 }
 
+function checkDurability({ durability }: UpOptions, clusterDir: ClusterDirectory): void {
+  if (durability === null || clusterDir.describe() === null) return;
+  const actual = clusterDir.isDurable ? 'quorum' : 'async';
+  if (durability === actual) return;
+  throw new UserError(
+    `${clusterDir.displayPath} was created with --durability ${actual}, and cannot change its mode. ` +
+      'Omit --durability, or use another --dir and move the data with "sextet copy".',
+  );
+}
+
 async function start(
   options: UpOptions,
   terminal: Terminal,
@@ -158,12 +175,20 @@ async function start(
   const port = options.port === 0 ? startAnywhere(Math.random()) : options.port;
   await stopLocalProxy(clusterDir); // a proxy that has outlived the nodes has their former ports and password
   const { endpoint, settings, firstSettings } = await planRest(options, clusterDir);
+  // Later runs keep the persistence settings in the nodes' files.
+  const durable = options.durability === 'quorum' && !clusterDir.isDurable ? Object.entries(QUORUM_DIRECTIVES) : [];
   let cluster: RunningCluster;
   try {
     cluster = await terminal.withProgress((progress) =>
       startCluster(
         clusterDir,
-        { ...options, settings: [...settings, ...settingsOf(options)], firstSettings, port, server: serverOf(root) },
+        {
+          ...options,
+          settings: [...settings, ...durable, ...settingsOf(options)],
+          firstSettings,
+          port,
+          server: serverOf(root),
+        },
         progress,
         stopRequest.signal,
       ),
@@ -285,7 +310,10 @@ function printCluster(cluster: RunningCluster, tookMs: number, terminal: Termina
   );
   terminal.print(`\n${examples.join('\n')}`);
   terminal.print(`\n  Data and logs are in ${cluster.dir.displayPath}.`);
-  if (!standalone && primaries < PRIMARIES_FOR_FAILOVER) {
+  if (cluster.dir.isDurable) {
+    terminal.print('  Durability is quorum (experimental): a write is acknowledged when all in-sync replicas have it.');
+    if (members.length === 2) terminal.printError('With two nodes, one failure leaves no majority.');
+  } else if (!standalone && primaries < PRIMARIES_FOR_FAILOVER) {
     terminal.printError(
       `Automatic failover needs at least ${PRIMARIES_FOR_FAILOVER} primaries: with fewer, one failure leaves no majority.`,
     );

@@ -3,6 +3,8 @@
  *
  * No CLUSTER MEET is needed to start a layout: each node gets a nodes.conf that lists all nodes, as after a restart.
  */
+import { durabilityProblem, inSyncNodesOf } from '../client/durability.js';
+import type { Fields } from '../client/info.js';
 import type { SavedNode } from '../gossip/node-table.js';
 import { formatNodesConf, nodeWithoutLine } from '../gossip/nodes-conf.js';
 import { formatRanges, type SlotRange } from '../slots/slot-set.js';
@@ -14,6 +16,7 @@ export type TestClusterNode = TestServer &
   Omit<SlotClaimer, keyof TestServer> & {
     busPort: number;
     readonly primaryId: string | null;
+    readonly replicationInfo: Fields;
     /**
      * Returns this node's view of the cluster as a string that is equal on all nodes once they agree. Returns null if
      * the node is not in state `ok`, is disconnected from its primary, or has not yet marked all of `downIds` as FAIL.
@@ -44,7 +47,17 @@ export function isInPlace({ node, primaryId, slots }: Placement): boolean {
   return current.primaryId === primaryId && formatRanges(current.slots) === formatRanges(slots);
 }
 
-export function nodesConfOf(myself: TestClusterNode, layout: readonly Placement[]): string {
+/** Describes each node that is not ready for a failover under `durability quorum`. */
+export function durabilityProblems(active: readonly TestClusterNode[]): string[] {
+  return active.flatMap(({ replicationInfo: info, id, address }) => {
+    const awaitsStopped = inSyncNodesOf(info).some((listed) => active.every((node) => node.id !== listed));
+    const problem = durabilityProblem(info, id, active.length) ?? (awaitsStopped && 'awaits a node that is down');
+    return problem ? `${address} ${problem}` : [];
+  });
+}
+
+/** With `isDurable` the file has no slots, because only the leader of a shard can record them. */
+export function nodesConfOf(myself: TestClusterNode, layout: readonly Placement[], isDurable = false): string {
   const primaryIds = layout.filter(({ primaryId }) => primaryId === null).map(({ node }) => node.id);
   const saved = ({ node, primaryId, slots }: Placement): SavedNode => ({
     ...nodeWithoutLine(node.id),
@@ -54,8 +67,9 @@ export function nodesConfOf(myself: TestClusterNode, layout: readonly Placement[
     primaryId,
     configEpoch: primaryIds.indexOf(primaryId ?? node.id) + 1,
     connected: true,
-    slots: [...slots],
+    slots: isDurable ? [] : [...slots],
   });
   const epochs = { currentEpoch: primaryIds.length, lastVoteEpoch: 0 };
-  return formatNodesConf({ nodes: layout.map(saved), ...epochs, migrating: [], importing: [] });
+  const shards = isDurable && { durable: { shardId: null, shards: [] } };
+  return formatNodesConf({ nodes: layout.map(saved), ...epochs, ...shards, migrating: [], importing: [] });
 }

@@ -1,8 +1,9 @@
 /** Explains why an embedded cluster does not settle: one sentence with the cause, then one line for each node. */
+import { isDurable } from '../client/durability.js';
 import type { NodeLine } from '../client/cluster-nodes.js';
 import { formatRanges, SLOT_COUNT } from '../slots/slot-set.js';
 import { parseView } from '../tools/topology.js';
-import type { TestClusterNode } from './cluster-node.js';
+import { durabilityProblems, type TestClusterNode } from './cluster-node.js';
 import { bytesOf } from './connection.js';
 
 type Reaches<N> = (from: N, to: N) => boolean;
@@ -45,12 +46,17 @@ function causeOf<N extends TestClusterNode>(
   const down = owners.filter(({ isActive }) => !isActive);
   const orphan = down.find(({ id }) => !active.some(({ primaryId }) => primaryId === id));
   if (orphan) return `no replica can take over from ${orphan.address}`;
-  if (down.length > 0 && down.length * 2 >= owners.length)
+  const allVote = active.some(({ replicationInfo }) => isDurable(replicationInfo));
+  if (allVote && active.length * 2 <= nodes.length)
+    return `only ${active.length} of ${nodes.length} nodes are up, and durability: 'quorum' needs a majority`;
+  if (!allVote && down.length > 0 && down.length * 2 >= owners.length)
     return `${down.length} of ${owners.length} primaries are down, so no majority can elect a replica`;
   for (const from of active) {
     const to = active.find((node) => !reaches(from, node));
     if (to) return `${from.address} cannot reach ${to.address}; call heal() first`;
   }
+  const [problem] = durabilityProblems(active);
+  if (problem) return problem;
   if (down[0]) return `the replicas of ${down[0].address} have not won an election`;
   for (const [node, view] of views) {
     const unknown = active.find(({ id }) => !view.has(id));

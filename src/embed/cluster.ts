@@ -4,16 +4,24 @@ import { EventEmitter } from 'node:events';
 import type { Timer } from '../base/host.js';
 import { parseRedirect } from '../client/redirect.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
+import { rangeArguments } from '../slots/atomic/dialect.js';
 import { keySlot } from '../slots/key-slot.js';
 import { divideSlots, SLOT_COUNT } from '../slots/slot-set.js';
 import { within } from '../tools/wait.js';
 import { apiCall } from './calls.js';
-import { isInPlace, nodesConfOf, type Placement, placementOf, type TestClusterNode } from './cluster-node.js';
+import {
+  durabilityProblems,
+  isInPlace,
+  nodesConfOf,
+  type Placement,
+  placementOf,
+  type TestClusterNode,
+} from './cluster-node.js';
 import { reportOn, viewOf } from './cluster-report.js';
 import { checkCommand, type CommandArgs, executeAll, wireArguments } from './connection.js';
 import { commandsFor } from './data.js';
 import { bufferReply, decodeReply } from './decode-reply.js';
-import { drain } from './drain.js';
+import { drain, sharesOf } from './drain.js';
 import { SextetError } from './error.js';
 import { INSPECT, summary } from './inspect.js';
 import { EventPoller } from './event-poller.js';
@@ -135,6 +143,10 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     return this.runningProxy?.endpoint;
   }
 
+  private get isDurable(): boolean {
+    return this.options.durability === 'quorum';
+  }
+
   private newNode(): N {
     const hexDigit = (): string => Math.floor(this.random() * 16).toString(16);
     return this.createNode(Array.from({ length: NODE_ID_LENGTH }, hexDigit).join(''));
@@ -156,9 +168,12 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     this.checkNotClosed();
     this.nodes.splice(0, this.nodes.length, ...layout.map(({ node }) => node));
     for (const node of this.nodes) node.reopen();
-    for (const node of this.nodes) node.writeNodesConf(nodesConfOf(node, layout));
+    for (const node of this.nodes) node.writeNodesConf(nodesConfOf(node, layout, this.isDurable));
     for (const start of await Promise.allSettled(this.nodes.map((node) => node.start())))
       if (start.status === 'rejected') throw start.reason;
+    for (const { node, slots } of layout)
+      if (this.isDurable && slots.length > 0)
+        await node.write([['CLUSTER', 'ADDSLOTSRANGE', ...rangeArguments(slots)]]);
     await this.untilSettled(STARTUP_POLL_INTERVAL_MS);
   }
 
@@ -295,7 +310,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
       const targets = this.activePrimaries.filter((each) => each !== node && each.slots.length > 0);
       if (targets[0] === undefined)
         throw new SextetError('UNSUPPORTED', `Cannot remove ${node.address}: no other primary can take its slots`);
-      if (node.isActive && node.slots.length > 0) await drain(node, targets, () => this.settle());
+      if (node.isActive && node.slots.length > 0) await this.drain(node, targets);
       await this.settle();
       for (const replica of this.replicasOf(node)) await replica.write([['CLUSTER', 'REPLICATE', targets[0].id]]);
       this.nodes.splice(this.nodes.indexOf(node), 1);
@@ -304,6 +319,14 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
       await node.close();
       await this.settle();
     });
+  }
+
+  private async drain(source: N, targets: readonly N[]): Promise<void> {
+    if (!this.isDurable) return drain(source, targets, () => this.settle());
+    for (const { target, slots } of sharesOf(source, targets)) {
+      await moveSlots(slots, source, target, (ms) => this.elapse(ms));
+      await this.settle();
+    }
   }
 
   // ── commands and keys ─────────────────────────────────────────────────────
@@ -480,6 +503,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   private get isSettled(): boolean {
+    if (this.isDurable && durabilityProblems(this.activeNodes).length > 0) return false;
     const downIds = this.nodes.filter(({ isActive }) => !isActive).map(({ id }) => id);
     const views = this.activeNodes.map((node) => node.clusterView(downIds));
     return views.length > 0 && views.every((view) => view !== null && view === views[0]);
@@ -516,9 +540,11 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   halfMoveSlot(key: Key, to: api.ClusterNode): Promise<void> {
-    return apiCall(() =>
-      startMovingSlots([slotOf(key)], this.primaryOf(key), this.nodeInRole(to, 'primary', 'halfMoveSlot')),
-    );
+    return apiCall(() => {
+      if (this.isDurable)
+        throw new SextetError('UNSUPPORTED', "With durability: 'quorum', a slot moves in one step. Use moveSlot().");
+      return startMovingSlots([slotOf(key)], this.primaryOf(key), this.nodeInRole(to, 'primary', 'halfMoveSlot'));
+    });
   }
 
   moveSlot(key: Key, to: api.ClusterNode): Promise<void> {

@@ -17,14 +17,18 @@ const SLOTS_PER_BATCH = 32;
 /** The pause ends when the slots have moved. The limit only has to outlast that. */
 const PAUSE_MS = 86_400_000;
 
+export function sharesOf(source: TestClusterNode, targets: readonly TestClusterNode[]) {
+  const slots = slotsIn(source.slots);
+  const size = Math.ceil(slots.length / targets.length);
+  return targets.map((target, i) => ({ target, slots: slots.slice(i * size, (i + 1) * size) }));
+}
+
 export async function drain(
   source: TestClusterNode,
   targets: readonly TestClusterNode[],
   settle: () => Promise<void>,
 ): Promise<void> {
-  const slots = slotsIn(source.slots);
-  const size = Math.ceil(slots.length / targets.length);
-  const shares = targets.map((target, i) => ({ target, slots: slots.slice(i * size, (i + 1) * size) }));
+  const shares = sharesOf(source, targets);
   await source.withAdminConnection(async (runner) => {
     try {
       // A client may write to an empty slot in the meantime, so the slots are checked again after the pause has begun.

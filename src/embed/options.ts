@@ -4,6 +4,7 @@
  * To add an option, declare it in public.d.ts and add its row here. If it sets a directive, add that to `directivesOf`.
  */
 import { resolve } from 'node:path';
+import { DURABILITY_MODES, QUORUM_DIRECTIVES } from '../client/durability.js';
 import { expandModules, MODULE_NAMES, moduleFile } from '../base/modules.js';
 import { PROFILE_NAMES } from '../base/profiles.js';
 import { quote } from '../base/quoting.js';
@@ -78,6 +79,7 @@ const CLUSTER_RULES: Rules<ClusterOptions> = {
   primaries: integer(1, 1000),
   replicas:  integer(0, 100),
   proxy:     BOOLEAN,
+  durability: oneOf(...DURABILITY_MODES),
   rest:      REST,
 };
 
@@ -111,6 +113,10 @@ export function checkServerOptions(options: ServerOptions): void {
 
 export function checkClusterOptions(options: ClusterOptions): void {
   checkStartOptions('startCluster', options, CLUSTER_RULES);
+  if (options.config?.durability !== undefined)
+    throw invalidOption(
+      "Use the option 'durability' instead of the directive, because it changes how a cluster starts",
+    );
   const { port = 0, primaries = 3, replicas = 0 } = options;
   const count = primaries * (1 + replicas);
   if (!PORT.accepts(port + count - 1))
@@ -144,6 +150,12 @@ export function commonOptionsOf(options: CommonOptions & Pick<ClusterOptions, 'r
   const common = Object.fromEntries(Object.entries(options).filter(([name]) => name in COMMON_RULES));
   // The proxy has the REST endpoint, but the nodes run its scripts.
   return options.rest ? { ...common, config: { 'lua-key-locking': true, ...options.config } } : common;
+}
+
+/** The options of a cluster's members. A server that only loads the cluster's `rdb` gets `commonOptionsOf`. */
+export function nodeOptionsOf(options: ClusterOptions): CommonOptions {
+  const common = commonOptionsOf(options);
+  return options.durability === 'quorum' ? { ...common, config: { ...QUORUM_DIRECTIVES, ...common.config } } : common;
 }
 
 /** Returns null if the REST endpoint is off. */

@@ -166,6 +166,13 @@ export interface ClusterOptions extends CommonOptions {
    */
   readonly replicas?: number;
   /**
+   * Experimental: with 'quorum', a failover loses no acknowledged write. It turns on the AOF with `appendfsync always`.
+   * Moving slots then needs `compat: 'valkey-9'` or `'redis-8'`, and `halfMoveSlot()` is not supported.
+   *
+   * @default 'async'
+   */
+  readonly durability?: 'async' | 'quorum';
+  /**
    * The port of the first node. The other nodes get the following ports. 0 picks free ports.
    *
    * @default 0

@@ -21,6 +21,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
+import { QUORUM_DIRECTIVES } from '../client/durability.js';
 import { inheritAccess } from '../server/file-access.js';
 import { asFileError } from '../server/file-error.js';
 import type { Login } from './net/connection.js';
@@ -125,13 +126,14 @@ export class ClusterDirectory {
     firstSettings: readonly Setting[] = [],
   ): () => void {
     const previous = this.describe();
+    const inherited = this.isDurable ? Object.entries(QUORUM_DIRECTIVES) : [];
     const undo = description.members.map((member, i) => {
       const metrics: Setting[] = metricsPort === null ? [] : [['metrics-port', String(metricsPort && metricsPort + i)]];
       if (member.isSentinel) {
         const own = sentinelConfig(member, this.configOf(member), previous, description, settings);
         return this.writeConfig(member, own.config, [...metrics, ...own.settings]);
       }
-      const before = this.configOf(member) ?? newConfig(member.port, [], description.standalone);
+      const before = this.configOf(member) ?? newConfig(member.port, inherited, description.standalone);
       const role = description.standalone ? replicaofFor(member, before, previous, description, this) : [];
       return this.writeConfig(member, before, [...role, ...metrics, ...(i === 0 ? firstSettings : []), ...settings]);
     });
@@ -139,6 +141,12 @@ export class ClusterDirectory {
     return () => {
       for (const revert of undo) revert();
     };
+  }
+
+  /** True if the nodes run with `durability quorum`. */
+  get isDurable(): boolean {
+    const members = this.describe()?.members ?? [];
+    return members.some((member) => valueIn(this.configOf(member) ?? '', 'durability') === 'quorum');
   }
 
   /** Writes cluster.json. Returns an undo function. */

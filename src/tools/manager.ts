@@ -13,8 +13,9 @@
  *
  * The commands of each stage go to all nodes concurrently.
  */
+import { durabilityProblem } from '../client/durability.js';
 import type { NodeLine } from '../client/cluster-nodes.js';
-import { fieldOf } from '../client/info.js';
+import { fieldOf, parseInfo } from '../client/info.js';
 import type { Connection } from './net/connection.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
 import { primaryCountOf, type Shape } from './plan.js';
@@ -189,12 +190,18 @@ export interface Verdict {
 }
 
 export async function verdictOf(nodes: readonly ManagedNode[]): Promise<Verdict> {
-  const [views, states] = await Promise.all([viewsOf(nodes), Promise.all(nodes.map(stateOf))]);
+  const [views, states, infos] = await Promise.all([
+    viewsOf(nodes),
+    Promise.all(nodes.map(stateOf)),
+    Promise.all(nodes.map(({ connection }) => connection.ask('INFO', 'replication'))),
+  ]);
   const topology = mergeViews(views);
   const open = describeUnservedSlots(topology);
   open.push(...topology.disputes.map(describeDispute));
   nodes.forEach(({ port }, i) => {
     if (states[i] !== 'ok') open.push(`${port} reports cluster_state:${states[i]}`);
+    const problem = durabilityProblem(parseInfo(String(infos[i])), views[i]?.viewer ?? '', nodes.length);
+    if (problem !== null) open.push(`${port} ${problem}`);
   });
   return { topology, open };
 }

@@ -16,7 +16,7 @@ function nodeOf(id: string, port: number, extra = (_poll: number) => '') {
     `${A} 127.0.0.1:7000@17000 ${flagOf(A)} - 0 0 1 connected 0-8191\n`,
     `${B} 127.0.0.1:7001@17001 ${flagOf(B)} - 0 0 2 connected 8192-16383\n`,
   ];
-  const node = { name: `node-${port}`, port, looks: 0, connection: { text } };
+  const node = { name: `node-${port}`, port, looks: 0, connection: { text, ask: async () => 'role:master\r\n' } };
   async function text(_cluster: string, what: string): Promise<string> {
     return what === 'INFO' ? 'cluster_state:ok\r\n' : lines.join('') + extra(++node.looks);
   }

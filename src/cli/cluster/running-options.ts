@@ -50,6 +50,7 @@ const RULES: { readonly [Name in OptionName]: Rule<UpOptions[Name]> } = {
   proxy:       'applied',
   proxyPort:   'applied',
   noProxy:     'applied',
+  durability:  'applied', // `up` has compared it with the directory
   dir:         'applied',
   detach:      'applied',
   noColor:     'applied',

@@ -12,10 +12,11 @@ import type { ExecOptions } from './options.js';
 
 /** Returns the deployments in the order server, cluster, Sentinel. If one cannot start, closes the others. */
 export async function startDeployments(options: ExecOptions, terminal: Terminal, root: string): Promise<Deployment[]> {
-  const { proxy, sentinel, rest, port, primaries, replicas } = options;
+  const { proxy, sentinel, rest, port, primaries, replicas, durability } = options;
   const cluster = options.cluster || proxy;
   const standalone = options.standalone || !(cluster || sentinel);
   if (primaries !== null && !cluster) throw new UsageError('--primaries needs --cluster or --proxy');
+  if (durability !== null && !cluster) throw new UsageError('--durability needs --cluster or --proxy');
   if (replicas !== null && !cluster && !sentinel)
     throw new UsageError('--replicas needs --cluster, --proxy or --sentinel');
   if (port !== null && !standalone && !cluster)
@@ -28,7 +29,14 @@ export async function startDeployments(options: ExecOptions, terminal: Terminal,
   const started: Deployment[] = [];
   try {
     if (standalone) started.push(await sextet.startServer({ ...common, ...given({ port, rest }) }));
-    const shape = given({ primaries, replicas, proxy, rest: rest && !standalone, port: standalone ? null : port });
+    const shape = given({
+      primaries,
+      replicas,
+      durability,
+      proxy,
+      rest: rest && !standalone,
+      port: standalone ? null : port,
+    });
     if (cluster) started.push(await sextet.startCluster({ ...common, ...shape }));
     if (sentinel) started.push(await sextet.startSentinel({ ...common, ...given({ replicas }) }));
     return started;

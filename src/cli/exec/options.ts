@@ -1,5 +1,12 @@
 /** The options of `sextet exec`. */
-import { COMPAT_OPTION, CONFIG_OPTION, MAX_NODES, MODULES_OPTION, PORT_RANGE } from '../common-options.js';
+import {
+  COMPAT_OPTION,
+  CONFIG_OPTION,
+  DURABILITY_OPTION,
+  MAX_NODES,
+  MODULES_OPTION,
+  PORT_RANGE,
+} from '../common-options.js';
 import { choiceOption, flagOption, integerOption, type ParsedOptions, stringOption } from '../subcommand.js';
 
 export const EXEC_OPTIONS = {
@@ -24,6 +31,7 @@ export const EXEC_OPTIONS = {
     defaultText: 'real',
   }),
   compat: COMPAT_OPTION,
+  durability: DURABILITY_OPTION,
   modules: MODULES_OPTION,
   rdb: stringOption('--rdb <file>', 'load the keys of this RDB file; the file is not changed'),
   dir: stringOption('--dir <dir>', 'keep the data in this directory, and share its server with other processes'),

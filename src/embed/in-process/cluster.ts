@@ -2,13 +2,14 @@
  * A cluster inside the test process. Its nodes share only the process and a virtual clock, so the test can read their
  * state directly and partition the network between them.
  */
+import { type Fields, parseInfo } from '../../client/info.js';
 import type { Timer } from '../../base/host.js';
 import { configFingerprint } from '../../gossip/text/fingerprint.js';
 import type { RealHost } from '../../server/real-host.js';
 import type { SlotRange } from '../../slots/slot-set.js';
 import { TestCluster } from '../cluster.js';
 import { clusterLines, type TestClusterNode } from '../cluster-node.js';
-import { commonOptionsOf } from '../options.js';
+import { nodeOptionsOf } from '../options.js';
 import type { ClusterNode, ClusterOptions, NodeState, ServerOptions } from '../public.js';
 import { checkArgument, rule } from '../validate.js';
 import { EmbeddedServer } from './server.js';
@@ -34,7 +35,7 @@ class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
     options: ClusterOptions,
   ) {
     const context = { realHost, cluster, clock: cluster.clock, reaches: (port: number) => cluster.reaches(this, port) };
-    super(context, commonOptionsOf(options));
+    super(context, nodeOptionsOf(options));
   }
 
   protected override get extraConfig(): readonly string[] {
@@ -67,6 +68,10 @@ class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
 
   get state(): NodeState {
     return (this.isActive && this.core?.health.state) || 'down';
+  }
+
+  get replicationInfo(): Fields {
+    return parseInfo(this.instance?.node.server.info(['replication']) ?? '');
   }
 
   clusterView(downIds: readonly string[]): string | null {

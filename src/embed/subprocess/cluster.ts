@@ -4,7 +4,7 @@
  */
 import type { Timer } from '../../base/host.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
-import { fieldOf } from '../../client/info.js';
+import { fieldOf, type Fields, parseInfo } from '../../client/info.js';
 import { realInterval, realMonotonicMs } from '../../server/real-timers.js';
 import type { ServerCommand } from '../../tools/launch.js';
 import { formatRanges } from '../../tools/plan.js';
@@ -14,7 +14,7 @@ import type { SlotRange } from '../../slots/slot-set.js';
 import { TestCluster } from '../cluster.js';
 import { clusterLines, type TestClusterNode } from '../cluster-node.js';
 import { executeAll } from '../connection.js';
-import { commonOptionsOf } from '../options.js';
+import { nodeOptionsOf } from '../options.js';
 import type { ClusterOptions, NodeState, ServerOptions } from '../public.js';
 import { unsupportedError } from './unsupported.js';
 import { ProcessServer } from './server.js';
@@ -26,6 +26,7 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
   busPort = 0;
   /** True while a poll is in progress. */
   isPolling = false;
+  replicationInfo: Fields = new Map();
   private view: View | null = null;
   private serves = false;
   private isReady = false;
@@ -35,7 +36,7 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
     program: ServerCommand,
     options: ClusterOptions,
   ) {
-    super(program, commonOptionsOf(options));
+    super(program, nodeOptionsOf(options));
   }
 
   protected override get extraConfig(): readonly string[] {
@@ -57,7 +58,8 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
     const [nodes = '', cluster = '', info = ''] = replies.map(String);
     this.view = parseView(nodes);
     this.serves = fieldOf(cluster, 'cluster_state') === 'ok';
-    this.isReady = this.serves && fieldOf(info, 'master_link_status') !== 'down';
+    this.replicationInfo = parseInfo(info);
+    this.isReady = this.serves && this.replicationInfo.get('master_link_status') !== 'down';
   }
 
   private get self(): NodeLine | null {

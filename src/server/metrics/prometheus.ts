@@ -2,7 +2,9 @@
  * Converts INFO output to Prometheus' text format, with the metric names and labels of redis_exporter, so that existing
  * dashboards and alerts work. A field that a server does not report gives no metric.
  */
+import { inSyncNodesOf, isDurable } from '../../client/durability.js';
 import { type Fields, parseInfo, parsePairs } from '../../client/info.js';
+import { SHARD_STATES } from '../../gossip/durable/report.js';
 import { COUNTERS, GAUGES } from './metric-names.js';
 
 type Labels = Readonly<Record<string, string | undefined>>;
@@ -63,6 +65,7 @@ export function metricsOf(info: string): string {
     }
   }
   addInstance(out, fields);
+  if (isDurable(fields)) addDurability(out, fields);
   if (fields.has('master_host')) addPrimaryLink(out, fields);
   for (const [field, value] of fields) {
     for (const [pattern, add] of LIST_FIELDS) {
@@ -96,6 +99,18 @@ function addPrimaryLink(out: Exposition, fields: Fields): void {
   out.add('gauge', 'master_link_up', 'The link to the primary is up', fields.get('master_link_status'), labels);
   for (const name of ['master_last_io_seconds_ago', 'master_sync_in_progress', 'slave_repl_offset'])
     out.add('gauge', name, `The value of ${name}`, fields.get(name), labels);
+}
+
+const DURABILITY_GAUGES =
+  'durability_term durability_voters durability_handoffs durability_held_bytes in_sync_replicas';
+
+function addDurability(out: Exposition, fields: Fields): void {
+  for (const name of DURABILITY_GAUGES.split(' ')) out.add('gauge', name, `The value of ${name}`, fields.get(name));
+  const current = fields.get('durability_state');
+  for (const state of SHARD_STATES)
+    out.add('gauge', 'durability_state', 'The shard is in this state', Number(state === current), { state });
+  for (const node of inSyncNodesOf(fields))
+    out.add('gauge', 'in_sync_node', 'The node has every acknowledged write of the shard', 1, { node });
 }
 
 type ListField = readonly [

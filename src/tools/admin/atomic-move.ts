@@ -2,6 +2,8 @@
  * Moves slots with Valkey's or Redis' atomic slot migration, for `sextet rebalance` and the embedded cluster. Both fall
  * back to moving key by key (slots/slot-migration.ts) where the nodes cannot do it.
  */
+import { parseInfo } from '../../client/info.js';
+import { isDurable } from '../../client/durability.js';
 import { parseClusterNodes } from '../../client/cluster-nodes.js';
 import { rangeArguments, rangesText } from '../../slots/atomic/dialect.js';
 import { bitmapOf, rangesIn } from '../../slots/slot-set.js';
@@ -15,32 +17,43 @@ export interface AtomicMove {
   pause(): Promise<void>;
 }
 
-export type AtomicResult = { kind: 'moved' } | { kind: 'unavailable' } | { kind: 'failed'; reason: string };
+export type AtomicResult = { kind: 'moved' } | { kind: 'unavailable' | 'failed'; reason: string };
 
-const UNAVAILABLE = { kind: 'unavailable' } as const;
+const NO_PROTOCOL = "both nodes need 'compat valkey-9', or both 'compat redis-8'";
 /** Redis retries a failed import until it is cancelled. Right after a node has joined, its secret may not match yet. */
 const MAX_RETRIES = 3;
 /** Failures before any key was sent. A Valkey source can log in to its target only if it has `masterauth`. */
 const REFUSALS = ['Received error during handshake', 'Failed to AUTH'];
 
+/** `unavailable` means that the caller should move the slots key by key. */
 export async function moveAtomically(move: AtomicMove): Promise<AtomicResult> {
+  const result = await attempt(move);
+  if (result.kind !== 'unavailable') return result;
+  const info = parseInfo(String(await move.send('source', ['INFO', 'replication'])));
+  if (!isDurable(info)) return result;
+  return { kind: 'failed', reason: `'durability quorum' allows only atomic migration: ${result.reason}` };
+}
+
+function unavailable(cause: unknown): AtomicResult {
+  return { kind: 'unavailable', reason: cause instanceof Error ? cause.message : String(cause) };
+}
+
+async function attempt(move: AtomicMove): Promise<AtomicResult> {
   const { slots, targetId, send } = move;
-  if (slots.length === 0) return UNAVAILABLE;
+  if (slots.length === 0) return { kind: 'moved' };
   const ranges = rangesIn(bitmapOf(slots));
   const bounds = rangeArguments(ranges);
   const protocols = await Promise.all([protocolOf(move, 'source'), protocolOf(move, 'target')]);
-  if (protocols[0] === null || protocols[0] !== protocols[1]) return UNAVAILABLE;
+  if (protocols[0] === null || protocols[0] !== protocols[1]) return unavailable(NO_PROTOCOL);
   // A node refuses to start while any slot is open. Moving key by key completes such a slot.
   if (protocols[0] === 'redis') {
-    const id = await send('target', ['CLUSTER', 'MIGRATION', 'IMPORT', ...bounds]).then(String, () => null);
-    return id === null ? UNAVAILABLE : awaitImport(move, id);
+    return send('target', ['CLUSTER', 'MIGRATION', 'IMPORT', ...bounds]).then(
+      (id) => awaitImport(move, String(id)),
+      unavailable,
+    );
   }
   const command = ['CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', ...bounds, 'NODE', targetId];
-  const isStarted = await send('source', command).then(
-    () => true,
-    () => false,
-  );
-  return isStarted ? awaitExport(move, rangesText(ranges)) : UNAVAILABLE;
+  return send('source', command).then(() => awaitExport(move, rangesText(ranges)), unavailable);
 }
 
 async function protocolOf({ send }: AtomicMove, node: 'source' | 'target'): Promise<'valkey' | 'redis' | null> {
@@ -84,7 +97,7 @@ async function awaitImport({ send, pause }: AtomicMove, id: string): Promise<Ato
 }
 
 function failure(reason: string): AtomicResult {
-  return REFUSALS.some((start) => reason.startsWith(start)) ? UNAVAILABLE : { kind: 'failed', reason };
+  return REFUSALS.some((start) => reason.startsWith(start)) ? unavailable(reason) : { kind: 'failed', reason };
 }
 
 /** Converts a reply that is a list of maps. */

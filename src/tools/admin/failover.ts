@@ -1,4 +1,5 @@
 /** Promotes a replica: with CLUSTER FAILOVER in a cluster, otherwise with FAILOVER or REPLICAOF. */
+import { inSyncNodesOf, isDurable } from '../../client/durability.js';
 import { formatAddress, resolveLoopback } from '../../client/address.js';
 import { fieldOf, parseInfo, replicasOf as connectedReplicasOf } from '../../client/info.js';
 import { UserError } from '../user-error.js';
@@ -17,7 +18,8 @@ const CLUSTER_ATTEMPTS = 3;
 export function replicaToPromote(survey: Survey, node: SurveyedNode): ReachableNode {
   if (isReachable(node) && node.line.role === 'replica') return node;
   const offsetOf = ({ info }: ReachableNode) => Number(fieldOf(info, 'master_repl_offset'));
-  const [best] = replicasOf(survey, node).sort((a, b) => offsetOf(b) - offsetOf(a));
+  const isInSync = ({ info, id }: ReachableNode) => Number(inSyncNodesOf(parseInfo(info)).includes(id));
+  const [best] = replicasOf(survey, node).sort((a, b) => isInSync(b) - isInSync(a) || offsetOf(b) - offsetOf(a));
   if (best) return best;
   throw new UserError(node.failure ?? `${node.member.name} has no reachable replica to fail over to`);
 }
@@ -48,7 +50,7 @@ async function promoteInCluster(replica: ReachableNode, mode: FailoverMode): Pro
     if (await until(isPromoted, { everyMs: 25, atMostMs: 2 * CATCH_UP_TIMEOUT_MS })) return;
   }
   throw new UserError(
-    `${replica.member.name} is still a replica after ${CLUSTER_ATTEMPTS} attempts. It needs the votes of most primaries; see its log for the reason`,
+    `${replica.member.name} is still a replica after ${CLUSTER_ATTEMPTS} attempts. It needs the votes of most ${isDurable(parseInfo(replica.info)) ? 'nodes' : 'primaries'}; see its log for the reason`,
   );
 }
 

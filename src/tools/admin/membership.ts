@@ -1,4 +1,5 @@
 /** Adds nodes to a running cluster and removes them, like `redis-cli --cluster add-node` and `del-node`. */
+import { isDurable, isOutOfSync } from '../../client/durability.js';
 import { formatAddress } from '../../client/address.js';
 import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
@@ -27,6 +28,11 @@ export async function joinCluster(
     const { name } = node.member;
     if (fieldOf(node.info, 'cluster_enabled') !== '1')
       throw new UserError(`${name} is not in cluster mode. Start it with "cluster-enabled yes"`);
+    const needsQuorum = survey.nodes.some(({ info }) => isDurable(parseInfo(info)));
+    if (needsQuorum !== isDurable(parseInfo(node.info)))
+      throw new UserError(
+        `${name} must run ${needsQuorum ? 'with' : 'without'} "durability quorum", as the cluster does`,
+      );
     const { viewer, lines } = await viewOf(node);
     if (lines.size > 1) throw new UserError(`${name} already belongs to a cluster. Use CLUSTER RESET to remove it`);
     if (keyCountsOf(parseInfo(node.info)).size > 0 || lines.get(viewer)?.slots.length !== 0)
@@ -52,9 +58,19 @@ export async function replicate(
   progress.step(`synchronizing ${node.member.name} with ${primary.member.name}`);
   await send(node, 'CLUSTER', 'REPLICATE', primary.id);
   await waitForAgreement(nodes);
+  const { viewer } = await viewOf(node);
   await waitUntil('the initial synchronization, which continues in the background', async () => {
-    const isUp = fieldOf(String(await send(node, 'INFO', 'replication')), 'master_link_status') === 'up';
-    return isUp ? [] : [`${node.member.name} has no link to ${primary.member.name}`];
+    const info = parseInfo(String(await send(node, 'INFO', 'replication')));
+    if (info.get('master_link_status') !== 'up') return [`${node.member.name} has no link to ${primary.member.name}`];
+    return isOutOfSync(info, viewer) ? [`${node.member.name} is not in the in-sync set`] : [];
+  });
+}
+
+/** Under `durability quorum`, a shard needs the other nodes to conclude a migration after the slots have moved. */
+function waitForHandoffs(node: CommandTarget): Promise<void> {
+  return waitUntil('the end of the slot migration', async () => {
+    const handoffs = Number(fieldOf(String(await send(node, 'INFO', 'replication')), 'durability_handoffs'));
+    return handoffs > 0 ? [`${node.member.name} is handing off slots`] : [];
   });
 }
 
@@ -78,6 +94,7 @@ export async function leaveCluster(survey: Survey, leaving: SurveyedNode, progre
     if ((view.lines.get(id)?.slots.length ?? 0) === 0) continue;
     throw new UserError(`${member.name} still owns slots. Restart it, or fail over to one of its replicas first`);
   }
+  if (isReachable(leaving)) await waitForHandoffs(leaving);
   for (const replica of replicasOf(survey, leaving)) {
     const primary = leastReplicatedPrimary(survey);
     await send(replica, 'CLUSTER', 'REPLICATE', primary.id);

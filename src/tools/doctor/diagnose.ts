@@ -21,6 +21,7 @@ import {
   tooFewForWrites,
   withoutReplica,
 } from './replication.js';
+import { copyNotOnDisk, outOfSync, tooFewVoters, waitingShard } from './durability.js';
 import { openToOthers, usersWithoutPassword } from './exposed.js';
 import type { Finding, Rule, ClusterReport } from './finding.js';
 import {
@@ -41,6 +42,7 @@ import { certificate, failedAppend, failedSave, rejectedConnections, loading, me
 const RULES: readonly Rule[] = [
   inaccessibleServers, passwordNotRequired, passwordWithoutMasterauth, passwordsThatDiffer, announcedAsLoopback,
   openToOthers, usersWithoutPassword,
+  waitingShard, outOfSync, tooFewVoters, copyNotOnDisk,
   withoutOwner, twoOwners, openSlots, failedNodes, withoutAddress, handshakes, notInCluster, viewsThatDiffer,
   epochsThatDiffer, stateFail, busPort,
   linkDown, farBehind, lateAcks, tooFewForWrites, withoutReplica, sameHost,

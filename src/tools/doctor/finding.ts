@@ -3,6 +3,7 @@
  * the problem affects clients or the next failover, and `hint` for a recommendation. `doctor --json` prints `Finding`
  * objects unchanged.
  */
+import { isDurable } from '../../client/durability.js';
 import { formatAddress } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { field, primaryAddressOf } from '../../client/info.js';
@@ -66,6 +67,10 @@ export function linesAbout(id: string, { open }: ClusterReport): NodeLine[] {
 /** Returns the cluster primaries among the accessible servers. */
 export function primariesOf({ topology }: ClusterReport): NodeLine[] {
   return [...topology.members.values()].filter(({ role }) => role === 'primary');
+}
+
+export function hasQuorumDurability({ open }: ClusterReport): boolean {
+  return open.some(({ info }) => isDurable(info));
 }
 
 export function isClustered({ info }: ServerReport): boolean {

@@ -3,6 +3,7 @@
  * and INFO replication. It only reads, and every request has a timeout.
  */
 import { connect } from 'node:net';
+import { isShardWaiting } from '../../client/durability.js';
 import type { Address } from '../../client/address.js';
 import { field, type Fields, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
@@ -72,6 +73,9 @@ async function examine(connection: Connection, key: Credentials): Promise<Server
     settings: settingsOf(await ask('CONFIG', 'GET', '*')),
     cluster: isClustered ? parseInfo(textOf(await ask('CLUSTER', 'INFO'))) : NO_FIELDS,
     users: textsOf(await ask('ACL', 'LIST')),
+    ...(isShardWaiting(fields) && {
+      shardExplanation: textOf(entryOf(entryOf(await ask('CLUSTER', 'EXPLAIN'), 'durability'), 'words')),
+    }),
     view,
     clock: clockOf(fields, sentAt, repliedAt),
     certificateLeftMs: leftUntil(connection.certificateExpiresAt),
@@ -84,6 +88,11 @@ async function examine(connection: Connection, key: Credentials): Promise<Server
 /** Returns a bulk string as text, and '' for any other reply, such as a NOPERM error. */
 function textOf(reply: Reply): string {
   return Buffer.isBuffer(reply) ? reply.toString() : '';
+}
+
+/** Returns a value of a map reply, or null. */
+function entryOf(map: Reply, name: string): Reply {
+  return (Array.isArray(map) && map.find((_, i) => i % 2 === 1 && String(map[i - 1]) === name)) || null;
 }
 
 function viewOf(nodes: string): View | null {

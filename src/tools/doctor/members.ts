@@ -2,6 +2,7 @@
  * Checks cluster membership: failed nodes, nodes that do not know each other, and the quorum for failover. What each
  * node reports about itself in CLUSTER NODES is compared with what the other nodes report about it.
  */
+import { isShardWaiting } from '../../client/durability.js';
 import { counted } from '../user-error.js';
 import { formatAddress, isLoopback } from '../../client/address.js';
 import { field } from '../../client/info.js';
@@ -17,6 +18,7 @@ import {
   type Rule,
   shownAt,
   some,
+  hasQuorumDurability,
   type ClusterReport,
   wrong,
 } from './finding.js';
@@ -111,6 +113,7 @@ function describeWithoutViewer(dispute: Dispute): string {
  * config epoch wins when two primaries claim the same slot.
  */
 export const epochsThatDiffer: Rule = (report) => {
+  if (hasQuorumDurability(report)) return []; // shard records decide instead
   const findings = primariesOf(report).flatMap((self): Finding[] => {
     const others = linesAbout(self.id, report).filter(({ configEpoch }) => configEpoch !== self.configEpoch);
     if (others.length === 0) return [];
@@ -160,7 +163,7 @@ export const notInCluster: Rule = (report) => {
 export const failoverQuorum: Rule = (report) => {
   const serving = primariesOf(report).filter(({ slots }) => slots.length > 0);
   const size = report.topology.members.size;
-  if (size < 2 || serving.length === 0) return [];
+  if (size < 2 || serving.length === 0 || hasQuorumDurability(report)) return [];
   if (serving.length < PRIMARIES_FOR_FAILOVER && report.topology.unqueried.length === 0) {
     const what = `only ${counted(serving.length, 'primary serves', 'primaries serve')} slots: if one fails, no majority remains for a failover`;
     return [{ ...hint(what, 'use at least three primaries'), at: [] }];
@@ -185,7 +188,7 @@ function groupSizes(names: readonly string[]): Map<string, number> {
  * minority side of a partition or has just joined.
  */
 export const stateFail: Rule = forEach((server, report) => {
-  if (field(server.cluster, 'cluster_state') !== 'fail') return null;
+  if (field(server.cluster, 'cluster_state') !== 'fail' || isShardWaiting(server.info)) return null;
   const served = report.topology.slotsCovered;
   const owned = Number(field(server.cluster, 'cluster_slots_assigned'));
   if (served < SLOT_COUNT || owned < SLOT_COUNT) return null; // reported by the slot checks

@@ -2,6 +2,7 @@
  * Checks replication: primaries without replicas, and replicas that cannot sync, lag, or share a host with their
  * primary. These problems go unnoticed until the first failure.
  */
+import { isDurable } from '../../client/durability.js';
 import { formatAddress, isLoopback } from '../../client/address.js';
 import { count, field, replicasOf, primaryAddressOf } from '../../client/info.js';
 import { selfOf, type ServerReport } from './server-report.js';
@@ -144,7 +145,7 @@ export const noPersistence: Rule = forEach((server: ServerReport) => {
   const { settings, info } = server;
   const isPersistent =
     !settings.has('save') || field(settings, 'save') !== '' || field(settings, 'appendonly') === 'yes';
-  if (isPersistent || field(info, 'role') !== 'master' || replicasOf(info).length === 0) return null;
+  if (isPersistent || isDurable(info) || field(info, 'role') !== 'master' || replicasOf(info).length === 0) return null;
   return hint(
     'has no persistence (no save, no appendonly): after a quick restart it is empty and its replicas lose their data too',
     'run CONFIG SET appendonly yes or save "3600 1", then CONFIG REWRITE; or disable automatic restarts',

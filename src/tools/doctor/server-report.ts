@@ -28,6 +28,8 @@ export interface ServerReport {
   readonly cluster: Fields;
   /** The lines of ACL LIST. */
   readonly users: readonly string[];
+  /** Under `durability quorum`: why the server's shard is waiting, from CLUSTER EXPLAIN. */
+  readonly shardExplanation?: string;
   readonly view: View | null;
   /** How far the server's clock is ahead of the local clock, with the measurement's margin of error. */
   readonly clock: { readonly aheadMs: number; readonly errorMs: number } | null;

@@ -10,6 +10,7 @@ import { selfOf } from './server-report.js';
 import {
   type Finding,
   forEach,
+  hasQuorumDurability,
   isClustered,
   isFailing,
   primariesOf,
@@ -30,8 +31,9 @@ export const withoutOwner: Rule = (report) => {
     const lost = slotsIn(line.slots).filter((slot) => missing.delete(slot));
     if (lost.length === 0 || !isFailing(line)) continue;
     const what = `has failed, and no replica has taken over its slots ${formatRanges(rangesOf(lost))}${effect}`;
-    const remedy =
-      'restart it; if its data is lost, run "sextet failover <replica-host:port> --takeover", which loses the writes that the replica lacks; without a replica, give up its keys: run "sextet cli <host:port> CLUSTER FORGET <node-id>" for all nodes within a minute, and assign the slots with CLUSTER ADDSLOTSRANGE';
+    const remedy = hasQuorumDurability(report)
+      ? 'restart it with its data; if that is lost, run "sextet failover <replica-host:port> --takeover", which loses the writes that the replica lacks'
+      : 'restart it; if its data is lost, run "sextet failover <replica-host:port> --takeover", which loses the writes that the replica lacks; without a replica, give up its keys: run "sextet cli <host:port> CLUSTER FORGET <node-id>" for all nodes within a minute, and assign the slots with CLUSTER ADDSLOTSRANGE';
     findings.push({ ...wrong(what, remedy), at: [shownAt(line, report)] });
   }
   if (missing.size > 0) {
@@ -55,6 +57,7 @@ function effectOf({ open }: ClusterReport): string {
 }
 
 export const twoOwners: Rule = (report) => {
+  if (hasQuorumDurability(report)) return []; // reported by `waitingShard`
   const primaries = primariesOf(report);
   const findings: Finding[] = [];
   for (const [i, one] of primaries.entries()) {
