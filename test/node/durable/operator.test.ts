@@ -94,3 +94,16 @@ test('the keys that CLUSTER RESET has deleted do not return from the AOF', () =>
   serves();
   expect(call(replica, 'GET', 'b')).toBe('$3\r\nnew\r\n');
 });
+
+test('a replica that is reset during a slot import can load its AOF', () => {
+  const { machines, primary, call, until } = durableCluster([...ALWAYS, 'compat valkey-9']);
+  const [target, follower] = [machines[1], machines[4]];
+  for (let i = 0; i < 20; i++) call(primary, 'SET', `{b}${i}`, '1');
+  call(primary, 'CONFIG', 'SET', 'rdb-key-save-delay', '200000');
+  call(primary, 'CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', '3300', '3300', 'NODE', idOf(target));
+  until(() => follower.node.engine.size > 0);
+  call(follower, 'CLUSTER', 'RESET');
+  follower.kill('test');
+  follower.boot();
+  expect(text(follower, 'DBSIZE')).toBe(':0\r\n');
+});
