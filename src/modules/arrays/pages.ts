@@ -1,6 +1,6 @@
 /**
- * The cells of one page (see layout.ts). Deletion leaves an empty cell in both kinds of block, but the last used slot is
- * never empty. After a failed allocation, a page can only be freed.
+ * The cells of one page (see layout.ts). Deletion leaves an empty cell in both kinds of block, but the last used slot
+ * is never empty. After a failed allocation, a page can only be freed.
  *
  * HOT path. A cell's address is valid until its page changes.
  */

@@ -64,7 +64,7 @@ export interface ModuleInput {
   readonly high: number;
   readonly low: number;
   readonly bytes: Slice;
-  /** Reads the next field if it has arrived, which is faster than yielding. After false, the loader must yield the tag. */
+  /** Reads the next field if it has arrived, which is faster than yielding. After false, yield the tag. */
   tryRead(tag: FieldTag): boolean;
 }
 
