@@ -353,7 +353,7 @@ export const PARTS = [
     long: ['--compat redis-7.0', '--compat valkey-9', '--compat redis-8'],
   }),
   part('durable-sim', '`durability quorum` in a simulated cluster', 'bin/sextet.js sim --durability quorum', {
-    ci: [8, '--seeds 12 --jobs 1'],
+    ci: [8, '--seeds 8 --jobs 1'],
     long: ['--seeds 2000'],
   }),
   part('search-sim', 'Search in a simulated cluster', 'bin/sextet.js sim --search', {

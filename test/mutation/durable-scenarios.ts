@@ -50,7 +50,7 @@ function stage(sim: Simulation, persistence: Persistence = 'always') {
     for (const machine of [b, c, bReplica, cReplica]) machine.pause(5000);
   };
   const forceFullSync = () => {
-    send(r, 'CONFIG SET repl-diskless-load swapdb rdb-key-save-delay 3000000'); // slows down the AOF rewrite that follows
+    send(r, 'CONFIG SET repl-diskless-load swapdb rdb-key-save-delay 3000000'); // slows down the next AOF rewrite
     send(p, 'DEBUG CHANGE-REPL-ID');
     send(p, 'CLIENT KILL TYPE replica');
     sim.pass(1500);

@@ -1,6 +1,6 @@
 /**
  * Draws the faults while the run goes on. The protocol's critical moments last a few milliseconds, so a schedule that
- * is drawn in advance would miss them. Each seed uses some kinds of fault, and aims them at some of the protocol's steps.
+ * is drawn in advance would miss them. Each seed uses some kinds of fault, and aims them at some of the steps.
  */
 import { AtomicMigrator } from '../clients/atomic-migrator.js';
 import type { Fault } from '../faults/fault.js';

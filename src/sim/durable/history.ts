@@ -3,7 +3,7 @@
  *
  * Each write appends a unique token, and APPEND returns the new length. Every reply thus names its own place in the
  * order of the writes, and no search is needed: the replies must agree on that order, and no command may take a place
- * before a reply that had arrived when it was sent. A write without a reply may take effect at any later time, or never.
+ * before a reply that had arrived when it was sent. A write without a reply may take effect later, or never.
  */
 import { slotOfKey } from '../../proxy/routing/keys.js';
 
