@@ -21,8 +21,8 @@ import {
 } from './helpers.js';
 
 const SHARD = ['7001', '7004'];
-const MINORITY = ['7001'];
-const MAJORITY = ['7002', '7003', '7004', '7005', '7006'];
+export const MINORITY = ['7001'];
+export const MAJORITY = ['7002', '7003', '7004', '7005', '7006'];
 
 export const SPLIT_BRAIN: Lesson = {
   name: 'split-brain',

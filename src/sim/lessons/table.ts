@@ -1,4 +1,5 @@
 /** The course: all lessons in teaching order, grouped into chapters. */
+import { QUORUM } from './quorum.js';
 import { ASK } from './ask.js';
 import { ATOMIC } from './atomic.js';
 import { ELECTION } from './election.js';
@@ -37,7 +38,7 @@ export const COURSE: readonly Chapter[] = [
   {
     title: 'Lost writes',
     summary: 'When an acknowledged write can be lost, and what a client can do about it.',
-    lessons: [SPLIT_BRAIN, WAIT],
+    lessons: [SPLIT_BRAIN, WAIT, QUORUM],
   },
   {
     title: 'Resharding',

@@ -21,7 +21,7 @@ const CONF_PATH = '/plot.conf';
 // biome-ignore format: a table
 const ALLOWED_DIRECTIVES = [
   'cluster-node-timeout ', 'cluster-replica-', 'cluster-migration-barrier ', 'cluster-allow-', 'cluster-require-',
-  'repl-', 'min-replicas-', 'append', 'save ', 'maxmemory', 'notify-keyspace-events ', 'compat ',
+  'repl-', 'min-replicas-', 'append', 'save ', 'maxmemory', 'notify-keyspace-events ', 'compat ', 'durability ',
 ];
 
 /** Returns the reason why a scenario is invalid, or null. */

@@ -135,7 +135,13 @@ export interface NodeSnapshot {
   readonly suspects: readonly string[];
   readonly failed: readonly string[];
   /** The election that this replica is running, if any. */
-  readonly election: { readonly epoch: number; readonly votes: number; readonly needed: number } | null;
+  readonly election: {
+    readonly epoch: number;
+    readonly votes: number;
+    readonly needed: number;
+    /** Set under `durability quorum`, where `epoch` is the shard's term. */
+    readonly isTerm?: true;
+  } | null;
   readonly clockErrorMs: number;
   readonly diskIsFull: boolean;
   /** The node's running timers. Absent for a live node. */
@@ -207,6 +213,9 @@ export type FlightKind =
   | 'vote-request'
   | 'vote'
   | 'failover-start'
+  /** The packets of `durability quorum`, other than its votes. */
+  | 'shard-record'
+  | 'shard-status'
   /** Replication traffic. */
   | 'stream'
   | 'request'

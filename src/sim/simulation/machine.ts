@@ -22,7 +22,7 @@ import type { Simulation } from './simulation.js';
 const CONFIG_PATH = '/redis.conf';
 
 /** A client connection on the machine itself. */
-export type LocalConsole = Pick<ServerConnection, 'send' | 'takeReplies'>;
+export type LocalConsole = Pick<ServerConnection, 'send' | 'takeReplies'> & { readonly isOpen?: boolean };
 
 export class Machine implements Site {
   readonly name: string;

@@ -21,7 +21,7 @@ export class ServerConnection implements Connection {
   readonly remote: string;
   readonly local: string;
   private client: BaseClient | null = null;
-  private isOpen = true;
+  isOpen = true;
   private readonly replies: Buffer[] = [];
 
   private constructor(

@@ -133,6 +133,19 @@ const CLAIMS: Readonly<Record<string, (driver: LessonDriver) => void>> = {
     expect(driver.texts('answer', 4)).toEqual(['"full"', 'OK', '(integer) 1']);
   },
 
+  quorum(driver) {
+    const { counterpart, measures } = driver.lesson.comparison;
+    const plain = new LessonDriver('quorum', counterpart);
+    const answers = (run) =>
+      run.marks.filter(({ kind, who }) => kind === 'answer' && who === '7001').map(({ text }) => text);
+    expect(answers(plain)).toEqual(['OK', 'OK']);
+    expect(answers(driver)).toEqual(['OK', 'Error: Server closed the connection']);
+    expect([plain.lost > 0, driver.lost]).toEqual([true, 0]);
+    expect(driver.seen(2).map((picture) => nodeIn(picture, '7004').election?.needed)).toContain(4);
+    const [, reply, stalled] = measures.map((measure) => measure.of(driver.marks) - measure.of(plain.marks));
+    expect([reply > 0, stalled > 1000]).toEqual([true, true]);
+  },
+
   ask(driver) {
     expect(driver.texts('answer', 1)).toEqual(['OK', 'OK', '"3"']);
     expect(driver.texts('answer', 2)).toEqual(['(error) ASK 3216 10.0.0.2:7002']);
@@ -225,6 +238,7 @@ const MISTAKES: Readonly<Record<string, readonly [explanation: string, ...action
   handover: ['goes to the replica', type('7004', 'CLUSTER FAILOVER')],
   'split-brain': ['which elected it', ...split(['7004'], ['7001', '7002', '7003', '7005', '7006'])],
   wait: ['No replica has the write', type('7004', 'SET moon new'), type('7004', 'WAIT 1 500')],
+  quorum: ['rejoins the in-sync set', { kind: 'resume', node: '7001' }],
   ask: ['Migrate only that slot', { kind: 'move', from: '7001', to: '7003', slots: [0, 1] }],
   atomic: ['that is to receive the slot', type('7002', 'CLUSTER MIGRATION IMPORT 3216 3216')],
   spare: ['does not serve this key', type('7002', 'GET moon')],

@@ -46,6 +46,8 @@ export const PACKET_STYLES: readonly PacketStyle[] = [
   row('vote',           UP,               'full', 'election',  'vote',    'vote',         'a primary grants its vote'),
   row('failover-start', STAR,             'full', 'election',  'mfstart', 'pause writes', 'starts a manual failover'),
   row('update',         SQUARE,           'full', 'news',      'update',  'UPDATE',       'slots have a new owner'),
+  row('shard-record',   STAR,             'line', 'news',      'record',  'record',       'a shard record (quorum mode)'),
+  row('shard-status',   PLUS,             'line', 'heartbeat', 'status',  'status',       'records stored (quorum mode)'),
   row('publish',        SQUARE,           'line', 'news',      'publish', 'PUBLISH',      'a Pub/Sub message'),
   row('stream',         'M-6-3H6M-6 3H6', 'line', 'clients',   'stream',  'data',         'the replication stream'),
   row('request',        DIAMOND,          'line', 'clients',   'request', 'request',      'a client request'),

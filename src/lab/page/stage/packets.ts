@@ -83,7 +83,7 @@ export function nameSizeOf({ layout }: Diagram, isNotable: boolean): number {
 /** A lesson's scene leaves out the periodic traffic that it is not about, and that of the background clients. */
 function isRelevant({ topics, layout }: Diagram, { look, name = '', from, to }: Flight): boolean {
   if (topics === null) return true;
-  if (look === 'ping' || look === 'pong' || name === 'PING' || name === 'PONG')
+  if (look === 'ping' || look === 'pong' || look === 'shard-status' || name === 'PING' || name === 'PONG')
     return topics.includes('heartbeats') || topics.includes('gossip');
   if (isBackground(from) || isBackground(to)) return false;
   const isBetweenNodes = layout.nodes.has(from) && layout.nodes.has(to);

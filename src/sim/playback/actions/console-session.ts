@@ -9,6 +9,7 @@ import { CliReader } from './cli-reader.js';
 
 export class ConsoleSession {
   private readonly reader = new CliReader();
+  private awaitsReply = false;
 
   constructor(
     private readonly machine: Machine,
@@ -16,9 +17,9 @@ export class ConsoleSession {
     private readonly guest: LocalConsole,
   ) {}
 
-  /** True once the node has stopped or restarted. */
+  /** True once the node has stopped, restarted or closed the connection. */
   get isClosed(): boolean {
-    return this.machine.instance !== this.life;
+    return this.machine.instance !== this.life || this.guest.isOpen === false;
   }
 
   /**
@@ -29,6 +30,7 @@ export class ConsoleSession {
     const args = splitArguments(Buffer.from(line));
     if (args === null) return 'Invalid argument(s)';
     if (args.length === 0) return null;
+    this.awaitsReply = true;
     this.reader.expectReply(args.map(String));
     this.machine.deliver(this.life, () => this.guest.send(args));
     return null;
@@ -37,6 +39,8 @@ export class ConsoleSession {
   /** Returns the replies received since the last call. */
   takeReplies(): string[] {
     const bytes = this.guest.takeReplies();
-    return bytes.length === 0 ? [] : this.reader.read(bytes);
+    if (bytes.length === 0 && !(this.awaitsReply && this.guest.isOpen === false)) return [];
+    this.awaitsReply = false;
+    return bytes.length === 0 ? ['Error: Server closed the connection'] : this.reader.read(bytes);
   }
 }

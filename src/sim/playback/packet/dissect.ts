@@ -2,6 +2,7 @@
  * Decodes a flight, which is one network transmission (a cluster bus packet, a request or a reply), into a one-line
  * summary and its fields.
  */
+import { describeShardMessage, shardMessageIn } from './shard-messages.js';
 import { HEADER } from '../../../gossip/bus/packet-layout.js';
 import { readRecord } from '../../../gossip/bus/record.js';
 import { isPacket } from '../../simulation/trace.js';
@@ -19,7 +20,11 @@ export function dissect(flight: Flight, bytes: Uint8Array, readable: Readable): 
 function contentOf(flight: Flight, bytes: Uint8Array, readable: Readable): Content {
   if (isPacket(bytes)) {
     const fields = fieldsOfPacket(bytes, readable);
-    return { words: summaryOf(flight, bytes, fields), fields };
+    const message = shardMessageIn(bytes);
+    return {
+      words: message ? readable(describeShardMessage(flight, message)) : summaryOf(flight, bytes, fields),
+      fields,
+    };
   }
   const requests = flight.look === 'reply' ? null : requestsIn(bytes);
   if (requests !== null) return { words: describeRequests(requests), fields: fieldsOfRequests(requests) };

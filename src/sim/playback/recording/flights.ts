@@ -7,6 +7,7 @@
  * The ticks are an index, so a snapshot scans at most 100 ms of departures. Payloads are kept for a minute; older ones
  * are recovered by replaying the run.
  */
+import { SHARD_LOOKS, shardMessageIn } from '../packet/shard-messages.js';
 import type { Endpoint } from '../../simulation/endpoint.js';
 import type { Network } from '../../simulation/network.js';
 import { isPacket, typeOf } from '../../simulation/trace.js';
@@ -92,7 +93,10 @@ export class Flights {
   }
 
   private kindOf(from: string, to: Endpoint, bytes: Uint8Array): FlightKind {
-    if (isPacket(bytes)) return PACKET_KINDS[typeOf(bytes)] ?? 'ping';
+    if (isPacket(bytes)) {
+      const message = shardMessageIn(bytes);
+      return message ? SHARD_LOOKS[message.kind] : (PACKET_KINDS[typeOf(bytes)] ?? 'ping');
+    }
     if (this.isNode(from) && this.isNode(to.party.name)) return 'stream';
     // A process is named after the port on which it accepts requests.
     return String(to.localPort) === to.party.name ? 'request' : 'reply';

@@ -2,6 +2,7 @@
  * Takes a snapshot of a node's own view of the cluster. An unchanged snapshot is reused, which keeps long recordings
  * small.
  */
+import { majorityOf } from '../../../gossip/durable/record.js';
 import { type ClusterHealth, describeNotServing } from '../../../gossip/members/coverage.js';
 import type { ClusterState } from '../../../gossip/cluster-state.js';
 import type { NodeId } from '../../../gossip/node-table.js';
@@ -122,6 +123,9 @@ function atomicMigrationOf({ node }: Machine, nameOf: NameOf): AtomicMigration |
 
 function electionOf(view: Readonly<ClusterState>): Election {
   const { election } = view;
+  const candidacy = view.durable?.candidacy;
+  if (candidacy)
+    return { epoch: candidacy.term, votes: candidacy.votes.size, needed: majorityOf(candidacy.record), isTerm: true };
   if (election === null || election.epoch === null) return null;
   return { epoch: election.epoch, votes: election.votes.size, needed: view.quorum() };
 }

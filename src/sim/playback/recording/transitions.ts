@@ -19,7 +19,7 @@ export function transitionsBetween(before: NodeSnapshot, after: NodeSnapshot, al
   ];
   const { election } = after;
   if (election !== null && election.epoch !== before.election?.epoch)
-    transitions.push(`requests votes in epoch ${election.epoch}`);
+    transitions.push(`requests votes in ${election.isTerm ? 'term' : 'epoch'} ${election.epoch}`);
   if (before.role !== after.role) transitions.push(newRole(before, after));
   else if (before.primary !== after.primary && after.primary !== null)
     transitions.push(`now replicates ${after.primary}`);

@@ -1,0 +1,138 @@
+/** The partition of the split brain lesson under `durability quorum`, beside the same run without it. */
+import type { Mark } from '../playback/types.js';
+import { correct, incorrect, killed } from './checks.js';
+import {
+  after,
+  FIXED_DURATION,
+  isServingPrimary,
+  join,
+  kill,
+  lastReplyIs,
+  nodeOf,
+  replicates,
+  split,
+  type,
+  until,
+  visit,
+} from './helpers.js';
+import type { Lesson, Measure, Scene } from './lesson.js';
+import { MAJORITY, MINORITY, SPLIT_BRAIN } from './split-brain.js';
+
+const ON_SCORE = { focus: ['7001', '7004'], key: 'score', facts: ['value'] } as const;
+
+/** Each scene, and its headline in the run without the mode. */
+const SCENES: readonly (Scene & { readonly without: string })[] = [
+  {
+    ...ON_SCORE,
+    leadIn: 'The split brain lesson again, with durability quorum.',
+    text: '7001 replies OK only when 7004 has the score too.',
+    without: '7001 replies OK at once.',
+    detail:
+      'By default, the coming partition loses acknowledged writes. Here, a reply waits for the whole in-sync set.',
+    actions: [type('7001', 'SET score 10')],
+    ...FIXED_DURATION,
+    shows: after(900),
+  },
+  {
+    ...ON_SCORE,
+    text: 'A partition isolates 7001, and it withholds its replies.',
+    without: '7001 replies OK to writes that will be lost.',
+    detail: 'SET score 11 runs but gets no reply. 7001 cannot drop 7004 from the set without a majority of all nodes.',
+    actions: [...split(MINORITY, MAJORITY), type('7001', 'SET score 11')],
+    ...FIXED_DURATION,
+  },
+  {
+    ...ON_SCORE,
+    leadIn: '7004 asks all nodes for their votes.',
+    text: 'The majority elects 7004, which has every acknowledged write.',
+    without: 'The primaries elect 7004, which lacks those writes.',
+    detail: 'Only a node that the shard record lists as in sync can run. It needs four of the six votes.',
+    actions: [],
+    ...until((snapshot) => isServingPrimary(snapshot, '7004'), 8000),
+  },
+  {
+    ...ON_SCORE,
+    leadIn: 'The partition heals.',
+    text: '7001 has closed the waiting connections, and follows 7004.',
+    without: '7001 follows 7004 and discards its data.',
+    detail:
+      'A closed connection tells the client that the outcome is unknown. An error would claim that nothing happened.',
+    actions: join(MINORITY, MAJORITY),
+    ...until((snapshot) => replicates(snapshot, '7001', '7004') && nodeOf(snapshot, '7001').value === '10', 12_000),
+  },
+  {
+    ...ON_SCORE,
+    leadIn: 'A client reads the score.',
+    text: 'The score is 10, and no acknowledged write is lost.',
+    without: 'The score is 10, although 11 was acknowledged.',
+    detail: 'No client was ever told that the score is 11. Reads wait too, so none has seen it.',
+    actions: [visit('7002', 'GET score')],
+    until: after(3000),
+    withinMs: 3100,
+    shows: (snapshot, sinceMs) => sinceMs >= 1000 && lastReplyIs(snapshot, '"10"'),
+  },
+  {
+    ...ON_SCORE,
+    leadIn: 'The replica 7001 is paused.',
+    text: 'The cost: a silent replica stalls its shard.',
+    without: 'A silent replica delays nothing.',
+    detail:
+      'SET score 12 waits half a node timeout, until a majority removes 7001. Every other reply takes a round trip more.',
+    actions: [{ kind: 'pause', node: '7001' }, type('7004', 'SET score 12')],
+    until: after(2500),
+    withinMs: 2600,
+  },
+];
+
+function replyTime(label: string, line: string): Measure {
+  const of = (marks: readonly Mark[]): number | null => {
+    const at = marks.findIndex(({ kind, text }) => kind === 'typed' && text === line);
+    const reply = at < 0 ? undefined : marks.slice(at).find(({ kind }) => kind === 'answer');
+    return reply === undefined ? null : reply.atMs - marks[at]!.atMs;
+  };
+  return { label, unit: 'ms', of };
+}
+
+export const QUORUM: Lesson = {
+  name: 'quorum',
+  title: 'Keeping every write',
+  summary: 'In sextet’s experimental durability quorum, the same partition loses nothing, and replies take longer.',
+  terms: [
+    { term: 'in-sync set', definition: 'The nodes of a shard that have every acknowledged write.' },
+    { term: 'shard record', definition: 'A shard’s primary and in-sync set, as a majority of all nodes stores them.' },
+  ],
+  setup: { ...SPLIT_BRAIN.setup, conf: ['durability quorum'] },
+  scenes: SCENES,
+  comparison: {
+    title: 'Quorum',
+    counterpart: {
+      ...SPLIT_BRAIN,
+      title: 'Default',
+      scenes: SCENES.map(({ without, leadIn, detail, ...scene }) => ({ ...scene, text: without })),
+    },
+    measures: [
+      {
+        label: 'Reports of lost writes',
+        unit: 'count',
+        of: (marks) => marks.filter(({ kind }) => kind === 'loss').length,
+      },
+      replyTime('Reply to SET', 'SET score 10'),
+      replyTime('With a silent replica', 'SET score 12'),
+    ],
+  },
+  question: {
+    text: 'Make the shard stop serving, with 7001 running and able to reach a majority.',
+    hint: '7001 has left the in-sync set. Kill 7004 before you resume 7001.',
+    check(attempt) {
+      const replica = nodeOf(attempt.now, '7001');
+      if (replica.life === 'dead') return incorrect('Keep 7001 running. Rewind and try again.');
+      if (replica.life === 'paused') return null;
+      if (!killed(attempt).includes('7004'))
+        return incorrect('7004 still runs, so 7001 catches up and rejoins the in-sync set. Rewind and try again.');
+      if (replica.role === 'primary') return incorrect('7001 has become the primary. Rewind and try again.');
+      if (!replica.failed.includes('7004') || replica.election !== null) return null;
+      return correct('7001 is not in the in-sync set, so it does not run. The shard stops rather than risk a write.');
+    },
+    solution: () => [kill('7004'), { kind: 'resume', node: '7001' }],
+  },
+};
