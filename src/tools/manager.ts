@@ -13,12 +13,13 @@
  *
  * The commands of each stage go to all nodes concurrently.
  */
-import { durabilityProblem } from '../client/durability.js';
+import { durabilityProblem, isDurable } from '../client/durability.js';
 import type { NodeLine } from '../client/cluster-nodes.js';
-import { fieldOf, parseInfo } from '../client/info.js';
+import { fieldOf, type Fields, parseInfo } from '../client/info.js';
+import { commonSlots } from '../gossip/durable/record.js';
 import type { Connection } from './net/connection.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
-import { primaryCountOf, type Shape } from './plan.js';
+import { formatRanges, primaryCountOf, type Shape } from './plan.js';
 import {
   describeDispute,
   describeUnservedSlots,
@@ -26,6 +27,7 @@ import {
   mergeViews,
   parseView,
   type Topology,
+  uncoveredSlots,
   type View,
 } from './topology.js';
 import { describeRemaining, isDone, isFresh, type Remaining, remainingSteps } from './remaining.js';
@@ -56,7 +58,8 @@ const MEET_RETRY_MS = 250;
 
 /** Turns the nodes into one healthy cluster, resuming a partial setup if there is one. */
 export async function formCluster(nodes: readonly ManagedNode[], shape: Shape, progress: Progress): Promise<Topology> {
-  const views = await viewsOf(nodes);
+  const isQuorum = (await replicationInfosOf(nodes)).some(isDurable);
+  const views = await (isQuorum ? viewsAfterElections(nodes, shape, progress) : viewsOf(nodes));
   const ports = nodes.map(({ port }) => port);
   const steps = remainingSteps(views, ports, shape);
   const remaining = { ...steps, follows: steps.follows.filter(({ replica }) => !nodes[replica]?.isAdded) };
@@ -66,6 +69,37 @@ export async function formCluster(nodes: readonly ManagedNode[], shape: Shape, p
   }
   progress.step('waiting for the nodes to agree');
   return untilAllAgree(nodes, primaryCountOf(shape), progress);
+}
+
+/**
+ * Under `durability quorum`, the slots of a primary whose directory was deleted still belong to its shard. They must go
+ * to an elected replica, and not to the empty node that replaces the primary.
+ */
+async function viewsAfterElections(nodes: readonly ManagedNode[], shape: Shape, progress: Progress): Promise<View[]> {
+  const awaitsElection = (views: readonly View[]): boolean => {
+    const assigned = views.flatMap(({ lines }) => [...lines.values()].flatMap(({ slots }) => slots));
+    return commonSlots(uncoveredSlots(mergeViews(views)), assigned).length > 0;
+  };
+  let views = await viewsOf(nodes);
+  if (!awaitsElection(views)) return views;
+  progress.step('waiting for a replica to replace a missing primary');
+  const ports = nodes.map(({ port }) => port);
+  await Promise.all(remainingSteps(views, ports, shape).meetings.map(({ from, to }) => meet(nodes[from], nodes[to])));
+  const elected = await until(async () => {
+    views = await viewsOf(nodes);
+    return awaitsElection(views) ? null : views;
+  }, POLLING);
+  if (elected) return elected;
+  const slots = formatRanges(uncoveredSlots(mergeViews(views)));
+  throw new UserError(
+    `The primary of slots ${slots} is missing, and no in-sync replica was elected. Restore its directory, or start a new cluster with another --dir`,
+  );
+}
+
+function replicationInfosOf(nodes: readonly ManagedNode[]): Promise<Fields[]> {
+  return Promise.all(
+    nodes.map(async ({ connection }) => parseInfo(String(await connection.ask('INFO', 'replication')))),
+  );
 }
 
 function viewsOf(nodes: readonly Pick<ManagedNode, 'connection'>[]): Promise<View[]> {
@@ -193,14 +227,14 @@ export async function verdictOf(nodes: readonly ManagedNode[]): Promise<Verdict>
   const [views, states, infos] = await Promise.all([
     viewsOf(nodes),
     Promise.all(nodes.map(stateOf)),
-    Promise.all(nodes.map(({ connection }) => connection.ask('INFO', 'replication'))),
+    replicationInfosOf(nodes),
   ]);
   const topology = mergeViews(views);
   const open = describeUnservedSlots(topology);
   open.push(...topology.disputes.map(describeDispute));
   nodes.forEach(({ port }, i) => {
     if (states[i] !== 'ok') open.push(`${port} reports cluster_state:${states[i]}`);
-    const problem = durabilityProblem(parseInfo(String(infos[i])), views[i]?.viewer ?? '', nodes.length);
+    const problem = durabilityProblem(infos[i]!, views[i]?.viewer ?? '', nodes.length);
     if (problem !== null) open.push(`${port} ${problem}`);
   });
   return { topology, open };
