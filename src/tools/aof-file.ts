@@ -4,11 +4,24 @@
  *   const file = new AofFile(path, offset, { command: (request, bytes) => …, annotation: (text, at) => … });
  *   while (file.step());                 reads 1 MiB per step
  *   file.damage, file.validUpTo          the first error or null; the end of the valid prefix
- *   truncateFile(path, file.validUpTo)   the only function that modifies a file
+ *   truncateFile(path, file.validUpTo)   repairs the file
  *
  * Call `close` to stop before the end of the file.
  */
-import { closeSync, fstatSync, ftruncateSync, fsyncSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
+import {
+  closeSync,
+  fstatSync,
+  ftruncateSync,
+  fsyncSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { COPY_ID_SUFFIX } from '../node/durable/copy-file.js';
 import { diagnoseFile } from '../node/persistence/file-kinds.js';
 import { type AofError, AofReader, isRdb } from '../persistence/aof/aof-reader.js';
 import { type ParsedManifest, parseManifest } from '../persistence/aof/manifest.js';
@@ -130,6 +143,17 @@ export function truncateFile(path: string, bytes: number): void {
     ftruncateSync(file, bytes);
     fsyncSync(file);
     closeSync(file);
+  });
+}
+
+/** Removes the files with which `durability quorum` vouches for this part of an AOF, and returns their names. */
+export function removeCopyIds(path: string): string[] {
+  const isOwn = (name: string) =>
+    name.endsWith(COPY_ID_SUFFIX) && basename(path).startsWith(`${basename(name, COPY_ID_SUFFIX)}.`);
+  return withFile(dirname(path), () => {
+    const names = readdirSync(dirname(path)).filter(isOwn);
+    for (const name of names) rmSync(join(dirname(path), name));
+    return names;
   });
 }
 

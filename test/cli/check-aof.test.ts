@@ -144,6 +144,14 @@ describe('check-aof --fix', () => {
     expect(outcome.contentOf('log')).toBe(VALID);
   });
 
+  test('removes the copy ID that vouches for the file under durability quorum', async () => {
+    const outcome = await check({ 'a.aof.1.incr.aof': TRUNCATED, 'a.aof.copy-id': 'a', 'b.aof.copy-id': 'b' }, [
+      '--fix',
+    ]);
+    expect(() => outcome.contentOf('a.aof.copy-id')).toThrow('ENOENT');
+    expect(outcome.contentOf('b.aof.copy-id')).toBe('b');
+  });
+
   test('prints the same messages as redis-check-aof', async () => {
     const outcome = await check({ log: TRUNCATED }, ['--fix']);
     expect(messages(outcome)).toEqual([

@@ -15,6 +15,7 @@ import {
   type ManifestPart,
   otherKindOf,
   readManifest,
+  removeCopyIds,
   sizeOf,
 } from '../../tools/aof-file.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
@@ -201,7 +202,7 @@ class AofChecker {
           'corresponding records in manifest file manually. Then re-run redis-check-aof.',
       );
     }
-    truncateFile(path, at);
+    this.truncate(path, at);
     return 'truncated-to-timestamp';
   }
 
@@ -230,8 +231,14 @@ class AofChecker {
     this.print(`This will shrink the AOF ${name} from ${bytes} bytes, with ${lost} bytes, to ${soundUpTo} bytes`);
     const answer = await this.prompt('Continue? [y/N]: ');
     if (!/^y/i.test(answer)) return this.failed('Aborting...');
-    truncateFile(path, soundUpTo);
+    this.truncate(path, soundUpTo);
     return 'truncated';
+  }
+
+  private truncate(path: string, size: number): void {
+    for (const name of removeCopyIds(path))
+      this.print(`Removed ${name}, because the node may now lack acknowledged writes`);
+    truncateFile(path, size);
   }
 
   private failed(text: string): CheckResult {

@@ -12,7 +12,7 @@ import { isNodeId } from '../../gossip/bus/malformed.js';
 import type { CopyId } from '../../gossip/durable/record.js';
 import type { Node } from '../node.js';
 
-const SUFFIX = '.copy-id';
+export const COPY_ID_SUFFIX = '.copy-id';
 const CHECKSUM_BYTES = 8;
 
 export class CopyFile {
@@ -22,11 +22,11 @@ export class CopyFile {
 
   private get aofPath(): string {
     const { directory } = this.node.storage.aof;
-    return directory.pathOf(directory.filename + SUFFIX);
+    return directory.pathOf(directory.filename + COPY_ID_SUFFIX);
   }
 
   private get rdbPath(): string {
-    return this.node.config.dbfilename + SUFFIX;
+    return this.node.config.dbfilename + COPY_ID_SUFFIX;
   }
 
   /** True if the configuration asks that every write survives a crash. */
