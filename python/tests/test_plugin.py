@@ -32,6 +32,12 @@ def test_reset_repairs_a_server_that_locks_clients_out(sextet_client, command):
     sextet_client.execute_command(*command.split())
 
 
+@pytest.mark.sextet(durability="quorum", primaries=2)
+def test_durability_applies_only_to_the_cluster(sextet_server, sextet_cluster):
+    assert "in_sync_replicas:1" in str(sextet_cluster.primaries[0].command("INFO", "replication"))
+    assert "durability" not in str(sextet_server.command("INFO", "replication"))
+
+
 @pytest.mark.sextet(rest=True, replicas=0)
 def test_a_cluster_sets_the_rest_variables(sextet_cluster):
     for name in ["UPSTASH_REDIS_REST_URL", "UPSTASH_REDIS_REST_TOKEN", "KV_REST_API_URL"]:

@@ -97,19 +97,23 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   readonly scripting: Scripting;
   readonly keyEvents: KeyEvents;
   readonly blocking = new Blocking(this);
+  /** A sibling shares it, because this node's redirector caches hashes in the sibling's requests. */
+  private readonly hashKey: readonly [number, number];
 
   /** `extraGroups` are commands that the program around the node adds, such as the controls of an embedded server. */
   constructor(
     host: Host,
     config: Config,
     private readonly extraGroups: readonly CommandGroup[] = [],
+    hashKey?: readonly [number, number],
   ) {
     super(host, config, groupsOf(config, extraGroups));
     this.clock = new WallClock(host);
     const random = (): number => (host.random() * 0x1_0000_0000) | 0;
+    this.hashKey = hashKey ?? (config.hashSeed === '' ? [random(), random()] : hashKeyOf(config.hashSeed));
     this.engine = new Engine({
       databaseCount: config.clusterEnabled ? config.clusterDatabases : config.databases,
-      hashKey: config.hashSeed === '' ? [random(), random()] : hashKeyOf(config.hashSeed),
+      hashKey: this.hashKey,
       random: () => host.random(),
       profile: this.profile,
       modules: config.builtinModules,
@@ -159,7 +163,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   /** Creates an empty node with the same command table, so that this node's ACL users apply to it. */
   createSibling(host: Host, config: Config): Node {
-    const sibling = new Node(host, config, this.extraGroups);
+    const sibling = new Node(host, config, this.extraGroups, this.hashKey);
     sibling.runningModules.start();
     return sibling;
   }
@@ -269,6 +273,14 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     if (!this.profile.pushesAfterReply || !this.dispatcher.inCommand || !super.ownsOutput(client)) return false;
     this.checks.set('ready', true); // makes the dispatcher call `afterRequest`, which writes the queued messages
     return true;
+  }
+
+  /** The client may stay until its output has been sent. A command that waits must not take data for it meanwhile. */
+  override close(client: Client): void {
+    super.close(client);
+    if (client.gone) return;
+    this.checks.forget(client);
+    this.blocking.forget(client);
   }
 
   override gone(client: Client): void {

@@ -80,6 +80,16 @@ describe('SCRIPT DEBUG YES', () => {
     expect(send('r', 'info', 'everything')).toContain('<reply> "# Server');
   });
 
+  test('the copy of a cluster node finds its keys', () => {
+    const server = new TestNode('cluster-enabled yes');
+    server.node.join();
+    const other = server.connect();
+    other.cmd('CLUSTER ADDSLOTSRANGE 0 16383');
+    server.advance(3000);
+    expect(server.connect().cmd('SET a 1')).toBe('+OK\r\n');
+    expect(debug(server, 'YES', 'return 1').send('r', 'get', 'a')).toContain('<reply> "1"');
+  });
+
   test('the copy has its own search indexes', () => {
     const server = new TestNode('loadmodule redisearch.so');
     const other = server.connect();

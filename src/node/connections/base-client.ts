@@ -81,6 +81,8 @@ export class BaseClient implements ConnectionSession, Recipient {
   pushedBytes = 0;
   /** The output that an `OutputGate` withholds. */
   heldBytes = 0;
+  /** True if the gate must close the connection once it has released that output. */
+  isCloseDeferred = false;
   /**
    * The number of writes since the socket's queue was last empty. This is an upper bound on the writes that are still
    * queued.

@@ -172,7 +172,8 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   close(client: C): void {
     client.closing = true;
     this.replyQueue.sendAll();
-    if (client.heldBytes > 0) return; // the gate calls this method again
+    client.isCloseDeferred = client.heldBytes > 0;
+    if (client.isCloseDeferred) return;
     client.link.end();
     if (client.link.queuedBytes() === 0) this.gone(client);
   }

@@ -4,7 +4,7 @@
  *   command on the data ──▶ client is marked ──▶ ReplyQueue ──▶ held ──▶ round ──▶ echo ──▶ socket
  *
  * Other replies pass, unless they are behind a held one. A mark lasts until the end of the event-loop iteration in
- * which the command has replied.
+ * which the client next has output, so it covers a command that blocks or runs under CLIENT REPLY OFF.
  *
  * HOT path (benchmark: `durable`). It allocates once per socket write, and not per command.
  */
@@ -52,7 +52,6 @@ export class HeldOutput implements OutputGate {
   mark(client: Client): void {
     if (client.hasUsedData || this.rounds === null) return;
     client.hasUsedData = true;
-    this.marked.push(client);
     this.schedule();
   }
 
@@ -60,7 +59,7 @@ export class HeldOutput implements OutputGate {
     const client = to as Client;
     if (client.gone) return true;
     if (client.hasUsedData) {
-      this.marked.push(client); // it may have been blocked since an earlier iteration
+      this.marked.push(client);
       this.schedule();
     }
     const showsData = client.hasUsedData || client.isSubscribed || client.monitor || client.tracking !== null;
@@ -119,7 +118,7 @@ export class HeldOutput implements OutputGate {
       else if (!to.gone) {
         to.heldBytes -= bytes.length;
         node.replyQueue.transmit(to, bytes as Buffer);
-        if (to.closing && to.heldBytes === 0 && !to.gone && !to.waiting) node.close(to);
+        if (to.isCloseDeferred && to.heldBytes === 0 && !to.gone) node.close(to);
       }
     }
     if (isFull && !this.isFull) this.onFullChange();

@@ -31,6 +31,9 @@ export class DebugForks {
     if (this.count === MAX_FORKS) return `ERR ${MAX_FORKS} debugging sessions are open. End one of them first.`;
     if (node.engine.arena.used > MAX_DATA_BYTES)
       return 'ERR SCRIPT DEBUG YES copies the data, which exceeds 128 MiB. Debug on a smaller dataset.';
+    // The child writes to the socket directly, and would overtake the replies that `durability quorum` withholds.
+    if (client.heldBytes > 0 || client.hasUsedData)
+      return 'ERR Wait for the earlier replies before you debug a script.';
     let isOpen = true;
     const host = isolatedHost(node.host, node.engine.now, () => isOpen);
     const child = node.createSibling(host, detachedConfig(node.config));

@@ -28,9 +28,10 @@ export function durableCluster(lines: string[] = [], { primaries = 3, replicasEa
   const send = (machine, ...commands) => {
     const connection = machine.openConsole();
     const client = [...machine.node.clients.all.values()].at(-1);
-    for (const args of commands) machine.deliver(machine.instance, () => connection.send(args));
+    const write = (args) => machine.deliver(machine.instance, () => connection.send(args));
+    for (const args of commands) write(args);
     let received = '';
-    return { client, read: () => (received += String(connection.takeReplies())) };
+    return { client, write, read: () => (received += String(connection.takeReplies())) };
   };
   const call = (machine, ...args) => {
     const { read } = send(machine, args);

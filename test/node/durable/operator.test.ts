@@ -107,3 +107,18 @@ test('a replica that is reset during a slot import can load its AOF', () => {
   follower.boot();
   expect(text(follower, 'DBSIZE')).toBe(':0\r\n');
 });
+
+test('an empty node can take over a shard that has lost all its nodes', () => {
+  const { sim, machines, primary, replica, call, until } = durableCluster();
+  const lostId = idOf(primary);
+  for (const machine of [primary, replica]) machine.kill('test');
+  sim.pass(6000);
+  const added = sim.addMachine(7006, CONF);
+  added.boot();
+  call(added, 'CLUSTER', 'MEET', machines[1].address, '7001');
+  sim.pass(10_000);
+  expect(call(added, 'CLUSTER', 'REPLICATE', lostId)).toBe('+OK\r\n');
+  expect(call(added, 'CLUSTER', 'FAILOVER', 'TAKEOVER')).toMatch(/^\+OK/);
+  until(() => [added, machines[1]].every((machine) => text(machine, 'CLUSTER', 'INFO').includes('cluster_state:ok')));
+  expect(call(added, 'SET', 'b', '1')).toBe('+OK\r\n');
+});
