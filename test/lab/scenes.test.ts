@@ -177,3 +177,8 @@ describe('the figures of a comparison', () => {
     expect(demoted[1]).toBeLessThan(1000);
   });
 });
+
+test('the quorum lesson does not label an unacknowledged write as lost, and shows the in-sync set', () => {
+  expect(diagramAt(named('quorum'), 3).labels.map(({ badge }) => badge.text)).not.toContain('score=11 lost');
+  expect(diagramAt(named('quorum'), 5).picture.nodes.find(({ name }) => name === '7004')?.inSync).toEqual(['7004']);
+});

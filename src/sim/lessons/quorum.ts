@@ -27,8 +27,7 @@ const SCENES: readonly (Scene & { readonly without: string })[] = [
     leadIn: 'The split brain lesson again, with durability quorum.',
     text: '7001 replies OK only when 7004 has the score too.',
     without: '7001 replies OK at once.',
-    detail:
-      'By default, the coming partition loses acknowledged writes. Here, a reply waits for the whole in-sync set.',
+    detail: 'With durability quorum, an experimental mode that Redis lacks, a reply waits for the whole in-sync set.',
     actions: [type('7001', 'SET score 10')],
     ...FIXED_DURATION,
     shows: after(900),
@@ -46,17 +45,17 @@ const SCENES: readonly (Scene & { readonly without: string })[] = [
     leadIn: '7004 asks all nodes for their votes.',
     text: 'The majority elects 7004, which has every acknowledged write.',
     without: 'The primaries elect 7004, which lacks those writes.',
-    detail: 'Only a node that the shard record lists as in sync can run. It needs four of the six votes.',
+    detail: 'A candidate must be in sync in the shard record, and needs four of six votes. 7001 gets only its own.',
     actions: [],
     ...until((snapshot) => isServingPrimary(snapshot, '7004'), 8000),
   },
   {
     ...ON_SCORE,
     leadIn: 'The partition heals.',
-    text: '7001 has closed the waiting connections, and follows 7004.',
-    without: '7001 follows 7004 and discards its data.',
+    text: '7001 follows 7004 and discards the unacknowledged 11.',
+    without: '7001 discards acknowledged writes.',
     detail:
-      'A closed connection tells the client that the outcome is unknown. An error would claim that nothing happened.',
+      '7001 closed the waiting connection, which means “outcome unknown”. An error reply would mean “not written”.',
     actions: join(MINORITY, MAJORITY),
     ...until((snapshot) => replicates(snapshot, '7001', '7004') && nodeOf(snapshot, '7001').value === '10', 12_000),
   },
@@ -77,7 +76,7 @@ const SCENES: readonly (Scene & { readonly without: string })[] = [
     text: 'The cost: a silent replica stalls its shard.',
     without: 'A silent replica delays nothing.',
     detail:
-      'SET score 12 waits half a node timeout, until a majority removes 7001. Every other reply takes a round trip more.',
+      'SET score 12 waits half a node timeout, until 7001 is out of the in-sync set. Normally a reply waits one round trip.',
     actions: [{ kind: 'pause', node: '7001' }, type('7004', 'SET score 12')],
     until: after(2500),
     withinMs: 2600,
@@ -96,7 +95,7 @@ function replyTime(label: string, line: string): Measure {
 export const QUORUM: Lesson = {
   name: 'quorum',
   title: 'Keeping every write',
-  summary: 'In sextet’s experimental durability quorum, the same partition loses nothing, and replies take longer.',
+  summary: 'With sextet’s experimental durability quorum, replies take longer, and acknowledged writes survive.',
   terms: [
     { term: 'in-sync set', definition: 'The nodes of a shard that have every acknowledged write.' },
     { term: 'shard record', definition: 'A shard’s primary and in-sync set, as a majority of all nodes stores them.' },
@@ -131,7 +130,9 @@ export const QUORUM: Lesson = {
         return incorrect('7004 still runs, so 7001 catches up and rejoins the in-sync set. Rewind and try again.');
       if (replica.role === 'primary') return incorrect('7001 has become the primary. Rewind and try again.');
       if (!replica.failed.includes('7004') || replica.election !== null) return null;
-      return correct('7001 is not in the in-sync set, so it does not run. The shard stops rather than risk a write.');
+      return correct(
+        '7001 is not in the in-sync set, so it cannot be elected. The shard stops rather than lose a write.',
+      );
     },
     solution: () => [kill('7004'), { kind: 'resume', node: '7001' }],
   },

@@ -134,6 +134,8 @@ export interface NodeSnapshot {
   /** The names of the nodes that this node has marked PFAIL. Nodes marked FAIL are listed in `failed`. */
   readonly suspects: readonly string[];
   readonly failed: readonly string[];
+  /** Under `durability quorum`, the in-sync set in the node's record of its own shard. */
+  readonly inSync?: readonly string[] | undefined;
   /** The election that this replica is running, if any. */
   readonly election: {
     readonly epoch: number;

@@ -61,6 +61,7 @@ function Facts({ node }: { node: NodeSnapshot }): JSX.Element {
     ['Slots', slots === '' ? 'none' : `${slots} (${slotCount(node)})`],
     ['Stored keys', node.keys],
     ['Repl. offset', `${node.offset} bytes`],
+    ...(node.inSync ? [['In-sync set', node.inSync.join(', ')] satisfies [string, string]] : []),
     ['Marked PFAIL', node.suspects.join(', ') || 'none'],
     ['Marked FAIL', node.failed.join(', ') || 'none'],
   ];

@@ -97,6 +97,7 @@ export function lostValue(key: string | undefined, marks: readonly Mark[], nodes
   );
   const [, value] = /^SET \S+ (\w+)$/.exec(write?.text ?? '') ?? [];
   if (value === undefined || write?.who === VISITOR || held.includes(value)) return [];
+  if (exchanges[exchanges.indexOf(write!) + 1]?.text !== 'OK') return [];
   return [{ slot: slotOf(key), label: `${key}=${value} lost`, isLost: true }];
 }
 

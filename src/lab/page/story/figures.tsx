@@ -10,7 +10,8 @@ export function Figures({ lab }: { lab: Lab }): JSX.Element | null {
   const { title, measures } = lesson.comparison;
   const runs = [lab.pastMarks, counterpart.marks.filter(({ atMs }) => atMs <= outcome.atMs)];
   const rows = measures.map((measure) => ({ measure, values: runs.map(measure.of) }));
-  const largest = Math.max(1, ...rows.flatMap(({ values }) => values.map((value) => value ?? 0)));
+  const largest = ({ unit }: Measure): number =>
+    Math.max(1, ...rows.flatMap(({ measure, values }) => (measure.unit === unit ? values.map(Number) : [])));
   return (
     <table class="figures">
       <thead>
@@ -27,7 +28,7 @@ export function Figures({ lab }: { lab: Lab }): JSX.Element | null {
             {values.map((value, at) => (
               <td key={at}>
                 <span>{figureText(value, measure)}</span>
-                <i style={{ '--share': (value ?? 0) / largest }} />
+                <i style={{ '--share': (value ?? 0) / largest(measure) }} />
               </td>
             ))}
           </tr>
