@@ -24,6 +24,8 @@ export interface BuiltinModule extends TypeProvider {
   /** Rows name their ACL categories, such as `@read @search`. Handlers propagate with `db.engine.changes`. */
   readonly commands: Omit<CommandGroup, 'module'>;
   readonly settings?: readonly ModuleSetting[];
+  /** The directive for an argument of `loadmodule`, or null. The next argument is its value. */
+  readonly directiveOf?: (argument: string) => string | null;
   readonly aux?: AuxFormat;
   /**
    * Creates the module's state for one server. Called at startup if `loadmodule` names the module, and otherwise when

@@ -6,13 +6,14 @@ import { EVENT } from '../../keyspace/events.js';
 import type { KeyListener } from '../../keyspace/key-feed.js';
 import { MAX_TEXT_BYTES } from '../../resp/request.js';
 import { instanceOf, type ModuleContext, type ModuleInstance } from '../module.js';
+import { isInteger } from '../scanning.js';
 import { setWord } from '../search/index/blocks.js';
 import { Shards } from '../shards/shards.js';
 import { renameInRules } from './compaction.js';
 import { blockIn } from './keys.js';
 import { type Selection, select } from './query/selection.js';
 import { SeriesError } from './series-error.js';
-import { directiveOf, SETTINGS } from './settings.js';
+import { directiveOf } from './settings.js';
 import { removeRules } from './storage/rules.js';
 import { Series, WAS_UNLINKED } from './storage/series.js';
 
@@ -54,13 +55,9 @@ export class TimeSeries implements ModuleInstance {
       answer: (selection, scope) => select(context, context.engine.database(0), selection, scope),
     });
     const { args } = context;
-    for (let i = 0; i < args.length; i += 2) {
-      const name = directiveOf(args[i]);
-      const isKnown = SETTINGS.some(([known]) => known === name);
-      const error = isKnown ? context.changeSetting(name, args[i + 1] ?? '') : 'there is no such setting';
-      if (error !== null)
-        context.log('warning', `The TimeSeries argument ${displayText(args[i])} has no effect: ${error}`);
-    }
+    for (const [i, argument] of args.entries())
+      if (directiveOf(argument) === null && directiveOf(args[i - 1] ?? '') === null && !isInteger(argument))
+        context.log('warning', `The TimeSeries argument ${displayText(argument)} has no effect`);
   }
 
   followKeys(hasSeries: boolean): void {

@@ -2,13 +2,14 @@ import type { BuiltinModule } from '../module.js';
 import { seriesDocs } from './commands/docs.js';
 import { SERIES_ROWS } from './commands/rows.js';
 import { TimeSeries } from './instance.js';
-import { SETTINGS } from './settings.js';
+import { directiveOf, SETTINGS } from './settings.js';
 import { SeriesStore } from './storage/store.js';
 
 export const timeseriesModule: BuiltinModule = {
   name: 'timeseries',
   commands: { name: 'module', rows: SERIES_ROWS, docs: seriesDocs },
   settings: SETTINGS,
+  directiveOf,
   types: {
     // A tool that loads values has no instance.
     'TSDB-TYPE': ({ engine }) =>

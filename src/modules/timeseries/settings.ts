@@ -47,8 +47,8 @@ export const SETTINGS: readonly ModuleSetting[] = [
 ];
 
 /** The directive for an argument of `loadmodule`, such as RETENTION_POLICY. */
-export function directiveOf(argument: string): string {
+export function directiveOf(argument: string): string | null {
   const name = argument.toLowerCase().replaceAll('_', '-');
-  if (name.startsWith('ts-')) return name;
-  return `ts-${name === 'chunk-type' ? 'encoding' : name}`;
+  if (name === 'chunk-type') return 'ts-encoding';
+  return SETTINGS.find(([known]) => known === name || known === `ts-${name}`)?.[0] ?? null;
 }

@@ -70,6 +70,9 @@ export class Config extends Fields {
   readonly renamedCommands: (readonly [from: string, to: string])[] = [];
   /** The `sentinel` lines without their first word, each with its position for an error report. */
   readonly sentinelLines: { readonly args: readonly string[]; readonly location: string }[] = [];
+  /** The values that arguments of `loadmodule` give to directives, and the log lines for invalid ones. */
+  readonly moduleDefaults = new Map<string, string>();
+  readonly moduleArgumentErrors: string[] = [];
   readonly builtinModules: ConfigEnv['modules'];
 
   private readonly directives: Map<string, Directive>;
@@ -107,7 +110,7 @@ export class Config extends Fields {
     return loadedModules(this.modules).find(({ module }) => module === name);
   }
 
-  /** Makes the arguments of `loadmodule` the defaults of their directives. `moduleRefusal` reports invalid ones. */
+  /** Makes the arguments of `loadmodule` the defaults of their directives. `startRefusal` reports invalid ones. */
   applyModuleArguments(): void {
     const values = parseBloomArguments(this.loaded('bloom')?.args ?? []);
     for (const [name, value] of typeof values === 'string' ? [] : values) {
@@ -115,6 +118,23 @@ export class Config extends Fields {
       if (setting instanceof BloomSetting) setting.setDefault(value, this.given.has(name));
       Reflect.set(this, field, setting.field());
     }
+    for (const { name, directiveOf } of this.builtinModules ?? []) {
+      const { path, args = [] } = this.loaded(name) ?? {};
+      for (const [i, argument] of args.entries()) {
+        const directive = directiveOf?.(argument);
+        const error = directive ? this.setModuleDefault(this.find(directive)!, args[i + 1] ?? '') : null;
+        if (error !== null) this.moduleArgumentErrors.push(`Module ${path} failed to load: ${argument}: ${error}`);
+      }
+    }
+  }
+
+  private setModuleDefault({ name, setting, field }: Directive, value: string): string | null {
+    const restore = setting.checkpoint();
+    const result = setting.set([value], { inFile: true, atStartup: true });
+    this.moduleDefaults.set(name, setting.text());
+    if (this.given.has(name)) restore();
+    Reflect.set(this, field, setting.field());
+    return result.ok ? null : result.error;
   }
 
   /** Returns the log message for a directive that only other profiles have, or whose module is off. */

@@ -44,7 +44,9 @@ export function rewriteConfig(old: string, config: Config, options: RewriteOptio
     if (!config.has(directive) && !setting.lines(name).some(({ needed }) => needed)) continue;
     const isForbidden = name === 'replicaof' && config.clusterEnabled; // `replicaof` is not allowed in cluster mode.
     if (name === 'save' && options.sentinel !== undefined) continue;
-    buffer.put(name, isForbidden ? [] : setting.lines(name));
+    const lines = isForbidden ? [] : setting.lines(name);
+    const initial = config.moduleDefaults.get(name);
+    buffer.put(name, initial === undefined ? lines : [{ ...lines[0]!, needed: setting.text() !== initial }]);
   }
   const users = options.users.map((user) => ({ text: `user ${formatArguments(user.split(' '))}`, needed: true }));
   buffer.put('user', config.aclfile === '' ? users : []);

@@ -29,6 +29,7 @@ export function unsupportedWarnings(config: Config): string[] {
 export function startRefusal(config: Config): readonly string[] | null {
   const refusal = moduleRefusal(config.modules);
   if (refusal !== null) return refusal;
+  if (config.moduleArgumentErrors.length > 0) return config.moduleArgumentErrors;
   const conflict = durabilityConflict(config);
   if (conflict !== null) return [`${conflict}.`];
   if (config.clusterEnabled && (config.restPort !== 0 || config.restToken !== '' || config.restUser !== 'default'))

@@ -1,5 +1,8 @@
 import { readFileSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import { Samples } from '../../../src/modules/timeseries/storage/samples.js';
+import { rewriteConfig } from '../../../src/node/config/rewrite.js';
+import { startRefusal } from '../../../src/node/config/unsupported.js';
 import { drawFrom, times } from '../../conformance/vectors/draw.mjs';
 import { serverWithAof } from '../../node/persistence/aof/aof-server.js';
 import { pair } from '../../support/replication.js';
@@ -130,6 +133,45 @@ test('a replica does not depend on its own directives', () => {
   all.advance(50);
   expect(replica.run('TS.GET', 'k_MAX_10')).toBe('*2\r\n:0\r\n+3\r\n');
   expect(replica.run('DUMP', 'k')).toBe(primary.run('DUMP', 'k'));
+});
+
+test.each([
+  'LABELS a b DUPLICATE_POLICY last',
+  'DUPLICATE_POLICY last LABELS kind duplicate_policy',
+  'RETENTION 4 LABELS retention long labels uncompressed',
+])('the AOF recreates a series with %s, and its compaction', (options) => {
+  const server = serverWithAof([ON, 'ts-compaction-policy max:10m:1h']);
+  expect(server.cmd(`TS.ADD k 1 1 ${options}`)).toBe(':1\r\n');
+  server.pass(200);
+  const restarted = serverWithAof([ON], server.disk);
+  for (const line of ['TS.INFO k', 'TS.INFO k_MAX_10']) expect(restarted.cmd(line)).toBe(server.cmd(line));
+});
+
+test('the size limit does not apply to a command from the primary', () => {
+  const { all, primary, replica } = pair(ON, 'ts-compaction-policy max:10m:1h');
+  primary.run('TS.ADD', 'k'.repeat(8 << 20), '1', '1', 'LABELS', 'a', 'b');
+  all.advance(50);
+  expect(replica.run('INFO', 'commandstats')).toMatch(/ts.createrule:calls=1,.*failed_calls=0/i);
+});
+
+test('a rule finds the last number without decoding the NaNs after it', () => {
+  const { run } = start('ts-chunk-size-bytes 48');
+  run(`${RULE}; TS.ADD a 1 7; TS.MADD ${Array.from({ length: 2000 }, (_, i) => `a ${i + 2} nan`).join(' ')}`);
+  const reversals = vi.spyOn(Samples.prototype, 'reverse');
+  expect(run('TS.ADD a 2001 1 ON_DUPLICATE LAST; TS.ADD a 2002 nan; TS.DEL a 2001 2001; TS.GET b LATEST')).toBe('0,7');
+  expect(reversals.mock.calls.length).toBeLessThan(3);
+  reversals.mockRestore();
+});
+
+test('an invalid argument of loadmodule prevents the start', () => {
+  expect(startRefusal(new TestNode(`${ON} RETENTION_POLICY 1h`).node.config)?.[0]).toContain('RETENTION_POLICY');
+});
+
+test.each([0, 5, 9])('a retention of %i survives CONFIG REWRITE despite an argument of loadmodule', (ms) => {
+  const node = new TestNode(`${ON} UNKNOWN RETENTION_POLICY 5`);
+  node.connect().cmd(`CONFIG SET ts-retention-policy ${ms}`);
+  const lines = rewriteConfig('', node.node.config, { users: [], force: false }).match(/^(ts-|loadmodule).*/gm)!;
+  expect(new TestNode(...lines).node.config.show(['ts-retention-policy'])[0][1]).toBe(String(ms));
 });
 
 test('key permissions apply to queries by labels and to the destination of a rule', () => {

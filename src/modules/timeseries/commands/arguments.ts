@@ -8,13 +8,16 @@ import { SeriesError } from '../series-error.js';
 import { MAX_TIME } from '../storage/samples.js';
 
 const TOO_LARGE = `ERR TSDB: a command is limited to ${MAX_TEXT_BYTES >> 20} MiB`;
+/** Leaves room for what `ts-compaction-policy` adds to a key and its labels, so that they can be loaded again. */
+const MAX_COMMAND_BYTES = MAX_TEXT_BYTES - 256;
 
 /** Checks the number of arguments, and replies with the error that `run` throws before it has replied. */
 export function handler(run: Handler, min: number, max = Number.POSITIVE_INFINITY): Handler {
   return (request, reply, db, session) => {
     try {
       if (request.argc < min || request.argc > max) failArity(request);
-      if (request.totalBytes() > MAX_TEXT_BYTES) return reply.error(TOO_LARGE);
+      // A propagated command is longer than the one that the primary accepted.
+      if (request.totalBytes() > MAX_COMMAND_BYTES && !session.fromPrimary) return reply.error(TOO_LARGE);
       run(request, reply, db, session);
     } catch (error) {
       if (!(error instanceof SeriesError)) throw error;

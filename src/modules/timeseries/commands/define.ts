@@ -7,7 +7,7 @@ import type { Handler } from '../../../commands/handler.js';
 import type { Database } from '../../../keyspace/database.js';
 import { NONE } from '../../../keyspace/entry.js';
 import { EVENT } from '../../../keyspace/events.js';
-import type { Request } from '../../../resp/request.js';
+import { MAX_TEXT_BYTES, type Request } from '../../../resp/request.js';
 import { createModuleValue } from '../../module-keys.js';
 import { activeRules, destinationOf, originOf } from '../compaction.js';
 import { timeSeriesOf } from '../instance.js';
@@ -58,7 +58,8 @@ const READERS: Record<string, (request: Request, at: number) => Partial<Options>
     checkLabelCount((request.argc - at) >> 1);
     const labels: Label[] = [];
     for (let i = at; i + 1 < request.argc; i += 2) labels.push([request.text(i), request.text(i + 1)]);
-    return labels.every(isLabel) ? { labels } : fail("Couldn't parse LABELS");
+    const bytes = labels.reduce((sum, [name, value]) => sum + name.length + value.length, 0);
+    return bytes <= MAX_TEXT_BYTES && labels.every(isLabel) ? { labels } : fail("Couldn't parse LABELS");
   },
   retention(request, at) {
     const retention = boundedAt(request, at);
@@ -151,6 +152,8 @@ export function createForSample(db: Database, request: Request): Series {
   if (rules.length > 0 && shards.cluster !== null && !hasHashTag(key))
     fail('with ts-compaction-policy, a key needs a hash tag, so that its compactions are in its slot');
   const series = createSeries(db, request, options);
+  // No argument means "no policy", so a replica would take such a label for the option unless a policy precedes it.
+  const policy = options.labels.flat().some((text) => text.toLowerCase() === 'duplicate_policy') ? options.policy : 0;
   for (const rule of rules) {
     const { duration, alignment, retention } = rule;
     const aggregator = AGGREGATORS[rule.aggregator].toUpperCase();
@@ -161,7 +164,7 @@ export function createForSample(db: Database, request: Request): Series {
       continue;
     }
     const labels: Label[] = [...options.labels, ['aggregation', aggregator], ['time_bucket', String(duration)]];
-    createSeries(db, target, { ...defaultOptions(db), labels, retention }).source = key;
+    createSeries(db, target, { ...defaultOptions(db), labels, retention, policy }).source = key;
     addRule(series, name, rule);
     db.wrote(target, 1, EVENT.none, 1);
     propagate(db, ['TS.CREATERULE', key, name, 'AGGREGATION', aggregator, duration, alignment]);

@@ -83,6 +83,11 @@ export function clearChunk(chunk: Struct): void {
   chunk.setWord(WINDOW, NO_WINDOW);
 }
 
+/** True if the header shows that all values are NaN: a compressed chunk has no window until its value changes. */
+export function repeatsNaN(chunk: Struct): boolean {
+  return chunk.word(IS_PLAIN) === 0 && chunk.word(WINDOW) === NO_WINDOW && Number.isNaN(chunk.get(LAST_VALUE));
+}
+
 /** The length of the data in bytes, as a multiple of 8. */
 export function usedBytes(chunk: Struct): number {
   return ((chunk.word(BITS) + 63) >>> 6) * 8;

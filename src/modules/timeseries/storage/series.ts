@@ -20,6 +20,7 @@ import {
   LAST_TIME,
   LAST_VALUE,
   NO_LIMIT,
+  repeatsNaN,
   replaceLastValue,
   SIZE,
   usedBytes,
@@ -207,14 +208,22 @@ export class Series {
 
   /**
    * Passes the samples of a range to `visit`, a chunk at a time, until it returns false. `visit` may change the list,
-   * but must not use any series.
+   * but must not use any series. Chunks that `skips` selects are not decoded.
    */
-  scan(from: number, to: number, isReversed: boolean, visit: (samples: Samples) => boolean): void {
+  scan(
+    from: number,
+    to: number,
+    isReversed: boolean,
+    visit: (samples: Samples) => boolean,
+    skips?: (chunk: Struct) => boolean,
+  ): void {
     if (from > to) return;
     const first = this.chunkAt(from);
     const last = Math.min(this.chunkAt(to), this.chunkCount - 1);
     for (let n = 0; n <= last - first; n++) {
-      decodeChunk(this.chunk(isReversed ? last - n : first + n), decoded, to);
+      const chunk = this.chunk(isReversed ? last - n : first + n);
+      if (skips?.(chunk)) continue;
+      decodeChunk(chunk, decoded, to);
       decoded.count = decoded.indexOf(to + 1);
       decoded.shift(decoded.indexOf(from), 0);
       if (isReversed) decoded.reverse();
@@ -296,11 +305,12 @@ export class Series {
 
   private firstOf(from: number, to: number, isReversed: boolean): Sample | null {
     let sample: Sample | null = null;
-    this.scan(from, to, isReversed, ({ numbers, count }) => {
+    const visit = ({ numbers, count }: Samples): boolean => {
       for (let i = 0; i < 2 * count && sample === null; i += 2)
         if (!Number.isNaN(numbers[i + 1])) sample = [numbers[i], numbers[i + 1]];
       return sample === null;
-    });
+    };
+    this.scan(from, to, isReversed, visit, repeatsNaN);
     return sample;
   }
 }
