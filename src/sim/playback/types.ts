@@ -134,7 +134,7 @@ export interface NodeSnapshot {
   /** The names of the nodes that this node has marked PFAIL. Nodes marked FAIL are listed in `failed`. */
   readonly suspects: readonly string[];
   readonly failed: readonly string[];
-  /** Under `durability quorum`, the in-sync set in the node's record of its own shard. */
+  /** Under `durability quorum`, the in-sync set in the last committed record that the node has of its shard. */
   readonly inSync?: readonly string[] | undefined;
   /** The election that this replica is running, if any. */
   readonly election: {
