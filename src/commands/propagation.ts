@@ -30,7 +30,8 @@ export type TargetName = 'stream' | 'log' | 'export';
 
 /** The commands that a suspended EXEC or script has collected for propagation so far. */
 export interface OpenUnit {
-  readonly bytes: Buffer;
+  readonly buf: Propagation['buf'];
+  readonly at: number;
   readonly count: number;
   readonly firstDatabase: number;
   readonly lastDatabase: number;
@@ -241,18 +242,19 @@ export class Propagation implements Changes, ArgsBuilder {
 
   /** Detaches the unfinished unit until `resume`, so that changes made in the meantime form their own units. */
   suspend(): OpenUnit {
-    const { count, firstDatabase, lastDatabase } = this;
-    const bytes = Buffer.from(this.buf.subarray(FRONT, this.at));
-    const unit = { bytes, count, firstDatabase, lastDatabase, commandTargets: this.commandTargets.suspend() };
+    const { buf, at, count, firstDatabase, lastDatabase } = this;
+    const unit = { buf, at, count, firstDatabase, lastDatabase, commandTargets: this.commandTargets.suspend() };
     this.resetUnit();
+    // The unit keeps the buffer. A copy at each suspension would make a busy script take quadratic time.
+    if (this.buf === buf) this.resize(INITIAL_BYTES);
     this.inCommand = false;
     return unit;
   }
 
   resume(unit: OpenUnit): void {
-    this.reserve(unit.bytes.length);
-    unit.bytes.copy(this.buf, FRONT);
-    this.at = FRONT + unit.bytes.length;
+    this.buf = unit.buf;
+    this.view = viewOf(unit.buf);
+    this.at = unit.at;
     this.count = unit.count;
     this.firstDatabase = unit.firstDatabase;
     this.lastDatabase = unit.lastDatabase;
