@@ -46,6 +46,10 @@ const MAX_PAYLOAD_BYTES = 4 << 20;
 const MAX_CONVERTED_BYTES = 128 * 1024;
 const MAX_BATCH_BYTES = 1 << 20;
 const MAX_RUN_KEYS = 64;
+/** A payload of the real module does not show whether its series had rules, so every series causes this note. */
+const RULES_AT_RISK =
+  "Check the compaction rules of time series with TS.INFO on the target. Redis' DUMP and RESTORE drop them, and a " +
+  'rule is suspended if its keys are on different shards.';
 const TYPICAL_KEY_BYTES = 48;
 const STREAM_TYPES = [
   TYPE.STREAM_LISTPACKS_5,
@@ -101,6 +105,8 @@ export class KeyWriter {
         this.refuse(entry, `the target has no database ${database}; use --db to choose another`);
       return;
     }
+    if (entries.some(({ value }) => isModuleValue(value.type) && typeNameOf(value) === 'TSDB-TYPE'))
+      this.job.report.noteOnce(RULES_AT_RISK);
     if (this.job.isDryRun) return this.check(database, entries);
     this.job.onWrite?.(database, entries);
     const rest = await this.writeRuns(database, entries);

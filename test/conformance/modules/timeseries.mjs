@@ -79,11 +79,13 @@ async function checkStandalone(checks, from, to) {
   await checks.check(`sextet copy and compare work from ${from} to ${to}`, async () => {
     await target.client.call('FLUSHALL');
     const run = (tool) =>
-      spawnSync(process.execPath, [join(PROJECT, 'bin/sextet.js'), tool, server.port, target.server.port]).status;
-    expectSame([run('copy'), run('compare')], [0, 0], 'exit codes');
+      spawnSync(process.execPath, [join(PROJECT, 'bin/sextet.js'), tool, server.port, target.server.port]);
+    const copy = run('copy');
+    expectSame(copy.output.join().includes('Check the compaction rules'), true, 'the note about rules');
+    expectSame([copy.status, run('compare').status], [0, 0], 'exit codes');
     await expectAlike(client, target.client, to === 'ours' ? WITH_RULES : QUERIES);
     await target.client.call('TS.ADD', 'a', now, 1, 'ON_DUPLICATE', 'SUM');
-    expectSame(run('compare'), 1, 'the exit code after a change');
+    expectSame(run('compare').status, 1, 'the exit code after a change');
   });
   await checks.check(`${to} replicates ${from}`, async () => {
     await target.client.call('REPLICAOF', '127.0.0.1', server.port);
