@@ -189,6 +189,7 @@ export class ClusterProxy {
       this.parser.reset();
       this.onException(client, thrown);
     }
+    if (client.input.backlogBytes > 0) client.updateReading();
     if (client.input.bytes > 0) client.wake();
     this.limits.onInput(length);
   }

@@ -82,7 +82,7 @@ test('a configuration file from standard input starts a daemon, which applies ba
   const [port, pidFile, included] = [await freePort(), join(dir, 'daemon.pid'), join(dir, 'included #1.conf')];
   writeFileSync(
     included,
-    `\ufeffmax-clients 7\r\nclient-query-buffer-limit 4mb\r\ncluster 127.0.0.1:${cluster.nodes[0]?.port}\r\n`,
+    `\ufeffmax-clients 7\r\nclient-query-buffer-limit 2500kb\r\ncluster 127.0.0.1:${cluster.nodes[0]?.port}\r\n`,
     'utf16le',
   );
   const conf = `# comment\nport 1 # it's "replaced\ndaemonize yes#comment\ninclude ${JSON.stringify(included)} # more\n`;
@@ -95,6 +95,9 @@ test('a configuration file from standard input starts a daemon, which applies ba
   const client = await Client.connect(port);
   expect(await client.call('PROXY', 'CONFIG', 'GET', 'maxclients')).toEqual(['maxclients', 7]);
   const value = 'x'.repeat(50_000);
+  // Behind a stalled node, the proxy resumes reading from a full socket.
+  const node = await Client.connect(cluster.primaryOf('a').port);
+  await node.call('CLIENT', 'PAUSE', 1000);
   await Promise.all(Array.from({ length: 400 }, () => client.call('SET', 'a', value)));
   expect(await client.call('STRLEN', 'a')).toBe(value.length);
   expect(await sextet(['proxy', '-p', port, `127.0.0.1:${cluster.nodes[0]?.port}`])).toEqual({

@@ -262,8 +262,7 @@ export class ProxyClient {
     if (input.isStalled && this.acceptsRequests) input.resume();
     if (input.bytes > settings['client-query-buffer-limit'])
       return this.disconnect('its input exceeds client-query-buffer-limit');
-    const isReading = input.backlogBytes < HIGH_WATER_BYTES || this.mustKeepReading();
-    if (isReading !== this.isReading && !this.hasLeft) this.socket.setReading?.((this.isReading = isReading));
+    this.updateReading();
     if (isBackedUp || !this.isReading) this.poll();
     else this.pollMs = 1;
     if (this.isClosing || this.hasLeft) this.closeIfDone();
@@ -282,6 +281,12 @@ export class ProxyClient {
     const queued = socket.queuedBytes();
     if (isWorthWriting && queued > 0) this.queuedWrites++;
     return queued;
+  }
+
+  /** Also called after each read that has to wait, because one event-loop iteration can read 2 MiB from a socket. */
+  updateReading(): void {
+    const isReading = this.input.backlogBytes < HIGH_WATER_BYTES || this.mustKeepReading();
+    if (isReading !== this.isReading && !this.hasLeft) this.socket.setReading?.((this.isReading = isReading));
   }
 
   private mustKeepReading(): boolean {
