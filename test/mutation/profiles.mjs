@@ -37,7 +37,7 @@ async function search(prefixes, catcherOf) {
   const cells = rows.map(cellOf).flatMap((cell) => (cell in caught ? [] : [[cell, catcherOf(cell)]]));
   if (cells.length === 0 || prefixes.length === 0) return;
   vitest.provide('cells', cells);
-  const { passed, failed, errors } = await vitest.run(prefixes, ...INSTRUMENTATION.map(exchanged));
+  const { passed, failed, errors } = await vitest.run(prefixes, ...INSTRUMENTATION.map((row) => exchanged(row)));
   for (const { name, meta } of passed) for (const cell of meta.caught ?? []) caught[cell] = name;
   problems.push(...errors, ...failed.map((name) => `fails without a mutation: ${name}`));
 }
