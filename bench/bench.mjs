@@ -2,7 +2,7 @@
  * `npm run bench`: compares sextet with the real servers on this machine and checks the thresholds.
  *
  * Beside Valkey 9.1 and Redis 8.8, which the first run downloads:
- *    applications       cluster-enabled nodes under the workloads in applications/workloads.mjs
+ *    applications       the workloads in applications/workloads.mjs, each profile beside its own server
  *    defaults           redis-benchmark's default tests at depths 16 and 64, beside Valkey
  *    memory             memory per key                    slot-migration   atomic slot migration, beside Valkey
  *    search             indexing, and text, tag and numeric queries on 82,000 × --scale documents
@@ -30,7 +30,7 @@
  *    --rounds 5         an odd number         --parts a,b        these parts (--memory: only memory)
  *    --keys 4000000     for memory and saving --json             prints the results as JSON on the last line
  *    --scale 0.5        multiplies the number of requests
- *    --workloads a,b    these applications    --peers valkey     these peers for applications, or none
+ *    --workloads a,b    these applications    --peers valkey     for applications: valkey, redis8, real (7.0) or none
  *    --baseline DIR     applications also runs the build in this checkout, to compare before and after a change
  *    --command "node x.js {port}"             benchmarks another server instead of sextet
  */
@@ -76,7 +76,7 @@ const { values: options } = parseArgs({
     command: { type: 'string' },
     scale: { type: 'string' },
     workloads: { type: 'string', default: Object.keys(WORKLOADS).join(',') },
-    peers: { type: 'string', default: PEERS.join(',') },
+    peers: { type: 'string', default: Object.keys(PEERS).join(',') },
     baseline: { type: 'string' },
   },
 });
@@ -111,15 +111,22 @@ async function defaultTests({ peer, config, depths, bars }, verdicts) {
   return result;
 }
 
-function applications(verdicts) {
-  const servers = { ours: (config) => start('ours', { ...AS_VALKEY, ...config }) };
-  if (options.baseline !== undefined) {
-    const command = [process.execPath, join(options.baseline, 'bin/sextet-server.js'), '{conf}'];
-    servers.baseline = (config) => startServer({ command, config: { ...AS_VALKEY, ...config } });
-  }
-  for (const peer of namesIn('peers', PEERS)) servers[peer] = (config) => start(peer, config);
+async function applications(verdicts) {
   const names = namesIn('workloads', Object.keys(WORKLOADS));
-  return measureApplications({ names, servers, rounds, scale: size.scale }, verdicts);
+  const peers = namesIn('peers', Object.keys(PEERS));
+  const results = {};
+  for (const peer of peers.length > 0 ? peers : ['valkey']) {
+    const { compat, ours, baseline } = PEERS[peer];
+    const servers = { [ours]: (config) => start('ours', { compat, ...config }) };
+    if (options.baseline !== undefined) {
+      const command = [process.execPath, join(options.baseline, 'bin/sextet-server.js'), '{conf}'];
+      servers[baseline] = (config) => startServer({ command, config: { compat, ...config } });
+    }
+    if (peers.length > 0) servers[peer] = (config) => start(peer, config);
+    const rows = await measureApplications({ names, compat, servers, rounds, scale: size.scale }, verdicts);
+    for (const name of names) results[name] = { ...results[name], ...rows[name] };
+  }
+  return results;
 }
 
 /** Benchmarks commands that redis-benchmark has no default test for, in a shorter run at two pipeline depths. */

@@ -8,9 +8,9 @@
 // biome-ignore format: a table
 const THRESHOLDS = [
   // name                  at least  at most   unit
-  ['each application',         1.0,     null,  'throughput, ours / the faster of valkey and redis 8'],
-  ['applications geo-mean',    1.2,     null,  'throughput, ours / the faster of valkey and redis 8'],
-  ['application p99.9',        null,    1.0,   'ours / the faster of valkey and redis 8'],
+  ['each application',         1.0,     null,  'throughput, ours / the real server of the profile'],
+  ['applications geo-mean',    1.25,    null,  'throughput, ours / the real server of the profile'],
+  ['application p99.9',        null,    1.0,   'ours / the real server of the profile'],
   ['valkey P=16 geo-mean',     1.3,     null,  'throughput, ours / valkey'],
   ['valkey P=64 geo-mean',     1.3,     null,  'throughput, ours / valkey'],
   ['valkey p99.9',             null,    1.0,   'geo-mean of the tests, ours / valkey'],

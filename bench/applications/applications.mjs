@@ -1,5 +1,5 @@
 /**
- * Compares sextet (`compat valkey-9`) with Valkey 9.1 and Redis 8.8 on the workloads of applications.
+ * Compares each profile of sextet with its own real server on the workloads of applications.
  *
  * Each round runs a workload on every server in turn, and the order rotates. A ratio is the median over the rounds. The
  * time of a run ends when the other nodes have caught up, and CPU time is that of all nodes of the deployment.
@@ -10,17 +10,23 @@ import { cpuUs } from '../throughput.mjs';
 import { DEPLOYMENTS, startDeployment } from './deployments.mjs';
 import { WORKLOADS } from './workloads.mjs';
 
-export const PEERS = ['valkey', 'redis8'];
+/** The profile of each real server, and the names that sextet and its baseline have beside it in the results. */
+export const PEERS = {
+  valkey: { compat: 'valkey-9', ours: 'ours', baseline: 'baseline' },
+  redis8: { compat: 'redis-8', ours: 'ours redis-8', baseline: 'baseline redis-8' },
+  real: { compat: 'redis-7.0', ours: 'ours redis-7.0', baseline: 'baseline redis-7.0' },
+};
 const NAME_WIDTH = 38;
 
 /**
- * @param {{ names: string[], servers: Record<string, (config: object) => Promise<object>>, rounds: number,
- *   scale: number }} plan `servers` has a start function for `ours` and for each server to compare it with.
+ * @param {{ names: string[], compat: string, servers: Record<string, (config: object) => Promise<object>>,
+ *   rounds: number, scale: number }} plan `servers` has a start function for sextet, and then one for each server to
+ *   compare it with.
  * @param {import('../thresholds.mjs').Verdicts} verdicts
  */
-export async function measureApplications({ names, servers, rounds, scale }, verdicts) {
+export async function measureApplications({ names, compat, servers, rounds, scale }, verdicts) {
   const rows = {};
-  console.log(`\napplication workloads, ${rounds} rounds; in parentheses: sextet / that server`);
+  console.log(`\napplication workloads with compat ${compat}, ${rounds} rounds; in parentheses: sextet / that server`);
   console.log(`${''.padEnd(NAME_WIDTH)}${['per second', 'per CPU second', 'p99.9 ms'].map(cell).join('')}`);
   for (const deployment of Object.keys(DEPLOYMENTS)) {
     const selected = names.filter((name) => WORKLOADS[name].on === deployment);
@@ -33,14 +39,14 @@ export async function measureApplications({ names, servers, rounds, scale }, ver
     for (const name of selected) {
       const workload = WORKLOADS[name];
       rows[name] = summarize(await runRounds(workload, clusters, rounds, Math.round(workload.requests * scale)));
-      printRow(workload, rows[name], verdicts);
+      printRow(`${workload.about} (${compat})`, rows[name], verdicts);
     }
     await Promise.all(clusters.flatMap(([, nodes]) => nodes.map((node) => node.stop())));
   }
-  const ratios = Object.values(rows).flatMap((row) => fasterPeer(row)?.perSecond.ratio ?? []);
+  const ratios = Object.values(rows).flatMap((row) => peerOf(row)?.perSecond.ratio ?? []);
   if (ratios.length > 0) {
-    const verdict = verdicts.judge('applications geo-mean', '', geoMean(ratios));
-    console.log(`geo-mean of the throughput, sextet / the faster peer: ${fixed(geoMean(ratios))} ${verdict}`);
+    const verdict = verdicts.judge('applications geo-mean', compat, geoMean(ratios));
+    console.log(`geo-mean of the throughput, sextet / the real server: ${fixed(geoMean(ratios))} ${verdict}`);
   }
   return rows;
 }
@@ -63,7 +69,7 @@ async function runRounds(workload, clusters, rounds, requests) {
 async function runOnce({ run, drain }, nodes, requests) {
   const cpuOfAll = () => sum(nodes.map(({ pid }) => cpuUs(pid)));
   const cpuBefore = cpuOfAll();
-  const { perSecond, tailMs = Number.NaN } = await run(nodes[0], requests);
+  const { perSecond, tailMs = Number.NaN } = await run(nodes[0], requests, nodes);
   const endedAt = performance.now();
   await drain?.(nodes);
   const seconds = requests / perSecond + (performance.now() - endedAt) / 1000;
@@ -72,22 +78,20 @@ async function runOnce({ run, drain }, nodes, requests) {
 
 /** For each server and figure: its median, and the median of sextet's ratios to it. */
 function summarize(samples) {
+  const [ours] = Object.values(samples);
   const figure = (runs, name) => ({
     value: median(runs.map((run) => run[name])),
-    ratio: median(runs.map((run, round) => samples.ours[round][name] / run[name])),
+    ratio: median(runs.map((run, round) => ours[round][name] / run[name])),
   });
   const figures = (runs) => Object.fromEntries(Object.keys(runs[0]).map((name) => [name, figure(runs, name)]));
   return Object.fromEntries(Object.entries(samples).map(([kind, runs]) => [kind, figures(runs)]));
 }
 
-function fasterPeer(row) {
-  return PEERS.flatMap((kind) => row[kind] ?? []).sort((a, b) => a.perSecond.ratio - b.perSecond.ratio)[0];
-}
-
+const peerOf = (row) => row[Object.keys(row).find((kind) => kind in PEERS)];
 const cell = (text) => text.padStart(20);
 
-function printRow({ about }, row, verdicts) {
-  const peer = fasterPeer(row);
+function printRow(about, row, verdicts) {
+  const peer = peerOf(row);
   const missed = [];
   if (peer !== undefined) {
     if (verdicts.judge('each application', about, peer.perSecond.ratio) === 'short') missed.push('throughput');
@@ -96,9 +100,10 @@ function printRow({ about }, row, verdicts) {
   }
   console.log(`${about}${missed.length > 0 ? `   short: ${missed.join(', ')}` : ''}`);
   for (const [kind, { perSecond, perCpuSecond, tailMs }] of Object.entries(row)) {
+    const isOurs = kind.startsWith('ours');
     const show = ({ value, ratio }, format) =>
-      cell(Number.isNaN(value) ? '' : `${format(value)}${kind === 'ours' ? ' '.repeat(7) : ` (${fixed(ratio)})`}`);
+      cell(Number.isNaN(value) ? '' : `${format(value)}${isOurs ? ' '.repeat(7) : ` (${fixed(ratio)})`}`);
     const cells = [show(perSecond, thousands), show(perCpuSecond, thousands), show(tailMs, fixed)];
-    console.log(`  ${(kind === 'ours' ? 'sextet' : kind).padEnd(NAME_WIDTH - 2)}${cells.join('')}`);
+    console.log(`  ${(isOurs ? 'sextet' : kind).padEnd(NAME_WIDTH - 2)}${cells.join('')}`);
   }
 }

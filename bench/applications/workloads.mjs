@@ -5,11 +5,13 @@
  * @property {string} about
  * @property {keyof typeof import('./deployments.mjs').DEPLOYMENTS} on
  * @property {number} requests per round; about a second of work
- * @property {(node: object, requests: number) => Promise<{ perSecond: number, tailMs?: number }>} run
+ * @property {(node: object, requests: number, nodes: object[]) => Promise<{ perSecond: number, tailMs?: number }>} run
  * @property {(node: object) => Promise<unknown>} [prepare] runs once, on an empty node
  * @property {(nodes: object[]) => Promise<void>} [drain] waits for the work that the other nodes still have to do
  */
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { fetchForNode, requirePackage } from '../../test/conformance/packages/install.mjs';
 import { callOnce } from '../../test/support/client.mjs';
 import { fill } from '../memory.mjs';
@@ -41,6 +43,8 @@ const atDepth =
   (node, requests) =>
     runBenchmark(node, requests, ['-P', depth, ...words]);
 
+const publish = atDepth(16, 'PUBLISH', 'news', VALUE);
+
 /** Creates the keys or members that redis-benchmark's `__rand_int__` selects from. */
 const filledWith = (requestOf) => (node) =>
   fill(node.port, KEYS, (i) => `${requestOf(String(i).padStart(12, '0'))}\r\n`);
@@ -62,6 +66,39 @@ async function consume(node, requests) {
     runBenchmark(node, requests, ['-c', 10, 'RPUSH', 'tasks', VALUE]),
   ]);
   return { perSecond: consumers.perSecond, tailMs: producers.tailMs };
+}
+
+/** Publishes to one subscriber on each node. The time ends when each of them has every message. */
+async function deliver(node, requests, nodes) {
+  const message = `*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$${VALUE.length}\r\n${VALUE}\r\n`;
+  const subscribers = nodes.map(({ port }) => connect(port, '127.0.0.1'));
+  try {
+    for (const subscriber of subscribers) {
+      subscriber.write('SUBSCRIBE news\r\n');
+      await once(subscriber, 'data');
+    }
+    const startedAt = performance.now();
+    const [{ tailMs }, ...endedAt] = await Promise.all([
+      publish(node, requests),
+      ...subscribers.map((subscriber) => timeOfReceiving(subscriber, requests * message.length)),
+    ]);
+    return { perSecond: (requests * 1000) / (Math.max(...endedAt) - startedAt), tailMs };
+  } finally {
+    for (const subscriber of subscribers) subscriber.destroy();
+  }
+}
+
+/** Only counts the bytes, because parsing them would take CPU time from the servers. */
+function timeOfReceiving(socket, bytes) {
+  return new Promise((resolve, reject) => {
+    let missing = bytes;
+    socket.on('data', ({ length }) => {
+      missing -= length;
+      if (missing <= 0) resolve(performance.now());
+    });
+    socket.setTimeout(30_000, () => socket.destroy());
+    socket.on('error', reject).on('close', () => reject(new Error(`a subscriber misses ${missing} bytes`)));
+  });
 }
 
 /** Adds jobs in batches while a worker runs them, and counts the completed jobs per second. */
@@ -160,7 +197,14 @@ export const WORKLOADS = {
     about: 'PUBLISH in a cluster of three',
     on: 'three',
     requests: 300_000,
-    run: atDepth(16, 'PUBLISH', 'news', VALUE),
+    run: publish,
+    drain: untilPublished,
+  },
+  deliver: {
+    about: 'PUBLISH, delivered on three nodes',
+    on: 'three',
+    requests: 200_000,
+    run: deliver,
     drain: untilPublished,
   },
 };
