@@ -65,6 +65,8 @@ const THRESHOLDS = [
   ['embedded three',           null,    100,   'ms until three primaries agree'],
   ['embedded six',             null,    500,   'ms until six nodes agree, and replicas have their data'],
   ['embedded clear',           null,    1,     'ms until a server is empty between two tests'],
+  ['embedded reset',           null,    0.5,   'time to undo ten changes of 1,000 keys, ours / ioredis-mock'],
+  ['embedded large reset',     null,    1.5,   'time to undo ten changes, of 200,000 keys / of 1,000 keys'],
   ['embedded sentinel',        null,    500,   'ms from killing the primary until the sentinels have settled'],
   ['sentinel failover',        null,    1.0,   'time from killing the primary to +switch-master, ours / redis'],
   ['npm start to ok',          null,    3000,  'ms until cluster_state:ok on all six'],

@@ -43,5 +43,5 @@ export async function measureEmbedded({ rounds, start }, verdicts) {
   console.log(`\nembedded API, median of ${rounds}, in ms; redis-server as a process: ${fixed(median(real), 0)}`);
   for (const [name, ms] of Object.entries(medians))
     console.log(`${name.padEnd(10)} ${fixed(ms, 1)}  ${verdicts.judge(`embedded ${name}`, '', ms)}`);
-  return { ...medians, real: median(real), others: compareWithOthers(rounds) };
+  return { ...medians, real: median(real), others: compareWithOthers(rounds, verdicts) };
 }

@@ -12,7 +12,7 @@ import { fixed, median } from '../numbers.mjs';
 const PACKAGE_DIR = join(PROJECT, 'build/packages/alternatives');
 const NAMES = ['sextet', 'sextet/ioredis', 'redis-memory-server', 'ioredis-mock'];
 
-export function compareWithOthers(rounds) {
+export function compareWithOthers(rounds, verdicts) {
   try {
     const pins = ['package.json', 'package-lock.json'].map((name) => join(import.meta.dirname, name));
     fetchPackages(PACKAGE_DIR, pins, NPM_CALL);
@@ -23,7 +23,7 @@ export function compareWithOthers(rounds) {
   }
   const trials = Array.from({ length: rounds }, () => NAMES.map(runTrial));
   printRow('\nwith ioredis, in ms: ', ['first SET', 'second server', 'clear', 'reset 1,000 keys']);
-  return Object.fromEntries(
+  const medians = Object.fromEntries(
     NAMES.map((name, i) => [
       name,
       printMedians(
@@ -32,6 +32,19 @@ export function compareWithOthers(rounds) {
       ),
     ]),
   );
+  const largeMs = median(trials.map(([ours]) => ours.large));
+  judgeResets(medians, largeMs, verdicts);
+  return { ...medians, sextet: { ...medians.sextet, large: largeMs } };
+}
+
+function judgeResets({ sextet, 'ioredis-mock': mock }, largeMs, verdicts) {
+  for (const [bar, title, ms, baseMs, base] of [
+    ['embedded reset', 'reset 1,000 keys', sextet.reset, mock.reset, 'ioredis-mock'],
+    ['embedded large reset', 'reset 200,000 keys', largeMs, sextet.reset, '1,000 keys'],
+  ])
+    console.log(
+      `${title.padEnd(20)} ${fixed(ms, 1)} ms, ${fixed(ms / baseMs, 2)} of ${base}  ${verdicts.judge(bar, '', ms / baseMs)}`,
+    );
 }
 
 function runTrial(name) {

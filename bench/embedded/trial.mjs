@@ -4,7 +4,8 @@
  *   first     from loading the modules to the reply to the first SET
  *   further   the same for a second server
  *   clear     deleting all keys
- *   reset     returning to 1,000 seeded keys: `restore()` for sextet, FLUSHALL and a pipeline for the others
+ *   reset     undoing ten changes of 1,000 seeded keys: `restore()` for sextet, FLUSHALL and a pipeline for the others
+ *   large     the same with 200,000 seeded keys, only where there is a `restore()`
  */
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
@@ -16,6 +17,8 @@ const [, , name, packageDir] = process.argv;
 const require = createRequire(join(packageDir, 'package.json'));
 
 const SEEDED_KEYS = 1000;
+const MANY_SEEDED_KEYS = 200_000;
+const CHANGED_KEYS = 10;
 const RESETS = 9;
 /** For the providers without sockets, a port only selects a separate set of keys. */
 let nextPort = 6379;
@@ -59,19 +62,19 @@ async function startAndSet() {
   return provider;
 }
 
-async function reseed({ client }) {
+async function reseed({ client }, count) {
   const pipeline = client.pipeline().flushall();
-  for (let i = 0; i < SEEDED_KEYS; i++) pipeline.set(`key:${i}`, `value:${i}`);
+  for (let i = 0; i < count; i++) pipeline.set(`key:${i}`, `value:${i}`);
   await pipeline.exec();
 }
 
-async function timeReset(provider) {
-  await reseed(provider);
+async function timeReset(provider, count) {
+  await reseed(provider, count);
   await provider.server?.snapshot();
   const times = [];
   for (let i = 0; i < RESETS; i++) {
-    await provider.client.del('key:0');
-    times.push((await timed(() => provider.server?.restore() ?? reseed(provider)))[0]);
+    for (let k = 0; k < CHANGED_KEYS; k++) await provider.client.set(`key:${k}`, 'changed');
+    times.push((await timed(() => provider.server?.restore() ?? reseed(provider, count)))[0]);
     assert.equal(await provider.client.get('key:0'), 'value:0');
   }
   return median(times);
@@ -82,9 +85,10 @@ const [further, other] = await timed(startAndSet);
 await one.clear();
 await one.client.set('k', 'v');
 const [clear] = await timed(one.clear);
-const reset = await timeReset(one);
+const reset = await timeReset(one, SEEDED_KEYS);
+const large = one.server && (await timeReset(one, MANY_SEEDED_KEYS));
 for (const { client, close } of [one, other]) {
   client.disconnect();
   await close();
 }
-console.log(JSON.stringify({ first, further, clear, reset }));
+console.log(JSON.stringify({ first, further, clear, reset, large }));
