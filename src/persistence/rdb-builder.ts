@@ -218,11 +218,11 @@ export class ValueBuilder {
   /** Reads a listpack-encoded set (Redis 7.2) by adding its members one by one. */
   private readSetListpack(): number {
     const { value, field } = this;
-    const { sets } = this.engine.values;
+    const { limits, sets } = this.engine.values;
     const count = checkListpack(value.u8, value.view, value.off, value.len);
     if (count < 0) return this.bad('Set listpack integrity check failed.');
     if (count === 0) return EMPTY;
-    const e = this.allocate(sets.fitsListpack(count, 0) ? SET_LISTPACK : SET_INTSET, 0);
+    const e = this.allocate(limits.listpackSetsAndLists && sets.fitsListpack(count, 0) ? SET_LISTPACK : SET_INTSET, 0);
     let p = value.off + LISTPACK_HEADER;
     for (let n = count; n > 0; n--) {
       p = readEntry(value.u8, value.view, p, field);

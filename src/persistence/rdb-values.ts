@@ -116,7 +116,12 @@ const FORMATS: Record<Kind, ValueFormat> = {
   [STRING_EMBSTR]: STRING_FORMAT,
   [LIST]: LIST_FORMAT,
   [LIST_LISTPACK]: LIST_FORMAT,
-  [SET_LISTPACK]: listpackFormat(TYPE.SET_LISTPACK),
+  [SET_LISTPACK]: {
+    type: (db, e) => (db.engine.values.sets.emulatesTable(e) ? TYPE.SET : TYPE.SET_LISTPACK),
+    isHuge: never,
+    start: (writer, db, e) => writer.writeSetListpack(db, e),
+    step: null,
+  },
   [SET_INTSET]: {
     type: TYPE.SET_INTSET,
     isHuge: never,
@@ -227,6 +232,15 @@ export class ValueWriter {
     const r = db.record(e);
     listpacks.entries(r, this.one);
     this.out.listpack(this.one, listpacks.count(r));
+    return true;
+  }
+
+  writeSetListpack(db: Database, e: number): boolean {
+    const { listpacks, sets } = this.values;
+    if (!sets.emulatesTable(e)) return this.writeListpack(db, e);
+    const r = db.record(e);
+    this.out.length(listpacks.count(r));
+    for (let p = 0; p < listpacks.end(r); this.out.slice(this.one)) p = listpacks.read(r, p, this.one);
     return true;
   }
 

@@ -82,7 +82,7 @@ test('ReadAhead.members() precomputes the member hash only for collections that 
   const ahead = new ReadAhead(engine);
   const requests = ['big', 'big', 'small', 'none', 'big'].map((key, i) => requestOf(2, ['SADD', key, `m${i}`, 'x']));
   const sets = new Map(['big', 'small'].map((key) => [key, db.create(Request.of('SADD', key), 1, SET_INTSET, 0)]));
-  for (const member of ['1', 'a']) values.sets.add(sets.get('big')!, Slice.of(member));
+  for (const member of ['1', 'a'.repeat(65)]) values.sets.add(sets.get('big')!, Slice.of(member));
   values.sets.add(sets.get('small')!, Slice.of('1'));
   expect(db.kind(sets.get('big')!)).toBe(SET_TABLE);
   ahead.keys(requests, 5, KEYED_BY_ID, STEPS_BY_ID, db);

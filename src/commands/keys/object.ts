@@ -6,7 +6,7 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import { parseInt64, parseInteger } from '../../base/numbers.js';
-import { KINDS, MODULE, NO_EXPIRY, NONE, STRING, STRING_EMBSTR, STRING_RAW } from '../../keyspace/entry.js';
+import { KINDS, MODULE, NO_EXPIRY, NONE, SET_TABLE, STRING, STRING_EMBSTR, STRING_RAW } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -59,6 +59,7 @@ export function objectEncoding(request: Request, reply: ReplyWriter, db: Databas
 export function encodingOf(db: Database, e: number): string {
   const kind = db.kind(e);
   if (kind === MODULE) return db.engine.values.modules.infoAt(db.record(e)).native?.encoding ?? KINDS[kind].encoding;
+  if (db.engine.values.sets.emulatesTable(e)) return KINDS[SET_TABLE].encoding;
   if (kind > STRING_EMBSTR) return KINDS[kind].encoding;
   if (kind === STRING_RAW) return 'raw';
   if (kind === STRING && parseInt64(db.bytes(e), db.valueOffset(e), db.valueLength(e)) !== null) return 'int';

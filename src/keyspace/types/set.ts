@@ -5,15 +5,19 @@
  *   SET_LISTPACK  members in insertion order in one block      structures/listpack-block.ts
  *   SET_TABLE     one entry per member                         structures/members.ts
  *
- * A set starts as an intset. Adding a non-integer converts it to a listpack if the profile has that encoding and the
- * set is within `set-max-listpack-*`. A set that exceeds the limits of its encoding becomes a hash table, and is never
- * converted back. The command handler deletes the key when the set is empty.
+ * A set starts as an intset. Adding a non-integer converts it to a listpack if the set is within `set-max-listpack-*`.
+ * A set that exceeds the limits of its encoding becomes a hash table, and is never converted back. The command handler
+ * deletes the key when the set is empty.
+ *
+ * Redis 7.0 has no listpack encoding for sets. Its profile still stores a small set as a listpack, in less than half of
+ * the memory, but reports, scans and saves it as a hash table (`emulatesTable`).
  *
  * HOT path (benchmarks: SADD, SPOP). Returned slices are valid until the next write to the set. Input slices must not
  * point into the set's own memory.
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
+import { reverse } from '../buckets.js';
 import { type Kind, SEG_MASK, SEG_SHIFT, SET_INTSET, SET_LISTPACK, SET_TABLE } from '../entry.js';
 import type { Intsets } from './structures/intset.js';
 import type { ElementSink } from './common.js';
@@ -25,6 +29,12 @@ import { EACH, type Listpacks } from './structures/listpack-block.js';
 
 /** The maximum number of intset entries, regardless of `set-max-intset-entries`. */
 const MAX_INTSET = 1 << 30;
+/**
+ * The most members of a listpack that emulates a hash table. Redis frees a larger table lazily, and INFO shows that.
+ */
+const MAX_EMULATED = 64;
+/** SSCAN treats such a listpack as a table of MAX_EMULATED buckets. This shift maps a reversed hash to its bucket. */
+const SCAN_SHIFT = Math.clz32(MAX_EMULATED - 1);
 
 /** An iterator over a set. Each step sets `member`. */
 export class SetCursor {
@@ -42,6 +52,9 @@ export class SetType {
   readonly cursor = new SetCursor();
   private readonly iterator = new SetCursor();
   private readonly encoded = new ListpackValue();
+  /** For `scanAsTable`: the bucket of each member, and the size of each bucket. Buckets are numbered in scan order. */
+  private readonly buckets = new Uint8Array(MAX_EMULATED);
+  private readonly bucketSizes = new Uint8Array(MAX_EMULATED);
 
   constructor(
     private readonly arena: Arena,
@@ -54,6 +67,11 @@ export class SetType {
   /** The number of members. */
   count(e: number): number {
     return this.countOf(kindOf(this.arena, e), recordOf(this.arena, e));
+  }
+
+  /** True if the value is a listpack that clients must see as a hash table. */
+  emulatesTable(e: number): boolean {
+    return kindOf(this.arena, e) === SET_LISTPACK && !this.limits.listpackSetsAndLists;
   }
 
   has(e: number, member: Slice): boolean {
@@ -97,9 +115,8 @@ export class SetType {
 
   fitsListpack(count: number, longest: number): boolean {
     const { limits } = this;
-    return (
-      limits.listpackSetsAndLists && count <= limits.setMaxListpackEntries && longest <= limits.setMaxListpackValue
-    );
+    const maxCount = limits.listpackSetsAndLists ? limits.setMaxListpackEntries : MAX_EMULATED;
+    return count <= maxCount && longest <= limits.setMaxListpackValue;
   }
 
   /** True if the integers of an intset and one more member fit in a listpack. */
@@ -153,7 +170,7 @@ export class SetType {
     return m !== 0;
   }
 
-  private convertToTable(e: number): void {
+  convertToTable(e: number): void {
     const { arena, iterator } = this;
     const table = newRecord(arena, SET_TABLE);
     for (this.start(e, iterator); this.next(iterator); ) this.addToTable(table, iterator.member);
@@ -214,12 +231,33 @@ export class SetType {
   scan(e: number, cursor: number, count: number, sink: ElementSink): number {
     const { iterator } = this;
     const { member } = iterator;
+    if (this.emulatesTable(e) && (cursor !== 0 || count < this.count(e)))
+      return this.scanAsTable(e, cursor, count, sink);
     if (kindOf(this.arena, e) !== SET_TABLE) {
       for (this.start(e, iterator); this.next(iterator); ) sink.bulk(member.u8, member.view, member.off, member.len);
       return 0;
     }
     const r = recordOf(this.arena, e);
     return this.members.scan(r, cursor, count, (m) => this.emit(m, sink));
+  }
+
+  /** Scans a listpack with the cursors of a hash table, so that a scan can continue after the set is converted. */
+  private scanAsTable(e: number, cursor: number, count: number, sink: ElementSink): number {
+    const { iterator, buckets, bucketSizes } = this;
+    const { member } = iterator;
+    bucketSizes.fill(0);
+    this.start(e, iterator);
+    for (let i = 0; this.next(iterator); i++) {
+      buckets[i] = reverse(this.members.hashOf(member)) >>> SCAN_SHIFT;
+      bucketSizes[buckets[i]]++;
+    }
+    const first = reverse(cursor) >>> SCAN_SHIFT;
+    let end = first;
+    for (let found = 0; end < MAX_EMULATED && found < count; end++) found += bucketSizes[end];
+    this.start(e, iterator);
+    for (let i = 0; this.next(iterator); i++)
+      if (buckets[i] >= first && buckets[i] < end) sink.bulk(member.u8, member.view, member.off, member.len);
+    return end === MAX_EMULATED ? 0 : reverse(end << SCAN_SHIFT);
   }
 
   private emit(m: number, sink: ElementSink): void {

@@ -88,10 +88,10 @@ export class RedisMemory {
     [STRING_EMBSTR]: stringBytes,
     [LIST]: (db, e) => this.listBytes(db.engine.values, db.record(e)),
     [SET_INTSET]: (db, e) => blockBytes(db.engine.values.intsets.size(db.record(e))),
-    [SET_TABLE]: (db, e) => this.memberBytes(db.engine.values, SET_TABLE, db.record(e)),
+    [SET_TABLE]: setTableBytes,
     [HASH_LISTPACK]: listpackBytes,
     [HASH_TABLE]: (db, e) => this.memberBytes(db.engine.values, HASH_TABLE, db.record(e)),
-    [SET_LISTPACK]: listpackBytes,
+    [SET_LISTPACK]: (db, e) => (db.engine.values.sets.emulatesTable(e) ? setTableBytes(db, e) : listpackBytes(db, e)),
     [LIST_LISTPACK]: (db, e) => this.listBytes(db.engine.values, db.record(e)) - LIST_HEAD - LIST_NODE,
     [HASH_LISTPACK_TTL]: listpackBytes,
     [HASH_TABLE_TTL]: (db, e) => this.memberBytes(db.engine.values, HASH_TABLE, db.record(e)),
@@ -146,6 +146,14 @@ function stringBytes(db: Database, e: number): number {
   const length = db.valueLength(e);
   if (encoding === 'int') return 0;
   return encoding === 'embstr' ? blockBytes(OBJECT + length + 4) - OBJECT : sdsBytes(length);
+}
+
+function setTableBytes(db: Database, e: number): number {
+  const { sets } = db.engine.values;
+  const { cursor } = sets;
+  let sum = tableBytes(sets.count(e));
+  for (sets.start(e, cursor); sets.next(cursor); ) sum += TABLE_ENTRY + sdsBytes(cursor.member.len);
+  return sum;
 }
 
 function listpackBytes(db: Database, e: number): number {

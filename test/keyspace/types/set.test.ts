@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Slice } from '../../../src/base/slice.js';
-import { SET_INTSET, SET_TABLE } from '../../../src/keyspace/entry.js';
+import { SET_INTSET, SET_LISTPACK, SET_TABLE } from '../../../src/keyspace/entry.js';
 import { kindOf, recordOf } from '../../../src/keyspace/types/record.js';
 import { SetCursor } from '../../../src/keyspace/types/set.js';
 import { Collected, freeValue, newEntry, newParts, slice } from './helpers.js';
@@ -98,6 +98,7 @@ test('an intset is converted to a hash table when it exceeds 512 members, and is
 
 describe.each([
   ['intset', 100, ''],
+  ['listpack that emulates a hash table', 60, 'member '],
   ['hash table', 100, 'member '],
   ['large hash table', 5000, 'member '],
 ])('scanning and sampling a set (%s)', (_, n, prefix) => {
@@ -152,6 +153,25 @@ describe.each([
     expect(w.set.count(w.e)).toBe(0);
     expect(new Set(out.all).size).toBe(n);
   });
+});
+
+test.each([
+  ['stays a listpack', 0, SET_LISTPACK],
+  ['is converted meanwhile', 30, SET_TABLE],
+])('SSCAN pages through a small set of Redis 7.0 that %s', (_, added, kind) => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const w = fixture(seed);
+    const members = Array.from({ length: 64 }, (_, k) => `old ${k}`);
+    for (const text of members) w.set.add(w.e, slice(text));
+    const out = new Collected();
+    let cursor = w.set.scan(w.e, 0, seed, out);
+    expect(out.all.length).toBeGreaterThanOrEqual(seed);
+    expect(out.all.length).toBeLessThan(seed + 6);
+    for (let k = 0; k < added; k++) w.set.add(w.e, slice(`new ${k}`));
+    expect(kindOf(w.arena, w.e)).toBe(kind);
+    while (cursor !== 0) cursor = w.set.scan(w.e, cursor, seed, out);
+    expect(out.all.filter((text) => text.startsWith('old')).sort()).toEqual(members.sort());
+  }
 });
 
 test('freeing a set releases all of its memory', () => {

@@ -172,3 +172,16 @@ describe.each(kinds)('a $type with encoding $encoding (kind $kind)', ({ kind, ty
     expect(usedAfterUnlink()).toBe(empty);
   });
 });
+
+test('a small set of Redis 7.0 is stored as a listpack, and reported and dumped as a hash table', () => {
+  const [server, valkey] = ['redis-7.0', 'valkey-9'].map((compat) =>
+    serverWithAof(['enable-debug-command yes', `compat ${compat}`]),
+  );
+  for (const each of [server, valkey]) each.cmd('SADD k b 1 a');
+  expect(server.cmd('DEBUG RELOAD')).toBe(OK);
+  expect(server.cmd('MEMORY USAGE k')).toBe(valkey.cmd('MEMORY USAGE k'));
+  expect(server.cmd('SMEMBERS k')).toBe(valkey.cmd('SMEMBERS k'));
+  expect(server.cmd('OBJECT ENCODING k')).toBe('$9\r\nhashtable\r\n');
+  expect(server.cmd('DUMP k')).toContain('\n\x02\x03\x01b\xc0\x01\x01a\x0a\x00');
+  expect(server.cmd('DEBUG HTSTATS-KEY k')).toContain('number of elements: 3');
+});

@@ -73,6 +73,8 @@ export const debugHtstats: Handler = (request, reply, db) => {
 export const debugHtstatsKey: Handler = (request, reply, db) => {
   const e = db.peek(request, 2);
   if (e === NONE) return reply.error(ERRORS.NO_KEY);
+  const { sets } = db.engine.values;
+  if (sets.emulatesTable(e)) sets.convertToTable(e);
   if (!hasMembers(db.kind(e))) return reply.error(ERRORS.NO_HASH_TABLE);
   reply.verbatim(describeChains(chainsOf(db.engine.tables, [db.record(e)], () => true)));
 };

@@ -70,9 +70,13 @@ export class Members {
     return this.tables.count(t);
   }
 
+  hashOf(key: Slice): number {
+    return key.hashed ? key.hash : this.hasher.hash(key.u8, key.view, key.off, key.len);
+  }
+
   /** Returns the member that equals `key`, or 0. */
   find(t: number, key: Slice): number {
-    this.hash = key.hashed ? key.hash : this.hasher.hash(key.u8, key.view, key.off, key.len);
+    this.hash = this.hashOf(key);
     return this.tables.find(t, this.hash, key.u8, key.view, key.off, key.len);
   }
 
