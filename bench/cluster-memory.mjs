@@ -87,13 +87,17 @@ function profile(random) {
 const member = (random) => random.token(6, 16);
 const scored = (random) => [random.below(1_000_000), member(random)];
 
+/** A profile whose field names are random, with the same average length. */
+const renamed = (random) => profile(random).map((word, i) => (i % 2 === 0 ? random.token(4, 8) : word));
+
 // biome-ignore format: a table
 const TYPES = [
-  // data                               the command for key i
-  ['strings of 16 to 80 bytes',         (i, random) => ['SET', `session:${i}`, random.token(16, 80)]],
-  ['hashes of ten fields',              (i, random) => ['HSET', `user:${i}`, ...profile(random)]],
-  ['sets of ten members',               (i, random) => withTen(['SADD', `user:${i}:tags`], () => [member(random)])],
-  ['sorted sets of ten members',        (i, random) => withTen(['ZADD', `board:${i}`], () => scored(random))],
+  // data                                the command for key i, and its threshold if it has its own
+  ['strings of 16 to 80 bytes',          (i, random) => ['SET', `session:${i}`, random.token(16, 80)]],
+  ['hashes of ten fields, shared names', (i, random) => ['HSET', `user:${i}`, ...profile(random)], 'memory of objects'],
+  ['hashes of ten fields, unique names', (i, random) => ['HSET', `user:${i}`, ...renamed(random)]],
+  ['sets of ten members',                (i, random) => withTen(['SADD', `user:${i}:tags`], () => [member(random)])],
+  ['sorted sets of ten members',         (i, random) => withTen(['ZADD', `board:${i}`], () => scored(random))],
 ];
 
 function withTtl(args, random) {
@@ -101,12 +105,12 @@ function withTtl(args, random) {
   return args[0] === 'SET' ? command([...args, 'EX', seconds]) : command(args) + command(['EXPIRE', args[1], seconds]);
 }
 
-export const SHAPES = TYPES.flatMap(([what, argsOf]) => [
-  { what, requestOf: (i, random) => command(argsOf(i, random)) },
-  { what: `${what}, with a TTL`, requestOf: (i, random) => withTtl(argsOf(i, random), random) },
+export const SHAPES = TYPES.flatMap(([what, argsOf, bar = 'memory beside valkey']) => [
+  { what, bar, requestOf: (i, random) => command(argsOf(i, random)) },
+  { what: `${what}, with a TTL`, bar, requestOf: (i, random) => withTtl(argsOf(i, random), random) },
 ]);
 
-/** The default profile differs from `valkey-9` only for small sets, which Redis 7.0 stores in hash tables. */
+/** The default profile differs from `valkey-9` only for small sets, which it reports as hash tables. */
 function serversFor({ what }) {
   return Object.keys(SERVERS).filter((name) => name !== 'default' || what.startsWith('sets'));
 }
@@ -151,14 +155,18 @@ export async function measureClusterMemory(setting, verdicts) {
   console.log(`\nmemory of a cluster node with ${thousands(setting.keys)} keys: bytes per key (resident MiB)`);
   const found = [];
   for (const shape of SHAPES) {
-    const { what } = shape;
+    const { what, bar } = shape;
     const { bytes, resident } = await bytesPerKey(shape, serversFor(shape), setting);
     const ratio = bytes.ours / bytes.valkey;
     const each = Object.keys(bytes).map(
       (name) => `${name} ${fixed(bytes[name], 1)} (${fixed(resident[name] / 1024, 0)})`,
     );
     console.log(`  ${what}\n    ${each.join(', ')}`);
-    console.log(`    ours / valkey ${fixed(ratio)} ${verdicts.judge('memory beside valkey', what, ratio)}`);
+    console.log(`    ours / valkey ${fixed(ratio)} ${verdicts.judge(bar, what, ratio)}`);
+    if ('default' in bytes) {
+      const share = bytes.default / bytes.valkey;
+      console.log(`    default / valkey ${fixed(share)} ${verdicts.judge(bar, `${what}, default profile`, share)}`);
+    }
     found.push({ what, keys: setting.keys, bytes, resident, ratio });
   }
   return found;
