@@ -26,6 +26,8 @@ export interface BuiltinModule extends TypeProvider {
   readonly settings?: readonly ModuleSetting[];
   /** The directive for an argument of `loadmodule`, or null. The next argument is its value. */
   readonly directiveOf?: (argument: string) => string | null;
+  /** Converts that value, if the directive spells it differently. */
+  readonly directiveValue?: (directive: string, value: string) => string;
   readonly aux?: AuxFormat;
   /**
    * Creates the module's state for one server. Called at startup if `loadmodule` names the module, and otherwise when

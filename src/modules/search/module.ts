@@ -1,5 +1,5 @@
 import type { BuiltinModule } from '../module.js';
-import { applyModuleArguments } from './commands/config.js';
+import { directiveOf, directiveValue, warnOfUnusedArguments } from './commands/config.js';
 import { searchDocs } from './commands/docs.js';
 import { SEARCH_ROWS } from './commands/rows.js';
 import { SETTINGS } from './schema/settings.js';
@@ -11,10 +11,12 @@ export const searchModule: BuiltinModule = {
   name: 'search',
   commands: { name: 'module', rows: SEARCH_ROWS, docs: searchDocs },
   settings: SETTINGS,
+  directiveOf,
+  directiveValue,
   types: { trietype0: ({ engine }) => new SuggestionTrees(engine) },
   aux: AUX_FORMAT,
   start(context) {
-    applyModuleArguments(context);
+    warnOfUnusedArguments(context);
     return new Search(context);
   },
 };

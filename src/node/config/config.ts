@@ -118,11 +118,13 @@ export class Config extends Fields {
       if (setting instanceof BloomSetting) setting.setDefault(value, this.given.has(name));
       Reflect.set(this, field, setting.field());
     }
-    for (const { name, directiveOf } of this.builtinModules ?? []) {
+    for (const { name, directiveOf, directiveValue } of this.builtinModules ?? []) {
       const { path, args = [] } = this.loaded(name) ?? {};
       for (const [i, argument] of args.entries()) {
         const directive = directiveOf?.(argument);
-        const error = directive ? this.setModuleDefault(this.find(directive)!, args[i + 1] ?? '') : null;
+        if (!directive) continue;
+        const value = args[i + 1] ?? '';
+        const error = this.setModuleDefault(this.find(directive)!, directiveValue?.(directive, value) ?? value);
         if (error !== null) this.moduleArgumentErrors.push(`Module ${path} failed to load: ${argument}: ${error}`);
       }
     }

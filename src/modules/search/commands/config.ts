@@ -39,16 +39,27 @@ function setOption(context: ModuleContext, name: string, text: string | undefine
   if (typeof context.setting(setting) === 'string') return context.changeSetting(setting, text);
   if (Number.isNaN(value)) return WRONG_TYPE;
   if (name === 'DEFAULT_DIALECT' && value > 4) return 'Default dialect version cannot be higher than 4';
-  const limited = value === -1 && name.endsWith('RESULTS') ? UNLIMITED : Math.min(value, UNLIMITED);
-  return context.changeSetting(setting, String(limited)) === null ? null : OUT_OF_BOUNDS;
+  return context.changeSetting(setting, directiveValue(setting, text)) === null ? null : OUT_OF_BOUNDS;
 }
 
-/** Most other arguments tune threads and garbage collection, which do not exist here, so they only cause a warning. */
-export function applyModuleArguments(context: ModuleContext): void {
+/** ON_TIMEOUT is left out, so that RediSearch's default, RETURN, causes a warning and does not prevent the start. */
+export function directiveOf(argument: string): string | null {
+  const setting = OPTIONS.get(argument.toUpperCase());
+  return typeof setting === 'string' && setting !== 'search-on-timeout' ? setting : null;
+}
+
+export function directiveValue(directive: string, text: string): string {
+  const value = toInteger(text);
+  if (Number.isNaN(value)) return text;
+  return String(value === -1 && directive.endsWith('results') ? UNLIMITED : Math.min(value, UNLIMITED));
+}
+
+/** Most arguments without a directive tune threads and garbage collection, which do not exist here. */
+export function warnOfUnusedArguments(context: ModuleContext): void {
   const { args } = context;
   for (let i = 0; i < args.length; i++) {
     const name = args[i].toUpperCase();
-    const error = setOption(context, name, args[i + 1]);
+    const error = directiveOf(name) === null ? setOption(context, name, args[i + 1]) : null;
     if (!OPTIONS.has(args[i + 1]?.toUpperCase())) i++;
     if (error !== null) context.log('warning', `The Search argument ${displayText(name)} has no effect: ${error}`);
   }
