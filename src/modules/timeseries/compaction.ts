@@ -114,6 +114,11 @@ export function compactChanged(db: Database, series: Series, from: number, to: n
   }
 }
 
+/** Call this after a duplicate has left the last sample as it was. `sextet copy` fills the buckets of new rules so. */
+export function compactRepeated(db: Database, series: Series): void {
+  for (const rule of rulesOf(series)) recompute(db, series, rule, series.lastTime, series.lastTime);
+}
+
 /** Computes the buckets that overlap a range from the samples. The bucket of the last sample becomes the open one. */
 function recompute(db: Database, series: Series, rule: Struct, from: number, to: number): void {
   const bucketing = bucketingOf(rule);

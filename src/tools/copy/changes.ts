@@ -49,6 +49,8 @@ export class Changes {
   readonly keys = new Set<string>();
   /** Those of the keys that the source may never have had. `DEL a b` is replicated whole if only `a` existed. */
   readonly unproven = new Set<string>();
+  /** The time series that were written to, selected or not. Their rules change keys that no command names. */
+  readonly series = new Set<string>();
   /** The replayable commands on large keys, in order. */
   readonly commands = new Map<string, StreamCommand[]>();
   /** Commands that sextet does not know. The source must name their keys. */
@@ -66,6 +68,11 @@ export class Changes {
 
   get isEmpty(): boolean {
     return this.bytes === 0;
+  }
+
+  addSeries(id: string): void {
+    if (!this.series.has(id)) this.bytes += id.length + OVERHEAD_BYTES;
+    this.series.add(id);
   }
 
   addKey(id: string, hasExisted: boolean): void {
@@ -137,6 +144,8 @@ export class ChangeCollector {
       // A command is replicated only if it has changed something, which must then be its only key.
       const isProven = (count === 1 && !name.startsWith('eval')) || MOVING.has(name);
       for (let i = 0; i < count; i++) this.addKey(database, keyAt(i), isProven);
+      if (command.module === 'timeseries' && this.selection.databaseFor(database) !== null)
+        for (let i = 0; i < count; i++) changes.addSeries(idOf(database, keyAt(i)));
       if (name === 'move') this.addKey(Number(request.text(2)), keyAt(0), true);
       for (let i = 3; name === 'copy' && i + 1 < request.argc; i++)
         if (request.is(i, 'db')) this.addKey(Number(request.text(i + 1)), keyAt(1), true);

@@ -10,6 +10,7 @@ import { readLibraries, unionOf } from './functions.js';
 import { isSelected, type Selection } from './job.js';
 import { askEach, KEYS_PER_BATCH, readKeys, releaseEntries, scanKeys } from './key-reader.js';
 import { isRedis6 } from '../net/server-format.js';
+import { describeRule, isSeries, readLinks } from './series-rules.js';
 import {
   bytesOf,
   type Entry,
@@ -60,6 +61,7 @@ const UNORDERED: Readonly<Record<string, number>> = { SADD: 1, HMSET: 2, ZADD: 2
 export class Comparer {
   private readonly converter = new ValueCommands();
   private readonly databases = new Map<string, Promise<boolean>>();
+  private lacksRules = false;
 
   constructor(
     private readonly a: Deployment,
@@ -135,9 +137,11 @@ export class Comparer {
     const selected = (entry: Entry | null | undefined): Entry | null =>
       entry && isSelected(selection, { ...entry, database }) ? entry : null;
     try {
+      const series = keys.filter((_, i) => [inA[i], inB[i]].map(selected).every((entry) => entry && isSeries(entry)));
+      const byRules = await this.compareRules(database, series);
       return keys.flatMap((key, i): Difference[] => {
         const [a, b] = [selected(inA[i]), selected(inB[i])];
-        const [kind, detail = ''] = this.differenceOf(a, b) ?? [];
+        const [kind, detail = ''] = this.differenceOf(a, b) ?? byRules.get(key) ?? [];
         if (kind === undefined) return [];
         if (a === null) return [{ database, key, kind, detail }];
         const isFromReading = kind === 'value' && b !== null && this.differOnlyByReading(a.value, b.value);
@@ -146,6 +150,32 @@ export class Comparer {
     } finally {
       releaseEntries([...inA, ...inB]);
     }
+  }
+
+  /** Asks for the compaction rules, which the payloads of RedisTimeSeries lack. */
+  private async compareRules(database: number, keys: readonly Buffer[]): Promise<Map<Buffer, ['value', string]>> {
+    const { selection, onNote } = this.options;
+    const read = async (side: Deployment, index: number): Promise<(string[] | undefined)[]> =>
+      (await readLinks(side, index, keys)).map((links) =>
+        links?.rules.filter(({ destination }) => selection.hasKey(destination)).map(describeRule),
+      );
+    const [inA, inB] = await Promise.all([
+      read(this.a, database),
+      read(this.b, selection.databaseFor(database) as number),
+    ]);
+    const differences = new Map<Buffer, ['value', string]>();
+    for (const [i, key] of keys.entries()) {
+      const [a, b] = [inA[i], inB[i]];
+      if (a === undefined || b === undefined) {
+        if (!this.lacksRules) onNote?.('Compaction rules are not compared, because TS.INFO is refused.');
+        this.lacksRules = true;
+        continue;
+      }
+      const rule = a.find((one) => !b.includes(one)) ?? b.find((one) => !a.includes(one));
+      if (rule !== undefined)
+        differences.set(key, ['value', `compaction rule only in ${a.includes(rule) ? 'A' : 'B'}: ${rule}`]);
+    }
+    return differences;
   }
 
   private differenceOf(a: Entry | null, b: Entry | null): [Difference['kind'], string] | null {

@@ -108,10 +108,11 @@ export class FollowSession {
     if (streams.length === 0) await transfer.byScan(source);
     await Promise.all(
       streams.map(async (feed) => {
-        if (feed.link.hasSnapshot) await transfer.fromSnapshot(feed.link);
+        if (feed.link.hasSnapshot) await transfer.fromSnapshot(feed.link, source);
         this.watch(feed);
       }),
     );
+    await this.mirror.copyRules();
     await this.mirror.copyLibraries(snapshots > 0 ? transfer.snapshotLibraries : null);
     await this.mirror.copyDefinitions(snapshots > 0 ? transfer.auxRecords.splice(0) : null);
   }

@@ -22,6 +22,7 @@ import type { Job } from './job.js';
 import { askEach, slotOf } from './key-reader.js';
 import { plainEncodingOf } from './plain-encoding.js';
 import { canLoad, hasFieldTtls, isRedis6 } from '../net/server-format.js';
+import { isSeries, type Origin, SeriesRules } from './series-rules.js';
 import { isShortString, ShortStrings } from './short-strings.js';
 import { StagedKey, tagsOfSlots, timeText, Unwritable, VALUE_ERROR } from './staged-key.js';
 import { readStringHeader } from './string-chunks.js';
@@ -46,10 +47,6 @@ const MAX_PAYLOAD_BYTES = 4 << 20;
 const MAX_CONVERTED_BYTES = 128 * 1024;
 const MAX_BATCH_BYTES = 1 << 20;
 const MAX_RUN_KEYS = 64;
-/** A payload of the real module does not show whether its series had rules, so every series causes this note. */
-const RULES_AT_RISK =
-  "Check the compaction rules of time series with TS.INFO on the target. Redis' DUMP and RESTORE drop them, and a " +
-  'rule is suspended if its keys are on different shards.';
 const TYPICAL_KEY_BYTES = 48;
 const STREAM_TYPES = [
   TYPE.STREAM_LISTPACKS_5,
@@ -61,6 +58,7 @@ const STREAM_TYPES = [
 type KeyName = Pick<Entry, 'database' | 'key'>;
 
 export class KeyWriter {
+  readonly rules: SeriesRules;
   private converter: ValueCommands | null = null;
   private readonly databases = new Map<number, boolean>();
   /** Values are built one after the other, because two of them could need the same temporary key. */
@@ -72,10 +70,12 @@ export class KeyWriter {
   constructor(
     private readonly target: Deployment,
     private readonly job: Job,
-  ) {}
+  ) {
+    this.rules = new SeriesRules(target, job);
+  }
 
   /** Writes selected entries. Their keys must be distinct. */
-  async write(entries: readonly Entry[]): Promise<void> {
+  async write(entries: readonly Entry[], origin: Origin): Promise<void> {
     const { keysPerSecond } = this.job;
     const most = keysPerSecond === null ? entries.length : Math.ceil(keysPerSecond / 20);
     for (let from = 0, to = 0; from < entries.length; from = to) {
@@ -83,7 +83,7 @@ export class KeyWriter {
       for (let bytes = 0; entries[to]?.database === database && to - from < most && bytes < MAX_BATCH_BYTES; to++)
         bytes += sizeOf((entries[to] as Entry).value);
       if (keysPerSecond !== null) await this.throttle(((to - from) * 1000) / keysPerSecond);
-      await this.writeBatch(this.job.selection.databaseFor(database) as number, entries.slice(from, to));
+      await this.writeBatch(this.job.selection.databaseFor(database) as number, entries.slice(from, to), origin);
     }
   }
 
@@ -99,14 +99,13 @@ export class KeyWriter {
     return this.databases.get(database) as boolean;
   }
 
-  private async writeBatch(database: number, entries: readonly Entry[]): Promise<void> {
+  private async writeBatch(database: number, entries: readonly Entry[], origin: Origin): Promise<void> {
     if (!(await this.hasDatabase(database))) {
       for (const entry of entries)
         this.refuse(entry, `the target has no database ${database}; use --db to choose another`);
       return;
     }
-    if (entries.some(({ value }) => isModuleValue(value.type) && typeNameOf(value) === 'TSDB-TYPE'))
-      this.job.report.noteOnce(RULES_AT_RISK);
+    if (entries.some(isSeries)) await this.rules.collect(entries.filter(isSeries), origin);
     if (this.job.isDryRun) return this.check(database, entries);
     this.job.onWrite?.(database, entries);
     const rest = await this.writeRuns(database, entries);
@@ -286,12 +285,14 @@ export class KeyWriter {
   /** Counts a key that was written, or that was not because it exists in the target. */
   countKey(name: KeyName, isWritten: boolean): void {
     const { report, existing } = this.job;
+    if (!isWritten) this.rules.forget(name);
     if (isWritten) report.copied++;
     else if (existing === 'skip') report.skipped++;
     else this.refuse(name, 'the key exists in the target; use --replace or --skip');
   }
 
   private refuse({ database, key }: KeyName, reason: string): void {
+    this.rules.forget({ database, key });
     this.job.report.problem({ database, key, reason });
   }
 

@@ -33,6 +33,7 @@ import { askEach, KEYS_PER_BATCH, readKeys, releaseEntries, scanKeys, selectKeys
 import type { KeyWriter } from './key-writer.js';
 import { LargeKeys, type Replay } from './large-keys.js';
 import type { OwnedKeys } from './owned-keys.js';
+import { readLinks } from './series-rules.js';
 import { waitForReplicas } from './target-guard.js';
 
 export const TTL_TOLERANCE_MS = 1000;
@@ -57,6 +58,15 @@ export interface MirrorOptions {
   beforeWrite(): Promise<void>;
 }
 
+function* batchesOf(ids: readonly string[]): Generator<{ database: number; keys: Buffer[] }> {
+  const parsed = ids.map(parseId);
+  for (const database of new Set(parsed.map((one) => one.database))) {
+    const keys = parsed.filter((one) => one.database === database).map(({ key }) => key);
+    for (let at = 0; at < keys.length; at += KEYS_PER_BATCH)
+      yield { database, keys: keys.slice(at, at + KEYS_PER_BATCH) };
+  }
+}
+
 export class Mirror {
   readonly large = new LargeKeys();
   /** True if changes come from replication streams, whose positions allow a replay. */
@@ -72,12 +82,15 @@ export class Mirror {
     this.dumpMs = 0;
     if (changes.hasFlush || changes.hasSlotMove) this.large.clear();
     await this.findKeysOfUnknown(changes);
+    await this.findDestinations(changes);
     await this.replay(changes);
     await this.copyKeys([...changes.keys], (id) => !changes.unproven.has(id));
+    await this.copyRules();
     const { dumpMs } = this;
     const [startedAt, before] = [source.host.monotonicMs(), job.report.copied + job.report.deleted];
     const differing = await this.auditValues(audits);
     const keptKeys = audits.includes('deleted') ? await this.prune() : null;
+    await this.copyRules();
     if (changes.hasFunctions || audits.includes('functions')) await this.copyLibraries(null, changes.hasFunctions);
     if (changes.definitionCommands.length > 0 || changes.hasFlush || audits.includes('functions') || keptKeys !== null)
       await this.copyDefinitions(null, changes);
@@ -99,6 +112,26 @@ export class Mirror {
       if (reply.text.includes('no key arguments')) job.report.noteOnce(`${name} changes no key, and is not copied.`);
       else job.report.problem({ database, key: null, reason: `the keys of ${name}: ${withoutArguments(reply)}` });
     }
+  }
+
+  /** Adds the keys that compaction rules have written to. Only the target knows the rules of a deleted series. */
+  private async findDestinations(changes: Changes): Promise<void> {
+    const { source, target, job, writer } = this.options;
+    for (const { database, keys } of batchesOf([...changes.series])) {
+      const inTarget = job.selection.databaseFor(database) as number;
+      const links = await readLinks(source, database, keys);
+      if (await writer.hasDatabase(inTarget))
+        links.push(...(await readLinks(target, inTarget, keys.filter(job.selection.hasKey))));
+      for (const { destination } of links.flatMap((one) => one?.rules ?? []))
+        if (job.selection.hasKey(destination)) changes.addKey(idOf(database, destination), false);
+    }
+  }
+
+  /** Completes the series that were written. It takes two steps from a destination to its source's other ones. */
+  async copyRules(): Promise<void> {
+    const { rules } = this.options.writer;
+    for (let step = 0; step < 2; step++) await this.copyKeys(rules.missingPartners(), () => false);
+    await rules.create();
   }
 
   /** Replays the commands on large keys. A key for which that is not certain to be right is added to `changes.keys`. */
@@ -150,14 +183,11 @@ export class Mirror {
 
   /** `hasExisted` tells whether the source is known to have had a key. */
   async copyKeys(ids: readonly string[], hasExisted: (id: string) => boolean): Promise<void> {
-    const parsed = ids.map(parseId);
-    for (const database of new Set(parsed.map((one) => one.database))) {
-      const keys = parsed.filter((one) => one.database === database).map(({ key }) => key);
+    for (const { database, keys } of batchesOf(ids)) {
       // With a filter on types, the source's key may have been one that the copy leaves out.
       const isKnown = (key: Buffer): boolean =>
         this.options.job.selection.hasType === null && hasExisted(idOf(database, key));
-      for (let at = 0; at < keys.length; at += KEYS_PER_BATCH)
-        await this.copyBatch(database, keys.slice(at, at + KEYS_PER_BATCH), isKnown);
+      await this.copyBatch(database, keys, isKnown);
     }
   }
 
@@ -173,7 +203,10 @@ export class Mirror {
       await beforeWrite();
       const entries = read.map((entry) => (entry !== null && isSelected(selection, entry) ? entry : null));
       const problems = report.problems;
-      await writer.write(entries.filter((entry) => entry !== null));
+      await writer.write(
+        entries.filter((entry) => entry !== null),
+        { deployment: source, isSnapshot: false },
+      );
       const isExact = this.hasStreams && report.problems === problems;
       for (const [i, key] of keys.entries()) this.large.note(idOf(database, key), (isExact && entries[i]) || null);
       const written = new Set(keys.filter((_, i) => entries[i] !== null));

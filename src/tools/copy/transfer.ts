@@ -26,6 +26,7 @@ import type { ShardProgress } from './progress.js';
 import { RdbScanner, UnknownEncoding } from './rdb-scanner.js';
 import { PsyncRefused, ReplicaLink } from './replica-link.js';
 import { nodesToRead } from './replicas.js';
+import type { Origin } from './series-rules.js';
 import { TargetGuard } from './target-guard.js';
 import type { Entry } from './value.js';
 import { CorruptData } from './value-layout.js';
@@ -33,6 +34,7 @@ import { CorruptData } from './value-layout.js';
 /** The batches that may await their replies while the next one is read. */
 const BATCHES_IN_FLIGHT = 4;
 const FILE_CHUNK_BYTES = 1 << 17;
+const FROM_FILE: Origin = { deployment: null, isSnapshot: true };
 const USE_FOLLOW = 'Use --follow --replace.';
 
 export class Transfer {
@@ -61,8 +63,9 @@ export class Transfer {
     return (this.guard ??= job.isDryRun ? Promise.resolve(null) : prepare());
   }
 
-  /** Throws unless the target has kept everything that was written. */
+  /** Adds the compaction rules. Throws unless the target has kept everything that was written. */
   async finish(): Promise<void> {
+    await this.writer.rules.create();
     await (await this.begin())?.finish();
   }
 
@@ -77,7 +80,7 @@ export class Transfer {
       : await openReplicaLinks(await nodesToRead(source, job), job, () => 'snapshot only');
     try {
       if (links === null) await this.byScan(source);
-      else await Promise.all(links.map((link) => this.fromSnapshot(link)));
+      else await Promise.all(links.map((link) => this.fromSnapshot(link, source)));
     } finally {
       for (const link of links ?? []) link.close();
     }
@@ -92,10 +95,10 @@ export class Transfer {
       throw new UserError(`Slots of the source moved during the copy, so keys may be missing. ${USE_FOLLOW}`);
   }
 
-  async fromSnapshot(link: ReplicaLink): Promise<void> {
+  async fromSnapshot(link: ReplicaLink, source: Deployment): Promise<void> {
     const scanner = new RdbScanner();
     try {
-      await this.writeAll(link.snapshot(scanner));
+      await this.writeAll(link.snapshot(scanner), { deployment: source, isSnapshot: true });
     } catch (error) {
       if (error instanceof CorruptData) throw new UserError(`The source's snapshot is corrupt: ${error.message}`);
       if (!(error instanceof UnknownEncoding)) throw error;
@@ -113,7 +116,7 @@ export class Transfer {
       for await (const { database, keys } of scanSelection(nodes, job))
         yield { entries: (await readKeys(nodes, database, keys)).filter((entry) => entry !== null) };
     }
-    await this.writeAll(batches());
+    await this.writeAll(batches(), { deployment: nodes, isSnapshot: false });
   }
 
   /** Copies RDB files, which may be compressed with gzip. */
@@ -147,14 +150,15 @@ export class Transfer {
   }
 
   /** Writes the selected entries, and releases all. */
-  async writeAll(batches: AsyncIterable<{ entries: Entry[] }>): Promise<void> {
+  async writeAll(batches: AsyncIterable<{ entries: Entry[] }>, origin = FROM_FILE): Promise<void> {
     const { selection, report } = this.job;
     const inFlight: Promise<void>[] = [];
     try {
       for await (const { entries } of batches) {
         if (entries.length === 0) continue;
         await (await this.begin())?.checkIfDue();
-        const written = this.writer.write(entries.filter((entry) => isSelected(selection, entry))).finally(() => {
+        const selected = entries.filter((entry) => isSelected(selection, entry));
+        const written = this.writer.write(selected, origin).finally(() => {
           report.read += entries.length;
           releaseEntries(entries);
         });

@@ -12,6 +12,8 @@ import { Engine } from '../../keyspace/engine.js';
 import { NO_EXPIRY, NONE } from '../../keyspace/entry.js';
 import { moduleTypeNumber } from '../../keyspace/types/modules/module-type.js';
 import { BUILTIN_MODULES } from '../../modules/builtin.js';
+import type { SeriesLinks } from '../../modules/timeseries/storage/rules.js';
+import type { SeriesStore } from '../../modules/timeseries/storage/store.js';
 import { AofReader } from '../../persistence/aof/aof-reader.js';
 import { EntryCommands } from '../../persistence/aof/entry-commands.js';
 import { ENGINE } from '../../persistence/inspect/inspector.js';
@@ -74,6 +76,18 @@ export class ValueCommands {
     if (digest === undefined) return false;
     this.withEntry(Buffer.alloc(0), value.type, [bytesOf(value)], (db, e) => digest(db.record(e), add));
     return true;
+  }
+
+  /** Returns the rules in the encoding of a time series, or null if sextet cannot load it. */
+  linksOf(value: Value): SeriesLinks | null {
+    const store = this.engine.values.modules.get(moduleTypeNumber<SeriesStore>('TSDB-TYPE'));
+    let links: SeriesLinks | null = null;
+    try {
+      this.withEntry(Buffer.alloc(0), value.type, [bytesOf(value)], (db, e) => (links = store.links(db.record(e))));
+    } catch (error) {
+      if (!(error instanceof CorruptData)) throw error;
+    }
+    return links;
   }
 
   private withEntry(key: Buffer, type: number, parts: readonly Buffer[], use: (db: Database, e: number) => void): void {

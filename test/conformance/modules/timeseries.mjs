@@ -2,14 +2,13 @@
  * Moves time series to and from RedisTimeSeries, with a rule for each aggregator. Both sides then get more samples, so
  * the open buckets and the state of the encoder must have arrived too. A cluster is compared with one real server.
  */
-import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { Checks, expect, expectSame } from '../../support/checks.mjs';
 import { moveSlot, startCluster } from '../../support/cluster.mjs';
-import { PROJECT, stopAll } from '../../support/launcher.mjs';
 import { startProxy } from '../../support/proxy.mjs';
 import { decode } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
+import { Scene } from '../copy/guarantees/scene.mjs';
 import { finish } from '../harness.mjs';
 import { agree } from '../vectors/cases.mjs';
 import { drawFrom, times } from '../vectors/draw.mjs';
@@ -34,6 +33,7 @@ const QUERIES = [
 ];
 const WITH_RULES = [...QUERIES, 'TS.MGET LATEST FILTER all=1', ...SOURCES.map((key) => `TS.INFO ${key}`)];
 const { below } = drawFrom(1);
+const scene = new Scene();
 let now = 1_700_000_000_000;
 
 const samples = () =>
@@ -67,6 +67,56 @@ async function start(kind, args = []) {
   return { server, client: await server.connect() };
 }
 
+async function checkCopy(checks, source, target, direction) {
+  const clients = [source.client, target.client];
+  const run = (tool, ...flags) => scene.start(tool, source.server.port, target.server.port, ...flags);
+  const expectRulesToContinue = async () => {
+    await expectAlike(...clients);
+    await send(samples(), ...clients);
+    await expectAlike(...clients);
+  };
+  for (const flags of [[], ['--scan']])
+    await checks.check(`${['copy', ...flags].join(' ')} carries rules ${direction}`, async () => {
+      await target.client.call('FLUSHALL');
+      await run('copy', ...flags).exits(0);
+      await expectRulesToContinue();
+    });
+  await checks.check(`a copy of an AOF applies the rules of its base ${direction}`, async () => {
+    await send(['CONFIG SET appendfsync always appendonly yes'], source.client);
+    await until(async () =>
+      /aof_rewrite_in_progress:0\s+aof_rewrite_scheduled:0/.test(await source.client.call('INFO')),
+    );
+    await send(samples(), source.client);
+    await scene.start('copy', join(source.server.dir, 'appendonlydir'), target.server.port, '--replace').exits(0);
+    await expectRulesToContinue();
+  });
+  await checks.check(`copy --follow keeps rules and destinations in step ${direction}`, async () => {
+    const follower = run('copy', '--follow', '--replace');
+    await follower.prints(/^Following/m);
+    const rounds = [
+      ['TS.CREATE s', 'TS.CREATE d', 'TS.CREATERULE s d AGGREGATION sum 10', 'TS.ADD s 1 1', ...samples()],
+      ['MULTI', 'TS.ADD s 11 1', 'DEL s', 'EXEC', 'RENAME {b}sum {b}total'],
+      ['EXPIRE {b}avg 1000'],
+    ];
+    for (const [i, lines] of rounds.entries()) {
+      await send([...lines, `SET round${i} 1`], source.client);
+      await follower.until(() => target.client.call('EXISTS', `round${i}`));
+    }
+    await follower.stop();
+    await run('compare').exits(0);
+    await expectRulesToContinue();
+  });
+  await checks.check(`compare finds a sample and a rule that differ ${direction}`, async () => {
+    await send([`TS.ADD a ${now} 1 ON_DUPLICATE SUM`, 'TS.DELETERULE {b}raw {b}avg'], target.client);
+    const output = await run('compare', '--rechecks', 0).exits(1, /\{b\}raw.*rule only in A: "\{b\}avg" avg 300 7/);
+    expect(output.includes('2 differences'), output);
+  });
+  await checks.check(`copy --skip adds no rule to keys of the target ${direction}`, async () => {
+    await run('copy', '--skip').exits(0);
+    expect(!String(await target.client.callRaw('TS.INFO', '{b}raw')).includes('{b}avg'), 'the rule is back');
+  });
+}
+
 async function checkStandalone(checks, from, to) {
   const { server, client } = await start(from);
   await send([...SETUP, ...samples()], client);
@@ -76,17 +126,7 @@ async function checkStandalone(checks, from, to) {
     await send(samples(), client, target.client);
     await expectAlike(client, target.client);
   });
-  await checks.check(`sextet copy and compare work from ${from} to ${to}`, async () => {
-    await target.client.call('FLUSHALL');
-    const run = (tool) =>
-      spawnSync(process.execPath, [join(PROJECT, 'bin/sextet.js'), tool, server.port, target.server.port]);
-    const copy = run('copy');
-    expectSame(copy.output.join().includes('Check the compaction rules'), true, 'the note about rules');
-    expectSame([copy.status, run('compare').status], [0, 0], 'exit codes');
-    await expectAlike(client, target.client, to === 'ours' ? WITH_RULES : QUERIES);
-    await target.client.call('TS.ADD', 'a', now, 1, 'ON_DUPLICATE', 'SUM');
-    expectSame(run('compare').status, 1, 'the exit code after a change');
-  });
+  await checkCopy(checks, { server, client }, target, `from ${from} to ${to}`);
   await checks.check(`${to} replicates ${from}`, async () => {
     await target.client.call('REPLICAOF', '127.0.0.1', server.port);
     await until(async () => (await target.client.call('INFO', 'replication')).includes('master_link_status:up'));
@@ -120,7 +160,7 @@ async function eventsOf(kind, lines) {
 }
 
 async function checkCluster(checks) {
-  const real = (await start('redis8')).client;
+  const { server, client: real } = await start('redis8');
   const { nodes } = await startCluster({ primaries: 2, args: ['--loadmodule', 'redistimeseries.so'] });
   const proxy = await (await startProxy(nodes[0].port)).connect();
   await checks.check('each node and the proxy answer for all shards', async () => {
@@ -133,17 +173,27 @@ async function checkCluster(checks) {
     await send(samples(), real, proxy);
     await expectAlike(proxy, real);
   });
+  await checks.check('copy names a rule that spans slots, and creates the others', async () => {
+    await send(['TS.CREATE s', 'TS.CREATE d', 'TS.CREATERULE s d AGGREGATION sum 10'], real);
+    await scene
+      .start('copy', server.port, nodes[0].port, '--replace', '--scan')
+      .exits(1, /"d" needs both keys in one slot/);
+    await expectAlike(proxy, real);
+  });
 }
 
-await finish(async () => {
-  const checks = new Checks();
-  await checkStandalone(checks, 'ours', 'redis8');
-  await checkStandalone(checks, 'redis8', 'ours');
-  await checks.check('keyspace events are the same', async () => {
-    const adds = ['TS.ADD {b}raw 9 1', 'TS.MADD {b}raw 999 1', 'TS.ADD n 1 1', 'TS.INCRBY n 1', 'TS.DECRBY m 1'];
-    const lines = [...SETUP.slice(0, 6), ...adds, 'TS.DEL n 1 1', 'TS.ALTER n', 'TS.DELETERULE {b}raw {b}min'];
-    expectSame(await eventsOf('ours', lines), await eventsOf('redis8', lines), 'events');
-  });
-  await checkCluster(checks);
-  checks.printSummary();
-}, stopAll);
+await finish(
+  async () => {
+    const checks = new Checks();
+    await checkStandalone(checks, 'ours', 'redis8');
+    await checkStandalone(checks, 'redis8', 'ours');
+    await checks.check('keyspace events are the same', async () => {
+      const adds = ['TS.ADD {b}raw 9 1', 'TS.MADD {b}raw 999 1', 'TS.ADD n 1 1', 'TS.INCRBY n 1', 'TS.DECRBY m 1'];
+      const lines = [...SETUP.slice(0, 6), ...adds, 'TS.DEL n 1 1', 'TS.ALTER n', 'TS.DELETERULE {b}raw {b}min'];
+      expectSame(await eventsOf('ours', lines), await eventsOf('redis8', lines), 'events');
+    });
+    await checkCluster(checks);
+    checks.printSummary();
+  },
+  () => scene.close(),
+);

@@ -12,14 +12,24 @@ import { EVENT } from '../../../keyspace/events.js';
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { replyItemError } from '../../module-keys.js';
-import { activeRules, compactAppended, compactChanged, originOf } from '../compaction.js';
+import { activeRules, compactAppended, compactChanged, compactRepeated, originOf } from '../compaction.js';
 import { timeSeriesOf } from '../instance.js';
 import { blockIn, seriesIn, storeOf } from '../keys.js';
 import { bucketStart } from '../query/bucket.js';
 import { fail } from '../series-error.js';
 import { bucketingOf } from '../storage/rules.js';
 import { MAX_TIME } from '../storage/samples.js';
-import { BLOCK, IGNORE_TIME, IGNORE_VALUE, LAST, POLICIES, POLICY, RULES, type Series } from '../storage/series.js';
+import {
+  BLOCK,
+  FIRST,
+  IGNORE_TIME,
+  IGNORE_VALUE,
+  LAST,
+  POLICIES,
+  POLICY,
+  RULES,
+  type Series,
+} from '../storage/series.js';
 import { doubleAt, indexOf, isSymbol } from './arguments.js';
 import { createForSample, readPolicy } from './define.js';
 import { readBounds } from './query-syntax.js';
@@ -82,7 +92,8 @@ function store(db: Database, series: Series, time: number, value: number, policy
   if (time < series.retainedFrom) return 'ERR TSDB: Timestamp is older than retention';
   const chosen = policy || policyOf(db, series);
   if (!series.upsert(time, value, chosen)) return chosen === BLOCK ? BLOCKED : MIXED_WITH_NAN;
-  if (hasRules) compactChanged(db, series, time, time);
+  if (hasRules && chosen === FIRST && time === lastTime) compactRepeated(db, series);
+  else if (hasRules) compactChanged(db, series, time, time);
   return null;
 }
 

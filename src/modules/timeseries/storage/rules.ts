@@ -1,7 +1,7 @@
 /** The compaction rules of a series, as a linked list. Each starts with the totals of its open bucket. */
 import { allocText, readText } from '../../search/index/blocks.js';
-import { type Bucketing, bucketStart, clearTotals, TOTALS_LENGTH } from '../query/bucket.js';
-import { RULES, type Series } from './series.js';
+import { AGGREGATORS, type Bucketing, bucketStart, clearTotals, TOTALS_LENGTH } from '../query/bucket.js';
+import { RETENTION, RULES, type Series } from './series.js';
 import { Struct } from './struct.js';
 
 // Doubles. OPEN_UNTIL is the exclusive end of the open bucket, or 0 if there is none.
@@ -15,6 +15,28 @@ export const NEXT_RULE = AGGREGATOR + 2;
 export const RULE_LENGTH = TOTALS_LENGTH + 5;
 
 export const MAX_RULES = 1000;
+
+export interface RuleDefinition extends Omit<Bucketing, 'aggregator'> {
+  readonly destination: Buffer;
+  readonly aggregator: string;
+}
+
+/** What `sextet copy` needs to create the rules of a series again. */
+export interface SeriesLinks {
+  readonly source: Buffer | null;
+  readonly rules: readonly RuleDefinition[];
+  readonly retention: number;
+}
+
+export function linksOf(series: Series): SeriesLinks {
+  const { source, fields } = series;
+  const rules = rulesOf(series).map((rule) => ({
+    ...bucketingOf(rule),
+    aggregator: AGGREGATORS[rule.word(AGGREGATOR)],
+    destination: Buffer.from(destinationName(rule), 'latin1'),
+  }));
+  return { source: source === null ? null : Buffer.from(source, 'latin1'), rules, retention: fields.get(RETENTION) };
+}
 
 export function rulesOf({ arena, fields }: Series): Struct[] {
   const rules: Struct[] = [];

@@ -51,7 +51,7 @@ export const SERIES_LENGTH = 9;
 export const POLICIES = ['', 'block', 'last', 'first', 'min', 'max', 'sum'];
 export const BLOCK = 1;
 export const LAST = 2;
-const FIRST = 3;
+export const FIRST = 3;
 
 export const MAX_CHUNK_SIZE = 1 << 20;
 export const isChunkSize = (bytes: number): boolean => bytes >= 48 && bytes <= MAX_CHUNK_SIZE && bytes % 8 === 0;

@@ -16,7 +16,7 @@ import { getWord, setWord } from '../../search/index/blocks.js';
 import { BITS, DATA, dataOf, HEADER_LENGTH, reserveBits } from './chunk.js';
 import { LabelIndex } from './labels.js';
 import { loadSeries, saveSeries } from './rdb.js';
-import { DESTINATION, RULE_LENGTH, removeRules, rulesOf } from './rules.js';
+import { DESTINATION, linksOf, RULE_LENGTH, removeRules, rulesOf, type SeriesLinks } from './rules.js';
 import {
   CHUNK_SIZE,
   IGNORE_TIME,
@@ -132,6 +132,10 @@ export class SeriesStore implements ModuleType {
       return true;
     });
     flush();
+  }
+
+  links(r: number): SeriesLinks {
+    return linksOf(this.at(r)!);
   }
 
   load(r: number, input: ModuleInput): ModuleLoader {

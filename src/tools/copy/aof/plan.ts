@@ -12,8 +12,10 @@ import { TYPE } from '../../../persistence/rdb-layout.js';
 import type { Request } from '../../../resp/request.js';
 import { UserError } from '../../user-error.js';
 import { SPLITTABLE } from '../changes.js';
+import { isSeries } from '../series-rules.js';
 import { readStringHeader } from '../string-chunks.js';
 import { type Entry, sizeOf } from '../value.js';
+import { ValueCommands } from '../value-commands.js';
 import type { AofObserver } from './source.js';
 
 const CELLS = 1 << 22;
@@ -46,16 +48,24 @@ export class AofPlan implements AofObserver {
   private readonly parents = new Int32Array(CELLS);
   private readonly table = new CommandTable(ALL_GROUPS);
   private readonly positions = new KeyPositions();
+  private converter: ValueCommands | null = null;
 
   /** `groupBytes` is the intended size of a group. A key with a quarter of that is large. */
   constructor(private readonly groupBytes: number) {}
 
-  entry({ key, value }: Entry): void {
+  entry(entry: Entry): void {
+    const { key, value } = entry;
     const size = value.type === TYPE.STRING ? readStringHeader(value).length : sizeOf(value);
     const bytes = key.length + size + OVERHEAD_BYTES;
     this.keys++;
     this.baseBytes += bytes;
     this.add(cellOf(key), IN_BASE, bytes);
+    const links = isSeries(entry) ? (this.converter ??= new ValueCommands()).linksOf(value) : null;
+    if (links === null || (links.source === null && links.rules.length === 0)) return;
+    // A compaction rule writes to a key that no command names.
+    this.commandBytes += bytes;
+    this.add(cellOf(key), IN_COMMAND | JOINED, 0);
+    for (const { destination } of links.rules) this.join(cellOf(key), cellOf(destination));
   }
 
   command(request: Request): void {
