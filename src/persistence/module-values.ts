@@ -133,6 +133,11 @@ export class ModuleWriter implements ModuleOutput {
         this.deferred.push(() => this.out.raw(piece, viewOf(piece), at, Math.min(CHUNK_BYTES, piece.length - at)));
   }
 
+  encoded(u8: Uint8Array, view: DataView, length: number): void {
+    this.flush();
+    this.out.raw(u8, view, 0, length);
+  }
+
   flush(): void {
     while (!this.deferred.isEmpty()) this.deferred.shift()!();
     this.limit = this.out.pendingBytes + STEP_BYTES;
@@ -224,6 +229,10 @@ export class ModuleReader {
       if (this.loader === null) return OK;
       if (this.resume(this.loader, input) !== OK) return BAD;
     }
+  }
+
+  get unread(): RdbInput | null {
+    return this.input;
   }
 
   tryRead(tag: FieldTag): boolean {

@@ -18,6 +18,7 @@ import { HASH, hasMembers, type MemberKind, NONE, SEG_MASK, SEG_SHIFT } from '..
 import type { Database } from '../keyspace/database.js';
 import { IntegerSet } from '../keyspace/scratch.js';
 import { reverse } from '../keyspace/buckets.js';
+import type { ModuleType } from '../keyspace/types/modules/module-type.js';
 import { kindOf } from '../keyspace/types/record.js';
 import type { StreamGuard } from '../keyspace/types/stream-guard.js';
 import type { MemberGuard } from '../keyspace/types/structures/members.js';
@@ -126,6 +127,7 @@ export class OpenModuleValue {
   record: number;
   orphan = NONE;
   isDone = false;
+  readonly type: ModuleType;
   readonly close: () => void;
   private readonly entry: ChunkedEntry;
 
@@ -137,7 +139,8 @@ export class OpenModuleValue {
     readonly writer: KeyWriter,
   ) {
     this.record = db.record(e);
-    this.close = engine.values.modules.typeAt(this.record).freeze!(this.record);
+    this.type = engine.values.modules.typeAt(this.record);
+    this.close = this.type.freeze!(this.record);
     this.entry = writer.startEntry(db, e);
   }
 
@@ -233,6 +236,7 @@ export class OpenValues implements MemberGuard, StreamGuard {
     if (value === undefined) return;
     this.byRecord.delete(from);
     this.byRecord.set((value.record = to), value);
+    if (value instanceof OpenModuleValue) value.type.frozenMoved?.(from, to);
   }
 
   // ── members ─────────────────────────────────────────────────────────────────

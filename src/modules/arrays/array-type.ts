@@ -20,40 +20,37 @@ import {
 import type { TypeContext } from '../../keyspace/types/modules/module-values.js';
 import { RegexCache } from '../regex-cache.js';
 import { textOfDouble } from './arithmetic.js';
-import { fromHalves, highOf, INDEX_LIMIT, type Index, lowOf, plus } from './indexes.js';
+import { ArrayWriter } from './array-writer.js';
+import { ElementReader, ElementWriter } from './elements.js';
+import { fromHalves, INDEX_LIMIT, type Index, plus } from './indexes.js';
+import { TAG_DOUBLE, TAG_INTEGER, TAG_SHORT_STRING } from './layout.js';
 import { SparseArray } from './sparse-array.js';
 
 export const ARRAY_TYPE = moduleTypeNumber<ArrayType>('array');
-
-const TAG = { STRING: 0, INTEGER: 1, DOUBLE: 2, SHORT_STRING: 3 } as const;
-const ELEMENTS_PER_STEP = 128;
-
-const writeIndex = (out: ModuleOutput, index: Index): void => out.unsigned64(highOf(index), lowOf(index));
-
-function writeElement(out: ModuleOutput, { cells, visited }: SparseArray, cell: number): void {
-  const isInteger = cells.isInteger(cell);
-  writeIndex(out, visited);
-  out.unsigned(isInteger ? TAG.INTEGER : TAG.STRING);
-  if (!isInteger) return out.slice(cells.read(cell));
-  const n = cells.integer(cell);
-  out.bits64(highOf(n), lowOf(n));
-}
 
 export class ArrayType implements ModuleType {
   readonly regexes: RegexCache | null;
   private readonly shared: SparseArray;
   private readonly target: SparseArray;
   private readonly number = new Slice();
+  private readonly reader = new ElementReader();
+  private readonly createWriter: (r: number, out: ModuleOutput) => ArrayWriter;
+  /** The arrays that a snapshot is writing, by record. The writer is null between `freeze` and `save`. */
+  private readonly frozen = new Map<number, { writer: ArrayWriter | null }>();
 
   constructor({ engine, compileRegex }: TypeContext) {
     this.regexes = compileRegex === undefined ? null : new RegexCache(compileRegex);
-    this.shared = new SparseArray(engine.arena, engine.values.limits);
-    this.target = new SparseArray(engine.arena, engine.values.limits);
+    const { arena } = engine;
+    const { limits } = engine.values;
+    const elements = new ElementWriter(arena);
+    this.shared = new SparseArray(arena, limits);
+    this.target = new SparseArray(arena, limits);
+    this.createWriter = (r, out) => new ArrayWriter(arena, limits, this.target, elements, r, out);
   }
 
   /** The view is valid until the next call of any method. */
   at(r: number): SparseArray {
-    return this.shared.open(r);
+    return this.shared.open(r, this.frozen.size === 0 ? null : this.frozen.get(r)?.writer);
   }
 
   freeEffort(r: number): number {
@@ -82,20 +79,26 @@ export class ArrayType implements ModuleType {
     });
   }
 
-  *save(r: number, out: ModuleOutput): ModuleSaver {
-    const { count, cursor } = this.at(r);
-    out.unsigned(count);
-    out.unsigned(cursor === 0 ? 0 : 1);
-    if (cursor !== 0) writeIndex(out, plus(cursor, -1));
-    for (let written = 0, next: Index = 0; written < count; ) {
-      const array = this.at(r);
-      array.scan(next, INDEX_LIMIT, (cell) => {
-        writeElement(out, array, cell);
-        return ++written % ELEMENTS_PER_STEP !== 0;
-      });
-      next = plus(array.visited, 1);
-      yield;
-    }
+  save(r: number, out: ModuleOutput): ModuleSaver {
+    const writer = this.createWriter(r, out);
+    const frozen = this.frozen.get(r);
+    if (frozen !== undefined) frozen.writer ??= writer;
+    return writer.steps();
+  }
+
+  freeze(r: number): () => void {
+    const frozen: { writer: ArrayWriter | null } = { writer: null };
+    this.frozen.set(r, frozen);
+    return () => {
+      this.frozen.delete(frozen.writer?.r ?? r);
+      frozen.writer?.close();
+    };
+  }
+
+  frozenMoved(from: number, to: number): void {
+    const frozen = this.frozen.get(from)!;
+    this.frozen.delete(from);
+    this.frozen.set((frozen.writer!.r = to), frozen);
   }
 
   *load(r: number, input: ModuleInput): ModuleLoader {
@@ -113,12 +116,14 @@ export class ArrayType implements ModuleType {
       const index = fromHalves(input.high, input.low);
       if (!input.tryRead(FIELD.UNSIGNED)) array = yield* this.waitFor(FIELD.UNSIGNED, r);
       const tag = input.number;
-      if (index <= previous || (typeof index === 'bigint' && index === INDEX_LIMIT) || tag > TAG.SHORT_STRING)
+      if (index <= previous || (typeof index === 'bigint' && index === INDEX_LIMIT) || tag > TAG_SHORT_STRING)
         return false;
-      const field = tag === TAG.INTEGER || tag === TAG.DOUBLE ? FIELD.DOUBLE : FIELD.STRING;
+      const field = tag === TAG_INTEGER || tag === TAG_DOUBLE ? FIELD.DOUBLE : FIELD.STRING;
       if (!input.tryRead(field)) array = yield* this.waitFor(field, r);
       if (!this.loadValue(array, index, input, tag)) return false;
-      previous = index;
+      const run = typeof index === 'number' ? this.reader.read(input.unread!, array, index, count - i - 1) : 0;
+      previous = run === 0 ? index : plus(array.length, -1);
+      i += run;
     }
     return true;
   }
@@ -130,11 +135,11 @@ export class ArrayType implements ModuleType {
   }
 
   private loadValue(array: SparseArray, index: Index, input: ModuleInput, tag: number): boolean {
-    if (tag === TAG.INTEGER) {
+    if (tag === TAG_INTEGER) {
       const n = (input.high | 0) * 0x1_0000_0000 + input.low;
       if (Math.abs(n) <= Number.MAX_SAFE_INTEGER) array.setInteger(index, n);
       else array.set(index, this.number.int64(input.high, input.low));
-    } else if (tag !== TAG.DOUBLE) array.set(index, input.bytes);
+    } else if (tag !== TAG_DOUBLE) array.set(index, input.bytes);
     else if (Number.isFinite(input.number)) array.set(index, this.number.text(textOfDouble(input.number)));
     else return false;
     return true;

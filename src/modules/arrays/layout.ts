@@ -18,6 +18,7 @@
  */
 export const RECORD_ROOT = 1;
 /** In the arena's units of 8 bytes. */
+export const RECORD_UNITS = 4;
 export const CURSOR_UNIT = 1;
 export const TOTAL_COUNT = 2;
 export const TOTAL_BYTES = 3;
@@ -47,6 +48,12 @@ export const OFFSET_BYTES = 2;
 export const MAX_SHORT = 7;
 export const FORM_SHIFT = 24;
 export const INTEGER = 16;
+
+/** The tags of values in an RDB file. */
+export const TAG_STRING = 0;
+export const TAG_INTEGER = 1;
+export const TAG_DOUBLE = 2;
+export const TAG_SHORT_STRING = 3;
 
 export const NO_PAGE = 0;
 export const NO_CELL = 0;

@@ -26,18 +26,25 @@ import {
 import { type ArrayLimits, Pages } from './pages.js';
 import type { Words } from './words.js';
 
+export interface PageGuard {
+  /** Called before elements between two indexes, inclusive, change. Only the page of `low` can be new. */
+  willChange(low: Index, high: Index): void;
+}
+
 export class SparseArray {
   readonly cells: Cells;
+  readonly blocks: Pages;
+  guard: PageGuard | null = null;
+  /** Where a scan is. */
+  visitedPage = NO_PAGE;
+  visitedSlot = 0;
   private readonly words: Words;
   private readonly directory: Directory;
-  private readonly blocks: Pages;
   private r = 0;
   /** The page that `pageOf` found last, and its first index. Consecutive indexes need no search. */
   private recentPage = NO_PAGE;
   private recentHigh = 0;
   private recentLow = 0;
-  private visitedPage = NO_PAGE;
-  private visitedSlot = 0;
 
   constructor(
     private readonly arena: Arena,
@@ -49,7 +56,8 @@ export class SparseArray {
     this.blocks = new Pages(arena, this.cells, this.directory, limits);
   }
 
-  open(r: number): this {
+  open(r: number, guard: PageGuard | null = null): this {
+    this.guard = guard;
     this.r = r;
     this.recentPage = NO_PAGE;
     this.directory.open(r, this.limits.arraySliceSize);
@@ -78,6 +86,11 @@ export class SparseArray {
     return page === NO_PAGE ? 0 : plus(this.indexAt(page, this.words.get(page, USED) - 1), 1);
   }
 
+  /** The array must have a page. */
+  get firstPageStart(): Index {
+    return this.words.index(this.directory.seek(0, 0) || this.directory.step(1), 0);
+  }
+
   /** The index at which ARINSERT writes next. */
   get cursor(): Index {
     return this.words.index(this.r + CURSOR_UNIT, 0);
@@ -101,14 +114,16 @@ export class SparseArray {
   }
 
   set(index: Index, value: Slice): void {
-    this.cells.encode(value);
-    this.setEncoded(index, this.cells.tag < 0 ? value : null);
+    const { cells } = this;
+    this.guard?.willChange(index, index);
+    cells.encode(value);
+    this.setCell(highOf(index), lowOf(index), cells.word, cells.tag, cells.tag < 0 ? value : null);
   }
 
-  /** `n` must be a safe integer. */
+  /** For the loader. `n` must be a safe integer. */
   setInteger(index: Index, n: number): void {
     this.cells.encodeDigits(n, 0);
-    this.setEncoded(index, null);
+    this.setCell(highOf(index), lowOf(index), this.cells.word, this.cells.tag);
   }
 
   /**
@@ -153,6 +168,7 @@ export class SparseArray {
 
   /** Deletes the elements from `high` down to `low`, inclusive. Stops after the page that exceeds `budget` elements. */
   delete(low: Index, high: Index, budget = Infinity): void {
+    this.guard?.willChange(low, high);
     const { directory, words } = this;
     const before = this.arena.used;
     let deleted = 0;
@@ -187,12 +203,43 @@ export class SparseArray {
   }
 
   /**
+   * Copies those pages of `source` between two indexes that this array lacks. The page of `low` is added even if it is
+   * empty. The totals are not kept, and a failed allocation leaves no partial page.
+   */
+  copyMissingPages(source: SparseArray, low: Index, high: Index): void {
+    const { words } = this;
+    const start = lowOf(low) & -this.pageSize;
+    this.copyMissingPage(highOf(low), start, source.pageOf(highOf(low), start));
+    if (low === high) return;
+    source.scanPages(low, high, (_, count) => {
+      const page = source.visitedPage;
+      if (count > 0) this.copyMissingPage(words.get(page, HIGH), words.get(page, LOW), page);
+      return true;
+    });
+  }
+
+  private copyMissingPage(high: number, low: number, original: number): void {
+    if (this.pageOf(high, low) !== NO_PAGE) return;
+    const page = this.directory.insert(high, low);
+    try {
+      if (original !== NO_PAGE) this.blocks.copy(page, original);
+    } catch (error) {
+      this.blocks.clear(page, 0, this.words.get(page, USED));
+      this.directory.remove();
+      throw error;
+    }
+  }
+
+  /**
    * Keeps only these runs of elements, and gives them the indexes from 0 on. Fails before the first change unless
    * `extraBytes` can be allocated afterwards.
    */
   renumber(runs: readonly (readonly [start: Index, count: number])[], extraBytes: number): void {
     const total = runs.reduce((sum, [, count]) => sum + count, 0);
     const pairs = allocate(Int32Array, 2 * total);
+    this.guard?.willChange(0, INDEX_LIMIT);
+    // The guard ignores indexes that it has passed, so it gets both ends of each new page.
+    for (let i = 0; i < total; i += this.pageSize) this.guard?.willChange(i, i + this.pageSize - 1);
     this.arena.claim(total * CELL_BYTES + extraBytes);
     let taken = 0;
     let hasLong = false;
@@ -226,16 +273,15 @@ export class SparseArray {
     return sums;
   }
 
-  private setEncoded(index: Index, long: Slice | null): void {
+  /** Stores the two words of a cell, or a long value and its tag. The guard is not told. */
+  setCell(high: number, low: number, content: number, tag: number, long: Slice | null = null): void {
     const { arena, cells } = this;
     const before = arena.used;
-    const high = highOf(index);
-    const low = lowOf(index);
     const offset = low & (this.pageSize - 1);
     const page = this.pageOf(high, low ^ offset) || this.directory.insert(high, low ^ offset);
     const cell = this.blocks.claim(page, offset);
     if (long !== null) this.blocks.markLong(page);
-    const word = long === null ? cells.word : cells.store(long);
+    const word = long === null ? content : cells.store(long);
     const i32 = arena.i32[cell >>> SEG_SHIFT];
     const at = (cell & SEG_MASK) << 1;
     if (i32[at + 1] < 0) arena.free(i32[at]);
@@ -244,7 +290,7 @@ export class SparseArray {
       this.addTotal(TOTAL_COUNT, 1);
     }
     i32[at] = word;
-    i32[at + 1] = cells.tag;
+    i32[at + 1] = tag;
     if (arena.used !== before) this.addTotal(TOTAL_BYTES, arena.used - before);
   }
 

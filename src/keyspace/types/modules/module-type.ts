@@ -51,8 +51,18 @@ export interface ModuleOutput {
   slice(value: Slice): void;
   /** Writes one string that consists of these pieces. */
   pieces(pieces: readonly Uint8Array[]): void;
+  /** For a native type: writes fields that are already encoded. The bytes may be reused at once. */
+  encoded(u8: Uint8Array, view: DataView, length: number): void;
   /** Writes all earlier fields now, so that their bytes may change. */
   flush(): void;
+}
+
+/** The input from `p` up to `end`. */
+export interface EncodedFields {
+  readonly u8: Uint8Array;
+  readonly view: DataView;
+  p: number;
+  readonly end: number;
 }
 
 /** The field that was read last. It is valid until the loader yields again. */
@@ -64,6 +74,8 @@ export interface ModuleInput {
   readonly high: number;
   readonly low: number;
   readonly bytes: Slice;
+  /** A native type may decode whole fields from here, and advance `p`. Null before the first field. */
+  readonly unread: EncodedFields | null;
   /** Reads the next field if it has arrived, which is faster than yielding. After false, yield the tag. */
   tryRead(tag: FieldTag): boolean;
 }
@@ -90,10 +102,12 @@ export interface ModuleType {
   // biome-ignore lint/suspicious/noConfusingVoidType: a plain method has the return type void
   save(r: number, out: ModuleOutput): ModuleSaver | void;
   /**
-   * Lets the saver that is created next go on across writes to the key. The type must write each part of the value
-   * before it changes, until the returned function is called. The value is not freed meanwhile.
+   * Lets the saver that is created next go on across writes to the key. The type must write or keep each part of the
+   * value before it changes, until the returned function is called. The value is not freed meanwhile.
    */
   freeze?(r: number): () => void;
+  /** Called when the record of a frozen value has moved, as in RENAME. */
+  frozenMoved?(from: number, to: number): void;
   /** For DEBUG DIGEST and `sextet compare`, if the real type has a digest. The sequences have no order. */
   digest?(r: number, add: (...sequence: Uint8Array[]) => void): void;
   /** Like `digest`, but only for `sextet compare`: for a type whose equal values can have different payloads. */

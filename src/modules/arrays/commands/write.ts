@@ -23,7 +23,7 @@ const bytesOfElements = (request: Request): number => 1.25 * request.totalBytes(
 
 /**
  * Throws `OutOfMemoryError` if the write could fail half-way. The size of the request does not tell: each of the
- * `scattered` elements can make a whole page grow.
+ * `scattered` elements can make a whole page grow, and a snapshot may need a copy of any page.
  */
 function findOrCreate(request: Request, reply: ReplyWriter, db: Database, scattered = 0): SparseArray | false {
   const array = arrayOf(db, db.find(request, 1), reply);
@@ -31,7 +31,7 @@ function findOrCreate(request: Request, reply: ReplyWriter, db: Database, scatte
   let bytes = bytesOfElements(request);
   if (scattered > 0 && array !== null)
     bytes += Math.min(Math.min(scattered, array.pages) * array.pageSize * POSITION_BYTES, array.bytes * MAX_GROWTH);
-  if (bytes > UNCLAIMED_BYTES) db.arena.claim(bytes);
+  if (bytes > UNCLAIMED_BYTES) db.arena.claim(array?.guard ? 2 * bytes + array.bytes : bytes);
   return array ?? db.engine.values.modules.get(ARRAY_TYPE).at(createModuleValue(db, request, 1, ARRAY_TYPE));
 }
 

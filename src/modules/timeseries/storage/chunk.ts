@@ -9,6 +9,8 @@
  *
  * HOT path (benchmark: timeseries).
  */
+import { copyBytes } from '../../../base/bytes.js';
+import type { Arena } from '../../../keyspace/arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../../keyspace/entry.js';
 import { startOf, wordsOf } from '../../search/index/blocks.js';
 import type { Samples } from './samples.js';
@@ -30,7 +32,9 @@ export const WINDOW = 16;
 const UNDO_BITS = 17;
 const UNDO_WINDOW = 18;
 export const IS_PLAIN = 19;
-export const HEADER_LENGTH = 10;
+/** The size of the data block. It is 0 while a snapshot owns the block, so that the next write makes a copy. */
+export const CAPACITY = 20;
+export const HEADER_LENGTH = 11;
 
 export const PLAIN_BITS = 128;
 export const NO_WINDOW = 32 * 256 + 32;
@@ -105,14 +109,32 @@ export function dataOf(chunk: Struct): Uint8Array {
 
 /** Makes room for `bits` in total, and returns the data block. */
 export function reserveBits(chunk: Struct, bits: number): number {
-  const bytes = ((bits + 63) >>> 6) * 8;
-  const capacity = chunk.ownedBytes(DATA);
-  if (bytes > capacity) {
-    const size = Math.max(bytes, Math.min(chunk.word(SIZE), 2 * capacity), MIN_DATA_BYTES);
-    const { arena } = chunk;
-    chunk.setWord(DATA, capacity === 0 ? arena.alloc(size) : arena.realloc(chunk.word(DATA), size, capacity));
-  }
+  if (bits > chunk.word(CAPACITY) << 3) growData(chunk, ((bits + 63) >>> 6) * 8);
   return chunk.word(DATA);
+}
+
+function growData(chunk: Struct, bytes: number): void {
+  const { arena } = chunk;
+  const old = chunk.word(DATA);
+  const kept = old === 0 ? 0 : usedBytes(chunk);
+  const data = arena.alloc(Math.max(bytes, kept, Math.min(chunk.word(SIZE), 2 * chunk.word(CAPACITY)), MIN_DATA_BYTES));
+  copyData(arena, data, old, kept);
+  freeData(chunk);
+  chunk.setWord(DATA, data);
+  chunk.setWord(CAPACITY, arena.capacity(data) & -8);
+}
+
+function copyData({ u8, view }: Arena, to: number, from: number, bytes: number): void {
+  const target = to >>> SEG_SHIFT;
+  const source = from >>> SEG_SHIFT;
+  if (target === source) u8[target].copyWithin(startOf(to) * 4, startOf(from) * 4, startOf(from) * 4 + bytes);
+  else copyBytes(u8[target], view[target], startOf(to) * 4, u8[source], view[source], startOf(from) * 4, bytes);
+}
+
+export function freeData(chunk: Struct): void {
+  if (chunk.word(CAPACITY) > 0) chunk.arena.free(chunk.word(DATA));
+  chunk.setWord(DATA, 0);
+  chunk.setWord(CAPACITY, 0);
 }
 
 /** Returns false, and changes nothing, if the data would exceed `maxBits`. */

@@ -21,6 +21,7 @@ import {
   decodeChunk,
   FIRST_TIME,
   FIRST_VALUE,
+  HEADER_LENGTH,
   INTERVAL,
   LAST_TIME,
   LAST_VALUE,
@@ -42,7 +43,8 @@ const PLAIN_BYTES = PLAIN_BITS / 8;
 const MAX_LOADED_BYTES = 8 * MAX_CHUNK_SIZE;
 const decoded = new Samples();
 
-export function* saveChunks(series: Series, out: ModuleOutput): ModuleSaver {
+/** Writes the chunks as they are now. The series may change meanwhile if its chunks are frozen. */
+export function saveChunks(series: Series, out: ModuleOutput): ModuleSaver {
   const isPlain = series.fields.word(UNCOMPRESSED) === 1;
   out.unsigned(Math.max(1, series.chunkCount));
   if (series.chunkCount === 0) {
@@ -50,9 +52,12 @@ export function* saveChunks(series: Series, out: ModuleOutput): ModuleSaver {
     for (const n of isPlain ? [0, 0, size] : [size, 0, 0, 0, 0, 0, 0, 0, 32, 32]) out.unsigned(n);
     out.string(Buffer.alloc(size));
   }
+  return saveEach(series.copyHeaders(), isPlain, out);
+}
+
+function* saveEach(chunk: Struct, isPlain: boolean, out: ModuleOutput): ModuleSaver {
   let data = Buffer.alloc(0);
-  for (let i = 0; i < series.chunkCount; i++) {
-    const chunk = series.chunk(i);
+  for (; chunk.at < chunk.doubles.length; chunk.at += HEADER_LENGTH) {
     if (data.length !== sizeOf(chunk)) data = Buffer.allocUnsafe(sizeOf(chunk));
     data.set(dataOf(chunk));
     data.fill(0, (chunk.word(BITS) + 7) >>> 3);

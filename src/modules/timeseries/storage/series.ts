@@ -9,7 +9,11 @@ import type { Arena } from '../../../keyspace/arena.js';
 import { allocText, readText } from '../../search/index/blocks.js';
 import {
   appendSample,
+  BITS,
+  CAPACITY,
   COUNT,
+  freeData,
+  reserveBits,
   clearChunk,
   DATA,
   decodeChunk,
@@ -177,7 +181,7 @@ export class Series {
     const kept = usedBytes(chunk) > chunk.word(SIZE) * SPLIT_FACTOR ? (count + 1) >> 1 : count;
     if (kept < count) {
       encodeChunk(this.insertChunk(i + 1), decoded, kept, count);
-      this.chunk(i).own(DATA, 0);
+      freeData(this.chunk(i));
     }
     encodeChunk(this.chunk(i), decoded, 0, kept);
     return true;
@@ -255,11 +259,51 @@ export class Series {
     return bytes;
   }
 
+  /** A copy of the headers of all chunks, outside the arena. The view is at the first one. */
+  copyHeaders(): Struct {
+    const { doubles, at } = this.chunk(0);
+    const headers = new Struct(this.arena);
+    headers.doubles = doubles.slice(at, at + this.chunkCount * HEADER_LENGTH);
+    headers.words = new Int32Array(headers.doubles.buffer);
+    return headers;
+  }
+
+  /** Keeps the present data blocks unchanged until the returned function is called. */
+  freezeChunks(): () => void {
+    const frozen = this.copyHeaders();
+    for (let i = 0; i < this.chunkCount; i++) this.chunk(i).setWord(CAPACITY, 0);
+    return () => {
+      // The chunks that still use a frozen block are in their old order.
+      for (let i = 0; frozen.at < frozen.doubles.length; frozen.at += HEADER_LENGTH) {
+        while (i < this.chunkCount && (this.chunk(i).word(CAPACITY) > 0 || this.chunk(i).word(DATA) === 0)) i++;
+        if (i === this.chunkCount || this.chunk(i).word(DATA) !== frozen.word(DATA)) freeData(frozen);
+        else this.chunk(i).setWord(CAPACITY, frozen.word(CAPACITY));
+      }
+    };
+  }
+
+  /** Fills this empty series. */
+  copyChunks(original: Series): void {
+    const count = original.chunkCount;
+    if (count === 0) return;
+    this.resizeDirectory(count);
+    const { doubles, at } = original.chunk(0);
+    const chunk = this.chunk(0);
+    chunk.doubles.set(doubles.subarray(at, at + count * HEADER_LENGTH), chunk.at);
+    for (let i = 0; i < count; i++, chunk.at += HEADER_LENGTH) {
+      // The chunk borrows the original's block, as from a snapshot, and counts only once it has its own.
+      chunk.setWord(CAPACITY, 0);
+      if (chunk.word(BITS) === 0) chunk.setWord(DATA, 0);
+      reserveBits(chunk, chunk.word(BITS));
+      this.fields.setWord(CHUNK_COUNT, i + 1);
+    }
+  }
+
   /** The caller must fill the chunk. */
   insertChunk(i: number): Struct {
     const { fields, chunkCount } = this;
     if ((fields.word(FIRST_CHUNK) + chunkCount + 1) * HEADER_LENGTH * 8 > fields.ownedBytes(DIRECTORY))
-      this.resizeDirectory();
+      this.resizeDirectory(chunkCount + 1 + (chunkCount >> 3));
     const chunk = this.chunk(i);
     const { doubles, at } = chunk;
     doubles.copyWithin(at + HEADER_LENGTH, at, at + (chunkCount - i) * HEADER_LENGTH);
@@ -272,9 +316,9 @@ export class Series {
   }
 
   removeChunks(from: number, to: number): void {
-    if (from === to) return;
     const { fields, chunkCount } = this;
-    for (let i = from; i < to; i++) this.chunk(i).own(DATA, 0);
+    if (from === to && chunkCount > 0) return;
+    for (let i = from; i < to; i++) freeData(this.chunk(i));
     const { doubles, at } = this.chunk(0);
     if (from === 0) fields.setWord(FIRST_CHUNK, fields.word(FIRST_CHUNK) + to);
     else doubles.copyWithin(at + from * HEADER_LENGTH, at + to * HEADER_LENGTH, at + chunkCount * HEADER_LENGTH);
@@ -282,9 +326,9 @@ export class Series {
     if (this.chunkCount === 0) fields.own(DIRECTORY, 0);
   }
 
-  private resizeDirectory(): void {
+  private resizeDirectory(capacity: number): void {
     const { fields, chunkCount } = this;
-    const fresh = new Struct(this.arena).allocate((chunkCount + 1 + (chunkCount >> 3)) * HEADER_LENGTH);
+    const fresh = new Struct(this.arena).allocate(capacity * HEADER_LENGTH);
     const { doubles, at } = this.chunk(0);
     fresh.doubles.set(doubles.subarray(at, at + chunkCount * HEADER_LENGTH), fresh.at);
     fields.own(DIRECTORY, fresh.block);

@@ -13,7 +13,6 @@ import type {
   ModuleType,
 } from '../../../keyspace/types/modules/module-type.js';
 import { getWord, setWord } from '../../search/index/blocks.js';
-import { BITS, DATA, dataOf, HEADER_LENGTH, reserveBits } from './chunk.js';
 import { LabelIndex } from './labels.js';
 import { loadSeries, saveSeries } from './rdb.js';
 import { DESTINATION, linksOf, RULE_LENGTH, removeRules, rulesOf, type SeriesLinks } from './rules.js';
@@ -87,13 +86,11 @@ export class SeriesStore implements ModuleType {
     for (const field of [RETENTION, IGNORE_TIME, IGNORE_VALUE]) copy.fields.set(field, original.fields.get(field));
     for (const field of [CHUNK_SIZE, UNCOMPRESSED, POLICY]) copy.fields.setWord(field, original.fields.word(field));
     this.labels.set(copy, this.labels.of(original));
-    for (let i = 0; i < original.chunkCount; i++) {
-      const source = original.chunk(i);
-      const target = copy.insertChunk(i);
-      for (let word = 0; word < 2 * HEADER_LENGTH; word++) if (word !== DATA) target.setWord(word, source.word(word));
-      reserveBits(target, source.word(BITS));
-      dataOf(target).set(dataOf(source));
-    }
+    copy.copyChunks(original);
+  }
+
+  freeze(r: number): () => void {
+    return this.at(r)!.freezeChunks();
   }
 
   memory(r: number): number {
