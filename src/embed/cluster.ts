@@ -604,7 +604,9 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   private async apply({ layout, advancedMs }: ClusterSnapshot<N>): Promise<void> {
     this.clock.advancedMs = advancedMs;
     await Promise.all(
-      layout.map((saved) => saved.node.apply({ ...saved, state: { ...saved.state, definitionCommands: [] } })),
+      layout.map(({ node, state, ...saved }) =>
+        node.apply({ ...saved, state: { ...state, definitionCommands: [] } }, node.restoreScope(this.replicasOf(node))),
+      ),
     );
     // Definitions belong to the whole cluster, so they follow the last FLUSHALL, and one node passes them on.
     const holder = layout.find(({ state }) => state.definitionCommands.length > 0);

@@ -2,7 +2,8 @@
  * Captures the state of one server and restores it, for `snapshot` and `restore`.
  *
  * Both use ordinary commands. Clients therefore stay connected, and replicas, the AOF, WATCH and client-side caching
- * see a restore as they see any other write. Only the parts that differ are restored, except for the keys.
+ * see a restore as they see any other write. Only the parts that differ are restored. For the keys that takes a
+ * `KeyRecorder`; without one, they are all flushed and written again.
  */
 import { keyCountsOf, parseInfo } from '../client/info.js';
 import { BUILTIN_MODULES } from '../modules/builtin.js';
@@ -15,12 +16,17 @@ import { SextetError } from './error.js';
 
 const SCAN_COUNT = 10_000;
 const HIDDEN_DIRECTIVE = /hidden|extension/;
-const STATISTICS_RESETS = ['ACL LOG RESET', 'SLOWLOG RESET', 'LATENCY RESET', 'CONFIG RESETSTAT'];
+const STATISTICS_RESETS = ['ACL LOG RESET', 'SLOWLOG RESET', 'LATENCY RESET', 'CONFIG RESETSTAT'].map((line) =>
+  line.split(' '),
+);
 const CLEARING_RULES = ['resetpass', 'resetkeys', 'resetchannels', '-@all', 'clearselectors'];
 
-export interface DumpedKey {
+export interface KeyName {
   readonly database: number;
   readonly key: Buffer;
+}
+
+export interface DumpedKey extends KeyName {
   /** The remaining time to live, or 0 if the key does not expire. */
   readonly ttlMs: number;
   readonly payload: Buffer;
@@ -43,6 +49,33 @@ export interface ServerState extends Settings {
   readonly definitionCommands: readonly CommandArgs[];
   /** The commands that write `keys`. */
   readonly keyCommands: readonly CommandArgs[];
+}
+
+/** What the rest of a cluster or Sentinel group means for the restore of one server. */
+export interface RestoreScope {
+  readonly mustFlush: boolean;
+  /** The number of replicas that are known to need no flush. */
+  readonly replicaCount: number;
+}
+
+export interface RestoreRequest extends RestoreScope {
+  readonly state: ServerState;
+  /** The client that sends the commands of the restore. */
+  readonly clientId: number;
+}
+
+export interface KeyRepair {
+  readonly toDelete: readonly KeyName[];
+  readonly toRestore: readonly DumpedKey[];
+}
+
+export interface KeyRecorder {
+  /** True for a replica that has no changes of its own, and no client that would notice a flush. */
+  readonly mirrorsPrimary: boolean;
+  /** Starts a new record. Returns the keys that the caller must write at once, or null for a full restore. */
+  begin(request: RestoreRequest): KeyRepair | null;
+  /** Makes the next restore a full one. */
+  stop(): void;
 }
 
 const toBuffer = (bytes: string): Buffer => Buffer.from(bytes, 'latin1');
@@ -72,7 +105,7 @@ export async function captureState(runner: CommandRunner): Promise<ServerState> 
   const keys: DumpedKey[] = [];
   for (const database of databases) for await (const key of dumpDatabase(runner, database)) keys.push(key);
   const definitionCommands = isReplica ? [] : await readDefinitions(runner);
-  return { ...settings, isReplica, definitionCommands, keys, keyCommands: keys.flatMap(withSelect) };
+  return { ...settings, isReplica, definitionCommands, keys, keyCommands: withSelect(keys, restoreCommand) };
 }
 
 async function readDefinitions(runner: CommandRunner): Promise<CommandArgs[]> {
@@ -85,9 +118,23 @@ async function readDefinitions(runner: CommandRunner): Promise<CommandArgs[]> {
   return definitions.flatMap(({ create }) => create.map(([name = '', ...args]) => [name, ...args.map(toBuffer)]));
 }
 
-function withSelect(key: DumpedKey, i: number, keys: readonly DumpedKey[]): CommandArgs[] {
-  const isSelected = key.database === (keys[i - 1]?.database ?? 0);
-  return isSelected ? [restoreCommand(key)] : [['SELECT', key.database], restoreCommand(key)];
+/** Returns a command for each key, for a connection that is in the database `selected`. */
+function withSelect<K extends KeyName>(
+  keys: readonly K[],
+  command: (key: K) => CommandArgs,
+  selected = 0,
+): CommandArgs[] {
+  return keys.flatMap((key, i) =>
+    key.database === (keys[i - 1]?.database ?? selected) ? [command(key)] : [['SELECT', key.database], command(key)],
+  );
+}
+
+/** The deletions come first, so that the memory in use never exceeds that of the snapshot during a RESTORE. */
+function repairCommands({ toDelete, toRestore }: KeyRepair): CommandArgs[] {
+  return [
+    ...withSelect(toDelete, ({ key }) => ['DEL', key]),
+    ...withSelect(toRestore, restoreCommand, toDelete.at(-1)?.database),
+  ];
 }
 
 async function* dumpDatabase(runner: CommandRunner, database: number): AsyncGenerator<DumpedKey> {
@@ -117,22 +164,37 @@ export function functionsCommand({ functions }: Settings): CommandArgs {
 }
 
 /** Blocked clients get the reply of a timeout first, so that they cannot consume the restored keys. */
-export async function restoreState(runner: CommandRunner, state: ServerState): Promise<void> {
-  const [current, clients] = await Promise.all([readSettings(runner), applicationClients(runner)]);
-  const commands: CommandArgs[] = [
+export async function restoreState(
+  runner: CommandRunner,
+  state: ServerState,
+  scope: RestoreScope,
+  recorder?: KeyRecorder,
+): Promise<void> {
+  const [current, clients, id] = await Promise.all([
+    readSettings(runner),
+    applicationClients(runner),
+    runner.execute(['CLIENT', 'ID']),
+  ]);
+  const settingsRestored = executeAll(runner, [
     ['CLIENT', 'UNPAUSE'],
     ...clients.filter(({ flags }) => flags.includes('b')).map(({ id }) => ['CLIENT', 'UNBLOCK', id]),
     ...configCommands(current, state),
     ...userCommands(current, state),
-  ];
-  if (!state.isReplica) {
-    commands.push(['FLUSHALL']);
-    if (current.functions !== state.functions) commands.push(functionsCommand(state));
+  ]);
+  // A server with a recorder runs in this process, so it has already executed these commands.
+  const repair = recorder?.begin({ ...scope, state, clientId: Number(id) }) ?? null;
+  const functions = current.functions === state.functions ? [] : [functionsCommand(state)];
+  const data =
+    repair === null
+      ? [[['FLUSHALL']], functions, state.definitionCommands, state.keyCommands]
+      : [repairCommands(repair), functions];
+  const batches = [...(state.isReplica ? [] : data), STATISTICS_RESETS];
+  try {
+    await Promise.all([settingsRestored, ...batches.map((batch) => executeAll(runner, batch))]);
+  } catch (error) {
+    recorder?.stop();
+    throw error;
   }
-  const resets = STATISTICS_RESETS.map((line) => line.split(' '));
-  await Promise.all(
-    [commands, state.definitionCommands, state.keyCommands, resets].map((batch) => executeAll(runner, batch)),
-  );
 }
 
 function configCommands(current: Settings, wanted: Settings): CommandArgs[] {

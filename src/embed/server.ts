@@ -33,7 +33,7 @@ import type {
   ServerOptions,
   Snapshot,
 } from './public.js';
-import { captureState, restoreState, type ServerState } from './server-state.js';
+import { captureState, type KeyRecorder, type RestoreScope, restoreState, type ServerState } from './server-state.js';
 import { Snapshots } from './snapshots.js';
 import { checkArgument, DURATION } from './validate.js';
 
@@ -47,6 +47,8 @@ export interface Instance extends CommandRunner {
   readonly loaded: Promise<void>;
   /** The sources of the cached scripts, or null if they cannot be read. */
   readonly scripts: readonly Buffer[] | null;
+  /** Only an in-process server can record its changes. */
+  readonly recorder?: KeyRecorder;
   /** Called when the instance has stopped, for any reason. */
   onStop: () => void;
   /** Closes the built-in connection. The next `execute` opens a new one. */
@@ -468,14 +470,20 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     await this.start();
   }
 
-  async apply({ state, scripts, rdbFile }: NodeSnapshot): Promise<void> {
+  /** Call this before the restore of any of these servers begins. */
+  restoreScope(replicas: readonly TestServer[]): RestoreScope {
+    const mustFlush = !replicas.every(({ instance }) => instance?.recorder?.mirrorsPrimary);
+    return { mustFlush, replicaCount: replicas.length };
+  }
+
+  async apply({ state, scripts, rdbFile }: NodeSnapshot, scope = this.restoreScope([])): Promise<void> {
     await this.withAdminConnection(async (runner) => {
       await runner.execute(['PING']); // lets commands that do not block get their replies
       this.releaseConnection();
       const cached = this.running.scripts;
       const isSame = cached?.length === scripts.length && cached.every((code, i) => scripts[i]?.equals(code));
       if (!isSame) await executeAll(runner, [['SCRIPT', 'FLUSH'], ...scripts.map((code) => ['SCRIPT', 'LOAD', code])]);
-      await restoreState(runner, state);
+      await restoreState(runner, state, scope, this.running.recorder);
     });
     this.writeFile(rdbFileName(this.options), rdbFile);
   }

@@ -780,8 +780,9 @@ export class Database {
    * the methods that remove keys call this.
    */
   willChange(e: number): void {
-    const { snapshot } = this.engine;
+    const { snapshot, feed } = this.engine;
     if (snapshot !== null && e !== NONE) snapshot.willChange(this, e);
+    if (feed !== null && e !== NONE) feed.willChange(this, e);
   }
 
   isMarked(e: number): boolean {

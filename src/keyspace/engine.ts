@@ -110,7 +110,7 @@ export class Engine {
   readonly lazily = { userDelete: false, expire: false, serverDelete: false };
 
   observer: KeyObserver | null = null;
-  /** Null unless a module listens for key changes. */
+  /** Null unless a module or the embedded API listens for key changes. */
   feed: KeyFeed | null = null;
   /** Returns a module's state for this server (`instanceOf` in modules/module.ts). */
   moduleInstance: (name: ModuleName) => unknown = () => null;

@@ -15,7 +15,7 @@ import { EVENT } from './events.js';
 
 /**
  * A listener may read the entry `e` during the call, but must not look up or change keys. Logically expired keys and
- * fields are reported only when they are deleted. The reads and claims of a stream's consumer groups are not reported.
+ * fields are reported only when they are deleted. Only `willChange` reports the reads and claims of consumer groups.
  * The new name of a renamed key is reported between commands, so `entryOf` and `willChange` are safe there.
  */
 export interface KeyListener {
@@ -25,6 +25,8 @@ export interface KeyListener {
    * happened to the key.
    */
   changed(db: Database, e: number, event: number): void;
+  /** An existing key may be about to change or be removed. This includes changes that no event announces. */
+  willChange?(db: Database, e: number): void;
   /** A key was deleted, expired, evicted, renamed or moved. Its creation may not have been reported yet. */
   removed(db: Database, e: number): void;
   /** All keys of a slot are about to leave the database, without a call to `removed` for each. */
@@ -40,6 +42,14 @@ const EVENT_AT = 4;
 const LENGTH_AT = 8;
 const NAME_AT = 12;
 const INITIAL_BYTES = 4096;
+
+/** Removes the listener `old` and adds `fresh`. The engine has a feed only while it has a listener. */
+export function replaceListener(engine: Engine, old: KeyListener | null, fresh: KeyListener | null): void {
+  const feed = engine.feed ?? new KeyFeed(engine);
+  const others = feed.listeners.filter((listener) => listener !== old);
+  feed.listeners = fresh === null ? others : [...others, fresh];
+  engine.feed = feed.listeners.length === 0 ? null : feed;
+}
 
 /** Changes of temporary and detached databases are not reported. */
 export class KeyFeed {
@@ -97,6 +107,10 @@ export class KeyFeed {
 
   changed(db: Database, e: number, event: number): void {
     if (this.isVisible(db)) for (const listener of this.listeners) listener.changed(db, e, event);
+  }
+
+  willChange(db: Database, e: number): void {
+    if (this.isVisible(db)) for (const listener of this.listeners) listener.willChange?.(db, e);
   }
 
   removed(db: Database, e: number): void {

@@ -1,7 +1,7 @@
 /** Runs the built-in modules of one node: starts each when it is needed, and gives it its context. */
 import type { ByteLink, LinkEvents } from '../base/host.js';
 import { describeModuleOff, type ModuleName, MODULES } from '../base/modules.js';
-import { KeyFeed, type KeyListener } from '../keyspace/key-feed.js';
+import { type KeyListener, replaceListener } from '../keyspace/key-feed.js';
 import { definitionsOf, moduleOfAux } from '../modules/definitions.js';
 import type { ModuleContext, ModuleInstance } from '../modules/module.js';
 import type { KeyWriter } from '../persistence/key-writer.js';
@@ -70,12 +70,9 @@ export class RunningModules {
   }
 
   private listen(name: ModuleName, listener: KeyListener | null): void {
-    const { engine } = this.node;
+    replaceListener(this.node.engine, this.listeners.get(name) ?? null, listener);
     if (listener === null) this.listeners.delete(name);
     else this.listeners.set(name, listener);
-    const feed = engine.feed ?? new KeyFeed(engine);
-    feed.listeners = [...this.listeners.values()];
-    engine.feed = this.listeners.size === 0 ? null : feed;
   }
 
   private requestWork(name: ModuleName): void {
@@ -103,8 +100,13 @@ export class RunningModules {
     return events;
   }
 
+  /** The state of the modules outside keys. */
+  auxRecords(): AuxRecord[] {
+    return [...this.instances.values()].flatMap((instance) => instance.saveAux?.() ?? []);
+  }
+
   saveAux(writer: KeyWriter): void {
-    const records = [...this.instances.values()].flatMap((instance) => instance.saveAux?.() ?? []);
+    const records = this.auxRecords();
     if (records.length === 0) return;
     const definitions = () => definitionsOf(this.node.config.builtinModules, records, this.warn, true);
     writer.moduleAux(records, () => definitions().flatMap(({ create }) => create));

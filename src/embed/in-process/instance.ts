@@ -25,6 +25,7 @@ import type { Disturbance } from '../public.js';
 import type { ApiConnection, CommandArgs } from '../connection.js';
 import { controlGroup, type RunControl } from '../control/commands.js';
 import type { Instance } from '../server.js';
+import { ChangeRecord } from './change-record.js';
 import { DisturbedNode } from './disturbed-node.js';
 import type { EmbeddedHost } from './host.js';
 import { DirectClient } from './direct-client.js';
@@ -44,6 +45,7 @@ interface InstanceOptions {
 
 export class InProcessInstance implements Instance {
   readonly node: DisturbedNode;
+  readonly recorder: ChangeRecord;
   isStopped = false;
   isPaused = false;
   loaded: Promise<void> = Promise.resolve();
@@ -67,6 +69,7 @@ export class InProcessInstance implements Instance {
     config.onChange(applyLogLevel);
     for (const note of notes) host.log.log('warning', note);
     this.node = new DisturbedNode(host, config, control === null ? [] : [controlGroup(this, control)]);
+    this.recorder = new ChangeRecord(this.node, clock);
     const timeUser = timeUserOf(this.node);
     clock.users.add(timeUser);
     this.leaveClock = () => void clock.users.delete(timeUser);

@@ -62,6 +62,9 @@ export interface TimeUser {
 export class VirtualClock {
   /** False if the clock can stand still. Its readings are then exact. */
   readonly isReal: boolean;
+  /** Counts the readings of the wall time that were in another second than the reading before. */
+  secondChanges = 0;
+  private lastSecond = 0;
   /** How far the wall time is ahead of the source. */
   private wallAheadMs = 0;
   /** How far the monotonic time is ahead of the real one. If the source is not real, this is the monotonic time. */
@@ -101,7 +104,11 @@ export class VirtualClock {
 
   wallMs(): number {
     this.follow();
-    return (this.isReal ? realWallMs() : this.sourceMs) + Math.floor(this.wallAheadMs);
+    const now = (this.isReal ? realWallMs() : this.sourceMs) + Math.floor(this.wallAheadMs);
+    const second = Math.floor(now / 1000);
+    if (second !== this.lastSecond) this.secondChanges++;
+    this.lastSecond = second;
+    return now;
   }
 
   /**

@@ -17,10 +17,12 @@ export async function captureGroup(members: readonly TestServer[], primary: Test
 }
 
 export async function restoreGroup({ servers, primaryState }: GroupSnapshot, primary: TestServer): Promise<void> {
+  const scope = primary.restoreScope([...servers.keys()].filter((server) => server !== primary));
   for (const [server, saved] of servers) {
     const config = new Map([...saved.state.config].filter(([name]) => name !== 'replicaof'));
     const isReplica = server !== primary;
-    const keyCommands = isReplica ? [] : primaryState.keyCommands;
-    await server.apply({ ...saved, state: { ...saved.state, config, isReplica, keyCommands } });
+    const { keys, keyCommands, definitionCommands } = primaryState;
+    const data = isReplica ? { keys: [] } : { keys, keyCommands, definitionCommands };
+    await server.apply({ ...saved, state: { ...saved.state, ...data, config, isReplica } }, scope);
   }
 }

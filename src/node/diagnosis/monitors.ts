@@ -39,6 +39,10 @@ export class Monitors {
     private readonly drop: (client: Client) => void,
   ) {}
 
+  get count(): number {
+    return this.clients.size;
+  }
+
   add(client: Client): void {
     client.monitor = true;
     this.clients.add(client);

@@ -1,0 +1,186 @@
+/**
+ * Records the keys that have changed since a restore, so that the next restore of the same snapshot writes only those.
+ *
+ * A record starts with a full restore, not with the snapshot: RESTORE may choose another encoding than the seeded key
+ * had, and what a test sees must not depend on the keys that earlier tests have changed. Whenever a client could tell
+ * the two kinds of restore apart, the record has no answer and the restore is a full one.
+ */
+import { latin1Of, viewOf } from '../../base/bytes.js';
+import type { Database } from '../../keyspace/database.js';
+import { NONE } from '../../keyspace/entry.js';
+import { type KeyListener, replaceListener } from '../../keyspace/key-feed.js';
+import type { Node } from '../../node/node.js';
+import { SLOT_COUNT } from '../../slots/slot-set.js';
+import type { DumpedKey, KeyName, KeyRecorder, KeyRepair, RestoreRequest } from '../server-state.js';
+import type { VirtualClock } from './virtual-clock.js';
+
+/** The limit of the record on the JavaScript heap, and the approximate cost of a key apart from its name. */
+const MAX_BYTES = 16 << 20;
+const BYTES_PER_KEY = 80;
+
+interface KeyIndex {
+  readonly byId: ReadonlyMap<string, DumpedKey>;
+  readonly volatile: readonly DumpedKey[];
+}
+
+export class ChangeRecord implements KeyListener, KeyRecorder {
+  /** The latest restore, or null if the changes since then are unknown. */
+  private restore: RestoreRequest | null = null;
+  private restoredAt = 0;
+  private index: KeyIndex | null = null;
+  /** Each ID is `database:name`. */
+  private readonly ids = new Set<string>();
+  private bytes = 0;
+  private earliestFieldExpiryAt = Number.POSITIVE_INFINITY;
+  /** The clock's `secondChanges` when all keys had the same LRU clock, or null if they may differ for other reasons. */
+  private usageResetAt: number | null = null;
+
+  constructor(
+    private readonly node: Node,
+    private readonly clock: VirtualClock,
+  ) {
+    node.config.onChange(() => void (this.usageResetAt = null));
+  }
+
+  get mirrorsPrimary(): boolean {
+    return this.restore?.state.isReplica === true && !this.wouldNoticeFlush;
+  }
+
+  begin(request: RestoreRequest): KeyRepair | null {
+    const { engine } = this.node;
+    const repair = this.canRepair(request) ? this.planRepair(request.state.keys) : null;
+    if (repair === null) this.stop();
+    else if (engine.now !== this.restoredAt) this.renewTtls();
+    if (repair !== null || request.state.isReplica) this.resetUsage();
+    this.usageResetAt = this.clock.secondChanges;
+    this.ids.clear();
+    this.bytes = 0;
+    this.restore = request;
+    this.restoredAt = engine.now;
+    replaceListener(engine, this, this);
+    return repair;
+  }
+
+  stop(): void {
+    this.restore = this.index = null;
+    this.earliestFieldExpiryAt = Number.POSITIVE_INFINITY;
+    this.ids.clear();
+    replaceListener(this.node.engine, this, null);
+  }
+
+  // ── repairing ─────────────────────────────────────────────────────────────
+
+  private canRepair({ state, mustFlush, replicaCount }: RestoreRequest): boolean {
+    const { engine, replication, runningModules } = this.node;
+    if (mustFlush || state.isReplica || state.keys !== this.restore?.state.keys || this.wouldNoticeFlush) return false;
+    // A search index orders equal results by their last write, so a repaired one would remember earlier tests.
+    if (state.definitionCommands.length > 0 || runningModules.auxRecords().length > 0) return false;
+    // A payload has absolute field TTLs, so the fields that RESTORE keeps depend on the time.
+    const keepsFields = engine.now >= this.restoredAt && engine.now < this.earliestFieldExpiryAt;
+    return keepsFields && replication.replicas.size <= replicaCount;
+  }
+
+  /** True if FLUSHALL, or the RESTORE of an unchanged key, would do more than replace keys. */
+  private get wouldNoticeFlush(): boolean {
+    const { config, diagnosis, engine, keyEvents, pubsub } = this.node;
+    const isNotified = config.notifyKeyspaceEvents !== 0 && pubsub.hasSubscribers;
+    const isObserved =
+      isNotified || keyEvents.isTracked || !keyEvents.watchedKeys.isEmpty || diagnosis.monitors.count > 0;
+    return isObserved || engine.snapshot !== null || engine.importing !== null || config.save.length > 0;
+  }
+
+  private planRepair(keys: readonly DumpedKey[]): KeyRepair | null {
+    const { byId } = (this.index ??= indexOf(keys));
+    const ids = [...this.ids];
+    const toDelete = ids.map(nameOf).filter((name) => this.entryOf(name) !== NONE);
+    const toRestore = ids.flatMap((id) => byId.get(id) ?? []);
+    // The previous restore may itself have lost keys, for example by eviction.
+    const isComplete = this.node.engine.size - toDelete.length + toRestore.length === byId.size;
+    return isComplete ? { toDelete, toRestore } : null;
+  }
+
+  /** PEXPIRE would be several times slower, and would delete a key whose time has passed. */
+  private renewTtls(): void {
+    const { engine } = this.node;
+    replaceListener(engine, this, null);
+    for (const dumped of this.index?.volatile ?? []) {
+      const db = engine.database(dumped.database);
+      const e = this.entryOf(dumped);
+      if (e === NONE) continue;
+      const at = engine.now + dumped.ttlMs;
+      const args = engine.changes?.expired(db.index, 3).text('PEXPIREAT');
+      args?.bytes(db.bytes(e), db.view(e), db.keyOffset(e), db.keyLength(e)).integer(at);
+      db.setExpire(e, at);
+    }
+    engine.changes?.endDeletions();
+  }
+
+  /** Gives all keys the idle time or frequency of a new key. Reads change these, and the feed does not report reads. */
+  private resetUsage(): void {
+    const { engine } = this.node;
+    if (engine.usage === 'lru' && this.usageResetAt === this.clock.secondChanges) return;
+    engine.setClock(engine.now); // the restore may have changed the eviction policy
+    for (let index = 0; index < engine.databaseCount; index++) {
+      const db = engine.database(index);
+      const reset = (e: number): void => db.setUsage(e, engine.usageBits);
+      for (let slot = 0; slot < SLOT_COUNT && db.size > 0; slot++)
+        if (db.keysInSlot(slot) > 0) engine.tables.each(db.slotTable(slot), reset);
+    }
+  }
+
+  private entryOf({ database, key }: KeyName): number {
+    return this.node.engine.database(database).entryOf(key, viewOf(key), 0, key.length);
+  }
+
+  // ── recording ─────────────────────────────────────────────────────────────
+
+  /** True during a command of the restore itself or, on a replica, of the primary. */
+  private get isExpected(): boolean {
+    const { engine, requestHandler } = this.node;
+    if (this.restore?.state.isReplica) return engine.isExpirySuspended;
+    return requestHandler.currentClient?.id === this.restore?.clientId;
+  }
+
+  willChange(db: Database, e: number): void {
+    const { ids, restore } = this;
+    if (restore === null || this.isExpected) return;
+    const length = db.keyLength(e);
+    if (this.bytes + length > MAX_BYTES) return this.stop();
+    const before = ids.size;
+    ids.add(`${db.index}:${latin1Of(db.bytes(e), db.keyOffset(e), length)}`);
+    if (ids.size > before) this.bytes += BYTES_PER_KEY + length;
+    // A full restore is now cheaper. The state of a replica has no keys, so its first change of its own ends up here.
+    if (ids.size > restore.state.keys.length) this.stop();
+  }
+
+  changed(db: Database, e: number): void {
+    if (!this.isExpected) this.willChange(db, e);
+    else if (db.hasFieldTtls(e))
+      this.earliestFieldExpiryAt = Math.min(this.earliestFieldExpiryAt, db.engine.values.hashes.ttls.earliest(e));
+  }
+
+  /** `willChange` has already reported the key. */
+  removed(): void {}
+
+  flushed(db: Database): void {
+    if (db.size > 0) this.swapped();
+  }
+
+  slotDropped(): void {
+    this.stop();
+  }
+
+  swapped(): void {
+    if (!this.isExpected) this.stop();
+  }
+}
+
+function indexOf(keys: readonly DumpedKey[]): KeyIndex {
+  const byId = new Map<string, DumpedKey>();
+  for (const dumped of keys) byId.set(`${dumped.database}:${dumped.key.toString('latin1')}`, dumped);
+  return { byId, volatile: keys.filter(({ ttlMs }) => ttlMs > 0) };
+}
+
+function nameOf(id: string): KeyName {
+  return { database: Number.parseInt(id, 10), key: Buffer.from(id.slice(id.indexOf(':') + 1), 'latin1') };
+}
