@@ -10,6 +10,7 @@
  * ports, because a node gets a new port when its old one is in use.
  */
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
@@ -21,7 +22,6 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { QUORUM_DIRECTIVES } from '../client/durability.js';
 import { inheritAccess } from '../server/file-access.js';
 import { asFileError } from '../server/file-error.js';
 import type { Login } from './net/connection.js';
@@ -31,12 +31,15 @@ import {
   newConfig,
   passwordIn,
   type Setting,
+  settingsIn,
+  sharedPartOf,
   valueIn,
+  valuesIn,
   without,
   withPort,
   withSettings,
 } from './redis-conf.js';
-import { sentinelConfig } from './sentinel/local.js';
+import { sentinelConfig, serversOf } from './sentinel/local.js';
 import { replicaofFor } from './standalone.js';
 import { type TlsClientOptions, tlsOf } from './tls/secure.js';
 import { UserError } from './user-error.js';
@@ -126,21 +129,65 @@ export class ClusterDirectory {
     firstSettings: readonly Setting[] = [],
   ): () => void {
     const previous = this.describe();
-    const inherited = this.isDurable ? Object.entries(QUORUM_DIRECTIVES) : [];
+    const survivor = this.survivorOf(description);
+    const template = survivor ? sharedPartOf(this.configOf(survivor) ?? '') : '';
+    const survivorPort = Number(valueIn(template, 'metrics-port'));
+    const inheritedPort = survivor && survivorPort > 0 ? survivorPort - description.members.indexOf(survivor) : null;
     const undo = description.members.map((member, i) => {
-      const metrics: Setting[] = metricsPort === null ? [] : [['metrics-port', String(metricsPort && metricsPort + i)]];
+      const existing = this.configOf(member);
+      const firstPort = metricsPort ?? (existing === null ? inheritedPort : null);
+      const metrics: Setting[] = firstPort === null ? [] : [['metrics-port', String(firstPort && firstPort + i)]];
       if (member.isSentinel) {
-        const own = sentinelConfig(member, this.configOf(member), previous, description, settings);
+        const given = existing === null ? settingsIn(withSettings(template, settings)) : settings;
+        const own = sentinelConfig(member, existing, previous, description, given);
         return this.writeConfig(member, own.config, [...metrics, ...own.settings]);
       }
-      const before = this.configOf(member) ?? newConfig(member.port, inherited, description.standalone);
+      const before = existing ?? (template || newConfig(member.port, [], description.standalone));
       const role = description.standalone ? replicaofFor(member, before, previous, description, this) : [];
-      return this.writeConfig(member, before, [...role, ...metrics, ...(i === 0 ? firstSettings : []), ...settings]);
+      const isLost = survivor !== undefined && existing === null;
+      // The replicas would copy an empty primary, so it starts with the data of one of them.
+      const needsData = isLost && description.standalone && role.length === 0 && this.savedAt(member, before) === 0;
+      const revert = this.writeConfig(member, before, [
+        ...role,
+        ...metrics,
+        ...(i === 0 ? firstSettings : []),
+        ...settings,
+      ]);
+      try {
+        if (isLost)
+          this.copyFiles(survivor, member, [...valuesIn(before, 'aclfile'), ...(needsData ? dataFilesOf(before) : [])]);
+      } catch (error) {
+        revert(); // otherwise the next start would take the node for complete
+        throw new UserError(`Cannot recreate ${member.name} from ${survivor?.name}: ${asFileError(error).message}`);
+      }
+      return revert;
     });
     undo.push(this.record(description));
     return () => {
       for (const revert of undo) revert();
     };
+  }
+
+  /** The server from which a node without a redis.conf is recreated: the one that has saved its data last. */
+  private survivorOf(description: ClusterDescription): Member | undefined {
+    const survivors = serversOf(description).filter((member) => existsSync(this.confOf(member)));
+    return survivors.sort((a, b) => this.savedAt(b) - this.savedAt(a))[0];
+  }
+
+  /** Returns 0 if the node has no data files. */
+  private savedAt(member: Member, config = this.configOf(member) ?? ''): number {
+    const paths = dataFilesOf(config).map((name) => join(this.dirOf(member), name));
+    const files = paths.flatMap((path) =>
+      isDirectory(path) ? readdirSync(path).map((name) => join(path, name)) : path,
+    );
+    return Math.max(0, ...files.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0));
+  }
+
+  private copyFiles(from: Member, to: Member, names: readonly string[]): void {
+    for (const name of names) {
+      const [source, target] = [resolve(this.dirOf(from), name), resolve(this.dirOf(to), name)];
+      if (existsSync(source) && !existsSync(target)) cpSync(source, target, { recursive: true });
+    }
   }
 
   /** True if the nodes run with `durability quorum`. */
@@ -191,8 +238,8 @@ export class ClusterDirectory {
 
   /** Like `loginOf`, with the paths of the certificates instead of their content. */
   accessOf(description: ClusterDescription): { password: string | null; tlsFiles: TlsClientOptions | null } {
-    const [first] = description.members;
-    if (!first || !existsSync(this.confOf(first))) return { password: null, tlsFiles: null };
+    const first = description.members.find((member) => existsSync(this.confOf(member)));
+    if (!first) return { password: null, tlsFiles: null };
     const conf = configText(readFileSync(this.confOf(first)));
     const fileOf = (name: string): string => resolve(this.dirOf(first), valueIn(conf, name) ?? '');
     const users = valueIn(conf, 'aclfile') && existsSync(fileOf('aclfile')) ? readFileSync(fileOf('aclfile')) : null;
@@ -275,6 +322,10 @@ export function makeDirectory(path: string): void {
   } catch (error) {
     if (!isDirectory(path)) throw error; // another process may have created it
   }
+}
+
+function dataFilesOf(config: string): string[] {
+  return [valueIn(config, 'dbfilename') ?? 'dump.rdb', valueIn(config, 'appenddirname') ?? 'appendonlydir'];
 }
 
 function isDirectory(path: string): boolean {

@@ -16,7 +16,7 @@ import {
   whenReady,
 } from './launch.js';
 import { exposedHosts } from './exposure.js';
-import { formCluster, type ManagedNode, type Progress } from './manager.js';
+import { formCluster, type ManagedNode, mostCurrentOf, type Progress } from './manager.js';
 import {
   choosePorts,
   DEFAULT_PORT,
@@ -223,12 +223,25 @@ async function restartNodes(
     if (taken === undefined) continue;
     throw new UserError(`Cannot restart ${name}: port ${taken} is in use by ${await describePortOwner(taken)}`);
   }
+  const others = description.members.filter((member) => !missing.includes(member));
+  if (description.standalone && serversOf({ members: missing }).some((member) => dir.configOf(member) === null))
+    await saveMostCurrent(dir, serversOf({ members: others }), dir.loginOf(description));
   dir.prepare(description, []); // recreates deleted node directories
   progress.step(`starting ${missing.map(({ name }) => name).join(', ')}`);
   const processes = children.start(missing);
-  const others = description.members.filter((member) => !missing.includes(member));
   await connectAndForm(dir, description, processes, others, progress);
   return processes;
+}
+
+/** A recreated primary gets the newest data files, and a running replica may have its data only in memory. */
+async function saveMostCurrent(dir: ClusterDirectory, members: readonly Member[], login: Login): Promise<void> {
+  const nodes: ManagedNode[] = [];
+  try {
+    for (const member of members) nodes.push({ ...member, connection: await openRunning(dir, member, login) });
+    await (await mostCurrentOf(nodes))?.connection.call('SAVE');
+  } finally {
+    for (const { connection } of nodes) connection.close();
+  }
 }
 
 function rejectedBy(signal: AbortSignal): Promise<never> {

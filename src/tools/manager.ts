@@ -15,7 +15,7 @@
  */
 import { durabilityProblem, isDurable } from '../client/durability.js';
 import type { NodeLine } from '../client/cluster-nodes.js';
-import { fieldOf, type Fields, parseInfo } from '../client/info.js';
+import { count, fieldOf, type Fields, keyCountsOf, parseInfo } from '../client/info.js';
 import { commonSlots } from '../gossip/durable/record.js';
 import type { Connection } from './net/connection.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
@@ -59,7 +59,7 @@ const MEET_RETRY_MS = 250;
 /** Turns the nodes into one healthy cluster, resuming a partial setup if there is one. */
 export async function formCluster(nodes: readonly ManagedNode[], shape: Shape, progress: Progress): Promise<Topology> {
   const isQuorum = (await replicationInfosOf(nodes)).some(isDurable);
-  const views = await (isQuorum ? viewsAfterElections(nodes, shape, progress) : viewsOf(nodes));
+  const views = await (isQuorum ? viewsAfterElections(nodes, shape, progress) : viewsAfterTakeovers(nodes, progress));
   const ports = nodes.map(({ port }) => port);
   const steps = remainingSteps(views, ports, shape);
   const remaining = { ...steps, follows: steps.follows.filter(({ replica }) => !nodes[replica]?.isAdded) };
@@ -69,6 +69,42 @@ export async function formCluster(nodes: readonly ManagedNode[], shape: Shape, p
   }
   progress.step('waiting for the nodes to agree');
   return untilAllAgree(nodes, primaryCountOf(shape), progress);
+}
+
+/**
+ * Promotes a replica of each primary whose directory was deleted, before the empty node that replaces the primary can
+ * get its slots. An election would not do: it may lack a majority, and a restarted replica does not stand for one.
+ */
+async function viewsAfterTakeovers(nodes: readonly ManagedNode[], progress: Progress): Promise<View[]> {
+  const views = await viewsOf(nodes);
+  const topology = mergeViews(views);
+  const free = uncoveredSlots(topology);
+  const ownsFreeSlots = (line: NodeLine | undefined): boolean => commonSlots(free, line?.slots ?? []).length > 0;
+  // Such a node may be running elsewhere, so nobody may take its slots.
+  if (topology.unqueried.some((line) => ownsFreeSlots(line) && !isReplaced(line, nodes)))
+    throw new UserError(unknownNodesMessage(topology));
+  for (const { id } of topology.unqueried) {
+    const isOrphan = ({ lines, viewer }: View) => lines.get(viewer)?.primaryId === id && ownsFreeSlots(lines.get(id));
+    const replica = await mostCurrentOf(nodes.filter((_, i) => isOrphan(views[i]!)));
+    if (replica === undefined) continue;
+    progress.note(`Promoting ${replica.name}, because its primary's data is missing.`);
+    const reply = await replica.connection.ask('CLUSTER', 'FAILOVER', 'TAKEOVER');
+    // The command also fails if the replica has just won an election.
+    if ((await viewsOf([replica])).some(isOrphan)) throw new UserError(`Cannot promote ${replica.name}: ${reply}`);
+  }
+  return topology.unqueried.length === 0 ? views : viewsOf(nodes);
+}
+
+/** Returns the replica with the highest offset. A replica that has loaded an AOF has none, so the keys break a tie. */
+export async function mostCurrentOf<N extends ManagedNode>(replicas: readonly N[]): Promise<N | undefined> {
+  const ranked = await Promise.all(
+    replicas.map(async (node) => {
+      const info = parseInfo(await node.connection.text('INFO', 'replication', 'keyspace'));
+      const offset = Math.max(count(info, 'slave_repl_offset'), count(info, 'master_repl_offset'));
+      return { node, offset, keys: [...keyCountsOf(info).values()].reduce((sum, keys) => sum + keys, 0) };
+    }),
+  );
+  return ranked.sort((a, b) => b.offset - a.offset || b.keys - a.keys)[0]?.node;
 }
 
 /**

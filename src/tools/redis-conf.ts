@@ -74,6 +74,21 @@ export function without(config: string, name: string): string {
     .join('\n');
 }
 
+/** Directives that name something which only one node can use. */
+const PER_NODE_DIRECTIVES = [
+  ...['dir', 'replicaof', 'unixsocket', 'pidfile', 'rest-port', 'tls-port'],
+  ...['port', 'tls-port', 'bus-port', 'human-nodename'].map((name) => `cluster-announce-${name}`),
+];
+
+/** Returns the part of a node's file that a new node inherits. */
+export function sharedPartOf(config: string): string {
+  return PER_NODE_DIRECTIVES.reduce(without, config);
+}
+
+export function settingsIn(config: string): Setting[] {
+  return config.split('\n').map((line) => [nameIn(line), line.trim().slice(nameIn(line).length).trim()]);
+}
+
 const isOfDefault = (line: string): boolean => /^\s*user\s+default(\s|$)/i.test(line);
 
 /** Returns a plaintext password from the `user default` line, which takes precedence over `requirepass`. */

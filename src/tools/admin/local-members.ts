@@ -3,7 +3,7 @@ import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-di
 import { type ServerCommand, shutDown, stopNode } from '../launch.js';
 import type { Progress } from '../manager.js';
 import { choosePorts, LOCALHOST } from '../ports.js';
-import { newConfig, type Setting, valueIn, without } from '../redis-conf.js';
+import { newConfig, type Setting, sharedPartOf, valueIn } from '../redis-conf.js';
 import { discoverNodes } from '../running/discovery.js';
 import { acquireLock } from '../running/named-lock.js';
 import { PortClaims } from '../running/port-claims.js';
@@ -11,9 +11,6 @@ import { claimOrDelegate, restartDetachedNodes } from '../running/restart.js';
 import { serversOf } from '../sentinel/local.js';
 import { UserError } from '../user-error.js';
 import type { LocalTarget } from './survey.js';
-
-/** Directives that name something which only one node can use. */
-const PER_NODE_DIRECTIVES = ['dir', 'replicaof', 'unixsocket', 'pidfile', 'rest-port'];
 
 /** Runs `work` with the current cluster.json, while no other process adds or removes nodes. */
 export async function withMembersLocked<T>(
@@ -49,10 +46,7 @@ export async function addMember(
     const member = { name: unusedName(dir, members), port: ports[0] ?? 0, isAdded: true };
     const template = dir.configOf(members[0] ?? member) ?? newConfig(member.port, [], standalone);
     const role: Setting[] = standalone && primary ? [['replicaof', `${LOCALHOST} ${primary.port}`]] : [];
-    const undoConfig = dir.writeConfig(member, PER_NODE_DIRECTIVES.reduce(without, template), [
-      ...role,
-      ...nextMetricsPort(dir, members),
-    ]);
+    const undoConfig = dir.writeConfig(member, sharedPartOf(template), [...role, ...nextMetricsPort(dir, members)]);
     const undoRecord = dir.record(withMembers(description, [...members, member]));
     try {
       progress.step(`starting ${member.name}`);
