@@ -490,7 +490,7 @@ export class Database {
     const fresh = this.move(e, isListpack ? HASH_LISTPACK_TTL : HASH_TABLE_TTL, this.expireAt(e), 0);
     this.moveRecord(e, fresh);
     this.arena.free(e);
-    if (isListpack) values.hashes.ttls.addTtlColumn(this.record(fresh));
+    if (isListpack) values.hashes.addTtlColumn(this.record(fresh));
     return fresh;
   }
 

@@ -205,6 +205,7 @@ export class Engine {
     }
     this.arena.reset();
     this.lazyFree.reset();
+    this.values.hashes.shared.lists.reset();
     this.values.streams.nodes.extrasCount = this.values.modules.nativeCount = 0;
     for (const db of this.databases) db.reset();
   }

@@ -239,15 +239,17 @@ export class ValueBuilder {
     const { validator, type, listpack } = this;
     const { listpacks, hashes, sortedSets } = this.engine.values;
     const isHash = type !== TYPE.ZSET_LISTPACK && type !== TYPE.ZSET_ZIPLIST;
-    const isValid =
-      count >= 0 &&
-      count % 2 === 0 &&
-      validator.hasUniqueFields(listpack, count) &&
-      (isHash || validator.scoresAscend(listpack, count));
-    if (!isValid) return this.bad(`${isHash ? 'Hash' : 'Zset'} listpack integrity check failed.`);
+    const failure = isHash ? 'Hash listpack integrity check failed.' : 'Zset listpack integrity check failed.';
+    if (count < 0 || count % 2 !== 0) return this.bad(failure);
     if (count === 0) return EMPTY;
     const e = this.allocate(isHash ? HASH_LISTPACK : ZSET_LISTPACK, 0);
-    listpacks.adopt(this.entries.record(e), listpack.u8, listpack.view, listpack.off, count);
+    const r = this.entries.record(e);
+    // `load` accepts only a hash whose fields are unique.
+    if (!isHash || !hashes.shared.load(r, listpack, count >> 1)) {
+      const isValid = validator.hasUniqueFields(listpack, count) && (isHash || validator.scoresAscend(listpack, count));
+      if (!isValid) return this.bad(failure);
+      listpacks.adopt(r, listpack.u8, listpack.view, listpack.off, count);
+    }
     if (isHash) hashes.convertIfTooLarge(e);
     else sortedSets.convertIfTooLarge(e);
     if (type === TYPE.HASH_ZIPMAP) hashes.convertIfTooLong(e, this.list.longest);

@@ -97,8 +97,8 @@ const LIST_FORMAT: ValueFormat = {
   step: (writer) => writer.stepList(),
 };
 
-function listpackFormat(type: number): ValueFormat {
-  return { type, isHuge: never, start: (writer, db, e) => writer.writeListpack(db, e), step: null };
+function smallFormat(type: ValueFormat['type'], start: ValueFormat['start']): ValueFormat {
+  return { type, isHuge: never, start, step: null };
 }
 
 function tableFormat(kind: MemberKind, type: ValueFormat['type']): ValueFormat {
@@ -116,29 +116,17 @@ const FORMATS: Record<Kind, ValueFormat> = {
   [STRING_EMBSTR]: STRING_FORMAT,
   [LIST]: LIST_FORMAT,
   [LIST_LISTPACK]: LIST_FORMAT,
-  [SET_LISTPACK]: {
-    type: (db, e) => (db.engine.values.sets.emulatesTable(e) ? TYPE.SET : TYPE.SET_LISTPACK),
-    isHuge: never,
-    start: (writer, db, e) => writer.writeSetListpack(db, e),
-    step: null,
-  },
-  [SET_INTSET]: {
-    type: TYPE.SET_INTSET,
-    isHuge: never,
-    start: (writer, db, e) => writer.writeIntset(db, e),
-    step: null,
-  },
+  [SET_LISTPACK]: smallFormat(
+    (db, e) => (db.engine.values.sets.emulatesTable(e) ? TYPE.SET : TYPE.SET_LISTPACK),
+    (writer, db, e) => writer.writeSetListpack(db, e),
+  ),
+  [SET_INTSET]: smallFormat(TYPE.SET_INTSET, (writer, db, e) => writer.writeIntset(db, e)),
   [SET_TABLE]: tableFormat(SET_TABLE, TYPE.SET),
-  [HASH_LISTPACK]: listpackFormat(TYPE.HASH_LISTPACK),
+  [HASH_LISTPACK]: smallFormat(TYPE.HASH_LISTPACK, (writer, db, e) => writer.writeHashListpack(db, e)),
   [HASH_TABLE]: tableFormat(HASH_TABLE, TYPE.HASH),
-  [HASH_LISTPACK_TTL]: {
-    type: hashTypeFor,
-    isHuge: never,
-    start: (writer, db, e) => writer.writeListpackWithTtls(db, e),
-    step: null,
-  },
+  [HASH_LISTPACK_TTL]: smallFormat(hashTypeFor, (writer, db, e) => writer.writeListpackWithTtls(db, e)),
   [HASH_TABLE_TTL]: tableFormat(HASH_TABLE_TTL, hashTypeFor),
-  [ZSET_LISTPACK]: listpackFormat(TYPE.ZSET_LISTPACK),
+  [ZSET_LISTPACK]: smallFormat(TYPE.ZSET_LISTPACK, (writer, db, e) => writer.writeListpack(db, e)),
   [ZSET_TREE]: {
     type: TYPE.ZSET_2,
     isHuge: hasMoreParts(MANY_MEMBERS),
@@ -232,6 +220,13 @@ export class ValueWriter {
     const r = db.record(e);
     listpacks.entries(r, this.one);
     this.out.listpack(this.one, listpacks.count(r));
+    return true;
+  }
+
+  writeHashListpack(db: Database, e: number): boolean {
+    const { hashes } = db.engine.values;
+    hashes.serialize(e, this.one);
+    this.out.listpack(this.one, hashes.count(e) * 2);
     return true;
   }
 

@@ -88,7 +88,7 @@ export const FAULTS = [
   ['renamed-was-never-used',         'keyspace/database.ts',                   'this.inherit(fresh, e, LAST_USE);',                            '',                                         'commands/dump'],
   ['dies-a-millisecond-early',       'keyspace/database.ts',                   'this.expireAt(e) < this.engine.expiredBefore',                    'this.expireAt(e) <= this.engine.expiredBefore', 'commands/keys'],
   ['hidden-key-twice',               'keyspace/database.ts',                   'else if (!this.engine.mayExpire) this.removeHidden(request, i);', '',                                      'keyspace/database node/replication/roles'],
-  ['hash-grows-one-early',           'keyspace/types/hash.ts',                 'listpacks.count(r) > limits',                                      'listpacks.count(r) >= limits',                 'keyspace/types/hash'],
+  ['hash-grows-one-early',           'keyspace/types/hash.ts',                 'this.countOf(kind, r) > limits',                                   'this.countOf(kind, r) >= limits',              'keyspace/types/hash'],
   ['intset-grows-one-early',         'keyspace/types/set.ts',                  'this.intsets.count(r) > Math',                                 'this.intsets.count(r) >= Math',            'keyspace/types/set'],
   ['sorted-set-grows-one-early',     'keyspace/types/sorted-set.ts',           'listpacks.count(r) / 2 + 1 > limits',                              'listpacks.count(r) / 2 + 1 >= limits',         'keyspace/types/sorted-set'],
   ['unsigned-16-bits',               'keyspace/types/structures/listpack.ts',  'if (b === INT_16) return view.getInt16',                       'if (b === INT_16) return view.getUint16',  'keyspace/types'],

@@ -74,18 +74,22 @@ export function hmset(request: Request, reply: ReplyWriter, db: Database): void 
 function setPairs(request: Request, reply: ReplyWriter, db: Database): number {
   let e = db.findOf(request, 1, TYPE_HASH, reply);
   if (e === WRONG) return WRONG;
-  if (e === NONE) e = db.create(request, 1, HASH_LISTPACK, 0);
+  const isNew = e === NONE;
+  if (isNew) e = db.create(request, 1, HASH_LISTPACK, 0);
   else if (hasExpiredFields(db, e)) dropOverwritten(request, db, e, { first: 2, end: request.argc, step: 2 });
   const { values, slices } = db.engine;
   const { hashes } = values;
   const [field, value] = slices;
   convertBeforeSetting(request, 2, request.argc, db, e);
+  const count = (request.argc - 2) >> 1;
   let added = 0;
-  for (let i = 2; i < request.argc; i += 2)
-    if (hashes.set(e, field.argument(request, i), value.argument(request, i + 1))) added++;
+  if (isNew && hashes.fill(e, request, 2, count)) added = count;
+  else
+    for (let i = 2; i < request.argc; i += 2)
+      if (hashes.set(e, field.argument(request, i), value.argument(request, i + 1))) added++;
   db.trackFieldTtls(e);
   notePairs(request, 2, request.argc, db);
-  db.wrote(request, 1, EVENT.hset, (request.argc - 2) / 2);
+  db.wrote(request, 1, EVENT.hset, count);
   return added;
 }
 

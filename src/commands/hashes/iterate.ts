@@ -6,7 +6,7 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import { Slice } from '../../base/slice.js';
-import { NONE, TYPE_HASH, WRONG } from '../../keyspace/entry.js';
+import { HASH_LISTPACK, NONE, TYPE_HASH, WRONG } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import { Copies } from '../../keyspace/types/copies.js';
 import type { Request } from '../../resp/request.js';
@@ -54,6 +54,7 @@ function list(request: Request, reply: ReplyWriter, db: Database, part: Part): v
 
 function writeAll(reply: ReplyWriter, db: Database, e: number, part: Part): void {
   const { hashes } = db.engine.values;
+  if (part === 'both' && db.kind(e) === HASH_LISTPACK) return hashes.emitListpack(e, reply);
   const { cursor } = hashes;
   for (hashes.start(e, cursor); hashes.next(cursor); ) {
     if (cursor.expireAt < db.engine.expiredBefore) continue;

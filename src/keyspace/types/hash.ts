@@ -2,6 +2,7 @@
  * The operations on hashes. Each takes the entry `e` of a key and hides the encoding.
  *
  *   HASH_LISTPACK  field, value, field, value … in one block, searched linearly      structures/listpack-block.ts
+ *                  or only the values, if other hashes have the same field names    structures/shared-hashes.ts
  *   HASH_TABLE     one entry per field                                               structures/members.ts
  *   …_TTL          the same two, with an expiry time per field                       hash-ttls.ts
  *
@@ -11,7 +12,7 @@
  * HOT path (benchmark: HSET). Returned slices are valid until the next write to the hash. Input slices must not point
  * into the hash's own memory.
  */
-import { Slice } from '../../base/slice.js';
+import type { Arguments, Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import {
   canHaveFieldTtls,
@@ -23,22 +24,19 @@ import {
   type Kind,
   NO_EXPIRY,
 } from '../entry.js';
+import type { ElementSink } from './common.js';
 import type { TypeLimits } from './limits.js';
 import { type Members, TableCursor } from './structures/members.js';
 import { type Listpacks, PAIRS, TRIPLES } from './structures/listpack-block.js';
+import { SharedCursor, type SharedHashes } from './structures/shared-hashes.js';
 import { attachRecord, kindOf, newRecord, recordOf } from './record.js';
 import type { HashTtls } from './hash-ttls.js';
 
 /** An iterator over a hash. Each step sets `field`, `value` and `expireAt`. Expired fields are included. */
-export class HashCursor {
-  readonly field = new Slice();
-  readonly value = new Slice();
+export class HashCursor extends SharedCursor {
   expireAt = NO_EXPIRY;
   hasTtls = false;
-  /** The address of the hash's fixed-size record (see record.ts). */
-  r = 0;
   isTable = false;
-  p = 0;
   readonly table = new TableCursor();
 }
 
@@ -58,6 +56,7 @@ export class HashType {
     private readonly members: Members,
     private readonly limits: TypeLimits,
     readonly ttls: HashTtls,
+    readonly shared: SharedHashes,
   ) {}
 
   /** The number of fields. */
@@ -70,9 +69,9 @@ export class HashType {
     const r = recordOf(this.arena, e);
     const kind = kindOf(this.arena, e);
     if (!hasMembers(kind)) {
-      const p = this.listpacks.find(r, field, strideOf(kind));
+      const p = this.findValue(kind, r, field);
       if (p < 0) return false;
-      this.listpacks.read(r, this.listpacks.skip(r, p), out);
+      this.listpacks.read(r, p, out);
       return true;
     }
     const m = this.members.find(r, field);
@@ -83,7 +82,18 @@ export class HashType {
   has(e: number, field: Slice): boolean {
     const r = recordOf(this.arena, e);
     const kind = kindOf(this.arena, e);
-    return hasMembers(kind) ? this.members.find(r, field) !== 0 : this.listpacks.find(r, field, strideOf(kind)) >= 0;
+    return hasMembers(kind) ? this.members.find(r, field) !== 0 : this.findValue(kind, r, field) >= 0;
+  }
+
+  /** The offset of a field's value in a listpack, or −1. */
+  private findValue(kind: Kind, r: number, field: Slice): number {
+    if (this.isShared(kind, r)) return this.shared.find(r, field);
+    const p = this.listpacks.find(r, field, strideOf(kind));
+    return p < 0 ? p : this.listpacks.skip(r, p);
+  }
+
+  private isShared(kind: Kind, r: number): boolean {
+    return kind === HASH_LISTPACK && this.shared.isShared(r);
   }
 
   /** Like `get`, but returns the expiry time: Infinity for a field without a TTL, and NaN for a missing field. */
@@ -103,14 +113,36 @@ export class HashType {
       this.convertToTable(e);
       return this.set(e, field, value);
     }
-    const p = listpacks.find(r, field, PAIRS);
+    const p = this.findValue(kind, r, field);
     if (p >= 0) {
-      listpacks.replace(r, listpacks.skip(r, p), value);
+      listpacks.replace(r, p, value);
       return false;
     }
     listpacks.insertPair(r, listpacks.end(r), field, value);
-    if (listpacks.count(r) > limits.hashMaxListpackEntries * 2) this.convertToTable(e);
+    if (this.countOf(kind, r) > limits.hashMaxListpackEntries) this.convertToTable(e);
     return true;
+  }
+
+  /**
+   * Fills a new hash with `count` pairs from argument `first` on, after `convertIfTooLong`. Returns false if the caller
+   * must set them one by one instead.
+   */
+  fill(e: number, request: Arguments, first: number, count: number): boolean {
+    if (kindOf(this.arena, e) !== HASH_LISTPACK || count > this.limits.hashMaxListpackEntries) return false;
+    return this.shared.create(recordOf(this.arena, e), request, first, count);
+  }
+
+  /** Passes all fields and values of a HASH_LISTPACK to `sink`. This is faster than a cursor. */
+  emitListpack(e: number, sink: ElementSink): void {
+    const r = recordOf(this.arena, e);
+    this.listpacks.emit(r, this.shared.isShared(r) ? this.shared.emit(r, sink) : 0, sink);
+  }
+
+  /** Points `out` at the entries of a HASH_LISTPACK in Redis' format, as `Listpacks.entries` does. */
+  serialize(e: number, out: Slice): void {
+    const r = recordOf(this.arena, e);
+    if (this.shared.isShared(r)) this.shared.expand(r, 'backlens', out);
+    else this.listpacks.entries(r, out);
   }
 
   /**
@@ -133,11 +165,22 @@ export class HashType {
       this.convertToTable(e);
   }
 
+  /** Gives the record of a HASH_LISTPACK the layout of HASH_LISTPACK_TTL. */
+  addTtlColumn(r: number): void {
+    if (this.shared.isShared(r)) this.shared.unshare(r, 'triples');
+    else this.ttls.addTtlColumn(r);
+  }
+
   /** Deletes a field. Returns false if it does not exist. */
   delete(e: number, field: Slice): boolean {
     const r = recordOf(this.arena, e);
     const kind = kindOf(this.arena, e);
     if (canHaveFieldTtls(kind)) return this.ttls.delete(e, field);
+    if (this.isShared(kind, r)) {
+      const p = this.shared.find(r, field);
+      if (p >= 0) this.shared.remove(r, p);
+      return p >= 0;
+    }
     if (kind === HASH_LISTPACK) {
       const p = this.listpacks.find(r, field, PAIRS);
       if (p >= 0) this.listpacks.remove(r, p, 2);
@@ -149,12 +192,10 @@ export class HashType {
   }
 
   private convertToTable(e: number): void {
-    const { arena, members, listpacks, iterator } = this;
-    const r = recordOf(arena, e);
+    const { arena, members, iterator } = this;
     const table = newRecord(arena, HASH_TABLE);
-    for (let p = 0; p < listpacks.end(r); members.setField(table, iterator.field, iterator.value))
-      p = listpacks.read(r, listpacks.read(r, p, iterator.field), iterator.value);
-    listpacks.clear(r);
+    for (this.start(e, iterator); this.next(iterator); ) members.setField(table, iterator.field, iterator.value);
+    this.shared.clear(iterator.r);
     attachRecord(arena, e, HASH_TABLE, table);
   }
 
@@ -170,7 +211,8 @@ export class HashType {
     cursor.isTable = hasMembers(kind);
     cursor.hasTtls = canHaveFieldTtls(kind);
     cursor.expireAt = NO_EXPIRY;
-    cursor.p = 0;
+    cursor.p = cursor.q = cursor.namesEnd = 0;
+    if (this.isShared(kind, r)) this.shared.start(cursor);
     this.members.start(cursor.table);
   }
 
@@ -182,6 +224,7 @@ export class HashType {
       if (m !== 0) this.readField(m, cursor);
       return m !== 0;
     }
+    if (cursor.q < cursor.namesEnd && this.shared.next(cursor, 0) < 0) return true;
     if (cursor.p >= listpacks.end(r)) return false;
     cursor.p = listpacks.read(r, listpacks.read(r, cursor.p, cursor.field), cursor.value);
     if (cursor.hasTtls) {
@@ -225,8 +268,10 @@ export class HashType {
     const r = recordOf(this.arena, e);
     this.start(e, cursor);
     if (cursor.isTable) return this.readField(this.members.random(r, random), cursor);
-    const stride = strideOf(kindOf(this.arena, e));
-    cursor.p = listpacks.seek(r, Math.floor((random() * listpacks.count(r)) / stride) * stride);
+    let skipped = Math.floor(random() * this.count(e));
+    if (cursor.q < cursor.namesEnd) skipped = this.shared.next(cursor, skipped);
+    if (skipped < 0) return;
+    cursor.p = listpacks.seek(r, skipped * strideOf(kindOf(this.arena, e)), cursor.p);
     this.next(cursor);
   }
 
@@ -247,16 +292,20 @@ export class HashType {
   // ---- operations on a record (values.ts) ----------------------------------
 
   countOf(kind: Kind, r: number): number {
-    return hasMembers(kind) ? this.members.count(r) : this.listpacks.count(r) / strideOf(kind);
+    if (kind === HASH_LISTPACK) return this.listpacks.count(r) >> 1; // the count of a shared hash is odd
+    return hasMembers(kind) ? this.members.count(r) : this.listpacks.count(r) / TRIPLES;
   }
 
   copy(kind: Kind, from: number, to: number): void {
     if (hasMembers(kind)) this.members.copy(from, to, this.iterator.table);
     else this.listpacks.copy(from, to);
+    if (this.isShared(kind, to)) this.shared.lists.retain(this.shared.listOf(to));
     if (kind === HASH_TABLE_TTL) this.ttls.buildIndex(to);
   }
 
   memory(kind: Kind, r: number, samples = Number.POSITIVE_INFINITY): number {
+    const { shared } = this;
+    if (this.isShared(kind, r)) return this.listpacks.memory(r) + shared.lists.memoryPerHash(shared.listOf(r));
     if (!hasMembers(kind)) return this.listpacks.memory(r);
     const index = kind === HASH_TABLE_TTL ? this.ttls.indexMemory(r, samples) : 0;
     return this.members.memory(r, this.iterator.table, samples) + index;

@@ -37,6 +37,8 @@ import { Intsets } from './structures/intset.js';
 import { Members } from './structures/members.js';
 import { Listpacks } from './structures/listpack-block.js';
 import { ScoreTree } from './structures/score-tree.js';
+import { NameLists } from './structures/name-lists.js';
+import { SharedHashes } from './structures/shared-hashes.js';
 import { HashTtls } from './hash-ttls.js';
 import { OrderedIndex } from './structures/ordered-index.js';
 
@@ -94,7 +96,7 @@ function opsOfKinds(values: TypeValues): Record<Kind, ValueOps> {
     [SET_LISTPACK]: { ...oneBlock(listpacks), ...encoded(sets, SET_LISTPACK) },
     [SET_INTSET]: { ...oneBlock(intsets), ...encoded(sets, SET_INTSET) },
     [SET_TABLE]: { ...table, ...encoded(sets, SET_TABLE) },
-    [HASH_LISTPACK]: { ...oneBlock(listpacks), ...encoded(hashes, HASH_LISTPACK) },
+    [HASH_LISTPACK]: { ...oneBlock(hashes.shared), ...encoded(hashes, HASH_LISTPACK) },
     [HASH_TABLE]: { ...table, ...encoded(hashes, HASH_TABLE) },
     [HASH_LISTPACK_TTL]: { ...oneBlock(listpacks), ...encoded(hashes, HASH_LISTPACK_TTL) },
     [HASH_TABLE_TTL]: {
@@ -150,7 +152,8 @@ export class TypeValues {
     this.tree = new ScoreTree(arena);
     this.lists = new ListType(arena, this.limits);
     const ttls = new HashTtls(arena, this.listpacks, this.members, new OrderedIndex(arena, this.tree), this.limits);
-    this.hashes = new HashType(arena, this.listpacks, this.members, this.limits, ttls);
+    const shared = new SharedHashes(arena, this.listpacks, new NameLists(arena, this.members));
+    this.hashes = new HashType(arena, this.listpacks, this.members, this.limits, ttls, shared);
     this.sets = new SetType(arena, this.intsets, this.listpacks, this.members, this.limits);
     this.sortedSets = new SortedSetType(arena, this.listpacks, this.members, this.tree, this.limits);
     this.streams = new StreamType(arena, this.members, this.tree, this.limits);

@@ -89,7 +89,7 @@ export class RedisMemory {
     [LIST]: (db, e) => this.listBytes(db.engine.values, db.record(e)),
     [SET_INTSET]: (db, e) => blockBytes(db.engine.values.intsets.size(db.record(e))),
     [SET_TABLE]: setTableBytes,
-    [HASH_LISTPACK]: listpackBytes,
+    [HASH_LISTPACK]: (db, e) => this.hashListpackBytes(db.engine.values, e),
     [HASH_TABLE]: (db, e) => this.memberBytes(db.engine.values, HASH_TABLE, db.record(e)),
     [SET_LISTPACK]: (db, e) => (db.engine.values.sets.emulatesTable(e) ? setTableBytes(db, e) : listpackBytes(db, e)),
     [LIST_LISTPACK]: (db, e) => this.listBytes(db.engine.values, db.record(e)) - LIST_HEAD - LIST_NODE,
@@ -110,6 +110,11 @@ export class RedisMemory {
    */
   estimate(keyLength: number, { bytes, texts }: Readonly<ContentSize>): number {
     return TABLE_ENTRY + sdsBytes(keyLength) + OBJECT + bytes + STRING_OVERHEAD * texts;
+  }
+
+  private hashListpackBytes({ hashes }: TypeValues, e: number): number {
+    hashes.serialize(e, this.one);
+    return blockBytes(this.one.len + LISTPACK_FRAME);
   }
 
   private listBytes({ lists }: TypeValues, r: number): number {

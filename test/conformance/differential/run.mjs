@@ -250,6 +250,16 @@ function differingParts({ args, theirs, ours }) {
   return [a.filter((line) => !b.includes(line)), b.filter((line) => !a.includes(line))];
 }
 
+/** Creates enough hashes with the same fields for sextet to share their names. */
+function similarHashes(random) {
+  const draw = (pool) => POOLS[pool](random).toString('latin1');
+  const names = new Set([draw('element'), draw('element'), 'a-longer-name', draw('element')]);
+  return Array.from({ length: 12 }, () => draw('hash')).flatMap((key) => [
+    ['DEL', key],
+    ['HSET', key, ...[...names].flatMap((name) => [name, draw('element')])],
+  ]);
+}
+
 function makeCase(seed) {
   const random = new Random(seed);
   const setup = prologue(random);
@@ -257,6 +267,7 @@ function makeCase(seed) {
     const args = makeRequest(random.pick(trees), random, POOLS).map((arg) => arg.toString('latin1'));
     return withoutClockRaces(withoutKnownDifferences(options.profile, args), index);
   });
+  if (seed % 2 === 0) requests.unshift(...similarHashes(random));
   if (options.cluster) requests.push(...requests.map((args) => ['COMMAND', 'GETKEYSANDFLAGS', ...args]));
   return { setup, requests };
 }

@@ -185,3 +185,43 @@ test('a small set of Redis 7.0 is stored as a listpack, and reported and dumped 
   expect(server.cmd('DUMP k')).toContain('\n\x02\x03\x01b\xc0\x01\x01a\x0a\x00');
   expect(server.cmd('DEBUG HTSTATS-KEY k')).toContain('number of elements: 3');
 });
+
+describe.each(['valkey-9', 'redis-8'])('hashes with shared field names (%s)', (compat) => {
+  const keys = Array.from({ length: 20 }, (_, i) => `k${i}`);
+  const pairs = ['first_name Ada', 'last_name Lovelace', 'year_of_birth 1815'];
+  const newServer = () => serverWithAof(['enable-debug-command yes', `compat ${compat}`]);
+
+  test.each([
+    ['DEBUG RELOAD'],
+    ['FLUSHALL'],
+    ['FLUSHALL ASYNC'],
+    ['BGSAVE', 'HDEL k19 last_name', 'FLUSHDB'],
+    ['COPY k19 k0 REPLACE', 'RENAME k18 k1', 'EXPIRE k17 100', 'SET k16 x', 'UNLINK k16'],
+    ['HDEL k19 last_name', 'HSET k19 a b', 'HPEXPIREAT k19 3000000000000 FIELDS 1 year_of_birth'],
+  ])('equal ordinary hashes and leak nothing after %s', (...commands) => {
+    const [shared, plain] = [newServer(), newServer()];
+    const used = (server: typeof shared) => server.node.engine.arena.used;
+    const onBoth = (command: string) => expect(shared.cmd(command)).toBe(plain.cmd(command));
+    for (let round = 0; round < 2; round++) {
+      for (const key of keys) {
+        shared.cmd(`HSET ${key} ${pairs.join(' ')}`);
+        for (const pair of pairs) plain.cmd(`HSET ${key} ${pair}`);
+      }
+      expect(used(shared)).toBeLessThan(used(plain));
+      for (const command of commands) onBoth(command);
+      for (const server of [shared, plain]) server.pass(200);
+      for (const key of keys) for (const command of ['OBJECT ENCODING', 'DUMP', 'DEL']) onBoth(`${command} ${key}`);
+      expect(used(shared)).toBe(used(plain));
+    }
+  });
+
+  test('a snapshot has the fields of its start, even if all users of the names are deleted', () => {
+    const server = newServer();
+    for (const key of keys) server.cmd(`HSET ${key} ${pairs.join(' ')}`);
+    const before = server.cmd('DEBUG DIGEST');
+    for (const command of ['BGSAVE', 'HDEL k19 last_name', 'DEL k18', 'FLUSHDB']) server.cmd(command);
+    server.pass(200);
+    expect(server.cmd('DEBUG RELOAD NOSAVE')).toBe(OK);
+    expect(server.cmd('DEBUG DIGEST')).toBe(before);
+  });
+});

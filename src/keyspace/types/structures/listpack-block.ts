@@ -17,16 +17,19 @@
  * being modified.
  */
 import { copyBytes, viewOf } from '../../../base/bytes.js';
-import type { Slice } from '../../../base/slice.js';
+import { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
+import type { ElementSink } from '../common.js';
 import {
   backlenBytes,
   contentBytes,
   entryNumber,
+  isShortText,
   LISTPACK_FRAME,
   ListpackValue,
   readEntry,
+  SHORT_TEXT,
   writeBacklen,
 } from './listpack.js';
 
@@ -49,9 +52,28 @@ const SMALL_BLOCK = 32;
 const MIN_SERIALIZED_BYTES = 4096;
 const MAX_IDLE_SERIALIZED_BYTES = 1 << 20;
 
+/** Appends the entry at `p` to a slice from `reserveSerialized`. Returns its size without a backlen. */
+export function appendEntry(out: Slice, u8: Uint8Array, view: DataView, p: number, hasBacklen: boolean): number {
+  const n = contentBytes(u8, view, p);
+  copyBytes(out.u8, out.view, out.len, u8, view, p, n);
+  out.len = hasBacklen ? writeBacklen(out.u8, out.len + n, n) : out.len + n;
+  return n;
+}
+
+/** Passes the entry at `p` to `sink`. Returns its size without a backlen. */
+export function emitEntry(sink: ElementSink, u8: Uint8Array, view: DataView, p: number, scratch: Slice): number {
+  if (isShortText(u8[p])) sink.bulk(u8, view, p + 1, u8[p] - SHORT_TEXT);
+  else {
+    readEntry(u8, view, p, scratch);
+    sink.bulk(scratch.u8, scratch.view, scratch.off, scratch.len);
+  }
+  return contentBytes(u8, view, p);
+}
+
 export class Listpacks {
   private readonly encoded = new ListpackValue();
   private readonly second = new ListpackValue();
+  private readonly scratch = new Slice();
   private serialized = new Uint8Array(0);
   private serializedView = viewOf(this.serialized);
 
@@ -89,7 +111,7 @@ export class Listpacks {
     return size;
   }
 
-  private block(r: number): number {
+  block(r: number): number {
     return this.arena.i32[r >>> SEG_SHIFT][(r & SEG_MASK) << 1];
   }
 
@@ -105,8 +127,14 @@ export class Listpacks {
     const view = this.arena.view[block >>> SEG_SHIFT];
     const first = (block & SEG_MASK) << 3;
     const stop = first + this.end(r);
-    for (let p = first; p < stop; p += contentBytes(u8, view, p)) {
-      if (encoded.equals(u8, view, p)) return p - first;
+    // Members often have a common prefix, so the length and the last byte rule out most of them.
+    const { len } = value;
+    const last = len === 0 ? SHORT_TEXT : value.u8[value.off + len - 1];
+    for (let p = first; p < stop; ) {
+      const head = u8[p];
+      if (isShortText(head) && (head - SHORT_TEXT !== len || u8[p + len] !== last)) p += head - SHORT_TEXT + 1;
+      else if (encoded.equals(u8, view, p)) return p - first;
+      else p += contentBytes(u8, view, p);
       if (stride >= PAIRS) p += contentBytes(u8, view, p);
       if (stride === TRIPLES) p += contentBytes(u8, view, p);
     }
@@ -123,6 +151,15 @@ export class Listpacks {
     return p + contentBytes(u8, view, at);
   }
 
+  /** Passes the entries from offset `from` on to `sink`. */
+  emit(r: number, from: number, sink: ElementSink): void {
+    const block = this.block(r);
+    const u8 = this.arena.u8[block >>> SEG_SHIFT];
+    const view = this.arena.view[block >>> SEG_SHIFT];
+    const first = (block & SEG_MASK) << 3;
+    for (let p = first + from, stop = first + this.end(r); p < stop; ) p += emitEntry(sink, u8, view, p, this.scratch);
+  }
+
   skip(r: number, p: number): number {
     const block = this.block(r);
     const at = ((block & SEG_MASK) << 3) + p;
@@ -136,13 +173,13 @@ export class Listpacks {
     return entryNumber(this.arena.u8[block >>> SEG_SHIFT], this.arena.view[block >>> SEG_SHIFT], at);
   }
 
-  /** The offset of the entry at `index`, which may equal the count. */
-  seek(r: number, index: number): number {
+  /** The offset of the entry at `index`, which may equal the count. Counts from offset `from`. */
+  seek(r: number, index: number, from = 0): number {
     const block = this.block(r);
     const u8 = this.arena.u8[block >>> SEG_SHIFT];
     const view = this.arena.view[block >>> SEG_SHIFT];
     const first = (block & SEG_MASK) << 3;
-    let p = first;
+    let p = first + from;
     for (let k = index; k > 0; k--) p += contentBytes(u8, view, p);
     return p - first;
   }
@@ -167,23 +204,19 @@ export class Listpacks {
     const u8 = this.arena.u8[block >>> SEG_SHIFT];
     const view = this.arena.view[block >>> SEG_SHIFT];
     const end = this.end(r);
-    // A backlen has one byte, and at most one more for every 128 bytes of its entry.
-    this.reserveSerialized(end + this.count(r) + (end >>> 7));
-    const { serialized, serializedView } = this;
-    let q = 0;
-    for (let p = (block & SEG_MASK) << 3, stop = p + end; p < stop; ) {
-      const n = contentBytes(u8, view, p);
-      copyBytes(serialized, serializedView, q, u8, view, p, n);
-      q = writeBacklen(serialized, q + n, n);
-      p += n;
-    }
-    out.set(serialized, serializedView, 0, q);
+    this.reserveSerialized(end, this.count(r), out);
+    for (let p = (block & SEG_MASK) << 3, stop = p + end; p < stop; ) p += appendEntry(out, u8, view, p, true);
   }
 
-  private reserveSerialized(bytes: number): void {
-    if (bytes <= this.serialized.length && this.serialized.length <= MAX_IDLE_SERIALIZED_BYTES) return;
-    this.serialized = new Uint8Array(Math.max(bytes, MIN_SERIALIZED_BYTES));
-    this.serializedView = viewOf(this.serialized);
+  /** Makes `out` an empty slice with room for `count` entries of `entryBytes` bytes in total, and their backlens. */
+  reserveSerialized(entryBytes: number, count: number, out: Slice): void {
+    // A backlen has one byte, and at most one more for every 128 bytes of its entry.
+    const bytes = entryBytes + count + (entryBytes >>> 7);
+    if (bytes > this.serialized.length || this.serialized.length > MAX_IDLE_SERIALIZED_BYTES) {
+      this.serialized = new Uint8Array(Math.max(bytes, MIN_SERIALIZED_BYTES));
+      this.serializedView = viewOf(this.serialized);
+    }
+    out.set(this.serialized, this.serializedView, 0, 0);
   }
 
   // ---- writing -------------------------------------------------------------
@@ -265,7 +298,7 @@ export class Listpacks {
   }
 
   /** Replaces `cut` bytes at offset `p` with `put` uninitialized bytes, and adds `by` to the entry count. */
-  private splice(r: number, p: number, cut: number, put: number, by: number): void {
+  splice(r: number, p: number, cut: number, put: number, by: number): void {
     const { arena } = this;
     const used = this.end(r);
     const end = used + put - cut;

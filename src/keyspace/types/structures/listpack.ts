@@ -137,6 +137,11 @@ function smallInteger(u8: Uint8Array, view: DataView, p: number): number {
   return view.getInt32(p + 1, true);
 }
 
+/** Returns true if an entry with this first byte is a string of `byte - SHORT_TEXT` bytes. */
+export function isShortText(byte: number): boolean {
+  return byte >= TEXT_6 && byte < INT_13;
+}
+
 /** Returns true if the entry at `p` holds a string rather than an integer. */
 export function isText(u8: Uint8Array, p: number): boolean {
   const b = u8[p];
