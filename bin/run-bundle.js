@@ -1,14 +1,12 @@
 /**
- * Loads a bundle from `dist/` with the V8 code cache that the build stored next to it.
+ * Loads a bundle from `dist/`. The work is done by `dist/loader.cjs` (src/server/bundle/loader.ts).
  *
- * This file is CommonJS and has no dependencies, because the ES module loader adds 5 ms to every start. A cache is
- * valid for one V8 version and platform, which are part of its file name. Other versions therefore never read it and
- * compile the bundle as usual.
+ * This file is CommonJS and has no dependencies, because the ES module loader adds 5 ms to every start.
  *
  * `runBundle` calls the bundle's `main` with the package directory. `loadBundle` serves `import 'sextet'`. If the
  * bundle is missing, both explain how to build it.
  */
-const { accessSync, constants, existsSync, readFileSync, writeFileSync } = require('node:fs');
+const { accessSync, constants, existsSync, readFileSync } = require('node:fs');
 const { join } = require('node:path');
 const vm = require('node:vm');
 
@@ -33,24 +31,21 @@ function missingBundleMessage(name) {
   return isBuilt ? '' : `sextet: dist/${name}.cjs is missing: ${howToBuild()}`;
 }
 
+/**
+ * Jest evaluates this file again for each test file, with new globals. The compiled bundles are kept on the real global
+ * object, and must not refer to anything in the sandbox, which could then never be collected.
+ */
 function evaluate(name) {
   const path = join(ROOT, 'dist', `${name}.cjs`);
-  const script = new vm.Script(readFileSync(path, 'latin1'), {
-    // The cache records the script's file name, so the name must not depend on where the package is installed.
-    filename: `sextet/dist/${name}.cjs`,
-    cachedData: readIfExists(join(ROOT, 'dist', cacheName(name))),
-    importModuleDynamically: vm.constants?.USE_MAIN_CONTEXT_DEFAULT_LOADER,
-  });
-  // The build writes the cache at exit, so that it includes the functions compiled during the warm-up.
-  const cacheTo = process.env.SEXTET_WRITE_CODE_CACHE;
-  if (cacheTo) process.on('exit', () => writeFileSync(cacheTo, script.createCachedData()));
-  const bundle = { exports: {} };
-  script.runInThisContext()(bundle.exports, require, bundle, path, join(ROOT, 'dist'), Error);
-  return bundle.exports;
-}
-
-function cacheName(name) {
-  return `${name}.v8-${process.versions.v8}-${process.platform}-${process.arch}.cache`;
+  const bundles = vm.runInThisContext("globalThis[Symbol.for('sextet.bundles')] ??= new Map()");
+  // Unlike Jest's `require`, this works after the test file has ended. Node 22 has it only since 22.3.
+  const builtin = vm.runInThisContext('globalThis.process?.getBuiltinModule') ?? require;
+  if (!bundles.get(path)?.isCurrent()) {
+    const loader = readFileSync(join(ROOT, 'dist', 'loader.cjs'), 'utf8');
+    const { Bundle } = vm.runInThisContext(loader, { filename: 'sextet/dist/loader.cjs' })(builtin);
+    bundles.set(path, new Bundle(name, path));
+  }
+  return bundles.get(path).instantiate(builtin, Error);
 }
 
 function howToBuild() {
@@ -71,12 +66,4 @@ function mayWrite(dir) {
   }
 }
 
-function readIfExists(path) {
-  try {
-    return readFileSync(path);
-  } catch {
-    return undefined;
-  }
-}
-
-module.exports = { runBundle, loadBundle, cacheName, howToBuild, mayWrite };
+module.exports = { runBundle, loadBundle, howToBuild, mayWrite };

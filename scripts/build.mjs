@@ -1,8 +1,9 @@
 /**
- * `npm run build` bundles each program into one file in `dist/` and stores its V8 code cache next to it.
+ * `npm run build` bundles each program into one file in `dist/`.
  *
- *   src/embed/start.ts    ─▶ dist/server.cjs + server.….cache ─▶ bin/sextet-server.js, lib/sextet.cjs
- *   src/cli/main.ts       ─▶ dist/cli.cjs    + cli.….cache    ─▶ bin/sextet.js
+ *   src/embed/start.ts    ─▶ dist/server.cjs                  ─▶ bin/sextet-server.js, lib/sextet.cjs
+ *   src/cli/main.ts       ─▶ dist/cli.cjs                     ─▶ bin/sextet.js
+ *   src/server/bundle/    ─▶ dist/loader.cjs                  ─▶ loads these two, with V8's code cache
  *   src/embed/public.d.ts ─▶ dist/index.d.cts                 ─▶ the types of `import 'sextet'`
  *   src/embed/lib/        ─▶ lib/                             ─▶ the package's entry points (build-lib.mjs)
  *   src/modules/NAME/     ─▶ dist/modules/NAME.cjs            ─▶ loaded when the module is needed (build-modules.mjs)
@@ -11,16 +12,13 @@
  *   the bundled packages  ─▶ dist/LICENSES.txt, dist/sbom.cdx.json
  *
  * Bundling avoids loading hundreds of modules, which costs at least 50 ms per start. The bundles are CommonJS because
- * `vm.Script`, which takes the code cache, cannot run ES modules.
+ * `vm.Script`, which takes the code cache, cannot run ES modules. src/server/bundle/loader.ts describes their layout.
  *
  * `npm ci --omit=dev` also runs this script, without esbuild. It then leaves `dist/` unchanged and succeeds.
  *
- * A failed warm-up costs only the code cache: a sandbox may forbid listening on a port during installation.
- *
- * Files are written under a temporary name and then renamed, so concurrent builds never see a partial file. The old
- * cache is removed before a bundle is replaced, so an interrupted build cannot leave a cache of different source text.
+ * Files are written under a temporary name and then renamed, so concurrent builds never see a partial file.
  */
-import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import {
   copyFileSync,
   existsSync,
@@ -33,13 +31,11 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Script } from 'node:vm';
-import { cacheName, howToBuild } from '../bin/run-bundle.js';
+import { howToBuild } from '../bin/run-bundle.js';
 import { compileLib } from './build-lib.mjs';
 import { buildModules } from './build-modules.mjs';
 import { licencesOf } from './licences.mjs';
 import { sbomOf } from './sbom.mjs';
-import { warmUpServer } from './warm-up.mjs';
 
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..');
 const DIST = join(ROOT, 'dist');
@@ -50,20 +46,12 @@ const LIBRARIES = {
   'snowball.wasm': 'node_modules/multilingual-stemmer/dist/browser/index_bg.wasm',
 };
 
-// biome-ignore format: a table
-const PROGRAMS = [
-  // name      entry                  program                 warm-up that fills the code cache
-  ['server',   'src/embed/start.ts',  'bin/sextet-server.js', warmUpServer],
-  ['cli',      'src/cli/main.ts',     'bin/sextet.js',        warmUpCli],
-];
+const PROGRAMS = { server: 'src/embed/start.ts', cli: 'src/cli/main.ts' };
 
 const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
 
-/** The CommonJS module parameters, plus one for src/embed/error.ts. `bin/run-bundle.js` passes them. */
-const PARAMETERS = 'exports, require, module, __filename, __dirname, CallersError';
-
-/** Replaces `import.meta.url` with the URL of the bundle. */
-const BUNDLE_URL = "const __bundleUrl = require('node:url').pathToFileURL(__filename).href;";
+/** The loader passes these to each part. The last one is for src/embed/error.ts. */
+const PARAMETERS = 'require, module, bundleLoader, CallersError';
 
 const OPTIONS = {
   absWorkingDir: ROOT,
@@ -81,20 +69,28 @@ const OPTIONS = {
   legalComments: 'none',
   // The bundle is ASCII and already wrapped in a function, so the loader needs no second copy of it (4 MB of RSS).
   charset: 'ascii',
-  define: { 'import.meta.url': '__bundleUrl', SEXTET_VERSION: JSON.stringify(version) },
+  define: { 'import.meta.url': 'bundleLoader.url', SEXTET_VERSION: JSON.stringify(version) },
   logLevel: 'warning',
 };
 
-async function bundle(esbuild, plugins, name, entry) {
-  const result = await esbuild.build({
-    ...OPTIONS,
-    plugins,
-    entryPoints: [entry],
-    outfile: join(DIST, `${name}.cjs`),
-    footer: { js: '})' },
-    banner: { js: `(function (${PARAMETERS}) { 'use strict';\n${BUNDLE_URL}` },
-  });
-  return { code: Buffer.from(result.outputFiles[0].contents), inputs: Object.keys(result.metafile.inputs) };
+async function buildLoader(esbuild) {
+  const { outputFiles } = await esbuild.build({ ...OPTIONS, entryPoints: ['src/server/bundle/loader.ts'] });
+  const text = `(function (require) { 'use strict'; const module = {};\n${outputFiles[0].text}return module.exports;\n});\n`;
+  writeAtomically(join(DIST, 'loader.cjs'), (tempPath) => writeFileSync(tempPath, text));
+}
+
+/** Returns the text of a bundle file. Each part gets its line number, so that stack traces point into the file. */
+function joinParts(parts) {
+  let text = '';
+  let line = 1;
+  for (const [name, statements] of parts) {
+    const code = `(function (${PARAMETERS}) { 'use strict';\n${statements}\n});\n`;
+    const hash = createHash('sha256').update(`${line} ${code}`).digest('hex').slice(0, 16);
+    if (code.includes('@part ')) throw new Error(`the part ${name} contains the marker that separates parts`);
+    text += `//@part ${name} ${line} ${hash}\n${code}`;
+    line += code.split('\n').length;
+  }
+  return text;
 }
 
 /** The temporary name of a file. A program that starts during the build sees either the old or the new file. */
@@ -102,59 +98,18 @@ function tempPathOf(path) {
   return `${path}.${process.pid}.new`;
 }
 
-function warmUpCli(program, cachePath) {
-  const args = [...program, '--help'];
-  const env = { ...process.env, SEXTET_WRITE_CODE_CACHE: cachePath };
-  const run = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
-  if (run.status !== 0) throw new Error(`${args.join(' ')} exited with ${run.status}:\n${run.stderr}`);
-}
-
-/** V8 ignores an invalid cache silently, so the build checks it. */
-function isCacheRejected(path, code, cache) {
-  return new Script(code.toString('latin1'), { filename: path, cachedData: cache }).cachedDataRejected;
-}
-
-/** The warm-up takes most of a build's time. A cache that exists belongs to the bundle beside it; see the header. */
-function isUpToDate(path, code, cachePath) {
-  if (!existsSync(path) || !existsSync(cachePath)) return false;
-  return readFileSync(path).equals(code) && !isCacheRejected(path, code, readFileSync(cachePath));
-}
-
-/** Also removes the caches of other V8 versions, because V8 accepts a cache for any source of the same length. */
-function removeCaches(name) {
-  const caches = readdirSync(DIST).filter((file) => file.startsWith(`${name}.`) && file.endsWith('.cache'));
-  for (const file of caches) rmSync(join(DIST, file), { force: true });
-}
-
 /** Returns the paths of the bundled source files. */
-async function buildProgram(esbuild, plugins, name, entry, program, warmUp) {
-  const [path, cachePath] = [join(DIST, `${name}.cjs`), join(DIST, cacheName(name))];
-  const [tempPath, tempCachePath] = [tempPathOf(path), tempPathOf(cachePath)];
+async function buildProgram(esbuild, plugins, name) {
   const startedAt = performance.now();
-  try {
-    const { code, inputs } = await bundle(esbuild, plugins, name, entry);
-    if (isUpToDate(path, code, cachePath)) {
-      console.log(`build: dist/${name}.cjs is up to date`);
-      return inputs;
-    }
-    writeFileSync(tempPath, code);
-    removeCaches(name);
-    renameSync(tempPath, path);
-    try {
-      await warmUp([join(ROOT, program)], tempCachePath);
-      if (isCacheRejected(path, code, readFileSync(tempCachePath))) throw new Error(`V8 rejected ${cachePath}`);
-      renameSync(tempCachePath, cachePath);
-    } catch (error) {
-      warn(
-        `dist/${name}.cjs has no code cache and will start more slowly, because its warm-up failed: ${error.message}`,
-      );
-    }
-    const [size, ms] = [Math.round(code.length / 1024), Math.round(performance.now() - startedAt)];
-    console.log(`build: dist/${name}.cjs ${size} KB, ${ms} ms`);
-    return inputs;
-  } finally {
-    for (const file of [tempPath, tempCachePath]) rmSync(file, { force: true });
-  }
+  const { splitIntoParts } = await import('./build-parts.mjs'); // needs the build tools
+  const options = { ...OPTIONS, plugins, entryPoints: [PROGRAMS[name]] };
+  const { outputFiles, metafile } = await esbuild.build(options);
+  const parts = name === 'server' ? splitIntoParts(outputFiles[0].text) : [['core', outputFiles[0].text]];
+  const text = joinParts(parts);
+  writeAtomically(join(DIST, `${name}.cjs`), (tempPath) => writeFileSync(tempPath, text));
+  const [size, ms] = [Math.round(text.length / 1024), Math.round(performance.now() - startedAt)];
+  console.log(`build: dist/${name}.cjs ${size} KB, ${ms} ms`);
+  return Object.keys(metafile.inputs);
 }
 
 /** Calls `write` with a temporary path, then renames that file to `path`. */
@@ -174,8 +129,11 @@ async function buildLua(esbuild) {
 
 async function buildAll(esbuild) {
   for (const dir of [join(DIST, 'modules'), LIB]) mkdirSync(dir, { recursive: true });
+  // Earlier builds left code caches here, which must not be packed.
+  for (const file of readdirSync(DIST)) if (file.endsWith('.cache')) rmSync(join(DIST, file), { force: true });
   for (const [name, text] of Object.entries(await compileLib(esbuild, ROOT)))
     writeAtomically(join(LIB, name), (tempPath) => writeFileSync(tempPath, text));
+  await buildLoader(esbuild);
   await buildLua(esbuild);
   for (const [name, path] of Object.entries(LIBRARIES))
     writeAtomically(join(DIST, name), (tempPath) => copyFileSync(join(ROOT, path), tempPath));
@@ -183,7 +141,7 @@ async function buildAll(esbuild) {
   for (const [name, text] of modules.files)
     writeAtomically(join(DIST, 'modules', `${name}.cjs`), (tempPath) => writeFileSync(tempPath, text));
   const inputs = [...Object.values(LIBRARIES), ...modules.inputs];
-  for (const row of PROGRAMS) inputs.push(...(await buildProgram(esbuild, [modules.plugin], ...row)));
+  for (const name of Object.keys(PROGRAMS)) inputs.push(...(await buildProgram(esbuild, [modules.plugin], name)));
   writeAtomically(join(DIST, 'index.d.cts'), (tempPath) => copyFileSync(join(ROOT, 'src/embed/public.d.ts'), tempPath));
   writeAtomically(join(DIST, 'LICENSES.txt'), (tempPath) => writeFileSync(tempPath, licencesOf(inputs, ROOT)));
   writeAtomically(join(DIST, 'sbom.cdx.json'), (tempPath) => writeFileSync(tempPath, sbomOf(inputs, ROOT)));
@@ -195,7 +153,7 @@ function warn(text) {
 }
 
 function reportMissingEsbuild() {
-  const isBuilt = PROGRAMS.every(([name]) => existsSync(join(DIST, `${name}.cjs`)));
+  const isBuilt = Object.keys(PROGRAMS).every((name) => existsSync(join(DIST, `${name}.cjs`)));
   const outcome = isBuilt ? 'dist/ is left unchanged' : 'nothing was built';
   warn(`esbuild is not installed, so ${outcome}. To build: ${howToBuild()}`);
   return process.env.npm_lifecycle_event === 'prepare' ? 0 : 1;

@@ -3,6 +3,7 @@
  *
  * An error that the user can fix is printed as a message. Any other error is a bug and keeps its stack trace.
  */
+import { saveCodeCache } from '../server/bundle/api.js';
 import { UserError } from '../tools/user-error.js';
 import { currentShell, program } from './cluster/shell-command.js';
 import { findSubcommand, parseCommandLine } from './command-line.js';
@@ -16,6 +17,9 @@ export { subprocessStarters } from '../embed/subprocess/start.js';
 export { serveSeeds } from './seeds/worker.js';
 
 declare const SEXTET_VERSION: string; // defined by scripts/build.mjs
+
+// Here and not in `main`, because the other exports need the cache too.
+saveCodeCache('started');
 
 /** Called by bin/sextet.js with the root directory of the package. */
 export async function main(root: string): Promise<void> {

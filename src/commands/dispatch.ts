@@ -25,7 +25,7 @@ import type { ConnectionChecks } from './command-checks.js';
 import type { ConnectionHandler, ConnectionSession } from './handler.js';
 import { ARGUMENT_HEAP_BYTES, heapBytesOf, type IndexName, indexGrownBy, KEEPS_OBJECTS } from './heap-use.js';
 import { FLAG } from './row.js';
-import { type CommandTable, UNKNOWN_COMMAND } from './table.js';
+import { type Command, type CommandTable, UNKNOWN_COMMAND } from './table.js';
 
 /** The maximum request and reply size, in bytes, for a command to count as quick (see the file header). */
 export const QUICK_BYTES = 64 * 1024;
@@ -68,14 +68,9 @@ export abstract class Dispatcher<S extends ConnectionSession> {
   ) {
     this.stats = new CommandStats(table.commands.length);
     this.grownIndexes = table.commands.map(indexGrownBy);
-    this.quick = table.maskOf(
-      ({ id, name, flags }) =>
-        ((flags & FLAG.FAST) !== 0 || ALSO_QUICK.has(name)) &&
-        (flags & FLAG.ADMIN) === 0 &&
-        this.grownIndexes[id] === null,
-    );
-    this.whileSubscribed = table.maskOf(({ name }) => WHILE_SUBSCRIBED.has(name));
-    this.keepsObjects = table.maskOf(({ name }) => KEEPS_OBJECTS.has(name));
+    this.quick = table.maskOf(isQuick);
+    this.whileSubscribed = table.maskOf(runsWhileSubscribed);
+    this.keepsObjects = table.maskOf(keepsObjects);
     this.execId = table.byName(Buffer.from('exec'))?.id ?? UNKNOWN_COMMAND;
   }
 
@@ -316,3 +311,13 @@ export class ConnectionDispatcher<S extends ConnectionSession> extends Dispatche
     return true;
   }
 }
+
+function isQuick(command: Command): boolean {
+  const { name, flags } = command;
+  return (
+    ((flags & FLAG.FAST) !== 0 || ALSO_QUICK.has(name)) && (flags & FLAG.ADMIN) === 0 && indexGrownBy(command) === null
+  );
+}
+
+const runsWhileSubscribed = ({ name }: Command): boolean => WHILE_SUBSCRIBED.has(name);
+const keepsObjects = ({ name }: Command): boolean => KEEPS_OBJECTS.has(name);

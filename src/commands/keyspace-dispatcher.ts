@@ -58,7 +58,7 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
     this.engine = engine;
     this.propagation = new Propagation(engine);
     this.handlers = table.handlers;
-    this.runsOthers = table.maskOf(({ name }) => RUNS_OTHERS.has(name));
+    this.runsOthers = table.maskOf(runsOthers);
     this.keyed = new Uint8Array(table.commands.map(keyedOf));
     this.keySteps = new Uint8Array(table.commands.map(keyStepOf));
   }
@@ -317,3 +317,5 @@ export function keyedOf({ range, flags, keySpecs }: Command): number {
   if (range.first === 1) return (flags & FLAG.DENYOOM) !== 0 ? KEYED.create : KEYED.read;
   return keySpecs[0]?.find === 'keynum' && keySpecs[0].at + 1 === FIRST_DECLARED ? KEYED.declared : KEYED.no;
 }
+
+const runsOthers = ({ name }: Command): boolean => RUNS_OTHERS.has(name);

@@ -25,11 +25,11 @@ import { FLAG, type Flags, KEY_FLAG, type KeySpec, parseFlags, parseKeys, profil
 export const UNKNOWN_COMMAND = -1;
 export const UNKNOWN_SUBCOMMAND = -2;
 
-/**
- * The size of the hash table. It must be a power of two, and at least three times the number of commands to keep probe
- * sequences short.
- */
-const BUCKETS = 4096;
+/** The hash table has at least three buckets per command, to keep probe sequences short. */
+const BUCKET_BITS = 12;
+const BUCKETS = 1 << BUCKET_BITS;
+/** The multiplier of Fibonacci hashing. */
+const GOLDEN_RATIO = 0x9e3779b1 | 0;
 /** The bytes reserved for each name. The longest name, `count-failure-reports`, has 21 characters. */
 const NAME_MAX = 24;
 const NO_CONTAINER = -1;
@@ -102,12 +102,13 @@ export class CommandTable<H = Handler> {
   readonly keyStep: Uint8Array;
   readonly memberArg: Uint8Array;
 
-  private readonly buckets = new Int16Array(BUCKETS).fill(UNKNOWN_COMMAND);
+  private readonly buckets: Int16Array;
   private readonly names: Uint8Array;
   private readonly nameLengths: Uint8Array;
   private readonly containers: Int16Array;
   private readonly isContainer: Uint8Array;
-  private docs: Map<string, DocRow> | null = null;
+  private readonly masks: Columns['masks'];
+  private readonly docs = new Map<string, DocRow>();
   /** The lower-case names assigned by rename-command, or null if there are none. */
   private newNames: Map<string, number> | null = null;
 
@@ -121,57 +122,34 @@ export class CommandTable<H = Handler> {
     modules: readonly ModuleName[] = [],
   ) {
     const commands = commandsOf(groups, profile, modules) as readonly Command<H>[];
-    const count = commands.length;
-    if (count * 3 > BUCKETS) throw new Error('too many commands for the command table');
+    const columns = COLUMNS.get(commands) ?? new Columns(commands);
+    COLUMNS.set(commands, columns);
     this.commands = commands;
-    this.handlers = commands.map(({ run }) => run);
-    this.visible = commands.filter(({ isHidden }) => !isHidden);
-    this.topLevel = this.visible.filter((command) => command.container === null);
-    this.arity = new Int16Array(count);
-    this.flags = new Int32Array(count);
-    this.firstKey = new Uint8Array(count);
-    this.lastKey = new Int8Array(count);
-    this.keyStep = new Uint8Array(count);
-    this.memberArg = new Uint8Array(count);
-    this.names = new Uint8Array(count * NAME_MAX);
-    this.nameLengths = new Uint8Array(count);
-    this.containers = new Int16Array(count);
-    this.isContainer = new Uint8Array(count);
-    for (const command of commands) this.register(command);
+    this.handlers = columns.handlers.slice() as H[];
+    this.containers = columns.containers.slice(); // changed by `rename`
+    this.visible = columns.visible as readonly Command<H>[];
+    this.topLevel = columns.topLevel;
+    this.arity = columns.arity;
+    this.flags = columns.flags;
+    this.firstKey = columns.firstKey;
+    this.lastKey = columns.lastKey;
+    this.keyStep = columns.keyStep;
+    this.memberArg = columns.memberArg;
+    this.buckets = columns.buckets;
+    this.names = columns.names;
+    this.nameLengths = columns.nameLengths;
+    this.isContainer = columns.isContainer;
+    this.masks = columns.masks;
   }
 
-  private register(command: Command): void {
-    const { id, range } = command;
-    this.arity[id] = command.arity;
-    this.flags[id] = command.flags;
-    this.firstKey[id] = range.first;
-    this.lastKey[id] = range.last;
-    this.keyStep[id] = range.step;
-    this.memberArg[id] = command.memberArg;
-    this.containers[id] = (command.container?.id ?? NO_CONTAINER) + (command.isHidden ? HIDDEN : 0);
-    if (command.container !== null) this.isContainer[command.container.id] = 1;
-    this.registerName(command);
-  }
-
-  private registerName({ id, name }: Command): void {
-    const container = this.containers[id];
-    const start = name.indexOf('|') + 1;
-    const length = name.length - start;
-    const at = id * NAME_MAX;
-    if (length > NAME_MAX) throw new Error(`command name '${name}' is too long`);
-    for (let i = 0; i < length; i++) this.names[at + i] = name.charCodeAt(start + i);
-    if (this.lookUp(container, this.names, at, length) >= 0) throw new Error(`two rows for '${name}'`);
-    this.nameLengths[id] = length;
-    let bucket = hashName(container, this.names, at, length);
-    while (this.buckets[bucket] >= 0) bucket = (bucket + 1) & (BUCKETS - 1);
-    this.buckets[bucket] = id;
-  }
-
-  /** Returns an array indexed by command ID, with 1 for each command that matches the predicate. */
+  /**
+   * Returns an array indexed by command ID, with 1 for each command that matches the predicate. Tables with the same
+   * commands share the array for a given function, so neither the array nor the function's answers may change.
+   */
   maskOf(isTrue: (command: Command) => boolean): Uint8Array {
-    const marks = new Uint8Array(this.commands.length);
-    for (let id = 0; id < marks.length; id++) if (isTrue(this.commands[id])) marks[id] = 1;
-    return marks;
+    const mask = this.masks.get(isTrue) ?? new Uint8Array(this.commands.map(isTrue).map(Number));
+    this.masks.set(isTrue, mask);
+    return mask;
   }
 
   /** Returns the request's command ID, UNKNOWN_COMMAND or UNKNOWN_SUBCOMMAND. */
@@ -239,13 +217,12 @@ export class CommandTable<H = Handler> {
     return this.newNames?.get(lowerCase(buf, at, length)) ?? UNKNOWN_COMMAND;
   }
 
-  /** Returns a command's docs row. The first call builds the docs tables. */
+  /** Returns a command's docs row. Reads one group at a time, so that a module that is off stays unloaded. */
   docOf(command: Command): DocRow {
-    if (this.docs === null) {
+    if (!this.docs.has(command.name)) {
       const changes = new RowChanges(this.profile.name);
-      this.docs = new Map(
-        this.groups.flatMap((group) => group.docs()).map((row) => [row[0], changes.applyToDocs(row)]),
-      );
+      const group = this.groups.find(({ rows }) => rows.some((row) => row[0] === command.name));
+      for (const row of group?.docs() ?? []) this.docs.set(row[0], changes.applyToDocs(row));
     }
     const doc = this.docs.get(command.name);
     if (doc === undefined) throw new Error(`no docs for '${command.name}'`);
@@ -273,17 +250,85 @@ export class CommandTable<H = Handler> {
   }
 }
 
+const COLUMNS = new WeakMap<readonly Command[], Columns>();
+
+/** The arrays of a table. They depend only on the commands, so all nodes in a process share them. */
+class Columns {
+  readonly visible: Command[] = [];
+  readonly topLevel: Command[] = [];
+  readonly handlers: unknown[] = [];
+  readonly arity: Int16Array;
+  readonly flags: Int32Array;
+  readonly firstKey: Uint8Array;
+  readonly lastKey: Int8Array;
+  readonly keyStep: Uint8Array;
+  readonly memberArg: Uint8Array;
+  readonly buckets = new Int16Array(BUCKETS).fill(UNKNOWN_COMMAND);
+  readonly names: Uint8Array;
+  readonly nameLengths: Uint8Array;
+  readonly containers: Int16Array;
+  readonly isContainer: Uint8Array;
+  readonly masks = new WeakMap<(command: Command) => boolean, Uint8Array>();
+
+  constructor(private readonly commands: readonly Command[]) {
+    if (commands.length * 3 > BUCKETS) throw new Error('too many commands for the command table');
+    this.arity = new Int16Array(commands.length);
+    this.flags = new Int32Array(commands.length);
+    this.firstKey = new Uint8Array(commands.length);
+    this.lastKey = new Int8Array(commands.length);
+    this.keyStep = new Uint8Array(commands.length);
+    this.memberArg = new Uint8Array(commands.length);
+    this.names = new Uint8Array(commands.length * NAME_MAX);
+    this.nameLengths = new Uint8Array(commands.length);
+    this.containers = new Int16Array(commands.length);
+    this.isContainer = new Uint8Array(commands.length);
+    const names = commands.map(({ name }) => name.slice(name.indexOf('|') + 1).padEnd(NAME_MAX, '\0'));
+    Buffer.from(this.names.buffer).write(names.join(''), 'latin1');
+    for (const command of commands) this.register(command);
+  }
+
+  private register(command: Command): void {
+    const { id, range, container, isHidden } = command;
+    if (!isHidden) this.visible.push(command);
+    if (!isHidden && container === null) this.topLevel.push(command);
+    this.handlers.push(command.run);
+    this.arity[id] = command.arity;
+    this.flags[id] = command.flags;
+    this.firstKey[id] = range.first;
+    this.lastKey[id] = range.last;
+    this.keyStep[id] = range.step;
+    this.memberArg[id] = command.memberArg;
+    this.containers[id] = (container?.id ?? NO_CONTAINER) + (isHidden ? HIDDEN : 0);
+    if (container !== null) this.isContainer[container.id] = 1;
+    this.registerName(command);
+  }
+
+  private registerName({ id, name, isHidden }: Command): void {
+    const length = name.length - name.indexOf('|') - 1;
+    if (length > NAME_MAX) throw new Error(`command name '${name}' is too long`);
+    this.nameLengths[id] = length;
+    let bucket = hashName(this.containers[id], this.names, id * NAME_MAX, length);
+    for (; this.buckets[bucket] >= 0; bucket = (bucket + 1) & (BUCKETS - 1)) {
+      const other = this.commands[this.buckets[bucket]];
+      if (other.name === name && other.isHidden === isHidden) throw new Error(`two rows for '${name}'`);
+    }
+    this.buckets[bucket] = id;
+  }
+}
+
 function lowerCase(buf: Uint8Array, at: number, length: number): string {
   return Buffer.from(buf.subarray(at, at + length))
     .toString('latin1')
     .toLowerCase();
 }
 
+/** Hashes the length and five characters, which tell nearly all names apart. */
 function hashName(container: number, buf: Uint8Array, at: number, length: number): number {
-  if (length > NAME_MAX) return 0;
-  let hash = length + container * 7919; // any prime works; makes equal names in different containers hash differently
-  for (let i = 0; i < length; i++) hash = Math.imul(hash, 31) + (buf[at + i] | 0x20);
-  return (hash ^ (hash >>> 11)) & (BUCKETS - 1);
+  if (length < 2) return 0;
+  const end = at + length;
+  const ends = buf[at] | (buf[at + 1] << 8) | (buf[end - 2] << 16) | (buf[end - 1] << 24) | 0x20202020;
+  const rest = (buf[at + (length >> 1)] | 0x20) + (length << 8) + (container << 16);
+  return Math.imul(ends ^ Math.imul(rest, GOLDEN_RATIO), GOLDEN_RATIO) >>> (32 - BUCKET_BITS);
 }
 
 /** Caches the parsed rows. Commands are immutable, so all nodes in a process share them. */

@@ -1,5 +1,6 @@
 /** The servers and clusters behind `sextet/ioredis`. The constructor returns at once; calls wait for the start. */
 import type { Duplex } from 'node:stream';
+import { saveCodeCache } from '../server/bundle/api.js';
 import type { RealHost } from '../server/real-host.js';
 import { keepAlive } from './calls.js';
 import { commandsFor } from './data.js';
@@ -40,7 +41,7 @@ export class InMemoryTarget {
       kind === 'server'
         ? new EmbeddedServer(context(), { ...options, port: NOMINAL_PORT })
         : new EmbeddedCluster(realHost, { ...options, clock: now });
-    this.ready = reportedOnConnect(this.target.start());
+    this.ready = reportedOnConnect(this.target.start().then(() => saveCodeCache('started')));
   }
 
   /** True if the target was started with at least these options. */

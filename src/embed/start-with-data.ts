@@ -1,4 +1,5 @@
 /** Starts a server or cluster and writes its initial data. If any step fails, the server or cluster is closed. */
+import { saveCodeCache } from '../server/bundle/api.js';
 import { keepAlive } from './calls.js';
 import type { CommonOptions, Data } from './public.js';
 
@@ -18,6 +19,7 @@ export async function startWithData<T extends Startable>(
     await target.fill(data);
     await seed?.(target);
     if (control === true) await target.snapshot?.(); // for SEXTET RESTORE
+    saveCodeCache('started');
     return target;
   } catch (error) {
     await target.close();

@@ -3,19 +3,17 @@
  *
  *   10654:M 21 Nov 2026 07:50:06.328 * Node abc joined          pid:role day month year time mark text
  *
- * role: X sentinel, C child, S replica, M primary. mark: `.` debug, `-` verbose, `*` notice, `#` warning. pino filters
- * by level and produces the JSON; `RedisLines` produces the line format.
+ * role: X sentinel, C child, S replica, M primary. mark: `.` debug, `-` verbose, `*` notice, `#` warning.
  */
-import pino from 'pino';
 import { displayText } from '../base/text.js';
 import type { LogLevel, LogSink } from '../base/host.js';
 import { Destination } from './log/destination.js';
 
-const LEVELS = { debug: 20, verbose: 30, notice: 35, warning: 40 } as const;
-const MARKS: Record<number, string> = { 20: '.', 30: '-', 35: '*', 40: '#' };
+const LEVELS = { debug: 0, verbose: 1, notice: 2, warning: 3, nothing: 4 };
+const MARKS = { debug: '.', verbose: '-', notice: '*', warning: '#' };
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
-const LEVEL_NAMES: Record<number, string> = { 20: 'debug', 30: 'info', 35: 'notice', 40: 'warning' };
+const LEVEL_NAMES = { debug: 'debug', verbose: 'info', notice: 'notice', warning: 'warning' };
 const ROLE_NAMES: Record<string, string> = { X: 'sentinel', C: 'RDB/AOF', S: 'replica', M: 'primary' };
 
 /** The values of Valkey's `log-format` and `log-timestamp-format`. */
@@ -37,44 +35,30 @@ export interface LogOptions {
   readonly role: () => string;
 }
 
-type Logger = pino.Logger<keyof typeof LEVELS>;
-
 export interface LogCopy {
   write(level: LogLevel, text: string): void;
 }
 
 export class Log implements LogSink {
   private copy: LogCopy | null = null;
-  private readonly logger: Logger;
+  private level: LogOptions['level'];
+  private readonly lines: RedisLines;
   private readonly destination: Destination;
 
   constructor(private readonly options: LogOptions) {
     this.destination = new Destination(options.path);
-    this.logger = this.makeLogger();
-  }
-
-  private makeLogger(): Logger {
-    const { format, role, style = () => LEGACY } = this.options;
-    const level = pinoLevel(this.options.level);
-    const options = { level, customLevels: LEVELS, useOnlyCustomLevels: true, base: null } as const;
-    if (format === 'json') {
-      const timestamp = (): string => `,"time":"${new Date().toISOString()}"`;
-      const mixin = (): object => ({ pid: process.pid, role: role() });
-      return pino(
-        { ...options, timestamp, mixin, formatters: { level: (label) => ({ level: label }) } },
-        this.destination,
-      );
-    }
-    return pino({ ...options, timestamp: false }, new RedisLines(this.destination, role, style));
+    this.level = options.level;
+    this.lines = new RedisLines(this.destination, options.role, options.style ?? (() => LEGACY));
   }
 
   /** Logs a message. `message` is a byte string and may contain untrusted data from a client or peer. */
   log(level: LogLevel, message: string): void {
-    if (!this.logger.isLevelEnabled(level)) return;
+    if (LEVELS[level] < LEVELS[this.level]) return;
     const text = displayText(message);
-    this.logger[level](
-      this.options.style?.().line === 'json' && this.options.format === 'text' ? forJson(message) : text,
-    );
+    if (this.options.format === 'json') {
+      const entry = { level, time: new Date().toISOString(), pid: process.pid, role: this.options.role(), msg: text };
+      this.destination.write(`${JSON.stringify(entry)}\n`);
+    } else this.lines.write(level, this.options.style?.().line === 'json' ? forJson(message) : text);
     for (const line of text.split('\n')) this.copy?.write(level, line);
   }
 
@@ -84,7 +68,7 @@ export class Log implements LogSink {
   }
 
   setLevel(level: LogOptions['level']): void {
-    this.logger.level = pinoLevel(level);
+    this.level = level;
   }
 
   /** Writes text without the line prefix. Used for the logo. */
@@ -98,15 +82,8 @@ function forJson(message: string): string {
   return message.replace(/[^\r\f\b]+/g, (part) => displayText(part));
 }
 
-function pinoLevel(level: LogOptions['level']): string {
-  return level === 'nothing' ? 'silent' : level;
-}
-
-/** A pino destination that writes Redis' line format. */
+/** Writes Redis' line format and Valkey's variants of it. */
 class RedisLines {
-  /** pino sets `lastLevel` and `lastMsg` before each call to `write`. */
-  lastLevel = 0;
-  lastMsg = '';
   private second = -1;
   private stampUpToSecond = '';
 
@@ -114,27 +91,19 @@ class RedisLines {
     private readonly destination: { write(text: string): void },
     private readonly role: () => string,
     private readonly style: () => LineStyle,
-  ) {
-    Object.assign(this, { [Symbol.for('pino.metadata')]: true }); // makes pino set lastLevel and lastMsg
-  }
+  ) {}
 
-  write(): void {
+  write(level: LogLevel, message: string): void {
     const { line, time } = this.style();
     const timestamp = time === 'legacy' ? this.stamp() : time === 'iso8601' ? isoTime(new Date()) : String(Date.now());
-    if (line !== 'legacy') return this.writeFields(line, timestamp);
-    const mark = MARKS[this.lastLevel] ?? '*';
-    const prefix = `${process.pid}:${this.role()} ${timestamp} ${mark} `;
+    if (line !== 'legacy') return this.writeFields(line, timestamp, LEVEL_NAMES[level], message);
+    const prefix = `${process.pid}:${this.role()} ${timestamp} ${MARKS[level]} `;
     // Prefix every line of the message, so that embedded newlines cannot be used to forge log entries.
-    this.destination.write(`${prefix}${this.lastMsg.replaceAll('\n', `\n${prefix}`)}\n`);
+    this.destination.write(`${prefix}${message.replaceAll('\n', `\n${prefix}`)}\n`);
   }
 
-  private writeFields(line: 'logfmt' | 'json', timestamp: string): void {
-    const [pid, role, level, message] = [
-      process.pid,
-      ROLE_NAMES[this.role()],
-      LEVEL_NAMES[this.lastLevel],
-      this.lastMsg,
-    ];
+  private writeFields(line: 'logfmt' | 'json', timestamp: string, level: string, message: string): void {
+    const [pid, role] = [process.pid, ROLE_NAMES[this.role()]];
     if (line === 'json') return this.destination.write(`${JSON.stringify({ pid, role, timestamp, level, message })}\n`);
     const text = message.replaceAll('"', "'").replace(/[\r\n]/g, ' ');
     this.destination.write(`pid=${pid} role=${role} timestamp="${timestamp}" level=${level} message="${text}"\n`);

@@ -11,6 +11,7 @@ import { isCommandName } from '../node/config/command-names.js';
 import { Node } from '../node/node.js';
 import { openModuleFiles } from './libraries.js';
 import { logStartup, readyLines, showLogo, warnIfOpen } from './banner.js';
+import { saveCodeCache } from './bundle/api.js';
 import { reportCrashes } from './crash.js';
 import { daemonize, writePidFile } from './daemon.js';
 import { enterNodeDirectory } from './start/home.js';
@@ -125,6 +126,7 @@ function announce({ config, access }: Node, log: Log): void {
   for (const [level, text] of access.startupLog) log.log(level, text);
   for (const warning of unsupportedWarnings(config)) log.log('warning', warning);
   log.log('warning', 'Server initialized');
+  saveCodeCache('started');
 }
 
 function join(node: Node, log: Log): boolean {

@@ -1,7 +1,6 @@
 /**
  * The production `Host`. A node accesses real clocks, randomness, timers, sockets and files only through this class.
  */
-import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { arch, freemem, release, totalmem, type } from 'node:os';
 import { performance } from 'node:perf_hooks'; // faster than the global, which is a getter
@@ -15,6 +14,7 @@ import { addressSpaceCheck } from './memory/address-space.js';
 import { heapWatch } from './memory/heap-watch.js';
 import { openLink, openPlaintext, type LinkTarget, type SocketLink } from './net/bus-links.js';
 import { compileLua } from './lua-module.js';
+import { secureRandomBytes } from './random.js';
 import { regexCompiler } from './regex-engine.js';
 import { startWriter } from './file-writer.js';
 import type { Tls } from './tls/tls.js';
@@ -65,7 +65,7 @@ export class RealHost implements Host {
   /** Uses the system's CSPRNG, so that hash seeds and node ids cannot be guessed. */
   random(): number {
     if (this.drawn === this.pool.length) {
-      this.pool.set(new Uint32Array(randomBytes(this.pool.byteLength).buffer.slice(0, this.pool.byteLength)));
+      this.pool.set(new Uint32Array(secureRandomBytes(this.pool.byteLength).buffer.slice(0, this.pool.byteLength)));
       this.drawn = 0;
     }
     return (this.pool[this.drawn++] ?? 0) / 0x1_0000_0000;
@@ -128,7 +128,7 @@ function processInfo(configFile: string): ProcessInfo {
     configFile,
     os: `${type()} ${release()} ${arch() === 'x64' ? 'x86_64' : arch()}`,
     archBits: 64,
-    runId: randomBytes(20).toString('hex'),
+    runId: secureRandomBytes(20).toString('hex'),
     rssBytes: () => process.memoryUsage.rss(),
     canAllocate: addressSpaceCheck(),
     heap: heapWatch(),

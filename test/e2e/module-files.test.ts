@@ -7,7 +7,7 @@ import { PROJECT, startServer } from '../support/launcher.mjs';
 test('a running server keeps its modules when the package is replaced, and survives a missing one', async () => {
   const copy = mkdtempSync(join(tmpdir(), 'sextet-upgrade-'));
   onTestFinished(() => rmSync(copy, { recursive: true }));
-  for (const path of ['package.json', 'bin', 'dist/server.cjs', 'dist/modules'])
+  for (const path of ['package.json', 'bin', 'dist/loader.cjs', 'dist/server.cjs', 'dist/modules'])
     cpSync(join(PROJECT, path), join(copy, path), { recursive: true });
   const start = async () => {
     const command = [process.execPath, join(copy, 'bin/sextet-server.js'), '{conf}'];

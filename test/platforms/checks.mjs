@@ -9,16 +9,15 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import sextet from '../../lib/sextet.cjs';
-import { warmUpServer } from '../../scripts/warm-up.mjs';
 import { Checks } from '../support/checks.mjs';
 import { callOnce } from '../support/client.mjs';
-import { freePort, isPortFree, PROJECT, SEXTET_SERVER, startServer, stopAll } from '../support/launcher.mjs';
+import { freePort, isPortFree, PROJECT, startServer, stopAll } from '../support/launcher.mjs';
 import { until } from '../support/until.mjs';
 
 const CLI = join(PROJECT, 'bin', 'sextet.js');
@@ -67,9 +66,11 @@ async function withLauncher(node, dir, run) {
 }
 
 const CHECKS = {
-  async 'the warm-up of the build writes a code cache'(dir) {
-    await warmUpServer([SEXTET_SERVER], join(dir, 'cache'));
-    assert.ok(existsSync(join(dir, 'cache')));
+  async 'a run leaves a code cache, on Node.js only'(dir) {
+    const env = { ...process.env, XDG_CACHE_HOME: dir, LOCALAPPDATA: dir };
+    for (let i = 0; i < 2; i++) assert.equal(spawnSync(process.execPath, [CLI, '--version'], { env }).status, 0);
+    const files = existsSync(join(dir, 'sextet')) ? readdirSync(join(dir, 'sextet')) : [];
+    assert.equal(files.length, process.versions.bun || process.versions.deno ? 0 : 1);
   },
 
   async 'an embedded cluster runs a script and fails over'() {

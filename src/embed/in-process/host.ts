@@ -3,7 +3,6 @@
  *
  * `stop` cancels the node's timers, links and pending callbacks. Between `pause` and `resume` they are deferred.
  */
-import { randomBytes } from 'node:crypto';
 import type {
   ByteLink,
   Files,
@@ -16,6 +15,7 @@ import type {
 } from '../../base/host.js';
 import { displayText } from '../../base/text.js';
 import { loadLibrary } from '../../server/libraries.js';
+import { secureRandomBytes } from '../../server/random.js';
 import type { RealHost } from '../../server/real-host.js';
 import { realImmediate } from '../../server/real-timers.js';
 import type { Tls } from '../../server/tls/tls.js';
@@ -67,7 +67,7 @@ export class EmbeddedHost implements Host {
     readonly files: Files,
     readonly lines: string[],
   ) {
-    this.process = { ...context.realHost.process, runId: randomBytes(20).toString('hex') };
+    this.process = { ...context.realHost.process, runId: secureRandomBytes(20).toString('hex') };
     this.log = {
       log: (level, text) => {
         if (this.loglevel === 'nothing' || LEVELS.indexOf(level) < LEVELS.indexOf(this.loglevel)) return;

@@ -1,6 +1,7 @@
 /** A server inside the test process, with a virtual clock and files in memory. */
 import type { Duplex } from 'node:stream';
 import { byteString } from '../../base/text.js';
+import { saveCodeCache } from '../../server/bundle/api.js';
 import { runControlCommand } from '../control/actions.js';
 import { filesForMemory } from '../input-files.js';
 import type { Cluster, SentinelDeployment, ServerOptions } from '../public.js';
@@ -51,6 +52,12 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
       isOffline: context.isOffline === true,
       control: this.options.control ? (name, args) => runControlCommand(name, args, target) : null,
     });
+  }
+
+  override async close(): Promise<void> {
+    await super.close();
+    // Test runners kill their workers, so there may be no exit event.
+    saveCodeCache('finished');
   }
 
   protected override advanceClock(ms: number): Promise<void> {

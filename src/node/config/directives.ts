@@ -192,10 +192,13 @@ function infoOf(row: DirectiveRow): Omit<Directive, 'setting'> {
   };
 }
 
+const OLD_NAMES = new Map<string, string[]>();
+for (const [alias, name] of ALIASES) OLD_NAMES.set(name, [...(OLD_NAMES.get(name) ?? []), alias]);
+
 /** Metadata and aliases for each directive, computed once and shared by all nodes in the process. */
 const READ = DIRECTIVES.map((row) => ({
   info: infoOf(row),
-  oldNames: ALIASES.filter((alias) => alias[1] === row[0]).map((alias) => alias[0]),
+  oldNames: OLD_NAMES.get(row[0]) ?? [],
 }));
 
 /** Returns the directives by name, in table order. Each alias directly follows its directive. */

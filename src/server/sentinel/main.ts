@@ -8,6 +8,7 @@ import type { Config } from '../../node/config/config.js';
 import { parseSentinelCommandLine } from '../../node/sentinel/config-file.js';
 import { SentinelServer } from '../../node/sentinel/server.js';
 import { logStartup, showLogo } from '../banner.js';
+import { saveCodeCache } from '../bundle/api.js';
 import { realConfigEnv } from '../config-env.js';
 import { reportCrashes } from '../crash.js';
 import { daemonize, writePidFile } from '../daemon.js';
@@ -72,6 +73,7 @@ export async function startSentinel(setSignalReceiver: ReturnType<typeof install
   showLogo(config, log, 'sentinel');
   for (const [level, text] of server.access.startupLog) log.log(level, text);
   server.start();
+  saveCodeCache('started');
   supervisor.ready(false);
 }
 

@@ -66,7 +66,7 @@ test('LICENSES.txt and the SBOM cover every bundled package', () => {
     const text = readFileSync(join(installed, 'dist', name), 'utf8');
     for (const [, one = ''] of text.matchAll(/^\s*\/\/ node_modules\/((?:@[^/]+\/)?[^/\n]+)\//gm)) bundled.add(one);
   }
-  expect([...bundled]).toEqual(expect.arrayContaining(['denque', 'pino', 'redis-parser']));
+  expect([...bundled]).toEqual(expect.arrayContaining(['denque', 'redis-parser']));
   for (const name of [...bundled, 'wasmoon-lua5.1']) expect(licences).toContain(`\n${name} `);
   const { components } = JSON.parse(readFileSync(join(installed, 'dist', 'sbom.cdx.json'), 'utf8'));
   const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
@@ -105,8 +105,7 @@ test('sextet/lib/index.cjs resolves to the main entry point', () => {
 
 test('every path that an earlier release exported still resolves, and other files are private', () => {
   const released = readFileSync(join(import.meta.dirname, 'released-paths.txt'), 'utf8').match(/^sextet.*/gm);
-  const caches = readdirSync(join(installed, 'dist')).filter((name) => name.endsWith('.cache'));
-  const paths = [...released, ...caches.map((name) => `sextet/dist/${name}`), 'sextet/lib/private.cjs'];
+  const paths = [...released, 'sextet/lib/private.cjs'];
   const script = `for (const path of ${JSON.stringify(paths)})
     try { require.resolve(path); } catch ({ code }) { console.log(path, code); }`;
   writeFileSync(join(installed, '..', '..', 'paths.cjs'), script);

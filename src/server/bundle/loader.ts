@@ -1,0 +1,128 @@
+/**
+ * Compiles and evaluates the parts of a bundle on demand (scripts/build-parts.mjs).
+ *
+ * Each part is a function that follows a line `//@part NAME LINE HASH`. The text of all parts stays in memory, so a
+ * part still loads after an upgrade, after a test has mocked `fs`, and after Jest has torn down its sandbox.
+ *
+ * V8 compiles a function on its first call, and a code cache holds only compiled functions. The cache is therefore
+ * written once a server has started, and extended at the end of the first few runs. No timer writes it, because that
+ * would stall clients.
+ */
+import { readFileSync, statSync } from 'node:fs';
+import { pathToFileURL } from 'node:url';
+import { cachedDataVersionTag } from 'node:v8';
+import { Script } from 'node:vm';
+import { crc32 } from 'node:zlib';
+import { CodeCache, cacheDirectory } from './code-cache.js';
+import type { BundleLoader, RunStage } from './api.js';
+
+/** It starts with a rare character, which makes the search ten times as fast. */
+const MARKER = '@part ';
+/** More generations would collect rarely used functions, and each function in the cache slows every start. */
+const LAST_GENERATION = 3;
+const NOT_CACHED = -1;
+
+interface Part {
+  readonly source: string;
+  readonly line: number;
+  /** Identifies the source. V8 itself accepts a cache for any source of the same length. */
+  readonly hash: string;
+}
+
+interface CompiledPart {
+  readonly script: Script;
+  readonly key: string;
+  generation: number;
+}
+
+export class Bundle {
+  private readonly parts = new Map<string, Part>();
+  private readonly compiled = new Map<string, CompiledPart>();
+  private readonly cache = openCache();
+  /** Identifies V8's version and flags. */
+  private readonly versionTag = this.cache === null ? 0 : cachedDataVersionTag();
+  private readonly modifiedAt: number;
+  private savesAtExit = false;
+
+  constructor(
+    private readonly name: string,
+    private readonly path: string,
+  ) {
+    this.modifiedAt = statSync(path).mtimeMs;
+    const file = readFileSync(path);
+    const text = file.toString('latin1'); // outside the heap; slices are not copies
+    for (let at = file.indexOf(MARKER); at >= 0; ) {
+      const start = file.indexOf('\n', at + 1) + 1;
+      const [part = '', line, hash] = text.slice(at + MARKER.length, start).split(/\s/);
+      at = file.indexOf(MARKER, start);
+      const end = at < 0 ? file.length : at;
+      const checksum = this.cache === null ? 0 : crc32(file.subarray(start, end)); // notices a patched file
+      this.parts.set(part, { source: text.slice(start, end), line: Number(line), hash: `${hash}-${checksum}` });
+    }
+  }
+
+  /** Returns false if the file has been replaced since it was read. */
+  isCurrent(): boolean {
+    return statSync(this.path).mtimeMs === this.modifiedAt;
+  }
+
+  /** Returns the exports of a new instance. Instances share compiled code, but no variables. */
+  instantiate(builtin: BundleLoader['builtin'], CallersError: ErrorConstructor): unknown {
+    const { path } = this;
+    const module = { exports: {} };
+    const loaded = new Map<string, unknown>();
+    const loader: BundleLoader = {
+      get url() {
+        return pathToFileURL(path).href;
+      },
+      builtin,
+      load: (part) => {
+        if (!loaded.has(part))
+          loaded.set(part, this.scriptOf(part).runInThisContext()(builtin, module, loader, CallersError));
+        return loaded.get(part);
+      },
+      save: (stage) => this.save(stage),
+    };
+    loader.load('core');
+    return module.exports;
+  }
+
+  private scriptOf(part: string): Script {
+    const compiled = this.compiled.get(part) ?? this.compile(part);
+    this.compiled.set(part, compiled);
+    return compiled.script;
+  }
+
+  private compile(part: string): CompiledPart {
+    const { source, line, hash } = this.parts.get(part)!;
+    const runtime = [process.version, process.platform, process.arch, this.versionTag];
+    const key = [this.name, part, hash, ...runtime].join('-');
+    const cached = this.cache?.read(key);
+    const script = new Script(source, {
+      // The cache records the file name, so the name must not depend on where the package is installed.
+      filename: `sextet/dist/${this.name}.cjs`,
+      lineOffset: line,
+      ...(cached && { cachedData: cached.data }),
+    });
+    return { script, key, generation: cached && !script.cachedDataRejected ? cached.generation : NOT_CACHED };
+  }
+
+  private save(stage: RunStage): void {
+    // A forced garbage collection sets a flag, and V8 would reject the data in a process without that flag.
+    if (this.cache === null || cachedDataVersionTag() !== this.versionTag) return;
+    if (!this.savesAtExit) process.once('exit', () => this.save('finished'));
+    this.savesAtExit = true;
+    for (const part of this.compiled.values()) {
+      if (part.generation >= (stage === 'started' ? 0 : LAST_GENERATION)) continue;
+      this.cache.write(part.key, ++part.generation, () => part.script.createCachedData());
+      if (stage === 'finished') part.generation = LAST_GENERATION; // one extension per process
+    }
+  }
+}
+
+/** Bun has no V8, and Deno would ask for permissions. Node 22 has `crc32` only since 22.2. */
+function openCache(): CodeCache | null {
+  if (process.versions.bun !== undefined || process.versions.deno !== undefined || crc32 === undefined) return null;
+  const dir = cacheDirectory(process.env, process.platform);
+  return dir === null ? null : new CodeCache(dir);
+}
