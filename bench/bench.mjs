@@ -18,6 +18,7 @@
  *    cluster            npm start, and six idle nodes     saving           BGSAVE, AOF rewrite, loading
  *    sentinel           failover times                    modules          JSON and Bloom, beside the real modules
  *    proxy              beside nutcracker                 copy             beside a replica's full sync
+ *    resharding         moving slots with redis-cli --cluster reshard
  *    rest               the REST endpoint, beside a Node.js server that forwards through ioredis
  * Alone: embedded (the test API), stalls (event-loop stalls and their causes), field-expiry (the longest stall while a
  * million hash fields expire).
@@ -55,6 +56,7 @@ import { measureRest } from './rest/rest.mjs';
 import { measureSaving } from './saving.mjs';
 import { SCRIPT_PLAN } from './scripts.mjs';
 import { measureSentinel } from './sentinel.mjs';
+import { measureResharding } from './resharding.mjs';
 import { measureSlotMigration } from './slot-migration.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
 import { STREAMS, TYPES } from './types.mjs';
@@ -169,6 +171,7 @@ const measure = {
   embedded: (verdicts) => measureEmbedded({ rounds: size.starts, start }, verdicts),
   sentinel: (verdicts) => measureSentinel({ rounds }, verdicts),
   memory: (verdicts) => measureKeys({ keys: Number(options.keys ?? size.keys), start }, verdicts),
+  resharding: (verdicts) => measureResharding({ rounds }, verdicts),
   'slot-migration': (verdicts) => measureSlotMigration({ keys: Number(options.keys ?? size.keys), rounds }, verdicts),
   copy: (verdicts) => measureCopy({ keys: Number(options.keys ?? size.keys), rounds }, verdicts),
   saving: (verdicts) => measureSaving({ keys: Number(options.keys ?? size.keys), rounds, start }, verdicts),

@@ -59,6 +59,7 @@ const THRESHOLDS = [
   ['saving time',              null,    1.3,   'of BGSAVE and BGREWRITEAOF under load, ours / redis'],
   ['saving memory',            null,    10,    '% more while BGSAVE runs'],
   ['slot migration',           null,    1.2,   'time to move 4,096 slots under load, ours / valkey'],
+  ['resharding',               null,    1.0,   'time of redis-cli --cluster reshard, ours / redis'],
   ['field expiry stall',       null,    5,     'ms of the slowest reply while hash fields expire'],
   ['copy',                     null,    1.5,   'time of sextet copy / time of a full sync, between two redis'],
   ['load time',                null,    1.3,   'from start until all keys are loaded, ours / redis'],
