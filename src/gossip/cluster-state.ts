@@ -55,6 +55,8 @@ export interface LinkRecord {
   readonly inbound: boolean;
   node: Node | null; // for an inbound link: null until a known node sends a packet on it
   up: boolean;
+  /** True once the peer has offered the light header on this link. */
+  readsLight?: boolean;
   remoteIp: string;
   localIp: string;
   /** For CLUSTER LINKS, in Unix time. Converting a monotonic time would give a slightly different value each time. */

@@ -272,7 +272,8 @@ export class Cluster {
     for (const { link, capabilities } of batch.type === 'PUBLISH' ? state.table.members() : this.shardMembers()) {
       if (link === null) continue;
       const readsLight = state.rules.lightHeaders && (capabilities & FLAG.supportsLightPublish) !== 0;
-      (readsLight && state.links.get(link)?.up ? light : full).push(link);
+      const record = state.links.get(link);
+      (record?.readsLight || (readsLight && record?.up) ? light : full).push(link);
     }
     if (full.length > 0) this.sendMessages(full, batch, buildHeader(state), ctx);
     if (light.length > 0) this.sendMessages(light, batch, null, ctx);

@@ -141,7 +141,9 @@ export function meet(state: ClusterState, node: Node, ctx: StepContext): void {
 }
 
 export function replyPong(state: ClusterState, link: LinkRecord, sender: Node | Capabilities, ctx: StepContext): void {
-  sendBack(state, link, heartbeat(state, 'PONG', sender, ctx), ctx);
+  const pong = heartbeat(state, 'PONG', sender, ctx);
+  if (link.node !== null && !state.rules.sendsCapabilities) pong.sender.messageFlags |= MESSAGE_FLAG.readsLight;
+  sendBack(state, link, pong, ctx);
 }
 
 /** Sends an unsolicited PONG, the quickest way to announce a configuration change. */

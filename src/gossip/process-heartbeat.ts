@@ -30,7 +30,7 @@ import { followPrimary, onRoleChange } from './members/roles.js';
 import type { BusAddress, Node } from './node-table.js';
 import { NEVER } from './node-table.js';
 import type { GossipEntry, Packet, PacketOf, Sender } from './bus/packet-codec.js';
-import { FLAG } from './bus/packet-layout.js';
+import { FLAG, MESSAGE_FLAG } from './bus/packet-layout.js';
 import { takeReleasedImports } from './operator/slot-commands.js';
 import {
   applyClaim,
@@ -65,6 +65,7 @@ export function processHeader(
 ): void {
   attachInboundLink(state, link, sender, ctx);
   if (packet.body.kind === 'gossip') Object.assign(sender, capabilitiesIn(packet.sender));
+  if ((packet.sender.messageFlags & MESSAGE_FLAG.readsLight) !== 0) link.readsLight = true;
   sender.heardAt = ctx.now;
   sender.heardEpoch = Math.max(sender.heardEpoch, packet.sender.currentEpoch);
   sender.seesPrimaryFailed = (packet.sender.flags & FLAG.primaryFailed) !== 0;

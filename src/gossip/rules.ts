@@ -45,7 +45,7 @@ const DIFFERENCES = {
   // ── The bus ──
   /** Headers have the node flags for extensions, light headers and a failed primary. */
   sendsCapabilities:        [false, true],
-  /** Pub/sub packets can have a 16-byte header. */
+  /** Pub/sub packets have a 16-byte header for every peer with Valkey's node flag for it. */
   lightHeaders:             [false, true],
   /** Heartbeats carry addresses for clients and the availability zone. */
   clientDetails:            [false, true],

@@ -8,7 +8,7 @@ import type { GossipEntry, Packet, Sender } from '../../src/gossip/bus/packet-co
 import { FLAG, MESSAGE_FLAG } from '../../src/gossip/bus/packet-layout.js';
 import { formatNodesConf, parseNodesConf } from '../../src/gossip/nodes-conf.js';
 import { snapshot } from '../../src/gossip/operator/views.js';
-import { type Effect, StepContext } from '../../src/gossip/step.js';
+import { type Effect, type Event, StepContext } from '../../src/gossip/step.js';
 import { bitmapOf, emptyBitmap } from '../../src/slots/slot-set.js';
 import { idOf } from './stage/lone-node.js';
 import type { GossipSim } from './stage/gossip-sim.js';
@@ -227,6 +227,23 @@ test('PUBLISH reaches all nodes, and SPUBLISH reaches only the nodes of the shar
   sim.inject(7001, { kind: 'Publish', batch: BatchBuilder.single('PUBLISHSHARD', Request.of('SPUBLISH', 'c', 'm')) });
   sim.run(100);
   expect(heard).toEqual(['7004 true']);
+});
+
+test('a new link gets full headers until its peer offers the light one, because Redis may have replaced it', () => {
+  const sim = sixNodes(1);
+  sim.run(10_000);
+  const cluster = sim.cluster(7001);
+  const step = (event: Event) => cluster.step(event, sim.clocks());
+  const fullLinks = () =>
+    step({ kind: 'Publish', batch: BatchBuilder.single('PUBLISH', Request.of('PUBLISH', 'c', 'm')) }).flatMap(
+      (effect) => (effect.kind === 'SendMessages' && effect.sender !== null ? effect.links : []),
+    );
+  expect(fullLinks()).toEqual([]);
+  const peer = cluster.node(sim.view(7002).myId)!;
+  step({ kind: 'LinkDown', link: peer.link!, reason: 'closed' });
+  step({ kind: 'Tick' });
+  step({ kind: 'LinkUp', link: peer.link! });
+  expect(fullLinks()).toEqual([peer.link]);
 });
 
 test('SPUBLISH reaches a new replica even before its primary has learned that the node is a replica', () => {

@@ -3,6 +3,10 @@
  * so it is valid only on a link that an ordinary packet has already identified.
  *
  *    │ RCmb │ length u32 │ version u16 │ 0 │ 0x8000 + type u16 │ 0 │ the body of the ordinary packet │
+ *
+ * Redis has no light header, but sextet nodes use it among themselves in every profile. A node offers it with the flag
+ * `readsLight` in its reply to a known node's ping. The offer holds for that link only, because a Redis server may
+ * later take the node's place and ID.
  */
 
 import { viewOf } from '../../base/bytes.js';

@@ -166,8 +166,11 @@ export const FLAG = {
   primaryFailed: 8192, // the sender has marked its own primary FAIL
 } as const;
 
-/** Bits of `messageFlags`. Only sextet has `durable`, which it sets under `durability quorum`. */
-export const MESSAGE_FLAG = { paused: 1, forceAck: 2, extensions: 4, durable: 128 } as const;
+/**
+ * Bits of `messageFlags`. Only sextet has `readsLight` (light-packet.ts) and `durable`, which it sets under `durability
+ * quorum`. Redis and Valkey ignore both.
+ */
+export const MESSAGE_FLAG = { paused: 1, forceAck: 2, extensions: 4, readsLight: 64, durable: 128 } as const;
 
 /** Values of `clusterState`. */
 export const STATE = { ok: 0, fail: 1 } as const;

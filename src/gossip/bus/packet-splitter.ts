@@ -62,12 +62,13 @@ export class PacketSplitter {
   private pending = NO_BYTES;
   private pendingLength = 0;
 
-  /** `readsLight` allows packets with Valkey's light header. */
-  constructor(private readonly readsLight = false) {}
+  /** `readsLight` allows packets with Valkey's light header even before `trust`. */
+  constructor(private readsLight = false) {}
 
   /** Raises the size limits permanently, once the peer is identified as a known node. */
   trust(): void {
     this.limits = PACKET_LIMIT.member;
+    this.readsLight = true;
   }
 
   /** The number of bytes currently allocated for buffering an incomplete packet. */

@@ -356,7 +356,7 @@ export class Membership {
         if (this.switches.closesOnDrop) return peer.link.close();
         continue;
       }
-      const isLight = (typeNumberOf(packet) & LIGHT_BIT) !== 0 && clusterRulesOf(this.config.profile).lightHeaders;
+      const isLight = (typeNumberOf(packet) & LIGHT_BIT) !== 0;
       const effects = isLight ? this.onLightPacket(peer, packet) : this.onPacket(peer, packet);
       if (!this.links.has(peer.id)) return;
       const published = effects.find((effect) => effect.kind === 'Published');

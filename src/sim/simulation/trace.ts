@@ -10,12 +10,13 @@
  * The checksum covers the network traffic and its timing, but no log lines or notes.
  */
 import type { LogLevel } from '../../base/host.js';
-import { decodePacket, type Packet } from '../../gossip/bus/packet-codec.js';
+import { LIGHT_BIT, LIGHT_HEADER_SIZE } from '../../gossip/bus/light-packet.js';
+import { HEADER_SIZE, MESSAGES } from '../../gossip/bus/packet-layout.js';
+import { typeNumberOf, decodePacket, type Packet } from '../../gossip/bus/packet-codec.js';
 import { readNumber } from '../../gossip/bus/record.js';
 import type { Machine } from './machine.js';
 
 const SIGNATURE = 0x5243_6d62; // "RCmb"
-const TYPE_AT = 12;
 const HEARTBEATS = 3; // packet types 0 to 2: PING, PONG, MEET
 const ID = /[0-9a-f]{40}/g;
 const PRIME = 0x0100_0193;
@@ -81,7 +82,8 @@ export class Trace {
       return;
     }
     const decoded = decodePacket(bytes);
-    this.addLine(from, `${decoded.ok ? this.describe(decoded.packet) : 'an invalid packet'} → ${to}`);
+    const name = headerSizeOf(bytes) === HEADER_SIZE ? 'an invalid packet' : MESSAGES[typeOf(bytes)]?.[0];
+    this.addLine(from, `${decoded.ok ? this.describe(decoded.packet) : name} → ${to}`);
     this.lastSent = bytes;
   }
 
@@ -98,10 +100,14 @@ export class Trace {
 }
 
 export function isPacket(bytes: Uint8Array): boolean {
-  return bytes.length >= 2256 && readNumber(bytes, 0, 4) === SIGNATURE;
+  return bytes.length >= headerSizeOf(bytes) && readNumber(bytes, 0, 4) === SIGNATURE;
+}
+
+export function headerSizeOf(bytes: Uint8Array): number {
+  return (typeNumberOf(bytes) & LIGHT_BIT) === 0 ? HEADER_SIZE : LIGHT_HEADER_SIZE;
 }
 
 /** Returns the packet's type number, as defined in gossip/bus/packet-layout.ts. */
 export function typeOf(bytes: Uint8Array): number {
-  return readNumber(bytes, TYPE_AT, 2);
+  return typeNumberOf(bytes) & ~LIGHT_BIT;
 }

@@ -32,7 +32,7 @@ export interface Machine {
 }
 
 export function newPipe(to: Machine, link: LinkId): Pipe {
-  const pipe: Omit<Pipe, 'other'> = { to, link, splitter: new PacketSplitter(), freeAt: 0, open: true };
+  const pipe: Omit<Pipe, 'other'> = { to, link, splitter: new PacketSplitter(true), freeAt: 0, open: true };
   return Object.assign(pipe, { other: pipe as Pipe });
 }
 

@@ -4,7 +4,8 @@
  */
 
 import type { LinkId, Millis } from '../../../src/gossip/node-table.js';
-import { decodePacket } from '../../../src/gossip/bus/packet-codec.js';
+import { decodeLightPacket, LIGHT_BIT } from '../../../src/gossip/bus/light-packet.js';
+import { decodePacket, typeNumberOf } from '../../../src/gossip/bus/packet-codec.js';
 import type { Effect, Event } from '../../../src/gossip/step.js';
 import { type Machine, newPipe, type Pipe } from './machine.js';
 
@@ -79,6 +80,11 @@ export class Network {
   private read(pipe: Pipe, chunk: Uint8Array): void {
     if (!pipe.open || !pipe.to.up) return;
     for (const bytes of pipe.splitter.push(chunk)) {
+      const light = (typeNumberOf(bytes) & LIGHT_BIT) === 0 ? null : decodeLightPacket(bytes);
+      if (light !== null && !('why' in light)) {
+        this.host.step(pipe.to, { kind: 'ReceivedLight', link: pipe.link, packet: light, byteCount: bytes.length });
+        continue;
+      }
       const decoded = decodePacket(bytes);
       if (!decoded.ok) throw new Error(`the simulated network corrupted a packet: ${decoded.malformed.why}`);
       if (!pipe.open) return; // the previous packet closed the link

@@ -41,7 +41,7 @@ test.each([
   expect(accepted).toEqual([]);
 });
 
-describe.each(['redis-7.0', 'valkey-9'])('%s', (profile) => {
+describe.each(['redis-7.0', 'valkey-9', 'redis-8'])('%s', (profile) => {
   /** Node `b` has no slots, so it also receives the shard messages of `a`. */
   function twoNodes() {
     const network = new TestNetwork(2, 1, `compat ${profile}`);
@@ -80,6 +80,13 @@ describe.each(['redis-7.0', 'valkey-9'])('%s', (profile) => {
     expect(b.text('CLUSTER', 'INFO')).toMatch(/_publish_received:20\r.*_publishshard_received:10\r/s);
     const [sent, received] = [a.node.membership!.cluster.view.sentBytes, b.node.membership!.cluster.view.receivedBytes];
     expect([received[4], received[10]]).toEqual([sent[4], sent[10]]);
+  });
+
+  test('sextet nodes use the light header among themselves', () => {
+    const { network, a, b } = twoNodes();
+    a.run('PUBLISH', 'ch', 'hi');
+    network.advance(5);
+    expect(b.node.membership!.cluster.view.receivedBytes[4]).toBe(28);
   });
 
   test('CLUSTER INFO counts the messages before it in the same pipeline', () => {

@@ -13,8 +13,10 @@ import {
   PUBLISH_HEAD_SIZE,
   UPDATE_BODY,
 } from '../../../gossip/bus/packet-layout.js';
-import { readRecord } from '../../../gossip/bus/record.js';
+import { only, readRecord } from '../../../gossip/bus/record.js';
 import { formatRanges, rangesIn } from '../../../slots/slot-set.js';
+import { LIGHT_BIT } from '../../../gossip/bus/light-packet.js';
+import { headerSizeOf } from '../../simulation/trace.js';
 import type { PacketField } from '../types.js';
 
 /** Replaces node IDs with names. */
@@ -22,8 +24,11 @@ export type Readable = (text: string) => string;
 
 /** Reserved fields, which are not shown. */
 const UNUSED = new Set(['reserved', 'reservedFlags']);
+const LIGHT_HEADER = only(HEADER, 'signature', 'totalLength', 'version', 'type');
 
 export function fieldsOfPacket(bytes: Uint8Array, readable: Readable): PacketField[] {
+  if (headerSizeOf(bytes) !== HEADER_SIZE)
+    return [...fieldsIn(LIGHT_HEADER, bytes, 0, readable), ...messageFields(bytes, readable)];
   const { type, count } = readRecord(HEADER, bytes, 0);
   const kind = MESSAGES[type]?.[1] ?? 'empty';
   const fields = fieldsIn(HEADER, bytes, 0, readable);
@@ -51,11 +56,12 @@ function entryFields(bytes: Uint8Array, index: number, readable: Readable): Pack
 }
 
 function messageFields(bytes: Uint8Array, readable: Readable): PacketField[] {
-  const { channelLength, messageLength } = readRecord(PUBLISH_HEAD, bytes, HEADER_SIZE);
-  const from = HEADER_SIZE + PUBLISH_HEAD_SIZE;
+  const bodyAt = headerSizeOf(bytes);
+  const { channelLength, messageLength } = readRecord(PUBLISH_HEAD, bytes, bodyAt);
+  const from = bodyAt + PUBLISH_HEAD_SIZE;
   const text = (at: number, length: number) => Buffer.from(bytes.subarray(at, at + length)).toString();
   return [
-    ...fieldsIn(PUBLISH_HEAD, bytes, HEADER_SIZE, readable),
+    ...fieldsIn(PUBLISH_HEAD, bytes, bodyAt, readable),
     { name: 'channel', value: text(from, channelLength), from, length: channelLength },
     {
       name: 'message',
@@ -81,7 +87,7 @@ function formatValue(name: string, value: number | string | Uint8Array): string 
   if (typeof value !== 'number') return formatRanges(rangesIn(value)) || 'none';
   switch (name) {
     case 'type':
-      return MESSAGES[value]?.[0] ?? String(value);
+      return MESSAGES[value & ~LIGHT_BIT]?.[0] ?? String(value);
     case 'flags':
       return namesIn(FLAG, value);
     case 'messageFlags':

@@ -43,6 +43,7 @@ function replyText(flight: Flight, bytes: Uint8Array): string {
 }
 
 function summaryOf({ from, to, look }: Flight, bytes: Uint8Array, fields: readonly PacketField[]): string {
+  if (look === 'publish') return `${from} forwards a Pub/Sub message to ${to}`; // it may have a light header
   const { currentEpoch, count } = readRecord(HEADER, bytes, 0);
   const about = fields.find(({ name }) => name === 'nodeId')?.value ?? '';
   const others = count === 1 ? 'one other node' : `${count} other nodes`;
@@ -51,7 +52,6 @@ function summaryOf({ from, to, look }: Flight, bytes: Uint8Array, fields: readon
     pong: `${from} sends a PONG to ${to}, with gossip about ${others}`,
     meet: `${from} asks ${to} to join its cluster`,
     fail: `${from} tells ${to} that ${about} has failed`,
-    publish: `${from} forwards a Pub/Sub message to ${to}`,
     update: `${from} tells ${to} which slots ${about} owns now`,
     'vote-request': `${from} requests the vote of ${to} in epoch ${currentEpoch}`,
     vote: `${from} votes for ${to} in epoch ${currentEpoch}`,
