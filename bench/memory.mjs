@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { callOnce, Client } from '../test/support/client.mjs';
 import { residentKiB } from '../test/support/process-stats.mjs';
 import { measureClusterMemory, measureFlush } from './cluster-memory.mjs';
-import { fixed, median, thousands } from './numbers.mjs';
+import { fixed, thousands } from './numbers.mjs';
 
 const BATCH = 20_000;
 const VALUE = 'v'.repeat(32);
@@ -106,21 +106,4 @@ async function greet(port) {
   const client = new Client(port);
   await client.call('PING');
   return client;
-}
-
-/** Measures the median time in ms from process start to the first PONG. */
-export async function measureStart({ rounds, start }, verdicts) {
-  const startMs = {};
-  for (const kind of ['ours', 'real']) {
-    const taken = [];
-    for (let round = 0; round < rounds; round++) {
-      const server = await start(kind);
-      taken.push(server.startedMs);
-      await server.stop();
-    }
-    startMs[kind] = median(taken);
-  }
-  const verdict = verdicts.judge('start to PONG', '', startMs.ours);
-  console.log(`\nstart to first PONG: ${fixed(startMs.ours, 0)} ms ${verdict}, redis ${fixed(startMs.real, 0)} ms`);
-  return startMs;
 }

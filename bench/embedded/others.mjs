@@ -8,14 +8,17 @@ import { Missing, pathOf } from '../../scripts/apt.mjs';
 import { fetchPackages, NPM_CALL } from '../../scripts/fetch-packages.mjs';
 import { PROJECT } from '../../test/support/launcher.mjs';
 import { fixed, median } from '../numbers.mjs';
+import { measureInRunners } from './runners.mjs';
 
 const PACKAGE_DIR = join(PROJECT, 'build/packages/alternatives');
+const RUNNER_DIR = join(PROJECT, 'build/packages/bench-runners');
 const NAMES = ['sextet', 'sextet/ioredis', 'redis-memory-server', 'ioredis-mock'];
 
 export function compareWithOthers(rounds, verdicts) {
   try {
-    const pins = ['package.json', 'package-lock.json'].map((name) => join(import.meta.dirname, name));
-    fetchPackages(PACKAGE_DIR, pins, NPM_CALL);
+    const pinsIn = (dir) => ['package.json', 'package-lock.json'].map((name) => join(dir, name));
+    fetchPackages(PACKAGE_DIR, pinsIn(import.meta.dirname), NPM_CALL);
+    fetchPackages(RUNNER_DIR, pinsIn(join(PROJECT, 'test/conformance/runners')), NPM_CALL);
   } catch (error) {
     if (!(error instanceof Missing)) throw error;
     console.log(`\nSkipping ${NAMES.slice(2).join(' and ')}, which could not be installed: ${error.message}`);
@@ -34,7 +37,26 @@ export function compareWithOthers(rounds, verdicts) {
   );
   const largeMs = median(trials.map(([ours]) => ours.large));
   judgeResets(medians, largeMs, verdicts);
-  return { ...medians, sextet: { ...medians.sextet, large: largeMs } };
+  const runners = measureInRunners(rounds, PACKAGE_DIR, RUNNER_DIR);
+  judgeStarts(medians, runners, verdicts);
+  return { ...medians, runners, sextet: { ...medians.sextet, large: largeMs } };
+}
+
+function judgeStarts(medians, runners, verdicts) {
+  const ours = NAMES.slice(0, 2);
+  const plain = Object.fromEntries(NAMES.map((name) => [name, medians[name].first]));
+  console.log();
+  printRow('ms, ratio to the mock', [...ours, 'ioredis-mock']);
+  for (const [runner, ms] of Object.entries({ 'Node.js': plain, ...runners })) {
+    const cells = ours.map((name) => {
+      const ratio = ms[name] / ms['ioredis-mock'];
+      return `${fixed(ms[name], 0)}, ${fixed(ratio, 2)} ${verdicts.judge('first SET', `${name} in ${runner}`, ratio)}`;
+    });
+    printRow(`first SET in ${runner}`, [...cells, fixed(ms['ioredis-mock'], 0)]);
+  }
+  const second = (name) => fixed(medians[name].further, 1);
+  const cells = ours.map((name) => `${second(name)} ${verdicts.judge('second server', name, medians[name].further)}`);
+  printRow('second server', [...cells, second('ioredis-mock')]);
 }
 
 function judgeResets({ sextet, 'ioredis-mock': mock }, largeMs, verdicts) {
