@@ -2,6 +2,7 @@
 import { viewOf } from '../base/bytes.js';
 import type { NodeApi, Session, Transaction } from '../commands/handler.js';
 import type { Wait } from '../commands/blocking.js';
+import type { Waiter } from './blocking/blocking.js';
 import type { Access } from './acl/access.js';
 import type { Blocking } from './blocking/blocking.js';
 import type { Request } from '../resp/request.js';
@@ -108,6 +109,8 @@ class QueuedCommands implements Transaction {
 export class Client extends BaseClient implements Session {
   declare readonly node: ClientOwner;
   asking = false;
+  /** Set while the client is blocked on keys or replicas. */
+  waiter: Waiter | null = null;
   /** The copy of a small request that blocked this client. The next blocked request reuses it. */
   blockedRequest: Request | null = null;
   /** The memory used by the client's CLIENT TRACKING prefixes. */

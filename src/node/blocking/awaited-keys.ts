@@ -15,6 +15,7 @@ import { isAwaitable } from '../../commands/blocking.js';
 import type { Engine } from '../../keyspace/engine.js';
 import { TYPE_STREAM } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
+import { type Link, LinkedList } from './linked-list.js';
 
 /** The type code returned for a key that does not exist. */
 export const NO_TYPE = -1;
@@ -25,26 +26,36 @@ export const NO_TYPE = -1;
  */
 const SIGNALS: ReadonlySet<number> = new Set([EVENT.xadd, EVENT['xgroup-destroy'], EVENT.none]);
 
-export interface AwaitedKey {
+interface AwaitedKey {
   readonly database: number;
   /** The key name as a latin1 string. */
   readonly key: string;
 }
 
-interface WaitQueue<W> extends AwaitedKey {
-  readonly waiters: Set<W>;
+export interface WaitQueue<W> extends AwaitedKey {
+  readonly waiters: LinkedList<W>;
+  /** The number of waiters in XREADGROUP, which must be unblocked when the stream is deleted. */
+  groupReaders: number;
   /** True while the key is in the ready queue. */
   isReady: boolean;
+}
+
+/** A client's place in the queue of one key. */
+export interface Place<W> {
+  readonly queue: WaitQueue<W>;
+  readonly link: Link<W>;
+  readonly isGroupReader: boolean;
 }
 
 /** Key names up to this length are looked up without allocating a buffer. */
 const SCRATCH_BYTES = 256;
 
 export class AwaitedKeys<W> {
-  private readonly byDatabase = new Map<number, Map<string, WaitQueue<W>>>();
-  private readonly byWaiter = new Map<W, WaitQueue<W>[]>();
-  /** Clients blocked in XREADGROUP, which must be unblocked when their stream is deleted. */
-  private readonly groupReaders = new Set<W>();
+  /** The number of distinct keys that clients are blocked on, across all databases. */
+  keyCount = 0;
+  /** The number of keys whose deletion unblocks a client. */
+  unblockingKeyCount = 0;
+  private readonly byDatabase: (Map<string, WaitQueue<W>> | undefined)[] = [];
   private readonly ready = new Denque<WaitQueue<W>>();
   private readonly scratch = Buffer.alloc(SCRATCH_BYTES);
   private readonly scratchView = viewOf(this.scratch);
@@ -55,83 +66,55 @@ export class AwaitedKeys<W> {
     private readonly wake: () => void,
   ) {}
 
-  /** The number of distinct keys that clients are blocked on, across all databases. */
-  get keyCount(): number {
-    let count = 0;
-    for (const keys of this.byDatabase.values()) count += keys.size;
-    return count;
-  }
-
   get isEmpty(): boolean {
-    return this.byWaiter.size === 0;
+    return this.keyCount === 0;
   }
 
   /** Appends a client to the wait queue of each key. */
-  add(waiter: W, database: number, keys: readonly string[]): void {
-    const awaited = this.byDatabase.get(database) ?? new Map<string, WaitQueue<W>>();
-    this.byDatabase.set(database, awaited);
-    const own = keys.map((key) => {
-      let queue = awaited.get(key);
-      if (queue === undefined) awaited.set(key, (queue = { database, key, waiters: new Set(), isReady: false }));
-      queue.waiters.add(waiter);
-      return queue;
-    });
-    this.byWaiter.set(waiter, own);
-  }
-
-  /** Marks a blocked client so that it is unblocked when one of its streams is deleted or overwritten. */
-  unblockOnDelete(waiter: W): void {
-    this.groupReaders.add(waiter);
-  }
-
-  /** The number of keys whose deletion unblocks a client. */
-  get unblockingKeyCount(): number {
-    return new Set([...this.groupReaders].flatMap((reader) => this.byWaiter.get(reader) ?? [])).size;
-  }
-
-  get hasGroupReaders(): boolean {
-    return this.groupReaders.size > 0;
-  }
-
-  forget(waiter: W): void {
-    this.groupReaders.delete(waiter);
-    for (const { database, key, waiters } of this.byWaiter.get(waiter) ?? []) {
-      waiters.delete(waiter);
-      if (waiters.size > 0) continue;
-      const keys = this.byDatabase.get(database);
-      keys?.delete(key);
-      if (keys?.size === 0) this.byDatabase.delete(database);
+  add(waiter: W, database: number, keys: readonly string[], isGroupReader: boolean): Place<W>[] {
+    const awaited = (this.byDatabase[database] ??= new Map());
+    const places: Place<W>[] = [];
+    for (const key of keys) {
+      let queue: WaitQueue<W> | undefined = awaited.get(key);
+      if (queue === undefined) {
+        awaited.set(key, (queue = { database, key, waiters: new LinkedList(), groupReaders: 0, isReady: false }));
+        this.keyCount++;
+      } else if (queue.waiters.last === waiter) continue; // the request repeats the key
+      if (isGroupReader && queue.groupReaders++ === 0) this.unblockingKeyCount++;
+      places.push({ queue, link: queue.waiters.push(waiter), isGroupReader });
     }
-    this.byWaiter.delete(waiter);
+    return places;
   }
 
-  /** Returns the clients blocked on a key, in arrival order. Clients may be removed during the iteration. */
-  waitersOf({ database, key }: AwaitedKey): Iterable<W> {
-    return this.byDatabase.get(database)?.get(key)?.waiters ?? [];
+  forget(places: readonly Place<W>[]): void {
+    for (const { queue, link, isGroupReader } of places) {
+      queue.waiters.remove(link);
+      if (isGroupReader && --queue.groupReaders === 0) this.unblockingKeyCount--;
+      if (queue.waiters.size > 0) continue;
+      const keys = this.byDatabase[queue.database];
+      if (keys?.size === 1) this.byDatabase[queue.database] = undefined;
+      else keys?.delete(queue.key);
+      this.keyCount--;
+    }
   }
 
   // ── readiness ─────────────────────────────────────────────────────────────
 
   /** Called when a key is created, modified or deleted. */
   onKeyEvent(database: number, bytes: Uint8Array, offset: number, length: number, event: number): void {
-    const keys = this.byDatabase.get(database);
+    const keys = this.byDatabase[database];
     if (keys === undefined) return;
     const isNew = event === EVENT.new && isAwaitable(this.engine.database(database).lastType);
-    if (!isNew && !SIGNALS.has(event) && !this.hasGroupReaders) return;
+    if (!isNew && !SIGNALS.has(event) && this.unblockingKeyCount === 0) return;
     const queue = keys.get(latin1Of(bytes, offset, length));
     if (queue === undefined) return;
-    const isLost = this.readAsGroup(queue.waiters) && this.typeOf(queue) !== TYPE_STREAM;
+    const isLost = queue.groupReaders > 0 && this.typeOf(queue) !== TYPE_STREAM;
     if (isNew || SIGNALS.has(event) || isLost) this.makeReady(queue);
   }
 
   /** Marks all keys of a blocked client as ready. */
-  recheck(waiter: W): void {
-    for (const queue of this.byWaiter.get(waiter) ?? []) this.makeReady(queue);
-  }
-
-  private readAsGroup(waiters: ReadonlySet<W>): boolean {
-    if (this.hasGroupReaders) for (const waiter of waiters) if (this.groupReaders.has(waiter)) return true;
-    return false;
+  recheck(places: readonly Place<W>[]): void {
+    for (const { queue } of places) this.makeReady(queue);
   }
 
   /**
@@ -140,15 +123,15 @@ export class AwaitedKeys<W> {
    */
   replacing(database: number, other: number | null): void {
     this.engine.withExpiredKeys(() => {
-      for (const [key, queue] of this.byDatabase.get(database) ?? []) {
+      for (const [key, queue] of this.byDatabase[database] ?? []) {
         const type = other === null ? NO_TYPE : this.typeOf({ database: other, key });
-        if (isAwaitable(type) || this.readAsGroup(queue.waiters)) this.makeReady(queue);
+        if (isAwaitable(type) || queue.groupReaders > 0) this.makeReady(queue);
       }
     });
   }
 
   /** Removes and returns the oldest ready key, or null if there is none. */
-  takeReady(): AwaitedKey | null {
+  takeReady(): WaitQueue<W> | null {
     const queue = this.ready.shift();
     if (queue === undefined) return null;
     queue.isReady = false;

@@ -27,12 +27,13 @@ import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { afterSilence } from '../../base/silence.js';
 import { redirectOf } from '../replication/refusals.js';
-import { type AwaitedKey, NO_TYPE } from './awaited-keys.js';
+import { NO_TYPE, type Place, type WaitQueue } from './awaited-keys.js';
+import { type Link, LinkedList } from './linked-list.js';
 
 /** The maximum delay that `setTimeout` accepts. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
 /**
- * The approximate heap overhead per key that a client is blocked on: an `AwaitedKey`, a `Set` and a `Map` entry. The
+ * The approximate heap overhead per key that a client is blocked on: a `WaitQueue`, a `Place` and a `Map` entry. The
  * key name is not included.
  */
 const KEY_HEAP_BYTES = 300;
@@ -41,13 +42,15 @@ const MIN_REQUEST_BYTES = 8;
 /** A client keeps the copy of a blocked request up to this size. */
 const MAX_REUSED_BYTES = 256;
 
-interface Waiter {
+export interface Waiter {
   readonly client: Client;
   /** A copy of the request. */
   readonly request: Request;
   readonly wait: Wait;
   /** True if CLIENT REPLY OFF or SKIP applies to this command. */
   readonly isMute: boolean;
+  readonly link: Link<Client>;
+  readonly places: readonly Place<Client>[];
   timer: Timer | null;
 }
 
@@ -60,9 +63,9 @@ interface SlotChecker {
 }
 
 export class Blocking {
-  private readonly waiters = new Map<Client, Waiter>();
+  private readonly blocked = new LinkedList<Client>();
   /** The waiters whose keys can become ready with time. */
-  private readonly polled = new Set<Client>();
+  private readonly polled = new Set<Waiter>();
   private released: Client[] = [];
   private replyWriter: ReplyWriter | null = null;
 
@@ -70,44 +73,51 @@ export class Blocking {
 
   /** The number of blocked clients (part of `blocked_clients` in INFO). */
   get count(): number {
-    return this.waiters.size;
+    return this.blocked.size;
+  }
+
+  private get waiters(): Waiter[] {
+    return this.blocked.toArray().map(({ waiter }) => waiter!);
   }
 
   /** The number of blocked clients that have a timeout (`clients_in_timeout_table` in INFO). */
   get timedCount(): number {
     let count = 0;
-    for (const { wait } of this.waiters.values()) if (wait.timeoutMs > 0) count++;
+    for (const { wait } of this.waiters) if (wait.timeoutMs > 0) count++;
     return count;
   }
 
   /** Returns the size in bytes of the client's blocked request. */
   bytesOf(client: Client): number {
-    const request = this.waiters.get(client)?.request;
+    const request = client.waiter?.request;
     return request === undefined ? 0 : Math.max(MIN_REQUEST_BYTES, request.totalBytes());
   }
 
   /** Estimates the heap bytes used to track the keys that the client is blocked on. */
   heapBytesOf(client: Client): number {
-    const request = this.waiters.get(client)?.request;
+    const request = client.waiter?.request;
     return request === undefined ? 0 : request.buf.length + request.argc * KEY_HEAP_BYTES;
   }
 
   block(client: Client, request: Request, wait: Wait): void {
     const { node } = this;
+    const { keys } = wait;
+    const isGroupReader = keys?.keyLost !== undefined;
     const waiter: Waiter = {
       client,
       request: copyFor(client, request),
       wait,
       isMute: client.replies !== 'on',
+      link: this.blocked.push(client),
+      places:
+        keys === null ? [] : node.keyEvents.awaitKeys(client, client.database, keysOf(request, keys), isGroupReader),
       timer: null,
     };
     client.waiting = true;
     client.blockedMicros = 0;
     this.countCall(waiter, -1);
-    this.waiters.set(client, waiter);
-    if (wait.keys !== null) node.keyEvents.awaitKeys(client, client.database, keysOf(waiter.request, wait.keys));
-    if (wait.keys?.keyLost !== undefined) node.keyEvents.awaited.unblockOnDelete(client);
-    if (wait.keys?.dependsOnTime === true) this.polled.add(client);
+    client.waiter = waiter;
+    if (keys?.dependsOnTime === true) this.polled.add(waiter);
     if (wait.timeoutMs > 0) this.setTimer(waiter, node.host.monotonicMs() + wait.timeoutMs);
   }
 
@@ -131,12 +141,14 @@ export class Blocking {
   /** Removes the blocking state of a client that has disconnected or is being unblocked. */
   forget(client: Client): void {
     const { node } = this;
-    const waiter = this.waiters.get(client);
-    waiter?.timer?.cancel();
-    waiter?.wait.ended?.();
-    if (!this.waiters.delete(client)) return;
-    this.polled.delete(client);
-    node.keyEvents.awaited.forget(client);
+    const { waiter } = client;
+    if (waiter === null) return;
+    client.waiter = null;
+    waiter.timer?.cancel();
+    waiter.wait.ended?.();
+    this.blocked.remove(waiter.link);
+    if (this.polled.size > 0) this.polled.delete(waiter);
+    if (waiter.wait.keys !== null) return node.keyEvents.awaited.forget(waiter.places);
     node.replication.waits.remove(client);
     node.replication.aofWaits.remove(client);
   }
@@ -157,7 +169,7 @@ export class Blocking {
    * Checks the keys of clients that wait for pending entries to become idle (XREADGROUP CLAIM). Called on each tick.
    */
   poll(): void {
-    for (const client of this.polled) this.node.keyEvents.awaited.recheck(client);
+    for (const { places } of this.polled) this.node.keyEvents.awaited.recheck(places);
   }
 
   private readonly serveLate = (): void => {
@@ -172,33 +184,32 @@ export class Blocking {
     this.node.checks.set('ready', false);
   }
 
-  private serveKey(ready: AwaitedKey): void {
+  private serveKey(ready: WaitQueue<Client>): void {
     const { awaited } = this.node.keyEvents;
     let type = awaited.typeOf(ready);
-    for (const client of awaited.waitersOf(ready)) {
-      if (type === NO_TYPE) break;
-      const waiter = this.waiters.get(client);
-      if (waiter?.wait.keys?.type !== type) continue;
-      this.serve(waiter, waiter.wait.keys, ready);
-      type = awaited.typeOf(ready);
-    }
-    if (type !== TYPE_STREAM && awaited.hasGroupReaders) this.unblockGroupReaders(ready);
+    ready.waiters.visitWhile(({ waiter }) => {
+      if (waiter?.wait.keys?.type === type) {
+        this.serve(waiter, waiter.wait.keys, ready);
+        type = awaited.typeOf(ready);
+      }
+      return type !== NO_TYPE;
+    });
+    if (type !== TYPE_STREAM && ready.groupReaders > 0) this.unblockGroupReaders(ready);
     this.node.engine.changes?.endDeletions(); // the lookup may have deleted an expired key
   }
 
   /** Unblocks the XREADGROUP clients of a stream that no longer exists. */
-  private unblockGroupReaders(key: AwaitedKey): void {
-    for (const client of this.node.keyEvents.awaited.waitersOf(key)) {
-      const waiter = this.waiters.get(client);
+  private unblockGroupReaders(key: WaitQueue<Client>): void {
+    for (const { waiter } of key.waiters.toArray()) {
       const keys = waiter?.wait.keys;
-      if (waiter !== undefined && keys?.keyLost !== undefined)
+      if (waiter !== null && keys?.keyLost !== undefined)
         this.completeCommand(waiter, (reply) =>
           keys.keyLost?.(reply, waiter.request, this.node.engine.database(key.database)),
         );
     }
   }
 
-  private serve(waiter: Waiter, keys: KeyWait, { database, key }: AwaitedKey): void {
+  private serve(waiter: Waiter, keys: KeyWait, { database, key }: WaitQueue<Client>): void {
     const { access, dispatcher, engine, memory } = this.node;
     const { client, request } = waiter;
     const db = engine.database(database);
@@ -255,8 +266,8 @@ export class Blocking {
    */
   unblock(id: number, withError: boolean, by: Request): boolean {
     const client = this.node.clients.all.get(id);
-    const waiter = client === undefined ? undefined : this.waiters.get(client);
-    if (client === undefined || waiter === undefined) return false;
+    const waiter = client?.waiter ?? null;
+    if (client === undefined || waiter === null) return false;
     this.unblockWith(client, (reply) => {
       if (withError) reply.error(ERRORS.UNBLOCKED_BY_CLIENT);
       else waiter.wait.timedOut(reply);
@@ -278,15 +289,15 @@ export class Blocking {
    * a timeout, so the `timedOut` callback writes it.
    */
   end(client: Client): void {
-    const waiter = this.waiters.get(client);
-    if (waiter !== undefined) this.unblockWith(client, (reply) => waiter.wait.timedOut(reply));
+    const { waiter } = client;
+    if (waiter !== null) this.unblockWith(client, (reply) => waiter.wait.timedOut(reply));
   }
 
   /** Unblocks and closes all blocked clients when this node becomes a replica. */
   endAll(): void {
     const redirector = this.node.profile.redirectsBlockedClients ? this.node.redirector : null;
     this.redirect(redirector);
-    for (const [client, { request, wait }] of [...this.waiters]) {
+    for (const { client, request, wait } of this.waiters) {
       if (wait.survivesRoleChange) continue;
       const isReader = client.readOnly && (this.node.table.flags[request.command]! & FLAG.WRITE) === 0;
       if (redirector !== null && wait.keys !== null && isReader) continue;
@@ -302,7 +313,7 @@ export class Blocking {
   /** Redirects clients blocked on keys whose slot this node no longer serves. Called on each tick in cluster mode. */
   redirect(checker: SlotChecker | null): void {
     if (checker === null) return;
-    for (const { client, request, wait } of [...this.waiters.values()]) {
+    for (const { client, request, wait } of this.waiters) {
       if (wait.keys === null) continue;
       const refusal = checker.refuseToWait(request, wait.keys.first, client);
       if (refusal !== null) this.unblockWith(client, (reply) => reply.error(refusal));
@@ -313,8 +324,8 @@ export class Blocking {
 
   /** Unblocks a client with the reply that `write` produces. Returns true if the reply is an error. */
   unblockWith(client: Client, write: (reply: ReplyWriter) => void): boolean {
-    const waiter = this.waiters.get(client);
-    if (waiter === undefined) return false;
+    const { waiter } = client;
+    if (waiter === null) return false;
     this.forget(client);
     const { node } = this;
     this.countCall(waiter, 1);

@@ -14,7 +14,7 @@ import type { Engine } from '../../keyspace/engine.js';
 import { EVENT, type KeyObserver, NON_MODIFYING_EVENTS } from '../../keyspace/events.js';
 import { MAX_TEXT_BYTES, type Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
-import { AwaitedKeys } from '../blocking/awaited-keys.js';
+import { AwaitedKeys, type Place } from '../blocking/awaited-keys.js';
 import { Notifications, type Publisher } from './notifications.js';
 import { ReplicaExpiry } from './replica-expiry.js';
 import { WatchedKeys } from './watched-keys.js';
@@ -72,9 +72,10 @@ export class KeyEvents implements KeyObserver {
     this.updateObserver();
   }
 
-  awaitKeys(client: Client, database: number, keys: readonly string[]): void {
-    this.awaited.add(client, database, keys);
+  awaitKeys(client: Client, database: number, keys: readonly string[], isGroupReader: boolean): Place<Client>[] {
+    const places = this.awaited.add(client, database, keys, isGroupReader);
     this.updateObserver();
+    return places;
   }
 
   private updateObserver(): void {
