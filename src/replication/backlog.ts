@@ -8,7 +8,7 @@
  * Blocks are append-only, so the result of `read` can be written to a socket without a copy. Whole blocks are dropped
  * from the front as long as `limit` bytes remain and no replica still needs them. Lagging replicas therefore share
  * these blocks instead of each having an output buffer. A dropped block is reused unless a socket may still reference
- * it (see `pin`).
+ * it.
  *
  * Offsets are 0-based: the byte at offset p has p bytes of the stream before it.
  *
@@ -108,12 +108,9 @@ export class Backlog {
     return block === undefined ? EMPTY : block.bytes.subarray(offset - block.from, block.used);
   }
 
-  /**
-   * Prevents the block that contains `offset` from being reused. Call this when a socket's write queue still references
-   * the block.
-   */
+  /** Prevents the blocks with bytes from `offset` onwards from ever being reused. */
   pin(offset: number): void {
-    this.blocks[this.indexOf(offset)].isPinned = true;
+    for (const block of this.blocks) block.isPinned ||= block.from + block.used > offset;
   }
 
   /** Finds the last block that starts at or before `offset`. This is almost always the newest block. */
@@ -132,9 +129,9 @@ export class Backlog {
 
   /**
    * Drops the oldest blocks that exceed the size limit. Bytes from offset `needed` onwards are kept, because a replica
-   * has yet to read them.
+   * has yet to read them. The write queue of a socket may reference the bytes from offset `queued` onwards.
    */
-  trim(needed: number): void {
+  trim(needed: number, queued = needed): void {
     let count = 0;
     for (; count < this.blocks.length; count++) {
       const block = this.blocks[count];
@@ -142,7 +139,7 @@ export class Backlog {
       if (next > needed || this.endOffset - next < this.limit) break;
       this.firstOffset = next;
       this.allocatedBytes -= block.bytes.length;
-      if (!block.isPinned) this.pool.release(block.bytes);
+      if (!block.isPinned && next <= queued) this.pool.release(block.bytes);
     }
     if (count > 0) this.blocks.splice(0, count);
     // A block from before the limit was lowered can hold many times the new limit.

@@ -91,3 +91,15 @@ test.each([
   backlog.append(Buffer.from('b'), 0, 1);
   expect(read.toString()).toBe(letter);
 });
+
+test.each([
+  [2, 'cd'],
+  [1, 'ab'],
+])('a dropped block is reused unless a socket has queued a part of it (queued from %i)', (queued, text) => {
+  const backlog = new Backlog(0, 0);
+  backlog.append(Buffer.from('ab'), 0, 2);
+  const read = backlog.read(0);
+  backlog.trim(backlog.end, queued);
+  backlog.append(Buffer.from('cd'), 0, 2);
+  expect(read.toString()).toBe(text);
+});

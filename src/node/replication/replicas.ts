@@ -51,6 +51,7 @@ export class Replicas {
 
   remove(client: Client): void {
     if (!this.clients.delete(client)) return;
+    this.node.replication.backlog?.pin(firstQueuedOffset(client));
     this.ready = this.ready.filter((other) => other !== client);
     this.node.log('warning', `Connection with replica ${this.nameOf(client)} lost.`);
     if (client.replicaState !== null) client.replicaState.stage = 'none';
@@ -150,14 +151,16 @@ export class Replicas {
       const part = backlog.read(replicaState.sendOffset);
       replication.sent(part.length);
       link.write(part);
-      if (link.queuedBytes() > 0) backlog.pin(replicaState.sendOffset);
       replicaState.sendOffset += part.length;
     }
   }
 
   private trim(): void {
     const { backlog } = this.node.replication;
-    backlog?.trim(lowestSendOffset(this.states, backlog.end));
+    if (backlog === null) return;
+    let queued = backlog.end;
+    for (const client of this.clients) queued = Math.min(queued, firstQueuedOffset(client));
+    backlog.trim(lowestSendOffset(this.states, backlog.end), queued);
   }
 
   // ── cron ──────────────────────────────────────────────────────────────────
@@ -180,4 +183,9 @@ export class Replicas {
     }
     this.wake();
   }
+}
+
+/** The lowest offset of the stream that the write queue of a replica's socket can reference. */
+function firstQueuedOffset({ replicaState, link }: Client): number {
+  return (replicaState?.sendOffset ?? Number.POSITIVE_INFINITY) - link.queuedBytes();
 }
