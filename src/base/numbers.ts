@@ -141,7 +141,7 @@ export function parseWeight(u8: Uint8Array, off: number, len: number, syntax: We
 }
 
 /**
- * The fast path for a number with up to 15 digits and an optional decimal point. The digits are read as an integer and
+ * The fast path for a number with an optional decimal point whose digits form a safe integer. That integer is
  * divided by a power of ten. Both operands are exact doubles, so the quotient is correctly rounded.
  */
 function parseShortDecimal(u8: Uint8Array, off: number, len: number): number {
@@ -162,7 +162,7 @@ function parseShortDecimal(u8: Uint8Array, off: number, len: number): number {
     } else if (d === DOT - ZERO && fraction < 0) fraction = 0;
     else return Number.NaN;
   }
-  if (digits === 0 || digits > SAFE_DIGITS) return Number.NaN;
+  if (digits === 0 || digits > SAFE_DIGITS + 1 || n > Number.MAX_SAFE_INTEGER) return Number.NaN;
   const x = fraction > 0 ? n / POWERS_OF_TEN[fraction] : n;
   return signed && first === MINUS ? -x : x;
 }

@@ -65,8 +65,8 @@ export const REPL_FLAGS = { REPL_NONE: 0, REPL_AOF: 1, REPL_SLAVE: 2, REPL_REPLI
  * Redis prints 17.
  */
 const SHORT = 1e14;
-/** The longest such integer, with its sign. */
-const SHORT_CHARS = 15;
+/** The longest safe integer, with its sign. */
+const INTEGER_CHARS = 17;
 /** The space for the digits of a command's integer arguments. Integers that do not fit become Lua strings. */
 const DIGITS_BYTES = 1024;
 
@@ -199,7 +199,7 @@ export class RedisLibrary {
       const type = values.type(value);
       if (type === TYPE.NUMBER) {
         const n = values.number(value);
-        if (isShortInteger(n) && !Object.is(n, -0) && digits + SHORT_CHARS <= this.digits + DIGITS_BYTES) {
+        if (Number.isSafeInteger(n) && !Object.is(n, -0) && digits + INTEGER_CHARS <= this.digits + DIGITS_BYTES) {
           const length = writeDigits(lua.u8, digits, n) - digits;
           request.push(digits, length);
           digits += length;

@@ -165,6 +165,16 @@ test.each(BOUNDS)('the range bound %j parses as %j', (text, expected) => {
 });
 
 describe('round trips', () => {
+  test('a decimal of 16 digits is rounded correctly on both sides of 2^53', () => {
+    fc.assert(
+      fc.property(fc.bigInt({ min: 8n * 10n ** 15n, max: 10n ** 16n - 1n }), fc.nat(16), (n, point) => {
+        const text = `${String(n).slice(0, point)}.${String(n).slice(point)}`;
+        expect(parseDouble(bytes(text), 0, text.length)).toBe(Number(text));
+      }),
+      { numRuns: tries(500) },
+    );
+  });
+
   test('a formatted double parses to the same value', () => {
     fc.assert(
       fc.property(fc.double({ noNaN: true }), (x) => {
