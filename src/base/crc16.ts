@@ -14,8 +14,12 @@ for (let b = 0; b < 256; b++) {
   TABLE[b] = crc;
 }
 
+export function extendCrc16(crc: number, byte: number): number {
+  return ((crc << 8) & 0xffff) ^ TABLE[(crc >> 8) ^ byte];
+}
+
 export function crc16(bytes: Uint8Array, at: number, length: number): number {
   let crc = 0;
-  for (let i = at; i < at + length; i++) crc = ((crc << 8) & 0xffff) ^ TABLE[(crc >> 8) ^ bytes[i]];
+  for (let i = at; i < at + length; i++) crc = extendCrc16(crc, bytes[i]);
   return crc;
 }

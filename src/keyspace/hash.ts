@@ -3,7 +3,7 @@
  *
  *   word (4 bytes, little endian) --+--> HalfSipHash-1-3 round  (keyed: no flooding)
  *                                   +--> CRC16-XMODEM, four bytes per table step
- *                                   +--> "is there a '{' ?"      (rare hash-tag path)
+ *                                   +--> "is there a '{' ?"      (ends the CRC; the hash tag gets its own)
  *
  * Combining the three needs one load per four bytes, and the CPU runs the three dependency chains in parallel. The hash
  * key is random per process, so clients cannot craft colliding keys.
@@ -58,11 +58,12 @@ export class KeyHasher {
       const w = view.getInt32(p, true);
       const x = w ^ 0x7b7b7b7b;
       brace |= (x - 0x01010101) & ~x & 0x80808080;
-      crc =
-        CRC[768 + ((w & 255) ^ (crc >> 8))] ^
-        CRC[512 + (((w >>> 8) & 255) ^ (crc & 255))] ^
-        CRC[256 + ((w >>> 16) & 255)] ^
-        CRC[w >>> 24];
+      if (brace === 0)
+        crc =
+          CRC[768 + ((w & 255) ^ (crc >> 8))] ^
+          CRC[512 + (((w >>> 8) & 255) ^ (crc & 255))] ^
+          CRC[256 + ((w >>> 16) & 255)] ^
+          CRC[w >>> 24];
       v3 ^= w;
       v0 = (v0 + v1) | 0;
       v1 = ((v1 << 5) | (v1 >>> 27)) ^ v0;

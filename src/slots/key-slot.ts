@@ -8,7 +8,7 @@
  * HOT path (benchmarks: SET, GET). It runs for the keys of commands in MULTI and of multi-key commands.
  */
 
-import { crc16 } from '../base/crc16.js';
+import { crc16, extendCrc16 } from '../base/crc16.js';
 import { SLOT_COUNT } from './slot-set.js';
 
 export const ANY_SLOT = -1;
@@ -18,12 +18,12 @@ const CLOSE = 0x7d; // }
 
 export function keySlot(bytes: Uint8Array, at: number, length: number): number {
   const end = at + length;
-  const open = indexOf(bytes, OPEN, at, end);
-  if (open < end) {
-    const close = indexOf(bytes, CLOSE, open + 1, end);
-    if (close < end && close > open + 1) return crc16(bytes, open + 1, close - open - 1) % SLOT_COUNT;
-  }
-  return crc16(bytes, at, length) % SLOT_COUNT;
+  let open = at;
+  while (open < end && bytes[open] !== OPEN) open++;
+  let close = open + 1;
+  let crc = 0;
+  for (; close < end && bytes[close] !== CLOSE; close++) crc = extendCrc16(crc, bytes[close]!);
+  return (close < end && close > open + 1 ? crc : crc16(bytes, at, length)) & (SLOT_COUNT - 1);
 }
 
 export function slotOfText(text: string): number {
@@ -38,14 +38,4 @@ export function slotOfPattern(pattern: string): number {
   const open = literal.indexOf('{');
   const hasTag = open >= 0 && literal.indexOf('}', open) > open + 1;
   return hasTag || literal === pattern ? slotOfText(literal) : ANY_SLOT;
-}
-
-/**
- * Returns the index of byte `wanted`, or `end` if it is not found. The native `indexOf` is not used because it would
- * search past `end`.
- */
-function indexOf(bytes: Uint8Array, wanted: number, from: number, end: number): number {
-  let i = from;
-  while (i < end && bytes[i] !== wanted) i++;
-  return i;
 }
