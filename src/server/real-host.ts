@@ -26,8 +26,10 @@ export class RealHost implements Host {
   readonly oomScores?: OomScores;
   /** Set if the server supports TLS. */
   tls: Tls | null = null;
-  private readonly pool = new Uint32Array(256);
-  private drawn = 256;
+  /** A collection that finds no Immediate alive drops its hidden class, and deoptimizes the code that schedules one. */
+  lastImmediate: unknown = null;
+  private readonly pool = new Uint32Array(1024);
+  private drawn = this.pool.length;
   private lua: WasmModule | null = null;
   private readonly missing = new Set<string>();
   private readonly links = new Set<SocketLink>();
@@ -72,7 +74,7 @@ export class RealHost implements Host {
   }
 
   endOfIteration(run: () => void): void {
-    if (!this.isStopped) setImmediate(run);
+    if (!this.isStopped) this.lastImmediate = setImmediate(run);
   }
 
   after(ms: number, run: () => void): Timer {
