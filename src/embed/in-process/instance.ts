@@ -74,6 +74,7 @@ export class InProcessInstance implements Instance {
     clock.users.add(timeUser);
     this.leaveClock = () => void clock.users.delete(timeUser);
     if (!clock.isReal) this.node.engine.expiryLeadMs = 1;
+    this.node.memory.expiryCycle.isEager = true;
     this.node.fatal = (reason) => this.crash(reason);
     this.node.machine = {
       block: (ms) => clock.skip(ms),

@@ -5,12 +5,18 @@
  *   Redis   │█████████ 25 ms│ clients …                       │ next tick
  *   sextet  │█│ clients │█│ clients │█│ …  until 25 ms are used or few expired keys remain
  *
- * A slice normally lasts 1 ms. It is longer after a long event-loop iteration, so that load cannot starve expiry.
+ * A slice normally lasts 0.5 ms. It is longer after a long event-loop iteration, so that load cannot starve expiry.
+ *
+ * The event loop may sleep between two slices. With a slice in every iteration, a request would wait for one slice and
+ * its queued reply for the next, and a client that the kernel wakes on this core would wait for several more.
  */
 import type { Host } from '../../base/host.js';
 import type { Expiry } from '../../keyspace/maintenance/expiry.js';
 
-const SLICE_MS = 1;
+const SLICE_MS = 0.5;
+const SLEEP_MS = 1;
+/** The length of a slice if there is one in every iteration. */
+const EAGER_SLICE_MS = 1;
 /** The fraction of each tick that active expiry may use. Each step of `active-expire-effort` increases the fraction. */
 const SHARE = 0.25;
 const SHARE_PER_EFFORT = 0.02;
@@ -18,6 +24,8 @@ const SHARE_PER_EFFORT = 0.02;
 export class ExpiryCycle {
   /** Returns true while periodic tasks must not run, for example while a script is suspended. */
   isPaused: () => boolean = () => false;
+  /** True to run a slice in every iteration, for a virtual clock that does not wait for timers after its last step. */
+  isEager = false;
   /** The number of keys that the cycle has expired. */
   expiredKeys = 0;
   private leftMs = 0;
@@ -27,7 +35,7 @@ export class ExpiryCycle {
   /** `spent` is called with the duration of each slice. */
   constructor(
     private readonly expiry: Expiry,
-    private readonly host: Pick<Host, 'monotonicMs' | 'endOfIteration'>,
+    private readonly host: Pick<Host, 'monotonicMs' | 'endOfIteration' | 'after'>,
     private readonly spent: (ms: number) => void,
     private readonly totalExpired: () => number = () => 0,
   ) {}
@@ -47,7 +55,7 @@ export class ExpiryCycle {
     const owedMs = ((since - (this.pausedAt ?? since)) * share) / (1 - share);
     this.pausedAt = null;
     if (this.isPaused()) return;
-    const until = since + Math.min(this.leftMs, Math.max(SLICE_MS, owedMs));
+    const until = since + Math.min(this.leftMs, Math.max(this.isEager ? EAGER_SLICE_MS : SLICE_MS, owedMs));
     const before = this.totalExpired();
     const isDone = expiry.run(() => host.monotonicMs() > until);
     this.expiredKeys += this.totalExpired() - before;
@@ -57,6 +65,7 @@ export class ExpiryCycle {
     if (isDone) return;
     if (this.leftMs <= 0) return void expiry.timeCapReached++;
     this.pausedAt = now;
-    host.endOfIteration(this.slice);
+    if (this.isEager) host.endOfIteration(this.slice);
+    else host.after(SLEEP_MS, this.slice);
   };
 }

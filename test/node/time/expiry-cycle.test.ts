@@ -19,22 +19,37 @@ function withExpiredKeys(...counts: number[]) {
   const due: (() => void)[] = [];
   const slices: number[] = [];
   const expiry = new Expiry(server.engine);
-  const host = { monotonicMs: () => (now += 0.25), endOfIteration: (run: () => void) => void due.push(run) };
+  const sleeps: number[] = [];
+  const after = (ms: number, run: () => void) => {
+    sleeps.push(ms);
+    due.push(run);
+    return { cancel: () => {} };
+  };
+  const host = { after, monotonicMs: () => (now += 0.25), endOfIteration: (run: () => void) => void due.push(run) };
   const cycle = new ExpiryCycle(expiry, host, (ms) => slices.push(ms));
   const serveInTurnsOf = (ms: number): void => {
     for (now += ms; due.length > 0; now += ms) due.shift()?.();
   };
   const sizes = (): number[] => counts.map((_, index) => server.engine.database(index).size);
-  return { cycle, expiry, slices, serveInTurnsOf, sizes };
+  return { sleeps, cycle, expiry, slices, serveInTurnsOf, sizes };
 }
 
 test('active expiry runs in short steps for 25% of a tick, and a large database does not starve a small one', () => {
   const { cycle, expiry, slices, serveInTurnsOf, sizes } = withExpiredKeys(4000, 30);
   cycle.tick(100);
   serveInTurnsOf(0);
-  expect(Math.max(...slices)).toBe(1.5);
+  expect(Math.max(...slices)).toBe(1);
   expect(Math.floor(slices.reduce((sum, ms) => sum + ms))).toBe(25);
   expect([sizes()[1], expiry.timeCapReached]).toEqual([0, 1]);
+});
+
+test.for([false, true])('the event loop sleeps between slices unless the cycle is eager: %s', (isEager) => {
+  const { cycle, sleeps, slices, serveInTurnsOf } = withExpiredKeys(500);
+  cycle.isEager = isEager;
+  cycle.tick(100);
+  serveInTurnsOf(1);
+  expect(slices.length).toBeGreaterThan(1);
+  expect(sleeps).toEqual(isEager ? [] : slices.slice(1).map(() => 1));
 });
 
 test('the active expiry cycle ends when no database has expired keys', () => {
@@ -48,7 +63,7 @@ test('active expiry uses longer time slices after long event-loop iterations', (
   const { cycle, slices, serveInTurnsOf } = withExpiredKeys(4000);
   cycle.tick(100);
   serveInTurnsOf(30);
-  expect(slices).toEqual([1.5, 10.5, 10.5, 3]);
+  expect(slices).toEqual([1, 10.5, 10.5, 3.5]);
 });
 
 test('no key expires while periodic tasks are paused, and the next tick resumes expiry', () => {
