@@ -2,11 +2,12 @@
  * The time per slot of `redis-cli --cluster reshard` on three new primaries, beside Redis 7.0. Each round moves the
  * slots to the second node and back. The first move is also shown alone, because it runs before V8 has optimized it.
  */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { addressOf, manageOk } from '../test/conformance/cluster/managed.mjs';
 import { withTempDir } from '../test/conformance/cluster/nodes.mjs';
 import { startCluster, untilAgreed } from '../test/support/cluster.mjs';
 import { cpuTicks } from '../test/support/process-stats.mjs';
-import { encode } from '../test/support/resp.mjs';
 import { fixed, median } from './numbers.mjs';
 
 const SLOTS = 500;
@@ -15,10 +16,12 @@ const TICK_MS = 10;
 
 /** Sends the keys of all slots to the first node, which stores those of its own. */
 async function fill(node) {
-  const client = await node.server.connect();
-  const commands = Array.from({ length: 16_384 * KEYS_PER_SLOT }, (_, i) => encode('SET', `key:${i}`, 'x'.repeat(100)));
-  await client.exchange(Buffer.concat(commands));
-  client.close();
+  const commands = Array.from({ length: 16_384 * KEYS_PER_SLOT }, (_, i) => `SET key:${i} ${'x'.repeat(100)}\r\n`);
+  spawnSync('redis-cli', ['-p', String(node.port), '--pipe'], {
+    input: commands.join(''),
+    stdio: ['pipe', 'ignore', 'ignore'],
+  });
+  assert((await node.call('DBSIZE')) > SLOTS * KEYS_PER_SLOT);
 }
 
 async function timeOneMove(nodes, from, to) {

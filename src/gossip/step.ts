@@ -95,7 +95,8 @@ export type Effect =
   | { kind: 'Save'; reasons: readonly string[]; durability: Durability; state: SavedCluster }
   | { kind: 'Connect'; link: LinkId; nodeId: NodeId; ip: string; busPort: number }
   | { kind: 'CloseLink'; link: LinkId } // no LinkDown follows: the core has already dropped the link
-  | { kind: 'Send'; links: readonly LinkId[]; packet: Packet } // encoded once for all links
+  // Encoded once for all links. A claim announces only the current slots, so the next claim on its link may replace it.
+  | { kind: 'Send'; links: readonly LinkId[]; packet: Packet; isClaim?: true }
   | { kind: 'SendMessages'; links: readonly LinkId[]; batch: MessageBatch; sender: Sender | null } // null: light
   | { kind: 'RoleChanged'; role: 'primary' }
   | { kind: 'RoleChanged'; role: 'replica'; primary: { id: NodeId; ip: string; port: number } }
@@ -147,6 +148,10 @@ export class StepContext {
 
   send(links: readonly LinkId[], packet: Packet): void {
     if (links.length > 0) this.collected.push({ kind: 'Send', links, packet });
+  }
+
+  sendClaim(link: LinkId, packet: Packet): void {
+    this.collected.push({ kind: 'Send', links: [link], packet, isClaim: true });
   }
 
   emit(effect: Exclude<Effect, { kind: 'Save' | 'Send' | 'Log' }>): void {

@@ -11,7 +11,7 @@
 
 import type { ClusterState } from '../cluster-state.js';
 import { bumpEpochWithoutConsensus } from '../epochs.js';
-import { sendPongs } from '../heartbeat.js';
+import { sendClaims } from '../heartbeat.js';
 import { becomeReplicaOf } from '../members/roles.js';
 import type { Node, NodeId } from '../node-table.js';
 import { logIfEmptied } from '../slot-claims.js';
@@ -95,7 +95,7 @@ export function setSlot(
   // These profiles delete the keys of another node's slots at startup, unless the slot is importing.
   if (move.to === 'importing' && state.profile.shardIds && how !== 'from-primary') ctx.saveAndConfirm('a slot was set');
   else ctx.save('a slot was set');
-  return done(state);
+  return move.to === 'node' ? done(state) : ACCEPTED;
 }
 
 /** Serializes a slot's owner and migration state, so that the caller can detect a change by comparing strings. */
@@ -178,7 +178,7 @@ function finishImport(state: ClusterState, slot: number, sourceId: NodeId, ctx: 
   state.imported.set(slot, { sourceId, at: ctx.now });
   if (bumpEpochWithoutConsensus(state, ctx)) ctx.log('warning', `configEpoch updated after importing slot ${slot}`);
   state.moves.import(slot, null);
-  sendPongs(state, state.table.members(), ctx);
+  sendClaims(state, ctx);
 }
 
 function done(state: ClusterState): AdminReply {

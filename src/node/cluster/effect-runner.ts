@@ -13,7 +13,7 @@ import type { DurableChange } from '../../gossip/step.js';
 import { type ByteLink, FileError, type Host } from '../../base/host.js';
 import type { LinkId } from '../../gossip/node-table.js';
 import { encodeBatch } from '../../gossip/bus/message-batch.js';
-import { encodePacket } from '../../gossip/bus/packet-codec.js';
+import { encodePacket, type Packet, packetSize } from '../../gossip/bus/packet-codec.js';
 import type { Effect } from '../../gossip/step.js';
 import type { Config } from '../config/config.js';
 import type { NodesFile } from './nodes-file.js';
@@ -55,7 +55,8 @@ interface HeldSend {
   /** The sequence number of the save that must be fsynced before this packet is sent. */
   readonly state: number;
   readonly links: readonly LinkId[];
-  readonly bytes: Uint8Array;
+  /** A claim is encoded only if it is sent. */
+  readonly content: Uint8Array | Packet;
 }
 
 /** When held packets exceed this size, the node blocks until the fsync completes. */
@@ -97,7 +98,7 @@ export class EffectRunner {
       case 'Save':
         return this.save(effect);
       case 'Send':
-        return this.send(effect.links, encodePacket(effect.packet));
+        return this.send(effect.links, effect.isClaim ? effect.packet : encodePacket(effect.packet));
       case 'SendMessages':
         return this.send(effect.links, encodeBatch(effect.batch, effect.sender));
       case 'Connect':
@@ -157,12 +158,13 @@ export class EffectRunner {
   /** Calls `run` after the pending durable saves have been fsynced. */
   whenSynced(run: () => void): void {
     this.waiters.push(run);
+    this.file.endPause();
   }
 
-  private send(links: readonly LinkId[], bytes: Uint8Array): void {
-    if (this.isSynced) return this.write(links, bytes);
-    this.held.push({ sinceMs: this.host.monotonicMs(), state: this.needed, links, bytes });
-    this.heldBytes += bytes.length;
+  private send(links: readonly LinkId[], content: HeldSend['content']): void {
+    if (this.isSynced) return this.write(links, content);
+    this.held.push({ sinceMs: this.host.monotonicMs(), state: this.needed, links, content });
+    this.heldBytes += sizeOf(content);
     if (this.heldBytes > MAX_HELD_BYTES) this.syncNow();
   }
 
@@ -170,7 +172,8 @@ export class EffectRunner {
     for (const id of links) this.links.linkOf(id)?.cork?.();
   }
 
-  private write(links: readonly LinkId[], bytes: Uint8Array): void {
+  private write(links: readonly LinkId[], content: HeldSend['content']): void {
+    const bytes = isClaim(content) ? encodePacket(content) : content;
     for (const id of links) this.links.linkOf(id)?.write(bytes);
   }
 
@@ -193,10 +196,11 @@ export class EffectRunner {
     const { held } = this;
     let count = 0;
     while (count < held.length && (held[count] as HeldSend).state <= upTo) count++;
-    for (const { links, bytes } of held.splice(0, count)) {
-      this.heldBytes -= bytes.length;
+    const released = held.splice(0, count);
+    for (const { content } of released) this.heldBytes -= sizeOf(content);
+    for (const { links, content } of withoutReplacedClaims(released)) {
       this.cork(links);
-      this.write(links, bytes);
+      this.write(links, content);
     }
     if (!this.isSynced) return;
     this.setPromotionPending(false);
@@ -231,4 +235,23 @@ export class EffectRunner {
       this.onSaveFailed(error.message);
     }
   }
+}
+
+function isClaim(content: HeldSend['content']): content is Packet {
+  return 'sender' in content;
+}
+
+function sizeOf(content: HeldSend['content']): number {
+  return isClaim(content) ? packetSize(content.body) : content.length;
+}
+
+/** Leaves out each claim that is directly followed by another one on its link. */
+function withoutReplacedClaims(sends: readonly HeldSend[]): HeldSend[] {
+  const isClaimNext = new Map<LinkId, boolean>();
+  const kept = sends.toReversed().filter(({ links, content }) => {
+    const isReplaced = isClaim(content) && links.every((link) => isClaimNext.get(link));
+    for (const link of links) isClaimNext.set(link, isClaim(content));
+    return !isReplaced;
+  });
+  return kept.reverse();
 }

@@ -131,6 +131,10 @@ export class NodesFile {
     return this.log.written;
   }
 
+  endPause(): void {
+    this.log.endPause();
+  }
+
   get syncedUpTo(): number {
     return this.log.synced;
   }

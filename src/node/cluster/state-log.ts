@@ -9,7 +9,7 @@
  *
  * Each file starts with the current content of nodes.conf, so that recovery can tell whether the two belong together.
  */
-import { FileError, type Host, type AppendFile } from '../../base/host.js';
+import { FileError, type Host, type AppendFile, type Timer } from '../../base/host.js';
 import { formatRecord, LOG_SUFFIXES, type RecordedState, statesInLogs } from './state-record.js';
 
 /** Once a log file exceeds this size, logging switches to the other file, provided that recovery no longer needs it. */
@@ -55,6 +55,7 @@ export class StateLog {
   /** The sequence number of the latest state for which a sync was requested. */
   private wanted = 0;
   private isBusy = false;
+  private pauseTimer: Timer | null = null;
   private quickSyncs = QUICK_SYNCS;
   private readonly paths: readonly string[];
   /** Maps each existing log file to whether its directory entry has been fsynced. */
@@ -154,17 +155,27 @@ export class StateLog {
 
   private pause(): void {
     if (--this.quickSyncs >= 0) this.resume();
-    else this.host.after(PAUSE_MS, () => this.resume());
+    else this.pauseTimer = this.host.after(PAUSE_MS, () => this.resume());
+  }
+
+  /** Skips the current or next pause. A client that waits for its reply adds no saves that the pause could batch. */
+  endPause(): void {
+    if (this.pauseTimer === null) this.quickSyncs = Math.max(this.quickSyncs, 1);
+    else {
+      this.pauseTimer.cancel();
+      this.resume();
+    }
   }
 
   private resume(): void {
+    this.pauseTimer = null;
     this.isBusy = false;
     if (this.wanted > this.synced) this.sync();
   }
 
-  /** Resets the allowance of back-to-back fsyncs. Called ten times a second. */
+  /** Resets the allowance of back-to-back fsyncs, unless the saves keep coming. Called ten times a second. */
   tick(): void {
-    this.quickSyncs = QUICK_SYNCS;
+    this.quickSyncs = this.quickSyncs < -QUICK_SYNCS / 2 ? 0 : QUICK_SYNCS;
   }
 
   /** Fsyncs the log synchronously, blocking the event loop. */

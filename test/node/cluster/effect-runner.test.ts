@@ -159,6 +159,24 @@ test('the interval between nodes.conf rewrites delays neither nodes.conf.log nor
   ]);
 });
 
+test('of the claims that wait for one fsync, a link gets the last one and any before another packet', () => {
+  const { one: runner, host, diary: calls } = setUp();
+  const claim = (link: number): Effect => ({ ...SEND, links: [link], isClaim: true });
+  runner.run([save('durable'), claim(1), SEND, claim(1), claim(2), claim(1), claim(1)]);
+  host.advance(2 * SYNC_MS);
+  expect(calls.filter((call) => call === 'sent')).toHaveLength(4);
+});
+
+test('a reply that waits for an fsync does not wait for the pause between fsyncs', () => {
+  const { one: runner, host } = setUp();
+  for (let i = 0; i < 30; i++) {
+    runner.run([save('confirmed')]);
+    runner.whenSynced(() => {});
+    host.advance(i === 0 ? 2 * SYNC_MS : SYNC_MS);
+    expect(runner.isSynced).toBe(true);
+  }
+});
+
 test('a promoted replica pauses writes until the promotion is on disk', () => {
   const { one: runner, host, diary: calls } = setUp();
   runner.run([save('durable'), { kind: 'RoleChanged', role: 'primary' }, SEND]);
