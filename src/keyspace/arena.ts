@@ -52,6 +52,9 @@ const CLASS_RUN = 254,
 const SPARE_SEGS = 2;
 /** A segment with this many free pages (8 MiB) can be used in place of the reserve segment. */
 const ENOUGH_PAGES = SEG_PAGES / 2;
+/** The page tables grow from the first of these sizes straight to the second (10 MiB, for 2 GiB of data). */
+const FEW_PAGES = 3 * SEG_PAGES,
+  MANY_PAGES = 128 * SEG_PAGES;
 
 const NO_I32 = new Int32Array(0),
   NO_U8 = new Uint8Array(0),
@@ -60,6 +63,11 @@ const NO_VIEW = new DataView(new ArrayBuffer(0));
 
 function roundUpToPages(bytes: number): number {
   return Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
+}
+
+function filledFrom<T extends Uint8Array | Uint16Array | Int32Array>(old: T, longer: T): T {
+  longer.set(old);
+  return longer;
 }
 
 export class Arena {
@@ -84,12 +92,12 @@ export class Arena {
   /** The maximum number of segments. Tests set a lower limit. */
   segmentLimit = MAX_SEGS;
 
-  private head = new Int32Array(0); // page -> first page of its slab or run
-  private runLen = new Int32Array(0); // first page of a slab/run/free run -> pages
+  private inSlab = new Uint8Array(0); // page of a slab -> its index in the slab; first page of a run -> 0
+  private runLen = new Uint16Array(0); // first page of a slab/run/free run -> pages
   private cls = new Uint8Array(0); // page in use, or first page of a free run -> size class, CLASS_RUN, ...
   private freeObj = new Int32Array(0); // slab -> first free object (address)
-  private inUse = new Int32Array(0); // slab -> objects in use
-  private fresh = new Int32Array(0); // slab -> objects allocated at least once
+  private inUse = new Uint16Array(0); // slab -> objects in use
+  private fresh = new Uint16Array(0); // slab -> objects allocated at least once
   private next = new Int32Array(0); // slab -> next/prev partly filled slab of its class
   private prev = new Int32Array(0);
   private partial = new Int32Array(CLASSES);
@@ -114,7 +122,8 @@ export class Arena {
   }
 
   free(addr: number): void {
-    const s = this.head[addr >>> PAGE_SHIFT],
+    const page = addr >>> PAGE_SHIFT,
+      s = page - this.inSlab[page],
       c = this.cls[s];
     if (c >= CLASS_RUN) {
       this.freeRunOrLarge(s, c);
@@ -296,7 +305,7 @@ export class Arena {
     }
     this.runLen[p] = n;
     for (let i = 0; i < n; i++) {
-      this.head[p + i] = p;
+      this.inSlab[p + i] = i;
       this.cls[p + i] = c;
     }
     this.segFree[seg] -= n;
@@ -352,7 +361,7 @@ export class Arena {
     const p = seg * SEG_PAGES;
     this.segFree[seg] = -1;
     this.cls[p] = CLASS_LARGE;
-    this.head[p] = p;
+    this.inSlab[p] = 0;
     this.used += rounded;
     this.refillReserve();
     return (seg << SEG_SHIFT) | 0;
@@ -369,7 +378,7 @@ export class Arena {
     this.f64[seg] = new Float64Array(memory);
     this.view[seg] = new DataView(memory);
     this.reserved += bytes;
-    if ((seg + 1) * SEG_PAGES > this.head.length) this.growPageTables((seg + 1) * SEG_PAGES);
+    if ((seg + 1) * SEG_PAGES > this.cls.length) this.growPageTables((seg + 1) * SEG_PAGES);
     return seg;
   }
 
@@ -399,22 +408,20 @@ export class Arena {
     this.unusedSegs.push(seg);
   }
 
+  /**
+   * Small arrays come from the C heap, where each outgrown copy stays resident. The tables therefore share one buffer,
+   * which soon becomes large enough to be mapped separately. Its unused part then takes no memory.
+   */
   private growPageTables(pages: number): void {
-    const n = Math.max(pages, Math.ceil(this.head.length * 1.25));
-    const grow = (a: Int32Array): Int32Array<ArrayBuffer> => {
-      const b = new Int32Array(n);
-      b.set(a);
-      return b;
-    };
-    this.head = grow(this.head);
-    this.runLen = grow(this.runLen);
-    this.freeObj = grow(this.freeObj);
-    this.inUse = grow(this.inUse);
-    this.fresh = grow(this.fresh);
-    this.next = grow(this.next);
-    this.prev = grow(this.prev);
-    const cls = new Uint8Array(n);
-    cls.set(this.cls);
-    this.cls = cls;
+    const n = pages <= FEW_PAGES ? pages : Math.max(MANY_PAGES, this.cls.length * 2);
+    const memory = new ArrayBuffer(20 * n);
+    this.freeObj = filledFrom(this.freeObj, new Int32Array(memory, 0, n));
+    this.next = filledFrom(this.next, new Int32Array(memory, 4 * n, n));
+    this.prev = filledFrom(this.prev, new Int32Array(memory, 8 * n, n));
+    this.runLen = filledFrom(this.runLen, new Uint16Array(memory, 12 * n, n));
+    this.inUse = filledFrom(this.inUse, new Uint16Array(memory, 14 * n, n));
+    this.fresh = filledFrom(this.fresh, new Uint16Array(memory, 16 * n, n));
+    this.inSlab = filledFrom(this.inSlab, new Uint8Array(memory, 18 * n, n));
+    this.cls = filledFrom(this.cls, new Uint8Array(memory, 19 * n, n));
   }
 }
