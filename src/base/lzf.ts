@@ -13,12 +13,13 @@
  */
 import { viewOf } from './bytes.js';
 
-const HASH_BITS = 16;
-const HASH_MASK = (1 << HASH_BITS) - 1;
+const HASH_SLOTS = 1 << 16;
 const MAX_RUN = 32;
 const MAX_DISTANCE = 1 << 13;
 const MAX_MATCH = 264;
 const UNBOUNDED = 16;
+/** For a shorter output, creating two views costs more than copying by words saves. */
+const WORDS_FROM = 512;
 /**
  * Before the positions in the hash table exceed this value, the table is cleared and they restart from zero. This keeps
  * them within 31 bits.
@@ -42,7 +43,7 @@ export class LzfCompressor {
   /** Compresses `n` bytes at `off` into `out`. Returns the length, or 0 if it would exceed `maxLength`. */
   compress(src: Uint8Array, view: DataView, off: number, n: number, maxLength: number): number {
     if (n === 0 || maxLength <= 0) return 0;
-    if (this.table === NO_TABLE) this.table = new Int32Array(1 << HASH_BITS);
+    if (this.table === NO_TABLE) this.table = new Int32Array(HASH_SLOTS);
     if (this.out.length < maxLength) {
       this.out = new Uint8Array(Math.max(maxLength, this.out.length * 2));
       this.outView = viewOf(this.out);
@@ -67,11 +68,11 @@ export class LzfCompressor {
     let three = (src[p] << 8) | src[p + 1];
     while (p < end - 2) {
       three = ((three << 8) | src[p + 2]) & 0xffffff;
-      const slot = ((three >> 8) - three * 5) & HASH_MASK;
+      const slot = slotOf(three);
       const ref = table[slot] - bias;
       table[slot] = p + bias;
       const back = p - ref - 1;
-      if (ref > off && back < MAX_DISTANCE && sameThree(src, ref, p)) {
+      if (ref > off && back < MAX_DISTANCE && view.getInt32(ref) >>> 8 === three) {
         if (q + 4 >= maxLength && q - (run === 0 ? 1 : 0) + 4 >= maxLength) return 0;
         if (run === 0) q--;
         else out[q - run - 1] = run - 1;
@@ -82,11 +83,9 @@ export class LzfCompressor {
         p += length;
         if (p >= end - 2) break;
         // For speed, only the last two positions of a match are added to the table.
-        for (let r = p - 2; r < p; r++) {
-          const at = (src[r] << 16) | (src[r + 1] << 8) | src[r + 2];
-          table[((at >> 8) - at * 5) & HASH_MASK] = r + bias;
-        }
-        three = (src[p] << 8) | src[p + 1];
+        three = view.getInt32(p - 2);
+        table[slotOf(three >>> 8)] = p - 2 + bias;
+        table[slotOf(three & 0xffffff)] = p - 1 + bias;
         continue;
       }
       if (q >= maxLength) return 0;
@@ -102,8 +101,9 @@ export class LzfCompressor {
   }
 }
 
-function sameThree(src: Uint8Array, a: number, b: number): boolean {
-  return src[a] === src[b] && src[a + 1] === src[b + 1] && src[a + 2] === src[b + 2];
+/** The mask is HASH_SLOTS − 1. The bundle would load a named constant for each byte. */
+function slotOf(three: number): number {
+  return ((three >> 8) - Math.imul(three, 5)) & 0xffff;
 }
 
 /** The length of the match between `p` and `ref`. The first three bytes are known to be equal. */
@@ -113,7 +113,10 @@ function matchLength(view: DataView, ref: number, p: number, end: number): numbe
   // Do the same to produce identical output.
   const maxLength = bound > UNBOUNDED ? Math.max(bound, UNBOUNDED + 3) : bound;
   let length = 3;
-  while (length + 4 <= maxLength && view.getInt32(ref + length, true) === view.getInt32(p + length, true)) length += 4;
+  for (; length + 4 <= maxLength; length += 4) {
+    const difference = view.getInt32(ref + length) ^ view.getInt32(p + length);
+    if (difference !== 0) return length + (Math.clz32(difference) >> 3);
+  }
   while (length < maxLength && view.getUint8(ref + length) === view.getUint8(p + length)) length++;
   return length;
 }
@@ -146,12 +149,47 @@ function finish(src: Uint8Array, p: number, end: number, out: Uint8Array, q: num
 }
 
 /**
+ * Copies eight bytes at a time, and lets the next item overwrite the excess. Returns the offsets at which it stopped:
+ * near the end of either buffer, or at an invalid match.
+ */
+function decompressWords(src: DataView, off: number, end: number, out: DataView, length: number) {
+  const lastInput = (end - MAX_RUN - 1) | 0;
+  const lastOutput = (length - MAX_MATCH) | 0;
+  let p = off | 0;
+  let q = 0;
+  while (p <= lastInput && q <= lastOutput) {
+    const control = src.getUint8(p);
+    if (control >> 5 === 0) {
+      for (let i = 0; i <= control; i += 8) copyEight(out, q + i, src, p + 1 + i);
+      p += control + 2;
+      q += control + 1;
+      continue;
+    }
+    const isLong = (control + 32) >> 8;
+    const count = (control >> 5) + 2 + (src.getUint8(p + 1) & -isLong);
+    const ref = q - ((control & 31) << 8) - src.getUint8(p + 1 + isLong) - 1;
+    if (ref < 0) break;
+    if (q - ref >= 4) for (let i = 0; i < count; i += 8) copyEight(out, q + i, out, ref + i);
+    else for (let i = 0; i < count; i++) out.setUint8(q + i, out.getUint8(ref + i));
+    p += 2 + isLong;
+    q += count;
+  }
+  return { p, q };
+}
+
+function copyEight(to: DataView, q: number, from: DataView, p: number): void {
+  to.setInt32(q, from.getInt32(p, true), true);
+  to.setInt32(q + 4, from.getInt32(p + 4, true), true);
+}
+
+/**
  * Decompresses `n` bytes into `out`. Returns false if the input is corrupt or does not yield exactly `length` bytes.
  */
 export function lzfDecompress(src: Uint8Array, off: number, n: number, out: Uint8Array, length: number): boolean {
   const end = off + n;
   let p = off;
   let q = 0;
+  if (length >= WORDS_FROM) ({ p, q } = decompressWords(viewOf(src), off, end, viewOf(out), length));
   while (p < end) {
     const control = src[p++];
     if (control < MAX_RUN) {

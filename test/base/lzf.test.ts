@@ -48,6 +48,18 @@ test('the output of compress() does not depend on earlier calls', () => {
   for (let i = 0; i < 5; i++) expect(compress(text)).toEqual(expected);
 });
 
+test('a long input that is damaged or cut off stays within both buffers', () => {
+  const text = Buffer.from(Array.from({ length: 60 }, (_, i) => `${7 ** i}`.repeat(i % 20)).join());
+  const whole = compress(text) as Uint8Array;
+  for (let at = 0; at < whole.length; at++) {
+    const out = new Uint8Array(text.length);
+    expect(lzfDecompress(whole.slice(0, at), 0, at, out, out.length)).toBe(false);
+    expect(lzfDecompress(whole, 0, whole.length, out.subarray(0, 512 + at), 512 + at)).toBe(false);
+    const damaged = whole.slice().fill(0xff, at, at + 1);
+    expect(() => lzfDecompress(damaged, 0, whole.length, out, out.length)).not.toThrow();
+  }
+});
+
 test('corrupt input never overruns the output buffer, and a wrong length is rejected', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 40 }), fc.nat(300), (bytes, length) => {
