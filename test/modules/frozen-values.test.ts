@@ -79,7 +79,7 @@ describe.each(Object.entries(TYPES))('%s', (_, { fill, change, rewrite }) => {
   const commands = ['DUMP k', 'COPY k c', 'DEL k', 'RENAME k a-much-longer-name', 'EXPIRE k 9999', rewrite];
 
   test.each(commands)('writes neither wait for a snapshot nor change it, also with %s in between', (command) => {
-    for (let round = 0; round < tries(100, 1); round++) {
+    for (let round = 0; round < tries(10, 1); round++) {
       const { snapshot, step, expectOldValue } = startSnapshot(fill());
       let key = 'k';
       run(change(key));

@@ -133,6 +133,7 @@ export class ElementReader {
       } else break;
       last = index;
     }
+    text.text(''); // releases the input
     input.p = p;
     return count;
   }

@@ -8,18 +8,27 @@ import type { ReplyWriter } from '../../../resp/writer.js';
 import { createModuleValue, replyWrongArity } from '../../module-keys.js';
 import { ARRAY_TYPE } from '../array-type.js';
 import { INDEX_LIMIT, type Index, modulo, plus } from '../indexes.js';
+import { CELL_BYTES } from '../layout.js';
 import { needsUnrolling, unroll } from '../ring.js';
 import type { SparseArray } from '../sparse-array.js';
 import { arrayOf, checkIndexes, INVALID, INVALID_INDEX, indexAt, readIndex, replyIndex } from './arguments.js';
 
-/** Upper bounds on what a write allocates: for an argument, for each position of a page, and relative to the array. */
+/** Upper bounds on what a write allocates: for an argument, for each position of a page, and relative to a cell. */
 const ARGUMENT_BYTES = 40;
 const POSITION_BYTES = 10;
 const MAX_GROWTH = 6;
 /** The arena's reserve covers this much, and also the pages at both ends of a consecutive write. */
 const UNCLAIMED_BYTES = 1 << 20;
+/** A claim that exceeds the previous one allocates a block from the OS, so claims grow in steps. */
+const CLAIM_STEP_BYTES = 4 << 20;
 
 const bytesOfElements = (request: Request): number => 1.25 * request.totalBytes() + request.argc * ARGUMENT_BYTES;
+
+function growthOf(array: SparseArray, pages: number): number {
+  // Each of the other pages has at least one element.
+  const elements = array.count - (array.pages - pages);
+  return Math.min(pages * array.pageSize * POSITION_BYTES, elements * CELL_BYTES * MAX_GROWTH);
+}
 
 /**
  * Throws `OutOfMemoryError` if the write could fail half-way. The size of the request does not tell: each of the
@@ -29,9 +38,11 @@ function findOrCreate(request: Request, reply: ReplyWriter, db: Database, scatte
   const array = arrayOf(db, db.find(request, 1), reply);
   if (array === false) return false;
   let bytes = bytesOfElements(request);
-  if (scattered > 0 && array !== null)
-    bytes += Math.min(Math.min(scattered, array.pages) * array.pageSize * POSITION_BYTES, array.bytes * MAX_GROWTH);
-  if (bytes > UNCLAIMED_BYTES) db.arena.claim(array?.guard ? 2 * bytes + array.bytes : bytes);
+  if (scattered > 0 && array !== null) bytes += growthOf(array, Math.min(scattered, array.pages));
+  if (bytes > UNCLAIMED_BYTES) {
+    if (array?.guard) bytes = 2 * bytes + array.bytes;
+    db.arena.claim(Math.ceil(bytes / CLAIM_STEP_BYTES) * CLAIM_STEP_BYTES);
+  }
   return array ?? db.engine.values.modules.get(ARRAY_TYPE).at(createModuleValue(db, request, 1, ARRAY_TYPE));
 }
 
