@@ -123,7 +123,7 @@ function writeSample(reply: ReplyWriter, set: VectorSet, n: number, random: () =
   const drawn = n * 8 < set.count ? new IntegerSet(n) : null;
   for (let next = 0, left = n; left > 0; next++) {
     const id = drawn === null ? next : Math.floor(random() * set.count);
-    if (drawn === null ? random() * (set.count - id) >= left : !drawn.add(id + 1)) continue;
+    if (drawn === null ? left < set.count - id && random() * (set.count - id) >= left : !drawn.add(id + 1)) continue;
     writeSlice(reply, set.nameOf(id));
     left--;
   }
