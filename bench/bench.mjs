@@ -152,8 +152,8 @@ const measure = {
   modules: (verdicts) =>
     measureModules({ rounds, scale: size.scale, keys: Number(options.keys ?? size.keys) }, verdicts),
   search: (verdicts) => measureSearch({ rounds, scale: size.scale }, verdicts),
-  timeseries: (verdicts) => measureTimeSeries(verdicts),
-  arrays: (verdicts) => measureArrays(verdicts),
+  timeseries: (verdicts) => measureTimeSeries({ rounds, scale: size.scale }, verdicts),
+  arrays: (verdicts) => measureArrays({ rounds, scale: size.scale }, verdicts),
   vectors: (verdicts) => measureVectorFields({ rounds, scale: size.scale }, verdicts),
   'vector-sets': (verdicts) => measureVectorSets({ rounds, scale: size.scale }, verdicts),
   durable: (verdicts) => measureDurable({ rounds, scale: size.scale }, verdicts),

@@ -1,10 +1,13 @@
 /** The rows that the parts `arrays` and `timeseries` have in common. Each is the median of the rounds. */
+import { encode } from '../test/support/resp.mjs';
 import { median } from './numbers.mjs';
 import { runBenchmark } from './throughput.mjs';
 import { Comparison } from './wordnet/vectors.mjs';
 
 /** Runs that do not count, because V8 is still compiling. */
 const WARM_UP_RUNS = 2;
+
+const cpuMs = async (each) => 1000 * (await each.info('cpu', 'used_cpu_sys', 'used_cpu_user'));
 
 export class TypeComparison extends Comparison {
   constructor(title, bar, { rounds, scale }, verdicts) {
@@ -28,12 +31,22 @@ export class TypeComparison extends Comparison {
   pipelined(line, count) {
     const requests = this.scaled(count);
     const args = ['-P', 16, ...line.split(' ')];
-    return this.repeated(`${line}, µs`, async ({ server }) => (await runBenchmark(server, requests, args)).cpuUs / requests);
+    return this.repeated(
+      `${line}, µs`,
+      async ({ server }) => (await runBenchmark(server, requests, args)).cpuUs / requests,
+    );
   }
 
   /** One long command. `prepare` returns its arguments, and is not measured. */
   async stall(name, prepare = () => name.split(' ')) {
-    const first = await this.repeated(`${name}, ms`, async (each) => (await each.cost([await prepare(each)])) / 1000);
+    const first = await this.repeated(`${name}, ms`, async (each) => {
+      const request = encode(...(await prepare(each)));
+      // `exchange` does not parse the reply, which takes seconds for a million samples.
+      const before = await cpuMs(each);
+      const reply = await each.client.exchange(request);
+      if (reply.toString('latin1', 0, 1) === '-') throw new Error(`${name}: ${reply}`);
+      return (await cpuMs(each)) - before;
+    });
     this.row(`${name}, first run, ms`, this.bar, first);
   }
 

@@ -17,10 +17,18 @@ const DEPTH = 16;
 const WRITES_PER_TURN = 1000;
 /** Before each row, so that the time of V8's compiler does not count. */
 const WARM_UP_MICROSECONDS = 800_000;
+/** For cheap commands, the client needs several times as long as the server. */
+const MAX_WARM_UP_MS = 2000;
 const K = 10;
 const MAX_EF = 2000;
 /** Two of the 2,000 expected neighbors. Some definitions occur twice, and their order is arbitrary. */
 const RECALL_TOLERANCE = 0.001;
+
+/** Encodes a command as a byte string. A Buffer for each argument would take most of a benchmark's time. */
+function textOf(args) {
+  const texts = args.map((arg) => (Buffer.isBuffer(arg) ? arg.toString('latin1') : String(arg)));
+  return `*${args.length}\r\n${texts.map((text) => `$${text.length}\r\n${text}\r\n`).join('')}`;
+}
 
 class Contender {
   static async start(kind, modules) {
@@ -35,8 +43,11 @@ class Contender {
 
   async send(commands) {
     const replies = [];
-    for (let at = 0; at < commands.length; at += DEPTH)
-      replies.push(...(await this.client.pipeline(commands.slice(at, at + DEPTH))));
+    for (let at = 0; at < commands.length; at += DEPTH) {
+      const batch = commands.slice(at, at + DEPTH);
+      this.client.write(Buffer.from(batch.map(textOf).join(''), 'latin1'));
+      replies.push(...(await Promise.all(batch.map(() => this.client.readFrame()))));
+    }
     const error = replies.find((reply) => reply.toString('latin1', 0, 1) === '-');
     if (error !== undefined) throw new Error(`${this.server.kind}: ${error}`);
     return replies;
@@ -51,7 +62,9 @@ class Contender {
   }
 
   async warmUp(commands) {
-    for (let spent = 0; spent < WARM_UP_MICROSECONDS; ) spent += (await this.cost(commands)) * commands.length;
+    const deadline = performance.now() + MAX_WARM_UP_MS;
+    for (let spent = 0; spent < WARM_UP_MICROSECONDS && performance.now() < deadline; )
+      spent += (await this.cost(commands)) * commands.length;
   }
 
   async memory() {
@@ -209,7 +222,11 @@ export async function measureVectorSets({ rounds, scale }, verdicts) {
     some(vectors.length, 'VSETATTR', (i) => [`{"kind":"noun","n":${i % 10}}`]),
   );
   await table.command('VSIM FILTER', vsim('FILTER', '.n < 3', 'WITHSCORES'));
-  for (const verb of ['VGETATTR', 'VISMEMBER']) await table.command(verb, some(COUNT, verb));
+  for (const verb of ['VGETATTR', 'VISMEMBER']) await table.command(verb, some(vectors.length, verb));
+  await table.command(
+    'VRANDMEMBER of all',
+    times(5, () => ['VRANDMEMBER', 's', vectors.length]),
+  );
   await table.command('VEMB', some(500, 'VEMB'));
   await table.writes('VREM', some(vectors.length / 4, 'VREM'));
   await table.each((each) => each.stop());
