@@ -12,6 +12,7 @@ import { EVENT } from '../../keyspace/events.js';
 import { blockIn, entryNamed, storeOf } from './keys.js';
 import { accumulate, accumulateEdge, bucketStart, lastSampleOf, resultOf, TOTAL, TWA } from './query/bucket.js';
 import { queryRange } from './query/range.js';
+import { NAME, RULES, SOURCE } from './storage/layout.js';
 import {
   bucketingOf,
   DESTINATION,
@@ -25,7 +26,7 @@ import {
   setDestination,
 } from './storage/rules.js';
 import type { Sample } from './storage/samples.js';
-import { LAST, NAME, RULES, Series, SOURCE } from './storage/series.js';
+import { LAST, Series } from './storage/series.js';
 import type { Struct } from './storage/struct.js';
 
 /** An expired key counts until it is deleted, so that a replica decides as its primary did. */

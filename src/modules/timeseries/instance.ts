@@ -14,8 +14,9 @@ import { blockIn } from './keys.js';
 import { type Selection, select } from './query/selection.js';
 import { SeriesError } from './series-error.js';
 import { directiveOf } from './settings.js';
+import { WAS_UNLINKED } from './storage/layout.js';
 import { removeRules } from './storage/rules.js';
-import { Series, WAS_UNLINKED } from './storage/series.js';
+import { Series } from './storage/series.js';
 
 const SAMPLE_EVENTS = [EVENT['ts.add'], EVENT['ts.incrby'], EVENT['ts.decrby'], EVENT['ts.add:dest']];
 

@@ -16,18 +16,9 @@ import { AGGREGATORS, TWA } from '../query/bucket.js';
 import { fail, SeriesError } from '../series-error.js';
 import { CHUNK_SIZES, parseCompactionPolicy } from '../settings.js';
 import { isLabel, type Label, MAX_LABELS } from '../storage/labels.js';
+import { CHUNK_SIZE, IGNORE_TIME, IGNORE_VALUE, POLICY, RETENTION, UNCOMPRESSED } from '../storage/layout.js';
 import { addRule, destinationName, MAX_RULES, removeRules } from '../storage/rules.js';
-import {
-  CHUNK_SIZE,
-  IGNORE_TIME,
-  IGNORE_VALUE,
-  isChunkSize,
-  POLICIES,
-  POLICY,
-  RETENTION,
-  Series,
-  UNCOMPRESSED,
-} from '../storage/series.js';
+import { isChunkSize, POLICIES, Series } from '../storage/series.js';
 import { boundedAt, choiceAt, doubleAt, failArity, indexOf } from './arguments.js';
 import { readAggregators } from './query-syntax.js';
 

@@ -7,18 +7,20 @@ import { queryColumns } from '../query/columns.js';
 import { double, type ReplyValue, record, simple, writeValue } from '../../search/reply-value.js';
 import { timeSeriesOf } from '../instance.js';
 import { checkHeap, fail } from '../series-error.js';
-import { COUNT, FIRST_TIME, LAST_TIME, sizeOf } from '../storage/chunk.js';
-import { bucketingOf, destinationName } from '../storage/rules.js';
+import { sizeOf } from '../storage/chunk.js';
 import {
   CHUNK_SIZE,
+  COUNT,
+  FIRST_TIME,
   IGNORE_TIME,
   IGNORE_VALUE,
-  POLICIES,
+  LAST_TIME,
   POLICY,
   RETENTION,
-  type Series,
   UNCOMPRESSED,
-} from '../storage/series.js';
+} from '../storage/layout.js';
+import { bucketingOf, destinationName } from '../storage/rules.js';
+import { POLICIES, type Series } from '../storage/series.js';
 import { indexOf } from './arguments.js';
 import { ENCODINGS } from './define.js';
 import { readRange } from './query-syntax.js';

@@ -1,6 +1,7 @@
 /** Writes samples and labels. HOT path (benchmark: timeseries). */
-import { writeDigits } from '../../../base/bytes.js';
+import { copyBytes, writeDigits } from '../../../base/bytes.js';
 import { formatShortest } from '../../../base/shortest-double.js';
+import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import type { Sample } from '../storage/samples.js';
 
@@ -52,6 +53,16 @@ function writeNumber(reply: ReplyWriter, numbers: Float64Array, i: number): void
   }
   view.setUint16(p, CRLF, true);
   reply.pos = p + 2;
+}
+
+/** Replies with an argument that is a valid integer. Copying a timestamp is faster than formatting it. */
+export function echoInteger(reply: ReplyWriter, { buf, view, off, len }: Request, i: number): void {
+  reply.reserve(MAX_SAMPLE_BYTES);
+  const start = reply.pos + 1;
+  reply.buf[reply.pos] = COLON;
+  copyBytes(reply.buf, reply.view, start, buf, view, off[i], len[i]);
+  reply.view.setUint16(start + len[i], CRLF, true);
+  reply.pos = start + len[i] + 2;
 }
 
 const pair = new Float64Array(2);

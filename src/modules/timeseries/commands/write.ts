@@ -11,28 +11,22 @@ import { NONE } from '../../../keyspace/entry.js';
 import { EVENT } from '../../../keyspace/events.js';
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
+import { DOT, MINUS, ZERO } from '../../arrays/characters.js';
 import { replyItemError } from '../../module-keys.js';
 import { activeRules, compactAppended, compactChanged, compactRepeated, originOf } from '../compaction.js';
 import { timeSeriesOf } from '../instance.js';
 import { blockIn, seriesIn, storeOf } from '../keys.js';
 import { bucketStart } from '../query/bucket.js';
 import { fail } from '../series-error.js';
+import { input } from '../storage/chunk.js';
+import { IGNORE_TIME, IGNORE_VALUE, POLICY, RULES } from '../storage/layout.js';
 import { bucketingOf } from '../storage/rules.js';
 import { MAX_TIME } from '../storage/samples.js';
-import {
-  BLOCK,
-  FIRST,
-  IGNORE_TIME,
-  IGNORE_VALUE,
-  LAST,
-  POLICIES,
-  POLICY,
-  RULES,
-  type Series,
-} from '../storage/series.js';
+import { BLOCK, FIRST, LAST, POLICIES, type Series } from '../storage/series.js';
 import { doubleAt, indexOf, isSymbol } from './arguments.js';
 import { createForSample, readPolicy } from './define.js';
 import { readBounds } from './query-syntax.js';
+import { echoInteger } from './replies.js';
 
 const BLOCKED = 'ERR TSDB: Error at upsert, update is not supported when DUPLICATE_POLICY is set to BLOCK mode';
 const MIXED_WITH_NAN = 'ERR TSDB: Error at upsert, the policies MIN, MAX and SUM cannot combine NaN with a number';
@@ -40,7 +34,6 @@ const NOT_LATEST = 'TSDB: timestamp must be equal to or higher than the maximum 
 const BEYOND_RETENTION =
   'When a series has compactions, deleting samples or compaction buckets beyond the series retention period is not possible';
 const ADDED = EVENT['ts.add'];
-const [MINUS, POINT, ZERO] = Buffer.from('-.0');
 
 const isDigit = (byte: number): boolean => byte >= ZERO && byte <= ZERO + 9;
 
@@ -52,7 +45,7 @@ function valueAt(request: Request, i: number): number {
   let p = first;
   while (p < end && isDigit(buf[p])) p++;
   if (p === first || (p > first + 1 && buf[first] === ZERO)) return Number.NaN;
-  const isValid = p === end || buf[p] !== POINT || (p + 1 < end && isDigit(buf[p + 1]));
+  const isValid = p === end || buf[p] !== DOT || (p + 1 < end && isDigit(buf[p + 1]));
   return isValid ? doubleAt(request, i) : Number.NaN;
 }
 
@@ -97,31 +90,49 @@ function store(db: Database, series: Series, time: number, value: number, policy
   return null;
 }
 
-/** Adds the sample after the key in argument `k`. Replies and returns null, or returns the error. */
-function addSample(request: Request, k: number, reply: ReplyWriter, db: Database, hasOptions: boolean): string | null {
+/**
+ * Adds the sample after the key in argument `k`. Replies and returns null, or returns the error. `isCurrent` says that
+ * the store's view is already at that key.
+ */
+function addSample(
+  request: Request,
+  k: number,
+  reply: ReplyWriter,
+  db: Database,
+  hasOptions: boolean,
+  isCurrent = false,
+): string | null {
   const value = valueAt(request, k + 2);
   const time = timeAt(request, k + 1, db);
   const invalid = Number.isNaN(value) && !request.is(k + 2, 'nan') ? 'ERR TSDB: invalid value' : checkTime(time);
   if (invalid !== null) return invalid;
-  const e = db.find(request, k);
-  const block = e === NONE && hasOptions ? createForSample(db, request).fields.block : blockIn(db, e);
-  if (block === 0) return 'ERR TSDB: the key is not a TSDB key';
-  const series = storeOf(db).current.moveTo(block);
+  const series = storeOf(db).current;
+  const e = isCurrent ? NONE : db.find(request, k);
+  if (!isCurrent) {
+    const block = e === NONE && hasOptions ? createForSample(db, request).fields.block : blockIn(db, e);
+    if (block === 0) return 'ERR TSDB: the key is not a TSDB key';
+    series.moveTo(block);
+  }
   const policyAt = hasOptions && e !== NONE ? indexOf(request, 'on_duplicate', 4) : 0;
   const policy = policyAt === 0 ? 0 : readPolicy(request, policyAt + 1);
-  if (isRedundant(db, series, time, value) && (policy || policyOf(db, series)) === LAST) {
-    reply.integer(series.lastTime);
-    return null;
+  input[0] = time;
+  input[1] = value;
+  if (series.fields.word(RULES) !== 0 || !series.tryAppendInput()) {
+    if (isRedundant(db, series, time, value) && (policy || policyOf(db, series)) === LAST) {
+      reply.integer(series.lastTime);
+      return null;
+    }
+    const error = store(db, series, time, value, policy);
+    if (error !== null) return error;
   }
-  const error = store(db, series, time, value, policy);
-  if (error !== null) return error;
   db.wrote(request, k, ADDED, 1);
   const command = db.engine.changes?.instead(db.index, 6).text('TS.ADD').argument(request, k).integer(time);
   command
     ?.argument(request, k + 2)
     .text('ON_DUPLICATE')
     .text(POLICIES[policy || policyOf(db, series)]);
-  reply.integer(time);
+  if (request.len[k + 1] === 1) reply.integer(time);
+  else echoInteger(reply, request, k + 1);
   return null;
 }
 
@@ -133,8 +144,9 @@ export const add: Handler = (request, reply, db) => {
 export const madd: Handler = (request, reply, db, session) => {
   if (request.argc === 1 || request.argc % 3 !== 1) return reply.error(wrongArity('ts.madd'));
   reply.arrayHeader((request.argc - 1) / 3);
+  let error: string | null = null;
   for (let k = 1; k < request.argc; k += 3) {
-    const error = addSample(request, k, reply, db, false);
+    error = addSample(request, k, reply, db, false, k > 1 && error === null && request.same(k, k - 3));
     if (error !== null) replyItemError(reply, session, error);
   }
 };

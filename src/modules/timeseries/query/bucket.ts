@@ -1,5 +1,5 @@
 /** The aggregators, and the running totals of one time bucket. HOT path (benchmark: timeseries). */
-import type { Sample } from '../storage/samples.js';
+import type { Sample, Samples } from '../storage/samples.js';
 
 /** By their number in files. Encoding version 8 has none after `twa`, so rules cannot use those. */
 export const AGGREGATORS =
@@ -61,23 +61,31 @@ export function accumulate({ doubles, at }: Totals, time: number, value: number)
 }
 
 /**
- * Like `accumulate` without the area, for the numbers from index `from` up to `to`, of which there is at least one.
- * The totals stay in local variables, which is faster.
+ * Like `accumulate` without the area, for the samples from index `from` of the numbers up to a NaN or a time outside
+ * `start` to `end`. There must be at least one. Returns the index after them. Local totals make this faster.
  */
-export function accumulateRun({ doubles, at }: Totals, numbers: Float64Array, from: number, to: number): void {
+export function accumulateRun(
+  { doubles, at }: Totals,
+  { numbers, count }: Samples,
+  from: number,
+  start: number,
+  end: number,
+): number {
   let sum = doubles[at + TOTAL.SUM];
   let squares = doubles[at + TOTAL.SQUARES];
   let scaled = doubles[at + TOTAL.SCALED_SUM];
   let min = doubles[at + TOTAL.MIN];
   let max = doubles[at + TOTAL.MAX];
-  for (let i = from + 1; i < to; i += 2) {
-    const value = numbers[i];
+  let to = from | 0;
+  do {
+    const value = numbers[to + 1];
     sum += value;
     squares += value * value;
     scaled += value * SCALE;
     if (value < min) min = value;
     if (value > max) max = value;
-  }
+    to += 2;
+  } while (to < 2 * count && numbers[to] < end && numbers[to] >= start && !Number.isNaN(numbers[to + 1]));
   if (doubles[at + TOTAL.COUNT] === 0) doubles[at + TOTAL.FIRST] = numbers[from + 1];
   doubles[at + TOTAL.COUNT] += (to - from) >> 1;
   doubles[at + TOTAL.SUM] = sum;
@@ -87,6 +95,7 @@ export function accumulateRun({ doubles, at }: Totals, numbers: Float64Array, fr
   doubles[at + TOTAL.MAX] = max;
   doubles[at + TOTAL.LAST] = numbers[to - 1];
   doubles[at + TOTAL.LAST_AT] = numbers[to - 2];
+  return to;
 }
 
 /** For a time-weighted average: adds the point at which the line between two samples crosses a bucket's edge. */

@@ -109,25 +109,16 @@ class BucketStream {
     [this.previous, this.beyond] = query.isReversed ? neighbors.reverse() : neighbors;
   }
 
-  add({ numbers, count }: Samples): void {
+  add(samples: Samples): void {
+    const { numbers, count } = samples;
     const { duration, aggregator } = this.aggregation;
     for (let i = 0; i < 2 * count; i += 2) {
       if (Number.isNaN(numbers[i + 1]) ? aggregator < COUNT_NAN : aggregator === COUNT_NAN) continue;
       const time = numbers[i];
       if (!(time >= this.start && time < this.start + duration)) this.open([time, numbers[i + 1]]);
       if (aggregator >= TWA) accumulate(totals, time, numbers[i + 1]);
-      else i = this.addRun(numbers, i, 2 * count) - 2;
+      else i = accumulateRun(totals, samples, i, this.start, this.start + duration) - 2;
     }
-  }
-
-  /** Adds the samples up to the next bucket or NaN, and returns the index after them. */
-  private addRun(numbers: Float64Array, from: number, length: number): number {
-    const { start } = this;
-    const end = start + this.aggregation.duration;
-    let to = from + 2;
-    while (to < length && numbers[to] < end && numbers[to] >= start && !Number.isNaN(numbers[to + 1])) to += 2;
-    accumulateRun(totals, numbers, from, to);
-    return to;
   }
 
   end(): void {

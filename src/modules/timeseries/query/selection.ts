@@ -8,8 +8,9 @@ import type { ShardScope } from '../../shards/responder.js';
 import { latestOf } from '../compaction.js';
 import { blockIn, entryNamed, storeOf } from '../keys.js';
 import type { Label, Matcher } from '../storage/labels.js';
+import { NAME } from '../storage/layout.js';
 import type { Sample } from '../storage/samples.js';
-import { NAME, type Series } from '../storage/series.js';
+import type { Series } from '../storage/series.js';
 import { checkResultCount } from './range.js';
 import { type ColumnQuery, queryColumns } from './columns.js';
 

@@ -13,41 +13,38 @@ import { copyBytes } from '../../../base/bytes.js';
 import type { Arena } from '../../../keyspace/arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../../keyspace/entry.js';
 import { startOf, wordsOf } from '../../search/index/blocks.js';
+import {
+  BITS,
+  CAPACITY,
+  COUNT,
+  DATA,
+  FIRST_TIME,
+  FIRST_VALUE,
+  INTERVAL,
+  IS_PLAIN,
+  LAST_TIME,
+  LAST_VALUE,
+  NO_LIMIT,
+  NO_WINDOW,
+  PLAIN_BITS,
+  SIZE,
+  TWO_32,
+  UNDO_BITS,
+  UNDO_VALUE,
+  UNDO_WINDOW,
+  WIDEST,
+  WINDOW,
+  WINDOW_BITS,
+} from './layout.js';
 import type { Samples } from './samples.js';
 import type { Struct } from './struct.js';
 
-// Doubles. The UNDO fields are the state before the last value, so that it can be replaced without decoding.
-export const FIRST_TIME = 0;
-export const FIRST_VALUE = 1;
-export const LAST_TIME = 2;
-export const LAST_VALUE = 3;
-export const INTERVAL = 4;
-const UNDO_VALUE = 5;
-// Words. A window is its leading zeros × 256 + its trailing zeros. SIZE is the byte limit for appending.
-export const DATA = 12;
-export const COUNT = 13;
-export const BITS = 14;
-export const SIZE = 15;
-export const WINDOW = 16;
-const UNDO_BITS = 17;
-const UNDO_WINDOW = 18;
-export const IS_PLAIN = 19;
-/** The size of the data block. It is 0 while a snapshot owns the block, so that the next write makes a copy. */
-export const CAPACITY = 20;
-export const HEADER_LENGTH = 11;
-
-export const PLAIN_BITS = 128;
-export const NO_WINDOW = 32 * 256 + 32;
-export const NO_LIMIT = 0x3fff_ffff;
-const WINDOW_BITS = 11;
 const TIME_WIDTHS = Int32Array.of(0, 5, 8, 11, 15, 32, 64);
 const TIME_LIMITS = Float64Array.from(TIME_WIDTHS, (width) => 2 ** (width - 1));
-const WIDEST = 6;
-const TWO_32 = 2 ** 32;
 const MIN_DATA_BYTES = 48;
 
 /** The sample to write. Passing it here keeps V8 from boxing two doubles per call. */
-const input = new Float64Array(2);
+export const input = new Float64Array(2);
 const inputWords = new Int32Array(input.buffer);
 
 const trailingZeros = (word: number): number => 31 - Math.clz32(word & -word);
@@ -144,7 +141,7 @@ export function appendSample(chunk: Struct, time: number, value: number, maxBits
   return appendInput(chunk, maxBits);
 }
 
-function appendInput(chunk: Struct, maxBits: number): boolean {
+export function appendInput(chunk: Struct, maxBits: number): boolean {
   const { doubles, words, at } = chunk;
   const count = words[2 * at + COUNT];
   if (words[2 * at + IS_PLAIN] === 1) {

@@ -10,7 +10,8 @@ import type { Engine } from '../../../keyspace/engine.js';
 import { skipUntil } from '../../scanning.js';
 import { getWord, setWord } from '../../search/index/blocks.js';
 import { NameTable } from '../../search/index/name-table.js';
-import { LABEL_COUNT, LABELS, type Series } from './series.js';
+import { LABELS, LABEL_COUNT } from './layout.js';
+import type { Series } from './series.js';
 
 export type Label = readonly [name: string, value: string];
 

@@ -13,12 +13,11 @@ import {
   type ModuleSaver,
   readNumbers,
 } from '../../../keyspace/types/modules/module-type.js';
+import { appendSample, dataOf, decodeChunk, reserveBits, sizeOf, usedBytes } from './chunk.js';
 import {
-  appendSample,
   BITS,
+  CHUNK_SIZE,
   COUNT,
-  dataOf,
-  decodeChunk,
   FIRST_TIME,
   FIRST_VALUE,
   HEADER_LENGTH,
@@ -27,14 +26,12 @@ import {
   LAST_VALUE,
   NO_LIMIT,
   PLAIN_BITS,
-  reserveBits,
   SIZE,
-  sizeOf,
-  usedBytes,
+  UNCOMPRESSED,
   WINDOW,
-} from './chunk.js';
+} from './layout.js';
 import { MAX_TIME, Samples } from './samples.js';
-import { CHUNK_SIZE, MAX_CHUNK_SIZE, type Series, UNCOMPRESSED } from './series.js';
+import { MAX_CHUNK_SIZE, type Series } from './series.js';
 import type { Struct } from './struct.js';
 
 const { UNSIGNED: U, STRING } = FIELD;

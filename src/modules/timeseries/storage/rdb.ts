@@ -18,6 +18,7 @@ import {
 import { MAX_TEXT_BYTES } from '../../../resp/request.js';
 import { AGGREGATORS, resultOf, SCALE, TOTAL } from '../query/bucket.js';
 import { isLabel, type Label, type LabelIndex, MAX_LABELS } from './labels.js';
+import { CHUNK_SIZE, IGNORE_TIME, IGNORE_VALUE, POLICY, RETENTION, UNCOMPRESSED } from './layout.js';
 import { loadChunk, saveChunks } from './rdb-chunks.js';
 import {
   addRule,
@@ -30,17 +31,7 @@ import {
   rulesOf,
 } from './rules.js';
 import { MAX_TIME } from './samples.js';
-import {
-  CHUNK_SIZE,
-  IGNORE_TIME,
-  IGNORE_VALUE,
-  isChunkSize,
-  POLICIES,
-  POLICY,
-  RETENTION,
-  type Series,
-  UNCOMPRESSED,
-} from './series.js';
+import { isChunkSize, POLICIES, type Series } from './series.js';
 import type { Struct } from './struct.js';
 
 const { UNSIGNED: U, DOUBLE: D, STRING } = FIELD;

@@ -1,7 +1,8 @@
 /** The compaction rules of a series, as a linked list. Each starts with the totals of its open bucket. */
 import { allocText, readText } from '../../search/index/blocks.js';
 import { AGGREGATORS, type Bucketing, bucketStart, clearTotals, TOTALS_LENGTH } from '../query/bucket.js';
-import { RETENTION, RULES, type Series } from './series.js';
+import { RETENTION, RULES } from './layout.js';
+import type { Series } from './series.js';
 import { Struct } from './struct.js';
 
 // Doubles. OPEN_UNTIL is the exclusive end of the open bucket, or 0 if there is none.

@@ -8,48 +8,42 @@
 import type { Arena } from '../../../keyspace/arena.js';
 import { allocText, readText } from '../../search/index/blocks.js';
 import {
+  appendInput,
   appendSample,
-  BITS,
-  CAPACITY,
-  COUNT,
+  input,
   freeData,
   reserveBits,
   clearChunk,
-  DATA,
   decodeChunk,
   encodeChunk,
+  repeatsNaN,
+  replaceLastValue,
+  usedBytes,
+} from './chunk.js';
+import {
+  BITS,
+  CAPACITY,
+  CHUNK_COUNT,
+  CHUNK_SIZE,
+  COUNT,
+  DATA,
+  DIRECTORY,
+  FIRST_CHUNK,
   FIRST_TIME,
   HEADER_LENGTH,
+  IGNORE_TIME,
   IS_PLAIN,
   LAST_TIME,
   LAST_VALUE,
+  NAME,
   NO_LIMIT,
-  repeatsNaN,
-  replaceLastValue,
+  RETENTION,
   SIZE,
-  usedBytes,
-} from './chunk.js';
+  SOURCE,
+  UNCOMPRESSED,
+} from './layout.js';
 import { type Sample, Samples } from './samples.js';
 import { Struct } from './struct.js';
-
-// Doubles
-export const RETENTION = 0;
-export const IGNORE_TIME = 1;
-export const IGNORE_VALUE = 2;
-// Words. NAME and SOURCE own a text. WAS_UNLINKED tells a renamed series from a copied or restored one.
-export const CHUNK_SIZE = 6;
-export const UNCOMPRESSED = 7;
-export const POLICY = 8;
-export const NAME = 9;
-export const SOURCE = 10;
-export const RULES = 11;
-export const LABELS = 12;
-export const LABEL_COUNT = 13;
-export const WAS_UNLINKED = 14;
-const DIRECTORY = 15;
-const FIRST_CHUNK = 16;
-const CHUNK_COUNT = 17;
-export const SERIES_LENGTH = 9;
 
 /** The duplicate policies, by their number in files. 0 stands for the server's default. */
 export const POLICIES = ['', 'block', 'last', 'first', 'min', 'max', 'sum'];
@@ -162,6 +156,18 @@ export class Series {
     appendSample(this.insertChunk(this.chunkCount), time, value, NO_LIMIT);
   }
 
+  /** Appends `input` if it follows the last sample by more than the IGNORE limit, and fits into the last chunk. */
+  tryAppendInput(): boolean {
+    const { doubles, words, at } = this.fields;
+    const count = words[2 * at + CHUNK_COUNT];
+    if (count === 0) return false;
+    const chunk = this.header.moveTo(
+      words[2 * at + DIRECTORY],
+      (words[2 * at + FIRST_CHUNK] + count - 1) * HEADER_LENGTH,
+    );
+    return input[0] - chunk.get(LAST_TIME) > doubles[at + IGNORE_TIME] && appendInput(chunk, chunk.word(SIZE) * 8);
+  }
+
   /** `time` must not be after the last sample. Returns false if the policy refuses a duplicate. */
   upsert(time: number, value: number, policy: number): boolean {
     const i = this.chunkAt(time);
@@ -228,8 +234,8 @@ export class Series {
       const chunk = this.chunk(isReversed ? last - n : first + n);
       if (skips?.(chunk)) continue;
       decodeChunk(chunk, decoded, to);
-      decoded.count = decoded.indexOf(to + 1);
-      decoded.shift(decoded.indexOf(from), 0);
+      if (chunk.get(LAST_TIME) > to) decoded.count = decoded.indexOf(to + 1);
+      if (chunk.get(FIRST_TIME) < from) decoded.shift(decoded.indexOf(from), 0);
       if (isReversed) decoded.reverse();
       if (decoded.count > 0 && !visit(decoded)) return;
     }

@@ -14,8 +14,6 @@ import type {
 } from '../../../keyspace/types/modules/module-type.js';
 import { getWord, setWord } from '../../search/index/blocks.js';
 import { LabelIndex } from './labels.js';
-import { loadSeries, saveSeries } from './rdb.js';
-import { DESTINATION, linksOf, RULE_LENGTH, removeRules, rulesOf, type SeriesLinks } from './rules.js';
 import {
   CHUNK_SIZE,
   IGNORE_TIME,
@@ -25,10 +23,12 @@ import {
   POLICY,
   RETENTION,
   SERIES_LENGTH,
-  Series,
   SOURCE,
   UNCOMPRESSED,
-} from './series.js';
+} from './layout.js';
+import { loadSeries, saveSeries } from './rdb.js';
+import { DESTINATION, linksOf, RULE_LENGTH, removeRules, rulesOf, type SeriesLinks } from './rules.js';
+import { Series } from './series.js';
 import { Struct } from './struct.js';
 
 const DIGEST_SAMPLES = 1024;

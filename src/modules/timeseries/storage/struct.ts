@@ -17,8 +17,12 @@ export class Struct {
 
   /** `offset` is in units of 8 bytes. */
   moveTo(block: number, offset = 0): this {
-    this.doubles = this.arena.f64[block >>> SEG_SHIFT];
-    this.words = this.arena.i32[block >>> SEG_SHIFT];
+    const doubles = this.arena.f64[block >>> SEG_SHIFT];
+    // Storing the same references again would cost two write barriers.
+    if (doubles !== this.doubles) {
+      this.doubles = doubles;
+      this.words = this.arena.i32[block >>> SEG_SHIFT];
+    }
     this.block = block;
     this.at = (block & SEG_MASK) + offset;
     return this;
