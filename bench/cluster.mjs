@@ -32,6 +32,7 @@ export async function measureCluster({ idleMs }, verdicts) {
   const begunAt = performance.now();
   const front = spawn('npm', ['start', '--silent', '--', '--port', String(first), '--dir', dir], {
     cwd: PROJECT,
+    env: { ...process.env, NODE_EXTRA_CA_CERTS: undefined }, // see start.mjs
     detached: true,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
@@ -45,13 +46,14 @@ export async function measureCluster({ idleMs }, verdicts) {
     const upMs = performance.now() - begunAt;
     pids.push(...(await Promise.all(ports.map(processOf))));
     await sleep(SETTLE_MS);
+    const early = Math.max(...pids.map((pid) => residentKiB(pid) / 1024));
     const idle = await idleShare(pids, idleMs);
     const memory = pids.map((pid) => residentKiB(pid) / 1024);
     const own = pids.map((pid) => residentKiB(pid, 'RssAnon') / 1024);
-    report({ upMs, idle, memory, own, idleMs }, verdicts);
+    report({ upMs, idle, early, memory, own, idleMs }, verdicts);
     const leftBehind = await interrupt(front, gone, pids);
     verdicts.judge('left by Ctrl-C', '', leftBehind);
-    return { upMs, idle, memory, own, leftBehind };
+    return { upMs, idle, early, memory, own, leftBehind };
   } finally {
     await interrupt(front, gone, pids);
     rmSync(dir, { recursive: true, force: true });
@@ -113,7 +115,7 @@ async function idleShare(pids, idleMs) {
   return pids.map((pid, i) => ((cpuTicks(pid) - before[i]) * 10 * 100) / elapsed);
 }
 
-function report({ upMs, idle, memory, own, idleMs }, verdicts) {
+function report({ upMs, idle, early, memory, own, idleMs }, verdicts) {
   const worst = { idle: Math.max(...idle), memory: Math.max(...memory) };
   console.log('\nsix nodes by npm start');
   console.log(`  up: ${fixed(upMs, 0)} ms ${verdicts.judge('npm start to ok', '', upMs)}`);
@@ -122,7 +124,9 @@ function report({ upMs, idle, memory, own, idleMs }, verdicts) {
   console.log(
     `  idle CPU ${seconds}, % of a core: ${shares} ${verdicts.judge('idle node', 'the busiest', worst.idle)}`,
   );
+  const soon = `after ${SETTLE_MS / 1000} s`; // before V8 shrinks the heap of an idle process
+  console.log(`  resident ${soon}, the biggest: ${fixed(early, 0)} MB ${verdicts.judge('idle memory', soon, early)}`);
   const sizes = memory.map((size) => fixed(size, 0)).join(' ');
-  console.log(`  resident, MB: ${sizes} ${verdicts.judge('idle memory', 'the biggest', worst.memory)}`);
+  console.log(`  resident at the end, MB: ${sizes} ${verdicts.judge('idle memory', 'the biggest', worst.memory)}`);
   console.log(`  private memory, MB: ${own.map((size) => fixed(size, 0)).join(' ')}`);
 }

@@ -22,7 +22,7 @@ export async function measureStart({ rounds, start }, verdicts) {
   };
   for (let run = 0; run < CACHING_RUNS; run++) await trials.ours();
   // Node.js parses all root certificates at startup if this variable is set. That adds the same time to both sides,
-  // which flatters the ratio.
+  // which flatters the ratio, and it takes 2 MB.
   const ms = await withVariable('NODE_EXTRA_CA_CERTS', undefined, () => mediansOf(trials, rounds));
   const ratio = ms.ours / ms.empty;
   console.log(`\nstart to first PONG: ${fixed(ms.ours, 0)} ms ${verdicts.judge('start to PONG', '', ms.ours)}`);
@@ -32,7 +32,7 @@ export async function measureStart({ rounds, start }, verdicts) {
     const slow = await mediansOf({ empty: trials.empty, ours: trials.ours }, rounds);
     console.log(`  with NODE_EXTRA_CA_CERTS: ${fixed(slow.ours, 0)} ms, ${describeRatio(slow)}`);
   }
-  const server = await start('ours');
+  const server = await withVariable('NODE_EXTRA_CA_CERTS', undefined, () => start('ours'));
   await sleep(IDLE_MS);
   const idleMb = residentKiB(server.process.pid) / 1024;
   await server.stop();

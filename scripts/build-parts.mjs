@@ -43,18 +43,18 @@ const CORE = 'core';
 
 const matches = ({ file, names }, prefix) => `${file}#${names}`.startsWith(`src/${prefix}`);
 
-function entryPartOf(unit) {
+function entryPartOf(unit, entries) {
   if (/^src\/commands\/(.+\/)?docs\.ts$/.test(unit.file)) return 'docs';
   if (unit.file.endsWith('/rows.ts')) return undefined; // the command table needs all rows
-  return Object.keys(PARTS).findLast((part) => PARTS[part].some((prefix) => matches(unit, prefix)));
+  return Object.keys(entries).findLast((part) => entries[part].some((prefix) => matches(unit, prefix)));
 }
 
 /** Returns the statements of the core and of each part, by name. They end by returning what the others need. */
-export function splitIntoParts(code) {
+export function splitIntoParts(code, entries = PARTS) {
   const units = unitsOf(code);
-  for (const prefix of Object.values(PARTS).flat())
+  for (const prefix of Object.values(entries).flat())
     if (!units.some((unit) => matches(unit, prefix))) throw new Error(`PARTS: no code in src/${prefix}`);
-  for (const unit of units) unit.entryOf = entryPartOf(unit);
+  for (const unit of units) unit.entryOf = entryPartOf(unit, entries);
   assignParts(units);
   const parts = groupBy(units, (unit) => unit.part);
   const crossing = units.flatMap(({ references, part }) => references.filter(({ target }) => target.part !== part));
