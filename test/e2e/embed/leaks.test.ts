@@ -43,6 +43,7 @@ async function cycleCluster() {
 
 /** The pipe to the test process is always active. */
 const active = () => process.getActiveResourcesInfo();
+process.stderr; // node:assert opens it when the reply parser is loaded
 const first = active();
 
 /** Collects garbage until nothing is left. The bound turns a leak into a failed assertion instead of a hang. */
