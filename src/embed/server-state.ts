@@ -72,6 +72,8 @@ export interface KeyRepair {
 export interface KeyRecorder {
   /** True for a replica that has no changes of its own, and no client that would notice a flush. */
   readonly mirrorsPrimary: boolean;
+  /** The configuration of the latest restore, or null after a CONFIG SET. */
+  readonly config: Settings['config'] | null;
   /** Starts a new record. Returns the keys that the caller must write at once, or null for a full restore. */
   begin(request: RestoreRequest): KeyRepair | null;
   /** Makes the next restore a full one. */
@@ -80,13 +82,20 @@ export interface KeyRecorder {
 
 const toBuffer = (bytes: string): Buffer => Buffer.from(bytes, 'latin1');
 
-async function readSettings(runner: CommandRunner): Promise<Settings> {
-  const hidden = DIRECTIVES.filter((row) => HIDDEN_DIRECTIVE.test(row[4])).map(([name]) => name);
-  const [config, users, functions] = await executeAll(runner, [
-    ['CONFIG', 'GET', '*', ...hidden],
-    ['ACL', 'LIST'],
-    ['FUNCTION', 'DUMP'],
-  ]);
+const settingsQueries = (...directives: string[]): CommandArgs[] => [
+  ['CONFIG', 'GET', ...directives],
+  ['ACL', 'LIST'],
+  ['FUNCTION', 'DUMP'],
+];
+const ALL_SETTINGS = settingsQueries(
+  '*',
+  ...DIRECTIVES.filter((row) => HIDDEN_DIRECTIVE.test(row[4])).map(([name]) => name),
+);
+/** The settings that can change without CONFIG SET. Reading all directives would take half the time of a restore. */
+const OTHER_SETTINGS = settingsQueries('replicaof');
+
+async function readSettings(runner: CommandRunner, queries = ALL_SETTINGS): Promise<Settings> {
+  const [config, users, functions] = await executeAll(runner, queries);
   const words = listOf(config).map(bytesOf);
   return {
     config: new Map(words.flatMap((name, i) => (i % 2 === 0 ? [[name, words[i + 1] ?? '']] : []))),
@@ -171,7 +180,7 @@ export async function restoreState(
   recorder?: KeyRecorder,
 ): Promise<void> {
   const [current, clients, id] = await Promise.all([
-    readSettings(runner),
+    readSettings(runner, recorder?.config === state.config ? OTHER_SETTINGS : ALL_SETTINGS),
     applicationClients(runner),
     runner.execute(['CLIENT', 'ID']),
   ]);
@@ -198,8 +207,9 @@ export async function restoreState(
 }
 
 function configCommands(current: Settings, wanted: Settings): CommandArgs[] {
-  const changed = [...wanted.config].filter(([name, value]) => current.config.get(name) !== value);
-  return changed.flatMap(([name, value]): CommandArgs[] => {
+  return [...current.config].flatMap(([name, actual]): CommandArgs[] => {
+    const value = wanted.config.get(name) ?? actual;
+    if (value === actual) return [];
     if (name === 'replicaof') return [['REPLICAOF', ...(value || 'NO ONE').split(' ')]];
     return name === 'slaveof' ? [] : [['CONFIG', 'SET', name, toBuffer(value)]];
   });
@@ -210,7 +220,8 @@ function userCommands(current: Settings, wanted: Settings): CommandArgs[] {
   const nameOf = (line: string): string => line.split(' ')[1] ?? '';
   const names = new Set(wanted.users.map(nameOf));
   const added = current.users.map(nameOf).filter((name) => !names.has(name));
-  const hasNewPassword = current.config.get('requirepass') !== wanted.config.get('requirepass');
+  const hasNewPassword =
+    current.config.has('requirepass') && current.config.get('requirepass') !== wanted.config.get('requirepass');
   const changed = wanted.users.filter((line) => hasNewPassword || !current.users.includes(line));
   return [
     ...added.map((name) => ['ACL', 'DELUSER', toBuffer(name)]),

@@ -80,6 +80,7 @@ function stateOf(server: Server): Promise<string[]> {
       ask('READONLY'),
       ask('INFO', 'keyspace'),
       ask('FT._LIST'),
+      instanceOf(server).node.isCluster ? '' : ask('CONFIG', 'GET', 'replicaof', 'maxmemory'),
     ]);
     for (const [, database = ''] of info.matchAll(/db(\d+):/g)) {
       await ask('SELECT', database);
@@ -137,6 +138,7 @@ test.for([
   ['CONFIG SET maxmemory-policy allkeys-lfu', 'GET pad0', 'partial'],
   ['PING', 'CONFIG SET maxmemory-policy allkeys-lfu; GET pad0', 'partial'],
   ['PING', 'CONFIG SET maxmemory-policy volatile-random maxmemory 1; PING', 'partial'],
+  ['PING', 'REPLICAOF 127.0.0.1 0', 'partial'],
   ['PING', 'DEBUG POPULATE 3', 'partial'],
   ['PING', 'DEBUG POPULATE 30', 'full'],
   ['PING', 'SET pad0 x; DEBUG RELOAD', 'full'],

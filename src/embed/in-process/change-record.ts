@@ -19,15 +19,17 @@ const MAX_BYTES = 16 << 20;
 const BYTES_PER_KEY = 80;
 
 interface KeyIndex {
+  readonly keys: readonly DumpedKey[];
   readonly byId: ReadonlyMap<string, DumpedKey>;
   readonly volatile: readonly DumpedKey[];
 }
 
 export class ChangeRecord implements KeyListener, KeyRecorder {
+  config: KeyRecorder['config'] = null;
   /** The latest restore, or null if the changes since then are unknown. */
   private restore: RestoreRequest | null = null;
   private restoredAt = 0;
-  private index: KeyIndex | null = null;
+  private index = indexOf([]);
   /** Each ID is `database:name`. */
   private readonly ids = new Set<string>();
   private bytes = 0;
@@ -39,7 +41,7 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
     private readonly node: Node,
     private readonly clock: VirtualClock,
   ) {
-    node.config.onChange(() => void (this.usageResetAt = null));
+    node.config.onChange(() => void (this.config = this.usageResetAt = null));
   }
 
   get mirrorsPrimary(): boolean {
@@ -48,13 +50,15 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
 
   begin(request: RestoreRequest): KeyRepair | null {
     const { engine } = this.node;
-    const repair = this.canRepair(request) ? this.planRepair(request.state.keys) : null;
-    if (repair === null) this.stop();
+    const repair = this.canRepair(request) ? this.planRepair() : null;
+    if (repair === null) this.forgetKeys();
     else if (engine.now !== this.restoredAt) this.renewTtls();
     if (repair !== null || request.state.isReplica) this.resetUsage();
     this.usageResetAt = this.clock.secondChanges;
     this.ids.clear();
     this.bytes = 0;
+    if (this.index.keys !== request.state.keys) this.index = indexOf(request.state.keys);
+    this.config = request.state.config;
     this.restore = request;
     this.restoredAt = engine.now;
     replaceListener(engine, this, this);
@@ -62,7 +66,12 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
   }
 
   stop(): void {
-    this.restore = this.index = null;
+    this.config = null;
+    this.forgetKeys();
+  }
+
+  private forgetKeys(): void {
+    this.restore = null;
     this.earliestFieldExpiryAt = Number.POSITIVE_INFINITY;
     this.ids.clear();
     replaceListener(this.node.engine, this, null);
@@ -89,8 +98,8 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
     return isObserved || engine.snapshot !== null || engine.importing !== null || config.save.length > 0;
   }
 
-  private planRepair(keys: readonly DumpedKey[]): KeyRepair | null {
-    const { byId } = (this.index ??= indexOf(keys));
+  private planRepair(): KeyRepair | null {
+    const { byId } = this.index;
     const ids = [...this.ids];
     const toDelete = ids.map(nameOf).filter((name) => this.entryOf(name) !== NONE);
     const toRestore = ids.flatMap((id) => byId.get(id) ?? []);
@@ -103,7 +112,7 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
   private renewTtls(): void {
     const { engine } = this.node;
     replaceListener(engine, this, null);
-    for (const dumped of this.index?.volatile ?? []) {
+    for (const dumped of this.index.volatile) {
       const db = engine.database(dumped.database);
       const e = this.entryOf(dumped);
       if (e === NONE) continue;
@@ -145,12 +154,12 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
     const { ids, restore } = this;
     if (restore === null || this.isExpected) return;
     const length = db.keyLength(e);
-    if (this.bytes + length > MAX_BYTES) return this.stop();
+    if (this.bytes + length > MAX_BYTES) return this.forgetKeys();
     const before = ids.size;
     ids.add(`${db.index}:${latin1Of(db.bytes(e), db.keyOffset(e), length)}`);
     if (ids.size > before) this.bytes += BYTES_PER_KEY + length;
     // A full restore is now cheaper. The state of a replica has no keys, so its first change of its own ends up here.
-    if (ids.size > restore.state.keys.length) this.stop();
+    if (ids.size > restore.state.keys.length) this.forgetKeys();
   }
 
   changed(db: Database, e: number): void {
@@ -167,18 +176,18 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
   }
 
   slotDropped(): void {
-    this.stop();
+    this.forgetKeys();
   }
 
   swapped(): void {
-    if (!this.isExpected) this.stop();
+    if (!this.isExpected) this.forgetKeys();
   }
 }
 
 function indexOf(keys: readonly DumpedKey[]): KeyIndex {
   const byId = new Map<string, DumpedKey>();
   for (const dumped of keys) byId.set(`${dumped.database}:${dumped.key.toString('latin1')}`, dumped);
-  return { byId, volatile: keys.filter(({ ttlMs }) => ttlMs > 0) };
+  return { keys, byId, volatile: keys.filter(({ ttlMs }) => ttlMs > 0) };
 }
 
 function nameOf(id: string): KeyName {
