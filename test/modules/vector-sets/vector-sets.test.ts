@@ -67,6 +67,14 @@ test.each([1, -1, 7, 2 ** 33])('a graph loads from ids that are %d apart', (gap)
   expect([loader.addNode(uid(50), 0), loader.finish(), faultsOf(graph)]).toEqual([false, true, []]);
 });
 
+test.each([2, 9, 10, 15, 20])('VRANDMEMBER returns %i distinct elements of 20, and can return each', (n) => {
+  const { call } = start();
+  for (let i = 0; i < 20; i++) call('VADD', 'k', 'VALUES', 1, 1, i);
+  const samples = times(100, () => call('VRANDMEMBER', 'k', n));
+  for (const sample of samples) expect(new Set(sample).size).toBe(n);
+  expect(new Set(samples.flat()).size).toBe(20);
+});
+
 function startSnapshot() {
   const { engine, call } = start();
   const { random } = drawFrom(4);

@@ -3,7 +3,7 @@ import { compareBytes } from '../../../base/bytes.js';
 import { integerAt, readSignedCount } from '../../../commands/arguments.js';
 import type { Handler } from '../../../commands/handler.js';
 import type { Database } from '../../../keyspace/database.js';
-import { IntegerSet } from '../../../keyspace/scratch.js';
+import { allocate, IntegerSet } from '../../../keyspace/scratch.js';
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { LENGTH, Q8, QUANTIZATIONS, RANGE } from '../unit-store.js';
@@ -118,15 +118,26 @@ export const vrandmember: Handler = (request, reply, db) => {
   for (let i = 0; i < n && !reply.isOverLimit; i++) writeSlice(reply, set.nameOf(Math.floor(random() * set.count)));
 };
 
-/** Few elements are drawn until they differ. Many are selected in one pass (Knuth's algorithm S). */
+/** Few elements are drawn until they differ. For many, Floyd's algorithm marks them or the rest, whichever is less. */
 function writeSample(reply: ReplyWriter, set: VectorSet, n: number, random: () => number): void {
-  const drawn = n * 8 < set.count ? new IntegerSet(n) : null;
-  for (let next = 0, left = n; left > 0; next++) {
-    const id = drawn === null ? next : Math.floor(random() * set.count);
-    if (drawn === null ? left < set.count - id && random() * (set.count - id) >= left : !drawn.add(id + 1)) continue;
-    writeSlice(reply, set.nameOf(id));
-    left--;
+  const { count } = set;
+  if (n * 8 < count) {
+    const drawn = new IntegerSet(n);
+    for (let left = n; left > 0; ) {
+      const id = Math.floor(random() * count);
+      if (!drawn.add(id + 1)) continue;
+      writeSlice(reply, set.nameOf(id));
+      left--;
+    }
+    return;
   }
+  const marks = allocate(Uint8Array, count);
+  const wanted = n <= count - n ? 1 : 0;
+  for (let last = Math.max(n, count - n); last < count; last++) {
+    const id = Math.floor(random() * (last + 1));
+    marks[marks[id] === 0 ? id : last] = 1;
+  }
+  for (let id = 0; id < count; id++) if (marks[id] === wanted) writeSlice(reply, set.nameOf(id));
 }
 
 /** The first character of a valid bound, or null. */
