@@ -1,5 +1,8 @@
 /** Measures the time from spawning a server to its first PONG, beside an empty Node.js process, and its idle memory. */
 import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { residentKiB } from '../test/support/process-stats.mjs';
 import { fixed, median } from './numbers.mjs';
@@ -17,7 +20,10 @@ export async function measureStart({ rounds, start }, verdicts) {
   const trials = {
     empty: timeEmptyProcess,
     ours: () => timeStart('ours'),
-    uncached: () => withVariable('SEXTET_DISABLE_CODE_CACHE', '1', trials.ours),
+    uncached: () => {
+      const dir = mkdtempSync(join(tmpdir(), 'sextet-bench-'));
+      return withVariable('XDG_CACHE_HOME', dir, trials.ours).finally(() => rmSync(dir, { recursive: true }));
+    },
     real: () => timeStart('real'),
   };
   for (let run = 0; run < CACHING_RUNS; run++) await trials.ours();
@@ -26,7 +32,7 @@ export async function measureStart({ rounds, start }, verdicts) {
   const ms = await withVariable('NODE_EXTRA_CA_CERTS', undefined, () => mediansOf(trials, rounds));
   const ratio = ms.ours / ms.empty;
   console.log(`\nstart to first PONG: ${fixed(ms.ours, 0)} ms ${verdicts.judge('start to PONG', '', ms.ours)}`);
-  console.log(`  without the code cache ${fixed(ms.uncached, 0)} ms, redis ${fixed(ms.real, 0)} ms`);
+  console.log(`  with an empty code cache ${fixed(ms.uncached, 0)} ms, redis ${fixed(ms.real, 0)} ms`);
   console.log(`  ${describeRatio(ms)} ${verdicts.judge('start beside node', '', ratio)}`);
   if (process.env.NODE_EXTRA_CA_CERTS) {
     const slow = await mediansOf({ empty: trials.empty, ours: trials.ours }, rounds);

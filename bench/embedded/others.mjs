@@ -3,6 +3,8 @@
  * first run, and skipped if that fails.
  */
 import { execFileSync } from 'node:child_process';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Missing, pathOf } from '../../scripts/apt.mjs';
 import { fetchPackages, NPM_CALL } from '../../scripts/fetch-packages.mjs';
@@ -24,7 +26,7 @@ export function compareWithOthers(rounds, verdicts) {
     console.log(`\nSkipping ${NAMES.slice(2).join(' and ')}, which could not be installed: ${error.message}`);
     return {};
   }
-  const trials = Array.from({ length: rounds }, () => NAMES.map(runTrial));
+  const trials = Array.from({ length: rounds }, () => NAMES.map((name) => runTrial(name)));
   printRow('\nwith ioredis, in ms: ', ['first SET', 'second server', 'clear', 'reset 1,000 keys']);
   const medians = Object.fromEntries(
     NAMES.map((name, i) => [
@@ -39,6 +41,7 @@ export function compareWithOthers(rounds, verdicts) {
   judgeResets(medians, largeMs, verdicts);
   const runners = measureInRunners(rounds, PACKAGE_DIR, RUNNER_DIR);
   judgeStarts(medians, runners, verdicts);
+  printUncached(rounds);
   return { ...medians, runners, sextet: { ...medians.sextet, large: largeMs } };
 }
 
@@ -59,6 +62,20 @@ function judgeStarts(medians, runners, verdicts) {
   printRow('second server', [...cells, second('ioredis-mock')]);
 }
 
+/** The first start in a fresh container or CI job, which finds no code cache and writes one. */
+function printUncached(rounds) {
+  const firstMs = (name) => {
+    const dir = mkdtempSync(join(tmpdir(), 'sextet-bench-'));
+    try {
+      return runTrial(name, { XDG_CACHE_HOME: dir, FIRST_ONLY: '1' }).first;
+    } finally {
+      rmSync(dir, { recursive: true });
+    }
+  };
+  const cellOf = (name) => fixed(median(Array.from({ length: rounds }, () => firstMs(name))), 0);
+  printRow('first SET, no cache', NAMES.slice(0, 2).map(cellOf));
+}
+
 function judgeResets({ sextet, 'ioredis-mock': mock }, largeMs, verdicts) {
   for (const [bar, title, ms, baseMs, base] of [
     ['embedded reset', 'reset 1,000 keys', sextet.reset, mock.reset, 'ioredis-mock'],
@@ -69,8 +86,8 @@ function judgeResets({ sextet, 'ioredis-mock': mock }, largeMs, verdicts) {
     );
 }
 
-function runTrial(name) {
-  const env = { ...process.env, REDISMS_SYSTEM_BINARY: pathOf('redis-server') };
+function runTrial(name, variables = {}) {
+  const env = { ...process.env, ...variables, REDISMS_SYSTEM_BINARY: pathOf('redis-server') };
   return JSON.parse(
     execFileSync(process.execPath, [join(import.meta.dirname, 'trial.mjs'), name, PACKAGE_DIR], { env }),
   );

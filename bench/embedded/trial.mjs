@@ -81,6 +81,10 @@ async function timeReset(provider, count) {
 }
 
 const [first, one] = await timed(startAndSet);
+if (process.env.FIRST_ONLY) {
+  console.log(JSON.stringify({ first }));
+  process.exit();
+}
 const [further, other] = await timed(startAndSet);
 await one.clear();
 await one.client.set('k', 'v');

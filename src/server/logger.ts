@@ -3,13 +3,15 @@
  *
  *   10654:M 21 Nov 2026 07:50:06.328 * Node abc joined          pid:role day month year time mark text
  *
- * role: X sentinel, C child, S replica, M primary. mark: `.` debug, `-` verbose, `*` notice, `#` warning.
+ * role: X sentinel, C child, S replica, M primary. mark: `.` debug, `-` verbose, `*` notice, `#` warning. pino produces
+ * the JSON, and `RedisLines` produces the line format.
  */
+import pino from 'pino';
 import { displayText } from '../base/text.js';
 import type { LogLevel, LogSink } from '../base/host.js';
 import { Destination } from './log/destination.js';
 
-const LEVELS = { debug: 0, verbose: 1, notice: 2, warning: 3, nothing: 4 };
+const LEVELS = { debug: 20, verbose: 30, notice: 35, warning: 40, nothing: 100 };
 const MARKS = { debug: '.', verbose: '-', notice: '*', warning: '#' };
 const MONTHS = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
@@ -42,12 +44,14 @@ export interface LogCopy {
 export class Log implements LogSink {
   private copy: LogCopy | null = null;
   private level: LogOptions['level'];
+  private readonly json: pino.Logger<LogLevel> | null;
   private readonly lines: RedisLines;
   private readonly destination: Destination;
 
   constructor(private readonly options: LogOptions) {
     this.destination = new Destination(options.path);
     this.level = options.level;
+    this.json = options.format === 'json' ? jsonLogger(this.destination, options.role) : null;
     this.lines = new RedisLines(this.destination, options.role, options.style ?? (() => LEGACY));
   }
 
@@ -55,10 +59,8 @@ export class Log implements LogSink {
   log(level: LogLevel, message: string): void {
     if (LEVELS[level] < LEVELS[this.level]) return;
     const text = displayText(message);
-    if (this.options.format === 'json') {
-      const entry = { level, time: new Date().toISOString(), pid: process.pid, role: this.options.role(), msg: text };
-      this.destination.write(`${JSON.stringify(entry)}\n`);
-    } else this.lines.write(level, this.options.style?.().line === 'json' ? forJson(message) : text);
+    if (this.json !== null) this.json[level](text);
+    else this.lines.write(level, this.options.style?.().line === 'json' ? forJson(message) : text);
     for (const line of text.split('\n')) this.copy?.write(level, line);
   }
 
@@ -75,6 +77,21 @@ export class Log implements LogSink {
   raw(text: string): void {
     this.destination.write(text);
   }
+}
+
+function jsonLogger(destination: Destination, role: () => string): pino.Logger<LogLevel> {
+  return pino<LogLevel>(
+    {
+      level: 'debug', // `Log` filters
+      customLevels: LEVELS,
+      base: null,
+      timestamp: () => `,"time":"${new Date().toISOString()}"`,
+      mixin: () => ({ pid: process.pid, role: role() }),
+      formatters: { level: (label) => ({ level: label }) },
+      useOnlyCustomLevels: true,
+    },
+    destination,
+  );
 }
 
 /** Like `displayText`, but leaves the control characters that JSON has short escapes for to `JSON.stringify`. */

@@ -64,6 +64,7 @@ export const PACKAGE_IMPORTERS: ReadonlyMap<string, string> = new Map([
   ['redis-parser', 'src/resp/reply-reader.ts'],
   ['commander', 'src/cli/command-line.ts'],
   ['cross-spawn', 'src/cli/exec.ts'],
+  ['pino', 'src/server/logger.ts'],
   ['smol-toml', 'src/tools/copy/shake/config.ts'],
   ['re2js', 'src/server/regex-engine.ts'],
   ['porter2', 'src/modules/search/text/languages.ts'],

@@ -17,7 +17,7 @@ describe('the lint rules', () => {
     ['a restricted import',      rules.importsPointDown, 'src/lab/page/a.tsx', "import { w } from '../../sim/w.js';"],
     ['a missing extension',      rules.importsPointDown, 'src/node/a.ts',     "import { n } from '../base/n';"],
     ['node: in a pure layer',    rules.importsPointDown, 'src/node/a.ts',     "import { open } from 'node:fs';"],
-    ['a misplaced package',      rules.importsPointDown, 'src/server/a.ts',   "import { parse } from 'smol-toml';"],
+    ['a misplaced package',      rules.importsPointDown, 'src/server/a.ts',   "import { pino } from 'pino';"],
     ['an unknown package',       rules.importsPointDown, 'src/server/a.ts',   "import { x } from 'x';"],
     ['an unknown directory',     rules.knownLayer,      'src/util/a.ts',     'export const A = 1;'],
     ['Date.now()',               rules.isPure,           'src/node/a.ts',     'export const now = () => Date.now();'],

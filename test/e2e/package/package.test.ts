@@ -66,7 +66,7 @@ test('LICENSES.txt and the SBOM cover every bundled package', () => {
     const text = readFileSync(join(installed, 'dist', name), 'utf8');
     for (const [, one = ''] of text.matchAll(/^\s*\/\/ node_modules\/((?:@[^/]+\/)?[^/\n]+)\//gm)) bundled.add(one);
   }
-  expect([...bundled]).toEqual(expect.arrayContaining(['denque', 'redis-parser']));
+  expect([...bundled]).toEqual(expect.arrayContaining(['denque', 'pino', 'redis-parser']));
   for (const name of [...bundled, 'wasmoon-lua5.1']) expect(licences).toContain(`\n${name} `);
   const { components } = JSON.parse(readFileSync(join(installed, 'dist', 'sbom.cdx.json'), 'utf8'));
   const { packages } = JSON.parse(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
