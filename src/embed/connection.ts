@@ -39,15 +39,17 @@ export function listOf(reply: RawReply | undefined): readonly RawReply[] {
   return Array.isArray(reply) ? reply : [];
 }
 
+const CLIENT_QUERIES = [
+  ['CLIENT', 'ID'],
+  ['CLIENT', 'LIST'],
+];
+
 /**
  * Returns the ID and flags of the applications' clients. It leaves out replication links, monitors, clients that wait
  * for a SEXTET command, and `runner` itself.
  */
 export async function applicationClients(runner: CommandRunner): Promise<{ id: string; flags: string }[]> {
-  const [ownId, list] = await executeAll(runner, [
-    ['CLIENT', 'ID'],
-    ['CLIENT', 'LIST'],
-  ]);
+  const [ownId, list] = await executeAll(runner, CLIENT_QUERIES);
   return bytesOf(list)
     .split('\n')
     .flatMap((line) => {

@@ -138,7 +138,6 @@ function withSelect<K extends KeyName>(
   );
 }
 
-/** The deletions come first, so that the memory in use never exceeds that of the snapshot during a RESTORE. */
 function repairCommands({ toDelete, toRestore }: KeyRepair): CommandArgs[] {
   return [
     ...withSelect(toDelete, ({ key }) => ['DEL', key]),

@@ -139,6 +139,7 @@ test.for([
   ['PING', 'CONFIG SET maxmemory-policy allkeys-lfu; GET pad0', 'partial'],
   ['PING', 'CONFIG SET maxmemory-policy volatile-random maxmemory 1; PING', 'partial'],
   ['PING', 'REPLICAOF 127.0.0.1 0', 'partial'],
+  ['CONFIG SET maxmemory 20mb', 'SETRANGE pad0 30000000 x', 'partial'],
   ['PING', 'DEBUG POPULATE 3', 'partial'],
   ['PING', 'DEBUG POPULATE 30', 'full'],
   ['PING', 'SET pad0 x; DEBUG RELOAD', 'full'],

@@ -101,10 +101,12 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
   private planRepair(): KeyRepair | null {
     const { byId } = this.index;
     const ids = [...this.ids];
-    const toDelete = ids.map(nameOf).filter((name) => this.entryOf(name) !== NONE);
+    const existing = ids.map((id) => byId.get(id) ?? nameOf(id)).filter((name) => this.entryOf(name) !== NONE);
+    // RESTORE replaces a key, but under `maxmemory` a value that the test has enlarged could cause an eviction first.
+    const toDelete = this.node.config.maxmemory > 0 ? existing : existing.filter((name) => !('payload' in name));
     const toRestore = ids.flatMap((id) => byId.get(id) ?? []);
     // The previous restore may itself have lost keys, for example by eviction.
-    const isComplete = this.node.engine.size - toDelete.length + toRestore.length === byId.size;
+    const isComplete = this.node.engine.size - existing.length + toRestore.length === byId.size;
     return isComplete ? { toDelete, toRestore } : null;
   }
 

@@ -6,11 +6,11 @@ import Denque from 'denque';
 import { User } from '../../acl/user.js';
 import type { BaseClient, Connection } from '../../node/connections/base-client.js';
 import type { RespServer } from '../../node/connections/resp-server.js';
-import { encodeRequest, type Reply as RawReply, ReplyError, ReplyReader } from '../../resp/reply-reader.js';
+import { type Reply as RawReply, ReplyError, ReplyReader } from '../../resp/reply-reader.js';
 import { SextetError } from '../error.js';
 import { decodeReply } from '../decode-reply.js';
 import type { Reply } from '../public.js';
-import { type CommandArgs, wireArguments } from '../connection.js';
+import type { CommandArgs } from '../connection.js';
 
 /** A node or a sentinel. Only a node has faults that an admin must bypass. */
 type AnyServer = RespServer<BaseClient, unknown> & { acceptUndisturbed?(link: Connection): BaseClient | null };
@@ -22,6 +22,7 @@ interface PendingRequest {
 
 /** The commands that restore a snapshot are the same each time, so they are encoded only once. */
 const ENCODED = new WeakMap<readonly CommandArgs[], Buffer>();
+const MAX_JOINED_LENGTH = 65_536;
 
 export class DirectClient implements Connection {
   readonly kind = 'tcp';
@@ -70,7 +71,7 @@ export class DirectClient implements Connection {
     const { client, node } = this;
     return new Promise((resolve, reject) => {
       if (client === null || client.gone) return reject(new SextetError('CONNECTION_CLOSED', this.refusal));
-      const bytes = encodeRequest(wireArguments(args));
+      const bytes = encodeAll([args]);
       this.pending.push({ resolve, reject });
       this.whenActive(() => feed(node, client, bytes));
     });
@@ -81,7 +82,7 @@ export class DirectClient implements Connection {
     return new Promise((resolveAll, reject) => {
       if (commands.length === 0) return resolveAll([]);
       if (client === null || client.gone) return reject(new SextetError('CONNECTION_CLOSED', this.refusal));
-      const bytes = ENCODED.get(commands) ?? Buffer.concat(commands.map((args) => encodeRequest(wireArguments(args))));
+      const bytes = ENCODED.get(commands) ?? encodeAll(commands);
       ENCODED.set(commands, bytes);
       const replies: RawReply[] = [];
       const resolve = (reply: RawReply): void => void (replies.push(reply) === commands.length && resolveAll(replies));
@@ -126,6 +127,25 @@ export class DirectClient implements Connection {
     this.pending.clear();
     for (const { reject } of requests) reject(new SextetError('CONNECTION_CLOSED', reason));
   }
+}
+
+/** Joins the text between binary arguments, because creating a buffer costs more than a short command does. */
+function encodeAll(commands: readonly CommandArgs[]): Buffer {
+  const parts: Uint8Array[] = [];
+  let text = '';
+  for (const args of commands) {
+    text += `*${args.length}\r\n`;
+    for (const arg of args) {
+      const value = typeof arg === 'object' ? arg : String(arg);
+      text += `$${Buffer.byteLength(value)}\r\n`;
+      if (typeof value === 'string' && text.length + value.length < MAX_JOINED_LENGTH) text += `${value}\r\n`;
+      else {
+        parts.push(Buffer.from(text), typeof value === 'string' ? Buffer.from(value) : value);
+        text = '\r\n';
+      }
+    }
+  }
+  return parts.length === 0 ? Buffer.from(text) : Buffer.concat([...parts, Buffer.from(text)]);
 }
 
 /** Passes bytes to a node as if they had arrived on the client's socket. */
