@@ -70,6 +70,7 @@ export interface KeyRepair {
 }
 
 export interface KeyRecorder {
+  readonly hasBlockedClients: boolean;
   /** True for a replica that has no changes of its own, and no client that would notice a flush. */
   readonly mirrorsPrimary: boolean;
   /** The configuration of the latest restore, or null after a CONFIG SET. */
@@ -180,7 +181,7 @@ export async function restoreState(
 ): Promise<void> {
   const [current, clients, id] = await Promise.all([
     readSettings(runner, recorder?.config === state.config ? OTHER_SETTINGS : ALL_SETTINGS),
-    applicationClients(runner),
+    recorder?.hasBlockedClients === false ? [] : applicationClients(runner),
     runner.execute(['CLIENT', 'ID']),
   ]);
   const settingsRestored = executeAll(runner, [

@@ -131,7 +131,7 @@ const INDEX = 'FT.CREATE index SCHEMA f TEXT';
 test.for([
   ['PFADD h a', 'PFCOUNT h', 'partial'],
   ['ZADD z 1 2', 'SORT_RO z', 'partial'],
-  ['XADD x 1 f v; XGROUP CREATE x g 0', 'XREADGROUP GROUP g c STREAMS x >', 'partial'],
+  ['XADD x 1 f v; XGROUP CREATE x g 0; XGROUP CREATECONSUMER x g c', 'XREADGROUP GROUP g c STREAMS x >', 'partial'],
   [SERIES, 'TS.ADD a 20 1', 'partial'],
   [SERIES, 'RENAME b c', 'partial'],
   [SERIES, 'TS.DELETERULE a b', 'partial'],

@@ -44,6 +44,10 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
     node.config.onChange(() => void (this.config = this.usageResetAt = null));
   }
 
+  get hasBlockedClients(): boolean {
+    return [...this.node.clients.all.values()].some(({ waiting }) => waiting);
+  }
+
   get mirrorsPrimary(): boolean {
     return this.restore?.state.isReplica === true && !this.wouldNoticeFlush;
   }
