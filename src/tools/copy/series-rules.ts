@@ -1,6 +1,7 @@
 /**
- * Copies the compaction rules of time series. RedisTimeSeries leaves them out of DUMP, and drops a rule when either of
- * its keys is restored. So the rules are collected while keys are written, and the missing ones are created afterwards.
+ * Copies the compaction rules of time series. RedisTimeSeries leaves them out of DUMP, and drops a restored rule if one
+ * of its keys is used before the other has arrived. So the rules are collected while keys are written, and the missing
+ * ones are created afterwards.
  */
 import { quote } from '../../base/quoting.js';
 import type { RuleDefinition, SeriesLinks } from '../../modules/timeseries/storage/rules.js';
@@ -81,20 +82,26 @@ export async function readLinks(
 /**
  * Returns the transaction that adds rules to a series whose last sample is `last`. A new rule opens its bucket at the
  * next append, so the last sample is appended again. A duplicate, which FIRST discards, then makes each rule recompute
- * that bucket from the stored samples.
+ * that bucket from the stored samples. The `present` rules are created again, so that they do not see the deletion.
  */
-function creationOf({ key, expireAt, rules }: LinkedSeries, last: Reply, hasOtherRules: boolean): Argument[][] {
-  const create = rules.map(({ destination, aggregator, duration, alignment }) => [
+function creationOf(
+  { key, expireAt, rules }: LinkedSeries,
+  last: Reply,
+  present: readonly RuleDefinition[],
+): Argument[][] {
+  const remove = present.map(({ destination }) => ['TS.DELETERULE', key, destination]);
+  const create = [...present, ...rules].map(({ destination, aggregator, duration, alignment }) => [
     ...['TS.CREATERULE', key, destination],
     ...['AGGREGATION', aggregator, duration, alignment],
   ]);
   const [time, value] = arrayOf(last).map(String);
-  if (time === undefined || value === undefined) return create;
+  if (time === undefined || value === undefined) return [...remove, ...create];
   const add = (text: string): Argument[] => ['TS.ADD', key, time, text, 'ON_DUPLICATE', 'FIRST'];
-  // TS.INCRBY can store numbers that TS.ADD refuses. Only sextet keeps other rules, and the duplicate suffices there.
+  // TS.INCRBY can store numbers that TS.ADD refuses.
   const size = Math.abs(Number(value));
-  const appends = !hasOtherRules && (size === 0 || (size >= MIN_NORMAL_DOUBLE && Number.isFinite(size)));
+  const appends = size === 0 || (size >= MIN_NORMAL_DOUBLE && Number.isFinite(size));
   return [
+    ...remove,
     ...(appends ? [['TS.DEL', key, time, time], ...create, add(value)] : create),
     add('0'),
     // TS.ADD would bring back a key that has just expired.
@@ -187,7 +194,7 @@ export class SeriesRules {
       else {
         if (series.retention > 0 && rules.some(({ duration }) => duration > series.retention))
           job.report.noteOnce(SHORT_RETENTION);
-        batch.addTransaction(creationOf({ ...series, rules }, last, present.size > 0)).endUnit(slotOf(series.key));
+        batch.addTransaction(creationOf({ ...series, rules }, last, links[i]?.rules ?? [])).endUnit(slotOf(series.key));
         sent.push(series);
       }
     }

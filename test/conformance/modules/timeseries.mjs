@@ -137,6 +137,16 @@ async function checkStandalone(checks, from, to) {
   });
 }
 
+/** The payloads of sextet carry their rules, so only a real source makes the copy create them in a real target. */
+async function checkRebuiltBuckets() {
+  const [source, target] = [await start('redis8'), await start('redis8')];
+  await send([...SETUP, ...samples()], source.client);
+  await scene.start('copy', source.server.port, target.server.port, '--scan').exits(0);
+  await expectAlike(source.client, target.client);
+  await send(samples(), source.client, target.client);
+  await expectAlike(source.client, target.client);
+}
+
 async function eventsOf(kind, lines) {
   const { server, client } = await start(kind);
   const listener = await server.connect();
@@ -192,6 +202,7 @@ await finish(
       const lines = [...SETUP.slice(0, 6), ...adds, 'TS.DEL n 1 1', 'TS.ALTER n', 'TS.DELETERULE {b}raw {b}min'];
       expectSame(await eventsOf('ours', lines), await eventsOf('redis8', lines), 'events');
     });
+    await checks.check('copy rebuilds the open buckets in the real module', checkRebuiltBuckets);
     await checkCluster(checks);
     checks.printSummary();
   },
