@@ -90,3 +90,25 @@ test('INFO and ROLE report replica-announce-ip, replica-announce-port, replica-a
   expect(primary.run('ROLE')).toContain('$8\r\n10.9.8.7\r\n$4\r\n7777\r\n');
   expect([field(replica, 'replica_announced'), field(replica, 'slave_priority')]).toEqual(['0', '7']);
 });
+
+test.each(['connected', 'removed'])('bytes in the socket queue of a %s replica are not overwritten', (state) => {
+  const { all, primary } = pair('repl-backlog-size 16kb');
+  const { replicas } = primary.node.replication;
+  const client = [...replicas.clients][0]!;
+  const queued: Buffer[] = [];
+  const copies: Buffer[] = [];
+  Object.assign(client.link, {
+    write(bytes: Buffer) {
+      queued.push(bytes);
+      copies.push(Buffer.from(bytes));
+    },
+    queuedBytes: () => queued.reduce((sum, { length }) => sum + length, 0),
+  });
+  for (const letter of 'abcdefghijkl') {
+    primary.run('SET', 'big', letter.repeat(10_000));
+    all.advance(5);
+    if (state === 'removed') replicas.remove(client);
+  }
+  expect(client.link.queuedBytes()).toBeGreaterThan(10_000);
+  expect(Buffer.concat(queued).equals(Buffer.concat(copies))).toBe(true);
+});
