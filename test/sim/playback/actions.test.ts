@@ -152,3 +152,22 @@ it.each<[string, Action]>([
 ])('an invalid action is refused with the message "%s"', (refusal, action) => {
   expect(seen(0, action).texts('refusal')).toEqual([refusal]);
 });
+
+it('a typed PUBLISH is shown as a packet with the light header', () => {
+  const playback = new Playback(SCENARIO, { lessons: [], lua: null });
+  playback.act(2000, type('PUBLISH news hello'));
+  playback.view(2500);
+  let packet = playback.packet(0);
+  while (packet !== null && packet.look !== 'publish') packet = playback.packet(packet.id + 1);
+  expect(packet?.words).toMatch(/^7001 forwards a Pub\/Sub message to 700\d$/);
+  expect(packet?.fields.map(({ from, name, value }) => `${from} ${name} ${value}`)).toEqual([
+    '0 signature RCmb',
+    '4 totalLength 33',
+    '8 version 1',
+    '12 type PUBLISH',
+    '16 channelLength 4',
+    '20 messageLength 5',
+    '24 channel news',
+    '28 message hello',
+  ]);
+});
