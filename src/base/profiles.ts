@@ -205,7 +205,7 @@ const DIFFERENCES = {
   propagatesPriorLastId:       [false,         false,          true],
   /** Rereading pending entries counts as a change. */
   countsRereads:               [true,          true,           false],
-  /** A blocked XREAD or XREADGROUP has no default COUNT, and fails with NOGROUP or WRONGTYPE if its stream is gone. */
+  /** A woken XREAD or XREADGROUP reads all its streams without a default COUNT, or fails with NOGROUP or WRONGTYPE. */
   rerunsBlockedReads:          [false,         true,           true],
   /** XREAD BLOCK in a script returns at once instead of failing. */
   streamBlockInScripts:        [false,         true,           true],

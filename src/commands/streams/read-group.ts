@@ -8,7 +8,7 @@
  * reply then also has its idle time and its earlier delivery count.
  *
  * All streams and IDs are validated before any stream is read. A blocked client receives only new entries, from the
- * first stream that has any.
+ * first stream that has any, or in newer profiles from all streams.
  *
  * HOT path (benchmark: XREADGROUP).
  */
@@ -33,19 +33,25 @@ const NEVER_DELIVERED = ':0\r\n:0\r\n';
 export const xreadgroup: Handler = (request, reply, db, session) => {
   const options = readOptions(request, reply, true, session);
   if (options === null || !areReadable(options, request, reply, db)) return;
-  const { first, last, timeoutMs } = options;
+  const isServed = serveAll(options, request, reply, db);
+  db.engine.changes?.prevent();
+  if (isServed) return;
+  if (!options.mayBlock || session.inExec) return reply.nilArray();
+  session.block(request, { timeoutMs: options.timeoutMs, keys: waitFor(options, db), timedOut: replyNilArray });
+};
+
+/** Replies with the entries of all streams. Writes nothing and returns false if there are none. */
+function serveAll(options: ReadOptions, request: Request, reply: ReplyWriter, db: Database): boolean {
   const mark = reply.mark();
   let served = 0;
-  for (let key = first; key <= last; key++) {
+  for (let key = options.first; key <= options.last; key++) {
     const group = new NamedGroup(db, request, key, options.group);
     group.find(reply);
     if (serve(group, options, reply)) served++;
   }
-  db.engine.changes?.prevent();
-  if (served > 0) return endStreams(reply, mark, served);
-  if (!options.mayBlock || session.inExec) return reply.nilArray();
-  session.block(request, { timeoutMs, keys: waitFor(options, db), timedOut: replyNilArray });
-};
+  if (served > 0) endStreams(reply, mark, served);
+  return served > 0;
+}
 
 /** Checks that every key is a stream with this group and every ID is valid. Otherwise replies with an error. */
 function areReadable(options: ReadOptions, request: Request, reply: ReplyWriter, db: Database): boolean {
@@ -224,6 +230,10 @@ function waitFor(options: ReadOptions, { engine }: Database): KeyWait {
       return group.g === NONE || hasEntries(group, options);
     },
     take: (request, key, reply, db, e) => {
+      if (reruns && first < last) {
+        if (areReadable(options, request, reply, db)) serveAll(options, request, reply, db);
+        return;
+      }
       const group = groupIn(request, key, db, e);
       if (group.g === NONE)
         return reply.error(reruns ? noGroupToRead(request.text(key), request.text(options.group)) : ERRORS.GROUP_GONE);

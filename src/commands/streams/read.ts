@@ -105,22 +105,32 @@ function writeAfter(reply: ReplyWriter, db: Database, e: number, id: StreamId, c
 function waitFor(request: Request, options: ReadOptions, db: Database): KeyWait {
   const { first, last, count } = options;
   const ids = Array.from({ length: last - first + 1 }, (_, k) => startIdOf(request, first + k, options, db));
-  const max = Number.isFinite(count) || db.engine.profile.rerunsBlockedReads ? count : BLOCKED_DEFAULT_COUNT;
+  const reruns = db.engine.profile.rerunsBlockedReads;
+  const max = Number.isFinite(count) || reruns ? count : BLOCKED_DEFAULT_COUNT;
+  const isReady = (_request: Request, key: number, { engine }: Database, e: number): boolean => {
+    const { streams } = engine.values;
+    const id = ids[key - first];
+    // Comparing with the last ID is not enough, because the new entries may already have been trimmed or deleted.
+    return streams.lastId(e, streams.ids[0]).compare(id) > 0 && seekAfter(streams, e, id);
+  };
   return {
     type: TYPE_STREAM,
     first,
     last,
-    isReady(_request, key, { engine }, e) {
-      const { streams } = engine.values;
-      const id = ids[key - first];
-      // Comparing with the last ID is not enough, because the new entries may already have been trimmed or deleted.
-      return streams.lastId(e, streams.ids[0]).compare(id) > 0 && seekAfter(streams, e, id);
-    },
-    take(later, key, lateReply, database, e) {
+    isReady,
+    take(later, readyKey, lateReply, database, readyEntry) {
+      const readsAll = reruns && first < last;
+      if (readsAll && !areReadable(options, later, lateReply, database)) return;
       const mark = lateReply.mark();
-      beginStream(later, key, lateReply);
-      writeAfter(lateReply, database, e, ids[key - first], max);
-      endStreams(lateReply, mark, 1);
+      let served = 0;
+      for (let key = readsAll ? first : readyKey; key <= (readsAll ? last : readyKey); key++) {
+        const e = readsAll ? database.lookup(later, key) : readyEntry;
+        if (readsAll && (e === NONE || !isReady(later, key, database, e))) continue;
+        beginStream(later, key, lateReply);
+        writeAfter(lateReply, database, e, ids[key - first], max);
+        served++;
+      }
+      endStreams(lateReply, mark, served);
     },
   };
 }

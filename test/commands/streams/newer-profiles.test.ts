@@ -50,3 +50,20 @@ test('an idempotent ID is forgotten after stream-idmp-duration', () => {
   client.cmd('XADD s IDMP p i * f v');
   expect(client.cmd('XLEN s')).toBe(':2\r\n');
 });
+
+test.each([
+  ['redis-7.0', 'SET c text', /^\*1\r\n.*1-0/s],
+  ['redis-8', 'PING', /^\*2\r\n.*2-0.*1-0/s],
+  ['valkey-9', 'PING', /^\*2\r\n.*2-0.*1-0/s],
+  ['redis-8', 'SET c text', /^-WRONGTYPE/],
+])('under %s, a transaction with two XADDs and %s wakes the readers of several streams', (profile, line, reply) => {
+  const server = new TestNode(`compat ${profile}`);
+  const [client, reader, consumer] = [server.connect(), server.connect(), server.connect()];
+  for (const key of 'abc') client.cmd(`XGROUP CREATE ${key} g $ MKSTREAM`);
+  reader.cmd('XREAD BLOCK 0 STREAMS a b c $ $ $');
+  consumer.cmd('XREADGROUP GROUP g c BLOCK 0 STREAMS a b c > > >');
+  for (const one of ['MULTI', 'XADD b 1 f v', 'XADD a 2 f v', line, 'EXEC']) client.cmd(one);
+  server.advance(1);
+  expect(reader.take()).toMatch(reply);
+  expect(consumer.take()).toMatch(reply);
+});
