@@ -30,7 +30,7 @@ type KeyName = Pick<Entry, 'database' | 'key'>;
 const UNREADABLE = 'Compaction rules may be missing: they are in an unknown encoding, or the source refuses TS.INFO.';
 const INCOMPLETE = 'A compaction rule is not copied if only one of its two keys is.';
 const SHORT_RETENTION =
-  'A compaction rule has a longer bucket than the retention of its source. Its open bucket lacks the expired samples.';
+  'A compaction rule may need samples that the retention of its source has removed. Its open bucket lacks them.';
 const MIN_NORMAL_DOUBLE = 2 ** -1022;
 
 export const isSeries = ({ value }: Entry): boolean =>
@@ -80,9 +80,21 @@ export async function readLinks(
 }
 
 /**
+ * Reads in transactions, to fail if the server refuses MULTI. The commands of `creationOf` would then run one by one,
+ * and a refused TS.ADD would lose the sample.
+ */
+async function readLastSamples(side: Deployment, database: number, keys: readonly Buffer[]): Promise<Reply[]> {
+  const batch = new Batch(database);
+  for (const key of keys) batch.addTransaction([['TS.GET', key]]).endUnit(slotOf(key));
+  const results = withoutTransientErrors('TS.GET', await side.run(batch));
+  return results.map((result) => (result instanceof ReplyError ? result : (arrayOf(result)[0] as Reply)));
+}
+
+/**
  * Returns the transaction that adds rules to a series whose last sample is `last`. A new rule opens its bucket at the
  * next append, so the last sample is appended again. A duplicate, which FIRST discards, then makes each rule recompute
  * that bucket from the stored samples. The `present` rules are created again, so that they do not see the deletion.
+ * TS.DEL can also crash RedisTimeSeries 1.12 if the series has a rule.
  */
 function creationOf(
   { key, expireAt, rules }: LinkedSeries,
@@ -181,7 +193,7 @@ export class SeriesRules {
   private async createBatch(inTarget: number, sources: readonly LinkedSeries[]): Promise<void> {
     const { target, job } = this;
     const keys = sources.map(({ key }) => key);
-    const [links, samples] = [await readLinks(target, inTarget, keys), await ask(target, inTarget, 'TS.GET', keys)];
+    const [links, samples] = [await readLinks(target, inTarget, keys), await readLastSamples(target, inTarget, keys)];
     const batch = new Batch(inTarget);
     const sent: LinkedSeries[] = [];
     for (const [i, series] of sources.entries()) {
@@ -192,8 +204,11 @@ export class SeriesRules {
       if (links[i] === null) this.refuse(series, 'the target refuses TS.INFO');
       else if (last instanceof ReplyError) this.refuse(series, withoutArguments(last));
       else {
-        if (series.retention > 0 && rules.some(({ duration }) => duration > series.retention))
-          job.report.noteOnce(SHORT_RETENTION);
+        // `twa` also needs the last sample before its bucket, however old that is.
+        const reach = series.rules.map(({ aggregator, duration }) =>
+          aggregator === 'twa' ? Number.POSITIVE_INFINITY : duration,
+        );
+        if (series.retention > 0 && Math.max(...reach) > series.retention) job.report.noteOnce(SHORT_RETENTION);
         batch.addTransaction(creationOf({ ...series, rules }, last, links[i]?.rules ?? [])).endUnit(slotOf(series.key));
         sent.push(series);
       }

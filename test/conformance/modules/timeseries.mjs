@@ -117,6 +117,21 @@ async function checkCopy(checks, source, target, direction) {
   });
 }
 
+async function checkRestrictedCopy(checks) {
+  const [source, target] = [await start('redis8'), await start('redis8')];
+  await checks.check('copy loses no sample if the target refuses MULTI and TS.ADD', async () => {
+    await send([...SETUP, ...samples()], source.client);
+    await send(['ACL SETUSER default -multi -ts.add'], target.client);
+    await scene.start('copy', source.server.port, target.server.port, '--scan').exits(1, /cannot be created: NOPERM/);
+    await expectAlike(source.client, target.client, QUERIES);
+  });
+  await checks.check('copy notes that retention can change the open bucket of a twa rule', async () => {
+    await send(['TS.ALTER {b}raw RETENTION 400'], source.client);
+    await send(['ACL SETUSER default +@all', 'FLUSHALL'], target.client);
+    await scene.start('copy', source.server.port, target.server.port, '--scan').exits(0, /open bucket lacks/);
+  });
+}
+
 async function checkStandalone(checks, from, to) {
   const { server, client } = await start(from);
   await send([...SETUP, ...samples()], client);
@@ -203,6 +218,7 @@ await finish(
       expectSame(await eventsOf('ours', lines), await eventsOf('redis8', lines), 'events');
     });
     await checks.check('copy rebuilds the open buckets in the real module', checkRebuiltBuckets);
+    await checkRestrictedCopy(checks);
     await checkCluster(checks);
     checks.printSummary();
   },
