@@ -40,7 +40,7 @@ import {
   withSettings,
 } from './redis-conf.js';
 import { sentinelConfig, serversOf } from './sentinel/local.js';
-import { replicaofFor } from './standalone.js';
+import { configuredPrimaryOf, replicaofFor } from './standalone.js';
 import { type TlsClientOptions, tlsOf } from './tls/secure.js';
 import { UserError } from './user-error.js';
 
@@ -130,6 +130,7 @@ export class ClusterDirectory {
   ): () => void {
     const previous = this.describe();
     const survivor = this.survivorOf(description);
+    const primary = configuredPrimaryOf(previous, description, this);
     const template = survivor ? sharedPartOf(this.configOf(survivor) ?? '') : '';
     const survivorPort = Number(valueIn(template, 'metrics-port'));
     const inheritedPort = survivor && survivorPort > 0 ? survivorPort - description.members.indexOf(survivor) : null;
@@ -139,11 +140,11 @@ export class ClusterDirectory {
       const metrics: Setting[] = firstPort === null ? [] : [['metrics-port', String(firstPort && firstPort + i)]];
       if (member.isSentinel) {
         const given = existing === null ? settingsIn(withSettings(template, settings)) : settings;
-        const own = sentinelConfig(member, existing, previous, description, given);
+        const own = sentinelConfig(member, existing, previous, description, given, primary);
         return this.writeConfig(member, own.config, [...metrics, ...own.settings]);
       }
       const before = existing ?? (template || newConfig(member.port, [], description.standalone));
-      const role = description.standalone ? replicaofFor(member, before, previous, description, this) : [];
+      const role = description.standalone ? replicaofFor(member, existing, previous, description, primary) : [];
       const isLost = survivor !== undefined && existing === null;
       // The replicas would copy an empty primary, so it starts with the data of one of them.
       const needsData = isLost && description.standalone && role.length === 0 && this.savedAt(member, before) === 0;

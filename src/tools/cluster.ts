@@ -134,6 +134,7 @@ async function tryStartCluster(
       description = await withSentinels(description, sentinels, options.port !== null, take);
     if (options.tls === true) provideCertificates(dir.path, Date.now(), exposedHosts(options.settings));
     const settings = [...(options.tls === true ? WITH_TLS : []), ...withReplicaPassword(options.settings)];
+    if (previous) reportLostNodes(dir, previous, progress);
     undo = dir.prepare(description, settings, options.metricsPort ?? null, options.firstSettings);
     progress.step(`starting ${counted(description.members.length, 'node', 'nodes')}`);
     const processes = children.start(description.members);
@@ -226,11 +227,20 @@ async function restartNodes(
   const others = description.members.filter((member) => !missing.includes(member));
   if (description.standalone && serversOf({ members: missing }).some((member) => dir.configOf(member) === null))
     await saveMostCurrent(dir, serversOf({ members: others }), dir.loginOf(description));
+  reportLostNodes(dir, description, progress);
   dir.prepare(description, []); // recreates deleted node directories
   progress.step(`starting ${missing.map(({ name }) => name).join(', ')}`);
   const processes = children.start(missing);
   await connectAndForm(dir, description, processes, others, progress);
   return processes;
+}
+
+function reportLostNodes(dir: ClusterDirectory, description: ClusterDescription, progress: Progress): void {
+  const lost = description.members.filter((member) => dir.configOf(member) === null);
+  if (lost.length === 0) return;
+  progress.note(`Recreating ${lost.map(({ name }) => name).join(', ')}, whose files are missing.`);
+  if (serversOf(description).every((server) => lost.includes(server)))
+    progress.note('The earlier settings are lost, including any password and TLS. Only the options given now apply.');
 }
 
 /** A recreated primary gets the newest data files, and a running replica may have its data only in memory. */

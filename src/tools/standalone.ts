@@ -5,11 +5,33 @@ import type { ClusterDescription, ClusterDirectory, Member } from './cluster-dir
 import type { ManagedNode, Progress } from './manager.js';
 import { LOCALHOST } from './ports.js';
 import { type Setting, valueIn } from './redis-conf.js';
+import { serversOf } from './sentinel/local.js';
 import type { Topology } from './topology.js';
 import { UserError } from './user-error.js';
 import { until } from './wait.js';
 
 const POLLING = { everyMs: 15, atMostMs: 60_000 };
+
+/** Returns the primary according to the configuration files. If its own file is lost, those of its replicas name it. */
+export function configuredPrimaryOf(
+  previous: ClusterDescription | null,
+  description: ClusterDescription,
+  dir: Pick<ClusterDirectory, 'configOf'>,
+): Member | undefined {
+  const servers = serversOf(description);
+  const configs = servers.map((member) => dir.configOf(member));
+  const missing = servers.filter((_, i) => configs[i] === null);
+  const followed = configs.map((config) => followedBy(config ?? '', previous)?.name);
+  return (
+    servers[configs.findIndex((config) => config !== null && valueIn(config, 'replicaof') === null)] ??
+    missing.find(({ name }) => followed.includes(name)) ??
+    missing[0]
+  );
+}
+
+function followedBy(config: string, description: ClusterDescription | null): Member | undefined {
+  return description?.members.find(({ port }) => valueIn(config, 'replicaof') === `${LOCALHOST} ${port}`);
+}
 
 /**
  * Returns the `replicaof` directive that a node needs, if any. A new node replicates the current primary. An existing
@@ -17,18 +39,14 @@ const POLLING = { everyMs: 15, atMostMs: 60_000 };
  */
 export function replicaofFor(
   member: Member,
-  config: string,
+  config: string | null,
   previous: ClusterDescription | null,
   { members }: ClusterDescription,
-  dir: Pick<ClusterDirectory, 'configOf'>,
+  currentPrimary: Member | undefined,
 ): Setting[] {
-  let primary: Member | undefined;
-  if (dir.configOf(member) === null) {
-    primary = members.find(
-      (other) => !other.isSentinel && valueIn(dir.configOf(other) ?? 'replicaof', 'replicaof') === null,
-    );
-  } else {
-    const before = previous?.members.find(({ port }) => valueIn(config, 'replicaof') === `${LOCALHOST} ${port}`);
+  let primary = currentPrimary === member ? undefined : currentPrimary;
+  if (config !== null) {
+    const before = followedBy(config, previous);
     primary = members.find(({ name, port }) => name === before?.name && port !== before.port);
   }
   return primary ? [['replicaof', `${LOCALHOST} ${primary.port}`]] : [];

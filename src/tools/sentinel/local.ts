@@ -55,9 +55,11 @@ export function sentinelConfig(
   previous: ClusterDescription | null,
   description: ClusterDescription,
   given: readonly Setting[],
+  primary = serversOf(description)[0],
 ): { config: string; settings: Setting[] } {
   const settings = given.filter(([name]) => SHARED.test(name));
-  const config = existing === null ? newConfig(member, description) : withNewPorts(existing, previous, description);
+  const config =
+    existing === null ? newConfig(member, description, primary) : withNewPorts(existing, previous, description);
   const hasNewPassword = settings.some(([name]) => name === 'requirepass' || name === 'user');
   if (!hasNewPassword) return { config, settings };
   const password = passwordIn(withSettings(config, settings));
@@ -66,8 +68,8 @@ export function sentinelConfig(
 }
 
 /** The file lists all instances, because discovering them would delay the start by up to ten seconds. */
-function newConfig(member: Member, description: ClusterDescription): string {
-  const [primary, ...replicas] = serversOf(description);
+function newConfig(member: Member, description: ClusterDescription, primary: Member | undefined): string {
+  const replicas = serversOf(description).filter((server) => server !== primary);
   const peers = sentinelsOf(description).filter(({ name }) => name !== member.name);
   const lines = [
     `myid ${member.id}`,

@@ -31,8 +31,9 @@ describe.for(LONG ? CASES : CASES.slice(0, 2))('up %s, while the other nodes are
     await expect.poll(() => isAlive(pid!), POLLING).toBe(false);
     for (const lost of [name, 'sentinel-1']) rmSync(join(cli.dir, lost), { recursive: true, force: true });
 
-    const { code, err } = cli.run('up', '--detach');
+    const { code, out, err } = cli.run('up', '--detach');
     expect(code, err).toBe(0);
+    expect(out + err).toContain(`Recreating ${name}`);
     await expect.poll(() => ask('KEYS', '*'), POLLING).toBe('b\n');
     expect(ask('INFO', 'server')).toContain('redis_version:8');
     expect(await callOnce(port, 'PING').then(String, String)).toContain('NOAUTH');
