@@ -6,9 +6,12 @@
  * `runBundle` calls the bundle's `main` with the package directory. `loadBundle` serves `import 'sextet'`. If the
  * bundle is missing, both explain how to build it.
  */
-const { accessSync, constants, existsSync, readFileSync } = require('node:fs');
-const { join } = require('node:path');
 const vm = require('node:vm');
+
+// Unlike Jest's `require`, this ignores mocks and works after the test file has ended. Node 22 has it only since 22.3.
+const builtin = vm.runInThisContext('globalThis.process?.getBuiltinModule') ?? require;
+const { accessSync, constants, existsSync, readFileSync } = builtin('node:fs');
+const { join } = builtin('node:path');
 
 const ROOT = join(__dirname, '..');
 
@@ -38,8 +41,6 @@ function missingBundleMessage(name) {
 function evaluate(name) {
   const path = join(ROOT, 'dist', `${name}.cjs`);
   const bundles = vm.runInThisContext("globalThis[Symbol.for('sextet.bundles')] ??= new Map()");
-  // Unlike Jest's `require`, this works after the test file has ended. Node 22 has it only since 22.3.
-  const builtin = vm.runInThisContext('globalThis.process?.getBuiltinModule') ?? require;
   if (!bundles.get(path)?.isCurrent()) {
     const loader = readFileSync(join(ROOT, 'dist', 'loader.cjs'), 'utf8');
     const { Bundle } = vm.runInThisContext(loader, { filename: 'sextet/dist/loader.cjs' })(builtin);

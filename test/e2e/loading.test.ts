@@ -91,3 +91,18 @@ test('COMMAND DOCS needs no module file, and its part loads after the package ha
   })`;
   expect((await run(script, { root: copyOfPackage() })).parts).toContain('docs');
 });
+
+test("the package loads although `require` returns a mock of fs, as after jest.mock('fs')", async () => {
+  const mock = `const { prototype } = require('node:module'), real = prototype.require;
+    prototype.require = function (id) { return id === 'node:fs' && this !== module ? {} : real.call(this, id); };`;
+  expect((await run(mock + EMBEDDED)).parts).toContain('embedded');
+});
+
+test.each(['statSync', 'writeFileSync'])('a spy on fs.%s sees no call from the cache', async (name) => {
+  const script = `require(root + '/lib/sextet.cjs').startServer().then(async (server) => {
+    require('node:fs').${name} = () => void (process.exitCode = 1);
+    await server.command('COMMAND', 'DOCS', 'GET');
+    await server.close();
+  })`;
+  expect((await run(script)).parts).toContain('docs');
+});

@@ -8,7 +8,7 @@
  * written once a server has started, and extended at the end of the first few runs. No timer writes it, because that
  * would stall clients.
  */
-import { readFileSync, statSync } from 'node:fs';
+import fs, { existsSync, readFileSync, statSync } from 'node:fs';
 import { pathToFileURL } from 'node:url';
 import { cachedDataVersionTag } from 'node:v8';
 import { Script } from 'node:vm';
@@ -21,6 +21,10 @@ const MARKER = '@part ';
 /** More generations would collect rarely used functions, and each function in the cache slows every start. */
 const LAST_GENERATION = 3;
 const NOT_CACHED = -1;
+/** The synchronous functions of `fs` when sextet was loaded. The cache calls many of them, some through others. */
+const FS_FUNCTIONS = Object.keys(fs)
+  .filter((name) => name.endsWith('Sync') && name !== 'closeSync') // graceful-fs wraps it in many applications
+  .map((name) => ({ name, original: Reflect.get(fs, name) }));
 
 interface Part {
   readonly source: string;
@@ -97,7 +101,7 @@ export class Bundle {
     const { source, line, hash } = this.parts.get(part)!;
     const runtime = [process.version, process.platform, process.arch, this.versionTag];
     const key = [this.name, part, hash, ...runtime].join('-');
-    const cached = this.cache?.read(key);
+    const cached = this.cache !== null && this.hasRealFiles() ? this.cache.read(key) : null;
     const script = new Script(source, {
       // The cache records the file name, so the name must not depend on where the package is installed.
       filename: `sextet/dist/${this.name}.cjs`,
@@ -114,9 +118,15 @@ export class Bundle {
     this.savesAtExit = true;
     for (const part of this.compiled.values()) {
       if (part.generation >= (stage === 'started' ? 0 : LAST_GENERATION)) continue;
+      if (!this.hasRealFiles()) return;
       this.cache.write(part.key, ++part.generation, () => part.script.createCachedData());
       if (stage === 'finished') part.generation = LAST_GENERATION; // one extension per process
     }
+  }
+
+  /** False while a test spies on `fs` or has replaced the file system. The test would see the cache's calls and files. */
+  private hasRealFiles(): boolean {
+    return FS_FUNCTIONS.every(({ name, original }) => Reflect.get(fs, name) === original) && existsSync(this.path);
   }
 }
 
