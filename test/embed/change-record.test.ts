@@ -182,6 +182,15 @@ test('TTLs and idle times start again on a clock that keeps running, also in the
   expect(await restore(server)).toBe('full');
 });
 
+test('a partial restore resets avg_ttl', async () => {
+  const server = await startTestServer(OPTIONS);
+  await baselineOf(server);
+  await server.advance(1000);
+  expect(await server.command('INFO', 'keyspace')).not.toContain('avg_ttl=0');
+  expect(await restore(server)).toBe('partial');
+  expect(await server.command('INFO', 'keyspace')).toContain('avg_ttl=0');
+});
+
 test('the record of one snapshot is not used for another', async () => {
   const server = await startTestServer(OPTIONS);
   const first = await server.snapshot();

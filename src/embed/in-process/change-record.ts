@@ -58,6 +58,7 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
     if (repair === null) this.forgetKeys();
     else if (engine.now !== this.restoredAt) this.renewTtls();
     if (repair !== null || request.state.isReplica) this.resetUsage();
+    for (let index = 0; index < engine.databaseCount; index++) engine.database(index).averageTtlMs = 0;
     this.usageResetAt = this.clock.secondChanges;
     this.ids.clear();
     this.bytes = 0;

@@ -124,7 +124,7 @@ export class Bundle {
     }
   }
 
-  /** False while a test spies on `fs` or has replaced the file system. The test would see the cache's calls and files. */
+  /** False while a test spies on `fs` or has replaced the file system. The test would notice the cache. */
   private hasRealFiles(): boolean {
     return FS_FUNCTIONS.every(({ name, original }) => Reflect.get(fs, name) === original) && existsSync(this.path);
   }
