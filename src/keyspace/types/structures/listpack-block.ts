@@ -24,6 +24,7 @@ import type { ElementSink } from '../common.js';
 import {
   backlenBytes,
   contentBytes,
+  equalsShortText,
   entryNumber,
   isShortText,
   LISTPACK_FRAME,
@@ -117,25 +118,32 @@ export class Listpacks {
 
   // ---- reading -------------------------------------------------------------
 
-  /** The offset of the first entry that equals `value`, or −1. `stride` is EACH, PAIRS or TRIPLES. */
-  find(r: number, value: Slice, stride: number): number {
+  /** The offset of the first entry from `from` on that equals `value`, or −1. `stride` is EACH, PAIRS or TRIPLES. */
+  find(r: number, value: Slice, stride: number, from = 0): number {
     const block = this.block(r);
     if (block === 0) return -1;
     const { encoded } = this;
-    encoded.measure(value);
     const u8 = this.arena.u8[block >>> SEG_SHIFT];
     const view = this.arena.view[block >>> SEG_SHIFT];
     const first = (block & SEG_MASK) << 3;
     const stop = first + this.end(r);
-    // Members often have a common prefix, so the length and the last byte rule out most of them.
-    const { len } = value;
-    const last = len === 0 ? SHORT_TEXT : value.u8[value.off + len - 1];
-    for (let p = first; p < stop; ) {
-      const head = u8[p];
-      if (isShortText(head) && (head - SHORT_TEXT !== len || u8[p + len] !== last)) p += head - SHORT_TEXT + 1;
-      else if (encoded.equals(u8, view, p)) return p - first;
-      else p += contentBytes(u8, view, p);
-      if (stride >= PAIRS) p += contentBytes(u8, view, p);
+    const head = SHORT_TEXT + value.len;
+    let isMeasured = false;
+    // Short strings are skipped without a call, because V8 may have no inlining budget left for this loop.
+    for (let p = first + from; p < stop; ) {
+      let b = u8[p];
+      if (b >> 6 === SHORT_TEXT >> 6) {
+        if (b === head && equalsShortText(u8, p, value)) return p - first;
+        p += b - SHORT_TEXT + 1;
+      } else {
+        if (!isMeasured) encoded.measure(value);
+        isMeasured = true;
+        if (encoded.equals(u8, view, p)) return p - first;
+        p += contentBytes(u8, view, p);
+      }
+      if (stride === EACH) continue;
+      b = u8[p];
+      p += b >> 6 === SHORT_TEXT >> 6 ? b - SHORT_TEXT + 1 : contentBytes(u8, view, p);
       if (stride === TRIPLES) p += contentBytes(u8, view, p);
     }
     return -1;

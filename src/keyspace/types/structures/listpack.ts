@@ -142,6 +142,15 @@ export function isShortText(byte: number): boolean {
   return byte >= TEXT_6 && byte < INT_13;
 }
 
+/** Compares such an entry with a value. Many strings share a prefix or a suffix, so it starts at both ends. */
+export function equalsShortText(u8: Uint8Array, p: number, value: Slice): boolean {
+  if (u8[p] - TEXT_6 !== value.len) return false;
+  const { u8: other, off } = value;
+  for (let i = 0, k = value.len - 1; i <= k; i++, k--)
+    if (u8[p + 1 + k] !== other[off + k] || u8[p + 1 + i] !== other[off + i]) return false;
+  return true;
+}
+
 /** Returns true if the entry at `p` holds a string rather than an integer. */
 export function isText(u8: Uint8Array, p: number): boolean {
   const b = u8[p];

@@ -20,8 +20,16 @@ import { type Arguments, Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { NONE, SEG_MASK, SEG_SHIFT } from '../../entry.js';
 import type { ElementSink } from '../common.js';
-import { appendEntry, emitEntry, type Listpacks } from './listpack-block.js';
-import { backlenBytes, contentBytes, isShortText, isText, ListpackValue, readEntry } from './listpack.js';
+import { appendEntry, emitEntry, type Listpacks, PAIRS } from './listpack-block.js';
+import {
+  backlenBytes,
+  contentBytes,
+  equalsShortText,
+  isShortText,
+  isText,
+  ListpackValue,
+  readEntry,
+} from './listpack.js';
 import type { NameLists } from './name-lists.js';
 
 const SAVED = 4;
@@ -207,30 +215,32 @@ export class SharedHashes {
     const list = arena.i32[block >>> SEG_SHIFT][first >> 2];
     const names = arena.u8[list >>> SEG_SHIFT];
     const namesView = arena.view[list >>> SEG_SHIFT];
-    encoded.measure(field);
+    let isMeasured = false;
     let p = first + HEADER_BYTES;
     for (let q = lists.start(list), stop = q + lists.bytes(list); q < stop; ) {
+      const isShort = isShortText(names[q]);
+      if (!isShort && !isMeasured) {
+        encoded.measure(field);
+        isMeasured = true;
+      }
       const n = contentBytes(names, namesView, q);
       if (u8[p] === DELETED) p++;
-      else if (!encoded.equals(names, namesView, q)) p += contentBytes(u8, view, p);
-      else {
+      else if (isShort ? equalsShortText(names, q, field) : encoded.equals(names, namesView, q)) {
         this.nameBytes = n;
         this.isInList = true;
         return p - first;
-      }
+      } else p += contentBytes(u8, view, p);
       q += n;
     }
-    return this.findPair(u8, view, first, p, first + listpacks.end(r));
+    return this.findPair(r, field, p - first);
   }
 
-  private findPair(u8: Uint8Array, view: DataView, first: number, p: number, stop: number): number {
+  private findPair(r: number, field: Slice, from: number): number {
+    const p = this.listpacks.find(r, field, PAIRS, from);
+    if (p < 0) return p;
     this.isInList = false;
-    while (p < stop) {
-      const n = (this.nameBytes = contentBytes(u8, view, p));
-      if (this.encoded.equals(u8, view, p)) return p + n - first;
-      p += n + contentBytes(u8, view, p + n);
-    }
-    return -1;
+    this.nameBytes = this.listpacks.skip(r, p) - p;
+    return p + this.nameBytes;
   }
 
   /** Deletes the field whose value `find` has just found at `p`. */
