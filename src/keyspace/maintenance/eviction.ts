@@ -175,12 +175,14 @@ export class Eviction {
     const t = db.slotTable(slot);
     const buckets = tables.bucketCount(t);
     let seen = 0;
-    for (let bucket = first; bucket < buckets && seen < enough; bucket++)
+    let bucket = first;
+    for (; bucket < buckets && seen < enough; bucket++)
       for (let e = tables.bucketHead(t, bucket); e !== NONE; e = this.wordOf(e, NEXT)) {
         if (!this.isEvictable(db, e)) continue;
         this.consider(db, slot, e);
         seen++;
       }
+    this.starts[db.index].continueAt(slot, bucket);
     return seen;
   }
 
