@@ -1,7 +1,8 @@
-/** Tests that a burst of connections is accepted before any is served, and that no input is lost. */
+/** Tests that bursts of connections and long iterations are served fairly, and that no input is lost. */
 import { once } from 'node:events';
 import { type AddressInfo, connect, type Socket } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
+import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { Arrivals } from '../../src/server/net/arrivals.js';
 import { KeepAlive } from '../../src/server/net/keep-alive.js';
@@ -64,6 +65,57 @@ describe('deferred input', () => {
     arrivals.add();
     for (let i = 0; i < 17; i++) arrivals.received({ received: (length) => lengths.push(length) }, shared.length);
     expect(lengths).toEqual(Array(17).fill(shared.length));
+  });
+});
+
+describe('a long iteration', () => {
+  function setUp() {
+    const shared = Buffer.alloc(64 * 1024);
+    const clock = { now: 0 };
+    const arrivals = new Arrivals(shared, undefined, () => clock.now);
+    const served: string[] = [];
+    const send = (text: string, costMs: number): void => {
+      const received = (length: number): void => {
+        served.push(shared.toString('latin1', 0, length));
+        clock.now += costMs;
+      };
+      arrivals.received({ received }, shared.write(text, 'latin1'));
+    };
+    return { arrivals, clock, served, send };
+  }
+
+  // biome-ignore format: a table
+  test.each([
+    // case                                    ms per read  ms before the slice  served at once and after a slice
+    ['quick reads are not queued',             0.01,        0,                   [50, 50]],
+    ['slow reads are served in slices',        0.5,         0,                   [8, 10]],
+    ['a slow fsync makes the slice longer',    0.5,         5,                   [8, 28]],
+    ['no read stays queued after a stall',     100,         0,                   [8, 50]],
+  ])('%s', async (_, costMs, gapMs, expected) => {
+    const { clock, served, send } = setUp();
+    for (let i = 0; i < 50; i++) send('PING', costMs);
+    const atOnce = served.length;
+    clock.now += gapMs;
+    await turn();
+    expect([atOnce, served.length]).toEqual(expected);
+  });
+
+  test('all input is served once, intact and in the order of reading', async () => {
+    const read = fc.record({ length: fc.nat(17_000), costMs: fc.constantFrom(0, 0.3, 2), event: fc.nat(40) });
+    await fc.assert(
+      fc.asyncProperty(fc.array(read, { minLength: 100, maxLength: 200 }), async (reads) => {
+        const { arrivals, served, send } = setUp();
+        const sent = reads.map(({ length }, i) => `${i}`.padEnd(length, ` ${i}`));
+        for (const [i, { costMs, event }] of reads.entries()) {
+          send(sent[i], costMs);
+          if (event === 20) arrivals.add();
+          else if (event % 8 === 7) await turn();
+        }
+        for (let i = 0; i < sent.length; i++) await turn();
+        expect(served.join() === sent.join()).toBe(true);
+      }),
+      { numRuns: 30, endOnFailure: true },
+    );
   });
 });
 

@@ -76,11 +76,12 @@ export abstract class ClientConnection implements Connection, TrackedConnection 
   }
 
   ended(): void {
-    this.context.arrivals.flush(); // process deferred requests first
+    this.context.arrivals.flush();
     this.context.handlers.ended(this.client);
   }
 
   gone(): void {
+    this.context.arrivals.flush();
     this.context.keepAlive.remove(this);
     if (this.client !== null) this.context.handlers.gone(this.client);
   }
