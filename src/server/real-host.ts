@@ -1,6 +1,7 @@
 /**
  * The production `Host`. A node accesses real clocks, randomness, timers, sockets and files only through this class.
  */
+import { randomFillSync } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { arch, freemem, release, totalmem, type } from 'node:os';
 import { performance } from 'node:perf_hooks'; // faster than the global, which is a getter
@@ -30,6 +31,7 @@ export class RealHost implements Host {
   lastImmediate: unknown = null;
   private readonly pool = new Uint32Array(1024);
   private drawn = this.pool.length;
+  private fills = 0;
   private lua: WasmModule | null = null;
   private readonly missing = new Set<string>();
   private readonly links = new Set<SocketLink>();
@@ -67,7 +69,9 @@ export class RealHost implements Host {
   /** Uses the system's CSPRNG, so that hash seeds and node ids cannot be guessed. */
   random(): number {
     if (this.drawn === this.pool.length) {
-      this.pool.set(new Uint32Array(secureRandomBytes(this.pool.byteLength).buffer.slice(0, this.pool.byteLength)));
+      // A few fills are enough for most servers, and do not load `node:crypto`. Later ones must be fast.
+      if (this.fills++ < 16) secureRandomBytes(this.pool.byteLength).copy(new Uint8Array(this.pool.buffer));
+      else randomFillSync(this.pool);
       this.drawn = 0;
     }
     return (this.pool[this.drawn++] ?? 0) / 0x1_0000_0000;
