@@ -82,7 +82,7 @@ export class EmbeddedProxy {
       const problems = attempt > 1 ? null : await new Promise<string[] | null>((done) => proxy.start(done));
       for (const problem of problems ?? []) note(problem);
       if (problems !== null) break;
-      if (await openProxyPorts(proxy, config, { tls, note, opened, needsSockets: true })) return this.startRest(opened);
+      if (await openProxyPorts(proxy, config, { tls, note, opened, isEmbedded: true })) return this.startRest(opened);
     }
     throw new SextetError('START_FAILED', `Cannot start the proxy: ${notes.join('\n')}`);
   }

@@ -97,7 +97,7 @@ async function start(
   if (!tls.begin()) return process.exit(1);
   const listenerDeps = {
     tls,
-    needsSockets: false,
+    isEmbedded: false,
     note: (text: string, level: LogLevel = 'warning') => log.log(level, text),
     opened: (listener: Server) => void listeners.push(restarter.watch(listener)),
   };

@@ -1,4 +1,7 @@
 /** Fault injection: pause(), disturb() and cut(). */
+import { once } from 'node:events';
+import { createConnection } from 'node:net';
+import { setImmediate as turn } from 'node:timers/promises';
 import { Redis } from 'ioredis';
 import { afterEach, expect, test } from 'vitest';
 import { startCluster, startServer } from '../../src/embed/start.js';
@@ -117,4 +120,22 @@ test('cutting the link from a replica to its primary with cut() stops replicatio
   cluster.heal();
   await cluster.settle();
   expect(await replica.command('DBSIZE')).toBe(1);
+});
+
+test.each(['pause', 'kill'] as const)('no request of many busy clients runs after %s()', async (method) => {
+  let runs = 0;
+  const server = closeAfterTest(await startServer({ onLog: ({ message }) => message === 'script ran' && runs++ }));
+  const sockets = Array.from({ length: 30 }, () => createConnection(server.port, server.host).on('error', () => {}));
+  for (const socket of sockets) {
+    closeAfterTest({ close: () => socket.destroy() });
+    socket.write('PING\r\n');
+    await once(socket, 'data');
+  }
+  for (const _ of sockets) await turn(); // ends the burst of connections
+  for (const socket of sockets) socket.write(`EVAL "for i = 1, 2e5 do end redis.log(3, 'script ran')" 0\r\n`);
+  while (runs === 0) await turn();
+  server[method]();
+  const runsBefore = runs;
+  for (const _ of sockets) await turn();
+  expect(runs).toBe(runsBefore);
 });

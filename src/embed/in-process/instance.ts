@@ -125,7 +125,7 @@ export class InProcessInstance implements Instance {
     };
     const tls = new Tls(node.config, note);
     this.host.tls = tls;
-    const hooks = { tls, note, needsSockets: true, opened: (listener: Listener) => this.opened(listener) };
+    const hooks = { tls, note, isEmbedded: true, opened: (listener: Listener) => this.opened(listener) };
     if (!tls.begin() || !(await openClientPorts(node, hooks)) || !(await openBusPort(this.bus, hooks)))
       throw new SextetError('START_FAILED', warnings.join('\n'));
     const backend = nodeBackend(node, (run) => this.host.whenActive(run));

@@ -114,7 +114,7 @@ export class EmbeddedSentinel implements SentinelProcess {
     const note = (text: string): void => void warnings.push(text);
     const tls = new Tls(line.config, note);
     host.tls = tls;
-    const hooks = { tls, note, needsSockets: true, opened: (listener: Listener) => track(run, listener) };
+    const hooks = { tls, note, isEmbedded: true, opened: (listener: Listener) => track(run, listener) };
     const isOpen = tls.begin() && (await openClientPorts(server, hooks));
     run.isOpening = false;
     if (this.run !== run) {

@@ -38,6 +38,18 @@ const STALL_MS = 20;
 /** Copying a longer read would cost more than its fairness is worth. */
 const MAX_SLICED_BYTES = 16 * 1024;
 
+export type InputScheduler = Pick<Arrivals, 'add' | 'received' | 'flush'>;
+
+/**
+ * Serves each read at once, for an embedded server. Its user's code runs between two iterations, so queued requests
+ * would run after `pause()`, `kill()` or `clear()`.
+ */
+export const UNQUEUED: InputScheduler = {
+  add: () => {},
+  received: (sender, length) => sender.received(length),
+  flush: () => {},
+};
+
 export class Arrivals {
   private mode: 'direct' | 'burst' | 'sliced' = 'direct';
   /** True while `check` is scheduled. */

@@ -7,7 +7,7 @@
  * The local and remote addresses are requested from the OS only when they are first needed.
  */
 import type { Connection } from '../../node/connections/base-client.js';
-import type { Arrivals } from './arrivals.js';
+import type { InputScheduler } from './arrivals.js';
 import type { TrackedConnection, KeepAlive } from './keep-alive.js';
 
 /** Callbacks for connection events. When `received` is called, the input is in the first `length` bytes of `shared`. */
@@ -22,7 +22,7 @@ export interface ConnectionHandlers<Client> {
 /** State shared by all connections of one listener. `unixPath` is '' for TCP. */
 export interface ListenerContext<Visitor = unknown> {
   readonly handlers: ConnectionHandlers<Visitor>;
-  readonly arrivals: Arrivals;
+  readonly arrivals: InputScheduler;
   readonly keepAlive: KeepAlive;
   readonly unixPath: string;
 }

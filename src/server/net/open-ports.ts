@@ -9,7 +9,7 @@ import type { LogLevel } from '../../base/host.js';
 import type { Membership } from '../../node/cluster/membership.js';
 import { busPortOf } from '../../node/config/announced.js';
 import type { Config } from '../../node/config/config.js';
-import { Arrivals } from './arrivals.js';
+import { Arrivals, UNQUEUED } from './arrivals.js';
 import { acceptBare } from './bare-sockets.js';
 import { busConnectionHandler, createBusServer } from './bus-links.js';
 import { ClientPorts } from './client-ports.js';
@@ -32,8 +32,11 @@ const HANDSHAKE_MS = 120_000;
 /** Dependencies for opening listeners. `opened` is called with each new server before the server starts listening. */
 export interface ListenerDeps {
   readonly tls: Tls;
-  /** True if clients must be accepted as net.Socket objects, so that the server emits a 'connection' event for each. */
-  readonly needsSockets: boolean;
+  /**
+   * True if the server runs in its user's process. Clients are then accepted as net.Socket objects, so that the
+   * listener emits a 'connection' event for each, and their input is never queued.
+   */
+  readonly isEmbedded: boolean;
   note(text: string, level?: LogLevel): void;
   opened(listener: Server): void;
 }
@@ -57,7 +60,7 @@ export async function openClientPorts<Client>(node: ClientAcceptor<Client>, deps
     gone: node.gone.bind(node),
   };
   const keepAlive = new KeepAlive(() => config.tcpKeepalive);
-  const arrivals = new Arrivals(handlers.shared);
+  const arrivals = deps.isEmbedded ? UNQUEUED : new Arrivals(handlers.shared);
   const context = { handlers, arrivals, keepAlive, unixPath: '' };
   const acceptor = new TlsAcceptor(deps.tls, {
     clientAuth: () => config.tlsAuthClients,
@@ -97,7 +100,7 @@ export async function openClientPorts<Client>(node: ClientAcceptor<Client>, deps
 
 function plaintextListener(context: ListenerContext, deps: ListenerDeps): Server {
   const listener = createServer(context);
-  return made(deps.needsSockets ? listener : acceptBare(listener, context), deps);
+  return made(deps.isEmbedded ? listener : acceptBare(listener, context), deps);
 }
 
 function made(listener: Server, deps: ListenerDeps): Server {

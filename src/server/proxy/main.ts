@@ -131,7 +131,7 @@ async function start(proxy: ClusterProxy, host: ProxyHost, listeners: Server[]):
   const problems = await new Promise<string[] | null>((done) => proxy.start(done));
   if (problems !== null) return `Cannot read the cluster's configuration from ${decodeText(problems.join('; '))}`;
   const opened = (listener: Server): void => void listeners.push(listener);
-  if (!(await openProxyPorts(proxy, config, { tls, needsSockets: false, note, opened })))
+  if (!(await openProxyPorts(proxy, config, { tls, isEmbedded: false, note, opened })))
     return `Cannot listen on ${decodeText(describePorts(settings))}. ${notes.join(' ')}`;
   const metrics = { metricsPort: settings['metrics-port'], metricsBind: settings['metrics-bind'] };
   if (!(await openMetricsPort(metrics, () => new Promise((done) => describeProxy(proxy, done)), { note, opened })))

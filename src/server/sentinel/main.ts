@@ -66,7 +66,7 @@ export async function startSentinel(setSignalReceiver: ReturnType<typeof install
   host.tls = tls;
   if (!tls.begin()) return process.exit(1);
   const opened = (listener: Server): void => void listeners.push(listener);
-  if (!(await openClientPorts(server, { tls, needsSockets: false, note, opened }))) return process.exit(1);
+  if (!(await openClientPorts(server, { tls, isEmbedded: false, note, opened }))) return process.exit(1);
   if (!(await openMetricsPort(config, () => server.info(['all']), { note, opened }))) return process.exit(1);
   writePidFile(config);
   showTitle(config, 'sentinel');

@@ -166,7 +166,7 @@ test('a RespServer subclass supports AUTH, pipelines, RESP3 and Pub/Sub on a rea
     for (const listener of listeners) listener.close();
   });
   const tls = new Tls(config, () => {});
-  const hooks = { tls, needsSockets: false, note: () => {}, opened: (each: Server) => void listeners.push(each) };
+  const hooks = { tls, isEmbedded: false, note: () => {}, opened: (each: Server) => void listeners.push(each) };
   expect(await openClientPorts(server, hooks)).toBe(true);
 
   const [admin, alice] = [await Client.connect(port), await Client.connect(port)];
