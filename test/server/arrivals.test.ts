@@ -90,7 +90,6 @@ describe('a long iteration', () => {
     ['quick reads are not queued',             0.01,        0,                   [50, 50]],
     ['slow reads are served in slices',        0.5,         0,                   [8, 10]],
     ['a slow fsync makes the slice longer',    0.5,         5,                   [8, 28]],
-    ['no read stays queued after a stall',     100,         0,                   [8, 50]],
   ])('%s', async (_, costMs, gapMs, expected) => {
     const { clock, served, send } = setUp();
     for (let i = 0; i < 50; i++) send('PING', costMs);
@@ -98,6 +97,13 @@ describe('a long iteration', () => {
     clock.now += gapMs;
     await turn();
     expect([atOnce, served.length]).toEqual(expected);
+  });
+
+  test.each([0, 7, 8])('no read stays queued after read %i stalls', async (slow) => {
+    const { served, send } = setUp();
+    for (let i = 0; i < 50; i++) send('PING', i === slow ? 100 : 0.5);
+    await turn();
+    expect(served).toHaveLength(50);
   });
 
   test('all input is served once, intact and in the order of reading', async () => {

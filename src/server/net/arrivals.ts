@@ -33,10 +33,12 @@ const MANY_SENDERS = 8;
 const SLICE_MS = 1;
 /** A slice lasts at least this multiple of the time since the last one, so that a slow fsync is still shared. */
 const SLICE_PER_GAP = 2;
-/** After a slice this long, the whole queue is served. Otherwise a timer could take a waiting client for idle. */
+/** No input stays queued after an iteration or slice this long, or a timer could take a waiting client for idle. */
 const STALL_MS = 20;
 /** Copying a longer read would cost more than its fairness is worth. */
 const MAX_SLICED_BYTES = 16 * 1024;
+
+const isWorthSlicing = (iterationMs: number): boolean => iterationMs > LONG_MS && iterationMs <= STALL_MS;
 
 export type InputScheduler = Pick<Arrivals, 'add' | 'received' | 'flush'>;
 
@@ -94,7 +96,7 @@ export class Arrivals {
     if (this.mode === 'direct' && sender !== this.lastSender && length <= MAX_SLICED_BYTES) {
       this.lastSender = sender;
       if (this.senderChanges++ === 0) this.begin('direct');
-      else if (this.senderChanges > MANY_SENDERS && this.now() - this.since > LONG_MS) this.begin('sliced');
+      else if (this.senderChanges > MANY_SENDERS && isWorthSlicing(this.now() - this.since)) this.begin('sliced');
     }
     if (this.mode === 'direct') return sender.received(length);
     this.enqueue(sender, length);
