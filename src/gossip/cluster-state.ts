@@ -55,6 +55,8 @@ export interface LinkRecord {
   readonly inbound: boolean;
   node: Node | null; // for an inbound link: null until a known node sends a packet on it
   up: boolean;
+  /** The sender of the last full header. It may become known through another link, and then send light packets. */
+  senderId?: string;
   /** True once the peer has offered the light header on this link. */
   readsLight?: boolean;
   remoteIp: string;

@@ -296,9 +296,17 @@ export class Cluster {
   }
 
   // ── packets ───────────────────────────────────────────────────────────────
+  /** The known node at the other end of a link, or null. */
+  peerOf(id: LinkId): Node | null {
+    const { links, table, me } = this.state;
+    const link = links.get(id);
+    const peer = link?.node ?? table.get(link?.senderId ?? '');
+    return peer && peer !== me && !peer.inHandshake ? peer : null;
+  }
+
   private onLightPacket(id: LinkId, packet: LightPacket, byteCount: number, ctx: StepContext): void {
-    const sender = this.state.links.get(id)?.node;
-    if (!sender || sender.inHandshake) return;
+    const sender = this.peerOf(id);
+    if (sender === null) return;
     this.state.countReceived(packet.type, 1, byteCount);
     sender.heardAt = ctx.now;
     if (packet.type === 'MODULE') return;
@@ -312,6 +320,7 @@ export class Cluster {
     if (!link) return; // we closed the link while the packet was in flight
     state.countReceived(packet.type, 1, byteCount);
     if (state.durable !== null && !admits(state.durable, packet, link, ctx)) return;
+    link.senderId = packet.sender.senderId;
     const found = state.table.get(packet.sender.senderId);
     const sender = found && found !== state.me && !found.inHandshake ? found : null;
     if (sender) processHeader(state, sender, packet, link, ctx);

@@ -346,6 +346,7 @@ export class Membership {
   private onBytes(peer: PeerLink, bytes: Uint8Array): void {
     if (peer.diverted === undefined && peer.id < 0) peer.diverted = this.divertLink(bytes[0]!, peer.link);
     if (peer.diverted) return this.listener.down(peer, 'taken over by a module');
+    if (peer.id < 0 && this.cluster.peerOf(peer.id) !== null) peer.splitter.trust();
     const packets = peer.splitter.push(bytes);
     for (let next = 0; next < packets.length; ) {
       const packet = packets[next++]!;

@@ -52,6 +52,20 @@ describe.each(['redis-7.0', 'valkey-9', 'redis-8'])('%s', (profile) => {
     return { network, a, b };
   }
 
+  test.each([2, 2 << 20])('a message of %i bytes arrives as soon as two nodes know each other', (length) => {
+    const network = new TestNetwork(2, 1, `compat ${profile}`);
+    const [a, b] = [network.node(0), network.node(1)];
+    const subscriber = b.connect();
+    subscriber.cmd('SUBSCRIBE ch');
+    a.run('CLUSTER', 'MEET', '127.0.0.1', `${b.port}`);
+    const knows = (node: PeerNode, other: PeerNode) =>
+      node.node.membership!.cluster.node(other.node.membership!.cluster.myId) !== null;
+    for (let ms = 0; ms < 2500 && !(knows(a, b) && knows(b, a)); ms++) network.advance(1);
+    a.run('PUBLISH', 'ch', 'x'.repeat(length));
+    network.advance(50);
+    expect(subscriber.take().slice(0, 40)).toContain(`ch\r\n$${length}\r\nxx`);
+  });
+
   function pipeline(node: PeerNode, commands: readonly string[][]): string {
     const client = node.connect();
     client.send(Buffer.concat(commands.map((command) => encodeRequest(command))));
