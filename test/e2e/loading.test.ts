@@ -13,7 +13,7 @@ const OBSERVER = `
   const [{ Script, runInThisContext }, files] = [vm, []];
   let uncached = 0;
   vm.Script = class extends Script {
-    constructor(...args) { super(...args); if (this.cachedDataRejected !== false) uncached++; }
+    constructor(...args) { super(...args); if (args[1]?.filename && this.cachedDataRejected !== false) uncached++; }
   };
   vm.runInThisContext = (code, options) => (options && files.push(options.filename), runInThisContext(code, options));
   process.on('exit', () => {
@@ -106,3 +106,16 @@ test.each(['statSync', 'writeFileSync'])('a spy on fs.%s sees no call from the c
   })`;
   expect((await run(script)).parts).toContain('docs');
 });
+
+// Later versions of V8 discard bytecode after a time, instead of a number of collections.
+test.runIf(process.version.startsWith('v20.'))(
+  'a run that outlives the bytecode of its start leaves the cache as it is',
+  async () => {
+    const inodes = () => readdirSync(join(dir, 'sextet')).map((name) => statSync(join(dir, 'sextet', name)).ino);
+    await run(EMBEDDED);
+    const before = inodes();
+    // Large buffers cause full collections.
+    await run(`${EMBEDDED}.then(() => { for (let i = 0; i < 60; i++) new ArrayBuffer(1e8); })`);
+    expect(inodes()).toEqual(before);
+  },
+);

@@ -46,6 +46,7 @@ export class Bundle {
   /** Identifies V8's version and flags. */
   private readonly versionTag = this.cache === null ? 0 : cachedDataVersionTag();
   private readonly modifiedAt: number;
+  private readonly hasLostBytecode = this.cache === null ? () => false : watchBytecode();
   private savesAtExit = false;
 
   constructor(
@@ -118,7 +119,7 @@ export class Bundle {
     this.savesAtExit = true;
     for (const part of this.compiled.values()) {
       if (part.generation >= (stage === 'started' ? 0 : LAST_GENERATION)) continue;
-      if (!this.hasRealFiles()) return;
+      if (!this.hasRealFiles() || this.hasLostBytecode()) return;
       this.cache.write(part.key, ++part.generation, () => part.script.createCachedData());
       if (stage === 'finished') part.generation = LAST_GENERATION; // one extension per process
     }
@@ -135,4 +136,15 @@ function openCache(): CodeCache | null {
   if (process.versions.bun !== undefined || process.versions.deno !== undefined || crc32 === undefined) return null;
   const dir = cacheDirectory(process.env, process.platform);
   return dir === null ? null : new CodeCache(dir);
+}
+
+/**
+ * V8 discards the bytecode of functions that have not run for a while, so the cache of a long run would lack the
+ * code that a start needs. The returned function detects that from a function that ran before all of that code.
+ */
+function watchBytecode(): () => boolean {
+  const script = new Script('(function probe() { return [0]; })()');
+  script.runInThisContext();
+  const { length } = script.createCachedData();
+  return () => script.createCachedData().length < length;
 }
