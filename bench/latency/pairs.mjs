@@ -58,7 +58,7 @@ export function measureSingle({ rounds, scale, start }) {
 export async function measureFresh({ rounds, start }, verdicts) {
   const found = await inTurns('\nthe first 10,000 SETs of a process', rounds, async (kind) => {
     const server = await start(kind);
-    return runBenchmark(server, 10_000, SET).finally(server.stop);
+    return runBenchmark(server, 10_000, SET).finally(() => server.stop());
   });
   verdicts.judge('fresh p99.9', '', found.tail.ratio);
   return found;
