@@ -107,7 +107,7 @@ describe('a long iteration', () => {
   });
 
   test('all input is served once, intact and in the order of reading', async () => {
-    const read = fc.record({ length: fc.nat(17_000), costMs: fc.constantFrom(0, 0.3, 2), event: fc.nat(40) });
+    const read = fc.record({ length: fc.nat(8500), costMs: fc.constantFrom(0, 0.3, 2), event: fc.nat(40) });
     await fc.assert(
       fc.asyncProperty(fc.array(read, { minLength: 100, maxLength: 200 }), async (reads) => {
         const { arrivals, served, send } = setUp();

@@ -28,7 +28,7 @@ interface Sender {
 const MAX_BURST_MS = 2;
 const MAX_QUEUED_BYTES = 1024 * 1024;
 /** An iteration is long once it has taken this time and has changed between clients this many times. */
-const LONG_MS = 1.5;
+const LONG_MS = 2;
 const MANY_SENDERS = 8;
 const SLICE_MS = 1;
 /** A slice lasts at least this multiple of the time since the last one, so that a slow fsync is still shared. */
@@ -36,7 +36,7 @@ const SLICE_PER_GAP = 2;
 /** No input stays queued after an iteration or slice this long, or a timer could take a waiting client for idle. */
 const STALL_MS = 20;
 /** Copying a longer read would cost more than its fairness is worth. */
-const MAX_SLICED_BYTES = 16 * 1024;
+const MAX_SLICED_BYTES = 8 * 1024;
 
 const isWorthSlicing = (iterationMs: number): boolean => iterationMs > LONG_MS && iterationMs <= STALL_MS;
 
