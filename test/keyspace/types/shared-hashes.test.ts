@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { Slice } from '../../../src/base/slice.js';
 import { HASH_LISTPACK } from '../../../src/keyspace/entry.js';
 import { kindOf, recordOf } from '../../../src/keyspace/types/record.js';
-import { SIGHTINGS } from '../../../src/keyspace/types/structures/name-lists.js';
+import { MIN_USES } from '../../../src/keyspace/types/structures/name-lists.js';
 import { tries } from '../../support/tries.js';
 import { Collected, freeValue, newEntry, newParts, request, slice } from './helpers.js';
 
@@ -34,7 +34,7 @@ class Fixture {
   }
 
   repeated(pairs: Pair[]): number[] {
-    return Array.from({ length: SIGHTINGS }, () => this.atOnce(pairs));
+    return Array.from({ length: MIN_USES }, () => this.atOnce(pairs));
   }
 
   isShared(e: number): boolean {

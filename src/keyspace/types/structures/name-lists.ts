@@ -20,12 +20,12 @@ const REFERENCES = 4;
 const BYTES = 5;
 
 /** A list is created when its names are seen for this many times. It must be a power of two. */
-export const SIGHTINGS = 8;
+export const MIN_USES = 8;
 const CANDIDATES = 4096;
 
 export class NameLists {
   private table = NONE;
-  /** Names without a list, indexed by their hash: its upper bits, and the number of sightings in the lowest bits. */
+  /** Names without a list, indexed by their hash: its upper bits, and the number of uses in the lowest bits. */
   private candidates: Int32Array | null = null;
 
   constructor(
@@ -40,14 +40,14 @@ export class NameLists {
     return this.table === NONE ? NONE : this.members.find(this.table, names);
   }
 
-  /** Counts a sighting of names that `find` did not find. Returns NONE, or a new list that the caller must retain. */
+  /** Counts a use of names that `find` did not find. Returns NONE, or a new list that the caller must retain. */
   admit(names: Slice): number {
     const candidates = (this.candidates ??= new Int32Array(CANDIDATES));
     const i = names.hash & (CANDIDATES - 1);
-    const tag = names.hash & -SIGHTINGS;
-    const seen = (candidates[i] & -SIGHTINGS) === tag ? candidates[i] - tag + 1 : 1;
-    candidates[i] = tag | (seen % SIGHTINGS);
-    return seen < SIGHTINGS ? NONE : this.create(names);
+    const tag = names.hash & -MIN_USES;
+    const seen = (candidates[i] & -MIN_USES) === tag ? candidates[i] - tag + 1 : 1;
+    candidates[i] = tag | (seen % MIN_USES);
+    return seen < MIN_USES ? NONE : this.create(names);
   }
 
   private create(names: Slice): number {
