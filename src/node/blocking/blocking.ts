@@ -144,9 +144,9 @@ export class Blocking {
     const { waiter } = client;
     if (waiter === null) return;
     client.waiter = null;
+    this.blocked.remove(waiter.link);
     waiter.timer?.cancel();
     waiter.wait.ended?.();
-    this.blocked.remove(waiter.link);
     if (this.polled.size > 0) this.polled.delete(waiter);
     if (waiter.wait.keys !== null) return node.keyEvents.awaited.forget(waiter.places);
     node.replication.waits.remove(client);
