@@ -124,9 +124,15 @@ export function writeDigits(dst: Uint8Array, p: number, n: number): number {
   }
   let i = stop - 1;
   while (n > 0x7fffffff) {
-    const q = Math.floor(n / 10); // `| 0` would overflow above int32
-    dst[i--] = 48 + (n - q * 10);
-    n = q;
+    // One floating-point division leaves two parts that fit in 32 bits.
+    const high = Math.floor(n / 1e8);
+    let low = (n - high * 1e8) | 0;
+    for (let left = 8; left > 0; left--) {
+      const q = (low / 10) | 0;
+      dst[i--] = 48 + (low - q * 10);
+      low = q;
+    }
+    n = high;
   }
   let k = n | 0;
   while (k >= 100) {

@@ -21,3 +21,8 @@ test.each([...EDGES, 2 ** 31 - 1, 2 ** 31, Number.MAX_SAFE_INTEGER])('writeDigit
 test('writeDigits() matches String() for random safe integers', () => {
   fc.assert(fc.property(fc.maxSafeInteger(), (n) => written(n) === String(n)));
 });
+
+test('writeDigits() does not round up just below a large multiple of 10^8', () => {
+  for (const high of [22, 2 ** 26, 2 ** 26 + 1, 90_071_992])
+    expect(written(high * 1e8 - 1)).toBe(`${high - 1}99999999`);
+});
