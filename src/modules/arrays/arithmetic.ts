@@ -139,19 +139,10 @@ export class LongSum {
   private long: LongDouble | null = null;
   private infinite = 0;
   private isNegativeZero = true;
-  private readonly decimal = new ShortDecimal();
 
-  addIntegers(values: Int32Array, count: number): void {
-    // Below 2^53, no partial sum of integers is rounded, so their order does not matter.
-    if (this.long !== null || this.low !== 0 || !Number.isInteger(this.high) || Math.abs(this.high) > 2 ** 52) {
-      for (let i = 0; i < count; i++) this.addShort(this.decimal.set(values[i], 1, false));
-      return;
-    }
-    let sum = this.high;
-    for (let i = 0; i < count; i++) sum += values[i];
-    this.high = sum;
-    this.isNegativeZero = false;
-    this.isEmpty = false;
+  /** True if integers below 2^52 in total can be added in any order, because no partial sum is rounded. */
+  get isSmallInteger(): boolean {
+    return this.long === null && this.low === 0 && Number.isInteger(this.high) && Math.abs(this.high) <= 2 ** 52;
   }
 
   addLong(x: LongDouble): void {

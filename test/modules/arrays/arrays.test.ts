@@ -4,7 +4,7 @@ import { Arena } from '../../../src/keyspace/arena.js';
 import { INDEX_LIMIT, type Index, indexOf, plus } from '../../../src/modules/arrays/indexes.js';
 import { NO_CELL } from '../../../src/modules/arrays/layout.js';
 import { SparseArray } from '../../../src/modules/arrays/sparse-array.js';
-import { drawFrom } from '../../conformance/vectors/draw.mjs';
+import { drawFrom, times } from '../../conformance/vectors/draw.mjs';
 import { decode } from '../../support/resp.mjs';
 import { TestNode } from '../../support/test-node.js';
 
@@ -120,4 +120,41 @@ test.each([
   for (const line of [...writes, 'ARDEL k 77', 'ARSEEK no 1', 'ARGET no 1', 'ARDELRANGE k 0 99']) client.cmd(line);
   server.advance(1);
   expect(listener.take().match(/(?<=__:)\w+/g)).toEqual(events.split(' '));
+});
+
+test('AROP equals its model on runs of integers between gaps, words and wider integers', () => {
+  const client = new TestNode('compat redis-8', 'array-slice-size 256').connect();
+  const { below, pick } = drawFrom(2);
+  const values = times(700, () => (below(20) === 0 ? pick(null, 'word', 2 ** 31, -(2 ** 40)) : below(2 ** 32) | 0));
+  for (const [i, value] of values.entries()) if (value !== null) client.cmd(`ARSET k ${i} ${value}`);
+  const models = {
+    SUM: (a, b) => a + b,
+    MIN: (a, b) => (a < b ? a : b),
+    MAX: (a, b) => (a > b ? a : b),
+    AND: (a, b) => a & b,
+    OR: (a, b) => a | b,
+    XOR: (a, b) => a ^ b,
+  };
+  for (let from = 0; from < values.length; from++) {
+    const to = from + below(pick(3, 400));
+    const numbers = values
+      .slice(from, to + 1)
+      .filter(Number.isInteger)
+      .map(BigInt);
+    const range = pick(`${from} ${to}`, `${to} ${from}`);
+    for (const [name, combine] of Object.entries(models)) {
+      const line = `AROP k ${range} ${name}`;
+      const expected = numbers.length === 0 ? null : numbers.reduce(combine);
+      expect(String(decode(client.runBytes(line.split(' ')))), line).toBe(String(expected));
+    }
+  }
+});
+
+test.each([
+  ['1e20 3 3 3 -1e20', '0'],
+  ['0.1 2000000000 -2000000000', '0.099999999976716936'],
+])('AROP SUM of %s rounds after each term, as Redis 8.8 does', (values, sum) => {
+  const client = new TestNode('compat redis-8').connect();
+  client.cmd(`ARSET k 0 ${values}`);
+  expect(decode(client.runBytes('AROP k 0 9 SUM'.split(' ')))).toBe(sum);
 });

@@ -23,14 +23,31 @@ import type { SparseArray } from '../sparse-array.js';
 import { checkIndexes, indexAt, lookupArray } from './arguments.js';
 
 interface Reducer {
-  /** Consecutive 32-bit integers arrive in batches, because a call for each would cost more than the arithmetic. */
-  addIntegers(values: Int32Array, count: number): void;
+  /**
+   * Adds up to `most` cells from the word `start` on while they hold 32-bit integers, and returns their number. A call
+   * for each would cost more than the arithmetic.
+   */
+  addIntegers(i32: Int32Array, start: number, most: number, stride: number): number;
   addShort(x: ShortDecimal): void;
   addLong(x: LongDouble): void;
   reply(reply: ReplyWriter): void;
 }
 
+function tagOfInteger(word: number): number {
+  return (INTEGER << FORM_SHIFT) | ((word >> 31) & 0xff_ffff);
+}
+
 class Sum extends LongSum implements Reducer {
+  addIntegers(i32: Int32Array, start: number, most: number, stride: number): number {
+    if (!this.isSmallInteger) return 0;
+    let sum = 0;
+    let count = 0;
+    for (let at = start | 0; count < most && i32[at | 1] === tagOfInteger(i32[at]); at = (at + stride) | 0, count++)
+      sum += i32[at];
+    if (count > 0) this.addShort(DECIMAL.set(sum, 1, false));
+    return count;
+  }
+
   reply(reply: ReplyWriter): void {
     if (this.isEmpty) reply.nil();
     else reply.bulkText(this.format());
@@ -44,11 +61,14 @@ class Extreme implements Reducer {
   /** `sign` is 1 for the maximum and -1 for the minimum. */
   constructor(private readonly sign: number) {}
 
-  addIntegers(values: Int32Array, count: number): void {
+  addIntegers(i32: Int32Array, start: number, most: number, stride: number): number {
     const flip = this.sign >> 1;
-    let best = values[0] ^ flip;
-    for (let i = 1; i < count; i++) best = Math.max(best, values[i] ^ flip);
-    if (this.isBetter(best ^ flip)) this.short.set(best ^ flip, 1, false);
+    let best = i32[start] ^ flip;
+    let count = 0;
+    for (let at = start | 0; count < most && i32[at | 1] === tagOfInteger(i32[at]); at = (at + stride) | 0, count++)
+      best = Math.max(best, i32[at] ^ flip);
+    if (count > 0 && this.isBetter(best ^ flip)) this.short.set(best ^ flip, 1, false);
+    return count;
   }
 
   addShort(x: ShortDecimal): void {
@@ -81,12 +101,19 @@ class Bitwise implements Reducer {
     this.high = this.low = operation === 'and' ? -1 : 0;
   }
 
-  addIntegers(values: Int32Array, count: number): void {
-    let bits = values[0];
-    if (this.operation === 'and') for (let i = 1; i < count; i++) bits &= values[i];
-    else if (this.operation === 'or') for (let i = 1; i < count; i++) bits |= values[i];
-    else for (let i = 1; i < count; i++) bits ^= values[i];
-    this.add(bits);
+  addIntegers(i32: Int32Array, start: number, most: number, stride: number): number {
+    let and = -1;
+    let or = 0;
+    let xor = 0;
+    let count = 0;
+    for (let at = start | 0; count < most && i32[at | 1] === tagOfInteger(i32[at]); at = (at + stride) | 0, count++) {
+      const word = i32[at];
+      and &= word;
+      or |= word;
+      xor ^= word;
+    }
+    if (count > 0) this.add(this.operation === 'and' ? and : this.operation === 'or' ? or : xor);
+    return count;
   }
 
   addShort(x: ShortDecimal): void {
@@ -116,20 +143,7 @@ class Bitwise implements Reducer {
 
 const OPERATIONS = ['sum', 'min', 'max', 'and', 'or', 'xor', 'match', 'used'] as const;
 const SCALES = Float64Array.from({ length: MAX_DECIMAL_BYTES }, (_, places) => Number(`1e${places}`));
-const BATCH = new Int32Array(1024);
 const DECIMAL = new ShortDecimal();
-
-/** Copies the integers from the word `start` on into BATCH, up to the first other cell. Returns their number. */
-function gatherIntegers(i32: Int32Array, start: number, most: number, stride: number): number {
-  const batch = BATCH;
-  let count = 0;
-  for (let at = start; count < most; at = (at + stride) | 0) {
-    const word = i32[at];
-    if (i32[at + 1] !== ((INTEGER << FORM_SHIFT) | ((word >> 31) & 0xff_ffff))) break;
-    batch[count++] = word;
-  }
-  return count;
-}
 
 function addText(reducer: Reducer, value: Slice): void {
   if (!mayBeNumber(value)) return;
@@ -142,14 +156,15 @@ function addCells(reducer: Reducer, cells: Cells, i32: Int32Array, first: number
   for (let left = count, cell = step > 0 ? first : first + count - 1; left > 0; ) {
     const at = (cell & SEG_MASK) << 1;
     const places = (i32[at + 1] >> FORM_SHIFT) - INTEGER;
-    const gathered = places === 0 ? gatherIntegers(i32, at, Math.min(left, BATCH.length), 2 * step) : 0;
-    if (gathered > 0) reducer.addIntegers(BATCH, gathered);
-    else if (places >= 0) {
+    const added = places === 0 ? reducer.addIntegers(i32, at, left, 2 * step) : 0;
+    if (places < 0) {
+      if (i32[at + 1] !== 0) addText(reducer, cells.read(cell));
+    } else if (added === 0) {
       const digits = digitsOf(i32[at], i32[at + 1]);
       reducer.addShort(DECIMAL.set(digits, SCALES[places], Math.trunc(digits / 10) * 10 === digits));
-    } else if (i32[at + 1] !== 0) addText(reducer, cells.read(cell));
-    left -= gathered || 1;
-    cell += (gathered || 1) * step;
+    }
+    left -= added || 1;
+    cell += (added || 1) * step;
   }
 }
 
