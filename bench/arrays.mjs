@@ -12,7 +12,8 @@ export async function measureArrays(size, verdicts) {
   const bytes = await table.each(async (each) => (await each.load(fill)).used / 1000);
   table.row('used bytes per element', 'memory of a type', bytes, bytes[0] / bytes[1]);
   for (const line of PIPELINED) await table.pipelined(line, REQUESTS);
-  for (const line of ['AROP big 0 999999 SUM', 'ARGREP big - + MATCH x']) await table.stall(line);
+  for (const line of ['AROP big 0 999999 SUM', 'ARGREP big - + MATCH x', 'ARGREP big - + MATCH 7777'])
+    await table.stall(line);
   await table.copies();
   await table.stall('ARRING that shrinks a ring', async (each) => {
     await each.client.call('COPY', 'big', 'b', 'REPLACE');

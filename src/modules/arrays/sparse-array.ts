@@ -31,6 +31,10 @@ export interface PageGuard {
   willChange(low: Index, high: Index): void;
 }
 
+export interface Predicate {
+  matches(value: Slice): boolean;
+}
+
 export class SparseArray {
   readonly cells: Cells;
   readonly blocks: Pages;
@@ -148,10 +152,10 @@ export class SparseArray {
   }
 
   /** Visits the elements between two indexes, inclusive and in either direction, until `visit` returns false. */
-  scan(from: Index, to: Index, visit: (cell: number) => boolean): void {
+  scan(from: Index, to: Index, visit: (cell: number) => boolean, filter: Predicate | null = null): void {
     const step = from <= to ? 1 : -1;
     this.scanPages(from, to, (first, count) =>
-      this.scanCells(step > 0 ? first : first + count - 1, count, step, visit),
+      this.scanCells(step > 0 ? first : first + count - 1, count, step, visit, filter),
     );
   }
 
@@ -308,11 +312,19 @@ export class SparseArray {
     return this.words.get(page, LOW) === low && this.words.get(page, HIGH) === high;
   }
 
-  private scanCells(first: number, count: number, step: number, visit: (cell: number) => boolean): boolean {
+  private scanCells(
+    first: number,
+    count: number,
+    step: number,
+    visit: (cell: number) => boolean,
+    filter: Predicate | null,
+  ): boolean {
+    const { cells } = this;
     const i32 = this.arena.i32[first >>> SEG_SHIFT];
     const block = this.words.get(this.visitedPage, BLOCK);
-    for (let cell = first, left = count; left > 0; cell += step, left--) {
+    for (let cell = first | 0, left = count | 0; left > 0; cell = (cell + step) | 0, left--) {
       if (i32[((cell & SEG_MASK) << 1) + 1] === 0) continue;
+      if (filter !== null && !filter.matches(cells.read(cell))) continue;
       this.visitedSlot = cell - block;
       if (!visit(cell)) return false;
     }

@@ -10,17 +10,15 @@ import type { ReplyWriter } from '../../../resp/writer.js';
 import { MAX_PROGRAM_SIZE, type RegexCache } from '../../regex-cache.js';
 import { ARRAY_TYPE } from '../array-type.js';
 import { type Index, plus } from '../indexes.js';
+import { Literal } from '../literal.js';
+import type { Predicate } from '../sparse-array.js';
 import { checkIndexes, INVALID, indexAt, lookupArray, readLimit, replyIndex, replyVisited } from './arguments.js';
 
 const MAX_PREDICATES = 250;
 const MAX_REGEX_BYTES = 2048;
 const KINDS = ['exact', 'match', 'glob', 're'] as const;
-/** Up to this length, a loop is cheaper than a call of Buffer's search. */
-const MAX_LOOP_BYTES = 64;
 const STAR = 0x2a;
 const GLOB_BYTES = Buffer.from('*?[\\');
-
-type Predicate = (value: Slice) => boolean;
 
 interface Options {
   readonly patterns: { readonly kind: (typeof KINDS)[number]; readonly bytes: Buffer }[];
@@ -51,25 +49,6 @@ function readOptions(request: Request, reply: ReplyWriter): Options | null {
       return refuse(`ERR too many predicates, maximum is ${MAX_PREDICATES}`);
   }
   return options.patterns.length === 0 ? refuse(ERRORS.SYNTAX) : options;
-}
-
-const lower = (byte: number): number => (byte >= 0x41 && byte <= 0x5a ? byte + 0x20 : byte);
-
-function contains({ u8, off, len }: Slice, needle: Uint8Array, ignoresCase: boolean): boolean {
-  if (len > MAX_LOOP_BYTES) {
-    const text = ignoresCase ? u8.subarray(off, off + len).map(lower) : u8.subarray(off, off + len);
-    return Buffer.from(text.buffer, text.byteOffset, len).indexOf(needle) >= 0;
-  }
-  if (needle.length === 0) return true;
-  const caseBit = ignoresCase ? 0x20 : 0;
-  const first = needle[0] | caseBit;
-  for (let at = off, last = off + len - needle.length; at <= last; at++) {
-    if ((u8[at] | caseBit) !== first) continue;
-    let i = 0;
-    while (i < needle.length && (ignoresCase ? lower(u8[at + i]) : u8[at + i]) === needle[i]) i++;
-    if (i === needle.length) return true;
-  }
-  return false;
 }
 
 /** Returns the position after the bracket expression that opens at `start`. A leading `]` is one of its members. */
@@ -125,17 +104,11 @@ function compile({ patterns, ignoresCase }: Options, regexes: RegexCache | null)
       if (instructions > MAX_PROGRAM_SIZE)
         return `ERR regular expressions are too complex, maximum is ${MAX_PROGRAM_SIZE} instructions`;
       // Redis matches bytes, so each byte becomes one character.
-      predicates.push(({ u8, off, len }) => regexes!.searchText(regex, latin1Of(u8, off, len)));
+      predicates.push({ matches: ({ u8, off, len }) => regexes!.searchText(regex, latin1Of(u8, off, len)) });
     } else if (kind === 'glob' && !isSubstringGlob(bytes)) {
       const glob = new Glob(bytes, ignoresCase ? 'any-case' : 'exact');
-      predicates.push(({ u8, off, len }) => glob.matches(u8, off, len));
-    } else {
-      const literal = kind === 'glob' ? bytes.subarray(1, -1) : bytes;
-      const needle = ignoresCase ? literal.map(lower) : literal;
-      predicates.push(
-        (value) => (kind !== 'exact' || value.len === needle.length) && contains(value, needle, ignoresCase),
-      );
-    }
+      predicates.push({ matches: ({ u8, off, len }) => glob.matches(u8, off, len) });
+    } else predicates.push(new Literal(kind === 'glob' ? bytes.subarray(1, -1) : bytes, kind === 'exact', ignoresCase));
   }
   return predicates;
 }
@@ -153,17 +126,17 @@ export function argrep(request: Request, reply: ReplyWriter, db: Database): void
   const bound = (i: number): Index =>
     isSign(i, '-') ? 0 : isSign(i, '+') ? plus(array.length, -1) : indexAt(request, i);
   const combined = (value: Slice): boolean => {
-    for (const predicate of predicates) if (predicate(value) !== options.needsAll) return !options.needsAll;
+    for (const predicate of predicates) if (predicate.matches(value) !== options.needsAll) return !options.needsAll;
     return options.needsAll;
   };
-  const matches = predicates.length === 1 ? predicates[0] : combined;
+  const filter = predicates.length === 1 ? predicates[0] : { matches: combined };
   const mark = reply.mark();
   let count = 0;
-  array.scan(bound(2), bound(3), (cell) => {
-    if (!matches(array.cells.read(cell))) return true;
+  const visit = (cell: number): boolean => {
     if (options.withValues) replyVisited(reply, array, cell);
     else replyIndex(reply, array.visited);
     return ++count < options.limit;
-  });
+  };
+  array.scan(bound(2), bound(3), visit, filter);
   reply.arrayAt(mark, count);
 }
