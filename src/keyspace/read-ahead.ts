@@ -4,7 +4,7 @@
  *   hash all keys ─▶ all tables ─▶ all bucket heads ─▶ all first entries ─▶ all second entries ─▶ …
  *                                                      a key that is found: the end of its entry
  *                                                      a new key: the bucket that inserting it will split
- *   then the same one level down, for the members of large sets, hashes and sorted sets
+ *   then the same one level down, for the members of large sets, hashes, sorted sets and vector sets
  *
  * The loads within a stage are independent, so the CPU overlaps their cache misses: 15 ns each, instead of 193 ns when
  * lookups run one after another. The overlap is greatest with few instructions between loads and no branch on a loaded
@@ -16,7 +16,7 @@
 import { BATCH } from '../resp/reader.js';
 import { NO_SLOT, type Request } from '../resp/request.js';
 import type { Engine } from './engine.js';
-import { HASH, hasMembers, keyStart, LENS, META, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
+import { HASH, hasMembers, keyStart, LENS, META, MODULE, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
 import type { Database } from './database.js';
 
 /**
@@ -115,10 +115,11 @@ export class ReadAhead {
     return differences === 0 && to === request.argc ? stored[1] : NO_SLOT;
   }
 
-  /** Prefetches the members that a batch will look up in large sets, hashes and sorted sets. */
+  /** Prefetches the members that a batch will look up in large collections. */
   members(reqs: readonly Request[], n: number, memberArg: Uint8Array, db: Database): void {
     const { hasher, tables } = this.engine;
     let e = NONE;
+    let members = NONE;
     let hash = 0; // the hash of the key of `e`; a collision only wastes a prefetch
     for (let k = 0; k < n; k++) {
       const request = reqs[k];
@@ -129,13 +130,21 @@ export class ReadAhead {
         const t = db.slotTable(request.slot);
         e = tables.find(t, hash, request.buf, request.view, request.off[1], request.len[1]);
         if (e === NONE) continue;
+        members = this.memberTable(db, e);
       }
-      if (!hasMembers(db.kind(e))) continue;
+      if (members === NONE) continue;
       request.memberHash = hasher.hash(request.buf, request.view, request.off[arg], request.len[arg]);
       request.memberArg = arg;
-      this.add(db.record(e), request.memberHash, true);
+      this.add(members, request.memberHash, true);
     }
     this.run();
+  }
+
+  private memberTable(db: Database, e: number): number {
+    const kind = db.kind(e);
+    if (kind !== MODULE) return hasMembers(kind) ? db.record(e) : NONE;
+    const r = db.record(e);
+    return this.engine.values.modules.typeAt(r).memberTable?.(r) ?? NONE;
   }
 
   /** Adds a lookup of `hash` in hash table `t`. Call `run` before anything changes. */

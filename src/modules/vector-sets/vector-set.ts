@@ -127,16 +127,12 @@ export class VectorSet {
   /** An empty text removes the attributes, unless it comes with a new element (as in Redis). */
   setAttributes(id: number, text: Slice, isNew = false): void {
     const { arena } = this;
-    const block = text.len === 0 && !isNew ? 0 : arena.alloc(4 + text.len);
-    this.clearAttributes(id);
-    if (block === 0) return;
+    if (text.len === 0 && !isNew) return this.clearAttributes(id);
+    const block = this.reserveAttributes(id, 4 + text.len);
     const view = arena.view[block >>> SEG_SHIFT];
     const at = (block & SEG_MASK) * 8;
     view.setInt32(at, text.len, true);
     copyBytes(arena.u8[block >>> SEG_SHIFT], view, at + 4, text.u8, text.view, text.off, text.len);
-    this.store.setWord(id, ATTRIBUTES, block);
-    this.arenaBytes += arena.capacity(block);
-    this.attributeCount++;
   }
 
   /**
@@ -179,6 +175,20 @@ export class VectorSet {
           bound = found.offer(ids[i], distances[i], count);
     }
     return found.sortOffers();
+  }
+
+  /** Returns a block to overwrite, which is the present one if its size fits. */
+  private reserveAttributes(id: number, bytes: number): number {
+    const { arena, store } = this;
+    this.graph.guard?.willChange(id);
+    const old = store.word(id, ATTRIBUTES);
+    if (old !== 0 && arena.fits(old, bytes)) return old;
+    const block = arena.alloc(bytes);
+    this.clearAttributes(id);
+    store.setWord(id, ATTRIBUTES, block);
+    this.arenaBytes += arena.capacity(block);
+    this.attributeCount++;
+    return block;
   }
 
   private clearAttributes(id: number): void {

@@ -6,7 +6,7 @@
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../../keyspace/arena.js';
 import type { Engine } from '../../keyspace/engine.js';
-import { SEG_MASK, SEG_SHIFT } from '../../keyspace/entry.js';
+import { NONE, SEG_MASK, SEG_SHIFT } from '../../keyspace/entry.js';
 import { HeapFullError } from '../../keyspace/memory/segment-pool.js';
 import {
   type ModuleInput,
@@ -80,6 +80,10 @@ export class VectorSets implements ModuleType {
     this.freeIndexes.push(this.indexAt(r));
     this.setIndex(r, 0);
     return true;
+  }
+
+  memberTable(r: number): number {
+    return this.at(r)?.directory ?? NONE;
   }
 
   memory(r: number): number {

@@ -9,7 +9,7 @@ import { Snapshot } from '../../../src/persistence/snapshot.js';
 import { ReplyWriter } from '../../../src/resp/writer.js';
 import { blobOf, drawFrom, times } from '../../conformance/vectors/draw.mjs';
 import { serverWithAof } from '../../node/persistence/aof/aof-server.js';
-import { decode, toBytes } from '../../support/resp.mjs';
+import { decode, encode, toBytes } from '../../support/resp.mjs';
 import { TestNode } from '../../support/test-node.js';
 import { tries } from '../../support/tries.js';
 import { faultsOf } from '../vectors/invariants.js';
@@ -219,4 +219,32 @@ test('the size of the JavaScript heap limits the number of sets', () => {
   const restore = "return redis.pcall('RESTORE', 'three', 0, redis.call('DUMP', 'one'))";
   expect(String(call('EVAL', restore, 0))).toMatch(/OOM .*heap/);
   expect([call('DEBUG', 'RELOAD'), call('DBSIZE'), call('DEL', 'one'), add('three')]).toEqual(['OK', 2, 1, '1']);
+});
+
+test('a snapshot keeps attributes that are overwritten in place', () => {
+  const { call, writer, snapshot } = startSnapshot();
+  const before = times(300, (name) => call('VGETATTR', 'k', name));
+  for (const [name, text] of before.entries()) call('VSETATTR', 'k', name, 'x'.repeat(text.length));
+  while (snapshot.step(Infinity) === 'more');
+  const copy = start();
+  new RdbLoader(copy.engine, { isPrimary: true, checksum: true, now: 0 }).feed(Buffer.from(writer.take()));
+  expect(times(300, (name) => copy.call('VGETATTR', 'k', name))).toEqual(before);
+});
+
+test('a pipeline gets the replies of single commands while its keys change their types', () => {
+  const [single, pipelined] = times(2, () => new TestNode(...CONF).connect());
+  const { below, pick } = drawFrom(3);
+  const command = (key, name) =>
+    pick(
+      ['VADD', key, 'VALUES', '1', '1', name],
+      ['VSETATTR', key, name, 'x'.repeat(below(80))],
+      [pick('VGETATTR', 'VISMEMBER'), key, name],
+      pick(['DEL', key], ['ARSET', key, '0', name], ['SISMEMBER', key, name], ['RENAME', key, 'a']),
+    );
+  for (let round = 0; round < 100; round++) {
+    const requests = times(16, () => encode(...command(pick('a', 'b'), `name ${below(3)}`)));
+    for (const request of requests) single.send(request);
+    pipelined.send(Buffer.concat(requests));
+    expect(pipelined.take()).toBe(single.take());
+  }
 });

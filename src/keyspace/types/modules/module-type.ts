@@ -93,6 +93,8 @@ export interface ModuleType {
   freeSome(r: number, budget: number): boolean;
   /** Copies a value into a record that has only its type number. COPY refuses a type without this method. */
   copy?(from: number, to: number): void;
+  /** The hash table in which commands look up their `member@` argument, for prefetching. */
+  memberTable?(r: number): number;
   /** The arena bytes that the value owns. Snapshots call this for every key, so it must cost less than `save`. */
   memory(r: number): number;
   /**
