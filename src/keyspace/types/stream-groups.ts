@@ -150,7 +150,7 @@ export class StreamGroups extends PendingEntries {
   }
 
   setEntriesRead(g: number, n: number): void {
-    this.setDouble(g, -ENTRIES_READ, n);
+    this.setDouble(g, -ENTRIES_READ, Math.min(n, Number.MAX_SAFE_INTEGER));
   }
 
   // ---- consumers -------------------------------------------------------------

@@ -99,7 +99,7 @@ export class StreamType {
   }
 
   setEntriesAdded(e: number, n: number): void {
-    this.nodes.setAdded(recordOf(this.arena, e), Math.min(n, Number.MAX_SAFE_INTEGER));
+    this.nodes.setAdded(recordOf(this.arena, e), n);
   }
 
   setLength(e: number, n: number): void {

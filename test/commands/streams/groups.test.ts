@@ -31,3 +31,17 @@ test('stream and group counters are capped at 2^53 − 1, which a delivery count
   client.cmd('XCLAIM s g c 0 1-1 FORCE RETRYCOUNT 9223372036854775807');
   expect(client.run('XPENDING', 's', 'g', '-', '+', '1')).toContain(':9223372036854775807\r\n');
 });
+
+test('counters stay capped after RESTORE, XADD and XREADGROUP', () => {
+  // From Redis 7.0.15, with 999999999999999900 entries added and read.
+  const payload =
+    'EwEQAAAAAAAAAAEAAAAAAAAAAR0dAAAACgABAQABAQGBZgIAAQIBAAEAAYF2AgQB/wEBAQEBAACBDeC2s6dj/5wBAWcBAYEN4Lazp2P/nAAACgC1pf6c993vBA==';
+  const client = new TestNode().connect();
+  client.runBytes(['RESTORE', 's', '0', Buffer.from(payload, 'base64')]);
+  const caughtUp = 'entries-read\r\n:9007199254740991\r\n$3\r\nlag\r\n:0\r\n';
+  expect(client.run('XINFO', 'GROUPS', 's')).toContain(caughtUp);
+  client.cmd('XADD s 2-1 f v');
+  client.cmd('XREADGROUP GROUP g c STREAMS s >');
+  expect(client.run('XINFO', 'STREAM', 's')).toContain('entries-added\r\n:9007199254740991\r\n');
+  expect(client.run('XINFO', 'GROUPS', 's')).toContain(caughtUp);
+});

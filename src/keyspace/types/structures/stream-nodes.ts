@@ -113,7 +113,7 @@ export class StreamNodes {
   }
 
   setAdded(r: number, n: number): void {
-    this.arena.f64[r >>> SEG_SHIFT][(r & SEG_MASK) + R_ADDED] = n;
+    this.arena.f64[r >>> SEG_SHIFT][(r & SEG_MASK) + R_ADDED] = Math.min(n, Number.MAX_SAFE_INTEGER);
   }
 
   /** Reads the stream ID that is stored `at` 32-bit words after address `r`. */
