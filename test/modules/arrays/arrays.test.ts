@@ -72,6 +72,12 @@ test('ARGREP refuses invalid and huge expressions', () => {
   expect(client.cmd(`ARGREP k - + RE ${'a{999}b'.repeat(11)}`)).toContain('too complex');
 });
 
+test('ARGREP does not take a NUL byte for the end of a value', () => {
+  const client = new TestNode('compat redis-8').connect();
+  client.run('ARINSERT', 'k', '11\0x', '11');
+  expect(client.run('ARGREP', 'k', '-', '+', 'RE', '^[0-9]+$')).toBe('*1\r\n:1\r\n');
+});
+
 test('array-sparse-kmax stays above array-sparse-kmin, and decides when a slice becomes dense', () => {
   const client = new TestNode('compat redis-8').connect();
   expect(client.cmd('CONFIG SET array-sparse-kmin 10')).toContain('must be less');
