@@ -39,7 +39,7 @@ export class Dumps implements OutputOptions {
   skipsChecksum = false;
   /** The reason why the last `build` failed. */
   reason = '';
-  /** True if the last `build` failed on a valid type that sextet does not have. */
+  /** True if the last `build` failed on a valid type that sextet does not have, or on one of its limits. */
   isUnsupported = false;
   /**
    * The INFO field dump_payload_sanitizations. Every listpack is validated, but a validation is counted only if
@@ -161,6 +161,7 @@ export class Dumps implements OutputOptions {
     }
     if (r !== OK) {
       this.reason = r > OK || builder.reason === '' ? 'Bad data format' : builder.reason;
+      this.isUnsupported ||= type >= 0 && builder.isOverLimit;
       builder.abandon();
       return NONE;
     }

@@ -187,6 +187,8 @@ export class ModuleReader {
   low = 0;
   readonly bytes = new RdbString();
   reason = '';
+  /** True if `reason` names a limit that the value exceeds. */
+  isOverLimit = false;
   private name = '';
   private isTagged = true;
   private loader: ModuleLoader | null = null;
@@ -213,6 +215,7 @@ export class ModuleReader {
   startType(type: number, r: number): number {
     const { modules } = this;
     modules.initialize(r, type);
+    this.isOverLimit = false;
     this.name = MODULE_TYPES[type].name;
     this.isTagged = MODULE_TYPES[type].native === undefined;
     this.loader = modules.get(type).load(r, this);
@@ -276,7 +279,14 @@ export class ModuleReader {
     this.expected = next.done ? FIELD.END : next.value;
     if (!next.done) return OK;
     this.loader = null;
+    if (this.isOverLimit) return BAD;
     return next.value ? OK : this.corrupt();
+  }
+
+  exceeds(what: string, limit: number): false {
+    this.isOverLimit = true;
+    this.reason = `In a value of the module type '${this.name}', ${what} exceeds the limit of ${limit}.`;
+    return false;
   }
 
   private corrupt(): number {
@@ -284,6 +294,7 @@ export class ModuleReader {
   }
 
   private bad(reason: string): number {
+    this.isOverLimit = false;
     this.reason = reason;
     return BAD;
   }

@@ -107,6 +107,11 @@ export class ValueBuilder {
     this.entry = NONE;
   }
 
+  /** True if the last failure was due to a limit of sextet. The value may be valid. */
+  get isOverLimit(): boolean {
+    return this.module.isOverLimit && this.reason === this.module.reason;
+  }
+
   private bad(reason: string): number {
     this.reason = reason;
     return BAD;

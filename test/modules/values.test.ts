@@ -202,7 +202,7 @@ describe.each(Object.entries(SAMPLES))('a value of type %s', (type, sample) => {
       const damaged = Buffer.from(payload);
       const range = Math.min(round % 2 === 0 ? 70 : payload.length, payload.length - 20);
       damaged[10 + Math.floor(random() * range)] = random() < 0.3 ? 0 : random() * 256;
-      replies.add(client.run('RESTORE', 'k', '0', damaged));
+      replies.add(client.run('RESTORE', 'k', '0', damaged).replace(/: .* exceeds the limit .*/, ''));
       for (const command of [read, ...changes, 'DUMP k']) expect(client.cmd(command)).not.toMatch(/internal error/i);
       expect(usedAfterDel()).toBe(empty);
     }

@@ -78,6 +78,8 @@ export interface ModuleInput {
   readonly unread: EncodedFields | null;
   /** Reads the next field if it has arrived, which is faster than yielding. After false, yield the tag. */
   tryRead(tag: FieldTag): boolean;
+  /** The result of a loader for a value that the real module may have written, so that it is not called corrupt. */
+  exceeds(what: string, limit: number): false;
 }
 
 /** Yields the tag of each field that it expects next. Returns false if the fields do not form a valid value. */

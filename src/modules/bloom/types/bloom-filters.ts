@@ -239,7 +239,7 @@ export class BloomFilters extends Sketches {
   *load(r: number, input: ModuleInput): ModuleLoader {
     const { UNSIGNED, DOUBLE } = FIELD;
     const [items, layerCount, options, expansion] = yield* readNumbers(input, UNSIGNED, UNSIGNED, UNSIGNED, UNSIGNED);
-    if (layerCount > MAX_LAYERS) return false;
+    if (layerCount > MAX_LAYERS) return input.exceeds('the number of layers', MAX_LAYERS);
     this.createHead(r, [items, options, expansion]);
     for (let b = 0; b < layerCount; b++) {
       const numbers = yield* readNumbers(input, UNSIGNED, DOUBLE, UNSIGNED, DOUBLE, UNSIGNED, UNSIGNED);

@@ -277,6 +277,7 @@ export class CuckooFilters extends Sketches {
     const numbers = yield* readNumbers(input, ...Array.from({ length: 7 }, () => FIELD.UNSIGNED));
     const [filters, buckets, items, deletes, bucketSize, maxIterations, expansion] = numbers;
     const shape = { filters, buckets, items, deletes, bucketSize, maxIterations, expansion };
+    if (filters > MAX_FILTERS) return input.exceeds('the number of sub-filters', MAX_FILTERS);
     if (!isValidShape(shape)) return false;
     this.describe(r, shape);
     for (let b = 0; b < filters; b++) {

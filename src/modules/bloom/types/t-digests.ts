@@ -161,7 +161,9 @@ export class TDigests extends Sketches {
     const [compression, min, max] = yield* readNumbers(input, DOUBLE, DOUBLE, DOUBLE);
     const [capacity, count, unmerged, compressions] = yield* readNumbers(input, UNSIGNED, UNSIGNED, UNSIGNED, UNSIGNED);
     const [weight] = yield* readNumbers(input, DOUBLE, DOUBLE);
-    const hasValidSize = Number.isInteger(compression) && compression > 0 && compression <= MAX_COMPRESSION;
+    if (compression > MAX_COMPRESSION) return input.exceeds('the compression', MAX_COMPRESSION);
+    if (weight > Number.MAX_SAFE_INTEGER) return input.exceeds('the number of observations', Number.MAX_SAFE_INTEGER);
+    const hasValidSize = Number.isInteger(compression) && compression > 0;
     if (!hasValidSize || capacity !== capacityOf(compression) || count >= capacity) return false;
     if (!Number.isFinite(min) || !Number.isFinite(max) || !Number.isSafeInteger(compressions)) return false;
     this.createHead(r, [compression, min, max, count, 0, compressions, weight, 0]);
@@ -180,6 +182,6 @@ export class TDigests extends Sketches {
     }
     // RedisBloom leaves the only observation of a digest out of its dump. That observation is also the minimum.
     if (count === 0 && unmerged === 1) this.add(r, min, 1);
-    return sum === weight && Number.isSafeInteger(sum) && unmerged <= (count === 0 ? 1 : 0);
+    return sum === weight && unmerged <= (count === 0 ? 1 : 0);
   }
 }

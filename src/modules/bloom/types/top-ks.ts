@@ -248,7 +248,8 @@ export class TopKs extends Sketches {
   *load(r: number, input: ModuleInput): ModuleLoader {
     const { UNSIGNED, DOUBLE, STRING } = FIELD;
     const [k, width, depth, decay] = yield* readNumbers(input, UNSIGNED, UNSIGNED, UNSIGNED, DOUBLE);
-    if (k > MAX_K || depth > MAX_DEPTH) return false;
+    if (k > MAX_K) return input.exceeds('the number of items', MAX_K);
+    if (depth > MAX_DEPTH) return input.exceeds('the depth', MAX_DEPTH);
     const { bytes } = input;
     yield STRING;
     if (!(decay > 0 && decay <= 1) || bytes.len === 0 || bytes.len !== width * depth * BUCKET_BYTES) return false;

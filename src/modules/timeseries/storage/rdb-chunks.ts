@@ -105,7 +105,8 @@ function* loadPlain(series: Series, input: ModuleInput): ModuleLoader {
   const chunk = addChunk(series, size, count * PLAIN_BITS);
   for (let at = off; at < off + count * PLAIN_BYTES; at += PLAIN_BYTES) {
     const time = view.getUint32(at + 4, true) * 2 ** 32 + view.getUint32(at, true);
-    if (time <= previous || time > MAX_TIME) return false;
+    if (time > MAX_TIME) return input.exceeds('a timestamp', MAX_TIME);
+    if (time <= previous) return false;
     appendSample(chunk, (previous = time), view.getFloat64(at + 8, true), NO_LIMIT);
   }
   return true;
@@ -114,10 +115,11 @@ function* loadPlain(series: Series, input: ModuleInput): ModuleLoader {
 function* loadCompressed(series: Series, input: ModuleInput): ModuleLoader {
   const [size, count, bits] = yield* readNumbers(input, U, U, U, U);
   const { high, low } = input;
-  const [firstTime, , , , leading, trailing] = yield* readNumbers(input, U, U, U, U, U, U, STRING);
+  const [firstTime, lastTime, , , leading, trailing] = yield* readNumbers(input, U, U, U, U, U, U, STRING);
   const { u8, off, len } = input.bytes;
   if (size !== len || size > MAX_LOADED_BYTES || bits > size * 8 || count > 1 + bits / 2) return false;
   if (count === 0) return true;
+  if (lastTime > MAX_TIME) return input.exceeds('a timestamp', MAX_TIME);
   if (firstTime <= series.lastTime) return false;
   const chunk = addChunk(series, size, bits);
   chunk.set(FIRST_TIME, firstTime);

@@ -100,13 +100,15 @@ function saveRule(rule: Struct, out: ModuleOutput): void {
 
 function* loadText(input: ModuleInput, maxBytes = MAX_TEXT_BYTES): Generator<FieldTag, string | null, void> {
   yield STRING;
-  return input.bytes.len > maxBytes ? null : input.bytes.toString();
+  if (input.bytes.len <= maxBytes) return input.bytes.toString();
+  input.exceeds('the length of a name or of all labels', MAX_TEXT_BYTES);
+  return null;
 }
 
 export function* loadSeries(series: Series, index: LabelIndex, input: ModuleInput): ModuleLoader {
   if (!(yield* loadOptions(series, input)) || !(yield* loadLabels(series, index, input))) return false;
   const [ruleCount] = yield* readNumbers(input, U);
-  if (ruleCount > MAX_RULES) return false;
+  if (ruleCount > MAX_RULES) return input.exceeds('the number of rules', MAX_RULES);
   for (let i = 0; i < ruleCount; i++) if (!(yield* loadRule(series, input))) return false;
   const [chunkCount] = yield* readNumbers(input, U);
   for (let i = 0; i < chunkCount; i++) if (!(yield* loadChunk(series, input))) return false;
@@ -132,7 +134,7 @@ function* loadOptions(series: Series, input: ModuleInput): ModuleLoader {
 
 function* loadLabels(series: Series, index: LabelIndex, input: ModuleInput): ModuleLoader {
   const [count] = yield* readNumbers(input, U);
-  if (count > MAX_LABELS) return false;
+  if (count > MAX_LABELS) return input.exceeds('the number of labels', MAX_LABELS);
   const labels: Label[] = [];
   for (let room = MAX_TEXT_BYTES; labels.length < count; ) {
     const label: Label = [(yield* loadText(input, room)) ?? '', (yield* loadText(input, room)) ?? ''];
@@ -148,8 +150,8 @@ function* loadRule(series: Series, input: ModuleInput): ModuleLoader {
   const destination = yield* loadText(input);
   const [duration, alignment, aggregator, start] = yield* readNumbers(input, U, U, U, U);
   const fields = fieldsOf(aggregator);
-  if (destination === null || fields === undefined || duration < 1 || Math.max(duration, alignment) > MAX_TIME)
-    return false;
+  if (destination === null || fields === undefined || duration < 1) return false;
+  if (Math.max(duration, alignment) > MAX_TIME) return input.exceeds('the duration or alignment of a rule', MAX_TIME);
   const rule = addRule(series, destination, { aggregator, duration, alignment });
   const values = yield* readNumbers(input, ...fields.map(([tag]) => tag));
   if (start > MAX_TIME) return true;
