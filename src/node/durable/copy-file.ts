@@ -48,7 +48,9 @@ export class CopyFile {
     const hasData = !config.appendonly || storage.aof.directory.manifest.base !== null;
     const isValid = isNodeId(id) && hasData && text === this.textOf(id, config.appendonly);
     this.isBesideAof = isValid && config.appendonly;
-    if (!this.isBesideAof) this.erase(this.aofPath, config.appenddirname);
+    // The previous process may have renamed the manifest without syncing it.
+    if (this.isBesideAof) host.files.syncDirectory(config.appenddirname);
+    else this.erase(this.aofPath, config.appenddirname);
     return isValid ? id : null;
   }
 

@@ -262,6 +262,11 @@ export class DurableMode {
     if (!this.hasEchoed) this.onRound(this.round);
   }
 
+  /** Call before an exit that may leave a hole in the AOF. The next process takes a new copy ID. */
+  onAofDamaged(): void {
+    this.file.discard();
+  }
+
   onShutdown(hasSavedRdb: boolean): void {
     if (this.state.copy !== null) this.file.onShutdown(this.state.copy, hasSavedRdb);
   }

@@ -25,13 +25,21 @@ const WORKING_DIR = '.';
 
 export class AofDirectory {
   manifest: Manifest = EMPTY_MANIFEST;
-  /** The manifest that is currently on disk. */
-  private persisted: Manifest = EMPTY_MANIFEST;
+  /** The manifest that is currently on disk, or null if that is not known. */
+  private persisted: Manifest | null = EMPTY_MANIFEST;
 
   constructor(private readonly node: Node) {}
 
   get filename(): string {
     return this.node.config.appendfilename;
+  }
+
+  /**
+   * True if `adopt` has failed after its rename. A restart may find either manifest, so the files of both must stay
+   * until `adopt` succeeds.
+   */
+  get isInDoubt(): boolean {
+    return this.persisted === null;
   }
 
   pathOf(name: string): string {
@@ -139,7 +147,10 @@ export class AofDirectory {
         describeError = (why) => `Fail to fsync the temp AOF file ${temp}: ${why}.`;
       });
       describeError = (why) => `Error trying to rename the temporary AOF manifest file ${temp} into ${name}: ${why}`;
-      files.rename(this.pathOf(temp), this.pathOf(name));
+      // A manifest file without entries cannot be loaded.
+      if (manifest === EMPTY_MANIFEST) for (const each of [temp, name]) files.remove(this.pathOf(each));
+      else files.rename(this.pathOf(temp), this.pathOf(name));
+      this.persisted = null;
       describeError = (why) => `Fail to fsync AOF directory ${this.pathOf(name)}: ${why}.`;
       files.syncDirectory(node.config.appenddirname);
     } catch (error) {

@@ -199,7 +199,7 @@ export class Aof implements AofApi {
     const { appendonly, aofUseRdbPreamble } = node.config;
     if (!node.profile.syncRdbAsAofBase || !appendonly || !aofUseRdbPreamble || this.state !== 'off') return;
     this.rewriting.cancel();
-    if (!directory.create()) return;
+    if (directory.isInDoubt || !directory.create()) return;
     const onNewBase = withHistory(withNewBase(directory.manifest, directory.filename, 'rdb'), 'none');
     const manifest = withNewIncr(onNewBase, directory.filename, this.manifestOffset);
     const base = manifest.base?.name ?? '';
@@ -208,7 +208,7 @@ export class Aof implements AofApi {
     const file = directory.open(lastIncr(manifest)?.name ?? '', 'new');
     if (file === null || !directory.adopt(manifest)) {
       file?.close();
-      directory.rename(directory.pathOf(base), path);
+      if (!directory.isInDoubt) directory.rename(directory.pathOf(base), path);
       return;
     }
     node.engine.dirty++; // there is no RDB file any more, so the next save point must write one

@@ -318,7 +318,11 @@ export class AppendLog {
       this.setWriteError(null);
     }
     this.consume(buffered);
-    this.syncIfDue(file);
+    const { isInCurrent, reason } = this.fsyncFailures;
+    // MISCONF does not stop every write, and a reply or an echo would claim that this one is on disk.
+    const mustExit = isInCurrent && node.durable !== null && node.config.appendfsync === 'always';
+    if (mustExit) this.exitAfterFailedFsync(file, buffered, reason!);
+    else this.syncIfDue(file, buffered);
   }
 
   /** Removes `count` written bytes from the buffer and updates the file sizes. */
@@ -380,30 +384,44 @@ export class AppendLog {
    */
   private syncRest(file: AppendFile): void {
     const isUnderWay = this.isSyncing && this.node.config.appendfsync === 'everysec';
-    if (this.syncedBytes !== this.fileBytes && !isUnderWay) this.syncIfDue(file);
+    if (this.syncedBytes !== this.fileBytes && !isUnderWay) this.syncIfDue(file, 0);
   }
 
-  private syncIfDue(file: AppendFile): void {
+  private syncIfDue(file: AppendFile, newBytes: number): void {
     const { appendfsync, noAppendfsyncOnRewrite } = this.node.config;
     if (this.fsyncFailures.isInCurrent || (noAppendfsyncOnRewrite && this.isSaving())) return;
-    if (appendfsync === 'always') this.syncBeforeReplies(file);
+    if (appendfsync === 'always') this.syncBeforeReplies(file, newBytes);
     else if (appendfsync === 'everysec' && this.seconds > this.syncedAt) this.syncInBackground(file);
   }
 
-  private syncBeforeReplies(file: AppendFile): void {
+  private syncBeforeReplies(file: AppendFile, newBytes: number): void {
     const { node } = this;
     const since = node.host.monotonicMs();
     try {
       file.sync();
     } catch (error) {
-      if (!(error instanceof FileError)) throw error;
-      const what = "Can't persist AOF for fsync error when the AOF fsync policy is 'always'";
-      node.log('warning', `${what}: ${error.message}. Exiting...`);
-      return node.machine.exit(1);
+      return this.exitAfterFailedFsync(file, newBytes, messageOf(error));
     }
     node.diagnosis.events.addSample('aof-fsync-always', node.host.monotonicMs() - since);
     this.synced();
     this.markDurable(this.written);
+  }
+
+  /**
+   * Removes the last `newBytes`, which nobody has been promised, and exits. The OS may keep them in the page cache and
+   * never write them. The next process would then load them, and append acknowledged writes behind a hole.
+   */
+  private exitAfterFailedFsync(file: AppendFile, newBytes: number, reason: string): void {
+    const { node } = this;
+    const what = "Can't persist AOF for fsync error when the AOF fsync policy is 'always'";
+    node.log('warning', `${what}: ${reason}. Exiting...`);
+    try {
+      file.truncate(this.fileBytes - newBytes);
+    } catch (error) {
+      node.log('warning', `Cannot remove the unsynced end of the AOF: ${messageOf(error)}`);
+      node.durable?.onAofDamaged();
+    }
+    node.machine.exit(1);
   }
 
   private synced(): void {

@@ -230,6 +230,7 @@ export class Rewriting {
     }
     const complete = withHistory(manifest, state === 'off' ? 'none' : 'last');
     if (directory.adopt(complete)) return true;
+    if (directory.isInDoubt) return false;
     directory.remove(directory.pathOf(base));
     if (state === 'waiting') directory.remove(directory.pathOf(incr));
     return false;

@@ -4,7 +4,7 @@ import { FileError } from '../../../../src/base/host.js';
 import { Random } from '../../../../src/sim/random.js';
 import { Disk } from '../../../../src/sim/simulation/disk.js';
 import { ServerWithFiles } from '../server-with-files.js';
-import { serverWithAof } from './aof-server.js';
+import { INCR, MANIFEST, serverWithAof, textOf } from './aof-server.js';
 
 const MISCONF = '-MISCONF Errors writing to the AOF file: Input/output error\r\n';
 const FAILED = 'warning: Fail to fsync the AOF file: Input/output error';
@@ -163,4 +163,33 @@ test('after recovery from a failed fsync, earlier writes survive a power failure
     const next = serverWithAof([], disk);
     expect(next.cmd('EXISTS before after')).toBe(':2\r\n');
   }
+});
+
+test('with appendfsync always, the bytes of a failed fsync are not left for the next process', () => {
+  let isBroken = false;
+  const server = serverWithAof(['appendfsync always'], undefined, (step) => {
+    if (isBroken && step === 'sync the log') throw new FileError('EIO', 'Input/output error');
+  });
+  server.cmd('SET k 1');
+  const synced = textOf(server.disk, INCR);
+  isBroken = true;
+  server.cmd('SET k 2');
+  expect(textOf(server.disk, INCR)).toBe(synced);
+});
+
+test.each([
+  ['BGREWRITEAOF', 'appendonly yes', '2.base'],
+  ['CONFIG SET appendonly yes', 'appendonly no', '1.base'],
+])('the AOF can be loaded after %s has failed to sync the renamed manifest', (command, conf, base) => {
+  const disk = new Disk(new Random(1, 1));
+  const server = serverWithAof([conf], disk, (step) => {
+    if (step === 'sync the directory of' && textOf(disk, MANIFEST).includes(base))
+      throw new FileError('ENOSPC', 'No space left on device');
+  });
+  server.cmd('SET k 1');
+  server.cmd(command);
+  server.pass(2000);
+  expect(server.field('aof_last_bgrewrite_status')).toBe('err');
+  const next = serverWithAof([], disk);
+  expect([next.exits, next.cmd('GET k')]).toEqual([[], '$1\r\n1\r\n']);
 });
