@@ -113,7 +113,8 @@ export class NodesFile {
     try {
       this.log.add(text);
     } catch (error) {
-      if (!(error instanceof FileError)) throw error;
+      // Without the log, a torn overwrite cannot be repaired, and `durability quorum` would lose its votes.
+      if (!(error instanceof FileError) || state.durable !== undefined) throw error;
       this.log.written++;
       this.waiting = state; // for the next tick, if the following line throws
       this.checkpointNow(text); // the disk is full, but overwriting nodes.conf may still work

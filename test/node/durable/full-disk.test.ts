@@ -1,0 +1,72 @@
+import { expect, test, vi } from 'vitest';
+import { FileError } from '../../../src/base/host.js';
+import { ALWAYS, durableCluster, info, text } from './cluster.js';
+
+const NO_SPACE = 'No space left on device';
+const ONE = '$1\r\n1\r\n';
+
+/** One shard of three nodes that has acknowledged `SET b 1`. */
+function shard(...lines: string[]) {
+  const cluster = durableCluster([...ALWAYS, ...lines], { primaries: 1, replicasEach: 2 });
+  const logs = ['', '', ''];
+  cluster.sim.watchers.push({ logged: ({ index }, _level, line) => (logs[index] += `${line}\n`) });
+  expect(cluster.call(cluster.primary, 'SET', 'b', '1')).toBe('+OK\r\n');
+  return { ...cluster, logs };
+}
+
+/** Fails the matching disk operations until the process ends. */
+function fail(machine, steps: RegExp) {
+  vi.spyOn(machine.instance, 'ioStep').mockImplementation((what, path) => {
+    if (steps.test(`${what} ${path}`)) throw new FileError('ENOSPC', NO_SPACE);
+  });
+}
+
+test.each([
+  ['the primary', [0], ''],
+  ['a replica', [1], '+OK\r\n'],
+  ['a majority', [1, 2], ''],
+])('a full disk on %s is logged, and loses no acknowledged write', (_, indexes, reply) => {
+  const { sim, machines, primary, send, call, until, logs } = shard();
+  for (const i of indexes) machines[i].disk.freeBytes = 10;
+  const write = send(primary, ['SET', 'c', '1']);
+  sim.pass(1500);
+  expect(write.read()).toBe(reply);
+  for (const i of indexes) {
+    expect(logs[i]).toMatch(/Short write|No space left/);
+    machines[i].disk.freeBytes = null;
+  }
+  for (const machine of machines) machine.losePower();
+  for (const machine of machines) machine.boot();
+  until(() => machines.some((machine) => call(machine, 'GET', reply === '' ? 'b' : 'c') === ONE));
+});
+
+test('a node takes a new copy ID if it cannot remove the bytes of a failed fsync', () => {
+  const { primary, send } = shard();
+  const { copy } = primary.node.durable.state;
+  fail(primary, /^(sync|truncate) .*incr/);
+  send(primary, ['SET', 'b', '2']);
+  primary.boot();
+  expect([copy, null]).not.toContain(primary.node.durable.state.copy);
+});
+
+test('a replica that ignores disk errors does not stay in sync without fsyncs', () => {
+  const { primary, replica, call, logs } = shard('replica-ignore-disk-write-errors yes');
+  fail(replica, /^sync .*appendonly/);
+  expect(text(replica, 'BGREWRITEAOF')).toMatch(/^-ERR/);
+  expect(call(primary, 'SET', 'b', '2')).toBe('+OK\r\n');
+  expect(info(primary, 'in_sync_replicas')).toBe('1');
+  expect(logs[1]).toContain(`${NO_SPACE}. Exiting`);
+});
+
+test('a node that cannot log a shard record exits and leaves nodes.conf intact', () => {
+  const { sim, machines, replica, until, healed, logs } = shard();
+  sim.pass(500);
+  fail(replica, /^(append|overwrite) .*nodes.conf/);
+  machines[2].command('CLUSTER', 'FAILOVER');
+  const before = replica.disk.inode('nodes.conf').bytes;
+  until(() => !replica.isRunning);
+  expect(logs[1]).toContain(`can't update cluster config file: ${NO_SPACE}`);
+  expect(replica.disk.inode('nodes.conf').bytes).toEqual(before);
+  replica.boot();
+  healed();
+});
