@@ -26,6 +26,7 @@ export const FAULTS = [
   ['slow-log-of-the-quickest',       'node/diagnosis/slowlog.ts',              'micros < this.slowerThan',                                     'micros <= this.slowerThan',                'commands/server/slowlog'],
   ['watch-in-the-wrong-database',    'node/key-events/key-events.ts',          'this.watchedKeys.watch(client, client.database,',              'this.watchedKeys.watch(client, 0,',        'commands/transactions'],
   ['expired-untold-to-watchers',     'node/key-events/key-events.ts',          'if (length > MAX_TEXT_BYTES) return;\n    this.watchedKeys.touched', 'if (length > 0) return;\n    this.watchedKeys.touched', 'commands/transactions'],
+  ['winner-echoes-old-leader',       'node/durable/durable-mode.ts',           'state.mayEcho(Number.parseInt(this.round, 10))',               'true',                                     'node/durable/failover'],
   ['grown-since-the-start',          'node/persistence/aof/aof.ts',            'this.rewriting.baseBytes = log.totalBytes;',                   '',                                         'node/persistence/aof/rewriting'],
   ['migrate-saves-the-dying',         'node/migration/migration.ts',            'Math.max(1, at - this.database.engine.now)',                    'at - this.database.engine.now',            'node/migration/migrate'],
   ['soft-limit-not-forgotten',        'node/connections/clients.ts',                        'client.softLimitAt = 0;\n      return false;',                  'return false;',                            'node/connections node/pubsub/order'],

@@ -129,7 +129,12 @@ export class DurableState {
     return [...(this.own?.committed?.slots ?? []), ...(this.own?.record.slots ?? []), ...received];
   }
 
-  /** The winner of an election has stored a record of its term, so the old leader gets no more echoes from it. */
+  /**
+   * The winner of an election has stored a record of its term, so the old leader gets no more echoes from it.
+   *
+   * This is a second safeguard. The promotion closes the link, but is saved lazily, so a winner that has served can
+   * restart as a replica of the old leader. Only the lack of a partial resync after a crash keeps that link down.
+   */
   mayEcho(term: number): boolean {
     return this.own !== undefined && term >= this.own.record.term;
   }

@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { ALWAYS, durableCluster, idOf, info, text } from './cluster.js';
 
 const ONE = '$1\r\n1\r\n';
@@ -42,6 +42,28 @@ test('one shard with two replicas elects although no primary can report the fail
   call(primary, 'SET', 'b', '1');
   primary.kill('test');
   until(() => machines.slice(1).some((machine) => call(machine, 'GET', 'b') === ONE));
+});
+
+/** Elects the replica. The primary keeps its replication link, and hears nothing on the cluster bus. */
+function electUnnoticed() {
+  const cluster = durableCluster(ALWAYS, { primaries: 1, replicasEach: 2 });
+  const { sim, primary, replica, until } = cluster;
+  vi.spyOn(primary.node.membership, 'step').mockReturnValue([]);
+  const voter = cluster.machines[2];
+  sim.watchers.push({
+    logged: (_machine, _level, line) => line.startsWith('Election won') && sim.network.cut(replica.name, voter.name),
+  });
+  replica.command('CLUSTER', 'FAILOVER', 'FORCE');
+  until(() => replica.node.durable.state.leadership !== null);
+  return cluster;
+}
+
+test('the winner of an election stops confirming the old leader before it is promoted', () => {
+  const { sim, primary, replica, send } = electUnnoticed();
+  const write = send(primary, ['SET', 'b', '1']);
+  sim.pass(300);
+  expect([info(replica, 'master_link_status'), text(replica, 'DBSIZE')]).toEqual(['up', ':1\r\n']);
+  expect(write.read()).toBe('');
 });
 
 test('a leader without a majority closes the connections that wait', () => {
