@@ -144,6 +144,8 @@ export class Membership {
     if (locked instanceof FileError) return refuse(`Can't open ${path} in order to acquire a lock: ${locked.message}`);
     if (!locked) return refuse(alreadyUsed(path));
     const file = new NodesFile(host, path);
+    // An exit protects the votes. With weaker persistence it would cost the data, which is the greater risk.
+    file.requiresLog = () => config.durability === 'quorum' && config.appendonly && config.appendfsync === 'always';
     const read = attempt(() => file.read(clusterRulesOf(config.profile).repairsNodesConf));
     if (read instanceof FileError) return refuse(`Loading the cluster node config from ${path}: ${read.message}`);
     if (read !== null && !read.ok) {

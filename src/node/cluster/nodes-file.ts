@@ -31,6 +31,8 @@ export class NodesFile {
   onSynced: () => void = () => {};
   /** Called when the cluster state cannot be persisted. */
   onFailed: (reason: string) => void = () => {};
+  /** Returns true if a save must fail when the log is full. Without the log, a torn overwrite cannot be repaired. */
+  requiresLog: () => boolean = () => false;
   private readonly files: Files;
   private readonly dir: string;
   private readonly log: StateLog;
@@ -113,8 +115,7 @@ export class NodesFile {
     try {
       this.log.add(text);
     } catch (error) {
-      // Without the log, a torn overwrite cannot be repaired, and `durability quorum` would lose its votes.
-      if (!(error instanceof FileError) || state.durable !== undefined) throw error;
+      if (!(error instanceof FileError) || this.requiresLog()) throw error;
       this.log.written++;
       this.waiting = state; // for the next tick, if the following line throws
       this.checkpointNow(text); // the disk is full, but overwriting nodes.conf may still work

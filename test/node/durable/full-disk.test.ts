@@ -70,3 +70,10 @@ test('a node that cannot log a shard record exits and leaves nodes.conf intact',
   replica.boot();
   healed();
 });
+
+test('a node without an AOF keeps its data while it can overwrite nodes.conf', () => {
+  const { machines, replica, call, until } = shard('appendonly no');
+  for (const machine of machines) machine.disk.freeBytes = 0;
+  replica.command('CLUSTER', 'FAILOVER');
+  until(() => call(replica, 'GET', 'b') === ONE);
+});
