@@ -84,6 +84,15 @@ test('the cache serves the next start, settles after three runs, and does not hi
   expect(await run(EMBEDDED, { root })).toMatchObject({ uncached: 1 });
 });
 
+test.each([
+  ['', []],
+  ['home/cache', []],
+  ['home-cache', ['home-cache']],
+])('a missing home directory is not created, with XDG_CACHE_HOME=%j', async (cache, created) => {
+  await run(EMBEDDED, { env: { HOME: join(dir, 'home'), XDG_CACHE_HOME: cache && join(dir, cache) } });
+  expect(readdirSync(dir).sort()).toEqual([...created, 'main.cjs']);
+});
+
 test('COMMAND DOCS needs no module file, and its part loads after the package has been removed', async () => {
   const script = `require(root + '/lib/sextet.cjs').startServer().then((server) => {
     require('node:fs').rmSync(root, { recursive: true });
@@ -114,8 +123,11 @@ test.runIf(process.version.startsWith('v20.'))(
     const inodes = () => readdirSync(join(dir, 'sextet')).map((name) => statSync(join(dir, 'sextet', name)).ino);
     await run(EMBEDDED);
     const before = inodes();
-    // Large buffers cause full collections.
-    await run(`${EMBEDDED}.then(() => { for (let i = 0; i < 60; i++) new ArrayBuffer(1e8); })`);
+    // Large buffers cause full collections. A bundle that loads afterwards must not hide the loss.
+    await run(`${EMBEDDED}.then(() => {
+      for (let i = 0; i < 60; i++) new ArrayBuffer(1e8);
+      require(${JSON.stringify(copyOfPackage())} + '/bin/run-bundle.js').loadBundle('server');
+    })`);
     expect(inodes()).toEqual(before);
   },
 );

@@ -9,6 +9,7 @@
  * would stall clients.
  */
 import fs, { existsSync, readFileSync, statSync } from 'node:fs';
+import { join, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { cachedDataVersionTag } from 'node:v8';
 import { Script } from 'node:vm';
@@ -46,7 +47,7 @@ export class Bundle {
   /** Identifies V8's version and flags. */
   private readonly versionTag = this.cache === null ? 0 : cachedDataVersionTag();
   private readonly modifiedAt: number;
-  private readonly hasLostBytecode = this.cache === null ? () => false : watchBytecode();
+  private readonly hasLostBytecode: () => boolean;
   private savesAtExit = false;
 
   constructor(
@@ -54,6 +55,7 @@ export class Bundle {
     private readonly path: string,
   ) {
     this.modifiedAt = statSync(path).mtimeMs;
+    this.hasLostBytecode = this.cache === null ? () => false : watchBytecode(`${path} ${this.modifiedAt}`);
     const file = readFileSync(path);
     const text = file.toString('latin1'); // outside the heap; slices are not copies
     for (let at = file.indexOf(MARKER); at >= 0; ) {
@@ -135,15 +137,22 @@ export class Bundle {
 function openCache(): CodeCache | null {
   if (process.versions.bun !== undefined || process.versions.deno !== undefined || crc32 === undefined) return null;
   const dir = cacheDirectory(process.env, process.platform);
-  return dir === null ? null : new CodeCache(dir);
+  return dir === null || isInMissingHome(dir) ? null : new CodeCache(dir);
+}
+
+/** A home directory such as /nonexistent is missing on purpose, although root could create it. */
+function isInMissingHome(dir: string): boolean {
+  const { HOME } = process.env;
+  return !!HOME && dir.startsWith(join(HOME, sep)) && !existsSync(HOME);
 }
 
 /**
  * V8 discards the bytecode of functions that have not run for a while, so the cache of a long run would lack the
  * code that a start needs. The returned function detects that from a function that ran before all of that code.
+ * Scripts with equal source share their bytecode, so without `id` a later bundle would compile this probe again.
  */
-function watchBytecode(): () => boolean {
-  const script = new Script('(function probe() { return [0]; })()');
+function watchBytecode(id: string): () => boolean {
+  const script = new Script(`(function probe() { return [0]; })(${JSON.stringify(id)})`);
   script.runInThisContext();
   const { length } = script.createCachedData();
   return () => script.createCachedData().length < length;
