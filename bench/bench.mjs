@@ -36,8 +36,8 @@
  *    --command "node x.js {port}"             benchmarks another server instead of sextet
  */
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { Missing, needPrograms } from '../scripts/apt.mjs';
+import { exitWithUsageError, parseCommandLine } from '../scripts/command-line.mjs';
 import { startServer, stopAll } from '../test/support/launcher.mjs';
 import { Verdicts } from './thresholds.mjs';
 import { measureApplications, PEERS } from './applications/applications.mjs';
@@ -66,7 +66,7 @@ import { measureTimeSeries } from './timeseries.mjs';
 import { measureArrays } from './arrays.mjs';
 import { measureVectorFields, measureVectorSets } from './wordnet/vectors.mjs';
 
-const { values: options } = parseArgs({
+const { values: options } = parseCommandLine(import.meta.filename, {
   options: {
     quick: { type: 'boolean', default: false },
     p: { type: 'string', default: '1,16,64' },
@@ -83,6 +83,10 @@ const { values: options } = parseArgs({
     baseline: { type: 'string' },
   },
 });
+for (const name of ['p', 'rounds', 'keys', 'scale']) {
+  const values = name === 'p' ? options.p.split(',') : [options[name] ?? 1];
+  if (!values.every((value) => Number(value) > 0)) exitWithUsageError(`--${name} must be a positive number`);
+}
 
 /** The size of the run. Quick results are noisy and only show that everything works. */
 const size = options.quick

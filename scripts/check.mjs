@@ -10,6 +10,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { howToBuild, mayWrite } from '../bin/run-bundle.js';
 import { affectedTests } from './affected-tests.mjs';
+import { parseCommandLine } from './command-line.mjs';
 
 const ROOT = join(import.meta.dirname, '..');
 const TOOLS = { tsc: 'typescript/bin/tsc', biome: '@biomejs/biome/bin/biome', vitest: 'vitest/vitest.mjs' };
@@ -72,13 +73,15 @@ function selectTests(patterns, change) {
   return { filters: selected, note: `Left to \`npm test\`: ${deferred.length} more affected files (${areas}).` };
 }
 
+const { values, positionals: patterns } = parseCommandLine(import.meta.filename, {
+  options: { fix: { type: 'boolean' } },
+  allowPositionals: true,
+});
 if (!existsSync(toolPath('vitest'))) exitWith(`the development tools are not installed: ${howToBuild()}`);
 if (!mayWrite(ROOT)) exitWith(`cannot write to ${ROOT}, where the tools keep their caches. Check a writable copy.`);
 
-const args = process.argv.slice(2);
-const patterns = args.filter((arg) => arg !== '--fix');
 const change = findChange();
-if (args.includes('--fix')) await lint(lintPaths(change), '--write');
+if (values.fix) await lint(lintPaths(change), '--write');
 const { filters, note } = selectTests(patterns, change);
 
 const [types, style, tests] = await Promise.all([

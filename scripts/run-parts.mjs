@@ -10,10 +10,10 @@
  * A failing part does not stop the others. The output of each part is kept in `build/parts/<name>.txt`.
  */
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { getSuite } from '../test/conformance/suite.mjs';
 import { PARTS } from '../test/parts.mjs';
 import { printSummary } from '../test/support/checks.mjs';
+import { exitWithUsageError, parseCommandLine } from './command-line.mjs';
 import { runParts, selectParts, stopParts } from './part-runner.mjs';
 import { rotate, rotationOf } from './rotation.mjs';
 
@@ -28,24 +28,23 @@ function printList(parts, ci) {
   }
 }
 
-function parseCommandLine() {
+function readOptions() {
   try {
     const options = {
       ci: { type: 'boolean', default: false },
       list: { type: 'boolean', default: false },
       rotation: { type: 'string' },
     };
-    const { values, positionals } = parseArgs({ options, allowPositionals: true });
+    const { values, positionals } = parseCommandLine(import.meta.filename, { options, allowPositionals: true });
     if (values.rotation !== undefined && !(values.ci && /^\d{1,15}$/.test(values.rotation)))
       throw new Error('--rotation needs --ci and a whole number.');
     return { ...values, selected: selectParts(PARTS, positionals) };
   } catch (error) {
-    console.error(`${error.message}\nUsage: npm run test:long -- [--list] [--ci [--rotation N]] [name ...]`);
-    process.exit(2);
+    exitWithUsageError(error.message);
   }
 }
 
-const { ci, list, selected, rotation = rotationOf(ROOT) } = parseCommandLine();
+const { ci, list, selected, rotation = rotationOf(ROOT) } = readOptions();
 const parts = selected.map((part) => rotate(part, Number(rotation)));
 const repeatHint = `Rotation ${rotation}. To repeat a part: npm run test:long -- --ci --rotation ${rotation} NAME`;
 if (ci) console.log(repeatHint);

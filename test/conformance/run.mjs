@@ -21,8 +21,8 @@
 import { spawn } from 'node:child_process';
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
 import { Missing } from '../../scripts/apt.mjs';
+import { parseCommandLine } from '../../scripts/command-line.mjs';
 import { printSummary } from '../support/checks.mjs';
 import { callOnce } from '../support/client.mjs';
 import { startServer, stopAll } from '../support/launcher.mjs';
@@ -64,7 +64,7 @@ const INSTANCES_LIMIT_MS = 2_400_000;
 const TEST_WITHOUT_TLS = 'integration/redis-cli :: Non-interactive non-TTY CLI: ASK redirect test';
 const MAX_REPORTED = 60;
 
-const { values: options } = parseArgs({
+const { values: options } = parseCommandLine(import.meta.filename, {
   options: {
     unit: { type: 'string' },
     except: { type: 'string' },
