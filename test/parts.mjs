@@ -81,7 +81,12 @@ export const PARTS = [
     ]),
   }),
   part('profile-diff', 'a million random commands against Valkey and Redis 8', js('differential/run.mjs'), {
-    ci: [3, '--profile valkey-9 --cases 15', '--profile redis-8 --cases 15'],
+    ci: [
+      4,
+      '--profile valkey-9 --cases 15',
+      '--profile redis-8 --cases 15',
+      '--profile valkey-9 --cases 10 --only SADD,SREM,SMEMBERS,SUNIONSTORE',
+    ],
     long: ['--profile valkey-9 --cases 6667', '--profile redis-8 --cases 6667'],
   }),
 

@@ -117,6 +117,8 @@ const FIELD = '(GET width place | (SET | INCRBY) width place integer | OVERFLOW 
 const GEO_OPTIONS = 'WITHCOORD | WITHDIST | WITHHASH | ASC | DESC | COUNT count (ANY)?';
 const AREA = '(FROMMEMBER town | FROMLONLAT lon lat) (BYRADIUS reach unit | BYBOX reach reach unit)';
 const SORT_OPTIONS = 'ASC | DESC | LIMIT index count | GET lookup | STORE (list | numbers)';
+/** These fit the smallest intset limit. SORT BY could return a hash table in its random order. */
+const INTSET_MEMBERS = '(1 | 2 | 10) (1 | 2 | 10)?';
 
 export const LINES = `
   APPEND string value
@@ -271,8 +273,8 @@ export const LINES = `
   GEOSEARCH map ${AREA} (${GEO_OPTIONS})*
   GEOSEARCHSTORE (zset map ${AREA} | ${FAR} map ${AREA} STOREDIST) (${GEO_OPTIONS})*
 
-  (RPUSH numbers digit+ | ZADD numbers (digit digit)+ | SADD numbers (1 | 2 | 3 | 10)+)
-  (SET string digit | SORT numbers)
+  (RPUSH numbers digit+ | ZADD numbers (digit digit)+ | SADD numbers ${INTSET_MEMBERS})
+  (SET string digit | SORT (numbers | set))
   (SORT | SORT_RO) numbers (${SORT_OPTIONS} | BY lookup)*
   (SORT | SORT_RO) (numbers | list | set | zset) ALPHA (${SORT_OPTIONS})*
 

@@ -27,6 +27,7 @@ import { withoutKnownDifferences } from './departures.mjs';
 import { makeRequest, parseLine, Random } from './grammar.mjs';
 import { PROFILE_LINES } from './profile-commands.mjs';
 import { statsIn } from './replies.mjs';
+import { withSortedResult } from './stored-sets.mjs';
 
 const REPORTS_PER_KIND = 3;
 const DATABASES = ['0', '1', '2'];
@@ -177,7 +178,10 @@ async function compareScans(clients, queries, replies) {
 
 /** The first request whose replies differ, with both replies, or null. */
 async function findDifference(ports, setup, requests) {
-  const all = [...setup, ...requests.flatMap(withPreparation), ...EPILOGUE];
+  const maxIntsetEntries = setup.find((args) => args[2] === 'set-max-intset-entries')[3];
+  const withFixedOrder = (args) =>
+    options.profile === 'redis-7.0' ? [args] : withSortedResult(args, maxIntsetEntries);
+  const all = [...setup, ...requests.flatMap(withPreparation).flatMap(withFixedOrder), ...EPILOGUE];
   const clients = await Promise.all(ports.map((port) => Client.connect(port)));
   // Valkey 9.1 can leave the rest of a long pipeline with blocking commands unprocessed until more input arrives.
   const nudges = options.profile === 'valkey-9' ? setInterval(() => clients[0].socket.write('\r\n'), NUDGE_MS) : null;
