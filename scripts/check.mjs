@@ -73,10 +73,9 @@ function selectTests(patterns, change) {
   return { filters: selected, note: `Left to \`npm test\`: ${deferred.length} more affected files (${areas}).` };
 }
 
-const { values, positionals: patterns } = parseCommandLine(import.meta.filename, {
-  options: { fix: { type: 'boolean' } },
-  allowPositionals: true,
-});
+const { values } = parseCommandLine(import.meta.filename, { options: { fix: { type: 'boolean' } }, strict: false });
+// Other options, such as `-t`, go to Vitest.
+const patterns = process.argv.slice(2).filter((arg) => arg !== '--fix');
 if (!existsSync(toolPath('vitest'))) exitWith(`the development tools are not installed: ${howToBuild()}`);
 if (!mayWrite(ROOT)) exitWith(`cannot write to ${ROOT}, where the tools keep their caches. Check a writable copy.`);
 

@@ -14,6 +14,8 @@ describe.each([
     expect(run('--help')).toMatchObject({ status: 0, stdout: expect.stringContaining(`npm run ${name}`), stderr: '' });
   });
 
+  if (name === 'check') return; // it passes unknown options to Vitest
+
   test('reports an unknown option in one line', () => {
     const stderr = "Unknown option '--nope'. Use --help to list the options.\n";
     expect(run('--nope')).toMatchObject({ status: 2, stdout: '', stderr });
