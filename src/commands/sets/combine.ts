@@ -5,7 +5,7 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import type { Slice } from '../../base/slice.js';
-import { NONE, SET_INTSET, TYPE_SET, WRONG } from '../../keyspace/entry.js';
+import { NONE, SET_INTSET, SET_LISTPACK, TYPE_SET, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
@@ -47,11 +47,18 @@ type Combine = (db: Database, sources: readonly number[], result: number) => voi
 
 function intersect(db: Database, sources: readonly number[], result: number): void {
   const { limits, sets } = db.engine.values;
-  if (limits.listpackSetsAndLists && limits.setMaxIntsetEntries < limits.setMaxListpackEntries) {
+  const hasListpack = sources.some((e) => e !== NONE && db.kind(e) === SET_LISTPACK);
+  if (limits.listpackSetsAndLists && (hasListpack || limits.setMaxIntsetEntries < limits.setMaxListpackEntries)) {
+    // A mixed result keeps the order of its source, so it must not start as an intset.
     // Integers that are too many for an intset stay in a listpack, which needs their number in advance.
     let count = 0;
-    forEachCommon(db, sources, () => ++count <= limits.setMaxListpackEntries);
-    sets.expect(result, count);
+    let areIntegers = true;
+    forEachCommon(db, sources, (member) => {
+      areIntegers &&= sets.isInteger(member);
+      return ++count <= limits.setMaxListpackEntries;
+    });
+    if (areIntegers) sets.expect(result, count);
+    else sets.convertToListpack(result);
   }
   forEachCommon(db, sources, (member) => {
     sets.add(result, member);

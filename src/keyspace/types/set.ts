@@ -74,6 +74,11 @@ export class SetType {
     return kindOf(this.arena, e) === SET_LISTPACK && !this.limits.listpackSetsAndLists;
   }
 
+  isInteger(member: Slice): boolean {
+    this.encoded.measure(member);
+    return this.encoded.isInteger;
+  }
+
   has(e: number, member: Slice): boolean {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === SET_TABLE) return this.members.find(r, member) !== 0;
@@ -179,7 +184,7 @@ export class SetType {
     attachRecord(arena, e, SET_TABLE, table);
   }
 
-  private convertToListpack(e: number): void {
+  convertToListpack(e: number): void {
     const { arena, intsets } = this;
     const r = recordOf(arena, e);
     const { member } = this.iterator;
