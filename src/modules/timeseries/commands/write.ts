@@ -31,6 +31,7 @@ import { echoInteger } from './replies.js';
 const BLOCKED = 'ERR TSDB: Error at upsert, update is not supported when DUPLICATE_POLICY is set to BLOCK mode';
 const MIXED_WITH_NAN = 'ERR TSDB: Error at upsert, the policies MIN, MAX and SUM cannot combine NaN with a number';
 const NOT_LATEST = 'TSDB: timestamp must be equal to or higher than the maximum existing timestamp';
+const TIME_TOO_LARGE = `ERR TSDB: invalid timestamp, must be at most ${MAX_TIME}`;
 const BEYOND_RETENTION =
   'When a series has compactions, deleting samples or compaction buckets beyond the series retention period is not possible';
 const ADDED = EVENT['ts.add'];
@@ -57,7 +58,7 @@ function timeAt(request: Request, i: number, db: Database): number {
 function checkTime(time: number): string | null {
   if (Number.isNaN(time)) return 'ERR TSDB: invalid timestamp';
   if (time < 0) return 'ERR TSDB: invalid timestamp, must be a nonnegative integer';
-  return time > MAX_TIME ? `ERR TSDB: invalid timestamp, must be at most ${MAX_TIME}` : null;
+  return time > MAX_TIME ? TIME_TOO_LARGE : null;
 }
 
 export function policyOf(db: Database, { fields }: Series): number {
@@ -147,7 +148,9 @@ export const madd: Handler = (request, reply, db, session) => {
   let error: string | null = null;
   for (let k = 1; k < request.argc; k += 3) {
     error = addSample(request, k, reply, db, false, k > 1 && error === null && request.same(k, k - 3));
-    if (error !== null) replyItemError(reply, session, error);
+    // RedisTimeSeries stores such a sample, so a replica or an AOF load must not continue without it.
+    if (error === TIME_TOO_LARGE) reply.error(error);
+    else if (error !== null) replyItemError(reply, session, error);
   }
 };
 
