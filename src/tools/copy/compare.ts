@@ -22,6 +22,7 @@ import {
   type Value,
 } from './value.js';
 import { type Command, ValueCommands } from './value-commands.js';
+import { CorruptData, isModuleValue } from './value-layout.js';
 
 export interface Difference {
   /** The database on side A. `key` is the name of the library if `kind` is 'function'. */
@@ -188,7 +189,13 @@ export class Comparer {
     if (b === null) return isExpiring(a) ? null : ['only-in-a', typeNameOf(a.value)];
     const [typeA, typeB] = [typeNameOf(a.value), typeNameOf(b.value)];
     if (typeA !== typeB) return ['type', `${typeA} and ${typeB}`];
-    if (!this.areEqual(a.value, b.value, horizon)) return ['value', typeA];
+    try {
+      if (!this.areEqual(a.value, b.value, horizon)) return ['value', typeA];
+    } catch (error) {
+      // A module value beyond sextet's limits is compared by its bytes, like one of an unknown module.
+      if (!(error instanceof CorruptData && isModuleValue(a.value.type))) throw error;
+      return ['value', `the payloads differ and cannot be decoded: ${error.message}`];
+    }
     if (a.expireAt === b.expireAt) return null;
     if (Math.abs((a.expireAt ?? Number.NaN) - (b.expireAt ?? Number.NaN)) <= ttlToleranceMs) return null;
     return [

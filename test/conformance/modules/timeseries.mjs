@@ -130,6 +130,12 @@ async function checkRestrictedCopy(checks) {
     await send(['ACL SETUSER default +@all', 'FLUSHALL'], target.client);
     await scene.start('copy', source.server.port, target.server.port, '--scan').exits(0, /open bucket lacks/);
   });
+  await checks.check('compare names a series that differs and exceeds a limit of sextet', async () => {
+    await send(['TS.ADD nanos 1700000000000000000 1'], source.client);
+    await send(['TS.CREATE nanos'], target.client);
+    const compare = scene.start('compare', source.server.port, target.server.port, '--rechecks', 0);
+    await compare.exits(1, /nanos .*a timestamp exceeds the limit/);
+  });
 }
 
 async function checkStandalone(checks, from, to) {
