@@ -385,7 +385,7 @@ export class RdbLoader {
     if (r === BAD) {
       const tooNew = this.builder.reason.startsWith(UNKNOWN_TYPE) ? describeNewerType(this.header, this.type) : null;
       if (tooNew !== null) return this.unsupported(`${tooNew} ${this.describeKey()}`);
-      this.isUnsupported = UNSUPPORTED_TYPES.has(this.type);
+      this.isUnsupported = UNSUPPORTED_TYPES.has(this.type) || this.builder.isOverLimit;
       return this.bad(`${this.builder.reason} ${this.describeKey()}`);
     }
     if (r === EMPTY) {

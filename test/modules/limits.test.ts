@@ -1,8 +1,13 @@
 /** Values that the real modules accept and sextet does not. The payloads are from Redis 8.8. */
 import { expect, test } from 'vitest';
+import { Engine } from '../../src/keyspace/engine.js';
+import { BUILTIN_MODULES } from '../../src/modules/builtin.js';
+import { ENGINE } from '../../src/persistence/inspect/inspector.js';
+import { RdbLoader } from '../../src/persistence/rdb-reader.js';
 import { TestNode } from '../support/test-node.js';
 
-test.each([
+const CONFIG = ['loadmodule redistimeseries.so', 'loadmodule redisbloom.so', 'loadmodule rejson.so', 'compat redis-8'];
+const VALUES = [
   [
     'TS.ADD k 1700000000000000000 1 CHUNK_SIZE 48',
     'a timestamp',
@@ -23,8 +28,25 @@ test.each([
     'the compression',
     'B4FMMhL5Ng8QAAQAAAAAEGr4QAT////////vfwT////////v/wKAAAkn0AIAAgACAAQAAAAAAAAAAAQAAAAAAAAAAAAOAKLBkE9issUB',
   ],
-])('RESTORE of the result of %s names the limit', (_, what, base64) => {
-  const client = new TestNode('loadmodule redistimeseries.so', 'loadmodule redisbloom.so', 'compat redis-8').connect();
+  [
+    'BF.RESERVE k 0.9999999999999999 10000000000000000 NONSCALING',
+    'the capacity',
+    'B4EwFuWiib74BAIAAgECDQICAoEAI4byb8EAAAT////////vPwIBBJ6fwsekprA8AkBAAgAFCAAAAAAAAAAAAgAADgA5m0FLbe6EvA==',
+  ],
+  [
+    'TDIGEST.ADD k 1.7e308 -1.7e308 …',
+    'the mean of a centroid',
+    'B4FMMhL5Ng8QAAQAAAAAAADwPwR2O3cw0ULu/wR2O3cw0ULufwIQAgMCAAIBBAAAAAAAABhABAAAAAAAAAAABHY7dzDRQu7/BAAAAAAAAPj/BHY7dzDRQu5/BAAAAAAAAPA/BAAAAAAAABBABAAAAAAAAPA/AA4ADsketaTSRoo=',
+  ],
+  [
+    'JSON.SET k $.a with 127 nested arrays',
+    'the nesting',
+    'B4FF4lI435EsAwXDEkEEBXsiYSI6W+B1AABd4HQAAV19AA4A+AsSzz5cNYY=',
+  ],
+];
+
+test.each(VALUES)('RESTORE of the result of %s names the limit', (_, what, base64) => {
+  const client = new TestNode(...CONFIG).connect();
   const restore = (bytes) => String(client.runBytes(['RESTORE', 'k', '0', bytes]));
   const payload = Buffer.from(base64, 'base64');
   // A checksum of zero is not verified.
@@ -34,4 +56,21 @@ test.each([
     expect(restore(Buffer.concat([Buffer.from(damaged), footer]))).toBe('-ERR Bad data format\r\n');
   }
   expect(client.cmd('EXISTS k')).toBe(':0\r\n');
+});
+
+test.each(VALUES)('an RDB file with the result of %s is unsupported, not corrupt', (_, what, base64) => {
+  const engine = new Engine({ ...ENGINE, modules: BUILTIN_MODULES });
+  const loader = new RdbLoader(engine, { checksum: true, now: 0, isPrimary: true });
+  const file = Buffer.concat([Buffer.from('REDIS0010\x07\x01k'), Buffer.from(base64, 'base64').subarray(1, -10)]);
+  expect(loader.feed(file)).toEqual({ kind: 'broken', reason: expect.stringContaining(what) });
+  expect(loader.isUnsupported).toBe(true);
+});
+
+test('TS.MADD from a primary or an AOF fails on a timestamp beyond the limit, but not on a duplicate', () => {
+  const client = new TestNode(...CONFIG).connect();
+  client.cmd('TS.ADD k 1 1');
+  Object.assign(client.client!, { fromPrimary: true });
+  expect(client.cmd('TS.MADD k 1700000000000000000 1 k 1 1')).toBe(
+    '*2\r\n-ERR TSDB: invalid timestamp, must be at most 9007199254740991\r\n$-1\r\n',
+  );
 });

@@ -244,6 +244,7 @@ export class BloomFilters extends Sketches {
     for (let b = 0; b < layerCount; b++) {
       const numbers = yield* readNumbers(input, UNSIGNED, DOUBLE, UNSIGNED, DOUBLE, UNSIGNED, UNSIGNED);
       const [capacity, errorRate, hashes, bitsPerItem, bits, log2Bits] = numbers;
+      if (capacity > Number.MAX_SAFE_INTEGER) return input.exceeds('the capacity', Number.MAX_SAFE_INTEGER);
       yield FIELD.STRING;
       const bytes = this.blockLength(r, this.loadBlock(r, input));
       yield UNSIGNED;

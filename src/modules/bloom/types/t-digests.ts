@@ -170,7 +170,7 @@ export class TDigests extends Sketches {
     this.addBlock(r, INITIAL_NODES * NODE_BYTES);
     for (let i = 0; i < count; i++) {
       yield DOUBLE;
-      if (!Number.isFinite(input.number)) return false;
+      if (!Number.isFinite(input.number)) return input.exceeds('the mean of a centroid', Number.MAX_VALUE);
       this.setNode(r, i, input.number, 0);
     }
     const nodes = this.nodes(r);

@@ -12,7 +12,9 @@ import {
   type ModuleType,
 } from '../../../keyspace/types/modules/module-type.js';
 import { JsonDocuments } from './documents.js';
+import { TOO_DEEP } from './parser.js';
 import { JsonSerializer } from './serializer.js';
+import { MAX_DEPTH } from './slots.js';
 
 /** Measuring a document for lazy freeing stops at this weight, which is above every threshold for it. */
 const MAX_EFFORT = 8192;
@@ -58,6 +60,7 @@ export class JsonType extends JsonDocuments implements ModuleType {
 
   *load(r: number, input: ModuleInput): ModuleLoader {
     yield FIELD.STRING;
-    return this.parser.parse(input.bytes, rootSlot(r), 'dump');
+    if (this.parser.parse(input.bytes, rootSlot(r), 'dump')) return true;
+    return this.parser.error.startsWith(TOO_DEEP) ? input.exceeds('the nesting', MAX_DEPTH) : false;
   }
 }
