@@ -3,7 +3,7 @@
  * The order of that listpack differs between two runs of the real server. So does the encoding, if the integers can
  * overflow an intset before the first other member arrives.
  *
- * Scripts around the command rebuild such a result in sorted order on both servers. Later commands and copies of the key
+ * Scripts around the command rebuild such a result in sorted order on both servers. Later commands and copies
  * can then be compared exactly. A result that comes from listpacks and intsets stays as it is.
  */
 
