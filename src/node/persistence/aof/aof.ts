@@ -90,7 +90,9 @@ export class Aof implements AofApi {
     const name = lastIncr(manifest)?.name ?? '';
     const file = directory.open(name, 'append');
     if (file === null || !directory.adopt(manifest)) return false;
-    this.openLog(file, directory.sizeOf(name) ?? 0);
+    const bytes = directory.sizeOf(name);
+    if (bytes === null) return false; // a failed write or fsync truncates the file to this size
+    this.openLog(file, bytes);
     node.log('notice', `${last === null ? 'Creating' : 'Opening'} AOF incr file ${name} on server start`);
     return true;
   }
@@ -242,7 +244,7 @@ export class Aof implements AofApi {
     const file = directory.open(name, 'new');
     if (file === null) return false;
     this.log.syncNow(); // only the last file may end up truncated by a power failure
-    if (!directory.adopt(manifest)) {
+    if (!isFirst && !directory.adopt(manifest)) {
       file.close();
       return false;
     }

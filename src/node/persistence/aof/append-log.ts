@@ -300,6 +300,8 @@ export class AppendLog {
 
   private write(file: AppendFile): void {
     const { node, buffered } = this;
+    // Writes that an earlier appendfsync policy has left in the buffer are already acknowledged.
+    const newBytes = this.postponedAt === 0 && this.writeError === null ? buffered : 0;
     if (this.sleepMicros > 0) node.machine.block(this.sleepMicros / 1000);
     const since = node.host.monotonicMs();
     let written = 0;
@@ -321,8 +323,8 @@ export class AppendLog {
     const { isInCurrent, reason } = this.fsyncFailures;
     // MISCONF does not stop every write, and a reply or an echo would claim that this one is on disk.
     const mustExit = isInCurrent && node.durable !== null && node.config.appendfsync === 'always';
-    if (mustExit) this.exitAfterFailedFsync(file, buffered, reason!);
-    else this.syncIfDue(file, buffered);
+    if (mustExit) this.exitAfterFailedFsync(file, newBytes, reason!);
+    else this.syncIfDue(file, newBytes);
   }
 
   /** Removes `count` written bytes from the buffer and updates the file sizes. */

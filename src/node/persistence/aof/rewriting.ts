@@ -219,6 +219,8 @@ export class Rewriting {
   /** Renames the temporary files and persists the new manifest. Returns false on failure. */
   private installFiles(path: string): boolean {
     const { directory, state, incrStartOffset } = this.aof;
+    // The manifest of a failed attempt lists the same names. It would replay its incremental file on the new base.
+    if (directory.isInDoubt && !directory.adopt(directory.manifest)) return false;
     const onNewBase = withNewBase(directory.manifest, directory.filename, this.format);
     const base = onNewBase.base?.name ?? '';
     if (!this.rename('base', path, base)) return false;

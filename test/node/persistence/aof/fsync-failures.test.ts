@@ -1,10 +1,10 @@
 /** Handling and recovery of failed AOF fsyncs. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { FileError } from '../../../../src/base/host.js';
 import { Random } from '../../../../src/sim/random.js';
 import { Disk } from '../../../../src/sim/simulation/disk.js';
 import { ServerWithFiles } from '../server-with-files.js';
-import { INCR, MANIFEST, serverWithAof, textOf } from './aof-server.js';
+import { INCR, MANIFEST, serverWithAof, textOf, written } from './aof-server.js';
 
 const MISCONF = '-MISCONF Errors writing to the AOF file: Input/output error\r\n';
 const FAILED = 'warning: Fail to fsync the AOF file: Input/output error';
@@ -192,4 +192,59 @@ test.each([
   expect(server.field('aof_last_bgrewrite_status')).toBe('err');
   const next = serverWithAof([], disk);
   expect([next.exits, next.cmd('GET k')]).toEqual([[], '$1\r\n1\r\n']);
+});
+
+describe('the exit after a failed fsync keeps acknowledged writes', () => {
+  test.each([
+    ['a restart', '', []],
+    ['a truncated command', '*2\r\n$4\r\nIN', []],
+    ['a truncated transaction', written('MULTI') + written('INCR n'), []],
+    ['a rewrite', '', ['BGREWRITEAOF']],
+    ['a timestamp', '', ['CONFIG SET aof-timestamp-enabled yes']],
+  ])('after %s', (_, tail, commands) => {
+    const first = serverWithAof();
+    first.cmd('INCR n');
+    first.disk.append(INCR, Buffer.from(tail));
+    const { server, failFsync } = restarted(first.disk);
+    for (const command of [...commands, 'INCR n']) server.cmd(command);
+    server.pass(2000);
+    server.cmd('CONFIG SET appendfsync always');
+    failFsync('INCR n');
+    expect(serverWithAof([], server.disk).cmd('GET n')).toBe('$1\r\n2\r\n');
+  });
+
+  test.each([{ syncMs: 5000 }, { isFull: true }])('that everysec had left in the buffer (%o)', (fault) => {
+    const { server, failFsync } = restarted();
+    server.pass(2000);
+    server.disk.syncMs = fault.syncMs ?? 0;
+    server.cmd('INCR n');
+    server.pass(1);
+    Object.assign(server.disk, fault);
+    expect(server.cmd('INCR n')).toBe(':2\r\n');
+    server.disk.isFull = false;
+    failFsync('CONFIG SET appendfsync always');
+    expect(serverWithAof([], server.disk).cmd('GET n')).toBe('$1\r\n2\r\n');
+  });
+
+  function restarted(disk?: Disk) {
+    let isBroken = false;
+    const server = serverWithAof([], disk, (step) => {
+      if (isBroken && step === 'sync the log') throw new FileError('EIO', 'Input/output error');
+    });
+    const failFsync = (command: string) => {
+      isBroken = true;
+      server.cmd(command);
+      for (let ms = 0; ms < 2000 && server.exits.length === 0; ms++) server.pass(1);
+      expect(server.exits).toContain(1);
+    };
+    return { server, failFsync };
+  }
+});
+
+test('startup fails if the size of the open AOF is unknown, because a truncation depends on it', () => {
+  const { disk } = serverWithAof();
+  const open = vi.spyOn(disk, 'open');
+  const inode = disk.inode.bind(disk);
+  disk.inode = (path) => (open.mock.calls.length > 0 ? null : inode(path));
+  expect(serverWithAof([], disk).exits).toEqual([1]);
 });
