@@ -453,7 +453,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   saveFailed(reason: string): void {
     this.log('warning', `Fatal: can't update cluster config file: ${reason}`);
-    this.fatal('the cluster configuration file cannot be written');
+    this.storage.aof.finish();
+    this.machine.exit(1);
   }
 }
 

@@ -48,8 +48,7 @@ export class CopyFile {
     const hasData = !config.appendonly || storage.aof.directory.manifest.base !== null;
     const isValid = isNodeId(id) && hasData && text === this.textOf(id, config.appendonly);
     this.isBesideAof = isValid && config.appendonly;
-    // The previous process may have renamed the manifest without syncing it.
-    if (this.isBesideAof) host.files.syncDirectory(config.appenddirname);
+    if (this.isBesideAof) this.syncManifest();
     else this.erase(this.aofPath, config.appenddirname);
     return isValid ? id : null;
   }
@@ -76,6 +75,16 @@ export class CopyFile {
   onShutdown(id: CopyId, hasSavedRdb: boolean): void {
     if (!this.isBesideAof && this.node.storage.aof.state === 'on' && this.syncAof()) this.write(id, true);
     if (hasSavedRdb) this.write(id, false);
+  }
+
+  /** The previous process may have renamed the manifest without syncing it. */
+  private syncManifest(): void {
+    const { config, host } = this.node;
+    try {
+      host.files.syncDirectory(config.appenddirname);
+    } catch (error) {
+      this.fail(`Cannot sync the directory of ${this.aofPath}: ${messageOf(error)}`);
+    }
   }
 
   private syncAof(): boolean {

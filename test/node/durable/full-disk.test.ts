@@ -1,5 +1,6 @@
 import { expect, test, vi } from 'vitest';
 import { FileError } from '../../../src/base/host.js';
+import { DiskFiles } from '../../../src/sim/simulation/disk.js';
 import { ALWAYS, durableCluster, info, text } from './cluster.js';
 
 const NO_SPACE = 'No space left on device';
@@ -62,10 +63,12 @@ test('a node that cannot log a shard record exits and leaves nodes.conf intact',
   const { sim, machines, replica, until, healed, logs } = shard();
   sim.pass(500);
   fail(replica, /^(append|overwrite) .*nodes.conf/);
+  const bugReport = vi.spyOn(replica.node, 'fatal');
   machines[2].command('CLUSTER', 'FAILOVER');
   const before = replica.disk.inode('nodes.conf').bytes;
   until(() => !replica.isRunning);
   expect(logs[1]).toContain(`can't update cluster config file: ${NO_SPACE}`);
+  expect(bugReport).not.toHaveBeenCalled();
   expect(replica.disk.inode('nodes.conf').bytes).toEqual(before);
   replica.boot();
   healed();
@@ -76,4 +79,31 @@ test('a node without an AOF keeps its data while it can overwrite nodes.conf', (
   for (const machine of machines) machine.disk.freeBytes = 0;
   replica.command('CLUSTER', 'FAILOVER');
   until(() => call(replica, 'GET', 'b') === ONE);
+});
+
+test('a node that cannot sync its AOF directory at startup exits and keeps its copy ID', () => {
+  const { replica, logs, healed } = shard();
+  const { copy } = replica.node.durable.state;
+  replica.kill('killed');
+  const sync = vi.spyOn(DiskFiles.prototype, 'syncDirectory').mockImplementation((path) => {
+    if (path === 'appendonlydir') throw new FileError('ENOSPC', NO_SPACE);
+  });
+  replica.boot();
+  sync.mockRestore();
+  expect(replica.isRunning).toBe(false);
+  expect(logs[1]).toContain(`Cannot sync the directory of appendonlydir/appendonly.aof.copy-id: ${NO_SPACE}`);
+  replica.boot();
+  healed();
+  expect(replica.node.durable.state.copy).toBe(copy);
+});
+
+test('a replica that cannot store a full sync backs off', () => {
+  const { sim, replica, logs } = shard();
+  replica.kill('killed');
+  replica.boot();
+  fail(replica, /^(write|append).*temp-.*rdb/);
+  logs[1] = '';
+  sim.pass(10_000);
+  expect(logs[1]).toContain('Next full sync in 2 s');
+  expect(logs[1].match(/Full resync from/g).length).toBeLessThan(10);
 });
