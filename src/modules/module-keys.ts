@@ -6,6 +6,7 @@
  * HOT path (benchmarks: BF.ADD, JSON.GET).
  */
 import { ERRORS, wrongArity } from '../base/errors.js';
+import { quote } from '../base/quoting.js';
 import type { Database } from '../keyspace/database.js';
 import { MODULE, NONE, WRONG } from '../keyspace/entry.js';
 import type { ModuleTypeNumber } from '../keyspace/types/modules/module-type.js';
@@ -46,4 +47,23 @@ export function replyWrongArity(request: Request, reply: ReplyWriter): void {
 export function replyItemError(reply: ReplyWriter, session: Session, text: string): void {
   if (session.fromPrimary) reply.nil();
   else reply.error(text);
+}
+
+const MAX_LOGGED_BYTES = 128;
+const lastWarnings = new WeakMap<Session, string>();
+
+/**
+ * Like `replyItemError`, for an item that a real module may have stored. Failing is not possible: a sextet primary
+ * refuses the item too and still replicates the command, so AOFs contain such commands.
+ */
+export function replyLimitError(request: Request, reply: ReplyWriter, session: Session, text: string): void {
+  replyItemError(reply, session, text);
+  if (!session.fromPrimary) return;
+  const command = `${request.text(0)} ${quote(request.bytes(1).subarray(0, MAX_LOGGED_BYTES))}`;
+  if (lastWarnings.get(session) === command) return;
+  lastWarnings.set(session, command);
+  session.node.log(
+    'warning',
+    `Skipping items of ${command} that exceed a limit (${text}). If the command comes from Redis, this node lacks data.`,
+  );
 }

@@ -74,3 +74,16 @@ test('TS.MADD from a primary or an AOF fails on a timestamp beyond the limit, bu
     '*2\r\n-ERR TSDB: invalid timestamp, must be at most 9007199254740991\r\n$-1\r\n',
   );
 });
+
+test.each([
+  ['BF.RESERVE k 0.01 1 EXPANSION 800000000', 'BF.MADD k a b c'],
+  ['CF.RESERVE k 2 BUCKETSIZE 1 EXPANSION 32768', 'CF.INSERT k ITEMS a a a a a a a a'],
+  ['FT.SUGADD k a inf', 'FT.SUGADD k a -inf INCR'],
+])('after %s, a replica logs once that it skips items of %s', (setup, command) => {
+  const server = new TestNode(...CONFIG, 'loadmodule redisearch.so');
+  const client = server.connect();
+  Object.assign(client.client!, { fromPrimary: true });
+  client.cmd(setup);
+  expect(client.cmd(command)).toContain('$-1');
+  expect(server.log.filter((line) => line.includes(`Skipping items of ${command.split(' ')[0]} "k"`))).toHaveLength(1);
+});

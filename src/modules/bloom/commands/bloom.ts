@@ -22,7 +22,14 @@ import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { integerAt } from '../../../commands/arguments.js';
 import type { Handler, Session } from '../../../commands/handler.js';
-import { createModuleValue, isFound, moduleRecord, replyItemError, replyWrongArity } from '../../module-keys.js';
+import {
+  createModuleValue,
+  isFound,
+  moduleRecord,
+  replyItemError,
+  replyLimitError,
+  replyWrongArity,
+} from '../../module-keys.js';
 import {
   doubleAt,
   ITEM_EXISTS,
@@ -127,7 +134,7 @@ function findOrCreate(request: Request, reply: ReplyWriter, db: Database, sessio
 function addItem(request: Request, reply: ReplyWriter, db: Database, session: Session, r: number, i: number): boolean {
   const result = bloomFilters(db).add(r, itemAt(request, i, db));
   if (result === FULL) replyItemError(reply, session, 'ERR non scaling filter is full');
-  else if (result === CANNOT_GROW) replyItemError(reply, session, 'ERR problem inserting into filter');
+  else if (result === CANNOT_GROW) replyLimitError(request, reply, session, 'ERR problem inserting into filter');
   else reply.boolean(result === ADDED);
   return result !== FULL;
 }

@@ -18,7 +18,7 @@ import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { integerAt } from '../../../commands/arguments.js';
 import type { Handler, Session } from '../../../commands/handler.js';
-import { createModuleValue, isFound, moduleRecord, replyItemError, replyWrongArity } from '../../module-keys.js';
+import { createModuleValue, isFound, moduleRecord, replyLimitError, replyWrongArity } from '../../module-keys.js';
 import {
   ITEM_EXISTS,
   indexOfKeyword,
@@ -176,7 +176,7 @@ function inserter(isUnique: boolean): Handler {
     reply.arrayHeader(request.argc - i);
     for (; i < request.argc; i++) {
       const result = insertItem(request, db, r, i, isUnique);
-      if (result < NO_SPACE) replyItemError(reply, session, 'Memory allocation failure');
+      if (result < NO_SPACE) replyLimitError(request, reply, session, 'Memory allocation failure');
       else if (isUnique || session.resp === 2) reply.integer(result);
       else reply.boolean(result === INSERTED);
     }

@@ -16,7 +16,7 @@ import { ARRAY, MAX_DEPTH, NULL, OBJECT } from '../document/slots.js';
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import type { Session } from '../../../commands/handler.js';
-import { replyItemError } from '../../module-keys.js';
+import { replyItemError, replyLimitError } from '../../module-keys.js';
 import { ALL, claimCopies, hasArguments, pathAt, readValue, refuse, refuseArity } from './arguments.js';
 import { JSON_ERRORS } from './errors.js';
 import { createDocument, documentsOf, findDocument, rootOf } from './key.js';
@@ -68,6 +68,7 @@ export function jsonMset(request: Request, reply: ReplyWriter, db: Database, ses
       }
     }
     if (error === null) reply.ok();
+    else if (error === JSON_ERRORS.tooDeep) replyLimitError(request, reply, session, error);
     else replyItemError(reply, session, error);
   } finally {
     trees.release(values);

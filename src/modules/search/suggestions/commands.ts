@@ -9,7 +9,7 @@ import { moduleTypeNumber } from '../../../keyspace/types/modules/module-type.js
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { instanceOf } from '../../module.js';
-import { createModuleValue, moduleRecord, replyItemError } from '../../module-keys.js';
+import { createModuleValue, moduleRecord, replyItemError, replyLimitError } from '../../module-keys.js';
 import { writeDouble } from '../reply-value.js';
 import type { Search } from '../search.js';
 import { Completer } from './completion.js';
@@ -47,7 +47,7 @@ export function ftSugadd(request: Request, reply: ReplyWriter, db: Database, ses
   const given = Math.fround(parseDouble(request.buf, request.off[3], request.len[3]));
   const old = increments && r !== NONE ? trees.find(r, text) : 0;
   const score = old === 0 ? given : given + trees.float(old, SCORE);
-  if (Number.isNaN(score)) return replyItemError(reply, session, INVALID_SCORE);
+  if (Number.isNaN(score)) return replyLimitError(request, reply, session, INVALID_SCORE);
   db.arena.claim(payload.length);
   if (r === NONE) r = createModuleValue(db, request, 1, SUGGESTIONS_TYPE);
   if (given !== 0 && text !== '') trees.put(r, text, score, payload);
