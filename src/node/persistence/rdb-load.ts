@@ -99,7 +99,7 @@ export function describeRdbError(
   if (isUnsupported)
     return [
       `Fatal error loading the DB: ${error}`,
-      `The file is valid and unchanged. Run sextet check-rdb ${path} to count the unsupported values. Exiting.`,
+      `The file is unchanged. Run sextet check-rdb ${path} to inspect it. Exiting.`,
     ];
   if (NO_SUCH_FORMAT.some((prefix) => error.startsWith(prefix)))
     return [error, 'Fatal error loading the DB: Invalid argument. Exiting.'];

@@ -75,7 +75,7 @@ describe('the server log', () => {
   test('reports a valid file with an unsupported value as unsupported, not as corrupt', () => {
     const log = logOf('dump.rdb', Buffer.from('REDIS0015\x1d\x01k\x00', 'latin1'), []);
     expect(log).toContain('Fatal error loading the DB: Values of type 29 (template hash, since Redis 8.10)');
-    expect(log).toContain('The file is valid and unchanged');
+    expect(log).toContain('The file is unchanged');
     expect(log).not.toContain('RDB ERROR DETECTED');
   });
 });
