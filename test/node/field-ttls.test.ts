@@ -230,3 +230,15 @@ test('aof-load-corrupt-tail-max-size cuts a corrupt end up to that size', () => 
   expect(load(9).isReady).toBe(false);
   expect([load(10).cmd('GET k'), textOf(disk, INCR)]).toEqual(['$1\r\nv\r\n', written('SET k v')]);
 });
+
+// The replies of Redis 8.8.
+test.each([
+  ['new v f0 v', 'hashtable'],
+  ['f0 v new v', 'listpackex'],
+])('HSETEX of %s with a past time leaves a full listpack as a %s', (fields, encoding) => {
+  const server = start('redis-8', 'hash-max-listpack-entries 4');
+  server.cmd(`HSET h ${pairs(4).join(' ')}`);
+  server.cmd(`HSETEX h PXAT 1 FIELDS 2 ${fields}`);
+  expect(server.cmd('OBJECT ENCODING h')).toContain(encoding);
+  expect(server.cmd('HLEN h')).toBe(':3\r\n');
+});

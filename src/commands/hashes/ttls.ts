@@ -336,8 +336,11 @@ function propagateSet(request: Request, db: Database, args: FieldArguments): voi
 function setInPast(request: Request, db: Database, e: number, args: FieldArguments): number {
   const { slices, values } = db.engine;
   const deleted: number[] = [];
-  for (let i = args.first; i < args.end; i += 2)
+  for (let i = args.first; i < args.end; i += 2) {
+    // Redis stores each field before it deletes it, which can convert the hash.
+    if (args.syntax === 'redis') values.hashes.set(e, slices[0].argument(request, i), slices[1].text(''));
     if (values.hashes.delete(e, slices[0].argument(request, i)) || dialectOf(db).hdelPerField) deleted.push(i);
+  }
   propagateDeletion(request, db, deleted);
   const isExpiry = dialectOf(db).pastEvent === EVENT.hexpired;
   notePairs(request, args.first, args.end, db);
