@@ -120,6 +120,11 @@ function withoutClockRaces(args, index) {
   });
 }
 
+/** A mutated REPLICAOF can be valid. The servers would look up a random host, and stay read-only in later cases. */
+function withoutPrimary(args) {
+  return /^REPLICAOF$/i.test(args[0]) && /^\d+$/.test(args[2]) ? args.with(2, 'x') : args;
+}
+
 /** The request, preceded by whatever its comparison needs. */
 function withPreparation(args) {
   // Redis' SORT reads the `errno` that an earlier command left. Parsing a score clears it.
@@ -269,7 +274,7 @@ function makeCase(seed) {
   const setup = prologue(random);
   const requests = Array.from({ length: Number(options.length) }, (_, index) => {
     const args = makeRequest(random.pick(trees), random, POOLS).map((arg) => arg.toString('latin1'));
-    return withoutClockRaces(withoutKnownDifferences(options.profile, args), index);
+    return withoutClockRaces(withoutKnownDifferences(options.profile, withoutPrimary(args)), index);
   });
   if (seed % 2 === 0) requests.unshift(...similarHashes(random));
   if (options.cluster) requests.push(...requests.map((args) => ['COMMAND', 'GETKEYSANDFLAGS', ...args]));
