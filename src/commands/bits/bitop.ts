@@ -40,7 +40,8 @@ export function bitop(request: Request, reply: ReplyWriter, db: Database, sessio
     sources.push(e);
     if (e !== NONE) length = Math.max(length, db.valueLength(e));
   }
-  const before = db.find(request, 2);
+  // An empty result deletes even an expired destination as if it were alive.
+  const before = length > 0 ? db.find(request, 2) : db.peekIncludingExpired(request, 2);
   if (length > 0) {
     db.replaceString(before, request, 2, length, (to) => {
       if (operation !== undefined) combine(operation, db, sources, to, length);
