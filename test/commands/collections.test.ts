@@ -6,6 +6,7 @@
 import { describe, expect, test } from 'vitest';
 import { CommandRunner } from '../support/command-runner.js';
 import { playOnNode } from '../support/play-on-node.js';
+import { TestNode } from '../support/test-node.js';
 
 playOnNode('lists');
 playOnNode('hashes');
@@ -63,4 +64,10 @@ describe('keyspace events and the dirty counter', () => {
     expect(server.events).toEqual(events);
     expect(server.engine.dirty - dirty).toBe(changes);
   });
+});
+
+test('LPOS with the smallest RANK finds no match', () => {
+  const client = new TestNode().connect();
+  client.cmd('RPUSH l a a');
+  expect(client.cmd('LPOS l a COUNT 0 RANK -9223372036854775808')).toBe('*0\r\n');
 });

@@ -67,6 +67,7 @@ const RULES = new Map(Object.entries({
   LASTSAVE:    { compare: sameClock },
   CLIENT:      { compare: sameClientList },
   HELLO:       { compare: sameHello },
+  MEMORY:      { compare: ({ theirs, ours }) => integerOf(theirs) > 0 && integerOf(ours) > 0 },
   DUMP:        { compare: sameDump },
 }));
 

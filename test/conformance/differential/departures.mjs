@@ -39,10 +39,23 @@ export function isProfileDeparture(profile, args, theirs, ours) {
 }
 
 /**
- * Bugs and documented differences of the newer servers, after which the keys could not be compared. Each row changes a
+ * Bugs and documented differences of the real servers, after which the keys could not be compared. Each row changes a
  * request that would cause the difference.
  */
 const AVOIDED = [
+  {
+    // Negating the smallest RANK overflows, and then every match counts.
+    profiles: ['redis-7.0'],
+    commands: /^LPOS$/i,
+    avoid: (args) =>
+      args.map((arg, i) => (arg === '-9223372036854775808' && /^RANK$/i.test(args[i - 1]) ? '-999' : arg)),
+  },
+  {
+    // A mutated member would turn a key for SORT BY into a hash table, which has a random order.
+    profiles: ['redis-7.0', 'valkey-9', 'redis-8'],
+    commands: /^SADD$/i,
+    avoid: (args) => /^n\d$/.test(args[1]) && args.map((arg, i) => (i < 2 || /^(2|10)$/.test(arg) ? arg : '1')),
+  },
   {
     // LSET truncates its index to 32 bits, and then overwrites an element instead of failing.
     profiles: ['valkey-9', 'redis-8'],
