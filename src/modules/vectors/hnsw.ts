@@ -3,7 +3,7 @@
  *
  * It differs from the published algorithm in three ways, which all keep vectors reachable:
  *
- * - A full node gives up only a link that is part of a triangle, so an insertion never splits a layer.
+ * - A full node gives up only a link that has a short detour, so an insertion never splits a layer.
  * - The neighbors of a removed node are joined unless they have a short path to each other.
  * - Equal vectors form a chain behind one of them, and do not count towards the width of a search. Otherwise
  *   they would fill each other's links and trap every search that comes near.
@@ -19,6 +19,10 @@ export const MAX_LEVEL = 16;
 export const ALWAYS_SCANNED = 1000;
 /** Expanding one node of the graph takes about as long as scanning this many vectors. */
 export const EXPANSION_COST = 30;
+/** A new node takes this many links even if they replace shorter ones, so that an outlier stays reachable. */
+const FORCED_LINKS = 4;
+/** A detour over two nodes takes up to 4M² steps to find, so it is searched only for this many links of a node. */
+const LONG_DETOURS = 3;
 const NONE = -1;
 
 export type Accepts = (id: number) => boolean;
@@ -210,7 +214,7 @@ export class Hnsw extends Links {
     const nearest = ids[0];
     const wanted = layer === 0 ? this.m + (this.m >> 1) : this.m;
     for (let at = 0; at < candidates.count && this.degree(node, layer) < wanted; at++) {
-      if (!this.makeRoom(ids[at], layer)) continue;
+      if (!this.makeRoom(ids[at], layer, this.degree(node, layer) < FORCED_LINKS ? -Infinity : distances[at])) continue;
       this.link(node, ids[at], layer);
       batch.clear();
       for (let i = at + 1; i < candidates.count; i++) batch.append(ids[i], 0);
@@ -224,12 +228,15 @@ export class Hnsw extends Links {
       }
     }
     for (; skipped.count > 0 && this.degree(node, layer) < this.maxDegree(layer) >> 1; skipped.pop())
-      if (!this.isFull(skipped.ids[0], layer)) this.link(node, skipped.ids[0], layer);
+      if (this.makeRoom(skipped.ids[0], layer, skipped.distances[0])) this.link(node, skipped.ids[0], layer);
     if (this.degree(node, layer) === 0) this.splice(node, nearest, this.neighbor(nearest, layer, 0), layer);
   }
 
-  /** If the node is full, removes its longest link for which there is a detour over one other node. */
-  private makeRoom(node: number, layer: number): boolean {
+  /**
+   * If the node is full, removes its longest link that has a detour and is longer than `newDistance`. Detours over one
+   * node are not enough: in many dimensions mostly the short links have one, and a search needs those most.
+   */
+  private makeRoom(node: number, layer: number, newDistance = -Infinity): boolean {
     if (!this.isFull(node, layer)) return true;
     const { workspace } = this.memory;
     const mark = workspace.newMark(this.count);
@@ -240,14 +247,32 @@ export class Hnsw extends Links {
     for (let left = count; left > 0; left--) {
       let longest = 0;
       for (let i = 1; i < left; i++) if (distances[i] > distances[longest]) longest = i;
+      if (distances[longest] <= newDistance) return false;
       const other = ids[longest];
-      if (this.degree(other, layer) > this.m >> 1 && this.hasMarkedNeighbor(other, layer, mark)) {
+      if (
+        this.degree(other, layer) > this.m >> 1 &&
+        this.hasDetour(node, other, layer, mark, count - left < LONG_DETOURS)
+      ) {
         this.unlink(node, other, layer);
         return true;
       }
       workspace.batch.removeAt(longest);
     }
     return false;
+  }
+
+  /** True if `other` has a path to `node`, whose neighbors are marked, over one node or optionally two. */
+  private hasDetour(node: number, other: number, layer: number, mark: number, mayBeLong: boolean): boolean {
+    let isFound = this.hasMarkedNeighbor(other, layer, mark);
+    if (isFound || !mayBeLong) return isFound;
+    const { marks } = this.memory.workspace;
+    marks[other] = 0; // a path must not return to its start and then use the link itself
+    for (let i = this.degree(other, layer) - 1; i >= 0 && !isFound; i--) {
+      const next = this.neighbor(other, layer, i);
+      isFound = next !== node && this.hasMarkedNeighbor(next, layer, mark);
+    }
+    marks[other] = mark;
+    return isFound;
   }
 
   private haveCommonNeighbor(a: number, b: number, layer: number): boolean {

@@ -183,3 +183,14 @@ test('a lack of memory leaves an index as it was', () => {
   expect(() => index.add(1, [encode([1])])).toThrow(OutOfMemoryError);
   expect(index.nearest(query([1]), 9)).toEqual({ docs: [0], distances: [16] });
 });
+
+test('vectors without clusters, whose graph has few triangles, find themselves', () => {
+  const { random } = drawFrom(6);
+  const { index, encode, query } = setUp({ metric: 'COSINE', dimension: 64, efConstruction: 60 });
+  const vectors = times(3000, () => times(64, () => random() - 0.5));
+  for (const [doc, vector] of vectors.entries()) index.add(doc, [encode(vector)]);
+  while (index.waiting > 0) index.work();
+  expect(faultsOf(index.graph)).toEqual([]);
+  const missed = vectors.filter((vector, doc) => index.nearest(query(vector), 1).docs[0] !== doc);
+  expect(missed.length).toBeLessThan(10);
+});
