@@ -242,3 +242,14 @@ test.each([
   expect(server.cmd('OBJECT ENCODING h')).toContain(encoding);
   expect(server.cmd('HLEN h')).toBe(':3\r\n');
 });
+
+test.each([
+  ['HSETEX h PXAT 1 FIELDS 3 a 1 x 1 x 1', 3],
+  ['HGETEX h PXAT 1 FIELDS 2 a x', 1],
+  ['HPEXPIREAT h 1 FIELDS 2 a x', 1],
+])('%s counts %i expired fields, as in Redis 8.8', (command, count) => {
+  const server = start('redis-8');
+  server.cmd('HSET h a 1 b 1');
+  server.cmd(command);
+  expect(server.cmd('INFO stats')).toContain(`expired_subkeys:${count}\r`);
+});

@@ -141,7 +141,7 @@ function propagateDeletion(request: Request, db: Database, fields: readonly numb
 /** Emits the event for `count` fields that were given a time in the past. */
 function reportPast(request: Request, db: Database, count: number, changes: number): void {
   const { pastEvent } = dialectOf(db);
-  if (pastEvent === EVENT.hexpired) db.engine.expiredFields += count;
+  db.engine.expiredFields += count;
   db.wrote(request, 1, pastEvent, changes);
 }
 
