@@ -228,7 +228,7 @@ export class Hnsw extends Links {
       }
     }
     for (; skipped.count > 0 && this.degree(node, layer) < this.maxDegree(layer) >> 1; skipped.pop())
-      if (this.makeRoom(skipped.ids[0], layer, skipped.distances[0])) this.link(node, skipped.ids[0], layer);
+      if (!this.isFull(skipped.ids[0], layer)) this.link(node, skipped.ids[0], layer);
     if (this.degree(node, layer) === 0) this.splice(node, nearest, this.neighbor(nearest, layer, 0), layer);
   }
 
