@@ -194,3 +194,17 @@ test('vectors without clusters, whose graph has few triangles, find themselves',
   const missed = vectors.filter((vector, doc) => index.nearest(query(vector), 1).docs[0] !== doc);
   expect(missed.length).toBeLessThan(10);
 });
+
+test.each([32, 64])('IP finds the best of vectors with %i dimensions and unequal lengths, including 0', (dimension) => {
+  const { random } = drawFrom(7);
+  const { index, encode, query } = setUp({ metric: 'IP', dimension });
+  const make = (length) => times(dimension, () => length * (random() - 0.5));
+  for (let doc = 0; doc < 2500; doc++) index.add(doc, [encode(make(doc % 50 === 0 ? 0 : random() ** -0.5))]);
+  while (index.waiting > 0) index.work();
+  expect(faultsOf(index.graph)).toEqual([]);
+  const found = times(40, () => make(1)).flatMap((target) => {
+    const best = index.nearest(query(target, { attributes: [['EF_RUNTIME', '1000000']] }), 10).docs;
+    return index.nearest(query(target), 10).docs.filter((doc) => best.includes(doc));
+  });
+  expect(found.length / 400).toBeGreaterThan(0.9);
+});

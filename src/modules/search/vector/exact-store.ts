@@ -7,7 +7,7 @@
  */
 import { ELEMENTS } from '../../vectors/kernels.js';
 import type { VectorMemory } from '../../vectors/memory.js';
-import { UNDEFINED_DISTANCE, VectorStore } from '../../vectors/vector-store.js';
+import { QUERY, UNDEFINED_DISTANCE, VectorStore } from '../../vectors/vector-store.js';
 import type { Neighbors } from '../../vectors/workspace.js';
 import type { VectorOptions } from './options.js';
 
@@ -19,6 +19,17 @@ function formulaOf({ type, metric }: VectorOptions): Formula {
   if (metric === 'L2') return bits === 8 ? 'expanded squares' : 'squares';
   // Only the wide types can be normalized without losing precision.
   return metric === 'IP' || bits >= 32 ? 'product' : 'cosine';
+}
+
+/**
+ * The distance between two stored vectors of an IP index, from their squared distance and squared lengths. By the
+ * product, all vectors are nearest to the few longest ones, which have no room for that many links. This distance links
+ * vectors of similar direction and length instead, and a query climbs along those links to the long ones.
+ */
+export function linkDistance(squaredDistance: number, a: number, b: number): number {
+  const lengths = Math.sqrt(a) * Math.sqrt(b);
+  // A zero vector is as far from the others as their opposites are.
+  return lengths === 0 ? 4 * Math.sign(squaredDistance) : squaredDistance / lengths;
 }
 
 export class ExactStore extends VectorStore {
@@ -37,7 +48,7 @@ export class ExactStore extends VectorStore {
     const { type, metric } = this.options;
     const at = this.clearElements(id);
     u8.set(blob, at);
-    if (this.formula === 'cosine' || this.formula === 'expanded squares') {
+    if (this.formula === 'cosine' || this.formula === 'expanded squares' || metric === 'IP') {
       const single = this.memory.workspace.single.clear();
       single.append(id, 0);
       this.setTarget(id);
@@ -59,9 +70,10 @@ export class ExactStore extends VectorStore {
 
   private distanceOf(id: number, sum: number): number {
     if (this.formula === 'squares') return sum;
-    if (this.formula === 'product') return 1 - sum;
+    if (this.formula === 'product' && (this.target === QUERY || this.options.metric !== 'IP')) return 1 - sum;
     const a = this.segment.f64[this.header(id) >>> 3];
     const b = this.segment.f64[this.header(this.target) >>> 3];
+    if (this.formula === 'product') return linkDistance(a + b - 2 * sum, a, b);
     return this.formula === 'cosine' ? 1 - sum / Math.sqrt(a * b) : a + b - 2 * sum;
   }
 

@@ -9,9 +9,9 @@
  *
  * HOT path (benchmark: `--parts vectors`).
  */
-import { HEADER_BYTES, VectorStore } from '../../vectors/vector-store.js';
+import { HEADER_BYTES, QUERY, VectorStore } from '../../vectors/vector-store.js';
 import type { Neighbors } from '../../vectors/workspace.js';
-import type { ExactStore } from './exact-store.js';
+import { type ExactStore, linkDistance } from './exact-store.js';
 import type { VectorOptions } from './options.js';
 
 const SCALE = 2;
@@ -89,8 +89,10 @@ export class QuantizedStore extends VectorStore {
       const product = distances[i] * scale * f32[header + SCALE];
       const squaredDistance = squares + f64[header >>> 1] - 2 * product;
       const separation = MIN_SEPARATION * (error + f32[header + ERROR]);
-      if (squaredDistance > separation * separation) distances[i] = isProduct ? 1 - product : squaredDistance * factor;
-      else distances[i] = this.exactDistanceTo(ids[i]);
+      if (!(squaredDistance > separation * separation)) distances[i] = this.exactDistanceTo(ids[i]);
+      else if (!isProduct) distances[i] = squaredDistance * factor;
+      else if (this.target === QUERY) distances[i] = 1 - product;
+      else distances[i] = linkDistance(squaredDistance, squares, f64[header >>> 1]);
     }
   }
 
