@@ -9,7 +9,7 @@ export interface Dialect {
   readonly countsExpired: boolean;
   /** A write replaces an expired field without HDEL, so the key and its TTL survive even if that was the last field. */
   readonly overwritesExpired: boolean;
-  /** The event when a command sets a time in the past. Valkey also counts the field as expired. */
+  /** The event when a command sets a time in the past. */
   readonly pastEvent: number;
   /** HTTL and HEXPIRETIME add this many milliseconds before they round down to seconds. */
   readonly roundingMs: number;
