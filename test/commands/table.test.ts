@@ -192,9 +192,9 @@ describe('command rows', () => {
     }
   });
 
-  test('every command that prefetches a member takes a member or field argument', () => {
+  test('every command that prefetches a member takes a member, field or element argument', () => {
     for (const command of ALL.commands.filter(({ memberArg }) => memberArg > 0)) {
-      expect(`${command.name} ${ALL.docOf(command)[2]}`).toMatch(/[ {](member|field)\b/);
+      expect(`${command.name} ${ALL.docOf(command)[2]}`).toMatch(/[ {](member|field|element)\b/);
     }
   });
 
