@@ -230,7 +230,7 @@ inBrowser('the page', (lab) => {
     expect(await page.getByRole('link').getAttribute('href')).toMatch(/cluster-spec\/?#[a-z-]+$/);
     await button(page, 'Close').last().click();
     await page.getByLabel('Why?').selectOption('slot');
-    await page.getByText('config epoch').waitFor();
+    await page.getByText('config epoch', { exact: true }).waitFor();
   });
 
   test('a lesson fits a phone screen and pauses on the state that its scene describes', async () => {
