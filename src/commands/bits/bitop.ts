@@ -40,7 +40,7 @@ export function bitop(request: Request, reply: ReplyWriter, db: Database, sessio
     sources.push(e);
     if (e !== NONE) length = Math.max(length, db.valueLength(e));
   }
-  // An empty result deletes even an expired destination as if it were alive.
+  // An empty result deletes an expired destination with a `del` event, not an `expired` event.
   const before = length > 0 ? db.find(request, 2) : db.peekIncludingExpired(request, 2);
   if (length > 0) {
     db.replaceString(before, request, 2, length, (to) => {

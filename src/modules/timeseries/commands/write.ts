@@ -148,7 +148,7 @@ export const madd: Handler = (request, reply, db, session) => {
   let error: string | null = null;
   for (let k = 1; k < request.argc; k += 3) {
     error = addSample(request, k, reply, db, false, k > 1 && error === null && request.same(k, k - 3));
-    // RedisTimeSeries stores such a sample, so a replica or an AOF load must not continue without it.
+    // RedisTimeSeries accepts this timestamp, so skipping the sample would lose data on a replica or in an AOF load.
     if (error === TIME_TOO_LARGE) reply.error(error);
     else if (error !== null) replyItemError(reply, session, error);
   }
