@@ -82,6 +82,10 @@ export interface ModuleInstance {
   saveAux?(): AuxRecord[];
   /** Returns the number of definitions loaded. */
   loadAux?(record: AuxRecord, skipped: OnSkipped): number;
+  /** Called after CLUSTER RESET. Deletes the state that belongs to the former cluster, and propagates that. */
+  leftCluster?(): void;
+  /** Called when a node that knew no other node meets one. Returns true if it has deleted state for that reason. */
+  joinedCluster?(): boolean;
   /** The fields of the INFO section that has the module's name. */
   info?(): readonly (readonly [name: string, value: string | number])[];
 }
@@ -97,6 +101,8 @@ export interface ModuleContext {
   log(level: LogLevel, text: string): void;
   /** Returns true if the JavaScript heap has room for this many more bytes. V8 ends the process when it is full. */
   hasHeap(bytes: number): boolean;
+  /** False if clients cannot run the module's commands, and it only keeps the data that it was given. */
+  readonly isOn: boolean;
   /** The arguments of the module's `loadmodule` directive. */
   readonly args: readonly string[];
   setting(name: string): number | string;

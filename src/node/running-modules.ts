@@ -18,6 +18,10 @@ export class RunningModules {
   /** The modules that have a slice of work scheduled. */
   private readonly working = new Set<ModuleName>();
 
+  private isAlone = false;
+  /** True while the modules have not been told that this node has joined a cluster. They answer no shard meanwhile. */
+  isJoining = false;
+
   constructor(private readonly node: Node) {
     node.engine.moduleInstance = (name) => this.instance(name);
   }
@@ -27,6 +31,7 @@ export class RunningModules {
     const { modules, engine } = this.node;
     logModules(modules, engine, (level, text) => this.node.log(level, text));
     for (const { module, path } of modules) if (path !== '') this.instance(module);
+    this.clusterChanged();
   }
 
   private instance(name: ModuleName): ModuleInstance {
@@ -46,6 +51,7 @@ export class RunningModules {
       engine,
       host,
       node: this.node,
+      isOn: modules.some(({ module }) => module === name) || MODULES[name].partOf === engine.profile.name,
       args: modules.find(({ module }) => module === name)?.args ?? [],
       hasHeap: (bytes) => host.process.heap?.canAllocate(bytes) ?? true,
       wallMs: () => clock.at(host.monotonicMs()),
@@ -86,7 +92,42 @@ export class RunningModules {
     });
   }
 
+  /** Called after each step of the cluster core. */
+  clusterChanged(): void {
+    const wasAlone = this.isAlone;
+    this.isAlone = this.node.membership?.cluster.view.table.size === 1;
+    if (wasAlone && !this.isAlone) this.isJoining = true;
+    this.finishJoining();
+  }
+
+  /** Waits for a load, which may still bring the state of another cluster, and for the end of an atomic step. */
+  private finishJoining(): void {
+    if (!this.isJoining) return;
+    const { loading, scripting, migration, engine, isReplica } = this.node;
+    if (loading.progress !== null || scripting.busyReply !== null || migration.isExecSuspended) return;
+    this.isJoining = false;
+    if (isReplica) return;
+    const deleted = [...this.instances.values()].filter((instance) => instance.joinedCluster?.());
+    if (deleted.length > 0 && engine.size === 0) this.node.storage.saving.flushed();
+  }
+
+  /**
+   * Runs CLUSTER RESET. The files are replaced too, or else a restart would bring the former cluster's state into the
+   * next one. A replica is emptied without a command in its AOF.
+   */
+  resetCluster<T extends { readonly ok: boolean }>(reset: () => T): T {
+    const { storage, isReplica } = this.node;
+    const hadState = this.auxRecords().length > 0;
+    const reply = reset();
+    if (!reply.ok) return reply;
+    for (const instance of this.instances.values()) instance.leftCluster?.();
+    if (hadState) storage.saving.flushed();
+    if (hadState && isReplica && this.node.config.appendonly) storage.aof.rewriting.request(true);
+    return reply;
+  }
+
   tick(): void {
+    this.finishJoining();
     for (const instance of this.instances.values()) {
       instance.shards?.tick();
       instance.tick?.();

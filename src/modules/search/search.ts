@@ -89,8 +89,32 @@ export class Search implements ModuleInstance, KeyListener {
     if (index.isBroken) fail(`${name}: the index ran out of memory. Drop it and create it again.`);
   }
 
+  /**
+   * Whether every use of an index reaches this node now. A replica sees none of its primary's queries, and no query
+   * arrives during a load or a pause, while the cluster is down, or while the module is off.
+   */
+  private get seesAllUses(): boolean {
+    const { engine, isOn } = this.context;
+    return isOn && engine.mayExpire && !this.shards.isLoading && this.shards.cluster?.health.state !== 'fail';
+  }
+
+  /** How long an index is known to have been unused. */
+  idleMs({ usage }: SearchIndex): number {
+    return usage.isTimed && this.seesAllUses ? this.context.wallMs() - usage.lastAt : Number.NEGATIVE_INFINITY;
+  }
+
+  /** Starts a new idle period for each index after a time in which uses could be missed. */
+  private timeIndexes(): void {
+    const { seesAllUses } = this;
+    for (const { usage } of this.indexes.values()) {
+      if (!usage.isTimed) usage.lastAt = this.context.wallMs();
+      usage.isTimed = seesAllUses;
+    }
+  }
+
   tick(): void {
     this.cursors.expire();
+    this.timeIndexes();
     this.cluster.tick();
     for (const index of this.indexes.values()) {
       index.arena.trim();
@@ -126,6 +150,14 @@ export class Search implements ModuleInstance, KeyListener {
       ['search_used_memory_indexes', this.memoryBytes()],
       ['search_vectors_waiting', fields.reduce((sum, { vectors }) => sum + (vectors?.waiting ?? 0), 0)],
     ];
+  }
+
+  leftCluster(): void {
+    this.cluster.forgetAll();
+  }
+
+  joinedCluster(): boolean {
+    return this.cluster.joined();
   }
 
   saveAux(): AuxRecord[] {
@@ -179,6 +211,7 @@ export class Search implements ModuleInstance, KeyListener {
   private create(name: string): SearchIndex {
     this.free(name);
     const index = new SearchIndex(this.context, this.catalog.indexes.get(name)!);
+    index.usage.isTimed = this.seesAllUses;
     this.indexes.set(name, index);
     return index;
   }

@@ -67,6 +67,7 @@ export class Responder<Q> {
     const { loading, replication, scripting, migration, checks, host } = this.node;
     if (loading.progress !== null || replication.loading !== null) return 'it is loading its data';
     if (scripting.busyReply !== null || migration.isExecSuspended) return 'it is running a script or a transaction';
+    if (this.node.runningModules.isJoining) return 'it is joining the cluster';
     if (host.process.heap?.isShort()) return 'its heap is nearly full';
     if (writes && this.cluster.role === 'replica') return 'it is a replica';
     return writes && (checks.pause ?? checks.isHeld) !== null ? 'its writes are paused' : null;

@@ -59,6 +59,7 @@ export interface ShardNode {
   readonly blocking: { unblockWith(session: Session, write: (reply: ReplyWriter) => void): boolean };
   readonly dispatcher: { readonly inCommand: boolean; readonly propagation: { endUnit(unwrapped: boolean): void } };
   readonly migration: { readonly isExecSuspended: boolean };
+  readonly runningModules: { readonly isJoining: boolean };
   readonly scripting: { readonly busyReply: unknown };
   readonly replication: { readonly loading: unknown };
   readonly loading: { readonly progress: unknown };

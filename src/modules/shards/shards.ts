@@ -72,10 +72,13 @@ export class Shards<Q> implements Topology {
     return this.cluster !== null && this.responder.obstacle(true) === null;
   }
 
+  get isLoading(): boolean {
+    return this.node.loading.progress !== null || this.node.replication.loading !== null;
+  }
+
   /** False between commands and during a load. */
   get isInClientCommand(): boolean {
-    const { dispatcher, loading, replication } = this.node;
-    return dispatcher.inCommand && loading.progress === null && replication.loading === null;
+    return this.node.dispatcher.inCommand && !this.isLoading;
   }
 
   /** False if this node has all keys, or if the command comes from its primary or its AOF. */

@@ -75,6 +75,7 @@ export class NodeCluster implements ClusterApi {
   /** Called after each step of the cluster core. */
   clusterChanged(): void {
     this.migrations.clusterChanged();
+    this.node.runningModules.clusterChanged();
     this.slotCounters?.resetForeign(this.slots, this.shardPrimaryId);
   }
 
@@ -140,7 +141,8 @@ export class NodeCluster implements ClusterApi {
     if (node.durable && adminCommand.name === 'DELSLOTS' && adminCommand.slots.some((slot) => node.hasKeysIn(slot)))
       return refuseBecause('the keys in these slots would be lost');
     if (node.durable) this.membership.durable({ what: 'primary-link', isUp: node.replication.isConnected });
-    return this.membership.adminCommand(adminCommand);
+    const run = (): AdminReply => this.membership.adminCommand(adminCommand);
+    return adminCommand.name === 'RESET' ? node.runningModules.resetCluster(run) : run();
   }
 
   defersReply(session: Session): boolean {

@@ -117,6 +117,13 @@ export class CatalogCopy {
     }
   }
 
+  /** Deletes all items, but no documents, and gives them no new versions. Returns their number. */
+  deleteAll(): number {
+    const items = [...this.versions.all.keys()].filter((item) => this.versions.exists(item));
+    for (const item of items) this.replace(item, []);
+    return items.length;
+  }
+
   private replace(item: string, commands: Commands): void {
     const old = this.versions.commandsOf(item);
     if (JSON.stringify(old) === JSON.stringify(commands)) return;

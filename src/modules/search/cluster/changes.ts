@@ -67,9 +67,19 @@ function* deleteDocuments(coordinator: Coordinator, args: string[]): Asking<void
 export function* expireEverywhere(coordinator: Coordinator, index: SearchIndex): Asking<void> {
   const { search } = coordinator;
   const { name, temporaryMs } = index.definition;
-  const idleMs = Math.min(...(yield* collect(coordinator, IDLE_TIME, ['', name])));
+  const idleMs = yield* idleTimeOf(coordinator, index);
   if (idleMs < temporaryMs!) index.usage.lastAt = search.context.wallMs() - idleMs;
   else if (search.indexes.get(name) === index) yield* dropEverywhere(coordinator, ['FT.DROPINDEX', name]);
+}
+
+/** While a shard cannot answer, queries fail before they reach the index. That time does not count as idle. */
+function* idleTimeOf(coordinator: Coordinator, index: SearchIndex): Asking<number> {
+  try {
+    return Math.min(...(yield* collect(coordinator, IDLE_TIME, ['', index.definition.name])));
+  } catch (error) {
+    if (error instanceof SearchError) index.usage.isTimed = false;
+    throw error;
+  }
 }
 
 const DROP_TARGET: Part<{ name: string; deletes: boolean } | null> = {
@@ -129,8 +139,7 @@ const DELETE_DOCUMENTS: Part<boolean> = {
 
 const IDLE_TIME: Part<number> = {
   name: 'idle-time',
-  run: ({ search, args }) =>
-    search.context.wallMs() - (search.indexes.get(args[1]) ?? fail(UNKNOWN_INDEX)).usage.lastAt,
+  run: ({ search, args }) => Math.max(0, search.idleMs(search.indexes.get(args[1]) ?? fail(UNKNOWN_INDEX))),
 };
 
 export const CHANGE_PARTS = [DROP_TARGET, LIST_DOCUMENTS, DELETE_DOCUMENTS, IDLE_TIME];

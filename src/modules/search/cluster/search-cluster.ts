@@ -35,6 +35,7 @@ import {
 } from './reports.js';
 import { AGGREGATE_PARTS, aggregateEverywhere } from './rows.js';
 import { pull } from './synchronize.js';
+import { isDeleted } from './versions.js';
 
 const WRITERS = new Set(CHANGES.values());
 
@@ -145,6 +146,31 @@ export class SearchCluster {
     if (deletes) context.requestWork();
   }
 
+  /**
+   * Versions are comparable only within one cluster. The deletions that a node has recorded elsewhere would drop this
+   * cluster's items of the same name. A node without slots and keys has no use for its definitions either, and they
+   * could replace the cluster's, or delete its keys as a TEMPORARY index.
+   */
+  joined(): boolean {
+    const { shards, context } = this.search;
+    const { slots, myId } = shards.cluster!;
+    if (slots.countOf(myId) === 0 && context.engine.size === 0) return this.forgetAll();
+    const hadDeletions = this.copy.versions.forget(isDeleted);
+    context.engine.changes?.endDeletions();
+    return hadDeletions;
+  }
+
+  /** Deletes this node's definitions and their versions, so that no other node takes that for a deletion. */
+  forgetAll(): boolean {
+    const { context } = this.search;
+    const count = this.copy.deleteAll();
+    if (count > 0)
+      context.log('notice', `Deleted ${count} search definitions from outside this node's current cluster`);
+    const hadVersions = this.copy.versions.forget(() => true);
+    context.engine.changes?.endDeletions();
+    return count > 0 || hadVersions;
+  }
+
   storeFlushed(): void {
     if (!this.search.shards.mayWrite) return;
     this.copy.versions.storeFlushed();
@@ -153,7 +179,7 @@ export class SearchCluster {
 
   tick(): void {
     const { search } = this;
-    const { shards, context } = search;
+    const { shards } = search;
     if (!shards.mayWrite) return;
     const { myId } = shards.cluster!;
     this.storeFlushed();
@@ -165,7 +191,7 @@ export class SearchCluster {
     if (shards.ownerOf(0) !== myId) return;
     for (const index of search.indexes.values()) {
       const { temporaryMs } = index.definition;
-      if (temporaryMs !== null && context.wallMs() >= index.usage.lastAt + temporaryMs)
+      if (temporaryMs !== null && search.idleMs(index) >= temporaryMs)
         this.startIfDue('expiry', (cluster) => expireEverywhere({ search, cluster, session: INTERNAL_SESSION }, index));
     }
   }

@@ -82,6 +82,15 @@ export class Versions {
     );
   }
 
+  /** Removes the chosen versions, and the deletions that are not stored yet. Returns true if any was stored. */
+  forget(isChosen: (version: string) => boolean): boolean {
+    this.flushed = new Map();
+    this.cachedAll = this.cachedDigest = null;
+    const words = [...this.stored].flatMap(([item, version]) => (isChosen(version) ? [`${version} ${item}`] : []));
+    this.write('delete-words', words);
+    return words.length > 0;
+  }
+
   /** Call this before the catalog is cleared. Without `deletes`, the node only forgets its items. */
   willClear(deletes: boolean): void {
     this.flushed = new Map(deletes ? [...this.all].map(([item, version]) => [item, deleted(version)]) : []);

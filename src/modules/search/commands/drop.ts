@@ -70,8 +70,8 @@ function deleteKey({ db }: SearchIndex, key: string): boolean {
 export function expireTemporary(search: Search, index: SearchIndex): void {
   const { engine } = search.context;
   const { name, temporaryMs } = index.definition;
-  if (temporaryMs === null || search.context.wallMs() < index.usage.lastAt + temporaryMs) return;
-  if (!engine.mayExpire || search.scans.has(index) || index.isBroken) return;
+  if (temporaryMs === null || search.idleMs(index) < temporaryMs) return;
+  if (search.scans.has(index) || index.isBroken) return;
   const keys: string[] = [];
   index.documents.each((doc) => keys.length < DELETIONS_PER_TICK && keys.push(index.documents.key(doc)));
   for (const key of keys) if (deleteKey(index, key)) engine.changes?.expired(0, 2).text('DEL').slice(sliceOf(key));

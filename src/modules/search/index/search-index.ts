@@ -54,8 +54,11 @@ export class SearchIndex {
   writes = 0;
   /** Set when an allocation failed in mid-write, or just before a drop. The index then stops following its keys. */
   isBroken = false;
-  /** For FT.INFO and TEMPORARY. `dialects` has a bit for each dialect. */
-  readonly usage = { count: 0, lastAt: 0, dialects: 0, scanMs: 0 };
+  /**
+   * For FT.INFO and TEMPORARY. `dialects` has a bit for each dialect. While `isTimed` is false, `lastAt` may have
+   * missed a use, and says nothing about how long the index has been idle.
+   */
+  readonly usage = { count: 0, lastAt: 0, isTimed: false, dialects: 0, scanMs: 0 };
   private readonly expiryTimes: ExpiryTimes;
   private readonly filter: ReturnType<typeof compileFilter> | null;
   private readonly byName = new Map<string, FieldIndex>();
