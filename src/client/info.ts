@@ -92,7 +92,12 @@ export function primaryAddressOf({
   return resolveLoopback({ host: field(info, 'master_host'), port: count(info, 'master_port') }, address);
 }
 
-/** Returns the number of keys in each database that has any. */
+/** An empty server has the heading alone. A text without it says nothing about the keys. */
+export function hasKeyspaceSection(text: string): boolean {
+  return /^(# *Keyspace|db\d+:)/im.test(text);
+}
+
+/** Returns the number of keys in each database that INFO lists with any. See `hasKeyspaceSection`. */
 export function keyCountsOf(info: Fields): Map<number, number> {
   return new Map(
     [...info]

@@ -203,6 +203,10 @@ function warningsOf(request: CopyRequest, reads: Plan['reads'], facts: Facts): s
       'The target does not report evicted_keys, so evictions cannot be noticed. Check the result with "compare".',
     ],
     [
+      target.primaries.some(({ replid }) => replid === ''),
+      'The target does not report its replication state, so a failover that loses keys cannot be noticed.',
+    ],
+    [
       target.refused.has('RESTORE'),
       'The target refuses RESTORE. Values are built with commands, which is slow and excludes streams and module values.',
     ],

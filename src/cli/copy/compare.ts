@@ -1,5 +1,6 @@
 /** `sextet compare`: checks that two deployments have the same data. */
 import { Comparer } from '../../tools/copy/compare.js';
+import { totalKeys } from '../../tools/net/databases.js';
 import { withDeployment } from '../../tools/net/deployment.js';
 import { UserError } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
@@ -60,7 +61,7 @@ async function runCompare(options: ParsedOptions<typeof OPTIONS>, terminal: Term
     const a = await resolveFirstLocation(options.args[0] ?? '', options, terminal, root);
     const b = await resolveLocation(options.args[1] ?? null, 'target', options, terminal, root);
     const comparison = await withDeployment(a, async (first) => {
-      meter.report.expected = await first.keyCount();
+      meter.report.expected = await totalKeys(first);
       return withDeployment(b, (second) => new Comparer(first, second, settings).compare());
     }).finally(() => meter.done());
     if (!options.json) return printComparison(terminal, comparison, options.limit);

@@ -35,7 +35,8 @@ export async function joinCluster(
       );
     const { viewer, lines } = await viewOf(node);
     if (lines.size > 1) throw new UserError(`${name} already belongs to a cluster. Use CLUSTER RESET to remove it`);
-    if (keyCountsOf(parseInfo(node.info)).size > 0 || lines.get(viewer)?.slots.length !== 0)
+    const hasKeys = keyCountsOf(parseInfo(node.info)).size > 0 || Number(await send(node, 'DBSIZE')) > 0;
+    if (hasKeys || lines.get(viewer)?.slots.length !== 0)
       throw new UserError(`${name} has keys or slots. Only an empty node can be added`);
     progress.step(`introducing ${name} to the other nodes`);
     const others = survey.nodes.filter(isReachable);

@@ -4,7 +4,7 @@
  */
 import { formatAddress, resolveLoopback } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
-import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
+import { fieldOf, hasKeyspaceSection, keyCountsOf, parseInfo } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
 import { Connection, type Credentials } from '../net/connection.js';
@@ -55,8 +55,9 @@ export interface ReachableNode extends SurveyedNode {
 }
 
 export interface Usage {
-  readonly keys: number;
-  readonly memoryBytes: number;
+  /** Null if INFO does not report it. */
+  readonly keys: number | null;
+  readonly memoryBytes: number | null;
   /** The bytes of the replication stream that a replica has yet to apply. Null without a link to a primary. */
   readonly lagBytes: number | null;
 }
@@ -207,5 +208,6 @@ function usageOf(info: string, primaryInfo: string | undefined): Usage {
   const isLinked = primaryInfo !== undefined && fieldOf(info, 'master_link_status') === 'up';
   // The replica may have been queried after its primary, so its offset can be the larger one.
   const lagBytes = isLinked ? Math.max(offsetOf(primaryInfo) - offsetOf(info), 0) : null;
-  return { keys, memoryBytes: Number(fieldOf(info, 'used_memory')), lagBytes };
+  const memory = fieldOf(info, 'used_memory');
+  return { keys: hasKeyspaceSection(info) ? keys : null, memoryBytes: memory === '' ? null : Number(memory), lagBytes };
 }

@@ -13,6 +13,7 @@ import { OPCODE } from '../../persistence/rdb-layout.js';
 import { asFileError } from '../../server/file-error.js';
 import { configText } from '../redis-conf.js';
 import { UserError, withFile } from '../user-error.js';
+import { countKeys, totalKeys } from '../net/databases.js';
 import { type Deployment, describeLocation } from '../net/deployment.js';
 import { NO_DEFINITIONS, readAuxRecords } from './definitions.js';
 import { distinctKeys } from './distinct-keys.js';
@@ -23,7 +24,7 @@ import { readKeys, releaseEntries, scanKeys } from './key-reader.js';
 import { RdbScanner, UnknownEncoding } from './rdb-scanner.js';
 import type { ReplicaLink } from './replica-link.js';
 import { rdbMagic } from '../net/server-format.js';
-import { openReplicaLinks } from './transfer.js';
+import { HIDDEN_MIGRATIONS, openReplicaLinks } from './transfer.js';
 import { lengthBytes, rdbRecordOf, READ_BYTES } from './value.js';
 
 const MANIFEST = 'manifest.json';
@@ -60,8 +61,9 @@ export async function backUp(
     'Slots of the source are moving, so a backup could miss keys. Try again after the resharding.',
   );
   if (source.isMigrating) throw moved;
+  if (source.hidesMigrations) report.note(HIDDEN_MIGRATIONS);
   const { slotMap } = source;
-  report.expected = await source.keyCount();
+  report.expected = await totalKeys(source);
   const createdAt = new Date().toISOString();
   const links = usesScan ? null : await openReplicaLinks(source, { report }, () => 'snapshot only');
   const contents = links?.map(snapshotContent) ?? [scannedContent(source, report)];
@@ -130,7 +132,7 @@ function scannedContent(source: Deployment, report: Report): RdbContent {
     if (libraries === null) report.note(NO_LIBRARIES);
     for (const code of unionOf(libraries ?? []).values())
       yield Buffer.concat([Buffer.from([OPCODE.FUNCTION2]), lengthBytes(code.length), code]);
-    for (const [database, expected] of await source.keyCounts()) {
+    for (const [database, expected] of await countKeys(source, () => true)) {
       yield Buffer.concat([Buffer.from([OPCODE.SELECTDB]), lengthBytes(database)]);
       for await (const keys of distinctKeys(scanKeys(source, database), expected)) {
         const entries = (await readKeys(source, database, keys)).filter((entry) => entry !== null);

@@ -5,9 +5,10 @@
 import { createHash } from 'node:crypto';
 import { isStream } from '../../persistence/streams/stream-builder.js';
 import { sleep } from '../net/client-host.js';
+import { findDatabases } from '../net/databases.js';
 import type { Deployment } from '../net/deployment.js';
 import { readLibraries, unionOf } from './functions.js';
-import { isSelected, type Selection } from './job.js';
+import { databasesOf, isSelected, type Selection } from './job.js';
 import { askEach, KEYS_PER_BATCH, readKeys, releaseEntries, scanKeys } from './key-reader.js';
 import { isRedis6 } from '../net/server-format.js';
 import { describeRule, isSeries, readLinks } from './series-rules.js';
@@ -95,13 +96,11 @@ export class Comparer {
   private async *candidates(): AsyncGenerator<{ database: number; found: Buffer[] }> {
     const { a, b } = this;
     const { selection } = this.options;
-    for (const database of (await a.keyCounts()).keys()) {
-      if (selection.databaseFor(database) === null) continue;
+    const { source, target } = databasesOf(selection);
+    for (const database of await findDatabases(a, source))
       for await (const keys of scanKeys(a, database)) yield { database, found: keys.filter(selection.hasKey) };
-    }
-    for (const inB of (await b.keyCounts()).keys()) {
-      const database = selection.sourceOf(inB);
-      if (database === null) continue;
+    for (const inB of await findDatabases(b, target)) {
+      const database = selection.sourceOf(inB) as number;
       for await (const all of scanKeys(b, inB)) {
         const keys = all.filter(selection.hasKey);
         const exists = (await this.has(a, database)) ? await askEach(a, database, 'EXISTS', keys) : [];

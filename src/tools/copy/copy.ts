@@ -1,6 +1,7 @@
 /** A single copy from any kind of source: plan, write, and check that the target has kept the keys. */
 import { statSync } from 'node:fs';
 import type { Plan } from '../../copy/plan.js';
+import { totalKeys } from '../net/databases.js';
 import { type Deployment, type Location, withDeployment } from '../net/deployment.js';
 import { AofCopy } from './aof/copy.js';
 import { findAof } from './aof/source.js';
@@ -14,7 +15,7 @@ export function copyOnce(source: Location | string, target: Location, job: Job, 
   if (typeof source !== 'string')
     return withDeployment(target, (to) =>
       withDeployment(source, async (from) => {
-        job.report.expected = await from.keyCount();
+        job.report.expected = await totalKeys(from);
         return carryOut(from, to, job, (transfer) => transfer.fromDeployment(from));
       }),
     );

@@ -18,10 +18,15 @@ export function copiesDefinitions({ selection }: Job): boolean {
   return selection.hasFunctions && selection.databaseFor(0) === 0;
 }
 
-/** Returns null if the node has a module with such state but cannot dump it, like every server but sextet. */
+/** Returns null if the node may have a module with such state but cannot dump it, like every server but sextet. */
 async function recordsOn(link: Connection): Promise<AuxRecord[] | null> {
   const records: AuxRecord[] = [];
-  for (const command of dumpCommandsOf(BUILTIN_MODULES, String(await ask(link, ['INFO', 'modules'])))) {
+  const info = String(await ask(link, ['INFO', 'modules']));
+  // A node that does not list its modules may have any of them.
+  const commands = /^(# *Modules|module:)/im.test(info)
+    ? dumpCommandsOf(BUILTIN_MODULES, info)
+    : BUILTIN_MODULES.flatMap(({ aux }) => aux?.dumpCommand ?? []);
+  for (const command of commands) {
     const reply = await ask(link, [command]);
     const dumped = Buffer.isBuffer(reply) ? decodeAuxRecords(reply) : null;
     if (dumped === null) return null;

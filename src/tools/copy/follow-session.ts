@@ -3,6 +3,7 @@ import { formatAddress } from '../../client/address.js';
 import type { Activity, AuditScope } from '../../copy/audit.js';
 import type { Checkpoint, FollowState } from '../../copy/follow-state.js';
 import type { Applied, Event, Survey, TakenChanges } from '../../copy/protocol.js';
+import { totalKeys } from '../net/databases.js';
 import type { Deployment } from '../net/deployment.js';
 import { ChangeCollector, Changes, idOf } from './changes.js';
 import { Comparer, type Comparison } from './compare.js';
@@ -103,7 +104,7 @@ export class FollowSession {
     const { source, streams, transfer } = this;
     const snapshots = streams.filter(({ link }) => link.hasSnapshot).length;
     if (streams.length === 0 || snapshots > 0)
-      Object.assign(this.job.report, { read: 0, expected: await source.keyCount() });
+      Object.assign(this.job.report, { read: 0, expected: await totalKeys(source) });
     await transfer.begin();
     if (streams.length === 0) await transfer.byScan(source);
     await Promise.all(

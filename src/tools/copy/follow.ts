@@ -6,6 +6,7 @@ import { Follower, type FollowerSettings } from '../../copy/follower.js';
 import type { Plan } from '../../copy/plan.js';
 import type { Effect, Event, Outcome, Status } from '../../copy/protocol.js';
 import { REAL_HOST } from '../net/client-host.js';
+import { countKeys } from '../net/databases.js';
 import { Deployment, type Location } from '../net/deployment.js';
 import { Interrupted } from '../net/errors.js';
 import { UserError } from '../user-error.js';
@@ -14,7 +15,7 @@ import { copiesDefinitions, distinctDefinitions, readAuxRecords } from './defini
 import { FollowSession } from './follow-session.js';
 import type { Claim, FollowStore } from './follow-store.js';
 import { readLibraries, unionOf } from './functions.js';
-import { type Job, withPlan } from './job.js';
+import { databasesOf, type Job, withPlan } from './job.js';
 import { scanKeys, selectKeys } from './key-reader.js';
 import { OwnedKeys } from './owned-keys.js';
 import { makePlan } from './preflight.js';
@@ -271,7 +272,7 @@ function loadState({ store, description }: FollowOptions): FollowState | null {
 /** Throws if the target has a selected key, a definition or a library, which a follower would overwrite. */
 async function refuseUsedTarget(target: Deployment, job: Job): Promise<void> {
   const { selection } = job;
-  for (const database of (await target.keyCounts()).keys()) {
+  for (const database of (await countKeys(target, databasesOf(selection).target)).keys()) {
     if (selection.sourceOf(database) === null) continue;
     for await (const all of scanKeys(target, database)) {
       const [key] = await selectKeys(target, database, all, selection);

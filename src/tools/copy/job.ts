@@ -3,6 +3,7 @@ import type { Glob } from '../../base/glob.js';
 import type { TargetLoss } from '../../copy/lineage.js';
 import type { Plan } from '../../copy/plan.js';
 import { KEY_TYPE_NAMES } from '../../keyspace/types/modules/module-type.js';
+import type { IsNeeded } from '../net/databases.js';
 import type { Deployment } from '../net/deployment.js';
 import { Progress } from './progress.js';
 import { type Entry, typeNameOf } from './value.js';
@@ -49,6 +50,11 @@ export function selectionOf({ match, exclude, types, databases }: Filters): Sele
     hasFunctions: match.length === 0 && types.length === 0,
     isDisjoint: databases.size > 0 && [...databases.values()].every((to) => !databases.has(to)),
   };
+}
+
+/** The tests for the selected databases, by their numbers on each side. */
+export function databasesOf({ databaseFor, sourceOf }: Selection): Record<'source' | 'target', IsNeeded> {
+  return { source: (database) => databaseFor(database) !== null, target: (database) => sourceOf(database) !== null };
 }
 
 export function isSelected(selection: Selection, { database, key, value }: Entry): boolean {

@@ -11,6 +11,7 @@ import type { Applied, Losses } from '../../copy/protocol.js';
 import type { AuxRecord } from '../../persistence/module-aux.js';
 import { ReplyError } from '../../resp/reply-parser.js';
 import { Batch } from '../net/batch.js';
+import { countKeys } from '../net/databases.js';
 import type { Deployment } from '../net/deployment.js';
 import { errorOf, isTransient, withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
@@ -28,7 +29,7 @@ import {
   writeDefinitions,
 } from './definitions.js';
 import { type Libraries, NO_LIBRARIES, readLibraries, unionOf, writeLibraries } from './functions.js';
-import { isSelected, type Job } from './job.js';
+import { databasesOf, isSelected, type Job } from './job.js';
 import { askEach, KEYS_PER_BATCH, readKeys, releaseEntries, scanKeys, selectKeys, slotOf } from './key-reader.js';
 import type { KeyWriter } from './key-writer.js';
 import { LargeKeys, type Replay } from './large-keys.js';
@@ -243,7 +244,7 @@ export class Mirror {
     const selection = audits.includes('values') ? job.selection : { ...job.selection, hasType };
     const comparer = new Comparer(source, target, { selection, ttlToleranceMs: TTL_TOLERANCE_MS });
     const differing = new Set<string>();
-    for (const database of (await source.keyCounts()).keys())
+    for (const database of (await countKeys(source, databasesOf(selection).source)).keys())
       for await (const all of selection.databaseFor(database) === null ? [] : scanKeys(source, database)) {
         const differences = await comparer.compareKeys(database, await selectKeys(source, database, all, selection));
         if (differences.length === 0) continue;
@@ -265,7 +266,7 @@ export class Mirror {
     missing: Buffer[];
   }> {
     const { source, target, job } = this.options;
-    for (const inTarget of (await target.keyCounts()).keys()) {
+    for (const inTarget of (await countKeys(target, databasesOf(job.selection).target)).keys()) {
       const database = job.selection.sourceOf(inTarget);
       if (database === null || !(await source.hasDatabase(database))) continue;
       for await (const all of scanKeys(target, inTarget)) {

@@ -17,13 +17,14 @@ import {
 } from '../../copy/plan.js';
 import { ReplyError } from '../../resp/reply-parser.js';
 import { sleep } from '../net/client-host.js';
+import { countKeys, totalKeys } from '../net/databases.js';
 import { type Deployment, describeLocation } from '../net/deployment.js';
 import { Interrupted, isTransient, withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
 import { isRedis6 } from '../net/server-format.js';
 import { UserError } from '../user-error.js';
 import { EVENT_PATTERN, hasEventSetting } from './feeds.js';
-import type { Job } from './job.js';
+import { databasesOf, type Job } from './job.js';
 import { slotOf } from './key-reader.js';
 import { nodesToRead } from './replicas.js';
 import { isWatched, SourceFence } from './source-fence.js';
@@ -64,6 +65,10 @@ export async function makePlan(
   ]);
   const plan = decidePlan(request, { source: sourceFacts, target: targetFacts, sharesChannels });
   if (!plan.ok) throw new (plan.isTransient ? Interrupted : UserError)(plan.message);
+  // These throw now, before any write, if a later scan could not tell which databases to read.
+  const mirrors = mode !== 'once' && !passesCommands;
+  if (!isFile && (plan.reads === 'scan' || mirrors)) await countKeys(source, databasesOf(selection).source);
+  if (mirrors) await countKeys(target, databasesOf(selection).target);
   for (const warning of plan.warnings) report.noteOnce(warning);
   return plan;
 }
@@ -110,7 +115,7 @@ async function inspectSide(
     server: side.format.name,
     isCluster: side.isCluster,
     primaries: await readStatuses(side),
-    keys: await side.keyCount(),
+    keys: await totalKeys(side),
     refused,
     writeError: errors.find(([name, text]) => name === 'SET' && NOT_WRITABLE.test(text))?.[1] ?? null,
   };

@@ -1,6 +1,7 @@
 /** Reads the status of each primary of a deployment, in the order of `deployment.primaries`. */
-import type { Fields } from '../../client/info.js';
+import { type Fields, hasKeyspaceSection, parseInfo } from '../../client/info.js';
 import { type NodeStatus, statusOf } from '../../copy/lineage.js';
+import { totalKeys } from '../net/databases.js';
 import type { Deployment } from '../net/deployment.js';
 
 /** The fields of a status that may be a second old. */
@@ -22,10 +23,14 @@ export class StatusReader {
 
   /** Unless `isFull`, the other sections come from an earlier call. */
   read(isFull: boolean): Promise<NodeStatus[]> {
+    let total: Promise<number> | null = null;
     return this.deployment.onPrimaries(async (link) => {
       const earlier = isFull ? undefined : this.latest.get(link.name);
       if (earlier === undefined) {
-        const info = await link.info('default');
+        const text = await link.text('INFO', 'default');
+        // A status only says whether there are keys, and only for all primaries together does that matter.
+        const keyspace = hasKeyspaceSection(text) ? '' : `\ndb0:keys=${await (total ??= totalKeys(this.deployment))}`;
+        const info = parseInfo(text + keyspace);
         this.latest.set(link.name, new Map([...info].filter(([name]) => STEADY_FIELDS.test(name))));
         return statusOf(link.name, info);
       }

@@ -9,6 +9,7 @@ import { asFileError } from '../../server/file-error.js';
 import { sizeOf } from '../aof-file.js';
 import { isZlibError } from '../rdb/gunzip.js';
 import { UserError } from '../user-error.js';
+import { countKeys } from '../net/databases.js';
 import type { Deployment } from '../net/deployment.js';
 import {
   copiesDefinitions,
@@ -19,7 +20,7 @@ import {
 } from './definitions.js';
 import { distinctKeys } from './distinct-keys.js';
 import { type Libraries, librariesOf, NO_LIBRARIES, readLibraries, unionOf, writeLibraries } from './functions.js';
-import { isSelected, type Job, type Report } from './job.js';
+import { databasesOf, isSelected, type Job, type Report } from './job.js';
 import { readKeys, releaseEntries, scanKeys, selectKeys } from './key-reader.js';
 import { KeyWriter } from './key-writer.js';
 import type { ShardProgress } from './progress.js';
@@ -36,6 +37,8 @@ const BATCHES_IN_FLIGHT = 4;
 const FILE_CHUNK_BYTES = 1 << 17;
 const FROM_FILE: Origin = { deployment: null, isSnapshot: true };
 const USE_FOLLOW = 'Use --follow --replace.';
+export const HIDDEN_MIGRATIONS =
+  'The source refuses CLUSTER NODES, so it cannot be checked that no slot is moving. A moving key may be missed.';
 
 export class Transfer {
   readonly writer: KeyWriter;
@@ -75,6 +78,7 @@ export class Transfer {
     const { slotMap } = source;
     if (source.isMigrating)
       throw new UserError(`Slots of the source are moving, so keys could be missed. ${USE_FOLLOW}`);
+    if (source.hidesMigrations) job.report.noteOnce(HIDDEN_MIGRATIONS);
     const links = job.usesScan
       ? null
       : await openReplicaLinks(await nodesToRead(source, job), job, () => 'snapshot only');
@@ -179,7 +183,7 @@ export async function* scanSelection(
   { selection, report }: Job,
 ): AsyncGenerator<{ database: number; keys: Buffer[] }> {
   const shards = trackShards(source, report);
-  for (const [database, expected] of await source.keyCounts()) {
+  for (const [database, expected] of await countKeys(source, databasesOf(selection).source)) {
     if (selection.databaseFor(database) === null) continue;
     for await (const found of distinctKeys(scanKeys(source, database, report.progress), expected)) {
       const keys = await selectKeys(source, database, found, selection);

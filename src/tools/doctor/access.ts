@@ -85,6 +85,24 @@ export function describeAccess(access: AccessFailure): readonly [what: string, r
   return row === undefined ? [`denied access: ${access.text}`, 'check its log'] : [row[1], row[2]];
 }
 
+/** A field of each INFO section that the rules read. */
+const INFO_SECTIONS = { memory: 'used_memory', persistence: 'aof_enabled', replication: 'role' };
+
+/** The other rules are silent about what a server does not report, which must not look like good health. */
+export const uncheckedParts: Rule = forEach((server) => {
+  const missing = [
+    ...Object.entries(INFO_SECTIONS).flatMap(([section, name]) => (server.info.has(name) ? [] : [`INFO ${section}`])),
+    ...(server.settings.size === 0 ? ['CONFIG GET'] : []),
+    ...(isClustered(server) && server.view === null ? ['CLUSTER NODES'] : []),
+    ...(isClustered(server) && server.cluster.size === 0 ? ['CLUSTER INFO'] : []),
+  ];
+  if (missing.length === 0) return null;
+  return hint(
+    `was checked only in part, because it does not answer ${missing.join(', ')}`,
+    'if possible, connect to the server itself, as a user with +info +config|get +cluster',
+  );
+});
+
 export const busPort: Rule = forEach((server) => {
   if (server.isBusReachable !== false) return null;
   const port = selfOf(server)?.busPort;

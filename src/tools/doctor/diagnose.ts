@@ -10,6 +10,7 @@ import {
   passwordWithoutMasterauth,
   inaccessibleServers,
   passwordNotRequired,
+  uncheckedParts,
 } from './access.js';
 import { clocks, directives, versions } from './consistency.js';
 import {
@@ -41,7 +42,7 @@ import { certificate, failedAppend, failedSave, rejectedConnections, loading, me
 // biome-ignore format: a table
 const RULES: readonly Rule[] = [
   inaccessibleServers, passwordNotRequired, passwordWithoutMasterauth, passwordsThatDiffer, announcedAsLoopback,
-  openToOthers, usersWithoutPassword,
+  uncheckedParts, openToOthers, usersWithoutPassword,
   waitingShard, outOfSync, tooFewVoters, copyNotOnDisk,
   withoutOwner, twoOwners, openSlots, failedNodes, withoutAddress, handshakes, notInCluster, viewsThatDiffer,
   epochsThatDiffer, stateFail, busPort,

@@ -62,7 +62,9 @@ async function examine(connection: Connection, key: Credentials): Promise<Server
   const info = await ask('INFO', 'everything');
   const repliedAt = Date.now();
   if (info instanceof ReplyError) return inaccessibleReport(address, { kind: 'refused', text: info.text });
-  const fields = parseInfo(textOf(info));
+  const fields = new Map(parseInfo(textOf(info)));
+  if (!fields.has('cluster_enabled') && viewOf(textOf(await ask('CLUSTER', 'NODES'))) !== null)
+    fields.set('cluster_enabled', '1');
   const isClustered = field(fields, 'cluster_enabled') === '1';
   const view = isClustered ? viewOf(textOf(await ask('CLUSTER', 'NODES'))) : null;
   const server: ServerReport = {

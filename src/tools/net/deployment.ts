@@ -5,7 +5,6 @@
 import type { Timer } from '../../base/host.js';
 import { type Address, formatAddress, resolveUnknownHost } from '../../client/address.js';
 import { parseClusterNodes } from '../../client/cluster-nodes.js';
-import { keyCountsOf } from '../../client/info.js';
 import { parseRedirect } from '../../client/redirect.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
@@ -60,6 +59,8 @@ export class Deployment {
   hasNewOwner = false;
   /** True if a slot is in the state MIGRATING or IMPORTING. */
   isMigrating = false;
+  /** True if a primary refuses CLUSTER NODES, so that `isMigrating` is unknown. */
+  hidesMigrations = false;
   private epochs = '';
   private readonly owners = new Array<Address | undefined>(SLOT_COUNT);
   private readonly addresses = new Map<string, Address>();
@@ -106,7 +107,10 @@ export class Deployment {
     const info = await (await this.link(seed)).info('default');
     if ((info.get('redis_mode') ?? info.get('server_mode')) === 'sentinel')
       throw new UserError(`${formatAddress(seed)} is a sentinel. Use redis+sentinel://${formatAddress(seed)}/GROUP.`);
-    this.isCluster = info.get('cluster_enabled') === '1';
+    // A node that is taken for a single server would hide the keys of all other shards.
+    this.isCluster = info.has('cluster_enabled')
+      ? info.get('cluster_enabled') === '1'
+      : Array.isArray(await (await this.link(seed)).ask('CLUSTER', 'SLOTS'));
     await this.refresh();
     const infos = await this.onPrimaries((link) => link.info('server'));
     this.format = infos.map(serverFormatOf).reduce((a, b) => (a.rdbVersion <= b.rdbVersion ? a : b));
@@ -152,6 +156,7 @@ export class Deployment {
   /** Returns the nodes that have keys but no slot, because their first slot is still being migrated. */
   private async findImporters(owners: readonly Address[]): Promise<Address[]> {
     const replies = await Promise.all(owners.map(async (owner) => (await this.link(owner)).ask('CLUSTER', 'NODES')));
+    this.hidesMigrations = replies.some((reply) => reply instanceof ReplyError);
     const views = replies.map((reply) => parseClusterNodes(String(reply)));
     const selves = views.flatMap((lines) => lines.filter(({ flags }) => flags.includes('myself')));
     const importers = new Set(selves.flatMap(({ moves }) => moves.map(({ peerId }) => peerId)));
@@ -252,18 +257,6 @@ export class Deployment {
     const names = new Set(this.primaries.map(formatAddress));
     const links = await Promise.all([...this.links.values()].map((link) => link.catch(() => null)));
     return links.filter((link): link is Connection => link !== null && names.has(link.name));
-  }
-
-  /** Returns the number of keys in each database that has any. */
-  async keyCounts(): Promise<Map<number, number>> {
-    const counts = new Map<number, number>();
-    for (const info of await this.onPrimaries((link) => link.info('keyspace')))
-      for (const [database, keys] of keyCountsOf(info)) counts.set(database, (counts.get(database) ?? 0) + keys);
-    return new Map([...counts].sort(([a], [b]) => a - b));
-  }
-
-  async keyCount(): Promise<number> {
-    return [...(await this.keyCounts()).values()].reduce((sum, keys) => sum + keys, 0);
   }
 
   /**

@@ -5,7 +5,7 @@
  *   CLUSTER INFO ──┼──▶ told       timeout ──▶ silent       unreachable ──▶ gone       access denied ──▶ locked
  *   INFO ──────────┘
  */
-import { type Fields, parseInfo } from '../../client/info.js';
+import { type Fields, hasKeyspaceSection, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError, textOf } from '../../resp/reply-reader.js';
 import { Connection } from '../net/connection.js';
 import { type AccessFailure, connect, type Endpoint, whyLost } from '../net/access.js';
@@ -92,7 +92,9 @@ export class NodePoller {
     const refusal = [nodes, state, facts].find((reply) => reply instanceof ReplyError);
     if (refusal !== undefined) return { kind: 'locked', access: { kind: 'refused', text: refusal.text } };
     const view = parseView(textOf(nodes) ?? '');
-    const [cluster, info] = [parseInfo(textOf(state) ?? ''), parseInfo(textOf(facts) ?? '')];
+    const text = textOf(facts) ?? '';
+    const keyspace = hasKeyspaceSection(text) ? '' : `\ndb0:keys=${await connection.ask('DBSIZE')}`;
+    const [cluster, info] = [parseInfo(textOf(state) ?? ''), parseInfo(text + keyspace)];
     const aheadMs = Number(info.get('server_time_usec') ?? middle * 1000) / 1000 - middle;
     const explained = seesProblem(view, cluster) ? await this.explain(connection) : null;
     return { kind: 'told', view, cluster, info, aheadMs, explained };

@@ -22,6 +22,14 @@ const ROWS: readonly Row[] = [
 
   // access
   [
+    'names what it could not check',
+    (w) => {
+      w.at(27104).change('info', /^used_memory:.*$/m, '');
+      w.at(27104).rest = { settings: new Map() };
+    },
+    'hint 27104: was checked only in part, because it does not answer INFO memory, CONFIG GET',
+  ],
+  [
     'reports an unreachable server',
     (w) => (w.at(27104).rest = { access: { kind: 'unreachable', reason: 'connection timed out' } }),
     'wrong 27104: is unreachable (connection timed out)',

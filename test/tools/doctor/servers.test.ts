@@ -179,5 +179,5 @@ test('a remote replica with master_host 127.0.0.1 is matched with the primary on
 test('servers without CONFIG GET output produce no false findings', () => {
   const cluster = new CapturedCluster();
   for (const one of cluster.all) one.change('settings', /.*/s, '');
-  expect(diagnose(cluster.reports)).toEqual([]);
+  expect(diagnose(cluster.reports)).toMatchObject([{ rank: 'hint', what: expect.stringContaining('only in part') }]);
 });

@@ -63,6 +63,8 @@ export class ToolProcess implements ClientHost, Party, FollowStore {
   readonly random: () => number;
   /** Sees every request of the tool. */
   onWrite: (to: Address, bytes: Uint8Array) => void = () => {};
+  /** May change whole lines of the replies in place, as a proxy would. It does not see a replication stream. */
+  onLines: ((from: Address, lines: Buffer) => void) | null = null;
   private isKilled = false;
   /** The events that wait while the process is suspended, or null while it runs. */
   private queued: (() => void)[] | null = null;
@@ -93,14 +95,23 @@ export class ToolProcess implements ClientHost, Party, FollowStore {
   }
 
   dial(to: ServerAddress, _tls: unknown, { onUp, onBytes, onDown }: TransportEvents): Transport {
+    let [partialLine, isStream] = [Buffer.alloc(0), false];
     const link = this.driver.sim.network.connect(this, to as Address, {
       onUp: () => onUp(null),
-      onBytes: (bytes) => onBytes(Buffer.from(bytes)),
+      onBytes: (bytes) => {
+        if (this.onLines === null || isStream) return onBytes(Buffer.from(bytes));
+        const all = Buffer.concat([partialLine, bytes]);
+        const lines = all.subarray(0, all.lastIndexOf('\n') + 1);
+        partialLine = all.subarray(lines.length);
+        this.onLines(to as Address, lines);
+        if (lines.length > 0) onBytes(lines);
+      },
       onDown: (reason) => onDown(reason === '' ? null : new Error(reason)),
     });
     return {
       write: (bytes, onWritten) => {
         this.onWrite(to as Address, bytes);
+        isStream ||= this.onLines !== null && Buffer.from(bytes).includes('\r\nPSYNC\r\n');
         link.write(bytes);
         onWritten?.();
       },

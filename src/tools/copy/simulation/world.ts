@@ -8,10 +8,11 @@ import { compileLua } from '../../../server/lua-module.js';
 import { Random } from '../../../sim/random.js';
 import { Disk } from '../../../sim/simulation/disk.js';
 import { Simulation } from '../../../sim/simulation/simulation.js';
-import type { Location } from '../../net/deployment.js';
+import { type Location, withDeployment } from '../../net/deployment.js';
 import { slotOf } from '../key-reader.js';
 import { Interrupted } from '../../net/errors.js';
 import { UserError } from '../../user-error.js';
+import { Comparer } from '../compare.js';
 import { copyOnce } from '../copy.js';
 import { FollowRunner } from '../follow.js';
 import { type Job, Report, selectionOf } from '../job.js';
@@ -35,6 +36,15 @@ const USER = 'copier';
 const MAX_SHIFT_MS = 250;
 const WRITE_EVERY_MS = 25;
 
+/** `databases` leaves the heading of the keyspace section. */
+const INFO_PARTS = {
+  keyspace: /^(# Keyspace|db\d+:keys=).*/gm,
+  databases: /^db\d+:keys=.*/gm,
+  modules: /^(# Modules|module:name=).*/gm,
+  cluster: /^cluster_enabled:.*/gm,
+};
+export type HiddenPart = keyof typeof INFO_PARTS;
+
 export interface Setting extends Features {
   readonly source: Shape;
   readonly target: Shape;
@@ -43,10 +53,13 @@ export interface Setting extends Features {
   /** The ACL rules of the tool's user on each side. */
   readonly sourceRules: string;
   readonly targetRules: string;
+  /** What the tool does not see in the INFO of each side. */
+  readonly sourceHides?: readonly HiddenPart[];
+  readonly targetHides?: readonly HiddenPart[];
 }
 
 export interface Command {
-  readonly mode: 'once' | 'follow' | 'cutover';
+  readonly mode: 'once' | 'follow' | 'cutover' | 'compare';
   readonly job?: Partial<Job>;
   readonly acceptsLoss?: boolean;
   /** Replace the usual addresses and the source's password. */
@@ -146,10 +159,20 @@ export class World {
       this.sim.violate(GUARANTEES.owned, `it deletes ${/\r\n(theirs[^\r]*)/.exec(text)?.[1]} in the target`);
   }
 
+  /** Lines are overwritten, so that the length of the reply stays right. */
+  private hideInfo(from: Address, bytes: Buffer): void {
+    const isSource = this.source.servers.some(({ port }) => port === from.port);
+    for (const part of (isSource ? this.setting.sourceHides : this.setting.targetHides) ?? [])
+      for (const { index, 0: line } of bytes.toString('latin1').matchAll(INFO_PARTS[part]))
+        bytes.fill(' ', index, index + line.length);
+  }
+
   start(command: Command): Run {
     const { sim } = this;
     const process = new ToolProcess(this.driver, this.disk, this.random);
     process.onWrite = (to, bytes) => this.checkRequests(to, bytes);
+    const { sourceHides = [], targetHides = [] } = this.setting;
+    if (sourceHides.length + targetHides.length > 0) process.onLines = (from, lines) => this.hideInfo(from, lines);
     const messages: string[] = [];
     const say = (text: string): void => {
       messages.push(text);
@@ -185,6 +208,13 @@ export class World {
     if (mode === 'once') {
       await copyOnce(source, target, job, '');
       return { outcome: 'copied', isSuccess: report.problems === 0 };
+    }
+    if (mode === 'compare') {
+      const options = { selection: job.selection, ttlToleranceMs: MAX_SHIFT_MS };
+      const { differences } = await withDeployment(source, (a) =>
+        withDeployment(target, (b) => new Comparer(a, b, options).compare()),
+      );
+      return { outcome: differences.length > 0 ? 'different' : 'verified', isSuccess: differences.length === 0 };
     }
     const onStatus = (status: Status): void => {
       if (status.phase === run.status) return;
