@@ -65,6 +65,8 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   }
 
   redirect(request: Request, id: number, client: Client): string | null {
+    // The command is postponed and checked again. An ASK now could be caused by a key that is only missing half-way.
+    if (this.isExecSuspended && this.node.scripting.busyReply === null) return null;
     return this.node.redirector?.redirect(request, id, client) ?? null;
   }
 

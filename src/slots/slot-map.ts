@@ -36,13 +36,23 @@ interface OwnedSlots {
 const NO_SLOTS: Uint8Array = emptyBitmap();
 
 export class SlotMap<Owner = string> {
-  private readonly owners = new Array<Owner | null>(SLOT_COUNT).fill(null);
+  private owners = new Array<Owner | null>(SLOT_COUNT).fill(null);
   private readonly byOwner = new Map<Owner, OwnedSlots>();
   private readonly mine = emptyBitmap();
   private assigned = 0;
   private changes = 0;
 
   constructor(private me: Owner) {}
+
+  clone(): SlotMap<Owner> {
+    const clone = new SlotMap(this.me);
+    clone.owners = this.owners.slice();
+    for (const [owner, owned] of this.byOwner) clone.byOwner.set(owner, { ...owned, bitmap: owned.bitmap.slice() });
+    clone.mine.set(this.mine);
+    clone.assigned = this.assigned;
+    clone.changes = this.changes;
+    return clone;
+  }
 
   /** A counter that increases whenever slot ownership changes. Use it to invalidate data derived from the map. */
   get version(): number {

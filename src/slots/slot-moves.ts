@@ -20,6 +20,13 @@ export class SlotMoves<Owner = string> {
   private readonly sources = new Map<number, Owner>();
   private readonly moving = new Uint8Array(SLOT_COUNT);
 
+  clone(): SlotMoves<Owner> {
+    const clone = new SlotMoves<Owner>();
+    for (const [slot, to] of this.targets) clone.migrate(slot, to);
+    for (const [slot, from] of this.sources) clone.import(slot, from);
+    return clone;
+  }
+
   /** HOT path: called for every command. Usually no slot is moving, and the table can stay out of the CPU's caches. */
   isMoving(slot: number): boolean {
     return !this.isEmpty && this.moving[slot] === 1;

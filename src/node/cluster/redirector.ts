@@ -29,6 +29,8 @@ import {
 import type { Client } from '../client.js';
 import type { Config } from '../config/config.js';
 
+type Routing = Pick<Cluster, 'myId' | 'role' | 'shardPrimaryId' | 'health' | 'slots' | 'moves' | 'node'>;
+
 export class Redirector implements SlotView<NodeId> {
   private readonly tally = new KeyTally();
   private readonly places = new KeyPositions();
@@ -49,7 +51,7 @@ export class Redirector implements SlotView<NodeId> {
   private readonly clusterScanId: number;
 
   constructor(
-    private readonly cluster: Cluster,
+    private readonly cluster: Routing,
     private readonly table: CommandTable,
     private readonly engine: Engine,
     private readonly config: Config,
@@ -68,6 +70,24 @@ export class Redirector implements SlotView<NodeId> {
     this.sourcesFirst = table.maskOf(({ keySpecs }) => keySpecs[0]?.find === 'range' && keySpecs[1]?.find === 'keynum');
     this.execId = table.byName(Buffer.from('exec'))?.id ?? -1;
     this.migrateId = table.byName(Buffer.from('migrate'))?.id ?? -1;
+  }
+
+  /** Returns a redirector that keeps the present state of the cluster. */
+  snapshot(): Redirector {
+    const { cluster } = this;
+    const { myId, role, shardPrimaryId, health, slots, moves } = cluster;
+    const peers = [...slots.holders, ...moves.migrations().map((move) => move.with)];
+    const nodes = new Map(peers.map((id) => [id, cluster.node(id)]));
+    const routing: Routing = {
+      myId,
+      role,
+      shardPrimaryId,
+      health: { ...health },
+      slots: slots.clone(),
+      moves: moves.clone(),
+      node: (id) => nodes.get(id) ?? null,
+    };
+    return new Redirector(routing, this.table, this.engine, this.config, this.programs, this.api);
   }
 
   // ── SlotView ──────────────────────────────────────────────────────────────

@@ -7,11 +7,26 @@
  *
  * Migrating the keys before the EXEC would be simpler but wrong: the transaction may modify them first.
  *
- * No client sees a partial transaction, except for Pub/Sub messages that the transaction published. All clients wait,
- * including monitors and replicas. The primary's replication stream, new snapshots, expiry and all periodic tasks
- * except the cluster's also wait. Events that cannot wait (a role change, lost slots, a manual failover) make the EXEC
- * finish immediately, so that it completes before the event, as it would in Redis. The remaining commands run even if
- * the client disconnects.
+ * A long script, function or debugging session is suspended in the same way, alone or inside an EXEC. Whatever can
+ * happen during a suspension either waits or is invisible (test/scripting/between-slices.test.ts):
+ *
+ *   commands, also of monitors and replicas    wait, or get BUSY; so ACL rules, the configuration and pauses stay
+ *   the primary's stream, a new snapshot       wait
+ *   expiry, eviction, blocked clients          wait; the clock of TTLs stands still
+ *   a shutdown signal, other periodic tasks    wait, except for the cluster's
+ *   modules: timers, indexing, other shards    wait
+ *   atomic slot migration, trimming            wait
+ *   the rounds of `durability quorum`          wait (durable/held-output.ts)
+ *   cluster state, slot owners, open slots     invisible (scripting/conditions.ts)
+ *   the link to the primary, good replicas     invisible, likewise
+ *   disk errors                                invisible, likewise
+ *   `maxmemory`                                invisible: it is checked once, before the first command
+ *   a role change, lost slots, a full sync,    cannot wait: the EXEC first runs to its end, under the conditions in
+ *   the pause of a manual failover             which it began
+ *   the client disconnects                     the remaining commands run
+ *
+ * Pub/Sub messages of the transaction are delivered meanwhile. Reports such as INFO and CLUSTER NODES show the present
+ * state, and a command still fails if the process itself has no memory left.
  */
 import type { OpenUnit } from '../../commands/propagation.js';
 import { ALERT } from '../../commands/command-checks.js';
@@ -38,6 +53,7 @@ export class SuspendedExec {
     this.isReady = (checks.alert & ALERT.ready) !== 0;
     checks.set('ready', false);
     checks.isExecSuspended = true;
+    node.scripting.freezeConditions();
     if (client.suspension === null) throw new Error('Cannot suspend an EXEC that has no suspended command');
     client.suspension.replies = out.takeFrom(mark);
   }
@@ -59,6 +75,7 @@ export class SuspendedExec {
     dispatcher.call(this.request, client);
     client.commandCount += Math.max(0, dispatcher.processed - processed);
     if (client.suspension === null) {
+      node.scripting.thawConditions();
       node.updateTime(dispatcher.startedMs); // The expiry clock was frozen during the EXEC.
       checks.afterRequest(this.request.command, client);
     }

@@ -6,7 +6,6 @@
  * first write, the OOM, disk and replica checks are skipped, because a half-executed script is worse than an extra
  * write.
  */
-import { diskError, hasGoodReplicas } from '../replication/refusals.js';
 import { viewOf } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
 import { FLAG } from '../../commands/row.js';
@@ -14,6 +13,7 @@ import type { Request } from '../../resp/request.js';
 import type { CommandReply } from '../../scripting/redis-library.js';
 import { Client, NO_CONNECTION } from '../client.js';
 import type { Node } from '../node.js';
+import type { Conditions } from './conditions.js';
 import type { KeyLocks } from './key-locks.js';
 import { checkReadOnlyCall, checkShardCall } from './rest-rules.js';
 
@@ -22,6 +22,8 @@ export interface RunContext {
   readonly caller: Client;
   /** The node whose role and slots apply. It differs from the script's node in a forked debugging session. */
   readonly origin: Node;
+  /** Replaced by a snapshot when the script is suspended. */
+  conditions: Conditions;
   readonly readsOnly: boolean;
   readonly ignoresMemory: boolean;
   readonly crossesSlots: boolean;
@@ -131,7 +133,7 @@ export class Calls {
     const flags = table.flags[id]!;
     const isMeantForClients = (flags & FLAG.NOSCRIPT) !== 0 && !this.node.server.debug.ignoresNoScript;
     if (isMeantForClients || id === this.migrateId) return ERRORS.NOT_FROM_SCRIPT;
-    if (isStale(context.origin) && (flags & FLAG.STALE) === 0) return STALE;
+    if (context.conditions.isStale && (flags & FLAG.STALE) === 0) return STALE;
     const denied = context.caller.isUnrestricted
       ? null
       : this.node.access.checkInScript(request, context.caller, this.client.database);
@@ -146,8 +148,9 @@ export class Calls {
     return this.restRefusal(request, context) ?? this.slotRefusal(request, context);
   }
 
-  private restRefusal(request: Request, { locks, readsOnly, caller }: RunContext): string | null {
-    const { table, config, redirector } = this.node;
+  private restRefusal(request: Request, { locks, readsOnly, caller, conditions }: RunContext): string | null {
+    const { table, config } = this.node;
+    const { redirector } = conditions;
     const command = table.commands[request.command]!;
     const refusal = locks?.check(command, request) ?? null;
     if (refusal !== null || caller.fromPrimary) return refusal;
@@ -156,10 +159,10 @@ export class Calls {
     return readsOnly && caller.link.requiresToken === true ? checkReadOnlyCall(command) : null;
   }
 
-  private writeRefusal({ caller, origin: node }: RunContext): string | null {
+  private writeRefusal({ caller, conditions }: RunContext): string | null {
     if (caller.fromPrimary) return null;
-    if (node.replication.isReplica && node.config.replicaReadOnly) return ERRORS.READ_ONLY_REPLICA;
-    return diskError(node) ?? (hasGoodReplicas(node) ? null : ERRORS.NO_REPLICAS);
+    if (conditions.isReadOnlyReplica) return ERRORS.READ_ONLY_REPLICA;
+    return conditions.diskError ?? (conditions.hasGoodReplicas ? null : ERRORS.NO_REPLICAS);
   }
 
   private isFullFor(flags: number, { ignoresMemory, wasOutOfMemory, hasWritten, caller }: RunContext): boolean {
@@ -167,7 +170,7 @@ export class Calls {
   }
 
   private slotRefusal(request: Request, context: RunContext): string | null {
-    const { redirector } = context.origin;
+    const { redirector } = context.conditions;
     const { caller } = context;
     if (redirector === null || caller.fromPrimary) return null;
     this.client.readOnly = caller.readOnly;
@@ -180,10 +183,6 @@ export class Calls {
     context.slot = slot;
     return null;
   }
-}
-
-function isStale({ replication, config }: Node): boolean {
-  return replication.isReplica && !replication.isConnected && !config.replicaServeStaleData;
 }
 
 /** Converts a cluster redirect to a script error, because a script cannot be redirected. */

@@ -45,6 +45,7 @@ export class DebugForks {
     const twin = twinOf(client, child);
     const evalRequest = request.copy();
     child.scripting.parent = node;
+    child.scripting.freezeConditions(node);
     // As in Redis, the client leaves this node, which ignores the requests that follow the EVAL.
     node.replyQueue.sendNow(client);
     node.gone(client);

@@ -5,11 +5,10 @@
  * A script without a shebang is rejected only on a stale replica. Otherwise it starts, and each command that it calls
  * is checked individually.
  */
-import { aofWriteError, ERRORS } from '../../base/errors.js';
+import { ERRORS } from '../../base/errors.js';
 import type { ScriptCall } from '../../commands/scripts/api.js';
 import { SCRIPT_FLAG, UNDECLARED } from '../../scripting/shebang.js';
 import type { Node } from '../node.js';
-import { hasGoodReplicas } from '../replication/refusals.js';
 import type { RunContext } from './calls.js';
 
 const NO_CLUSTER = "ERR Can not run script on cluster, 'no-cluster' flag is set.";
@@ -27,26 +26,24 @@ const AOF_ERROR =
 
 export function refusalOf(node: Node, { program, isReadOnly }: ScriptCall, context: RunContext): string | null {
   const { flags } = program;
-  const { replication, config } = node;
-  const isStale = replication.isReplica && !replication.isConnected && !config.replicaServeStaleData;
+  const { isStale } = context.conditions;
   if ((flags & UNDECLARED) !== 0) return isStale ? ERRORS.MASTER_DOWN : null;
   if ((flags & SCRIPT_FLAG['no-cluster']) !== 0 && node.isCluster) return NO_CLUSTER;
   if (isStale && (flags & SCRIPT_FLAG['allow-stale']) === 0) return STALE;
   if ((flags & SCRIPT_FLAG['no-writes']) !== 0) return null;
   return (
-    writerRefusal(node, isReadOnly, context) ??
+    writerRefusal(isReadOnly, context) ??
     (context.wasOutOfMemory && !context.ignoresMemory ? ERRORS.OUT_OF_MEMORY : null)
   );
 }
 
-function writerRefusal(node: Node, readsOnly: boolean, { caller }: RunContext): string | null {
-  const { storage, replication, config } = node;
+function writerRefusal(readsOnly: boolean, { caller, conditions }: RunContext): string | null {
   if (!caller.fromPrimary) {
-    if (replication.isReplica && config.replicaReadOnly) return ON_REPLICA;
-    if (storage.saving.refusesWrites) return CANNOT_SAVE;
-    const { error } = storage.aof;
-    if (error !== null) return `${AOF_ERROR}${aofWriteError(error).split(': ').at(-1)}`;
+    if (conditions.isReadOnlyReplica) return ON_REPLICA;
+    const { diskError } = conditions;
+    if (diskError === ERRORS.CANNOT_SAVE) return CANNOT_SAVE;
+    if (diskError !== null) return `${AOF_ERROR}${diskError.split(': ').at(-1)}`;
   }
   if (readsOnly) return WRITE_IN_RO_COMMAND;
-  return hasGoodReplicas(node) ? null : ERRORS.NO_REPLICAS;
+  return conditions.hasGoodReplicas ? null : ERRORS.NO_REPLICAS;
 }

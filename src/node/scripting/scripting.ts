@@ -16,6 +16,7 @@
 import { busyError, ERRORS } from '../../base/errors.js';
 import { TARGET } from '../../commands/propagation-targets.js';
 import type { KillCommand, RunningProgram, ScriptCall, ScriptingApi } from '../../commands/scripts/api.js';
+import { FLAG } from '../../commands/row.js';
 import type { Session } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -28,6 +29,7 @@ import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 import { pushArguments, ScriptArguments } from './arguments.js';
 import { Calls, type RunContext } from './calls.js';
+import { type Conditions, CurrentConditions } from './conditions.js';
 import { DebugForks } from './debug-fork.js';
 import { DebugSession, MAX_DEBUG_INPUT_BYTES } from './debug-session.js';
 import { causeOfBreak, type Engine, isWorthReplacing, makeEngine } from './engine.js';
@@ -40,7 +42,7 @@ import { NodeScriptApi } from './script-api.js';
 const SLICE_MS = 50;
 /**
  * While a slot or role change is pending, a script that has not written anything is aborted after running for this
- * long.
+ * long, unless another command of its transaction may write.
  */
 const GRACE_MS = 500;
 const CHUNK_NAME = '@user_script';
@@ -88,8 +90,11 @@ export class Scripting implements ScriptingApi {
   private debugForks: DebugForks | null = null;
   /** The node of which this one is a copy for SCRIPT DEBUG YES. */
   parent: Node | null = null;
+  private readonly currentConditions: CurrentConditions;
+  private frozenConditions: Conditions | null = null;
 
   constructor(private readonly node: Node) {
+    this.currentConditions = new CurrentConditions(node);
     this.calls = new Calls(node);
     this.functions = new Functions(node, this.calls, () => this.context());
     node.memory.usageOf.scripts = () => this.cache.bytes;
@@ -105,6 +110,16 @@ export class Scripting implements ScriptingApi {
     if (this.running === null) throw new Error('a script command was called while no script is running');
     return this.running.context;
   };
+
+  /** Makes scripts see the present conditions of `node` until `thawConditions`. Further calls change nothing. */
+  freezeConditions(node = this.node): void {
+    this.frozenConditions ??= node.scripting.currentConditions.snapshot();
+    if (this.running !== null) this.running.context.conditions = this.frozenConditions;
+  }
+
+  thawConditions(): void {
+    this.frozenConditions = null;
+  }
 
   // ── script cache ──────────────────────────────────────────────────────────
 
@@ -291,6 +306,7 @@ export class Scripting implements ScriptingApi {
     this.lastContext = {
       caller,
       origin,
+      conditions: this.frozenConditions ?? this.currentConditions,
       readsOnly: isReadOnly || neverWrites,
       ignoresMemory: neverWrites || (flags & SCRIPT_FLAG['allow-oom']) !== 0,
       crossesSlots: !isDeclared || (flags & SCRIPT_FLAG['allow-cross-slot-keys']) !== 0,
@@ -331,6 +347,15 @@ export class Scripting implements ScriptingApi {
     return client.fromPrimary || this.node.migration.mustFinishExec;
   }
 
+  /** True if no write is separated from the others of its script or transaction when the script ends here. */
+  private mayAbort({ context, client, call }: Running): boolean {
+    if (context.hasWritten || client.fromPrimary) return false;
+    const mayWrite = ({ command }: Request): boolean =>
+      (this.node.table.flags[command]! & (FLAG.WRITE | FLAG.MAY_REPLICATE)) !== 0;
+    const writers = client.runningTransaction?.queued.filter(mayWrite).length ?? 0;
+    return writers <= Number(mayWrite(call.request));
+  }
+
   private pass(running: Running, args: number, reply: ReplyWriter): void {
     const { call, client, engine } = running;
     let pass = this.resumeSafely(engine, args);
@@ -342,8 +367,7 @@ export class Scripting implements ScriptingApi {
       if (this.isOverThreshold(engine)) this.node.clock.advanceFrozen(this.node.engine.now);
       if (!this.mustEnd(client)) return this.suspend(running);
       this.debugSession?.debugger?.detach();
-      if (!running.context.hasWritten && !client.fromPrimary && this.node.host.monotonicMs() > until)
-        return this.abort(running, TOO_LATE, reply);
+      if (this.mayAbort(running) && this.node.host.monotonicMs() > until) return this.abort(running, TOO_LATE, reply);
       pass = this.resumeSafely(engine, 0);
     }
     if (typeof pass === 'string') return this.replaceBroken(running, pass, reply);

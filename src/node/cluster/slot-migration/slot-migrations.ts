@@ -233,6 +233,7 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
 
   /** Called after each step of the cluster core, which may have changed slot owners, roles and probes. */
   clusterChanged(): void {
+    if (this.node.migration.isExecSuspended) return; // the step of the next tick calls this again
     for (const runner of this.runners) runner.step({ kind: 'Check' });
   }
 
