@@ -9,6 +9,7 @@
  */
 import type { Command } from '../commands/table.js';
 import type { Request } from '../resp/request.js';
+import { REAL_SUBCOMMANDS } from './absent-commands.js';
 import type { CommandCatalog } from './command-catalog.js';
 import { hasWhitespace, lowerCase, RULE_ERRORS, type RuleError } from './rule-error.js';
 
@@ -92,8 +93,22 @@ export class AllowedCommands {
     const bar = name.lastIndexOf('|');
     if (allowed && bar >= 0) return this.allowSubcommand(rule.slice(1), name, bar);
     const command = this.catalog.find(name);
-    if (command === null) return RULE_ERRORS.unknown;
+    if (command === null) return bar < 0 ? RULE_ERRORS.unknown : this.denyFirstArgument(name, bar);
     this.set(command, allowed);
+    return null;
+  }
+
+  /** Applies a rule such as `-ft.config|set`, by allowing only the other first arguments. */
+  private denyFirstArgument(name: string, bar: number): RuleError | null {
+    const command = this.catalog.find(name.slice(0, bar));
+    const known = REAL_SUBCOMMANDS.get(name.slice(0, bar)) ?? [];
+    const denied = name.slice(bar + 1);
+    if (command === null || !known.includes(denied)) return RULE_ERRORS.unknown;
+    if (this.isAllowed(command)) {
+      this.set(command, false);
+      for (const argument of known) this.allowFirstArgument(command, argument);
+    }
+    this.firstArguments.get(command.id)?.delete(denied);
     return null;
   }
 
@@ -105,7 +120,7 @@ export class AllowedCommands {
     if (bar === name.length - 1) return RULE_ERRORS.syntax;
     if (command.subcommands.length === 0) {
       if (hasWhitespace(written)) return RULE_ERRORS.syntax; // ACL SAVE would write an unparsable file
-      this.catalog.warn(`${MISUSE} (offender: +${written})`);
+      if (!REAL_SUBCOMMANDS.has(command.name)) this.catalog.warn(`${MISUSE} (offender: +${written})`);
       this.allowFirstArgument(command, written.slice(bar + 1));
       return null;
     }

@@ -6,7 +6,7 @@
 import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
 import { CATEGORIES, categoriesOf, MODULE_CATEGORIES } from '../commands/row.js';
 import type { Command } from '../commands/table.js';
-import { isOfAbsentModule } from './absent-commands.js';
+import { isAbsentCommand } from './absent-commands.js';
 
 /**
  * Describes a command's channel arguments: only the first argument is a channel, all arguments are channel names, or
@@ -52,9 +52,12 @@ export class CommandCatalog {
 
   /** Returns true if `name` is a command or `@category` that only other profiles, modules or servers have. */
   isHidden(name: string): boolean {
-    if (isOfAbsentModule(name)) return true;
+    if (isAbsentCommand(name)) return true;
     if (name.startsWith('@')) return CATEGORIES.has(name.slice(1)) && !this.categories.has(name.slice(1));
-    return this.find(name) === null && this.commands.some((command) => command.name === name);
+    const [first] = name.split('|');
+    const isNamed = (command: Command): boolean =>
+      command.name === name || (command.name === first && command.module !== null && command.isHidden);
+    return this.find(name) === null && this.commands.some(isNamed);
   }
 
   /** The commands of each category that the server has. */

@@ -92,3 +92,33 @@ test('only redis-8 lets a client name arrays, vector sets and HOTKEYS', () => {
   }
   expect(redis.cmd('ACL SETUSER u -hotkeys|nothing')).toMatch(/Unknown command or category/);
 });
+
+describe.each(['redis-7.0', 'valkey-9', 'redis-8'])('an ACL file under %s', (profile) => {
+  const ON = ['loadmodule redisearch.so', 'loadmodule redistimeseries.so'];
+  function load(rules: string, conf: readonly string[]) {
+    const host = new TestHost();
+    host.files.write('users.acl', Buffer.from(`user u on nopass ~* ${rules}\n`));
+    return nodeOn(host, [`compat ${profile}`, 'aclfile users.acl', ...conf]);
+  }
+
+  test.each(['-ft.dropindx', '-ts.dell', '+ft.serch|i', '-search.info'])('is refused with the typo %s', (rule) => {
+    for (const conf of [[], ON]) expect(load(`+@all ${rule}`, conf).access.startupErrors?.join()).toContain(rule);
+    expect(() => new TestNode(`compat ${profile}`, `user u ${rule}`)).toThrow('Unknown command');
+  });
+
+  test('may name the commands that only the real modules have', () => {
+    const rules = '-FT.DEBUG -_FT.DEBUG|DUMP_TERMS -search.CLUSTERSET -timeseries.REFRESHCLUSTER +ts.nrange -bf.load';
+    for (const conf of [[], ON])
+      expect(load(`+@all ${rules} -ft.config|set +ft.search|i`, conf).access.startupErrors).toBeNull();
+  });
+
+  test('applies rules for subcommands of Search, also after ACL SAVE', () => {
+    const server = new TestNode(`compat ${profile}`, ...ON, 'user u +@all -ft.config|set -ft.search +ft.search|i');
+    const saved = server.node.access.users.find('u')!.root.commandRules;
+    for (const each of [server, new TestNode(`compat ${profile}`, ...ON, `user u ${saved}`)]) {
+      const isAllowed = (line: string) => each.connect().cmd(`ACL DRYRUN u ${line}`) === OK;
+      const lines = ['FT.CONFIG GET a', 'FT.CONFIG SET a 1', 'FT.SEARCH i *', 'FT.SEARCH j *'];
+      expect(lines.map(isAllowed)).toEqual([true, false, true, false]);
+    }
+  });
+});
