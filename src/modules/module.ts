@@ -112,8 +112,8 @@ export interface ModuleContext {
   listen(listener: KeyListener | null): void;
   /** Has `work` called in slices of about a millisecond. */
   requestWork(): void;
-  /** Returns a test for the keys that the session's user may read with this request, or null for all keys. */
-  keyPermission(request: Request, session: Session): KeyPermission | null;
+  /** Returns a test for the keys of a database that the user may read with this request, or null for all keys. */
+  keyPermission(request: Request, session: Session, database: number): KeyPermission | null;
   /** Loads a large package on first use. Its name must be in LIBRARIES of scripts/build.mjs. */
   library(name: string): unknown;
 }

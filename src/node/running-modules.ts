@@ -63,9 +63,10 @@ export class RunningModules {
       },
       listen: (listener) => this.listen(name, listener),
       requestWork: () => this.requestWork(name),
-      keyPermission(request, session) {
-        if (session.mayReadAllKeys(request)) return null;
-        const selectors = session.node.acl.selectorsAllowing(request, session);
+      keyPermission(request, session, database) {
+        if (session.isUnrestricted) return null;
+        const selectors = session.node.acl.selectorsAllowing(request, session, database);
+        if (selectors.some(({ readsAllKeys }) => readsAllKeys)) return null;
         return (bytes, offset, length) => selectors.some((selector) => selector.readsKey(bytes, offset, length));
       },
       library(library) {

@@ -12,6 +12,7 @@ export interface SelectorInfo {
   readonly keyRules: string;
   readonly channelRules: string;
   readonly databaseRules: string;
+  readonly readsAllKeys: boolean;
   readsKey(bytes: Uint8Array, offset: number, length: number): boolean;
 }
 
@@ -71,8 +72,11 @@ export interface AclApi {
     from: number,
     session: ConnectionSession,
   ): { readonly lack: DeniedResource; readonly at: number } | null;
-  /** Returns the selectors of the session's user that allow the whole request. The session must have a user. */
-  selectorsAllowing(request: Request, session: ConnectionSession): readonly SelectorInfo[];
+  /**
+   * Returns the selectors of the session's user that allow the whole request in a database, by default the selected
+   * one. The session must have a user.
+   */
+  selectorsAllowing(request: Request, session: ConnectionSession, database?: number): readonly SelectorInfo[];
   /** Returns the ACL LOG entries, newest first. */
   denials(): readonly Denial[];
   resetLog(): void;

@@ -21,6 +21,8 @@ import type { ClusterFacts, ShardNode } from './shard-node.js';
 export interface ShardScope {
   readonly hasSlot: ((slot: number) => boolean) | null;
   readonly mayRead: KeyPermission | null;
+  /** The user's own patterns within `mayRead`. Default: null, for all keys. */
+  readonly readable?: Question['readable'];
 }
 
 export interface ShardService<Q> {
@@ -132,7 +134,7 @@ export class Responder<Q> {
     const { slots } = this.cluster;
     const shared = new Set(open?.slots);
     const hasSlot = this.hasForeignKeys() ? (slot: number) => slots.isMine(slot) || shared.has(slot) : null;
-    return this.service.answer(body as Q, { hasSlot, mayRead: keyTest(readable, new Set(open?.skipped)) });
+    return this.service.answer(body as Q, { hasSlot, readable, mayRead: keyTest(readable, new Set(open?.skipped)) });
   }
 
   private databases(): Database[] {

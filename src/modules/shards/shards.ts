@@ -174,10 +174,15 @@ export class Shards<Q> implements Topology {
     }
   }
 
-  /** The patterns travel with the question, because the other nodes may not know the user. */
-  private readableBy(request: Request, session: Session): Question['readable'] {
-    if (this.context.keyPermission(request, session) === null) return null;
-    const rules = session.node.acl.selectorsAllowing(request, session).flatMap(({ keyRules }) => keyRules.split(' '));
+  /**
+   * The patterns of the keys that the user may read in database 0, or null for all keys. They travel with a question,
+   * because the other nodes may not know the user.
+   */
+  readableBy(request: Request, session: Session): Question['readable'] {
+    if (this.context.keyPermission(request, session, 0) === null) return null;
+    const rules = session.node.acl
+      .selectorsAllowing(request, session, 0)
+      .flatMap(({ keyRules }) => keyRules.split(' '));
     return rules
       .filter((rule) => rule.startsWith('~') || rule.startsWith('%R'))
       .map((rule) => rule.slice(rule.indexOf('~') + 1));

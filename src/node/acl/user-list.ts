@@ -149,10 +149,10 @@ export class UserList implements AclApi {
     return lack === null ? null : { lack, at: check.deniedIndex };
   }
 
-  selectorsAllowing(request: Request, session: ConnectionSession): readonly SelectorInfo[] {
+  selectorsAllowing(request: Request, session: ConnectionSession, database?: number): readonly SelectorInfo[] {
     const { access, table } = this.node;
-    const { user, database } = session as BaseClient;
-    return user!.selectorsAllowing(access.prepareCheck(request, table.findAt(request, 0), 0, database));
+    const { user, database: selected } = session as BaseClient;
+    return user!.selectorsAllowing(access.prepareCheck(request, table.findAt(request, 0), 0, database ?? selected));
   }
 
   denials(): readonly Denial[] {

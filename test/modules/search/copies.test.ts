@@ -168,3 +168,17 @@ describe('a node from another cluster', () => {
     expect(recordsAfterCrash()).toBe(0);
   });
 });
+
+test.each(['FT.INFO i', 'FT.DROPINDEX i', 'FT.ALTER i SCHEMA ADD n NUMERIC', 'FT.PROFILE i SEARCH QUERY *'])(
+  '%s checks the prefixes on the shards, if the copy of its own node lacks the index',
+  (line) => {
+    const all = clusterNodes(2, 'user u on nopass ~app:* +@all');
+    const [owner, other] = all.nodes;
+    call(all, owner, 'CLUSTER ADDSLOTSRANGE 0 16383');
+    meet(all, other, owner);
+    call(all, other, 'AUTH u x');
+    call(all, owner, 'FT.CREATE i PREFIX 1 secret: SCHEMA t TEXT');
+    expect(call(all, other, 'FT._LIST')).toEqual([]);
+    expect(String(call(all, other, line))).toContain('NOPERM');
+  },
+);

@@ -4,13 +4,14 @@ import { ReplyWriter } from '../../../resp/writer.js';
 import { ftAliasAdd, ftAliasDel, ftAliasUpdate, ftAlter, ftCreate } from '../commands/definitions.js';
 import { ftDrop, KEEP } from '../commands/drop.js';
 import type { SearchHandler } from '../commands/handler.js';
+import { baseName } from '../commands/permissions.js';
 import { ftDictChange, ftSynUpdate } from '../commands/words.js';
 import type { CatalogChange } from '../schema/catalog.js';
 import type { Search } from '../search.js';
 import { SearchError } from '../search-error.js';
 import { type Commands, deleted, isDeleted, type VersionMap, Versions } from './versions.js';
 
-/** By the name of the command without `FT.`, and without the affixes of its replicated form. */
+/** By the `baseName` of the command. */
 export const CHANGES: ReadonlyMap<string, SearchHandler> = new Map([
   ['CREATE', ftCreate],
   ['ALTER', ftAlter],
@@ -141,7 +142,7 @@ export class CatalogCopy {
   }
 
   private run(args: readonly string[]): string {
-    const handler = CHANGES.get(args[0].slice('FT.'.length).replace('_', '').split('IF')[0])!;
+    const handler = CHANGES.get(baseName(args[0]))!;
     return this.render(2, (reply) => handler(this.search, [...args], reply, INTERNAL_SESSION));
   }
 }

@@ -84,6 +84,7 @@ function* idleTimeOf(coordinator: Coordinator, index: SearchIndex): Asking<numbe
 
 const DROP_TARGET: Part<{ name: string; deletes: boolean } | null> = {
   name: 'drop-target',
+  needsPrefixes: true,
   run({ search, args }) {
     if (isConditional(args) && search.catalog.resolve(args[1]) === undefined) return null;
     const { definition } = search.open(args[1], UNKNOWN_INDEX);

@@ -2,6 +2,7 @@
 import type { ShardScope } from '../../shards/responder.js';
 import type { Asking } from '../../shards/shards.js';
 import { fail } from '../arguments.js';
+import { checkIndex } from '../commands/permissions.js';
 import { Profiler } from '../execution/profiler.js';
 import type { Statistics } from '../execution/scope.js';
 import { SETTINGS } from '../schema/settings.js';
@@ -75,6 +76,7 @@ export function answerPart<T>(search: Search, part: Part<T>, question: PartQuest
   search.borrowedSettings = question.settings;
   search.profiler = profile === null ? null : new Profiler(search.context.host, profile === 'limited', resp);
   try {
+    if (part.needsPrefixes || profile !== null) checkIndex(search, args[1], keys.readable ?? null);
     return {
       version,
       value: part.run({ search, args, resp, scope, keys: question.keys }),

@@ -42,6 +42,8 @@ export interface PartContext {
 export interface Part<T> {
   readonly name: string;
   readonly access?: 'writes';
+  /** True if the user must be able to read all keys under the prefixes of the index. */
+  readonly needsPrefixes?: boolean;
   run(context: PartContext): T;
 }
 

@@ -111,6 +111,7 @@ const viewOf = ({ search, args, scope }: PartContext): IndexView =>
 
 const INFO: Part<ReplyValue> = {
   name: 'info',
+  needsPrefixes: true,
   run: ({ search, args, resp, scope }) => describeIndex(search, args[1], scope, resp),
 };
 

@@ -13,6 +13,7 @@ import { ftCreate } from '../commands/definitions.js';
 import { ftDrop } from '../commands/drop.js';
 import type { SearchHandler } from '../commands/handler.js';
 import { ftInfo } from '../commands/info.js';
+import { checkCommand } from '../commands/permissions.js';
 import { ftProfile } from '../commands/profile.js';
 import { ftSearch } from '../commands/search.js';
 import { ftDictChange, ftTagVals } from '../commands/words.js';
@@ -125,6 +126,8 @@ export class SearchCluster {
       case 'adopt':
         return copy.adopt(question.states);
       case 'change':
+        // The coordinator has checked only its own copy, which may lack the index.
+        checkCommand(search, question.args[0], question.args, scope.readable ?? null);
         return copy.change(question.args);
       case 'repeat':
         return copy.repeat(question.change);

@@ -45,8 +45,7 @@ const deletion = (key: string): Request => Request.of('del', Buffer.from(key, 'l
 
 export function checkPermission(session: Session, keys: readonly string[]): void {
   const { acl } = session.node;
-  const user = session.isUnrestricted ? null : acl.userOf(session);
-  if (user !== null && keys.some((key) => acl.checkPermissions(user, deletion(key), 0, session) !== null)) {
+  if (!session.isUnrestricted && keys.some((key) => acl.selectorsAllowing(deletion(key), session, 0).length === 0)) {
     fail('NOPERM The index has documents that this user may not delete with DEL');
   }
 }

@@ -7,11 +7,13 @@ import type { Database } from '../../../keyspace/database.js';
 import { MAX_TEXT_BYTES, type Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { instanceOf } from '../../module.js';
+import { fail } from '../arguments.js';
 import { NO_KEYS } from '../execution/scope.js';
 import { SHORT_TEXT, sliceOf } from '../index/key-reader.js';
 import { MAX_QUERY_TOKENS } from '../query/lexer.js';
 import type { Search } from '../search.js';
 import { SearchError } from '../search-error.js';
+import { checkCommand } from './permissions.js';
 
 /** `args` are byte strings, starting with the name of the command. */
 export type SearchHandler = (search: Search, args: string[], reply: ReplyWriter, session: Session) => void;
@@ -20,6 +22,7 @@ const MAX_ARGUMENTS = 1 << 20;
 const SMALL_BYTES = 8192;
 /** The heap that an argument, or a word of a query with its expansions, can take. */
 const OBJECT_BYTES = 640;
+const NO_DATABASE = 'NOPERM No permissions to access database 0, which has the indexes';
 const TOO_LARGE = `ERR a Search command is limited to ${MAX_ARGUMENTS} arguments and ${MAX_TEXT_BYTES >> 20} MiB`;
 
 export function handler(run: SearchHandler): Handler {
@@ -32,8 +35,9 @@ export function handler(run: SearchHandler): Handler {
       args.push(len[i] <= SHORT_TEXT ? latin1Of(buf, off[i], len[i]) : request.text(i));
     const mark = reply.mark();
     const search = instanceOf<Search>(db, 'search');
-    search.mayRead = search.context.keyPermission(request, session);
+    search.mayRead = search.context.keyPermission(request, session, 0);
     try {
+      if (search.mayRead !== null) checkAccess(search, args, request, session);
       if (search.shards.cluster === null || session.fromPrimary) run(search, args, reply, session);
       else search.cluster.run(run, args, request, reply, session);
     } catch (error) {
@@ -44,6 +48,15 @@ export function handler(run: SearchHandler): Handler {
       search.mayRead = NO_KEYS;
     }
   };
+}
+
+/** The dispatcher has checked the selected database, but all indexes are in database 0. */
+function checkAccess(search: Search, args: readonly string[], request: Request, session: Session): void {
+  const { acl, table } = session.node;
+  const { name, flags } = table.commands[request.command]!;
+  if ((flags & FLAG.ADMIN) !== 0) return;
+  if (acl.selectorsAllowing(request, session, 0).length === 0) fail(NO_DATABASE);
+  checkCommand(search, name, args, search.shards.readableBy(request, session));
 }
 
 /** A definition stays on the heap, and a long query becomes a large tree. */

@@ -16,18 +16,22 @@ import { ftProfile } from './profile.js';
 import { ftSearch } from './search.js';
 import { ftDictChange, ftDictDump, ftSynDump, ftSynUpdate, ftTagVals } from './words.js';
 
-const READ = 'readonly module';
-const WRITE = 'write module';
-const GROW = 'write denyoom module';
-const ADMIN = 'admin module';
+/** Redis 8 has many of these only in `@search`. Here `-@write` denies every change, and `+@read` allows every read. */
+const READ = 'readonly module @read @search';
+const WRITE = 'write module @write @search';
+const GROW = 'write denyoom module @write @search';
+const ADMIN = 'admin module @admin @dangerous @search';
+const DROP = `${WRITE} @slow @dangerous`;
+const LIST = `${READ} @admin @slow`;
+const TAGS = `${READ} @slow @dangerous`;
 
 // biome-ignore format: a table
 export const SEARCH_ROWS: readonly Row[] = [
   ['ft.create',        -1, GROW,  '', '1.0.0', handler(ftCreate),      'Creates an index.'],
   ['ft.alter',         -1, GROW,  '', '1.0.0', handler(ftAlter),       'Adds fields to an index.'],
-  ['ft.dropindex',     -1, WRITE, '', '2.0.0', handler(ftDrop),        'Deletes an index.'],
-  ['ft.drop',          -1, WRITE, '', '1.0.0', handler(ftDrop),        'Deletes an index and its documents.'],
-  ['ft._list',         -1, READ,  '', '2.0.0', handler(ftList),        'Returns the names of all indexes.'],
+  ['ft.dropindex',     -1, DROP,  '', '2.0.0', handler(ftDrop),        'Deletes an index.'],
+  ['ft.drop',          -1, DROP,  '', '1.0.0', handler(ftDrop),        'Deletes an index and its documents.'],
+  ['ft._list',         -1, LIST,  '', '2.0.0', handler(ftList),        'Returns the names of all indexes.'],
   ['ft.info',          -1, READ,  '', '1.0.0', handler(ftInfo),        'Returns the definition and statistics of an index.'],
   ['ft.search',        -1, READ,  '', '1.0.0', handler(ftSearch),      'Returns the documents that match a query.'],
   ['ft.aggregate',     -1, READ,  '', '1.1.0', handler(ftAggregate),   'Groups, sorts and transforms the matches of a query.'],
@@ -36,7 +40,7 @@ export const SEARCH_ROWS: readonly Row[] = [
   ['ft.explain',       -1, READ,  '', '1.0.0', handler(ftExplain),     'Returns the syntax tree of a query.'],
   ['ft.explaincli',    -1, READ,  '', '1.0.0', handler(ftExplainCli),  'Returns the syntax tree of a query, line by line.'],
   ['ft.profile',       -1, READ,  '', '2.2.0', handler(ftProfile),     'Runs a query and reports where its time went.'],
-  ['ft.tagvals',       -1, READ,  '', '1.0.0', handler(ftTagVals),     'Returns the distinct values of a TAG field.'],
+  ['ft.tagvals',       -1, TAGS,  '', '1.0.0', handler(ftTagVals),     'Returns the distinct values of a TAG field.'],
   ['ft.aliasadd',      -1, GROW,  '', '1.0.0', handler(ftAliasAdd),    'Adds an alias to an index.'],
   ['ft.aliasupdate',   -1, GROW,  '', '1.0.0', handler(ftAliasUpdate), 'Adds an alias, or moves it to another index.'],
   ['ft.aliasdel',      -1, WRITE, '', '1.0.0', handler(ftAliasDel),    'Deletes an alias.'],
@@ -58,8 +62,8 @@ export const SEARCH_ROWS: readonly Row[] = [
   ['ft.config',        -1, ADMIN, '', '1.0.0', handler(ftConfig),      'Reads or changes an option of Search.'],
   ['ft._createifnx',   -1, GROW,  '', '2.0.0', handler(ftCreate),      'The replicated form of FT.CREATE.'],
   ['ft._alterifnx',    -1, GROW,  '', '2.0.0', handler(ftAlter),       'The replicated form of FT.ALTER.'],
-  ['ft._dropindexifx', -1, WRITE, '', '2.0.0', handler(ftDrop),        'The replicated form of FT.DROPINDEX.'],
-  ['ft._dropifx',      -1, WRITE, '', '2.0.0', handler(ftDrop),        'The replicated form of FT.DROP.'],
+  ['ft._dropindexifx', -1, DROP,  '', '2.0.0', handler(ftDrop),        'The replicated form of FT.DROPINDEX.'],
+  ['ft._dropifx',      -1, DROP,  '', '2.0.0', handler(ftDrop),        'The replicated form of FT.DROP.'],
   ['ft._aliasaddifnx', -1, GROW,  '', '2.0.0', handler(ftAliasAdd),    'The replicated form of FT.ALIASADD.'],
   ['ft._aliasdelifx',  -1, WRITE, '', '2.0.0', handler(ftAliasDel),    'The replicated form of FT.ALIASDEL.'],
 ];

@@ -26,7 +26,7 @@ function selecting(parse: (request: Request) => Plan): Handler {
     const { selection, write } = parse(request);
     const { shards, context } = timeSeriesOf(db);
     if (!shards.isNeeded(session)) {
-      const scope = { hasSlot: null, mayRead: context.keyPermission(request, session) };
+      const scope = { hasSlot: null, mayRead: context.keyPermission(request, session, db.index) };
       return write(reply, select(context, db, selection, scope).sort(byKey));
     }
     shards.run(request, reply, session, function* (cluster) {
