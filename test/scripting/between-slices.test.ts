@@ -1,4 +1,4 @@
-/** One case for each row of the table in src/node/migration/suspended-exec.ts that needs more than one node or a fault. */
+/** What can change while a script is suspended: the table in src/node/migration/suspended-exec.ts. */
 import { describe, expect, test } from 'vitest';
 import { keySlot } from '../../src/slots/key-slot.js';
 import { TestNetwork } from '../support/test-network.js';

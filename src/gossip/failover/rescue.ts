@@ -12,6 +12,10 @@
  * primary, and a primary that loaded its data. To accept the empty data set, run CLUSTER REPLICATE again or set
  * `cluster-replica-no-failover`.
  *
+ * Replication IDs alone cannot show that two histories are unrelated: a replica that starts from an AOF has none, and a
+ * primary takes a new one when it frees its backlog or restarts. So an empty snapshot says whether its keys were
+ * deleted (`followsEmptyPrimary`).
+ *
  * The rule also protects a former primary, or a sibling replica, that now follows a promoted replica. It has never
  * synced with the new primary, but that node should have the shard's data. Two failovers with a FLUSHALL between them
  * can also leave the histories unrelated, so one more condition applies: the offered offset is lower than ours, which
@@ -21,8 +25,8 @@
  * data must not come back in that case. So a promoted replica that was in sync with its predecessor records its config
  * epoch when its last key is deleted (`emptiedEpoch` in nodes.conf), and sends that epoch with an empty snapshot. A
  * node with data from an older epoch then accepts the sync. A node that merely lost its data has no such record. One
- * case remains: a replica that synced with this same primary and was disconnected while the keys were deleted. Its data
- * has the same epoch as keys written after the deletion, so it keeps the data.
+ * case remains: a replica was disconnected while the keys were deleted, and the primary then restarts without a file
+ * that shows the deletion. The replica's data has the same epoch as keys written after it, so it keeps the data.
  *
  * A replica also refuses to sync with a primary that is marked FAIL and came back with an older file, because it could
  * then win the election with only the older data. If no replica wins, FAIL is cleared after two node timeouts and the
@@ -40,7 +44,7 @@ import { abortOnNewStream } from './manual-failover.js';
  * any keys.
  */
 export interface ResyncOffer {
-  /** `shared` if our replication ID equals the primary's current or previous replication ID. */
+  /** `shared` if the replication IDs or `followsEmptyPrimary` show that the snapshot continues our data. */
   history: 'shared' | 'unknown';
   keysOffered: number;
   keysHeld: number;
@@ -90,6 +94,24 @@ export function judgeResync(input: ResyncInput): ResyncVerdict {
  */
 function isSuccessorThatLostData({ data, keysOffered, offsetOffered, offsetHeld }: ResyncInput): boolean {
   return data === 'of-shard' && keysOffered === 0 && offsetOffered < offsetHeld;
+}
+
+/** What a replica knows about a primary that offers an empty snapshot under an unknown replication ID. */
+export interface EmptyPrimary {
+  /** Whether the primary's dataset has had keys, in this process or in its AOF. Null if it does not say, like Redis. */
+  heldKeys: boolean | null;
+  /** True if the primary's previous replication ID is ours, and it has all of our stream. */
+  isDescendant: boolean;
+  /** False if this replica has no replication ID for its data. */
+  knowsHistory: boolean;
+}
+
+/** Returns true unless the facts allow that the primary has lost our keys, and has not deleted them. */
+export function followsEmptyPrimary(state: Readonly<ClusterState>, facts: EmptyPrimary): boolean {
+  if (facts.isDescendant) return true;
+  // A key that comes and goes after a refusal does not undo the loss. A failed primary may have an older AOF.
+  if (state.rescue !== null || state.table.primaryOf(state.me)?.health === 'failed') return false;
+  return facts.heldKeys ?? !facts.knowsHistory;
 }
 
 export function describeRescue({ keysHeld }: { keysHeld: number }): string {

@@ -141,6 +141,7 @@ export class StartupLoader {
 
   private loaded(): void {
     const { node } = this;
+    node.replication.noteKeys();
     node.storage.aof.directory.removeHistory();
     if (node.storage.aof.applyConfig() !== null) return this.exit(); // CONFIG SET appendonly during the load
     node.clusterApi?.migrations.abandonFollowedImports('restarted');

@@ -11,18 +11,12 @@ import { eachKeyToSave } from '../../keyspace/scan.js';
 import type { KeyWriter } from '../../persistence/key-writer.js';
 import { RdbWriter } from '../../persistence/rdb-writer.js';
 import type { Node } from '../node.js';
+import { emptyBaseAux, emptySyncAux } from '../replication/empty-snapshot.js';
 import { formatOfDataset, type RdbVersion } from '../../persistence/versions/formats.js';
 
 /** The output is written to the file whenever this many bytes have been buffered. */
 const BUFFER_BYTES = 1024 * 1024;
 const WORKING_DIR = '.';
-
-/**
- * The name of an aux field that is added when a primary sends an empty RDB to its replicas. The value is the epoch at
- * which the primary was known to be legitimately empty, as opposed to having lost its data (see
- * gossip/failover/rescue.ts). Redis ignores the field.
- */
-export const EMPTIED_AUX = 'emptied-epoch';
 
 export type Aux = readonly (readonly [name: string, value: string])[];
 
@@ -46,9 +40,8 @@ export function auxOf(node: Node): Aux {
 
 /** Returns the aux fields for the RDB that is sent in a full sync. */
 export function syncAux(node: Node): Aux {
-  const emptiedEpoch = node.membership?.cluster.view.emptiedEpoch ?? 0;
-  const isEmptied = node.engine.size === 0 && emptiedEpoch > 0;
-  return isEmptied ? [...auxOf(node), [EMPTIED_AUX, String(emptiedEpoch)]] : auxOf(node);
+  node.replication.noteKeys();
+  return [...auxOf(node), ...emptySyncAux(node)];
 }
 
 /**
@@ -56,7 +49,7 @@ export function syncAux(node: Node): Aux {
  * later writes.
  */
 export function baseAux(node: Node): Aux {
-  return [...serverAux(node), ['aof-base', '1']];
+  return [...serverAux(node), ['aof-base', '1'], ...emptyBaseAux(node)];
 }
 
 function serverAux(node: Node): Aux {

@@ -29,6 +29,7 @@ export class Storage {
   /** Deletes all keys and function libraries. FLUSHALL, by contrast, keeps the libraries. */
   emptyAll(): void {
     this.node.migration.finishExec();
+    this.node.replication.hasHeldKeys = false;
     this.node.engine.flushAll();
     this.libraries.clear();
   }

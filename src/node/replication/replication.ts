@@ -55,6 +55,12 @@ export class Replication implements ChangeSink {
   readonly traffic = { sent: 0, received: 0 };
   /** The `unexpected_error_replies` counter in INFO. */
   unexpectedErrors = 0;
+  /**
+   * True if the dataset has had keys, so that it can only be empty because they were deleted. It is sampled wherever a
+   * key may reach a replica, and at a load.
+   */
+  hasHeldKeys = false;
+  private isHistoryRestored = false;
   private tickedAt = Number.NEGATIVE_INFINITY;
   private seconds = 0;
   private wantsAcks = false;
@@ -119,6 +125,16 @@ export class Replication implements ChangeSink {
     return this.primaryLink.follower.state === 'connected';
   }
 
+  /** False if the replication ID says nothing about the data, as after a start from an AOF. */
+  get knowsHistory(): boolean {
+    return this.backlog !== null || this.isHistoryRestored;
+  }
+
+  /** Updates `hasHeldKeys`. `wereDeleted` passes on what a loaded snapshot says about itself. */
+  noteKeys(wereDeleted = false): void {
+    this.hasHeldKeys ||= wereDeleted || this.node.engine.size > 0;
+  }
+
   get loading(): Loading | null {
     return this.primaryLink.loader?.loading ?? this.node.loading.progress;
   }
@@ -129,6 +145,7 @@ export class Replication implements ChangeSink {
   append(bytes: Uint8Array, from: number, to: number, view: DataView): void {
     const { backlog } = this;
     if (backlog === null) return;
+    this.noteKeys();
     backlog.append(bytes, from, to, view);
     this.history.offset = backlog.end;
     this.sendOrTrim(backlog);
@@ -142,6 +159,7 @@ export class Replication implements ChangeSink {
   /** Appends applied bytes of the primary's stream to the backlog, for sub-replicas. */
   private forward(bytes: Uint8Array, from: number, to: number): void {
     if (this.backlog === null) return;
+    this.noteKeys();
     this.backlog.append(bytes, from, to);
     this.sendOrTrim(this.backlog);
   }
@@ -280,6 +298,7 @@ export class Replication implements ChangeSink {
   beginNewHistory(): void {
     this.primaryLink.discardResumeState();
     this.primaryLink.isSynced = false;
+    this.hasHeldKeys = this.isHistoryRestored = false;
     this.replicas.disconnectAll();
     this.scheduler.abortAll(); // an RDB of the old dataset could overwrite the new one
     this.dropBacklog();
@@ -325,6 +344,7 @@ export class Replication implements ChangeSink {
     const { history, primaryLink, node } = this;
     if (node.isReplica) {
       history.adopt(id, offset);
+      this.isHistoryRestored = true;
       primaryLink.canResume = true;
       primaryLink.setStreamDatabase(database);
       return;

@@ -22,8 +22,9 @@ import type { Node } from '../node.js';
 import { KeyLoad } from '../persistence/key-load.js';
 import { LOAD_SLICE_MS } from '../persistence/load.js';
 import { KeyThrottle } from '../persistence/key-throttle.js';
-import { discard, EMPTIED_AUX, replacedBySave } from '../persistence/rdb-file.js';
+import { discard, replacedBySave } from '../persistence/rdb-file.js';
 import { type UnappliedWrite, unappliedWrite } from './apply-guard.js';
+import { EMPTIED_AUX, isLaterState, saysHeldKeys } from './empty-snapshot.js';
 import { keepsFiles, TempRdbFile } from './temp-rdb-file.js';
 import type { ReadThrottle } from './read-throttle.js';
 
@@ -49,6 +50,8 @@ export interface Loading {
 }
 
 export class SyncLoader {
+  /** True if the snapshot is empty because its keys were deleted. */
+  private primaryHeldKeys = false;
   /** Bytes of the RDB received so far. */
   readBytes = 0;
   /** The RDB size for INFO: -1 before the header arrives, 0 if the header has no length. */
@@ -346,6 +349,7 @@ export class SyncLoader {
     node.clusterApi?.trimmer.cancel();
     node.clusterApi?.migrations.abandonFollowedImports('resynced');
     node.clusterApi?.migrations.followImportsIn(keys.loader.aux);
+    this.node.replication.noteKeys(this.primaryHeldKeys);
     this.done({ ok: true, database, wantsAck: this.endsWithMark, isOnDisk });
     this.throttle.resume();
   }
@@ -388,7 +392,8 @@ export class SyncLoader {
   private mayReplace(keysOffered: number, aux: ReadonlyMap<string, string>): boolean {
     const { membership, engine, replication } = this.node;
     const { history } = replication;
-    const isShared = this.from.id === history.id || this.from.id === history.secondId;
+    const hasOurId = this.from.id === history.id || this.from.id === history.secondId;
+    const isShared = hasOurId || (keysOffered === 0 && isLaterState(this.node, aux));
     // The keys of an unfinished import still belong to its source, so they are no reason to refuse an empty primary.
     let keysHeld = 0;
     for (let i = 0; i < engine.databaseCount; i++) keysHeld += visibleSize(engine.database(i));
@@ -396,6 +401,7 @@ export class SyncLoader {
     const emptiedEpoch = Number(aux.get(EMPTIED_AUX)) || 0;
     const offered = { keysOffered, offsetOffered: this.from.offset, emptiedEpoch };
     const offer: ResyncOffer = { history: isShared ? 'shared' : 'unknown', ...offered, ...held };
+    this.primaryHeldKeys = saysHeldKeys(aux);
     if (membership === null || membership.mayResync(offer)) return true;
     if (this.keys !== null) this.discardLoaded();
     this.cleanUp();

@@ -15,6 +15,7 @@ import { messageOf } from '../../../base/host.js';
 import { AofReader, isRdb } from '../../../persistence/aof/aof-reader.js';
 import { diagnoseFile } from '../file-kinds.js';
 import type { Node } from '../../node.js';
+import { saysHeldKeys } from '../../replication/empty-snapshot.js';
 import type { UnappliedWrite } from '../../replication/apply-guard.js';
 import { KeyLoad } from '../key-load.js';
 import { describeRdbError } from '../rdb-load.js';
@@ -126,6 +127,7 @@ export class FileLoad {
     if (fed.kind === 'broken') return this.rdbFailed(fed.reason);
     const error = rdb === null ? null : this.node.storage.libraries.join(rdb.loader.libraries, 'append');
     if (error !== null) return this.rdbFailed(`Failed loading library, ${error}`);
+    this.node.replication.noteKeys(rdb !== null && saysHeldKeys(rdb.loader.aux));
     if (this.isOldStyle) this.node.log('notice', 'Reading the remaining AOF tail...');
     this.beginTail(chunk.subarray(chunk.length - fed.rest));
     return 'more';

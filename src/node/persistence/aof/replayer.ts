@@ -49,6 +49,7 @@ export class Replayer {
     const { client, node } = this;
     const { out } = node;
     const mark = out.mark();
+    node.replication.noteKeys();
     this.guard.begin();
     client.inExec = true; // prevents blocking
     node.dispatcher.replay(request, client);
