@@ -2,13 +2,12 @@
  * Turns the facts of the read-only first phase into a plan, or into the reason why the copy must not start. Nothing is
  * written, flushed or paused without a plan.
  */
+import { firstMissing, type RunTraits, SOURCE_COMMANDS, STAGING, TARGET_COMMANDS } from './commands.js';
 import { decideFence, describeFenceRefusal, type FenceNode } from './fence.js';
 import type { NodeStatus } from './lineage.js';
 
-/** The start of the temporary name under which a large value is built in the target. */
-export const STAGED_PREFIX = 'sextet-copy-in-progress:';
-/** The entry of `refused` for an ACL whose key patterns exclude those names. */
-export const STAGING = `the keys ${STAGED_PREFIX}*`;
+/** The default of `proto-max-bulk-len`. */
+export const DEFAULT_BULK_BYTES = 512 << 20;
 
 export interface CopyRequest {
   readonly mode: 'once' | 'follow' | 'cutover';
@@ -41,7 +40,17 @@ export interface SourceFacts extends SideFacts {
   readonly fence: readonly FenceNode[];
 }
 
+/** The longest argument of a request, and the longest string that APPEND can build. */
+export interface SizeLimits {
+  readonly argumentBytes: number;
+  readonly stringBytes: number;
+}
+
 export interface TargetFacts extends SideFacts {
+  /** Null if the target does not tell. */
+  readonly limits: SizeLimits | null;
+  /** True if the user may not write all keys. */
+  readonly hasKeyPatterns: boolean;
   /** An error that any write gets at present, such as READONLY or OOM, or null. */
   readonly writeError: string | null;
 }
@@ -57,7 +66,11 @@ export interface Facts {
 export interface Plan {
   readonly ok: true;
   readonly reads: 'file' | 'psync' | 'scan';
-  readonly canRestore: boolean;
+  /** The error for each command that the target refuses. */
+  readonly refused: ReadonlyMap<string, string>;
+  readonly limits: SizeLimits | null;
+  /** True if the flush must wait for a dry run without problems. */
+  readonly needsDryRun: boolean;
   /** What will happen, in order. */
   readonly steps: readonly string[];
   /** What cannot be checked or promised. */
@@ -77,13 +90,17 @@ export function decidePlan(request: CopyRequest, facts: Facts): Plan | Refusal {
   const reads =
     typeof source === 'string' ? 'file' : request.usesScan || source.refused.has('PSYNC') ? 'scan' : 'psync';
   const refusal =
-    (typeof source === 'string' ? null : refuseSource(request, reads, source, facts)) ?? refuseTarget(request, target);
+    (typeof source === 'string' ? null : refuseSource(request, reads, source, facts)) ??
+    refuseTarget(traitsOf(request, reads, target), target);
   if (refusal !== null) return refusal;
+  const needsDryRun = request.flushesTarget && !request.passesCommands && target.keys > 0 && isRestricted(target);
   return {
     ok: true,
     reads,
-    canRestore: !target.refused.has('RESTORE'),
-    steps: stepsOf(request, reads, facts),
+    refused: target.refused,
+    limits: target.limits,
+    needsDryRun,
+    steps: stepsOf(request, reads, facts, needsDryRun),
     warnings: warningsOf(request, reads, facts),
   };
 }
@@ -113,14 +130,7 @@ function refuseSource(request: CopyRequest, reads: Plan['reads'], source: Source
     );
   const stale = source.primaries.find(({ isStale }) => isStale);
   if (stale !== undefined && (follows || reads === 'psync')) return refuse('stale-source', describeStale(stale), true);
-  const mirrors = follows && !request.passesCommands;
-  const missing = firstRefused('source', source, [
-    [reads === 'scan' || mode === 'cutover', 'SCAN'],
-    [reads === 'scan' || mirrors, 'DUMP', 'PEXPIRETIME', 'MULTI'],
-    [(reads === 'scan' || mirrors) && request.filtersTypes, 'TYPE'],
-    [mirrors, 'EXISTS'],
-    [follows && reads === 'scan', 'PSUBSCRIBE'],
-  ]);
+  const missing = refuseCommand('source', source, traitsOf(request, reads, facts.target));
   if (missing !== null) return missing;
   if (follows && reads === 'scan' && source.hasEvents === false) return refuse('no-events', NEEDS_EVENTS);
   const fence = decideFence(source.fence);
@@ -134,20 +144,9 @@ export function describeStale({ address, replicaOf }: NodeStatus): string {
   return `The source ${address} is a replica that has lost its link to ${replicaOf}.`;
 }
 
-function refuseTarget(request: CopyRequest, target: TargetFacts): Refusal | null {
-  const { mode, flushesTarget, filtersTypes, passesCommands } = request;
-  const mirrors = mode !== 'once' && !passesCommands;
-  const missing = firstRefused('target', target, [
-    [true, 'SET'],
-    // Without RESTORE some values cannot be written, which must not come out after the flush.
-    [flushesTarget, 'FLUSHALL', 'RESTORE'],
-    [mirrors || target.refused.has('RESTORE'), 'UNLINK', 'EXISTS', 'MULTI'],
-    [flushesTarget || target.refused.has('RESTORE'), STAGING],
-    [passesCommands, 'MULTI'],
-    [mirrors, 'SCAN'],
-    [mirrors && filtersTypes, 'TYPE'],
-    [mode === 'cutover', 'DUMP', 'PEXPIRETIME'],
-  ]);
+function refuseTarget(run: RunTraits, target: TargetFacts): Refusal | null {
+  const { flushesTarget } = run;
+  const missing = refuseCommand('target', target, run);
   const { writeError } = target;
   if (missing !== null || writeError === null || (flushesTarget && writeError.startsWith('OOM'))) return missing;
   return refuse(
@@ -157,14 +156,27 @@ function refuseTarget(request: CopyRequest, target: TargetFacts): Refusal | null
   );
 }
 
-function firstRefused(
-  side: string,
-  { name, refused }: SideFacts,
-  needs: readonly (readonly [isNeeded: boolean, ...commands: string[]])[],
-): Refusal | null {
-  const command = needs
-    .flatMap(([isNeeded, ...commands]) => (isNeeded ? commands : []))
-    .find((one) => refused.has(one));
+function traitsOf(request: CopyRequest, reads: Plan['reads'], target: TargetFacts): RunTraits {
+  const { mode, passesCommands } = request;
+  const follows = mode !== 'once';
+  return {
+    ...request,
+    scans: reads === 'scan',
+    follows,
+    mirrors: follows && !passesCommands,
+    cutsOver: mode === 'cutover',
+    lacksRestore: target.refused.has('RESTORE'),
+  };
+}
+
+/** Whether such a target can hold the source's data depends on that data, so only a dry run tells. */
+function isRestricted({ refused, hasKeyPatterns, limits }: TargetFacts): boolean {
+  const lacksItems = [...refused.keys()].some((name) => /^(SELECT|FUNCTION|\w+\.)/.test(name));
+  return lacksItems || hasKeyPatterns || (limits?.argumentBytes ?? 0) < DEFAULT_BULK_BYTES;
+}
+
+function refuseCommand(side: 'source' | 'target', { name, refused }: SideFacts, run: RunTraits): Refusal | null {
+  const command = firstMissing(side === 'source' ? SOURCE_COMMANDS : TARGET_COMMANDS, run, refused);
   if (command === undefined) return null;
   return refuse('command', `This copy needs ${command}, which the ${side} ${name} refuses: ${refused.get(command)}`);
 }
@@ -176,12 +188,18 @@ function describeSide({ name, server, isCluster, primaries, keys }: SideFacts): 
 
 const ON_EXISTING = { error: 'an error', replace: 'overwritten', skip: 'left as it is' };
 
-function stepsOf(request: CopyRequest, reads: Plan['reads'], { source, target }: Facts): string[] {
+function stepsOf(
+  request: CopyRequest,
+  reads: Plan['reads'],
+  { source, target }: Facts,
+  needsDryRun: boolean,
+): string[] {
   const { mode, existing, flushesTarget } = request;
   const method = reads === 'psync' ? 'as a snapshot, with PSYNC' : 'with SCAN and DUMP';
   const paused = typeof source === 'string' ? '' : source.fence.map(({ address }) => address).join(', ');
   return applicable([
     [true, typeof source === 'string' ? `Read ${source}.` : `Read ${describeSide(source)} ${method}.`],
+    [needsDryRun, 'Check in a first pass that the restricted target accepts all of it.'],
     [flushesTarget, `Delete all keys of ${target.name} with FLUSHALL.`],
     [true, `Write to ${describeSide(target)}. A key that exists there is ${ON_EXISTING[existing]}.`],
     [mode === 'once', 'Check that the target has neither evicted nor lost keys.'],
@@ -212,8 +230,9 @@ function warningsOf(request: CopyRequest, reads: Plan['reads'], facts: Facts): s
     ],
     [
       target.refused.has(STAGING),
-      `The target's user may not write ${STAGING}. The copy fails at a value that is above 4 MB or must be converted.`,
+      `The target's user may not write ${STAGING}. A value that is above 4 MB or must be converted is not copied.`,
     ],
+    [target.limits === null, 'The target does not tell its proto-max-bulk-len. A larger value would end the copy.'],
   ]);
   return typeof source === 'string' ? forTarget : [...warningsOfSource(request, reads, source, facts), ...forTarget];
 }

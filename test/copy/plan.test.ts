@@ -15,6 +15,8 @@ const side = (name: string) => ({
 });
 const refusing = (...names: string[]) => ({ refused: new Map(names.map((name) => [name, 'NOPERM'])) });
 
+const LIMITS = { argumentBytes: 512 << 20, stringBytes: 512 << 20 };
+
 function decide({ request = {}, source = {}, target = {}, sharesChannels = false as boolean | null }) {
   const flags = {
     usesScan: false,
@@ -27,7 +29,7 @@ function decide({ request = {}, source = {}, target = {}, sharesChannels = false
     { mode: 'once', existing: 'error', ...flags, ...request },
     {
       source: { ...side('a'), hasEvents: true, isWatched: false, fence: [], ...source },
-      target: { ...side('b'), writeError: null, ...target },
+      target: { ...side('b'), writeError: null, hasKeyPatterns: false, limits: LIMITS, ...target },
       sharesChannels,
     },
   );
@@ -50,6 +52,8 @@ test.each([
   ['a follower without DUMP',         'command',      { source: refusing('DUMP'), request: FOLLOW }],
   ['no RESTORE',                      'psync',        { target: refusing('RESTORE') }],
   ['a flush without RESTORE',         'command',      { target: refusing('RESTORE'), request: FLUSH }],
+  ['a flush without RENAMENX',        'command',      { target: refusing('RENAMENX'), request: FLUSH }],
+  ['a scanning follower without DUMP', 'command',     { target: refusing('DUMP'), request: { ...FOLLOW, usesScan: true } }],
   ['a follower without UNLINK',       'command',      { target: refusing('UNLINK'), request: FOLLOW }],
   ['a full target',                   'not-writable', { target: { writeError: 'OOM' } }],
   ['a full target that is flushed',   'psync',        { target: { writeError: 'OOM' }, request: FLUSH }],
@@ -66,6 +70,7 @@ test.each([
 test.each([
   ['evicts keys',            { target: { primaries: [statusOf('b', { canEvict: true })] } }],
   ['cannot be checked. It',  { source: { ...refusing('PSYNC'), hasEvents: null }, request: FOLLOW }],
+  ['proto-max-bulk-len',     { target: { limits: null } }],
   ['replica with port 0',    { source: { isWatched: true }, request: FOLLOW }],
   ['sides are distinct',     { target: { primaries: [statusOf('b', { replid: '' })] }, sharesChannels: null }],
 ])('the plan warns: %s', (text, changes) => {

@@ -21,7 +21,7 @@ export async function runShake(
     const print = (text: string): void => terminal.printError(text);
     const report = new Report({ note: print, problem: (one) => print(describeProblem(one)) });
     printPlan(terminal, await new Shake(config, report, root, () => new AbortController().signal).plan());
-    return 0;
+    return report.problems > 0 ? 1 : 0;
   }
   const { dir, log_file, log_level, log_interval, status_port } = config.advanced;
   const logPath = resolve(dir, log_file);

@@ -8,7 +8,7 @@ import { findAof } from './aof/source.js';
 import { verifyBackup } from './backup.js';
 import { type Job, withPlan } from './job.js';
 import { makePlan } from './preflight.js';
-import { checkRdbFile, Transfer } from './transfer.js';
+import { checkBeforeFlush, checkRdbFile, Transfer } from './transfer.js';
 
 /** `source` is a deployment, or the path of an RDB file, an AOF or a backup. */
 export function copyOnce(source: Location | string, target: Location, job: Job, root: string): Promise<Plan> {
@@ -24,7 +24,7 @@ export function copyOnce(source: Location | string, target: Location, job: Job, 
       const aof = findAof(source) ?? (job.aofUntil === undefined ? null : source);
       if (aof !== null) return new AofCopy(transfer, transfer.job, root).run(aof);
       if (statSync(source).isDirectory()) return fromBackup(source, transfer);
-      job.report.expected = await checkRdbFile(source);
+      transfer.job.report.expected = await checkRdbFile(source);
       return transfer.fromFiles([source]);
     }),
   );
@@ -48,6 +48,7 @@ async function carryOut(
   write: (transfer: Transfer) => Promise<void>,
 ): Promise<Plan> {
   const plan = await makePlan(source, target, job, 'once');
+  if (plan.needsDryRun && !job.isDryRun) await checkBeforeFlush(target, withPlan(job, plan), write);
   const transfer = new Transfer(target, withPlan(job, plan));
   await write(transfer);
   await transfer.finish();

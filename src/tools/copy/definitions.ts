@@ -7,7 +7,7 @@ import { ReplyError } from '../../resp/reply-parser.js';
 import type { Connection } from '../net/connection.js';
 import type { Deployment } from '../net/deployment.js';
 import { errorOf, isTransient, withoutArguments } from '../net/errors.js';
-import type { Job, Report } from './job.js';
+import { type Job, type Report, refusalOfAny } from './job.js';
 
 type Commands = Definition['create'];
 
@@ -56,7 +56,9 @@ export async function writeDefinitions(
   const refusals = new Map<string, string>();
   for (const [i, address] of target.primaries.entries()) {
     const link = await target.link(address);
-    const present = distinctDefinitions((await recordsOn(link)) ?? [], job.report);
+    // A dry run has not flushed the definitions that a real one would.
+    const records = job.isDryRun && job.flushesTarget ? [] : await recordsOn(link);
+    const present = distinctDefinitions(records ?? [], job.report);
     for (const definition of definitions) {
       const old = present.find(({ label }) => label === definition.label);
       const existing = i > 0 && old === undefined ? 'skip' : job.existing;
@@ -74,12 +76,18 @@ async function writeDefinition(
   old: Definition | undefined,
   job: Job,
 ): Promise<string | null> {
+  // Nothing is dropped unless it can be created again.
+  const write = async (commands: Commands): Promise<string | null> =>
+    refusalOfAny(
+      job,
+      commands.map(([name = '']) => name),
+    ) ?? (job.isDryRun ? null : run(link, commands));
   if (old === undefined) {
-    const refusal = job.isDryRun ? null : await run(link, wanted.create);
+    const refusal = await write(wanted.create);
     if (!refusal?.includes('Index already exists')) return refusal;
   } else if (contentOf(old) === contentOf(wanted)) return null;
   if (job.existing === 'error') return 'the target has one with this name';
-  return job.existing === 'skip' || job.isDryRun ? null : run(link, [...(old ?? wanted).drop, ...wanted.create]);
+  return job.existing === 'skip' ? null : write([...(old ?? wanted).drop, ...wanted.create]);
 }
 
 export const contentOf = ({ create }: Definition): string => JSON.stringify(create);

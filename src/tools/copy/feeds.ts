@@ -2,6 +2,7 @@
 import type { Address } from '../../client/address.js';
 import { parseInfo } from '../../client/info.js';
 import { type Activity, activityOf } from '../../copy/audit.js';
+import { EVENT_PATTERN } from '../../copy/commands.js';
 import type { Checkpoint } from '../../copy/follow-state.js';
 import { NEEDS_EVENTS } from '../../copy/plan.js';
 import { AofReader } from '../../persistence/aof/aof-reader.js';
@@ -16,7 +17,6 @@ import type { ChangeCollector } from './changes.js';
 import type { Progress, ShardProgress } from './progress.js';
 import type { ReplicaLink } from './replica-link.js';
 
-export const EVENT_PATTERN = '__keyevent@*__:*';
 /** A feed stops reading while this many bytes of changes wait for the target. */
 const MAX_CHANGE_BYTES = 64 << 20;
 const BACKPRESSURE_POLL_MS = 10;

@@ -20,7 +20,7 @@ import { scanKeys, selectKeys } from './key-reader.js';
 import { OwnedKeys } from './owned-keys.js';
 import { makePlan } from './preflight.js';
 import { waitForReplicas } from './target-guard.js';
-import { flush } from './transfer.js';
+import { checkBeforeFlush, flush } from './transfer.js';
 
 export interface FollowOptions extends FollowerSettings {
   readonly store: FollowStore;
@@ -219,6 +219,8 @@ export class FollowRunner {
     const mode = this.options.holdMs === null ? 'follow' : 'cutover';
     const plan = await makePlan(source, target, { ...request, existing: 'replace' }, mode);
     if (state.read.length === 0 && job.existing !== 'replace' && !state.needsFlush) await refuseUsedTarget(target, job);
+    if (plan.needsDryRun)
+      await checkBeforeFlush(target, withPlan(request, plan), (transfer) => transfer.fromPrimaries(source));
     return { source, target, plan };
   }
 

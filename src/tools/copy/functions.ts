@@ -5,7 +5,7 @@ import type { Connection } from '../net/connection.js';
 import type { Deployment } from '../net/deployment.js';
 import { errorOf, isTransient, withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
-import type { Job } from './job.js';
+import { type Job, refusalOfAny } from './job.js';
 import { isRedis6 } from '../net/server-format.js';
 
 /** The code of each library, by name. */
@@ -52,6 +52,7 @@ export async function writeLibraries(
 ): Promise<void> {
   const { report, existing } = job;
   const refused = new Map<string, string>();
+  const denial = refusalOfAny(job, ['FUNCTION LOAD']);
   if (isRedis6(target.format))
     for (const name of libraries.keys()) refused.set(name, `${target.format.name} has no functions`);
   else if (libraries.size + obsolete.length > 0)
@@ -65,6 +66,7 @@ export async function writeLibraries(
       for (const [name, code] of libraries) {
         if (present.get(name)?.equals(code) || (present.has(name) && existing === 'skip')) continue;
         if (present.has(name) && existing === 'error') refused.set(name, 'the target has another one with this name');
+        else if (denial !== null) refused.set(name, denial);
         else if (!job.isDryRun) {
           const reply = await link.ask('FUNCTION', 'LOAD', 'REPLACE', code);
           if (reply instanceof ReplyError && isTransient(reply)) throw errorOf(`${link.name} refused a library`, reply);

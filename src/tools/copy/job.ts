@@ -1,7 +1,7 @@
 /** What a copy selects, and what it reports. */
 import type { Glob } from '../../base/glob.js';
 import type { TargetLoss } from '../../copy/lineage.js';
-import type { Plan } from '../../copy/plan.js';
+import type { Plan, SizeLimits } from '../../copy/plan.js';
 import { KEY_TYPE_NAMES } from '../../keyspace/types/modules/module-type.js';
 import type { IsNeeded } from '../net/databases.js';
 import type { Deployment } from '../net/deployment.js';
@@ -133,8 +133,11 @@ export interface Job {
   readonly flushesTarget?: boolean;
   /** True if commands are passed on as in redis-shake, instead of values. */
   readonly passesCommands?: boolean;
-  /** True if the target refuses RESTORE. */
-  readonly lacksRestore?: boolean;
+  /** A value with a larger payload is built with commands, if its type allows that. */
+  readonly maxPayloadBytes?: number;
+  /** From the plan: the error for each command that the target refuses, and its limits. */
+  readonly refused?: ReadonlyMap<string, string>;
+  readonly limits?: SizeLimits | null;
   /** Called before keys are written to a database of the target. */
   onWrite?(database: number, entries: readonly Entry[]): void;
   /** Called before the copy fails because the target has lost keys. */
@@ -143,8 +146,14 @@ export interface Job {
 }
 
 /** Adapts a job to what the two sides allow. */
-export function withPlan(job: Job, { reads, canRestore }: Plan): Job {
+export function withPlan(job: Job, { reads, refused, limits }: Plan): Job {
   // A dry run does not flush, so it would report the keys that the flush removes.
   const existing = job.isDryRun && job.flushesTarget ? 'replace' : job.existing;
-  return { ...job, existing, usesScan: job.usesScan || reads === 'scan', lacksRestore: !canRestore };
+  return { ...job, existing, usesScan: job.usesScan || reads === 'scan', refused, limits };
+}
+
+/** Returns why the target does not run one of these commands, or null. */
+export function refusalOfAny({ refused }: Job, names: readonly string[]): string | null {
+  const name = names.find((one) => refused?.has(one));
+  return name === undefined ? null : `the target refuses ${name}: ${refused?.get(name)}`;
 }

@@ -24,7 +24,16 @@ import { plainEncodingOf } from './plain-encoding.js';
 import { canLoad, hasFieldTtls, isRedis6 } from '../net/server-format.js';
 import { isSeries, type Origin, SeriesRules } from './series-rules.js';
 import { isShortString, ShortStrings } from './short-strings.js';
-import { StagedKey, tagsOfSlots, timeText, Unwritable, VALUE_ERROR } from './staged-key.js';
+import { describeExcess, limitsOf } from './size-limits.js';
+import {
+  checkWritable,
+  StagedKey,
+  stagingRefusal,
+  tagsOfSlots,
+  timeText,
+  Unwritable,
+  VALUE_ERROR,
+} from './staged-key.js';
 import { readStringHeader } from './string-chunks.js';
 import {
   bytesOf,
@@ -32,6 +41,7 @@ import {
   hasFieldTtlEncoding,
   isDecodable,
   lengthBytes,
+  PAYLOAD_FRAME_BYTES,
   payloadOf,
   sizeOf,
   streamPartsFor,
@@ -41,8 +51,6 @@ import {
 import { ValueCommands } from './value-commands.js';
 import { CorruptData, type Layout, isModuleValue } from './value-layout.js';
 
-/** Larger values are sent in pieces, so that neither this process nor the target holds a large request. */
-const MAX_PAYLOAD_BYTES = 4 << 20;
 /** Compression can make a value 88 times larger when it is converted. */
 const MAX_CONVERTED_BYTES = 128 * 1024;
 const MAX_BATCH_BYTES = 1 << 20;
@@ -57,6 +65,14 @@ const STREAM_TYPES = [
 
 type KeyName = Pick<Entry, 'database' | 'key'>;
 
+function isDivisible(value: Value): boolean {
+  return !isModuleValue(value.type) && isDecodable(value);
+}
+
+function describeUnwritable(value: Value, { message }: Error): string {
+  return `this value of type ${typeNameOf(value)} cannot be written: ${message}`;
+}
+
 export class KeyWriter {
   readonly rules: SeriesRules;
   private converter: ValueCommands | null = null;
@@ -66,12 +82,16 @@ export class KeyWriter {
   private readonly strings = new ShortStrings();
   private nextKeyAt = 0;
   private tags: Int32Array | null = null;
+  private readonly limits: ReturnType<typeof limitsOf>;
+  private readonly lacksRestore: boolean;
 
   constructor(
     private readonly target: Deployment,
     private readonly job: Job,
   ) {
     this.rules = new SeriesRules(target, job);
+    this.limits = limitsOf(job);
+    this.lacksRestore = job.refused?.has('RESTORE') === true;
   }
 
   /** Writes selected entries. Their keys must be distinct. */
@@ -135,7 +155,7 @@ export class KeyWriter {
       run = [];
     };
     for (const entry of entries) {
-      if (entry.expireAt !== null || !isShortString(entry.value)) {
+      if (entry.expireAt !== null || !isShortString(entry.value) || entry.key.length > this.limits.argumentBytes) {
         rest.push(entry);
         continue;
       }
@@ -158,7 +178,7 @@ export class KeyWriter {
     const direct: Entry[] = [];
     const indirect: Entry[] = [];
     for (const entry of entries) {
-      const reason = this.refusalOf(entry.value);
+      const reason = this.refusalOfKey(entry) ?? this.refusalOf(entry.value);
       if (reason !== null) this.refuse(entry, reason);
       else (this.addDirectly(batch, entry) ? direct : indirect).push(entry);
     }
@@ -173,25 +193,56 @@ export class KeyWriter {
 
   /** A dry run reports what a copy would do, and only reads from the target. */
   private async check(database: number, entries: readonly Entry[]): Promise<void> {
+    const writable = entries.filter((entry) => {
+      const reason = this.refusalOfKey(entry) ?? this.refusalOf(entry.value) ?? this.refusalOfPieces(entry);
+      if (reason !== null) this.refuse(entry, reason);
+      return reason === null;
+    });
     const exists = await askEach(
       this.target,
       database,
       'EXISTS',
-      entries.map(({ key }) => key),
+      writable.map(({ key }) => key),
     );
-    for (const [i, entry] of entries.entries()) {
-      const reason = this.refusalOf(entry.value);
-      if (reason !== null) this.refuse(entry, reason);
-      else this.countKey(entry, exists[i] !== 1 || this.job.existing === 'replace');
+    for (const [i, entry] of writable.entries())
+      this.countKey(entry, exists[i] !== 1 || this.job.existing === 'replace');
+  }
+
+  /** Returns what `buildKey` would run into, or null. */
+  private refusalOfPieces({ key, value, expireAt }: Entry): string | null {
+    if (isShortString(value) || this.payloadFor(key, value) !== null) return null;
+    try {
+      this.checkBuildable(value);
+      for (const commands of this.commandsOf(key, value)) checkWritable(this.job, commands);
+      if (expireAt !== null) checkWritable(this.job, [['PEXPIREAT']]);
+      return null;
+    } catch (error) {
+      if (!(error instanceof Unwritable || error instanceof CorruptData)) throw error;
+      return describeUnwritable(value, error);
     }
+  }
+
+  private checkBuildable(value: Value): void {
+    const { stringBytes } = this.limits;
+    const length = value.type === TYPE.STRING ? readStringHeader(value).length : 0;
+    const refusal = length > stringBytes ? describeExcess('it', length, stringBytes) : stagingRefusal(this.job);
+    if (refusal !== null) throw new Unwritable(refusal);
+  }
+
+  private refusalOfKey({ key }: Entry): string | null {
+    const { argumentBytes } = this.limits;
+    return key.length > argumentBytes ? describeExcess('its name', key.length, argumentBytes) : null;
   }
 
   /** Returns why the target cannot hold a value, or null. */
   refusalOf(value: Value): string | null {
     const { format } = this.target;
     const { type, layout } = value;
-    if (this.job.lacksRestore && (isStream(type) || isModuleValue(type) || !isDecodable(value)))
+    if (this.lacksRestore && (isStream(type) || isModuleValue(type) || !isDecodable(value)))
       return `a value of type ${typeNameOf(value)} needs RESTORE, which the target refuses`;
+    const payloadBytes = sizeOf(value) + PAYLOAD_FRAME_BYTES;
+    if (payloadBytes > this.limits.argumentBytes && !isDivisible(value))
+      return describeExcess(`this value of type ${typeNameOf(value)}`, payloadBytes, this.limits.argumentBytes);
     if (canLoad(format, type)) return null;
     if (!isDecodable(value) || isModuleValue(type)) return `${format.name} has no values of type ${typeNameOf(value)}`;
     if (isStream(type)) {
@@ -216,7 +267,6 @@ export class KeyWriter {
   /** Adds a SET or RESTORE command if the value allows one. */
   private addDirectly(batch: Batch, { key, expireAt, value }: Entry): boolean {
     const { isCluster } = this.target;
-    const { type } = value;
     const replaces = this.job.existing === 'replace';
     if (isShortString(value)) {
       batch.begin(3 + (replaces ? 0 : 1) + (expireAt === null ? 0 : 2));
@@ -229,10 +279,7 @@ export class KeyWriter {
         batch.text(timeText(expireAt));
       }
     } else {
-      if (this.job.lacksRestore) return false;
-      const size = type === TYPE.STRING ? readStringHeader(value).length : sizeOf(value);
-      const isDivisible = !isModuleValue(type) && isDecodable(value);
-      const payload = size > MAX_PAYLOAD_BYTES && isDivisible ? null : this.payloadFor(key, value);
+      const payload = this.payloadFor(key, value);
       if (payload === null) return false;
       const time = expireAt === null ? '0' : timeText(expireAt);
       batch.add(['RESTORE', key, time, payload, 'ABSTTL', ...(replaces ? ['REPLACE'] : [])]);
@@ -244,6 +291,7 @@ export class KeyWriter {
   /** Returns the payload for RESTORE, or null if the value must be written with commands. */
   private payloadFor(key: Buffer, value: Value): Buffer | null {
     const { format } = this.target;
+    if (this.lacksRestore || this.isTooLargeForRestore(value)) return null;
     if (isStream(value.type)) return this.streamPayload(value, [], 0);
     if (canLoad(format, value.type)) return payloadOf(value.type, [bytesOf(value)], format.rdbVersion);
     if (sizeOf(value) > MAX_CONVERTED_BYTES) return null;
@@ -252,11 +300,21 @@ export class KeyWriter {
         [...(this.converter ??= new ValueCommands()).pieces(key, value)].flat(),
         format,
       );
-      return payloadOf(type, [bytes], format.rdbVersion);
+      const fits = bytes.length + PAYLOAD_FRAME_BYTES <= this.limits.payloadBytes;
+      return fits ? payloadOf(type, [bytes], format.rdbVersion) : null;
     } catch (error) {
       if (error instanceof CorruptData) return null; // `buildKey` reports it
       throw error;
     }
+  }
+
+  private isTooLargeForRestore(value: Value): boolean {
+    const { payloadBytes, argumentBytes, stringBytes } = this.limits;
+    const size = sizeOf(value) + PAYLOAD_FRAME_BYTES;
+    const length = value.type === TYPE.STRING ? readStringHeader(value).length : 0;
+    // APPEND cannot build such a string, but its compressed payload may fit.
+    if (length > stringBytes) return size > argumentBytes;
+    return Math.max(size, length) > payloadBytes && isDivisible(value);
   }
 
   private streamTypeFor({ type }: Value): number {
@@ -303,21 +361,22 @@ export class KeyWriter {
       return this.countKey(entry, false);
     const staged = this.stage(database, key);
     try {
+      this.checkBuildable(value);
       await staged.remove();
       await this.fill(staged, value);
       this.countKey(entry, await staged.publish(expireAt, replaces));
     } catch (error) {
       if (!(error instanceof UserError) || error instanceof Interrupted) throw error;
-      await staged.remove();
+      if (stagingRefusal(this.job) === null) await staged.remove();
       if (!(error instanceof Unwritable || error instanceof CorruptData)) throw error;
-      this.refuse(entry, `this value of type ${typeNameOf(value)} cannot be written: ${error.message}`);
+      this.refuse(entry, describeUnwritable(value, error));
     }
   }
 
   /** Only one staged key may be in use at a time. */
   stage(database: number, key: Buffer): StagedKey {
     const tag = (this.tags ??= tagsOfSlots())[slotOf(key)] as number;
-    return new StagedKey(this.target, database, key, tag);
+    return new StagedKey(this.target, this.job, database, key, tag);
   }
 
   async fill(staged: StagedKey, value: Value): Promise<void> {
@@ -326,7 +385,7 @@ export class KeyWriter {
 
   private *commandsOf(key: Buffer, value: Value): Generator<readonly (readonly Argument[])[]> {
     const converter = (this.converter ??= new ValueCommands());
-    if (!isStream(value.type)) return yield* converter.pieces(key, value);
+    if (!isStream(value.type)) return yield* converter.pieces(key, value, Math.floor(this.limits.argumentBytes / 2));
     // The groups are restored first, into an empty stream. XCLAIM could not recreate pending entries that were deleted.
     const hasCounters = this.streamTypeFor(value) !== TYPE.STREAM_LISTPACKS;
     const zeros = Array.from({ length: hasCounters ? 9 : 4 }, () => lengthBytes(0));

@@ -157,20 +157,22 @@ export class Mirror {
           keys.add(id);
       }
       const streams = own.filter(({ id, hasGroupChange }) => hasGroupChange && !keys.has(id)).map(({ key }) => key);
-      await this.copyReadCounters(database, streams);
+      for (const key of await this.copyReadCounters(database, streams)) keys.add(idOf(database, key));
     }
   }
 
   /**
    * Copies the position and `entries-read` of each consumer group. They may be ahead of the replay, and the target may
-   * lack the group and refuse them. In both cases a later command of the stream leads here again.
+   * lack the group and refuse them. In both cases a later command of the stream leads here again. Returns the
+   * keys that must be read again, because a command is denied.
    */
-  private async copyReadCounters(database: number, keys: readonly Buffer[]): Promise<void> {
+  private async copyReadCounters(database: number, keys: readonly Buffer[]): Promise<readonly Buffer[]> {
     const { source, target, job, beforeWrite } = this.options;
-    if (keys.length === 0 || isRedis6(source.format) || isRedis6(target.format)) return;
+    if (keys.length === 0 || isRedis6(source.format) || isRedis6(target.format)) return [];
     const [reads, writes] = [new Batch(database), new Batch(job.selection.databaseFor(database) as number)];
     for (const key of keys) reads.add(['XINFO', 'GROUPS', key]).endUnit(slotOf(key));
-    for (const [i, groups] of (await source.run(reads)).entries())
+    const listed = await source.run(reads);
+    for (const [i, groups] of listed.entries())
       for (const fields of arrayOf(groups).map((group) => arrayOf(group))) {
         const key = keys[i] as Buffer;
         const at = (name: string): number => fields.findIndex((one, n) => n % 2 === 0 && String(one) === name) + 1;
@@ -179,7 +181,8 @@ export class Mirror {
         writes.add(['XGROUP', 'SETID', key, group, id, 'ENTRIESREAD', read]).endUnit(slotOf(key));
       }
     await beforeWrite();
-    await target.run(writes);
+    const replies = [...listed, ...(await target.run(writes))];
+    return replies.some((reply) => reply instanceof ReplyError && /^NOPERM|unknown/.test(reply.text)) ? keys : [];
   }
 
   /** `hasExisted` tells whether the source is known to have had a key. */

@@ -2,17 +2,16 @@
  * The read-only first phase of every copy: it gathers the facts from which `decidePlan` makes a plan.
  *
  * A command is probed by queuing it in a transaction that is never executed. A server checks the name, the ACL, its
- * role and its memory when it queues. The arguments are invalid too, so a probe changes nothing even if it does run.
+ * role and its memory when it queues. Most probes are invalid too, so they can also be sent without a transaction.
  */
 import type { Address } from '../../client/address.js';
+import { type CommandUse, SOURCE_COMMANDS, STAGING, TARGET_COMMANDS } from '../../copy/commands.js';
 import {
   type CopyRequest,
   decidePlan,
   type Plan,
   type SideFacts,
   type SourceFacts,
-  STAGED_PREFIX,
-  STAGING,
   type TargetFacts,
 } from '../../copy/plan.js';
 import { ReplyError } from '../../resp/reply-parser.js';
@@ -21,30 +20,22 @@ import { countKeys, totalKeys } from '../net/databases.js';
 import { type Deployment, describeLocation } from '../net/deployment.js';
 import { Interrupted, isTransient, withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
-import { isRedis6 } from '../net/server-format.js';
+import { hasFieldTtls, isRedis6 } from '../net/server-format.js';
 import { UserError } from '../user-error.js';
-import { EVENT_PATTERN, hasEventSetting } from './feeds.js';
+import { hasEventSetting } from './feeds.js';
 import { databasesOf, type Job } from './job.js';
 import { slotOf } from './key-reader.js';
 import { nodesToRead } from './replicas.js';
+import { readLimits } from './size-limits.js';
 import { isWatched, SourceFence } from './source-fence.js';
 import { readStatuses } from './statuses.js';
 
 /** A published message crosses the cluster bus well within this time. */
 const CHANNEL_DELAY_MS = 50;
 const INVALID = 'sextet-probe';
-const UNKNOWN_OR_DENIED = /unknown (sub)?command|^NOPERM .*permissions to (run|access .*channel)/i;
+const UNKNOWN = /unknown (sub)?command/i;
+const DENIED = /NOPERM .*permissions to (run|access .*channel)/i;
 const NOT_WRITABLE = /^(READONLY|OOM|MISCONF|NOREPLICAS) /;
-
-type Probes = Readonly<Record<string, readonly string[]>>;
-
-const readProbes = (key: string): Probes => ({
-  SCAN: ['SCAN', INVALID],
-  DUMP: ['DUMP', key],
-  PEXPIRETIME: ['PEXPIRETIME', key],
-  EXISTS: ['EXISTS', key],
-  TYPE: ['TYPE', key],
-});
 
 /** Throws if the copy must not start. A string is the path of a file. */
 export async function makePlan(
@@ -60,7 +51,7 @@ export async function makePlan(
   const isFile = typeof source === 'string';
   const [sourceFacts, targetFacts, sharesChannels] = await Promise.all([
     isFile ? source : inspectSource(source, job, mode),
-    inspectTarget(target, flushesTarget),
+    inspectTarget(target),
     isFile ? false : areConnected(source, target),
   ]);
   const plan = decidePlan(request, { source: sourceFacts, target: targetFacts, sharesChannels });
@@ -74,7 +65,7 @@ export async function makePlan(
 }
 
 async function inspectSource(source: Deployment, job: Job, mode: CopyRequest['mode']): Promise<SourceFacts> {
-  const side = await inspectSide(source, (key) => ({ ...readProbes(key), PSUBSCRIBE: ['PSUBSCRIBE', EVENT_PATTERN] }));
+  const side = await inspectSide(source, SOURCE_COMMANDS);
   const psync = job.usesScan ? null : await probePsync(await nodesToRead(source, job), job);
   if (psync !== null) side.refused.set('PSYNC', psync);
   const isByEvents = mode !== 'once' && (job.usesScan || psync !== null);
@@ -89,49 +80,72 @@ async function inspectSource(source: Deployment, job: Job, mode: CopyRequest['mo
   };
 }
 
-function inspectTarget(target: Deployment, flushes: boolean): Promise<TargetFacts> {
-  return inspectSide(target, (key) => ({
-    ...readProbes(key),
-    SET: ['SET', key, '', INVALID],
-    RESTORE: ['RESTORE', key, INVALID, ''],
-    UNLINK: ['UNLINK', key],
-    [STAGING]: ['UNLINK', `${STAGED_PREFIX}{1}`],
-    ...(flushes ? { FLUSHALL: ['FLUSHALL', INVALID] } : {}),
-  }));
+async function inspectTarget(target: Deployment): Promise<TargetFacts> {
+  const { setErrors, ...side } = await inspectSide(target, TARGET_COMMANDS);
+  return {
+    ...side,
+    limits: await readLimits(target, (node) => unusedKeyOf(target, node)),
+    hasKeyPatterns: setErrors.some((text) => text.startsWith('NOPERM')),
+    writeError: setErrors.find((text) => NOT_WRITABLE.test(text)) ?? null,
+  };
+}
+
+/** Leaves out the commands that are never sent to this kind of server. */
+function isUsedOn({ format, isCluster }: Deployment, name: string): boolean {
+  if (name === 'PEXPIRETIME') return !isRedis6(format);
+  if (name === 'PTTL' || name === 'TIME') return isRedis6(format);
+  if (name === 'HPEXPIREAT') return hasFieldTtls(format);
+  return name !== 'ASKING' || isCluster;
+}
+
+function isRefusal(name: string, text: string): boolean {
+  if (name === STAGING) return text.startsWith('NOPERM');
+  // A server without a module is no restriction: what needs the module is left out with a note, or as a value.
+  return DENIED.test(text) || (UNKNOWN.test(text) && !name.includes('.'));
 }
 
 async function inspectSide(
   side: Deployment,
-  probesFor: (key: string) => Probes,
-): Promise<SideFacts & { refused: Map<string, string>; writeError: string | null }> {
-  const probed = side.primaries.map((primary) => probe(side, primary, probesFor(unusedKeyOf(side, primary))));
-  const errors = (await Promise.all(probed)).flat();
-  const refused = new Map(errors.filter(([, text]) => UNKNOWN_OR_DENIED.test(text)));
-  const staging = errors.find(([name, text]) => name === STAGING && text.startsWith('NOPERM'));
-  if (staging !== undefined) refused.set(...staging);
-  if (isRedis6(side.format)) refused.delete('PEXPIRETIME'); // PTTL takes its place
+  table: Readonly<Record<string, CommandUse>>,
+): Promise<SideFacts & { refused: Map<string, string>; setErrors: string[] }> {
+  const primaries = await readStatuses(side);
+  const rows = Object.entries(table).filter(([name]) => isUsedOn(side, name));
+  // A proxy queues commands without asking its servers.
+  const queues = table === SOURCE_COMMANDS || primaries.every(({ replid }) => replid !== '');
+  const errors = (await Promise.all(side.primaries.map((primary) => probe(side, primary, rows, queues)))).flat();
   return {
     name: describeLocation(side.location),
     server: side.format.name,
     isCluster: side.isCluster,
-    primaries: await readStatuses(side),
+    primaries,
     keys: await totalKeys(side),
-    refused,
-    writeError: errors.find(([name, text]) => name === 'SET' && NOT_WRITABLE.test(text))?.[1] ?? null,
+    refused: new Map(errors.filter(([name, text]) => isRefusal(name, text))),
+    setErrors: errors.flatMap(([name, text]) => (name === 'SET' ? [text] : [])),
   };
 }
 
 /** Returns the error text for each command that is not queued. Closing the connection discards the transaction. */
-async function probe(side: Deployment, node: Address, probes: Probes): Promise<[name: string, text: string][]> {
+async function probe(
+  side: Deployment,
+  node: Address,
+  rows: readonly (readonly [name: string, use: CommandUse])[],
+  queues: boolean,
+): Promise<[name: string, text: string][]> {
+  const words: Record<string, string> = { KEY: unusedKeyOf(side, node), BAD: INVALID };
   const connection = await side.connect(node);
+  const errors: [name: string, text: string][] = [];
+  const send = async (name: string, text: string): Promise<boolean> => {
+    const reply = await connection.ask(...text.split(' ').map((word) => words[word] ?? word));
+    if (reply instanceof ReplyError) errors.push([name, withoutArguments(reply)]);
+    return !(reply instanceof ReplyError);
+  };
   try {
-    const multi = await connection.ask('MULTI');
-    // Some other server might ignore the argument of FLUSHALL.
-    const rows = Object.entries(probes).filter(([name]) => name !== 'FLUSHALL' || !(multi instanceof ReplyError));
-    const replies = await Promise.all(rows.map(([, args]) => connection.ask(...args)));
-    return [multi, ...replies].flatMap((reply, i) =>
-      reply instanceof ReplyError ? [[rows[i - 1]?.[0] ?? 'MULTI', withoutArguments(reply)]] : [],
-    );
+    await send('EXEC', 'EXEC');
+    const isQueuing = queues && (await send('MULTI', 'MULTI'));
+    const sent = rows.filter(([name, { isUnsafe }]) => name !== 'MULTI' && name !== 'EXEC' && (isQueuing || !isUnsafe));
+    await Promise.all(sent.map(([name, use]) => send(name, use.probe)));
+    if (!queues) await send('MULTI', 'MULTI');
+    return errors;
   } finally {
     connection.close();
   }

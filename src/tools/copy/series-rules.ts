@@ -12,7 +12,7 @@ import type { Deployment } from '../net/deployment.js';
 import { errorOf, isTransient, withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
 import { idOf } from './changes.js';
-import type { Job } from './job.js';
+import { type Job, refusalOfAny } from './job.js';
 import { KEYS_PER_BATCH, slotOf } from './key-reader.js';
 import { timeText } from './staged-key.js';
 import { type Entry, typeNameOf } from './value.js';
@@ -31,6 +31,7 @@ const UNREADABLE = 'Compaction rules may be missing: they are in an unknown enco
 const INCOMPLETE = 'A compaction rule is not copied if only one of its two keys is.';
 const SHORT_RETENTION =
   'A compaction rule may need samples that the retention of its source has removed. Its open bucket lacks them.';
+const RULE_COMMANDS = ['MULTI', 'EXEC', 'TS.INFO', 'TS.GET', 'TS.DEL', 'TS.ADD', 'TS.CREATERULE', 'TS.DELETERULE'];
 const MIN_NORMAL_DOUBLE = 2 ** -1022;
 
 export const isSeries = ({ value }: Entry): boolean =>
@@ -172,7 +173,11 @@ export class SeriesRules {
       .map((series) => ({ ...series, rules: series.rules.filter((rule) => this.check(series, rule)) }))
       .filter(({ rules }) => rules.length > 0);
     this.linked.clear();
-    if (this.job.isDryRun) return;
+    if (this.job.isDryRun) {
+      const refusal = refusalOfAny(this.job, RULE_COMMANDS);
+      if (refusal !== null) for (const series of sources) this.refuse(series, refusal);
+      return;
+    }
     for (const database of new Set(sources.map((one) => one.database))) {
       const own = sources.filter((one) => one.database === database);
       for (let at = 0; at < own.length; at += KEYS_PER_BATCH)

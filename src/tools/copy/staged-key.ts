@@ -1,5 +1,5 @@
 /** A temporary key in the target, in which a large value is built before it gets its real name. */
-import { STAGED_PREFIX } from '../../copy/plan.js';
+import { STAGED_PREFIX, STAGING } from '../../copy/commands.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { errorOf } from '../net/errors.js';
@@ -7,7 +7,9 @@ import { arrayOf } from '../net/reply-decoder.js';
 import { UserError } from '../user-error.js';
 import { type Argument, Batch } from '../net/batch.js';
 import type { Deployment } from '../net/deployment.js';
+import { type Job, refusalOfAny } from './job.js';
 import { askEach, slotOf } from './key-reader.js';
+import { describeExcess, limitsOf } from './size-limits.js';
 
 /** An error that concerns one value. Any other error, such as OOM or NOPERM, ends the copy. */
 export const VALUE_ERROR = /^ERR (Bad data format|DUMP payload|string exceeds|invalid expire|The ID specified)/;
@@ -19,6 +21,27 @@ export function isStagedName(key: Buffer): boolean {
 /** The target cannot hold a value. */
 export class Unwritable extends UserError {}
 
+type Commands = readonly (readonly Argument[])[];
+
+/** Returns why no value can be built under a temporary name, or null. */
+export function stagingRefusal(job: Job): string | null {
+  return refusalOfAny(job, [STAGING, 'MULTI', 'EXEC', 'UNLINK', 'RENAMENX']);
+}
+
+/** Throws if the target would refuse one of the commands, or close the connection because of its size. */
+export function checkWritable(job: Job, commands: Commands): void {
+  const { argumentBytes } = limitsOf(job);
+  const refusal = refusalOfAny(
+    job,
+    commands.map(([name]) => String(name)),
+  );
+  if (refusal !== null) throw new Unwritable(refusal);
+  for (const args of commands)
+    for (const arg of args)
+      if (typeof arg === 'object' && arg.length > argumentBytes)
+        throw new Unwritable(describeExcess('an element', arg.length, argumentBytes));
+}
+
 export class StagedKey {
   /** The name is fixed, so a copy that starts again removes what an interrupted one has left. */
   readonly name: Buffer;
@@ -26,6 +49,7 @@ export class StagedKey {
   /** `tag` must hash to the slot of `key`. A target that looks like one server may be a proxy for a cluster. */
   constructor(
     private readonly target: Deployment,
+    private readonly job: Job,
     private readonly database: number,
     private readonly key: Buffer,
     tag: number,
@@ -34,8 +58,9 @@ export class StagedKey {
   }
 
   /** Runs commands as one transaction, and returns their replies. */
-  async run(commands: readonly (readonly Argument[])[]): Promise<readonly Reply[]> {
+  async run(commands: Commands): Promise<readonly Reply[]> {
     if (commands.length === 0) return [];
+    checkWritable(this.job, commands);
     const batch = new Batch(this.database).addTransaction(commands).endUnit(slotOf(this.name));
     const [result] = await this.target.run(batch);
     // RENAMENX finds no key if the key or all its fields have expired.

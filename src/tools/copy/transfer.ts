@@ -20,7 +20,7 @@ import {
 } from './definitions.js';
 import { distinctKeys } from './distinct-keys.js';
 import { type Libraries, librariesOf, NO_LIBRARIES, readLibraries, unionOf, writeLibraries } from './functions.js';
-import { databasesOf, isSelected, type Job, type Report } from './job.js';
+import { databasesOf, isSelected, type Job, Report } from './job.js';
 import { readKeys, releaseEntries, scanKeys, selectKeys } from './key-reader.js';
 import { KeyWriter } from './key-writer.js';
 import type { ShardProgress } from './progress.js';
@@ -74,11 +74,19 @@ export class Transfer {
 
   /** Copies a running deployment once. */
   async fromDeployment(source: Deployment): Promise<void> {
-    const { job } = this;
     const { slotMap } = source;
     if (source.isMigrating)
       throw new UserError(`Slots of the source are moving, so keys could be missed. ${USE_FOLLOW}`);
-    if (source.hidesMigrations) job.report.noteOnce(HIDDEN_MIGRATIONS);
+    if (source.hidesMigrations) this.job.report.noteOnce(HIDDEN_MIGRATIONS);
+    await this.fromPrimaries(source);
+    await source.refresh();
+    if (source.slotMap !== slotMap || source.isMigrating)
+      throw new UserError(`Slots of the source moved during the copy, so keys may be missing. ${USE_FOLLOW}`);
+  }
+
+  /** Like `fromDeployment`, but a key whose slot moves meanwhile may be missed. */
+  async fromPrimaries(source: Deployment): Promise<void> {
+    const { job } = this;
     const links = job.usesScan
       ? null
       : await openReplicaLinks(await nodesToRead(source, job), job, () => 'snapshot only');
@@ -94,9 +102,6 @@ export class Transfer {
       else await writeLibraries(this.target, unionOf(libraries), job);
     }
     await this.copyDefinitions(links === null ? source : null);
-    await source.refresh();
-    if (source.slotMap !== slotMap || source.isMigrating)
-      throw new UserError(`Slots of the source moved during the copy, so keys may be missing. ${USE_FOLLOW}`);
   }
 
   async fromSnapshot(link: ReplicaLink, source: Deployment): Promise<void> {
@@ -175,6 +180,20 @@ export class Transfer {
       await Promise.allSettled(inFlight);
     }
   }
+}
+
+/** Makes a dry run of a job that flushes the target. Throws if anything could not be copied. */
+export async function checkBeforeFlush(
+  target: Deployment,
+  job: Job,
+  write: (transfer: Transfer) => Promise<void>,
+): Promise<void> {
+  const report = new Report({ note: () => {}, problem: (problem) => job.report.problem(problem) });
+  const transfer = new Transfer(target, { ...job, report, isDryRun: true, existing: 'replace', keysPerSecond: null });
+  await write(transfer);
+  await transfer.finish();
+  if (report.problems > 0)
+    throw new UserError('The target would not accept all of the data, so it has not been flushed or changed.');
 }
 
 /** Yields the selected keys of all databases. Types are checked first, because DUMP may fail for an unselected one. */

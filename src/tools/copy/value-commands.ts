@@ -39,14 +39,15 @@ export class ValueCommands {
   private readonly writer = new EntryCommands(this.out);
 
   /** Yields the commands for each piece of a value. Of a stream, these are only the entries. */
-  *pieces(key: Buffer, value: Value): Generator<Command[]> {
+  *pieces(key: Buffer, value: Value, maxChunkBytes = Number.POSITIVE_INFINITY): Generator<Command[]> {
     const { type, layout } = value;
     if (type === TYPE.STRING) {
       let name = 'SET';
-      for (const chunk of stringChunks(value)) {
-        yield [[name, key, chunk]];
-        name = 'APPEND';
-      }
+      for (const chunk of stringChunks(value))
+        for (let at = 0; at === 0 || at < chunk.length; at += maxChunkBytes) {
+          yield [[name, key, chunk.subarray(at, at + maxChunkBytes)]];
+          name = 'APPEND';
+        }
     } else if (layout === null || isModuleValue(type)) yield this.commandsOf(key, type, [bytesOf(value)]);
     else {
       const head = bytesOf(value, 0, layout.headBytes);

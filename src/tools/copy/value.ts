@@ -29,6 +29,8 @@ export interface Entry {
 }
 
 const FOOTER_BYTES = 10;
+/** What a payload adds to the encoding of a value: its type and the footer. */
+export const PAYLOAD_FRAME_BYTES = 1 + FOOTER_BYTES;
 export const READ_BYTES = 1 << 20;
 
 /** The TYPE names by RDB type. Other types are hashes, streams, module types or unknown. */

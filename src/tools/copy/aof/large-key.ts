@@ -6,7 +6,7 @@ import { REPLAYABLE } from '../changes.js';
 import type { Job } from '../job.js';
 import { releaseEntries } from '../key-reader.js';
 import type { KeyWriter } from '../key-writer.js';
-import type { StagedKey } from '../staged-key.js';
+import { type StagedKey, stagingRefusal } from '../staged-key.js';
 import { type Entry, hasFieldTtlEncoding } from '../value.js';
 import { Group } from './group.js';
 import { isModuleValue } from '../value-layout.js';
@@ -49,7 +49,7 @@ export class LargeKey extends Group {
     if (!this.isReplayable) return false;
     const database = job.selection.databaseFor(this.sourceDatabase);
     if (database === null) return true;
-    if (job.isDryRun || !(await writer.hasDatabase(database))) return false;
+    if (job.isDryRun || stagingRefusal(job) !== null || !(await writer.hasDatabase(database))) return false;
     const entries = this.entries();
     const staged = writer.stage(database, this.key);
     try {

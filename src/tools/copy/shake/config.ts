@@ -34,7 +34,7 @@ const DEFAULTS = {
     dir: 'data', status_port: 0, log_file: 'shake.log', log_level: 'info', log_interval: 5,
     rdb_restore_command_behavior: 'panic', empty_db_before_sync: false, target_redis_max_qps: 0,
     ncpu: 0, pprof_port: 0, aws_psync: '', pipeline_count_limit: 1024,
-    target_redis_client_max_querybuf_len: 0, target_redis_proto_max_bulk_len: 0,
+    target_redis_client_max_querybuf_len: 0, target_redis_proto_max_bulk_len: 512_000_000,
     log_rotation: false, log_max_size: 0, log_max_age: 0, log_max_backups: 0, log_compress: false,
   },
   module: { target_mbbloom_version: 0 },
@@ -42,7 +42,7 @@ const DEFAULTS = {
 
 /** Keys that only tune redis-shake itself. They are accepted, and named in the log. */
 const NO_EFFECT =
-  /\.(try_diskless|count|off_reply|ncpu|pprof_port|\w+_(limit|len|version)|log_(rotation|max_\w+|compress))$/;
+  /\.(try_diskless|count|off_reply|ncpu|pprof_port|\w+_(limit|querybuf_len|version)|log_(rotation|max_\w+|compress))$/;
 const CHOICES: Readonly<Record<string, readonly string[]>> = {
   'file_writer.type': ['cmd', 'aof', 'json'],
   'advanced.log_level': ['debug', 'info', 'warn'],

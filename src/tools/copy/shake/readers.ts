@@ -24,8 +24,9 @@ import { askEach, readKeys, releaseEntries, selectKeys } from '../key-reader.js'
 import { RdbScanner } from '../rdb-scanner.js';
 import type { ReplicaLink } from '../replica-link.js';
 import { nodesToRead } from '../replicas.js';
+import { limitsOf } from '../size-limits.js';
 import { checkRdbFile, openReplicaLinks, readRdbFile, scanSelection, trackShards } from '../transfer.js';
-import { bytesOf, type Entry, isDecodable, payloadOf, READ_BYTES, sizeOf } from '../value.js';
+import { bytesOf, type Entry, isDecodable, PAYLOAD_FRAME_BYTES, payloadOf, READ_BYTES, sizeOf } from '../value.js';
 import { type Command, ValueCommands } from '../value-commands.js';
 import type { ShakeConfig } from './config.js';
 import type { ShakeCommand } from './rules.js';
@@ -37,8 +38,6 @@ export type Emit = (commands: readonly ShakeCommand[]) => Promise<void>;
 /** Commands of a stream that are not data. */
 const DROPPED = /^(multi|exec|ping|replconf)$/;
 const COMMANDS_PER_BATCH = 500;
-/** A scan sends a larger value element by element, as redis-shake does above its own limit. */
-const MAX_RESTORE_BYTES = 4 << 20;
 const IDLE_MS = 20;
 const EVENT_CHECK_MS = 1000;
 const SILENT_CHANGES: Record<AuditScope, string> = {
@@ -182,7 +181,7 @@ export class CommandReader {
         void batch.push({ database, args: argsOf(args), value: isChange ? null : entry });
       const isLarge =
         entry !== null &&
-        sizeOf(entry.value) > MAX_RESTORE_BYTES &&
+        sizeOf(entry.value) + PAYLOAD_FRAME_BYTES > limitsOf(this.job).payloadBytes &&
         !isModuleValue(entry.value.type) &&
         isDecodable(entry.value);
       if (isChange && (entry === null || isLarge)) add(['DEL', keys[i] as Buffer]);

@@ -58,6 +58,7 @@ export class Shake {
       keysPerSecond: advanced.target_redis_max_qps || null,
       isDryRun: false,
       flushesTarget: advanced.empty_db_before_sync,
+      maxPayloadBytes: advanced.target_redis_proto_max_bulk_len,
       usesScan: reader === 'scan_reader',
       prefersReplica: 'prefer_replica' in table && table.prefer_replica,
       psyncCommands: psyncCommandsOf(config),
@@ -104,12 +105,12 @@ export class Shake {
       this.withSource(async (from) => {
         if (config.writer === 'file_writer') {
           const writer = new FileWriter(config.file_writer.filepath, config.file_writer.type);
-          return this.pipe(from, rewrite, writer).finally(() => writer.close());
+          return this.pipe(from, rewrite, writer, job).finally(() => writer.close());
         }
         return withDeployment(this.target, async (to) => {
-          await this.planCommands(from, to);
-          const writer = new DeploymentWriter(to, job);
-          await this.pipe(from, rewrite, writer);
+          const { limits } = await this.planCommands(from, to);
+          const writer = new DeploymentWriter(to, { ...job, limits });
+          await this.pipe(from, rewrite, writer, { ...job, limits });
           await writer.finish();
         });
       }),
@@ -177,8 +178,13 @@ export class Shake {
   }
 
   /** A reader emits nothing before it has opened its source, and the writer changes nothing before its first call. */
-  private async pipe(source: Deployment | string, rewrite: ShakeFunction | null, writer: CommandWriter): Promise<void> {
-    const { config, job } = this;
+  private async pipe(
+    source: Deployment | string,
+    rewrite: ShakeFunction | null,
+    writer: CommandWriter,
+    job: Job,
+  ): Promise<void> {
+    const { config } = this;
     const describer = new CommandDescriber();
     const counts = new Map<string, { read: number; written: number }>();
     const counted = (commands: readonly Described[], field: 'read' | 'written'): void => {

@@ -10,6 +10,7 @@ import { idOf, SPLITTABLE } from '../changes.js';
 import type { Deployment } from '../../net/deployment.js';
 import type { Job } from '../job.js';
 import { askEach, slotOf } from '../key-reader.js';
+import { checkWritable } from '../staged-key.js';
 import { Transfer } from '../transfer.js';
 import type { CommandInfo, ShakeCommand } from './rules.js';
 
@@ -41,6 +42,10 @@ export class DeploymentWriter implements CommandWriter {
   }
 
   async write(commands: readonly Described[]): Promise<void> {
+    checkWritable(
+      this.job,
+      commands.map(([{ args }]) => args),
+    );
     await (await this.transfer.begin())?.checkIfDue();
     await this.claimKeys(commands);
     for (const [{ database, args, value }, { name, keyIndexes }] of commands) {

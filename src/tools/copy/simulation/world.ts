@@ -2,8 +2,10 @@
 import { MODULE_NAMES, moduleFile } from '../../../base/modules.js';
 import type { Address } from '../../../client/address.js';
 import { count, parseInfo, parsePairs } from '../../../client/info.js';
+import { SOURCE_COMMANDS, TARGET_COMMANDS, UNPROBED_COMMANDS } from '../../../copy/commands.js';
 import type { Outcome, Status } from '../../../copy/protocol.js';
 import { BUILTIN_MODULES } from '../../../modules/builtin.js';
+import { AofReader } from '../../../persistence/aof/aof-reader.js';
 import { compileLua } from '../../../server/lua-module.js';
 import { Random } from '../../../sim/random.js';
 import { Disk } from '../../../sim/simulation/disk.js';
@@ -12,6 +14,7 @@ import { type Location, withDeployment } from '../../net/deployment.js';
 import { slotOf } from '../key-reader.js';
 import { Interrupted } from '../../net/errors.js';
 import { UserError } from '../../user-error.js';
+import { REPLAYABLE } from '../changes.js';
 import { Comparer } from '../compare.js';
 import { copyOnce } from '../copy.js';
 import { FollowRunner } from '../follow.js';
@@ -44,6 +47,13 @@ const INFO_PARTS = {
   cluster: /^cluster_enabled:.*/gm,
 };
 export type HiddenPart = keyof typeof INFO_PARTS;
+
+const namesOf = (table: object, unprobed: string): Set<string> =>
+  new Set([...Object.keys(table), ...`${UNPROBED_COMMANDS.both} ${unprobed}`.split(' ')]);
+const LISTED = {
+  source: namesOf(SOURCE_COMMANDS, UNPROBED_COMMANDS.source),
+  target: namesOf(TARGET_COMMANDS, UNPROBED_COMMANDS.target),
+};
 
 export interface Setting extends Features {
   readonly source: Shape;
@@ -95,6 +105,8 @@ export class World {
   readonly migratedSlots = new Set<number>();
   failingOverUntil = 0;
   isToolDown = false;
+  /** True if the tool has been given an address of the source as its target. */
+  private isMisdirected = false;
   hasLostPower = false;
   hasReportedKeptKeys = false;
   /** The number of times that the tool has dumped the large hash at the source. */
@@ -153,10 +165,27 @@ export class World {
 
   private checkRequests(to: Address, bytes: Uint8Array): void {
     const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('latin1');
-    if (this.source.servers.some(({ port }) => port === to.port)) {
+    const isSource = this.source.servers.some(({ port }) => port === to.port);
+    if (isSource || this.target.servers.some(({ port }) => port === to.port)) this.checkCommands(isSource, bytes);
+    if (isSource) {
       if (text.includes(`DUMP\r\n$${LARGE_HASH.length}\r\n${LARGE_HASH}`)) this.dumps++;
     } else if (/(UNLINK|DEL|DELETE)\r\n\$\d+\r\ntheirs/.test(text))
       this.sim.violate(GUARANTEES.owned, `it deletes ${/\r\n(theirs[^\r]*)/.exec(text)?.[1]} in the target`);
+  }
+
+  /** A follower also replays commands on large keys, and reads the key again if the target refuses one. */
+  private checkCommands(isSource: boolean, bytes: Uint8Array): void {
+    const side = isSource ? 'source' : 'target';
+    const reader = new AofReader(0);
+    reader.feed(bytes);
+    for (let request = reader.next(); request !== null; request = reader.next()) {
+      const name = request.text(0).toUpperCase();
+      const names = [name, ...(request.argc > 1 ? [`${name} ${request.text(1).slice(0, 16).toUpperCase()}`] : [])];
+      const isReplayed = (one: string): boolean =>
+        one === 'PERSIST' || REPLAYABLE.has(one.toLowerCase().replace(' ', '|'));
+      const isListed = names.some((one) => LISTED[side].has(one) || (this.run.status !== null && isReplayed(one)));
+      if (!isListed && !this.isMisdirected) this.sim.violate(GUARANTEES.checked, `${name} has no row for the ${side}`);
+    }
   }
 
   /** Lines are overwritten, so that the length of the reply stays right. */
@@ -173,6 +202,7 @@ export class World {
     process.onWrite = (to, bytes) => this.checkRequests(to, bytes);
     const { sourceHides = [], targetHides = [] } = this.setting;
     if (sourceHides.length + targetHides.length > 0) process.onLines = (from, lines) => this.hideInfo(from, lines);
+    this.isMisdirected = command.to !== undefined;
     const messages: string[] = [];
     const say = (text: string): void => {
       messages.push(text);
