@@ -603,7 +603,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
   private async apply({ layout, advancedMs }: ClusterSnapshot<N>): Promise<void> {
     this.clock.advancedMs = advancedMs;
-    await Promise.all(
+    const limits = await Promise.all(
       layout.map(({ node, state, ...saved }) =>
         node.apply({ ...saved, state: { ...state, definitionCommands: [] } }, node.restoreScope(this.replicasOf(node))),
       ),
@@ -612,6 +612,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     const holder = layout.find(({ state }) => state.definitionCommands.length > 0);
     await holder?.node.write(holder.state.definitionCommands);
     await Promise.all(this.primaries.map((primary) => this.untilReplicated(primary)));
+    await Promise.all(layout.map(({ node }, i) => node.finish(limits[i]!)));
   }
 
   private async hasOpenSlots(): Promise<boolean> {

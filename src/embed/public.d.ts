@@ -338,8 +338,8 @@ export interface Server {
    */
   clear(): Promise<void>;
   /**
-   * Saves the keys of all databases with their TTLs, the functions, cached scripts, ACL users, configuration and clock.
-   * For a cluster node, use `Cluster.snapshot()`.
+   * Saves the keys of all databases with their TTLs, the functions, cached scripts, ACL users, configuration, DEBUG
+   * switches and clock. For a cluster node, use `Cluster.snapshot()`.
    *
    * @example
    * await server.fill({ stock: 9 });

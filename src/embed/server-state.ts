@@ -4,21 +4,31 @@
  * Both use ordinary commands. Clients therefore stay connected, and replicas, the AOF, WATCH and client-side caching
  * see a restore as they see any other write. Only the parts that differ are restored. For the keys that takes a
  * `KeyRecorder`; without one, they are all flushed and written again.
+ *
+ * Both also lift the server's limits (limits.ts), and leave it to the caller to send the commands that bring them back.
+ * Those need a new connection, because the buffers of the first one would count towards `maxmemory`.
  */
+import type { ProfileName } from '../base/profiles.js';
 import { keyCountsOf, parseInfo } from '../client/info.js';
 import { BUILTIN_MODULES } from '../modules/builtin.js';
 import { definitionsOf, dumpCommandsOf } from '../modules/definitions.js';
 import { DIRECTIVES } from '../node/config/table.js';
 import { decodeAuxRecords } from '../persistence/module-aux.js';
+import { PayloadTimes } from '../persistence/payload-times.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { applicationClients, bytesOf, type CommandArgs, type CommandRunner, executeAll, listOf } from './connection.js';
 import { SextetError } from './error.js';
+import { withFullAccess, withoutLimits } from './limits.js';
 
 const SCAN_COUNT = 10_000;
 const HIDDEN_DIRECTIVE = /hidden|extension/;
-const STATISTICS_RESETS = ['ACL LOG RESET', 'SLOWLOG RESET', 'LATENCY RESET', 'CONFIG RESETSTAT'].map((line) =>
-  line.split(' '),
-);
+const resets = (...lines: string[]): CommandArgs[] =>
+  [...lines, 'ACL LOG RESET', 'SLOWLOG RESET', 'LATENCY RESET', 'CONFIG RESETSTAT'].map((line) => line.split(' '));
+const STATISTICS_RESETS: Readonly<Record<ProfileName, readonly CommandArgs[]>> = {
+  'redis-7.0': resets(),
+  'redis-8': resets('HOTKEYS STOP', 'HOTKEYS RESET'),
+  'valkey-9': resets('COMMANDLOG RESET large-request', 'COMMANDLOG RESET large-reply'),
+};
 const CLEARING_RULES = ['resetpass', 'resetkeys', 'resetchannels', '-@all', 'clearselectors'];
 
 export interface KeyName {
@@ -29,7 +39,9 @@ export interface KeyName {
 export interface DumpedKey extends KeyName {
   /** The remaining time to live, or 0 if the key does not expire. */
   readonly ttlMs: number;
-  readonly payload: Buffer;
+  readonly payload: Uint8Array;
+  /** The server's time at the DUMP if the payload contains timestamps, such as field TTLs. Otherwise null. */
+  readonly dumpedAt: number | null;
 }
 
 /** All strings are byte strings. */
@@ -41,13 +53,21 @@ interface Settings {
   readonly functions: string;
 }
 
+/** For each DEBUG switch that has been used, the arguments that set its present value and its initial one. */
+type Switches = ReadonlyMap<string, readonly [present: readonly string[], initial: readonly string[]]>;
+
 export interface ServerState extends Settings {
+  readonly profile: ProfileName;
+  readonly switches: Switches;
+  readonly hasLibraries: boolean;
   /** A replica gets its keys and functions from its primary. */
   readonly isReplica: boolean;
   readonly keys: readonly DumpedKey[];
   /** The commands that create the state of modules outside keys, such as search indexes. FLUSHALL deletes it. */
   readonly definitionCommands: readonly CommandArgs[];
-  /** The commands that write `keys`. */
+  /** The keys with timestamps, whose payloads depend on the time of the restore. */
+  readonly timedKeys: readonly DumpedKey[];
+  /** The commands that write the other keys. */
   readonly keyCommands: readonly CommandArgs[];
 }
 
@@ -105,9 +125,30 @@ async function readSettings(runner: CommandRunner, queries = ALL_SETTINGS): Prom
   };
 }
 
-export async function captureState(runner: CommandRunner): Promise<ServerState> {
-  const [settings, info] = await Promise.all([
-    readSettings(runner),
+async function readSwitches(runner: CommandRunner, { config }: Settings): Promise<Switches> {
+  if (config.get('enable-debug-command') === 'no') return new Map();
+  const reply = await runner.execute(['DEBUG', 'SWITCHES']).catch((error: SextetError) => {
+    if (error.code === 'REPLY_ERROR') return []; // DEBUG is renamed or denied, so it has set no switch either
+    throw error;
+  });
+  const rows = listOf(reply).map((row) => listOf(row).map((args) => listOf(args).map(bytesOf)));
+  return new Map(rows.map(([present = [], initial = []]) => [initial.join(' '), [present, initial]]));
+}
+
+async function readTime(runner: CommandRunner): Promise<number> {
+  const [seconds = 0, micros = 0] = listOf(await runner.execute(['TIME'])).map((each) => Number(bytesOf(each)));
+  return seconds * 1000 + Math.floor(micros / 1000);
+}
+
+/** Adds the commands that bring back the limits to `finish`. The caller must send them even after an error. */
+export async function captureState(runner: CommandRunner, finish: CommandArgs[]): Promise<ServerState> {
+  const settings = await readSettings(runner);
+  const lifted = { ...settings, config: withoutLimits(settings.config) };
+  finish.push(...configCommands(lifted, settings));
+  await executeAll(runner, configCommands(settings, lifted));
+  const [switches, libraries, info] = await Promise.all([
+    readSwitches(runner, settings),
+    runner.execute(['FUNCTION', 'LIST']),
     runner.execute(['INFO', 'replication', 'keyspace']).then((reply) => parseInfo(bytesOf(reply))),
   ]);
   const isReplica = info.get('role') === 'slave';
@@ -115,7 +156,18 @@ export async function captureState(runner: CommandRunner): Promise<ServerState> 
   const keys: DumpedKey[] = [];
   for (const database of databases) for await (const key of dumpDatabase(runner, database)) keys.push(key);
   const definitionCommands = isReplica ? [] : await readDefinitions(runner);
-  return { ...settings, isReplica, definitionCommands, keys, keyCommands: withSelect(keys, restoreCommand) };
+  const plainKeys = keys.filter(({ dumpedAt }) => dumpedAt === null);
+  return {
+    ...settings,
+    profile: settings.config.get('compat') as ProfileName,
+    switches,
+    hasLibraries: listOf(libraries).length > 0,
+    isReplica,
+    definitionCommands,
+    keys,
+    timedKeys: keys.filter(({ dumpedAt }) => dumpedAt !== null),
+    keyCommands: withSelect(plainKeys, restoreCommand),
+  };
 }
 
 async function readDefinitions(runner: CommandRunner): Promise<CommandArgs[]> {
@@ -139,15 +191,25 @@ function withSelect<K extends KeyName>(
   );
 }
 
-function repairCommands({ toDelete, toRestore }: KeyRepair): CommandArgs[] {
+/** The connection must be in database 0. The timestamps in the payloads move by the time since their DUMP. */
+function repairCommands({ toDelete, toRestore }: KeyRepair, now: number): CommandArgs[] {
+  let times: PayloadTimes | undefined;
+  const renewed = (dumped: DumpedKey): CommandArgs => {
+    if (dumped.dumpedAt === null) return restoreCommand(dumped);
+    times ??= new PayloadTimes();
+    return restoreCommand({ ...dumped, payload: times.shift(dumped.payload, now - dumped.dumpedAt) });
+  };
+  const selected = toDelete.at(-1)?.database ?? 0;
   return [
     ...withSelect(toDelete, ({ key }) => ['DEL', key]),
-    ...withSelect(toRestore, restoreCommand, toDelete.at(-1)?.database),
+    ...withSelect(toRestore, renewed, selected),
+    ...((toRestore.at(-1)?.database ?? selected) === 0 ? [] : [['SELECT', 0]]),
   ];
 }
 
 async function* dumpDatabase(runner: CommandRunner, database: number): AsyncGenerator<DumpedKey> {
   await runner.execute(['SELECT', database]);
+  const times = new PayloadTimes();
   let cursor = '0';
   do {
     const [next, page] = listOf(await runner.execute(['SCAN', cursor, 'COUNT', SCAN_COUNT]));
@@ -155,11 +217,13 @@ async function* dumpDatabase(runner: CommandRunner, database: number): AsyncGene
     const keys = listOf(page) as readonly Buffer[];
     const read = (command: string): Promise<RawReply[]> =>
       Promise.all(keys.map((key) => runner.execute([command, key])));
-    const [ttls, payloads] = await Promise.all([read('PTTL'), read('DUMP')]);
+    const [now, ttls, payloads] = await Promise.all([readTime(runner), read('PTTL'), read('DUMP')]);
     for (const [i, key] of keys.entries()) {
       const [ttl, payload] = [Number(ttls[i]), payloads[i]];
       // A key that has expired since the SCAN has no payload.
-      if (Buffer.isBuffer(payload)) yield { database, key, ttlMs: ttl < 0 ? 0 : Math.max(ttl, 1), payload };
+      if (!Buffer.isBuffer(payload)) continue;
+      const dumpedAt = times.hasTimes(payload) ? now : null;
+      yield { database, key, ttlMs: ttl < 0 ? 0 : Math.max(ttl, 1), payload, dumpedAt };
     }
   } while (cursor !== '0');
 }
@@ -172,41 +236,63 @@ export function functionsCommand({ functions }: Settings): CommandArgs {
   return ['FUNCTION', 'RESTORE', toBuffer(functions), 'FLUSH'];
 }
 
-/** Blocked clients get the reply of a timeout first, so that they cannot consume the restored keys. */
+/**
+ * Blocked clients get the reply of a timeout first, so that they cannot consume the restored keys. Returns the commands
+ * that bring back the limits.
+ */
 export async function restoreState(
   runner: CommandRunner,
   state: ServerState,
   scope: RestoreScope,
   recorder?: KeyRecorder,
-): Promise<void> {
-  const [current, clients, id] = await Promise.all([
+): Promise<CommandArgs[]> {
+  // The runner of a server without a recorder is logged in as the default user.
+  const users = recorder === undefined ? withFullAccess(state.users) : state.users;
+  const lifted = { ...state, config: withoutLimits(state.config), users };
+  const [current, clients, id, switches, now] = await Promise.all([
     readSettings(runner, recorder?.config === state.config ? OTHER_SETTINGS : ALL_SETTINGS),
     recorder?.hasBlockedClients === false ? [] : applicationClients(runner),
     runner.execute(['CLIENT', 'ID']),
+    readSwitches(runner, state),
+    state.timedKeys.length === 0 ? 0 : readTime(runner),
   ]);
   const settingsRestored = executeAll(runner, [
     ['CLIENT', 'UNPAUSE'],
     ...clients.filter(({ flags }) => flags.includes('b')).map(({ id }) => ['CLIENT', 'UNBLOCK', id]),
-    ...configCommands(current, state),
-    ...userCommands(current, state),
+    ...configCommands(current, lifted),
+    ...userCommands(current, lifted),
+    ...switchCommands(switches, state.switches),
   ]);
   // A server with a recorder runs in this process, so it has already executed these commands.
   const repair = recorder?.begin({ ...scope, state, clientId: Number(id) }) ?? null;
-  const functions = current.functions === state.functions ? [] : [functionsCommand(state)];
+  // An unchanged library is loaded again too, because its functions may have changed its local variables.
+  const functions = state.hasLibraries || current.functions !== state.functions ? [functionsCommand(state)] : [];
+  const written = repairCommands(repair ?? { toDelete: [], toRestore: state.timedKeys }, now);
   const data =
     repair === null
-      ? [[['FLUSHALL']], functions, state.definitionCommands, state.keyCommands]
-      : [repairCommands(repair), functions];
-  const batches = [...(state.isReplica ? [] : data), STATISTICS_RESETS];
+      ? [[['FLUSHALL']], functions, state.definitionCommands, written, state.keyCommands]
+      : [written, functions];
+  const batches = [...(state.isReplica ? [] : data), STATISTICS_RESETS[state.profile]];
   try {
     await Promise.all([settingsRestored, ...batches.map((batch) => executeAll(runner, batch))]);
   } catch (error) {
     recorder?.stop();
     throw error;
   }
+  const [limits, rules] = [configCommands(lifted, state), userCommands(lifted, state)];
+  // The rules come last, because they may deny the other commands.
+  return limits.length + rules.length === 0 ? [] : [...limits, ['CONFIG', 'RESETSTAT'], ...rules];
+}
+
+function switchCommands(current: Switches, wanted: Switches): CommandArgs[] {
+  return [...new Map([...wanted, ...current])].map(([id, [, initial]]) => [
+    'DEBUG',
+    ...(wanted.get(id)?.[0] ?? initial).map(toBuffer),
+  ]);
 }
 
 function configCommands(current: Settings, wanted: Settings): CommandArgs[] {
+  if (current.config === wanted.config) return [];
   return [...current.config].flatMap(([name, actual]): CommandArgs[] => {
     const value = wanted.config.get(name) ?? actual;
     if (value === actual) return [];

@@ -89,6 +89,8 @@ const RETRY_DELAY_MS = 50;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 /** Matches the timestamp, database and client address at the start of a MONITOR line. */
 const MONITOR_PREFIX = /^\S+ \[.*?\] /;
+/** The functions whose effect outlasts a script. Compiling all scripts again at each restore would be slow. */
+const LUA_SETTING = /\b(?:(?:en|de)code_(?:sparse|max|number|keep|invalid|array)|randomseed)/;
 
 export abstract class TestServer<I extends Instance = Instance> implements Server {
   readonly host = HOST;
@@ -439,13 +441,13 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
       this.reopen();
       try {
         await this.revive();
-        await this.apply(saved);
+        await this.finish(await this.apply(saved));
       } catch {
         this.checkNotClosed();
         // The test may have made the server unusable, for example with another password or a corrupt AOF.
         await this.wipe();
         await this.start();
-        await this.apply(saved);
+        await this.finish(await this.apply(saved));
       }
     });
   }
@@ -458,7 +460,10 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   async capture(): Promise<NodeSnapshot> {
     if (this.running.isPaused)
       throw new SextetError('UNSUPPORTED', `Cannot take a snapshot while ${this.address} is paused. Call resume().`);
-    const state = await this.withAdminConnection(captureState);
+    const limits: CommandArgs[] = [];
+    const state = await this.withAdminConnection((runner) => captureState(runner, limits)).finally(() =>
+      this.finish(limits),
+    );
     return { state, scripts: this.running.scripts ?? [], rdbFile: this.readFile(rdbFileName(this.options)) };
   }
 
@@ -476,16 +481,23 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     return { mustFlush, replicaCount: replicas.length };
   }
 
-  async apply({ state, scripts, rdbFile }: NodeSnapshot, scope = this.restoreScope([])): Promise<void> {
-    await this.withAdminConnection(async (runner) => {
+  /** Restores everything but the limits. Pass the result to `finish` once no more data is on its way. */
+  async apply({ state, scripts, rdbFile }: NodeSnapshot, scope = this.restoreScope([])): Promise<CommandArgs[]> {
+    const limits = await this.withAdminConnection(async (runner) => {
       await runner.execute(['PING']); // lets commands that do not block get their replies
       this.releaseConnection();
       const cached = this.running.scripts;
       const isSame = cached?.length === scripts.length && cached.every((code, i) => scripts[i]?.equals(code));
-      if (!isSame) await executeAll(runner, [['SCRIPT', 'FLUSH'], ...scripts.map((code) => ['SCRIPT', 'LOAD', code])]);
-      await restoreState(runner, state, scope, this.running.recorder);
+      if (!isSame || scripts.some((code) => LUA_SETTING.test(code.toString('latin1'))))
+        await executeAll(runner, [['SCRIPT', 'FLUSH'], ...scripts.map((code) => ['SCRIPT', 'LOAD', code])]);
+      return restoreState(runner, state, scope, this.running.recorder);
     });
     this.writeFile(rdbFileName(this.options), rdbFile);
+    return limits;
+  }
+
+  async finish(limits: readonly CommandArgs[]): Promise<void> {
+    if (limits.length > 0) await this.withAdminConnection((runner) => executeAll(runner, limits));
   }
 }
 

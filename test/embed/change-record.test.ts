@@ -169,7 +169,6 @@ test('TTLs and idle times start again on a clock that keeps running, also in the
   let now = 1e12;
   const config = { ...OPTIONS.config, appendonly: true };
   const server = await startTestServer({ ...OPTIONS, config, clock: () => now });
-  await run(server, 'HSETEX h EX 60 FIELDS 1 f v');
   const expected = await baselineOf(server);
   for (const ms of [1, 2000, 9000, 300]) {
     now += ms;
@@ -177,9 +176,45 @@ test('TTLs and idle times start again on a clock that keeps running, also in the
   }
   await run(server, 'DEBUG LOADAOF');
   expect(await stateOf(server)).toEqual(expected);
-  await server.restore();
-  now += 60_000;
-  expect(await restore(server)).toBe('full');
+});
+
+/** The field TTLs of all hashes and the idle times of all consumer groups, with the data that they belong to. */
+async function relativeTimesOf(server: Server): Promise<unknown[]> {
+  const state: unknown[] = [];
+  for (const database of [0, 1]) {
+    await server.command('SELECT', database);
+    for (const [key, type] of [...(await server.keys())].sort()) {
+      if (type === 'hash') {
+        const fields = ((await server.command('HKEYS', key)) as string[]).sort();
+        state.push(key, fields, await server.command('HMGET', key, ...fields));
+        state.push(await server.command('HPTTL', key, 'FIELDS', fields.length, ...fields));
+      } else if (type === 'stream')
+        for (const [, group] of (await server.command('XINFO', 'GROUPS', key)) as [string, string][]) {
+          state.push(key, await server.command('XPENDING', key, group, '-', '+', 1000));
+          state.push(await server.command('XINFO', 'CONSUMERS', key, group));
+        }
+    }
+  }
+  return state;
+}
+
+test.for(['redis-8', 'valkey-9'] as const)('field TTLs and idle times in streams start again: %s', async (compat) => {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    let now = 1e12;
+    const server = await startTestServer({ compat, data: PADDING, clock: () => now });
+    for (const name of ['hashes', 'groups']) await runIgnoringErrors(server, GENERATORS[name]!(seed, SEED_COMMANDS));
+    await server.fill({ large: Object.fromEntries(Array.from({ length: 600 }, (_, i) => [`f${i}`, i])) });
+    await run(server, 'HEXPIRE large 60 FIELDS 2 f1 f7; SELECT 1; HSET small a 1 b 2; HPEXPIRE small 50 FIELDS 1 b');
+    await run(server, 'XADD jobs 1 f v; XGROUP CREATE jobs g 0; XREADGROUP GROUP g ann STREAMS jobs >');
+    await run(server, 'XGROUP CREATECONSUMER jobs g bob');
+    now += 20;
+    const expected = await relativeTimesOf(server);
+    await server.snapshot();
+    for (const [i, ms] of [100_000, 7, 0, -500_000].entries()) {
+      now += ms;
+      expect([await restore(server), await relativeTimesOf(server)]).toEqual([i === 0 ? 'full' : 'partial', expected]);
+    }
+  }
 });
 
 test('a partial restore resets avg_ttl', async () => {

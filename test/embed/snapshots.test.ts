@@ -1,7 +1,9 @@
-import { expect, test } from 'vitest';
+import { randomBytes } from 'node:crypto';
+import { expect, onTestFinished, test } from 'vitest';
 import type { Cluster, Server } from '../../src/embed/public.js';
-import { expiring, sortedSet } from '../../src/embed/start.js';
-import { anotherPrimary, ioredis, startTestCluster, startTestServer } from './scenarios/helpers.js';
+import { expiring, sortedSet, startSentinel } from '../../src/embed/start.js';
+import { DIRECTIVES } from '../../src/node/config/table.js';
+import { anotherPrimary, fillUp, ioredis, startTestCluster, startTestServer } from './scenarios/helpers.js';
 
 const LIBRARY = "#!lua name=lib\nredis.register_function('f', function() return 1 end)";
 const QUERIES = ['DEBUG DIGEST', 'CONFIG GET *', 'ACL LIST', 'FUNCTION LIST', 'PTTL session', 'DBSIZE'];
@@ -63,6 +65,68 @@ test('restore() discards the RDB file of a test, and recovers a server that refu
   await run(server, 'CONFIG SET maxclients 1');
   await server.restore();
   expect(await server.command('CONFIG', 'GET', 'maxclients')).toEqual(['maxclients', '10000']);
+});
+
+test('no directive keeps a snapshot from being taken or restored, even at its lowest values', async () => {
+  const data = { large: randomBytes(3 << 19), list: ['a', 'b'], hash: { a: 1 }, volatile: expiring('x', 5000) };
+  const config = { 'enable-debug-command': true };
+  const server = await startTestServer({ clock: 'manual', compat: 'valkey-9', data, config });
+  const [digest, initial] = [await server.command('DEBUG', 'DIGEST'), await server.snapshot()];
+  const settings = DIRECTIVES.filter(([name, , , range]) => Array.isArray(range) && !/port$|^maxclients/.test(name))
+    .map(([name, , , range]): [string, string] => [name, String(Math.max(1, Number((range as unknown[])[0])))])
+    .filter(([name, value]) => value !== 'NaN' && name !== 'maxmemory-clients')
+    .concat([
+      ['maxmemory-clients', '500000'],
+      ['client-output-buffer-limit', 'normal 500000 0 0'],
+    ]);
+  let count = 0;
+  for (const [name, value] of settings) {
+    if ((await server.command('CONFIG', 'SET', name, value).catch(() => null)) === null) continue;
+    const set = await server.command('CONFIG', 'GET', name);
+    await server.restore(await server.snapshot());
+    expect([await server.command('DEBUG', 'DIGEST'), await server.command('CONFIG', 'GET', name)]).toEqual([
+      digest,
+      set,
+    ]);
+    await server.restore(initial);
+    count++;
+  }
+  expect(count).toBeGreaterThan(50);
+});
+
+test.for(['redis-8', 'valkey-9'] as const)('each DEBUG switch of %s accepts its initial value', async (compat) => {
+  const cluster = await startTestCluster({ primaries: 1, compat, config: { 'enable-debug-command': true } });
+  const node = cluster.nodes[0]!;
+  await cluster.snapshot();
+  const names = `aof-flush-sleep close-cluster-link-on-packet-drop dict-resizing disable-cluster-random-ping pause-cron
+    disable-cluster-reconnection drop-cluster-packet-filter quicklist-packed-threshold set-allow-access-expired
+    set-disable-deny-scripts set-skip-checksum-validation slotmigration,prevent-pause slotmigration,prevent-failover`;
+  const others = ['asm-failpoint,import-main-channel,connecting', 'asm-trim-method,none', 'repl-pause,clear'];
+  for (const line of [...names.split(/\s+/).map((name) => `${name},1`), ...others])
+    await node.command('DEBUG', ...line.split(',')).catch(() => 'another profile has it');
+  await cluster.restore();
+  const switches = (await node.command('DEBUG', 'SWITCHES')) as string[][][];
+  expect(switches.length).toBeGreaterThan(10);
+  for (const [present, initial] of switches) expect(present).toEqual(initial);
+});
+
+test('a full cluster and a full Sentinel group come back whole, with their index', async () => {
+  const config = { maxmemory: '3mb' };
+  const cluster = await startTestCluster({ primaries: 1, replicas: 1, modules: ['search'], config });
+  const group = await startSentinel({ replicas: 1, sentinels: 1, modules: ['search'], config });
+  onTestFinished(() => group.close());
+  for (const [target, primary] of [
+    [cluster, cluster.primaries[0]!],
+    [group, group.primary],
+  ] as const) {
+    await run(primary, 'FT.CREATE index SCHEMA f TEXT');
+    await fillUp(primary);
+    await run(primary, 'CONFIG SET maxmemory 2mb min-replicas-to-write 2');
+    const { keyCount } = await target.snapshot();
+    await target.restore();
+    expect([await primary.command('DBSIZE'), await primary.command('FT._LIST')]).toEqual([keyCount, ['index']]);
+    await expect(primary.command('SET', 'k', 'v')).rejects.toThrow(/OOM|NOREPLICAS/);
+  }
 });
 
 test('restore() rejects a snapshot of another server', async () => {

@@ -11,7 +11,7 @@ import { NONE } from '../../keyspace/entry.js';
 import { type KeyListener, replaceListener } from '../../keyspace/key-feed.js';
 import type { Node } from '../../node/node.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
-import type { DumpedKey, KeyName, KeyRecorder, KeyRepair, RestoreRequest } from '../server-state.js';
+import type { DumpedKey, KeyName, KeyRecorder, KeyRepair, RestoreRequest, ServerState } from '../server-state.js';
 import type { VirtualClock } from './virtual-clock.js';
 
 /** The limit of the record on the JavaScript heap, and the approximate cost of a key apart from its name. */
@@ -33,7 +33,6 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
   /** Each ID is `database:name`. */
   private readonly ids = new Set<string>();
   private bytes = 0;
-  private earliestFieldExpiryAt = Number.POSITIVE_INFINITY;
   /** The clock's `secondChanges` when all keys had the same LRU clock, or null if they may differ for other reasons. */
   private usageResetAt: number | null = null;
 
@@ -54,7 +53,7 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
 
   begin(request: RestoreRequest): KeyRepair | null {
     const { engine } = this.node;
-    const repair = this.canRepair(request) ? this.planRepair() : null;
+    const repair = this.canRepair(request) ? this.planRepair(request.state) : null;
     if (repair === null) this.forgetKeys();
     else if (engine.now !== this.restoredAt) this.renewTtls();
     if (repair !== null || request.state.isReplica) this.resetUsage();
@@ -77,7 +76,6 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
 
   private forgetKeys(): void {
     this.restore = null;
-    this.earliestFieldExpiryAt = Number.POSITIVE_INFINITY;
     this.ids.clear();
     replaceListener(this.node.engine, this, null);
   }
@@ -85,13 +83,11 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
   // ── repairing ─────────────────────────────────────────────────────────────
 
   private canRepair({ state, mustFlush, replicaCount }: RestoreRequest): boolean {
-    const { engine, replication, runningModules } = this.node;
+    const { replication, runningModules } = this.node;
     if (mustFlush || state.isReplica || state.keys !== this.restore?.state.keys || this.wouldNoticeFlush) return false;
     // A search index orders equal results by their last write, so a repaired one would remember earlier tests.
     if (state.definitionCommands.length > 0 || runningModules.auxRecords().length > 0) return false;
-    // A payload has absolute field TTLs, so the fields that RESTORE keeps depend on the time.
-    const keepsFields = engine.now >= this.restoredAt && engine.now < this.earliestFieldExpiryAt;
-    return keepsFields && replication.replicas.size <= replicaCount;
+    return replication.replicas.size <= replicaCount;
   }
 
   /** True if FLUSHALL, or the RESTORE of an unchanged key, would do more than replace keys. */
@@ -103,14 +99,14 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
     return isObserved || engine.snapshot !== null || engine.importing !== null || config.save.length > 0;
   }
 
-  private planRepair(): KeyRepair | null {
+  private planRepair({ timedKeys }: ServerState): KeyRepair | null {
     const { byId } = this.index;
-    const ids = [...this.ids];
+    const aged = this.node.engine.now === this.restoredAt ? [] : timedKeys.map(idOf);
+    const ids = [...new Set([...this.ids, ...aged])];
     const existing = ids.map((id) => byId.get(id) ?? nameOf(id)).filter((name) => this.entryOf(name) !== NONE);
-    // RESTORE replaces a key, but under `maxmemory` a value that the test has enlarged could cause an eviction first.
-    const toDelete = this.node.config.maxmemory > 0 ? existing : existing.filter((name) => !('payload' in name));
+    const toDelete = existing.filter((name) => !('payload' in name));
     const toRestore = ids.flatMap((id) => byId.get(id) ?? []);
-    // The previous restore may itself have lost keys, for example by eviction.
+    // Keys may have been lost during the previous restore, for example by expiry.
     const isComplete = this.node.engine.size - existing.length + toRestore.length === byId.size;
     return isComplete ? { toDelete, toRestore } : null;
   }
@@ -170,9 +166,7 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
   }
 
   changed(db: Database, e: number): void {
-    if (!this.isExpected) this.willChange(db, e);
-    else if (db.hasFieldTtls(e))
-      this.earliestFieldExpiryAt = Math.min(this.earliestFieldExpiryAt, db.engine.values.hashes.ttls.earliest(e));
+    this.willChange(db, e);
   }
 
   /** `willChange` has already reported the key. */
@@ -193,8 +187,12 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
 
 function indexOf(keys: readonly DumpedKey[]): KeyIndex {
   const byId = new Map<string, DumpedKey>();
-  for (const dumped of keys) byId.set(`${dumped.database}:${dumped.key.toString('latin1')}`, dumped);
+  for (const dumped of keys) byId.set(idOf(dumped), dumped);
   return { keys, byId, volatile: keys.filter(({ ttlMs }) => ttlMs > 0) };
+}
+
+function idOf({ database, key }: KeyName): string {
+  return `${database}:${key.toString('latin1')}`;
 }
 
 function nameOf(id: string): KeyName {

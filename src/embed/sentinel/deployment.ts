@@ -213,8 +213,7 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
       await Promise.all(this.sentinels.map((sentinel) => sentinel.start()));
       await this.settle();
       this.clock.advancedMs = saved.advancedMs;
-      await restoreGroup(saved, this.primary);
-      await this.untilReplicated();
+      await restoreGroup(saved, this.primary, () => this.untilReplicated());
     });
   }
 

@@ -93,6 +93,7 @@ export class Administration implements ServerApi {
     const { node } = this;
     const { expiry } = node.memory;
     return {
+      switches: new Map(),
       cronPaused: false,
       ignoresNoScript: false,
       showsExpired: false,

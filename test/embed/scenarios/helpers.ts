@@ -58,3 +58,9 @@ export function anotherPrimary({ nodes }: Cluster, than: ClusterNode): ClusterNo
   if (other === undefined) throw new Error('The cluster has only one primary');
   return other;
 }
+
+/** Writes about 3 MB. A server with less memory evicts some of it, or refuses the rest. */
+export async function fillUp(server: Server): Promise<void> {
+  const value = 'x'.repeat(1500);
+  for (let i = 0; i < 2000; i++) await server.command('SET', `k${i}`, value).catch(() => 'OOM');
+}

@@ -28,7 +28,9 @@ import {
   debugSkipChecksum,
   debugSleep,
   debugStringMatch,
+  debugSwitches,
   debugWithoutEffect,
+  recordSwitch,
 } from './switches.js';
 
 const ANY = Number.MAX_SAFE_INTEGER;
@@ -72,6 +74,7 @@ const ROWS: readonly Row[] = [
   ['set-skip-checksum-validation', 3, 3,   debugSkipChecksum],
   ['sleep',                      3,  3,    debugSleep],
   ['stringmatch-test',           2,  2,    debugStringMatch],
+  ['switches',                   2,  2,    debugSwitches],
 ];
 
 const VALKEY = ['valkey-9'] as const;
@@ -109,7 +112,9 @@ export const debug: Handler = (request, reply, db, session) => {
   const row = rows.find(([each]) => each === name.toLowerCase());
   if (row === undefined || request.argc < row[1] || request.argc > row[2])
     return reply.error(wrongSubcommand('DEBUG', name));
+  const { errorCount } = reply;
   row[3](request, reply, db, session);
+  if (reply.errorCount === errorCount) recordSwitch(request, session.node.server.debug);
 };
 
 const HELP = [

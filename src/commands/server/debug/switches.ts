@@ -13,6 +13,8 @@ import type { Handler } from '../../handler.js';
 
 /** The node interface for the DEBUG commands. */
 export interface DebugApi {
+  /** For each switch that has been set, the arguments that set its present value and its initial one. */
+  readonly switches: Map<string, readonly [present: readonly string[], initial: readonly string[]]>;
   /** Blocks the whole process for `ms` milliseconds. */
   block(ms: number): void;
   /** Whether expired keys are deleted in the background, without being accessed. */
@@ -32,6 +34,49 @@ export function leadingNumber(text: string): number {
   const n = Number.parseFloat(text);
   return Number.isNaN(n) ? 0 : n;
 }
+
+/** The arguments that give each switch its initial value. */
+const INITIAL_SWITCHES: readonly (readonly string[])[] = [
+  'aof-flush-sleep 0',
+  'asm-failpoint  ',
+  'asm-trim-method default',
+  'close-cluster-link-on-packet-drop 0',
+  'dict-resizing 1',
+  'disable-cluster-random-ping 0',
+  'disable-cluster-reconnection 0',
+  'drop-cluster-packet-filter -1',
+  'pause-cron 0',
+  'quicklist-packed-threshold 0',
+  'repl-pause clear',
+  'set-active-expire 1',
+  'set-allow-access-expired 0',
+  'set-disable-deny-scripts 0',
+  'set-skip-checksum-validation 0',
+  'slotmigration prevent-failover 0',
+  'slotmigration prevent-pause 0',
+].map((line) => line.split(' '));
+
+/** Remembers a successful DEBUG command if it has set a switch. */
+export function recordSwitch(request: Request, { switches }: DebugApi): void {
+  const initial = INITIAL_SWITCHES.find(
+    ([name = '', part = '']) => request.is(1, name) && (name !== 'slotmigration' || request.is(2, part)),
+  );
+  if (initial === undefined) return;
+  switches.set(initial.join(' '), [Array.from({ length: request.argc - 1 }, (_, i) => request.text(i + 1)), initial]);
+}
+
+/** DEBUG SWITCHES, which Redis does not have. A snapshot of the test API reads and restores the switches with it. */
+export const debugSwitches: Handler = (_request, reply, _db, session) => {
+  const { switches } = session.node.server.debug;
+  reply.arrayHeader(switches.size);
+  for (const settings of switches.values()) {
+    reply.arrayHeader(settings.length);
+    for (const args of settings) {
+      reply.arrayHeader(args.length);
+      for (const arg of args) reply.bulkText(arg);
+    }
+  }
+};
 
 export const debugSleep: Handler = (request, reply, _db, session) => {
   session.node.server.debug.block(Math.max(0, leadingNumber(request.text(2)) * 1000));
