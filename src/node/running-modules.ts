@@ -22,6 +22,9 @@ export class RunningModules {
   /** True while the modules have not been told that this node has joined a cluster. They answer no shard meanwhile. */
   isJoining = false;
 
+  /** The modules whose work waits for a suspended script or transaction. */
+  private readonly deferred = new Set<ModuleName>();
+
   constructor(private readonly node: Node) {
     node.engine.moduleInstance = (name) => this.instance(name);
   }
@@ -88,6 +91,7 @@ export class RunningModules {
     this.working.add(name);
     host.endOfIteration(() => {
       this.working.delete(name);
+      if (this.node.migration.isExecSuspended) return void this.deferred.add(name);
       const deadline = host.monotonicMs() + SLICE_MS;
       if (this.instances.get(name)?.work?.(() => host.monotonicMs() > deadline)) this.requestWork(name);
     });
@@ -128,6 +132,8 @@ export class RunningModules {
   }
 
   tick(): void {
+    for (const name of this.deferred) this.requestWork(name);
+    this.deferred.clear();
     this.finishJoining();
     for (const instance of this.instances.values()) {
       instance.shards?.tick();

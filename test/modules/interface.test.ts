@@ -75,6 +75,20 @@ test('a module has settings, background work, an INFO section and memory that co
   expect(server.cmd('SET a 1')).toMatch(/^-OOM/);
 });
 
+test('the background work of a module waits for a suspended script', () => {
+  const work = vi.fn(() => false);
+  const start = vi.fn((_context) => ({ work }));
+  const server = serverWith({ start }, ON);
+  server.host.clockReadMicros = 5000;
+  expect(server.run('EVAL', 'for i=1,2e6 do end', '0')).toBe('');
+  start.mock.calls[0][0].requestWork();
+  server.host.finishIteration();
+  expect(work).not.toHaveBeenCalled();
+  server.host.clockReadMicros = 0;
+  server.host.advance(300);
+  expect(work).toHaveBeenCalledOnce();
+});
+
 test.each([
   ['an RDB file', () => new RdbWriter({ compress: false, checksum: false, usage: 'none' })],
   ['an AOF', () => new AofWriter(null)],

@@ -4,7 +4,7 @@ import { Channel } from './channel.js';
 import { Credentials } from './credentials.js';
 import { admit, initiate } from './handshake.js';
 import type { ShardRequest, ShardResponse } from './protocol.js';
-import type { Responder } from './responder.js';
+import type { Respond, Responder } from './responder.js';
 import type { Member, ShardNode } from './shard-node.js';
 
 /** The first byte of a connection, by module. */
@@ -18,7 +18,6 @@ const REJECTED_MS = 500;
 const SILENCE_MS = 30_000;
 
 export type ShardedModule = keyof typeof TAGS;
-type Respond = (response: ShardResponse) => void;
 
 interface Peer {
   readonly channel: Channel;

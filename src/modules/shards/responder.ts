@@ -37,6 +37,8 @@ export interface ShardService<Q> {
   answer(question: Q, scope: ShardScope): unknown;
 }
 
+export type Respond = (response: ShardResponse) => void;
+
 /** Listing this many keys takes about a tenth of a second. */
 const MAX_OPEN_KEYS = 500_000;
 
@@ -56,11 +58,23 @@ export class Responder<Q> {
   }
 
   /** `origin` names the connection, to which its holds belong. */
-  serve(origin: string, request: ShardRequest, respond: (response: ShardResponse) => void): void {
+  serve(origin: string, request: ShardRequest, send: Respond): void {
+    const respond: Respond = (response) => this.sendWhenDurable(response, send);
     if (request.kind === 'release') return this.holds.release(origin + request.hold);
     if (request.kind !== 'hold') return respond(this.responseTo(origin, request));
     this.holds.acquire(origin + request.hold, (isGranted) =>
       respond(isGranted ? this.responseTo(origin, request) : { kind: 'refused', reason: 'a MIGRATE is still running' }),
+    );
+  }
+
+  /** Like a reply to a client, a response must not show or confirm a write that a failover can still undo. */
+  private sendWhenDurable(response: ShardResponse, send: Respond): void {
+    const { durable, replyQueue } = this.node;
+    if (response.kind !== 'refused') replyQueue.prepare(); // writes the AOF
+    if (durable === null || response.kind === 'refused') return send(response);
+    durable.output.whenConfirmed(
+      () => send(response),
+      () => send({ kind: 'lost', reason: 'its replicas have not confirmed the answer' }),
     );
   }
 
@@ -70,6 +84,8 @@ export class Responder<Q> {
     if (loading.progress !== null || replication.loading !== null) return 'it is loading its data';
     if (scripting.busyReply !== null || migration.isExecSuspended) return 'it is running a script or a transaction';
     if (this.node.runningModules.isJoining) return 'it is joining the cluster';
+    if (this.cluster.role === 'primary' && this.node.durable?.state.isServing === false)
+      return 'it is not the leader of its shard';
     if (host.process.heap?.isShort()) return 'its heap is nearly full';
     if (writes && this.cluster.role === 'replica') return 'it is a replica';
     return writes && (checks.pause ?? checks.isHeld) !== null ? 'its writes are paused' : null;

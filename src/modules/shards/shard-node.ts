@@ -49,6 +49,12 @@ export interface ShardNode {
     openLink(ip: string, busPort: number, events: LinkEvents): ByteLink;
     wakeIfLate(now: number): void;
   } | null;
+  /** Null without `durability quorum`. */
+  readonly durable: {
+    readonly state: { readonly isServing: boolean };
+    readonly output: { whenConfirmed(send: () => void, abandoned: () => void): void };
+  } | null;
+  readonly replyQueue: { prepare(): void };
   readonly checks: {
     readonly pause: object | null;
     readonly isHeld: unknown;

@@ -119,6 +119,9 @@ export class DurableMode {
     if (change === 'round-wanted') this.output.requestRound();
     else if (change === 'copy-discarded') this.renewCopy();
     else {
+      // The rest of a suspended script would publish its messages when nothing withholds them any more.
+      this.node.migration.finishExec();
+      this.membership.flushMessages();
       this.abandonOutput();
       this.output.rounds = null;
     }

@@ -6,6 +6,11 @@
  * Other replies pass, unless they are behind a held one. A mark lasts until the end of the event-loop iteration in
  * which the client next has output, so it covers a command that blocks or runs under CLIENT REPLY OFF.
  *
+ * Every way out of a node that can show the effect of a write passes here: replies, also through REST, Pub/Sub messages
+ * to clients and over the bus, invalidations, MONITOR, the answers to cluster-wide module commands, and the keys of
+ * MIGRATE. The exceptions are replication and slot migration, whose receivers the shard record covers, and those under
+ * "Limits" in docs/DURABILITY.md.
+ *
  * HOT path (benchmark: `durable`). It allocates once per socket write, and not per command.
  */
 import Denque from 'denque';
@@ -21,9 +26,12 @@ const MAX_HELD_BYTES = 64 << 20;
 interface Held {
   readonly round: number;
   readonly bytes: Uint8Array;
-  /** A client, or the function that sends published messages over the cluster bus. */
+  /** A client, or the function that sends the output some other way. */
   readonly to: Client | (() => void);
+  readonly abandoned: (() => void) | undefined;
 }
+
+const NO_BYTES = new Uint8Array(0);
 
 export class HeldOutput implements OutputGate {
   /** Null unless this node serves as a leader. */
@@ -72,13 +80,25 @@ export class HeldOutput implements OutputGate {
 
   /** Returns true if `send` will be called later. */
   withholdsMessages(bytes: Uint8Array, send: () => void): boolean {
-    if (!this.awaitsReplicas && this.queue.isEmpty()) return false;
+    if (!this.awaitsReplicas && this.queue.isEmpty()) {
+      this.node.replyQueue.prepare(); // the AOF is the only copy
+      return false;
+    }
     this.hold(send, bytes);
     return true;
   }
 
-  private hold(to: Held['to'], bytes: Uint8Array): void {
-    this.queue.push({ round: (this.rounds?.started ?? 0) + 1, bytes, to });
+  /**
+   * Calls `send` when the in-sync replicas have all writes so far, which may be at once, or `abandoned` if that stays
+   * unknown. A later call comes in the middle of a replica's command or of a step of the cluster core.
+   */
+  whenConfirmed(send: () => void, abandoned: () => void): void {
+    if (this.awaitsReplicas) this.hold(send, NO_BYTES, abandoned);
+    else send();
+  }
+
+  private hold(to: Held['to'], bytes: Uint8Array, abandoned?: () => void): void {
+    this.queue.push({ round: (this.rounds?.started ?? 0) + 1, bytes, to, abandoned });
     this.bytes += bytes.length;
     this.requestRound();
     if (this.isFull) this.onFullChange();
@@ -102,7 +122,8 @@ export class HeldOutput implements OutputGate {
     for (const client of marked) if (!client.waiting || client.postponed) client.hasUsedData = false;
     marked.length = 0;
     this.isScheduled = false;
-    if (!this.isRoundWanted || rounds === null) return;
+    // A suspended script has not propagated its writes, so a round would release its messages too early.
+    if (!this.isRoundWanted || rounds === null || node.migration.isExecSuspended) return;
     this.isRoundWanted = false;
     // Unlike the GETACK of WAIT, a round is also sent during a pause.
     node.dispatcher.propagation.command('REPLCONF', 'GETACK', `${rounds.term}:${++rounds.started}`);
@@ -134,8 +155,10 @@ export class HeldOutput implements OutputGate {
       (client) => !client.isReplica && (client.hasUsedData || client.heldBytes > 0 || client.pushed !== null),
     );
     for (const client of doubtful) node.drop(client);
+    const held = this.queue.toArray();
     this.queue.clear();
     this.bytes = 0;
+    for (const { abandoned } of held) abandoned?.();
     this.onFullChange();
     return doubtful.length;
   }

@@ -74,7 +74,18 @@ export class Migration implements MigrationApi {
       // the replies to the client's earlier requests.
       node.host.endOfIteration(() => this.reply(client, error, wantsReply));
     });
-    this.transfer.attempt();
+    this.attemptWhenDurable(this.transfer);
+  }
+
+  /** Under `durability quorum`, the target must not get a value that a failover can still undo. */
+  private attemptWhenDurable(transfer: Transfer): void {
+    const { durable, host } = this.node;
+    if (durable === null) return transfer.attempt();
+    const later = (run: () => void) => () => host.endOfIteration(() => this.transfer === transfer && run());
+    durable.output.whenConfirmed(
+      later(() => transfer.attempt()),
+      later(() => transfer.fail(WRITING_FAILED)),
+    );
   }
 
   private beginInExec(options: MigrateOptions, request: Request, client: Client): void {

@@ -93,6 +93,7 @@ export class SuspendedExec {
    */
   private finish(waiting: readonly Client[]): void {
     const { node, client } = this;
+    node.durable?.output.schedule();
     if (client.gone) node.gone(client); // The EXEC may have added subscriptions after the disconnect.
     client.waiting = true;
     node.host.endOfIteration(() => node.blocking.resumeClients([client, ...waiting]));

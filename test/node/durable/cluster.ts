@@ -10,8 +10,9 @@ export const text = (machine, ...args) => String(machine.command(...args));
 export const info = (machine, field) => text(machine, 'INFO', 'replication').match(`${field}:(.*)\r`)?.[1];
 export const idOf = (machine) => machine.node.membership.cluster.myId;
 
-export function durableCluster(lines: string[] = [], { primaries = 3, replicasEach = 1 } = {}) {
+export function durableCluster(lines: string[] = [], { primaries = 3, replicasEach = 1, modules = [] } = {}) {
   const sim = new Simulation(1);
+  sim.modules = modules;
   const shape = { primaries, replicasEach, firstPort: 7000, conf: [...CONF, ...lines] };
   const machines = addMachines(sim, shape);
   const until = (condition, limitMs = 20_000) => {
