@@ -179,8 +179,8 @@ export const FAULTS = [
   // ── scripting ─────────────────────────────────────────────────────────────
   ['script-bypasses-acl',            'node/scripting/calls.ts',                'if (denied !== null) return denied;',                          '',                                         'acl/acl'],
   ['read-only-script-publishes',     'node/scripting/calls.ts',                '(FLAG.WRITE | FLAG.MAY_REPLICATE)',                            'FLAG.WRITE',                               'scripting/pause'],
-  ['script-reads-stale-data',        'node/scripting/calls.ts',                'isStale(context.origin) && (flags',                            'false && (flags',                          'scripting/refusals'],
-  ['script-writes-on-a-replica',     'node/scripting/calls.ts',                'node.replication.isReplica && node.config.replicaReadOnly',    'false',                                    'scripting/refusals'],
+  ['script-reads-stale-data',        'node/scripting/calls.ts',                'context.conditions.isStale && (flags',                         'false && (flags',                          'scripting/refusals'],
+  ['script-writes-on-a-replica',     'node/scripting/calls.ts',                'if (conditions.isReadOnlyReplica)',                            'if (false)',                               'scripting/refusals'],
   ['oom-interrupts-a-script',        'node/scripting/calls.ts',                ' && !hasWritten &&',                                           ' &&',                                      'scripting/refusals'],
   ['script-crosses-slots',           'node/scripting/calls.ts',                'context.slot >= 0 && context.slot !== slot',                   'false',                                    'scripting/refusals'],
   ['script-killed-after-a-write',    'node/scripting/scripting.ts',            'if (running.context.hasWritten) return UNKILLABLE;',           '',                                         'scripting/long'],
