@@ -8,12 +8,13 @@ import { KNOWN_BUGS, type Scenario, SCENARIOS, traceScenario } from '../sim/scen
 import { USUAL } from '../sim/setting.js';
 import { COMPAT_OPTION, MAX_NODES } from './common-options.js';
 import { runSeedRange } from './seeds/range.js';
-import { type SeedSetting, SIMULATIONS } from './seeds/simulations.js';
+import { reportOn, type SeedSetting, SIMULATIONS } from './seeds/simulations.js';
 import {
   choiceOption,
   flagOption,
   integerOption,
   type ParsedOptions,
+  stringOption,
   type Subcommand,
   UsageError,
   withDefault,
@@ -31,6 +32,7 @@ const FIRST_SEED = 1;
 const MAX_JOBS = 1024;
 /** The flags that select another simulation than that of a cluster. */
 const KINDS = ['sentinel', 'copy', 'proxy', 'search', 'durability'] as const;
+const FEATURES = Object.keys(SIMULATIONS.cluster.features);
 
 const OPTIONS = {
   nodes: integerOption('--nodes <n>', 'total number of nodes', {
@@ -52,6 +54,13 @@ const OPTIONS = {
   durability: choiceOption('--durability <mode>', 'simulate a cluster that must keep every acknowledged write', [
     'quorum',
   ]),
+  with: stringOption(
+    '--with <features>',
+    `features of the cluster, separated by commas, or "none": ${FEATURES.join(', ')}`,
+    {
+      defaultText: 'depends on the seed',
+    },
+  ),
   compat: { ...COMPAT_OPTION, defaultText: 'depends on the seed' },
   seeds: withDefault(
     integerOption('--seeds <n>', 'number of seeds to run', { min: 1, max: MAX_SEED, env: 'SEXTET_SEEDS' }),
@@ -103,7 +112,7 @@ export async function runSim(options: SimOptions, terminal: Terminal, root: stri
 
 /** A link or a scenario fully defines its simulation. */
 function refuseSeedOptions(options: SimOptions, what: string): void {
-  for (const name of [...KINDS, 'seed', 'from', 'minutes', 'compat', 'jobs'] as const)
+  for (const name of [...KINDS, 'seed', 'from', 'minutes', 'compat', 'with', 'jobs'] as const)
     if (options[name] !== null && options[name] !== false)
       throw new UsageError(`--${name} cannot be used with ${what}`);
 }
@@ -114,7 +123,7 @@ async function runSeeds(options: SimOptions, terminal: Terminal, root: string): 
   if (seed !== null) {
     for (const name of ['from', 'jobs'] as const)
       if (options[name] !== null) throw new UsageError(`--seed and --${name} cannot be used together`);
-    const { text, hasFailed } = await SIMULATIONS[setting.kind].run(seed, setting, true);
+    const { text, hasFailed } = await reportOn(seed, setting, 'trace');
     terminal.print(text);
     return hasFailed ? 1 : 0;
   }
@@ -128,7 +137,7 @@ async function runSeeds(options: SimOptions, terminal: Terminal, root: string): 
 /** Returns the `sextet` arguments that rerun one seed with the same options and print its full trace. */
 export function commandFor(seed: number, options: SimOptions): string {
   const kinds = KINDS.filter((kind) => options[kind] === true).map((kind) => `--${kind}`);
-  const given = (['durability', 'nodes', 'replicas', 'minutes', 'compat'] as const).filter(
+  const given = (['durability', 'nodes', 'replicas', 'minutes', 'compat', 'with'] as const).filter(
     (name) => options[name] !== null,
   );
   return ['sim', ...kinds, '--seed', seed, ...given.map((name) => `--${name} ${options[name]}`)].join(' ');
@@ -153,7 +162,17 @@ function settingOf(options: SimOptions): SeedSetting {
     ...(nodes !== null && shapeOf(nodes, replicas ?? USUAL.replicasEach)),
     ...(minutes !== null && { chaosMs: minutes * MINUTE }),
     ...(compat !== null && { compat }),
+    ...(options.with !== null && { features: featuresOf(options.with, kind) }),
   };
+}
+
+function featuresOf(list: string, kind: string | undefined): string[] {
+  if (kind === 'sentinel' || kind === 'copy') throw new UsageError(`--with cannot be used with --${kind}`);
+  const names = list === 'none' ? [] : list.split(',').map((name) => name.trim());
+  const unknown = names.find((name) => !FEATURES.includes(name));
+  if (unknown !== undefined)
+    throw new UsageError(`unknown feature "${unknown}"; the features are ${FEATURES.join(', ')}`);
+  return names;
 }
 
 function shapeOf(nodes: number, replicasEach: number): Pick<SeedSetting, 'primaries' | 'replicasEach'> {

@@ -32,6 +32,11 @@ export class Random {
   /** Returns a number in [0, 1). Defined as an arrow function so that it can be passed as a callback. */
   readonly next = (): number => (this.bits() >>> 0) / 0x1_0000_0000;
 
+  /** Returns an independent generator. It costs this one a single draw, however much it is used. */
+  fork(): Random {
+    return new Random(this.bits());
+  }
+
   /** Returns an integer in [0, n). */
   below(n: number): number {
     return Math.floor(this.next() * n);

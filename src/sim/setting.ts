@@ -7,6 +7,7 @@
 import { PROFILE_NAMES, PROFILES, type ProfileName } from '../base/profiles.js';
 import type { KeyKind } from './clients/ledger.js';
 import { Random } from './random.js';
+import type { RunOptions } from './seeded/runner.js';
 
 export const NODE_TIMEOUT_MS = 1000;
 /**
@@ -19,15 +20,6 @@ export const CONF: readonly string[] = [
   'repl-ping-replica-period 1',
   'repl-diskless-sync-delay 0',
 ];
-
-export interface RunShape {
-  readonly seed: number;
-  readonly primaries: number;
-  readonly replicasEach: number;
-  readonly chaosMs: number;
-  /** The profile of all nodes. Default: drawn from the seed. */
-  readonly compat?: ProfileName | undefined;
-}
 
 export const USUAL = { primaries: 3, replicasEach: 1, chaosMs: 25_000 } as const;
 
@@ -43,8 +35,9 @@ const SHAPES: readonly (readonly [share: number, shape: { primaries: number; rep
   [0.04, { primaries: 4, replicasEach: 1 }],
 ];
 
-export function usualFor(seed: number): RunShape {
-  return { ...USUAL, seed, ...drawRow(SHAPES, new Random(seed, 3)) };
+export function shapeFor({ seed, primaries, replicasEach }: RunOptions): { primaries: number; replicasEach: number } {
+  const drawn = drawRow(SHAPES, new Random(seed, 3));
+  return { primaries: primaries ?? drawn.primaries, replicasEach: replicasEach ?? drawn.replicasEach };
 }
 
 /** A run writes only tens of KiB, so these low thresholds are needed to trigger AOF rewrites. */
@@ -81,7 +74,8 @@ const CLUSTER_DIRECTIVES: typeof OPTIONAL_DIRECTIVES = [
   [0.30, ['hash-max-listpack-entries 4']],        // hashes change their encoding
 ];
 
-const MODULES_SHARE = 0.5;
+export const MODULES_SHARE = 0.5;
+export const MODULE_LINES = ['loadmodule rejson.so', 'loadmodule redisbloom.so'];
 const ATOMIC_SHARE = 0.7;
 
 /** What a cluster run uses. All its nodes have the same configuration. */
@@ -95,7 +89,7 @@ export interface Setting {
 }
 
 /** Naming the profile that the seed would draw does not change the run. */
-export function settingFor({ seed, compat: named }: Pick<RunShape, 'seed' | 'compat'>): Setting {
+export function settingFor({ seed, compat: named }: RunOptions): Setting {
   const random = new Random(seed, 6);
   const drawn = random.pick(PROFILE_NAMES);
   const compat = named ?? drawn;
@@ -103,7 +97,7 @@ export function settingFor({ seed, compat: named }: Pick<RunShape, 'seed' | 'com
   const kinds: KeyKind[] = ['register', 'register', 'list', 'list', 'deleted', 'volatile'];
   if (compat !== 'redis-7.0') kinds.push('hash', 'hash');
   if (random.chance(MODULES_SHARE)) {
-    conf.push('loadmodule rejson.so', 'loadmodule redisbloom.so');
+    conf.push(...MODULE_LINES);
     kinds.push('json', 'json', 'bloom');
   }
   return { compat, conf, kinds, isAtomic: random.chance(ATOMIC_SHARE) && PROFILES[compat].slotMigration !== null };

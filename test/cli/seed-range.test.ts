@@ -14,10 +14,10 @@ async function runRange(jobs: number, script: string, onFailure = () => {}) {
   mkdirSync(join(root, 'bin'));
   const loader = `
     const [{ parentPort }, fs] = [require('node:worker_threads'), require('node:fs')];
-    exports.loadBundle = () => ({ serveSeeds: () => parentPort.on('message', async (seed) => {
+    exports.loadBundle = () => ({ serveSeeds: () => parentPort.on('message', async ({ seed }) => {
       ${script};
       const hasFailed = seed % 2 === 1;
-      parentPort.postMessage({ hasFailed, text: 'seed ' + seed, virtualMs: 60000, counts: { faults: seed } });
+      parentPort.postMessage({ hasFailed, text: 'seed ' + seed, virtualMs: 60000, counts: { faults: seed }, allowances: { 'kept-keys': seed } });
     }) });`;
   writeFileSync(join(root, 'bin', 'run-bundle.js'), loader);
   const [out, err] = [new FakeStream(false), new FakeStream(false)];
@@ -39,6 +39,7 @@ test('the output does not depend on the order in which seeds finish', async () =
     while (seed === 1 && !fs.existsSync(flag));`;
   const serial = await runRange(1, '');
   expect(await runRange(2, firstWaits)).toEqual(serial);
+  expect(serial.text).toContain('allowed (kept-keys), in 4 seeds: 10 keys that');
   expect(serial.code).toBe(1);
   expect(serial.text).toMatch(/4 seeds, 4.0 minutes .* 10 faults, 2 seeds failed: 1 3\n2 passed, 2 failed\n$/);
 });

@@ -12,7 +12,10 @@ import { pathToFileURL } from 'node:url';
 import { bundleWith } from './bundle.mjs';
 import { chosenRows, proveRows } from './exchange.mjs';
 
-const ENTRY = "export * from './src/tools/copy/simulation/run.ts';";
+const ENTRY = `
+  export { scriptFor } from './src/tools/copy/simulation/run.ts';
+  export { runSimulation } from './src/cli/seeds/simulations.ts';
+`;
 /** The number of seeds of a row's script that are tried. */
 const SEEDS = 50;
 
@@ -44,8 +47,8 @@ const directory = mkdtempSync(join(tmpdir(), 'sextet-mutations-'));
 async function load(row) {
   const bundle = join(directory, `${row?.[0] ?? 'original'}.mjs`);
   await bundleWith(row, ENTRY, bundle);
-  const { runCopy, scriptFor } = await import(pathToFileURL(bundle).href);
-  const violationOf = async (seed) => (await runCopy({ seed, isTraced: false })).violation;
+  const { runSimulation, scriptFor } = await import(pathToFileURL(bundle).href);
+  const violationOf = async (seed) => (await runSimulation('copy', { seed })).violation;
   return { scriptFor, violationOf };
 }
 

@@ -1,11 +1,11 @@
 /** Directed runs for the mutations that random faults seldom expose. They use the simulator's invariants. */
+import { runSimulation } from '../../src/cli/seeds/simulations.js';
 import { AtomicMigrator } from '../../src/sim/clients/atomic-migrator.js';
 import { Clients } from '../../src/sim/durable/clients.js';
 import { KeyHistory } from '../../src/sim/durable/history.js';
 import { INVARIANTS } from '../../src/sim/durable/invariants.js';
 import { Observer } from '../../src/sim/durable/observer.js';
 import { operate } from '../../src/sim/durable/operator.js';
-import { runDurable } from '../../src/sim/durable/run.js';
 import { CONF, FIRST_PORT, PERSISTENCE, type Persistence } from '../../src/sim/durable/setting.js';
 import { addMachines, formCluster } from '../../src/sim/simulation/formation.js';
 import { Simulation } from '../../src/sim/simulation/simulation.js';
@@ -151,7 +151,7 @@ const SCENARIOS = {
 
 /** `seed` is a number, or the name of a scenario. */
 export function run({ seed, isTraced }) {
-  if (typeof seed === 'number') return runDurable({ seed, isTraced });
+  if (typeof seed === 'number') return runSimulation('durability', { seed, isTraced, features: [] });
   const sim = new Simulation(1);
   sim.trace.isEnabled = isTraced;
   SCENARIOS[seed](sim);

@@ -24,8 +24,7 @@ const SEEDS = 1000;
 const LIMIT_MS = 40 * 60_000;
 
 const ENTRY = `
-  export { run } from './src/sim/run.ts';
-  export { usualFor } from './src/sim/setting.ts';
+  export { runSimulation } from './src/cli/seeds/simulations.ts';
   export { KNOWN_BUGS, playScenario } from './src/sim/scenarios/table.ts';
 `;
 
@@ -78,13 +77,13 @@ else await proveAll(process.argv.slice(2));
 
 /** Runs in the child process: plays the scenario, or runs seeds until one violates an invariant. */
 async function hunt(path, from, scenario) {
-  const { run, usualFor, KNOWN_BUGS, playScenario } = await import(pathToFileURL(path).href);
+  const { runSimulation, KNOWN_BUGS, playScenario } = await import(pathToFileURL(path).href);
   if (scenario !== undefined) {
     const { violation } = playScenario(KNOWN_BUGS.find(({ name }) => name === scenario)).sim;
     return violation === null ? undefined : console.log(JSON.stringify({ seed: scenario, rule: violation.invariant }));
   }
   for (let seed = from; seed < from + SEEDS; seed++) {
-    const { violation } = run({ ...usualFor(seed), isTraced: false });
+    const { violation } = await runSimulation('cluster', { seed, features: [] });
     if (violation !== null) return console.log(JSON.stringify({ seed, rule: violation.invariant }));
   }
 }

@@ -5,7 +5,7 @@
  *   node test/mutation/proxy-sim.mjs       all rows
  *   node test/mutation/proxy-sim.mjs P4    rows whose name or file contains one of these words
  */
-import { proveBySeeds } from './seeded.mjs';
+import { entryFor, proveBySeeds } from './seeded.mjs';
 
 // biome-ignore format: a table
 const MUTATIONS = [
@@ -20,4 +20,4 @@ const MUTATIONS = [
   ['P6-recovery-never-ends',      'proxy/clients/forwarder.ts',  'isRecovering = next !== null',              'isRecovering = true',    1],
 ];
 
-await proveBySeeds(MUTATIONS, "export { runProxy as run } from './src/sim/proxy/run.ts';");
+await proveBySeeds(MUTATIONS, entryFor('proxy', []));

@@ -3,7 +3,7 @@
  *
  *   node test/mutation/search-sim.mjs [words of the rows to run]
  */
-import { proveBySeeds } from './seeded.mjs';
+import { entryFor, proveBySeeds } from './seeded.mjs';
 
 const SEARCH = 'modules/search/search.ts';
 const CLUSTER = 'modules/search/cluster/';
@@ -19,4 +19,4 @@ const MUTATIONS = [
   ['F4-cover-never-full',  'modules/shards/gather.ts',    'next === SLOT_COUNT',            'false', 1],
 ];
 
-await proveBySeeds(MUTATIONS, "export { runSearch as run } from './src/sim/search/run.ts';");
+await proveBySeeds(MUTATIONS, entryFor('search', []));

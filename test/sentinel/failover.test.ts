@@ -3,7 +3,8 @@ import { describe, expect, test } from 'vitest';
 import { Random } from '../../src/sim/random.js';
 import { DOWN_AFTER_MS } from '../../src/sim/sentinel/deployment.js';
 import { CONFIG_FILE } from '../../src/sim/sentinel/machines.js';
-import { handOverUnderWrites, runSentinels } from '../../src/sim/sentinel/run.js';
+import { runSimulation } from '../../src/cli/seeds/simulations.js';
+import { handOverUnderWrites } from '../../src/sim/sentinel/run.js';
 import { seeds } from '../support/tries.js';
 import { fileOf, run, Scene } from './support.js';
 
@@ -355,6 +356,6 @@ describe('the invariants report', () => {
   });
 });
 
-test.each(seeds(40, 1))('seed %i with random faults violates no invariant', (seed) => {
-  expect(runSentinels({ seed, chaosMs: 40_000, isTraced: false }).violation).toBeNull();
+test.each(seeds(40, 1))('seed %i with random faults violates no invariant', async (seed) => {
+  expect((await runSimulation('sentinel', { seed })).violation).toBeNull();
 });

@@ -1,7 +1,7 @@
 /** Runs a range of seeds in parallel. Results are printed in the order of the seeds, whichever finishes first. */
-import { counted } from '../../tools/user-error.js';
 import type { Terminal } from '../terminal.js';
 import { type SeedReport, type SeedSetting, SIMULATIONS } from './simulations.js';
+import { Totals } from './totals.js';
 import { SeedWorker } from './worker.js';
 
 export interface SeedRange {
@@ -20,7 +20,7 @@ const INTERRUPTED = 130;
 export async function runSeedRange(range: SeedRange, terminal: Terminal, root: string): Promise<number> {
   const { setting, from, count, jobs } = range;
   const results = new Results(range, terminal);
-  const workers = Array.from({ length: Math.min(jobs, count) }, () => new SeedWorker(setting, root));
+  const workers = Array.from({ length: Math.min(jobs, count) }, () => new SeedWorker(root));
   let next = from;
   let isInterrupted = false;
   const interrupt = (): void => {
@@ -30,7 +30,7 @@ export async function runSeedRange(range: SeedRange, terminal: Terminal, root: s
   const work = async (worker: SeedWorker): Promise<void> => {
     while (next < from + count && !isInterrupted && !terminal.isStdoutClosed) {
       const seed = next++;
-      const report = await worker.run(seed);
+      const report = await worker.run({ seed, setting, details: 'shrunk' });
       if (!isInterrupted) results.add(seed, report);
     }
     worker.stop();
@@ -42,17 +42,15 @@ export async function runSeedRange(range: SeedRange, terminal: Terminal, root: s
     terminal.printError(`Interrupted. To continue, use --from ${from + results.done} --seeds ${count - results.done}.`);
   results.printSummary();
   if (isInterrupted) return INTERRUPTED;
-  return results.failed.length === 0 ? 0 : 1;
+  return results.totals.failed.length === 0 ? 0 : 1;
 }
 
 class Results {
   /** The number of consecutive seeds that have finished, from the first one on. */
   done = 0;
-  readonly failed: number[] = [];
+  readonly totals = new Totals();
   /** The reports that wait for an earlier seed. */
   private readonly early = new Map<number, SeedReport>();
-  private readonly totals: Record<string, number> = {};
-  private virtualMs = 0;
 
   constructor(
     private readonly range: SeedRange,
@@ -67,26 +65,17 @@ class Results {
     }
   }
 
-  private record(seed: number, { hasFailed, text, virtualMs, counts }: SeedReport): void {
-    const { range, terminal, totals } = this;
-    this.virtualMs += virtualMs;
-    for (const [name, count] of Object.entries(counts)) totals[name] = (totals[name] ?? 0) + count;
-    if (hasFailed) {
-      this.failed.push(seed);
-      terminal.print(`${text}\nfull trace with all faults: ${range.commandFor(seed)}\n`);
-    }
+  private record(seed: number, report: SeedReport): void {
+    const { range, terminal } = this;
+    this.totals.add(seed, report);
+    if (report.hasFailed) terminal.print(`${report.text}\nfull trace with all faults: ${range.commandFor(seed)}\n`);
     if (++this.done % PROGRESS_EVERY === 0) terminal.printError(`${this.done} of ${range.count} seeds`);
   }
 
   printSummary(): void {
-    const { done, failed, terminal } = this;
-    const { labels } = SIMULATIONS[this.range.setting.kind];
-    const totals = Object.entries(labels).map(([name, label]) => `${this.totals[name] ?? 0} ${label}`);
-    const minutes = (this.virtualMs / 60_000).toFixed(1);
-    const failures = `${counted(failed.length, 'seed', 'seeds')} failed${failed.length > 0 ? `: ${failed.join(' ')}` : ''}`;
-    terminal.print(
-      `${counted(done, 'seed', 'seeds')}, ${minutes} minutes of virtual time: ${totals.join(', ')}, ${failures}`,
-    );
-    terminal.print(`${done - failed.length} passed, ${failed.length} failed`);
+    const { done, totals, terminal } = this;
+    for (const line of totals.describeAllowances()) terminal.print(line);
+    terminal.print(totals.describe(SIMULATIONS[this.range.setting.kind].labels));
+    terminal.print(`${done - totals.failed.length} passed, ${totals.failed.length} failed`);
   }
 }

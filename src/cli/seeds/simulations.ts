@@ -1,126 +1,85 @@
 /** The seeded simulations of `sextet sim`. Settings and reports are plain data, because they pass between threads. */
-import type { ProfileName } from '../../base/profiles.js';
-import { runDurable } from '../../sim/durable/run.js';
-import { runProxy } from '../../sim/proxy/run.js';
-import { describeFaults, type RunOptions, type RunResult, run } from '../../sim/run.js';
-import { runSearch } from '../../sim/search/run.js';
-import { runSentinels } from '../../sim/sentinel/run.js';
-import { usualFor } from '../../sim/setting.js';
-import { shrink } from '../../sim/shrink.js';
-import { runCopy } from '../../tools/copy/simulation/run.js';
+import type { WasmModule } from '../../base/host.js';
+import { compileLua } from '../../server/lua-module.js';
+import { clusterSimulation, type WorkloadRow } from '../../sim/cluster/simulation.js';
+import {
+  type RunOptions,
+  type RunResult,
+  runSeed,
+  type SeededSimulation,
+  type Steps,
+} from '../../sim/seeded/runner.js';
+import { shrink } from '../../sim/seeded/shrink.js';
+import { SENTINEL_SIMULATION } from '../../sim/sentinel/run.js';
+import { ClusterFollower } from '../../tools/copy/simulation/cluster-follower.js';
+import { COPY_SIMULATION } from '../../tools/copy/simulation/run.js';
 
 /** The options that the user gave. Each simulation draws the others from the seed, or has a default. */
-export interface SeedSetting {
+export interface SeedSetting
+  extends Pick<RunOptions, 'primaries' | 'replicasEach' | 'chaosMs' | 'compat' | 'features'> {
   readonly kind: 'cluster' | 'sentinel' | 'copy' | 'proxy' | 'search' | 'durability';
-  readonly primaries?: number;
-  readonly replicasEach?: number;
-  readonly chaosMs?: number;
-  readonly compat?: ProfileName;
 }
 
-export interface SeedReport {
+export interface SeedReport extends Pick<RunResult, 'virtualMs' | 'counts' | 'allowances'> {
   readonly hasFailed: boolean;
-  /** The verdict, with the trace if it was requested. */
+  /** The verdict, with the details that were requested. */
   readonly text: string;
-  readonly virtualMs: number;
-  readonly counts: Readonly<Record<string, number>>;
 }
 
-interface SeededSimulation {
-  /** The words that follow the total of each count in the summary. */
-  readonly labels: Readonly<Record<string, string>>;
-  run(seed: number, setting: SeedSetting, isTraced: boolean): SeedReport | Promise<SeedReport>;
-}
+/** What a report has besides its verdict: nothing, the full trace, or the smallest run that fails in the same way. */
+export type Details = 'none' | 'trace' | 'shrunk';
 
 const LAST_LINES = 60;
+const DURABLE_SHARE = 0.4;
+const FOLLOWER: readonly WorkloadRow[] = [['follower', 0.1, ClusterFollower]];
 
 export const SIMULATIONS: Readonly<Record<SeedSetting['kind'], SeededSimulation>> = {
-  cluster: {
-    labels: {
-      acknowledged: 'writes acknowledged',
-      replicated: 'of them on all replicas',
-      excused: 'lost as asynchronous replication allows',
-    },
-    run(seed, setting, isTraced) {
-      const options = { ...usualFor(seed), ...setting, isTraced };
-      const result = run(options);
-      const report = reportOf(seed, result, result.writes);
-      return report.hasFailed && !isTraced ? { ...report, text: describeShrunk(options, result) } : report;
-    },
-  },
-  sentinel: {
-    labels: { elections: 'elections won', promotions: 'promotions', writes: 'writes acknowledged during handovers' },
-    run(seed, setting, isTraced) {
-      const { elections, promotions, writes, ...result } = runSentinels({ seed, ...setting, isTraced });
-      return reportOf(seed, result, { elections, promotions, writes });
-    },
-  },
-  proxy: {
-    labels: {
-      acknowledged: 'writes acknowledged',
-      refused: 'refused',
-      unknown: 'with an unknown outcome',
-      abandoned: 'abandoned',
-    },
-    run(seed, setting, isTraced) {
-      const result = runProxy({ seed, ...setting, isTraced });
-      return reportOf(seed, result, result.writes);
-    },
-  },
-  search: {
-    labels: { answered: 'queries answered', failed: 'refused', changes: 'definitions changed' },
-    run(seed, setting, isTraced) {
-      const result = runSearch({ seed, ...setting, isTraced });
-      return reportOf(seed, result, result.counts);
-    },
-  },
-  durability: {
-    labels: {
-      acknowledged: 'writes acknowledged',
-      refused: 'refused',
-      unknown: 'with an unknown outcome',
-      reads: 'reads',
-      faults: 'faults',
-      elections: 'elections',
-      handoffs: 'slot handoffs',
-      stranded: 'shards left without a listed copy or a majority',
-    },
-    run(seed, setting, isTraced) {
-      const result = runDurable({ seed, ...setting, isTraced });
-      return reportOf(seed, result, result.counts);
-    },
-  },
-  copy: {
-    labels: { follow: 'followers', cutover: 'cutovers', once: 'single copies', refusal: 'refusals', faults: 'faults' },
-    async run(seed, setting, isTraced) {
-      const result = await runCopy({ seed, ...setting, isTraced });
-      return reportOf(seed, result, { [result.script]: 1, faults: result.faults });
-    },
-  },
+  cluster: clusterSimulation({}, FOLLOWER),
+  sentinel: SENTINEL_SIMULATION,
+  proxy: clusterSimulation({ proxy: 1, durability: DURABLE_SHARE }, FOLLOWER),
+  search: clusterSimulation({ search: 1, durability: DURABLE_SHARE }, FOLLOWER),
+  durability: clusterSimulation({ durability: 1 }, FOLLOWER),
+  copy: COPY_SIMULATION,
 };
 
-type Outcome = Pick<RunResult, 'violation' | 'virtualMs' | 'trace' | 'checksum'>;
+let compiledLua: WasmModule | undefined;
+const lua = (): WasmModule => (compiledLua ??= compileLua());
 
-function reportOf(seed: number, outcome: Outcome, counts: SeedReport['counts']): SeedReport {
-  const { violation, virtualMs, trace, checksum } = outcome;
-  const verdict = describeVerdict(seed, outcome);
-  const text = trace.length === 0 ? verdict : `${trace.join('\n')}\n\n${verdict} (checksum ${checksum})`;
-  return { hasFailed: violation !== null, text, virtualMs, counts };
+export function runSimulation(kind: SeedSetting['kind'], options: RunOptions): Promise<RunResult> {
+  return finish(runSeed(SIMULATIONS[kind], { lua, ...options }));
 }
 
-function describeVerdict(seed: number, { violation }: Outcome): string {
+export async function finish<T>(steps: Steps<T>): Promise<T> {
+  for (let step = steps.next(); ; step = steps.next()) {
+    if (step.done) return step.value;
+    await step.value;
+  }
+}
+
+export async function reportOn(seed: number, { kind, ...given }: SeedSetting, details: Details): Promise<SeedReport> {
+  const options = { ...given, seed, isTraced: details === 'trace' };
+  const result = await runSimulation(kind, options);
+  const { violation, virtualMs, counts, allowances, trace, checksum } = result;
+  let text = describeVerdict(seed, result);
+  if (details === 'trace') text = `${trace.join('\n')}\n\n${text} (checksum ${checksum})`;
+  if (details === 'shrunk' && violation !== null) text = await describeShrunk(kind, options, result);
+  return { hasFailed: violation !== null, text, virtualMs, counts, allowances };
+}
+
+function describeVerdict(seed: number, { violation }: RunResult): string {
   if (violation === null) return `seed ${seed}: all invariants hold`;
   return `seed ${seed}: invariant ${violation.invariant} violated: ${violation.message}`;
 }
 
-/** Describes the violated invariant, the minimized list of faults, and the end of the trace. */
-function describeShrunk(options: RunOptions, found: RunResult): string {
-  const { faults } = shrink(options, found);
-  const traced = run({ ...options, faults, isTraced: true });
+/** Describes the violated invariant, the minimized features and faults, and the end of the trace. */
+async function describeShrunk(kind: SeedSetting['kind'], options: RunOptions, found: RunResult): Promise<string> {
+  const smallest = await finish(shrink(SIMULATIONS[kind], { lua, ...options }, found));
+  const traced = await runSimulation(kind, { ...smallest, isTraced: true });
   return [
     describeVerdict(options.seed, traced),
-    'minimal faults:',
-    ...describeFaults(faults),
+    ...(traced.features.length > 0 ? [`minimal features: ${traced.features.join(', ')}`] : []),
+    `minimal faults:${traced.faults.length === 0 ? ' none' : ''}`,
+    ...traced.faults.map(({ atMs, text }) => `${(atMs / 1000).toFixed(3).padStart(8)}  ${text}`),
     'end of the trace:',
     ...traced.trace.slice(-LAST_LINES),
   ].join('\n');

@@ -29,6 +29,8 @@ export interface ClientOptions {
   readonly kinds: readonly KeyKind[];
   /** The number of replicas to pass to WAIT. With 0, the client never sends WAIT. */
   readonly waitFor: number;
+  /** The number of tools that follow each primary. WAIT counts them, but they cannot be promoted. */
+  readonly followers?: number;
   /** Returns how many replicas a machine has, including failed replicas. */
   readonly replicasOf: (machine: string) => number;
   /** Called when WAIT reports that `count` replicas have received the write. */
@@ -194,11 +196,12 @@ export class SimClient implements Party {
 
   private wait(request: ClientRequest, write: Write, connection: SimConnection): void {
     const sentAtMs = this.sim.clock.now;
-    connection.send(['WAIT', String(this.options.waitFor), String(WAIT_MS)], null, (reply) => {
+    const { waitFor, followers = 0 } = this.options;
+    connection.send(['WAIT', String(waitFor + followers), String(WAIT_MS)], null, (reply) => {
       if (this.request !== request) return;
       const all = write.served === null ? 0 : this.options.replicasOf(write.served.machine);
-      if (typeof reply === 'number') this.options.onWaited(write, reply, sentAtMs);
-      if (typeof reply === 'number' && all > 0 && reply >= all) write.isReplicated = true;
+      if (typeof reply === 'number') this.options.onWaited(write, reply - followers, sentAtMs);
+      if (typeof reply === 'number' && all > 0 && reply - followers >= all) write.isReplicated = true;
       this.scheduleNext();
     });
   }

@@ -18,6 +18,7 @@
  * A key whose last write got no reply is not written again, because that write may still be in flight.
  */
 import { keySlot } from '../../slots/key-slot.js';
+import type { Allowance } from '../simulation/allowances.js';
 
 export type KeyKind = 'register' | 'list' | 'deleted' | 'volatile' | 'hash' | 'json' | 'bloom';
 
@@ -49,7 +50,7 @@ export interface Write {
   /** True if WAIT reported that all replicas have the write. */
   isReplicated: boolean;
   /** The reason why losing this write is allowed, or null if the write must survive. */
-  excuse: string | null;
+  excuse: Allowance | null;
 }
 
 export class Key {

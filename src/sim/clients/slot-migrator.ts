@@ -8,17 +8,13 @@
  * asks the user; this operator consults the ledger and keeps the newer value. A half-migrated slot keeps its original
  * target, even if another migration of it is requested.
  */
-import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { ReplyError } from '../../resp/reply-reader.js';
 import { type Migration, type MigrationPlan, migrateCommand, migrateSlots } from '../../slots/slot-migration.js';
-import type { Endpoint } from '../simulation/endpoint.js';
 import type { Machine } from '../simulation/machine.js';
-import type { Node } from '../../node/node.js';
-import { readDirectly } from '../invariants/read-directly.js';
 import { storedValue } from './values.js';
-import type { Party } from '../simulation/network.js';
 import type { Simulation } from '../simulation/simulation.js';
 import { isIn, type Key, type Ledger, newestIn } from './ledger.js';
-import { SimConnection } from './connection.js';
+import { type Outcome, Requester } from './requester.js';
 
 interface Move {
   readonly slot: number;
@@ -40,29 +36,24 @@ interface Attempt {
   readonly migration: Migration<string>;
 }
 
-const TIMEOUT_MS = 3000;
 const MIGRATE_TIMEOUT_MS = 1000;
 const BATCH = 5;
 const MAX_REFUSALS = 4;
 const RETRY_MS = 200;
 
-export class SlotMigrator implements Party {
+export class SlotMigrator {
   readonly name = 'operator';
-  readonly address = '10.0.8.1';
-  readonly aheadMs = 0;
-  readonly ends = new Set<Endpoint>();
   /** Slots whose migration is in progress or was abandoned halfway. */
   readonly moving = new Map<number, Move>();
   private readonly queue: Move[] = [];
   private current: Move | null = null;
+  private readonly client: Requester;
 
   constructor(
     private readonly sim: Simulation,
     private readonly ledger: Ledger,
-  ) {}
-
-  deliver(run: () => void): void {
-    run();
+  ) {
+    this.client = new Requester(sim, this.name, '10.0.8.1');
   }
 
   get isIdle(): boolean {
@@ -119,7 +110,7 @@ export class SlotMigrator implements Party {
     if (done) return this.completed(move);
     const [args = []] = step.commands;
     if (step.kind === 'move-keys') return this.migrate(attempt, step.keys, args);
-    this.send(step.node === 'source' ? move.from : move.to, args, (reply) => {
+    this.client.send(step.node === 'source' ? move.from : move.to, [args], (reply) => {
       // The target's ID is unavailable while the target is down. Do not refresh the ID between the SETSLOT NODE
       // commands, so that both nodes get the same command even if the target crashes in between.
       if (step.kind !== 'assign') plan.targetId = idOf(move.to);
@@ -130,7 +121,7 @@ export class SlotMigrator implements Party {
 
   private migrate(attempt: Attempt, keys: readonly string[], args: readonly string[]): void {
     const { move } = attempt;
-    this.send(move.from, args, (reply) => {
+    this.client.send(move.from, [args], (reply) => {
       if (reply instanceof ReplyError && reply.text.includes('BUSYKEY')) return this.compare(attempt, keys);
       if (!isOk(reply)) return this.refused(move);
       this.noteMoved(keys, move);
@@ -153,13 +144,12 @@ export class SlotMigrator implements Party {
     this.migrate(attempt, others, migrateCommand(plan, others, { replace: true }));
   }
 
-  /** Returns which node has the newer value. Returns `source` if the values are equal or either value is missing. */
+  /** Returns which node has the newer value. Returns `source` if there is no such difference in the ledger. */
   private newerOf(move: Move, name: string): 'source' | 'target' | 'unknown' {
     if (move.from.node === null || move.to.node === null) return 'unknown';
     const both = this.valuesOf(move, name);
     if (both === null || both.onSource === both.onTarget) return 'source';
     const { key, onSource, onTarget } = both;
-    if (key === undefined) return 'unknown';
     return newestIn(onTarget, key) > newestIn(onSource, key) ? 'target' : 'source';
   }
 
@@ -169,24 +159,20 @@ export class SlotMigrator implements Party {
    * slot.
    */
   private excuseDiscarded(move: Move, name: string, keepsTarget: boolean): void {
-    const { from, to, source } = move;
+    const { from, source } = move;
     const both = from === source ? null : this.valuesOf(move, name);
-    if (both?.key === undefined) return;
+    if (both === null) return;
     const [kept, gone] = keepsTarget ? [both.onTarget, both.onSource] : [both.onSource, both.onTarget];
     for (const write of both.key.writes)
-      if (isIn(gone, write) && !isIn(kept, write))
-        write.excuse ??= `${from.name} did not know about the value on ${to.name}`;
+      if (isIn(gone, write) && !isIn(kept, write)) write.excuse ??= 'diverged-migration';
   }
 
   /** Returns the key's value on the source and on the target, or null if either is missing. */
-  private valuesOf(
-    { from, to }: Move,
-    name: string,
-  ): { key: Key | undefined; onSource: string; onTarget: string } | null {
+  private valuesOf({ from, to }: Move, name: string): { key: Key; onSource: string; onTarget: string } | null {
     if (from.node === null || to.node === null) return null;
     const key = this.ledger.keys.find((known) => known.name === name);
-    const read = (node: Node) => (key === undefined ? readDirectly(node, name) : storedValue(node, key));
-    const [onSource, onTarget] = [read(from.node), read(to.node)];
+    if (key === undefined) return null;
+    const [onSource, onTarget] = [storedValue(from.node, key), storedValue(to.node, key)];
     if (onSource === null || onTarget === null) return null;
     return { key, onSource, onTarget };
   }
@@ -207,7 +193,7 @@ export class SlotMigrator implements Party {
     const found = storedValue(to.node, key);
     for (const write of key.writes) {
       const isOlder = write.served !== null && write.served.atMs < (from.instance?.startedAt ?? 0);
-      if (isOlder && !isIn(found, write)) write.excuse ??= `its slot was migrated from ${from.name}, which had lost it`;
+      if (isOlder && !isIn(found, write)) write.excuse ??= 'lost-in-restart';
     }
   }
 
@@ -240,25 +226,9 @@ export class SlotMigrator implements Party {
       if (this.current === null) this.next();
     });
   }
-
-  /** Sends a command. `onReply` receives null after a timeout or a disconnect. */
-  private send(machine: Machine, args: readonly string[], onReply: (reply: Reply) => void): void {
-    let isSettled = false;
-    const settle = (reply: Reply): void => {
-      if (isSettled) return;
-      isSettled = true;
-      connection.close();
-      onReply(reply);
-    };
-    const connection: SimConnection = new SimConnection(this.sim.network, this, machine.address, machine.port, () =>
-      settle(null),
-    );
-    connection.send(args, null, settle);
-    this.sim.clock.after(TIMEOUT_MS, () => settle(null));
-  }
 }
 
-function isOk(reply: Reply): boolean {
+function isOk(reply: Outcome): boolean {
   return Buffer.isBuffer(reply) && ['OK', 'NOKEY'].includes(reply.toString());
 }
 

@@ -37,6 +37,8 @@ export class Observer implements Watcher {
   /** The copy IDs with which stopped machines must return. */
   readonly savedCopies = new Map<Machine, CopyId>();
   readonly counts = { elections: 0, handoffs: 0 };
+  /** False from a TAKEOVER until the cluster has recovered. Two leaders of one shard can serve meanwhile. */
+  isPromiseKept = true;
   onStep: (step: ProtocolStep, machine: Machine) => void = () => {};
   private readonly seen = new Map<Machine, Seen>();
   /** The process that has led each term of each shard. */
@@ -96,6 +98,7 @@ export class Observer implements Watcher {
   }
 
   checkCopies({ key, slot, confirmed }: KeyHistory): void {
+    if (!this.isPromiseKept) return;
     const [owner, rival] = this.shards.filter(({ slots }) => covers(slots, slot));
     if (rival !== undefined) this.sim.violate(INVARIANTS.records, `two shards own slot ${slot}`);
     for (const { name, node } of owner === undefined ? [] : this.holdersOf(owner)) {
@@ -125,7 +128,7 @@ export class Observer implements Watcher {
     if (record.voters.length > 1) this.leaders.set(term, machine.instance);
     if (base === undefined) return;
     const last = this.committed.get(record.shard) ?? base;
-    if (record.term > last.term && comparePositions(base, last) < 0)
+    if (this.isPromiseKept && record.term > last.term && comparePositions(base, last) < 0)
       sim.violate(INVARIANTS.records, `${machine.name} has won ${term} without ${describeRecord(last)}`);
     this.onStep(stepBetween(base, record), machine);
   }

@@ -3,10 +3,12 @@ import type { Machine } from '../simulation/machine.js';
 import type { Simulation } from '../simulation/simulation.js';
 import { type Observer, stateOf } from './observer.js';
 
-/** Runs a command on a machine, and notes it in the trace. */
-export function operate(machine: Machine, ...args: readonly string[]): void {
+/** Runs a command on a machine, and notes it in the trace. Returns the note. */
+export function operate(machine: Machine, ...args: readonly string[]): string {
   const reply = machine.command(...args)?.toString() || 'no reply';
-  machine.sim.trace.note(`${args.join(' ')} at ${machine.name}: ${reply.trim()}`);
+  const note = `${args.join(' ')} at ${machine.name}: ${reply.trim()}`;
+  machine.sim.trace.note(note);
+  return note;
 }
 
 /** `spares` stay primaries, so that a migration can make them a new shard. */

@@ -1,7 +1,8 @@
 /** The cluster that a seed uses. */
 import { PROFILE_NAMES, type ProfileName } from '../../base/profiles.js';
 import { Random } from '../random.js';
-import { drawLines, drawRow } from '../setting.js';
+import type { RunOptions } from '../seeded/runner.js';
+import { drawLines, drawRow, MODULE_LINES, MODULES_SHARE } from '../setting.js';
 import type { ClusterShape } from '../simulation/formation.js';
 
 export const NODE_TIMEOUT_MS = 500;
@@ -48,20 +49,30 @@ const OPTIONAL_DIRECTIVES = [
 ] as const;
 
 export interface DurableSetting extends ClusterShape {
+  readonly compat: ProfileName;
+  /** The workloads add their lines. */
+  readonly conf: string[];
   readonly persistence: Persistence;
+  readonly hasModules: boolean;
   readonly movesSlots: boolean;
 }
 
-export function drawSetting(seed: number, named: ProfileName | undefined): DurableSetting {
+export function drawSetting({ seed, compat: named, primaries, replicasEach }: RunOptions): DurableSetting {
   const random = new Random(seed, 83);
   const drawn = random.pick(PROFILE_NAMES);
   const compat = named ?? drawn;
   const persistence = random.chance(0.5) ? 'always' : random.pick(['everysec', 'rdb', 'none'] as const);
+  const shape = drawRow<Pick<ClusterShape, 'primaries' | 'replicasEach'>>(SHAPES, random);
+  const conf = [`compat ${compat}`, ...CONF, ...PERSISTENCE[persistence], ...drawLines(OPTIONAL_DIRECTIVES, random)];
+  const hasModules = random.chance(MODULES_SHARE);
   return {
-    ...drawRow<Pick<ClusterShape, 'primaries' | 'replicasEach'>>(SHAPES, random),
+    primaries: primaries ?? shape.primaries,
+    replicasEach: replicasEach ?? shape.replicasEach,
     firstPort: FIRST_PORT,
-    conf: [`compat ${compat}`, ...CONF, ...PERSISTENCE[persistence], ...drawLines(OPTIONAL_DIRECTIVES, random)],
+    compat,
+    conf: hasModules ? [...conf, ...MODULE_LINES] : conf,
     persistence,
+    hasModules,
     movesSlots: compat !== 'redis-7.0',
   };
 }

@@ -57,6 +57,9 @@ export type Fault = { readonly atMs: number } & (
   | { readonly kind: 'failover'; readonly machine: string; readonly how: 'PLAIN' | 'FORCE' | 'TAKEOVER' }
 );
 
+/** Stands for the source of a `reshard` fault: the machine that owns the first slot at that time. */
+export const OWNER = 'the owner';
+
 export type FaultKind = Fault['kind'];
 
 export function describeFault(fault: Fault): string {

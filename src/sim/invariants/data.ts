@@ -25,12 +25,6 @@ import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { storedValue } from '../clients/values.js';
 
-/**
- * The suffix that marks a `Write.excuse` as provisional. Such an excuse is cleared if a promoted replica still has the
- * write.
- */
-const FORGOTTEN = '(restarted)';
-
 /** The cluster core rounds down both the reported data age and the time since that report, each by up to 1 ms. */
 const CLOCK_MS = 2;
 
@@ -167,8 +161,7 @@ export class DataWatcher implements Watcher {
       const mine = key.writes.filter((write) => counts(write) && write.served?.machine === machine.name);
       if (mine.length === 0) continue;
       const found = storedValue(winner.node, key);
-      for (const write of mine)
-        if (!isIn(found, write)) write.excuse = `${machine.name} was replaced by ${winner.name} without a vote`;
+      for (const write of mine) if (!isIn(found, write)) write.excuse = 'epoch-without-vote';
     }
   }
 
@@ -192,9 +185,10 @@ export class DataWatcher implements Watcher {
     write.served = { machine: machine.name, instance: machine.instanceCount, atMs: this.sim.clock.now };
     const newer = this.newerOwner(machine, write.key.slot);
     if (newer === null) return;
-    write.excuse = `${machine.name} accepted it, but ${newer.name} owned its slot`;
+    write.excuse = 'replaced-primary';
+    const what = `${machine.name} accepted it, but ${newer.name} owned its slot`;
     if (this.promotions.get(newer) === 'plain')
-      this.sim.violate('30: CLUSTER FAILOVER loses no write', `${write.token ?? 'a removal'}: ${write.excuse}`);
+      this.sim.violate('30: CLUSTER FAILOVER loses no write', `${write.token ?? 'a removal'}: ${what}`);
   }
 
   private newerOwner(machine: Machine, slot: number): Machine | null {
@@ -226,7 +220,7 @@ export class DataWatcher implements Watcher {
     if (lost.length > 0) this.sim.trace.note(`${machine.name} has lost ${lost.length} writes (${cause})`);
     this.checkLosses(machine, cause, lost);
     this.withdrawExcuses(machine);
-    for (const write of lost) write.excuse = `lost when ${machine.name} became primary (${cause})`;
+    for (const write of lost) write.excuse = cause === 'restarted' ? 'lost-in-restart' : 'lost-in-failover';
   }
 
   /**
@@ -296,7 +290,7 @@ export class DataWatcher implements Watcher {
     const { node } = machine;
     if (node === null) return;
     for (const key of this.ledger.keys) {
-      const gone = key.writes.filter(({ excuse }) => excuse?.endsWith(FORGOTTEN));
+      const gone = key.writes.filter(({ excuse }) => excuse === 'lost-in-restart');
       if (gone.length === 0 || !node.membership?.cluster.view.slots.isMine(key.slot)) continue;
       const found = storedValue(node, key);
       for (const write of gone) if (isIn(found, write)) write.excuse = null;
@@ -341,13 +335,13 @@ export class DataWatcher implements Watcher {
     if (atRest.length === 0) return;
     const name = (write: Write): string =>
       `${write.key.name} ${write.token ?? 'removed'}, served by ${write.served?.machine}`;
-    const kept = atRest.find((write) => !this.isForgotten(machine, write));
-    if (cause === 'plain' && kept !== undefined) this.sim.violate('30: CLUSTER FAILOVER loses no write', name(kept));
+    const isAllowed = (write: Write): boolean =>
+      this.isForgotten(machine, write) && this.sim.allowances.use('confirmed-forgotten', write);
+    const kept = cause === 'plain' ? atRest.find((write) => !isAllowed(write)) : undefined;
+    if (kept !== undefined) this.sim.violate('30: CLUSTER FAILOVER loses no write', name(kept));
     if (cause !== 'elected') return;
     const since = machine.instance?.startedAt ?? 0;
-    const promised = lost.find(
-      (write) => write.isReplicated && (write.served?.atMs ?? 0) > since && !this.isForgotten(machine, write),
-    );
+    const promised = lost.find((write) => write.isReplicated && (write.served?.atMs ?? 0) > since && !isAllowed(write));
     if (promised !== undefined) this.sim.violate('28: writes confirmed by WAIT survive', name(promised));
     const late = this.findLaterWrite(machine, lost);
     if (late !== null)
@@ -391,11 +385,14 @@ export class DataWatcher implements Watcher {
       if (owner?.node === null || owner === null) continue;
       const found = storedValue(owner.node, key);
       const isOverdue = key.kind === 'volatile' ? found !== null : tokensOf(found).some(isShortLived);
-      if (isOverdue && !this.hasWrongClock)
+      if (isOverdue && !(this.hasWrongClock && this.sim.allowances.use('wrong-clock', key)))
         this.sim.violate('33: expired keys do not reappear', `${key.name} at ${owner.name} is still ${found}`);
       const invented = whyImpossible(found, key);
       if (invented !== null)
         this.sim.violate('44: every value was written by a client', `${key.name} at ${owner.name}: ${invented}`);
+      for (const write of key.writes)
+        if (write.state === 'acknowledged' && write.excuse !== null && !isIn(found, write))
+          this.sim.allowances.use(write.excuse, write);
       const lost = key.writes.find(
         (write) => write.state === 'acknowledged' && write.excuse === null && !isIn(found, write),
       );

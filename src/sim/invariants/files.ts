@@ -93,12 +93,14 @@ export class PersistenceWatcher implements Watcher {
     }
   }
 
-  private checkLoss(machine: Machine, exit: PrimaryExit, { key, token, served }: Write): void {
+  private checkLoss(machine: Machine, exit: PrimaryExit, write: Write): void {
+    const { key, token, served } = write;
     const ageMs = Math.round(exit.atMs - (served?.atMs ?? 0));
     const what = `${machine.name} lost ${key.name} ${token ?? 'removed'}, written ${ageMs} ms before the exit`;
     if (exit.fsync === 'always') this.sim.violate('34: appendfsync always loses no write', what);
-    if (exit.fsync === 'everysec' && !exit.wasHeldUp && ageMs > EVERYSEC_MS + SLACK_MS)
-      this.sim.violate('34: appendfsync everysec loses at most two seconds', what);
+    if (exit.fsync !== 'everysec' || ageMs <= EVERYSEC_MS + SLACK_MS) return;
+    if (exit.wasHeldUp) this.sim.allowances.use('late-fsync', write);
+    else this.sim.violate('34: appendfsync everysec loses at most two seconds', what);
   }
 }
 

@@ -123,17 +123,20 @@ export class ServingWatcher implements Watcher {
     const lastContact = this.lastContact.get(machine);
     if (view === undefined || lastContact === undefined) return;
     const { now } = this.sim.clock;
-    // A replica has no write delay at startup, as in Redis. After a TAKEOVER, its window counts from its start.
-    if (this.tookOver.has(machine) && now - (machine.instance?.startedAt ?? 0) <= this.windowMs) return;
     const voters = view.voters();
     const silence = (id: NodeId): number =>
       id === view.me.id ? 0 : now - (lastContact.get(id) ?? Number.NEGATIVE_INFINITY);
     // A blocking fsync that is too short to count as a stall delays the tick that pings and the tick that times out.
     const { atMs = 0, syncMs = 0 } = this.slowDisks.get(machine) ?? {};
     const lateMs = now - atMs < this.windowMs && syncMs < this.nodeTimeoutMs / 2 ? 2 * syncMs : 0;
-    const reached = voters.filter(({ id }) => silence(id) <= this.windowMs + lateMs).length;
+    const reachedWithin = (ms: number): number => voters.filter(({ id }) => silence(id) <= ms).length;
     const quorum = Math.floor(voters.length / 2) + 1;
-    if (reached >= quorum) return;
+    if (reachedWithin(this.windowMs) >= quorum) return;
+    const reached = reachedWithin(this.windowMs + lateMs);
+    if (reached >= quorum) return void this.sim.allowances.use('slow-disk-window', machine);
+    // A replica has no write delay at startup, as in Redis. After a TAKEOVER, its window counts from its start.
+    if (this.tookOver.has(machine) && now - (machine.instance?.startedAt ?? 0) <= this.windowMs)
+      return void this.sim.allowances.use('takeover-at-start', machine);
     const silences = voters.map(({ id }) => `${id} ${Math.round(silence(id))} ms`).join(', ');
     const invariant = machine.hasStalledWithin(this.windowMs)
       ? '23: no write after a long pause'
@@ -159,9 +162,10 @@ export class ServingWatcher implements Watcher {
       if (other === machine || theirs === undefined || !theirs.slots.isMine(slot)) continue;
       if (theirs.me.role !== 'primary' || theirs.me.configEpoch <= mine) continue;
       const claim = this.claims.get(theirs.me.id);
-      if (claim?.byCommand && (view.table.get(theirs.me.id)?.configEpoch ?? 0) < theirs.me.configEpoch) continue;
       const forMs = this.sim.clock.now - Math.max(claim?.sinceMs ?? 0, this.movedAt(slot));
       if (forMs <= this.windowMs) continue;
+      const isUnseen = (view.table.get(theirs.me.id)?.configEpoch ?? 0) < theirs.me.configEpoch;
+      if (claim?.byCommand && isUnseen && this.sim.allowances.use('unseen-epoch', machine)) continue;
       const whose = `${other.name} has owned slot ${slot} with a higher epoch for ${Math.round(forMs)} ms`;
       this.sim.violate('24: one writer per slot', `${machine.name} accepted a write, although ${whose}`);
     }

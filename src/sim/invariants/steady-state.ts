@@ -42,13 +42,13 @@ function problemsOf(sim: Simulation, ledger: Ledger): (readonly [invariant: stri
     ['13: replicas follow primaries', followsReplica(clusters)],
     ['37: all nodes have the current addresses', staleAddress(sim)],
     ['39: an orphaned primary gets a replica', orphanLeftAlone(clusters)],
-    ['49: a shard has one primary', secondPrimary(clusters)],
+    ['49: a shard has one primary', secondPrimary(sim, clusters)],
   ];
   for (const { machine, node } of nodes) {
     const primary = primaryOf(sim, node);
     if (primary === null) continue;
     found.push(['20: handshake nodes are not saved', handshakeKept(machine)]);
-    if (keepsOldData(sim, node)) continue;
+    if (keepsOldData(sim, node) && sim.allowances.use('replica-keeps-data', machine)) continue;
     found.push(['38: replicas catch up', notCaughtUp(machine, node, primary)]);
     found.push(['25: replicas hold the same data', otherData(machine, node, primary, ledger)]);
   }
@@ -71,7 +71,7 @@ function sameEpoch(clusters: readonly Cluster[]): string | null {
 }
 
 /** Valkey recognizes a successor by its shard ID. In Redis, a replaced primary can stay a primary without slots. */
-function secondPrimary(clusters: readonly Cluster[]): string | null {
+function secondPrimary(sim: Simulation, clusters: readonly Cluster[]): string | null {
   const primaries = new Map<string, string>();
   for (const { view } of clusters) {
     if (view.profile.server !== 'valkey' || view.me.role !== 'primary') continue;
@@ -80,6 +80,7 @@ function secondPrimary(clusters: readonly Cluster[]): string | null {
     const isEmpty = (id: string): boolean => view.slots.countOf(id) === 0;
     if (other !== undefined && (isEmpty(other) || isEmpty(view.me.id)))
       return `${other} and ${view.me.id} are primaries with the same shard ID`;
+    if (other !== undefined) sim.allowances.use('split-shard', view.me.shardId);
     primaries.set(view.me.shardId, view.me.id);
   }
   return null;

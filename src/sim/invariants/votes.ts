@@ -158,6 +158,7 @@ export class Elections {
       (other) => other !== machine && [...this.votersOf(other, epoch)].some((id) => mine.has(id)),
     );
     if (rival !== undefined) return `7: ${rival.name} has already won epoch ${epoch}`;
+    if (winners.some((other) => other !== machine)) step.sim.allowances.use('disjoint-voters', epoch);
     this.winners.set(epoch, [...winners, machine]);
     return null;
   };

@@ -13,8 +13,8 @@ import { INVARIANTS, type Write, type WriteWatcher } from './invariants.js';
 /** Two hash tags for each of three primaries. */
 export const TAGS = ['{b}', '{f}', '{c}', '{g}', '{a}', '{d}'];
 const MAX_PENDING = 40;
-/** The errors of docs/PROXY.md that promise that nothing has run, and the nodes' error for a full disk. */
-const REFUSAL = /^(EXECABORT .*)?((CLUSTERDOWN|TRYAGAIN) The command was not executed|MISCONF)/;
+/** The errors of docs/PROXY.md that promise that nothing has run, and the nodes' errors for a full disk or memory. */
+const REFUSAL = /^(EXECABORT .*)?((CLUSTERDOWN|TRYAGAIN) The command was not executed|MISCONF|OOM)/;
 
 interface Request {
   readonly sentAt: number;
@@ -39,8 +39,8 @@ export class PipeliningClient implements Party {
     index: number,
     private readonly timeoutMs: number,
   ) {
-    this.name = `client-${index + 1}`;
-    this.address = `10.0.9.${index + 1}`;
+    this.name = `proxy-client-${index + 1}`;
+    this.address = `10.0.9.${index + 11}`;
     this.keys = TAGS.flatMap((tag) => this.keysWith(tag));
   }
 

@@ -132,7 +132,7 @@ export class WriteWatcher implements Watcher {
       const lateMs = Math.round(handedOverAt - Math.max(write.abandonedAt, write.firstSentAt ?? 0));
       const mayBeLate = write.isBehind && write.firstSentAt === null;
       write.firstSentAt ??= now;
-      if (lateMs > GRACE_MS && !mayBeLate)
+      if (lateMs > GRACE_MS && !(mayBeLate && this.sim.allowances.use('late-abandoned-write', write)))
         this.sim.violate(INVARIANTS.abandoned, `${write.value} is sent to ${to} ${lateMs} ms after it was abandoned`);
     }
   }

@@ -18,7 +18,7 @@ export class ProxyMachine extends Machine {
     readonly nodes: readonly Machine[],
     private readonly settings: Partial<Settings> = {},
   ) {
-    super(sim, sim.machines.length, port, [], `10.0.0.${sim.machines.length + 1}`);
+    super(sim, sim.machineCount, port, [], `10.0.0.${sim.machineCount + 1}`);
     sim.machines.push(this);
     sim.network.addSite(this.address, this);
   }

@@ -1,11 +1,7 @@
 /** A client that queries and changes definitions through random nodes, one command at a time. */
-import { ERRORS } from '../../base/errors.js';
-import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { SimConnection } from '../clients/connection.js';
 import { TAGS } from '../clients/ledger.js';
+import { isSuccess, type Outcome, Requester } from '../clients/requester.js';
 import { Random } from '../random.js';
-import type { Endpoint } from '../simulation/endpoint.js';
-import type { Party } from '../simulation/network.js';
 import type { Simulation } from '../simulation/simulation.js';
 import { INDEX, INVARIANTS, isReadable } from './invariants.js';
 
@@ -15,19 +11,17 @@ export const KEPT_KEYS = USED_TAGS.flatMap((tag) => [1, 2, 3, 4, 5, 6].map((i) =
 export const CREATE = `FT.CREATE ${INDEX} SCHEMA t TEXT g TAG n NUMERIC SORTABLE`;
 
 const QUERIES = [`FT.SEARCH ${INDEX} * NOCONTENT LIMIT 0 1000`, `FT.AGGREGATE ${INDEX} * LOAD 1 @__key`];
-const TIMEOUT_MS = 3000;
 const SAMPLE_MS = 50;
 
-export class SearchClient implements Party {
+export class SearchClient {
   readonly name: string;
-  readonly address: string;
-  readonly aheadMs = 0;
-  readonly ends = new Set<Endpoint>();
   readonly counts = { answered: 0, failed: 0, changes: 0 };
   /** The indexes whose FT.DROPINDEX was acknowledged. Their names are not used again. */
   readonly dropped: string[] = [];
   changesDefinitions = true;
+  isStopped = false;
   private readonly random: Random;
+  private readonly requester: Requester;
   private created: string | null = null;
   private steps = 0;
 
@@ -35,38 +29,19 @@ export class SearchClient implements Party {
     private readonly sim: Simulation,
     index: number,
   ) {
-    this.name = `client-${index + 1}`;
-    this.address = `10.0.9.${index + 1}`;
+    this.name = `search-client-${index + 1}`;
+    this.requester = new Requester(sim, this.name, `10.0.9.${index + 31}`);
     this.random = new Random(sim.seed, 71 + index);
   }
 
-  deliver(run: () => void): void {
-    run();
-  }
-
   work(): void {
+    if (this.isStopped) return;
     const isChange = this.changesDefinitions && this.random.chance(0.1);
     this.sim.clock.after(this.random.below(200), () => (isChange ? this.change() : this.query(() => this.work())));
   }
 
-  /** `done` gets null if there is no reply in time. */
-  send(line: string, done: (reply: Reply) => void): void {
-    const { sim } = this;
-    const { address, port } = this.random.pick(sim.machines);
-    let isOver = false;
-    const end = (reply: Reply = null): void => {
-      if (isOver) return;
-      isOver = true;
-      connection.close();
-      if (reply instanceof ReplyError) sim.trace.note(`${this.name}: ${line} on ${port}: ${reply.text}`);
-      // Faults excuse other errors, but this one reports a bug.
-      if (reply instanceof ReplyError && reply.text.startsWith(ERRORS.INTERNAL_ERROR))
-        throw new Error(`${line}: ${reply.text}`);
-      done(reply);
-    };
-    const connection = new SimConnection(sim.network, this, address, port, end);
-    connection.send(line.split(' '), null, end);
-    sim.clock.after(TIMEOUT_MS, end);
+  send(line: string, done?: (outcome: Outcome) => void): void {
+    this.requester.send(this.random.pick(this.sim.machines), [line.split(' ')], done);
   }
 
   query(done: () => void = () => {}): void {
@@ -103,7 +78,7 @@ export class SearchClient implements Party {
     ];
     const line = this.random.chance(0.5) ? own : this.random.pick(shared);
     this.send(line, (reply) => {
-      const isDone = reply !== null && !(reply instanceof ReplyError);
+      const isDone = isSuccess(reply);
       if (isDone) this.counts.changes++;
       if (isDone && line === own) {
         if (created !== null) this.dropped.push(created);

@@ -1,10 +1,10 @@
 /** The invariants of Search in a cluster. They read the nodes directly. */
-import { viewOf } from '../../base/bytes.js';
-import { NONE } from '../../keyspace/entry.js';
 import type { PartQuestion } from '../../modules/search/cluster/questions.js';
 import type { Search } from '../../modules/search/search.js';
 import type { Node } from '../../node/node.js';
 import { slotOfKey } from '../../proxy/routing/keys.js';
+import { ownersOf } from '../cluster/workload.js';
+import { hasKey } from '../invariants/read-directly.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation } from '../simulation/simulation.js';
 
@@ -13,24 +13,23 @@ export const INVARIANTS = {
   once: 'F2: a query counts each document once, or fails',
   definitions: 'F3: definitions converge, and a dropped index does not return',
   live: 'F4: queries succeed after the faults',
+  temporary: 'F5: a new primary starts a new idle period for a TEMPORARY index',
+  deleted: 'F6: documents that FT.DROPINDEX has deleted do not return',
+  standing: 'F7: an index that no client drops stays',
 } as const;
 
 export const INDEX = 'docs';
+/** Created once, before the faults. */
+export const STANDING_INDEX = 'standing';
 const REBUILT = 'rebuilt';
 const QUERIES = ['*', 'red|green', '@g:{blue}', '@n:[2 6]'];
 
-const searchOf = (node: Node): Search => node.engine.moduleInstance('search') as Search;
-
-export function ownersOf(sim: Simulation, slot: number): Machine[] {
-  return sim.running.filter(({ node }) => node?.membership?.cluster.slots.isMine(slot));
-}
+export const searchOf = (node: Node): Search => node.engine.moduleInstance('search') as Search;
 
 /** Whether a client finds the key through every node that claims its slot. Faults may lose keys. */
 export function isReadable(sim: Simulation, key: string): boolean {
-  const bytes = Buffer.from(key);
   const slot = slotOfKey(key);
-  const has = (node?: Node | null): boolean =>
-    (node?.engine.database(0).entryOf(bytes, viewOf(bytes), 0, bytes.length) ?? NONE) !== NONE;
+  const has = (node?: Node | null): boolean => node != null && hasKey(node, key);
   const targetOf = (node: Node | null) => sim.machineOf(node?.membership?.cluster.moves.migratingTo(slot) ?? '')?.node;
   const owners = ownersOf(sim, slot);
   return owners.length > 0 && owners.every(({ node }) => has(node) || has(targetOf(node)));
@@ -43,7 +42,13 @@ export function checkRebuilt(sim: Simulation, machine: Machine): void {
   machine.deliver(instance, () => {
     const search = searchOf(node);
     const entry = search.catalog.indexes.get(INDEX);
-    if (entry === undefined || node.loading.progress !== null || node.replication.loading !== null) return;
+    if (
+      entry === undefined ||
+      node.scripting.busyReply !== null ||
+      node.loading.progress !== null ||
+      node.replication.loading !== null
+    )
+      return;
     search.catalog.apply({
       kind: 'create',
       definition: { ...entry.definition, name: REBUILT },

@@ -29,9 +29,8 @@ export class Deployment {
   readonly sentinels: SentinelMachine[] = [];
   readonly invariants: SentinelInvariants;
 
-  constructor(options: DeploymentOptions) {
+  constructor(options: DeploymentOptions, sim = new Simulation(options.seed)) {
     const { sentinels = 3, replicas = 2, quorum = Math.floor(sentinels / 2) + 1, usesNames = false } = options;
-    const sim = new Simulation(options.seed);
     this.sim = sim;
     for (let i = 0; i <= replicas; i++) {
       const lines = ['protected-mode no', 'save ""', 'repl-diskless-sync-delay 0', ...(options.serverLines ?? [])];

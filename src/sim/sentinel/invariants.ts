@@ -91,7 +91,7 @@ export class SentinelInvariants {
     this.lastConfigs.set(primary, { configEpoch, port });
     const key = `${name} ${configEpoch}`;
     const known = this.configs.get(key) ?? port;
-    if (known !== port && !this.manualEpochs.has(key))
+    if (known !== port && !(this.manualEpochs.has(key) && this.sim.allowances.use('manual-epoch', key)))
       this.sim.violate('S4: one primary per config epoch', `${key} means both ${known} and ${port}`);
     this.configs.set(key, known);
   }

@@ -17,7 +17,7 @@ export const CONFIG_FILE = '/node.conf';
 
 abstract class ConfiguredMachine extends Machine {
   constructor(sim: Simulation, port: number, lines: readonly string[]) {
-    super(sim, sim.machines.length, port, [], `10.0.0.${sim.machines.length + 1}`);
+    super(sim, sim.machineCount, port, [], `10.0.0.${sim.machineCount + 1}`);
     sim.machines.push(this);
     sim.network.addSite(this.address, this);
     this.disk.replace(CONFIG_FILE, Buffer.from([`port ${port}`, ...lines, ''].join('\n'), 'latin1'));

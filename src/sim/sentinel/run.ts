@@ -3,38 +3,18 @@
  *
  *   start ─▶ random faults ─▶ all faults end ─▶ the configurations converge (S5) ─▶ a handover under writes (S6)
  */
-import { PROFILE_NAMES, type ProfileName } from '../../base/profiles.js';
+import { PROFILE_NAMES } from '../../base/profiles.js';
 import { SimConnection } from '../clients/connection.js';
 import { Random } from '../random.js';
+import type { Counts, Run, SeededSimulation, Steps } from '../seeded/runner.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Party } from '../simulation/network.js';
-import type { Violation } from '../simulation/simulation.js';
 import { Deployment, PRIMARY_NAME } from './deployment.js';
 
 /** Long enough for TILT mode (30 s) and several failed elections to end. */
 const CONVERGENCE_MS = 240_000;
 const DEFAULT_CHAOS_MS = 40_000;
 const WRITE_INTERVAL_MS = 5;
-
-export interface SentinelRunOptions {
-  readonly seed: number;
-  /** The virtual time during which faults begin. */
-  readonly chaosMs?: number;
-  /** The profile of all servers and sentinels. Default: drawn from the seed. */
-  readonly compat?: ProfileName;
-  readonly isTraced: boolean;
-}
-
-export interface SentinelRunResult {
-  readonly violation: Violation | null;
-  readonly virtualMs: number;
-  readonly elections: number;
-  readonly promotions: number;
-  /** The writes that were acknowledged during the handover. */
-  readonly writes: number;
-  readonly checksum: string;
-  readonly trace: readonly string[];
-}
 
 /** Begins a fault and returns the function that ends it. */
 type Fault = (deployment: Deployment, victim: Machine, random: Random) => () => void;
@@ -107,49 +87,51 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   },
 };
 
-export function runSentinels({
-  seed,
-  chaosMs = DEFAULT_CHAOS_MS,
-  compat,
-  isTraced,
-}: SentinelRunOptions): SentinelRunResult {
+export const SENTINEL_SIMULATION: SeededSimulation = {
+  chaosMs: () => DEFAULT_CHAOS_MS,
+  labels: { elections: 'elections won', promotions: 'promotions', writes: 'writes acknowledged during handovers' },
+  features: {},
+  play,
+};
+
+function* play(run: Run): Steps<Counts> {
+  const { sim } = run;
+  const { seed, compat } = run.options;
   const random = new Random(seed, 7);
   const sentinels = random.pick([3, 3, 4, 5]);
   const shape = { sentinels, replicas: 1 + random.below(3), quorum: 1 + random.below(Math.floor(sentinels / 2) + 1) };
   const conf = [`compat ${compat ?? new Random(seed, 6).pick(PROFILE_NAMES)}`];
-  const deployment = new Deployment({
-    seed,
-    ...shape,
-    usesNames: random.chance(0.3),
-    serverLines: conf,
-    sentinelLines: conf,
-  });
-  const { sim, invariants } = deployment;
-  sim.trace.isEnabled = isTraced;
+  const options = { seed, ...shape, usesNames: random.chance(0.3), serverLines: conf, sentinelLines: conf };
+  const deployment = new Deployment(options, sim);
   sim.trace.note(`configuration: ${conf.join(', ')}`);
   if (!deployment.start())
     sim.violate('S5: configurations converge', `at startup, ${deployment.describeDisagreement()}`);
-  injectFaults(deployment, random, chaosMs);
+  yield* injectFaults(run, deployment, random);
   expectConvergence(deployment);
   const writes = sim.violation === null ? handOverUnderWrites(deployment, random) : 0;
-  const { elections, promotions } = invariants;
-  const { checksum, lines } = sim.trace;
-  return { violation: sim.violation, virtualMs: sim.clock.now, elections, promotions, writes, checksum, trace: lines };
+  const { elections, promotions } = deployment.invariants;
+  return { elections, promotions, writes };
 }
 
-function injectFaults(deployment: Deployment, random: Random, chaosMs: number): void {
-  const { sim } = deployment;
-  const endAt = sim.clock.now + chaosMs;
+function* injectFaults(run: Run, deployment: Deployment, source: Random): Steps<void> {
+  const { sim } = run;
+  const endAt = sim.clock.now + run.chaosMs;
   let quietAt = endAt;
-  while (sim.clock.now < endAt && sim.violation === null) {
+  const inject = (random: Random): string => {
     const primary = deployment.primaryOf(random.pick(deployment.sentinels));
-    const victim = primary !== undefined && random.chance(0.6) ? primary : random.pick(sim.machines);
+    const victim = random.pick(sim.machines);
+    const target = random.chance(0.6) ? (primary ?? victim) : victim;
     const [name, begin] = random.pick(Object.entries(FAULTS));
     const durationMs = Math.floor(random.between(200, 15_000));
-    sim.trace.note(`fault: ${name} at ${victim.name}, for ${durationMs} ms`);
-    sim.clock.after(durationMs, begin(deployment, victim, random));
+    const text = `${name} at ${target.name}, for ${durationMs} ms`;
+    sim.trace.note(`fault: ${text}`);
+    sim.clock.after(durationMs, begin(deployment, target, random));
     quietAt = Math.max(quietAt, sim.clock.now + durationMs);
-    sim.pass(random.between(0, 5000));
+    return text;
+  };
+  while (sim.clock.now < endAt && sim.violation === null) {
+    run.strike('sentinel', source, inject);
+    yield run.pass(source.between(0, 5000));
   }
   sim.pass(Math.max(0, quietAt - sim.clock.now) + 1);
   for (const machine of sim.machines) restarting(machine)();

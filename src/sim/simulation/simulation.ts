@@ -9,6 +9,7 @@ import type { BuiltinModule } from '../../modules/module.js';
 import { Random } from '../random.js';
 import type { Effect, Event } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
+import { Allowances } from './allowances.js';
 import { Clock } from './clock.js';
 import type { Endpoint } from './endpoint.js';
 import { Instance } from './instance.js';
@@ -46,6 +47,9 @@ export class Simulation {
   readonly network: Network;
   readonly trace: Trace;
   readonly machines: Machine[] = [];
+  /** The machines that are not members of the cluster, such as a proxy. Watchers see only what they send. */
+  readonly outsiders: Machine[] = [];
+  readonly allowances = new Allowances();
   /** Watchers can be added at any time, but not removed. */
   readonly watchers: Watcher[] = [];
   private byCallback = groupByCallback([]);
@@ -70,15 +74,30 @@ export class Simulation {
     this.network.onWrite = (end, bytes) => this.onWrite(end, bytes);
   }
 
-  addMachine(port: number, conf: readonly string[], address = addressOf(this.machines.length)): Machine {
-    const machine = new Machine(this, this.machines.length, port, conf, address);
+  addMachine(port: number, conf: readonly string[], address = addressOf(this.machineCount)): Machine {
+    const machine = new Machine(this, this.machineCount, port, conf, address);
     this.machines.push(machine);
     this.network.addSite(machine.address, machine);
     return machine;
   }
 
+  get machineCount(): number {
+    return this.machines.length + this.outsiders.length;
+  }
+
+  /** Makes a machine that has not started an outsider. */
+  setAside(machine: Machine): void {
+    this.outsiders.push(...this.machines.splice(this.machines.indexOf(machine), 1));
+  }
+
+  /** Makes a running outsider a member. To the watchers, it starts now. */
+  admit(machine: Machine): void {
+    this.machines.push(...this.outsiders.splice(this.outsiders.indexOf(machine), 1));
+    this.onBoot(machine, machine.node!);
+  }
+
   machine(name: string): Machine {
-    const found = this.machines.find((machine) => machine.name === name);
+    const found = [...this.machines, ...this.outsiders].find((machine) => machine.name === name);
     if (found === undefined) throw new Error(`unknown machine ${name}`);
     return found;
   }
@@ -122,6 +141,7 @@ export class Simulation {
   }
 
   onBoot(machine: Machine, node: Node): void {
+    if (this.outsiders.includes(machine)) return;
     const { membership } = node;
     if (membership !== null) {
       this.trace.setName(membership.cluster.myId, `‹${machine.name}›`);
@@ -134,6 +154,7 @@ export class Simulation {
 
   onDeath(machine: Machine, instance: Instance, reason: string): void {
     this.trace.note(`${machine.name} is down: ${reason}`);
+    if (this.outsiders.includes(machine)) return;
     for (const watcher of this.watchers) watcher.died?.(machine, instance, reason);
   }
 
@@ -151,11 +172,13 @@ export class Simulation {
 
   onLog(machine: Machine, level: LogLevel, text: string): void {
     this.trace.log(machine, level, text);
+    if (this.outsiders.includes(machine)) return;
     for (const watcher of this.subscribers.logged) watcher.logged?.(machine, level, text);
   }
 
   onEvent(machine: Machine, instance: Instance): void {
     this.events++;
+    if (this.outsiders.includes(machine)) return;
     for (const watcher of this.subscribers.ran) watcher.ran?.(machine, instance);
   }
 

@@ -1,10 +1,10 @@
 /** Seeds outside the regular range that once exposed a bug in a node or in an invariant. */
-import { some } from '../../support/tries.js';
-import { testSeeds } from './test-seeds.js';
+import { testSeed } from './test-seeds.js';
 
 const FOUND = [
   214, 222, 348, 370, 434, 444, 458, 615, 826, 887, 995, 1287, 1373, 1907, 2025, 2277, 2763, 2911, 3193, 3349, 3706,
   4578, 60_606, 60_677, 60_757, 61_280, 61_307, 61_591, 61_855, 61_935,
 ];
 
-for (const seed of some(FOUND, FOUND.length)) testSeeds(seed, seed);
+// The features are named, so that a new feature does not change what a seed means.
+for (const seed of FOUND) testSeed('cluster', seed, []);

@@ -1,9 +1,10 @@
 /** A few seeds of `sextet sim --copy`. The parts `copy-sim` and `mutations-copy` run more. */
 import { expect, test } from 'vitest';
-import { runCopy, scriptFor } from '../../../src/tools/copy/simulation/run.js';
+import { runSimulation } from '../../../src/cli/seeds/simulations.js';
+import { scriptFor } from '../../../src/tools/copy/simulation/run.js';
 import { World } from '../../../src/tools/copy/simulation/world.js';
 
-const run = (seed: number) => runCopy({ seed, chaosMs: 3000, isTraced: false });
+const run = (seed: number) => runSimulation('copy', { seed, chaosMs: 3000 });
 
 test.each([1, 2, 3, 4].map((seed) => [seed, scriptFor(seed)] as const))(
   'seed %i (%s) keeps the guarantees',

@@ -1,5 +1,6 @@
 /** The faults of a simulated copy. Each one begins at once and ends by itself. */
 import { SimConnection } from '../../../sim/clients/connection.js';
+import type { Random } from '../../../sim/random.js';
 import type { Machine } from '../../../sim/simulation/machine.js';
 import type { Party } from '../../../sim/simulation/network.js';
 import { migrateSlots } from '../../../slots/slot-migration.js';
@@ -12,7 +13,7 @@ import { LARGE_HASH } from './workload.js';
 import type { World } from './world.js';
 
 /** `side` is drawn at random. Returns false if the fault does not apply to it. */
-export type Fault = (world: World, side: Side) => boolean;
+export type Fault = (world: World, side: Side, random: Random) => boolean;
 
 /** The configuration of a target that may evict. */
 export const EVICTING = ['maxmemory 1gb', 'maxmemory-policy allkeys-random'] as const;
@@ -26,8 +27,8 @@ function cut({ sim }: World, name: string, others: readonly string[], ms: number
 }
 
 /** Only one server of a side is down at a time, and only a replicated primary's crash is a failover. */
-function crash(world: World, side: Side, losesWrites: boolean): boolean {
-  const { sim, random } = world;
+function crash(world: World, side: Side, random: Random, losesWrites: boolean): boolean {
+  const { sim } = world;
   if (!side.isStable || side.shape === 'replicated') return false;
   const victim = random.pick(side.primaries);
   const others = side.servers.filter((one) => one !== victim).map(({ name }) => name);
@@ -42,7 +43,7 @@ function crash(world: World, side: Side, losesWrites: boolean): boolean {
   return true;
 }
 
-export function failOver({ random }: World, side: Side): boolean {
+export function failOver(_world: World, side: Side, random: Random): boolean {
   const [sentinel] = side.sentinels;
   if (!side.isStable || (side.shape !== 'cluster' && sentinel === undefined)) return false;
   if (sentinel === undefined) ask(random.pick(side.replicas), ['CLUSTER', 'FAILOVER']);
@@ -51,8 +52,8 @@ export function failOver({ random }: World, side: Side): boolean {
 }
 
 /** Moves the slot of a key in use, as `redis-cli --cluster reshard` does. A step that fails is tried again. */
-function reshard(world: World, side: Side): boolean {
-  const { sim, random } = world;
+function reshard(world: World, side: Side, random: Random): boolean {
+  const { sim } = world;
   if (side.shape !== 'cluster' || !side.isStable || world.isResharding) return false;
   const key = random.pick([LARGE_HASH, 'large:list', `{${random.below(40)}}`]);
   const slot = slotOf(Buffer.from(key));
@@ -91,23 +92,23 @@ function reshard(world: World, side: Side): boolean {
 /** A failover in the middle of a migration needs an operator, so these faults exclude each other. */
 const unlessResharding =
   (fault: Fault): Fault =>
-  (world, side) => {
-    if (world.isResharding || world.sim.clock.now < world.failingOverUntil || !fault(world, side)) return false;
+  (world, side, random) => {
+    if (world.isResharding || world.sim.clock.now < world.failingOverUntil || !fault(world, side, random)) return false;
     world.failingOverUntil = world.sim.clock.now + FAULT_MS;
     return true;
   };
 
 export const SERVER_FAULTS: Readonly<Record<string, Fault>> = {
-  crash: unlessResharding((world, side) => crash(world, side, false)),
-  'crash that loses writes': unlessResharding((world, side) => crash(world, side, true)),
+  crash: unlessResharding((world, side, random) => crash(world, side, random, false)),
+  'crash that loses writes': unlessResharding((world, side, random) => crash(world, side, random, true)),
   'manual failover': unlessResharding(failOver),
-  reshard: (world, side) => world.sim.clock.now >= world.failingOverUntil && reshard(world, side),
+  reshard: (world, side, random) => world.sim.clock.now >= world.failingOverUntil && reshard(world, side, random),
   'reset connections': ({ sim, run }, side) => {
     for (const { name } of side.servers) sim.network.reset(run.process, name);
     return true;
   },
-  partition: (world, side) => {
-    cut(world, TOOL, [world.random.pick(side.servers).name], world.random.between(100, FAULT_MS));
+  partition: (world, side, random) => {
+    cut(world, TOOL, [random.pick(side.servers).name], random.between(100, FAULT_MS));
     return true;
   },
   eviction: ({ sim, target, setting }) => {

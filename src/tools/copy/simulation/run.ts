@@ -9,7 +9,7 @@
  */
 import { PROFILE_NAMES, type ProfileName } from '../../../base/profiles.js';
 import { Random } from '../../../sim/random.js';
-import type { Violation } from '../../../sim/simulation/simulation.js';
+import type { Run, SeededSimulation } from '../../../sim/seeded/runner.js';
 import { DATA_FAULTS, EVICTING, failOver, type Fault, FAULT_MS, SERVER_FAULTS } from './faults.js';
 import { addressOf, ask, type Shape } from './side.js';
 import { type Command, GUARANTEES, HOLD_MS, type Setting, World } from './world.js';
@@ -24,48 +24,23 @@ const SETTLE_MS = 100_000;
 const EXPIRY_MS = 1500;
 const MANAGED = '-@dangerous +info +keys';
 
-export interface CopyRunOptions {
-  readonly seed: number;
-  /** The virtual time during which faults begin. */
-  readonly chaosMs?: number;
-  /** The profile of both sides. Default: drawn from the seed for each side. */
-  readonly compat?: ProfileName;
-  readonly isTraced: boolean;
-}
-
-export interface CopyRunResult {
-  readonly script: Script;
-  readonly violation: Violation | null;
-  readonly virtualMs: number;
-  readonly faults: number;
-  readonly checksum: string;
-  readonly trace: readonly string[];
-}
-
 export function scriptFor(seed: number): Script {
   return (['follow', 'refusal', 'cutover', 'once', 'follow'] as const)[seed % 5] as Script;
 }
 
-export async function runCopy({
-  seed,
-  chaosMs = DEFAULT_CHAOS_MS,
-  compat,
-  isTraced,
-}: CopyRunOptions): Promise<CopyRunResult> {
-  const script = scriptFor(seed);
-  const world = new World(seed, settingFor(seed, script, compat ? [compat] : PROFILE_NAMES), isTraced);
-  const play = { refusal: refuse, once: copyOnce, follow, cutover: cutOver }[script];
-  await play(world, chaosMs);
-  const { violation, clock, trace } = world.sim;
-  return {
-    script,
-    violation,
-    virtualMs: clock.now,
-    faults: world.faults,
-    checksum: trace.checksum,
-    trace: trace.lines,
-  };
-}
+export const COPY_SIMULATION: SeededSimulation = {
+  chaosMs: () => DEFAULT_CHAOS_MS,
+  labels: { follow: 'followers', cutover: 'cutovers', once: 'single copies', refusal: 'refusals', faults: 'faults' },
+  features: {},
+  *play(seeded) {
+    const { seed, compat } = seeded.options;
+    const script = scriptFor(seed);
+    const setting = settingFor(seed, script, compat ? [compat] : PROFILE_NAMES);
+    const world = new World(seed, setting, seeded.sim.trace.isEnabled, seeded.sim);
+    yield { refusal: refuse, once: copyOnce, follow, cutover: cutOver }[script](world, seeded);
+    return { [script]: 1, faults: world.faults };
+  },
+};
 
 function settingFor(seed: number, script: Script, profiles: readonly ProfileName[]): Setting {
   const random = new Random(seed, 20);
@@ -90,15 +65,20 @@ function settingFor(seed: number, script: Script, profiles: readonly ProfileName
   };
 }
 
-function inject(world: World, faults: Readonly<Record<string, Fault>>): void {
-  const { random, source, target, sim } = world;
-  for (let tries = 0; tries < 10; tries++) {
-    const [name, fault] = random.pick(Object.entries(faults));
-    const side = random.pick([source, target]);
-    if (!fault(world, side)) continue;
-    world.faults++;
-    return sim.trace.note(`fault: ${name} (${side === source ? 'source' : 'target'})`);
-  }
+function inject(world: World, seeded: Run, faults: Readonly<Record<string, Fault>>): void {
+  const { source, target, sim } = world;
+  seeded.strike('copy', world.random, (random) => {
+    for (let tries = 0; tries < 10; tries++) {
+      const [name, fault] = random.pick(Object.entries(faults));
+      const side = random.pick([source, target]);
+      if (!fault(world, side, random)) continue;
+      world.faults++;
+      const text = `${name} (${side === source ? 'source' : 'target'})`;
+      sim.trace.note(`fault: ${text}`);
+      return text;
+    }
+    return null;
+  });
 }
 
 /** Waits until every fault has ended and both sides are whole. */
@@ -154,7 +134,7 @@ async function refuse(world: World): Promise<void> {
 
 // ── once ────────────────────────────────────────────────────────────────────
 
-async function copyOnce(world: World): Promise<void> {
+async function copyOnce(world: World, seeded: Run): Promise<void> {
   const { random, sim } = world;
   await world.driver.pass(EXPIRY_MS);
   const expected = world.source.contents();
@@ -171,9 +151,9 @@ async function copyOnce(world: World): Promise<void> {
   const atTarget = Object.entries(SERVER_FAULTS).map(([name, fault]): [string, Fault] => [
     name,
     // A source that loses keys has no expected contents.
-    (_, side) => (side === world.target || !name.includes('crash')) && fault(world, side),
+    (_, side, own) => (side === world.target || !name.includes('crash')) && fault(world, side, own),
   ]);
-  if (world.run.end === null && random.chance(0.8)) inject(world, Object.fromEntries(atTarget));
+  if (world.run.end === null && random.chance(0.8)) inject(world, seeded, Object.fromEntries(atTarget));
   await awaitExit(world);
 }
 
@@ -191,15 +171,15 @@ function supervise(world: World, command: Command): void {
   else world.sim.violate(GUARANTEES.survives, `it has ended with: ${message}`);
 }
 
-function restarting(command: Command, downMs: () => number, losesPower = false): Fault {
-  return (world) => {
+function restarting(command: Command, downMs: (random: Random) => number, losesPower = false): Fault {
+  return (world, _side, random) => {
     const { run } = world;
     if (run.status === null || world.isToolDown) return false;
     run.process.kill();
     if (losesPower) world.disk.losePower();
     world.hasLostPower ||= losesPower;
     world.isToolDown = true;
-    world.sim.clock.after(downMs(), () => {
+    world.sim.clock.after(downMs(random), () => {
       world.isToolDown = false;
       world.start(command);
       world.driver.hasToolRun = true;
@@ -208,7 +188,7 @@ function restarting(command: Command, downMs: () => number, losesPower = false):
   };
 }
 
-async function follow(world: World, chaosMs: number): Promise<void> {
+async function follow(world: World, seeded: Run): Promise<void> {
   const { random, sim, driver, setting } = world;
   const command = { mode: 'follow', job: { flushesTarget: random.chance(0.2) } } as const;
   const hasPsync = !/psync|dangerous/.test(setting.sourceRules);
@@ -220,15 +200,15 @@ async function follow(world: World, chaosMs: number): Promise<void> {
     ...DATA_FAULTS,
     'kill -9 of the copy': restarting(command, () => 0),
     'power failure of the copy': restarting(command, () => 500, true),
-    'stop until the backlog is lost': restarting(command, () => random.between(4000, FAULT_MS)),
+    'stop until the backlog is lost': restarting(command, (own) => own.between(4000, FAULT_MS)),
   });
   // A fault that causes a new snapshot repairs whatever an earlier one has broken, so most runs have only a few kinds.
   const faults = Object.fromEntries(random.shuffle(kinds).slice(0, random.pick([2, 3, 4, kinds.length])));
   await driver.passUntil(() => world.run.status !== null, 1000, 10);
-  for (const endAt = sim.clock.now + chaosMs; sim.clock.now < endAt && sim.violation === null; ) {
+  for (const endAt = sim.clock.now + seeded.chaosMs; sim.clock.now < endAt && sim.violation === null; ) {
     await driver.pass(random.between(10, 2500));
     supervise(world, command);
-    inject(world, faults);
+    inject(world, seeded, faults);
   }
   await heal(world, () => supervise(world, command));
   await expectCaughtUp(world, command, hasPsync);
@@ -277,7 +257,7 @@ async function followWithoutEvents(world: World): Promise<void> {
 
 // ── cutover ─────────────────────────────────────────────────────────────────
 
-async function cutOver(world: World): Promise<void> {
+async function cutOver(world: World, seeded: Run): Promise<void> {
   const { source, random, sim, driver } = world;
   const [replica] = source.replicas;
   const isFromReplica = source.shape === 'replicated' && random.chance(0.4);
@@ -286,9 +266,9 @@ async function cutOver(world: World): Promise<void> {
   const command: Command = { mode: 'cutover', ...(isFromReplica && replica ? { from: addressOf(replica) } : {}) };
   const inPause: Record<string, Fault> = {
     ...SERVER_FAULTS,
-    'kill -9 of the copy': restarting(command, () => random.between(0, 3000)),
-    'the copy is suspended': ({ run }) => {
-      run.process.suspend(random.between(9000, 14_000));
+    'kill -9 of the copy': restarting(command, (own) => own.between(0, 3000)),
+    'the copy is suspended': ({ run }, _side, own) => {
+      run.process.suspend(own.between(9000, 14_000));
       return true;
     },
   };
@@ -298,7 +278,7 @@ async function cutOver(world: World): Promise<void> {
   world.onStatus = ({ phase }) => {
     if (phase === 'following') world.workload.rereadPending();
     if (phase === 'cutover' && faultsLeft-- > 0)
-      sim.clock.after(random.between(0, 250), () => world.run.end === null && inject(world, inPause));
+      sim.clock.after(random.between(0, 250), () => world.run.end === null && inject(world, seeded, inPause));
   };
   world.onExit = ({ end }) => {
     if (!end?.isSuccess || isFromReplica) return;
@@ -339,7 +319,7 @@ async function expectFenced(world: World): Promise<void> {
   world.isWriting = false;
   const [replica] = source.replicas;
   if (source.shape === 'cluster' && source.isStable && random.chance(0.5)) random.pick(source.primaries).kill('killed');
-  else if (!failOver(world, source) && replica !== undefined && random.chance(0.5))
+  else if (!failOver(world, source, random) && replica !== undefined && random.chance(0.5))
     ask(replica, ['REPLICAOF', 'NO', 'ONE']);
   for (let ms = 0; ms < HOLD_MS * 0.7 && sim.violation === null; ms += 1000) {
     for (const machine of source.running.filter(({ instance }) => paused.includes(instance)))

@@ -119,8 +119,8 @@ export class World {
     seed: number,
     readonly setting: Setting,
     isTraced: boolean,
+    sim = new Simulation(seed),
   ) {
-    const sim = new Simulation(seed);
     sim.modules = BUILTIN_MODULES;
     sim.lua = () => (sim.lua = compileLua());
     sim.trace.isEnabled = isTraced;

@@ -1,0 +1,106 @@
+/** The checks that disturb an asynchronous cluster once more after it has converged, and expect one exact outcome. */
+import type { Ledger } from '../clients/ledger.js';
+import type { FaultInjector } from '../faults/injector.js';
+import type { DataWatcher } from '../invariants/data.js';
+import type { Random } from '../random.js';
+import { NODE_TIMEOUT_MS } from '../setting.js';
+import { agree, clusterViewOf } from '../simulation/formation.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Simulation } from '../simulation/simulation.js';
+
+/**
+ * The time allowed for replica migration. It covers failure detection, the 5 s for which a primary must stay orphaned,
+ * and a margin for timer ticks and heartbeats.
+ */
+const ADOPTION_MS = 2.5 * NODE_TIMEOUT_MS + 5000 + 1000;
+const RESYNC_MS = 10_000;
+
+/** The running nodes must agree within two node timeouts plus 5 s, plus 2 s for each primary after the first. */
+export function expectConvergence(
+  sim: Simulation,
+  invariant: string,
+  machines: readonly Machine[],
+  primaries: number,
+): void {
+  if (!sim.passUntil(() => agree(machines), 2 * NODE_TIMEOUT_MS + 5000 + 2000 * (primaries - 1)))
+    sim.violate(invariant, describeViews(machines));
+}
+
+/**
+ * Checks invariant 39 by killing all replicas of one primary. A replica of another primary must then migrate to that
+ * primary in time.
+ */
+export function orphanOnePrimary(sim: Simulation, injector: FaultInjector): void {
+  const [primary, ...others] = sim.running.filter((machine) => replicasOf(machine).length > 1);
+  if (sim.violation !== null || primary === undefined || others.length === 0) return;
+  const dying = replicasOf(primary).flatMap((id) => sim.machineOf(id) ?? []);
+  sim.trace.note(`${dying.map(({ name }) => name).join(' ')} are killed: ${primary.name} has no replica left`);
+  injector.killPermanently(dying);
+  const hasAnother = (): boolean => replicasOf(primary).some((id) => sim.machineOf(id)?.isRunning);
+  if (!sim.passUntil(hasAnother, ADOPTION_MS))
+    sim.violate('39: an orphaned primary gets a replica', `${primary.name} has none`);
+}
+
+/**
+ * Returns the IDs of a primary's replicas, as listed in the primary's node table. Returns an empty array for a replica.
+ */
+function replicasOf({ node }: Machine): string[] {
+  const view = node?.membership?.cluster.view;
+  return view?.me.role === 'primary' ? view.table.replicasOf(view.me).map(({ id }) => id) : [];
+}
+
+/**
+ * Checks invariant 40 by killing as many primaries as possible without losing the majority. A replica must then replace
+ * each killed primary.
+ */
+export function killMinorityOfPrimaries(
+  sim: Simulation,
+  injector: FaultInjector,
+  ledger: Ledger,
+  data: DataWatcher,
+): void {
+  if (sim.violation !== null) return;
+  const owners = sim.running.filter(({ node }) => {
+    const view = node?.membership?.cluster.view;
+    return view !== undefined && view.me.role === 'primary' && view.slots.countOf(view.me.id) > 0;
+  });
+  const dying = owners
+    .filter((machine) => replicasOf(machine).length > 0)
+    .slice(0, Math.floor((owners.length - 1) / 2));
+  if (dying.length === 0) return;
+  sim.trace.note(`final failover check: ${dying.map(({ name }) => name).join(' ')} are killed and stay down`);
+  const { excused } = ledger.counts;
+  injector.killPermanently(dying);
+  expectConvergence(sim, '40: failed primaries are replaced in time', sim.running, dying.length);
+  data.checkAll();
+  const lost = ledger.counts.excused - excused;
+  if (lost > 0) sim.violate('28: replicated writes survive', `${lost} writes were lost`);
+}
+
+/**
+ * Checks invariant 50 by deleting every key of a primary while one of its replicas is down. The replica must not take
+ * that for a loss of data. The clients never empty a shard by themselves.
+ */
+export function emptyOneShard(sim: Simulation, ledger: Ledger, random: Random): void {
+  const replicas = sim.running.filter(({ node }) => node?.replication.isConnected && node.engine.size > 0);
+  if (sim.violation !== null || replicas.length === 0) return;
+  const replica = random.pick(replicas);
+  const primary = sim.machineOf(replica.node?.clusterApi?.shardPrimaryId ?? '');
+  if (primary === null) return;
+  ledger.keys.length = 0;
+  replica.kill('kill -9, while its primary is emptied');
+  primary.command('FLUSHALL');
+  const isEmptyCopy = (): boolean => replica.node?.replication.isConnected === true && replica.node.engine.size === 0;
+  if (!sim.passUntil(isEmptyCopy, RESYNC_MS))
+    sim.violate('50: a replica follows an emptied primary', `${replica.name} does not sync from ${primary.name}`);
+}
+
+/** Describes each node's view of the cluster, for the report of a run that did not converge. */
+function describeViews(machines: readonly Machine[]): string {
+  const lines = machines.map((machine) => {
+    const health = machine.node?.membership?.cluster.health;
+    const state = health === undefined ? 'down' : health.state === 'ok' ? 'ok' : `fail (${health.why})`;
+    return `${machine.name}: ${state}\n${clusterViewOf(machine) ?? ''}`;
+  });
+  return lines.join('\n');
+}
