@@ -6,12 +6,10 @@ import { judgeAddSlots } from '../operator/slot-commands.js';
 import type { StepContext } from '../step.js';
 import { isPending } from './exchange.js';
 import { ensureLeadership, lead, stepDown } from './leader.js';
-import { commonSlots, lists, withoutSlots, withSlots } from './record.js';
+import { commonSlots, lists, TAKEOVER_TERMS, withoutSlots, withSlots } from './record.js';
 import type { DurableState } from './state.js';
 import { leaveShard } from './topology.js';
 
-/** A takeover skips at least this many terms, to outrank the elections that this node has not heard of. */
-const TAKEOVER_TERMS = 1000;
 const TAKEOVER_RISK = 'acknowledged writes that this node lacks are lost, and so are those of a leader that still runs';
 const NOT_LEADER = 'only the leader of a shard can change its slots. See CLUSTER EXPLAIN';
 
@@ -70,7 +68,7 @@ function addSlots(state: DurableState, slots: readonly number[], ctx: StepContex
   return ACCEPTED;
 }
 
-/** The caller has checked that the slots have no keys. */
+/** The caller has checked that the slots have no keys, or are contested. */
 function deleteSlots(state: DurableState, ranges: readonly SlotRange[]): AdminReply {
   const { leadership, own } = state;
   if (leadership === null || own === undefined || !state.isServing) return refuseBecause(NOT_LEADER);

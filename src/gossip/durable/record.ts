@@ -45,6 +45,8 @@ export interface ShardRecord extends Position {
 }
 
 export const NO_POSITION: Position = { term: 0, version: 0 };
+/** A takeover skips at least this many terms, to outrank the elections that its node has not heard of. */
+export const TAKEOVER_TERMS = 1000;
 
 export function isNewer(a: Position, b: Position): boolean {
   return (a.term - b.term || a.version - b.version) > 0;

@@ -32,7 +32,7 @@ export function judgeOwnShard(state: DurableState): ShardVerdict {
   if (candidacy !== null) return ['electing', `this node runs for election and has ${candidacy.votes.size} ${outOf}`];
   if (leadership === null) return judgeShard(state, record);
   if (contested.length > 0) {
-    const advice = 'empty them on one of the two primaries, and run CLUSTER DELSLOTS there';
+    const advice = 'CLUSTER DELSLOTS on this node gives them up, and deletes its keys in them';
     return ['slots-contested', `another shard also has the slots ${formatRanges(contested)}; ${advice}`];
   }
   const { rounds } = leadership;

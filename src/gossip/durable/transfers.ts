@@ -11,7 +11,15 @@
 import type { SlotRange } from '../../slots/slot-set.js';
 import { randomId } from '../cluster-state.js';
 import type { Millis } from '../node-table.js';
-import { commonSlots, isNewer, type ShardRecord, type Transfer, withoutSlots, withSlots } from './record.js';
+import {
+  commonSlots,
+  isNewer,
+  type ShardRecord,
+  TAKEOVER_TERMS,
+  type Transfer,
+  withoutSlots,
+  withSlots,
+} from './record.js';
 import type { DurableState, HandoffRequest, Leadership } from './state.js';
 
 /** A handoff that is undecided for this long is cancelled, because the source's clients are waiting. */
@@ -24,6 +32,13 @@ export function changeSlots(
   record: ShardRecord,
   now: Millis,
 ): ShardRecord | null {
+  // This comes first, because any gain would raise the slot epoch above that of the rightful owner.
+  const outdated = outdatedSlots(state, record);
+  if (outdated.length > 0) {
+    const isValid = (each: Transfer): boolean =>
+      each.state !== 'offered' || commonSlots(each.slots, outdated).length === 0;
+    return { ...lose(record, outdated), transfers: record.transfers.filter(isValid) };
+  }
   const { added, deleted, handoffs, rounds } = leadership;
   leadership.added = leadership.deleted = [];
   if (added.length + deleted.length > 0) return gain(state, lose(record, deleted), added);
@@ -41,6 +56,21 @@ export function changeSlots(
     if (transfer !== null) return { ...record, transfers: [...record.transfers, transfer] };
   }
   return null;
+}
+
+/**
+ * A takeover can revive a record from before a handoff. The shard that got the slots has a higher slot epoch, and keeps
+ * them. Without a takeover, two claims come from ADDSLOTS. Both may have acknowledged writes, so an operator decides.
+ */
+function outdatedSlots(state: DurableState, record: ShardRecord): SlotRange[] {
+  if (record.term < TAKEOVER_TERMS) return [];
+  const newer = state.committedRecords.filter(
+    (each) => each.shard !== record.shard && each.slotEpoch > record.slotEpoch,
+  );
+  // This runs in every step, and `commonSlots` allocates bitmaps.
+  const overlaps = ({ from, to }: SlotRange): boolean => record.slots.some((own) => own.from <= to && from <= own.to);
+  const claimed = newer.flatMap(({ slots }) => slots).filter(overlaps);
+  return claimed.length === 0 ? [] : commonSlots(record.slots, claimed);
 }
 
 function offer(state: DurableState, record: ShardRecord, { job, slots }: HandoffRequest): Transfer | null {

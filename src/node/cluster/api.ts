@@ -138,7 +138,7 @@ export class NodeCluster implements ClusterApi {
 
   execute(adminCommand: AdminCommand): AdminReply {
     const { node } = this;
-    if (node.durable && adminCommand.name === 'DELSLOTS' && adminCommand.slots.some((slot) => node.hasKeysIn(slot)))
+    if (adminCommand.name === 'DELSLOTS' && node.durable?.mayRelease(adminCommand.slots) === false)
       return refuseBecause('the keys in these slots would be lost');
     if (node.durable) this.membership.durable({ what: 'primary-link', isUp: node.replication.isConnected });
     const run = (): AdminReply => this.membership.adminCommand(adminCommand);

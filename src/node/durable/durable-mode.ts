@@ -144,7 +144,10 @@ export class DurableMode {
       this.seen = { record, slotsVersion };
       const hasShrunk = record !== null && record.inSync.length < (seen.record?.inSync.length ?? 0);
       if (hasShrunk && state.inSyncReplicas < node.config.minReplicasToWrite) this.abandonOutput();
-      const mayHaveLost = record?.transfers !== seen.record?.transfers || slotsVersion !== seen.slotsVersion;
+      const mayHaveLost =
+        record?.transfers !== seen.record?.transfers ||
+        record?.slots !== seen.record?.slots ||
+        slotsVersion !== seen.slotsVersion;
       if (record !== null && mayHaveLost) this.trimForeignSlots();
     }
     node.writeGuard.update();
@@ -156,6 +159,12 @@ export class DurableMode {
     const { slots } = this.state.cluster;
     const { importing } = this.node.engine;
     this.node.slotsLost(populatedSlots(this.node).filter((slot) => slots.ownerOf(slot) && !importing?.has(slot)));
+  }
+
+  /** For CLUSTER DELSLOTS. No client can reach the keys of a contested slot to delete them first. */
+  mayRelease(slots: readonly number[]): boolean {
+    const contested = bitmapOfRanges(this.state.contested);
+    return slots.every((slot) => hasSlot(contested, slot) || !this.node.hasKeysIn(slot));
   }
 
   /** Only a leader knows which slots its shard has. */

@@ -56,6 +56,56 @@ test('a slot that two shards take at once is contested until one of them deletes
   healed();
 });
 
+test('a shard that meets a newer claim keeps its keys until CLUSTER DELSLOTS gives up the contested slot', () => {
+  const { sim, primary, call, until } = durableCluster([], { primaries: 1, replicasEach: 1 });
+  const rival = sim.addMachine(7006, CONF);
+  rival.boot();
+  for (const slot of ['3300', '3301']) call(rival, 'CLUSTER', 'ADDSLOTS', slot);
+  for (const key of ['b', 'f']) call(primary, 'SET', key, '1');
+  call(rival, 'CLUSTER', 'MEET', primary.address, '7000');
+  until(() => info(primary, 'durability_state') === 'slots-contested');
+  sim.pass(1000);
+  expect(text(primary, 'CLUSTER', 'EXPLAIN')).toContain('CLUSTER DELSLOTS on this node');
+  expect(call(primary, 'DBSIZE')).toBe(':2\r\n');
+  expect(call(primary, 'CLUSTER', 'DELSLOTS', '3168')).toContain('would be lost');
+  expect(call(primary, 'CLUSTER', 'DELSLOTS', '3300', '3301')).toBe('+OK\r\n');
+  until(() => call(primary, 'GET', 'f') === '$1\r\n1\r\n');
+  expect(call(primary, 'DBSIZE')).toBe(':1\r\n');
+});
+
+/** Moves the slot of `b` from the first shard to the second, while the machine with this index is down. */
+function missMigration(index: number) {
+  const cluster = durableCluster([...ALWAYS, 'compat valkey-9']);
+  const { sim, machines, primary, call, until } = cluster;
+  const [absent, target] = [machines[index], machines[1]];
+  for (const key of ['b', 'f']) call(primary, 'SET', key, 'old');
+  absent.kill('test');
+  until(() => info(machines[index - 3], 'in_sync_replicas') === '0');
+  call(primary, 'CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', '3300', '3300', 'NODE', idOf(target));
+  until(() => call(target, 'SET', 'b', 'new') === '+OK\r\n');
+  sim.pass(500);
+  absent.boot();
+  expect(text(absent, 'CLUSTER', 'FAILOVER', 'TAKEOVER')).toMatch(/^\+OK/);
+  return { ...cluster, absent, target };
+}
+
+test('TAKEOVER on a replica that missed an export leaves the slot to its new owner', () => {
+  const { absent, target, primary, call, healed } = missMigration(3);
+  healed();
+  expect(call(absent, 'GET', 'f')).toBe('$3\r\nold\r\n');
+  expect(call(absent, 'GET', 'b')).toMatch(/^-MOVED 3300 .*:7001/);
+  expect(call(target, 'GET', 'b')).toBe('$3\r\nnew\r\n');
+  for (const machine of [absent, primary]) expect(call(machine, 'DBSIZE')).toBe(':1\r\n');
+});
+
+test('TAKEOVER on a replica that missed an import leaves the slot free for CLUSTER ADDSLOTS', () => {
+  const { absent, primary, call, until, healed } = missMigration(4);
+  until(() => text(primary, 'CLUSTER', 'EXPLAIN').includes('unassigned slots: 1'));
+  expect(call(absent, 'CLUSTER', 'ADDSLOTS', '3300')).toBe('+OK\r\n');
+  healed();
+  expect(call(absent, 'GET', 'b')).toBe('$-1\r\n');
+});
+
 test.each([
   ['appendfsync', 'no'],
   ['appendonly', 'no'],
