@@ -156,42 +156,5 @@ export function describeModuleOff(subject: string, module: ModuleName): string {
   );
 }
 
-/** The defaults and limits of the bloom module: the values of the `bf-…` and `cf-…` directives. */
-export interface BloomSettings {
-  readonly bfErrorRate: number;
-  readonly bfInitialSize: number;
-  /** 0 for filters that do not scale. */
-  readonly bfExpansionFactor: number;
-  readonly cfBucketSize: number;
-  readonly cfInitialSize: number;
-  readonly cfMaxIterations: number;
-  readonly cfExpansionFactor: number;
-  readonly cfMaxExpansions: number;
-}
-
-const BLOOM_ARGUMENTS = new Map([
-  ['initial_size', 'bf-initial-size'],
-  ['error_rate', 'bf-error-rate'],
-  ['cf_max_expansions', 'cf-max-expansions'],
-]);
-
-/**
- * Parses `[INITIAL_SIZE n] [ERROR_RATE p] [CF_MAX_EXPANSIONS n]`, which Redis 8 also accepts under the names of their
- * directives. Returns the values by directive, or the reason for refusal.
- */
-export function parseBloomArguments(args: readonly string[]): Map<string, number> | string {
-  const values = new Map<string, number>();
-  for (let i = 0; i < args.length; i += 2) {
-    const word = args[i].toLowerCase();
-    const name = BLOOM_ARGUMENTS.get(word) ?? [...BLOOM_ARGUMENTS.values()].find((known) => known === word);
-    const value = Number(args[i + 1]);
-    const isValid = value > 0 && (name === 'bf-error-rate' ? value < 1 : Number.isSafeInteger(value));
-    if (name === undefined || !isValid)
-      return `'${args.slice(i, i + 2).join(' ')}' is not INITIAL_SIZE n, ERROR_RATE p or CF_MAX_EXPANSIONS n`;
-    values.set(name, value);
-  }
-  return values;
-}
-
 /** The code of a module is unavailable. The command that needed it has not started. */
 export class ModuleLoadError extends Error {}

@@ -7,7 +7,7 @@
  *
  * A node uses KeyspaceDispatcher. A server without a keyspace uses ConnectionDispatcher.
  *
- * A "quick" command is SET, BF.ADD or a command flagged FAST, with a small request and reply. To save clock reads,
+ * A "quick" command is SET or a command flagged FAST or QUICK, with a small request and reply. To save clock reads,
  * consecutive quick commands are timed together and the elapsed time is divided evenly among them. Other commands are
  * timed individually, as are all commands when the slow log or latency monitor needs that precision.
  *
@@ -31,8 +31,6 @@ import { type Command, type CommandTable, UNKNOWN_COMMAND } from './table.js';
 export const QUICK_BYTES = 64 * 1024;
 /** Requests with at most this many arguments and at most QUICK_BYTES bytes always fit in the heap reserve. */
 const FEW_ARGUMENTS = 1024;
-/** Frequent commands that take constant time although they lack the FAST flag. */
-const ALSO_QUICK: ReadonlySet<string> = new Set(['set', 'bf.add']);
 /** The commands allowed for a subscribed RESP2 client. */
 const WHILE_SUBSCRIBED: ReadonlySet<string> = new Set(
   'subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe ping quit reset'.split(' '),
@@ -315,7 +313,9 @@ export class ConnectionDispatcher<S extends ConnectionSession> extends Dispatche
 function isQuick(command: Command): boolean {
   const { name, flags } = command;
   return (
-    ((flags & FLAG.FAST) !== 0 || ALSO_QUICK.has(name)) && (flags & FLAG.ADMIN) === 0 && indexGrownBy(command) === null
+    ((flags & (FLAG.FAST | FLAG.QUICK)) !== 0 || name === 'set') &&
+    (flags & FLAG.ADMIN) === 0 &&
+    indexGrownBy(command) === null
   );
 }
 

@@ -12,7 +12,7 @@
  * is a module-level function and allocates nothing on the hot path.
  */
 import type { LogLevel } from '../base/host.js';
-import type { BloomSettings, LoadedModule } from '../base/modules.js';
+import type { LoadedModule } from '../base/modules.js';
 import type { Feature, Profile } from '../base/profiles.js';
 import type { Database } from '../keyspace/database.js';
 import type { Engine } from '../keyspace/engine.js';
@@ -197,7 +197,6 @@ export interface Transaction {
 export interface NodeApi extends ConnectionApi {
   readonly engine: Engine;
   readonly isCluster: boolean;
-  readonly bloomSettings: BloomSettings;
   /** Null unless cluster mode is enabled. */
   readonly clusterApi: ClusterApi | null;
   readonly clientControl: ClientControlApi;

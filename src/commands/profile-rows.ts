@@ -17,9 +17,11 @@ interface Change {
   readonly syntax?: readonly [string, string];
 }
 
-const VALKEY = ['valkey-9'] as const;
-const REDIS = ['redis-8'] as const;
-const BOTH = ['valkey-9', 'redis-8'] as const;
+export type ProfileChange = readonly [profiles: readonly ProfileName[], names: string, change: Change];
+
+export const VALKEY = ['valkey-9'] as const;
+export const REDIS = ['redis-8'] as const;
+export const BOTH = ['valkey-9', 'redis-8'] as const;
 const ALL_NODES = 'request_policy:all_nodes response_policy:all_succeeded';
 const POLYGON = 'BYPOLYGON=polygon{num-vertices:integer vertices{longitude:double latitude:double}*}@9.0.0';
 const FILTERS = 'NAME=name? FLAGS=flags? LIB-NAME=lib-name? LIB-VER=lib-ver? DB=db:integer? CAPA=capa? IP=ip?'.split(
@@ -36,18 +38,13 @@ const LIST_FILTERS = [...SHARED_FILTERS.slice(2), 'SKIPME=yes/no?', 'MAXAGE=maxa
 const REFERENCES = 'condition(KEEPREF | DELREF | ACKED)?@8.2.0';
 const IDMP = 'idmp(IDMPAUTO=pid | IDMP=idmp{pid iid})?@8.6.0';
 
-const family = (prefix: string, names: string): string => `${prefix}.${names.replaceAll(' ', ` ${prefix}.`)}`;
-const JSON_READS = family('json', 'arrindex arrlen get mget objkeys objlen resp strlen type');
-const JSON_REPLACES = family('json', 'merge mset set');
-const JSON_UPDATES = family(
-  'json',
-  'arrappend arrinsert arrpop arrtrim clear del forget numincrby nummultby numpowby strappend toggle',
-);
-const BLOOM_READS = family('bf', 'card debug exists info mexists scandump');
-const READ_KEY = 'RO access @1';
+/** Prefixes each of the names, which are separated by spaces: `family('json', 'get set')`. */
+export function family(prefix: string, names: string): string {
+  return `${prefix}.${names.replaceAll(' ', ` ${prefix}.`)}`;
+}
 
 // biome-ignore format: a table
-const CHANGES: readonly (readonly [profiles: readonly ProfileName[], names: string, change: Change])[] = [
+const CHANGES: readonly ProfileChange[] = [
   [BOTH,   'blmove blpop brpop brpoplpush bzpopmax bzpopmin',      { flags: '-noscript' }],
   [BOTH,   'wait',                                                 { flags: '-noscript +blocking' }],
   [BOTH,   'zrank zrevrank',                                       { arity: -3, syntax: ['', 'WITHSCORE?@7.2.0'] }],
@@ -105,39 +102,14 @@ const CHANGES: readonly (readonly [profiles: readonly ProfileName[], names: stri
   [REDIS,  'xadd',                                                 { syntax: ['trim{', `${REFERENCES} ${IDMP} trim{`] }],
   [REDIS,  'xreadgroup',                                           { syntax: ['NOACK', 'CLAIM=min-idle-time:integer?@8.4.0 NOACK'] }],
   [REDIS,  'xtrim',                                                { syntax: ['', REFERENCES] }],
-
-  // The modules of Redis 8, valkey-json and valkey-bloom have ACL categories. Types that Valkey lacks follow Redis.
-  [BOTH,   JSON_READS,                                             { flags: '+@read +@json', keys: READ_KEY }],
-  [BOTH,   'json.debug',                                           { flags: '+@read +@json', keys: 'RO access @2' }],
-  [BOTH,   `${JSON_REPLACES} ${JSON_UPDATES}`,                     { flags: '+@write +@json' }],
-  [VALKEY, `${JSON_READS} ${JSON_UPDATES}`,                        { flags: '+@fast' }],
-  [VALKEY, `${JSON_REPLACES} json.debug`,                          { flags: '+@slow' }],
-  [REDIS,  'json.set',                                             { syntax: ['', 'FPHA=fpha-type(BF16 | FP16 | FP32 | FP64)?'] }],
-  [BOTH,   BLOOM_READS,                                            { flags: '+@read +@bloom' }],
-  [REDIS,  BLOOM_READS,                                            { keys: READ_KEY }],
-  [BOTH,   family('bf', 'add insert loadchunk madd reserve'),      { flags: '+@write +@bloom' }],
-  [BOTH,   family('bf', 'card info reserve'),                      { flags: '+@fast' }],
-  [VALKEY, family('bf', 'add exists insert madd mexists'),         { flags: '+@fast' }],
-  [BOTH,   family('cf', 'count debug exists info mexists scandump'), { flags: '+@read +@cuckoo', keys: READ_KEY }],
-  [BOTH,   family('cf', 'add addnx compact del insert insertnx loadchunk reserve'), { flags: '+@write +@cuckoo' }],
-  [BOTH,   family('cms', 'info query'),                            { flags: '+@read +@cms', keys: READ_KEY }],
-  [BOTH,   family('cms', 'incrby initbydim initbyprob merge'),     { flags: '+@write +@cms' }],
-  [BOTH,   family('topk', 'count info list query'),                { flags: '+@read +@topk', keys: READ_KEY }],
-  [BOTH,   family('topk', 'add incrby reserve'),                   { flags: '+@write +@topk' }],
-  [BOTH,   family('tdigest', 'byrank byrevrank cdf info max min quantile rank revrank'),
-           { flags: '+@read +@fast +@tdigest', keys: READ_KEY }],
-  [BOTH,   'tdigest.trimmed_mean',                                 { flags: '+@read +@tdigest', keys: READ_KEY }],
-  [BOTH,   family('tdigest', 'add create merge reset'),            { flags: '+@write +@tdigest' }],
-  [BOTH,   'cf.info cf.reserve cms.info cms.initbydim cms.initbyprob topk.info topk.reserve tdigest.create tdigest.reset',
-           { flags: '+@fast' }],
 ];
 
 /** The changes of one profile. */
 export class RowChanges {
   private readonly byName = new Map<string, Change[]>();
 
-  constructor(profile: ProfileName) {
-    for (const [profiles, names, change] of CHANGES)
+  constructor(profile: ProfileName, groups: readonly { readonly changes?: readonly ProfileChange[] }[]) {
+    for (const [profiles, names, change] of CHANGES.concat(groups.flatMap(({ changes = [] }) => changes)))
       if (profiles.includes(profile))
         for (const name of names.split(' ')) this.byName.set(name, [...(this.byName.get(name) ?? []), change]);
   }

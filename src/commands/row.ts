@@ -68,10 +68,12 @@ export const FLAG = {
    * `changes.instead`.
    */
   EXTENSION: 1 << 23,
+  /** Marks a frequent command that takes constant time, although Redis does not flag it as fast (dispatch.ts). */
+  QUICK: 1 << 24,
 } as const;
 
 /** Internal flags that COMMAND INFO does not show. */
-const HIDDEN_FLAGS = FLAG.MAY_REPLICATE | FLAG.PROTECTED | FLAG.TOUCHES_ARBITRARY_KEYS | FLAG.EXTENSION;
+const HIDDEN_FLAGS = FLAG.MAY_REPLICATE | FLAG.PROTECTED | FLAG.TOUCHES_ARBITRARY_KEYS | FLAG.EXTENSION | FLAG.QUICK;
 
 /** ACL categories, in the order of COMMAND INFO. */
 export const CATEGORY = {
@@ -173,7 +175,7 @@ export function profilesOf(row: Row<unknown>): readonly ProfileName[] {
 }
 
 function withImpliedCategories(flags: number, categories: number): Flags {
-  if (flags & FLAG.MODULE) return { flags, categories }; // a module names all categories itself (profile-rows.ts)
+  if (flags & FLAG.MODULE) return { flags, categories }; // a module names all categories itself
   if (flags & FLAG.WRITE) categories |= CATEGORY.WRITE;
   if (flags & FLAG.READONLY && !(categories & CATEGORY.SCRIPTING)) categories |= CATEGORY.READ;
   if (flags & FLAG.ADMIN) categories |= CATEGORY.ADMIN | CATEGORY.DANGEROUS;

@@ -18,7 +18,7 @@ import { DEFAULT_PROFILE, type Profile, PROFILE_NAMES, type ProfileName } from '
 import type { Request } from '../resp/request.js';
 import type { DocRow } from './docs-syntax.js';
 import type { Handler } from './handler.js';
-import { RowChanges } from './profile-rows.js';
+import { type ProfileChange, RowChanges } from './profile-rows.js';
 import { FLAG, type Flags, KEY_FLAG, type KeySpec, parseFlags, parseKeys, profilesOf, type Row } from './row.js';
 
 /** Returned by `find` when the command or subcommand name is unknown. */
@@ -45,6 +45,8 @@ export interface CommandGroup<H = Handler> {
   readonly name: string;
   readonly rows: readonly Row<H>[];
   readonly docs: () => readonly DocRow[];
+  /** How the profiles change a module's rows. Those of the core are in profile-rows.ts. */
+  readonly changes?: readonly ProfileChange[];
   /** The built-in module that must be on for clients to see the commands. */
   readonly module?: ModuleName;
 }
@@ -220,7 +222,7 @@ export class CommandTable<H = Handler> {
   /** Returns a command's docs row. Reads one group at a time, so that a module that is off stays unloaded. */
   docOf(command: Command): DocRow {
     if (!this.docs.has(command.name)) {
-      const changes = new RowChanges(this.profile.name);
+      const changes = new RowChanges(this.profile.name, this.groups);
       const group = this.groups.find(({ rows }) => rows.some((row) => row[0] === command.name));
       for (const row of group?.docs() ?? []) this.docs.set(row[0], changes.applyToDocs(row));
     }
@@ -344,7 +346,7 @@ export function commandsOf(
   const variants = PARSED.get(groups) ?? new Map<string, readonly Command[]>();
   const known = variants.get(variant);
   if (known !== undefined) return known;
-  const reader = new RowReader(modules, profile.name);
+  const reader = new RowReader(modules, profile.name, new RowChanges(profile.name, groups));
   for (const group of groups) reader.readGroup(group);
   PARSED.set(groups, variants.set(variant, reader.commands));
   return reader.commands;
@@ -362,14 +364,12 @@ class RowReader {
   private readonly profiles = new Map<string, readonly ProfileName[]>();
 
   private module: ModuleName | null = null;
-  private readonly changes: RowChanges;
 
   constructor(
     private readonly modules: readonly ModuleName[],
     private readonly profile: ProfileName,
-  ) {
-    this.changes = new RowChanges(profile);
-  }
+    private readonly changes: RowChanges,
+  ) {}
 
   /** Of several rows with one name, the profile's row is used. If the profile has none, the first row is. */
   readGroup({ rows, name, module }: CommandGroup<unknown>): void {

@@ -37,6 +37,7 @@ export interface EngineOptions {
   /** The modules whose values can be loaded. Default: none. */
   readonly modules?: readonly TypeProvider[];
   readonly compileRegex?: CompileRegex | undefined;
+  readonly moduleSettings?: object;
 }
 
 /** Provides access to databases by index. */
@@ -55,6 +56,8 @@ export interface Stopwatch {
 
 export class Engine {
   readonly profile: Profile;
+  /** The current value of each module's directives, by its camel-case name. Null in a tool. */
+  readonly moduleSettings: object | null;
   readonly arena = new Arena();
   readonly tables = new TableOps(this.arena);
   readonly hasher: KeyHasher;
@@ -147,6 +150,7 @@ export class Engine {
 
   constructor(private readonly options: EngineOptions) {
     this.profile = options.profile ?? DEFAULT_PROFILE;
+    this.moduleSettings = options.moduleSettings ?? null;
     this.hasher = new KeyHasher(options.hashKey[0], options.hashKey[1]);
     this.random = options.random;
     this.values = new TypeValues(this.arena, this.tables, this.hasher);

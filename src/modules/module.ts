@@ -9,6 +9,7 @@
  */
 import type { ByteLink, Host, LinkEvents, LogLevel } from '../base/host.js';
 import type { ModuleName } from '../base/modules.js';
+import type { ProfileName } from '../base/profiles.js';
 import type { Session } from '../commands/handler.js';
 import type { CommandGroup } from '../commands/table.js';
 import type { Database } from '../keyspace/database.js';
@@ -21,9 +22,19 @@ import type { ShardNode } from './shards/shard-node.js';
 
 export interface BuiltinModule extends TypeProvider {
   readonly name: ModuleName;
-  /** Rows name their ACL categories, such as `@read @search`. Handlers propagate with `db.engine.changes`. */
+  /**
+   * Rows name their ACL categories, such as `@read @search`, or `changes` adds them for some profiles. Handlers
+   * propagate with `db.engine.changes`.
+   */
   readonly commands: Omit<CommandGroup, 'module'>;
+  /** Handlers on the hot path read the values from `engine.moduleSettings`. */
   readonly settings?: readonly ModuleSetting[];
+  /** The profiles in which clients see the settings. Default: all. */
+  readonly settingProfiles?: readonly ProfileName[];
+  /** The error for settings that contradict each other, or null. `changed` is a name of CONFIG SET; null at startup. */
+  readonly conflictOf?: (setting: SettingOf, changed: string | null) => string | null;
+  /** Why the arguments of `loadmodule` prevent the start, or null. */
+  readonly argumentError?: (args: readonly string[]) => string | null;
   /** The directive for an argument of `loadmodule`, or null. The next argument is its value. */
   readonly directiveOf?: (argument: string) => string | null;
   /** Converts that value, if the directive spells it differently. */
@@ -64,9 +75,33 @@ export type OnSkipped = (message: string) => void;
 
 /** A directive. It can be set in the file, on the command line and, while the module is on, by CONFIG SET. */
 export type ModuleSetting =
-  | readonly [name: string, kind: 'integer', initial: number, range: readonly [number, number], summary: string]
+  | readonly [
+      name: string,
+      kind: 'integer' | 'unsigned',
+      initial: number,
+      range: readonly [number, number],
+      summary: string,
+      errorOf?: (value: bigint) => string | null,
+    ]
   | readonly [name: string, kind: 'text', initial: string, errorOf: (value: string) => string | null, summary: string]
-  | readonly [name: string, kind: 'one of', initial: string, choices: readonly string[], summary: string];
+  | readonly [name: string, kind: 'one of', initial: string, choices: readonly string[], summary: string]
+  | readonly [name: string, kind: 'yes/no', initial: 'yes' | 'no', none: null, summary: string]
+  | readonly [name: string, kind: 'number', initial: number, parse: NumberParser, summary: string];
+
+export type SettingOf = (name: string) => unknown;
+
+/** Returns the value, or the error. */
+export type NumberParser = (text: string, source: NumberSource) => number | string;
+
+export interface NumberSource {
+  readonly name: string;
+  /** The text as an integer in Redis' syntax, or null. */
+  readonly integer: number | null;
+  /** True for an argument of `loadmodule`. */
+  readonly isArgument: boolean;
+  /** Null at startup, when other directives may not have been read yet. */
+  readonly current: SettingOf | null;
+}
 
 /** A module owns no timers, sockets or files, so it has nothing to close when its server stops. */
 export interface ModuleInstance {

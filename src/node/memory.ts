@@ -142,9 +142,6 @@ export class Memory {
     limits.hllSparseMaxBytes = config.hllSparseMaxBytes;
     limits.streamNodeMaxBytes = config.streamNodeMaxBytes;
     limits.streamNodeMaxEntries = config.streamNodeMaxEntries;
-    limits.arraySliceSize = config.arraySliceSize;
-    limits.arraySparseKmax = config.arraySparseKmax;
-    limits.arraySparseKmin = config.arraySparseKmin;
     if (engine.profile.streamExtensions) {
       limits.streamIdmpDuration = config.streamIdmpDuration;
       limits.streamIdmpMaxsize = config.streamIdmpMaxsize;

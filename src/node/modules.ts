@@ -7,17 +7,19 @@ import {
   MODULES,
   moduleFile,
   moduleOfPath,
-  parseBloomArguments,
 } from '../base/modules.js';
 import type { Engine } from '../keyspace/engine.js';
 import { MODULE_TYPES } from '../keyspace/types/modules/module-type.js';
+import type { BuiltinModule } from '../modules/module.js';
 
 /** Returns the log lines that explain why the `loadmodule` directives prevent the start, or null if they are valid. */
-export function moduleRefusal(directives: readonly (readonly string[])[]): string[] | null {
+export function moduleRefusal(
+  directives: readonly (readonly string[])[],
+  builtin: readonly BuiltinModule[],
+): string[] | null {
   for (const [i, [path = '', ...args]] of directives.entries()) {
     const module = moduleOfPath(path);
-    const settings = module === 'bloom' ? parseBloomArguments(args) : null;
-    let reason = typeof settings === 'string' ? settings : null;
+    let reason = builtin.find(({ name }) => name === module)?.argumentError?.(args) ?? null;
     if (module === null) reason = `only ${MODULE_NAMES.map(moduleFile).join(', ')} are built in`;
     else if (directives.slice(0, i).some(([earlier = '']) => moduleOfPath(earlier) === module))
       reason = `the ${module} module is already loaded`;

@@ -67,7 +67,6 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     unblock: (id, withError, by) => this.blocking.unblock(id, withError, by),
   };
   readonly askingId: number;
-  readonly bloomSettings = this.config;
   readonly runningModules: RunningModules;
   readonly clock: WallClock;
   readonly memory: Memory;
@@ -117,6 +116,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
       random: () => host.random(),
       profile: this.profile,
       modules: config.builtinModules,
+      moduleSettings: config,
       compileRegex: host.compileRegex,
     });
     this.runningModules = new RunningModules(this);

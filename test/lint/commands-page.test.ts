@@ -12,7 +12,7 @@ import { ALIASES, DIRECTIVES as CORE_DIRECTIVES, type DirectiveRow } from '../..
 const COMMANDS = ALL_GROUPS.flatMap(({ rows }) => rows);
 const DIRECTIVES = [
   ...CORE_DIRECTIVES,
-  ...BUILTIN_MODULES.flatMap(({ settings = [] }) => settings.map(directiveRowOf)),
+  ...BUILTIN_MODULES.flatMap((module) => (module.settings ?? []).map((each) => directiveRowOf(each, module))),
 ];
 const EXTENSION = '[extension](DIFFERENCES.md#extensions)';
 

@@ -208,3 +208,20 @@ const UNFINISHED = new RegExp(['TO' + 'DO', 'FIX' + 'ME', 'XX' + 'X\\b', 'not im
 export const noUnfinishedWork: Rule = eachFile(({ path, lines }) =>
   lines.flatMap((text, at) => (UNFINISHED.test(text) ? [{ path, line: at + 1, message: text.trim() }] : [])),
 );
+
+/** The names of the modules, and the prefixes of their commands and directives, in a string or an identifier. */
+const MODULE_WORDS = [
+  /bloom|cuckoo|\barray-?s(lice|parse)/i,
+  /\b(bf|cf|cms|topk|tdigest|json|ft|ts)[.-][_a-z]/i,
+  /\b(bf|cf)[A-Z]/,
+];
+
+/** A module brings its own commands, settings and categories, and is reached only through its `BuiltinModule`. */
+export const coreNamesNoModule: Rule = eachNode((node, _parent, file) => {
+  if (!['node', 'commands'].includes(layerOf(file.path))) return null;
+  const value = node.type === 'TemplateElement' ? (node.value as { raw: string }).raw : node.value;
+  const text = node.type === 'Identifier' ? node.name : value;
+  if (typeof text !== 'string') return null;
+  if (/\.\.\/modules\/[\w-]+\//.test(text)) return `imports ${text}`;
+  return MODULE_WORDS.some((words) => words.test(text)) ? `names a module: ${text}` : null;
+});

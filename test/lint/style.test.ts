@@ -13,6 +13,9 @@ describe('the lint rules', () => {
   // biome-ignore format: a table
   test.each<[string, rules.Rule, string, string]>([
     ['an upward import',         rules.importsPointDown, 'src/base/a.ts',     "import { n } from '../node/node.js';"],
+    ["a module's command",       rules.coreNamesNoModule, 'src/commands/a.ts', "const quick = ['bf.add'];"],
+    ["a module's setting",       rules.coreNamesNoModule, 'src/node/a.ts',    'const size = config.cfInitialSize;'],
+    ["a module's file",          rules.coreNamesNoModule, 'src/node/a.ts',    "import { s } from '../modules/search/s.js';"],
     ['an upward type import',    rules.importsPointDown, 'src/gossip/a.ts',   "import type { N } from '../resp/n.js';"],
     ['a restricted import',      rules.importsPointDown, 'src/lab/page/a.tsx', "import { w } from '../../sim/w.js';"],
     ['a missing extension',      rules.importsPointDown, 'src/node/a.ts',     "import { n } from '../base/n';"],

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { moduleOfPath } from '../../src/base/modules.js';
+import { BUILTIN_MODULES } from '../../src/modules/builtin.js';
 import { moduleRefusal } from '../../src/node/modules.js';
 import { TestNode } from '../support/test-node.js';
 
@@ -19,7 +20,7 @@ test.each([
   [[['rejson.so'], ['libjson.so']], 'the json module is already loaded'],
   [[['redisbloom.so', 'ERROR_RATE', '2']], "'ERROR_RATE 2' is not INITIAL_SIZE n, ERROR_RATE p or CF_MAX_EXPANSIONS n"],
 ])('the directives %j prevent the start', (directives, reason) => {
-  expect(moduleRefusal(directives)?.[0]).toContain(reason);
+  expect(moduleRefusal(directives, BUILTIN_MODULES)?.[0]).toContain(reason);
 });
 
 test('MODULE LIST, HELLO, INFO and COMMAND name a module that is on', () => {

@@ -35,9 +35,6 @@ export class TypeLimits {
    */
   streamNodeMaxBytes = 4096;
   streamNodeMaxEntries = 100;
-  arraySliceSize = 4096;
-  arraySparseKmax = 10;
-  arraySparseKmin = 5;
   /** The `stream-idmp-duration` (in seconds) and `stream-idmp-maxsize` settings, which a new stream adopts. */
   streamIdmpDuration = IDMP_DEFAULT;
   streamIdmpMaxsize = IDMP_DEFAULT;

@@ -24,6 +24,8 @@ import { ArrayWriter } from './array-writer.js';
 import { ElementReader, ElementWriter } from './elements.js';
 import { fromHalves, INDEX_LIMIT, type Index, plus } from './indexes.js';
 import { TAG_DOUBLE, TAG_INTEGER, TAG_SHORT_STRING } from './layout.js';
+import type { ArrayLimits } from './pages.js';
+import { DEFAULT_LIMITS } from './settings.js';
 import { SparseArray } from './sparse-array.js';
 
 export const ARRAY_TYPE = moduleTypeNumber<ArrayType>('array');
@@ -41,7 +43,7 @@ export class ArrayType implements ModuleType {
   constructor({ engine, compileRegex }: TypeContext) {
     this.regexes = compileRegex === undefined ? null : new RegexCache(compileRegex);
     const { arena } = engine;
-    const { limits } = engine.values;
+    const limits = (engine.moduleSettings as ArrayLimits | null) ?? DEFAULT_LIMITS;
     const elements = new ElementWriter(arena);
     this.shared = new SparseArray(arena, limits);
     this.target = new SparseArray(arena, limits);

@@ -7,6 +7,10 @@ import { VectorSets } from './vector-sets.js';
 export const vectorSetsModule: BuiltinModule = {
   name: 'vector-sets',
   commands: { name: 'module', rows: VECTOR_SET_ROWS, docs: vectorSetDocs },
+  settings: [
+    ['vset-force-single-threaded-execution', 'yes/no', 'no', null, 'Run vector set commands on the main thread.'],
+  ],
+  settingProfiles: ['redis-8'],
   types: { vectorset: ({ engine }) => new VectorSets(engine) },
   start: (context): VectorSetsInstance => ({ context }),
 };

@@ -26,8 +26,6 @@ import { Shutdown } from './shutdown.js';
 const SECOND_MS = 1000;
 /** sextet could turn the histograms on at any time, but a script that does so would fail on Redis. */
 const ONLY_AT_STARTUP = 'key-memory-histograms cannot be enabled at runtime';
-const KMAX_TOO_LOW = 'array-sparse-kmax must be greater than array-sparse-kmin when non-zero';
-const KMIN_TOO_HIGH = 'array-sparse-kmin must be less than array-sparse-kmax';
 
 /** Maps each replication link state to the name that ROLE reports. */
 const LINK_STATES: Readonly<Record<FollowState, PrimaryLinkState>> = {
@@ -67,9 +65,6 @@ export class Administration implements ServerApi {
     this.startedAt = host.wallMs();
     this.eventLoop = new EventLoopStats(host.process);
     if (node.profile.disablesErrorStats) node.dispatcher.stats.onErrorsDisabled = (codes) => this.logErrorCodes(codes);
-    const isOrdered = (): boolean => node.config.arraySparseKmin < (node.config.arraySparseKmax || Infinity);
-    node.config.onAct('array-kmax', () => (isOrdered() ? null : KMAX_TOO_LOW));
-    node.config.onAct('array-kmin', () => (isOrdered() ? null : KMIN_TOO_HIGH));
     node.config.onAct('key-memory', () => (node.config.keyMemoryHistograms ? ONLY_AT_STARTUP : null));
     this.debug = this.debugApi();
     this.shutdown = new Shutdown(node);

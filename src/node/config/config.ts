@@ -9,19 +9,12 @@
  * `change` is atomic: it sets the new values, runs the node's hooks, and restores the old values if any step fails.
  */
 import { durabilityConflict } from './durability.js';
-import {
-  describeModuleOff,
-  loadedModules,
-  type LoadedModule,
-  type ModuleName,
-  parseBloomArguments,
-} from '../../base/modules.js';
+import { describeModuleOff, loadedModules, type LoadedModule, type ModuleName } from '../../base/modules.js';
 import { describeOtherProfile, type Profile, PROFILES } from '../../base/profiles.js';
 import { byteString, decodeText } from '../../base/text.js';
 import { ERRORS } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
 import { checkAnnounced } from './announced.js';
-import { BloomSetting } from './bloom-settings.js';
 import { makeDirectives, makeProfileDirectives } from './directives.js';
 import { refusalOf } from './refused.js';
 import { cText, type Directive, refused, type SetContext, type SetResult } from './setting.js';
@@ -112,12 +105,6 @@ export class Config extends Fields {
 
   /** Makes the arguments of `loadmodule` the defaults of their directives. `startRefusal` reports invalid ones. */
   applyModuleArguments(): void {
-    const values = parseBloomArguments(this.loaded('bloom')?.args ?? []);
-    for (const [name, value] of typeof values === 'string' ? [] : values) {
-      const { setting, field } = this.find(name)!;
-      if (setting instanceof BloomSetting) setting.setDefault(value, this.given.has(name));
-      Reflect.set(this, field, setting.field());
-    }
     for (const { name, directiveOf, directiveValue } of this.builtinModules ?? []) {
       const { path, args = [] } = this.loaded(name) ?? {};
       for (const [i, argument] of args.entries()) {
@@ -132,11 +119,25 @@ export class Config extends Fields {
 
   private setModuleDefault({ name, setting, field }: Directive, value: string): string | null {
     const restore = setting.checkpoint();
-    const result = setting.set([value], { inFile: true, atStartup: true });
+    const result = setting.set([value], { inFile: true, atStartup: true, isModuleArgument: true });
     this.moduleDefaults.set(name, setting.text());
     if (this.given.has(name)) restore();
     Reflect.set(this, field, setting.field());
     return result.ok ? null : result.error;
+  }
+
+  /**
+   * Asks the module of a changed directive whether its settings agree. At startup, `changed` is null, and only modules
+   * with a given setting are asked, because asking loads the module's code.
+   */
+  moduleConflict(changed: string | null): string | null {
+    const isChanged = (name: string): boolean => (changed === null ? this.given.has(name) : name === changed);
+    for (const { settings = [], conflictOf } of this.builtinModules) {
+      if (!settings.some(([name]) => isChanged(name))) continue;
+      const conflict = conflictOf?.((name) => this.find(name)?.setting.field(), changed);
+      if (conflict) return conflict;
+    }
+    return null;
   }
 
   /** Returns the log message for a directive that only other profiles have, or whose module is off. */
@@ -242,7 +243,7 @@ export class Config extends Fields {
       if (directive.act !== '' && !acts.has(directive.act)) acts.set(directive.act, directive);
     }
     for (const name of changed) {
-      const wrong = checkAnnounced(name, this) ?? durabilityConflict(this, name);
+      const wrong = checkAnnounced(name, this) ?? durabilityConflict(this, name) ?? this.moduleConflict(name);
       if (wrong === null) continue;
       this.restore(pairs, before);
       return failed(name, wrong, log);

@@ -7,11 +7,12 @@ import { isAuxText } from '../../gossip/node-details.js';
 import { normalizeIp } from '../../base/ip-address.js';
 import type { BuiltinModule, ModuleSetting } from '../../modules/module.js';
 import { parseAnnounceRules } from '../../slots/announce-rules.js';
+import { MODULES } from '../../base/modules.js';
 import { type ProfileName, profilesIn } from '../../base/profiles.js';
 import { allChoicesOf, PROFILE_ALIASES, PROFILE_CHANGES, rowIn } from './profile-rows.js';
 import { ALIASES, DIRECTIVES, type DirectiveRow } from './table.js';
-import { BloomSetting } from './bloom-settings.js';
 import { NumberSetting, OneOf, SomeOf, Text, YesNo } from './kinds.js';
+import { ModuleNumber } from './module-number.js';
 import { expandTitle } from './proc-title.js';
 import type { Directive, SetContext, Setting } from './setting.js';
 import {
@@ -114,10 +115,6 @@ const CORRECTIONS = new Map<string, Correction>([
   ['repl-backlog-size', (size, { inFile }) => (inFile || size > BACKLOG_MIN ? size : BACKLOG_MIN)],
 ]);
 
-const NUMBER_CHECKS = new Map<string, (value: bigint) => string | null>([
-  ['array-slice-size', (size) => ((size & (size - 1n)) === 0n ? null : 'array-slice-size must be a power of two')],
-]);
-
 const noCheck: Check = () => null;
 
 function specialOf(row: DirectiveRow, workingDir: WorkingDirectory): Setting {
@@ -163,7 +160,7 @@ function settingOf(row: DirectiveRow, base: DirectiveRow, workingDir: WorkingDir
     case 'special list':
       return specialOf(row, workingDir);
     default:
-      return new NumberSetting(row, CORRECTIONS.get(row[0]) ?? ((value) => value), NUMBER_CHECKS.get(row[0]));
+      return new NumberSetting(row, CORRECTIONS.get(row[0]) ?? ((value) => value));
   }
 }
 
@@ -187,7 +184,7 @@ function infoOf(row: DirectiveRow): Omit<Directive, 'setting'> {
     hidden: traits.includes('hidden') || traits.includes('extension'),
     secret: traits.includes('secret'),
     profiles: profilesIn(traits),
-    module: kind === 'bloom' ? kind : null,
+    module: null,
     isFreeText: /^(text|bytes)/.test(kind) || name === 'dir',
   };
 }
@@ -207,28 +204,39 @@ export function makeDirectives(
   modules: readonly BuiltinModule[],
 ): Map<string, Directive> {
   const found = new Map<string, Directive>();
-  const currentOf = (name: string): number => Number(found.get(name)?.setting.field());
   for (const { info, oldNames } of READ) {
     const { row } = info;
-    const setting = row[1] === 'bloom' ? new BloomSetting(row, currentOf) : settingOf(row, row, workingDir);
+    const setting = settingOf(row, row, workingDir);
     // With the spread first, V8 would create a hidden class for each directive.
     const directive = { setting, ...info };
     found.set(info.name, directive);
     for (const old of oldNames) found.set(old, { ...directive, name: old });
   }
-  for (const { name: module, settings = [] } of modules)
-    for (const each of settings) {
-      const row = directiveRowOf(each);
-      const setting = each[1] === 'text' ? new Text(row, each[3]) : settingOf(row, row, workingDir);
-      found.set(row[0], { setting, ...infoOf(row), module });
+  const current = (name: string): unknown => found.get(name)?.setting.field();
+  const create = (each: ModuleSetting, row: DirectiveRow): Setting => {
+    if (each[1] === 'number') return new ModuleNumber(each[0], each[2], each[3], current);
+    if (each[1] === 'integer' || each[1] === 'unsigned') return new NumberSetting(row, (value) => value, each[5]);
+    return each[1] === 'text' ? new Text(row, each[3]) : settingOf(row, row, workingDir);
+  };
+  for (const builtin of modules)
+    for (const each of builtin.settings ?? []) {
+      const row = directiveRowOf(each, builtin);
+      // A module that is part of a profile needs no `loadmodule`.
+      const module = MODULES[builtin.name].partOf === undefined ? builtin.name : null;
+      found.set(row[0], { setting: create(each, row), ...infoOf(row), module });
     }
   for (const [profiles, alias, name] of PROFILE_ALIASES)
     found.set(alias, { ...found.get(name)!, name: alias, profiles });
   return found;
 }
 
-export function directiveRowOf([name, kind, initial, range, summary]: ModuleSetting): DirectiveRow {
-  return [name, kind === 'integer' ? 'signed' : kind, initial, kind === 'text' ? null : range, 'live', '', summary];
+export function directiveRowOf(
+  [name, kind, initial, range, summary]: ModuleSetting,
+  { settingProfiles = [] }: BuiltinModule,
+): DirectiveRow {
+  const syntax = kind === 'integer' || kind === 'number' ? 'signed' : kind;
+  const traits = ['live', ...settingProfiles].join(' ');
+  return [name, syntax, initial, typeof range === 'function' ? null : range, traits, '', summary];
 }
 
 /** Creates the directives that depend on the profile, with the profile's default values. */

@@ -31,6 +31,8 @@ export interface SetContext {
   readonly inFile: boolean;
   /** True for the file and the command line, which may use the values of every profile. */
   readonly atStartup?: boolean;
+  /** True for an argument of `loadmodule`. */
+  readonly isModuleArgument?: boolean;
   /** The profile of a running node. */
   readonly profile?: Profile;
 }

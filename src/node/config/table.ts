@@ -72,8 +72,7 @@ const TITLE = '{title} {listen-addr} {server-mode}';
 
 /**
  * The syntax of a value. `text` is truncated at a zero byte and `bytes` is not. With `or none`, an empty value means
- * unset, and CONFIG REWRITE removes the line. A `list` takes several arguments. `bloom` is a number of the bloom
- * module, which clients see only while that module is on.
+ * unset, and CONFIG REWRITE removes the line. A `list` takes several arguments.
  */
 export type Kind =
   | 'yes/no'
@@ -88,7 +87,6 @@ export type Kind =
   | 'text'
   | 'text or none'
   | 'bytes or none'
-  | 'bloom'
   | 'special'
   | 'special list';
 
@@ -96,8 +94,6 @@ export type Kind =
 export type Act =
   | 'aof-gc'
   | 'appendonly'
-  | 'array-kmax'
-  | 'array-kmin'
   | 'bind'
   | 'cluster-flags'
   | 'cluster-hostname'
@@ -412,20 +408,6 @@ export const DIRECTIVES = [
   ['key-memory-histograms',                 'yes/no',            'no',          null,         'live redis-8', 'key-memory', 'Report memory histograms in INFO keysizes. CONFIG SET can only turn it off.'],
   ['lazyexpire-nested-arbitrary-keys',      'yes/no',            'yes',         null,         'live hidden redis-8', '', 'Let SCAN and RANDOMKEY delete expired keys inside a transaction or script.'],
   ['lookahead',                             'signed',            16,            POSITIVE,     'live redis-8', '', 'Number of pipelined commands to parse ahead.'],
-  ['array-slice-size',                      'unsigned',          4096,          [256, 65_536], 'live redis-8', '', 'Number of elements per slice of an array.'],
-  ['array-sparse-kmax',                     'unsigned',          10,            [0, 256],     'live redis-8', 'array-kmax', 'Elements from which a slice of an array becomes dense.'],
-  ['array-sparse-kmin',                     'unsigned',          5,             [0, 256],     'live redis-8', 'array-kmin', 'Elements below which a slice of an array becomes sparse.'],
-  ['vset-force-single-threaded-execution',  'yes/no',            'no',          null,         'live redis-8', '', 'Run vector set commands on the main thread.'],
-
-  // The bloom module
-  ['bf-error-rate',                         'bloom',             0.01,          [0, 1],       'live redis-8', '', 'False positive rate of a new Bloom filter, at most 0.25.'],
-  ['bf-initial-size',                       'bloom',             100,           [1, 2 ** 30], 'live redis-8', '', 'Capacity of a new Bloom filter.'],
-  ['bf-expansion-factor',                   'bloom',             2,             [0, 32_768],  'live redis-8', '', 'Growth of a new Bloom filter when it is full. 0 means that it does not grow.'],
-  ['cf-bucket-size',                        'bloom',             2,             [1, 255],     'live redis-8', '', 'Items per bucket of a new cuckoo filter.'],
-  ['cf-initial-size',                       'bloom',             1024,          [2, 2 ** 30], 'live redis-8', '', 'Capacity of a new cuckoo filter.'],
-  ['cf-max-iterations',                     'bloom',             20,            [1, 65_535],  'live redis-8', '', 'Swaps that a new cuckoo filter tries before it grows.'],
-  ['cf-expansion-factor',                   'bloom',             1,             [0, 32_768],  'live redis-8', '', 'Growth of a new cuckoo filter when it is full. 0 means that it does not grow.'],
-  ['cf-max-expansions',                     'bloom',             32,            [1, 65_536],  'live redis-8', '', 'Maximum number of sub-filters of a cuckoo filter.'],
 ] as const satisfies readonly DirectiveRow[];
 
 /**

@@ -27,14 +27,15 @@ export function unsupportedWarnings(config: Config): string[] {
 
 /** Returns the fatal startup error for a module that is not built in, or for directives that contradict each other. */
 export function startRefusal(config: Config): readonly string[] | null {
-  const refusal = moduleRefusal(config.modules);
+  const refusal = moduleRefusal(config.modules, config.builtinModules);
   if (refusal !== null) return refusal;
   if (config.moduleArgumentErrors.length > 0) return config.moduleArgumentErrors;
   const conflict = durabilityConflict(config);
   if (conflict !== null) return [`${conflict}.`];
   if (config.clusterEnabled && (config.restPort !== 0 || config.restToken !== '' || config.restUser !== 'default'))
     return ['A cluster node cannot have a rest-port, rest-token or rest-user. The proxy serves REST for a cluster.'];
-  if (config.cfInitialSize < 2 * config.cfBucketSize) return ['cf-initial-size must be at least twice cf-bucket-size'];
+  const moduleConflict = config.moduleConflict(null);
+  if (moduleConflict !== null) return [moduleConflict];
   if (config.moduleSettings.length === 0) return null;
   return ['Module Configuration detected without loadmodule directive or no ApplyConfig call: aborting'];
 }

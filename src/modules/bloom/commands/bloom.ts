@@ -6,6 +6,7 @@
 import { ERRORS } from '../../../base/errors.js';
 import type { Database } from '../../../keyspace/database.js';
 import { NONE, WRONG } from '../../../keyspace/entry.js';
+import { settingsOf } from '../settings.js';
 import { BLOOM_TYPE } from '../type-numbers.js';
 import {
   ADDED,
@@ -89,8 +90,8 @@ function reserve(
   return r;
 }
 
-function defaultsOf({ node: { bloomSettings } }: Session): Record<keyof typeof VALUE_ERRORS, number> {
-  const { bfInitialSize, bfErrorRate, bfExpansionFactor } = bloomSettings;
+function defaultsOf(db: Database): Record<keyof typeof VALUE_ERRORS, number> {
+  const { bfInitialSize, bfErrorRate, bfExpansionFactor } = settingsOf(db);
   return { capacity: bfInitialSize, errorRate: bfErrorRate, expansion: bfExpansionFactor };
 }
 
@@ -110,7 +111,7 @@ export const bfReserve: Handler = (request, reply, db, session) => {
   const scales = indexOfKeyword(request, 4, 'nonscaling') < 0;
   const at = indexOfKeyword(request, 4, 'expansion');
   if (at === request.argc - 1) return reply.error('ERR no expansion');
-  const expansion = at < 0 ? session.node.bloomSettings.bfExpansionFactor : integerAt(request, at + 1);
+  const expansion = at < 0 ? settingsOf(db).bfExpansionFactor : integerAt(request, at + 1);
   const isZero = expansion === 0 && isValidExpansion(0, session);
   if (at >= 0 && !scales && !isZero) return reply.error('Nonscaling filters cannot expand');
   if (Number.isNaN(expansion)) return reply.error('ERR bad expansion');
@@ -124,10 +125,10 @@ export const bfReserve: Handler = (request, reply, db, session) => {
 };
 
 /** Finds the filter, or creates it with the module's defaults. Returns NONE after an error reply. */
-function findOrCreate(request: Request, reply: ReplyWriter, db: Database, session: Session): number {
+function findOrCreate(request: Request, reply: ReplyWriter, db: Database): number {
   const r = findBloom(request, db);
   if (r !== NONE) return isFound(r, reply, NOT_FOUND) ? r : NONE;
-  return reserve(request, reply, db, defaultsOf(session));
+  return reserve(request, reply, db, defaultsOf(db));
 }
 
 /** Adds argument i and writes its reply. Returns false if the filter takes no more items. */
@@ -149,7 +150,7 @@ function addItems(request: Request, reply: ReplyWriter, db: Database, session: S
 
 export const bfAdd: Handler = (request, reply, db, session) => {
   if (request.argc !== 3) return replyWrongArity(request, reply);
-  const r = findOrCreate(request, reply, db, session);
+  const r = findOrCreate(request, reply, db);
   if (r === NONE) return;
   addItem(request, reply, db, session, r, 2);
   wrote(request, db);
@@ -157,7 +158,7 @@ export const bfAdd: Handler = (request, reply, db, session) => {
 
 export const bfMadd: Handler = (request, reply, db, session) => {
   if (request.argc < 3) return replyWrongArity(request, reply);
-  const r = findOrCreate(request, reply, db, session);
+  const r = findOrCreate(request, reply, db);
   if (r !== NONE) addItems(request, reply, db, session, r, 2);
 };
 
@@ -167,7 +168,7 @@ const VALUE_ERRORS = { capacity: 'Bad capacity', errorRate: 'Bad error rate', ex
 /** BF.INSERT key [CAPACITY capacity] [ERROR error] [EXPANSION expansion] [NOCREATE] [NONSCALING] ITEMS item … */
 export const bfInsert: Handler = (request, reply, db, session) => {
   if (request.argc < 4) return replyWrongArity(request, reply);
-  const values = defaultsOf(session);
+  const values = defaultsOf(db);
   let creates = true;
   let scales = true;
   let i = 2;
@@ -183,7 +184,7 @@ export const bfInsert: Handler = (request, reply, db, session) => {
     } else return reply.error('Unknown argument received');
   }
   if (i + 1 >= request.argc) return replyWrongArity(request, reply);
-  const hasExpansion = values.expansion !== session.node.bloomSettings.bfExpansionFactor;
+  const hasExpansion = values.expansion !== settingsOf(db).bfExpansionFactor;
   const isExpansionBad = hasExpansion && !isValidExpansion(values.expansion, session);
   if (values.errorRate <= 0 || values.errorRate >= 1 || values.capacity < 1 || isExpansionBad)
     return reply.error('Bad argument received');

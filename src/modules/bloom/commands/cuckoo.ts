@@ -2,6 +2,7 @@
 import { ERRORS } from '../../../base/errors.js';
 import type { Database } from '../../../keyspace/database.js';
 import { NONE, WRONG } from '../../../keyspace/entry.js';
+import { settingsOf } from '../settings.js';
 import { CUCKOO_TYPE } from '../type-numbers.js';
 import {
   bytesOfShape,
@@ -59,8 +60,8 @@ export function lookupCuckoo(request: Request, db: Database): number {
 
 type Options = Record<(typeof OPTIONS)[number]['name'], number>;
 
-function defaultsOf({ node: { bloomSettings } }: Session): Options {
-  const { cfMaxIterations, cfBucketSize, cfExpansionFactor } = bloomSettings;
+function defaultsOf(db: Database): Options {
+  const { cfMaxIterations, cfBucketSize, cfExpansionFactor } = settingsOf(db);
   return { maxIterations: cfMaxIterations, bucketSize: cfBucketSize, expansion: cfExpansionFactor };
 }
 
@@ -90,11 +91,11 @@ export function createCuckoo(request: Request, reply: ReplyWriter, db: Database,
 }
 
 /** CF.RESERVE key capacity [BUCKETSIZE size] [MAXITERATIONS iterations] [EXPANSION expansion] */
-export const cfReserve: Handler = (request, reply, db, session) => {
+export const cfReserve: Handler = (request, reply, db) => {
   if (request.argc < 3 || request.argc % 2 === 0) return replyWrongArity(request, reply);
   const capacity = integerAt(request, 2);
   if (Number.isNaN(capacity)) return reply.error('Bad capacity');
-  const values = defaultsOf(session);
+  const values = defaultsOf(db);
   for (const { name, min, max } of OPTIONS) {
     const at = indexOfKeyword(request, 3, name.toLowerCase());
     if (at < 0) continue;
@@ -121,12 +122,12 @@ function openFilter(
 ): number {
   const r = findCuckoo(request, db);
   if (r === NONE && capacity !== null) {
-    const options = defaultsOf(session);
+    const options = defaultsOf(db);
     if (capacity >= options.bucketSize * 2) return reserve(request, reply, db, capacity, options);
     reply.error(TOO_SMALL);
   } else if (isFound(r, reply, NOT_FOUND)) {
     // The primary has applied its own limit, which may be higher.
-    if (session.fromPrimary || cuckooFilters(db).blockCount(r) < session.node.bloomSettings.cfMaxExpansions) return r;
+    if (session.fromPrimary || cuckooFilters(db).blockCount(r) < settingsOf(db).cfMaxExpansions) return r;
     reply.error('Maximum expansions reached');
   }
   return NONE;
@@ -141,7 +142,7 @@ function insertItem(request: Request, db: Database, r: number, i: number, isUniq
 function adder(isUnique: boolean): Handler {
   return (request, reply, db, session) => {
     if (request.argc !== 3) return replyWrongArity(request, reply);
-    const r = openFilter(request, reply, db, session, session.node.bloomSettings.cfInitialSize);
+    const r = openFilter(request, reply, db, session, settingsOf(db).cfInitialSize);
     if (r === NONE) return;
     const result = insertItem(request, db, r, 2, isUnique);
     if (result === NO_SPACE) return reply.error('Filter is full');
@@ -158,7 +159,7 @@ export const cfAddnx = adder(true);
 function inserter(isUnique: boolean): Handler {
   return (request, reply, db, session) => {
     if (request.argc < 4) return replyWrongArity(request, reply);
-    const { cfInitialSize, cfBucketSize } = session.node.bloomSettings;
+    const { cfInitialSize, cfBucketSize } = settingsOf(db);
     let capacity = cfInitialSize;
     let creates = true;
     let i = 2;

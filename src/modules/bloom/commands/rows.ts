@@ -36,6 +36,7 @@ import {
 import { topkAdd, topkCount, topkIncrby, topkInfo, topkList, topkQuery, topkReserve } from './top-k.js';
 
 const WRITE = 'write denyoom module';
+const QUICK = `${WRITE} quick`;
 const FAST_WRITE = 'write module fast';
 const READ = 'readonly module';
 const FAST_READ = 'readonly module fast';
@@ -47,7 +48,7 @@ const MERGE_KEYS = `${KEY}; RO access @2:numkeys`;
 // biome-ignore format: a table
 export const PROBABILISTIC_ROWS: readonly Row[] = [
   // name                  arity flags       keys        since    handler             summary
-  ['bf.add',               -1,   WRITE,      KEY,        '1.0.0', bfAdd,              'Adds an item to a Bloom filter, creating the filter if needed.'],
+  ['bf.add',               -1,   QUICK,      KEY,        '1.0.0', bfAdd,              'Adds an item to a Bloom filter, creating the filter if needed.'],
   ['bf.card',              -1,   FAST_READ,  KEY,        '1.0.0', bfCard,             'Returns the number of items that were added to a Bloom filter.'],
   ['bf.debug',             -1,   FAST_READ,  KEY,        '1.0.0', bfDebug,            'Describes the layers of a Bloom filter.'],
   ['bf.exists',            -1,   FAST_READ,  KEY,        '1.0.0', bfExists,           'Tests whether a Bloom filter may contain an item.'],
