@@ -461,3 +461,6 @@ export const NO_ACL_FILE =
   'This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER ' +
   'command and then issue a CONFIG REWRITE (assuming you have a Redis configuration file set) in order to store ' +
   'users in the Redis configuration.';
+
+/** Starts the error for a replicated item that a module cannot store. The key follows. */
+export const BEYOND_LIMIT = 'ERR an item exceeds a limit of this server and is missing from the key';

@@ -5,7 +5,7 @@
  *
  * HOT path (benchmarks: BF.ADD, JSON.GET).
  */
-import { ERRORS, wrongArity } from '../base/errors.js';
+import { BEYOND_LIMIT, ERRORS, wrongArity } from '../base/errors.js';
 import { quote } from '../base/quoting.js';
 import type { Database } from '../keyspace/database.js';
 import { MODULE, NONE, WRONG } from '../keyspace/entry.js';
@@ -50,20 +50,18 @@ export function replyItemError(reply: ReplyWriter, session: Session, text: strin
 }
 
 const MAX_LOGGED_BYTES = 128;
-const lastWarnings = new WeakMap<Session, string>();
 
 /**
- * Like `replyItemError`, for an item that a real module may have stored. Failing is not possible: a sextet primary
- * refuses the item too and still replicates the command, so AOFs contain such commands.
+ * Replies with an error about an item that exceeds a limit, but that a real module may have stored. From a primary or
+ * an AOF, the error is one that replication/apply-error.ts knows. The caller must not propagate the item.
  */
-export function replyLimitError(request: Request, reply: ReplyWriter, session: Session, text: string): void {
-  replyItemError(reply, session, text);
-  if (!session.fromPrimary) return;
-  const command = `${request.text(0)} ${quote(request.bytes(1).subarray(0, MAX_LOGGED_BYTES))}`;
-  if (lastWarnings.get(session) === command) return;
-  lastWarnings.set(session, command);
-  session.node.log(
-    'warning',
-    `Skipping items of ${command} that exceed a limit (${text}). If the command comes from Redis, this node lacks data.`,
-  );
+export function replyLimitError(request: Request, reply: ReplyWriter, session: Session, text: string, key = 1): void {
+  if (!session.fromPrimary) return reply.error(text);
+  reply.error(`${BEYOND_LIMIT} ${quote(request.bytes(key).subarray(0, MAX_LOGGED_BYTES))}`);
+}
+
+/** Propagates the request without the arguments at these indexes, which a replica must not apply. */
+export function propagateWithout(request: Request, db: Database, omitted: ReadonlySet<number> | null): void {
+  const command = db.engine.changes?.instead(db.index, request.argc - (omitted?.size ?? 0));
+  for (let i = 0; i < request.argc; i++) if (!omitted?.has(i)) command?.argument(request, i);
 }

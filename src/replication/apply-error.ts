@@ -5,6 +5,8 @@
  * lists the errors that are known to be harmless. Every other error counts as a lost write, because commands from a
  * newer server can fail in ways that we cannot predict.
  */
+import { BEYOND_LIMIT } from '../base/errors.js';
+
 export interface FailedCommand {
   /** The command name in lowercase, as in the command table. */
   readonly name: string;
@@ -16,9 +18,9 @@ export interface FailedCommand {
 /**
  * The kind of failure. `harmless` means that no write was lost. `conflict` means that the command is supported, but a
  * key's value differs from its value when the command first ran. `unsupported` means that this server cannot run the
- * command.
+ * command. `limit` means that it has run, but without an item that exceeds a limit of a module.
  */
-export type ApplyError = 'harmless' | 'conflict' | 'unsupported';
+export type ApplyError = 'harmless' | 'conflict' | 'limit' | 'unsupported';
 
 /** Commands in the replication stream that neither change data nor affect later commands. */
 const NO_DATA: ReadonlySet<string> = new Set([
@@ -68,5 +70,6 @@ export function classifyApplyError({ name, error, changedData }: FailedCommand):
   // failure is then expected here.
   if (SCRIPTS.has(name) && changedData && !UNSUPPORTED_IN_SCRIPT.some((part) => error.includes(part)))
     return 'harmless';
+  if (error.startsWith(BEYOND_LIMIT)) return 'limit';
   return CONFLICTS.some((start) => error.startsWith(start)) ? 'conflict' : 'unsupported';
 }

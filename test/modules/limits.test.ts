@@ -1,10 +1,14 @@
 /** Values that the real modules accept and sextet does not. The payloads are from Redis 8.8. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { Engine } from '../../src/keyspace/engine.js';
+import { NONE } from '../../src/keyspace/entry.js';
 import { BUILTIN_MODULES } from '../../src/modules/builtin.js';
 import { ENGINE } from '../../src/persistence/inspect/inspector.js';
 import { RdbLoader } from '../../src/persistence/rdb-reader.js';
-import { TestNode } from '../support/test-node.js';
+import { Request } from '../../src/resp/request.js';
+import { pair } from '../support/replication.js';
+import { encode } from '../support/resp.mjs';
+import { nodeOn, TestHost, TestNode } from '../support/test-node.js';
 
 const CONFIG = ['loadmodule redistimeseries.so', 'loadmodule redisbloom.so', 'loadmodule rejson.so', 'compat redis-8'];
 const VALUES = [
@@ -75,15 +79,45 @@ test('TS.MADD from a primary or an AOF fails on a timestamp beyond the limit, bu
   );
 });
 
-test.each([
-  ['BF.RESERVE k 0.01 1 EXPANSION 800000000', 'BF.MADD k a b c'],
+const DEEP = `${'['.repeat(100)}{"x":1}${']'.repeat(100)}`;
+const BEYOND_LIMITS = [
+  ['BF.RESERVE k 0.01 1 EXPANSION 800000000', 'BF.MADD k a b c a'],
+  ['BF.INSERT k CAPACITY 1 EXPANSION 800000000 ITEMS a', 'BF.ADD k b'],
+  ['SET other 1', 'BF.INSERT k CAPACITY 1 EXPANSION 800000000 ITEMS a b'],
   ['CF.RESERVE k 2 BUCKETSIZE 1 EXPANSION 32768', 'CF.INSERT k ITEMS a a a a a a a a'],
+  ['JSON.SET k $ {"x":1}', `JSON.MSET k $.a ${DEEP} k $..x ${DEEP}`],
   ['FT.SUGADD k a inf', 'FT.SUGADD k a -inf INCR'],
-])('after %s, a replica logs once that it skips items of %s', (setup, command) => {
-  const server = new TestNode(...CONFIG, 'loadmodule redisearch.so');
-  const client = server.connect();
-  Object.assign(client.client!, { fromPrimary: true });
-  client.cmd(setup);
-  expect(client.cmd(command)).toContain('$-1');
-  expect(server.log.filter((line) => line.includes(`Skipping items of ${command.split(' ')[0]} "k"`))).toHaveLength(1);
+].map(([setup, command]) => [command.slice(0, 24), setup, command]);
+
+describe.each(BEYOND_LIMITS)('%s, beyond a limit', (_, setup, command) => {
+  const conf = [...CONFIG, 'loadmodule redisearch.so'];
+
+  test.each(['redis-7.0', 'redis-8'])('is replicated without the refused items under %s', (profile) => {
+    const { all, primary, replica } = pair(...conf, `compat ${profile}`);
+    for (const line of ['DEL k', setup]) primary.run(...line.split(' '));
+    expect(primary.run(...command.split(' '))).toMatch(/^-/m);
+    all.advance(50);
+    expect(replica.log.join('\n')).not.toContain('CRITICAL');
+    expect(replica.run('DUMP', 'k')).toBe(primary.run('DUMP', 'k'));
+  });
+
+  test('stops a replica whose primary has stored the items', () => {
+    const { all, primary, replica } = pair(...conf);
+    for (const line of ['DEL k', setup]) primary.run(...line.split(' '));
+    primary.node.engine.changes!.verbatim(Request.of(...command.split(' ')), 0);
+    all.advance(50);
+    expect(replica.log.join('\n')).toMatch(/CRITICAL.* exceeds a limit .* "k"/);
+    expect(replica.log.join('\n')).toContain('Replication stopped at offset');
+  });
+
+  test('is reported in the AOF of an earlier release, which still opens', () => {
+    const host = new TestHost();
+    const commands = [setup, command, 'SET later 1'].map((line) => encode(...line.split(' ')));
+    host.files.write('appendonly.aof', Buffer.concat(commands));
+    const node = nodeOn(host, [...conf, 'appendonly yes']);
+    node.start();
+    host.advance(10);
+    expect(host.lines.join('\n')).toMatch(/CRITICAL.* exceeds a limit .* "k"/);
+    expect(node.engine.database(0).peek(Request.of('get', 'later'), 1)).not.toBe(NONE);
+  });
 });

@@ -21,6 +21,8 @@ export interface UnappliedWrite {
 export interface ApplyPolicy {
   /** Returns true if errors caused by differing data are tolerated, as they are on a writable replica. */
   allowsConflicts(): boolean;
+  /** True for an AOF. Earlier releases wrote the items that they had refused into it, and such a file must open. */
+  readonly allowsLimits?: boolean;
   /** Called for every error, including those that are tolerated. */
   onError(commandId: number, error: string): void;
 }
@@ -59,6 +61,7 @@ export class ApplyGuard {
     const kind = classifyApplyError({ name, error, changedData: engine.dirty > this.dirty });
     this.policy.onError(request.command, error);
     if (kind === 'harmless' || (kind === 'conflict' && this.policy.allowsConflicts())) return;
+    if (kind === 'limit' && this.policy.allowsLimits) return;
     this.unapplied ??= unappliedWrite(name, error);
   }
 }

@@ -5,6 +5,7 @@ import type { Database } from '../../../keyspace/database.js';
 import { EVENT } from '../../../keyspace/events.js';
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
+import { propagateWithout } from '../../module-keys.js';
 
 export const NOT_FOUND = 'ERR not found';
 export const ITEM_EXISTS = 'ERR item exists';
@@ -40,7 +41,7 @@ export function wrote(request: Request, db: Database): void {
 
 /**
  * Propagates the creation of a filter as a RESERVE with every parameter, because a replica or a later AOF load may have
- * other defaults, and its filter could fill up earlier. Any other command than RESERVE follows unchanged.
+ * other defaults, and its filter could fill up earlier. A command that adds items then calls `wroteItems`.
  */
 export function propagateReserve(
   request: Request,
@@ -53,9 +54,22 @@ export function propagateReserve(
   const reserve = changes.instead(db.index, 2 + args.length);
   reserve.text(command).argument(request, 1);
   for (const arg of args) reserve.text(String(arg));
-  if (request.is(0, command.toLowerCase())) return;
-  const original = changes.instead(db.index, request.argc);
-  for (let i = 0; i < request.argc; i++) original.argument(request, i);
+}
+
+/**
+ * Records a command that has added the items from argument `from` on, to a filter that `isNew` or not. The `refused`
+ * items are not propagated: a replica could store them, or would take the refusal for a lost write.
+ */
+export function wroteItems(
+  request: Request,
+  db: Database,
+  isNew: boolean,
+  from: number,
+  refused: ReadonlySet<number> | null,
+): void {
+  if (refused?.size === request.argc - from) return; // a new filter takes its first item
+  if (refused !== null || (isNew && db.engine.profile.newerModules)) propagateWithout(request, db, refused);
+  wrote(request, db);
 }
 
 /** Writes the map of an INFO command. */

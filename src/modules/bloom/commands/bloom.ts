@@ -18,6 +18,7 @@ import {
   isScaling,
   isValidShape,
   newShape,
+  OUT_OF_MEMORY,
 } from '../types/bloom-filters.js';
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
@@ -41,6 +42,7 @@ import {
   NOT_FOUND,
   propagateReserve,
   wrote,
+  wroteItems,
 } from './arguments.js';
 
 /** The expansion that is stored in a filter that does not scale. */
@@ -124,42 +126,58 @@ export const bfReserve: Handler = (request, reply, db, session) => {
   reply.ok();
 };
 
-/** Finds the filter, or creates it with the module's defaults. Returns NONE after an error reply. */
-function findOrCreate(request: Request, reply: ReplyWriter, db: Database): number {
-  const r = findBloom(request, db);
-  if (r !== NONE) return isFound(r, reply, NOT_FOUND) ? r : NONE;
+/** Returns `found`, a result of `findBloom`, or a new filter with the defaults. Returns NONE after an error reply. */
+function orCreate(request: Request, reply: ReplyWriter, db: Database, found: number): number {
+  if (found !== NONE) return isFound(found, reply, NOT_FOUND) ? found : NONE;
   return reserve(request, reply, db, defaultsOf(db));
 }
 
-/** Adds argument i and writes its reply. Returns false if the filter takes no more items. */
-function addItem(request: Request, reply: ReplyWriter, db: Database, session: Session, r: number, i: number): boolean {
+const NOT_INSERTED = 'ERR problem inserting into filter';
+const isRefused = (result: number): boolean => result === CANNOT_GROW || result === OUT_OF_MEMORY;
+
+/** Adds argument i and writes its reply. Returns the result of `BloomFilters.add`. */
+function addItem(request: Request, reply: ReplyWriter, db: Database, session: Session, r: number, i: number): number {
   const result = bloomFilters(db).add(r, itemAt(request, i, db));
   if (result === FULL) replyItemError(reply, session, 'ERR non scaling filter is full');
-  else if (result === CANNOT_GROW) replyLimitError(request, reply, session, 'ERR problem inserting into filter');
+  else if (result === CANNOT_GROW) replyLimitError(request, reply, session, NOT_INSERTED);
+  else if (result === OUT_OF_MEMORY) reply.error(NOT_INSERTED);
   else reply.boolean(result === ADDED);
-  return result !== FULL;
+  return result;
 }
 
-function addItems(request: Request, reply: ReplyWriter, db: Database, session: Session, r: number, from: number): void {
+/** Returns the indexes of the refused items, or null for none. */
+function addItems(
+  request: Request,
+  reply: ReplyWriter,
+  db: Database,
+  session: Session,
+  r: number,
+  from: number,
+): Set<number> | null {
   const mark = reply.mark();
+  let refused: Set<number> | null = null;
   let i = from;
-  for (let hasRoom = true; hasRoom && i < request.argc; i++) hasRoom = addItem(request, reply, db, session, r, i);
+  for (let result = ADDED; result !== FULL && i < request.argc; i++) {
+    result = addItem(request, reply, db, session, r, i);
+    if (isRefused(result)) (refused ??= new Set()).add(i);
+  }
   reply.arrayAt(mark, i - from);
-  wrote(request, db);
+  return refused;
 }
 
 export const bfAdd: Handler = (request, reply, db, session) => {
   if (request.argc !== 3) return replyWrongArity(request, reply);
-  const r = findOrCreate(request, reply, db);
-  if (r === NONE) return;
-  addItem(request, reply, db, session, r, 2);
-  wrote(request, db);
+  const found = findBloom(request, db);
+  const r = orCreate(request, reply, db, found);
+  if (r !== NONE && !isRefused(addItem(request, reply, db, session, r, 2)))
+    wroteItems(request, db, found === NONE, 2, null);
 };
 
 export const bfMadd: Handler = (request, reply, db, session) => {
   if (request.argc < 3) return replyWrongArity(request, reply);
-  const r = findOrCreate(request, reply, db);
-  if (r !== NONE) addItems(request, reply, db, session, r, 2);
+  const found = findBloom(request, db);
+  const r = orCreate(request, reply, db, found);
+  if (r !== NONE) wroteItems(request, db, found === NONE, 2, addItems(request, reply, db, session, r, 2));
 };
 
 /** The options of BF.INSERT that take a value, with the error for a value that is not a number. */
@@ -189,9 +207,10 @@ export const bfInsert: Handler = (request, reply, db, session) => {
   if (values.errorRate <= 0 || values.errorRate >= 1 || values.capacity < 1 || isExpansionBad)
     return reply.error('Bad argument received');
   let r = findBloom(request, db);
-  if (r === NONE && creates) r = reserve(request, reply, db, values, scales);
+  const isNew = r === NONE;
+  if (isNew && creates) r = reserve(request, reply, db, values, scales);
   else if (!isFound(r, reply, NOT_FOUND)) return;
-  if (r !== NONE) addItems(request, reply, db, session, r, i + 1);
+  if (r !== NONE) wroteItems(request, db, isNew, i + 1, addItems(request, reply, db, session, r, i + 1));
 };
 
 function writeExists(request: Request, reply: ReplyWriter, db: Database): void {

@@ -5,6 +5,7 @@ import { NONE, WRONG } from '../../../keyspace/entry.js';
 import { settingsOf } from '../settings.js';
 import { CUCKOO_TYPE } from '../type-numbers.js';
 import {
+  AT_LIMIT,
   bytesOfShape,
   type CuckooFilters,
   type CuckooShape,
@@ -30,6 +31,7 @@ import {
   propagateReserve,
   writeIntegerFields,
   wrote,
+  wroteItems,
 } from './arguments.js';
 
 const TOO_SMALL = 'Capacity must be at least (BucketSize * 2)';
@@ -118,9 +120,9 @@ function openFilter(
   reply: ReplyWriter,
   db: Database,
   session: Session,
+  r: number,
   capacity: number | null,
 ): number {
-  const r = findCuckoo(request, db);
   if (r === NONE && capacity !== null) {
     const options = defaultsOf(db);
     if (capacity >= options.bucketSize * 2) return reserve(request, reply, db, capacity, options);
@@ -142,12 +144,13 @@ function insertItem(request: Request, db: Database, r: number, i: number, isUniq
 function adder(isUnique: boolean): Handler {
   return (request, reply, db, session) => {
     if (request.argc !== 3) return replyWrongArity(request, reply);
-    const r = openFilter(request, reply, db, session, settingsOf(db).cfInitialSize);
+    const found = findCuckoo(request, db);
+    const r = openFilter(request, reply, db, session, found, settingsOf(db).cfInitialSize);
     if (r === NONE) return;
     const result = insertItem(request, db, r, 2, isUnique);
     if (result === NO_SPACE) return reply.error('Filter is full');
     if (result < 0) return reply.error('Memory allocation failure');
-    wrote(request, db);
+    wroteItems(request, db, found === NONE, 2, null);
     reply.boolean(result === INSERTED);
   };
 }
@@ -172,16 +175,21 @@ function inserter(isUnique: boolean): Handler {
       else if (capacity < (session.fromPrimary ? 1 : cfBucketSize) * 2) return reply.error(TOO_SMALL);
     }
     if (++i >= request.argc) return replyWrongArity(request, reply);
-    const r = openFilter(request, reply, db, session, creates ? capacity : null);
+    const found = findCuckoo(request, db);
+    const r = openFilter(request, reply, db, session, found, creates ? capacity : null);
     if (r === NONE) return;
     reply.arrayHeader(request.argc - i);
+    const from = i;
+    let refused: Set<number> | null = null;
     for (; i < request.argc; i++) {
       const result = insertItem(request, db, r, i, isUnique);
-      if (result < NO_SPACE) replyLimitError(request, reply, session, 'Memory allocation failure');
+      if (result < NO_SPACE) (refused ??= new Set()).add(i);
+      if (result === AT_LIMIT) replyLimitError(request, reply, session, 'Memory allocation failure');
+      else if (result < NO_SPACE) reply.error('Memory allocation failure');
       else if (isUnique || session.resp === 2) reply.integer(result);
       else reply.boolean(result === INSERTED);
     }
-    wrote(request, db);
+    wroteItems(request, db, found === NONE, from, refused);
   };
 }
 

@@ -54,6 +54,7 @@ export const EXISTED = 0;
 export const ADDED = 1;
 export const FULL = -1;
 export const CANNOT_GROW = -2;
+export const OUT_OF_MEMORY = -3;
 
 export interface BloomLayer {
   readonly bytes: number;
@@ -152,7 +153,7 @@ export class BloomFilters extends Sketches {
     return this.isInLayers(r, this.blockCount(r));
   }
 
-  /** Returns ADDED, EXISTED, FULL or CANNOT_GROW. */
+  /** Returns ADDED, EXISTED, FULL, CANNOT_GROW (at a limit) or OUT_OF_MEMORY. */
   add(r: number, item: Slice): number {
     this.hash(item);
     let last = this.blockCount(r) - 1;
@@ -160,7 +161,8 @@ export class BloomFilters extends Sketches {
     if (this.getOfBlock(r, last, LAYER_ITEMS) >= this.getOfBlock(r, last, CAPACITY)) {
       if (this.visitBits(r, last, false)) return EXISTED;
       if ((this.get(r, OPTIONS) & NON_SCALING) !== 0) return FULL;
-      if (!this.grow(r, last++)) return CANNOT_GROW;
+      const grown = this.grow(r, last++);
+      if (grown !== ADDED) return grown;
     }
     if (this.visitBits(r, last, true)) return EXISTED;
     this.setOfBlock(r, last, LAYER_ITEMS, this.getOfBlock(r, last, LAYER_ITEMS) + 1);
@@ -168,12 +170,13 @@ export class BloomFilters extends Sketches {
     return ADDED;
   }
 
-  private grow(r: number, last: number): boolean {
+  private grow(r: number, last: number): number {
     const capacity = this.getOfBlock(r, last, CAPACITY) * this.get(r, EXPANSION);
     const layer = newLayer(capacity, this.getOfBlock(r, last, ERROR_RATE) / 2);
-    if (last + 1 === MAX_LAYERS || !isValidLayer(layer) || !this.canAllocate(layer.bytes)) return false;
+    if (last + 1 === MAX_LAYERS || !isValidLayer(layer) || !this.isWithinLimit(layer.bytes)) return CANNOT_GROW;
+    if (!this.canAllocate(layer.bytes)) return OUT_OF_MEMORY;
     this.describeLayer(r, this.addBlock(r, layer.bytes), layer);
-    return true;
+    return ADDED;
   }
 
   private hash(item: Slice): void {

@@ -43,6 +43,7 @@ const COMPACT_ABOVE = 0.1;
 export const INSERTED = 1;
 export const NO_SPACE = -1;
 export const NO_MEMORY = -2;
+export const AT_LIMIT = -3;
 
 /** Everything about a filter except its fingerprints. */
 export interface CuckooShape {
@@ -151,7 +152,8 @@ export class CuckooFilters extends Sketches {
     if (!this.replaceInAny(r, EMPTY, this.fingerprint) && !this.displace(r)) {
       if (this.get(r, EXPANSION) === 0) return NO_SPACE;
       const bytes = bytesOfFilter(this.shape(r), this.blockCount(r));
-      if (this.blockCount(r) === MAX_FILTERS || !this.canAllocate(bytes)) return NO_MEMORY;
+      if (this.blockCount(r) === MAX_FILTERS || !this.isWithinLimit(bytes)) return AT_LIMIT;
+      if (!this.canAllocate(bytes)) return NO_MEMORY;
       this.replace(r, this.addBlock(r, bytes), EMPTY, this.fingerprint);
     }
     this.increase(r, ITEMS, 1);

@@ -43,7 +43,11 @@ export abstract class Sketches implements ModuleType {
 
   /** Returns true if blocks with this total size are within the limit and can be allocated. */
   canAllocate(bytes: number): boolean {
-    return bytes <= MAX_BLOCK_BYTES && this.arena.canAllocate(bytes);
+    return this.isWithinLimit(bytes) && this.arena.canAllocate(bytes);
+  }
+
+  protected isWithinLimit(bytes: number): boolean {
+    return bytes <= MAX_BLOCK_BYTES;
   }
 
   get(r: number, field: number): number {

@@ -16,7 +16,7 @@ import { ARRAY, MAX_DEPTH, NULL, OBJECT } from '../document/slots.js';
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import type { Session } from '../../../commands/handler.js';
-import { replyItemError, replyLimitError } from '../../module-keys.js';
+import { propagateWithout, replyItemError, replyLimitError } from '../../module-keys.js';
 import { ALL, claimCopies, hasArguments, pathAt, readValue, refuse, refuseArity } from './arguments.js';
 import { JSON_ERRORS } from './errors.js';
 import { createDocument, documentsOf, findDocument, rootOf } from './key.js';
@@ -56,19 +56,24 @@ export function jsonMset(request: Request, reply: ReplyWriter, db: Database, ses
     }
     // A write can fail now only because of an earlier write to the same key.
     let error: string | null = null;
+    let tooDeep: Set<number> | null = null;
     for (let n = 0, k = 1; n < depths.length; n++, k += 3) {
       const path = pathAt(json, request, k + 1);
       const plan = planWrite(json, rootOf(db, db.find(request, k)), path, 'set');
       if (typeof plan === 'object') error ??= plan.error;
-      else if (isTooDeep(json, plan, depths[n])) error ??= JSON_ERRORS.tooDeep;
-      else if (plan !== 'skip') {
+      else if (isTooDeep(json, plan, depths[n])) {
+        error ??= JSON_ERRORS.tooDeep;
+        tooDeep ??= new Set();
+        for (let i = k; i < k + 3; i++) tooDeep.add(i);
+      } else if (plan !== 'skip') {
         if (plan === 'create') json.slots.move(arrays.at(values, n), createDocument(request, k, db));
         else apply(json, plan, path, arrays.at(values, n), false);
         db.wrote(request, k, EVENT['json.mset'], 1);
       }
     }
+    if (tooDeep !== null) propagateWithout(request, db, tooDeep);
     if (error === null) reply.ok();
-    else if (error === JSON_ERRORS.tooDeep) replyLimitError(request, reply, session, error);
+    else if (tooDeep !== null) replyLimitError(request, reply, session, error, [...tooDeep][0]);
     else replyItemError(reply, session, error);
   } finally {
     trees.release(values);

@@ -23,6 +23,7 @@ export class Replayer {
     this.client.fromPrimary = true;
     this.guard = this.client.applyGuard = new ApplyGuard(node, {
       allowsConflicts: () => true,
+      allowsLimits: true,
       onError: (id, error) => this.failed(id, error),
     });
     this.execId = node.table.byName(Buffer.from('exec'))?.id ?? -1;
