@@ -155,6 +155,3 @@ export function describeModuleOff(subject: string, module: ModuleName): string {
     `Start the server with 'loadmodule ${moduleFile(module)}'; no such file is needed.`
   );
 }
-
-/** The code of a module is unavailable. The command that needed it has not started. */
-export class ModuleLoadError extends Error {}

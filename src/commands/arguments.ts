@@ -10,7 +10,6 @@
  *
  * HOT path (benchmark: LRANGE). Of the number parsers, only `int64At` allocates.
  */
-import { ModuleLoadError } from '../base/modules.js';
 import { ERRORS, unknownCommand, unknownSubcommand } from '../base/errors.js';
 import { needsStrtod, parseDouble, parseInt64, parseInteger } from '../base/numbers.js';
 import type { Profile } from '../base/profiles.js';
@@ -181,7 +180,7 @@ export function isTooLong(request: Request, name: string, flags: number): boolea
  * write no keys are safe only after a RangeError, which means a failed allocation or an oversized string.
  */
 export function isRecoverable(error: unknown, flags: number): boolean {
-  if ((flags & FLAG.READONLY) !== 0 || error instanceof ModuleLoadError) return true;
+  if ((flags & FLAG.READONLY) !== 0) return true;
   return (flags & FLAG.WRITE) === 0 && error instanceof RangeError;
 }
 

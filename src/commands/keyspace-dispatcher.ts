@@ -11,7 +11,7 @@
  */
 import { ERRORS } from '../base/errors.js';
 import type { Engine } from '../keyspace/engine.js';
-import { HeapFullError, OutOfMemoryError } from '../keyspace/memory/segment-pool.js';
+import { HeapFullError, MissingFeatureError, OutOfMemoryError } from '../keyspace/memory/segment-pool.js';
 import { FIRST_DECLARED, KEYED } from '../keyspace/read-ahead.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
@@ -237,11 +237,14 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
    */
   private recoverFromThrow(error: unknown, id: number, session: S, mark: number, hasWritten: boolean): void {
     const isFull = error instanceof OutOfMemoryError;
-    if (isFull && session.fromPrimary)
+    // An error reply stops a replica, which goes on serving reads.
+    const isMissing = error instanceof MissingFeatureError;
+    if (isFull && session.fromPrimary && (hasWritten || !isMissing))
       return this.checks.failPrimaryCommand(this.table.commands[id].name, error.message);
     if (hasWritten || !(isFull || (id !== this.execId && isRecoverable(error, this.table.flags[id])))) throw error;
     this.out.dropFrom(mark);
     if (error instanceof HeapFullError) this.out.error(`OOM ${error.message}`);
+    else if (isMissing) this.out.error(`ERR ${error.message}`);
     else this.out.error(isFull ? ERRORS.OUT_OF_MEMORY : ERRORS.INTERNAL_ERROR);
     if (!isFull) session.node.log('warning', `Unexpected ${error instanceof Error ? error.stack : error}`);
   }

@@ -55,6 +55,8 @@ export interface AuxFormat {
   readonly dumpCommand: string;
   /** The first argument of the commands that replicate an internal definition. */
   readonly internalName?: string;
+  /** Throws `MissingFeatureError` if `loadAux` would. */
+  readonly check: (record: AuxRecord, library: ModuleContext['library']) => void;
   /** Converts a record to commands, for an AOF without a preamble and for tools. */
   readonly definitions: (record: AuxRecord, skipped: OnSkipped) => Definition[];
 }

@@ -3,7 +3,8 @@ import { closeSync, existsSync, openSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { runInThisContext } from 'node:vm';
-import { ALL_MODULE_NAMES, ModuleLoadError } from '../base/modules.js';
+import { ALL_MODULE_NAMES } from '../base/modules.js';
+import { MissingFeatureError } from '../keyspace/memory/segment-pool.js';
 
 /** WebAssembly files, which are returned as bytes, and their paths when the server runs from source. */
 const BINARIES: Readonly<Record<string, string>> = {
@@ -12,6 +13,14 @@ const BINARIES: Readonly<Record<string, string>> = {
 
 /** `name` must be in LIBRARIES of scripts/build.mjs. From source, the installed package is loaded. */
 export function loadLibrary(name: string): unknown {
+  try {
+    return readLibrary(name);
+  } catch (error) {
+    throw new MissingFeatureError(`Cannot load ${name} from the directory dist of sextet. Install sextet again`, error);
+  }
+}
+
+function readLibrary(name: string): unknown {
   if (name in BINARIES) {
     const copy = new URL(name, import.meta.url);
     return readFileSync(existsSync(copy) ? copy : new URL(BINARIES[name]!, import.meta.url));
@@ -40,7 +49,7 @@ function readModuleFile(name: string): string {
   try {
     return readFileSync(descriptor ?? fileURLToPath(urlOfModule(name)), 'latin1');
   } catch (error) {
-    throw new ModuleLoadError(`Cannot load the module ${name}: ${(error as Error).message}`);
+    throw new MissingFeatureError(`Cannot load the module ${name}: ${(error as Error).message}`);
   } finally {
     if (descriptor !== undefined) closeSync(descriptor);
   }
@@ -54,7 +63,9 @@ export function loadModuleFile(name: string, header: string, core: Readonly<Reco
   const file = `modules/${name}.cjs`;
   const code = readModuleFile(name);
   if (!code.startsWith(header))
-    throw new ModuleLoadError(`dist/${file} belongs to another build of sextet. Restart the server after an upgrade.`);
+    throw new MissingFeatureError(
+      `dist/${file} belongs to another build of sextet. Restart the server after an upgrade.`,
+    );
   const bundle = { exports: {} };
   const evaluate = runInThisContext(code, { filename: `sextet/dist/${file}` });
   evaluate(createRequire(import.meta.url), bundle, (id: string) => core[id]);

@@ -84,8 +84,9 @@ interface Program {
   ones(end: number): number;
 }
 
-/** Creates the WebAssembly kernel. Returns null if its memory cannot be reserved or the CPU lacks SIMD. */
+/** Creates the WebAssembly kernel. Returns null without WebAssembly SIMD, or if its memory cannot be reserved. */
 export function wasmKernel(): BitKernel | null {
+  if (typeof WebAssembly === 'undefined') return null;
   let program: Program;
   try {
     program = new WebAssembly.Instance(new WebAssembly.Module(moduleBytes())).exports as unknown as Program;

@@ -24,6 +24,22 @@ export class OutOfMemoryError extends Error {}
 /** The JavaScript heap is too small. The client gets the message. */
 export class HeapFullError extends OutOfMemoryError {}
 
+/**
+ * The runtime or the installation lacks something, such as WebAssembly SIMD or a file. The client gets the message.
+ * Like a lack of memory, this refuses a command before its first write, fails a load and stops a replica.
+ */
+export class MissingFeatureError extends OutOfMemoryError {
+  /** `need` says what is missing. `cause` is the runtime's own error. */
+  constructor(need: string, cause?: unknown) {
+    super(cause === undefined ? need : `${need} (${String((cause as Error).message).split('\n')[0]})`);
+  }
+}
+
+/** Returns the error's message. For a lack of memory, it follows the prefix `outOfMemory`. */
+export function describeShortage(error: OutOfMemoryError, outOfMemory: string): string {
+  return error instanceof MissingFeatureError ? error.message : `${outOfMemory}: ${error.message}`;
+}
+
 export const NO_MEMORY = 'the operating system refused to allocate more memory';
 export const NO_ADDRESSES = 'the limit of 32 GiB of data per server is reached';
 

@@ -19,7 +19,7 @@ import { SearchIndex } from './index/search-index.js';
 import { Catalog, type CatalogChange } from './schema/catalog.js';
 import type { SettingName } from './schema/settings.js';
 import { SearchError } from './search-error.js';
-import { loadCatalog, saveCatalog } from './storage/records.js';
+import { AUX_FORMAT, loadCatalog, saveCatalog } from './storage/records.js';
 
 /** The page tables of an index's arena. */
 const INDEX_OVERHEAD_BYTES = 120 << 10;
@@ -165,6 +165,7 @@ export class Search implements ModuleInstance, KeyListener {
   }
 
   loadAux(record: AuxRecord, skipped: OnSkipped): number {
+    AUX_FORMAT.check(record, this.context.library);
     return loadCatalog(this.catalog, record, skipped);
   }
 

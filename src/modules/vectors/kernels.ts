@@ -6,6 +6,7 @@
  * multiple of 16 bytes.
  */
 import { assembleModule } from '../../scripting/wasm/assembler.js';
+import { MissingFeatureError } from '../../keyspace/memory/segment-pool.js';
 
 export interface Kernel {
   widen(vector: number, bytes: number, target: number): void;
@@ -142,11 +143,17 @@ function compare(element: Element, operation: Operation): string {
 /** Compiled code is immutable, so all servers of a process share it. */
 const compiled = new Map<string, WebAssembly.Module>();
 
+/** Throws `MissingFeatureError` under --jitless, and on an x86 CPU without SSE4.1. */
 export function compileKernel(type: ElementType, operation: Operation): WebAssembly.Module {
   const name = `${type} ${operation}`;
   if (!compiled.has(name)) {
     const functions = { widen: widen(ELEMENTS[type]), compare: compare(ELEMENTS[type], operation) };
-    compiled.set(name, new WebAssembly.Module(assembleModule(functions)));
+    const binary = assembleModule(functions);
+    try {
+      compiled.set(name, new WebAssembly.Module(binary));
+    } catch (error) {
+      throw new MissingFeatureError('Vectors need WebAssembly with SIMD, which this runtime lacks', error);
+    }
   }
   return compiled.get(name)!;
 }

@@ -11,7 +11,7 @@
  * The records count in the arena's `used`, and so in `used_memory`. A reset of the arena frees all arrays.
  */
 import type { Arena } from '../../keyspace/arena.js';
-import { NO_MEMORY, OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
+import { MissingFeatureError, NO_MEMORY, OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
 import type { Kernel } from './kernels.js';
 import { Workspace } from './workspace.js';
 
@@ -31,6 +31,7 @@ const SPARE_SEGMENTS = 8;
 const MIN_SPARE_ARRAY_BYTES = 1 << 18;
 const SPARE_BYTES = 48 << 20;
 const MAX_ARRAY_BYTES = 2 ** 32 - SCRATCH_BYTES - PAGE_BYTES;
+const NO_ADDRESS_SPACE = 'Vectors need a WebAssembly memory, which reserves 10 GiB of address space. Check ulimit -v';
 const TOO_LARGE = 'the limit of 4 GiB of vectors per index or vector set is reached';
 
 export class Segment {
@@ -52,7 +53,11 @@ export class Segment {
     bytes: number,
     readonly isShared: boolean,
   ) {
-    this.memory = new WebAssembly.Memory({ initial: Math.ceil((SCRATCH_BYTES + bytes) / PAGE_BYTES) });
+    try {
+      this.memory = new WebAssembly.Memory({ initial: Math.ceil((SCRATCH_BYTES + bytes) / PAGE_BYTES) });
+    } catch (error) {
+      throw new MissingFeatureError(NO_ADDRESS_SPACE, error);
+    }
     this.createViews();
   }
 
@@ -83,6 +88,14 @@ export class Segment {
     this.f32 = new Float32Array(buffer);
     this.f64 = new Float64Array(buffer);
   }
+}
+
+let hasAddressSpace = false;
+
+/** Throws `MissingFeatureError` if this process cannot create a segment. Only a success is remembered. */
+export function checkAddressSpace(): void {
+  if (!hasAddressSpace) new Segment(0, false);
+  hasAddressSpace = true;
 }
 
 const memories = new WeakMap<Arena, VectorMemory>();
@@ -123,7 +136,8 @@ export class VectorMemory {
       if (array.hasOwnSegment && bytes > array.room) array.segment.growTo(bytes);
       else this.move(array, bytes);
     } catch (error) {
-      if (error instanceof RangeError) return false;
+      // Only growth is reported. An array that cannot move to less room stays where it is.
+      if (error instanceof RangeError || (error instanceof MissingFeatureError && bytes <= array.room)) return false;
       throw error;
     }
     this.arena.reserved += bytes - array.room;

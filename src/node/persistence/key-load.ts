@@ -3,7 +3,7 @@
  * result, and records the loaded and expired key counts for INFO persistence.
  */
 import { REDACTED } from '../../base/text.js';
-import { OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
+import { describeShortage, OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
 import { moduleOfAux } from '../../modules/definitions.js';
 import type { FeedResult, LoadOptions, LoadTarget } from '../../persistence/load-types.js';
 import type { AuxRecord } from '../../persistence/module-aux.js';
@@ -14,8 +14,8 @@ const MEGABYTE = 1024 * 1024;
 /** The maximum number of skipped empty keys to name in the log. */
 const MAX_LOGGED_KEYS = 10;
 
-export function describeOutOfMemory({ engine }: Node, { message }: OutOfMemoryError): string {
-  return `out of memory after ${Math.round(engine.arena.used / MEGABYTE)} MiB of keys: ${message}`;
+export function describeOutOfMemory({ engine }: Node, error: OutOfMemoryError): string {
+  return describeShortage(error, `out of memory after ${Math.round(engine.arena.used / MEGABYTE)} MiB of keys`);
 }
 
 export class KeyLoad {
@@ -41,7 +41,12 @@ export class KeyLoad {
       keepsExpiredFields: !node.profile.dropsFieldsOnLoad,
       moduleAux: {
         knows: (name) => moduleOfAux(config.builtinModules, name) !== undefined,
-        take: (record) => (target === engine ? node.runningModules.loadAux(record) : this.pendingAux.push(record)),
+        take: (record) => {
+          if (target === engine) return node.runningModules.loadAux(record);
+          // The record is applied after the old data is gone, when the load can no longer fail.
+          moduleOfAux(config.builtinModules, record.name)?.aux?.check(record, (name) => node.host.library?.(name));
+          this.pendingAux.push(record);
+        },
       },
       skipped: (key) => this.skipped(key),
     });

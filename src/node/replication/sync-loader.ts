@@ -12,7 +12,7 @@
 import { type FileError, messageOf } from '../../base/host.js';
 import type { ResyncOffer } from '../../gossip/failover/rescue.js';
 import { visibleSize } from '../../keyspace/importing-slots.js';
-import { OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
+import { describeShortage, OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
 import { RdbDryRun } from '../../persistence/inspect/dry-run.js';
 import type { FeedResult } from '../../persistence/load-types.js';
 import { type Peek, peek } from '../../persistence/rdb-peek.js';
@@ -455,6 +455,6 @@ function feedDryRun(dryRun: RdbDryRun, bytes: Uint8Array): FeedResult {
     return dryRun.feed(bytes);
   } catch (error) {
     if (!(error instanceof OutOfMemoryError)) throw error;
-    return { kind: 'broken', reason: `out of memory: ${error.message}` };
+    return { kind: 'broken', reason: describeShortage(error, 'out of memory') };
   }
 }

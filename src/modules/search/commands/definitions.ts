@@ -6,6 +6,8 @@ import { Arguments, checkArity, fail } from '../arguments.js';
 import { simple, writeValue } from '../reply-value.js';
 import { parseCreate } from '../schema/create.js';
 import { parseFields } from '../schema/fields.js';
+import type { IndexDefinition } from '../schema/definition.js';
+import { missingFeatureOf } from '../schema/runtime.js';
 import type { Search } from '../search.js';
 import { isConditional, propagate } from './handler.js';
 
@@ -20,9 +22,15 @@ export function ftCreate(search: Search, args: readonly string[], reply: ReplyWr
   const definition = parseCreate(args);
   // Its expiry deletes keys, and no user is known by then.
   if (definition.temporaryMs !== null) checkMayDeleteAll(session);
+  checkRuntime(search, definition);
   search.catalog.apply({ kind: 'create', definition, skipScan: definition.skipInitialScan });
   propagate(search, 'FT._CREATEIFNX', args);
   reply.ok();
+}
+
+function checkRuntime({ context }: Search, definition: IndexDefinition): void {
+  const missing = missingFeatureOf(definition, context.library);
+  if (missing !== null) fail(`ERR ${missing}`);
 }
 
 export function checkMayDeleteAll(session: Session): void {
@@ -43,6 +51,7 @@ export function ftAlter(search: Search, args: readonly string[], reply: ReplyWri
   const [path, as, alias] = args.slice(reader.at);
   if (isConditional(args) && index.field(as?.toUpperCase() === 'AS' ? alias : path) !== undefined) return reply.ok();
   const fields = parseFields(reader, index.definition);
+  checkRuntime(search, { ...index.definition, fields });
   search.catalog.apply({ kind: 'alter', index: index.definition.name, fields, skipScan });
   propagate(search, 'FT._ALTERIFNX', args);
   reply.ok();

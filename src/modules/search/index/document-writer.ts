@@ -27,12 +27,16 @@ export class DocumentWriter {
     this.tokenizer = new Tokenizer(index.stopWords);
   }
 
+  /** Sets the language of the next document. Throws if its stemmer is unavailable. */
+  useLanguage(language: string): void {
+    if (language !== this.language) this.stem = stemmerFor(language, this.index.context.library);
+    this.language = language;
+  }
+
   /** `values` has an element for each field. */
-  write(doc: number, values: readonly (FieldValues | null)[], language: string): void {
+  write(doc: number, values: readonly (FieldValues | null)[]): void {
     const { index } = this;
     const { documents, fields, postings } = index;
-    if (language !== this.language) this.stem = stemmerFor(language, index.context.library);
-    this.language = language;
     this.position = this.length = this.norm = 0;
     for (let i = 0; i < fields.length; i++) {
       const value = values[i];

@@ -176,10 +176,11 @@ export class SearchIndex {
     // Everything that can refuse the document comes before the first change.
     const values = this.readFields(key);
     const language = this.language();
+    this.writer.useLanguage(language);
     const score = this.score();
     if (old !== 0) this.clear(old);
     const doc = old || documents.add(key, db.slotOfTable(db.tableOf(e)));
-    this.writer.write(doc, values, language);
+    this.writer.write(doc, values);
     this.expiryTimes.set(doc, this.reader.nextExpiry());
     this.totalLength += documents.lengths.values[doc];
     this.writes++;

@@ -5,10 +5,12 @@
  *   scdtype00   after the keys    dictionaries: name, then words, each with the score 1
  */
 import { quote } from '../../../base/quoting.js';
+import { MissingFeatureError } from '../../../keyspace/memory/segment-pool.js';
 import { AFTER_KEYS, type AuxRecord, BEFORE_KEYS } from '../../../persistence/module-aux.js';
 import type { AuxFormat, Definition, OnSkipped } from '../../module.js';
 import type { Catalog } from '../schema/catalog.js';
 import { createArguments, parseCreate } from '../schema/create.js';
+import { missingFeatureOf } from '../schema/runtime.js';
 import { SearchError } from '../search-error.js';
 import { decodeIndex } from './decode.js';
 import { encodeIndex, listFields, textField } from './encode.js';
@@ -30,6 +32,13 @@ export const AUX_FORMAT: AuxFormat = {
   names: [INDEXES, DICTIONARIES],
   dumpCommand: 'FT._DUMP',
   internalName: VERSIONS_DICTIONARY,
+  check(record, library) {
+    for (const item of decodeRecord(record, () => {})) {
+      if ('words' in item) continue;
+      const missing = missingFeatureOf(item.definition, library);
+      if (missing !== null) throw new MissingFeatureError(`${labelOf(item)}: ${missing}`);
+    }
+  },
   definitions: (record, skipped) =>
     decodeRecord(record, skipped).map((item) => ('words' in item ? dictionaryCommands(item) : indexCommands(item))),
 };

@@ -20,16 +20,26 @@ export function languageNamed(name: string): string | undefined {
   return language === 'english' || language === 'chinese' || ALGORITHMS.has(language) ? language : undefined;
 }
 
+/** Throws if the runtime cannot run the stemmer. */
 export function stemmerFor(language: string, library: (name: string) => unknown): Stemmer | null {
   if (language === 'chinese') return null;
   let stemmer = stemmers.get(language);
   if (stemmer === undefined) {
-    const run =
-      language === 'english' ? stemEnglish : snowballStemmer(library('snowball.wasm') as Uint8Array, language);
+    const run = language === 'english' ? stemEnglish : loadStemmer(language, library);
     stemmer = (word) => (word.length > MAX_STEMMED_BYTES ? word : run(word));
     stemmers.set(language, stemmer);
   }
   return stemmer;
+}
+
+function loadStemmer(language: string, library: (name: string) => unknown): Stemmer {
+  try {
+    return snowballStemmer(() => library('snowball.wasm') as Uint8Array, language);
+  } catch (error) {
+    const { message } = error as Error;
+    const advice = error instanceof RangeError ? '. It reserves 10 GiB of address space; check ulimit -v' : '';
+    throw new SearchError(`The language ${language} needs a WebAssembly stemmer, which failed: ${message}${advice}`);
+  }
 }
 
 function stemEnglish(word: string): string {

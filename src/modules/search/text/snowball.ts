@@ -26,13 +26,20 @@ declare const WebAssembly: {
   Instance: new (module: object, imports: object) => { exports: Exports };
 };
 
-export function snowballStemmer(binary: Uint8Array, language: string): (word: string) => string {
+/** All languages share one instance, because each reserves gigabytes of address space. */
+let shared: Exports | null = null;
+
+function instantiate(binary: Uint8Array): Exports {
   const compiled = new WebAssembly.Module(binary);
   // Stemming calls none of the imports.
   const imports: Record<string, object> = {};
   for (const { module, name } of WebAssembly.Module.imports(compiled))
     imports[module] = { ...imports[module], [name]: unexpectedCall };
-  const { exports } = new WebAssembly.Instance(compiled, imports);
+  return new WebAssembly.Instance(compiled, imports).exports;
+}
+
+export function snowballStemmer(readBinary: () => Uint8Array, language: string): (word: string) => string {
+  const exports = (shared ??= instantiate(readBinary()));
   const stemmer = exports.stemmer_new(ALGORITHMS.get(language)!);
   return (word) => {
     // The binary assumes valid UTF-8.
