@@ -3,7 +3,7 @@ import { fastExports } from './test/support/fast-exports.ts';
 
 /**
  * `unit` runs in this process, mostly on virtual time; `e2e` builds `dist/` and starts real processes. `npm test` runs
- * these two. Their most expensive files are in `slow-unit` and `slow-e2e`, which CI runs whole, as parts.
+ * these two. Their most expensive files are in `slow-unit` and `slow-e2e`, which CI runs as parts.
  * `test/support/tries.ts` sets the sizes of randomized tests.
  */
 

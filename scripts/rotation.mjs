@@ -4,12 +4,14 @@ import { spawnSync } from 'node:child_process';
 const CHOICE = /\{(?:(\d+)\.\.(\d+)|([^{}]*\|[^{}]*))\}/g;
 
 /**
- * Uses the hash of the commit's tree, so that rewording a commit does not make a failure disappear, and a shallow clone
- * gets the same number. Returns 0 outside a git checkout.
+ * Counts the commits, so that consecutive commits take the shares in turn, and amending a commit does not make a
+ * failure disappear. A shallow clone has no count, and uses the hash of the tree. Returns 0 outside a git checkout.
  */
 export function rotationOf(cwd) {
-  const { status, stdout } = spawnSync('git', ['rev-parse', 'HEAD^{tree}'], { cwd, encoding: 'utf8' });
-  return status === 0 ? Number.parseInt(stdout.slice(0, 6), 16) : 0;
+  const git = (...args) => spawnSync('git', args, { cwd, encoding: 'utf8' }).stdout?.trim() ?? '';
+  if (git('rev-parse', '--is-shallow-repository') === 'true')
+    return Number.parseInt(git('rev-parse', 'HEAD^{tree}').slice(0, 6), 16);
+  return Number(git('rev-list', '--count', '--first-parent', 'HEAD', '--'));
 }
 
 /** The choices are the digits of `rotation` in a mixed radix. With one remainder for all, some would never combine. */
@@ -26,6 +28,8 @@ function choose(command, rotation) {
 /** Returns the part with each `{a|b}` and `{1..8}` in its slice replaced by one value. */
 export function rotate(part, rotation) {
   if (part.ci === undefined) return part;
-  const commands = part.ci.commands.map((command) => choose(command, rotation));
+  // The first shard of a suite has its longest unit. Without an offset, one commit would get all of those.
+  const offset = Buffer.from(part.name).reduce((sum, byte) => sum + byte, 0);
+  const commands = part.ci.commands.map((command) => choose(command, rotation + offset));
   return { ...part, ci: { ...part.ci, commands, rotates: commands.join() !== part.ci.commands.join() } };
 }

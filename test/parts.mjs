@@ -12,7 +12,7 @@
  * @property {string} name
  * @property {string} about
  * @property {string[]} long the full-length commands
- * @property {{ seconds: number, commands: string[] }} [ci] the slice, and its usual duration beside another part
+ * @property {{ seconds: number, commands: string[] }} [ci] the slice, and its mean duration beside another part
  * @property {string} [noSlice] the reason why CI does not run the part
  */
 
@@ -42,27 +42,28 @@ const SKIPPED_UNITS = ['dual-channel-replication', 'replication-rdbchannel', 're
 /** @type {Part[]} */
 export const PARTS = [
   part('vitest', 'all Vitest files with all seeds and sizes', `SEXTET_LONG=1 ${VITEST}`, {
-    ci: [73, 'test/e2e/cli/recovery test/e2e/cli/up test/e2e/embed/processes test/sim/known'],
+    // These files have tests that run only at full size.
+    ci: [20, 'test/{e2e/cli/recovery|e2e/cli/up|e2e/embed/processes|sim/known}'],
   }),
   part('slow-unit', 'the simulations that `npm test` leaves out', `${VITEST} --project slow-unit`, {
     ci: [88, '--maxWorkers 1'],
   }),
   part('slow-e2e', 'the tools and clusters that `npm test` leaves out', `${VITEST} --project slow-e2e`, {
-    ci: [171, ''],
+    ci: [60, '--shard {1..3}/3'],
   }),
 
   part('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
-    ci: [276, '--beyond-external --shard {1..6}/6'],
+    ci: [140, '--beyond-external --shard {1..12}/12'],
   }),
   part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
-    ci: [62, '--shard {1..12}/12 --jobs 1'],
+    ci: [35, '--shard {1..24}/24 --jobs 1'],
   }),
   part('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
-    ci: [45, '--unit {02,19|08,18}'],
+    ci: [25, '--unit {02|19|08|18}'],
     long: ['', '--server alternate'],
   }),
   part('official-external', 'the official suite in external mode', js('run.mjs'), {
-    ci: [90, '--shard {1..3}/3'],
+    ci: [45, '--shard {1..6}/6'],
   }),
   part('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
     ci: [8, '--unit 05'],
@@ -73,7 +74,7 @@ export const PARTS = [
   }),
 
   part('profile-official', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
-    ci: [58, '--profile {valkey-9|redis-8} --shard {1..10}/10'],
+    ci: [35, '--profile {valkey-9|redis-8} --shard {1..18}/18'],
     long: ['valkey-9', 'redis-8'].flatMap((profile) => [
       `--profile ${profile}`,
       `--profile ${profile} --mode spawned --except ${SKIPPED_UNITS}`,
@@ -139,15 +140,15 @@ export const PARTS = [
   part('aof-disk-full', 'a full tmpfs (needs permission to mount)', js('aof/disk-full.mjs'), { ci: [4, ''] }),
 
   part('replication-pairs', 'sextet and redis-server replicate each other', js('replication/run.mjs'), {
-    ci: [92, ''],
+    ci: [32, '--only {pairs|chains,libraries|errands,moves}'],
   }),
   part('replication-stream', 'the replication stream of random commands', js('replication/stream-diff.mjs'), {
-    ci: [29, '--cases 8', '--cases 2 --volatile'],
+    ci: [15, '{--cases 8|--cases 2 --volatile}'],
     long: ['', '--volatile'],
   }),
 
   part('cluster-mixed', 'clusters of sextet and redis-server, managed with redis-cli', js('cluster/run.mjs'), {
-    ci: [73, ''],
+    ci: [25, '--only {create,by-hand|mixed|moves|mend}'],
   }),
   part('cluster-failovers', 'failovers under writers, accounting for each write', js('cluster/failovers/rounds.mjs'), {
     ci: [8, '--rounds 1'],
@@ -209,7 +210,7 @@ export const PARTS = [
     ci: [13, '--cases 6'],
   }),
   part('limits-heap', 'commands on large values with a small JavaScript heap', js('limits/heap.mjs'), {
-    ci: [32, '--heap 32 --size 400000 --only GEO|WATCH|SETUSER|DROPINDEX'],
+    ci: [10, '--heap 32 --size 400000 --only {GEO|WATCH|SETUSER|DROPINDEX}'],
   }),
 
   part('sentinel-live', 'sentinels with client libraries, Redis and Valkey (downloads it)', js('sentinel/live.mjs'), {
@@ -230,7 +231,7 @@ export const PARTS = [
     long: ['--seeds 1000'],
   }),
   part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
-    ci: [31, '--only 1-f,1-same-b,1-key,2-,3-,4-r,5-no-events-acl,5-silent,6-fail,6-shut,second,delayed,read-'],
+    ci: [16, '--only {1-f,1-same-b,1-key,2-,3-,4-r|5-no-events-acl,5-silent,6-fail,6-shut,second,delayed,read-}'],
     long: ['real', 'valkey', 'redis8', 'ours'].map((kind) => `--server ${kind}`),
   }),
   part('copy-memory', 'the memory of copy, compare, backup and restore with huge keys', js('copy/memory.mjs'), {
@@ -245,14 +246,15 @@ export const PARTS = [
     ci: [40, '--only passwords,terminals,guide,pitfalls'],
   }),
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs'), {
-    ci: [39, '--only bullmq,redlock,rq,cluster'],
+    ci: [22, '--only {bullmq,redlock,rq|cluster}'],
   }),
   part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
     ci: [49, '--only slice'],
     long: ['--only tarball,git'],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
-    ci: [64, 'test/e2e/lab/page'],
+    // The titles with this word, or all others.
+    ci: [35, 'test/e2e/lab/page -t {link|^(?!.*link)}'],
     long: ['test/e2e/lab/ test/e2e/cli/lab'],
   }),
 
@@ -289,7 +291,7 @@ export const PARTS = [
     ci: [23, '--shard {1..60}/60'],
   }),
   part('mutations-profiles', 'a test fails for each profile row that is set back', 'test/mutation/profiles.mjs', {
-    ci: [26, ''],
+    ci: [16, '--shard {1..3}/3'],
   }),
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs', {
     ci: [9, 'while-loading claim-before shard-id small-load second-vote'],
@@ -318,7 +320,7 @@ export const PARTS = [
     noSlice: 'Wine is too large to install on every run. test/server/windows-files.test.ts imitates the file system.',
   }),
   part('platform-runtimes', 'smoke test on Node 20 to 26, Bun and Deno (downloads them)', 'test/platforms/smoke.mjs', {
-    ci: [35, 'runtimes --quick node@22.6.0 {bun@1.5.0|deno@2.9.6}'],
+    ci: [18, 'runtimes --quick {node@22.6.0|bun@1.5.0|deno@2.9.6}'],
     long: ['runtimes'],
   }),
   part('platform-ioredis', 'sextet/ioredis with ioredis 4, 5 and 6 (downloads them)', 'test/platforms/ioredis.mjs', {
@@ -337,7 +339,7 @@ export const PARTS = [
     ci: [5, ''],
   }),
   part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
-    ci: [58, '--only node,{django|go}'],
+    ci: [30, '--only {node|django|go}'],
   }),
   part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', js('site.mjs'), {
     ci: [27, ''],

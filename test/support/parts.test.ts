@@ -1,11 +1,13 @@
 /** The scripts behind the test tiers: a failing, silent or hanging runner must never count as a pass. */
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { affectedTests } from '../../scripts/affected-tests.mjs';
 import { CI_LANES, runParts, selectParts } from '../../scripts/part-runner.mjs';
-import { rotate } from '../../scripts/rotation.mjs';
+import { rotate, rotationOf } from '../../scripts/rotation.mjs';
 import { shardOf } from '../conformance/unit-queue.mjs';
 import { PARTS } from '../parts.mjs';
 
@@ -76,8 +78,13 @@ describe('the PARTS table of test suites', () => {
     expect(PARTS.filter(({ ci, noSlice }) => !ci?.commands.length && !noSlice).map(({ name }) => name)).toEqual([]);
   });
 
-  test('declares slices that leave five of the 25 minutes of CI to the other steps', () => {
-    expect(PARTS.reduce((sum, { ci }) => sum + (ci?.seconds ?? 0), 0) / CI_LANES).toBeLessThanOrEqual(20 * 60);
+  test('declares slices that fit into 20 minutes together with the other steps of .ci/run', () => {
+    const slices = PARTS.reduce((sum, { ci }) => sum + (ci?.seconds ?? 0), 0);
+    const seconds = { packages: 60, install: 30, types: 20, lint: 10, test: 180, parts: slices / CI_LANES };
+    const steps = readFileSync(join(ROOT, '.ci/run'), 'utf8').match(/(?<=^step )\w+/gm);
+    expect(steps).toEqual(Object.keys(seconds));
+    // The last minute is left for shares that are longer than the mean.
+    expect(Object.values(seconds).reduce((a, b) => a + b)).toBeLessThanOrEqual(19 * 60);
   });
 
   test('rotates through all shards of a slice', () => {
@@ -102,9 +109,51 @@ describe('the PARTS table of test suites', () => {
 
 describe('the rotation', () => {
   test('consecutive numbers select every combination of the choices in a command', () => {
-    const part = { ci: { commands: ['x {a|b c} {1..2}/2 A|B'] } };
+    const part = { name: '', ci: { commands: ['x {a|b c} {1..2}/2 A|B'] } };
     const commands = [0, 1, 2, 3, 4].map((rotation) => rotate(part, rotation).ci.commands[0]);
     expect(commands).toEqual(['x a 1/2 A|B', 'x b c 1/2 A|B', 'x a 2/2 A|B', 'x b c 2/2 A|B', 'x a 1/2 A|B']);
+  });
+
+  /** The commands of a part's slice in consecutive rotations, from an arbitrary start. */
+  const commandsOver = (part, count: number): string[] =>
+    Array.from({ length: count }, (_, i) => rotate(part, 4711 + i).ci.commands).flat();
+
+  /** All commands that a slice stands for. */
+  function expand(command: string): string[] {
+    const [choice, text] = /\{(.*?)\}/.exec(command) ?? [];
+    if (choice === undefined) return [command];
+    const last = /^1\.\.(\d+)$/.exec(text)?.[1];
+    const values = last ? Array.from({ length: Number(last) }, (_, i) => String(i + 1)) : text.split('|');
+    return values.flatMap((value) => expand(command.replace(choice, value)));
+  }
+
+  test('60 consecutive commits run every share of every part', () => {
+    for (const part of PARTS.filter(({ ci }) => ci))
+      expect(new Set(commandsOver(part, 60)), part.name).toEqual(new Set(part.ci.commands.flatMap(expand)));
+  });
+
+  test.each(['replication-pairs', 'cluster-mixed'])('five consecutive commits run every suite of %s', (name) => {
+    const part = PARTS.find((each) => each.name === name);
+    const table = readFileSync(join(ROOT, part.long[0]), 'utf8').split('await runSuites(')[1];
+    const selected = commandsOver(part, 5).flatMap((command) => command.split('--only ')[1].split(','));
+    expect(new Set(selected)).toEqual(new Set(table.match(/(?<=^ {2}'?)[\w-]+(?='?:)/gm)));
+  });
+
+  test('the number grows by one with each commit, and stays when the commit is amended', () => {
+    const dir = directoryWith({});
+    const config = ['user.name=a', 'user.email=a@example.com', 'commit.gpgsign=false'].flatMap((each) => ['-c', each]);
+    const git = (...args: string[]) => execFileSync('git', [...config, ...args], { cwd: dir, stdio: 'pipe' });
+    const commit = (text: string, ...flags: string[]): number => {
+      writeFileSync(join(dir, 'file'), text);
+      git('add', 'file');
+      git('commit', '--message', text, ...flags);
+      return rotationOf(dir);
+    };
+    git('init');
+    expect([commit('a'), commit('b'), commit('c', '--amend'), commit('d')]).toEqual([1, 2, 2, 3]);
+
+    git('clone', '--depth', '1', pathToFileURL(dir).href, 'shallow');
+    expect(rotationOf(join(dir, 'shallow'))).toBe(Number.parseInt(String(git('rev-parse', 'HEAD:')).slice(0, 6), 16));
   });
 
   test('shards have similar durations and contain each unit once, also a unit without a duration', () => {
