@@ -4,7 +4,7 @@
  * ones are created afterwards.
  */
 import { quote } from '../../base/quoting.js';
-import type { RuleDefinition, SeriesLinks } from '../../modules/timeseries/storage/rules.js';
+import type { RuleDefinition, SeriesLinks } from '../../modules/timeseries/external.js';
 import { TYPE } from '../../persistence/rdb-layout.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { type Argument, Batch } from '../net/batch.js';

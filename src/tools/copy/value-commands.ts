@@ -12,8 +12,7 @@ import { Engine } from '../../keyspace/engine.js';
 import { NO_EXPIRY, NONE } from '../../keyspace/entry.js';
 import { moduleTypeNumber } from '../../keyspace/types/modules/module-type.js';
 import { BUILTIN_MODULES } from '../../modules/builtin.js';
-import type { SeriesLinks } from '../../modules/timeseries/storage/rules.js';
-import type { SeriesStore } from '../../modules/timeseries/storage/store.js';
+import { type SeriesLinks, seriesLinksAt } from '../../modules/timeseries/external.js';
 import { AofReader } from '../../persistence/aof/aof-reader.js';
 import { EntryCommands } from '../../persistence/aof/entry-commands.js';
 import { ENGINE } from '../../persistence/inspect/inspector.js';
@@ -81,10 +80,14 @@ export class ValueCommands {
 
   /** Returns the rules in the encoding of a time series, or null if sextet cannot load it. */
   linksOf(value: Value): SeriesLinks | null {
-    const store = this.engine.values.modules.get(moduleTypeNumber<SeriesStore>('TSDB-TYPE'));
     let links: SeriesLinks | null = null;
     try {
-      this.withEntry(Buffer.alloc(0), value.type, [bytesOf(value)], (db, e) => (links = store.links(db.record(e))));
+      this.withEntry(
+        Buffer.alloc(0),
+        value.type,
+        [bytesOf(value)],
+        (db, e) => (links = seriesLinksAt(this.engine, db.record(e))),
+      );
     } catch (error) {
       if (!(error instanceof CorruptData)) throw error;
     }
