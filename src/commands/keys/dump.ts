@@ -7,7 +7,7 @@
  */
 import { ERRORS } from '../../base/errors.js';
 import { Slice } from '../../base/slice.js';
-import { NO_EXPIRY, NONE } from '../../keyspace/entry.js';
+import { MODULE, NO_EXPIRY, NONE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
@@ -73,6 +73,12 @@ function put(request: Request, db: Database, options: RestoreOptions, restored: 
   db.wrote(request, 1, EVENT.restore, 1);
   if (oldType !== null) db.overwrote(request, 1, oldType, db.type(restored));
   if (at !== NO_EXPIRY && !options.isAbsolute) propagateAbsolute(request, db, at);
+  announceArrival(db, restored);
+}
+
+/** Lets a module value catch up with the keys that it depends on, after it has come from another database. */
+export function announceArrival(db: Database, e: number): void {
+  if (db.kind(e) === MODULE) db.engine.values.modules.typeAt(db.record(e)).arrived?.(db, e);
 }
 
 function applyUsage(db: Database, options: RestoreOptions, e: number): void {

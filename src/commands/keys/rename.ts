@@ -14,6 +14,7 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { readDatabase } from '../arguments.js';
 import type { Session } from '../handler.js';
 import { encodingOf } from './object.js';
+import { announceArrival } from './dump.js';
 
 export function rename(request: Request, reply: ReplyWriter, db: Database): void {
   const e = db.find(request, 1);
@@ -76,6 +77,7 @@ export function move(request: Request, reply: ReplyWriter, db: Database, session
   to.adopt(e, request, 1, at);
   db.wrote(request, 1, EVENT.move_from, 0);
   to.wrote(request, 1, EVENT.move_to, 1);
+  announceArrival(to, to.peekIncludingExpired(request, 1));
   reply.integer(1);
 }
 

@@ -3,7 +3,7 @@
  * a NaN sample as absent.
  *
  * A source and its destination name each other, and a rule counts only while both do. A rule without its destination
- * is hidden but kept, because MIGRATE moves the two keys one at a time. It catches up when the destination is back.
+ * is hidden but kept, because MIGRATE moves the two keys one at a time. It catches up when both are together again.
  *
  * HOT path (benchmark: timeseries) for a sample within the open bucket.
  */
@@ -74,6 +74,18 @@ export function renameInRules(db: Database, series: Series, name: string): void 
   else {
     removeRules(willChange(db, origin.source), (rule) => destinationName(rule) === name);
     setDestination(origin.rule, name);
+  }
+}
+
+/** Writes the buckets that have closed while a series and its partners were in different databases or nodes. */
+export function compactArrived(db: Database, e: number): void {
+  const series = new Series(db.arena).moveTo(blockIn(db, e));
+  if (entryNamed(db, series.fields.word(NAME)) !== e) return; // under another name, it loses its rules
+  const origin = originOf(db, series);
+  const own = activeRules(db, series).map((rule) => ({ source: series, rule }));
+  for (const { source, rule } of origin === null ? own : [origin, ...own]) {
+    const [openUntil, last] = [rule.get(OPEN_UNTIL), source.lastNumberTime];
+    if (openUntil !== 0 && last >= openUntil) recompute(db, willChange(db, source), rule, openedAt(rule), last);
   }
 }
 

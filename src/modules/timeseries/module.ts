@@ -1,6 +1,7 @@
 import type { BuiltinModule } from '../module.js';
 import { seriesDocs } from './commands/docs.js';
 import { SERIES_ROWS } from './commands/rows.js';
+import { compactArrived } from './compaction.js';
 import { TimeSeries } from './instance.js';
 import { directiveOf, SETTINGS } from './settings.js';
 import { SeriesStore } from './storage/store.js';
@@ -13,8 +14,10 @@ export const timeseriesModule: BuiltinModule = {
   types: {
     // A tool that loads values has no instance.
     'TSDB-TYPE': ({ engine }) =>
-      new SeriesStore(engine, (hasSeries) =>
-        (engine.moduleInstance('timeseries') as TimeSeries | null)?.followKeys(hasSeries),
+      new SeriesStore(
+        engine,
+        (hasSeries) => (engine.moduleInstance('timeseries') as TimeSeries | null)?.followKeys(hasSeries),
+        compactArrived,
       ),
   },
   start: (context) => new TimeSeries(context),

@@ -113,6 +113,24 @@ test('a rule catches up when its destination is restored', () => {
   expect(run('TS.ADD a 31 1; TS.RANGE b - +')).toBe('0,6,10,2,20,3');
 });
 
+test.each(['a', 'b'])('a rule catches up without a further sample if %s is the last key to be moved', (last) => {
+  const [from, to] = [start(), start()];
+  const move = (key: string): void => {
+    to.client.runBytes(['RESTORE', key, '0', from.dump(key)]);
+    from.run(`DEL ${key}`);
+  };
+  from.run(`${RULE}; TS.MADD a 1 1 a 11 2`);
+  move(last === 'a' ? 'b' : 'a');
+  (last === 'a' ? from : to).run('TS.MADD a 21 3 a 31 4 a 2 5');
+  move(last);
+  expect([to.run('TS.RANGE b - +'), to.run('TS.GET b LATEST')]).toEqual(['0,6,10,2,20,3', '30,4']);
+});
+
+test('a rule catches up when MOVE brings its keys together', () => {
+  const apart = `${RULE}; TS.MADD a 1 1 a 11 2; MOVE b 1; TS.MADD a 21 3 a 31 4`;
+  expect(start().run(`${apart}; MOVE a 1; SELECT 1; TS.RANGE b - +`)).toBe('0,1,10,2,20,3');
+});
+
 test('rules follow RENAME in a script, but not COPY', () => {
   const script = "redis.call('RENAME','a','c')redis.call('RENAME','b','d')redis.call('TS.ADD','c',11,2)";
   expect(start().run(`${RULE}; TS.ADD a 1 1; EVAL ${script} 0; COPY c e; TS.ADD e 21 1; TS.RANGE d - +`)).toBe('0,1');

@@ -8,6 +8,7 @@
  */
 import { ALL_MODULE_NAMES, MODULES, type ModuleTypeName } from '../../../base/modules.js';
 import type { Slice } from '../../../base/slice.js';
+import type { Database } from '../../database.js';
 import { TYPE_NAMES } from '../../entry.js';
 
 /** The value types of all modules. A type's number is its index; it is never stored in a file. */
@@ -118,6 +119,8 @@ export interface ModuleType {
   contents?: ModuleType['digest'];
   /** Loads a value into a record that has only its type number. The fields are untrusted. */
   load(r: number, input: ModuleInput): ModuleLoader;
+  /** Called at the end of RESTORE and MOVE, for a type whose values depend on other keys. It may change those. */
+  arrived?(db: Database, e: number): void;
 }
 
 /** Reads one numeric field per tag, for use with `yield*`. */

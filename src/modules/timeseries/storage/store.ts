@@ -45,6 +45,7 @@ export class SeriesStore implements ModuleType {
   constructor(
     engine: Engine,
     private readonly onUse: (hasSeries: boolean) => void,
+    readonly arrived: NonNullable<ModuleType['arrived']>,
   ) {
     this.arena = engine.arena;
     this.labels = new LabelIndex(engine);
