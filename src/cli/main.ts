@@ -8,6 +8,7 @@ import { UserError } from '../tools/user-error.js';
 import { currentShell, program } from './cluster/shell-command.js';
 import { findSubcommand, parseCommandLine } from './command-line.js';
 import { redactCredentials } from './redact.js';
+import { decodingHints } from './server-url.js';
 import { UsageError } from './subcommand.js';
 import { Terminal } from './terminal.js';
 
@@ -32,6 +33,14 @@ export async function main(root: string): Promise<void> {
 async function runCommand(args: readonly string[], root: string): Promise<number> {
   const environment = args.includes('--no-color') ? { ...process.env, NO_COLOR: '1' } : process.env;
   const terminal = new Terminal(process.stdout, process.stderr, environment, program(currentShell(root)));
+  const code = await runIn(terminal, args, root);
+  if (terminal.hasShownWrongPassword)
+    for (const hint of new Set(args.flatMap((arg) => decodingHints(arg.replace(/^(--url=|-u)/, '')))))
+      terminal.printError(hint);
+  return code;
+}
+
+async function runIn(terminal: Terminal, args: readonly string[], root: string): Promise<number> {
   try {
     const invocation = parseCommandLine(args, process.env);
     if (invocation.kind === 'run') return await invocation.command.run(invocation.options, terminal, root);

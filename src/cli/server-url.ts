@@ -69,6 +69,20 @@ export function parseServerUrl(text: string): ServerUrl | null {
   };
 }
 
+/** Explains how the passwords in a URL were decoded, for a server that has rejected them. It quotes nothing. */
+export function decodingHints(text: string): string[] {
+  const [, , , login = '', , , query = ''] = URL.exec(text) ?? [];
+  const parameters = query
+    .split('&')
+    .filter((one) => SENTINEL_PARAMETERS.includes(one.split('=')[0] ?? ''))
+    .join();
+  return [
+    ...(parameters.includes('+') ? ['In a parameter of a URL, + means a space. Write a plus sign as %2B.'] : []),
+    ...(login.includes('+') ? ['Before the @ of a URL, + means a plus sign, as %2B does. Write a space as %20.'] : []),
+    ...(`${login}${parameters}`.includes('%') ? ['In a URL, % starts an escape. Write a percent sign as %25.'] : []),
+  ];
+}
+
 function tlsOptionsOf(parameters: URLSearchParams): ServerUrl['tlsOptions'] {
   const options: ServerUrl['tlsOptions'] = {};
   for (const name of TLS_FILES) if (parameters.has(name)) options[name] = parameters.get(name) as string;

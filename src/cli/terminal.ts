@@ -44,6 +44,8 @@ export class Terminal {
    * `process.stdout.destroyed` never becomes true.
    */
   isStdoutClosed = false;
+  /** True once a message has said that a server rejects a login. Each tool reports that in its own way. */
+  hasShownWrongPassword = false;
   private readonly useColor: boolean;
 
   constructor(
@@ -122,6 +124,7 @@ export class Terminal {
 
   /** Escapes control characters, but keeps the ANSI style codes that `paint` adds. */
   private escape(text: string): string {
+    this.hasShownWrongPassword ||= /WRONGPASS|rejected the username or password/.test(text);
     if (!this.useColor) return escapeControls(text);
     return text
       .split(STYLE_CODE)
