@@ -1,6 +1,6 @@
 /**
- * The table of all doctor checks: access first, then the cluster, then individual servers. Identical findings on
- * several servers are merged.
+ * The table of all doctor checks: access and stopped nodes first, then the cluster, then individual servers. A restart
+ * cures many of the later findings without their riskier fixes. Identical findings on several servers are merged.
  */
 import { mergeViews } from '../topology.js';
 import {
@@ -41,10 +41,11 @@ import { certificate, failedAppend, failedSave, rejectedConnections, loading, me
 
 // biome-ignore format: a table
 const RULES: readonly Rule[] = [
-  inaccessibleServers, passwordNotRequired, passwordWithoutMasterauth, passwordsThatDiffer, announcedAsLoopback,
+  inaccessibleServers, failedNodes,
+  passwordNotRequired, passwordWithoutMasterauth, passwordsThatDiffer, announcedAsLoopback,
   uncheckedParts, openToOthers, usersWithoutPassword,
   waitingShard, outOfSync, tooFewVoters, copyNotOnDisk,
-  withoutOwner, twoOwners, openSlots, failedNodes, withoutAddress, handshakes, notInCluster, viewsThatDiffer,
+  withoutOwner, twoOwners, openSlots, withoutAddress, handshakes, notInCluster, viewsThatDiffer,
   epochsThatDiffer, stateFail, busPort,
   linkDown, farBehind, lateAcks, tooFewForWrites, withoutReplica, sameHost,
   certificate, failedSave, failedAppend, memory, loading, rejectedConnections,

@@ -6,7 +6,7 @@ import { isDurable } from '../../client/durability.js';
 import { formatAddress, isLoopback } from '../../client/address.js';
 import { count, field, replicasOf, primaryAddressOf } from '../../client/info.js';
 import { selfOf, type ServerReport } from './server-report.js';
-import { forEach, hint, mib, primariesOf, primaryOf, type Rule, shownAt, wrong } from './finding.js';
+import { forEach, hint, isFailing, mib, primariesOf, primaryOf, type Rule, shownAt, some, wrong } from './finding.js';
 
 /** A replica is reported if its last ACK is older than this. A healthy replica sends REPLCONF ACK every second. */
 const LATE_ACK_S = 10;
@@ -105,7 +105,15 @@ export const withoutReplica: Rule = (report) => {
   const bare = serving.filter(({ id }) => !healthy.some(({ primaryId }) => primaryId === id));
   if (bare.length === 0) return [];
   const at = bare.map((line) => shownAt(line, report));
+  // A primary that was replaced in a failover has no slots, and becomes a replica when it is back.
+  const stopped = all
+    .filter(isFailing)
+    .filter(({ role, slots, primaryId }) =>
+      role === 'primary' ? slots.length === 0 : bare.some(({ id }) => id === primaryId),
+    )
+    .map((line) => shownAt(line, report));
   const remedy =
+    (stopped.length === 0 ? '' : `restart ${some(stopped)} first; if that is not possible or not enough, `) +
     'run "sextet add-node --replica" for a local cluster, or else "sextet add-node <new-host:port> --url <existing-host:port> --replica"';
   return healthy.length === 0
     ? [{ ...hint('no primary has a replica, so the slots of a failed primary become unavailable', remedy), at: [] }]

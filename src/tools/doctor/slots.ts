@@ -16,6 +16,7 @@ import {
   primariesOf,
   type Rule,
   shownAt,
+  some,
   type ClusterReport,
   wrong,
 } from './finding.js';
@@ -37,11 +38,15 @@ export const withoutOwner: Rule = (report) => {
     findings.push({ ...wrong(what, remedy), at: [shownAt(line, report)] });
   }
   if (missing.size > 0) {
+    const stopped = report.servers.flatMap(({ address, access }) =>
+      access.kind === 'unreachable' ? [formatAddress(address)] : [],
+    );
     const what = `slots ${formatRanges(rangesOf(missing))} have no owner${effect}`;
     findings.push({
       ...wrong(
         what,
-        'run "sextet cli <primary-host:port> CLUSTER ADDSLOTSRANGE <first> <last>"; if a primary still has keys in these slots (CLUSTER COUNTKEYSINSLOT), choose that one, or the keys become unreachable',
+        (stopped.length === 0 ? '' : `start ${some(stopped)} first, which may own them; otherwise `) +
+          'run "sextet cli <primary-host:port> CLUSTER ADDSLOTSRANGE <first> <last>"; if a primary still has keys in these slots (CLUSTER COUNTKEYSINSLOT), choose that one, or the keys become unreachable',
       ),
       at: [],
     });

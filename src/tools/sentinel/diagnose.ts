@@ -66,7 +66,9 @@ function health(view: PrimaryView): Problem[] {
     !isDown(replica) && !hasFlag(replica, 'disconnected') && count(replica, 'slave-priority') !== 0;
   // SENTINEL REPLICAS leaves out replicas with `replica-announced no`, which can still be promoted.
   if (!replicas.some(isEligible) && replicas.length === count(primary, 'num-slaves'))
-    problems.push(wrong(`knows no replica of ${name} that it could promote`, `add or restart a replica; ${explain}`));
+    problems.push(
+      wrong(`knows no replica of ${name} that it could promote`, `restart a stopped replica, or add one; ${explain}`),
+    );
   return problems;
 }
 
@@ -79,7 +81,7 @@ function votes(view: PrimaryView): Problem[] {
     return [
       wrong(
         `cannot fail over ${name}: that needs ${needed} sentinels, and ${usable} of the ${known} known ones can be used`,
-        'start more sentinels, remove stale entries, or lower the quorum',
+        'restart the stopped sentinels; otherwise add some, remove stale entries, or lower the quorum',
       ),
     ];
   if (known >= ROBUST_COUNT) return [];

@@ -113,8 +113,8 @@ const ROWS: readonly Row[] = [
       w.dead(27105);
       w.dead(27100);
     },
-    'wrong 27100: has failed, and no replica has taken over its slots 0-5460; no slots are served',
     'wrong 27100 27105: is unreachable and is marked as failed by 4 of 4 nodes',
+    'wrong 27100: has failed, and no replica has taken over its slots 0-5460; no slots are served',
   ],
   [
     'reports a slot with two owners',
@@ -286,4 +286,16 @@ test('the remedies for a slot with two owners warn of lost keys', () => {
     expect.stringMatching(/deletes its keys.*MIGRATE.*SETSLOT/),
     expect.stringContaining('are lost'),
   ]);
+});
+
+test('the first advice is to restart a node that is only stopped', () => {
+  const withoutReplica = new CapturedCluster();
+  withoutReplica.dead(27105);
+  const remedies = diagnose(withoutReplica.reports).map(({ remedy }) => remedy);
+  expect(remedies).toEqual([
+    expect.stringMatching(/^restart it/),
+    expect.stringMatching(/^restart 127.0.0.1:27105 first/),
+  ]);
+  withoutReplica.dead(27100);
+  expect(diagnose(withoutReplica.reports)[0]?.what).toMatch(/^is unreachable/);
 });
