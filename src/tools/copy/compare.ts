@@ -3,6 +3,7 @@
  * Differences are checked again in rounds, so that a target that is being kept in step can catch up.
  */
 import { createHash } from 'node:crypto';
+import { TYPE } from '../../persistence/rdb-layout.js';
 import { isStream } from '../../persistence/streams/stream-builder.js';
 import { sleep } from '../net/client-host.js';
 import { findDatabases } from '../net/databases.js';
@@ -10,7 +11,7 @@ import type { Deployment } from '../net/deployment.js';
 import { readLibraries, unionOf } from './functions.js';
 import { databasesOf, isSelected, type Selection } from './job.js';
 import { askEach, KEYS_PER_BATCH, readKeys, releaseEntries, scanKeys } from './key-reader.js';
-import { isRedis6 } from '../net/server-format.js';
+import { canLoad, isRedis6 } from '../net/server-format.js';
 import { describeRule, isSeries, readLinks } from './series-rules.js';
 import {
   bytesOf,
@@ -248,10 +249,11 @@ export class Comparer {
     return `${ordered.digest('hex')} ${sum}`;
   }
 
-  /** Leaves out the counters that Redis 6.2 lacks, and the IDMP settings, which only Redis 8 has. */
+  /** Leaves out the counters that Redis 6.2 lacks, and the IDMP settings unless both sides have such settings. */
   private comparablePart(command: Command): Command[] {
     const [name, ...args] = command;
-    if (name === 'XCFGSET') return [];
+    if (name === 'XCFGSET' && ![this.a, this.b].every(({ format }) => canLoad(format, TYPE.STREAM_LISTPACKS_4)))
+      return [];
     if (!isRedis6(this.a.format) && !isRedis6(this.b.format)) return [command];
     return [[name, ...args.slice(0, name === 'XSETID' ? 2 : name === 'XGROUP' ? 4 : args.length)]];
   }

@@ -11,7 +11,7 @@ import { LIBRARY } from '../data.mjs';
 const commandsOf = (text) => text.trim().split(/\s*[;\n]\s*/);
 
 /** The data before each sample. A server skips the commands that it lacks. */
-const SETUP = commandsOf(`
+export const SETUP = commandsOf(`
   FLUSHALL; FUNCTION FLUSH; FUNCTION LOAD $library; SET s 10; SET volatile 1 EX 9999; RPUSH l a b c; SADD t a b c
   SADD u a; HSET h a 1 b 2; HSET e a 1 b 2; HEXPIRE e 9999 FIELDS 1 a; ZADD z 1 a 2 b 3 c; GEOADD g 13 38 a; PFADD p a
   XADD x 1 f v; XADD x 2 f v; XADD x 3 f v; XGROUP CREATE x g 0; XGROUP CREATECONSUMER x g d
@@ -22,7 +22,7 @@ const SETUP = commandsOf(`
   VADD v VALUES 2 1 2 a; VADD v VALUES 2 2 1 b; ARSET ar 0 a b c`);
 
 /** Each sample changes data. `n` is a key that does not exist. */
-const SAMPLES = commandsOf(`
+export const SAMPLES = commandsOf(`
   APPEND s a; DECR s; DECRBY s 2; INCR s; INCRBY s 2; INCRBYFLOAT s 1.5; GETDEL s; GETEX s EX 99; GETEX volatile PERSIST
   GETEX s PXAT 1; GETSET s a; SET s a; SET s a PXAT 1; SETEX s 99 a; PSETEX s 99999 a; SETNX n a; MSET s a n b
   MSETNX n a
@@ -72,7 +72,7 @@ const WITHOUT_SAMPLE = 'cluster|flushslot trimslots sflush bf.loadchunk cf.loadc
  * Changes that the server itself does not count: the padding of a BITFIELD whose every write overflows, and the removal
  * of the references to an entry that was deleted earlier.
  */
-const UNCOUNTED = /^(BITFIELD . OVERFLOW FAIL|XDELEX y DELREF)/;
+export const UNCOUNTED = /^(BITFIELD . OVERFLOW FAIL|XDELEX y DELREF)/;
 const WITH_EVENTS = ['string', 'list', 'set', 'zset', 'hash', 'ReJSON-RL'];
 
 /** Maps `database:key` and `functions` to a type and a text that changes with the content. */
