@@ -41,7 +41,12 @@ export interface FollowState {
   /** The names of the function libraries that this copy has loaded. */
   libraries: readonly string[];
   /** The search indexes and dictionaries that this copy has created, each with the commands that delete it. */
-  definitions: readonly { readonly label: string; readonly drop: readonly (readonly string[])[] }[];
+  definitions: readonly {
+    readonly label: string;
+    readonly drop: readonly (readonly string[])[];
+    /** True for a TEMPORARY index whose timer a cutover has started. */
+    readonly isTimed?: boolean;
+  }[];
   /** The Unix time in ms until which a verified cutover holds the source paused. */
   heldUntil: number;
   /** The `writeMark` of each primary of the target when a cutover was verified. Empty once another run has begun. */

@@ -3,13 +3,19 @@ import { BUILTIN_MODULES } from '../../modules/builtin.js';
 import { definitionsOf, dumpCommandsOf } from '../../modules/definitions.js';
 import type { Definition } from '../../modules/module.js';
 import { type AuxRecord, decodeAuxRecords } from '../../persistence/module-aux.js';
-import { ReplyError } from '../../resp/reply-parser.js';
+import { type Reply, ReplyError } from '../../resp/reply-parser.js';
+import { sleep } from '../net/client-host.js';
 import type { Connection } from '../net/connection.js';
 import type { Deployment } from '../net/deployment.js';
 import { errorOf, isTransient, withoutArguments } from '../net/errors.js';
-import { type Job, type Report, refusalOfAny } from './job.js';
+import { arrayOf } from '../net/reply-decoder.js';
+import { counted } from '../user-error.js';
+import { withLongerTimer, withoutTimer, withoutTimers } from './idle-timers.js';
+import { type Job, Report, refusalOfAny } from './job.js';
 
 type Commands = Definition['create'];
+
+const BUILD_POLL_MS = 20;
 
 export const NO_DEFINITIONS =
   'Search indexes and dictionaries are not copied: this source shows them only in a snapshot, which needs PSYNC.';
@@ -51,6 +57,7 @@ export async function writeDefinitions(
   target: Deployment,
   definitions: readonly Definition[],
   job: Job,
+  keepsTimers = false,
 ): Promise<void> {
   if (definitions.length === 0) return;
   const refusals = new Map<string, string>();
@@ -62,7 +69,10 @@ export async function writeDefinitions(
     for (const definition of definitions) {
       const old = present.find(({ label }) => label === definition.label);
       const existing = i > 0 && old === undefined ? 'skip' : job.existing;
-      const refusal = await writeDefinition(link, definition, old, { ...job, existing });
+      // The target's own index may be the same, timer included.
+      if (existing !== 'replace' && old !== undefined && contentOf(old) === contentOf(definition)) continue;
+      const wanted = keepsTimers ? definition : withoutTimers(definition, job.report);
+      const refusal = await writeDefinition(link, wanted, old, { ...job, existing });
       if (refusal !== null) refusals.set(definition.label, refusal);
     }
   }
@@ -90,6 +100,52 @@ async function writeDefinition(
   return job.existing === 'skip' ? null : write([...(old ?? wanted).drop, ...wanted.create]);
 }
 
+/**
+ * Creates TEMPORARY indexes again with their timers, after a cutover. Clients may go on using them at the source until
+ * the hold ends, so each timer is longer by that time. No document is then deleted earlier than at the source.
+ */
+export async function startTimers(
+  target: Deployment,
+  definitions: readonly Definition[],
+  job: Job,
+  holdMs: number,
+): Promise<void> {
+  const seconds = Math.ceil(holdMs / 1000);
+  const deadline = target.host.monotonicMs() + holdMs / 2;
+  let started = 0;
+  for (const definition of definitions) {
+    const refusals: string[] = [];
+    const report = new Report({ note: () => {}, problem: ({ reason }) => refusals.push(reason) });
+    await writeDefinitions(target, [withLongerTimer(definition, seconds)], { ...job, report }, true);
+    if (refusals.length === 0) started++;
+    else {
+      job.report.note(`The target refuses the timer, so it keeps a permanent ${refusals[0]}`);
+      await writeDefinitions(target, [definition], job);
+    }
+  }
+  for (const { label, create } of definitions)
+    while (await isBeingBuilt(target, create[0]?.[1] ?? '')) {
+      if (target.host.monotonicMs() < deadline) await sleep(target.host, BUILD_POLL_MS);
+      else {
+        job.report.note(
+          `The ${label} is still being built. Its results are incomplete until FT.INFO shows indexing 0.`,
+        );
+        break;
+      }
+    }
+  if (started === 0) return;
+  job.report.note(
+    `The target now has ${counted(started, 'TEMPORARY index', 'TEMPORARY indexes')}. ` +
+      `Each timer is ${seconds} s longer than at the source, ` +
+      'to cover the time in which the clients switch.',
+  );
+}
+
+async function isBeingBuilt(target: Deployment, index: string): Promise<boolean> {
+  const infos = (await target.onPrimaries((link) => ask(link, ['FT.INFO', index]))) as Reply[];
+  return infos.map(arrayOf).some((info) => info.some((one, i) => `${one} ${info[i + 1]}` === 'indexing 1'));
+}
+
 export const contentOf = ({ create }: Definition): string => JSON.stringify(create);
 
 /** Sends commands to every primary. Deleting what is already gone is no problem. */
@@ -97,7 +153,7 @@ export async function runOnPrimaries(target: Deployment, commands: Commands, rep
   const internal = BUILTIN_MODULES.flatMap(({ aux }) => aux?.internalName ?? []);
   for (const args of commands.filter(([, name = '']) => !internal.includes(name)))
     for (const address of target.primaries) {
-      const refusal = await run(await target.link(address), [args]);
+      const refusal = await run(await target.link(address), [withoutTimer(args, report)]);
       if (refusal === null || /unknown index name|index not found/i.test(refusal)) continue;
       reportRefusal(report, `command ${args[0]}`, refusal);
     }

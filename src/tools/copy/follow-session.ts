@@ -106,6 +106,7 @@ export class FollowSession {
     if (streams.length === 0 || snapshots > 0)
       Object.assign(this.job.report, { read: 0, expected: await totalKeys(source) });
     await transfer.begin();
+    await this.mirror.stopTimers();
     if (streams.length === 0) await transfer.byScan(source);
     await Promise.all(
       streams.map(async (feed) => {

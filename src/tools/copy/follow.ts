@@ -5,13 +5,14 @@ import { type FollowState, formatState, newState, parseState } from '../../copy/
 import { Follower, type FollowerSettings } from '../../copy/follower.js';
 import type { Plan } from '../../copy/plan.js';
 import type { Effect, Event, Outcome, Status } from '../../copy/protocol.js';
+import type { Definition } from '../../modules/module.js';
 import { REAL_HOST } from '../net/client-host.js';
 import { countKeys } from '../net/databases.js';
 import { Deployment, type Location } from '../net/deployment.js';
 import { Interrupted } from '../net/errors.js';
 import { UserError } from '../user-error.js';
 import type { Comparison } from './compare.js';
-import { copiesDefinitions, distinctDefinitions, readAuxRecords } from './definitions.js';
+import { copiesDefinitions, distinctDefinitions, readAuxRecords, startTimers } from './definitions.js';
 import { FollowSession } from './follow-session.js';
 import type { Claim, FollowStore } from './follow-store.js';
 import { readLibraries, unionOf } from './functions.js';
@@ -19,6 +20,7 @@ import { databasesOf, type Job, withPlan } from './job.js';
 import { scanKeys, selectKeys } from './key-reader.js';
 import { OwnedKeys } from './owned-keys.js';
 import { makePlan } from './preflight.js';
+import { readStatuses } from './statuses.js';
 import { waitForReplicas } from './target-guard.js';
 import { checkBeforeFlush, flush } from './transfer.js';
 
@@ -51,6 +53,7 @@ export class FollowRunner {
   private wake: () => void = () => {};
   private isAbandoned = false;
   private comparison: Comparison | null = null;
+  private timedDefinitions: readonly Definition[] = [];
   private outcome: Outcome | null = null;
 
   constructor(
@@ -89,8 +92,34 @@ export class FollowRunner {
     }
     signal.removeEventListener('abort', stop);
     if (this.outcome === 'failed') throw failure;
+    if (this.outcome === 'verified' && this.timedDefinitions.length > 0) await this.startTimers();
     const hasVerdict = this.outcome === 'verified' || this.outcome === 'different';
     return { outcome: this.outcome, comparison: hasVerdict ? this.comparison : null, problems: this.problems };
+  }
+
+  /** The cutover stands even if this fails, because the source is paused and the keys are in the target. */
+  private async startTimers(): Promise<void> {
+    const { state, timedDefinitions, options } = this;
+    const job = { ...this.job, existing: 'replace', flushesTarget: false } as const;
+    const labels = new Set(timedDefinitions.map(({ label }) => label));
+    // If the clients do not switch, the timers delete keys that the stream would never name again.
+    state.checkpoints = [];
+    state.definitions = state.definitions.map((one) => (labels.has(one.label) ? { ...one, isTimed: true } : one));
+    try {
+      await this.perform({ kind: 'save' });
+      const target = await Deployment.open(this.target, state.targetNodes);
+      this.opened.push(target);
+      await startTimers(target, timedDefinitions, job, options.holdMs ?? 0);
+      state.verifiedMarks = (await readStatuses(target)).map(({ writeMark }) => writeMark ?? '');
+      await this.perform({ kind: 'save' });
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+      job.report.note(
+        `Check the TEMPORARY search indexes of the target: one may be missing or permanent. ${error.message}`,
+      );
+    } finally {
+      this.disconnect();
+    }
   }
 
   private get problems(): number {
@@ -183,6 +212,7 @@ export class FollowRunner {
         return undefined;
       case 'compare':
         this.comparison = await session.compare();
+        this.timedDefinitions = session.mirror.timedDefinitions;
         return { kind: 'compared', isEqual: this.comparison.differences.length + this.comparison.unlisted === 0 };
       default:
         return effect satisfies never;

@@ -8,6 +8,7 @@ import { type Address, formatAddress } from '../../client/address.js';
 import type { AuditScope } from '../../copy/audit.js';
 import type { FollowState } from '../../copy/follow-state.js';
 import type { Applied, Losses } from '../../copy/protocol.js';
+import type { Definition } from '../../modules/module.js';
 import type { AuxRecord } from '../../persistence/module-aux.js';
 import { ReplyError } from '../../resp/reply-parser.js';
 import { Batch } from '../net/batch.js';
@@ -29,6 +30,7 @@ import {
   writeDefinitions,
 } from './definitions.js';
 import { type Libraries, NO_LIBRARIES, readLibraries, unionOf, writeLibraries } from './functions.js';
+import { hasTimer } from './idle-timers.js';
 import { databasesOf, isSelected, type Job } from './job.js';
 import { askEach, KEYS_PER_BATCH, readKeys, releaseEntries, scanKeys, selectKeys, slotOf } from './key-reader.js';
 import type { KeyWriter } from './key-writer.js';
@@ -72,6 +74,8 @@ export class Mirror {
   readonly large = new LargeKeys();
   /** True if changes come from replication streams, whose positions allow a replay. */
   hasStreams = false;
+  /** The source's TEMPORARY indexes, as far as their present definitions are known. */
+  timedDefinitions: readonly Definition[] = [];
   private dumpMs = 0;
   /** A target that cannot list its definitions would otherwise rebuild every index whenever one changes. */
   private writtenDefinitions = new Set<string>();
@@ -323,6 +327,7 @@ export class Mirror {
     const records = (await readAuxRecords(source)) ?? inSnapshots;
     if (records === null) return this.replayDefinitions(changes);
     const definitions = distinctDefinitions(records, job.report);
+    this.timedDefinitions = definitions.filter(hasTimer);
     const current = definitions.map(({ label, drop }) => ({ label, drop }));
     // A dictionary with other words has other commands to delete it, so its old form is obsolete too.
     const kept = new Set(current.map((each) => JSON.stringify(each)));
@@ -337,12 +342,19 @@ export class Mirror {
     if (await waitForReplicas(target, state.written, job.report)) state.definitions = current;
   }
 
+  /** Drops the indexes whose timers an earlier cutover has started. They could delete keys while these are copied. */
+  async stopTimers(): Promise<void> {
+    const { target, job, state } = this.options;
+    for (const { drop, isTimed } of state.definitions) if (isTimed) await runOnPrimaries(target, drop, job.report);
+  }
+
   /** A primary replicates these commands in a form that can be repeated. */
   private async replayDefinitions(changes: Changes | undefined): Promise<void> {
     const { target, job, beforeWrite } = this.options;
     if (!this.hasStreams) return job.report.noteOnce(NO_DEFINITIONS);
     if (changes?.hasFlush) job.report.noteOnce('The source was flushed. The target keeps its search indexes.');
     if (changes === undefined || changes.definitionCommands.length === 0) return;
+    this.timedDefinitions = [];
     await beforeWrite();
     await runOnPrimaries(target, changes.definitionCommands, job.report);
   }

@@ -11,7 +11,7 @@ import { withDeployment } from '../../../src/tools/net/deployment.js';
 import { type Job, Report, selectionOf } from '../../../src/tools/copy/job.js';
 import { Transfer } from '../../../src/tools/copy/transfer.js';
 import { differences, FAR, readAll, seed } from '../../conformance/copy/data.mjs';
-import { ask, startDeployment } from '../../conformance/copy/deployments.mjs';
+import { ask, runCli, startDeployment } from '../../conformance/copy/deployments.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'sextet-copy-test-'));
@@ -159,4 +159,20 @@ test.each([
 ])('nothing is written from an AOF that cannot be loaded (%#)', async (commands, tail, message) => {
   await expect(copy(aof(commands, tail))).rejects.toThrow(message);
   expect(await keys()).toEqual([]);
+});
+
+test('a TEMPORARY index in an AOF loses its timer, also through a redis-shake file', async () => {
+  const single = await startDeployment({ kind: 'ours' }, { config: { loadmodule: 'redisearch.so' } });
+  onTestFinished(async () => void (await single.stop()));
+  const [server] = single.servers;
+  const path = aof('FT.CREATE one TEMPORARY 99 SCHEMA a TEXT; FT._CREATEIFNX two TEMPORARY 99 SCHEMA a TEXT');
+  const toml = join(dir, 'shake.toml');
+  writeFileSync(toml, `[aof_reader]\nfilepath = '${path}'\n[redis_writer]\naddress = '127.0.0.1:${server.port}'\n`);
+  for (const args of [[path, single.address], [toml]]) {
+    await ask(server, 'FLUSHALL');
+    expect((await runCli('copy', ...args)).output).toContain('created as permanent');
+    const definitions = String(await ask(server, 'FT._DUMP'));
+    expect(definitions).toMatch(/one.*two/s);
+    expect(definitions).not.toContain('TEMPORARY');
+  }
 });

@@ -14,6 +14,7 @@ import { pause } from '../../wait.js';
 import { SPLITTABLE } from '../changes.js';
 import { withDeployment } from '../../net/deployment.js';
 import { distinctDefinitions } from '../definitions.js';
+import { withoutTimer } from '../idle-timers.js';
 import type { Job } from '../job.js';
 import { releaseEntries } from '../key-reader.js';
 import { RdbScanner } from '../rdb-scanner.js';
@@ -70,7 +71,7 @@ export class AofCopy {
     for (const { create } of distinctDefinitions(scanner.auxRecords.splice(0), this.job.report))
       for (const args of create)
         this.group(FIRST_GROUP).addCommand(
-          args.map((arg) => Buffer.from(arg, 'latin1')),
+          withoutTimer(args, this.job.report).map((arg) => Buffer.from(arg, 'latin1')),
           0,
         );
     this.transfer.noteOtherData(scanner);
@@ -107,7 +108,7 @@ export class AofCopy {
     const args = Array.from({ length: request.argc }, (_, i) => request.bytes(i));
     const width = SPLITTABLE.get(scope.name);
     if (scope.of === 'databases') for (const group of this.groups.values()) group.addCommand(args, database);
-    else if (scope.of !== 'keys') this.group(FIRST_GROUP).addCommand(args, database);
+    else if (scope.of !== 'keys') this.group(FIRST_GROUP).addCommand(withoutTimer(args, this.job.report), database);
     else
       for (const i of width === undefined ? scope.keys.slice(0, 1) : scope.keys) {
         const command = width === undefined ? args : [args[0] as Buffer, ...args.slice(i, i + width)];

@@ -8,6 +8,7 @@ import { UserError, withFile } from '../../user-error.js';
 import { Batch, encodeCommand } from '../../net/batch.js';
 import { idOf, SPLITTABLE } from '../changes.js';
 import type { Deployment } from '../../net/deployment.js';
+import { withoutTimer } from '../idle-timers.js';
 import type { Job } from '../job.js';
 import { askEach, slotOf } from '../key-reader.js';
 import { checkWritable } from '../staged-key.js';
@@ -103,7 +104,7 @@ export class DeploymentWriter implements CommandWriter {
     await this.flush();
     // A cluster passes a published message on by itself.
     for (const primary of this.target.primaries.slice(0, name === 'PUBLISH' ? 1 : undefined))
-      await (await this.target.link(primary, database)).call(...args);
+      await (await this.target.link(primary, database)).call(...withoutTimer(args, this.job.report));
   }
 
   private async flush(): Promise<void> {

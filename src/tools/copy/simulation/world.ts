@@ -173,7 +173,7 @@ export class World {
       this.sim.violate(GUARANTEES.owned, `it deletes ${/\r\n(theirs[^\r]*)/.exec(text)?.[1]} in the target`);
   }
 
-  /** A follower also replays commands on large keys, and reads the key again if the target refuses one. */
+  /** A follower also replays the source's commands on indexes and large keys, and handles each refusal itself. */
   private checkCommands(isSource: boolean, bytes: Uint8Array): void {
     const side = isSource ? 'source' : 'target';
     const reader = new AofReader(0);
@@ -182,7 +182,7 @@ export class World {
       const name = request.text(0).toUpperCase();
       const names = [name, ...(request.argc > 1 ? [`${name} ${request.text(1).slice(0, 16).toUpperCase()}`] : [])];
       const isReplayed = (one: string): boolean =>
-        one === 'PERSIST' || REPLAYABLE.has(one.toLowerCase().replace(' ', '|'));
+        /^(PERSIST$|FT\.)/.test(one) || REPLAYABLE.has(one.toLowerCase().replace(' ', '|'));
       const isListed = names.some((one) => LISTED[side].has(one) || (this.run.status !== null && isReplayed(one)));
       if (!isListed && !this.isMisdirected) this.sim.violate(GUARANTEES.checked, `${name} has no row for the ${side}`);
     }
