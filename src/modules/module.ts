@@ -3,9 +3,10 @@
  *
  *   base/modules.ts     one row with the names that the core knows: files, value types, events, ACL categories
  *   NAME/module.ts      a `BuiltinModule`, listed in builtin.ts
+ *   NAME/external.ts    the only file of a module that code outside this directory and sim/ may import
  *
  * The build puts each module into a file of its own, which is loaded when one of its functions is first called. So a
- * `BuiltinModule` consists of plain data and functions only, and no code outside this directory imports a module.
+ * `BuiltinModule` consists of plain data and functions only.
  */
 import type { ByteLink, Host, LinkEvents, LogLevel } from '../base/host.js';
 import type { ModuleName } from '../base/modules.js';
