@@ -67,6 +67,7 @@ const EXCHANGES = [
   ['POST /',                   '["incrby","n",9007199254740993]', {}, '200 {"result":9007199254740993}'],
   ['POST /',                   '\ufeff[ "echo",\r\n true ]\r\n', {},  '200 {"result":"true"}'],
   ['POST /',                   '["echo","é\\ud83d\\ude00"]', {},      '200 {"result":"é😀"}'],
+  ['POST /',                   Buffer.from('["echo","\xff\\u00e9"]', 'latin1'), BASE64, '200 {"result":"/8Op"}'],
   ['POST /',                   ['xread', 'streams', 'block', 0], {},  '200 {"result":null}'],
   ['POST /pipeline',           [['incr', 'p'], ['incr', 'q']], {},    '200 [{"result":1},{"result":1}]'],
   ['POST /pipeline',           [['ping'], ['incr', 'p']], RESP2,      '200 +PONG\r\n:2\r\n'],
