@@ -26,6 +26,8 @@ export interface ExchangeOwner {
 
 /** Longer responses are sent in parts, so that they wait outside the heap and count towards the output limits. */
 const PART_BYTES = 64 * 1024;
+/** A comment, which clients of server-sent events ignore. @upstash/redis reads only the lines with data. */
+const HEARTBEAT = ': heartbeat\n\n';
 
 export class Exchange implements TranscoderEvents {
   private state: 'multi' | 'queued' | 'replies' | 'done' = 'replies';
@@ -38,6 +40,7 @@ export class Exchange implements TranscoderEvents {
   private transaction = '';
   private queuedCount = 0;
   private queueError: string | null = null;
+  private isBetweenEvents = false;
 
   constructor(
     private readonly request: RestRequest,
@@ -76,8 +79,14 @@ export class Exchange implements TranscoderEvents {
     }
   }
 
+  /** Keeps a quiet stream open. It writes nothing before the first event, which decides the status, or inside one. */
+  sendHeartbeat(): void {
+    if (this.isBetweenEvents) this.owner.respond(this.status, this.transcoder.format, HEARTBEAT, false);
+  }
+
   beginReply(line: string): boolean {
     const { kind } = this.request;
+    this.isBetweenEvents = false;
     if (this.state !== 'replies') {
       this.onTransactionReply(line);
       return false;
@@ -91,7 +100,8 @@ export class Exchange implements TranscoderEvents {
   }
 
   endReply(): void {
-    if (this.request.kind === 'stream' && this.status === 200) return;
+    this.isBetweenEvents = this.request.kind === 'stream' && this.status === 200;
+    if (this.isBetweenEvents) return;
     this.replyCount++;
     this.advance();
   }

@@ -5,6 +5,10 @@ import { text as readText } from 'node:stream/consumers';
 import { inspect } from 'node:util';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { environmentOf, startCluster, startServer } from '../../src/embed/start.js';
+import { Exchange } from '../../src/rest/exchange.js';
+import { nodeBackend } from '../../src/server/rest/node-backend.js';
+import { openRestPort } from '../../src/server/rest/rest-port.js';
+import { freePort } from '../support/launcher.mjs';
 
 /** Requests to one endpoint share a connection, so that leaked state would show. */
 const agent = new Agent({ keepAlive: true, maxSockets: 1 });
@@ -196,6 +200,41 @@ describe.each([
     expect(await call(target, 'POST /multi-exec', [['incr', 'app']])).toMatch(/^400 {"error":"NOPERM/);
     expect(await call(target, 'GET /get/app')).toBe('200 {"result":null}');
   });
+});
+
+test.for([
+  ['/subscribe/c', 'data: subscribe,c,1'],
+  ['/psubscribe/c', 'data: psubscribe,c,1'],
+  ['/monitor', 'data: "OK"'],
+])('%s sends heartbeats until the client leaves', async ([path, first]) => {
+  const backend = nodeBackend((await serverWith({ rest: TOKENS })).running.node);
+  const port = await freePort();
+  const timers = new Map();
+  const every = (ms, run) => {
+    timers.set(run, ms);
+    return { cancel: () => timers.delete(run) };
+  };
+  const deps = { note() {}, opened: (listener) => onTestFinished(() => void listener.close()) };
+  await openRestPort({ ...backend, settings: { ...backend.settings, port } }, deps, every);
+  const stream = await listen({ rest: { url: `http://127.0.0.1:${port}`, token: 'full' } }, path);
+  expect([...timers.values()]).toEqual([15_000]);
+  for (const run of timers.keys()) run();
+  await expect.poll(() => stream.text).toBe(`${first}\n\n: heartbeat\n\n`);
+  stream.response.destroy();
+  await expect.poll(() => timers.size).toBe(0);
+});
+
+test('a heartbeat neither precedes the first event nor interrupts one', () => {
+  let text = '';
+  const owner = { describe: () => null, send() {}, respond: (_status, _format, part) => (text += part) };
+  const exchange = new Exchange({ kind: 'stream', encoding: 'events', isReadOnly: false }, owner);
+  exchange.start([['subscribe', 'c']]);
+  for (const byte of '*2\r\n$1\r\na\r\n$3\r\nb\nc\r\n') {
+    exchange.sendHeartbeat();
+    exchange.received(Buffer.from(byte));
+  }
+  exchange.sendHeartbeat();
+  expect(text).toBe('data: a,b\ndata:c\n\n: heartbeat\n\n');
 });
 
 test('commands run as rest-user, while that user is enabled', async () => {

@@ -4,6 +4,7 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import type { Timer } from '../../base/host.js';
 import type { Connection } from '../../node/connections/base-client.js';
 import { requestOf } from '../../proxy/frames.js';
 import { hasHeap } from '../../proxy/memory.js';
@@ -18,9 +19,14 @@ import type { Bodies } from './bodies.js';
 
 /** Node's HTTP server keeps parsing pipelined requests while an earlier one waits. */
 const MAX_WAITING_REQUESTS = 128;
+/** Node's `fetch` ends a response that is silent for 300 seconds, and many HTTP proxies do after 30 or 60. */
+const HEARTBEAT_MS = 15_000;
 const TOO_MANY_CLIENTS = new Refusal('ERR max number of clients reached', 503);
 const NO_USER = new Refusal('WRONGPASS the ACL user of the REST endpoint is disabled or does not exist', 401);
 const CLOSED = new Refusal('ERR the server closed the connection, and the command may have run. See its log.', 503);
+
+/** Starts an interval in real time, which is what a client measures even if the node's clock stands still. */
+export type Every = (ms: number, run: () => void) => Timer;
 
 export class RestConnection implements Connection, ExchangeOwner {
   readonly kind = 'tcp';
@@ -33,6 +39,7 @@ export class RestConnection implements Connection, ExchangeOwner {
   private readonly waiting: [IncomingMessage, ServerResponse][] = [];
   private response: ServerResponse | null = null;
   private exchange: Exchange | null = null;
+  private heartbeats: Timer | null = null;
   private isClosing = false;
   /** True while the server is calling `write`. It cannot take input then. */
   private isInWrite = false;
@@ -41,6 +48,7 @@ export class RestConnection implements Connection, ExchangeOwner {
     private readonly socket: Socket,
     private readonly backend: RestBackend,
     private readonly bodies: Bodies,
+    private readonly every: Every,
   ) {
     this.remote = addressOf(socket.remoteAddress, socket.remotePort);
     this.local = addressOf(socket.localAddress, socket.localPort);
@@ -48,6 +56,7 @@ export class RestConnection implements Connection, ExchangeOwner {
     socket.once('close', () => {
       this.isClosing = true;
       this.exchange = null;
+      this.heartbeats?.cancel();
       this.client?.gone();
     });
   }
@@ -89,7 +98,10 @@ export class RestConnection implements Connection, ExchangeOwner {
     const limit = backend.limits().argumentBytes;
     if (body.length > limit && commands.some((command) => command.some(({ length }) => length > limit)))
       return this.refuse(new Refusal(`ERR max request size exceeded. Limit: ${limit} bytes per argument`));
-    if (request.kind === 'stream') this.closeAfterResponse();
+    if (request.kind === 'stream') {
+      this.closeAfterResponse();
+      this.heartbeats = this.every(HEARTBEAT_MS, () => this.queuedBytes() === 0 && this.exchange?.sendHeartbeat());
+    }
     this.exchange = new Exchange(request, this);
     this.exchange.start(commands);
   }

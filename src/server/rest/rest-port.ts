@@ -4,10 +4,10 @@ import { checkTokens } from '../../rest/request.js';
 import { loadBuiltin } from '../builtin.js';
 import { listenOn } from '../net/listeners.js';
 import type { ListenerDeps } from '../net/open-ports.js';
-import { realTimeout } from '../real-timers.js';
+import { realInterval, realTimeout } from '../real-timers.js';
 import type { RestBackend } from './backend.js';
 import { Bodies } from './bodies.js';
-import { RestConnection } from './connection.js';
+import { type Every, RestConnection } from './connection.js';
 
 /** A few connections beyond `maxclients` stay open briefly, so that their first request can get the reason. */
 const MAX_REFUSED = 16;
@@ -17,6 +17,7 @@ const REFUSED_LIFETIME_MS = 5000;
 export async function openRestPort(
   backend: RestBackend,
   deps: Pick<ListenerDeps, 'note' | 'opened'>,
+  every: Every = realInterval,
 ): Promise<boolean> {
   const { port, bind, backlog } = backend.settings;
   if (port === 0) return true;
@@ -27,7 +28,7 @@ export async function openRestPort(
   }
   const bodies = new Bodies(backend);
   const make = (): Server => {
-    const server = createRestServer(backend, bodies);
+    const server = createRestServer(backend, bodies, every);
     deps.opened(server);
     return server;
   };
@@ -36,11 +37,11 @@ export async function openRestPort(
   return listening.ok;
 }
 
-function createRestServer(backend: RestBackend, bodies: Bodies): Server {
+function createRestServer(backend: RestBackend, bodies: Bodies, every: Every): Server {
   const connections = new WeakMap<Socket, RestConnection>();
   let refusedCount = 0;
   const accept = (socket: Socket): RestConnection => {
-    const connection = new RestConnection(socket, backend, bodies);
+    const connection = new RestConnection(socket, backend, bodies, every);
     connections.set(socket, connection);
     if (connection.client !== null) return connection;
     const timer = realTimeout(REFUSED_LIFETIME_MS, () => socket.destroy());
