@@ -2,6 +2,7 @@
  * Decides which commands a request may run, before the server applies its ACLs. The requests of an HTTP connection
  * share one client of the server, so no command may change that client's state.
  */
+import { NO_CURSORS, usesCursor } from '../base/search-cursors.js';
 import { decodeText } from '../base/text.js';
 import type { Command } from './json-commands.js';
 import type { RestRequest } from './request.js';
@@ -37,8 +38,9 @@ export function checkCommand(command: Command, info: CommandInfo | null, request
   const container = name.includes('|') ? name.slice(0, name.indexOf('|')) : name;
   const isUnfit = STATEFUL.has(name) || STATEFUL.has(container) || (info?.isBlocking && mayBlock(name, command));
   if (isUnfit && !ALLOWED.has(name)) return notAllowed(name.startsWith('xread') ? `${name} block` : name);
-  if (!request.isReadOnly || ALSO_FOR_READERS.has(name) || (info?.isReadOnly && !NOT_FOR_READERS.has(name)))
-    return null;
+  if (!request.isReadOnly || ALSO_FOR_READERS.has(name)) return null;
+  if (usesCursor(name, command.length, (i) => /^withcursor$/i.test(command[i]))) return NO_CURSORS;
+  if (info?.isReadOnly && !NOT_FOR_READERS.has(name)) return null;
   return `NOPERM this user has no permissions to run the '${name}' command`;
 }
 

@@ -202,6 +202,21 @@ describe.each([
   });
 });
 
+test.for([startServer, startCluster])('the read-only token cannot open, read or delete a cursor: %#', async (start) => {
+  const target = await start({ rest: TOKENS, modules: ['search'], data: { a: { f: 'x' }, b: { f: 'x' } } });
+  onTestFinished(() => target.close());
+  const run = (line, headers = {}, prefix = []) => call(target, 'POST /', [...prefix, ...line.split(' ')], headers);
+  await run('FT.CREATE i SCHEMA f TEXT');
+  await expect.poll(() => run('FT.AGGREGATE i * LOAD 1 f', READER)).toContain('["f","x"],["f","x"]');
+  const open = 'FT.AGGREGATE i * LOAD 1 f WithCursor COUNT 1';
+  const id = JSON.parse((await run(open)).slice('200 '.length)).result[1];
+  for (const line of [open, 'FT.HYBRID i SEARCH x WITHCURSOR', `FT.CURSOR READ i ${id}`, `FT.CURSOR DEL i ${id}`])
+    for (const prefix of [[], ['eval_ro', CALL_ARGV, 0]])
+      expect(await run(line, READER, prefix), line).toMatch(/^400 {"error":"NOPERM/);
+  const inScript = start === startServer ? ['eval_ro', CALL_ARGV, 0] : [];
+  expect(await run(`FT.CURSOR DEL i ${id}`, {}, inScript)).toBe('200 {"result":"OK"}');
+});
+
 test.for([
   ['/subscribe/c', 'data: subscribe,c,1'],
   ['/psubscribe/c', 'data: psubscribe,c,1'],

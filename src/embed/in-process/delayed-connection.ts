@@ -73,6 +73,10 @@ export class DelayedConnection implements Connection {
     return this.link.requiresToken === true;
   }
 
+  get hasReadOnlyToken(): boolean {
+    return this.link.hasReadOnlyToken === true;
+  }
+
   get remote(): string {
     return this.link.remote;
   }

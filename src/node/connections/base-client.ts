@@ -31,6 +31,8 @@ export interface Connection extends ReplyLink {
   readonly isSecure?: boolean;
   /** True for a connection of the REST endpoint. Its token takes the place of a password in protected mode. */
   readonly requiresToken?: boolean;
+  /** True if the latest request on a connection of the REST endpoint had the read-only token. */
+  readonly hasReadOnlyToken?: boolean;
   /** Returns the values of a field in the client's verified certificate. */
   certificateNames?(field: 'CN' | 'URI'): readonly string[];
   /** The file descriptor for CLIENT LIST, or -1 if there is none. */

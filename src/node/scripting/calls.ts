@@ -156,7 +156,8 @@ export class Calls {
     if (refusal !== null || caller.fromPrimary) return refusal;
     // A cluster node cannot tell which requests of the proxy came through REST.
     if (redirector !== null) return config.luaKeyLocking ? checkShardCall(command, request, redirector) : null;
-    return readsOnly && caller.link.requiresToken === true ? checkReadOnlyCall(command) : null;
+    if (!readsOnly || caller.link.requiresToken !== true) return null;
+    return checkReadOnlyCall(command, request, caller.link.hasReadOnlyToken === true);
   }
 
   private writeRefusal({ caller, conditions }: RunContext): string | null {

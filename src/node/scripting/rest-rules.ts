@@ -1,4 +1,5 @@
 /** What a script may not do behind the REST endpoint, although Redis allows it. Each check returns an error or null. */
+import { NO_CURSORS, usesCursor } from '../../base/search-cursors.js';
 import { FLAG } from '../../commands/row.js';
 import type { Command } from '../../commands/table.js';
 import type { NodeId } from '../../gossip/node-table.js';
@@ -9,7 +10,12 @@ import type { SlotView } from '../../slots/redirect.js';
 const WHOLE_KEYSPACE = ['scan', 'keys', 'dbsize', 'flushdb', 'flushall'];
 
 /** The read-only token may run EVAL_RO, which excludes only writes to keys, and not commands such as SLOWLOG RESET. */
-export function checkReadOnlyCall({ name, flags }: Command): string | null {
+export function checkReadOnlyCall(
+  { name, flags }: Command,
+  request: Request,
+  hasReadOnlyToken: boolean,
+): string | null {
+  if (hasReadOnlyToken && usesCursor(name, request.argc, (i) => request.is(i, 'withcursor'))) return NO_CURSORS;
   return (flags & FLAG.ADMIN) === 0 ? null : `NOPERM a read-only script cannot run the '${name}' command in REST`;
 }
 

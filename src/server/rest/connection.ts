@@ -32,6 +32,7 @@ export class RestConnection implements Connection, ExchangeOwner {
   readonly kind = 'tcp';
   readonly descriptor = -1;
   readonly requiresToken = true;
+  hasReadOnlyToken = false;
   readonly remote: string;
   readonly local: string;
   /** Null if the server has refused the connection. */
@@ -102,6 +103,7 @@ export class RestConnection implements Connection, ExchangeOwner {
       this.closeAfterResponse();
       this.heartbeats = this.every(HEARTBEAT_MS, () => this.queuedBytes() === 0 && this.exchange?.sendHeartbeat());
     }
+    this.hasReadOnlyToken = request.isReadOnly;
     this.exchange = new Exchange(request, this);
     this.exchange.start(commands);
   }
