@@ -27,10 +27,17 @@ local MARK, REFUSED = {}, {}
 -- Threads hidden from the script: those of pcall (mapped to their caller), and the script's own (mapped to false).
 local hidden = setmetatable({}, { __mode = 'k' })
 
+-- Coroutines that a hook has suspended. To the script they are running, so the debugger's eval must not resume them.
+local interrupted = setmetatable({}, { __mode = 'k' })
+
 local function go_on(thread, ok, ...)
   if not ok or status(thread) == 'dead' then return ok, ... end
   if (...) == MARK then return ok, select(2, ...) end
-  if can_yield() then yield() end
+  if can_yield() then
+    interrupted[thread] = true
+    yield()
+    interrupted[thread] = nil
+  end
   return go_on(thread, resume(thread))
 end
 
@@ -85,6 +92,7 @@ local in_c = {}
 local threads = { create = guard(create, in_c, 'read'), status = status }
 function threads.yield(...) return resumed(yield(MARK, ...)) end
 function threads.resume(thread, ...)
+  if interrupted[thread] then return false, 'cannot resume normal coroutine' end
   return go_on(thread, resume(thread, ...))
 end
 function threads.wrap(f)

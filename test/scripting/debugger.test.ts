@@ -196,3 +196,41 @@ test('EVALSHA and an EVAL in a transaction are refused', () => {
   client.cmd('EVAL return 0');
   expect(client.cmd('EXEC')).toMatch(/cannot be debugged inside a transaction/);
 });
+
+describe.each(['YES', 'SYNC'])('the mode %s survives eval that', (mode) => {
+  const STOPPED_IN_COROUTINE = `local outer = coroutine.create(function()
+    KEYS.inner = coroutine.create(function()
+      local text = string.rep('x', 100)
+      redis.breakpoint()
+      return text
+    end)
+    return pcall(coroutine.resume, KEYS.inner)
+  end)
+  KEYS.outer = outer
+  return {coroutine.resume(outer)}`;
+
+  test.each([
+    'coroutine.resume(KEYS.inner)',
+    'coroutine.resume(KEYS.outer)',
+    'coroutine.resume(KEYS.inner) coroutine.resume(KEYS.outer) KEYS.inner, KEYS.outer = nil collectgarbage()',
+    'collectgarbage() for i = 1, 10000 do KEYS[i] = {i} end',
+    'coroutine.yield()',
+    'coroutine.wrap(function() redis.breakpoint() coroutine.yield() end)()',
+    'loadstring("redis.breakpoint()\\nreturn 1", "@user_script")()',
+    'redis.pcall("script", "flush"), redis.pcall("function", "flush"), redis.pcall("eval", "return 1", 0)',
+    'local t = {} t[t] = t return t',
+    'error(setmetatable({}, {__index = function() error() end, __tostring = error}))',
+    'local function f() return 1 + f() end f()',
+    'local p = newproxy and newproxy(true) getmetatable(p).__gc = function() redis.debug(1) error() end',
+  ])('runs %s', (code) => {
+    const server = new TestNode();
+    const { send } = debug(server, mode, STOPPED_IN_COROUTINE);
+    expect(send('c')).toContain('Stopped at 5');
+    send('eval', code);
+    send('eval', 'collectgarbage()');
+    expect(send('print', 'text')).toContain('xxxx');
+    expect(send('trace')).toContain('return text');
+    expect(send('c')).toMatch(/<endsession>\r\n\*4\r\n.*x{100}/s);
+    expect(server.connect().run('EVAL', 'return 1', '0')).toBe(':1\r\n');
+  });
+});
