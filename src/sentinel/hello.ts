@@ -7,6 +7,7 @@ import {
   addPeer,
   entriesOf,
   findReplica,
+  isPlausibleEpoch,
   raiseEpoch,
   removePeer,
   runReconfigScript,
@@ -14,11 +15,20 @@ import {
 } from './instances.js';
 import { dropConnections, send } from './links.js';
 import { type Address, currentAddress, type Instance, isSameAddress, type Peer, type Primary } from './model.js';
-import { addressOf, afterLookup, ipOf, isLookedUp } from './names.js';
+import { addressOf, afterLookup, ipOf, isLookedUp, needsLookup } from './names.js';
 import { isPort, parseEpoch, parseWhole } from './settings.js';
 import type { State } from './state.js';
 
 export const HELLO_CHANNEL = '__sentinel__:hello';
+
+/** Every client of a monitored server can publish a hello, and its fields reach the file, the log, events and DNS. */
+const RUN_ID = /^[!-~]{1,40}$/;
+const HOST = /^[\w.:%-]{1,255}$/;
+/** Each peer costs a connection and a line in the file. */
+const MAX_PEERS = 256;
+/** Limits the names that hellos add to the cache, and the hellos that wait for one name. Hellos are repeated. */
+const MAX_NAMES = 1024;
+const MAX_WAITING = 64;
 
 export function sendHello(state: State, instance: Instance, localHost: string): void {
   const { globals, environment } = state;
@@ -38,7 +48,9 @@ export function onHello(state: State, message: string): void {
   const primary = state.primaries.get(name);
   const [currentEpoch, configEpoch] = [parseEpoch(current), parseEpoch(config)];
   if (fields.length !== 8 || primary === undefined || currentEpoch === null || configEpoch === null) return;
-  if (runId === '' || runId === state.myId) return;
+  if (!RUN_ID.test(runId) || runId === state.myId || !HOST.test(host) || !HOST.test(primaryHost)) return;
+  if (!isPlausibleEpoch(state, currentEpoch) || !isPlausibleEpoch(state, configEpoch)) return;
+  if (!hasRoomFor(state, host) || !hasRoomFor(state, primaryHost)) return;
   const sender = announcedAddress(state, host, port);
   const peer = sender === null ? null : findOrAddPeer(state, primary, sender, runId);
   raiseEpoch(state, primary, currentEpoch > configEpoch ? currentEpoch : configEpoch);
@@ -52,6 +64,12 @@ export function onHello(state: State, message: string): void {
   const isKnown = isSameAddress(primary.address, address) || findReplica(primary, address) !== undefined;
   if (!isKnown && !isLookedUp(state, primaryHost)) afterLookup(state, primaryHost, () => onHello(state, message));
   else if (isNewer || winsTie(primary, address)) adoptConfig(state, peer, address, configEpoch);
+}
+
+function hasRoomFor(state: State, host: string): boolean {
+  const entry = state.names.get(host.toLowerCase());
+  if (entry !== undefined) return entry.waiting.length < MAX_WAITING;
+  return !needsLookup(state, host) || state.names.size < MAX_NAMES;
 }
 
 /**
@@ -72,13 +90,17 @@ function announcedAddress(state: State, host: string, portText: string): Address
   return address;
 }
 
-function findOrAddPeer(state: State, primary: Primary, address: Address, runId: string): Peer {
+function findOrAddPeer(state: State, primary: Primary, address: Address, runId: string): Peer | null {
   const known = primary.peers.find((peer) => peer.runId === runId);
   if (known !== undefined && isSameAddress(known.address, address)) return known;
   // An unresolved name may belong to the known address.
   if (known !== undefined && ipOf(address.host) === null && !isLookedUp(state, address.host)) return known;
   // A sentinel that lost its file returns at the same address with a new ID. It must not count twice.
   const replaced = primary.peers.find((peer) => peer !== known && isSameAddress(peer.address, address));
+  if (known === undefined && replaced === undefined && primary.peers.length >= MAX_PEERS) {
+    state.log('verbose', `Ignoring the sentinel ${runId}: ${primary.name} already has ${MAX_PEERS} other sentinels`);
+    return null;
+  }
   if (known !== undefined) {
     state.emit('notice', '+sentinel-address-switch', primary, `ip ${address.host} port ${address.port} for ${runId}`);
     movePeer(state, known, address);

@@ -110,8 +110,21 @@ export function runReconfigScript(state: State, primary: Primary, role: string, 
 }
 
 export function raiseEpoch(state: State, primary: Primary, epoch: bigint): void {
-  if (epoch <= state.currentEpoch) return;
+  if (epoch <= state.currentEpoch || !isPlausibleEpoch(state, epoch)) return;
   state.currentEpoch = epoch;
   state.save();
   state.emitText('warning', '+new-epoch', String(epoch), primary);
+}
+
+/** Far more elections than a group can hold, and half of the range of an epoch. */
+const HIGH_EPOCH = 2n ** 62n;
+/** Above `HIGH_EPOCH`, a sentinel can catch up on this many elections with one message. */
+const MAX_HIGH_EPOCH_STEP = 1_000_000n;
+
+/**
+ * One message must not use up the epochs. After the last one no failover could win, and the next would write a file
+ * that does not load.
+ */
+export function isPlausibleEpoch(state: State, epoch: bigint): boolean {
+  return epoch - MAX_HIGH_EPOCH_STEP <= (state.currentEpoch > HIGH_EPOCH ? state.currentEpoch : HIGH_EPOCH);
 }

@@ -212,6 +212,38 @@ describe('commands', () => {
     expect(client.cmd('INFO sentinel')).toContain('address=127.0.0.1:0,slaves=0,sentinels=1');
   });
 
+  test.each([
+    ['a line break in its ID', '127.0.0.2,1,a\nsentinel remove m,0,m,127.0.0.1,1,0'],
+    ['a long ID', `127.0.0.2,1,${A}a,0,m,127.0.0.1,1,0`],
+    ['a line break in its host', `a\r\nb,1,${A},0,m,127.0.0.1,1,0`],
+    ['a zero byte in its host', `a\0b,1,${A},0,m,127.0.0.1,1,0`],
+    ["a space in the primary's host", `127.0.0.2,1,${A},1,m,a b,1,1`],
+    ['the last current epoch', `127.0.0.2,1,${A},${2n ** 63n - 1n},m,127.0.0.1,1,0`],
+    ['the last config epoch', `127.0.0.2,1,${A},0,m,127.0.0.1,1,${2n ** 63n - 1n}`],
+  ])('a hello with %s changes nothing', (_, message) => {
+    const { client, file, lookups } = start([MONITOR, 'sentinel resolve-hostnames yes']);
+    const before = file();
+    client.run('PUBLISH', '__sentinel__:hello', message);
+    expect([file(), lookups]).toEqual([before, []]);
+  });
+
+  test('a request for a vote cannot use up the epochs', () => {
+    const { client, file } = start([MONITOR]);
+    for (const epoch of [2n ** 62n + 1n, 2n ** 63n - 1n])
+      client.cmd(`SENTINEL IS-MASTER-DOWN-BY-ADDR 127.0.0.1 0 ${epoch} ${A}`);
+    expect(file()).toContain(`sentinel current-epoch ${2n ** 62n + 1n}`);
+  });
+
+  test('hellos add a limited number of peers, lookups and waiting messages', () => {
+    const { client, node, lookups } = start([MONITOR, 'sentinel resolve-hostnames yes']);
+    const hello = (text: string) => client.run('PUBLISH', '__sentinel__:hello', text);
+    for (let i = 1; i <= 100; i++) hello(`127.0.0.2,1,id1,0,m,slow,1,${i}`);
+    expect(node.core.state.names.get('slow')!.waiting).toHaveLength(64);
+    for (let i = 2; i <= 1100; i++) hello(`host${i},1,id${i},0,m,127.0.0.1,1,0`);
+    expect(client.cmd('INFO sentinel')).toContain('sentinels=257');
+    expect(lookups).toHaveLength(1024);
+  });
+
   test('SENTINEL HELP and COMMAND DOCS describe every subcommand', () => {
     const { client } = start([]);
     expect(client.cmd('SENTINEL HELP')).toContain('+FAILOVER <master-name> [COORDINATED | FORCE]\r\n');
