@@ -39,6 +39,8 @@ const KEEP = constants.O_RDONLY | (constants.O_NONBLOCK ?? 0) | (constants.O_NOF
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (constants.O_NOFOLLOW ?? 0);
 
 export class RealFiles implements Files {
+  /** Called after each write to an open file, which is before the replies that depend on it. */
+  onAppend = (): void => {};
   private hasWarnedDirFsync = false;
 
   /** The `note` callback logs warnings about file system limitations. `locks` has the locked paths. */
@@ -152,8 +154,8 @@ export class RealFiles implements Files {
     try {
       // Deno refuses O_TRUNC together with O_APPEND.
       if (how === 'new') closeSync(openReplacement(systemPath(path), CREATE, replaces && systemPath(replaces)));
-      if (this.isWindows) return new WindowsLogFile(openSync(systemPath(path), APPEND & ~constants.O_APPEND, 0o644));
-      return new RealLogFile(openSync(systemPath(path), APPEND, 0o644));
+      const file = openSync(systemPath(path), this.isWindows ? APPEND & ~constants.O_APPEND : APPEND, 0o644);
+      return new (this.isWindows ? WindowsLogFile : RealLogFile)(file, () => this.onAppend());
     } catch (error) {
       throw asFileError(error);
     }

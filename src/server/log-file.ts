@@ -23,7 +23,10 @@ export class RealLogFile implements AppendFile {
   private isClosed = false;
   private failure: FileError | null = null;
 
-  constructor(protected readonly file: number) {}
+  constructor(
+    protected readonly file: number,
+    private readonly onAppend = (): void => {},
+  ) {}
 
   /**
    * Appends `bytes`, retrying after short writes. Returns the number of bytes written. Throws only if an error occurs
@@ -39,6 +42,7 @@ export class RealLogFile implements AppendFile {
     } catch (error) {
       if (written === 0) throw asFileError(error);
     }
+    this.onAppend();
     return written;
   }
 

@@ -10,6 +10,7 @@ import type { LogLevel } from '../base/host.js';
 import { isCommandName } from '../node/config/command-names.js';
 import { Node } from '../node/node.js';
 import { openModuleFiles } from './libraries.js';
+import { AofWatch } from './aof-watch.js';
 import { logStartup, readyLines, showLogo, warnIfOpen } from './banner.js';
 import { saveCodeCache } from './bundle/api.js';
 import { reportCrashes } from './crash.js';
@@ -36,22 +37,37 @@ import { openRestPort } from './rest/rest-port.js';
 import { RealSupervisor } from './supervisor.js';
 import { Tls } from './tls/tls.js';
 
+const AOF_CHECK_MS = 500;
+
 export function main(): void {
   openModuleFiles();
   void (isSentinelMode(process.argv) ? startSentinel : start)(installSignalHandlers());
 }
 
-/** Runs a server like `main`, and calls `onReady` once it has loaded its data. */
+/**
+ * Runs a development server like `main`, and calls `onReady` once it has loaded its data. The server exits when its AOF
+ * is gone, before it acknowledges another write. Its users then start a new one.
+ */
 export function runServer(onReady: () => void): void {
   openModuleFiles();
-  void start(installSignalHandlers(), new Set(), onReady);
+  void start(installSignalHandlers(), new Set(), (node, host) => {
+    const watch = new AofWatch(node.storage.aof);
+    host.files.onAppend = () => {
+      if (watch.isIntact()) return;
+      node.log('warning', 'The files of the AOF were deleted or replaced. Exiting.');
+      process.exit(0);
+    };
+    host.files.onAppend();
+    host.every(AOF_CHECK_MS, host.files.onAppend);
+    onReady();
+  });
 }
 
 /** `locks` has the paths of the files that the process has locked. They stay locked during DEBUG RESTART. */
 async function start(
   setSignalReceiver: ReturnType<typeof installSignalHandlers>,
   locks = new Set<string>(),
-  onReady = (): void => {},
+  onReady = (_node: Node, _host: RealHost): void => {},
 ): Promise<void> {
   const line = parseCommandLine(enterNodeDirectory(process.argv.slice(2)), realConfigEnv(isCommandName));
   if (!line.ok) return refuseConfig(line.stderr, [...line.notes, line.log]);
@@ -74,7 +90,7 @@ async function start(
   node.fatal = (reason) => die(new Error(decodeText(reason)));
   beforeExit = () => node.storage.aof.finish();
   const listeners: Server[] = [];
-  const restarter = new Restarter(node, host, setSignalReceiver, () => void start(setSignalReceiver, locks));
+  const restarter = new Restarter(node, host, setSignalReceiver, () => void start(setSignalReceiver, locks, onReady));
   node.machine = { ...realMachine(die, () => cleanUp(config, log, listeners)), restart: restarter.restart };
   node.supervisor = supervisor;
   setSignalReceiver((signal) => node.server.shutdown.signal(signal));
@@ -114,7 +130,7 @@ async function start(
     warnIfOpen(config, node.access.requiresAuth, log);
     supervisor.ready(node.isReplica);
     node.server.oomScore.apply();
-    onReady();
+    onReady(node, host);
   });
   reclaimMemory(node);
 }

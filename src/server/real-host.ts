@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { arch, freemem, release, totalmem, type } from 'node:os';
 import { performance } from 'node:perf_hooks'; // faster than the global, which is a getter
 import { byteString, decodeText } from '../base/text.js';
-import type { Files, Host, LinkEvents, LogSink, OomScores, ProcessInfo, StreamAddress, Timer } from '../base/host.js';
+import type { Host, LinkEvents, LogSink, OomScores, ProcessInfo, StreamAddress, Timer } from '../base/host.js';
 import type { CertificateInfo, CertificateRole, WasmModule } from '../base/host.js';
 import { asFileError, attempt } from './file-error.js';
 import { RealFiles } from './files.js';
@@ -21,7 +21,7 @@ import { startWriter } from './file-writer.js';
 import type { Tls } from './tls/tls.js';
 
 export class RealHost implements Host {
-  readonly files: Files;
+  readonly files: RealFiles;
   readonly startWriter = startWriter;
   readonly process: ProcessInfo;
   readonly oomScores?: OomScores;

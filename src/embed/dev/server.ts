@@ -31,7 +31,10 @@ export async function serveDirectory(runServer: (onReady: () => void) => void): 
   const settings = await completed(wanted, readSettings(dir));
   writeFileSync(FILES.config, `# Generated at each start. Edits are lost.\n${allLinesOf(settings).join('\n')}\n`);
   process.argv.splice(2, process.argv.length, FILES.config);
+  let isReady = false;
   runServer(() => {
+    if (isReady) return; // after DEBUG RESTART
+    isReady = true;
     writeFileSync(FILES.settings, `${JSON.stringify(settings, null, 2)}\n`);
     exitIfRemoved(join(dir, FILES.settings));
     users.ready();
@@ -62,7 +65,7 @@ async function choosePort(previous: number | undefined, reserved = 0): Promise<n
   return (await freePorts(1, Math.random, [reserved]))[0]!;
 }
 
-/** The server would otherwise go on acknowledging writes to a deleted AOF. Its users start an empty one. */
+/** Nobody could join the server without its settings file. Its users start a new one. */
 function exitIfRemoved(path: string): void {
   const { ino } = statSync(path);
   setInterval(() => statSync(path, { throwIfNoEntry: false })?.ino === ino || process.exit(0), DIRECTORY_CHECK_MS);

@@ -1,6 +1,6 @@
 /** Development mode with real processes. The tests mostly wait for servers to exit, so they run concurrently. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
-import { symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build } from 'esbuild';
@@ -117,6 +117,31 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
     expect(await call(server, 'DBSIZE')).toBe(0);
     await expect(client.use({ dir: moved, port: server.port })).rejects.toThrow('Address already in use');
     expect(await call(await client.use({ dir: moved }), 'GET', 'k')).toBe('v');
+  });
+
+  const remove = (path) => rmSync(path, { recursive: true });
+  const replace = (path) => {
+    renameSync(path, `${path}-old`);
+    cpSync(`${path}-old`, path, { recursive: true });
+  };
+  test.for([
+    ['deleted', '', remove],
+    ['deleted', 'appendonlydir', remove],
+    ['deleted', 'appendonlydir/appendonly.aof.manifest', remove],
+    ['replaced', '', replace],
+    ['replaced', 'appendonlydir', replace],
+  ])('acknowledges no write to files that were %s: "%s"', async ([, name, damage]) => {
+    const dir = join(mkdtempSync(join(parent, 'damaged-')), 'data');
+    const server = await newClient().use({ dir });
+    const pid = await pidOf(server);
+    await call(server, 'BGREWRITEAOF');
+    await until(async () => (await call(server, 'INFO', 'persistence')).includes('aof_rewrite_in_progress:0'));
+    await call(server, 'SET', 'k', 'v');
+    expect(await pidOf(server)).toBe(pid);
+    damage(join(dir, name));
+    const reply = await call(server, 'SET', 'late', 'v').catch(() => null);
+    await untilReplaced(server, pid);
+    expect(await call(server, 'GET', 'late')).toBe(reply === 'OK' ? 'v' : null);
   });
 
   test('is not started if REDIS_URL is set', async () => {
