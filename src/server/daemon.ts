@@ -8,7 +8,9 @@ import { spawn } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
 import { decodeText } from '../base/text.js';
 import type { Config } from '../node/config/config.js';
+import { asFileError } from './file-error.js';
 import type { Log } from './logger.js';
+import { MAY_SPAWN, SPAWN_DENIED } from './permissions.js';
 
 const BACKGROUND_VARIABLE = 'SEXTET_IN_BACKGROUND';
 const DEFAULT_PID_FILE = '/var/run/redis.pid';
@@ -16,6 +18,11 @@ const DEFAULT_PID_FILE = '/var/run/redis.pid';
 /** Starts a background process if `daemonize` is enabled. Returns true if the current process must now exit. */
 export function daemonize(config: Config): boolean {
   if (!config.daemonize || isInBackground()) return false;
+  if (!MAY_SPAWN) {
+    process.stderr.write(`Cannot daemonize: ${SPAWN_DENIED}\n`);
+    process.exitCode = 1;
+    return true;
+  }
   const [, script = '', ...args] = process.argv;
   const child = spawn(process.execPath, [...process.execArgv, script, ...args], {
     cwd: START_DIR,
@@ -55,7 +62,11 @@ export function removePidFile(config: Config, log: Log): void {
   const path = pidFileOf(config);
   if (path === '') return;
   log.log('notice', 'Removing the pid file.');
-  rmSync(path, { force: true });
+  try {
+    rmSync(path, { force: true });
+  } catch (error) {
+    log.log('warning', `Cannot remove the pid file: ${asFileError(error).message}`);
+  }
 }
 
 function pidFileOf(config: Config): string {

@@ -9,7 +9,7 @@ const OWNER_READ_WRITE = 0o600;
 const GROUP = 0o070;
 const OTHERS = 0o007;
 /** The errors of a process that may not give a file away, and of a file system without owners or modes. */
-const NOT_POSSIBLE = new Set(['EPERM', 'EACCES', 'EINVAL', 'ENOTSUP', 'ENOSYS']);
+const NOT_POSSIBLE = new Set(['EPERM', 'EACCES', 'EINVAL', 'ENOTSUP', 'ENOSYS', 'ERR_ACCESS_DENIED']);
 
 /** Opens a file to write it. If `replaced` exists, nobody else can read the new file who cannot read that one. */
 export function openReplacement(path: string, flags: number, replaced: string | undefined): number {

@@ -15,6 +15,7 @@ import type { Writable } from 'node:stream';
 import type { FileWriter, WriterResult, WriterOptions } from '../base/host.js';
 import { openReplacement } from './file-access.js';
 import { asFileError } from './file-error.js';
+import { MAY_SPAWN } from './permissions.js';
 import { systemPath } from './system-path.js';
 
 const PROGRAM = 'cat';
@@ -46,7 +47,8 @@ export function startWriter(
   } catch (error) {
     throw asFileError(error);
   }
-  if (!forks) return new ThreadWriter({ pid: process.pid, path: initialPath, file, syncsIncrementally }, ended);
+  if (!forks || !MAY_SPAWN)
+    return new ThreadWriter({ pid: process.pid, path: initialPath, file, syncsIncrementally }, ended);
   const child = spawn(PROGRAM, [], { stdio: ['pipe', file, 'pipe'] });
   child.on('error', () => {}); // a failed spawn is detected by the missing pid
   if (child.pid === undefined) {

@@ -12,6 +12,7 @@ import { existsSync } from 'node:fs';
 import { byteString } from '../base/text.js';
 import type { Supervisor } from '../node/machine.js';
 import type { Log } from './logger.js';
+import { MAY_SPAWN, SPAWN_DENIED } from './permissions.js';
 
 type Kind = Supervisor['kind'];
 
@@ -62,6 +63,7 @@ export class RealSupervisor implements Supervisor {
 
   notify(...args: string[]): void {
     if (this.kind !== 'systemd') return;
+    if (!MAY_SPAWN) return this.log?.log('warning', `systemd supervision error: ${SPAWN_DENIED}`);
     const child = spawn(PROGRAM, args, { stdio: ['ignore', 'ignore', 'pipe'] });
     let stderrText = '';
     child.stderr.on('data', (text: Buffer) => (stderrText += text.toString()));

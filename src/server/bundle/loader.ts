@@ -14,6 +14,7 @@ import { pathToFileURL } from 'node:url';
 import { cachedDataVersionTag } from 'node:v8';
 import { Script } from 'node:vm';
 import { crc32 } from 'node:zlib';
+import { HAS_PERMISSION_MODEL } from '../permissions.js';
 import { CodeCache, cacheDirectory } from './code-cache.js';
 import type { BundleLoader, RunStage } from './api.js';
 
@@ -133,8 +134,12 @@ export class Bundle {
   }
 }
 
-/** Bun has no V8, and Deno would ask for permissions. Node 22 has `crc32` only since 22.2. */
+/**
+ * Bun has no V8, and Deno would ask for permissions. Node 22 has `crc32` only since 22.2. A process under Node's
+ * permission model must not write code that unrestricted processes will run.
+ */
 function openCache(): CodeCache | null {
+  if (HAS_PERMISSION_MODEL) return null;
   if (process.versions.bun !== undefined || process.versions.deno !== undefined || crc32 === undefined) return null;
   const dir = cacheDirectory(process.env, process.platform);
   return dir === null || isInMissingHome(dir) ? null : new CodeCache(dir);

@@ -11,6 +11,7 @@ import { spawnSync } from 'node:child_process';
 import { closeSync, constants, openSync } from 'node:fs';
 import { FileError } from '../../base/host.js';
 import { asFileError, codeOf } from '../file-error.js';
+import { MAY_SPAWN } from '../permissions.js';
 import { hasLivingOwner, takeOwnerFile } from './owner-file.js';
 
 type LockOutcome = 'taken' | 'held by another' | 'unknown here';
@@ -69,7 +70,7 @@ function lockByOpening(path: string): LockOutcome {
  */
 export function lockByChild(path: string, limitMs: number): LockOutcome {
   const file = open(path);
-  if (process.platform === 'linux') {
+  if (process.platform === 'linux' && MAY_SPAWN) {
     const { status, stderr, error } = spawnSync('flock', ['-x', '-n', '3'], {
       stdio: ['ignore', 'ignore', 'pipe', file],
       timeout: limitMs,

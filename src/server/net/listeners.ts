@@ -12,6 +12,7 @@ import { dirname } from 'node:path';
 import { getSystemErrorName } from 'node:util';
 import { byteString, decodeText } from '../../base/text.js';
 import type { Config } from '../../node/config/config.js';
+import { MAY_SPAWN, SPAWN_DENIED } from '../permissions.js';
 
 export type Listening = { ok: true; servers: Server[] } | { ok: false; line: string };
 
@@ -131,7 +132,7 @@ const LOOKUP = "require('dns').lookup(process.env.LOOKUP, 4, (_, address = '') =
 function lookupSync(name: string): string {
   const env = { ...process.env, LOOKUP: name }; // runtimes differ in the arguments that they give to `-e`
   const options = { env, timeout: 5000, encoding: 'utf8', windowsHide: true } as const;
-  return name.includes('\0') ? '' : (spawnSync(process.execPath, ['-e', LOOKUP], options).stdout ?? '');
+  return name.includes('\0') || !MAY_SPAWN ? '' : (spawnSync(process.execPath, ['-e', LOOKUP], options).stdout ?? '');
 }
 
 async function listenAt(
@@ -177,6 +178,7 @@ export async function listenOnPath(config: Config, server: Server, note: (line: 
 
 /** Returns an error message or null. Runs `chgrp`, because Node cannot look up a group by name. */
 function changeGroup(path: string, group: string): string | null {
+  if (!MAY_SPAWN) return SPAWN_DENIED;
   const { status, stderr, error } = spawnSync('chgrp', ['-h', '--', group, path], { encoding: 'utf8' });
   return status === 0 ? null : (error?.message ?? stderr.trim());
 }

@@ -8,6 +8,7 @@ import { TITLE } from '../banner.js';
 import { removePidFile } from '../daemon.js';
 import { Syslog } from '../log/syslog.js';
 import { Log } from '../logger.js';
+import { MAY_SPAWN, SPAWN_DENIED } from '../permissions.js';
 
 /** Opens the configured log. `role` returns the character that follows the pid in each line. */
 export function openLog(config: Config, role: () => string): Log {
@@ -18,7 +19,8 @@ export function openLog(config: Config, role: () => string): Log {
     style: () => ({ line: config.logFormat === 'text' ? 'legacy' : config.logFormat, time: config.logTimestampFormat }),
     role,
   });
-  if (config.syslogEnabled) log.copyTo(new Syslog(decodeText(config.syslogIdent), config.syslogFacility));
+  if (config.syslogEnabled && !MAY_SPAWN) log.log('warning', `Cannot write to syslog: ${SPAWN_DENIED}`);
+  else if (config.syslogEnabled) log.copyTo(new Syslog(decodeText(config.syslogIdent), config.syslogFacility));
   return log;
 }
 
