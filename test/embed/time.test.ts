@@ -1,6 +1,7 @@
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { ioredis, startTestCluster, startTestServer } from './scenarios/helpers.js';
-import type { Server } from '../../src/embed/public.js';
+import type { Cluster, SentinelDeployment, Server } from '../../src/embed/public.js';
+import { startSentinel } from '../../src/embed/start.js';
 
 afterEach(() => void vi.useRealTimers());
 
@@ -94,7 +95,7 @@ describe('a long advance() of a cluster', () => {
     Number(/cluster_stats_messages_sent:(\d+)/.exec(String(await node.command('CLUSTER', 'INFO')))?.[1]);
 
   test('replays no idle time, disturbs nothing, and still fails over and expires keys', async () => {
-    const cluster = await startTestCluster({ replicas: 1, clock: 'manual', config: { 'repl-backlog-ttl': 0 } });
+    const cluster = await startTestCluster({ replicas: 1, clock: 'manual' });
     await cluster.command('SET', 'short', 'v', 'PX', 200 * DAY_MS);
     await cluster.command('SET', 'long', 'v', 'PX', 365 * DAY_MS + 7);
     const dead = cluster.primaries.find((node) => node !== cluster.primaryOf('short'))!;
@@ -108,6 +109,120 @@ describe('a long advance() of a cluster', () => {
     expect(await cluster.command('PTTL', 'long')).toBe(7);
     expect(await primary.command('CLIENT', 'INFO')).toMatch(/ age=3153\d{4} /);
   });
+
+  /** Counts the steps in which the nodes' timers run. */
+  async function stepsOf(target: Cluster | SentinelDeployment, ms: number): Promise<number> {
+    const skip = vi.spyOn(Reflect.get(target, 'clock'), 'skip');
+    await target.advance(ms);
+    return skip.mock.calls.length;
+  }
+
+  const shardOf = (cluster: Cluster, i = 0) => [cluster.primaries[i]!, ...cluster.replicasOf(cluster.primaries[i]!)];
+  const FAULTS: Record<string, (cluster: Cluster) => unknown> = {
+    'a killed primary': (cluster) => shardOf(cluster)[0]!.kill(),
+    'a killed replica': (cluster) => shardOf(cluster)[1]!.kill(),
+    'a paused primary': (cluster) => shardOf(cluster)[0]!.pause(),
+    'a partition': (cluster) => cluster.partition(shardOf(cluster).slice(0, 1)),
+    'a lost shard': (cluster) => shardOf(cluster).map((node) => node.kill()),
+    'a lost majority': (cluster) => [...shardOf(cluster), ...shardOf(cluster, 2)].map((node) => node.kill()),
+    'an open slot': (cluster) => cluster.halfMoveSlot('k', cluster.primaries[0]!),
+  };
+
+  test.for([
+    ['a killed primary', 'async', 'ok'],
+    ['a killed replica', 'quorum', 'ok'],
+    ['a partition', 'quorum', 'ok'],
+    ['a paused primary', 'async', 'ok'],
+    ['a lost shard', 'async', 'fail'],
+    ['a lost majority', 'quorum', 'fail'],
+    ['an open slot', 'async', 'ok'],
+  ] as const)('takes few steps with %s and durability %s', async ([fault, durability, state]) => {
+    const cluster = await startTestCluster({
+      replicas: 1,
+      clock: 'manual',
+      ...(durability === 'quorum' && { durability }),
+    });
+    const witness = cluster.replicasOf(cluster.primaries[1]!)[0]!;
+    await FAULTS[fault]!(cluster);
+    expect(await stepsOf(cluster, DAY_MS)).toBeLessThan(550);
+    expect(witness.state).toBe(state);
+  });
+
+  test('takes few steps with a killed primary that has no replica', async () => {
+    const cluster = await startTestCluster({ replicas: 0, clock: 'manual' });
+    cluster.nodes[0]!.kill();
+    expect(await stepsOf(cluster, DAY_MS)).toBeLessThan(550);
+    expect(cluster.nodes[1]!.state).toBe('fail');
+  });
+
+  /** What the running nodes report, without IDs, ports and the ages of links. */
+  async function observe({ nodes }: Cluster): Promise<unknown[]> {
+    const FIELDS =
+      /^(role|master_link_status|connected_slaves|repl_backlog_active|sync_full|db0|cluster_slots_\w+):\w+(=\d+)?/gm;
+    const seen: unknown[] = [];
+    for (const node of nodes.filter(({ state }) => state !== 'down')) {
+      const info = `${await node.command('INFO')}${await node.command('CLUSTER', 'INFO')}`;
+      const lines = String(await node.command('CLUSTER', 'NODES')).split('\n');
+      const flags = nodes.map(({ id }) => lines.find((line) => line.startsWith(id))!.split(' ')[2]);
+      const ttl = await node.command('PTTL', 'long').catch((error) => error.message.split(' ')[0]);
+      seen.push([node.state, info.match(FIELDS), flags, ttl]);
+    }
+    return seen;
+  }
+
+  test.for([
+    ['a partition', 'quorum'],
+    ['a lost shard', 'async'],
+  ] as const)('has the result of single steps with %s and durability %s', async ([fault, durability]) => {
+    const results: unknown[] = [];
+    for (const count of [1, 6]) {
+      const cluster = await startTestCluster({
+        replicas: 1,
+        clock: 'manual',
+        config: { 'repl-backlog-ttl': 380 },
+        ...(durability === 'quorum' && { durability }),
+      });
+      await cluster.command('SET', 'short', 'v', 'EX', 400);
+      await cluster.command('SET', 'long', 'v', 'EX', 1000);
+      await cluster.advance(1000);
+      await FAULTS[fault]!(cluster);
+      for (let i = 0; i < count; i++) await cluster.advance(450_000 / count);
+      results.push(await observe(cluster));
+      await cluster.close();
+    }
+    expect(results[0]).toEqual(results[1]);
+  });
+
+  test.for([
+    [3_590_000, 1],
+    [3_610_000, 0],
+  ] as const)('after %i ms without its replica, a primary has %i backlog', async ([ms, count]) => {
+    const cluster = await startTestCluster({ primaries: 1, replicas: 1, clock: 'manual' });
+    cluster.nodes[1]!.kill();
+    await cluster.advance(ms);
+    expect(await cluster.nodes[0]!.command('INFO', 'replication')).toContain(`repl_backlog_active:${count}`);
+  });
+
+  test.for([
+    ['an isolated primary', true, (group) => group.partition([group.primary])],
+    [
+      'a primary that is isolated with a sentinel',
+      true,
+      (group) => group.partition([group.primary, group.sentinels[2]!]),
+    ],
+    ['an isolated sentinel', false, (group) => group.partition([group.sentinels[2]!])],
+    ['no quorum', false, (group) => [group.primary, ...group.sentinels.slice(1)].map((each) => each.kill())],
+  ] as [string, boolean, (group: SentinelDeployment) => unknown][])(
+    'sentinels take few steps with %s',
+    async ([, failsOver, fault]) => {
+      const group = await startSentinel({ replicas: 1, clock: 'manual' });
+      onTestFinished(() => group.close());
+      const [replica] = group.replicas;
+      fault(group);
+      expect(await stepsOf(group, DAY_MS)).toBeLessThan(2100);
+      expect(await replica!.command('INFO', 'replication')).toContain(failsOver ? 'role:master' : 'role:slave');
+    },
+  );
 
   test('does not skip a timeout, a pause or a save point', async () => {
     const config = { 'cluster-node-timeout': 20_000 };

@@ -5,20 +5,22 @@ import type { TimeUser } from './virtual-clock.js';
 export function timeUserOf(node: Node): TimeUser {
   return {
     pendingMs() {
-      const { config, engine, replication } = node;
+      const { config, engine } = node;
       const savePoints = config.save.filter(({ changes }) => engine.dirty >= changes).map(({ seconds }) => seconds);
-      const hasUnusedBacklog = replication.backlog !== null && !node.isReplica && replication.replicas.size === 0;
       const seconds = Math.max(
         savePoints.length === 0 ? 0 : Math.min(...savePoints),
-        hasUnusedBacklog ? config.replBacklogTtl : 0,
         [...node.clients.all.values()].some((client) => client.mayBeIdle) ? config.timeout : 0,
       );
       const pausedMs = (node.checks.pause?.until ?? 0) - node.host.monotonicMs();
       return Math.max(seconds * 1000, Number.isFinite(pausedMs) ? pausedMs : 0);
     },
 
-    /** Keeps `age` and `idle` of CLIENT LIST right. A replication link must not seem to have been silent. */
+    /**
+     * Keeps `age` and `idle` of CLIENT LIST right, and lets an unused backlog reach `repl-backlog-ttl`. A replication
+     * link must not seem to have been silent.
+     */
     passedIdly(ms) {
+      node.replication.replicas.noneSince -= ms;
       for (const client of node.clients.all.values()) {
         Object.assign(client, { createdAt: client.createdAt - ms });
         if (!client.isReplica && !client.fromPrimary && node.config.timeout === 0) client.lastActiveAt -= ms;

@@ -39,6 +39,8 @@ const MAX_REPLAYED_STEPS = 800;
 const SETTLE_STEPS = 400;
 /** Longer than the timeouts that do not scale with the steps, such as `repl-timeout` and the ban of CLUSTER FORGET. */
 const MIN_SETTLE_MS = 120_000;
+/** The last steps of an `advance` skip no time, so that the periodic tasks act on the time that has passed idly. */
+const FINAL_STEPS = 20;
 /** A longer timer is a deadline that a test may wait for. Shorter ones also pace periodic work, which never ends. */
 const SHORT_TIMER_MS = 1000;
 /** The maximum delay that `setTimeout` accepts. */
@@ -231,7 +233,8 @@ export class VirtualClock {
     let hasAskedUsers = false;
     return (leftMs) => {
       const now = this.monotonicMs();
-      if (now < idleAt || leftMs <= 0) return 0;
+      const skippableMs = leftMs - FINAL_STEPS * this.maxStepMs;
+      if (now < idleAt || skippableMs <= 0) return 0;
       let busyMs = hasAskedUsers ? 0 : Math.max(0, ...[...this.users].map((user) => user.pendingMs()));
       hasAskedUsers = true;
       if ([...this.timers].some(({ isDeadline }) => isDeadline)) busyMs = Math.max(busyMs, this.maxStepMs);
@@ -239,7 +242,7 @@ export class VirtualClock {
         idleAt = now + busyMs;
         return 0;
       }
-      const idleMs = Math.floor(Math.min(leftMs, sliceMs));
+      const idleMs = Math.floor(Math.min(skippableMs, sliceMs));
       this.wallAheadMs += idleMs;
       for (const user of this.users) user.passedIdly(idleMs);
       return idleMs;

@@ -28,6 +28,8 @@ import { captureGroup, type GroupSnapshot, restoreGroup } from './snapshot.js';
 const STEP_MS = 100;
 /** Long enough for TILT mode and one failed attempt to pass. `downAfterMs` is added to it. */
 const SETTLE_TIMEOUT_MS = 120_000;
+/** A sentinel's own time can be one step old. */
+const SOON_MS = 2 * STEP_MS;
 const MAX_ATTEMPTS = 3;
 /** How long to wait, in real time, for replicas that may be unreachable. */
 const REPLICA_TIMEOUT_MS = 1000;
@@ -87,7 +89,7 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
     // The longest period of Sentinel: a replica is not promoted after ten times `downAfterMs` without its primary.
     this.clock = new VirtualClock(STEP_MS, options.clock, this.timeoutMs + downAfterMs * 10);
     // Sentinels avoid split votes by ticking at random times. In one large step they would all tick at once.
-    this.clock.needsExactSteps = () => this.sentinels.some(({ state }) => state !== null && isElectionNear(state));
+    this.clock.needsExactSteps = () => this.sentinels.some((sentinel) => this.isElectionNear(sentinel));
   }
 
   /** Retries with other ports if another process takes one of them first. */
@@ -317,6 +319,18 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
     return this.groups.get(from) === this.groups.get(to) && !this.cuts.has(`${from} ${to}`);
   }
 
+  /** True if the sentinel is a candidate, or may become one in the next step. That takes a quorum within its reach. */
+  private isElectionNear({ port, state }: EmbeddedSentinel): boolean {
+    return [...(state?.primaries.values() ?? [])].some((primary) => {
+      if (primary.failover !== null) return primary.failover.state === 'wait_start';
+      if (!isDownSoon(state, primary.name) || nextElectionAt(primary) > state!.now + SOON_MS) return false;
+      const agreeing = this.sentinels.filter(
+        (each) => this.reaches(port, each.port) && isDownSoon(each.state, primary.name),
+      );
+      return primary.objectivelyDownAt !== null || agreeing.length >= primary.quorum;
+    });
+  }
+
   private own(given: api.SentinelMember): Member {
     const member = [...this.servers, ...this.sentinels].find((each) => each === given);
     if (member !== undefined) return member;
@@ -324,13 +338,9 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
   }
 }
 
-/** True if the sentinel is a candidate, or may become one in the next step. Its own time can be one step old. */
-function isElectionNear(state: State): boolean {
-  const soonMs = 2 * STEP_MS;
-  return [...state.primaries.values()].some((primary) => {
-    if (primary.failover !== null) return primary.failover.state === 'wait_start';
-    const health = healthOf(state, primary);
-    const isDownSoon = health.isDown || health.silentMs + soonMs >= primary.options['down-after-milliseconds'];
-    return isDownSoon && nextElectionAt(primary) <= state.now + soonMs;
-  });
+function isDownSoon(state: State | null, name: string): boolean {
+  const primary = state?.primaries.get(name);
+  if (state === null || primary === undefined) return false;
+  const health = healthOf(state, primary);
+  return health.isDown || health.silentMs + SOON_MS >= primary.options['down-after-milliseconds'];
 }
