@@ -133,6 +133,22 @@ export class AofDirectory {
     return true;
   }
 
+  /**
+   * Like `adopt`, for a manifest with a new base file. Once it is renamed, it stays the current manifest even
+   * if the fsync fails. Going back would replace it with older data, or with no manifest at all after a first rewrite.
+   * The directory must not be in doubt before the call.
+   */
+  adoptNewBase(manifest: Manifest): boolean {
+    const isSynced = this.write(manifest);
+    if (isSynced || this.isInDoubt) this.manifest = manifest;
+    return isSynced;
+  }
+
+  /** Writes the current manifest again if the directory is in doubt. Returns false if it still is. */
+  resolveDoubt(): boolean {
+    return !this.isInDoubt || this.write(this.manifest);
+  }
+
   private write(manifest: Manifest): boolean {
     if (manifest === this.persisted) return true;
     const { filename, node } = this;
@@ -147,9 +163,7 @@ export class AofDirectory {
         describeError = (why) => `Fail to fsync the temp AOF file ${temp}: ${why}.`;
       });
       describeError = (why) => `Error trying to rename the temporary AOF manifest file ${temp} into ${name}: ${why}`;
-      // A manifest file without entries cannot be loaded.
-      if (manifest === EMPTY_MANIFEST) for (const each of [temp, name]) files.remove(this.pathOf(each));
-      else files.rename(this.pathOf(temp), this.pathOf(name));
+      files.rename(this.pathOf(temp), this.pathOf(name));
       this.persisted = null;
       describeError = (why) => `Fail to fsync AOF directory ${this.pathOf(name)}: ${why}.`;
       files.syncDirectory(node.config.appenddirname);
@@ -189,7 +203,7 @@ export class AofDirectory {
   /** Deletes the files that a rewrite has replaced, unless aof-disable-auto-gc is set. */
   removeHistory(): void {
     const { manifest, node } = this;
-    if (node.config.aofDisableAutoGc || manifest.history.length === 0) return;
+    if (node.config.aofDisableAutoGc || manifest.history.length === 0 || !this.resolveDoubt()) return;
     for (const { name } of manifest.history) {
       node.log('notice', `Removing the history file ${name} in the background`);
       this.remove(this.pathOf(name));

@@ -72,8 +72,18 @@ export class AofLoad implements Load {
   private open(): FileLoad {
     const { name } = this.parts[this.index] as ManifestPart;
     this.fileBegunAt = this.node.host.monotonicMs();
-    const isLast = this.index === this.parts.length - 1;
-    return new FileLoad(this.node, { name, path: this.aof.directory.pathOf(name), isLast });
+    return new FileLoad(this.node, { name, path: this.aof.directory.pathOf(name), isLast: this.isLastWritten() });
+  }
+
+  /**
+   * Only the file with the latest writes may have a torn end. Empty incremental files can follow it: a rewrite that
+   * fails to sync its manifest has listed a new file, and the writes continue in the previous one.
+   */
+  private isLastWritten(): boolean {
+    const { directory } = this.aof;
+    const later = this.parts.slice(this.index + 1);
+    if (this.parts[this.index] === directory.manifest.base) return later.length === 0;
+    return later.every(({ name }) => this.node.host.files.size(directory.pathOf(name)) === 0);
   }
 
   private setLoading(isLoading: boolean): void {

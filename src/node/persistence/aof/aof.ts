@@ -208,7 +208,7 @@ export class Aof implements AofApi {
     const error = directory.rename(path, directory.pathOf(base), directory.basePath);
     if (error !== null) return node.log('warning', `Error trying to rename ${path} into ${base}: ${error}`);
     const file = directory.open(lastIncr(manifest)?.name ?? '', 'new');
-    if (file === null || !directory.adopt(manifest)) {
+    if (file === null || !directory.adoptNewBase(manifest)) {
       file?.close();
       if (!directory.isInDoubt) directory.rename(directory.pathOf(base), path);
       return;

@@ -219,8 +219,8 @@ export class Rewriting {
   /** Renames the temporary files and persists the new manifest. Returns false on failure. */
   private installFiles(path: string): boolean {
     const { directory, state, incrStartOffset } = this.aof;
-    // The manifest of a failed attempt lists the same names. It would replay its incremental file on the new base.
-    if (directory.isInDoubt && !directory.adopt(directory.manifest)) return false;
+    // No base file can be deleted while the manifest is in doubt, so each attempt would leave one more behind.
+    if (!directory.resolveDoubt()) return false;
     const onNewBase = withNewBase(directory.manifest, directory.filename, this.format);
     const base = onNewBase.base?.name ?? '';
     if (!this.rename('base', path, base)) return false;
@@ -231,7 +231,7 @@ export class Rewriting {
       return false;
     }
     const complete = withHistory(manifest, state === 'off' ? 'none' : 'last');
-    if (directory.adopt(complete)) return true;
+    if (directory.adoptNewBase(complete)) return true;
     if (directory.isInDoubt) return false;
     directory.remove(directory.pathOf(base));
     if (state === 'waiting') directory.remove(directory.pathOf(incr));

@@ -23,7 +23,7 @@ function inDoubt() {
   return { server, disk, faults };
 }
 
-test.each(['yes', 'no'])('no crash during the next rewrite repeats a write (appendonly %s)', (appendonly) => {
+test.each(['yes', 'no'])('no crash during the next rewrite repeats or loses a write (appendonly %s)', (appendonly) => {
   for (let steps = 0, left = -1; left < 0; steps++) {
     const { server, disk, faults } = inDoubt();
     server.cmd(`CONFIG SET appendonly ${appendonly}`);
@@ -31,9 +31,8 @@ test.each(['yes', 'no'])('no crash during the next rewrite repeats a write (appe
     faults.fails = () => --left < 0;
     server.cmd('BGREWRITEAOF');
     server.pass(100);
-    const expected = left < 0 && disk.inode(MANIFEST) === null ? '$-1\r\n' : ONE;
     const next = serverWithAof([], disk);
-    expect([next.exits, next.cmd('GET n')], `after ${steps} steps`).toEqual([[], expected]);
+    expect([next.exits, next.cmd('GET n')], `after ${steps} steps`).toEqual([[], ONE]);
   }
 });
 
@@ -42,6 +41,47 @@ test('the manifest stays while the next rewrite cannot write its base file', () 
   faults.fails = () => server.steps.at(-1)!.includes('temp-rewriteaof');
   server.pass(1000);
   expect(serverWithAof([], disk).cmd('GET n')).toBe(ONE);
+});
+
+test('the manifest of a first rewrite stays while the directory fsync keeps failing', () => {
+  const { server, disk, faults } = inDoubt();
+  faults.fails = (step) => step === 'sync the directory of';
+  server.pass(1000);
+  expect(Number(server.field('aof_rewrites'))).toBeGreaterThan(2);
+  expect(disk.paths().filter((path) => path.includes('.base.'))).toHaveLength(1);
+  expect(serverWithAof([], disk).cmd('GET n')).toBe(ONE);
+});
+
+test('the files of the previous manifest stay until the new one is synced', () => {
+  const disk = new Disk(new Random(1, 1));
+  let isFailing = true;
+  const server = serverWithAof(['appendfsync always'], disk, (step) => {
+    if (isFailing && step === 'sync the directory of' && textOf(disk, MANIFEST).includes('2.base')) throw IO_ERROR;
+  });
+  const hasOldBase = () => disk.paths().some((path) => path.includes('1.base'));
+  for (const line of ['INCR n', 'BGREWRITEAOF']) server.cmd(line);
+  server.pass(100);
+  for (const value of ['yes', 'no']) server.cmd(`CONFIG SET aof-disable-auto-gc ${value}`);
+  expect(hasOldBase()).toBe(true);
+  isFailing = false;
+  server.cmd('BGREWRITEAOF');
+  server.pass(100);
+  expect(hasOldBase()).toBe(false);
+  expect(serverWithAof([], disk).cmd('GET n')).toBe(ONE);
+});
+
+test('a torn incremental file loads if the manifest lists only an empty one after it', () => {
+  const disk = new Disk(new Random(1, 1));
+  const server = serverWithAof(['appendfsync always'], disk, (step) => {
+    if (step === 'sync the directory of' && textOf(disk, MANIFEST).includes('2.incr')) throw IO_ERROR;
+  });
+  expect(server.cmd('BGREWRITEAOF')).toMatch(/^-ERR/);
+  server.cmd('INCR n');
+  disk.append('appendonlydir/appendonly.aof.1.incr.aof', Buffer.from('*2\r\n$4\r\nIN'));
+  const next = serverWithAof([], disk);
+  expect([next.exits, next.cmd('INCR n')]).toEqual([[], ':2\r\n']);
+  next.pass(100);
+  expect(serverWithAof([], disk).cmd('GET n')).toBe('$1\r\n2\r\n');
 });
 
 test('full syncs neither remove nor replace the base file of a manifest in doubt', () => {
