@@ -24,7 +24,7 @@ export type NotServing =
   | { why: 'no-voters' } // no node owns a slot, so there is no quorum to reach
   | { why: 'slots-unassigned'; count: number }
   | { why: 'slot-owner-failed'; nodeId: NodeId }
-  | { why: 'in-minority'; reachable: number; quorum: number }
+  | { why: 'in-minority'; reachable: number; quorum: number; shardVoters?: number | undefined }
   | { why: 'minority-just-left'; leftMs: Millis }
   | { why: 'stalled'; gapMs: Millis; heard: number; quorum: number };
 
@@ -40,6 +40,8 @@ export interface HealthInput {
   failedOwner: NodeId | null;
   reachableVoters: number;
   voters: number;
+  /** Set if the voters are those of this node's shard record, which include replicas, and not the primaries. */
+  areShardVoters?: true;
   nodeTimeoutMs: Millis;
   /** Set if this process stalled and a majority of voters has not replied since. */
   stall: { gapMs: Millis; heard: number } | null;
@@ -52,7 +54,10 @@ export function judgeHealth(c: HealthInput): ClusterHealth {
 
   if (c.voters === 0) return fail({ why: 'no-voters' });
   const quorum = Math.floor(c.voters / 2) + 1;
-  if (c.reachableVoters < quorum) return fail({ why: 'in-minority', reachable: c.reachableVoters, quorum });
+  if (c.reachableVoters < quorum) {
+    const shardVoters = c.areShardVoters && c.voters;
+    return fail({ why: 'in-minority', reachable: c.reachableVoters, quorum, shardVoters });
+  }
   if (c.role === 'primary' && c.stall) return fail({ why: 'stalled', ...c.stall, quorum });
   if (c.requireFullCoverage && c.unassignedSlots > 0)
     return fail({ why: 'slots-unassigned', count: c.unassignedSlots });
@@ -84,8 +89,10 @@ export function describeNotServing(reason: NotServing): string {
       return `unassigned slots: ${reason.count}`;
     case 'slot-owner-failed':
       return `the slots of ${reason.nodeId} are not served because it is marked FAIL`;
-    case 'in-minority':
-      return `this node reaches ${reason.reachable} of the primaries with slots, and the quorum is ${reason.quorum}`;
+    case 'in-minority': {
+      const voters = reason.shardVoters ? `its shard's ${reason.shardVoters} voters` : 'the primaries with slots';
+      return `this node reaches ${reason.reachable} of ${voters}, and the quorum is ${reason.quorum}`;
+    }
     case 'stalled':
       return (
         `this primary stalled for ${reason.gapMs} ms and may have been replaced;` +

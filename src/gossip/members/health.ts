@@ -74,5 +74,5 @@ function withShardVoters({ durable }: ClusterState, input: HealthInput): HealthI
   const voters = durable?.own?.committed?.voters;
   if (!durable || !voters || input.voters === 0 || 2 * input.reachableVoters > input.voters) return input;
   const reachableVoters = voters.filter((id) => durable.isReachable(id)).length;
-  return { ...input, voters: voters.length, reachableVoters, stall: null };
+  return { ...input, voters: voters.length, reachableVoters, areShardVoters: true, stall: null };
 }

@@ -192,8 +192,9 @@ export const stateFail: Rule = forEach((server, report) => {
   const served = report.topology.slotsCovered;
   const owned = Number(field(server.cluster, 'cluster_slots_assigned'));
   if (served < SLOT_COUNT || owned < SLOT_COUNT) return null; // reported by the slot checks
+  const voters = hasQuorumDurability(report) ? 'all nodes' : 'the primaries';
   return wrong(
-    'reports cluster_state:fail although all slots are assigned: it cannot reach a majority of the primaries',
+    `reports cluster_state:fail although all slots are assigned: it cannot reach a majority of ${voters}`,
     'check the failed and disconnected nodes above; on a sextet node, run CLUSTER EXPLAIN for details',
   );
 });

@@ -14,6 +14,13 @@ test('replies to reads and writes wait for the replica, and other replies do not
   expect([write.read(), read.read()]).toEqual(['+OK\r\n+PONG\r\n+OK\r\n', ONE]);
 });
 
+test('CLUSTER EXPLAIN counts the voters of the shard on a node in a minority', () => {
+  const { machines, replica, until } = durableCluster();
+  for (const machine of machines.slice(1)) if (machine !== replica) machine.kill('test');
+  until(() => text(replica, 'CLUSTER', 'INFO').includes('cluster_state:fail'));
+  until(() => text(replica, 'CLUSTER', 'EXPLAIN').includes("reaches 2 of its shard's 6 voters, and the quorum is 4"));
+});
+
 test('a silent replica is removed, and is not elected with old data', () => {
   const { sim, primary, replica, call } = durableCluster();
   replica.pause(3000);

@@ -41,22 +41,35 @@ export function describeCluster(snapshot: Snapshot, initial: readonly NodeSnapsh
   return describeFailover(nodes) ?? describeFault(snapshot) ?? describeHealthy(nodes, initial);
 }
 
+/** Under `durability quorum`, all nodes vote, and shard records take the place of config epochs. */
+function isDurable(nodes: readonly NodeSnapshot[]): boolean {
+  return nodes.some(({ inSync }) => inSync !== undefined);
+}
+
 function describeFailover(nodes: readonly NodeSnapshot[]): Narration | null {
   const stale = nodes.find((node) => isSuperseded(node, nodes))?.name;
+  const winner = isDurable(nodes) ? 'newer shard record' : 'claim with the higher config epoch';
   if (stale)
     return say(
       `${stale} still claims slots that now have a new owner.`,
-      'The claim with the higher config epoch wins once the nodes hear from each other.',
+      `The ${winner} wins once the nodes hear from each other.`,
       stale,
     );
   const candidate = nodes.find(({ election }) => election !== null)?.name;
   if (candidate)
     return say(
-      `${candidate} asks the primaries for their votes.`,
+      `${candidate} asks ${isDurable(nodes) ? 'all nodes' : 'the primaries'} for their votes.`,
       'With a majority, the replica takes over the slots of its primary.',
       candidate,
     );
   const waiting = nodes.find(({ primary, failed }) => primary !== null && failed.includes(primary));
+  if (waiting?.inSync?.includes(waiting.name) === false)
+    return say(
+      `${waiting.primary} is marked FAIL, and ${waiting.name} cannot replace it.`,
+      'Only a node of the in-sync set can be elected.',
+      waiting.name,
+      waiting.primary!,
+    );
   if (waiting)
     return say(
       `${waiting.primary} is marked FAIL, so ${waiting.name} prepares an election.`,
@@ -72,7 +85,9 @@ function describeFault({ nodes, ways }: Snapshot): Narration | null {
   if (new Set(sidesOf(names, ways).values()).size > 1)
     return say(
       'A network partition divides the cluster.',
-      'After the node timeout, only a side with a majority of the primaries can accept writes.',
+      isDurable(nodes)
+        ? 'A shard needs a majority of all nodes to elect a primary, or to go on without an in-sync replica.'
+        : 'After the node timeout, only a side with a majority of the primaries can accept writes.',
     );
   const suspect = nodes.flatMap(({ suspects }) => suspects)[0];
   if (suspect)
