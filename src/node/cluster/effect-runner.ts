@@ -8,10 +8,11 @@
  * admin commands that Redis sends after its fsync, and client writes on a newly promoted primary.
  *
  * A failed save stops the node. With `cluster-config-save-behavior best-effort`, all three proceed without the save.
+ * If an exit would cost a durable shard this node's copy, all three wait instead, and the save is retried on each tick.
  */
 import type { DurableChange } from '../../gossip/step.js';
 import { type ByteLink, FileError, type Host } from '../../base/host.js';
-import type { LinkId } from '../../gossip/node-table.js';
+import type { LinkId, SavedCluster } from '../../gossip/node-table.js';
 import { encodeBatch } from '../../gossip/bus/message-batch.js';
 import { encodePacket, type Packet, packetSize } from '../../gossip/bus/packet-codec.js';
 import type { Effect } from '../../gossip/step.js';
@@ -53,7 +54,7 @@ export interface Links {
 interface HeldSend {
   readonly sinceMs: number;
   /** The sequence number of the save that must be fsynced before this packet is sent. */
-  readonly state: number;
+  state: number;
   readonly links: readonly LinkId[];
   /** A claim is encoded only if it is sent. */
   readonly content: Uint8Array | Packet;
@@ -72,6 +73,10 @@ export class EffectRunner {
   private waiters: (() => void)[] = [];
   /** Why the last save failed, or null if a save has succeeded since. Set only in best-effort mode. */
   saveError: string | null = null;
+  /** Returns true if a state that cannot be written must be retried, because an exit would lose data. */
+  retriesSaves: () => boolean = () => false;
+  /** The latest state, from a failed durable save until a retry succeeds. `needed` is infinite meanwhile. */
+  private unsaved: SavedCluster | null = null;
 
   constructor(
     private readonly host: Host,
@@ -141,11 +146,27 @@ export class EffectRunner {
 
   private save({ durability, state }: Extract<Effect, { kind: 'Save' }>): void {
     const { file } = this;
-    if (durability === 'soon') return file.writeSoon(state);
-    this.attempt(() => {
-      if (durability === 'written') file.write(state);
-      else this.needed = file.saveDurably(state);
-    });
+    if (this.unsaved !== null) this.unsaved = state;
+    else if (durability === 'soon') file.writeSoon(state);
+    else if (durability === 'written') this.attemptWrite(() => file.write(state));
+    else {
+      const error = this.attemptWrite(() => (this.needed = file.saveDurably(state)));
+      if (error === null) return;
+      this.unsaved = state;
+      this.needed = Number.POSITIVE_INFINITY;
+      const remedy = 'This node keeps its data, and is silent on the cluster bus until a retry succeeds.';
+      this.host.log.log('warning', `Cannot save the cluster state: ${error}. ${remedy}`);
+    }
+  }
+
+  /** Throws a FileError if the disk is still full. */
+  private retrySave(): void {
+    if (this.unsaved === null) return;
+    const needed = (this.needed = this.file.saveDurably(this.unsaved));
+    this.unsaved = null;
+    this.host.log.log('notice', 'The cluster state can be saved again.');
+    for (const send of this.held) send.state = Math.min(send.state, needed);
+    this.release(this.file.syncedUpTo);
   }
 
   // ── waiting for the fsync ─────────────────────────────────────────────────
@@ -165,7 +186,11 @@ export class EffectRunner {
     if (this.isSynced) return this.write(links, content);
     this.held.push({ sinceMs: this.host.monotonicMs(), state: this.needed, links, content });
     this.heldBytes += sizeOf(content);
-    if (this.heldBytes > MAX_HELD_BYTES) this.syncNow();
+    if (this.heldBytes <= MAX_HELD_BYTES) return;
+    if (this.unsaved === null) return this.syncNow();
+    this.host.log.log('warning', `Dropped ${this.held.length} bus packets that waited for a save.`);
+    this.held = [];
+    this.heldBytes = 0;
   }
 
   private cork(links: readonly LinkId[]): void {
@@ -179,7 +204,10 @@ export class EffectRunner {
 
   /** Fsyncs the pending saves synchronously, blocking the event loop. */
   syncNow(): void {
-    this.attempt(() => this.file.syncNow());
+    this.attempt(() => {
+      this.retrySave();
+      this.file.syncNow();
+    });
   }
 
   private onSaveFailed(reason: string): void {
@@ -218,13 +246,32 @@ export class EffectRunner {
    * blocks on the fsync as Redis does, even though the node may then be failed over.
    */
   tick(maxHeldMs: number): void {
-    this.attempt(() => this.file.tick());
+    this.attemptWrite(() => {
+      this.retrySave();
+      this.file.tick();
+    });
+    if (this.unsaved !== null) return;
     const [oldest] = this.held;
     if (oldest !== undefined && this.host.monotonicMs() - oldest.sinceMs > maxHeldMs) this.syncNow();
   }
 
   finish(): void {
-    this.attempt(() => this.file.finish());
+    this.attempt(() => {
+      this.retrySave();
+      this.file.finish();
+    });
+  }
+
+  /** Like `attempt`, but returns the error if the write is to be retried. The file itself retries a lazy save. */
+  private attemptWrite(write: () => void): string | null {
+    try {
+      write();
+    } catch (error) {
+      if (!(error instanceof FileError)) throw error;
+      if (this.retriesSaves()) return error.message;
+      this.onSaveFailed(error.message);
+    }
+    return null;
   }
 
   private attempt(run: () => void): void {

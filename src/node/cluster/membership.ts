@@ -132,6 +132,7 @@ export class Membership {
       close: (id) => this.close(id),
       linkOf: (id) => this.links.get(id)?.link ?? null,
     });
+    this.effectRunner.retriesSaves = () => config.durability === 'quorum' && !file.requiresLog();
   }
 
   /**

@@ -17,7 +17,7 @@ function shard(...lines: string[]) {
 
 /** Fails the matching disk operations until the process ends. */
 function fail(machine, steps: RegExp) {
-  vi.spyOn(machine.instance, 'ioStep').mockImplementation((what, path) => {
+  return vi.spyOn(machine.instance, 'ioStep').mockImplementation((what, path) => {
     if (steps.test(`${what} ${path}`)) throw new FileError('ENOSPC', NO_SPACE);
   });
 }
@@ -80,6 +80,24 @@ test('a node without an AOF keeps its data while it can overwrite nodes.conf', (
   replica.command('CLUSTER', 'FAILOVER');
   until(() => call(replica, 'GET', 'b') === ONE);
 });
+
+test.each([['appendonly no'], ['appendfsync everysec']])(
+  'with %s, nodes that cannot save a vote keep their data and withhold the vote until there is space',
+  (line) => {
+    const { sim, machines, primary, replica, call, until, logs } = shard(line);
+    sim.pass(1500);
+    const faults = [primary, machines[2]].map((machine) => fail(machine, /^(append|overwrite|write) .*nodes.conf/));
+    replica.command('CLUSTER', 'FAILOVER', 'FORCE');
+    sim.pass(5000);
+    expect(machines.map(({ isRunning }) => isRunning)).toEqual([true, true, true]);
+    expect(logs[0]).toContain(`Cannot save the cluster state: ${NO_SPACE}`);
+    expect(logs[2]).toContain('Voted for');
+    expect(logs[1]).not.toContain('Election won');
+    for (const fault of faults) fault.mockRestore();
+    until(() => machines.some((machine) => call(machine, 'GET', 'b') === ONE));
+    until(() => info(primary, 'in_sync_replicas') === '2');
+  },
+);
 
 test('a node that cannot sync its AOF directory at startup exits and keeps its copy ID', () => {
   const { replica, logs, healed } = shard();
