@@ -9,13 +9,15 @@
 import { hasSlot, type SlotRange } from '../slots/slot-set.js';
 import type { ClusterState } from './cluster-state.js';
 import { bumpEpochWithoutConsensus, highestEpoch } from './epochs.js';
-import { ping } from './heartbeat.js';
+import { ping, updatePacket } from './heartbeat.js';
+import { sendTo } from './members/links.js';
 import type { Node, NodeId } from './node-table.js';
 import type { StepContext } from './step.js';
 
 export type Handoff =
   | { step: 'claim'; ranges: readonly SlotRange[] } // take these slots with a new config epoch, and probe
   | { step: 'probe' }
+  | { step: 'relay'; targetId: NodeId } // tell all nodes of the target's claim
   | { step: 'fence' }; // outrank a claim that an unreachable target may have saved but never announced
 
 /** The number of pings that had been sent to each node before a probe. */
@@ -28,6 +30,7 @@ export type Probe = ReadonlyMap<NodeId, number>;
 const FENCE_EPOCHS = 3;
 
 export function runHandoff(state: ClusterState, handoff: Handoff, ctx: StepContext): void {
+  if (handoff.step === 'relay') return relayClaim(state, handoff.targetId, ctx);
   if (handoff.step === 'claim') {
     bumpEpochWithoutConsensus(state, ctx);
     for (const { from, to } of handoff.ranges)
@@ -40,6 +43,18 @@ export function runHandoff(state: ClusterState, handoff: Handoff, ctx: StepConte
     ctx.saveDurably('the claim of a failed target was fenced');
   }
   for (const node of state.table.members()) ping(state, node, ctx);
+}
+
+/**
+ * The target may reach no other node than the source. A replica of the source that is elected without knowing the claim
+ * would take the slots back, although it has deleted their keys. The fsync lets the UPDATE leave before that deletion.
+ */
+function relayClaim(state: ClusterState, targetId: NodeId, ctx: StepContext): void {
+  const target = state.table.get(targetId);
+  if (target === null) return;
+  ctx.emit({ kind: 'Fsync' });
+  const others = state.table.members().filter((node) => node !== target);
+  sendTo(state, others, updatePacket(state, target), ctx);
 }
 
 /** A restarted node hears from the reachable nodes within this time. */

@@ -34,6 +34,7 @@ class Run {
   readonly highest = new Map<string, number>();
   private readonly seen = new Set<string>();
   hasInjected = false;
+  range = RANGE;
   private isLoaded = true;
   /** Clients send requests back to back until this time, which covers an undisturbed migration. */
   private busyUntil = 0;
@@ -42,11 +43,12 @@ class Run {
     readonly profile: string,
     seed: number,
     replicasEach: number,
+    primaries = 3,
   ) {
     const sim = (this.sim = new Simulation(seed));
     const files = replicasEach === 0 ? ['appendonly yes', 'appendfsync always'] : [];
     const conf = [...CONF, `compat ${profile}`, 'cluster-require-full-coverage no', 'rdb-key-save-delay 20', ...files];
-    const shape = { primaries: 3, replicasEach, firstPort: 7001, conf };
+    const shape = { primaries, replicasEach, firstPort: 7001, conf };
     this.machines = addMachines(sim, shape);
     if (!formCluster(sim, this.machines, shape)) throw new Error('the cluster failed to form');
     sim.pass(1500);
@@ -75,8 +77,8 @@ class Run {
       },
     });
     const targetId = target.node!.clusterApi!.myId;
-    if (this.profile === 'redis-8') target.command('CLUSTER', 'MIGRATION', 'IMPORT', ...RANGE);
-    else source.command('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', ...RANGE, 'NODE', targetId);
+    if (this.profile === 'redis-8') target.command('CLUSTER', 'MIGRATION', 'IMPORT', ...this.range);
+    else source.command('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', ...this.range, 'NODE', targetId);
   }
 
   /** A client that follows MOVED, and tries a random node after any other failure. */
@@ -288,6 +290,50 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     run.migrate(-1, () => {});
     expect(sim.passUntil(() => target.node!.clusterApi!.slots.isMine(3300), 1000)).toBe(true);
     expect(run.finish()).toBe(target);
+  });
+
+  test.each([
+    ['a new config epoch', false],
+    ['the highest config epoch already', true],
+  ])('the keys survive a failover of the source while only it reaches a target with %s', (_, isHighest) => {
+    const run = new Run(profile, 1, 1, 5);
+    const { sim, source, target, machines } = run;
+    if (isHighest) target.command('CLUSTER', 'BUMPEPOCH');
+    sim.pass(1000);
+    const [successor, follower] = [replicaOf(run, source), replicaOf(run, target)];
+    const others = machines.filter((each) => ![source, target, follower].includes(each));
+    // The first of five primaries owns slot 3168, but not 3300.
+    run.range = ['3000', '3200'];
+    run.migrate(GRANTED, () =>
+      run.cut(others.flatMap((other) => [[target, other] as const, [other, target] as const])),
+    );
+    expect(sim.passUntil(() => target.node!.clusterApi!.slots.isMine(3168), 1000)).toBe(true);
+    expect(sim.passUntil(() => !successor.node!.hasKeysIn(3168), 1000)).toBe(true);
+    run.stop(source, 'kill', FAULT_MS);
+    expect(sim.passUntil(() => !successor.node!.isReplica, 6000)).toBe(true);
+    sim.pass(FAULT_MS);
+    expect(sim.passUntil(() => agree(machines), 20_000)).toBe(true);
+    const owner = sim.machineOf(successor.node!.clusterApi!.slots.ownerOf(3168)!)!;
+    expect(String(owner.command('LRANGE', '{f}0', '0', '-1'))).toBe('*1\r\n$1\r\n0\r\n');
+  });
+
+  test('a known limit: a replaced target that returns empty costs the keys if the source missed the election', () => {
+    const run = new Run(profile, 1, 1, 5);
+    const { sim, source, target, machines } = run;
+    const follower = replicaOf(run, target);
+    run.range = ['3000', '3200'];
+    run.migrate(/^(failover-granted failover-granted|stream-eof takeover)$/, () => {
+      run.stop(target, 'kill', 4000);
+      run.cut([
+        [source, follower],
+        [follower, source],
+      ]);
+    });
+    sim.pass(FAULT_MS + 1000);
+    expect([run.hasInjected, follower.node!.isReplica]).toEqual([true, false]);
+    expect(
+      machines.filter(({ node }) => node!.hasKeysIn(3168) && node!.engine.size > 9).map(({ name }) => name),
+    ).toEqual([]);
   });
 
   /** Returns the steps of an undisturbed migration. */

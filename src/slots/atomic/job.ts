@@ -92,7 +92,7 @@ export type JobEffect =
   | { kind: 'SendSnapshot' } // yields SnapshotSent; the writes to each slot follow its keys
   | { kind: 'Hold'; commands: 'writes' | 'all' } // for the job's slots, until Finished
   | { kind: 'RequestAcks' } // from this node's replicas
-  | { kind: 'Claim' | 'Probe' | 'Fence' } // see gossip/slot-handoff.ts
+  | { kind: 'Claim' | 'Probe' | 'Fence' | 'Relay' } // see gossip/slot-handoff.ts
   | { kind: 'RequestHandoff' } // from the shard's leader
   | { kind: 'Finished'; outcome: Outcome };
 
@@ -352,7 +352,10 @@ export class Job {
   private resolveGrant(facts: Facts): void {
     if (facts.handoff !== undefined) return this.awaitRecords(facts);
     const { now, owner, limits } = facts;
-    if (owner === 'target') return this.finish('completed', null);
+    if (owner === 'target') {
+      this.effects.push({ kind: 'Relay' });
+      return this.finish('completed', null);
+    }
     if (owner !== 'source' || !facts.isPrimary) return this.fail({ why: 'owner-changed' });
     if (facts.isPeerReplaced && this.fenceReplacedTarget(facts)) return;
     if (this.phase === 'granted') {

@@ -328,6 +328,9 @@ export class JobRunner {
         case 'Fence':
           this.probe = this.membership.handoff({ step: effect.kind === 'Probe' ? 'probe' : 'fence' });
           break;
+        case 'Relay':
+          this.membership.handoff({ step: 'relay', targetId: this.peerId });
+          break;
         case 'Finished':
           this.timer?.cancel();
           for (const channel of this.channels.values()) {
