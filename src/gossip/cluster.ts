@@ -340,7 +340,7 @@ export class Cluster {
       case 'FAIL':
         return processFail(state, packet.body.nodeId, sender, ctx);
       case 'UPDATE':
-        return processUpdate(state, sender, packet.body, ctx);
+        return processUpdate(state, packet.body, ctx);
       case 'FAILOVER_AUTH_REQUEST':
         return onVoteRequest(state, sender, packet, ctx);
       case 'FAILOVER_AUTH_ACK':

@@ -309,18 +309,16 @@ export function correctOldClaim(
 }
 
 /**
- * Handles an UPDATE message. As in Redis, it needs a higher config epoch than we have recorded for that node, except
- * for the slots that the sender itself has handed off.
+ * Handles an UPDATE message. The message is ignored unless it has a higher config epoch than we have recorded for that
+ * node.
  */
 export function processUpdate(
   state: ClusterState,
-  sender: Node,
   update: { nodeId: NodeId; configEpoch: number; slots: Uint8Array },
   ctx: StepContext,
 ): void {
   const node = state.table.get(update.nodeId);
-  if (!node || node.inHandshake || node.configEpoch > update.configEpoch) return;
-  if (node.configEpoch === update.configEpoch) return acceptHandoff(state, sender, node, update.slots, ctx);
+  if (!node || node.inHandshake || node.configEpoch >= update.configEpoch) return;
   if (node === state.me) return ctx.log('warning', 'Discarding UPDATE message about myself.');
   if (node.role === 'replica') becomePrimary(state, node, ctx);
   node.configEpoch = update.configEpoch;
@@ -328,17 +326,4 @@ export function processUpdate(
   node.heardEpoch = Math.max(node.heardEpoch, update.configEpoch);
   ctx.saveDurably('a newer config epoch');
   applyClaim(state, node, update.configEpoch, update.slots, ctx);
-}
-
-/**
- * A target that has the highest config epoch keeps it when it claims slots. Equal epochs do not tell which of two
- * bitmaps is newer, so only the slots that the source itself attributes to the target change their owner.
- */
-function acceptHandoff(state: ClusterState, source: Node, target: Node, slots: Uint8Array, ctx: StepContext): void {
-  if (state.profile.slotMigration === null || target === state.me || target.role !== 'primary') return;
-  const ofSource = state.slots.bitmapOf(source.id);
-  const handedOff = slots.map((byte, i) => byte & ofSource[i]!);
-  if (target.configEpoch <= source.configEpoch || countSlots(handedOff) === 0) return;
-  const claims = state.claimsOf(target).map((byte, i) => byte | handedOff[i]!);
-  applyClaim(state, target, target.configEpoch, claims, ctx);
 }

@@ -292,13 +292,10 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     expect(run.finish()).toBe(target);
   });
 
-  test.each([
-    ['a new config epoch', false],
-    ['the highest config epoch already', true],
-  ])('the keys survive a failover of the source while only it reaches a target with %s', (_, isHighest) => {
+  test('the keys survive a failover of the source while only it reaches the target', () => {
     const run = new Run(profile, 1, 1, 5);
     const { sim, source, target, machines } = run;
-    if (isHighest) target.command('CLUSTER', 'BUMPEPOCH');
+    source.command('CLUSTER', 'BUMPEPOCH'); // so that the claim has a new config epoch
     sim.pass(1000);
     const [successor, follower] = [replicaOf(run, source), replicaOf(run, target)];
     const others = machines.filter((each) => ![source, target, follower].includes(each));
