@@ -20,6 +20,7 @@ type Strike = (victim: Machine) => unknown;
 /** The share of the seeds that may destroy a shard's last copy or its majority. Such a shard must stop serving. */
 const DESTRUCTIVE_SHARE = 0.1;
 const TAKEOVER_SHARE = 0.15;
+const FULL_DISK_SHARE = 0.25;
 /** Aimed faults cause further steps, so their number is limited. */
 const AIMED_PER_RANDOM_FAULT = 1;
 const BAN_MS = 60_000;
@@ -63,6 +64,7 @@ export class DurableFaults {
     this.aimedAt = [...random.shuffle(SHARD_STEPS).slice(0, 2), ...random.shuffle(HANDOFF_STEPS).slice(0, 2)];
     this.isDestructive = random.chance(DESTRUCTIVE_SHARE);
     this.takesOver = random.chance(this.isDestructive ? 0.5 : TAKEOVER_SHARE);
+    if (new Random(sim.seed, 89).chance(FULL_DISK_SHARE)) strikes.push((victim) => this.fillDisk(victim));
     this.strikes = this.takesOver ? [...strikes, (victim) => this.takeOver(victim)] : strikes;
     this.sources = { random: random.fork(), aimed: random.fork(), move: random.fork() };
   }
@@ -229,6 +231,13 @@ export class DurableFaults {
       ({ name }) => this.inject({ kind: 'clock', machine: name, byMs: this.random.below(7_200_000) - 3_600_000 }),
       () => this.addNode(),
     ];
+  }
+
+  /** Several nodes can share a disk. */
+  private fillDisk(victim: Machine): void {
+    const room = this.random.chance(0.6) ? 0 : this.random.below(2000);
+    for (const { name } of this.random.chance(0.3) ? this.sim.machines : [victim])
+      this.inject({ kind: 'full', machine: name, room, forMs: this.drawMs() });
   }
 
   private addNode(): void {
