@@ -1,7 +1,7 @@
 /** A few seeds of `sextet sim --copy`. The parts `copy-sim` and `mutations-copy` run more. */
 import { expect, test } from 'vitest';
 import { runSimulation } from '../../../src/cli/seeds/simulations.js';
-import { scriptFor } from '../../../src/tools/copy/simulation/run.js';
+import { COPY_SIMULATION, scriptFor } from '../../../src/tools/copy/simulation/run.js';
 import { World } from '../../../src/tools/copy/simulation/world.js';
 
 const run = (seed: number) => runSimulation('copy', { seed, chaosMs: 3000 });
@@ -10,6 +10,11 @@ test.each([1, 2, 3, 4].map((seed) => [seed, scriptFor(seed)] as const))(
   'seed %i (%s) keeps the guarantees',
   async (seed) => expect((await run(seed)).violation).toBe(null),
 );
+
+test('a single copy keeps the guarantees with all features at once', async () => {
+  const features = Object.keys(COPY_SIMULATION.features);
+  expect((await runSimulation('copy', { seed: 3, features })).violation).toBe(null);
+});
 
 test('a seed gives the same run every time', async () => {
   expect((await run(2)).checksum).toBe((await run(2)).checksum);
@@ -25,6 +30,10 @@ test('an expiry time may differ by the clock error only after its slot has migra
   expect(world.describeDifference()).not.toBeNull();
   world.migratedSlots.add(15_495);
   expect(world.describeDifference()).toBeNull();
+  world.target.run(['SET', 'extra', '1']);
+  expect(world.describeDifference(true)).toBeNull();
+  expect(world.sim.allowances.counts).toEqual({ 'shifted-expiry': 1, 'kept-keys': 1 });
+  world.target.run(['DEL', 'extra']);
   expireAt(world.target, 1000);
   expect(world.describeDifference()).not.toBeNull();
 });

@@ -51,10 +51,13 @@ export function failOver(_world: World, side: Side, random: Random): boolean {
   return true;
 }
 
-/** Moves the slot of a key in use, as `redis-cli --cluster reshard` does. A step that fails is tried again. */
+/**
+ * Moves the slot of a key in use, as `redis-cli --cluster reshard` does. A step that fails is tried again.
+ * The durable mode refuses these commands.
+ */
 function reshard(world: World, side: Side, random: Random): boolean {
   const { sim } = world;
-  if (side.shape !== 'cluster' || !side.isStable || world.isResharding) return false;
+  if (side.shape !== 'cluster' || side.isDurable || !side.isStable || world.isResharding) return false;
   const key = random.pick([LARGE_HASH, 'large:list', `{${random.below(40)}}`]);
   const slot = slotOf(Buffer.from(key));
   const from = side.primaries.find((one) => !(ask(one, ['EXISTS', key]) instanceof ReplyError));

@@ -6,13 +6,17 @@
  *   once      faults during a single copy ─▶ exit code 0 only with all keys
  *   follow    faults under writers ─▶ all faults end ─▶ the target catches up, or a stop exits with 0 and it has
  *   cutover   faults during the pause ─▶ verified ─▶ failovers and writes at the source
+ *
+ * Each of the `features` is drawn independently, and applies to every script.
  */
 import { PROFILE_NAMES, type ProfileName } from '../../../base/profiles.js';
+import { STAGING, TARGET_COMMANDS } from '../../../copy/commands.js';
 import { Random } from '../../../sim/random.js';
 import type { Run, SeededSimulation } from '../../../sim/seeded/runner.js';
 import { DATA_FAULTS, EVICTING, failOver, type Fault, FAULT_MS, SERVER_FAULTS } from './faults.js';
-import { addressOf, ask, type Shape } from './side.js';
-import { type Command, GUARANTEES, HOLD_MS, type Setting, World } from './world.js';
+import { addressOf, ask, DURABLE, type Shape } from './side.js';
+import { IDLE_MS } from './workload.js';
+import { type Command, GUARANTEES, type HiddenPart, HOLD_MS, type Setting, USER, World } from './world.js';
 
 export const SCRIPTS = ['refusal', 'once', 'follow', 'cutover'] as const;
 type Script = (typeof SCRIPTS)[number];
@@ -23,6 +27,9 @@ const SETTLE_MS = 100_000;
 /** The workload's keys with a short TTL are gone after this time. */
 const EXPIRY_MS = 1500;
 const MANAGED = '-@dangerous +info +keys';
+/** Commands of the target that a copy uses, and can do without. */
+const DISPENSABLE = ['-mset -msetnx', '-publish', '-dbsize'];
+const DENIALS_PER_SEED = 3;
 
 export function scriptFor(seed: number): Script {
   return (['follow', 'refusal', 'cutover', 'once', 'follow'] as const)[seed % 5] as Script;
@@ -31,12 +38,13 @@ export function scriptFor(seed: number): Script {
 export const COPY_SIMULATION: SeededSimulation = {
   chaosMs: () => DEFAULT_CHAOS_MS,
   labels: { follow: 'followers', cutover: 'cutovers', once: 'single copies', refusal: 'refusals', faults: 'faults' },
-  features: {},
+  features: { modules: 0.3, durability: 0.15, 'hidden-keyspace': 0.25, 'restricted-target': 0.2 },
   *play(seeded) {
     const { seed, compat } = seeded.options;
     const script = scriptFor(seed);
     const setting = settingFor(seed, script, compat ? [compat] : PROFILE_NAMES);
-    const world = new World(seed, setting, seeded.sim.trace.isEnabled, seeded.sim);
+    const world = new World(seed, withFeatures(setting, seeded), seeded.sim.trace.isEnabled, seeded.sim);
+    if (seeded.features.includes('restricted-target')) yield flushWithDenials(world);
     yield { refusal: refuse, once: copyOnce, follow, cutover: cutOver }[script](world, seeded);
     return { [script]: 1, faults: world.faults };
   },
@@ -62,6 +70,20 @@ function settingFor(seed: number, script: Script, profiles: readonly ProfileName
     targetRules: random.pick(['', '-config -psync']),
     hasBloom: random.chance(0.3),
     hasLibraries,
+  };
+}
+
+function withFeatures(setting: Setting, { options, features }: Run): Setting {
+  const random = new Random(options.seed, 25);
+  const hidden = (): HiddenPart[] => [random.pick<HiddenPart>(['keyspace', 'keyspace', 'databases'])];
+  const hides = { sourceHides: hidden(), targetHides: hidden() };
+  const targetRules = `${setting.targetRules} ${random.pick(DISPENSABLE)}`.trim();
+  return {
+    ...setting,
+    hasModuleData: features.includes('modules'),
+    ...(features.includes('durability') && { target: 'cluster', targetLines: [...setting.targetLines, DURABLE] }),
+    ...(features.includes('hidden-keyspace') && hides),
+    ...(features.includes('restricted-target') && { targetRules }),
   };
 }
 
@@ -97,6 +119,36 @@ async function awaitExit(world: World): Promise<void> {
     world.sim.violate(GUARANTEES.survives, `it does not exit, and is ${world.run.status}`);
 }
 
+// ── a restricted target ─────────────────────────────────────────────────────
+
+/**
+ * Copies with a flush while one command is denied. Either the target stays as it was, or it gets everything. The script
+ * then begins with an empty target.
+ */
+async function flushWithDenials(world: World): Promise<void> {
+  const { target, sim, driver, setting } = world;
+  const names = new Random(sim.seed, 26).shuffle(Object.keys(TARGET_COMMANDS).filter((name) => name !== STAGING));
+  const allow = (...rules: string[]): void =>
+    target.onAll('ACL', 'SETUSER', USER, '+@all', ...setting.targetRules.split(' '), ...rules);
+  await driver.pass(EXPIRY_MS);
+  for (const name of names.slice(0, DENIALS_PER_SEED)) {
+    allow(`-${name.replace(' ', '|')}`);
+    target.run(['SET', 'old', '1']);
+    await driver.pass(100);
+    const before = JSON.stringify([...target.contents()]);
+    // The large values are built with commands.
+    const run = world.start({ mode: 'once', job: { flushesTarget: true, existing: 'replace', maxPayloadBytes: 4000 } });
+    await awaitExit(world);
+    const difference = run.end?.isSuccess ? world.describeDifference() : null;
+    if (difference !== null) sim.violate(GUARANTEES.there, `without ${name}, ${difference}`);
+    else if (!run.end?.isSuccess && JSON.stringify([...target.contents()]) !== before)
+      sim.violate(GUARANTEES.checked, `without ${name}, it has flushed the target and failed: ${run.messages.at(-2)}`);
+  }
+  allow();
+  for (const primary of target.primaries) ask(primary, ['FLUSHALL'], ['FUNCTION', 'FLUSH']);
+  await driver.pass(100);
+}
+
 // ── refusal ─────────────────────────────────────────────────────────────────
 
 async function refuse(world: World): Promise<void> {
@@ -105,7 +157,7 @@ async function refuse(world: World): Promise<void> {
   await world.driver.pass(EXPIRY_MS);
   const [replica] = source.replicas;
   const deny = (side: typeof source, ...rules: string[]): object => {
-    side.onAll('ACL', 'SETUSER', 'copier', ...rules);
+    side.onAll('ACL', 'SETUSER', USER, ...rules);
     return {};
   };
   const mistakes: (() => Partial<Command>)[] = [
@@ -138,7 +190,7 @@ async function copyOnce(world: World, seeded: Run): Promise<void> {
   const { random, sim } = world;
   await world.driver.pass(EXPIRY_MS);
   const expected = world.source.contents();
-  world.onExit = ({ end, messages }) => {
+  const check = ({ end, messages }: World['run']): void => {
     if (!end?.isSuccess)
       return world.faults === 0 ? sim.violate(GUARANTEES.survives, 'it fails without a fault') : undefined;
     if (messages.some((text) => text.includes('has not confirmed'))) return;
@@ -146,6 +198,7 @@ async function copyOnce(world: World, seeded: Run): Promise<void> {
     const [missing] = [...expected].find(([key, value]) => found.get(key) !== value) ?? [];
     if (missing !== undefined) sim.violate(GUARANTEES.there, `${missing} is "${found.get(missing)?.slice(-100)}"`);
   };
+  world.onExit = check;
   world.start({ mode: 'once', job: { keysPerSecond: 60, usesScan: random.chance(0.3) } });
   await world.driver.pass(random.between(100, 900));
   const atTarget = Object.entries(SERVER_FAULTS).map(([name, fault]): [string, Fault] => [
@@ -155,6 +208,9 @@ async function copyOnce(world: World, seeded: Run): Promise<void> {
   ]);
   if (world.run.end === null && random.chance(0.8)) inject(world, seeded, Object.fromEntries(atTarget));
   await awaitExit(world);
+  if (!world.setting.hasModuleData || world.faults > 0) return;
+  await world.driver.pass(IDLE_MS + 1000);
+  check(world.run);
 }
 
 // ── follow ──────────────────────────────────────────────────────────────────
@@ -291,7 +347,8 @@ async function cutOver(world: World, seeded: Run): Promise<void> {
   if (isFromReplica || isWatched) return expectRefusedCutover(world);
   const hasEnded = (): boolean => {
     // Keys that the follower has reported as kept are differences.
-    if (world.run.end?.outcome === 'different' && world.hasReportedKeptKeys) return true;
+    if (world.run.end?.outcome === 'different' && world.hasReportedKeptKeys)
+      return world.differences.every(({ key }) => sim.allowances.use('kept-keys', String(key)));
     supervise(world, command);
     return world.run.end?.isSuccess === true;
   };

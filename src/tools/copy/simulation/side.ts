@@ -2,6 +2,7 @@
 import type { Address } from '../../../client/address.js';
 import { parseRedirect } from '../../../client/redirect.js';
 import { type Reply, ReplyError, ReplyParser } from '../../../resp/reply-parser.js';
+import { stateOf } from '../../../sim/durable/observer.js';
 import { SentinelMachine, ServerMachine, Services } from '../../../sim/sentinel/machines.js';
 import { addMachines, agree, formCluster } from '../../../sim/simulation/formation.js';
 import type { Machine } from '../../../sim/simulation/machine.js';
@@ -11,6 +12,7 @@ import { arrayOf } from '../../net/reply-decoder.js';
 export type Shape = 'single' | 'replicated' | 'sentinel' | 'cluster';
 
 export const GROUP = 'group';
+export const DURABLE = 'durability quorum';
 const CONF = [
   ...['protected-mode no', 'save ""', 'enable-debug-command yes', 'repl-diskless-sync-delay 0'],
   ...['repl-ping-replica-period 1', 'repl-timeout 10', 'repl-backlog-size 16kb', 'cluster-node-timeout 2000'],
@@ -20,6 +22,7 @@ const MAX_REDIRECTS = 4;
 export class Side {
   readonly servers: Machine[];
   readonly sentinels: Machine[] = [];
+  readonly isDurable: boolean;
 
   constructor(
     sim: Simulation,
@@ -28,6 +31,7 @@ export class Side {
     lines: readonly string[],
   ) {
     const conf = [...CONF, ...lines];
+    this.isDurable = lines.includes(DURABLE);
     if (shape === 'cluster') {
       const cluster = { primaries: 3, replicasEach: 1, firstPort, conf };
       this.servers = addMachines(sim, cluster);
@@ -65,6 +69,8 @@ export class Side {
     const { servers, primaries, replicas } = this;
     const isReady = (machine: Machine): boolean => String(ask(machine, ['PING'])) === 'PONG';
     if (!servers.every(isReady) || !replicas.every(({ node }) => node?.replication.isConnected)) return false;
+    if (this.isDurable && !primaries.every((one) => stateOf(one)?.isServing && stateOf(one)?.inSyncReplicas === 1))
+      return false;
     if (this.shape === 'cluster') return agree(servers);
     const named = this.sentinels.map((one) => arrayOf(ask(one, ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', GROUP]))[1]);
     return primaries.length === 1 && named.every((port) => Number(port) === primaries[0]?.port);
@@ -74,7 +80,7 @@ export class Side {
   run(args: readonly string[]): Reply | undefined {
     let [machine, isAsking] = [this.primaries[0], false];
     for (let redirects = 0; machine !== undefined && redirects <= MAX_REDIRECTS; redirects++) {
-      const reply = ask(machine, ...(isAsking ? [['ASKING']] : []), args);
+      const reply = askAtOnce(machine, ...(isAsking ? [['ASKING']] : []), args);
       const redirect = reply instanceof ReplyError ? parseRedirect(reply.text) : null;
       if (redirect === null) return reply;
       [machine, isAsking] = [this.servers.find(({ port }) => port === redirect.to.port), redirect.kind === 'ASK'];
@@ -86,18 +92,18 @@ export class Side {
     for (const machine of this.running) ask(machine, args);
   }
 
-  /** Describes each key and library without DUMP, on which the copy itself relies. Module values have nothing else. */
+  /** Describes each key and library without DUMP, on which the copy itself relies. A Bloom filter has nothing else. */
   contents(): Map<string, string> {
     const contents = new Map<string, string>();
     for (const machine of this.primaries) {
       const asking = this.shape === 'cluster' ? [['ASKING']] : [];
-      const read = (...args: string[]): string => String(ask(machine, ...asking, args));
-      for (const key of arrayOf(ask(machine, ['KEYS', '*'])).map(String)) {
+      const read = (...args: string[]): string => String(askAtOnce(machine, ...asking, args));
+      for (const key of arrayOf(askAtOnce(machine, ['KEYS', '*'])).map(String)) {
         const type = read('TYPE', key);
         const value = READS[type]?.(key, read) ?? read('BF.SCANDUMP', key, '1');
         contents.set(key, `${type} ${value} until ${read('PEXPIRETIME', key)}`);
       }
-      for (const library of arrayOf(ask(machine, ['FUNCTION', 'LIST', 'WITHCODE'])))
+      for (const library of arrayOf(askAtOnce(machine, ['FUNCTION', 'LIST', 'WITHCODE'])))
         contents.set(`library ${arrayOf(library)[1]}`, String(arrayOf(library).at(-1)));
     }
     return contents;
@@ -117,6 +123,8 @@ const READS: Readonly<Record<string, (key: string, read: (...args: string[]) => 
   set:    (key, read) => sorted(read('SMEMBERS', key)),
   hash:   (key, read) => sorted(read('HGETALL', key)),
   stream: (key, read) => read('XRANGE', key, '-', '+') + read('XINFO', 'GROUPS', key) + read('XPENDING', key, 'g'),
+  'ReJSON-RL': (key, read) => read('JSON.GET', key),
+  'TSDB-TYPE': (key, read) => `${read('TS.RANGE', key, '-', '+')} open ${read('TS.GET', key, 'LATEST')}`,
 };
 
 export function addressOf({ address, port }: Machine): Address {
@@ -128,4 +136,15 @@ export function ask(machine: Machine, ...requests: readonly (readonly string[])[
   const bytes = machine.commands(...requests);
   const result = bytes && new ReplyParser({ resp3: false, maxReplyBytes: Number.POSITIVE_INFINITY }).parse(bytes);
   return result?.kind === 'reply' ? result.value : undefined;
+}
+
+/** Like `ask`, for commands on the data. A durable leader would withhold the replies until its replica answers. */
+function askAtOnce(machine: Machine, ...requests: readonly (readonly string[])[]): Reply | undefined {
+  const output = machine.node?.durable?.output;
+  if (output === undefined) return ask(machine, ...requests);
+  const { rounds } = output;
+  output.rounds = null;
+  const reply = ask(machine, ...requests);
+  output.rounds = rounds;
+  return reply;
 }

@@ -3,7 +3,7 @@
  * one writes its own keys, `theirs:N`, to the target.
  */
 import type { Random } from '../../../sim/random.js';
-import type { Side } from './side.js';
+import { ask, type Side } from './side.js';
 
 export const THEIRS = 'theirs:';
 /** Large enough for its commands to be replayed. The hash has a TTL. */
@@ -14,10 +14,17 @@ const READ_GROUP = ['XREADGROUP', 'GROUP', 'g', 'c', 'COUNT', '1', 'STREAMS', LA
 const KEYS = 40;
 const THEIR_KEYS = 8;
 const DAY_MS = '86400000';
+/** The time after which the source's TEMPORARY index would delete its documents, if nobody used it. */
+export const IDLE_MS = 4000;
+const INDEX = 'recent';
+const DOCUMENTS = 8;
+const [SAMPLES, SUMS] = ['{series}samples', '{series}sums'];
 
 export interface Features {
   readonly hasBloom: boolean;
   readonly hasLibraries: boolean;
+  /** A TEMPORARY index that is in use, JSON documents, and a time series with a compaction rule. */
+  readonly hasModuleData?: boolean;
 }
 
 export function libraryOf(name: string, version: number): string {
@@ -46,7 +53,33 @@ export class Workload {
     source.run(['PEXPIRE', LARGE_HASH, DAY_MS]);
     for (let i = 0; i < 10; i++) source.run(['XADD', LARGE_STREAM, '*', 'field', this.filler(1000)]);
     source.run(['XGROUP', 'CREATE', LARGE_STREAM, 'g', '0']);
+    if (this.features.hasModuleData) this.seedModules();
     for (let i = 0; i < 20; i++) this.write();
+  }
+
+  private seedModules(): void {
+    const { source } = this;
+    source.run(`FT.CREATE ${INDEX} TEMPORARY ${IDLE_MS / 1000} PREFIX 1 doc: SCHEMA title TEXT`.split(' '));
+    for (let i = 0; i < DOCUMENTS; i++) source.run(['HSET', `doc:${i}`, 'title', 'word']);
+    for (const key of [SAMPLES, SUMS]) source.run(['TS.CREATE', key]);
+    source.run(['TS.CREATERULE', SAMPLES, SUMS, 'AGGREGATION', 'sum', '50']);
+  }
+
+  /** Keeps the TEMPORARY index alive. */
+  query(): void {
+    for (const primary of this.source.primaries) ask(primary, ['FT.SEARCH', INDEX, 'word', 'LIMIT', '0', '0']);
+  }
+
+  private moduleWrites(tag: string, value: string): string[][][] {
+    // biome-ignore format: a table
+    return [
+      // Most documents never change, so no later write can hide their loss.
+      [['HSET', 'doc:0', 'title', `word ${value}`]],
+      [['JSON.SET', `${tag}json`, '$', '{"list":[]}', 'NX'], ['JSON.ARRAPPEND', `${tag}json`, '$.list', value]],
+      [['TS.ADD', SAMPLES, value, '1']],
+      // A late sample changes a closed bucket.
+      [['TS.ADD', SAMPLES, String(this.random.below(this.serial)), value, 'ON_DUPLICATE', 'LAST']],
+    ];
   }
 
   /** Changes the large hash, and renews its TTL as a session store does. */
@@ -76,6 +109,7 @@ export class Workload {
       // The stream then names a key that the source never had.
       [['SET', `{${theirs}}neighbor`, value], ['DEL', `{${theirs}}neighbor`, theirs]],
       ...(features.hasBloom ? [[['BF.ADD', `{${random.below(2)}}bloom`, value]]] : []),
+      ...(features.hasModuleData ? this.moduleWrites(tag, value) : []),
     ];
     for (const args of random.pick(choices)) source.run(args);
     if (!features.hasLibraries || !random.chance(0.02)) return;

@@ -8,6 +8,7 @@ import { BUILTIN_MODULES } from '../../../modules/builtin.js';
 import { AofReader } from '../../../persistence/aof/aof-reader.js';
 import { compileLua } from '../../../server/lua-module.js';
 import { Random } from '../../../sim/random.js';
+import type { Allowance } from '../../../sim/simulation/allowances.js';
 import { Disk } from '../../../sim/simulation/disk.js';
 import { Simulation } from '../../../sim/simulation/simulation.js';
 import { type Location, withDeployment } from '../../net/deployment.js';
@@ -15,13 +16,13 @@ import { slotOf } from '../key-reader.js';
 import { Interrupted } from '../../net/errors.js';
 import { UserError } from '../../user-error.js';
 import { REPLAYABLE } from '../changes.js';
-import { Comparer } from '../compare.js';
+import { Comparer, type Comparison } from '../compare.js';
 import { copyOnce } from '../copy.js';
 import { FollowRunner } from '../follow.js';
 import { type Job, Report, selectionOf } from '../job.js';
 import { addressOf, ask, GROUP, type Shape, Side } from './side.js';
 import { Driver, ToolProcess } from './tool-process.js';
-import { type Features, LARGE_HASH, THEIRS, Workload } from './workload.js';
+import { type Features, IDLE_MS, LARGE_HASH, THEIRS, Workload } from './workload.js';
 
 export const GUARANTEES = {
   checked: 'G1: nothing changes before everything has been checked',
@@ -34,7 +35,7 @@ export const GUARANTEES = {
 } as const;
 
 export const HOLD_MS = 20_000;
-const USER = 'copier';
+export const USER = 'copier';
 /** The largest difference between the clocks of two machines, plus the latency of a few migrations. */
 const MAX_SHIFT_MS = 250;
 const WRITE_EVERY_MS = 25;
@@ -109,6 +110,8 @@ export class World {
   private isMisdirected = false;
   hasLostPower = false;
   hasReportedKeptKeys = false;
+  /** What the comparison of the latest cutover has found. */
+  differences: Comparison['differences'] = [];
   /** The number of times that the tool has dumped the large hash at the source. */
   dumps = 0;
   /** Called when the tool reports a new phase, and at the instant at which it exits. */
@@ -129,7 +132,8 @@ export class World {
     this.driver = new Driver(sim);
     this.random = new Random(seed, 21);
     this.disk = new Disk(new Random(seed, 22));
-    const modules = setting.hasBloom ? MODULE_NAMES.map((name) => `loadmodule ${moduleFile(name)}`) : [];
+    const hasModules = setting.hasBloom || setting.hasModuleData;
+    const modules = hasModules ? MODULE_NAMES.map((name) => `loadmodule ${moduleFile(name)}`) : [];
     const linesOf = (lines: readonly string[], rules: string): string[] => [
       ...[...modules, ...lines],
       `user ${USER} on >secret ~* &* +@all ${rules}`,
@@ -140,6 +144,7 @@ export class World {
     this.workload = new Workload(this.source, new Random(seed, 23), setting);
     this.workload.seed();
     this.tick();
+    if (setting.hasModuleData) this.useIndex();
   }
 
   get isStable(): boolean {
@@ -150,6 +155,11 @@ export class World {
     if (this.isWriting) this.workload.write();
     if (this.random.chance(0.1)) this.checkAcknowledgements();
     this.sim.clock.after(WRITE_EVERY_MS, () => this.tick());
+  }
+
+  private useIndex(): void {
+    this.workload.query();
+    this.sim.clock.after(IDLE_MS / 4, () => this.useIndex());
   }
 
   /** A real server's FAILOVER would hand over to a follower that has acknowledged everything. */
@@ -256,7 +266,8 @@ export class World {
     const runner = new FollowRunner(source, target, job, { ...options, holdMs: mode === 'cutover' ? HOLD_MS : null });
     if (job.isDryRun) return runner.plan().then(() => ({ outcome: 'copied', isSuccess: true }));
     const { outcome, problems, comparison } = await runner.run();
-    for (const { key, kind } of comparison?.differences ?? []) this.sim.trace.note(`copy: ${key} differs: ${kind}`);
+    this.differences = comparison?.differences ?? [];
+    for (const { key, kind } of this.differences) this.sim.trace.note(`copy: ${key} differs: ${kind}`);
     return {
       outcome,
       isSuccess: outcome === 'verified' || (mode === 'follow' && outcome === 'stopped' && problems === 0),
@@ -266,14 +277,18 @@ export class World {
   /** Names a key in which the target differs from the source, or returns null. Other writers' keys do not count. */
   describeDifference(allowsExtraKeys = false): string | null {
     const [source, target] = [this.source.contents(), this.target.contents()];
+    const allowed: [Allowance, key: string][] = [];
     for (const key of new Set([...source.keys(), ...target.keys()])) {
       const [expected, found] = [source.get(key), target.get(key)];
-      const isExtra = expected === undefined && (allowsExtraKeys || key.startsWith(THEIRS) || key === 'library theirs');
+      const isTheirs = expected === undefined && (key.startsWith(THEIRS) || key === 'library theirs');
       // The clocks of the machines differ, so a key with a short TTL may be gone on one side only.
       const isExpiring = key.endsWith('brief') && (expected === undefined || found === undefined);
-      if (expected !== found && !isExtra && !isExpiring && !this.isOnlyShifted(key, expected, found))
-        return `${key} is "${expected?.slice(-200)}" at the source and "${found?.slice(-200)}" in the target`;
+      if (expected === found || isTheirs || isExpiring) continue;
+      if (expected === undefined && allowsExtraKeys) allowed.push(['kept-keys', key]);
+      else if (this.isOnlyShifted(key, expected, found)) allowed.push(['shifted-expiry', key]);
+      else return `${key} is "${expected?.slice(-200)}" at the source and "${found?.slice(-200)}" in the target`;
     }
+    for (const [allowance, key] of allowed) this.sim.allowances.use(allowance, key);
     return null;
   }
 
