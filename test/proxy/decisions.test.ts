@@ -173,3 +173,10 @@ test('READONLY lets a command be repeated, but not a script, which may have had 
   const text = "READONLY You can't write against a read only replica.";
   expect([failureOf(text, false), failureOf(text, true)]).toEqual([{ kind: 'refused', reason: text }, null]);
 });
+
+test.each([
+  'CLUSTERDOWN This node is not the leader of its shard. See CLUSTER EXPLAIN',
+  'TRYAGAIN The shard waits for the outcome of a slot migration',
+])('a request waits while a durable shard answers "%s"', (text) => {
+  expect(failureOf(text, true)).toEqual({ kind: 'refused', reason: text });
+});

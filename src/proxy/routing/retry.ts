@@ -43,6 +43,8 @@ const IMMEDIATE_REDIRECTS = 3;
 const TEMPORARY_ERRORS = [
   /^TRYAGAIN Multiple keys request during rehashing of slot$/,
   /^CLUSTERDOWN (The cluster is down( and only accepts read commands)?|Hash slot not served)$/,
+  /^CLUSTERDOWN This node is not the leader of its shard\. See CLUSTER EXPLAIN$/,
+  /^TRYAGAIN The shard waits for the outcome of a slot migration$/,
   /^LOADING \w+ is loading the dataset in memory$/,
   /^MASTERDOWN Link with MASTER is down and [\w-]+ is set to 'no'\.$/,
   /^UNBLOCKED force unblock from blocking operation, instance state changed/,
