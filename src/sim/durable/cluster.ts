@@ -17,7 +17,7 @@ import { DurableFaults } from './faults.js';
 import { KeyHistory } from './history.js';
 import { INVARIANTS } from './invariants.js';
 import { covers, Observer, stateOf } from './observer.js';
-import { repairMembership } from './operator.js';
+import { assignLostSlots, repairMembership } from './operator.js';
 import { Recovery } from './recovery.js';
 import { type DurableSetting, drawSetting, NODE_TIMEOUT_MS } from './setting.js';
 
@@ -111,8 +111,12 @@ export class DurableCluster implements ClusterPhases {
 
   recover(): boolean {
     const { sim, observer, recovery, faults } = this;
+    const slots = this.histories.map(({ slot }) => slot);
     faults.heal();
-    repeat(sim, this.random, INTERVAL_MS.repair, Number.POSITIVE_INFINITY, () => repairMembership(sim, observer));
+    repeat(sim, this.random, INTERVAL_MS.repair, Number.POSITIVE_INFINITY, () => {
+      repairMembership(sim, observer);
+      if (!this.keepsEveryWrite) assignLostSlots(sim, observer, slots);
+    });
     this.awaitRecovery();
     if (faults.takesOver) this.takeOverStranded();
     if (!this.keepsEveryWrite) this.startNewHistories();

@@ -412,12 +412,12 @@ export function counts(write: Write): boolean {
   return write.served !== null && write.excuse === null && write.state !== 'refused';
 }
 
-/** True once a restarted primary uses its data: for clients, or for an export while the cluster is down. */
+/** True once a restarted primary uses its data: for clients, a manual failover, or an export. */
 function isServing({ node }: Machine): boolean {
   if (node?.membership?.cluster.role !== 'primary' || node.loading.progress !== null) return false;
-  const { health } = node.membership.cluster;
-  if (health.state === 'ok') return true;
-  return health.why !== 'just-started' && node.clusterApi?.migrations.runningJob?.side === 'source';
+  const { health, view } = node.membership.cluster;
+  if (health.state === 'ok' || view.manualFailover?.by) return true;
+  return health.why !== 'just-started' && Boolean(node.clusterApi?.migrations.activeSlots('source').size);
 }
 
 function isLater({ served }: Write, machine: string, instance: number, atMs: number): boolean {

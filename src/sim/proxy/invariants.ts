@@ -108,7 +108,10 @@ export class WriteWatcher implements Watcher {
   }
 
   ran(machine: Machine): void {
-    const lines = this.monitors.get(machine)?.takeReplies();
+    const monitor = this.monitors.get(machine);
+    const lines = monitor?.takeReplies();
+    // A durable leader that steps down closes the connections whose output it holds.
+    if (monitor?.isOpen === false && machine.isRunning) this.booted(machine);
     if (lines === undefined || lines.length === 0) return;
     for (const line of lines.toString('latin1').split('\n'))
       if (line.includes(` ${this.proxy?.address}:`))
