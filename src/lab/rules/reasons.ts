@@ -135,7 +135,7 @@ export const RULES: { readonly [S in Subject]: Readonly<Record<Reasons[S], Rule>
     'granted':              ['decideVote', VOTING,   'The first valid request gets the vote. A voter does not try to select the best replica.'],
     'voter-has-no-vote':    ['decideVote', ELECTION, 'Only primaries that own slots can vote.'],
     'request-is-old':       ['decideVote', VOTING,   'A voter ignores a request whose epoch is lower than its own current epoch.'],
-    'already-voted':        ['decideVote', VOTING,   'A primary votes once per epoch, so an epoch has at most one winner.'],
+    'already-voted':        ['decideVote', VOTING,   'A primary votes once per epoch, so the same voters elect one winner.'],
     'candidate-is-primary': ['decideVote', ELECTION, 'Only a replica can start an election.'],
     'primary-unknown':      ['decideVote', VOTING,   'The voter must itself have marked the candidate’s primary FAIL.'],
     'primary-is-up':        ['decideVote', VOTING,   'The voter must itself have marked the candidate’s primary FAIL.'],

@@ -1,0 +1,149 @@
+/**
+ * The gaps of the cluster protocol for which the simulator has an allowance (docs/SIMULATOR.md). Each check plays the
+ * same events on sextet and on the real server of each profile, and expects the same unwelcome outcome.
+ *
+ * A partition is played by running one side at a time. All failovers are manual, so that their order is fixed.
+ *
+ *   node test/conformance/cluster/gaps.mjs [--cases N --seed S, for N of the profiles]
+ */
+import { join } from 'node:path';
+import { expectSame } from '../../support/checks.mjs';
+import { callOnce } from '../../support/client.mjs';
+import { startServer } from '../../support/launcher.mjs';
+import { REFERENCE_OF } from '../../support/programs.mjs';
+import { until } from '../../support/until.mjs';
+import { sliceOf } from '../slice.mjs';
+import { runSuites } from '../suites.mjs';
+import { clusterInfo, clusterNodes, untilOk, withTempDir } from './nodes.mjs';
+
+const WAIT_MS = 30_000;
+const CONFIG = {
+  'cluster-enabled': 'yes',
+  'cluster-node-timeout': 5000,
+  'cluster-require-full-coverage': 'no',
+  'cluster-replica-no-failover': 'yes',
+  'repl-diskless-sync-delay': 0,
+  loglevel: 'notice',
+};
+const RANGES = [
+  [0, 5460],
+  [5461, 10_922],
+  [10_923, 16_383],
+];
+/** In the first range. */
+const KEY = 'b';
+
+async function checkProtocolGaps(checks, _kind, slice) {
+  for (const [profile, reference] of sliceOf(Object.entries(REFERENCE_OF), slice)) {
+    checks.heading(`gaps of the protocol: ${profile}`);
+    for (const server of [{ kind: reference }, { kind: 'ours', config: { compat: profile } }]) {
+      const check = (name, play) => checks.check(`${server.kind}: ${name}`, () => withCluster(server, play));
+      await check('two replicas win one epoch if one of them has missed a change of the voters', winOneEpochTwice);
+      await check('an epoch without a vote takes slots back from an elected replica, with its writes', takeSlotsBack);
+    }
+  }
+}
+
+async function winOneEpochTwice([a, b, c], [heirOfA, heirOfB, heirOfC]) {
+  const [here, there] = [
+    [heirOfA, b, heirOfB],
+    [a, c, heirOfC],
+  ];
+  await killAll(there);
+  await heirOfA.promote('TAKEOVER');
+  await waitFor(async () => (await heirOfB.rowOf(heirOfA)).slots.length > 0);
+  await waitFor(async () => (await b.rowOf(heirOfA)).slots.length > 0);
+  const first = await heirOfB.promote('FORCE', heirOfA, b);
+  await killAll(here);
+
+  // On this side, `a` still votes. Both sides use up one epoch before their election.
+  await Promise.all(there.map((node) => node.start()));
+  await a.call('CLUSTER', 'BUMPEPOCH');
+  await waitFor(async () => Number((await clusterInfo(heirOfC.port)).cluster_current_epoch) === first - 1);
+  expectSame(await heirOfC.promote('FORCE', a, c), first, 'the epoch of the second winner');
+}
+
+async function takeSlotsBack([old, b, c], [heir, ...replicas]) {
+  const others = [heir, b, c, ...replicas];
+  await killAll([old]);
+  const epoch = await heir.promote('FORCE', b, c);
+  await waitFor(async () => (await clusterInfo(heir.port)).cluster_state === 'ok');
+  await heir.call('SET', KEY, 'acknowledged');
+  for (const { server } of others) server.process.kill('SIGSTOP');
+  try {
+    // An operator who can reach the old primary finishes the migration of a slot to it.
+    await old.start();
+    await old.call('CLUSTER', 'SETSLOT', 16_383, 'IMPORTING', c.id);
+    await old.call('CLUSTER', 'SETSLOT', 16_383, 'NODE', old.id);
+    expectSame(Number((await old.rowOf(old)).epoch), epoch, 'the epoch of the old primary');
+  } finally {
+    for (const { server } of others) server.process.kill('SIGCONT');
+  }
+  // The smaller ID resolves the collision by taking the next epoch.
+  await waitFor(async () => (await heir.rowOf(heir)).primary === old.id);
+  await waitFor(async () => (await clusterInfo(old.port)).cluster_state === 'ok');
+  expectSame(await old.call('GET', KEY), null, 'the acknowledged write');
+}
+
+/** Runs `play` with three primaries and their replicas. The first primary has the smallest ID. */
+function withCluster(server, play) {
+  return withTempDir(async (folder) => {
+    const nodes = Array.from({ length: 6 }, (_, i) => new RestartableNode(server, join(folder, String(i))));
+    try {
+      await Promise.all(nodes.map((node) => node.start()));
+      nodes.sort((x, y) => (x.id < y.id ? -1 : 1));
+      const [primaries, replicas] = [nodes.slice(0, 3), nodes.slice(3)];
+      for (const [i, node] of nodes.entries()) await node.call('CLUSTER', 'SET-CONFIG-EPOCH', i + 1);
+      for (const [i, node] of primaries.entries()) await node.call('CLUSTER', 'ADDSLOTSRANGE', ...RANGES[i]);
+      for (const [i, node] of nodes.entries())
+        for (const { port } of nodes.slice(0, i)) await node.call('CLUSTER', 'MEET', '127.0.0.1', port);
+      await untilOk(nodes, WAIT_MS);
+      for (const [i, node] of replicas.entries()) await node.call('CLUSTER', 'REPLICATE', primaries[i].id);
+      for (const node of replicas)
+        await waitFor(async () => String(await node.call('INFO', 'replication')).includes('master_link_status:up'));
+      for (const { port } of nodes)
+        await waitFor(async () => (await clusterNodes(port)).filter(({ primary }) => primary !== '-').length === 3);
+      for (const node of nodes) await node.call('CLUSTER', 'SAVECONFIG');
+      await play(primaries, replicas);
+    } finally {
+      await killAll(nodes);
+    }
+  });
+}
+
+class RestartableNode {
+  constructor({ kind, config }, dir) {
+    this.options = { kind, dir, config: { ...config, ...CONFIG } };
+  }
+
+  async start() {
+    this.server = await startServer({ ...this.options, port: this.port });
+    this.port = this.server.port;
+    this.id = String(await this.call('CLUSTER', 'MYID'));
+  }
+
+  call(...args) {
+    return callOnce({ port: this.port }, ...args);
+  }
+
+  async rowOf({ id }) {
+    return (await clusterNodes(this.port)).find((row) => row.id === id);
+  }
+
+  /** Returns the config epoch that the node has as a primary. A request or a vote is lost if its link is down. */
+  async promote(how, ...voters) {
+    const isLinked = async (from, to) => (await from.rowOf(to)).link === 'connected';
+    for (const voter of voters) await waitFor(async () => (await isLinked(this, voter)) && isLinked(voter, this));
+    // Valkey does not vote right after a start.
+    for (const { port } of voters) await waitFor(async () => (await clusterInfo(port)).cluster_state === 'ok');
+    await this.call('CLUSTER', 'FAILOVER', how);
+    const describe = () => [this, ...voters].map(({ server }) => server.logTail()).join('\n\n');
+    await until(async () => (await this.rowOf(this)).slots.length > 0, { timeoutMs: WAIT_MS, describe });
+    return Number((await this.rowOf(this)).epoch);
+  }
+}
+
+const killAll = (nodes) => Promise.all(nodes.map(({ server }) => server?.stop('SIGKILL')));
+const waitFor = (holds) => until(holds, { timeoutMs: WAIT_MS, describe: () => String(holds) });
+
+await runSuites('gaps', ['redis-server', 'redis-cli'], { gaps: checkProtocolGaps });
