@@ -150,6 +150,9 @@ export const PARTS = [
   part('cluster-mixed', 'clusters of sextet and redis-server, managed with redis-cli', js('cluster/run.mjs'), {
     ci: [25, '--only {create,by-hand|mixed|moves|mend}'],
   }),
+  part('cluster-gaps', 'gaps of the protocol that real servers share (downloads them)', js('cluster/gaps.mjs'), {
+    ci: [25, '--cases 1 --seed {1..3}'],
+  }),
   part('cluster-failovers', 'failovers under writers, accounting for each write', js('cluster/failovers/rounds.mjs'), {
     ci: [8, '--rounds 1'],
     long: ['', '--how failover', '--rounds 20 --tls --users'],
@@ -302,6 +305,9 @@ export const PARTS = [
   part('mutations-search', 'the simulator catches each seeded fault of Search', 'test/mutation/search-sim.mjs', {
     ci: [6, 'F2-cover'],
   }),
+  part('mutations-features', 'drawn seeds catch the faults of feature pairs', 'test/mutation/features-sim.mjs', {
+    ci: [8, '--shard {1..9}/9'],
+  }),
   part(
     'mutations-durable',
     'the simulator catches each removed rule of `durability quorum`',
@@ -362,6 +368,10 @@ export const PARTS = [
   part('durable-sim', '`durability quorum` in a simulated cluster', 'bin/sextet.js sim --durability quorum', {
     ci: [8, '--seeds 8 --jobs 1'],
     long: ['--seeds 2000'],
+  }),
+  part('hunt', 'the simulations and fuzzers in turn, from a fixed seed', '--import tsx scripts/hunt.mjs', {
+    ci: [12, '--only sim,diff-commands --from {1..12}000 --seeds 6 --jobs 1'],
+    long: ['--from 1000000 --seeds 600'],
   }),
   part('search-sim', 'Search in a simulated cluster', 'bin/sextet.js sim --search', {
     ci: [8, '--seeds 3 --jobs 1'],

@@ -1,5 +1,5 @@
 /** Directed runs for the mutations that random faults seldom expose. They use the simulator's invariants. */
-import { runSimulation } from '../../src/cli/seeds/simulations.js';
+import { reportOn, runSimulation } from '../../src/cli/seeds/simulations.js';
 import { AtomicMigrator } from '../../src/sim/clients/atomic-migrator.js';
 import { Clients } from '../../src/sim/durable/clients.js';
 import { KeyHistory } from '../../src/sim/durable/history.js';
@@ -148,6 +148,8 @@ const SCENARIOS = {
     restart(r);
   },
 };
+
+export const report = (seed) => reportOn(seed, { kind: 'durability', features: [] }, 'shrunk');
 
 /** `seed` is a number, or the name of a scenario. */
 export function run({ seed, isTraced }) {

@@ -4,10 +4,11 @@ import { expect, test } from 'vitest';
 import { DURABLE_MUTATIONS } from './durable-rows.mjs';
 import { chosenRows, exchanged } from './exchange.mjs';
 import { FAULTS } from './fault-rows.mjs';
+import { FEATURE_MUTATIONS } from './feature-rows.mjs';
 import { INSTRUMENTATION, TESTS } from './profile-rows.mjs';
 
 test('the pattern of every mutation occurs exactly once in its source file', () => {
-  for (const row of [...FAULTS, ...INSTRUMENTATION, ...DURABLE_MUTATIONS])
+  for (const row of [...FAULTS, ...INSTRUMENTATION, ...DURABLE_MUTATIONS, ...FEATURE_MUTATIONS])
     expect.soft(() => exchanged(row)).not.toThrow();
 });
 
