@@ -60,6 +60,7 @@ test.each(some([...PROFILE_NAMES].reverse(), 9))(
       await world.driver.pass(8000);
       expect(differences(), `before ${sample}`).toEqual([]);
       if (run(sample) instanceof ReplyError) continue;
+      await world.driver.pass(500); // the source does not answer at once after FLUSHALL
       await world.driver.passUntil(() => differences().length === 0, 8000, 500);
       if (differences().length > 0) missed.push(`${sample}: ${differences()}`);
     }
