@@ -61,3 +61,8 @@ test('daemonize names the permission that it needs', async () => {
     stderr: expect.stringMatching(/^Cannot daemonize.*--allow-child/),
   });
 });
+
+test('the sextet command starts although it may not read PATH or the parent directories', async () => {
+  const { ended } = restricted([join(PROJECT, 'bin/sextet.js'), '--help'], { PATH: tmpdir() });
+  expect((await ended).stdout).toContain('Usage:');
+});

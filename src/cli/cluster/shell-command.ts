@@ -8,6 +8,7 @@
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { mayRead } from '../../server/permissions.js';
 import { DEFAULT_DIR } from '../common-options.js';
 
 /** The environment of the shell in which the user started this program. */
@@ -58,14 +59,19 @@ function isAddedByNpm(dir: string): boolean {
   return /[\\/](node_modules[\\/]\.bin|node-gyp-bin)[\\/]?$/.test(dir);
 }
 
+/** Under Node's permission model, `existsSync` throws for a path that the process may not read. */
+function exists(path: string): boolean {
+  return mayRead(path) && existsSync(path);
+}
+
 function resolvesTo(link: string, program: string): boolean {
-  if (process.platform === 'win32') return existsSync(`${link}.cmd`);
-  return existsSync(link) && realpathSync(link) === realpathSync(program);
+  if (process.platform === 'win32') return exists(`${link}.cmd`);
+  return exists(link) && realpathSync(link) === realpathSync(program);
 }
 
 /** Finds the project root as npm does: the nearest directory that contains package.json or node_modules. */
 function findProjectRoot(dir: string): string | null {
-  if (existsSync(join(dir, 'package.json')) || existsSync(join(dir, 'node_modules'))) return dir;
+  if (exists(join(dir, 'package.json')) || exists(join(dir, 'node_modules'))) return dir;
   return dirname(dir) === dir ? null : findProjectRoot(dirname(dir));
 }
 
