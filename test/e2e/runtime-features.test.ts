@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { formCluster } from '../support/cluster.mjs';
 import { PROJECT, SEXTET_SERVER, startServer } from '../support/launcher.mjs';
 
 const VADD = 'VADD v VALUES 1 1 a';
@@ -28,7 +29,7 @@ async function start(program: string[], config = {}) {
   const server = await startServer({ command: [...program, '{conf}', ...OPTIONS.split(' ')], config });
   onTestFinished(() => server.stop());
   const client = await server.connect();
-  return { port: server.port, client, run: (line: string) => client.call(...line.split(' ')) };
+  return { server, port: server.port, client, run: (line: string) => client.call(...line.split(' ')) };
 }
 
 const node = (...flags: string[]): string[] => [process.execPath, ...flags, SEXTET_SERVER];
@@ -119,4 +120,19 @@ test('a write with a regular expression fails without the file of its engine', a
   await run('JSON.SET k $ ["a"]');
   await expect(run('JSON.DEL k $[?(@=~"a")]')).rejects.toThrow('re2js');
   expect(await run('JSON.GET k')).toBe('["a"]');
+});
+
+test('--jitless on one primary: other indexes work beside one that it refuses, which can be dropped', async () => {
+  const config = { 'cluster-enabled': 'yes' };
+  const members = await Promise.all([start(node(), config), start(node('--jitless'), config)]);
+  await formCluster(members.map(({ server }) => [server]));
+  for (const { run } of members) {
+    await expect(run(VECTOR_INDEX)).rejects.toThrow('SIMD');
+    await run('FT.CREATE text SCHEMA t TEXT');
+    expect([await run('FT.SEARCH text x'), await run('FT.DROPINDEX text DD')]).toEqual([[0], 'OK']);
+    await expect(run('FT.SEARCH i *')).rejects.toThrow('SIMD');
+    await expect(run('FT.DROPINDEX i DD')).rejects.toThrow('only with KEEPDOCS');
+    expect(await run('FT.DROPINDEX i')).toBe('OK');
+    for (const member of members) expect(await member.run('FT._LIST')).toEqual([]);
+  }
 });

@@ -105,17 +105,27 @@ export class CatalogCopy {
     return items.map((item) => ({ item, version: this.versions.of(item), commands: this.versions.commandsOf(item) }));
   }
 
-  /** Takes over the states that are newer than this copy's. Indexes come first, because aliases refer to them. */
-  adopt(states: readonly ItemState[]): void {
+  /**
+   * Takes over the states that are newer than this copy's. Indexes come first, because aliases refer to them. Returns
+   * the error of each item that this node cannot create, such as a vector index without SIMD.
+   */
+  adopt(states: readonly ItemState[]): Map<string, string> {
     const { versions } = this;
+    const errors = new Map<string, string>();
     const newer = states.filter(({ item, version }) => version > versions.of(item));
     for (const { item, version, commands } of newer.sort((a, b) => (a.item < b.item ? 1 : -1))) {
       const target = item[0] === 'a' && commands.length > 0 ? `i:${commands[0][2]}` : null;
       const isDangling = target !== null && !versions.exists(target);
       if (isDangling && !isDeleted(versions.of(target))) continue;
-      this.replace(item, isDangling ? [] : commands);
-      versions.store(new Map([[item, isDangling ? deleted(version) : version]]));
+      try {
+        this.replace(item, isDangling ? [] : commands);
+        versions.store(new Map([[item, isDangling ? deleted(version) : version]]));
+      } catch (error) {
+        if (!(error instanceof SearchError)) throw error;
+        errors.set(item, error.message);
+      }
     }
+    return errors;
   }
 
   /** Deletes all items, but no documents, and gives them no new versions. Returns their number. */

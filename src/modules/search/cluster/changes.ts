@@ -18,17 +18,19 @@ import { SearchError } from '../search-error.js';
 import type { Change } from './catalog-copy.js';
 import { collect } from './parts.js';
 import type { Coordinator, Part, PartContext } from './questions.js';
-import { synchronize } from './synchronize.js';
+import { findIndex, synchronize } from './synchronize.js';
 
 const UNKNOWN_INDEX = 'Unknown Index name';
 
 export function* changeEverywhere({ search, cluster }: Coordinator, args: string[]): Asking<WriteReply> {
-  yield* synchronize(cluster);
-  const leader = search.shards.ownerOf(0) ?? fail('CLUSTERDOWN Hash slot 0 is not served');
+  // The owner of slot 0 may be a node that cannot create the index.
+  const holder = findIndex(yield* synchronize(cluster), args[1])?.holder;
+  const leader = holder ?? search.shards.ownerOf(0) ?? fail('CLUSTERDOWN Hash slot 0 is not served');
   const change = yield* cluster.ask<Change>(leader, { kind: 'change', args }, 'writes');
   try {
     const repeated = yield* cluster.askAll<boolean>({ kind: 'repeat', change }, 'writes');
-    if (repeated.some(({ value }) => !value)) yield* synchronize(cluster);
+    const refused = repeated.every(({ value }) => value) ? [] : yield* synchronize(cluster);
+    for (const { item, error } of refused) if (change.after.has(item)) fail(error);
   } catch (error) {
     if (!(error instanceof SearchError)) throw error;
     fail(`${error.message}. The change was made on other shards, and spreads when the cluster has recovered.`);
@@ -46,7 +48,13 @@ export function createEverywhere(coordinator: Coordinator, args: string[]): Aski
 /** The documents go first, so that the command can be repeated after a failure. */
 export function* dropEverywhere(coordinator: Coordinator, args: string[]): Asking<WriteReply> {
   checkArity(args, 2, 3);
-  yield* synchronize(coordinator.cluster);
+  const refused = findIndex(yield* synchronize(coordinator.cluster), args[1]);
+  if (refused !== undefined) {
+    // A shard without the index cannot find its documents.
+    if (deletesDocuments(args, parseCreate([...refused.commands[0]])))
+      fail(`${refused.error}. The index can be dropped only with KEEPDOCS.`);
+    return yield* changeEverywhere(coordinator, ['FT.DROPINDEX', args[1], KEEP]);
+  }
   const [target] = yield* collect(coordinator, DROP_TARGET, args);
   if (target === null) return (reply) => reply.ok();
   const { name, deletes } = target;

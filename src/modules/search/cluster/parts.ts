@@ -10,7 +10,7 @@ import type { Search } from '../search.js';
 import { SearchError } from '../search-error.js';
 import { INTERNAL_SESSION } from './catalog-copy.js';
 import type { Coordinator, Part, PartContext, PartQuestion } from './questions.js';
-import { synchronize } from './synchronize.js';
+import { findIndex, synchronize } from './synchronize.js';
 
 interface PartAnswer<T> {
   readonly version: string;
@@ -40,7 +40,8 @@ export function* collect<T>(
       if (profile !== undefined) profile.reports = answers.map(({ node, value }) => [node, value.report]);
       return answers.map(({ value: { value, error } }) => (error === undefined ? (value as T) : fail(error)));
     }
-    yield* synchronize(cluster);
+    const refused = findIndex(yield* synchronize(cluster), args[1]);
+    if (refused !== undefined) fail(refused.error);
   }
   return fail('TRYAGAIN The definition of the index keeps changing');
 }
