@@ -4,6 +4,7 @@
  * An error that the user can fix is printed as a message. Any other error is a bug and keeps its stack trace.
  */
 import { saveCodeCache } from '../server/bundle/api.js';
+import { describeDenial } from '../server/permissions.js';
 import { UserError } from '../tools/user-error.js';
 import { currentShell, program } from './cluster/shell-command.js';
 import { findSubcommand, parseCommandLine } from './command-line.js';
@@ -47,6 +48,11 @@ async function runIn(terminal: Terminal, args: readonly string[], root: string):
     terminal.print(invocation.kind === 'help' ? invocation.text : `sextet ${SEXTET_VERSION}`);
     return 0;
   } catch (error) {
+    const denial = describeDenial(error);
+    if (denial !== null) {
+      terminal.printError(`sextet: ${denial}`);
+      return 1;
+    }
     if (!(error instanceof UsageError || error instanceof UserError)) throw error;
     terminal.printError(`sextet: ${redactCredentials(error.message, args)}`);
     if (!(error instanceof UsageError)) return 1;

@@ -66,3 +66,12 @@ test('the sextet command starts although it may not read PATH or the parent dire
   const { ended } = restricted([join(PROJECT, 'bin/sextet.js'), '--help'], { PATH: tmpdir() });
   expect((await ended).stdout).toContain('Usage:');
 });
+
+test.for([
+  { args: ['status'], flag: '--allow-fs-read' },
+  { args: ['exec', 'true'], flag: '--allow-child-process' },
+])('sextet $args.0 names the denied permission in one line', async ({ args, flag }) => {
+  const { ended } = restricted([join(PROJECT, 'bin/sextet.js'), ...args]);
+  const line = new RegExp(`^sextet: Node's permission model denies .* \\(see ${flag}\\)\n$`);
+  await expect(ended).rejects.toMatchObject({ code: 1, stderr: expect.stringMatching(line) });
+});
