@@ -69,6 +69,8 @@ export interface Plan {
   /** The error for each command that the target refuses. */
   readonly refused: ReadonlyMap<string, string>;
   readonly limits: SizeLimits | null;
+  /** True if the target's user may not write all keys. */
+  readonly hasKeyPatterns: boolean;
   /** True if the flush must wait for a dry run without problems. */
   readonly needsDryRun: boolean;
   /** What will happen, in order. */
@@ -99,6 +101,7 @@ export function decidePlan(request: CopyRequest, facts: Facts): Plan | Refusal {
     reads,
     refused: target.refused,
     limits: target.limits,
+    hasKeyPatterns: target.hasKeyPatterns,
     needsDryRun,
     steps: stepsOf(request, reads, facts, needsDryRun),
     warnings: warningsOf(request, reads, facts),

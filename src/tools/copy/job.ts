@@ -138,6 +138,7 @@ export interface Job {
   /** From the plan: the error for each command that the target refuses, and its limits. */
   readonly refused?: ReadonlyMap<string, string>;
   readonly limits?: SizeLimits | null;
+  readonly hasKeyPatterns?: boolean;
   /** Called before keys are written to a database of the target. */
   onWrite?(database: number, entries: readonly Entry[]): void;
   /** Called before the copy fails because the target has lost keys. */
@@ -146,10 +147,10 @@ export interface Job {
 }
 
 /** Adapts a job to what the two sides allow. */
-export function withPlan(job: Job, { reads, refused, limits }: Plan): Job {
+export function withPlan(job: Job, { reads, refused, limits, hasKeyPatterns }: Plan): Job {
   // A dry run does not flush, so it would report the keys that the flush removes.
   const existing = job.isDryRun && job.flushesTarget ? 'replace' : job.existing;
-  return { ...job, existing, usesScan: job.usesScan || reads === 'scan', refused, limits };
+  return { ...job, existing, usesScan: job.usesScan || reads === 'scan', refused, limits, hasKeyPatterns };
 }
 
 /** Returns why the target does not run one of these commands, or null. */

@@ -191,13 +191,14 @@ export class KeyWriter {
     }
   }
 
-  /** A dry run reports what a copy would do, and only reads from the target. */
+  /** A dry run reports what a copy would do, and changes nothing in the target. */
   private async check(database: number, entries: readonly Entry[]): Promise<void> {
     const writable = entries.filter((entry) => {
       const reason = this.refusalOfKey(entry) ?? this.refusalOf(entry.value) ?? this.refusalOfPieces(entry);
       if (reason !== null) this.refuse(entry, reason);
       return reason === null;
     });
+    if (this.job.hasKeyPatterns) await this.checkWriteAccess(database, writable);
     const exists = await askEach(
       this.target,
       database,
@@ -206,6 +207,15 @@ export class KeyWriter {
     );
     for (const [i, entry] of writable.entries())
       this.countKey(entry, exists[i] !== 1 || this.job.existing === 'replace');
+  }
+
+  /** A user may be allowed to read a key but not to write it. A server checks the ACL before the syntax. */
+  private async checkWriteAccess(database: number, entries: readonly Entry[]): Promise<void> {
+    const batch = new Batch(database);
+    for (const { key } of entries) batch.add(['SET', key, '', 'sextet-probe']).endUnit(slotOf(key));
+    for (const result of await this.target.run(batch))
+      if (result instanceof ReplyError && result.text.startsWith('NOPERM'))
+        throw errorOf('The target refused a key', result);
   }
 
   /** Returns what `buildKey` would run into, or null. */

@@ -151,11 +151,14 @@ async function probe(
   }
 }
 
-/** A node redirects a key of another slot before it checks its role and its memory. */
+/**
+ * A node redirects a key of another slot before it checks its role and its memory. A user who may write this key counts
+ * as having no key patterns, so it must not match a likely one, such as `sextet-*` or `*:*`.
+ */
 function unusedKeyOf(side: Deployment, node: Address): string {
-  const prefix = randomName(side);
+  const prefix = `=${randomName(side).replace(':', '=')}`;
   for (let i = 0; i < 200_000; i++)
-    if (side.ownerOf(slotOf(Buffer.from(`${prefix}:${i}`))) === node) return `${prefix}:${i}`;
+    if (side.ownerOf(slotOf(Buffer.from(`${prefix}=${i}`))) === node) return `${prefix}=${i}`;
   return prefix; // the node only imports slots
 }
 

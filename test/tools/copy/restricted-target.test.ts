@@ -71,11 +71,14 @@ test.each(['once', 'follow'] as const)('an element above the limit prevents the 
   expect(world.target.run(['EXISTS', 'old'])).toBe(1);
 });
 
-test('a key outside the patterns of the user prevents the flush', async () => {
-  const world = worldOf();
-  world.target.run(['ACL', 'SETUSER', 'copier', 'resetkeys', '~app:*', '~sextet-copy-in-progress:*']);
-  world.source.run(['MSET', 'app:1', '1', 'other', '1']);
-  world.target.run(['SET', 'old', '1']);
-  expect((await runToEnd(world, { mode: 'once', job: FLUSH })).output).toContain('NOPERM');
-  expect(world.target.run(['EXISTS', 'old'])).toBe(1);
-});
+test.each(['~app:* ~sextet-copy-in-progress:*', '~app:* ~sextet-*', '~*:*', '~app:* ~sextet-copy-in-progress:* %R~*'])(
+  'a key outside the patterns %s of the user prevents the flush',
+  async (patterns) => {
+    const world = worldOf();
+    world.target.run(['ACL', 'SETUSER', 'copier', 'resetkeys', ...patterns.split(' ')]);
+    world.source.run(['MSET', 'app:1', '1', 'other', '1']);
+    world.target.run(['SET', 'old', '1']);
+    expect((await runToEnd(world, { mode: 'once', job: FLUSH })).output).toContain('NOPERM');
+    expect(world.target.run(['EXISTS', 'old'])).toBe(1);
+  },
+);
