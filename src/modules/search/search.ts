@@ -23,6 +23,8 @@ import { AUX_FORMAT, loadCatalog, saveCatalog } from './storage/records.js';
 
 /** The page tables of an index's arena. */
 const INDEX_OVERHEAD_BYTES = 120 << 10;
+/** A smaller step of the clock is not worth a scan. */
+const CLOCK_JITTER_MS = 1000;
 
 export class Search implements ModuleInstance, KeyListener {
   readonly catalog = new Catalog();
@@ -77,6 +79,7 @@ export class Search implements ModuleInstance, KeyListener {
   /** Finishes the building of an index and applies expiry, or throws if the time does not suffice. */
   settle(index: SearchIndex, budget: Budget): void {
     const { name } = index.definition;
+    this.followClock(index);
     const scan = this.scans.get(index);
     if (scan !== undefined) {
       if (!scan.run(() => budget.isOver())) {
@@ -118,6 +121,7 @@ export class Search implements ModuleInstance, KeyListener {
     this.cluster.tick();
     for (const index of this.indexes.values()) {
       index.arena.trim();
+      this.followClock(index);
       if (index.expireNext()) this.context.requestWork();
       if (this.shards.cluster === null) expireTemporary(this, index);
     }
@@ -224,6 +228,14 @@ export class Search implements ModuleInstance, KeyListener {
     this.cursors.deleteAllOf(name);
     this.scans.delete(index);
     index.free();
+  }
+
+  /** Expired keys and fields that are still stored, as on a replica, exist again when the clock is set back. */
+  private followClock(index: SearchIndex): void {
+    const { reader } = index;
+    if (this.context.engine.now >= reader.expirySeenAt - CLOCK_JITTER_MS) return;
+    reader.expirySeenAt = Number.NEGATIVE_INFINITY;
+    this.startScan(index);
   }
 
   private startScan(index: SearchIndex): void {

@@ -182,3 +182,19 @@ test.each(['FT.INFO i', 'FT.DROPINDEX i', 'FT.ALTER i SCHEMA ADD n NUMERIC', 'FT
     expect(String(call(all, other, line))).toContain('NOPERM');
   },
 );
+
+test.each([
+  ['key', 'PEXPIRE b 500'],
+  ['field', 'HPEXPIRE b 500 FIELDS 1 t'],
+])('a replica finds an expired %s again when its clock is set back', (_, expire) => {
+  const { all, primary, replica } = pair(SEARCH, 'compat redis-8');
+  for (const line of ['FT.CREATE i SCHEMA t TEXT', 'HSET b t red other x', expire]) call(all, primary, line);
+  all.advance(10);
+  const foundAt = (offsetMs: number) => {
+    replica.host.wallOffsetMs = offsetMs;
+    all.advance(110);
+    return [call(all, replica, 'HEXISTS b t'), call(all, replica, 'FT.SEARCH i red NOCONTENT')[0]];
+  };
+  expect(foundAt(60_000)).toEqual([0, 0]);
+  expect(foundAt(0)).toEqual([1, 1]);
+});

@@ -41,6 +41,8 @@ export class ValuePath {
 
 export class KeyReader {
   entry = NONE;
+  /** The latest time at which a key or a field was left out because it had expired. */
+  expirySeenAt = Number.NEGATIVE_INFINITY;
   private root = NONE;
   private readonly hashes: HashType;
   private readonly slice = new Slice();
@@ -62,10 +64,14 @@ export class KeyReader {
   open(e: number): boolean {
     const { db, hashes } = this;
     this.entry = e;
-    if (e === NONE || db.isExpired(e)) return false;
+    if (e === NONE) return false;
+    const isExpired = db.isExpired(e);
+    const expiredFields = db.hasFieldTtls(e) ? hashes.ttls.countBefore(e, db.engine.expiredBefore) : 0;
+    if (isExpired || expiredFields > 0) this.expirySeenAt = Math.max(this.expirySeenAt, db.engine.now);
+    if (isExpired) return false;
     if (this.isJson) return (this.root = rootOf(db, e)) !== WRONG;
     if (db.type(e) !== TYPE_HASH) return false;
-    return !db.hasFieldTtls(e) || hashes.ttls.countBefore(e, db.engine.expiredBefore) < hashes.count(e);
+    return expiredFields === 0 || expiredFields < hashes.count(e);
   }
 
   /** When the key or the next of its fields expires. */
