@@ -16,7 +16,7 @@ import type { DataWatcher } from '../invariants/data.js';
 import { checkNoLeftovers } from '../invariants/handoffs.js';
 import { checkSteadyState } from '../invariants/steady-state.js';
 import { Random } from '../random.js';
-import type { Counts, Run } from '../seeded/runner.js';
+import type { Counts, Run, Steps } from '../seeded/runner.js';
 import { NODE_TIMEOUT_MS, type Setting, settingFor, shapeFor } from '../setting.js';
 import { addMachines, formCluster } from '../simulation/formation.js';
 import type { Machine } from '../simulation/machine.js';
@@ -28,6 +28,8 @@ const FIRST_PORT = 7001;
 const CLIENTS = 3;
 const SETTLE_MS = 3000;
 const MOVES_MS = 30_000;
+/** A follower waits a minute for a node that has lost power. */
+const FOLLOWER_MS = 65_000;
 /** The fraction of runs that end by permanently killing as many primaries as the cluster tolerates. */
 const MASS_FAILURE_SHARE = 0.25;
 const EMPTIED_SHARE = 0.25;
@@ -109,13 +111,14 @@ export class AsynchronousCluster implements ClusterPhases {
     this.injector.schedule([...run.plan('cluster', faults), ...drawFurther(context)]);
   }
 
-  recover(): boolean {
+  *recover(): Steps<boolean> {
     const { sim, operator, clients } = this;
     this.injector.heal();
     sim.trace.note('fault injection ends');
     expectConvergence(sim, '37: the cluster converges', sim.machines, this.shape.primaries);
+    if (this.run.features.includes('follower')) yield* this.awaitFollower();
     operator.finish();
-    if (!sim.passUntil(() => operator.isIdle, MOVES_MS))
+    if (!(yield* this.run.passUntil(() => operator.isIdle, MOVES_MS)))
       sim.violate('37: slot migrations finish', 'a migration did not finish');
     for (const client of clients) client.stop();
     if (!sim.passUntil(() => clients.every((client) => client.isIdle), SETTLE_MS))
@@ -139,6 +142,15 @@ export class AsynchronousCluster implements ClusterPhases {
       orphanOnePrimary(sim, injector);
     else if (killsPrimaries) killMinorityOfPrimaries(sim, injector, ledger, this.data);
     else if (random.chance(EMPTIED_SHARE)) emptyOneShard(sim, ledger, random);
+  }
+
+  /** Under `valkey-9`, CLUSTER SETSLOT waits for a follower as for any replica. */
+  private awaitFollower(): Steps<boolean> {
+    const streams = this.sim.running.map(({ node }) => [node!.replication, node!.replication.history.offset] as const);
+    // A follower acknowledges one byte less than it has.
+    const hasCaughtUp = (): boolean =>
+      streams.every(([{ replicas }, offset]) => replicas.states.every(({ ackedOffset }) => ackedOffset >= offset - 1));
+    return this.run.passUntil(hasCaughtUp, FOLLOWER_MS);
   }
 
   private makeClient(index: number): SimClient {

@@ -57,6 +57,14 @@ const LABELS = {
   followed: 'keys compared with a follower',
 };
 
+/** These features multiply the traffic. Many short runs find more than a few long ones. */
+const BUSY = { features: ['proxy', 'search', 'follower'], chaosMs: 12_000 };
+
+function chaosMsOf(features: readonly string[]): number {
+  if (features.includes('durability')) return CHAOS_MS;
+  return features.some((name) => BUSY.features.includes(name)) ? BUSY.chaosMs : USUAL.chaosMs;
+}
+
 /**
  * Returns the simulation of a cluster. `shares` changes how often features are drawn, and `further` has the workloads
  * of the layers above the simulator.
@@ -67,7 +75,7 @@ export function clusterSimulation(
 ): SeededSimulation {
   const rows = [...WORKLOADS, ...further];
   return {
-    chaosMs: (features) => (features.includes('durability') ? CHAOS_MS : USUAL.chaosMs),
+    chaosMs: chaosMsOf,
     labels: LABELS,
     features: { durability: 0, ...Object.fromEntries(rows), ...shares },
     play: (run) => play(run, rows),
@@ -88,7 +96,7 @@ function* play(run: Run, rows: readonly WorkloadRow[]): Steps<Counts> {
   for (const workload of workloads) workload.start();
   yield run.pass(run.chaosMs);
   for (const workload of workloads) workload.stop?.();
-  const isWhole = cluster.recover();
+  const isWhole = yield* cluster.recover();
   for (const workload of workloads) if (isWhole && sim.violation === null) yield workload.check();
   cluster.finish();
   return Object.assign({}, cluster.counts, ...workloads.map(({ counts }) => counts));

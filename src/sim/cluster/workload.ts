@@ -3,7 +3,7 @@ import type { ProfileName } from '../../base/profiles.js';
 import type { Fault } from '../faults/fault.js';
 import type { FaultContext } from '../faults/plan.js';
 import type { Random } from '../random.js';
-import type { Counts, Run } from '../seeded/runner.js';
+import type { Counts, Run, Steps } from '../seeded/runner.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation } from '../simulation/simulation.js';
 
@@ -30,7 +30,7 @@ export interface ClusterPhases extends ClusterUnderTest {
   /** Starts the cluster's own clients and faults, and those that `drawFaults` returns. `hosts` can be cut off too. */
   startFaults(hosts: readonly string[], drawFaults: (context: FaultContext) => Fault[]): void;
   /** Ends the faults and waits for convergence. Returns false if a part of the cluster may stay down. */
-  recover(): boolean;
+  recover(): Steps<boolean>;
   /** Runs the checks that leave nodes down. */
   finish(): void;
   readonly counts: Counts;

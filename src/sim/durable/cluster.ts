@@ -8,7 +8,7 @@ import { type ClusterPhases, repeat } from '../cluster/workload.js';
 import type { Fault } from '../faults/fault.js';
 import type { FaultContext } from '../faults/plan.js';
 import { Random } from '../random.js';
-import type { Counts, Run } from '../seeded/runner.js';
+import type { Counts, Run, Steps } from '../seeded/runner.js';
 import { addMachines, formCluster } from '../simulation/formation.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation } from '../simulation/simulation.js';
@@ -109,7 +109,7 @@ export class DurableCluster implements ClusterPhases {
     );
   }
 
-  recover(): boolean {
+  *recover(): Steps<boolean> {
     const { sim, observer, recovery, faults } = this;
     const slots = this.histories.map(({ slot }) => slot);
     faults.heal();
@@ -117,7 +117,8 @@ export class DurableCluster implements ClusterPhases {
       repairMembership(sim, observer);
       if (!this.keepsEveryWrite) assignLostSlots(sim, observer, slots);
     });
-    this.awaitRecovery();
+    yield* this.run.passUntil(() => recovery.describeProblem() === null, this.recoveryMs);
+    this.awaitRecovery(0);
     if (faults.takesOver) this.takeOverStranded();
     if (!this.keepsEveryWrite) this.startNewHistories();
     this.stranded = recovery.stranded.length;
@@ -157,9 +158,12 @@ export class DurableCluster implements ClusterPhases {
     return new KeyHistory(key, (text) => isChecked() && this.sim.violate(INVARIANTS.linearizable, text));
   }
 
-  private awaitRecovery(): void {
-    const { sim, recovery, faults } = this;
-    const limitMs = RECOVERY_MS + Math.max(0, faults.bannedUntil - sim.clock.now);
+  private get recoveryMs(): number {
+    return RECOVERY_MS + Math.max(0, this.faults.bannedUntil - this.sim.clock.now);
+  }
+
+  private awaitRecovery(limitMs = this.recoveryMs): void {
+    const { sim, recovery } = this;
     if (!sim.passUntil(() => recovery.describeProblem() === null, limitMs))
       sim.violate(INVARIANTS.recovers, recovery.describeProblem() ?? '');
   }

@@ -26,6 +26,11 @@ const QUERIES = ['*', 'red|green', '@g:{blue}', '@n:[2 6]'];
 
 export const searchOf = (node: Node): Search => node.engine.moduleInstance('search') as Search;
 
+/** An operator may flush or reset any other node, which deletes its definitions. */
+export function ownsSlots({ membership }: Node): boolean {
+  return membership !== null && membership.cluster.slots.countOf(membership.cluster.myId) > 0;
+}
+
 /** Whether a client finds the key through every node that claims its slot. Faults may lose keys. */
 export function isReadable(sim: Simulation, key: string): boolean {
   const slot = slotOfKey(key);

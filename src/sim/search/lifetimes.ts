@@ -7,7 +7,7 @@ import { Random } from '../random.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation, Watcher } from '../simulation/simulation.js';
 import { USED_TAGS } from './client.js';
-import { INVARIANTS, searchOf } from './invariants.js';
+import { INVARIANTS, ownsSlots, searchOf } from './invariants.js';
 
 const TEMPORARY = 'temporary';
 const IDLE_MS = 1000;
@@ -18,7 +18,7 @@ const DROP_EVERY_MS = 700;
 export class TemporaryIndex implements Watcher {
   private readonly random: Random;
   private readonly client: Requester;
-  /** For each primary that has the index, its wall clock when it became a primary. */
+  /** For each slot owner that has the index, its wall clock when it became one. */
   private readonly holders = new Map<Machine, number>();
   private isOver = false;
 
@@ -46,7 +46,7 @@ export class TemporaryIndex implements Watcher {
   ran(machine: Machine): void {
     const { node, instance } = machine;
     if (this.isOver || node === null || instance === null) return;
-    if (node.isReplica || node.loading.progress !== null) return void this.holders.delete(machine);
+    if (!ownsSlots(node) || node.loading.progress !== null) return void this.holders.delete(machine);
     const since = this.holders.get(machine);
     if (searchOf(node).catalog.indexes.has(TEMPORARY))
       return void this.holders.set(machine, since ?? instance.wallMs());

@@ -9,7 +9,7 @@ import type { Counts } from '../seeded/runner.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation, Watcher } from '../simulation/simulation.js';
 import { CREATE, KEPT_KEYS, SearchClient, USED_TAGS } from './client.js';
-import { checkRebuilt, describeDivergence, INVARIANTS, STANDING_INDEX, searchOf } from './invariants.js';
+import { checkRebuilt, describeDivergence, INVARIANTS, ownsSlots, STANDING_INDEX, searchOf } from './invariants.js';
 import { DroppedDocuments, TemporaryIndex } from './lifetimes.js';
 
 const SETUP_MS = 300;
@@ -25,7 +25,7 @@ export class SearchWorkload implements Workload, Watcher {
   private readonly clients: readonly [SearchClient, SearchClient];
   private readonly temporary: TemporaryIndex;
   private readonly dropped: DroppedDocuments;
-  /** The machines that have been primaries without a break since the standing index was created. */
+  /** The machines that have owned slots without a break since the standing index was created. */
   private witnesses: Machine[] = [];
 
   constructor(private readonly cluster: ClusterUnderTest) {
@@ -90,7 +90,7 @@ export class SearchWorkload implements Workload, Watcher {
 
   ran(machine: Machine): void {
     if (!this.witnesses.includes(machine)) return;
-    if (machine.node?.isReplica || machine.node?.membership?.cluster.view.table.size === 1) this.died(machine);
+    if (!ownsSlots(machine.node!)) this.died(machine);
     else if (!hasStandingIndex(machine)) this.sim.violate(INVARIANTS.standing, `${machine.name} has lost it`);
   }
 

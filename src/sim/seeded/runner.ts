@@ -70,6 +70,7 @@ export interface RunResult {
 }
 
 const FEATURE_STREAM = 9;
+const STEP_MS = 100;
 
 export function* runSeed(simulation: SeededSimulation, options: RunOptions): Steps<RunResult> {
   const run = new Run(simulation, options);
@@ -111,6 +112,16 @@ export class Run {
       .filter(([name, share]) => share === 1 || (options.features?.includes(name) ?? random.chance(share)))
       .map(([name]) => name);
     this.chaosMs = options.chaosMs ?? simulation.chaosMs(this.features);
+  }
+
+  /** Like `Simulation.passUntil`, for a condition that needs every participant to run. */
+  *passUntil(condition: () => boolean, limitMs: number): Steps<boolean> {
+    const { sim } = this;
+    for (const end = sim.clock.now + limitMs; sim.clock.now < end && sim.violation === null; ) {
+      if (condition()) return true;
+      yield this.pass(Math.min(STEP_MS, end - sim.clock.now));
+    }
+    return condition();
   }
 
   /** Returns the planned faults that this run keeps. Their times count from now. */

@@ -8,3 +8,10 @@ const FOUND = [
 
 // The features are named, so that a new feature does not change what a seed means.
 for (const seed of FOUND) testSeed('cluster', seed, []);
+
+testSeed('proxy', 1013, ['durability', 'proxy', 'search', 'newcomer']);
+testSeed('proxy', 1125, ['durability', 'proxy']);
+testSeed('proxy', 1137, ['proxy'], 25_000);
+testSeed('search', 1206, ['search', 'expiry', 'users'], 25_000);
+testSeed('search', 2091, ['proxy', 'search'], 25_000);
+testSeed('search', 2391, ['durability', 'search', 'scripts', 'expiry', 'newcomer']);

@@ -12,13 +12,13 @@ export function testSeeds(from: number, to: number): void {
 }
 
 /** Without `features`, the seed draws them. */
-export function testSeed(kind: string, seed: number, features?: string[]): void {
+export function testSeed(kind: string, seed: number, features?: string[], chaosMs?: number): void {
   const flags = { cluster: '', durability: ' --durability quorum' }[kind] ?? ` --${kind}`;
   const options = `${flags} --seed ${seed}${features ? ` --with ${features.join() || 'none'}` : ''}`;
   test(
-    `sim${options} violates no invariant`,
+    `sim${options}${chaosMs ? `, with ${chaosMs} ms of faults,` : ''} violates no invariant`,
     async () => {
-      const { violation } = await runSimulation(kind, { seed, features });
+      const { violation } = await runSimulation(kind, { seed, features, chaosMs });
       expect(violation && `${violation.invariant}: ${violation.message}`).toBeNull();
     },
     TIMEOUT_MS,
