@@ -39,11 +39,15 @@ export function adoptEpochs(
 export function bumpEpochWithoutConsensus(state: ClusterState, ctx: StepContext): boolean {
   const { me } = state;
   if (me.configEpoch !== 0 && me.configEpoch === highestEpoch(state)) return false;
-  state.currentEpoch++;
-  me.configEpoch = state.currentEpoch;
-  ctx.saveAndConfirm('my config epoch was bumped');
-  ctx.log('warning', `New configEpoch set to ${me.configEpoch}`);
+  takeNextEpoch(state, ctx);
   return true;
+}
+
+export function takeNextEpoch(state: ClusterState, ctx: StepContext): void {
+  state.currentEpoch++;
+  state.me.configEpoch = state.currentEpoch;
+  ctx.saveAndConfirm('my config epoch was bumped');
+  ctx.log('warning', `New configEpoch set to ${state.me.configEpoch}`);
 }
 
 /**

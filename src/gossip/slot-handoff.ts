@@ -8,7 +8,7 @@
 
 import { hasSlot, type SlotRange } from '../slots/slot-set.js';
 import type { ClusterState } from './cluster-state.js';
-import { bumpEpochWithoutConsensus, highestEpoch } from './epochs.js';
+import { bumpEpochWithoutConsensus, highestEpoch, takeNextEpoch } from './epochs.js';
 import { ping, updatePacket } from './heartbeat.js';
 import { sendTo } from './members/links.js';
 import type { Node, NodeId } from './node-table.js';
@@ -32,7 +32,7 @@ const FENCE_EPOCHS = 3;
 export function runHandoff(state: ClusterState, handoff: Handoff, ctx: StepContext): void {
   if (handoff.step === 'relay') return relayClaim(state, handoff.targetId, ctx);
   if (handoff.step === 'claim') {
-    bumpEpochWithoutConsensus(state, ctx);
+    takeClaimEpoch(state, ctx);
     for (const { from, to } of handoff.ranges)
       for (let slot = from; slot <= to; slot++) state.assignSlot(slot, state.me);
     state.healthIsStale = true;
@@ -43,6 +43,18 @@ export function runHandoff(state: ClusterState, handoff: Handoff, ctx: StepConte
     ctx.saveDurably('the claim of a failed target was fenced');
   }
   for (const node of state.table.members()) ping(state, node, ctx);
+}
+
+/**
+ * The real servers keep a config epoch that is already the highest, but then the other nodes would ignore the UPDATE of
+ * `relayClaim`. We keep it only until a majority has reached it. Otherwise a series of claims in a minority partition
+ * would raise it above a fence.
+ */
+function takeClaimEpoch(state: ClusterState, ctx: StepContext): void {
+  const { me } = state;
+  const informed = state.voters().filter((node) => node === me || node.heardEpoch >= me.configEpoch);
+  if (informed.length >= state.quorum()) takeNextEpoch(state, ctx);
+  else bumpEpochWithoutConsensus(state, ctx);
 }
 
 /**

@@ -292,25 +292,68 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     expect(run.finish()).toBe(target);
   });
 
-  test('the keys survive a failover of the source while only it reaches the target', () => {
+  test.each([
+    ['a lower', 'source'],
+    ['the highest', 'target'],
+  ] as const)(
+    'the keys survive a failover of the source while only it reaches a target with %s epoch',
+    (_, highest) => {
+      const run = new Run(profile, 1, 1, 5);
+      const { sim, source, target, machines } = run;
+      run[highest].command('CLUSTER', 'BUMPEPOCH');
+      sim.pass(1500);
+      const [successor, follower] = [replicaOf(run, source), replicaOf(run, target)];
+      follower.command('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes'); // its election would spread the claim
+      const others = machines.filter((each) => ![source, target, follower].includes(each));
+      // The first of five primaries owns slot 3168, but not 3300.
+      run.range = ['3000', '3200'];
+      run.migrate(GRANTED, () =>
+        run.cut(others.flatMap((other) => [[target, other] as const, [other, target] as const])),
+      );
+      expect(sim.passUntil(() => target.node!.clusterApi!.slots.isMine(3168), 1000)).toBe(true);
+      expect(sim.passUntil(() => !successor.node!.hasKeysIn(3168), 1000)).toBe(true);
+      run.stop(source, 'kill', FAULT_MS);
+      expect(sim.passUntil(() => !successor.node!.isReplica, 6000)).toBe(true);
+      sim.pass(FAULT_MS);
+      expect(sim.passUntil(() => agree(machines), 20_000)).toBe(true);
+      const owner = sim.machineOf(successor.node!.clusterApi!.slots.ownerOf(3168)!)!;
+      expect(String(owner.command('LRANGE', '{f}0', '0', '-1'))).toBe('*1\r\n$1\r\n0\r\n');
+    },
+  );
+
+  test('a target that is cut off from a majority takes only one new epoch, which a fence can outrank', () => {
+    const run = new Run(profile, 1, 0, 5);
+    const { sim, source, target, machines } = run;
+    const { me } = target.node!.membership!.cluster.view;
+    target.command('CLUSTER', 'BUMPEPOCH');
+    sim.pass(1500);
+    const before = me.configEpoch;
+    run.cut(machines.slice(2).flatMap((other) => [[target, other] as const, [other, target] as const]));
+    for (const slot of [0, 1, 2, 3]) {
+      run.range = [String(slot), String(slot)];
+      run.migrate(-1, () => {});
+      sim.pass(200);
+      expect(source.node!.clusterApi!.slots.ownerOf(slot)).toBe(me.id);
+    }
+    expect(me.configEpoch).toBe(before + 1);
+  });
+
+  test('the keys survive an empty restart of a target whose claim has reached all nodes but the source', () => {
     const run = new Run(profile, 1, 1, 5);
     const { sim, source, target, machines } = run;
-    source.command('CLUSTER', 'BUMPEPOCH'); // so that the claim has a new config epoch
-    sim.pass(1000);
-    const [successor, follower] = [replicaOf(run, source), replicaOf(run, target)];
-    const others = machines.filter((each) => ![source, target, follower].includes(each));
-    // The first of five primaries owns slot 3168, but not 3300.
+    const follower = replicaOf(run, target);
+    const { myId } = target.node!.clusterApi!;
     run.range = ['3000', '3200'];
-    run.migrate(GRANTED, () =>
-      run.cut(others.flatMap((other) => [[target, other] as const, [other, target] as const])),
-    );
-    expect(sim.passUntil(() => target.node!.clusterApi!.slots.isMine(3168), 1000)).toBe(true);
-    expect(sim.passUntil(() => !successor.node!.hasKeysIn(3168), 1000)).toBe(true);
-    run.stop(source, 'kill', FAULT_MS);
-    expect(sim.passUntil(() => !successor.node!.isReplica, 6000)).toBe(true);
+    run.migrate(GRANTED, () => {
+      run.cut([[target, source]]);
+      run.later(1, () => source.pause(600));
+    });
+    expect(sim.passUntil(() => follower.node!.clusterApi!.slots.ownerOf(3168) === myId, 1000)).toBe(true);
+    expect(source.node!.clusterApi!.slots.isMine(3168)).toBe(true);
+    run.stop(target, 'kill', 100);
     sim.pass(FAULT_MS);
     expect(sim.passUntil(() => agree(machines), 20_000)).toBe(true);
-    const owner = sim.machineOf(successor.node!.clusterApi!.slots.ownerOf(3168)!)!;
+    const owner = sim.machineOf(source.node!.clusterApi!.slots.ownerOf(3168)!)!;
     expect(String(owner.command('LRANGE', '{f}0', '0', '-1'))).toBe('*1\r\n$1\r\n0\r\n');
   });
 
