@@ -10,6 +10,7 @@
  */
 import { ReplyError } from '../../resp/reply-reader.js';
 import { type Migration, type MigrationPlan, migrateCommand, migrateSlots } from '../../slots/slot-migration.js';
+import { readDirectly } from '../invariants/read-directly.js';
 import type { Machine } from '../simulation/machine.js';
 import { storedValue } from './values.js';
 import type { Simulation } from '../simulation/simulation.js';
@@ -45,6 +46,8 @@ export class SlotMigrator {
   readonly name = 'operator';
   /** Slots whose migration is in progress or was abandoned halfway. */
   readonly moving = new Map<number, Move>();
+  /** If false, the operator gives up when a key that is not in the ledger has two values. */
+  replacesOtherKeys = false;
   private readonly queue: Move[] = [];
   private current: Move | null = null;
   private readonly client: Requester;
@@ -144,9 +147,13 @@ export class SlotMigrator {
     this.migrate(attempt, others, migrateCommand(plan, others, { replace: true }));
   }
 
-  /** Returns which node has the newer value. Returns `source` if there is no such difference in the ledger. */
+  /** Returns which node has the newer value. Returns `source` if the values are equal or either value is missing. */
   private newerOf(move: Move, name: string): 'source' | 'target' | 'unknown' {
     if (move.from.node === null || move.to.node === null) return 'unknown';
+    if (!this.replacesOtherKeys && !this.ledger.keys.some((key) => key.name === name)) {
+      const [onSource, onTarget] = [readDirectly(move.from.node, name), readDirectly(move.to.node, name)];
+      return onSource === null || onTarget === null || onSource === onTarget ? 'source' : 'unknown';
+    }
     const both = this.valuesOf(move, name);
     if (both === null || both.onSource === both.onTarget) return 'source';
     const { key, onSource, onTarget } = both;

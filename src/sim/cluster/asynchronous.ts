@@ -60,6 +60,7 @@ export class AsynchronousCluster implements ClusterPhases {
     this.hasModules = this.setting.kinds.includes('json');
     this.conf = [...this.setting.conf];
     this.migrator = new SlotMigrator(sim, this.ledger);
+    this.migrator.replacesOtherKeys = true;
     this.operator = this.setting.isAtomic ? new AtomicMigrator(sim) : this.migrator;
     this.data = watchInvariants(sim, this.ledger, this.migrator, { nodeTimeoutMs: NODE_TIMEOUT_MS });
     this.clients = Array.from({ length: CLIENTS }, (_, i) => this.makeClient(i));

@@ -105,9 +105,9 @@ export class ExpiryWorkload implements Workload {
   private evict(machine: Machine): string | null {
     const { sim } = this.cluster.run;
     const { instance, node } = machine;
-    if (instance === null || node === null) return null;
+    if (instance === null || node === null || machine.isPaused) return null;
     const limit = ['CONFIG', 'SET', 'maxmemory-policy', 'volatile-random', 'maxmemory', '1'];
-    // A busy script or a paused process can refuse or delay the command that lifts the limit.
+    // A busy script or a paused process can refuse the command that lifts the limit.
     const lift = (): void => {
       if (machine.instance !== instance || node.config.maxmemory === 0) return;
       machine.command('CONFIG', 'SET', 'maxmemory', '0');
@@ -115,7 +115,8 @@ export class ExpiryWorkload implements Workload {
     };
     const text = `${machine.name} is out of memory for ${SHORTAGE_MS} ms`;
     sim.trace.note(text);
-    this.client.send(machine, [limit, ['PING']], () => sim.clock.after(SHORTAGE_MS, lift));
+    machine.commands(limit, ['PING']);
+    sim.clock.after(SHORTAGE_MS, lift);
     return text;
   }
 }
