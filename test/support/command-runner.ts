@@ -11,6 +11,7 @@
 import { ERRORS, wrongArity } from '../../src/base/errors.js';
 import { DEFAULT_PROFILE } from '../../src/base/profiles.js';
 import type { ServerApi } from '../../src/commands/server/api.js';
+import type { DebugApi } from '../../src/commands/server/debug/switches.js';
 import type { SavingApi } from '../../src/commands/server/saving.js';
 import type { NodeApi, Session } from '../../src/commands/handler.js';
 import { CommandTable } from '../../src/commands/table.js';
@@ -47,6 +48,7 @@ export class CommandRunner implements KeyObserver {
     this.engine.setClock(START_MS);
     this.engine.observer = this;
     const dumps = new Dumps(this.engine, this.settings);
+    const debug = stubOf<DebugApi>('DEBUG', { switches: new Map() });
     const api = {
       engine: this.engine,
       dumps,
@@ -56,7 +58,7 @@ export class CommandRunner implements KeyObserver {
       isCluster: false,
       isReplica: false,
       log: () => {},
-      server: stubOf<ServerApi>('the server', { saving: NO_FILE }),
+      server: stubOf<ServerApi>('the server', { saving: NO_FILE, debug }),
       ...overrides,
     };
     this.session = sessionOn(stubOf<NodeApi>('the node', api));
