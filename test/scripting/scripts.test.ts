@@ -169,6 +169,7 @@ describe('differences from Redis', () => {
   test('a parsed or returned NaN has no sign', () => {
     const script = "return {tostring(tonumber('-nan')), {double = 0/0}}";
     expect(ask('EVAL', script, '0')).toBe('*2\r\n$3\r\nnan\r\n$3\r\nnan\r\n');
+    expect(ask('EVAL', "return tostring(cjson.decode('-nan'))", '0')).toBe('$3\r\nnan\r\n');
   });
 
   test('tonumber("0x") and math.fmod() give the results of the WebAssembly build of Lua', () => {
