@@ -132,5 +132,7 @@ for (const kind of kinds) console.log(`${kind}: ${totals.get(kind).describe(SIMU
 for (const line of all.describeAllowances()) console.log(line);
 if (kinds.length > 0) console.log(`simulations, from seed ${from}: ${all.describe({})}`);
 if (fuzzers.length > 0) console.log(`fuzzers: ${batches.passed + batches.failed} batches, ${batches.failed} failed`);
-printSummary(all.seeds - all.failed.length + batches.passed, all.failed.length + batches.failed);
+// `printSummary` counts a run without any case as a failure.
+if (!isInterrupted || all.seeds + batches.passed + batches.failed > 0)
+  printSummary(all.seeds - all.failed.length + batches.passed, all.failed.length + batches.failed);
 if (isInterrupted) process.exitCode = 130;
