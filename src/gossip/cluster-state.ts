@@ -134,6 +134,8 @@ export class ClusterState {
   readonly successors = new Map<number, NodeId>();
   /** On a replica: when its primary lost each slot to another shard. See `dropLostSlots` in slot-handoff.ts. */
   readonly lostByShard = new Map<number, Millis>();
+  /** Those of these slots that the replica has not yet seen without keys. */
+  readonly undeletedSlots = new Set<number>();
   /** When the replication offset last changed. Unlike `replicatedAt`, a timeout of the link does not advance this. */
   readonly progress = { offset: 0, at: 0 };
   /** The probe that began when this node yielded to its replica. See `endYield` in slot-handoff.ts. */

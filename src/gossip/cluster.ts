@@ -229,7 +229,7 @@ export class Cluster {
     ctx.log('debug', `Connecting with Node ${link.node.id} at ${ip}:${busPort}`);
   }
 
-  private onReplicated({ offset, ageMs, synced, keysHeld, halt }: Replicated, ctx: StepContext): void {
+  private onReplicated({ offset, ageMs, synced, keysHeld, halt, emptySlots }: Replicated, ctx: StepContext): void {
     const { state } = this;
     state.me.replOffset = offset;
     // The replication module does not remember a halt across a restart, so the halt is cleared only by a completed sync
@@ -241,6 +241,7 @@ export class Cluster {
     state.halt = halt ?? (hasRecovered ? null : state.halt);
     if (wasHalted !== (state.halt !== null)) ctx.saveDurably('replication halted or recovered');
     state.replicatedAt = knowsRole ? ctx.now - Math.floor(ageMs) : NEVER; // the core uses integer milliseconds
+    for (const slot of emptySlots ?? []) state.undeletedSlots.delete(slot);
     if (offset !== state.progress.offset) Object.assign(state.progress, { offset, at: ctx.now });
     if (state.me.role === 'replica') {
       if (synced) state.syncedWith = state.me.primaryId;

@@ -168,8 +168,10 @@ function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Cl
     outcome.won++;
     if (owner === state.me) outcome.lostByMe.push(slot);
     if (owner === shardPrimary) outcome.wonFromShard++;
-    if (owner === shardPrimary && owner !== state.me && state.profile.slotMigration !== null)
+    if (owner === shardPrimary && owner !== state.me && state.profile.slotMigration !== null) {
       state.lostByShard.set(slot, now);
+      state.undeletedSlots.add(slot);
+    }
     state.assignSlot(slot, claimant);
     if (state.moves.isMoving(slot)) closeIfMoved(state, slot, claimant);
   }

@@ -111,13 +111,15 @@ const DELETION_MS = 1000;
 
 /**
  * Called on a promoted replica. If its primary failed right after handing off slots, their keys have not been deleted.
+ * The same holds if this node lagged or was loading a snapshot. Keys that have come back since belong to an import.
  */
 export function dropLostSlots(state: ClusterState, ctx: StepContext): void {
   const slots = [...state.lostByShard]
-    .filter(([slot, at]) => at > state.progress.at - DELETION_MS && state.moves.importingFrom(slot) === null)
+    .filter(([slot, at]) => at > state.progress.at - DELETION_MS || state.undeletedSlots.has(slot))
     .map(([slot]) => slot)
-    .filter((slot) => !state.slots.isMine(slot));
+    .filter((slot) => !state.slots.isMine(slot) && state.moves.importingFrom(slot) === null);
   state.lostByShard.clear();
+  state.undeletedSlots.clear();
   if (slots.length > 0) ctx.emit({ kind: 'SlotsLost', slots });
 }
 

@@ -74,6 +74,8 @@ export interface Replicated {
   synced: boolean;
   keysHeld: number;
   halt?: ReplicationHalt;
+  /** Those of `undeletedSlots` that have no keys, on a replica whose link is up. */
+  emptySlots?: readonly number[];
 }
 
 /**

@@ -280,6 +280,25 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     expect(run.finish()).toBe(target);
   });
 
+  test('a replica of the source that was loading during the migration drops the keys when it is promoted', () => {
+    const run = new Run(profile, 1, 1);
+    const { sim, source, target } = run;
+    const replica = replicaOf(run, source);
+    replica.kill('a fault');
+    for (const path of replica.disk.paths()) if (path.endsWith('.rdb')) replica.disk.remove(path);
+    replica.boot();
+    replica.command('CONFIG', 'SET', 'cluster-replica-validity-factor', '0');
+    Object.assign(replica.node!.config, { keyLoadDelay: 5000, loadingProcessEventsIntervalBytes: 64 });
+    expect(sim.passUntil(() => replica.node!.replication.loading !== null, 6000)).toBe(true);
+    run.migrate(-1, () => {});
+    expect(sim.passUntil(() => source.node!.engine.size === 0, 1000)).toBe(true);
+    // The stream with the deletion would begin after the load.
+    expect(sim.passUntil(() => replica.node!.engine.size > FIXED_KEYS - 30, 5000)).toBe(true);
+    run.stop(source, 'losePower', FAULT_MS);
+    expect(sim.passUntil(() => !replica.node!.isReplica, 8000)).toBe(true);
+    expect(run.finish()).toBe(target);
+  });
+
   test('the target does not wait for a replica that is marked FAIL', () => {
     const run = new Run(profile, 1, 1);
     const { sim, target } = run;
