@@ -78,7 +78,9 @@ describe.each(RUNTIMES.filter(({ exists }) => exists))('with $name', ({ program,
     expect(await server.run('INFO replication')).toContain('master_link_status:down');
     expect(await server.run('GET k')).toBe('v');
 
-    await primary.run('SAVE');
+    await server.run('REPLICAOF NO ONE');
+    // SAVE is refused while the snapshot of a full sync is still being written.
+    await expect.poll(() => primary.run('SAVE'), { timeout: 20_000 }).toBe('OK');
     for (const appendonly of ['no', 'yes']) {
       const [file, ...args] = [...program(), ...OPTIONS.split(' '), '--dir', dir, '--appendonly', appendonly];
       const socket = ['--port', '0', '--unixsocket', join(dir, 's')];

@@ -94,7 +94,7 @@ test('the installed sextet-server starts and executes EVAL', async () => {
 test('the installed sextet runs a range of seeds on a worker thread', () => {
   const args = ['sim', '--copy', '--seeds', '1', '--from', '4294967291'];
   const { code, out } = run(installed, 'node', join('bin', 'sextet.js'), ...args);
-  expect(out).toMatch(/^1 seed, [\d.]+ minutes of virtual time: .* 1 refusals, .*\n1 passed, 0 failed\n$/);
+  expect(out).toMatch(/^1 seed, [\d.]+ minutes of virtual time: 1 refusals, .*\n1 passed, 0 failed\n$/);
   expect(code).toBe(0);
 });
 
