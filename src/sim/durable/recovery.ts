@@ -1,5 +1,6 @@
 /** Decides whether a cluster has recovered from its faults, and which shards cannot. */
 import type { ShardRecord } from '../../gossip/durable/record.js';
+import { diskError } from '../../node/replication/refusals.js';
 import { readDirectly } from '../invariants/read-directly.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation } from '../simulation/simulation.js';
@@ -75,6 +76,7 @@ export class Recovery {
     const node = machine.node!;
     if (!shards.some(({ shard }) => shard === shardId)) return 'is in no shard';
     if (cluster.health.state !== 'ok') return `is down: ${cluster.health.why}`;
+    if (diskError(node) !== null) return 'has not yet repeated a failed save';
     if (cluster.manualFailover) return 'is in a manual failover';
     if (node.clusterApi?.migrations.runningJob !== undefined) return 'still migrates slots';
     for (const id of this.observer.ids.values()) if (cluster.table.get(id)?.health !== 'ok') return `misses ${id}`;

@@ -14,13 +14,23 @@ import type { Machine } from '../simulation/machine.js';
 import type { Simulation, Watcher } from '../simulation/simulation.js';
 import { counts } from './data.js';
 
+/** A target accepts a grant for this long after it has asked for it. */
+const GRANT_MS = 4000;
+
 export class HandoffWatcher implements Watcher {
+  /** When a replica was last marked FAIL by its primary during an import. */
+  private readonly failedAt = new Map<string, number>();
+
   constructor(
     private readonly sim: Simulation,
     private readonly ledger: Ledger,
   ) {}
 
   stepped(target: Machine, event: Event): void {
+    const view = target.node?.membership?.cluster.view;
+    if (view !== undefined && target.node?.engine.importing != null)
+      for (const { id, health } of view.table.replicasOf(view.me))
+        if (health === 'failed') this.failedAt.set(id, this.sim.clock.now);
     if (event.kind !== 'Handoff' || event.handoff.step !== 'claim' || target.node === null) return;
     const slots = new Set(slotsOf(event.handoff.ranges));
     for (const key of this.ledger.keys) if (slots.has(key.slot)) this.handOver(key, target, target.node);
@@ -33,7 +43,9 @@ export class HandoffWatcher implements Watcher {
     if (lost !== null) sim.violate('45: a migration moves every write', `${target.name} claims without ${lost}`);
     for (const replica of this.replicasOf(node)) {
       const lacking = firstMissing(replica.node as Node, key, writes);
-      if (lacking !== null)
+      const failedAt = this.failedAt.get(replica.node!.clusterApi!.myId) ?? Number.NEGATIVE_INFINITY;
+      const hasJustReturned = sim.clock.now - failedAt < GRANT_MS;
+      if (lacking !== null && !(hasJustReturned && sim.allowances.use('returned-replica', replica)))
         sim.violate('46: an import is replicated before its claim', `${replica.name} lacks ${lacking}`);
     }
     // From now on, the writes depend on the target's files and replicas.

@@ -21,7 +21,8 @@ export class PartialResyncWatcher implements Watcher {
 
   sent(machine: Machine, to: string, bytes: Uint8Array, end: Endpoint): void {
     if (bytes[0] !== CONTINUE[0] || !CONTINUE.equals(bytes.subarray(0, CONTINUE.length))) return;
-    const asking = end.peer?.party;
+    // A replica that has been promoted meanwhile has closed its end, and will not read the reply.
+    const asking = end.peer?.isClosed ? null : end.peer?.party;
     const replica = asking instanceof Instance && asking.haltedBy === null ? asking.node?.replication : undefined;
     const primary = machine.node?.replication;
     if (replica === undefined || primary === undefined) return;

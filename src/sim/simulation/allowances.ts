@@ -18,6 +18,7 @@ export const ALLOWANCES = {
   'wrong-clock':           'keys that outlived their TTL beside a wrong clock',
   'late-fsync':            'writes that `everysec` lost beyond two seconds on a slow, full or paused machine',
   'replica-keeps-data':    'replicas that kept data that their primary had lost',
+  'returned-replica':      'replicas that lacked an import because they were marked FAIL until just before its claim',
   'split-shard':           'shards with two primaries that both own slots',
   'manual-epoch':          'Sentinel epochs that a manual failover shared with another one',
   'late-abandoned-write':  'abandoned writes that the proxy sent late, behind an unanswered request',

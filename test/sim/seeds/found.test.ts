@@ -15,3 +15,8 @@ testSeed('proxy', 1137, ['proxy'], 25_000);
 testSeed('search', 1206, ['search', 'expiry', 'users'], 25_000);
 testSeed('search', 2091, ['proxy', 'search'], 25_000);
 testSeed('search', 2391, ['durability', 'search', 'scripts', 'expiry', 'newcomer']);
+testSeed('proxy', 4093, ['proxy', 'expiry']);
+testSeed('durability', 4117, ['durability', 'expiry']);
+testSeed('proxy', 4268, ['proxy']);
+testSeed('durability', 4515, ['durability', 'scripts', 'newcomer']);
+testSeed('proxy', 4893, ['proxy', 'search', 'expiry']);
