@@ -299,6 +299,15 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     expect(run.finish()).toBe(target);
   });
 
+  test('the target serves the slots if the source takes a higher epoch before it has answered the claim', () => {
+    const run = new Run(profile, 1, 1);
+    const { sim, source, target } = run;
+    run.migrate(GRANTED, () => run.cut([[target, source]]));
+    expect(sim.passUntil(() => !source.node!.clusterApi!.slots.isMine(3300), 900)).toBe(true);
+    source.command('CLUSTER', 'BUMPEPOCH');
+    expect(run.finish()).toBe(target);
+  });
+
   test('the target does not wait for a replica that is marked FAIL', () => {
     const run = new Run(profile, 1, 1);
     const { sim, target } = run;

@@ -55,6 +55,7 @@ export interface Facts {
   readonly hasQuorumAnswered: boolean;
   /** True if this node's config epoch is higher than the peer's. */
   readonly outranksPeer: boolean;
+  readonly isOutranked: boolean;
   /**
    * False while a transaction or script is partly executed. Also false on the source while a DEBUG switch holds the
    * handoff back or a replica with newer data may be replacing it, and on the target during a pause, in which one of
@@ -406,11 +407,13 @@ export class Job {
   private resolveClaim(facts: Facts): void {
     if (facts.handoff !== undefined) return this.awaitRecords(facts);
     if (facts.owner !== 'target') return this.fail({ why: 'claim-lost' });
-    const isSourceSilent = facts.now - this.enteredAt >= REPEAT_MS;
-    const isSeen = facts.hasPeerAnswered || (isSourceSilent && facts.hasQuorumAnswered);
-    if (isSeen && (facts.outranksPeer || facts.isPeerGone)) this.finish('completed', null);
+    const isLate = facts.now - this.enteredAt >= REPEAT_MS;
+    const isSeen = facts.hasPeerAnswered || (isLate && facts.hasQuorumAnswered);
+    // A source that has taken a higher epoch since would have won the slots back if it still claimed them.
+    const hasLetGo = facts.isOutranked && isLate && facts.hasPeerAnswered && facts.hasQuorumAnswered;
+    if (hasLetGo || (isSeen && (facts.outranksPeer || facts.isPeerGone))) this.finish('completed', null);
     // With equal config epochs the source has ignored the claim. Ask again until the collision is resolved.
-    else if (facts.hasPeerAnswered) this.effects.push({ kind: 'Probe' });
+    else if (facts.hasPeerAnswered && !facts.isOutranked) this.effects.push({ kind: 'Probe' });
   }
 
   // ── helpers ───────────────────────────────────────────────────────────────

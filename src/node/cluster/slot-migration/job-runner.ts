@@ -216,6 +216,7 @@ export class JobRunner {
     const isSwitchedOff = preventsPause || (failpoint?.side === 'source' && failpoint.state === 'handoff-prep');
     const { view, role, health } = this.membership.cluster;
     const isHeldBack = job.spec.side === 'source' ? isSwitchedOff || mayBeReplaced(health) : node.checks.pause !== null;
+    const peerEpoch = view.table.get(peerId)?.configEpoch ?? 0;
     const { config } = node;
     const maxLagBytes = isValkey
       ? config.slotMigrationMaxFailoverReplBytes
@@ -231,7 +232,8 @@ export class JobRunner {
       isPeerKnown: this.membership.cluster.node(peerId) !== null,
       hasPeerAnswered: probe !== null && hasAnswered(view, probe, peerId),
       hasQuorumAnswered: probe !== null && hasQuorum(view, probe),
-      outranksPeer: view.me.configEpoch > (view.table.get(peerId)?.configEpoch ?? 0),
+      outranksPeer: view.me.configEpoch > peerEpoch,
+      isOutranked: view.me.configEpoch < peerEpoch,
       mayHandOff: !node.migration.isExecSuspended && !node.dispatcher.inCommand && !isHeldBack,
       mayFence: this.owner.mayFence(this),
       streamBytes: this.streamBytes + (job.spec.side === 'source' ? this.buffers.main.length : 0),
