@@ -84,7 +84,10 @@ function ask(
     ctx.log('warning', `Starting an election for term ${term}.`);
   }
   const timeoutMs = isPreVote ? RETRY_MS : Math.max(MIN_VOTE_MS, cluster.options.nodeTimeoutMs / 4);
-  state.electionAt = ctx.now + timeoutMs * (1 + cluster.random());
+  // Each copy has its own part of the range, so that a split vote does not repeat.
+  const position = record.inSync.findIndex(({ node }) => node === cluster.me.id);
+  const share = isPreVote ? cluster.random() : (position + cluster.random() / 2) / record.inSync.length;
+  state.electionAt = ctx.now + timeoutMs * (1 + share);
   state.candidacy = { record, term, isPreVote, votes: new Set([cluster.me.id]) };
   send(state, cluster.table.members(), { kind: 'ask', record, term, isPreVote, isForced }, ctx);
 }
