@@ -91,7 +91,7 @@ export class Observer implements Watcher {
   died(machine: Machine, { node }: Instance, reason: string): void {
     const copy = node?.durable?.state.copy;
     // A shutdown on a full disk counts as a crash.
-    const isClean = reason === 'exit 0' && !machine.disk.isFull && machine.disk.freeBytes === null;
+    const isClean = reason === 'exit 0' && !machine.disk.lacksSpace;
     const isSaved = this.persistence === 'always' || (this.persistence !== 'none' && isClean);
     const isListed = this.shards.some(({ inSync }) => inSync.some((each) => each.copy === copy));
     if (copy && isSaved && isListed) this.savedCopies.set(machine, copy);

@@ -17,6 +17,7 @@ export const ALLOWANCES = {
   'takeover-at-start':     'replicas that served right after a restart and TAKEOVER',
   'wrong-clock':           'keys that outlived their TTL beside a wrong clock',
   'late-fsync':            'writes that `everysec` lost beyond two seconds on a slow, full or paused machine',
+  'torn-on-full-disk':     'nodes.conf files that a power failure tore while the disk had no room for their log',
   'replica-keeps-data':    'replicas that kept data that their primary had lost',
   'returned-replica':      'replicas that lacked an import because they were marked FAIL until just before its claim',
   'split-shard':           'shards with two primaries that both own slots',

@@ -48,6 +48,10 @@ export class Disk {
 
   constructor(private readonly random: Random) {}
 
+  get lacksSpace(): boolean {
+    return this.isFull || this.freeBytes !== null;
+  }
+
   inode(path: string): Inode | null {
     return this.names.get(path) ?? null;
   }

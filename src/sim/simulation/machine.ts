@@ -9,6 +9,7 @@
  * `kill` keeps the page cache and `losePower` does not. During a pause (SIGSTOP), the kernel still accepts connections.
  */
 import { Random } from '../random.js';
+import { LOG_SUFFIXES, statesInLogs } from '../../node/cluster/state-record.js';
 import { parseCommandLine } from '../../node/config/command-line.js';
 import { inMemoryEnv } from '../../node/config/env.js';
 import { Node } from '../../node/node.js';
@@ -20,6 +21,7 @@ import { Halt, Instance } from './instance.js';
 import type { Simulation } from './simulation.js';
 
 const CONFIG_PATH = '/redis.conf';
+const NODES_FILE = 'nodes.conf';
 
 /** A client connection on the machine itself. */
 export type LocalConsole = Pick<ServerConnection, 'send' | 'takeReplies'> & { readonly isOpen?: boolean };
@@ -128,10 +130,24 @@ export class Machine implements Site {
   losePower(): void {
     const { instance } = this;
     this.isPowered = false;
-    this.disk.losePower();
+    this.losePageCache();
     if (instance === null) return;
     this.end(instance, 'power failure');
     instance.dropEnds(false);
+  }
+
+  /** On a full disk, nodes.conf is overwritten without its log, as in Redis. An operator restores a torn one. */
+  private losePageCache(): void {
+    const { disk } = this;
+    const [saved, written] = [disk.durable(NODES_FILE), disk.inode(NODES_FILE)?.bytes];
+    const logs = LOG_SUFFIXES.map((suffix) => disk.durable(NODES_FILE + suffix));
+    disk.losePower();
+    const left = disk.durable(NODES_FILE);
+    if (saved === null || left === null || left === saved || left === written || !disk.lacksSpace) return;
+    if (statesInLogs(left, logs)?.length) return;
+    this.sim.allowances.use('torn-on-full-disk', this);
+    disk.replace(NODES_FILE, saved);
+    disk.sync(NODES_FILE);
   }
 
   private crash(reason: string): void {

@@ -20,3 +20,6 @@ testSeed('durability', 4117, ['durability', 'expiry']);
 testSeed('proxy', 4268, ['proxy']);
 testSeed('durability', 4515, ['durability', 'scripts', 'newcomer']);
 testSeed('proxy', 4893, ['proxy', 'search', 'expiry']);
+testSeed('proxy', 10_183, ['proxy']);
+testSeed('cluster', 20_322, ['search', 'scripts', 'newcomer']);
+testSeed('durability', 20_346, ['durability']);
