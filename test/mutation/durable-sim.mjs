@@ -6,4 +6,4 @@
 import { DURABLE_MUTATIONS } from './durable-rows.mjs';
 import { proveBySeeds } from './seeded.mjs';
 
-await proveBySeeds(DURABLE_MUTATIONS, "export { run } from './test/mutation/durable-scenarios.ts';", 400);
+await proveBySeeds(DURABLE_MUTATIONS, "export { report, run } from './test/mutation/durable-scenarios.ts';", 400);

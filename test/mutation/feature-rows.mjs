@@ -3,7 +3,7 @@
 // biome-ignore format: a table
 export const FEATURE_MUTATIONS = [
   // invariant and name, file, original, replacement, and the first seed to try
-  ['A1-script-ends-half-way', 'node/migration/suspended-exec.ts', 'node.scripting.freezeConditions();', '', 75],
+  ['A1-script-ends-half-way', 'node/migration/suspended-exec.ts', 'node.scripting.freezeConditions();', '', 80],
   ['F5-promoted-replica-expires', 'modules/search/search.ts',
     'if (!usage.isTimed) usage.lastAt = this.context.wallMs();', '', 82],
   ['50-emptied-primary-refused', 'gossip/failover/rescue.ts', 'return facts.heldKeys ?? !facts.knowsHistory;',
