@@ -129,11 +129,13 @@ export class ServingWatcher implements Watcher {
     // A blocking fsync that is too short to count as a stall delays the tick that pings and the tick that times out.
     const { atMs = 0, syncMs = 0 } = this.slowDisks.get(machine) ?? {};
     const lateMs = now - atMs < this.windowMs && syncMs < this.nodeTimeoutMs / 2 ? 2 * syncMs : 0;
+    // So does such a pause, for its own length.
+    const isShortPause = machine.hasStalledWithin(this.windowMs) && machine.lastPauseMs < this.nodeTimeoutMs / 2;
     const reachedWithin = (ms: number): number => voters.filter(({ id }) => silence(id) <= ms).length;
     const quorum = Math.floor(voters.length / 2) + 1;
     if (reachedWithin(this.windowMs) >= quorum) return;
-    const reached = reachedWithin(this.windowMs + lateMs);
-    if (reached >= quorum) return void this.sim.allowances.use('slow-disk-window', machine);
+    const reached = reachedWithin(this.windowMs + lateMs + (isShortPause ? machine.lastPauseMs : 0));
+    if (reached >= quorum) return void this.sim.allowances.use('late-tick', machine);
     // A replica has no write delay at startup, as in Redis. After a TAKEOVER, its window counts from its start.
     if (this.tookOver.has(machine) && now - (machine.instance?.startedAt ?? 0) <= this.windowMs)
       return void this.sim.allowances.use('takeover-at-start', machine);

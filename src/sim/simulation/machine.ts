@@ -36,6 +36,7 @@ export class Machine implements Site {
   /** The offset of this machine's wall clock from the simulation's time. */
   wallErrorMs: number;
   instanceCount = 0;
+  lastPauseMs = 0;
   /** The name of the cluster that the machine belongs to. Only scenarios with several clusters change this name. */
   cluster = 'ours';
   private busyUntil = 0;
@@ -168,6 +169,7 @@ export class Machine implements Site {
 
   /** Suspends the process for `ms` without losing any state, like SIGSTOP. */
   pause(ms: number): void {
+    this.lastPauseMs = ms;
     this.block(ms);
     this.setWake();
   }

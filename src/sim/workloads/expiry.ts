@@ -19,9 +19,11 @@ const INTERVAL_MS = { write: 150, read: 40, eviction: 1500 };
 /** Reads go to the newest keys, which are about to vanish or have just vanished. */
 const RECENT = 8;
 const SHORTAGE_MS = 5;
+const LONG_TTL = '1000000000';
 
 interface VolatileKey {
   readonly name: string;
+  readonly isShortLived: boolean;
   isGone: boolean;
 }
 
@@ -69,12 +71,12 @@ export class ExpiryWorkload implements Workload {
     const { random, cluster } = this;
     const name = `${random.pick(TAGS.slice(0, 8))}cached:${++this.written}`;
     // A key with the long TTL vanishes only by eviction or DEL.
-    const ttl = String(random.pick([1 + random.below(600), 1_000_000_000]));
+    const ttl = random.pick([String(1 + random.below(600)), LONG_TTL]);
     const create = cluster.hasModules && random.chance(0.5) ? ['BF.ADD', name, 'item'] : ['SET', name, 'value'];
     const [owner] = random.shuffle(ownersOf(cluster.run.sim, slotOfKey(name)));
     if (owner === undefined) return;
     this.client.send(owner, [['MULTI'], create, ['PEXPIRE', name, ttl], ['EXEC']], (outcome) => {
-      if (isSuccess(outcome)) this.keys.push({ name, isGone: false });
+      if (isSuccess(outcome)) this.keys.push({ name, isShortLived: ttl !== LONG_TTL, isGone: false });
     });
   }
 
@@ -84,16 +86,21 @@ export class ExpiryWorkload implements Workload {
     const key = random.pick(this.keys.slice(-RECENT));
     const wasGone = key.isGone;
     const command = random.chance(0.1) ? 'DEL' : 'EXISTS';
-    for (const owner of ownersOf(sim, slotOfKey(key.name)))
+    for (const owner of ownersOf(sim, slotOfKey(key.name))) {
+      const pausesWrites = (): boolean => owner.node?.checks.pause != null;
+      const wasPausing = pausesWrites();
       this.client.send(owner, [[command, key.name]], (outcome) => {
         if (!isSuccess(outcome)) return;
         if (outcome === 1 && wasGone && cluster.keepsEveryWrite)
           sim.violate(INVARIANTS.gone, `${command} finds ${key.name} on ${owner.name}`);
         if (outcome === 1 && command === 'EXISTS') return;
+        if (key.isShortLived && !key.isGone && (wasPausing || pausesWrites()))
+          return void sim.allowances.use('expired-in-pause', key);
         if (!key.isGone) this.counts.vanished++;
         key.isGone = true;
         this.checkCopies(key);
       });
+    }
   }
 
   private checkCopies({ name }: VolatileKey): void {

@@ -23,3 +23,6 @@ testSeed('proxy', 4893, ['proxy', 'search', 'expiry']);
 testSeed('proxy', 10_183, ['proxy']);
 testSeed('cluster', 20_322, ['search', 'scripts', 'newcomer']);
 testSeed('durability', 20_346, ['durability']);
+testSeed('cluster', 30_452, ['proxy']);
+testSeed('durability', 30_610, ['durability', 'proxy', 'expiry', 'follower']);
+testSeed('search', 30_806, ['search', 'expiry', 'follower']);

@@ -13,6 +13,7 @@ import type { Location } from '../../net/deployment.js';
 import { UserError } from '../../user-error.js';
 import { FollowRunner } from '../follow.js';
 import { Report, selectionOf } from '../job.js';
+import { slotOf } from '../key-reader.js';
 import { addressOf } from './side.js';
 import { Driver, TOOL, ToolProcess } from './tool-process.js';
 import { GUARANTEES } from './world.js';
@@ -144,7 +145,10 @@ export class ClusterFollower implements Workload {
       if (!Array.isArray(keys)) return null;
       const values = await this.ask(machine, 'DEBUG', 'DIGEST-VALUE', ...keys.map(String));
       if (!Array.isArray(values)) return null;
-      for (const [i, key] of keys.entries()) digests.set(String(key), String(values[i]));
+      // A promoted replica can keep keys of a slot that has migrated. No client can reach those.
+      const slots = machine.node?.clusterApi?.slots;
+      for (const [i, key] of keys.entries())
+        if (slots?.isMine(slotOf(key as Buffer)) !== false) digests.set(String(key), String(values[i]));
     }
     return digests;
   }
