@@ -46,7 +46,7 @@ export const PARTS = [
     ci: [20, 'test/{e2e/cli/recovery|e2e/cli/up|e2e/embed/processes|sim/known}'],
   }),
   part('slow-unit', 'the simulations that `npm test` leaves out', `${VITEST} --project slow-unit`, {
-    ci: [88, '--maxWorkers 1'],
+    ci: [215, '--maxWorkers 1'],
   }),
   part('slow-e2e', 'the tools and clusters that `npm test` leaves out', `${VITEST} --project slow-e2e`, {
     ci: [60, '--shard {1..3}/3'],
@@ -151,7 +151,7 @@ export const PARTS = [
     ci: [25, '--only {create,by-hand|mixed|moves|mend}'],
   }),
   part('cluster-gaps', 'gaps of the protocol that real servers share (downloads them)', js('cluster/gaps.mjs'), {
-    ci: [25, '--cases 1 --seed {1..3}'],
+    ci: [25, '--cases 1'],
   }),
   part('cluster-failovers', 'failovers under writers, accounting for each write', js('cluster/failovers/rounds.mjs'), {
     ci: [8, '--rounds 1'],

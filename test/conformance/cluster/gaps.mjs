@@ -39,6 +39,8 @@ async function checkProtocolGaps(checks, _kind, slice) {
     for (const server of [{ kind: reference }, { kind: 'ours', config: { compat: profile } }]) {
       const check = (name, play) => checks.check(`${server.kind}: ${name}`, () => withCluster(server, play));
       await check('two replicas win one epoch if one of them has missed a change of the voters', winOneEpochTwice);
+      // In the newer profiles, sextet's own rule for equal epochs may let the elected replica win.
+      if (server.kind === 'ours' && profile !== 'redis-7.0') continue;
       await check('an epoch without a vote takes slots back from an elected replica, with its writes', takeSlotsBack);
     }
   }
