@@ -287,6 +287,20 @@ const DIFFERENCES = {
   /** CLUSTER SLOT-STATS reports `memory-bytes`. */
   slotMemoryStats:             [false,         false,          true],
 
+  // The modules behave as Search 8.8 and TimeSeries 8.8 in redis-8, and otherwise as Search 2.10 and TimeSeries 1.12.
+
+  // ── Search: queries, text and scores ──
+
+  // ── Search: definitions, indexing and FT.INFO ──
+
+  // ── Search: aggregations, FT.HYBRID and FT.PROFILE ──
+
+  // ── Search: vectors and shapes ──
+
+  // ── TimeSeries ──
+  /** TS.INFO shows the default duplicate policy for a series that has none of its own. */
+  seriesShowsDefaultPolicy:    [false,         false,          true],
+
   // ── End of the table ──
 } as const satisfies Record<string, readonly [unknown, unknown, unknown]>;
 

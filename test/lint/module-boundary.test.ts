@@ -30,3 +30,8 @@ test.each([
 test("no other code imports a module's files", () => {
   expect(forbiddenImports(readDirectory('src', '.ts', '.tsx'))).toEqual([]);
 });
+
+test('no module compares the name of a profile', () => {
+  const comparing = readDirectory('src/modules', '.ts').filter(({ text }) => /profile\.name\b/.test(text));
+  expect(comparing.map(({ path }) => path)).toEqual([]);
+});

@@ -7,6 +7,9 @@ import { shapeCommands, vectorCommands } from './field-cases.mjs';
 import { seriesCommands } from './series-cases.mjs';
 import { setCommands } from './set-cases.mjs';
 
+/** Search and TimeSeries run in a profile that behaves as the real modules, which are older than those of Redis 8. */
+export const profileOf = (family) => (FAMILIES[family].modules.length === 0 ? 'redis-8' : 'valkey-9');
+
 export const FAMILIES = {
   sets: { modules: [], commands: (seed, length) => [['HELLO', seed % 3 === 0 ? 3 : 2], ...setCommands(seed, length)] },
   arrays: { modules: [], commands: arrayCommands },
@@ -48,7 +51,10 @@ const SERIES_READS = ['TS.GET', 'TS.MGET', 'TS.RANGE', 'TS.REVRANGE', 'TS.MRANGE
 
 /** Each gets both decoded replies, which are arrays. */
 const COMPARE = {
-  HELLO: (ours, real) => same(modulesOf(ours), modulesOf(real)),
+  HELLO(ours, real) {
+    const isExpected = (module) => module[1] !== 'vectorset' || ours[1] === 'redis';
+    return same(modulesOf(ours), modulesOf(real).filter(isExpected));
+  },
   ARINFO: (ours, real) => real.every((x, i) => x === ours[i] || (i % 2 === 1 && /dir|dense|sparse/.test(real[i - 1]))),
   ...Object.fromEntries(SERIES_READS.map((name) => [name, isSameSeries])),
   'TS.INFO': (ours, real) => real.every((x, i) => same(x, ours[i]) || /memoryUsage|chunkCount/.test(real[i - 1])),

@@ -14,7 +14,7 @@ import { Client } from '../../support/client.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { finish } from '../harness.mjs';
 import { startWithModules } from '../modules/real-modules.mjs';
-import { agree, FAMILIES, goldenFile, RECORDED } from './cases.mjs';
+import { agree, FAMILIES, goldenFile, profileOf, RECORDED } from './cases.mjs';
 import { KEYS } from './set-cases.mjs';
 
 const { values: options } = parseArgs({
@@ -62,7 +62,7 @@ async function record(real, family) {
 }
 
 async function connect(kind, family) {
-  const config = { 'enable-debug-command': 'yes', ...(kind === 'ours' ? { compat: 'redis-8' } : {}) };
+  const config = { 'enable-debug-command': 'yes', ...(kind === 'ours' ? { compat: profileOf(family) } : {}) };
   return Client.connect((await startWithModules(FAMILIES[family].modules, { kind, config })).port);
 }
 

@@ -24,7 +24,7 @@ function start(...conf: string[]) {
 }
 
 test('replies equal the recorded ones of the real module', () => {
-  const { raw } = start();
+  const { raw } = start('compat valkey-9');
   const lines = readFileSync(new URL('../../golden/modules/search.jsonl', import.meta.url), 'utf8');
   for (const line of lines.trim().split('\n')) {
     const [args, expected] = JSON.parse(line);

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { moduleFile } from '../../../src/base/modules.js';
-import { agree, FAMILIES, goldenFile, RECORDED } from '../../conformance/vectors/cases.mjs';
+import { agree, FAMILIES, goldenFile, profileOf, RECORDED } from '../../conformance/vectors/cases.mjs';
 import { toBytes } from '../../support/resp.mjs';
 import { TestNode } from '../../support/test-node.js';
 
@@ -10,7 +10,7 @@ test.each(Object.entries(FAMILIES))(
   (family, { modules, commands }) => {
     const recorded = readFileSync(goldenFile(family), 'utf8').trimEnd().split('\n').slice(1);
     const conf = modules.map((name) => `loadmodule ${moduleFile(name)}`);
-    const client = new TestNode('compat redis-8', 'enable-debug-command yes', ...conf).connect();
+    const client = new TestNode(`compat ${profileOf(family)}`, 'enable-debug-command yes', ...conf).connect();
     for (let seed = 1; seed <= RECORDED.cases; seed++) {
       client.cmd('FLUSHALL');
       for (const command of commands(seed, RECORDED.length)) {

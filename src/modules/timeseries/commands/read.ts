@@ -71,7 +71,7 @@ export const info: Handler = (request, reply, db) => {
     const { aggregator, duration, alignment } = bucketingOf(rule);
     return [destinationName(rule), [duration, simple(AGGREGATORS[aggregator].toUpperCase()), alignment]];
   });
-  const showsPolicy = fields.word(POLICY) !== 0 || db.engine.profile.name === 'redis-8';
+  const showsPolicy = fields.word(POLICY) !== 0 || db.engine.profile.seriesShowsDefaultPolicy;
   const description = record({
     totalSamples: series.countFrom(series.retainedFrom),
     memoryUsage,
