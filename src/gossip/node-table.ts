@@ -59,6 +59,7 @@ export interface Node {
   role: Role;
   primaryId: NodeId | null; // for a replica: its primary, or null if we do not know that node
   formerPrimaryId: NodeId | null; // for a promoted replica: its previous primary
+  isReportedPromoted: boolean; // we know it as a replica, but the latest gossip about it calls it a primary
   primarySince: Millis; // when we saw it become a primary, or NEVER
   health: Health;
   seesPrimaryFailed: boolean; // the node's last packet had the `primaryFailed` flag
@@ -231,6 +232,7 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     role: 'unknown',
     primaryId: null,
     formerPrimaryId: null,
+    isReportedPromoted: false,
     primarySince: NEVER,
     health: 'ok',
     seesPrimaryFailed: false,

@@ -152,6 +152,7 @@ function processKnownSender(
   ctx: StepContext,
 ): void {
   const { flags, primaryId, configEpoch } = packet.sender;
+  sender.isReportedPromoted = false;
   sender.noFailover = (flags & FLAG.noFailover) !== 0;
   if (packet.type === 'PING' && link.inbound) updateAddress(state, sender, statedAddress(packet, link), ctx);
   if (state.durable === null) processClaim(state, packet, sender, ctx);
@@ -220,6 +221,7 @@ function addIfUnknown(state: ClusterState, entry: GossipEntry, ctx: StepContext)
 
 function processGossipEntry(state: ClusterState, node: Node, entry: GossipEntry, sender: Node, ctx: StepContext): void {
   if (node === state.me) return;
+  node.isReportedPromoted = node.role === 'replica' && (entry.flags & FLAG.primary) !== 0;
   const isDown = (entry.flags & (FLAG.suspected | FLAG.failed)) !== 0;
   if (sender.role === 'primary' || state.rules.replicasWithdrawReports)
     processFailureReport(state, node, sender, isDown, ctx);

@@ -385,9 +385,9 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     expect(String(owner.command('LRANGE', '{f}0', '0', '-1'))).toBe('*1\r\n$1\r\n0\r\n');
   });
 
-  test('a known limit: a replaced target that returns empty costs the keys if the source missed the election', () => {
+  test('the keys survive a replaced target that returns empty, while the source is cut off from the successor', () => {
     const run = new Run(profile, 1, 1, 5);
-    const { sim, source, target, machines } = run;
+    const { sim, source, target } = run;
     const follower = replicaOf(run, target);
     run.range = ['3000', '3200'];
     run.migrate(/^(failover-granted failover-granted|stream-eof takeover)$/, () => {
@@ -397,11 +397,25 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
         [follower, source],
       ]);
     });
-    sim.pass(FAULT_MS + 1000);
+    sim.pass(FAULT_MS + 3000);
     expect([run.hasInjected, follower.node!.isReplica]).toEqual([true, false]);
-    expect(
-      machines.filter(({ node }) => node!.hasKeysIn(3168) && node!.engine.size > 9).map(({ name }) => name),
-    ).toEqual([]);
+    expect(String(source.command('LRANGE', '{f}0', '0', '-1'))).toBe('*1\r\n$1\r\n0\r\n');
+  });
+
+  test('a target in a minority takes no new epoch, which could overrule the election of a replica', () => {
+    const run = new Run(profile, 1, 0, 5);
+    const { sim, source, target, machines } = run;
+    const { me } = target.node!.membership!.cluster.view;
+    const before = me.configEpoch;
+    run.cut(machines.slice(2).flatMap((other) => [[target, other] as const, [other, target] as const]));
+    sim.pass(2000);
+    run.range = ['3000', '3200'];
+    run.migrate(-1, () => {});
+    const records = target.node!.clusterApi!.migrations.records();
+    expect(sim.passUntil(() => /failed|success|completed/.test(records[0]?.state ?? ''), 3000)).toBe(true);
+    expect(records[0]!.message).toContain('The target does not reach a majority of the primaries');
+    expect(me.configEpoch).toBe(before);
+    expect(String(source.command('LRANGE', '{f}0', '0', '-1'))).toBe('*1\r\n$1\r\n0\r\n');
   });
 
   /** Returns the steps of an undisturbed migration. */

@@ -43,11 +43,13 @@ export interface Facts {
   readonly handoff?: 'blocked' | 'undecided' | 'decided' | undefined;
   /** True after a stall, until this node knows that it has not been replaced. */
   readonly hasStalled: boolean;
+  /** True while this node has slots that a replica may have taken over: after a restart, and in a minority. */
+  readonly mayBeReplaced: boolean;
   /** The node that owns all of the job's slots. `split` means that the source still has some, and the target none. */
   readonly owner: 'source' | 'target' | 'split' | 'other';
   /** True if the peer is marked FAIL, was forgotten, or is no longer a primary. */
   readonly isPeerGone: boolean;
-  /** True if the peer is gone, and one of its replicas has been promoted. */
+  /** True if the peer is gone, and one of its replicas has been promoted. Another node's report suffices. */
   readonly isPeerReplaced: boolean;
   readonly isPeerKnown: boolean;
   /** Who has answered the job's latest probe. */
@@ -165,7 +167,7 @@ export class Job {
     return this.effects;
   }
 
-  private checkPreconditions({ now, isPrimary, isPeerKnown, owner, limits, handoff }: Facts): void {
+  private checkPreconditions({ now, isPrimary, isPeerKnown, owner, limits, handoff, mayBeReplaced }: Facts): void {
     const waitedMs = this.awaited.limitMs;
     const isTarget = this.spec.side === 'target';
     const awaitsGrant = isTarget && this.phase === (this.dialect.confirmsPause ? 'paused' : 'streaming');
@@ -177,7 +179,8 @@ export class Job {
     else if (!isPrimary) this.fail({ why: 'demoted' });
     else if (handoff === 'blocked') this.fail({ why: 'handoff-undecided' });
     else if (!isPeerKnown) this.fail({ why: 'peer-forgotten' });
-    else if (this.awaitsReplicas && now - this.enteredAt > waitedMs) this.fail({ why: 'replicas-behind', waitedMs });
+    else if (this.awaitsReplicas && now - this.enteredAt > waitedMs)
+      this.fail(mayBeReplaced ? { why: 'in-minority' } : { why: 'replicas-behind', waitedMs });
     else if (awaitsGrant && now - this.heardAt > GRANT_WINDOW_MS) this.fail({ why: 'grant-timeout' });
     else if (now - this.heardAt > limits.timeoutMs) this.fail({ why: 'timeout' });
   }
@@ -291,8 +294,16 @@ export class Job {
     // A replica that has acknowledged nothing counts as being at offset 0.
     this.awaited = { offset: Math.max(1, facts.replOffset), limitMs };
     this.enter(phase, facts);
-    if (facts.replicatedOffset >= this.awaited.offset) this.onReplicated(facts);
+    if (this.isReplicated(facts)) this.onReplicated(facts);
     else this.effects.push({ kind: 'RequestAcks' });
+  }
+
+  /**
+   * A claim's epoch applies to all slots of the target, and would take back those of a replica that has replaced it. So
+   * a target in doubt waits, at the stage in which the source still serves its clients.
+   */
+  private isReplicated({ replicatedOffset, mayBeReplaced }: Facts): boolean {
+    return replicatedOffset >= this.awaited.offset && !(mayBeReplaced && this.phase === 'replicating');
   }
 
   private onReplicated(facts: Facts): void {
@@ -392,7 +403,7 @@ export class Job {
     const isDue = this.isRepeatDue(facts.now);
     if (isDue) this.send({ kind: 'ack' }, facts);
     const mayGoOn = this.awaitsReplicas && (facts.mayHandOff || !this.holdsGrant);
-    if (mayGoOn && facts.replicatedOffset >= this.awaited.offset) return this.onReplicated(facts);
+    if (mayGoOn && this.isReplicated(facts)) return this.onReplicated(facts);
     if (this.awaitsReplicas && isDue) this.effects.push({ kind: 'RequestAcks' });
     if (this.phase === 'draining' && (facts.unappliedBytes === 0 || facts.streamBytes >= this.drainedBytes))
       this.enter('streaming', facts);

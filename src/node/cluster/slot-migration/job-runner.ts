@@ -106,8 +106,11 @@ export class JobRunner {
 
   private get isPeerReplaced(): boolean {
     const { view } = this.membership.cluster;
-    if (!this.isPeerGone || view.slots.countOf(this.peerId) > 0) return false;
-    return view.table.members().some((node) => node.role === 'primary' && node.formerPrimaryId === this.peerId);
+    if (!this.isPeerGone) return false;
+    const nodes = view.table.members();
+    if (nodes.some((node) => node.isReportedPromoted && node.primaryId === this.peerId)) return true;
+    if (view.slots.countOf(this.peerId) > 0) return false;
+    return nodes.some((node) => node.role === 'primary' && node.formerPrimaryId === this.peerId);
   }
 
   get unsentBytes(): number {
@@ -226,6 +229,7 @@ export class JobRunner {
       isPrimary: role === 'primary' && view.durable?.isServing !== false,
       handoff: this.handoffState(),
       hasStalled: hasStalled(view, node.host.monotonicMs()),
+      mayBeReplaced: view.durable === null && view.isVoter(view.me) && mayBeReplaced(health),
       owner: this.slotOwner(),
       isPeerGone: this.isPeerGone,
       isPeerReplaced: this.isPeerReplaced,
