@@ -13,6 +13,7 @@ import {
   isShortLived,
   type Key,
   type Ledger,
+  TAG_SLOTS,
   tokensOf,
   TTL_MS,
   whyImpossible,
@@ -40,6 +41,13 @@ interface Source {
   readonly restartedAt: number | null;
 }
 
+interface ConfigEpoch {
+  readonly epoch: number;
+  readonly byVotes: boolean;
+  /** The slots of the ledger that the node claimed before it took the epoch. */
+  readonly earlierSlots: readonly number[];
+}
+
 export class DataWatcher implements Watcher {
   private readonly manualFailovers = new Map<Machine, 'plain' | 'forced'>();
   private readonly agreed = new Map<Machine, boolean>();
@@ -53,8 +61,7 @@ export class DataWatcher implements Watcher {
   private readonly rescues = new Map<Machine, boolean>();
   /** The last time at which each machine's current instance was a primary. */
   private readonly primaryUntil = new Map<Machine, number>();
-  /** Each machine's config epoch, and whether it was won in an election. */
-  private readonly epochs = new Map<Machine, { epoch: number; byVotes: boolean }>();
+  private readonly epochs = new Map<Machine, ConfigEpoch>();
   /** For each replica, the primary that provided its last full sync, recorded at the time of the sync. */
   private readonly copies = new Map<Machine, Source>();
   /** Each replica's current or most recent primary. */
@@ -144,10 +151,11 @@ export class DataWatcher implements Watcher {
    * epochs without a vote.
    */
   private noteEpoch(machine: Machine, epoch: number, event: Event, effects: readonly Effect[]): void {
-    const before = this.epochs.get(machine);
+    if (this.epochs.get(machine)?.epoch === epoch) return;
     const isPromoted = effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary');
-    if (before?.epoch === epoch) return;
-    this.epochs.set(machine, { epoch, byVotes: isPromoted && event.kind !== 'AdminCommand' });
+    const { slots } = machine.node!.membership!.cluster;
+    const earlierSlots = TAG_SLOTS.filter((slot) => slots.isMine(slot) && !isImportedBy(event, slot));
+    this.epochs.set(machine, { epoch, byVotes: isPromoted && event.kind !== 'AdminCommand', earlierSlots });
   }
 
   /**
@@ -158,18 +166,19 @@ export class DataWatcher implements Watcher {
     const winner = this.sim.machineOf(winnerId);
     if (winner?.node === undefined || winner.node === null || this.epochs.get(winner)?.byVotes !== false) return;
     for (const key of keys) {
-      const mine = key.writes.filter((write) => counts(write) && write.served?.machine === machine.name);
-      if (mine.length === 0) continue;
-      const found = storedValue(winner.node, key);
-      for (const write of mine) if (!isIn(found, write)) write.excuse = 'epoch-without-vote';
+      const [had, found] = [storedValue(machine.node!, key), storedValue(winner.node, key)];
+      const isOwn = machine.node!.membership!.cluster.slots.ownerOf(key.slot) === winnerId && had !== null;
+      const mine = key.writes.filter((write) => write.served?.machine === machine.name || (isOwn && isIn(had, write)));
+      for (const write of mine) if (counts(write) && !isIn(found, write)) write.excuse = 'epoch-without-vote';
     }
   }
 
-  /** Like `stepDown`, for a promoted replica that loses only some of its slots to its former primary. */
+  /** Like `stepDown`, for a primary that loses only some slots, to a node whose new epoch has revived an old claim. */
   private giveBack(machine: Machine, slots: readonly number[]): void {
     const winnerId = machine.node?.membership?.cluster.slots.ownerOf(slots[0]!) ?? '';
-    if (this.sim.machineOf(winnerId)?.name !== this.followed.get(machine)) return;
-    const keys = this.ledger.keys.filter(({ slot }) => slots.includes(slot));
+    const winner = this.sim.machineOf(winnerId);
+    const revived = (winner && this.epochs.get(winner)?.earlierSlots) ?? [];
+    const keys = this.ledger.keys.filter(({ slot }) => slots.includes(slot) && revived.includes(slot));
     this.stepDown(machine, winnerId, keys);
   }
 
@@ -270,7 +279,8 @@ export class DataWatcher implements Watcher {
   /** Invariant 27: the number of replicas that have the write is at least the number that WAIT reported. */
   waited(write: Write, count: number, askedAtMs: number): void {
     if (this.topologyChangedAt >= askedAtMs || write.served === null) return;
-    if (write.served.isImported) return; // the replicas that WAIT counted have deleted the slot since
+    // After a migration, the replicas that WAIT counted have deleted the key.
+    if (write.served.isImported || write.served.atMs > askedAtMs) return;
     const { machine: server } = write.served;
     const replicas = this.sim.running.filter(({ name }) => name !== server);
     const having = replicas.filter(({ node }) => node !== null && isIn(storedValue(node, write.key), write)).length;
@@ -410,6 +420,12 @@ export class DataWatcher implements Watcher {
  */
 export function counts(write: Write): boolean {
   return write.served !== null && write.excuse === null && write.state !== 'refused';
+}
+
+function isImportedBy(event: Event, slot: number): boolean {
+  if (event.kind === 'AdminCommand') return event.command.name === 'SETSLOT' && event.command.slot === slot;
+  if (event.kind !== 'Handoff' || event.handoff.step !== 'claim') return false;
+  return event.handoff.ranges.some(({ from, to }) => from <= slot && slot <= to);
 }
 
 /** True once a restarted primary uses its data: for clients, a manual failover, or an export. */

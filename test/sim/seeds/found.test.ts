@@ -26,3 +26,5 @@ testSeed('durability', 20_346, ['durability']);
 testSeed('cluster', 30_452, ['proxy']);
 testSeed('durability', 30_610, ['durability', 'proxy', 'expiry', 'follower']);
 testSeed('search', 30_806, ['search', 'expiry', 'follower']);
+testSeed('search', 40_046, ['proxy', 'search']);
+testSeed('search', 1_012_032_285, ['search']);
