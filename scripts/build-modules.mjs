@@ -89,6 +89,7 @@ function facadeOf(module, header, code) {
 function literalOf(value, path) {
   if (typeof value === 'function') return `lazy(${JSON.stringify(path).slice(1, -1)})`;
   if (typeof value === 'string') return JSON.stringify(value);
+  if (typeof value === 'bigint') return `${value}n`;
   if (typeof value !== 'object' || value === null) return String(value);
   if (Array.isArray(value)) return `[${value.map((item, i) => literalOf(item, [...path, i]))}]`;
   if (value.constructor !== Object) throw new Error(`${path.join('.')} of a module is not plain data`);

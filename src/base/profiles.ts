@@ -292,6 +292,10 @@ const DIFFERENCES = {
   // ── Search: queries, text and scores ──
 
   // ── Search: definitions, indexing and FT.INFO ──
+  /** The default of `search-default-scorer`. */
+  searchDefaultScorer:         ['tfidf',       'tfidf',        'BM25STD'],
+  /** The log advises directives in place of module arguments and FT.CONFIG, which has subcommands. */
+  searchDeprecatesOptions:     [false,         false,          true],
 
   // ── Search: aggregations, FT.HYBRID and FT.PROFILE ──
 

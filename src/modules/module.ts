@@ -10,7 +10,7 @@
  */
 import type { ByteLink, Host, LinkEvents, LogLevel } from '../base/host.js';
 import type { ModuleName } from '../base/modules.js';
-import type { ProfileName } from '../base/profiles.js';
+import type { Profile, ProfileName } from '../base/profiles.js';
 import type { Session } from '../commands/handler.js';
 import type { CommandGroup } from '../commands/table.js';
 import type { Database } from '../keyspace/database.js';
@@ -32,6 +32,10 @@ export interface BuiltinModule extends TypeProvider {
   readonly settings?: readonly ModuleSetting[];
   /** The profiles in which clients see the settings. Default: all. */
   readonly settingProfiles?: readonly ProfileName[];
+  /** The settings that CONFIG SET refuses. */
+  readonly startupSettings?: readonly string[];
+  /** The defaults that depend on the profile. Called only if the module is on. */
+  readonly defaultsOf?: (profile: Profile) => Readonly<Record<string, string>>;
   /** The error for settings that contradict each other, or null. `changed` is a name of CONFIG SET; null at startup. */
   readonly conflictOf?: (setting: SettingOf, changed: string | null) => string | null;
   /** Why the arguments of `loadmodule` prevent the start, or null. */
@@ -82,7 +86,7 @@ export type ModuleSetting =
       name: string,
       kind: 'integer' | 'unsigned',
       initial: number,
-      range: readonly [number, number],
+      range: readonly [number, number | bigint],
       summary: string,
       errorOf?: (value: bigint) => string | null,
     ]
@@ -114,6 +118,8 @@ export interface ModuleInstance {
   tick?(): void;
   /** Does background work, after `requestWork`, until `isOver` returns true. Returns true if work remains. */
   work?(isOver: () => boolean): boolean;
+  /** Called after CONFIG SET or `changeSetting`. */
+  settingsChanged?(): void;
   /** The bytes held outside `engine.arena`. They count in `used_memory`; with `maxmemory`, each command asks. */
   memoryBytes?(): number;
   /** Returns no record for an empty state, so that a server without the module can open the file. */
@@ -144,7 +150,9 @@ export interface ModuleContext {
   /** The arguments of the module's `loadmodule` directive. */
   readonly args: readonly string[];
   setting(name: string): number | string;
-  /** Like CONFIG SET. Returns the error, or null. */
+  /** The value as CONFIG GET shows it, which is exact beyond 2^53. */
+  settingText(name: string): string;
+  /** Like CONFIG SET, but also for `startupSettings`. Returns the error, or null. */
   changeSetting(name: string, value: string): string | null;
   /** Starts the feed of key changes, or ends it with null. Writes cost nothing extra while no module listens. */
   listen(listener: KeyListener | null): void;

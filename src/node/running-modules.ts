@@ -7,6 +7,7 @@ import type { ModuleContext, ModuleInstance } from '../modules/module.js';
 import type { KeyWriter } from '../persistence/key-writer.js';
 import type { AuxRecord } from '../persistence/module-aux.js';
 import type { Field } from './admin/info.js';
+import { unsupportedWarnings } from './config/unsupported.js';
 import { logModules } from './modules.js';
 import type { Node } from './node.js';
 
@@ -27,6 +28,9 @@ export class RunningModules {
 
   constructor(private readonly node: Node) {
     node.engine.moduleInstance = (name) => this.instance(name);
+    node.config.onChange(() => {
+      for (const instance of this.instances.values()) instance.settingsChanged?.();
+    });
   }
 
   /** Starts the modules that `loadmodule` names. A module that is part of the profile waits for its first use. */
@@ -60,8 +64,11 @@ export class RunningModules {
       wallMs: () => clock.at(host.monotonicMs()),
       log: (level, text) => this.node.log(level, text),
       setting: (setting) => config.find(setting)!.setting.field() as number | string,
-      changeSetting(setting, value) {
-        const change = config.change([setting, value], { isLocal: false, isLoading: false });
+      settingText: (setting) => config.find(setting)!.setting.text(),
+      changeSetting: (setting, value) => {
+        const warned = unsupportedWarnings(config);
+        const change = config.change([setting, value], { isLocal: false, isLoading: false, isModule: true });
+        for (const line of unsupportedWarnings(config)) if (!warned.includes(line)) this.warn(line);
         return change.ok ? null : change.error;
       },
       listen: (listener) => this.listen(name, listener),

@@ -17,7 +17,7 @@ import { TermSums } from './execution/term-sums.js';
 import { InitialScan } from './index/initial-scan.js';
 import { SearchIndex } from './index/search-index.js';
 import { Catalog, type CatalogChange } from './schema/catalog.js';
-import type { SettingName } from './schema/settings.js';
+import { type SettingName, wordRulesOf } from './schema/settings.js';
 import { SearchError } from './search-error.js';
 import { AUX_FORMAT, loadCatalog, saveCatalog } from './storage/records.js';
 
@@ -148,12 +148,21 @@ export class Search implements ModuleInstance, KeyListener {
 
   info(): [string, number][] {
     const fields = [...this.indexes.values()].flatMap((index) => index.fields);
+    const dialects = [...this.indexes.values()].reduce((all, { usage }) => all | usage.dialects, 0);
     return [
       ['search_number_of_indexes', this.indexes.size],
       ['search_number_of_active_indexes_indexing', this.scans.size],
       ['search_used_memory_indexes', this.memoryBytes()],
       ['search_vectors_waiting', fields.reduce((sum, { vectors }) => sum + (vectors?.waiting ?? 0), 0)],
+      ...[1, 2, 3, 4].map((n): [string, number] => [`search_dialect_${n}`, (dialects >> n) & 1]),
     ];
+  }
+
+  settingsChanged(): void {
+    const rules = JSON.stringify(wordRulesOf(this.context.setting));
+    for (const [name, { wordRules }] of [...this.indexes]) {
+      if (JSON.stringify(wordRules) !== rules) this.startScan(this.create(name));
+    }
   }
 
   leftCluster(): void {
@@ -203,7 +212,7 @@ export class Search implements ModuleInstance, KeyListener {
     if (change.kind === 'create') {
       const index = this.create(change.definition.name);
       if (!change.skipScan) this.startScan(index);
-    } else if (change.kind === 'alter' || change.kind === 'synonyms') {
+    } else if (change.kind === 'alter' || change.kind === 'synonyms' || change.kind === 'special-fields') {
       const index = this.indexes.get(change.index)!;
       index.redefine(this.catalog.indexes.get(change.index)!);
       if (!change.skipScan) this.startScan(index);

@@ -37,6 +37,8 @@ export interface ChangeRights {
   readonly isLocal: boolean;
   /** True while a dataset is loading. */
   readonly isLoading: boolean;
+  /** True for a module's own command, which decides by itself what may change after the start. */
+  readonly isModule?: boolean;
 }
 
 /** The result of CONFIG SET. `log` holds warnings to log, and `error` is the error reply without the leading `-`. */
@@ -105,8 +107,10 @@ export class Config extends Fields {
 
   /** Makes the arguments of `loadmodule` the defaults of their directives. `startRefusal` reports invalid ones. */
   applyModuleArguments(): void {
-    for (const { name, directiveOf, directiveValue } of this.builtinModules ?? []) {
+    for (const { name, defaultsOf, directiveOf, directiveValue } of this.builtinModules ?? []) {
       const { path, args = [] } = this.loaded(name) ?? {};
+      const defaults = path === undefined ? {} : (defaultsOf?.(this.profile) ?? {});
+      for (const [directive, value] of Object.entries(defaults)) this.setModuleDefault(this.find(directive)!, value);
       for (const [i, argument] of args.entries()) {
         const directive = directiveOf?.(argument);
         if (!directive) continue;
@@ -287,7 +291,7 @@ export class Config extends Fields {
         const log = directive === undefined ? [] : [this.describeForeign(directive)];
         return refusal(`ERR Unknown option or number of arguments for CONFIG SET - '${name}'`, log);
       }
-      if (!directive.live) return failed(name, "can't set immutable config", []);
+      if (!directive.live && !rights.isModule) return failed(name, "can't set immutable config", []);
       if (directive.protected && !this.allowsProtected(rights)) return failed(name, "can't set protected config", []);
       if (directive.busy && rights.isLoading) return refusal(ERRORS.LOADING, []);
       if (pairs.some((pair) => pair.directive === directive)) return failed(name, 'duplicate parameter', []);

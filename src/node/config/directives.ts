@@ -232,10 +232,10 @@ export function makeDirectives(
 
 export function directiveRowOf(
   [name, kind, initial, range, summary]: ModuleSetting,
-  { settingProfiles = [] }: BuiltinModule,
+  { settingProfiles = [], startupSettings = [] }: BuiltinModule,
 ): DirectiveRow {
   const syntax = kind === 'integer' || kind === 'number' ? 'signed' : kind;
-  const traits = ['live', ...settingProfiles].join(' ');
+  const traits = [startupSettings.includes(name) ? 'start' : 'live', ...settingProfiles].join(' ');
   return [name, syntax, initial, typeof range === 'function' ? null : range, traits, '', summary];
 }
 

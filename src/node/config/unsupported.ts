@@ -8,6 +8,10 @@ import type { Config } from './config.js';
 
 type Row = readonly [name: string, isSet: (config: Config) => boolean, effect: string];
 
+/** For the directives of modules, which a program may not include. */
+const isNot = (config: Config, name: string, value: string): boolean =>
+  (config.find(name)?.setting.text() ?? value) !== value;
+
 // biome-ignore format: a table
 const UNSUPPORTED: readonly Row[] = [
   ['activedefrag',          (c) => c.activedefrag,               'memory is not defragmented'],
@@ -16,6 +20,8 @@ const UNSUPPORTED: readonly Row[] = [
   ['server_cpulist',        (c) => c.serverCpulist !== '',       'the process runs on any CPU'],
   ['socket-mark-id',        (c) => c.socketMarkId !== 0,         'sockets are not marked'],
   ['dual-channel-replication-enabled', (c) => c.dualChannelReplicationEnabled, 'a full sync uses one connection'],
+  ['search-on-timeout',     (c) => isNot(c, 'search-on-timeout', 'fail'),        'a query that times out fails'],
+  ['search-monitor-expiration', (c) => isNot(c, 'search-monitor-expiration', 'yes'), 'expired keys never match'],
 ];
 
 /** Returns one warning for each unsupported directive that is enabled. */

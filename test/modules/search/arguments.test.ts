@@ -7,3 +7,54 @@ test('the arguments of loadmodule are the defaults of their directives', () => {
   for (const [name, value] of Object.entries({ TIMEOUT: '9', MINPREFIX: '3', MAXSEARCHRESULTS: 'unlimited' }))
     expect(client.run('FT.CONFIG', 'GET', name)).toContain(`\n${value}\r`);
 });
+
+const REDIS_8 = ['compat redis-8', 'loadmodule redisearch.so'];
+
+test('the tuning directives of Redis 8 are checked, stored and shown under both names', () => {
+  const node = new TestNode(
+    ...REDIS_8,
+    'search-workers 6',
+    'search-no-gc yes',
+    'search-max-aggregate-results 2147483648',
+  );
+  const client = node.connect();
+  const long = '9223372036854775807';
+  for (const [line, reply] of [
+    ['FT.CONFIG GET WORKERS', '\n6\r'],
+    ['FT.CONFIG GET NOGC', '\ntrue\r'],
+    ['FT.CONFIG GET MAXAGGREGATERESULTS', 'unlimited'],
+    ['CONFIG SET search-workers 17', 'between 0 and 16'],
+    ['FT.CONFIG SET WORKERS 17', 'cannot exceed 16'],
+    ['FT.CONFIG SET WORKERS many', 'Could not convert'],
+    ['CONFIG SET search-no-gc no', 'immutable'],
+    ['FT.CONFIG SET NOGC', 'Not modifiable at runtime'],
+    [`FT.CONFIG SET UNION_ITERATOR_HEAP ${long}`, 'OK'],
+    ['CONFIG GET search-union-iterator-heap', long],
+    ['FT.CONFIG SET _NUMERIC_COMPRESS true', 'OK'],
+    ['CONFIG GET search-_numeric-compress', 'yes'],
+    ['FT.CONFIG SET _MIN_TRIM_DELAY_MS 5000', 'must be less than'],
+    ['FT.CONFIG SET DEFAULT_SCORER best', 'Invalid default scorer'],
+    ['CONFIG GET search-default-scorer', 'BM25STD'],
+    ['FT.CONFIG RESET all', "unknown subcommand 'RESET'"],
+  ])
+    expect(client.run(...line.split(' ')), line).toContain(reply);
+});
+
+test('a change of search-min-stem-len applies to the documents that are already indexed', () => {
+  const client = new TestNode(...REDIS_8).connect();
+  client.run('FT.CREATE', 'i', 'SCHEMA', 't', 'TEXT');
+  client.run('HSET', 'k', 't', 'boats');
+  expect(client.run('FT.SEARCH', 'i', 'boating', 'NOCONTENT')).toContain(':1');
+  client.run('CONFIG', 'SET', 'search-min-stem-len', '6');
+  expect(client.run('FT.SEARCH', 'i', 'boating', 'NOCONTENT')).toContain(':0');
+});
+
+test('INDEXALL survives a reload, and INFO reports the dialects in use', () => {
+  const client = new TestNode(...REDIS_8, 'enable-debug-command yes').connect();
+  expect(client.run('FT.CREATE', 'i', 'INDEXALL', 'yes', 'SCHEMA', 't', 'TEXT')).toContain('use ENABLE/DISABLE');
+  expect(client.run('FT.CREATE', 'i', 'ASYNC', 'INDEXALL', 'ENABLE', 'SCHEMA', 't', 'TEXT')).toBe('+OK\r\n');
+  client.run('DEBUG', 'RELOAD');
+  expect(client.run('FT._DUMP')).toContain('INDEXALL');
+  client.run('FT.SEARCH', 'i', '*', 'DIALECT', '3');
+  expect(client.run('INFO', 'modules')).toContain('search_dialect_2:0\r\nsearch_dialect_3:1');
+});

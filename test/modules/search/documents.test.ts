@@ -24,6 +24,11 @@ const SCRIPT = [
   ['FT.GET i ds', null],
   ['FT.DEL i other', 1],
   ['FT.DEL i other DD', 0],
+  ['FT.CREATE plain PREFIX 1 p SCHEMA t TEXT', 'OK'],
+  ['FT.ALIASADD p plain', 'OK'],
+  ['FT.ADD plain p1 0.25 LANGUAGE french PAYLOAD y FIELDS t a', 'OK'],
+  ['HMGET p1 __score __language __payload', ['0.25', 'french', 'y']],
+  ['FT.SEARCH plain * SCORER DOCSCORE WITHSCORES WITHPAYLOADS', [1, 'p1', '0.25', 'y', ['t', 'a']]],
 ];
 
 test('FT.ADD, FT.DEL, FT.GET and FT.MGET act on hashes, and their writes are replicated', async () => {
@@ -36,6 +41,12 @@ test('FT.ADD, FT.DEL, FT.GET and FT.MGET act on hashes, and their writes are rep
   for (const [line, reply] of SCRIPT) expect(await run(line), line).toEqual(reply);
   await expect.poll(() => replica.command('DEBUG', 'DIGEST'), { timeout: 20_000 }).toBe(await run('DEBUG DIGEST'));
 
-  await run('FT.CREATE plain SCHEMA t TEXT');
-  expect(await run('FT.ADD plain d5 0.5 FIELDS t a')).toContain('needs an index with SCORE_FIELD');
+  const query = ['FT.SEARCH', 'p', '*', 'SCORER', 'DOCSCORE', 'WITHSCORES', 'WITHPAYLOADS'];
+  expect(await replica.command(...query)).toEqual([1, 'p1', '0.25', 'y', ['t', 'a']]);
+
+  await run('FT.CREATE other PREFIX 1 o SCHEMA t TEXT');
+  await run('ACL SETUSER default -ft.alter');
+  expect(await run('FT.ADD other o1 0.5 FIELDS t a')).toContain('for a user who may not run FT.ALTER');
+  expect(await run('FT.ADD other o1 1 REPLACE PARTIAL FIELDS t a')).toBe('OK');
+  expect(await run('HGETALL o1')).toEqual(['t', 'a']);
 });

@@ -10,6 +10,7 @@ import { isCursorOf } from '../aggregate/cursors.js';
 import { fail } from '../arguments.js';
 import { ftAggregate, ftCursor, ownerOf, useCursor } from '../commands/aggregate.js';
 import { ftCreate } from '../commands/definitions.js';
+import { ftAdd } from '../commands/documents.js';
 import { ftDrop } from '../commands/drop.js';
 import type { SearchHandler } from '../commands/handler.js';
 import { ftInfo } from '../commands/info.js';
@@ -87,7 +88,7 @@ export class SearchCluster {
       args[0] = name.toUpperCase();
       shards.run(request, reply, session, (cluster) => command({ search, cluster, session }, args));
     } else if (session.node.isReplica && (flags & FLAG.WRITE) !== 0) reply.error(ERRORS.READ_ONLY_REPLICA);
-    else if (WRITERS.has(handler)) this.copy.record(() => handler(search, args, reply, session));
+    else if (WRITERS.has(handler) || handler === ftAdd) this.copy.record(() => handler(search, args, reply, session));
     else handler(search, args, reply, session);
   }
 

@@ -2,65 +2,175 @@
 import { displayText } from '../../../base/text.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import type { ModuleContext } from '../../module.js';
+import { isInteger } from '../../scanning.js';
 import { checkArity, fail, MISSING_ARGUMENT, OUT_OF_BOUNDS, toInteger, WRONG_TYPE } from '../arguments.js';
 import { record, type ReplyValue, simple, writeValue } from '../reply-value.js';
-import { OPTIONS, SETTINGS, UNLIMITED } from '../schema/settings.js';
+import { ALL_SETTINGS, type SettingName, STARTUP_SETTINGS, UNLIMITED } from '../schema/settings.js';
 import type { Search } from '../search.js';
 
+type Setting = (typeof ALL_SETTINGS)[number];
+
+const NOT_MODIFIABLE = 'Not modifiable at runtime';
+
+/** The names that do not follow from the directive's. */
+const IRREGULAR_NAMES: Partial<Record<SettingName, readonly string[]>> = {
+  'search-min-prefix': ['MINPREFIX'],
+  'search-min-stem-len': ['MINSTEMLEN'],
+  'search-max-search-results': ['MAXSEARCHRESULTS'],
+  'search-max-aggregate-results': ['MAXAGGREGATERESULTS'],
+  'search-max-prefix-expansions': ['MAXEXPANSIONS', 'MAXPREFIXEXPANSIONS'],
+  'search-max-doctablesize': ['MAXDOCTABLESIZE'],
+  'search-ext-load': ['EXTLOAD'],
+  'search-friso-ini': ['FRISOINI'],
+  'search-no-gc': ['NOGC'],
+  'search-gc-scan-size': ['GCSCANSIZE'],
+  'search-fork-gc-sleep-before-exit': ['FORKGC_SLEEP_BEFORE_EXIT'],
+  'search-workers-priority-bias-threshold': ['WORKERS_PRIORITY_BIAS_THRESHOLD', 'PRIVILEGED_THREADS_NUM'],
+  'search-threads': ['SEARCH_THREADS'],
+  'search-io-threads': ['SEARCH_IO_THREADS'],
+  'search-max-timeout': [],
+  'search-tie-order': [],
+  'search-monitor-expiration': [],
+  'search-disk-buffer-percentage': [],
+  'search-_info-on-zero-indexes': [],
+};
+
+const OPTIONS: ReadonlyMap<string, Setting> = new Map(
+  ALL_SETTINGS.flatMap((setting) => {
+    const regular = setting[0].slice('search-'.length).replaceAll('-', '_').toUpperCase();
+    return (IRREGULAR_NAMES[setting[0]] ?? [regular]).map((name) => [name, setting] as const);
+  }),
+);
+
+/** The options that Redis 8 has given no directive, with their defaults. None has an effect. */
+const RETIRED_OPTIONS: ReadonlyMap<string, string | null> = new Map([
+  ['GC_POLICY', 'fork'],
+  ['FORK_GC_CLEAN_NUMERIC_EMPTY_NODES', 'true'],
+  ['_FORK_GC_CLEAN_NUMERIC_EMPTY_NODES', 'true'],
+  ['WORKER_THREADS', '0'],
+  ['MT_MODE', 'MT_MODE_OFF'],
+  ['OSS_GLOBAL_PASSWORD', 'Password: *******'],
+  ['UPGRADE_INDEX', null],
+]);
+
+/** The arguments that take no value. */
+const FLAGS = ['NOGC', 'NO_MEM_POOLS', 'FORK_GC_CLEAN_NUMERIC_EMPTY_NODES'];
+
+const TOO_MANY_WORKERS = 'Number of worker threads cannot exceed 16';
+const TOO_HIGH: Partial<Record<SettingName, string>> = {
+  'search-default-dialect': 'Default dialect version cannot be higher than 4',
+  'search-workers': TOO_MANY_WORKERS,
+  'search-min-operation-workers': TOO_MANY_WORKERS,
+  'search-_numeric-ranges-parents': 'Max depth for range cannot be higher than max depth for balance',
+  'search-_bg-index-mem-pct-thr': 'Memory limit for indexing cannot be greater then 100%',
+  'search-bm25std-tanh-factor': 'BM25STD_TANH_FACTOR must be between 1 and 10000 inclusive',
+  'search-bg-index-sleep-duration-us': 'BG_INDEX_SLEEP_DURATION_US must be between 1 and 999999',
+};
+
 export function ftConfig({ context }: Search, args: readonly string[], reply: ReplyWriter): void {
+  const { searchDeprecatesOptions } = context.engine.profile;
+  const action = args[1]?.toUpperCase();
+  if (searchDeprecatesOptions && args.length > 1 && !['GET', 'SET', 'HELP'].includes(action))
+    fail(`ERR unknown subcommand '${args[1].slice(0, 128)}'. Try FT.CONFIG HELP.`);
   checkArity(args, 3);
-  const action = args[1].toUpperCase();
   const name = args[2].toUpperCase();
+  if (searchDeprecatesOptions && action !== 'HELP') warnOfDeprecation(context, action, name);
   if (action === 'SET') {
-    const error = setOption(context, name, args[3]);
-    return error === null ? reply.simple(args.length > 4 ? 'EXCESSARGS' : 'OK') : fail(error);
+    setOption(context, name, args[3]);
+    return reply.simple(args.length > 4 ? 'EXCESSARGS' : 'OK');
   }
   if (action !== 'GET' && action !== 'HELP') fail('No such configuration action');
-  const rows = [...OPTIONS]
-    .filter(([option]) => name === '*' || option === name)
-    .map(([option, setting]): ReplyValue[] => {
-      const value = typeof setting === 'number' ? setting : context.setting(setting);
-      const text = value === UNLIMITED ? 'unlimited' : String(value);
-      if (action === 'GET') return [simple(option), text];
-      const summary = SETTINGS.find((row) => row[0] === setting)?.[4] ?? 'This option cannot be changed.';
-      const help = record({ Description: simple(summary), Value: text });
+  const rows = [...OPTIONS.keys(), ...RETIRED_OPTIONS.keys()]
+    .filter((option) => name === '*' || option === name)
+    .map((option): ReplyValue[] => {
+      const value = optionValue(context, option);
+      if (action === 'GET') return [simple(option), value];
+      const help = record({ Description: simple(OPTIONS.get(option)?.[4] ?? 'No effect.'), Value: value });
       return reply.resp === 3 ? [simple(option), help] : [simple(option), ...help.map];
     });
   writeValue(reply, reply.resp === 3 ? { map: rows.flat() } : rows);
 }
 
-/** Returns the error, or null. */
-function setOption(context: ModuleContext, name: string, text: string | undefined): string | null {
+function warnOfDeprecation(context: ModuleContext, action: string, name: string): void {
+  const directive = OPTIONS.get(name)?.[0];
+  if (directive !== undefined)
+    context.log('notice', `FT.CONFIG is deprecated, please use CONFIG ${action} ${directive} instead`);
+  else if (RETIRED_OPTIONS.has(name))
+    context.log('notice', `FT.CONFIG is deprecated and its parameter \`${name}\` is deprecated`);
+}
+
+function optionValue(context: ModuleContext, name: string): string | null {
   const setting = OPTIONS.get(name);
-  if (setting === undefined) return 'Invalid option';
-  if (text === undefined) return MISSING_ARGUMENT;
-  const value = toInteger(text);
-  if (typeof setting === 'number') return value === setting ? null : 'Not modifiable at runtime';
-  if (typeof context.setting(setting) === 'string') return context.changeSetting(setting, text);
-  if (Number.isNaN(value)) return WRONG_TYPE;
-  if (name === 'DEFAULT_DIALECT' && value > 4) return 'Default dialect version cannot be higher than 4';
-  return context.changeSetting(setting, directiveValue(setting, text)) === null ? null : OUT_OF_BOUNDS;
+  if (setting === undefined) return retiredValue(context.args, name);
+  const text = context.settingText(setting[0]);
+  if (setting[1] === 'yes/no') return String(text === 'yes');
+  if (setting[0].endsWith('results') && Number(text) === UNLIMITED) return 'unlimited';
+  return text === '' ? null : text;
 }
 
-/** ON_TIMEOUT is left out, so that RediSearch's default, RETURN, causes a warning and does not prevent the start. */
+function retiredValue(args: readonly string[], name: string): string | null {
+  const isShown = ['WORKER_THREADS', 'MT_MODE', '_FORK_GC_CLEAN_NUMERIC_EMPTY_NODES'].includes(name);
+  const at = isShown ? args.findLastIndex((arg) => arg.toUpperCase() === name) : -1;
+  return (at < 0 ? undefined : args[at + 1]) ?? RETIRED_OPTIONS.get(name) ?? null;
+}
+
+function setOption(context: ModuleContext, name: string, text: string | undefined): void {
+  const setting = OPTIONS.get(name);
+  if (setting === undefined) {
+    if (!RETIRED_OPTIONS.has(name)) fail('Invalid option');
+    if (!name.includes('FORK_GC')) fail(NOT_MODIFIABLE);
+    return;
+  }
+  const [directive] = setting;
+  // RediSearch lets FT.CONFIG change GCSCANSIZE, and earlier releases accepted the current MULTI_TEXT_SLOP.
+  if (name === 'MULTI_TEXT_SLOP' && text === context.settingText(directive)) return;
+  if (STARTUP_SETTINGS.includes(directive) && name !== 'GCSCANSIZE') fail(NOT_MODIFIABLE);
+  const value = directiveValue(directive, text ?? fail(MISSING_ARGUMENT));
+  checkValue(name, setting, value);
+  const error = context.changeSetting(directive, value);
+  if (error !== null) fail(error);
+}
+
+function checkValue(name: string, setting: Setting, value: string): void {
+  if (setting[1] === 'yes/no' && value !== 'yes' && value !== 'no') fail('Could not parse boolean value');
+  if (setting[1] === 'one of' && !setting[3].some((choice) => choice === value.toLowerCase()))
+    fail(`Invalid ${name} value`);
+  if (setting[1] !== 'integer') return;
+  if (!isInteger(value, '-')) fail(WRONG_TYPE);
+  const [number, [min, max]] = [BigInt(value), setting[3]];
+  if (number > max) fail(TOO_HIGH[setting[0]] ?? OUT_OF_BOUNDS);
+  if (name === 'MINSTEMLEN' && number < min) fail(`Minimum stem length cannot be lower than ${min}`);
+  if (number < min) fail(OUT_OF_BOUNDS);
+}
+
 export function directiveOf(argument: string): string | null {
-  const setting = OPTIONS.get(argument.toUpperCase());
-  return typeof setting === 'string' && setting !== 'search-on-timeout' ? setting : null;
+  return OPTIONS.get(argument.toUpperCase())?.[0] ?? null;
 }
 
+/** For a flag, `text` is the next argument. */
 export function directiveValue(directive: string, text: string): string {
+  const [name, setting] = [...OPTIONS].find(([, [known]]) => known === directive)!;
+  if (FLAGS.includes(name)) return 'yes';
   const value = toInteger(text);
-  if (Number.isNaN(value)) return text;
-  return String(value === -1 && directive.endsWith('results') ? UNLIMITED : Math.min(value, UNLIMITED));
+  if (setting[1] === 'yes/no') {
+    if (!Number.isNaN(value)) return value === 0 ? 'no' : 'yes';
+    return text.toLowerCase() === 'true' ? 'yes' : text.toLowerCase() === 'false' ? 'no' : text;
+  }
+  if (setting[1] !== 'integer' || Number.isNaN(value)) return text;
+  if (directive.endsWith('results')) return String(value === -1 ? UNLIMITED : Math.min(value, UNLIMITED));
+  return String(isInteger(text) ? BigInt(text) : BigInt(value));
 }
 
-/** Most arguments without a directive tune threads and garbage collection, which do not exist here. */
-export function warnOfUnusedArguments(context: ModuleContext): void {
-  const { args } = context;
+export function warnOfArguments(context: ModuleContext): void {
+  const { args, engine } = context;
   for (let i = 0; i < args.length; i++) {
     const name = args[i].toUpperCase();
-    const error = directiveOf(name) === null ? setOption(context, name, args[i + 1]) : null;
-    if (!OPTIONS.has(args[i + 1]?.toUpperCase())) i++;
-    if (error !== null) context.log('warning', `The Search argument ${displayText(name)} has no effect: ${error}`);
+    const directive = directiveOf(name);
+    const isKnown = directive !== null || RETIRED_OPTIONS.has(name);
+    if (!FLAGS.includes(name) && !OPTIONS.has(args[i + 1]?.toUpperCase())) i++;
+    if (directive === null) context.log('warning', `The Search argument ${displayText(name)} has no effect`);
+    if (!isKnown || !engine.profile.searchDeprecatesOptions) continue;
+    const advice = directive === null ? '' : `, consider using CONFIG parameter \`${directive}\` instead`;
+    context.log('notice', `\`${name}\` was set, but module arguments are deprecated${advice}`);
   }
 }

@@ -47,9 +47,14 @@ export function checkIndex(search: Search, name: string, readable: ReadablePatte
   if (readable !== null && entry !== undefined) checkDefinition(entry.definition, readable);
 }
 
-function checkDefinition({ prefixes }: IndexDefinition, readable: readonly string[]): void {
+function checkDefinition(definition: IndexDefinition, readable: readonly string[]): void {
+  if (!coversPrefixes(definition, readable)) fail(NO_PERMISSION);
+}
+
+export function coversPrefixes({ prefixes }: IndexDefinition, readable: ReadablePatterns): boolean {
+  if (readable === null) return true;
   const globs = readable.filter((text) => text.endsWith('*')).map((text) => new Glob(Buffer.from(text, 'latin1')));
-  if (!prefixes.every((prefix) => globs.some((glob) => covers(glob, prefix)))) fail(NO_PERMISSION);
+  return prefixes.every((prefix) => globs.some((glob) => covers(glob, prefix)));
 }
 
 /** The final `*` may be escaped or within a class. It is a wildcard only if it also takes both of these suffixes. */

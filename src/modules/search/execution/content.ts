@@ -3,7 +3,6 @@ import { fail } from '../arguments.js';
 import type { SearchPlan } from '../commands/search-plan.js';
 import { formatNumber } from '../number-text.js';
 import type { ReplyValue } from '../reply-value.js';
-import { MIN_STEM_LENGTH } from '../schema/settings.js';
 import { stemmerFor } from '../text/languages.js';
 import { soundOf } from '../text/phonetics.js';
 import type { Execution } from './execution.js';
@@ -80,7 +79,8 @@ export class Content {
         view.budget.spend(32);
         if (field.noIndex) return undefined;
         const forms = [word, field.phonetic ? soundOf(word) : null];
-        if (stem !== null && !field.noStem && word.length >= MIN_STEM_LENGTH) forms.push(`+${stem(word)}`);
+        if (stem !== null && !field.noStem && word.length >= index.wordRules.minStemLength)
+          forms.push(`+${stem(word)}`);
         for (const group of index.synonyms.get(word) ?? []) forms.push(`~${group}`);
         return terms.get(forms.find((form) => terms.has(form)) ?? null);
       });

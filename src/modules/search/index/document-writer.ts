@@ -1,7 +1,6 @@
 /** Turns the validated values of a key into the postings and columns of a document. HOT path (benchmark: search). */
 import type { Slice } from '../../../base/slice.js';
 import type { TextField } from '../schema/definition.js';
-import { MIN_PHONETIC_LENGTH, MIN_STEM_LENGTH, MULTI_TEXT_SLOP } from '../schema/settings.js';
 import { type Stemmer, stemmerFor } from '../text/languages.js';
 import { soundOf } from '../text/phonetics.js';
 import { Tokenizer } from '../text/tokenizer.js';
@@ -55,7 +54,7 @@ export class DocumentWriter {
     if (field.noIndex) return;
     if (field.type === 'TEXT') {
       for (let i = 0; i < texts.length; i++) {
-        if (i > 0) this.position += MULTI_TEXT_SLOP - 1;
+        if (i > 0) this.position += this.index.wordRules.multiTextSlop - 1;
         this.addText(texts[i], field, target.textId);
       }
     } else if (field.type === 'TAG') {
@@ -83,19 +82,19 @@ export class DocumentWriter {
   }
 
   private addWord(term: number, length: number, field: TextField, id: number): void {
-    const { synonyms, terms } = this.index;
+    const { synonyms, terms, wordRules } = this.index;
     const frequency = Math.max(1, Math.floor(field.weight));
     this.position++;
     this.length += frequency;
     this.addTerm(term, id, frequency);
-    if (this.stem !== null && !field.noStem && length >= MIN_STEM_LENGTH) {
+    if (this.stem !== null && !field.noStem && length >= wordRules.minStemLength) {
       const stem = this.stemOf(term, this.stem);
       if (stem !== term) this.addTerm(stem, id, Math.max(1, Math.floor(field.weight * STEM_WEIGHT)));
     }
     if (synonyms.size === 0 && !field.phonetic) return;
     const word = terms.names.name(term);
     for (const group of synonyms.get(word) ?? []) this.addTerm(terms.intern(`~${group}`), id, frequency);
-    const sound = field.phonetic && length >= MIN_PHONETIC_LENGTH ? soundOf(word) : null;
+    const sound = field.phonetic && length >= wordRules.minPhoneticLength ? soundOf(word) : null;
     if (sound !== null) this.addTerm(terms.intern(sound), id, frequency);
   }
 

@@ -8,7 +8,6 @@ import { fail, orFail } from '../arguments.js';
 import { parseNumber } from '../number-text.js';
 import type { FieldValue } from '../execution/row-source.js';
 import type { FieldType, TagField } from '../schema/definition.js';
-import { MULTI_TEXT_SLOP } from '../schema/settings.js';
 import { parseShape, type Shape } from '../shapes/wkt.js';
 import { lowerCase } from '../text/case.js';
 import { vectorsOfBlob, vectorsOfJson } from '../vector/values.js';
@@ -39,13 +38,19 @@ export class FieldValues {
 type ClaimHeap = (bytes: number) => void;
 
 /** Returns null if the key lacks the field. */
-export function readValues(reader: KeyReader, index: FieldIndex, claimHeap: ClaimHeap): FieldValues | null {
+export function readValues(
+  reader: KeyReader,
+  index: FieldIndex,
+  multiTextSlop: number,
+  claimHeap: ClaimHeap,
+): FieldValues | null {
   const { field } = index;
   const values = reader.isJson ? readJson(reader, index, claimHeap) : readHash(reader, index);
   if (values === null) return null;
   const { texts, numbers } = values;
   values.bytes = numbers.length * NUMBER_BYTES;
-  for (const { len } of texts) values.bytes += len + (field.type === 'TEXT' ? MULTI_TEXT_SLOP : 1);
+  for (const { len } of texts) values.bytes += len + 1;
+  if (field.type === 'TEXT' && texts.length > 1) values.bytes += (texts.length - 1) * multiTextSlop;
   if (values.bytes > MAX_DOCUMENT_BYTES) fail(TOO_LARGE);
   if (numbers.length > 0) values.sortValue = numbers[0];
   if (texts.length === 0) return values;

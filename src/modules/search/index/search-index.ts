@@ -13,6 +13,7 @@ import { parseNumber } from '../number-text.js';
 import { compileFilter } from '../expression/filter.js';
 import type { CatalogEntry, Synonyms } from '../schema/catalog.js';
 import type { IndexDefinition } from '../schema/definition.js';
+import { type WordRules, wordRulesOf } from '../schema/settings.js';
 import { SearchError } from '../search-error.js';
 import { languageNamed } from '../text/languages.js';
 import { StopWords } from '../text/stop-words.js';
@@ -38,6 +39,7 @@ export class SearchIndex {
   readonly db: Database;
   readonly reader: KeyReader;
   readonly stopWords: StopWords;
+  readonly wordRules: WordRules;
   readonly documents: DocumentTable;
   readonly postings: Postings;
   /** The words of all TEXT fields, with stems (`+`), sounds (`<`) and synonym groups (`~`). */
@@ -78,6 +80,7 @@ export class SearchIndex {
     this.db = context.engine.database(0);
     this.reader = new KeyReader(this.db, definition.on === 'JSON');
     this.stopWords = new StopWords(definition.stopWords);
+    this.wordRules = wordRulesOf(context.setting);
     this.documents = new DocumentTable(this.arena, seed);
     this.postings = new Postings(this.arena, this.documents, seed);
     this.terms = this.postings.createDictionary();
@@ -195,7 +198,7 @@ export class SearchIndex {
     let bytes = key.length;
     try {
       for (const field of this.fields) {
-        const values = readValues(this.reader, field, this.claimHeap);
+        const values = readValues(this.reader, field, this.wordRules.multiTextSlop, this.claimHeap);
         const dictionary = field.field.type === 'TEXT' ? this.terms : field.tags;
         bytes += (values?.bytes ?? 0) * (dictionary?.hasSuffixes ? SUFFIX_COST : 1);
         if (bytes > MAX_DOCUMENT_BYTES) fail(TOO_LARGE);

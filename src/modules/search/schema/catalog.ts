@@ -2,7 +2,7 @@
  * All state of Search that is neither a key nor derived from keys: definitions, aliases, synonyms and dictionaries.
  * Commands and loaders validate a change, and then pass it to `apply`.
  */
-import type { Field, IndexDefinition } from './definition.js';
+import type { Field, IndexDefinition, SpecialFields } from './definition.js';
 
 /** Maps a lower-case term to the IDs of its synonym groups. */
 export type Synonyms = ReadonlyMap<string, readonly string[]>;
@@ -17,6 +17,7 @@ export interface CatalogEntry {
 export type CatalogChange =
   | { kind: 'create'; definition: IndexDefinition; synonyms?: Synonyms; skipScan?: boolean }
   | { kind: 'alter'; index: string; fields: readonly Field[]; skipScan?: boolean }
+  | { kind: 'special-fields'; index: string; names: SpecialFields; skipScan?: boolean }
   | { kind: 'synonyms'; index: string; group: string; terms: readonly string[]; skipScan?: boolean }
   | { kind: 'drop'; index: string }
   | { kind: 'set-alias'; alias: string; index: string }
@@ -70,6 +71,11 @@ export class Catalog {
         const { definition, synonyms } = this.entries.get(change.index)!;
         const fields = [...definition.fields, ...change.fields];
         this.entries.set(change.index, { definition: { ...definition, fields }, synonyms });
+        break;
+      }
+      case 'special-fields': {
+        const { definition, synonyms } = this.entries.get(change.index)!;
+        this.entries.set(change.index, { definition: { ...definition, ...change.names }, synonyms });
         break;
       }
       case 'synonyms':

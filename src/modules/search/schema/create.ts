@@ -44,6 +44,7 @@ export function parseCreate(args: readonly string[]): IndexDefinition {
     noFields: false,
     noFreqs: false,
     skipInitialScan: false,
+    indexAll: false,
     temporaryMs: null,
     stopWords: null,
     fields: [],
@@ -70,10 +71,19 @@ function readOption(reader: Arguments, draft: Draft): void {
   else if (word === 'SCORE') draft.score = parseNumber(reader.text(word));
   else if (word === 'TEMPORARY') draft.temporaryMs = Math.min(reader.unsigned(word), 2 ** 40) * 1000;
   else if (word === 'STOPWORDS') draft.stopWords = [...new Set(reader.list(word).map(lowerCase))].sort();
+  else if (word === 'INDEXALL') draft.indexAll = readIndexAll(reader);
+  // RediSearch 2 and later also accept ASYNC and still index each write before its reply.
+  else if (word === 'ASYNC') return;
   else if (word !== 'ON') fail(`Unknown argument \`${argument}\``);
   else if (reader.accept('HASH')) draft.on = 'HASH';
   else if (reader.accept('JSON')) draft.on = 'JSON';
   else fail(`Invalid rule type: ${reader.text(word)}`);
+}
+
+function readIndexAll(reader: Arguments): boolean {
+  const value = reader.text('INDEXALL').toUpperCase();
+  if (value !== 'ENABLE' && value !== 'DISABLE') fail('Invalid argument for `INDEXALL`, use ENABLE/DISABLE');
+  return value === 'ENABLE';
 }
 
 /** The arguments of FT.CREATE, from the name of the index on. */
@@ -83,6 +93,7 @@ export function createArguments(definition: IndexDefinition): string[] {
     [name, 'ON', on, 'PREFIX', String(prefixes.length), ...prefixes, 'SCORE', String(score)],
     TEXT_OPTIONS.flatMap(([keyword, option]) => (definition[option] === null ? [] : [keyword, definition[option]])),
     INDEX_FLAGS.filter(([, flag]) => definition[flag]).map(([keyword]) => keyword),
+    definition.indexAll ? ['INDEXALL', 'ENABLE'] : [],
     temporaryMs === null ? [] : ['TEMPORARY', String(Math.ceil(temporaryMs / 1000))],
     stopWords === null ? [] : ['STOPWORDS', String(stopWords.length), ...stopWords],
     ['SCHEMA', ...fields.flatMap(fieldArguments)],

@@ -71,12 +71,17 @@ export interface IndexDefinition {
   readonly noFields: boolean;
   readonly noFreqs: boolean;
   readonly skipInitialScan: boolean;
+  /** INDEXALL ENABLE. Only FT.INFO shows it, because every index here can list its documents. */
+  readonly indexAll: boolean;
   /** TEMPORARY: the idle time after which the index and its documents are deleted. */
   readonly temporaryMs: number | null;
   /** In lower case. Null selects the default list. */
   readonly stopWords: readonly string[] | null;
   readonly fields: readonly Field[];
 }
+
+/** The hash fields that hold the score, language and payload of a document. */
+export type SpecialFields = Partial<Record<'scoreField' | 'languageField' | 'payloadField', string>>;
 
 export function findField(definition: IndexDefinition, name: string): Field | undefined {
   return definition.fields.find((field) => field.name === name);

@@ -9,6 +9,7 @@ import {
   ELEMENT_TYPES,
   FIELD_OPTION,
   FIELD_TYPES,
+  INDEX_ALL,
   INDEX_FLAG,
   LANGUAGES,
   METRICS,
@@ -26,7 +27,7 @@ export function decodeIndex(reader: FieldReader, version: number): StoredIndex {
   const name = reader.text();
   const flags = unpackFlags(INDEX_FLAG, reader.integer());
   const fields = reader.list(() => decodeField(reader, version));
-  const [on, epsilons = ''] = reader.text().split('\0');
+  const [on, epsilons = '', indexAllMark] = reader.text().split('\0');
   if (on !== 'HASH' && on !== 'JSON') throw new SearchError('the type of documents is unknown');
   const rule = {
     prefixes: reader.list(() => reader.text()),
@@ -37,7 +38,7 @@ export function decodeIndex(reader: FieldReader, version: number): StoredIndex {
     score: reader.double(),
     language: reader.oneOf(LANGUAGES, 'language'),
   };
-  if (version >= SINCE.indexAll) reader.integer(); // affects only the speed of RediSearch
+  const indexAll = version >= SINCE.indexAll ? reader.integer() !== 0 : indexAllMark === INDEX_ALL;
   const stopWords = flags.stopWords ? reader.list(() => reader.bytes()) : null;
   const readSynonym = (): [string, string[]] => [reader.text(), reader.list(() => reader.text())];
   const synonyms = new Map(flags.synonyms ? reader.list(readSynonym) : []);
@@ -52,6 +53,7 @@ export function decodeIndex(reader: FieldReader, version: number): StoredIndex {
     noFields: !flags.fields,
     noFreqs: !flags.frequencies,
     skipInitialScan: flags.skipInitialScan,
+    indexAll,
     temporaryMs: flags.temporary ? timeoutMs : null,
     stopWords,
     fields: withEpsilons(fields, epsilons.split(',')),

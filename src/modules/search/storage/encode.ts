@@ -11,6 +11,7 @@ import {
   ELEMENT_TYPES,
   FIELD_OPTION,
   FIELD_TYPES,
+  INDEX_ALL,
   INDEX_FLAG,
   LANGUAGES,
   METRICS,
@@ -38,11 +39,13 @@ export function encodeIndex({ definition, synonyms, aliases }: StoredIndex): Aux
   const epsilons = fields.map((field) =>
     field.type === 'VECTOR' && field.vector.epsilon !== DEFAULTS.epsilon ? field.vector.epsilon : '',
   );
+  const extensions = [epsilons.join('') === '' ? '' : epsilons.join(','), definition.indexAll ? INDEX_ALL : ''];
+  while (extensions.at(-1) === '') extensions.pop();
   return [
     textField(definition.name),
     indexFlags(definition, synonyms.size > 0),
     ...listFields(fields, (field) => encodeField(definition, field)),
-    textField(definition.on) + (epsilons.join('') === '' ? '' : textField(epsilons.join(','))),
+    [definition.on, ...extensions].map(textField).join(''),
     ...listFields(definition.prefixes, textField),
     ...[definition.filter, definition.languageField, definition.scoreField, definition.payloadField].flatMap(optional),
     definition.score,

@@ -11,7 +11,8 @@
  *                has many values, capacity, then the block size (FLAT) or M, EF_CONSTRUCTION and EF_RUNTIME (HNSW)
  *
  * A list starts with its count, and `x?` with 0 or 1. The format has no place for EPSILON. Where one is set, the
- * epsilons of all fields follow the NUL of the word HASH or JSON, where RediSearch stops reading.
+ * epsilons of all fields follow the NUL of the word HASH or JSON, where RediSearch stops reading. INDEXALL follows
+ * them in the same way.
  */
 import type { CatalogEntry } from '../schema/catalog.js';
 
@@ -21,6 +22,8 @@ export interface StoredIndex extends CatalogEntry {
 
 /** The version of RediSearch 2.10. */
 export const INDEX_VERSION = 23;
+
+export const INDEX_ALL = 'INDEXALL';
 
 export const INDEX_FLAG = {
   offsets: 1 << 0,
