@@ -300,10 +300,20 @@ const DIFFERENCES = {
   // ── Search: aggregations, FT.HYBRID and FT.PROFILE ──
 
   // ── Search: vectors and shapes ──
+  /** Errors about vector fields and queries are worded as in Search 8, which also accepts $SHARD_K_RATIO. */
+  searchVectorErrors8:         [false,         false,          true],
 
   // ── TimeSeries ──
   /** TS.INFO shows the default duplicate policy for a series that has none of its own. */
   seriesShowsDefaultPolicy:    [false,         false,          true],
+  /** The value of a sample may be hexadecimal. */
+  seriesHexValues:             [true,          true,           false],
+  /** `REDUCE count` of nothing but NaNs. */
+  seriesCountOfNoNumbers:      [Number.NaN,    Number.NaN,     0],
+  /** TS.MGET and TS.MRANGE fail if they select a key that the user may not read, instead of leaving it out. */
+  seriesRefusesUnreadable:     [false,         false,          true],
+  /** The log calls the arguments of `loadmodule` deprecated, and names their directives. */
+  seriesArgumentsDeprecated:   [false,         false,          true],
 
   // ── End of the table ──
 } as const satisfies Record<string, readonly [unknown, unknown, unknown]>;
