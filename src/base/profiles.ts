@@ -290,6 +290,28 @@ const DIFFERENCES = {
   // The modules behave as Search 8.8 and TimeSeries 8.8 in redis-8, and otherwise as Search 2.10 and TimeSeries 1.12.
 
   // ── Search: queries, text and scores ──
+  /** Search's errors start with a code, such as SEARCH_SYNTAX. */
+  searchErrorCodes:            [false,         false,          true],
+  /** From dialect 2 on, a query may name only fields of the schema, each with the syntax of its type. */
+  searchChecksFields:          [false,         false,          true],
+  /** Search refuses an empty range, highlighting in JSON, and clauses that the real module cannot answer exactly. */
+  searchRefusesMore:           [false,         false,          true],
+  /** From dialect 2 on, single quotes work like double quotes. */
+  searchSingleQuotes:          [false,         false,          true],
+  /** From dialect 2 on, a union or intersection also takes in one of its own kind on its right. */
+  searchFlattensGroups:        [false,         false,          true],
+  /** From dialect 2 on, a tag of several words keeps its stop words. */
+  searchTagsKeepStopWords:     [false,         false,          true],
+  /** Words are expanded also after `-` and `~` and in the filter of KNN, but not to stems in a NOSTEM field. */
+  searchExpandsAllClauses:     [false,         false,          true],
+  /** BM25STD has b 0.75 and a precise IDF, BM25 counts weights, and TFIDF is 0 for a document without text. */
+  searchRevisedScores:         [false,         false,          true],
+  /** In RESP3, a pattern with too many terms is cut short with a warning. Otherwise the query fails. */
+  searchWarnsOfExpansions:     [false,         false,          true],
+  /** FT.EXPLAIN shows INKEYS. */
+  searchExplainsKeys:          [false,         false,          true],
+  /** FT.SUGDEL deletes a key with its last suggestion, and FT.SUGGET of a missing key is empty instead of nil. */
+  searchDropsEmptySuggestions: [false,         false,          true],
 
   // ── Search: definitions, indexing and FT.INFO ──
   /** The default of `search-default-scorer`. */
