@@ -320,6 +320,20 @@ const DIFFERENCES = {
   searchDeprecatesOptions:     [false,         false,          true],
 
   // ── Search: aggregations, FT.HYBRID and FT.PROFILE ──
+  /** In an expression, `^` binds tighter than `*`, and from right to left. */
+  searchPowerFirst:            [false,         false,          true],
+  /** A division by zero is infinite, and `%` keeps the fractions of its operands. */
+  searchFloatDivision:         [false,         false,          true],
+  /** AVG leaves out rows without a number, and a group without numbers gives nan or an infinity instead of 0. */
+  searchReducersSkipMissing:   [false,         false,          true],
+  /** WITHCOUNT and RESP3 count all rows that FT.AGGREGATE reads and FILTER keeps. `SORTBY 0` sets no limit. */
+  searchAggregateCounts:       [false,         false,          true],
+  /** The argument checks and error texts of Search 8 in FT.AGGREGATE, its expressions and FT.CURSOR. */
+  searchAggregateErrors:       [false,         false,          true],
+  /** FT.HYBRID refuses DIALECT, names without `@`, ALPHA without BETA and other forms that Redis lacks. */
+  searchStrictHybrid:          [false,         false,          true],
+  /** FT.PROFILE has the members `Shards` and `Coordinator`, and the newer names of its counters. */
+  searchProfileByShard:        [false,         false,          true],
 
   // ── Search: vectors and shapes ──
   /** Errors about vector fields and queries are worded as in Search 8, which also accepts $SHARD_K_RATIO. */
