@@ -318,6 +318,12 @@ const DIFFERENCES = {
   searchDefaultScorer:         ['tfidf',       'tfidf',        'BM25STD'],
   /** The log advises directives in place of module arguments and FT.CONFIG, which has subcommands. */
   searchDeprecatesOptions:     [false,         false,          true],
+  /** INFO has a section for each subject of Search, such as `search_memory`, instead of one. */
+  searchInfoSections:          [false,         false,          true],
+  /** FT.INFO shows INDEXALL, the state of the background indexing and the memory of each vector field. */
+  searchDetailedIndexInfo:     [false,         false,          true],
+  /** The IF of FT.ADD may name only fields of the schema. */
+  searchConditionNeedsSchema:  [false,         false,          true],
 
   // ── Search: aggregations, FT.HYBRID and FT.PROFILE ──
   /** In an expression, `^` binds tighter than `*`, and from right to left. */
