@@ -11,6 +11,7 @@ import { fail } from './arguments.js';
 import type { Question } from './cluster/questions.js';
 import { SearchCluster } from './cluster/search-cluster.js';
 import { expireTemporary } from './commands/drop.js';
+import { errorText } from './error-texts.js';
 import type { Profiler } from './execution/profiler.js';
 import { Budget, NO_KEYS, type Scope } from './execution/scope.js';
 import { TermSums } from './execution/term-sums.js';
@@ -46,6 +47,10 @@ export class Search implements ModuleInstance, KeyListener {
     this.cursors = new Cursors(context.host);
     this.shards = new Shards(context, 'search', {
       Error: SearchError,
+      errorWording(request) {
+        const args = [request.text(0), request.argc > 1 ? request.text(1) : ''];
+        return (text) => errorText(context.engine.profile, text, args);
+      },
       answer: (question, scope) => this.cluster.answer(question, scope),
     });
     this.catalog.listeners.push((change) => this.follow(change));

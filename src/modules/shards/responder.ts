@@ -1,4 +1,5 @@
 /** A shard's side of the protocol in gather.ts. */
+import type { Request } from '../../resp/request.js';
 import { latin1Of } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
@@ -30,6 +31,8 @@ export interface ShardService<Q> {
   readonly Error: new (
     message: string,
   ) => Error;
+  /** Returns what rewords the errors of this command for its client. Default: they stay as they are. */
+  errorWording?(request: Request): (text: string) => string;
   /**
    * Runs outside any command; its writes propagate as one transaction.
    * Returns plain data (codec.ts) that does not change afterwards.

@@ -97,10 +97,11 @@ export class Shards<Q> implements Topology {
   ): void {
     if (session.inExec || session.isScript) return reply.error(CANNOT_WAIT);
     if (session.database !== 0) return reply.error(ONE_DATABASE);
+    const reword = this.service.errorWording?.(request) ?? ((text: string) => text);
     const finish = (write: WriteReply): void =>
-      void this.node.blocking.unblockWith(session, (out) => this.write(out, write));
+      void this.node.blocking.unblockWith(session, (out) => this.write(out, write, reword));
     const task = this.start(command(this.asker(this.readableBy(request, session))), finish, (error) =>
-      finish((out) => out.error(error)),
+      finish((out) => out.error(reword(error))),
     );
     session.block(request, {
       timeoutMs: 0,
@@ -164,13 +165,13 @@ export class Shards<Q> implements Topology {
     }
   }
 
-  private write(reply: ReplyWriter, write: WriteReply): void {
+  private write(reply: ReplyWriter, write: WriteReply, reword: (text: string) => string): void {
     const mark = reply.mark();
     try {
       write(reply);
     } catch (error) {
       reply.dropFrom(mark);
-      reply.error(this.responder.recover(error));
+      reply.error(reword(this.responder.recover(error)));
     }
   }
 

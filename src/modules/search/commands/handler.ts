@@ -8,6 +8,7 @@ import { MAX_TEXT_BYTES, type Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { instanceOf } from '../../module.js';
 import { fail } from '../arguments.js';
+import { errorText } from '../error-texts.js';
 import { NO_KEYS } from '../execution/scope.js';
 import { SHORT_TEXT, sliceOf } from '../index/key-reader.js';
 import { MAX_QUERY_TOKENS } from '../query/lexer.js';
@@ -43,7 +44,7 @@ export function handler(run: SearchHandler): Handler {
     } catch (error) {
       if (!(error instanceof SearchError)) throw error;
       reply.dropFrom(mark);
-      reply.error(error.message);
+      reply.error(errorText(session.node.profile, error.message, args));
     } finally {
       search.mayRead = NO_KEYS;
     }
