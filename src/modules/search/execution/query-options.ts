@@ -34,8 +34,6 @@ export interface QueryOptions {
   rewrite: ((root: QueryNode) => QueryNode) | null;
 }
 
-const DEFAULT_TANH_FACTOR = 4;
-
 export function createQueryOptions(search: Search, text: string): QueryOptions {
   return {
     text,
@@ -51,7 +49,7 @@ export function createQueryOptions(search: Search, text: string): QueryOptions {
     inKeys: null,
     filters: [],
     scorer: scorerNamed(String(search.setting('search-default-scorer')).toUpperCase()),
-    tanhFactor: DEFAULT_TANH_FACTOR,
+    tanhFactor: search.limit('search-bm25std-tanh-factor'),
     payload: null,
     timeoutMs: null,
     expand: false,
