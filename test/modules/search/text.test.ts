@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { foldCase } from '../../../src/modules/search/text/case.js';
 import { decodeUtf8, encodeUtf8 } from '../../../src/modules/search/text/characters.js';
 import { stemmerFor } from '../../../src/modules/search/text/languages.js';
 import { soundOf } from '../../../src/modules/search/text/phonetics.js';
@@ -20,7 +21,7 @@ function wordsOf(text: string, language = 'english') {
 test.each([
   ['The Quick,brown\tFOX.', ['quick', 'brown', 'fox']],
   ['a_b e\\-Mail c\\\\d x\\ y\\', ['a_b', 'e-mail', 'c\\d', 'x y']],
-  ['line\nbreak ÄPFEL', ['linebreak', 'Äpfel']],
+  ['line\nbreak ÄPFEL', ['linebreak', 'äpfel']],
   ['It is. ', []],
 ])('the tokenizer splits %j', (text, words) => {
   expect(wordsOf(text)).toEqual(words);
@@ -28,6 +29,19 @@ test.each([
 
 test('the tokenizer keeps a long word whole', () => {
   expect(wordsOf(`${'Ab'.repeat(999)} z`)).toEqual(['ab'.repeat(999), 'z']);
+});
+
+test('every character folds to its lower case, whatever its neighbors', () => {
+  const characters = Array.from({ length: 0x20000 }, (_, code) =>
+    code >> 11 === 0x1b ? '' : String.fromCodePoint(code),
+  );
+  const lower = characters.map((character) => character.toLowerCase());
+  expect(foldCase(encodeUtf8(characters.join(''))) === encodeUtf8(lower.join(''))).toBe(true);
+  expect(wordsOf(`${'İȺ'.repeat(200)} É`)).toEqual(['i̇ⱥ'.repeat(200), 'é']);
+});
+
+test('folding keeps the bytes that are not UTF-8', () => {
+  expect(foldCase('\xc3A\xc1\x81\xff\xc3\x89\x89\xe1\xba')).toBe('\xc3a\xc1\x81\xff\xc3\xa9\x89\xe1\xba');
 });
 
 test('Chinese text is segmented in the same way throughout a long text', () => {
@@ -75,11 +89,13 @@ test('words that sound alike have one phonetic term', () => {
 });
 
 test('a wildcard pattern matches like its regular expression', () => {
-  const parts = fc.array(fc.constantFrom('a', 'b', '?', '*', '\\*'), { maxLength: 5 });
-  const texts = fc.string({ unit: fc.constantFrom('a', 'b', '*'), maxLength: 5 });
+  const parts = fc.array(fc.constantFrom('a', 'é', '?', '*', '\\*'), { maxLength: 5 });
+  const texts = fc.string({ unit: fc.constantFrom('a', 'é', '𐐨', '*'), maxLength: 5 });
   const property = fc.property(parts, texts, (pattern, text) => {
     const source = pattern.map((part) => (part === '?' ? '.' : part === '*' ? '.*' : part)).join('');
-    return matchesWildcard(pattern.join(''), text) === new RegExp(`^${source}$`).test(text);
+    return (
+      matchesWildcard(encodeUtf8(pattern.join('')), encodeUtf8(text)) === new RegExp(`^${source}$`, 'u').test(text)
+    );
   });
   fc.assert(property, { numRuns: 2000 });
 });

@@ -6,7 +6,6 @@ import { IndexView } from '../execution/index-view.js';
 import { writeValue } from '../reply-value.js';
 import { bytesOfWords } from '../schema/catalog.js';
 import type { Search } from '../search.js';
-import { lowerCase } from '../text/case.js';
 import { propagate } from './handler.js';
 
 /** They are on the JavaScript heap, and a snapshot writes them in one step. */
@@ -21,7 +20,7 @@ export function ftSynUpdate(search: Search, args: readonly string[], reply: Repl
   checkArity(args, 4);
   const index = search.open(args[1], 'Unknown index name').definition.name;
   const skipScan = args[3].toUpperCase() === 'SKIPINITIALSCAN';
-  const terms = args.slice(skipScan ? 4 : 3).map(lowerCase);
+  const terms = args.slice(skipScan ? 4 : 3);
   checkRoom(
     search,
     terms.flatMap((term) => [term, args[2]]),

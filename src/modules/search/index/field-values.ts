@@ -9,7 +9,7 @@ import { parseNumber } from '../number-text.js';
 import type { FieldValue } from '../execution/row-source.js';
 import type { FieldType, TagField } from '../schema/definition.js';
 import { parseShape, type Shape } from '../shapes/wkt.js';
-import { lowerCase } from '../text/case.js';
+import { foldCase } from '../text/case.js';
 import { vectorsOfBlob, vectorsOfJson } from '../vector/values.js';
 import type { FieldIndex } from './field-index.js';
 import { type KeyReader, sliceOf } from './key-reader.js';
@@ -59,7 +59,7 @@ export function readValues(
     const shape = parseShape(reader.text(texts[0]), field.coordinates);
     values.shape = typeof shape === 'string' ? fail(`Error indexing geoshape: ${shape}`) : shape;
   }
-  if (field.sortable) values.sortValue = field.unnormalized ? reader.text(texts[0]) : foldCase(reader.text(texts[0]));
+  if (field.sortable) values.sortValue = field.unnormalized ? reader.text(texts[0]) : sortKeyOf(reader.text(texts[0]));
   return values;
 }
 
@@ -134,12 +134,12 @@ function geohashOf(text: string): number {
   return scoreOf({ longitude, latitude });
 }
 
-/** Sort keys, unlike terms, ignore the case of all alphabets. */
-function foldCase(text: string): string {
+/** Sort keys are folded further than terms: ß sorts as ss. */
+function sortKeyOf(text: string): string {
   if (isAscii(text)) return text.toLowerCase();
   const decoded = Buffer.from(text, 'latin1').toString();
-  if (decoded.includes('\ufffd')) return lowerCase(text);
-  return Buffer.from(decoded.toUpperCase().toLowerCase()).toString('latin1');
+  if (decoded.includes('\ufffd')) return foldCase(text);
+  return Buffer.from(decoded.toLowerCase().toUpperCase().toLowerCase()).toString('latin1');
 }
 
 export function splitTags(text: string, { separator, caseSensitive, indexEmpty }: TagField): string[] {
@@ -147,7 +147,7 @@ export function splitTags(text: string, { separator, caseSensitive, indexEmpty }
   let count = 0;
   for (const part of parts) {
     const tag = separator === '' ? part : trim(part);
-    if (tag !== '' || indexEmpty || separator === '') parts[count++] = caseSensitive ? tag : lowerCase(tag);
+    if (tag !== '' || indexEmpty || separator === '') parts[count++] = caseSensitive ? tag : foldCase(tag);
   }
   return count === parts.length ? parts : parts.slice(0, count);
 }

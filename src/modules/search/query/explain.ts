@@ -1,7 +1,7 @@
 /** Prints a query's tree in the format of FT.EXPLAIN. */
 import { decodeEscapes } from '../../scanning.js';
 import { formatFixed, formatGeneral } from '../number-text.js';
-import { lowerCase } from '../text/case.js';
+import { foldCase } from '../text/case.js';
 import { removeEscapes } from '../text/characters.js';
 import { childrenOf, type KnnNode, type QueryNode, type TagValue, type VectorRangeNode } from './ast.js';
 import { RELATIONS } from './field-clauses.js';
@@ -24,7 +24,7 @@ export function explainQuery(node: QueryNode, print: (line: string) => void, ind
 function explainTag({ kind, words }: TagValue, print: (line: string) => void, indent: string, fields: string): void {
   if (words.length === 1) return print(indent + fields + describeWord(kind, words[0]));
   print(`${indent}${fields}INTERSECT {`);
-  for (const word of words) print(`${indent}  ${fields}${removeEscapes(lowerCase(word))}`);
+  for (const word of words) print(`${indent}  ${fields}${removeEscapes(foldCase(word))}`);
   print(`${indent}}`);
 }
 

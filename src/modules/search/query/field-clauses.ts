@@ -3,7 +3,7 @@ import { isInteger } from '../../scanning.js';
 import { parseNumber } from '../number-text.js';
 import { findField } from '../schema/definition.js';
 import { SearchError } from '../search-error.js';
-import { lowerCase } from '../text/case.js';
+import { foldCase } from '../text/case.js';
 import { removeEscapes } from '../text/characters.js';
 import { createNode, type GeoNode, type KnnNode, type QueryNode, type ShapeNode, type TagValue } from './ast.js';
 import { parseAttributes } from './attributes.js';
@@ -30,7 +30,7 @@ export function parseTags(lexer: Lexer, field: string): QueryNode {
   const values: TagValue[] = [];
   do {
     const value = parseTag(lexer);
-    if (schema?.type !== 'TAG' || !schema.caseSensitive) value.text = lowerCase(value.text);
+    if (schema?.type !== 'TAG' || !schema.caseSensitive) value.text = foldCase(value.text);
     values.push(value);
     // In dialect 1 the closing brace is optional, and does not end the list: `@f:{a}|b` is `@f:{a|b}`.
     while (lexer.isLegacy && lexer.is('}')) lexer.advance();
@@ -45,7 +45,7 @@ function parseTag(lexer: Lexer): TagValue {
   const words = [standsAlone || lexer.is('phrase') ? lexer.takeValue() : lexer.takeTerm()];
   while (!standsAlone && (lexer.isTerm() || lexer.is('phrase') || (words.length > 1 && lexer.is('stop-word')))) {
     // The real module drops the stop words after the second word.
-    if (words.length > 1 && !lexer.isParameter && lexer.context.stopWords.has(lowerCase(lexer.text))) lexer.advance();
+    if (words.length > 1 && !lexer.isParameter && lexer.context.stopWords.has(foldCase(lexer.text))) lexer.advance();
     else words.push(lexer.takeValue());
   }
   const text = words.length === 1 ? words[0] : words.join(' ');

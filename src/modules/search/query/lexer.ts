@@ -2,7 +2,7 @@
 import { closingQuote, skipAny, skipDecimal, SPACES } from '../../scanning.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { SearchError } from '../search-error.js';
-import { lowerCase } from '../text/case.js';
+import { foldCase } from '../text/case.js';
 import { wordEnd } from '../text/characters.js';
 import type { StopWords } from '../text/stop-words.js';
 import type { PatternNode } from './ast.js';
@@ -187,7 +187,7 @@ export class Lexer {
   }
 
   private classify(word: string): Token {
-    if (this.isLegacy) return this.context.stopWords.has(lowerCase(word)) ? 'stop-word' : 'word';
+    if (this.isLegacy) return this.context.stopWords.has(foldCase(word)) ? 'stop-word' : 'word';
     return word.length === 9 && word.toLowerCase() === 'ismissing' ? 'ismissing' : 'word';
   }
 

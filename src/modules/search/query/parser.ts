@@ -1,6 +1,6 @@
 /** Parses the operators and the text clauses of a query. */
 import { SearchError } from '../search-error.js';
-import { lowerCase } from '../text/case.js';
+import { foldCase } from '../text/case.js';
 import { removeEscapes, SEPARATORS } from '../text/characters.js';
 import { childrenOf, createNode, type QueryNode } from './ast.js';
 import { parseAttributes } from './attributes.js';
@@ -148,7 +148,7 @@ class Parser {
   private word(): Clause {
     const { lexer } = this;
     const { token } = lexer;
-    const source = lowerCase(lexer.takeTerm());
+    const source = foldCase(lexer.takeTerm());
     if (token !== 'parameter' && lexer.context.stopWords.has(source)) return null;
     const isNumber = token === 'number' || (token === 'parameter' && !Number.isNaN(Number(source)));
     return termNode(removeEscapes(source), isNumber);
@@ -159,7 +159,7 @@ class Parser {
     const { lexer } = this;
     const children: QueryNode[] = [];
     do {
-      children.push(termNode(removeEscapes(lowerCase(lexer.takeTerm())), kind === 'exact'));
+      children.push(termNode(removeEscapes(foldCase(lexer.takeTerm())), kind === 'exact'));
       while (children.length > 1 && lexer.is('stop-word')) lexer.advance();
     } while (lexer.is('word') || (lexer.is('number') && (kind === 'exact' || children.length === 1)));
     return children.length === 1 ? children[0] : createNode({ kind, children });
@@ -185,7 +185,7 @@ class Parser {
       // A dollar sign stays in its word, and starts no parameter.
       else if (at >= text.length || (SEPARATORS[text.charCodeAt(at)] === 1 && text[at] !== '$')) {
         this.lexer.countToken();
-        if (at > start) children.push(termNode(removeEscapes(lowerCase(text.slice(start, at))), true));
+        if (at > start) children.push(termNode(removeEscapes(foldCase(text.slice(start, at))), true));
         start = at + 1;
       }
     }
@@ -195,7 +195,7 @@ class Parser {
   private pattern(): QueryNode {
     const { patternKind: kind, isParameter } = this.lexer;
     const value = this.lexer.takeValue();
-    const text = lowerCase(kind === 'wildcard' ? value : removeEscapes(value));
+    const text = foldCase(kind === 'wildcard' ? value : removeEscapes(value));
     return createNode({ kind, text, source: isParameter && kind !== 'wildcard' ? text : value });
   }
 
@@ -203,7 +203,7 @@ class Parser {
     const { lexer } = this;
     let distance = 0;
     while (distance < 3 && lexer.accept('%')) distance++;
-    const text = removeEscapes(lowerCase(lexer.is('stop-word') ? lexer.takeValue() : lexer.takeTerm()));
+    const text = removeEscapes(foldCase(lexer.is('stop-word') ? lexer.takeValue() : lexer.takeTerm()));
     for (let i = 0; i < distance; i++) lexer.expect('%');
     return createNode({ kind: 'fuzzy', text, distance });
   }

@@ -2,6 +2,7 @@
  * All state of Search that is neither a key nor derived from keys: definitions, aliases, synonyms and dictionaries.
  * Commands and loaders validate a change, and then pass it to `apply`.
  */
+import { foldCase } from '../text/case.js';
 import type { Field, IndexDefinition, SpecialFields } from './definition.js';
 
 /** Maps a lower-case term to the IDs of its synonym groups. */
@@ -63,8 +64,9 @@ export class Catalog {
     switch (change.kind) {
       case 'create': {
         const { definition, synonyms = new Map() } = change;
-        this.entries.set(definition.name, { definition, synonyms: new Map(synonyms) });
-        this.wordBytes += bytesOfSynonyms(synonyms);
+        this.entries.set(definition.name, { definition, synonyms: new Map() });
+        for (const [term, groups] of synonyms)
+          for (const group of groups) this.addGroup(definition.name, group, [term]);
         break;
       }
       case 'alter': {
@@ -114,7 +116,8 @@ export class Catalog {
 
   private addGroup(index: string, group: string, terms: readonly string[]): void {
     const { synonyms } = this.entries.get(index)!;
-    for (const term of terms) {
+    // Earlier releases stored terms with only their ASCII letters in lower case.
+    for (const term of terms.map(foldCase)) {
       const groups = synonyms.get(term) ?? [];
       if (groups.includes(group)) continue;
       synonyms.set(term, [...groups, group]);

@@ -2,7 +2,7 @@
 import { Arguments, fail } from '../arguments.js';
 import { parseNumber } from '../number-text.js';
 import { compileFilter } from '../expression/filter.js';
-import { lowerCase } from '../text/case.js';
+import { foldCase } from '../text/case.js';
 import { languageNamed } from '../text/languages.js';
 import type { IndexDefinition } from './definition.js';
 import { fieldArguments, parseFields } from './fields.js';
@@ -70,7 +70,7 @@ function readOption(reader: Arguments, draft: Draft): void {
   else if (word === 'PREFIX') draft.prefixes = reader.list(word);
   else if (word === 'SCORE') draft.score = parseNumber(reader.text(word));
   else if (word === 'TEMPORARY') draft.temporaryMs = Math.min(reader.unsigned(word), 2 ** 40) * 1000;
-  else if (word === 'STOPWORDS') draft.stopWords = [...new Set(reader.list(word).map(lowerCase))].sort();
+  else if (word === 'STOPWORDS') draft.stopWords = [...new Set(reader.list(word).map(foldCase))].sort();
   else if (word === 'INDEXALL') draft.indexAll = readIndexAll(reader);
   // RediSearch 2 and later also accept ASYNC and still index each write before its reply.
   else if (word === 'ASYNC') return;

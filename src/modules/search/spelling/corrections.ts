@@ -6,7 +6,7 @@ import { TermIterator } from '../execution/leaves.js';
 import { expandPattern } from '../execution/patterns.js';
 import type { Budget } from '../execution/scope.js';
 import type { TermNode } from '../query/ast.js';
-import { lowerCase } from '../text/case.js';
+import { foldCase } from '../text/case.js';
 
 export interface SpellingPlan {
   readonly words: readonly TermNode[];
@@ -55,7 +55,8 @@ function nearWords(
   for (const dictionary of dictionaries)
     for (const word of dictionary) {
       budget.spend(word.length * (1 + (text.length >> 4)));
-      if (!measure.isNear(Buffer.from(lowerCase(word), 'latin1'), 0, word.length)) continue;
+      const folded = Buffer.from(foldCase(word), 'latin1');
+      if (!measure.isNear(folded, 0, folded.length)) continue;
       budget.allocate(word.length);
       found.push(word);
     }

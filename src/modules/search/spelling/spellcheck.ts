@@ -1,4 +1,4 @@
-/** FT.SPELLCHECK index query [DISTANCE n] [TERMS INCLUDE|EXCLUDE dictionary …] [DIALECT n] [FULLSCOREINFO] */
+/** FT.SPELLCHECK index query [DISTANCE n] [TERMS INCLUDE|EXCLUDE name …] [PARAMS …] [DIALECT n] [FULLSCOREINFO] */
 import type { Session } from '../../../commands/handler.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { Arguments, checkArity, fail, toInteger } from '../arguments.js';
@@ -43,7 +43,7 @@ export function parseSpellcheck(search: Search, index: SearchIndex, args: string
       const dictionary = search.catalog.dictionaries.get(name) ?? fail(`Dict does not exist: ${name}`);
       (mode === 'INCLUDE' ? included : excluded).push(dictionary);
     } else if (reader.accept('FULLSCOREINFO')) showsCounts = true;
-    else if (args[reader.at].toUpperCase() === 'DIALECT') readQueryOption(reader, options);
+    else if (reader.peek() === 'DIALECT' || reader.peek() === 'PARAMS') readQueryOption(reader, options);
     else fail(`Unknown argument \`${args[reader.at]}\``);
   }
   return { words: wordsOf(prepareQuery(search, index, options)), distance, included, excluded, showsCounts };

@@ -6,6 +6,7 @@
  * A suggestion that equals the lower-case prefix has the score 2^31. Equal ranks are in alphabetical order.
  */
 import { HeapFullError } from '../../../keyspace/memory/segment-pool.js';
+import { foldCase } from '../text/case.js';
 import {
   BEST,
   CHARACTERS,
@@ -47,7 +48,7 @@ export class Completer {
   ) {
     this.characters = foldedCharacters(prefix);
     this.folded = this.characters.join('');
-    this.exact = trees.find(r, this.folded);
+    this.exact = trees.find(r, foldCase(prefix));
   }
 
   run(isFuzzy: boolean): Completion[] {

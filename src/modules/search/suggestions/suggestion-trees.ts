@@ -42,11 +42,15 @@ const MAX_TEXT_BYTES = 4 * MAX_CHARACTERS;
 
 const offsetOf = (block: number): number => (block & SEG_MASK) << 3;
 
-/** Splits UTF-8 into characters in lower case. NUL is replaced, because it ends this part of a key. */
+/**
+ * Splits UTF-8 into characters, each replaced by the first of its Unicode case folding: σ for ς, and s for ß. NUL is
+ * replaced too, because it ends this part of a key.
+ */
 export function foldedCharacters(text: string): string[] {
   return Array.from(Buffer.from(text, 'latin1').toString(), (character) => {
     if (character < '\x80') return character === '\0' ? '\x01' : character.toLowerCase();
-    return Buffer.from([...character.toLowerCase()][0]).toString('latin1');
+    const folded = character === 'ı' ? character : character.toLowerCase().toUpperCase().toLowerCase();
+    return Buffer.from([...folded][0]).toString('latin1');
   });
 }
 

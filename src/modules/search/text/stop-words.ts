@@ -1,4 +1,5 @@
 /** The words that are neither indexed nor searched. */
+import { foldCase } from './case.js';
 
 export const FNV_BASIS = 0x811c9dc5 | 0;
 export const FNV_PRIME = 0x01000193;
@@ -13,9 +14,9 @@ export class StopWords {
   /** The same words by their FNV-1a hash, with linear probing, so that the tokenizer needs no string to look one up. */
   private readonly table: string[];
 
-  /** The words must be in lower case. Null selects the default list. */
+  /** Null selects the default list. */
   constructor(list: readonly string[] | null) {
-    this.words = new Set(list ?? DEFAULT_WORDS);
+    this.words = new Set(list?.map(foldCase) ?? DEFAULT_WORDS);
     this.table = new Array(2 ** Math.ceil(Math.log2(4 * this.words.size + 1))).fill('');
     const mask = this.table.length - 1;
     for (const word of this.words) {

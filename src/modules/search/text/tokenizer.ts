@@ -2,11 +2,12 @@
  * HOT. Splits text into words without allocating, except for Chinese. `token` is valid until the next call of `next`.
  * The indexing rows of the Search benchmark cover this file.
  */
+import { foldBytes } from './case.js';
 import { BACKSLASH, SEPARATORS, WORD_BYTES } from './characters.js';
 import { chineseWords } from './chinese.js';
 import { FNV_BASIS, FNV_PRIME, type StopWords } from './stop-words.js';
 
-/** The lower-case form of each byte of a word, and 0 for every other byte. */
+/** Each byte of a word, with ASCII letters in lower case, and 0 for every other byte. */
 const FOLDED = WORD_BYTES.map((isWord, code) => isWord * (code >= 0x41 && code <= 0x5a ? code + 0x20 : code));
 const TOKEN_BYTES = 256;
 const NO_BYTES = Buffer.alloc(0);
@@ -20,6 +21,7 @@ export class Tokenizer {
   /** The word's range in the input. */
   start = 0;
   end = 0;
+  private spare: Buffer = NO_BYTES;
   private bytes: Uint8Array = NO_BYTES;
   private at = 0;
   private limit = 0;
@@ -44,6 +46,7 @@ export class Tokenizer {
     // An idle tokenizer must not keep a large input or word alive.
     this.bytes = NO_BYTES;
     if (this.token.length > TOKEN_BYTES) this.token = Buffer.alloc(TOKEN_BYTES);
+    if (this.spare.length > TOKEN_BYTES) this.spare = NO_BYTES;
     return false;
   }
 
@@ -77,6 +80,7 @@ export class Tokenizer {
     let token = this.token;
     let length = 0;
     let hash = FNV_BASIS;
+    let allBits = 0;
     let at = start;
     for (; at < limit; at++) {
       let byte = FOLDED[bytes[at]];
@@ -89,11 +93,23 @@ export class Tokenizer {
       }
       if (length === token.length) token = this.token = Buffer.concat([token], 2 * length);
       token[length++] = byte;
+      allBits |= byte;
       hash = Math.imul(hash ^ byte, FNV_PRIME);
     }
     this.start = start;
     this.end = at;
     this.length = length;
     this.hash = hash;
+    if (allBits >= 0x80) this.foldToken();
+  }
+
+  private foldToken(): void {
+    const { token, length } = this;
+    const folded = this.spare.length < 2 * length ? Buffer.alloc(Math.max(TOKEN_BYTES, 2 * length)) : this.spare;
+    this.length = foldBytes(token, length, folded);
+    this.token = folded;
+    this.spare = token;
+    this.hash = FNV_BASIS;
+    for (let i = 0; i < this.length; i++) this.hash = Math.imul(this.hash ^ folded[i], FNV_PRIME);
   }
 }

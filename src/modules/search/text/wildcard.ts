@@ -1,4 +1,4 @@
-/** Matches the pattern of `w'…'`: `?` is one byte, `*` is any number of bytes, and a backslash escapes either. */
+/** Matches the pattern of `w'…'`: `?` is one character, `*` is any number of them, and a backslash escapes either. */
 export function matchesWildcard(pattern: string, text: string): boolean {
   let p = 0;
   let t = 0;
@@ -10,14 +10,22 @@ export function matchesWildcard(pattern: string, text: string): boolean {
     if (pattern[p] === '*') {
       afterStar = ++p;
       starEnd = t;
-    } else if (pattern[p] === '?' || pattern[p + width - 1] === text[t]) {
+    } else if (pattern[p] === '?') {
+      p++;
+      t = characterEnd(text, t);
+    } else if (pattern[p + width - 1] === text[t]) {
       p += width;
       t++;
     } else if (afterStar >= 0) {
       p = afterStar;
-      t = ++starEnd;
+      t = starEnd = characterEnd(text, starEnd);
     } else return false;
   }
   while (pattern[p] === '*') p++;
   return p === pattern.length;
+}
+
+function characterEnd(text: string, at: number): number {
+  if (text.charCodeAt(at++) >= 0xc0) while ((text.charCodeAt(at) & 0xc0) === 0x80) at++;
+  return at;
 }
