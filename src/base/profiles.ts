@@ -322,8 +322,8 @@ const DIFFERENCES = {
   searchInfoSections:          [false,         false,          true],
   /** FT.INFO shows INDEXALL, the state of the background indexing and the memory of each vector field. */
   searchDetailedIndexInfo:     [false,         false,          true],
-  /** The IF of FT.ADD may name only fields of the schema. */
-  searchConditionNeedsSchema:  [false,         false,          true],
+  /** Refuses an alias with the name of an index, NOFIELDS with MAXTEXTFIELDS, and unknown fields in FT.ADD's IF. */
+  searchStrictDefinitions:     [false,         false,          true],
 
   // ── Search: aggregations, FT.HYBRID and FT.PROFILE ──
   /** In an expression, `^` binds tighter than `*`, and from right to left. */
