@@ -20,7 +20,12 @@ const ROWS: Record<string, readonly Row[]> = {
   SEARCH_ARG_UNRECOGNIZED: ['Unknown argument {}', 'Unknown keyword {}'],
   SEARCH_OPTION_INVALID: ['Invalid attribute {}'],
   SEARCH_ATTR_BAD: ['No such field', 'Not a tag field', 'Count accepts 0 values only'],
-  SEARCH_NUMERIC_VALUE_INVALID: ['Invalid numeric value{}'],
+  SEARCH_NUMERIC_VALUE_INVALID: ['Invalid numeric value{}', 'Could not convert value to a number'],
+  SEARCH_EXPR: ['Unknown symbol {}', 'Unknown function name {}'],
+  SEARCH_VALUE_NOT_FOUND: [[
+    '{}: has no value, consider using EXISTS if applicable',
+    'Could not find the value for a parameter name, consider using EXISTS if applicable for {}',
+  ]],
   SEARCH_FIELD_DUP: ['Distance field was specified twice {}', 'Property `{}` specified more than once'],
   SEARCH_ADD_ARGS: [
     'Invalid language', 'Invalid score', 'Invalid rule type: {}', 'Duplicate parameter {}',
@@ -41,7 +46,7 @@ const ROWS: Record<string, readonly Row[]> = {
   SEARCH_LIMIT_OVER: [
     'LIMIT exceeds maximum of {}', 'OFFSET exceeds maximum of {}',
     'The `offset` of the LIMIT must be 0 when `num` is 0',
-    'Schema is limited to {}', 'Too many cursors allocated for index', '{} query string is too long. {}',
+    'Schema is limited to {}', '{} query string is too long. {}',
   ],
   SEARCH_TIMEOUT: ['Timeout limit was reached'],
   SEARCH_PARSE_ARGS: [

@@ -200,7 +200,7 @@ test('aliases, dictionaries, options, profiles and dropping', () => {
     ['FT.SEARCH a x', /^0$/],
     ['FT.SYNUPDATE a group x y', /OK/],
     ['FT.SYNDUMP a', /^x,group,y,group$/],
-    ['FT.PROFILE a SEARCH QUERY y', /^1,d,t,x,Total profile time.*Term,~group,Time,0,Counter,1,/],
+    ['FT.PROFILE a SEARCH QUERY y', /^1,d,t,x,Shards,.*Term,~group,Time,0,Number of reading operations,1,/],
     ['FT.DICTADD w b a a', /^2$/],
     ['FT.DICTDEL w b c', /^1$/],
     ['FT.DICTDUMP w', /^a$/],

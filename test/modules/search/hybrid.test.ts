@@ -140,7 +140,7 @@ test.each([
   ['SEARCH * VSIM @t $q', 'Expected a VECTOR field'],
   ['SEARCH * VSIM @v $other', 'No such parameter'],
   ['SEARCH * VSIM v $q', 'needs a @field'],
-  ['SEARCH * VSIM @v $q KNN 2 K 0', 'outside acceptable bounds'],
+  ['SEARCH * VSIM @v $q KNN 2 K 0', 'Invalid K value'],
   ['SEARCH * VSIM @v $q RANGE 0', 'RADIUS'],
   ['SEARCH * VSIM @v $q COMBINE RRF 2 ALPHA 1', 'Unknown argument `ALPHA` in RRF'],
   ['SEARCH * VSIM @v $q YIELD_SCORE_AS n', 'already exists in schema'],

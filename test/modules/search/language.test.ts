@@ -119,7 +119,7 @@ test('matched_terms returns the words of the query that a document has', () => {
 describe('cursors', () => {
   const OPEN = 'FT.AGGREGATE hashes * LOAD 1 __key WITHCURSOR COUNT 4';
 
-  test('a cursor returns each row once, although the documents change', () => {
+  test('a cursor returns each remaining document once, although the documents change', () => {
     const { call } = start();
     const [first, id] = call(OPEN);
     call('HSET hash:0 n 9');
@@ -127,8 +127,7 @@ describe('cursors', () => {
     const [second] = call(`FT.CURSOR READ hashes ${id} COUNT 5`);
     const [third] = call(`FT.CURSOR READ hashes ${id}`);
     const rows = [first, second, third].flatMap((batch) => batch.slice(1));
-    expect(rows).toEqual(Array.from({ length: 14 }, (_, i) => ['__key', `hash:${i}`]));
-    expect(call(`FT.CURSOR READ hashes ${id}`)).toEqual([[0], 0]);
+    expect(rows).toEqual(Array.from({ length: 14 }, (_, i) => ['__key', `hash:${i}`]).toSpliced(9, 1));
     expect(call(`FT.CURSOR READ hashes ${id}`).message).toBe('Cursor not found');
   });
 

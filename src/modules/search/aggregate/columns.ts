@@ -9,7 +9,10 @@ import type { Meter } from './meter.js';
 export type Source = Pick<
   RowSource,
   'distanceNames' | 'next' | 'score' | 'stored' | 'loader' | 'loadAll' | 'matchedTerms'
->;
+> & {
+  /** True if FT.PROFILE has already listed the loader of LOAD *. */
+  readonly hasLoadedAll?: boolean;
+};
 
 const missing = (): undefined => undefined;
 
@@ -20,8 +23,10 @@ const missing = (): undefined => undefined;
 export class Columns {
   /** In the order of the reply. */
   readonly byName = new Map<string, number>();
+  /** Counts the requests for values that only the key has, for FT.PROFILE. */
+  loads = 0;
   /** The column with the names and values of LOAD *. */
-  allFields: number | undefined;
+  private allFields: number | undefined;
   /** The names whose values are the normalized ones of SORTABLE fields, which LOAD replaces. */
   private readonly sortables = new Set<string>();
   private terms: number | undefined;
@@ -58,11 +63,14 @@ export class Columns {
 
   load(path: string, name: string): void {
     const source = this.documents();
-    if (!this.byName.has(name) || this.sortables.has(name)) this.define(name, source.loader(path));
+    if (this.byName.has(name) && !this.sortables.has(name)) return;
+    this.define(name, source.loader(path));
+    if (this.allFields === undefined) this.loads++;
   }
 
   loadAll(): void {
     const source = this.documents();
+    if (!source.hasLoadedAll) this.loads++;
     this.allFields ??= this.readers.push(() => source.loadAll()) - 1;
   }
 
@@ -78,6 +86,18 @@ export class Columns {
     const row: Row = new Array(this.readers.length);
     for (let i = 0; i < row.length; i++) meter.reserve(sizeOf((row[i] = this.readers[i]())));
     return row;
+  }
+
+  /** The names and values of a row, in turn. */
+  fieldsOf(row: Row): Value[] {
+    const { byName, allFields } = this;
+    const fields: Value[] = [];
+    for (const [name, column] of byName) if (row[column] !== undefined) fields.push(name, row[column]);
+    const loaded = allFields === undefined ? [] : (row[allFields] as Value[]);
+    for (let i = 0; i < loaded.length; i += 2)
+      if (!byName.has(loaded[i] as string)) fields.push(loaded[i], loaded[i + 1]);
+    // A copy has no spare capacity.
+    return fields.slice();
   }
 
   private loadFromSchema(name: string): void {

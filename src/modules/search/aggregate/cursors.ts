@@ -1,16 +1,19 @@
 /**
- * The open cursors of FT.AGGREGATE. A cursor holds the finished result, so writes and slot migrations between two reads
- * neither repeat nor skip a row.
+ * The open cursors of FT.AGGREGATE. A cursor holds finished rows, and the keys of the matches that it has not loaded
+ * yet. So writes and slot migrations between two reads neither repeat nor skip a document that keeps matching.
  */
 import type { Host } from '../../../base/host.js';
 import { fail } from '../arguments.js';
+import type { AggregatePlan } from '../commands/aggregate-plan.js';
+import { sizeOf } from '../expression/value.js';
 import { MAX_AGGREGATION_MIB } from './meter.js';
 import type { AggregateResult } from './pipeline.js';
+import type { RowFormat } from './reply.js';
+import type { UnreadKeys } from './unread.js';
 
-export const MAX_CURSORS_PER_INDEX = 128;
-export const MAX_IDLE_MS = 300_000;
 /** Each cursor counts at least this much, which bounds their number over all indexes. */
 const CURSOR_BYTES = 16 * 1024;
+const PLAN_FACTOR = 32;
 
 /** In a cluster, an ID starts with 28 bits of its node's ID. It has 52 bits, as some clients keep it in a double. */
 const IDS_PER_NODE = 2 ** 24;
@@ -24,16 +27,24 @@ export interface Cursor {
   readonly index: string;
   /** The user and the user's key patterns. The rows are valid only for these. */
   readonly owner: string;
-  readonly result: AggregateResult;
+  readonly format: RowFormat;
+  result: AggregateResult;
+  /** Null once `result` has all remaining rows. `args` are the command, for the shards. */
+  unread: { readonly keys: UnreadKeys; readonly plan: AggregatePlan; readonly args: string[] } | null;
   readonly maxIdleMs: number;
   /** The number of rows in a reply. */
   count: number;
   position: number;
 }
 
+/** The bytes that a cursor with these rows keeps. A plan is counted as a multiple of its arguments. */
+function bytesOf({ unread }: Cursor, result: AggregateResult): number {
+  return CURSOR_BYTES + result.bytes + (unread === null ? 0 : unread.keys.bytes + PLAN_FACTOR * sizeOf(unread.args));
+}
+
 export class Cursors {
   bytes = 0;
-  private readonly open = new Map<number, { readonly cursor: Cursor; expiresAt: number }>();
+  private readonly open = new Map<number, { readonly cursor: Cursor; expiresAt: number; bytes: number }>();
 
   constructor(private readonly host: Pick<Host, 'monotonicMs' | 'random'>) {}
 
@@ -47,16 +58,27 @@ export class Cursors {
 
   /** Returns the ID. It is random, so that one from before a restart or from another node finds nothing. */
   add(cursor: Cursor, nodeId?: string): number {
-    this.expire();
-    if (this.countOf(cursor.index) >= MAX_CURSORS_PER_INDEX) fail('Too many cursors allocated for index');
-    if (this.bytes + cursor.result.bytes > MAX_AGGREGATION_MIB * 2 ** 20)
-      fail(`Open cursors are limited to ${MAX_AGGREGATION_MIB} MiB. Read them to the end, or use FT.CURSOR DEL.`);
+    const bytes = bytesOf(cursor, cursor.result);
+    this.grow(bytes);
     const [base, range] = nodeId === undefined ? [0, 2 ** 30] : [baseOf(nodeId), IDS_PER_NODE / 2];
     let id = base + 1 + Math.floor(this.host.random() * range);
     while (this.open.has(id)) id++;
-    this.open.set(id, { cursor, expiresAt: this.host.monotonicMs() + cursor.maxIdleMs });
-    this.bytes += CURSOR_BYTES + cursor.result.bytes;
+    this.open.set(id, { cursor, expiresAt: this.host.monotonicMs() + cursor.maxIdleMs, bytes });
     return id;
+  }
+
+  /** Replaces the rows of a cursor, or throws if the memory does not suffice. */
+  setRows(id: number, result: AggregateResult): void {
+    const entry = this.open.get(id)!;
+    const bytes = bytesOf(entry.cursor, result);
+    this.grow(bytes - entry.bytes);
+    entry.bytes = bytes;
+    entry.cursor.result = result;
+  }
+
+  /** Whether a cursor has rows that are still to be computed. */
+  hasUnread(id: number): boolean {
+    return Boolean(this.open.get(id)?.cursor.unread);
   }
 
   /** Finds a cursor of this owner, and restarts its idle time. */
@@ -69,7 +91,7 @@ export class Cursors {
   }
 
   delete(id: number): void {
-    this.bytes -= CURSOR_BYTES + this.open.get(id)!.cursor.result.bytes;
+    this.bytes -= this.open.get(id)?.bytes ?? 0;
     this.open.delete(id);
   }
 
@@ -83,5 +105,11 @@ export class Cursors {
     const now = this.host.monotonicMs();
     for (const [id, { expiresAt }] of this.open) if (expiresAt <= now) this.delete(id);
     return before - this.size;
+  }
+
+  private grow(bytes: number): void {
+    if (this.bytes + bytes > MAX_AGGREGATION_MIB * 2 ** 20)
+      fail(`Open cursors are limited to ${MAX_AGGREGATION_MIB} MiB. Read them to the end, or use FT.CURSOR DEL.`);
+    this.bytes += bytes;
   }
 }

@@ -1,3 +1,4 @@
+import type { Profile } from '../../../base/profiles.js';
 import type { Budget } from '../execution/scope.js';
 import type { Environment } from '../expression/value.js';
 import { SearchError } from '../search-error.js';
@@ -9,7 +10,10 @@ export class Meter implements Environment {
   private held = 0;
   private reserved = 0;
 
-  constructor(private readonly budget: Pick<Budget, 'spend'>) {}
+  constructor(
+    private readonly budget: Pick<Budget, 'spend'>,
+    readonly profile: Profile,
+  ) {}
 
   /** Forgets what the previous row reserved. */
   startRow(): void {

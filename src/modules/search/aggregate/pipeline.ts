@@ -5,28 +5,31 @@
  * The constructor asks the source for every reader that it will use, before the first row is read. A caller can thus
  * learn which values the steps need, by constructing a pipeline over a source that records the requests.
  */
+import type { Profile } from '../../../base/profiles.js';
 import { fail } from '../arguments.js';
+import type { Profiler } from '../execution/profiler.js';
 import type { Budget } from '../execution/scope.js';
 import { compileExpression, type Evaluator } from '../expression/compile.js';
 import type { Expression } from '../expression/parser.js';
-import { type Row, sizeOf, type Value } from '../expression/value.js';
+import { type Row, sizeOf, toText, type Value } from '../expression/value.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { Columns, type Source } from './columns.js';
 import { groupRows } from './group.js';
 import { Meter } from './meter.js';
-import { createReducer } from './reducers.js';
-import { topRows } from './sort.js';
-import type { Aggregation, GroupStep, OrderStep, Step } from './steps.js';
+import { createReducer, type ReducerContext } from './reducers.js';
+import { TopRows } from './sort.js';
+import { type Aggregation, DEFAULT_SORTED_ROWS, type GroupStep, type OrderStep, type Step } from './steps.js';
 import { apply, buffered, filter, page, type RowStream } from './streams.js';
 
-export interface PipelineContext {
+export interface PipelineContext extends Pick<ReducerContext, 'random' | 'maxCollected'> {
   /** GROUPBY, REDUCE and SORTBY load its fields by themselves. */
   readonly definition: IndexDefinition;
+  readonly profile: Profile;
+  /** Whether the scorer divides by the best score. */
+  readonly normalizesScores: boolean;
   readonly budget: Pick<Budget, 'spend'>;
-  /** In [0, 1). */
-  readonly random: () => number;
   /** Gets the number of rows of each step at the end. */
-  readonly profiler: { stage(type: string, count: number): void } | null;
+  readonly profiler: Pick<Profiler, 'expect' | 'stage'> | null;
 }
 
 export interface AggregateResult {
@@ -34,23 +37,24 @@ export interface AggregateResult {
   readonly rows: Value[][];
   /**
    * The number of documents, or of groups, that had been read when each row was complete, and at the end. The count in
-   * the real module's reply is this number for its first row.
+   * the real module's reply is one of these numbers.
    */
   readonly progress: number[];
   /** An estimate of the heap that the rows take. */
   readonly bytes: number;
 }
 
-/** SORTBY without MAX or LIMIT. */
-const DEFAULT_SORTED_ROWS = 10;
-
 export class Pipeline {
+  /** The state of the LIMIT on documents. A cursor carries it from one pipeline to the next. */
+  readonly pager = { position: 0 };
   private readonly meter: Meter;
   private columns: Columns;
   private rows: RowStream;
   private readonly stages: { type: string; count: number }[] = [];
+  private profiledLoads = 0;
   private read = 0;
   private isGrouped = false;
+  private sortColumn: number | undefined;
 
   /** Throws a `SearchError` if a step names a property that it cannot have. */
   constructor(
@@ -58,20 +62,26 @@ export class Pipeline {
     source: Source,
     private readonly context: PipelineContext,
   ) {
-    this.meter = new Meter(context.budget);
+    this.meter = new Meter(context.budget, context.profile);
     this.columns = new Columns(source, context.definition);
     for (const name of source.distanceNames) this.columns.define(name, source.stored(name));
     if (aggregation.addScores) this.columns.define('__score', () => source.score());
     this.rows = this.documents(source, this.columns);
+    if (aggregation.addScores) this.append('Scorer', () => this.rows);
+    if (aggregation.addScores && context.normalizesScores) this.append('Score Max Normalizer', () => this.rows);
     for (const step of aggregation.steps) this.addStep(step);
+    this.profileLoads();
   }
 
   run(): AggregateResult {
+    const { profiler } = this.context;
+    for (const { type } of this.stages) profiler?.expect(type);
     const rows: Value[][] = [];
     const progress: number[] = [];
     let bytes = 0;
     for (let row = this.rows(); row !== undefined; row = this.rows()) {
-      const fields = this.fieldsOf(row);
+      const fields = this.columns.fieldsOf(row);
+      if (this.aggregation.withSortKeys) fields.unshift(row[this.sortColumn ?? -1] ?? null);
       const size = sizeOf(fields);
       this.meter.hold(size);
       bytes += size;
@@ -79,7 +89,7 @@ export class Pipeline {
       progress.push(this.read);
     }
     progress.push(this.read);
-    for (const { type, count } of this.stages) this.context.profiler?.stage(type, count);
+    for (const { type, count } of this.stages) profiler?.stage(type, type === 'Counter' ? 1 : count);
     return { rows, progress, bytes };
   }
 
@@ -89,13 +99,17 @@ export class Pipeline {
         return this.columns.load(step.path, step.name);
       case 'load-all':
         return this.columns.loadAll();
-      case 'apply':
-        return this.append(
-          'Projector',
-          apply(this.rows, this.compile(step.expression), this.columns.define(step.name)),
-        );
-      case 'filter':
-        return this.append('Filter', filter(this.rows, this.compile(step.expression)));
+      case 'apply': {
+        const evaluate = this.compile(step.expression);
+        const column = this.columns.define(step.name);
+        return this.append(`Projector - ${describe(step.expression)}`, () => apply(this.rows, evaluate, column));
+      }
+      case 'filter': {
+        const evaluate = this.compile(step.expression);
+        const uncounts = Number(this.aggregation.countsAll || this.context.profile.searchAggregateCounts);
+        const dropped = (): void => void (this.read -= uncounts);
+        return this.append(`Filter - ${describe(step.expression)}`, () => filter(this.rows, evaluate, dropped));
+      }
       case 'order':
         return this.addOrder(step);
       case 'group':
@@ -109,6 +123,7 @@ export class Pipeline {
     const { columns, meter, aggregation } = this;
     const evaluate = compileExpression(expression, {
       environment: meter,
+      checksCalls: meter.profile.searchAggregateErrors,
       columnOf: (name) => columns.find(name) ?? fail(`Property \`${name}\` not loaded nor in pipeline`),
       matchedTermsColumn: () => columns.matchedTerms(),
     });
@@ -118,43 +133,61 @@ export class Pipeline {
     };
   }
 
-  private addOrder({ keys, offset, count }: OrderStep): void {
-    const end = offset + (count ?? DEFAULT_SORTED_ROWS);
+  private addOrder({ keys, offset, count, stage = 'Pager/Limiter' }: OrderStep): void {
+    const end = offset + (count ?? (keys === null ? Number.POSITIVE_INFINITY : DEFAULT_SORTED_ROWS));
     if (keys !== null) {
       const columns = keys.map(({ name, isDescending }) => ({
         column: this.columns.findOrLoad(name) ?? fail(`Property \`${name}\` not loaded nor in schema`),
         sign: isDescending ? -1 : 1,
       }));
-      const reversesTies = !this.isGrouped && columns.at(-1)?.sign === -1;
-      const { rows, meter } = this;
-      const collect = (): Row[] => topRows(rows, columns, end, reversesTies, meter);
-      this.append('Sorter', buffered(collect, meter));
+      this.sortColumn = columns.at(0)?.column;
+      const top = new TopRows(columns, end, !this.isGrouped && columns.at(-1)?.sign === -1, this.meter);
+      this.appendBuffered('Sorter', (next) => {
+        for (let row = next(); row !== undefined; row = next()) top.add(row);
+        return top.sorted();
+      });
     }
-    if (keys === null || offset > 0)
-      this.append(count === 0 ? 'Counter' : 'Pager/Limiter', page(this.rows, offset, end));
+    if (offset === 0 && (keys !== null || count === null)) return;
+    const { countsAll } = this.aggregation;
+    const state = this.isGrouped ? { position: 0 } : this.pager;
+    this.append(count === 0 ? 'Counter' : stage, () => page(this.rows, offset, end, state, countsAll));
   }
 
   private addGroup({ names, reductions }: GroupStep): void {
-    const { rows, columns, meter } = this;
+    const { columns, meter, context } = this;
     const keys = names.map((name) => columns.findOrLoad(name) ?? fail(`No such property \`${name}\``));
-    const reducers = reductions.map((reduction) => createReducer(reduction, columns, meter, this.context.random));
-    this.columns = new Columns(null, this.context.definition);
+    const { needsPrefixes } = this.aggregation;
+    const { random, maxCollected } = context;
+    const reducers = reductions.map((each) =>
+      createReducer(each, { columns, meter, random, needsPrefixes, maxCollected }),
+    );
+    this.appendBuffered('Grouper', (next) => {
+      const groups = groupRows(next, keys, reducers, meter);
+      this.read = groups.length;
+      return groups;
+    });
+    this.columns = new Columns(null, context.definition);
     this.isGrouped = true;
+    this.sortColumn = undefined;
     for (const name of [...names, ...reductions.map((reduction) => reduction.name)]) {
       if (this.columns.byName.has(name)) fail(`Property \`${name}\` specified more than once`);
       this.columns.define(name);
     }
-    const collect = (): Row[] => {
-      const groups = groupRows(rows, keys, reducers, meter);
-      this.read = groups.length;
-      return groups;
-    };
-    this.append('Grouper', buffered(collect, meter));
   }
 
-  private append(type: string, next: RowStream): void {
+  private appendBuffered(type: string, collect: (next: RowStream) => Row[]): void {
+    this.append(type, () => {
+      const { rows } = this;
+      return buffered(() => collect(rows), this.meter);
+    });
+  }
+
+  /** `create` reads from `this.rows`. FT.PROFILE does not list a step whose type is null. */
+  private append(type: string | null, create: () => RowStream): void {
+    this.profileLoads();
+    const next = create();
     this.rows = next;
-    if (this.context.profiler === null) return;
+    if (this.context.profiler === null || type === null) return;
     const stage = { type, count: 0 };
     this.stages.push(stage);
     this.rows = () => {
@@ -164,6 +197,13 @@ export class Pipeline {
     };
   }
 
+  /** All values are read when a document enters, but FT.PROFILE lists a Loader before the step that asked for them. */
+  private profileLoads(): void {
+    if (this.columns.loads <= this.profiledLoads) return;
+    this.profiledLoads = this.columns.loads;
+    this.append('Loader', () => this.rows);
+  }
+
   private documents(source: Source, columns: Columns): RowStream {
     return () => {
       if (!source.next()) return undefined;
@@ -171,14 +211,22 @@ export class Pipeline {
       return columns.read(this.meter);
     };
   }
+}
 
-  private fieldsOf(row: Row): Value[] {
-    const { byName, allFields } = this.columns;
-    const fields: Value[] = [];
-    for (const [name, column] of byName) if (row[column] !== undefined) fields.push(name, row[column]);
-    const loaded = allFields === undefined ? [] : (row[allFields] as string[]);
-    for (let i = 0; i < loaded.length; i += 2) if (!byName.has(loaded[i])) fields.push(loaded[i], loaded[i + 1]);
-    // A copy has no spare capacity.
-    return fields.slice();
+/** The outermost part of an expression, as FT.PROFILE names it. */
+function describe(expression: Expression): string {
+  switch (expression.kind) {
+    case 'constant':
+      return `Literal ${toText(expression.value)}`;
+    case 'property':
+      return `Property ${expression.name}`;
+    case 'call':
+      return `Function ${expression.name}`;
+    case 'not':
+      return 'Inverted';
+    case 'chain': {
+      const [operator] = expression.rest.at(-1)!;
+      return `${'+-*/%^'.includes(operator) ? 'Operator' : 'Predicate'} ${operator}`;
+    }
   }
 }

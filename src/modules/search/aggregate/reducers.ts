@@ -1,9 +1,10 @@
 /** The REDUCE functions of GROUPBY. QUANTILE and COUNT_DISTINCTISH are exact, where the real module estimates. */
 import { Arguments, fail } from '../arguments.js';
 import { compareValues, isList, type Row, sizeOf, toNumber, type Value } from '../expression/value.js';
+import { collect } from './collect.js';
 import type { Columns } from './columns.js';
 import type { Meter } from './meter.js';
-import { type Reduction, withoutAt } from './steps.js';
+import { checkPrefix, type Reduction, withoutAt } from './steps.js';
 
 /** Holds the state of all groups, which are numbered from 0 as they appear. */
 export interface Reducer {
@@ -11,12 +12,20 @@ export interface Reducer {
   result(group: number): Value;
 }
 
-interface Setup {
-  readonly reader: Arguments;
+export interface ReducerContext {
+  readonly columns: Columns;
   readonly meter: Meter;
+  /** In [0, 1). */
   readonly random: () => number;
-  /** Reads the name of a property, and returns its column. */
-  column(): number;
+  readonly needsPrefixes: boolean;
+  /** The most entries of one COLLECT, or null if that reducer is not enabled. */
+  readonly maxCollected: number | null;
+}
+
+export interface Setup extends ReducerContext {
+  readonly reader: Arguments;
+  /** Returns the column of a property. Default: the one that the next argument names. */
+  column(property?: string): number;
 }
 
 const MAX_SAMPLE_SIZE = 1000;
@@ -28,8 +37,8 @@ const REDUCERS: ReadonlyMap<string, (setup: Setup) => Reducer> = new Map([
   ['COUNT', (setup: Setup) => (setup.reader.done ? count() : fail('Count accepts 0 values only'))],
   ['SUM', sum],
   ['AVG', average],
-  ['MIN', (setup) => fold(setup, Math.min)],
-  ['MAX', (setup) => fold(setup, Math.max)],
+  ['MIN', (setup) => fold(setup, Math.min, Number.POSITIVE_INFINITY)],
+  ['MAX', (setup) => fold(setup, Math.max, Number.NEGATIVE_INFINITY)],
   ['STDDEV', standardDeviation],
   ['QUANTILE', quantile],
   ['COUNT_DISTINCT', (setup) => distinct(setup, 'count')],
@@ -37,22 +46,25 @@ const REDUCERS: ReadonlyMap<string, (setup: Setup) => Reducer> = new Map([
   ['TOLIST', (setup) => distinct(setup, 'list')],
   ['FIRST_VALUE', firstValue],
   ['RANDOM_SAMPLE', randomSample],
+  ['COLLECT', collect],
 ]);
 
-export function createReducer(reduction: Reduction, columns: Columns, meter: Meter, random: () => number): Reducer {
+export function createReducer(reduction: Reduction, context: ReducerContext): Reducer {
   const { reducer, args } = reduction;
   const create = REDUCERS.get(reducer.toUpperCase()) ?? fail(`No such reducer: ${reducer}`);
   const reader = new Arguments(args, 0);
-  const column = (): number => {
-    const name = withoutAt(reader.next(`Missing arguments for ${reducer}`));
-    return columns.findOrLoad(name) ?? fail(`Property \`${name}\` not present in document or pipeline`);
+  const column = (property = reader.next(`Missing arguments for ${reducer}`)): number => {
+    if (context.needsPrefixes) checkPrefix(property, reducer);
+    const name = withoutAt(property);
+    return context.columns.findOrLoad(name) ?? fail(`Property \`${name}\` not present in document or pipeline`);
   };
-  return create({ reader, meter, random, column });
+  return create({ ...context, reader, column });
 }
 
 /** A Map key that is the same for equal values. The markers are not bytes, so no string contains them. */
 export function identityOf(value: Value): string | number | null {
-  if (!isList(value)) return value;
+  if (typeof value !== 'object' || value === null) return value;
+  if (!isList(value)) return 'json' in value ? value.json : identityOf(value.map);
   const parts = value.map((element) => (typeof element === 'string' ? element : `\u0100${identityOf(element)}`));
   return `${value.length}\u0101${parts.join('\u0101')}`;
 }
@@ -89,9 +101,13 @@ function count(): Reducer {
   return { add: (group) => (counts[group] = (counts[group] ?? 0) + 1), result: (group) => counts[group] };
 }
 
-/** Combines the numbers of each group. A group without numbers gives 0. */
-function fold(setup: Setup, combine: (a: number, b: number) => number): Reducer {
+/** The result for a group without numbers. */
+const emptyResult = ({ meter }: Setup, value: number): number => (meter.profile.searchReducersSkipMissing ? value : 0);
+
+/** Combines the numbers of each group. */
+function fold(setup: Setup, combine: (a: number, b: number) => number, ofNone: number): Reducer {
   const column = setup.column();
+  const empty = emptyResult(setup, ofNone);
   const totals: (number | undefined)[] = [];
   return {
     add(group, row) {
@@ -99,24 +115,27 @@ function fold(setup: Setup, combine: (a: number, b: number) => number): Reducer 
       const total = totals[group];
       totals[group] = x === undefined || total === undefined ? (x ?? total) : combine(total, x);
     },
-    result: (group) => totals[group] ?? 0,
+    result: (group) => totals[group] ?? empty,
   };
 }
 
 function sum(setup: Setup): Reducer {
-  return fold(setup, (a, b) => a + b);
+  return fold(setup, (a, b) => a + b, Number.NaN);
 }
 
-/** SUM divided by COUNT, so a row without a number counts as 0. */
+/** The profile decides whether a row without a number counts as 0. */
 function average(setup: Setup): Reducer {
-  const sums = sum(setup);
-  const counts = count();
+  const column = setup.column();
+  const skipsMissing = setup.meter.profile.searchReducersSkipMissing;
+  const sums: number[] = [];
+  const counts: number[] = [];
   return {
     add(group, row) {
-      sums.add(group, row);
-      counts.add(group, row);
+      const x = toNumber(row[column]);
+      sums[group] = (sums[group] ?? 0) + (x ?? 0);
+      counts[group] = (counts[group] ?? 0) + Number(x !== undefined || !skipsMissing);
     },
-    result: (group) => Number(sums.result(group)) / Number(counts.result(group)),
+    result: (group) => sums[group] / counts[group],
   };
 }
 
@@ -154,7 +173,9 @@ function quantile(setup: Setup): Reducer {
         numbers.push(x);
       }
     },
-    (numbers) => Float64Array.from(numbers).sort()[Math.max(0, Math.ceil(fraction * numbers.length) - 1)] ?? 0,
+    (numbers) =>
+      Float64Array.from(numbers).sort()[Math.max(0, Math.ceil(fraction * numbers.length) - 1)] ??
+      emptyResult(setup, Number.NaN),
   );
 }
 
@@ -164,7 +185,7 @@ function distinct(setup: Setup, result: 'count' | 'list'): Reducer {
   const include = (seen: Map<unknown, Value>, value: Value): void => {
     const identity = identityOf(value);
     if (seen.has(identity)) return;
-    setup.meter.hold(MAP_ENTRY_BYTES + sizeOf(value) + (isList(value) ? 2 * sizeOf(identity) : 0));
+    setup.meter.hold(MAP_ENTRY_BYTES + sizeOf(value) + (typeof value === 'object' ? 2 * sizeOf(identity) : 0));
     seen.set(identity, value);
   };
   return withState(

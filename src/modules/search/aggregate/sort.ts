@@ -1,7 +1,6 @@
 /** SORTBY. */
 import { compareValues, type Row, sizeOf } from '../expression/value.js';
 import type { Meter } from './meter.js';
-import type { RowStream } from './streams.js';
 
 export interface SortColumn {
   readonly column: number;
@@ -17,40 +16,49 @@ interface Entry {
 const ENTRY_BYTES = 48;
 
 /**
- * Returns the first `count` rows in order, and holds at most twice as many. A missing value comes last in both
+ * Keeps the first `count` rows in order, and holds at most twice as many. A missing value comes last in both
  * directions. Equal rows keep their order, or with `reversesTies` get the opposite one.
  */
-export function topRows(
-  next: RowStream,
-  keys: readonly SortColumn[],
-  count: number,
-  reversesTies: boolean,
-  meter: Meter,
-): Row[] {
-  const compare = (a: Entry, b: Entry): number => {
-    for (const { column, sign } of keys) {
+export class TopRows {
+  private readonly entries: Entry[] = [];
+  private worst: Entry | undefined;
+  private position = 0;
+
+  constructor(
+    private readonly keys: readonly SortColumn[],
+    private readonly count: number,
+    private readonly reversesTies: boolean,
+    private readonly meter: Meter,
+  ) {}
+
+  add(row: Row): void {
+    const entry = { row, position: this.position++ };
+    if (this.worst !== undefined && this.compare(entry, this.worst) > 0) return;
+    this.meter.hold(ENTRY_BYTES + sizeOf(row));
+    if (this.entries.push(entry) < 2 * this.count) return;
+    this.trim();
+    this.worst = this.entries.at(-1);
+  }
+
+  sorted(): Row[] {
+    this.trim();
+    return this.entries.map(({ row }) => row);
+  }
+
+  private trim(): void {
+    const dropped = this.entries.sort((a, b) => this.compare(a, b)).splice(this.count);
+    for (const { row } of dropped) this.meter.release(ENTRY_BYTES + sizeOf(row));
+  }
+
+  private compare(a: Entry, b: Entry): number {
+    for (const { column, sign } of this.keys) {
       const x = a.row[column];
       const y = b.row[column];
-      meter.scan(typeof x === 'string' ? x.length : 0);
+      this.meter.scan(typeof x === 'string' ? x.length : 0);
       const isMissing = x === undefined || y === undefined;
       const order = isMissing ? Number(x === undefined) - Number(y === undefined) : sign * compareValues(x, y);
       if (order !== 0) return order;
     }
-    return reversesTies ? b.position - a.position : a.position - b.position;
-  };
-  const entries: Entry[] = [];
-  const release = ({ row }: Entry): void => meter.release(ENTRY_BYTES + sizeOf(row));
-  const trim = (): void => entries.sort(compare).splice(count).forEach(release);
-  let worst: Entry | undefined;
-  let position = 0;
-  for (let row = next(); row !== undefined; row = next()) {
-    const entry = { row, position: position++ };
-    if (worst !== undefined && compare(entry, worst) > 0) continue;
-    meter.hold(ENTRY_BYTES + sizeOf(row));
-    if (entries.push(entry) < 2 * count) continue;
-    trim();
-    worst = entries.at(-1);
+    return this.reversesTies ? b.position - a.position : a.position - b.position;
   }
-  trim();
-  return entries.map(({ row }) => row);
 }

@@ -1,6 +1,9 @@
 /** The steps of an aggregation as plain data, and their syntax. */
+import type { Profile } from '../../../base/profiles.js';
 import { type Arguments, fail, toInteger } from '../arguments.js';
 import { type Expression, MAX_EXPRESSION_BYTES, parseExpression } from '../expression/parser.js';
+import { UNLIMITED } from '../schema/settings.js';
+import type { Search } from '../search.js';
 import { lowerCase } from '../text/case.js';
 
 export interface SortKey {
@@ -14,6 +17,8 @@ export interface OrderStep {
   keys: SortKey[] | null;
   offset: number;
   count: number | null;
+  /** The name of the limit in FT.PROFILE, or null for none. Default: Pager/Limiter */
+  stage?: string | null;
 }
 
 export interface Reduction {
@@ -39,27 +44,53 @@ export type Step =
 export interface Aggregation {
   readonly steps: Step[];
   addScores: boolean;
+  /** Whether an expression may call `matched_terms`. */
+  usesTerms: boolean;
+  /** Each row of the result starts with the value of its first sort key. */
+  withSortKeys: boolean;
+  /** LIMIT reads the rows after its last one too, so that they are counted. */
+  countsAll: boolean;
+  /** The name of a property must start with `@` or `$` in every step. */
+  needsPrefixes: boolean;
   /** The length of all expressions, which is limited and bounds the time for one row. */
   expressionBytes: number;
 }
 
 export const MAX_STEPS = 1024;
-const MAX_SORT_KEYS = 8;
+export const MAX_SORT_KEYS = 8;
+/** SORTBY without MAX or LIMIT. */
+export const DEFAULT_SORTED_ROWS = 10;
+export const EMPTY_PAGE_WITH_OFFSET = 'The `offset` of the LIMIT must be 0 when `num` is 0';
 
-export const createAggregation = (): Aggregation => ({ steps: [], addScores: false, expressionBytes: 0 });
+export const createAggregation = (): Aggregation => ({
+  steps: [],
+  addScores: false,
+  usesTerms: false,
+  withSortKeys: false,
+  countsAll: false,
+  needsPrefixes: false,
+  expressionBytes: 0,
+});
 export const withoutAt = (name: string): string => (name[0] === '@' ? name.slice(1) : name);
 
-/** Consumes one step. Returns false if the next argument starts none. `maxCount` is the largest LIMIT. */
-export function readStep(reader: Arguments, aggregation: Aggregation, maxCount: number): boolean {
+export function checkPrefix(name: string, clause: string): void {
+  if (name[0] !== '@' && name[0] !== '$')
+    fail(`Missing prefix: name requires '@' prefix, JSON path require '$' prefix, got: ${name} in ${clause}`);
+}
+
+/** Consumes one step. Returns false if the next argument starts none. */
+export function readStep(reader: Arguments, aggregation: Aggregation, search: Search): boolean {
   const { steps } = aggregation;
-  if (reader.accept('LOAD')) readLoad(reader, steps);
+  const { profile } = search.context.engine;
+  if (reader.accept('LOAD')) readLoad(reader, aggregation, profile);
   else if (reader.accept('GROUPBY')) steps.push(readGroup(reader));
-  else if (reader.accept('SORTBY')) readSort(reader, orderStep(steps));
-  else if (reader.accept('LIMIT')) readLimit(reader, orderStep(steps), maxCount);
+  else if (reader.accept('SORTBY')) readSort(reader, orderStep(steps), aggregation, profile);
+  else if (reader.accept('LIMIT')) readLimit(reader, orderStep(steps), search);
   else if (reader.accept('ADDSCORES')) aggregation.addScores = true;
-  else if (reader.accept('FILTER')) steps.push({ kind: 'filter', expression: readExpression(reader, aggregation) });
+  else if (reader.accept('FILTER'))
+    steps.push({ kind: 'filter', expression: readExpression(reader, aggregation, profile) });
   else if (reader.accept('APPLY')) {
-    const expression = readExpression(reader, aggregation);
+    const expression = readExpression(reader, aggregation, profile);
     const name = reader.accept('AS') ? reader.next('AS needs argument') : reader.args[reader.at - 1];
     steps.push({ kind: 'apply', expression, name });
   } else return false;
@@ -71,21 +102,25 @@ function checkCount(count: number, what: string): void {
   if (count > MAX_STEPS) fail(`An aggregation is limited to ${MAX_STEPS} ${what}`);
 }
 
-function readExpression(reader: Arguments, aggregation: Aggregation): Expression {
+function readExpression(reader: Arguments, aggregation: Aggregation, profile: Profile): Expression {
   const source = reader.text('APPLY/FILTER');
   aggregation.expressionBytes += source.length;
   if (aggregation.expressionBytes > MAX_EXPRESSION_BYTES)
     fail(`An aggregation is limited to ${MAX_EXPRESSION_BYTES} bytes of expressions`);
-  return parseExpression(source);
+  aggregation.usesTerms ||= source.toLowerCase().includes('matched_terms');
+  return parseExpression(source, profile);
 }
 
-function readLoad(reader: Arguments, steps: Step[]): void {
+function readLoad(reader: Arguments, { steps, needsPrefixes }: Aggregation, profile: Profile): void {
   if (reader.accept('*')) {
     steps.push({ kind: 'load-all' });
     return;
   }
+  if (profile.searchAggregateErrors && !reader.done && Number.isNaN(toInteger(reader.peek())))
+    fail('Bad arguments for LOAD: Expected number of fields or `*`');
   const list = reader.list('LOAD');
   for (let i = 0; i < list.length && steps.length <= MAX_STEPS; i++) {
+    if (needsPrefixes) checkPrefix(list[i], 'LOAD');
     const path = withoutAt(list[i]);
     const name = list[i + 1]?.toUpperCase() === 'AS' ? list[(i += 2)] : path;
     steps.push({ kind: 'load', path, name: name ?? fail('LOAD path AS name - must be accompanied with NAME') });
@@ -117,23 +152,39 @@ function orderStep(steps: Step[]): OrderStep {
   return step;
 }
 
-function readSort(reader: Arguments, step: OrderStep): void {
+function readSort(reader: Arguments, step: OrderStep, { needsPrefixes }: Aggregation, profile: Profile): void {
   if (step.keys !== null) fail('Multiple SORTBY steps are not allowed. Sort multiple fields in a single step');
-  const keys: SortKey[] = (step.keys = []);
-  for (const word of reader.list('SORTBY')) {
-    if (word[0] === '@') keys.push({ name: word.slice(1), isDescending: false });
-    else if (keys.length === 0 || !['ASC', 'DESC'].includes(word.toUpperCase()))
-      fail(`MISSING ASC or DESC after sort field (${word})`);
-    else keys.push({ name: keys.pop()!.name, isDescending: word.toUpperCase() === 'DESC' });
-    if (keys.length > MAX_SORT_KEYS) fail(`Cannot sort by more than ${MAX_SORT_KEYS} fields`);
-  }
+  const words = reader.list('SORTBY');
+  if (needsPrefixes) for (const word of words) if (!isDirection(word)) checkPrefix(word, 'SORTBY');
+  const keys = sortKeysOf(words);
+  if (keys.length > MAX_SORT_KEYS) fail(`Cannot sort by more than ${MAX_SORT_KEYS} fields`);
+  step.keys = keys.length === 0 && profile.searchAggregateCounts ? null : keys;
   if (reader.accept('MAX')) step.count = reader.unsigned('MAX') || null;
 }
 
-function readLimit(reader: Arguments, step: OrderStep, maxCount: number): void {
+const isDirection = (word: string): boolean => ['ASC', 'DESC'].includes(word.toUpperCase());
+
+/** Stops after the first key that exceeds the limit. */
+export function sortKeysOf(words: readonly string[]): SortKey[] {
+  const keys: SortKey[] = [];
+  for (const word of words) {
+    if (word[0] === '@') keys.push({ name: word.slice(1), isDescending: false });
+    else if (keys.length === 0 || !isDirection(word)) fail(`MISSING ASC or DESC after sort field (${word})`);
+    else keys.push({ name: keys.pop()!.name, isDescending: word.toUpperCase() === 'DESC' });
+    if (keys.length > MAX_SORT_KEYS) break;
+  }
+  return keys;
+}
+
+function readLimit(reader: Arguments, step: OrderStep, search: Search): void {
   if (reader.left < 2) fail('LIMIT requires two arguments');
   step.offset = toInteger(reader.next());
   step.count = toInteger(reader.next());
   if (!(step.offset >= 0 && step.count >= 0)) fail('LIMIT needs two numeric arguments');
-  if (step.count > maxCount) fail(`LIMIT exceeds maximum of ${maxCount}`);
+  const maxCount = search.limit('search-max-aggregate-results');
+  const maxOffset = search.limit('search-max-search-results');
+  const isStrict = search.context.engine.profile.searchAggregateErrors;
+  if (isStrict && step.count === 0 && step.offset > 0) fail(EMPTY_PAGE_WITH_OFFSET);
+  if (step.count > maxCount && (isStrict || maxCount !== UNLIMITED)) fail(`LIMIT exceeds maximum of ${maxCount}`);
+  if (isStrict && step.offset > maxOffset) fail(`OFFSET exceeds maximum of ${maxOffset}`);
 }

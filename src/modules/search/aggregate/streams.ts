@@ -14,20 +14,32 @@ export function apply(next: RowStream, evaluate: Evaluator, column: number): Row
   };
 }
 
-export function filter(next: RowStream, evaluate: Evaluator): RowStream {
+export function filter(next: RowStream, evaluate: Evaluator, dropped: () => void): RowStream {
   return () => {
     let row = next();
-    while (row !== undefined && !isTrue(evaluate(row))) row = next();
+    for (; row !== undefined && !isTrue(evaluate(row)); row = next()) dropped();
     return row;
   };
 }
 
-/** An empty page reads all rows, because `LIMIT 0 0` asks for their number. */
-export function page(next: RowStream, start: number, end: number): RowStream {
-  let position = 0;
+/**
+ * `state.position` counts the rows that LIMIT has skipped or passed on. An empty page reads all rows, because
+ * `LIMIT 0 0` asks for their number.
+ */
+export function page(
+  next: RowStream,
+  start: number,
+  end: number,
+  state: { position: number },
+  readsAll: boolean,
+): RowStream {
   return () => {
-    for (; position < start || start === end; position++) if (next() === undefined) return undefined;
-    return position++ < end ? next() : undefined;
+    while (state.position < end) {
+      const row = next();
+      if (row === undefined || state.position++ >= start) return row;
+    }
+    if (readsAll || start === end) while (next() !== undefined);
+    return undefined;
   };
 }
 

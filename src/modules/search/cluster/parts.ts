@@ -3,7 +3,7 @@ import type { ShardScope } from '../../shards/responder.js';
 import type { Asking } from '../../shards/shards.js';
 import { fail } from '../arguments.js';
 import { checkIndex } from '../commands/permissions.js';
-import { Profiler } from '../execution/profiler.js';
+import { createProfiler } from '../commands/profile.js';
 import type { Statistics } from '../execution/scope.js';
 import { SETTINGS } from '../schema/settings.js';
 import type { Search } from '../search.js';
@@ -30,10 +30,11 @@ export function* collect<T>(
   args: string[],
   statistics: Statistics | null = null,
   keys?: readonly string[],
+  listsKeys = false,
 ): Asking<T[]> {
   const settings = Object.fromEntries(SHARED_SETTINGS.map((name) => [name, search.setting(name)]));
-  const options = { resp: session.resp, profile: profile?.detail ?? null, settings };
-  const question: PartQuestion = { kind: 'part', part: part.name, args, statistics, keys, ...options };
+  const options = { resp: session.resp, profile: profile?.detail ?? null, isNewerProfile: profile?.isNewer, settings };
+  const question: PartQuestion = { kind: 'part', part: part.name, args, statistics, keys, listsKeys, ...options };
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
     const answers = yield* cluster.askAll<PartAnswer<T>>(question, part.access);
     if (answers.every(({ value }) => value.version === answers[0].value.version)) {
@@ -75,12 +76,13 @@ export function answerPart<T>(search: Search, part: Part<T>, question: PartQuest
     statistics,
   });
   search.borrowedSettings = question.settings;
-  search.profiler = profile === null ? null : new Profiler(search.context.host, profile === 'limited', resp);
+  const style = { isLimited: profile === 'limited', isNewer: question.isNewerProfile ?? false };
+  search.profiler = profile === null ? null : createProfiler(search, style, resp);
   try {
     if (part.needsPrefixes || profile !== null) checkIndex(search, args[1], keys.readable ?? null);
     return {
       version,
-      value: part.run({ search, args, resp, scope, keys: question.keys }),
+      value: part.run({ search, args, resp, scope, keys: question.keys, listsKeys: question.listsKeys }),
       report: search.profiler?.report(),
     };
   } catch (error) {

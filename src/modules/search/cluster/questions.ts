@@ -4,6 +4,7 @@ import type { Session } from '../../../commands/handler.js';
 import type { Scope, Statistics } from '../execution/scope.js';
 import type { Search } from '../search.js';
 import type { Change, ItemState } from './catalog-copy.js';
+import type { Table } from './tables.js';
 
 export interface PartQuestion {
   readonly kind: 'part';
@@ -14,9 +15,23 @@ export interface PartQuestion {
   readonly statistics: Statistics | null;
   /** The documents whose fields the coordinator needs. Default: all. */
   readonly keys?: readonly string[] | undefined;
+  /** Asks for the keys of the matches instead of their values. A coordinator of an earlier release omits it. */
+  readonly listsKeys?: boolean;
   readonly profile: 'full' | 'limited' | null;
+  /** Whether the report has the layout of Search 8. */
+  readonly isNewerProfile?: boolean | undefined;
   /** The coordinator's settings apply on all shards, so that these agree on the dialect, scorer and order. */
   readonly settings: Readonly<Record<string, number | string>>;
+}
+
+/** FT.CURSOR, for the node that holds the cursor. */
+export interface CursorQuestion {
+  readonly kind: 'cursor';
+  readonly args: readonly string[];
+  readonly resp: number;
+  readonly owner: string;
+  /** The documents that the holder has asked for, or null at first. A node of an earlier release omits it. */
+  readonly loaded?: { readonly position: number; readonly keyCount: number; readonly tables: readonly Table[] } | null;
 }
 
 export type Question =
@@ -28,13 +43,14 @@ export type Question =
   | { readonly kind: 'adopt'; readonly states: readonly ItemState[] }
   | { readonly kind: 'change'; readonly args: readonly string[] }
   | { readonly kind: 'repeat'; readonly change: Change }
-  | { readonly kind: 'cursor'; readonly args: readonly string[]; readonly resp: number; readonly owner: string };
+  | CursorQuestion;
 
 export interface PartContext {
   readonly search: Search;
   readonly args: string[];
   readonly resp: number;
   readonly keys?: PartQuestion['keys'];
+  readonly listsKeys?: boolean | undefined;
   scope(options?: { readonly timeoutMs: number | null }): Scope;
 }
 
@@ -53,7 +69,11 @@ export interface Coordinator {
   readonly cluster: Asker<Question>;
   readonly session: Session;
   /** Set by FT.PROFILE. `reports` gets one entry for each shard. */
-  readonly profile?: { readonly detail: 'full' | 'limited'; reports: [node: string, report: unknown][] };
+  readonly profile?: {
+    readonly detail: 'full' | 'limited';
+    readonly isNewer: boolean;
+    reports: [node: string, report: unknown][];
+  };
 }
 
 export type ClusterCommand = (coordinator: Coordinator, args: string[]) => Asking<WriteReply>;

@@ -9,6 +9,7 @@ import { double, type ReplyValue, record, simple, writeValue } from '../reply-va
 import { type CheckedWord, checkSpelling } from '../spelling/corrections.js';
 import { parseSpellcheck, spellingReply } from '../spelling/spellcheck.js';
 import { searchEverywhere } from './hits.js';
+import { hybridEverywhere } from './hybrid.js';
 import { collect } from './parts.js';
 import type { Coordinator, Part, PartContext } from './questions.js';
 import { aggregateEverywhere } from './rows.js';
@@ -84,27 +85,40 @@ export function* spellcheckEverywhere(coordinator: Coordinator, args: string[]):
   return (reply) => writeValue(reply, spellingReply(shards[0], words, documents, reply.resp === 3));
 }
 
+const PROFILED = { SEARCH: searchEverywhere, AGGREGATE: aggregateEverywhere, HYBRID: hybridEverywhere };
+
 export function* profileEverywhere(coordinator: Coordinator, args: string[]): Asking<WriteReply> {
-  const { host } = coordinator.search.context;
-  const { command, isLimited, queryArgs } = parseProfile(args);
-  const profile: Coordinator['profile'] = { detail: isLimited ? 'limited' : 'full', reports: [] };
+  const { search, session } = coordinator;
+  const { host } = search.context;
+  const request = parseProfile(search, args);
+  const { command, isLimited, isNewer, queryArgs } = request;
+  const profile: Coordinator['profile'] = { detail: isLimited ? 'limited' : 'full', isNewer, reports: [] };
   const startedAt = host.monotonicMs();
-  const write = yield* (command === 'SEARCH' ? searchEverywhere : aggregateEverywhere)(
-    { ...coordinator, profile },
-    queryArgs,
-  );
-  const fields = {
-    'Total profile time': double(host.monotonicMs() - startedAt),
-    Shards: { map: profile.reports.flat() as ReplyValue[] },
-  };
-  const pairs = Object.entries(fields).map(([name, value]) => [simple(name), value]);
+  const write = yield* PROFILED[command]({ ...coordinator, profile }, queryArgs);
+  const time = double(host.monotonicMs() - startedAt);
+  const reports = profile.reports as [string, ReplyValue][];
+  const fields = { 'Total profile time': time, Shards: { map: reports.flat() } };
+  const older =
+    session.resp === 3 ? record(fields) : Object.entries(fields).map(([name, value]) => [simple(name), value]);
+  const newer = record({
+    Shards: reports.map(([node, report]) => ({ map: [simple('Shard ID'), node, ...membersOf(report)] })),
+    Coordinator: record({
+      'Total profile time': search.setting('search-_print-profile-clock') ? time : undefined,
+      Warning: [simple('None')],
+    }),
+  });
   return (reply) =>
     replyProfile(
       reply,
+      request,
       () => write(reply),
-      () => (reply.resp === 3 ? record(fields) : pairs),
+      () => (isNewer ? newer : older),
     );
 }
+
+/** The report of a shard of an earlier release may be a list. */
+const membersOf = (report: ReplyValue): readonly ReplyValue[] =>
+  Array.isArray(report) ? [simple('Profile'), report] : (report as { map: ReplyValue[] }).map;
 
 const viewOf = ({ search, args, scope }: PartContext): IndexView =>
   new IndexView(search, search.open(args[1], 'Unknown Index name'), scope());

@@ -5,72 +5,151 @@
 import type { Asking, WriteReply } from '../../shards/shards.js';
 import type { Source } from '../aggregate/columns.js';
 import type { Aggregation } from '../aggregate/steps.js';
-import { checkArity } from '../arguments.js';
-import { createPipeline, parseAggregate, replyAggregate } from '../commands/aggregate.js';
-import type { FieldReader, FieldValue, RowSource } from '../execution/row-source.js';
-import { openRows } from '../execution/rows.js';
-import type { Budget, Statistics } from '../execution/scope.js';
+import { UnreadKeys } from '../aggregate/unread.js';
+import { checkArity, fail } from '../arguments.js';
+import { replyAggregate } from '../commands/aggregate.js';
+import {
+  type AggregatePlan,
+  checkFormat,
+  createPipeline,
+  mayStream,
+  parseAggregate,
+} from '../commands/aggregate-plan.js';
+import { addRows, openStream, ownerOf, useCursor, wantedKeys, writePage } from '../commands/cursor.js';
+import type { FieldReader, RowSource } from '../execution/row-source.js';
+import { openRows, rowsOfKeys } from '../execution/rows.js';
+import type { Statistics } from '../execution/scope.js';
 import { sizeOf, type Value } from '../expression/value.js';
-import type { IndexDefinition } from '../schema/definition.js';
+import type { Search } from '../search.js';
+import { INTERNAL_SESSION } from './catalog-copy.js';
 import { knnOf, statisticsOf } from './hits.js';
 import { collect, collectStatistics } from './parts.js';
-import type { Coordinator, Part } from './questions.js';
+import type { Coordinator, CursorQuestion, Part } from './questions.js';
+import { asText, MergedRows, type Table } from './tables.js';
 
 type Readers = Map<string, () => Value | undefined>;
 
-/** The matches of one shard, ordered by `distance` and then by `tie`. */
-interface Table {
-  readonly definition: IndexDefinition;
-  readonly distanceNames: readonly string[];
-  /** The K of KNN, or infinity. */
-  readonly k: number;
-  readonly columns: readonly string[];
-  /** Row after row. */
-  readonly values: readonly (Value | undefined)[];
-}
-
-const usesTerms = (args: readonly string[]): boolean => args.some((arg) => arg.toLowerCase().includes('matched_terms'));
+/** The bytes of the reply, or the documents that the holder of the cursor needs first. */
+type CursorAnswer = string | { readonly args: string[]; readonly position: number; readonly keys: readonly string[] };
 
 export function* aggregateEverywhere(coordinator: Coordinator, args: string[]): Asking<WriteReply> {
   const { search, session } = coordinator;
   checkArity(args, 3);
   const plan = parseAggregate(search, args);
-  const usesStatistics = plan.aggregation.addScores || usesTerms(args);
-  const statistics = usesStatistics ? yield* collectStatistics(coordinator, STATISTICS, args) : null;
-  const tables = yield* collect(coordinator, ROWS, args, statistics);
+  const { addScores, usesTerms } = plan.aggregation;
+  const statistics = addScores || usesTerms ? yield* collectStatistics(coordinator, STATISTICS, args) : null;
+  let tables = yield* collect(coordinator, ROWS, args, statistics, undefined, mayStream(plan));
   const [{ definition }] = tables;
+  checkFormat(plan, definition, session.resp);
+  const listing = tables.filter(({ columns }) => columns.includes('key'));
+  if (listing.length === tables.length) return yield* streamEverywhere(coordinator, plan, args, tables);
+  // A shard of an earlier release has sent its values.
+  if (listing.length > 0) tables = yield* collect(coordinator, ROWS, args, statistics);
   const { budget } = search.scopeOf(session, plan.query);
-  const result = createPipeline(search, definition, plan.aggregation, new MergedRows(tables, budget), budget).run();
+  const result = createPipeline(search, definition, plan, new MergedRows(tables, budget), budget).run();
   return (reply) => replyAggregate(search, definition.name, plan, result, reply, session);
 }
+
+function* streamEverywhere(
+  coordinator: Coordinator,
+  plan: AggregatePlan,
+  args: string[],
+  tables: readonly Table[],
+): Asking<WriteReply> {
+  const { search, session } = coordinator;
+  const { name } = tables[0].definition;
+  const { budget } = search.scopeOf(session, plan.query);
+  const keys: string[] = [];
+  for (const rows = new MergedRows(tables, budget); rows.next(); )
+    budget.allocate(sizeOf((keys[keys.length] = rows.key())));
+  const { id } = openStream(search, name, plan, args, new UnreadKeys(keys, null), session);
+  try {
+    return yield* cursorEverywhere(coordinator, ['FT.CURSOR', 'READ', name, String(id)], search.shards.cluster!.myId);
+  } catch (error) {
+    search.cursors.delete(id);
+    throw error;
+  }
+}
+
+/**
+ * FT.CURSOR. The holder of a cursor cannot wait for other shards while it answers, so it names the keys that it needs,
+ * and this node fetches their values. The shards keep no state.
+ */
+export function* cursorEverywhere(coordinator: Coordinator, args: string[], holder: string): Asking<WriteReply> {
+  const { cluster, session } = coordinator;
+  const question: CursorQuestion = { kind: 'cursor', args, resp: session.resp, owner: ownerOf(session), loaded: null };
+  let answer = yield* cluster.ask<CursorAnswer>(holder, question);
+  while (typeof answer !== 'string') {
+    const { position, keys } = answer;
+    const tables = yield* collect(coordinator, ROWS, answer.args, null, keys);
+    answer = yield* cluster.ask<CursorAnswer>(holder, {
+      ...question,
+      loaded: { position, keyCount: keys.length, tables },
+    });
+  }
+  const bytes = Buffer.from(answer, 'latin1');
+  return (reply) => reply.rawBytes(bytes);
+}
+
+export function answerCursor(search: Search, { args, resp, owner, loaded }: CursorQuestion): CursorAnswer {
+  let wanted: CursorAnswer | undefined;
+  const bytes = search.cluster.copy.render(resp, (reply) => {
+    const open = useCursor(search, args, reply, owner);
+    if (open === null) return;
+    const { id, cursor } = open;
+    // Another client may have read the cursor meanwhile.
+    if (loaded && loaded.position === cursor.unread?.keys.position) {
+      const { tables, keyCount } = loaded;
+      if (!tables.every(({ columns }) => columns.includes('place'))) fail(NEEDS_UPGRADE);
+      const { budget } = search.scopeOf(INTERNAL_SESSION, cursor.unread.plan.query);
+      addRows(search, open, keyCount, new MergedRows(tables, budget), tables[0].definition, budget);
+    }
+    const keys = wantedKeys(cursor);
+    if (keys === null) return writePage(search, id, cursor, reply);
+    if (loaded === undefined) fail(NEEDS_UPGRADE);
+    wanted = { args: cursor.unread!.args, position: cursor.unread!.keys.position, keys };
+  });
+  return wanted ?? bytes;
+}
+
+const NEEDS_UPGRADE = 'ERR A node of an earlier release cannot serve this cursor. Open it again.';
 
 const STATISTICS: Part<Statistics> = {
   name: 'aggregate-statistics',
   run: (context) => statisticsOf(context, parseAggregate(context.search, context.args).query),
 };
 
+/** Sends the values of all matches, the keys of all matches (`listsKeys`), or the values of chosen `keys`. */
 const ROWS: Part<Table> = {
   name: 'rows',
-  run({ search, args, scope: scopeOf }) {
-    const { query, aggregation } = parseAggregate(search, args);
+  run({ search, args, scope: scopeOf, keys, listsKeys }) {
+    const plan = parseAggregate(search, args);
+    const { query, aggregation } = plan;
     const index = search.open(args[1]);
     const scope = scopeOf(query);
-    const source = openRows(search, index, query, scope);
+    const source = keys ? rowsOfKeys(search, index, query, scope, keys, null) : openRows(search, index, query, scope);
     const knn = knnOf(search, index, query);
     const readers: Readers = new Map();
-    readers.set('tie', search.setting('search-tie-order') === 'key' ? () => source.key() : () => source.stamp());
+    if (keys !== undefined) {
+      const places = new Map(keys.map((key, i) => [key, i]));
+      readers.set('place', () => places.get(source.key()));
+      index.usage.count--; // a cursor is one use
+    } else readers.set('tie', search.setting('search-tie-order') === 'key' ? () => source.key() : () => source.stamp());
     if (knn !== null) readers.set('distance', source.stored(knn.distanceName!)!);
-    if (aggregation.addScores) readers.set('score', () => source.score());
-    if (usesTerms(args)) readers.set('terms', () => source.matchedTerms());
-    if (aggregation.steps.some(({ kind }) => kind === 'load-all')) readers.set('all', () => source.loadAll());
-    createPipeline(search, index.definition, aggregation, recording(source, readers), scope.budget);
+    const requested: Readers = new Map();
+    if (aggregation.addScores) requested.set('score', () => source.score());
+    if (aggregation.usesTerms) requested.set('terms', () => source.matchedTerms());
+    if (aggregation.steps.some(({ kind }) => kind === 'load-all')) requested.set('all', () => source.loadAll());
+    createPipeline(search, index.definition, plan, recording(source, requested), scope.budget);
+    if (listsKeys && !source.usesVectors) readers.set('key', () => source.key());
+    else for (const [column, read] of requested) readers.set(column, read);
 
     const values: (Value | undefined)[] = [];
     for (let left = rowsNeeded(aggregation); left > 0 && source.next(); left--)
       for (const read of readers.values()) {
         const value = read();
         scope.budget.allocate(sizeOf(value));
-        values.push(value);
+        values.push(listsKeys === undefined ? asText(value) : value);
       }
     const k = knn?.k ?? Number.POSITIVE_INFINITY;
     return {
@@ -84,9 +163,9 @@ const ROWS: Part<Table> = {
 };
 
 /** A LIMIT ends the reading of documents, unless a step before it drops, sorts or groups rows. */
-function rowsNeeded({ steps }: Aggregation): number {
+function rowsNeeded({ steps, countsAll }: Aggregation): number {
   const step = steps.find(({ kind }) => kind === 'order' || kind === 'filter' || kind === 'group');
-  return step?.kind === 'order' && step.keys === null && step.count
+  return step?.kind === 'order' && step.keys === null && step.count && !countsAll
     ? step.offset + step.count + 1
     : Number.POSITIVE_INFINITY;
 }
@@ -106,67 +185,6 @@ function recording(source: RowSource, readers: Readers): Source {
     loadAll: () => source.loadAll(),
     matchedTerms: () => source.matchedTerms(),
   };
-}
-
-interface Position {
-  readonly values: Table['values'];
-  at: number;
-}
-
-class MergedRows implements Source {
-  readonly distanceNames: readonly string[];
-  readonly score: () => number;
-  readonly loadAll: () => string[];
-  readonly matchedTerms: () => string[];
-  private readonly columns: readonly string[];
-  private readonly order: readonly number[];
-  private readonly positions: readonly Position[];
-  private current: Position | null = null;
-  private left: number;
-
-  constructor(
-    tables: readonly Table[],
-    private readonly budget: Budget,
-  ) {
-    [{ distanceNames: this.distanceNames, columns: this.columns, k: this.left }] = tables;
-    this.positions = tables.map(({ values }) => ({ values, at: 0 }));
-    this.order = ['distance', 'tie'].map((name) => this.columns.indexOf(name)).filter((column) => column >= 0);
-    this.score = this.reader('score');
-    this.loadAll = this.reader('all');
-    this.matchedTerms = this.reader('terms');
-  }
-
-  next(): boolean {
-    this.budget.spend(8 * this.positions.length);
-    if (this.current !== null) this.current.at += this.columns.length;
-    this.current = null;
-    for (const position of this.positions)
-      if (position.at < position.values.length && (this.current === null || this.precedes(position, this.current)))
-        this.current = position;
-    return this.current !== null && this.left-- > 0;
-  }
-
-  stored(name: string): FieldReader | undefined {
-    return this.columns.includes(`stored ${name}`) ? this.reader(`stored ${name}`) : undefined;
-  }
-
-  loader(path: string): FieldReader {
-    return this.reader(`loaded ${path}`);
-  }
-
-  private reader<T>(name: string): () => T {
-    const column = this.columns.indexOf(name);
-    return () => this.current!.values[this.current!.at + column] as T;
-  }
-
-  private precedes(a: Position, b: Position): boolean {
-    for (const column of this.order) {
-      const x = a.values[a.at + column] as FieldValue;
-      const y = b.values[b.at + column] as FieldValue;
-      if (x !== y) return x < y;
-    }
-    return false;
-  }
 }
 
 export const AGGREGATE_PARTS = [STATISTICS, ROWS];

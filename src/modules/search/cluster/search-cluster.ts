@@ -5,10 +5,11 @@ import { FLAG } from '../../../commands/row.js';
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import type { ShardScope } from '../../shards/responder.js';
-import type { Asker, Asking, WriteReply } from '../../shards/shards.js';
+import type { Asker, Asking } from '../../shards/shards.js';
 import { isCursorOf } from '../aggregate/cursors.js';
 import { fail } from '../arguments.js';
-import { ftAggregate, ftCursor, ownerOf, useCursor } from '../commands/aggregate.js';
+import { ftAggregate } from '../commands/aggregate.js';
+import { ftCursor } from '../commands/cursor.js';
 import { ftCreate } from '../commands/definitions.js';
 import { ftAdd } from '../commands/documents.js';
 import { ftDrop } from '../commands/drop.js';
@@ -27,7 +28,7 @@ import { CHANGE_PARTS, changeEverywhere, createEverywhere, dropEverywhere, expir
 import { SEARCH_PARTS, searchEverywhere } from './hits.js';
 import { HYBRID_PARTS, hybridEverywhere } from './hybrid.js';
 import { answerPart } from './parts.js';
-import type { ClusterCommand, Coordinator, Part, Question } from './questions.js';
+import type { ClusterCommand, Part, Question } from './questions.js';
 import {
   infoEverywhere,
   profileEverywhere,
@@ -35,7 +36,7 @@ import {
   spellcheckEverywhere,
   tagValuesEverywhere,
 } from './reports.js';
-import { AGGREGATE_PARTS, aggregateEverywhere } from './rows.js';
+import { AGGREGATE_PARTS, aggregateEverywhere, answerCursor, cursorEverywhere } from './rows.js';
 import { pull } from './synchronize.js';
 import { isDeleted } from './versions.js';
 
@@ -82,7 +83,8 @@ export class SearchCluster {
     const { search } = this;
     const { shards } = search;
     if (handler === ftDictChange && args[1] === VERSIONS_DICTIONARY) fail('ERR This dictionary is reserved');
-    const command = handler === ftCursor ? this.forwardingOf(args) : shards.isNeeded(session) && COMMANDS.get(handler);
+    const command =
+      handler === ftCursor ? this.forwardingOf(args, session) : shards.isNeeded(session) && COMMANDS.get(handler);
     const { name, flags } = session.node.table.commands[request.command]!;
     if (command) {
       args[0] = name.toUpperCase();
@@ -92,21 +94,15 @@ export class SearchCluster {
     else handler(search, args, reply, session);
   }
 
-  /** Clients send FT.CURSOR to any node, but the rows are on the one that ran FT.AGGREGATE. */
-  private forwardingOf(args: readonly string[]): ClusterCommand | null {
-    const { myId, view } = this.search.shards.cluster!;
+  /** Clients send FT.CURSOR to any node, but the cursor is on the one that ran FT.AGGREGATE. */
+  private forwardingOf(args: string[], session: Session): ClusterCommand | null {
+    const { shards, cursors } = this.search;
+    const { myId, view } = shards.cluster!;
     const cursor = Number(args[3]);
-    const holder = view.table.all().find(({ id }) => isCursorOf(cursor, id));
-    if (holder === undefined || isCursorOf(cursor, myId)) return null;
-    return function* ({ cluster, session }: Coordinator): Asking<WriteReply> {
-      const bytes = yield* cluster.ask<string>(holder.id, {
-        kind: 'cursor',
-        args,
-        resp: session.resp,
-        owner: ownerOf(session),
-      });
-      return (reply) => reply.rawBytes(Buffer.from(bytes, 'latin1'));
-    };
+    const holder = isCursorOf(cursor, myId) ? myId : view.table.all().find(({ id }) => isCursorOf(cursor, id))?.id;
+    const loadsRows = cursors.hasUnread(cursor) && args[1].toUpperCase() === 'READ' && shards.isNeeded(session);
+    if (!loadsRows && (holder === undefined || holder === myId)) return null;
+    return (coordinator) => cursorEverywhere(coordinator, args, loadsRows ? myId : holder!);
   }
 
   answer(question: Question, scope: ShardScope): unknown {
@@ -133,7 +129,7 @@ export class SearchCluster {
       case 'repeat':
         return copy.repeat(question.change);
       case 'cursor':
-        return copy.render(question.resp, (reply) => useCursor(search, question.args, reply, question.owner));
+        return answerCursor(search, question);
     }
   }
 

@@ -141,10 +141,12 @@ function parseAddition(args: readonly string[], definition: IndexDefinition, may
 
 /** Evaluates IF on the key that the index's reader has open. */
 function holds(condition: string, index: SearchIndex, budget: Budget): boolean {
-  const meter = new Meter(budget);
+  const { profile } = index.context.engine;
+  const meter = new Meter(budget, profile);
   const row: Row = [];
-  const evaluate = compileExpression(parseExpression(condition), {
+  const evaluate = compileExpression(parseExpression(condition, profile), {
     environment: meter,
+    checksCalls: false,
     matchedTermsColumn: () => undefined,
     columnOf(name) {
       const target = index.field(name);

@@ -2,7 +2,6 @@
 import type { Session } from '../../../commands/handler.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import type { KeyPermission } from '../../module.js';
-import { MAX_CURSORS_PER_INDEX } from '../aggregate/cursors.js';
 import { checkArity } from '../arguments.js';
 import { IndexView } from '../execution/index-view.js';
 import type { Scope } from '../execution/scope.js';
@@ -66,7 +65,7 @@ export function describeIndex(
     cursor_stats: record({
       global_idle: search.cursors.size,
       global_total: search.cursors.size,
-      index_capacity: MAX_CURSORS_PER_INDEX,
+      index_capacity: search.limit('search-index-cursor-limit'),
       index_total: search.cursors.countOf(index.definition.name),
     }),
     stopwords_list: definition.stopWords ?? undefined,

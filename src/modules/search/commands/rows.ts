@@ -1,6 +1,7 @@
 /** The command table rows of Search. See row.ts for the columns. As in Redis 8, the name of an index is not a key. */
 import type { Row } from '../../../commands/row.js';
-import { ftAggregate, ftCursor } from './aggregate.js';
+import { ftAggregate } from './aggregate.js';
+import { ftCursor } from './cursor.js';
 import { ftHybrid } from '../hybrid/command.js';
 import { ftSpellcheck } from '../spelling/spellcheck.js';
 import { ftDump } from '../storage/dump.js';

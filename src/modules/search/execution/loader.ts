@@ -1,5 +1,6 @@
 /** Reads the values of matches: distances, SORTABLE columns, and fields of the keys. */
 import { ARRAY, isNumber, OBJECT, STRING } from '../../json/document/slots.js';
+import type { JsonValue } from '../expression/value.js';
 import { parseNumber } from '../number-text.js';
 import { type KeyReader, ValuePath } from '../index/key-reader.js';
 import type { ReplyValue } from '../reply-value.js';
@@ -21,6 +22,13 @@ export function contentOfHash(reader: KeyReader, definition: IndexDefinition, bu
     if (name !== languageField && name !== scoreField && name !== payloadField) fields.push(name, reader.text(value));
   });
   return fields;
+}
+
+/** The first element of a JSON array, or any other value itself. */
+function firstElement(reader: KeyReader, s: number): FieldValue | null | undefined {
+  const { slots, arrays } = reader.json;
+  if (slots.type(s) !== ARRAY) return reader.scalar(s);
+  return arrays.length(s) === 0 ? undefined : reader.scalar(arrays.at(s, 0));
 }
 
 export class Loader {
@@ -57,27 +65,40 @@ export class Loader {
     const path = this.pathOf(name);
     return (doc) => {
       const reader = this.open(doc);
-      const { slots, arrays } = reader.json;
       const [s] = reader.matches(path, 1);
-      if (s === undefined) return undefined;
-      if (slots.type(s) !== ARRAY) return reader.scalar(s);
-      return arrays.length(s) === 0 ? undefined : reader.scalar(arrays.at(s, 0));
+      return s === undefined ? undefined : firstElement(reader, s);
     };
   }
 
   /** The reader of a distance, a schema field, a hash field, a JSONPath or `__key`. */
   value(name: string): ValueReader {
+    return this.valueAs(name, (json) => json);
+  }
+
+  /** Like `value`, but an array of matches keeps its first value for computations. */
+  property(name: string): ValueReader<FieldValue | JsonValue> {
+    return this.valueAs(name, (json, reader, slots): JsonValue => {
+      const first = firstElement(reader, slots[0]) ?? null;
+      if (!this.execution.options.expand) return { json, first };
+      return { json, first, expanded: slots.map((s) => this.expand(reader, s)) };
+    });
+  }
+
+  private valueAs<T>(
+    name: string,
+    ofArray: (json: string, reader: KeyReader, slots: number[]) => T,
+  ): ValueReader<FieldValue | T> {
     const { index, distances } = this.execution;
     if (distances.has(name)) return this.stored(name)!;
     if (name === '__key') return (doc) => index.documents.key(doc);
     if (!this.isMultiValue) return this.first(name);
     const isSortable = index.field(name)?.field.sortable;
-    return this.allMatches(name, (reader, slots) => {
+    return this.allMatches<FieldValue | T>(name, (reader, slots) => {
       // As in Redis, the only string or number of a SORTABLE field is not put into an array.
       const type = reader.json.slots.type(slots[0]);
       if (isSortable && slots.length === 1 && (type === STRING || isNumber(type))) return reader.scalar(slots[0]);
       const texts = slots.map((s) => this.counted(reader.serialize(s)));
-      return `[${texts.join(',')}]`;
+      return ofArray(`[${texts.join(',')}]`, reader, slots);
     });
   }
 

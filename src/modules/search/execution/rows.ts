@@ -1,5 +1,7 @@
 /** Runs a query for FT.AGGREGATE. */
+import type { Value } from '../expression/value.js';
 import type { SearchIndex } from '../index/search-index.js';
+import { childrenOf, type QueryNode } from '../query/ast.js';
 import type { Search } from '../search.js';
 import { Execution } from './execution.js';
 import { type DocumentIterator, END } from './iterator.js';
@@ -10,18 +12,45 @@ import type { Scope } from './scope.js';
 
 export function openRows(search: Search, index: SearchIndex, options: QueryOptions, scope: Scope): RowSource {
   const execution = new Execution(search, index, options, scope);
-  return new Rows(execution, matchesOf(execution));
+  const root = execution.iterator();
+  search.profiler?.expect('Index');
+  return new Rows(execution, () => matchesOf(execution, root));
 }
 
 /** The rows of chosen documents. Only those that match the query have a score and matched terms. */
 export function rowsOf(execution: Execution, docs: readonly number[]): RowSource {
-  return new Rows(execution, docs);
+  return new Rows(execution, () => docs);
 }
 
-function matchesOf(execution: Execution): number[] {
+/**
+ * The rows of those keys that still match, in the order of `keys`. The query need not run if the index has had no write
+ * since `matchedAtWrite`. The user's permissions were checked when the keys were listed.
+ */
+export function rowsOfKeys(
+  search: Search,
+  index: SearchIndex,
+  options: QueryOptions,
+  scope: Scope,
+  keys: readonly string[],
+  matchedAtWrite: number | null,
+): RowSource {
+  const execution = new Execution(search, index, options, { ...scope, mayRead: null });
+  const docs = keys.map((key) => index.documents.find(key)).filter((doc) => doc !== 0 && execution.view.shows(doc));
+  if (index.writes === matchedAtWrite) return rowsOf(execution, docs);
+  const root = execution.iterator();
+  const matches = new Set<number>();
+  for (const doc of Int32Array.from(docs).sort())
+    if ((root.doc < doc ? root.seek(doc) : root.doc) === doc) matches.add(doc);
+  return rowsOf(
+    execution,
+    docs.filter((doc) => matches.has(doc)),
+  );
+}
+
+function matchesOf(execution: Execution, root: DocumentIterator): number[] {
   const docs: number[] = [];
   const { view, query, distances } = execution;
-  for (const root = execution.iterator(); execution.next(root) !== END; ) docs.push(root.doc);
+  while (execution.next(root) !== END) docs.push(root.doc);
   const nearest = query.kind === 'knn' ? distances.get(query.distanceName!) : undefined;
   // Until documents are updated or deleted, their numbers are in the order of indexing.
   let sorted = 1;
@@ -31,37 +60,45 @@ function matchesOf(execution: Execution): number[] {
       view.budget.spend(1);
       return (nearest && nearest.get(a)! - nearest.get(b)!) || view.compareTies(a, b);
     });
+  view.search.profiler?.stage('Index', docs.length);
   return docs;
 }
 
+const hasVectors = (node: QueryNode): boolean =>
+  node.kind === 'knn' || node.kind === 'vector-range' || childrenOf(node).some(hasVectors);
+
 class Rows implements RowSource {
-  readonly total: number;
   readonly distanceNames: readonly string[];
   private readonly values: Loader;
   private at = -1;
+  private doc = 0;
   /** Computed on first use. */
+  private docs: readonly number[] | null = null;
   private scores: Map<number, number> | null = null;
   private terms: Map<number, string[]> | null = null;
   private rootReader: FieldReader | null = null;
 
   constructor(
     private readonly execution: Execution,
-    private readonly docs: readonly number[],
+    private readonly findDocs: () => readonly number[],
   ) {
-    const { view, distances } = execution;
-    this.total = this.docs.length;
-    this.distanceNames = [...distances.keys()];
+    this.distanceNames = [...execution.distances.keys()];
     this.values = new Loader(execution);
-    view.search.profiler?.stage('Index', this.total);
   }
 
-  private get doc(): number {
-    return this.docs[this.at];
+  get usesVectors(): boolean {
+    return hasVectors(this.execution.query);
+  }
+
+  count(): number {
+    return (this.docs ??= this.findDocs()).length;
   }
 
   next(): boolean {
     this.execution.view.budget.spend(32);
-    return ++this.at < this.total;
+    if (++this.at >= this.count()) return false;
+    this.doc = this.docs![this.at];
+    return true;
   }
 
   key(): string {
@@ -90,7 +127,7 @@ class Rows implements RowSource {
   private revisit<T>(detail: (root: DocumentIterator) => T): Map<number, T> {
     const { execution } = this;
     const details = new Map<number, T>();
-    execution.view.budget.allocate(this.total * 64);
+    execution.view.budget.allocate(this.count() * 64);
     for (const root = execution.iterator(); execution.next(root) !== END; ) details.set(root.doc, detail(root));
     return details;
   }
@@ -101,17 +138,20 @@ class Rows implements RowSource {
 
   stored(name: string): FieldReader | undefined {
     const read = this.values.stored(name);
-    return read && (() => read(this.doc));
+    if (read === undefined) return undefined;
+    // A SORTABLE column has only the first value of an array.
+    return this.values.isMultiValue ? this.loader(name) : () => read(this.doc);
   }
 
   loader(nameOrPath: string): FieldReader {
-    const read = this.values.value(nameOrPath);
+    const read = this.values.property(nameOrPath);
     return () => read(this.doc) ?? undefined;
   }
 
-  loadAll(): string[] {
+  loadAll(): Value[] {
     if (!this.execution.index.reader.isJson) return this.values.hashFields(this.doc);
     this.rootReader ??= this.loader('$');
-    return ['$', String(this.rootReader() ?? null)];
+    const root = this.rootReader() ?? null;
+    return ['$', typeof root === 'object' && root !== null ? root : String(root)];
   }
 }

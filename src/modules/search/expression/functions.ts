@@ -1,11 +1,11 @@
-/** The functions of expressions. Their arguments are checked when they are called, as in the real module. */
+/** The functions of expressions. The types of their arguments are checked when they are called, as in Redis. */
 import { exactDistance } from '../../../commands/geo/distance.js';
 import type { Position } from '../../../commands/geo/grid.js';
 import { skipUntil } from '../../scanning.js';
 import { SearchError } from '../search-error.js';
 import { lowerCase, upperCase } from '../text/case.js';
 import { dayOfYear, formatTime, parseTime } from './time.js';
-import { type Environment, isList, sizeOf, textOrNull, toNumber, toText, type Value } from './value.js';
+import { type Environment, isList, isTrue, sizeOf, textOrNull, toNumber, toText, type Value } from './value.js';
 
 type Implementation = (args: readonly Value[], environment: Environment) => Value;
 
@@ -32,9 +32,10 @@ const ROWS: readonly (readonly [name: string, minArgs: number, maxArgs: number, 
   ['format',        0, Number.POSITIVE_INFINITY, format],
   ['to_number',     1, 1, convertToNumber],
   ['to_str',        1, 1, ([value]) => toText(value)],
-  // Only a property can be missing, and compile.ts handles that case. It also passes the terms to matched_terms.
+  // compile.ts handles `exists` of a property, evaluates only one branch of `case`, and adds the terms as an argument.
   ['exists',        1, 1, () => 1],
-  ['matched_terms', 1, Number.POSITIVE_INFINITY, matchedTerms],
+  ['case',          3, 3, ([condition, ifTrue, ifFalse]) => (isTrue(condition) ? ifTrue : ifFalse)],
+  ['matched_terms', 0, Number.POSITIVE_INFINITY, matchedTerms],
   ['timefmt',       1, 2, timeText],
   ['parsetime',     2, 2, timestamp],
   ['minute',        1, 1, ofTime((date) => date.setUTCSeconds(0) / 1000)],
@@ -60,6 +61,13 @@ export const FUNCTIONS: ReadonlyMap<string, Implementation> = new Map(
   ]),
 );
 
+export function checkArgumentCount(name: string, count: number): void {
+  const [, min, max] = ROWS.find((row) => row[0] === name)!;
+  if (count >= min && count <= max) return;
+  const expected = min === max ? min : `between ${min} and ${max}`;
+  throw new SearchError(`Function '${name}' expects ${expected} arguments, but got ${count}`);
+}
+
 function ofNumber(compute: (x: number) => number): Implementation {
   return (args) => compute(toNumber(args[0]) ?? Number.NaN);
 }
@@ -76,8 +84,8 @@ function dateOf(seconds: Value): Date | null {
   return Number.isNaN(date.getTime()) ? null : date;
 }
 
-function typeError(value: Value, index: number, name: string, check: string): SearchError {
-  const type = typeof value === 'number' ? 1 : typeof value === 'string' ? 3 : value === null ? 4 : 6;
+function typeError(value: Value, index: number, name: string, check: string, stringType = 3): SearchError {
+  const type = typeof value === 'number' ? 1 : typeof value === 'string' ? stringType : value === null ? 4 : 6;
   return new SearchError(
     `Invalid type (${type}) for argument ${index} in function '${name}'. VALIDATE_ARG__${check} was false.`,
   );
@@ -104,10 +112,11 @@ function contains(args: readonly Value[], environment: Environment): number {
   return count;
 }
 
-function substring(args: readonly Value[]): string {
+function substring(args: readonly Value[], { profile }: Environment): string {
+  const stringType = profile.searchAggregateErrors ? 2 : 3;
   const [offset, length] = [1, 2].map((index) => {
     const value = args[index];
-    if (typeof value !== 'number') throw typeError(value, index, 'substr', 'TYPE(v, RSValue_Number)');
+    if (typeof value !== 'number') throw typeError(value, index, 'substr', 'TYPE(v, RSValue_Number)', stringType);
     return Math.trunc(value);
   });
   if (typeof args[0] !== 'string') throw new SearchError('Invalid type for substr. Expected string');

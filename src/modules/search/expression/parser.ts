@@ -1,4 +1,5 @@
 /** Parses the expressions of APPLY and FILTER. */
+import type { Profile } from '../../../base/profiles.js';
 import { closingQuote, LETTERS, skipAny, skipDecimal, WORD_CHARACTERS } from '../../scanning.js';
 import { SearchError } from '../search-error.js';
 import { removeEscapes, wordEnd } from '../text/characters.js';
@@ -13,7 +14,7 @@ export type Expression =
   /** Operators applied from left to right. A list, unlike a tree, keeps a long `a || b || …` off the stack. */
   | { kind: 'chain'; first: Expression; rest: [Operator, Expression][] };
 
-/** As in the real module, `&&` binds no tighter than `||`, nor `^` than `*`. */
+/** As in the real module, `&&` binds no tighter than `||`. The profile can raise `^` to `POWER_PRECEDENCE`. */
 // biome-ignore format: a table
 const PRECEDENCE = {
   '||': 1, '&&': 1,
@@ -22,16 +23,17 @@ const PRECEDENCE = {
   '*': 4, '/': 4, '%': 4, '^': 4,
 } as const;
 export type Operator = keyof typeof PRECEDENCE;
+const POWER_PRECEDENCE = 5;
 
 export const MAX_EXPRESSION_BYTES = 256 * 1024;
 export const MAX_EXPRESSION_DEPTH = 256;
 
 const PUNCTUATION = '|| && == != <= >= - + * / % ^ < > ! ( ) ,'.split(' ');
 
-export function parseExpression(source: string): Expression {
+export function parseExpression(source: string, profile: Profile): Expression {
   if (source.length > MAX_EXPRESSION_BYTES)
     throw new SearchError(`The expression is longer than ${MAX_EXPRESSION_BYTES} bytes`);
-  const parser = new Parser(source);
+  const parser = new Parser(source, profile);
   const expression = parser.expression(0, 0);
   parser.expect('end');
   return expression;
@@ -44,7 +46,10 @@ class Parser {
   private offset = 0;
   private at = 0;
 
-  constructor(private readonly source: string) {
+  constructor(
+    private readonly source: string,
+    private readonly profile: Profile,
+  ) {
     this.advance();
   }
 
@@ -54,16 +59,22 @@ class Parser {
       throw new SearchError(`The expression is nested more than ${MAX_EXPRESSION_DEPTH} levels deep`);
     const first = this.operand(depth + 1);
     const rest: [Operator, Expression][] = [];
-    while (PRECEDENCE[this.token as Operator] > precedence) {
+    for (let level = this.precedence(); level > precedence; level = this.precedence()) {
       const operator = this.token as Operator;
       this.advance();
-      rest.push([operator, this.expression(PRECEDENCE[operator], depth + 1)]);
+      // The exponent takes further powers, so `2^3^2` is `2^(3^2)`.
+      rest.push([operator, this.expression(level === POWER_PRECEDENCE ? level - 1 : level, depth + 1)]);
     }
     return rest.length === 0 ? first : { kind: 'chain', first, rest };
   }
 
   expect(token: string): void {
     if (!this.accept(token)) throw this.syntaxError();
+  }
+
+  private precedence(): number {
+    if (this.token === '^' && this.profile.searchPowerFirst) return POWER_PRECEDENCE;
+    return PRECEDENCE[this.token as Operator] ?? 0;
   }
 
   private operand(depth: number): Expression {
@@ -90,6 +101,7 @@ class Parser {
   private symbol(text: string, depth: number): Expression {
     if (!this.accept('(')) {
       if (text === 'NULL') return { kind: 'constant', value: null };
+      if (this.token === 'symbol' && this.profile.searchAggregateErrors) throw this.syntaxError();
       throw new SearchError(`Unknown symbol '${text}'`);
     }
     const args = this.token === ')' || this.token === ',' ? [] : [this.expression(0, depth)];

@@ -1,6 +1,6 @@
 /** Runs both queries of FT.HYBRID on one shard. The best documents of all shards include the best of the cluster. */
 import { fail } from '../arguments.js';
-import { createPipeline } from '../commands/aggregate.js';
+import { createPipeline } from '../commands/aggregate-plan.js';
 import { Execution } from '../execution/execution.js';
 import { type DocumentIterator, END } from '../execution/iterator.js';
 import { Ranking } from '../execution/ranking.js';
@@ -33,11 +33,18 @@ export function findCandidates(search: Search, index: SearchIndex, plan: HybridP
   for (const name of plan.aliases.keys())
     if (index.field(name) !== undefined) fail(`Property \`${name}\` already exists in schema`);
 
-  const text = new Execution(search, index, textQuery(plan), scope);
-  const vector = new Execution(search, index, vectorQuery(plan), scope);
-  const scorer = text.scorer();
-  const scores = best(text, plan.fusion.window, (root) => scorer.score(root, root.doc));
-  const nearness = best(vector, neighborCount(plan), ({ doc }) => -vector.distances.get(DISTANCE)!.get(doc)!);
+  const vectorOptions = vectorQuery(plan);
+  const [text, scores] = profiled(search, 'SEARCH', () => {
+    const execution = new Execution(search, index, textQuery(plan), scope);
+    const scorer = execution.scorer();
+    const rate = (root: DocumentIterator): number => scorer.score(root, root.doc);
+    return [execution, best(execution, plan.fusion.window, rate, ['Scorer', 'Sorter'])] as const;
+  });
+  const nearness = profiled(search, 'VSIM', () => {
+    const execution = new Execution(search, index, vectorOptions, scope);
+    const rate = ({ doc }: DocumentIterator): number => -execution.distances.get(DISTANCE)!.get(doc)!;
+    return best(execution, neighborCount(plan), rate, ['Metrics Applier', 'Vector Normalizer']);
+  });
 
   const docs = [...new Set([...scores.keys(), ...nearness.keys()])];
   const rows = rowsOf(text, docs);
@@ -57,14 +64,39 @@ export function findCandidates(search: Search, index: SearchIndex, plan: HybridP
   return { definition: index.definition, metric: field.vector.metric, columns: [...readers.keys()], candidates };
 }
 
-/** The `count` matches with the highest values, by document. NaN counts as the lowest value. */
-function best(execution: Execution, count: number, rate: (root: DocumentIterator) => number): Map<number, number> {
+/** Gives a query its own report in FT.PROFILE. */
+function profiled<T>(search: Search, name: 'SEARCH' | 'VSIM', run: () => T): T {
+  const { profiler } = search;
+  search.profiler = profiler?.subquery(name) ?? null;
+  try {
+    return run();
+  } finally {
+    search.profiler?.finish();
+    search.profiler = profiler;
+  }
+}
+
+/**
+ * The `count` matches with the highest values, by document. NaN counts as the lowest value. FT.PROFILE lists the rating
+ * and the selection under the two names of `stages`.
+ */
+function best(
+  execution: Execution,
+  count: number,
+  rate: (root: DocumentIterator) => number,
+  stages: readonly [rating: string, selection: string],
+): Map<number, number> {
   const ranking = new Ranking(execution.view, count, 0);
-  for (const root = execution.iterator(); execution.next(root) !== END; ) {
+  let total = 0;
+  for (const root = execution.iterator(); execution.next(root) !== END; total++) {
     const value = rate(root);
     ranking.offer(root.doc, Number.isNaN(value) ? Number.NEGATIVE_INFINITY : value, null);
   }
-  return new Map(ranking.sorted().map(({ doc, score }) => [doc, score]));
+  const kept = new Map(ranking.sorted().map(({ doc, score }) => [doc, score]));
+  const { profiler } = execution.view.search;
+  for (const type of ['Index', stages[0]]) profiler?.stage(type, total);
+  for (const type of [stages[1], 'Loader', 'Depleter']) profiler?.stage(type, kept.size);
+  return kept;
 }
 
 type Readers = Map<string, () => Value | undefined>;
@@ -83,6 +115,6 @@ function requestedReaders(
     if (read !== undefined) readers.set(column, read);
     return read === undefined ? -1 : 0;
   });
-  createPipeline(search, index.definition, plan.aggregation, source, scope.budget);
+  createPipeline(search, index.definition, plan, source, scope.budget);
   return readers;
 }

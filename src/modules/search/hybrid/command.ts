@@ -3,7 +3,9 @@ import type { Session } from '../../../commands/handler.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import type { WriteReply } from '../../shards/shards.js';
 import type { AggregateResult } from '../aggregate/pipeline.js';
-import { createPipeline, ownerOf, writeField } from '../commands/aggregate.js';
+import { writeFields } from '../aggregate/reply.js';
+import { createPipeline } from '../commands/aggregate-plan.js';
+import { openCursor } from '../commands/cursor.js';
 import type { Budget } from '../execution/scope.js';
 import { record, writeDouble, writeValue } from '../reply-value.js';
 import type { Search } from '../search.js';
@@ -39,40 +41,36 @@ export class HybridQuery {
     const [{ definition, metric, columns }] = tables;
     const candidates = tables.flatMap((table) => table.candidates);
     const { all, text, vector } = fuse(plan, metric, candidates, budget);
+    search.profiler?.stage('Hybrid Merger', all.length);
     const runSteps = (matches: Match[]): AggregateResult => {
       const source = new FusedRows(plan, matches, (column) => columns.indexOf(column));
-      return createPipeline(search, definition, plan.aggregation, source, budget).run();
+      return createPipeline(search, definition, plan, source, budget).run();
     };
     if (plan.cursor !== null) {
       const results = [text, vector].map(runSteps);
       return (reply) => this.writeCursors(reply, definition.name, results);
     }
     const result = runSteps(all);
-    const isGrouped = plan.aggregation.steps.some(({ kind }) => kind === 'group');
-    return (reply) => this.writeRows(reply, isGrouped ? result.progress.at(-1)! : all.length, result);
+    return (reply) => this.writeRows(reply, result);
   }
 
   private writeCursors(reply: ReplyWriter, index: string, results: readonly AggregateResult[]): void {
-    const { cursors, shards } = this.search;
-    const cursor = { ...this.plan.cursor!, index, owner: ownerOf(this.session), position: 0 };
+    const { search, plan, session } = this;
     const ids: number[] = [];
     try {
-      for (const result of results) ids.push(cursors.add({ ...cursor, result }, shards.cluster?.myId));
+      for (const result of results) ids.push(openCursor(search, index, plan, result, session).id);
     } catch (error) {
-      for (const id of ids) cursors.delete(id);
+      for (const id of ids) search.cursors.delete(id);
       throw error;
     }
     writeValue(reply, record({ SEARCH: ids[0], VSIM: ids[1], warnings: [] }));
   }
 
-  private writeRows(reply: ReplyWriter, total: number, { rows }: AggregateResult): void {
+  private writeRows(reply: ReplyWriter, { rows, progress }: AggregateResult): void {
     reply.mapHeader(4);
-    reply.raw(`+total_results\r\n:${total}\r\n+results\r\n`);
+    reply.raw(`+total_results\r\n:${progress.at(-1)}\r\n+results\r\n`);
     reply.arrayHeader(rows.length);
-    for (const row of rows) {
-      reply.mapHeader(row.length / 2);
-      for (const field of row) writeField(reply, field);
-    }
+    for (const row of rows) writeFields(reply, row, false);
     reply.raw('+warnings\r\n*0\r\n+execution_time\r\n');
     writeDouble(reply, Math.max(MIN_REPORTED_MS, this.search.context.host.monotonicMs() - this.startedAt));
   }

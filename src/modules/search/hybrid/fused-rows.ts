@@ -1,7 +1,7 @@
 /** The fused matches of FT.HYBRID, as the source of its aggregation steps. */
 import type { Source } from '../aggregate/columns.js';
 import { fail } from '../arguments.js';
-import type { FieldReader, FieldValue, RowSource } from '../execution/row-source.js';
+import type { FieldReader, RowSource } from '../execution/row-source.js';
 import type { Value } from '../expression/value.js';
 import type { Match } from './fusion.js';
 import type { HybridPlan } from './plan.js';
@@ -12,6 +12,7 @@ type FindColumn = (column: string, readerOf: (rows: RowSource) => (() => Value |
 export class FusedRows implements Source {
   /** The properties that a row has without a step that asks for them. */
   readonly distanceNames: readonly string[];
+  readonly hasLoadedAll = true;
   private readonly allFields: number;
   private at = -1;
 
@@ -47,8 +48,8 @@ export class FusedRows implements Source {
     return this.computed(path) ?? this.reader(this.findColumn(`loaded ${path}`, (rows) => rows.loader(path)))!;
   }
 
-  loadAll(): string[] {
-    return this.match.candidate.values[this.allFields] as string[];
+  loadAll(): Value[] {
+    return this.match.candidate.values[this.allFields] as Value[];
   }
 
   matchedTerms(): never {
@@ -63,6 +64,6 @@ export class FusedRows implements Source {
   }
 
   private reader(column: number): FieldReader | undefined {
-    return column < 0 ? undefined : () => this.match.candidate.values[column] as FieldValue | undefined;
+    return column < 0 ? undefined : () => this.match.candidate.values[column];
   }
 }

@@ -7,7 +7,7 @@ import type { HybridPlan } from './plan.js';
 export const DISTANCE = '__hybrid_distance';
 
 export function textQuery({ query }: HybridPlan): QueryOptions {
-  return { ...query, rewrite: prepare };
+  return { ...query, rewrite: (root) => prepare(root, 'SEARCH', true) };
 }
 
 export function vectorQuery(plan: HybridPlan): QueryOptions {
@@ -15,7 +15,7 @@ export function vectorQuery(plan: HybridPlan): QueryOptions {
   const blob = plan.query.params?.get(parameter) ?? fail(`No such parameter \`${parameter}\``);
   const search = { field, parameter, blob, attributes, distanceName: DISTANCE };
   const rewrite = (root: QueryNode): QueryNode => {
-    const filter = root.kind === 'all' ? null : prepare(root);
+    const filter = root.kind === 'all' ? null : prepare(root, 'VSIM FILTER', !plan.isStrict);
     if (radius === null) return createNode({ ...search, kind: 'knn', k: neighborCount(plan), filter });
     const range = createNode({ ...search, kind: 'vector-range', radius });
     return filter === null ? range : createNode({ kind: 'intersect', children: [filter, range] });
@@ -28,10 +28,11 @@ export function neighborCount({ vector, fusion }: HybridPlan): number {
 }
 
 /** As in Redis 8, a tag selects documents here and adds nothing to their text score. */
-function prepare(node: QueryNode): QueryNode {
+function prepare(node: QueryNode, clause: string, allowsWeights: boolean): QueryNode {
   if (node.kind === 'knn' || node.kind === 'vector-range')
-    fail('Vector expressions are not allowed in the SEARCH or FILTER of FT.HYBRID');
+    fail(`Vector expressions are not allowed in FT.HYBRID ${clause}`);
+  if (!allowsWeights && node.weight !== 1) fail(`Weight attributes are not allowed in FT.HYBRID ${clause}`);
   if (node.kind === 'tag') node.weight = 0;
-  childrenOf(node).forEach(prepare);
+  for (const child of childrenOf(node)) prepare(child, clause, allowsWeights);
   return node;
 }

@@ -86,7 +86,7 @@ export class SearchIndex {
     this.terms = this.postings.createDictionary();
     this.missing = this.postings.createDictionary();
     this.expiryTimes = new ExpiryTimes(this.postings.triples, this.documents);
-    this.filter = definition.filter === null ? null : compileFilter(definition.filter);
+    this.filter = definition.filter === null ? null : compileFilter(definition.filter, context.engine.profile);
     this.writer = new DocumentWriter(this);
     this.usage.lastAt = context.wallMs();
     this.redefine(entry);
