@@ -14,6 +14,10 @@ export type Source = Pick<
   readonly hasLoadedAll?: boolean;
 };
 
+const SMALL_VALUE_BYTES = 32;
+/** The source counts the time for this many small values. */
+const FEW_VALUES = 4;
+
 const missing = (): undefined => undefined;
 
 /**
@@ -80,11 +84,17 @@ export class Columns {
     return this.terms;
   }
 
-  /** Reads the source's current document. Each value is counted before the next one is read. */
-  read(meter: Meter): Row {
-    meter.startRow();
-    const row: Row = new Array(this.readers.length);
-    for (let i = 0; i < row.length; i++) meter.reserve(sizeOf((row[i] = this.readers[i]())));
+  /** Reads the source's current document, into `row` if given. A large value is counted before the next one is read. */
+  read(meter: Meter, row: Row = new Array(this.readers.length)): Row {
+    const { readers } = this;
+    meter.startRow(readers.length * SMALL_VALUE_BYTES);
+    if (readers.length > FEW_VALUES) meter.scan(meter.rowBytes);
+    for (let i = 0; i < readers.length; i++) {
+      const value = readers[i]();
+      row[i] = value;
+      if (typeof value === 'string' ? value.length > SMALL_VALUE_BYTES : typeof value === 'object')
+        meter.reserve(sizeOf(value));
+    }
     return row;
   }
 

@@ -8,20 +8,21 @@ export const MAX_AGGREGATION_MIB = 256;
 /** Counts the time and the heap of an aggregation. Rows that only pass through add nothing to the heap's count. */
 export class Meter implements Environment {
   private held = 0;
-  private reserved = 0;
+  /** The size of the current row, with the temporary values of its expressions. */
+  rowBytes = 0;
 
   constructor(
     private readonly budget: Pick<Budget, 'spend'>,
     readonly profile: Profile,
   ) {}
 
-  /** Forgets what the previous row reserved. */
-  startRow(): void {
-    this.reserved = 0;
+  /** Forgets what the previous row reserved. `bytes` have been counted already, or are too few to check. */
+  startRow(bytes: number): void {
+    this.rowBytes = bytes;
   }
 
   reserve(bytes: number): void {
-    this.reserved += bytes;
+    this.rowBytes += bytes;
     this.check(bytes);
   }
 
@@ -40,7 +41,7 @@ export class Meter implements Environment {
   }
 
   private check(added: number): void {
-    if (this.held + this.reserved > MAX_AGGREGATION_MIB * 2 ** 20)
+    if (this.held + this.rowBytes > MAX_AGGREGATION_MIB * 2 ** 20)
       throw new SearchError(
         `The aggregation needs more than ${MAX_AGGREGATION_MIB} MiB of memory. Narrow it, load less, or add LIMIT.`,
       );

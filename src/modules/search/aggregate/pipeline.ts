@@ -205,10 +205,13 @@ export class Pipeline {
   }
 
   private documents(source: Source, columns: Columns): RowStream {
+    const holder = this.aggregation.steps.find((step) => step.kind === 'group' || (step.kind === 'order' && step.keys));
+    // GROUPBY keeps no row, so one array serves all documents.
+    const row: Row | undefined = holder?.kind === 'group' ? [] : undefined;
     return () => {
       if (!source.next()) return undefined;
       this.read++;
-      return columns.read(this.meter);
+      return columns.read(this.meter, row);
     };
   }
 }

@@ -31,7 +31,7 @@ export interface Setup extends ReducerContext {
 const MAX_SAMPLE_SIZE = 1000;
 export const MAP_ENTRY_BYTES = 48;
 /** An empty Map, or an array after its first push. */
-const COLLECTION_BYTES = 200;
+export const COLLECTION_BYTES = 200;
 
 const REDUCERS: ReadonlyMap<string, (setup: Setup) => Reducer> = new Map([
   ['COUNT', (setup: Setup) => (setup.reader.done ? count() : fail('Count accepts 0 values only'))],
@@ -131,9 +131,10 @@ function average(setup: Setup): Reducer {
   const counts: number[] = [];
   return {
     add(group, row) {
+      if (group === sums.length) sums[group] = counts[group] = 0;
       const x = toNumber(row[column]);
-      sums[group] = (sums[group] ?? 0) + (x ?? 0);
-      counts[group] = (counts[group] ?? 0) + Number(x !== undefined || !skipsMissing);
+      if (x !== undefined) sums[group] += x;
+      if (x !== undefined || !skipsMissing) counts[group]++;
     },
     result: (group) => sums[group] / counts[group],
   };

@@ -1,6 +1,6 @@
 /** The steps that pass rows on one at a time. They are plain functions, because generators cost more for each row. */
 import type { Evaluator } from '../expression/compile.js';
-import { isTrue, type Row } from '../expression/value.js';
+import { isTrue, type Row, sizeOf } from '../expression/value.js';
 import type { Meter } from './meter.js';
 
 /** Returns the next row, or undefined at the end. */
@@ -48,8 +48,9 @@ export function buffered(collect: () => Row[], meter: Meter): RowStream {
   let rows: Row[] | undefined;
   return () => {
     rows ??= collect().reverse();
-    meter.startRow();
     // A row leaves the list before later steps add values to it, which the list would otherwise keep alive.
-    return rows.pop();
+    const row = rows.pop();
+    meter.startRow(sizeOf(row));
+    return row;
   };
 }

@@ -10,6 +10,8 @@ import type { QueryOptions } from './query-options.js';
 import type { FieldReader, RowSource } from './row-source.js';
 import type { Scope } from './scope.js';
 
+const STEPS_PER_ROW = 8;
+
 export function openRows(search: Search, index: SearchIndex, options: QueryOptions, scope: Scope): RowSource {
   const execution = new Execution(search, index, options, scope);
   const root = execution.iterator();
@@ -19,7 +21,7 @@ export function openRows(search: Search, index: SearchIndex, options: QueryOptio
 
 /** The rows of chosen documents. Only those that match the query have a score and matched terms. */
 export function rowsOf(execution: Execution, docs: readonly number[]): RowSource {
-  return new Rows(execution, () => docs);
+  return new Rows(execution, () => Int32Array.from(docs));
 }
 
 /**
@@ -47,21 +49,37 @@ export function rowsOfKeys(
   );
 }
 
-function matchesOf(execution: Execution, root: DocumentIterator): number[] {
-  const docs: number[] = [];
-  const { view, query, distances } = execution;
-  while (execution.next(root) !== END) docs.push(root.doc);
-  const nearest = query.kind === 'knn' ? distances.get(query.distanceName!) : undefined;
+function matchesOf({ view, query, distances }: Execution, root: DocumentIterator): Int32Array {
+  let docs = new Int32Array(Math.max(16, Math.min(root.estimate, view.index.documents.size)));
+  let count = 0;
   // Until documents are updated or deleted, their numbers are in the order of indexing.
-  let sorted = 1;
-  while (sorted < docs.length && view.compareTies(docs[sorted - 1], docs[sorted]) < 0) sorted++;
-  if (nearest !== undefined || sorted < docs.length)
-    docs.sort((a, b) => {
+  let isSorted = true;
+  for (let doc = root.seek(1), seen = 0; doc !== END; doc = root.seek(doc + 1)) {
+    if ((++seen & 63) === 0) view.budget.spend(64);
+    if (!view.shows(doc)) continue;
+    if (count === docs.length) docs = doubled(docs);
+    if (isSorted && count > 0) isSorted = view.compareTies(docs[count - 1], doc) < 0;
+    docs[count++] = doc;
+  }
+  docs = docs.subarray(0, count);
+  const nearest = query.kind === 'knn' ? distances.get(query.distanceName!) : undefined;
+  if (nearest !== undefined || !isSorted) {
+    view.budget.claimArray(count);
+    // The sort of a plain array takes linear time for the long ordered runs that are usual here.
+    const sorted = Array.from(docs).sort((a, b) => {
       view.budget.spend(1);
       return (nearest && nearest.get(a)! - nearest.get(b)!) || view.compareTies(a, b);
     });
-  view.search.profiler?.stage('Index', docs.length);
+    docs.set(sorted);
+  }
+  view.search.profiler?.stage('Index', count);
   return docs;
+}
+
+function doubled(docs: Int32Array): Int32Array<ArrayBuffer> {
+  const larger = new Int32Array(2 * docs.length);
+  larger.set(docs);
+  return larger;
 }
 
 const hasVectors = (node: QueryNode): boolean =>
@@ -73,14 +91,14 @@ class Rows implements RowSource {
   private at = -1;
   private doc = 0;
   /** Computed on first use. */
-  private docs: readonly number[] | null = null;
+  private docs: Int32Array | null = null;
   private scores: Map<number, number> | null = null;
   private terms: Map<number, string[]> | null = null;
   private rootReader: FieldReader | null = null;
 
   constructor(
     private readonly execution: Execution,
-    private readonly findDocs: () => readonly number[],
+    private readonly findDocs: () => Int32Array,
   ) {
     this.distanceNames = [...execution.distances.keys()];
     this.values = new Loader(execution);
@@ -95,9 +113,10 @@ class Rows implements RowSource {
   }
 
   next(): boolean {
-    this.execution.view.budget.spend(32);
-    if (++this.at >= this.count()) return false;
-    this.doc = this.docs![this.at];
+    if ((++this.at & 15) === 0) this.execution.view.budget.spend(16 * STEPS_PER_ROW);
+    const docs = (this.docs ??= this.findDocs());
+    if (this.at >= docs.length) return false;
+    this.doc = docs[this.at];
     return true;
   }
 
@@ -137,10 +156,11 @@ class Rows implements RowSource {
   }
 
   stored(name: string): FieldReader | undefined {
-    const read = this.values.stored(name);
-    if (read === undefined) return undefined;
+    if (this.execution.distances.has(name)) return this.loader(name);
+    const column = this.execution.index.field(name)?.sortColumn;
+    if (!column) return undefined;
     // A SORTABLE column has only the first value of an array.
-    return this.values.isMultiValue ? this.loader(name) : () => read(this.doc);
+    return this.values.isMultiValue ? this.loader(name) : () => column.get(this.doc);
   }
 
   loader(nameOrPath: string): FieldReader {
