@@ -81,7 +81,7 @@ export class Engine {
    */
   expiredBefore = 0;
   /** The time used for expiry. It does not advance during a transaction or script. */
-  private expiryClock = 0;
+  expiryClock = 0;
   /** 1 makes a key expire at its expiry time instead of after it, which a clock that can stand still needs. */
   expiryLeadMs = 0;
   /** True while a command from the primary executes. */

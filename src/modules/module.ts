@@ -34,8 +34,8 @@ export interface BuiltinModule extends TypeProvider {
   readonly settingProfiles?: readonly ProfileName[];
   /** The settings that CONFIG SET refuses. */
   readonly startupSettings?: readonly string[];
-  /** The defaults that depend on the profile. Called only if the module is on. */
-  readonly defaultsOf?: (profile: Profile) => Readonly<Record<string, string>>;
+  /** The defaults that depend on the profile or on several arguments. Called only if the module is on. */
+  readonly defaultsOf?: (profile: Profile, args: readonly string[]) => Readonly<Record<string, string>>;
   /** The error for settings that contradict each other, or null. `changed` is a name of CONFIG SET; null at startup. */
   readonly conflictOf?: (setting: SettingOf, changed: string | null) => string | null;
   /** Why the arguments of `loadmodule` prevent the start, or null. */
@@ -130,9 +130,14 @@ export interface ModuleInstance {
   leftCluster?(): void;
   /** Called when a node that knew no other node meets one. Returns true if it has deleted state for that reason. */
   joinedCluster?(): boolean;
-  /** The fields of the INFO section that has the module's name. */
-  info?(): readonly (readonly [name: string, value: string | number])[];
+  /** Each title starts with the module's name, which selects all of them in INFO. */
+  info?(): readonly InfoSection[];
 }
+
+export type InfoSection = readonly [
+  title: string,
+  fields: readonly (readonly [name: string, value: string | number])[],
+];
 
 export interface ModuleContext {
   /** The databases, the cached time and the profile. FLUSHALL resets `engine.arena`, so only values may live there. */

@@ -3,10 +3,9 @@ import type { ByteLink, LinkEvents } from '../base/host.js';
 import { describeModuleOff, type ModuleName, MODULES } from '../base/modules.js';
 import { type KeyListener, replaceListener } from '../keyspace/key-feed.js';
 import { definitionsOf, moduleOfAux } from '../modules/definitions.js';
-import type { ModuleContext, ModuleInstance } from '../modules/module.js';
+import type { InfoSection, ModuleContext, ModuleInstance } from '../modules/module.js';
 import type { KeyWriter } from '../persistence/key-writer.js';
 import type { AuxRecord } from '../persistence/module-aux.js';
-import type { Field } from './admin/info.js';
 import { unsupportedWarnings } from './config/unsupported.js';
 import { logModules } from './modules.js';
 import type { Node } from './node.js';
@@ -183,12 +182,15 @@ export class RunningModules {
     return bytes;
   }
 
-  /** The INFO sections whose titles `isWanted` accepts. */
-  infoSections(isWanted: (title: string) => boolean): [title: string, fields: readonly Field[]][] {
+  /** The INFO sections that `names` selects, by their title or their module's name. Null selects all. */
+  infoSections(names: readonly string[] | null): InfoSection[] {
     return this.node.modules.flatMap(({ module }) => {
-      const title = MODULES[module].name;
-      const fields = isWanted(title.toLowerCase()) ? this.instances.get(module)?.info?.() : undefined;
-      return fields === undefined ? [] : [[title, fields]];
+      const prefix = MODULES[module].name.toLowerCase();
+      if (names !== null && !names.some((name) => name.startsWith(prefix))) return [];
+      const sections = this.instances.get(module)?.info?.() ?? [];
+      return sections.filter(
+        ([title]) => names === null || names.includes(prefix) || names.includes(title.toLowerCase()),
+      );
     });
   }
 }

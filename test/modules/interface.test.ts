@@ -65,7 +65,8 @@ test('a module has settings, background work, an INFO section and memory that co
   let slices = 0;
   const start = (context) => {
     context.requestWork();
-    return { work: () => ++slices < 3, memoryBytes: () => context.setting('a-size'), info: () => [['slices', slices]] };
+    const info = () => [['ReJSON', [['slices', slices]]]];
+    return { work: () => ++slices < 3, memoryBytes: () => context.setting('a-size'), info };
   };
   const server = serverWith({ start, settings: [['a-size', 'integer', 0, [0, 1e9], '']] }, `${ON} --maxmemory 50mb`);
   server.host.advance(500);

@@ -48,6 +48,11 @@ const ROWS: Record<string, readonly Row[]> = {
     'The `offset` of the LIMIT must be 0 when `num` is 0',
     'Schema is limited to {}', '{} query string is too long. {}',
   ],
+  SEARCH_OUT_OF_MEMORY: ['Not enough memory available to execute the query'],
+  SEARCH_OPTION_BAD: ['Not modifiable at runtime'],
+  SEARCH_PATH_BAD: ['Invalid JSONPath {}'],
+  SEARCH_JSON_TYPE_INVALID: ['Invalid JSON type: {}'],
+  SEARCH_GEO_COORDINATES_INVALID: ['Invalid geo coordinates: {}'],
   SEARCH_TIMEOUT: ['Timeout limit was reached'],
   SEARCH_PARSE_ARGS: [
     'Bad arguments for {}', 'Bad SORTBY arguments', 'Bad lower range: {}', 'Bad upper range: {}',
@@ -57,6 +62,8 @@ const ROWS: Record<string, readonly Row[]> = {
     'Unknown distance unit {}', 'Multiple SORTBY steps {}', 'Multiple PARAMS {}', 'EXPLAINSCORE must be {}',
     'RETURN path AS name {}', 'LOAD path AS name {}', 'BM25STD_TANH_FACTOR must be {}',
     '{} is not supported on FT.{}', 'SORTBY MAX is not supported by FT.SEARCH',
+    'Could not convert argument to expected type', 'Value is outside acceptable bounds',
+    'Invalid geo string', 'Geo string cannot be longer than {}',
     'Invalid field type for field {}', 'Fields arguments are missing', 'Tag separator must be {}',
   ],
 };

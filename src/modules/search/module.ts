@@ -1,8 +1,8 @@
 import type { BuiltinModule } from '../module.js';
-import { directiveOf, directiveValue, warnOfArguments } from './commands/config.js';
+import { defaultsOf, directiveOf, directiveValue, warnOfArguments } from './commands/config.js';
 import { searchDocs } from './commands/docs.js';
 import { SEARCH_ROWS } from './commands/rows.js';
-import { ALL_SETTINGS, conflictOf, defaultsOf, STARTUP_SETTINGS } from './schema/settings.js';
+import { ALL_SETTINGS, conflictOf, STARTUP_SETTINGS } from './schema/settings.js';
 import { Search } from './search.js';
 import { AUX_FORMAT } from './storage/records.js';
 import { SuggestionTrees } from './suggestions/suggestion-trees.js';

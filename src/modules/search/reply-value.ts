@@ -13,7 +13,8 @@ export type ReplyValue =
   | { readonly set: readonly ReplyValue[] }
   | { readonly map: readonly ReplyValue[] };
 
-export const simple = (text: string): ReplyValue => ({ simple: text });
+/** A simple string cannot hold a line break, so that is shown as an escape. */
+export const simple = (text: string): ReplyValue => ({ simple: text.replaceAll('\r', '\\r').replaceAll('\n', '\\n') });
 export const double = (value: number): ReplyValue => ({ double: value });
 
 /** A map whose names are simple strings. Undefined values are left out. */

@@ -5,33 +5,42 @@ import { EVENT } from '../../keyspace/events.js';
 import type { KeyListener } from '../../keyspace/key-feed.js';
 import { Cursors } from './aggregate/cursors.js';
 import type { AuxRecord } from '../../persistence/module-aux.js';
-import type { KeyPermission, ModuleContext, ModuleInstance, OnSkipped } from '../module.js';
+import type { InfoSection, KeyPermission, ModuleContext, ModuleInstance, OnSkipped } from '../module.js';
 import { Shards } from '../shards/shards.js';
 import { fail } from './arguments.js';
 import type { Question } from './cluster/questions.js';
 import { SearchCluster } from './cluster/search-cluster.js';
 import { expireTemporary } from './commands/drop.js';
 import { errorText } from './error-texts.js';
+import { dependsOn, fieldsChangedBy } from './execution/dependence.js';
 import type { Profiler } from './execution/profiler.js';
 import { Budget, NO_KEYS, type Scope } from './execution/scope.js';
 import { TermSums } from './execution/term-sums.js';
 import { InitialScan } from './index/initial-scan.js';
+import { PrefixTable } from './index/prefix-table.js';
 import { SearchIndex } from './index/search-index.js';
+import type { QueryNode } from './query/ast.js';
 import { Catalog, type CatalogChange } from './schema/catalog.js';
+import type { Field } from './schema/definition.js';
 import { type SettingName, wordRulesOf } from './schema/settings.js';
 import { SearchError } from './search-error.js';
+import { infoSections } from './server-info.js';
 import { AUX_FORMAT, loadCatalog, saveCatalog } from './storage/records.js';
+import { Usage } from './usage.js';
+import { IndexNotReady, NO_COMMAND, WaitingQueries } from './waiting-queries.js';
 
 /** The page tables of an index's arena. */
 const INDEX_OVERHEAD_BYTES = 120 << 10;
-/** A smaller step of the clock is not worth a scan. */
-const CLOCK_JITTER_MS = 1000;
+const HELPING_MS = 5;
+/** A query hides the other expired documents, which makes it slower. */
+const EXPIRIES_PER_QUERY = 100;
 
 export class Search implements ModuleInstance, KeyListener {
   readonly catalog = new Catalog();
   readonly indexes = new Map<string, SearchIndex>();
   /** The indexes that are being built. */
   readonly scans = new Map<SearchIndex, InitialScan>();
+  readonly waiting = new WaitingQueries(this);
   readonly cursors: Cursors;
   readonly shards: Shards<Question>;
   readonly cluster = new SearchCluster(this);
@@ -42,6 +51,13 @@ export class Search implements ModuleInstance, KeyListener {
   profiler: Profiler | null = null;
   /** The keys that the running command may read. Between commands, there are none. */
   mayRead: KeyPermission | null = NO_KEYS;
+  /** The running command, or the one of which this shard runs a part. */
+  command = NO_COMMAND;
+  readonly usage = new Usage();
+  private slices = 0;
+  private readonly prefixes = new PrefixTable<SearchIndex>();
+  /** The sum over all indexes, or null if it must be counted again. With `maxmemory`, every command needs it. */
+  private arenaBytes: number | null = null;
 
   constructor(readonly context: ModuleContext) {
     this.cursors = new Cursors(context.host);
@@ -81,20 +97,49 @@ export class Search implements ModuleInstance, KeyListener {
     return { hasSlot: null, mayRead: session.isUnrestricted ? null : this.mayRead, statistics: null, budget };
   }
 
-  /** Finishes the building of an index and applies expiry, or throws if the time does not suffice. */
-  settle(index: SearchIndex, budget: Budget): void {
+  /**
+   * Brings an index up to date for a query, or for any use if that is null, but may leave documents with expired keys
+   * in it. A command that may wait does little of the work itself, and throws `IndexNotReady` instead.
+   */
+  settle(index: SearchIndex, budget: Budget, query: QueryNode | null = null): void {
     const { name } = index.definition;
     this.followClock(index);
-    const scan = this.scans.get(index);
-    if (scan !== undefined) {
-      if (!scan.run(() => budget.isOver())) {
-        const percent = Math.floor(scan.progress * 100);
-        fail(`${name}: the index is still being built (${percent}%). Retry when FT.INFO shows indexing 0.`);
-      }
-      this.scans.delete(index);
+    const scan = this.scanNeededBy(index, query);
+    if (scan !== undefined || index.hasExpired(index.fieldExpiry)) {
+      const isOver = this.command.mayWait ? this.helpingTime(name) : () => budget.isOver();
+      this.arenaBytes = null;
+      if (scan?.run(isOver) === false) throw this.backlogOf(name);
+      if (scan !== undefined) this.scans.delete(index);
+      while (index.expireNext(index.fieldExpiry))
+        if (isOver() && index.hasExpired(index.fieldExpiry)) throw this.backlogOf(name);
     }
-    while (index.expireNext()) budget.spend(100);
+    for (let i = 0; i < EXPIRIES_PER_QUERY && index.expireNext(index.keyExpiry); i++) this.arenaBytes = null;
     if (index.isBroken) fail(`${name}: the index ran out of memory. Drop it and create it again.`);
+  }
+
+  private scanNeededBy(index: SearchIndex, query: QueryNode | null): InitialScan | undefined {
+    const scan = this.scans.get(index);
+    if (scan === undefined || scan.fields === null || query === null) return scan;
+    const isNeeded = [...scan.fields].some((field) => dependsOn(field, query, this.command.args, index.definition));
+    return isNeeded ? scan : undefined;
+  }
+
+  /** Lets a query finish a small index at once. Once queries are waiting, the background work alone continues. */
+  private helpingTime(name: string): () => boolean {
+    if (this.waiting.indexes().includes(name)) return () => true;
+    const { host } = this.context;
+    const deadline = host.monotonicMs() + HELPING_MS;
+    return () => host.monotonicMs() > deadline;
+  }
+
+  /** The error for a query on an index that has background work left, or null. */
+  backlogOf(name: string): IndexNotReady | null {
+    const index = this.indexes.get(name);
+    if (index === undefined) return null;
+    const scan = this.scans.get(index);
+    if (scan === undefined && !index.hasExpired(index.fieldExpiry)) return null;
+    this.context.requestWork();
+    return new IndexNotReady(name, scan?.progress ?? 0.99);
   }
 
   /**
@@ -121,46 +166,53 @@ export class Search implements ModuleInstance, KeyListener {
   }
 
   tick(): void {
+    this.arenaBytes = null;
+    if (this.waiting.size > 0) this.context.requestWork();
     this.cursors.expire();
     this.timeIndexes();
     this.cluster.tick();
     for (const index of this.indexes.values()) {
       index.arena.trim();
       this.followClock(index);
-      if (index.expireNext()) this.context.requestWork();
+      if (index.hasExpired(index.keyExpiry) || index.hasExpired(index.fieldExpiry)) this.context.requestWork();
       if (this.shards.cluster === null) expireTemporary(this, index);
     }
   }
 
   work(isOver: () => boolean): boolean {
+    this.arenaBytes = null;
     this.cluster.storeFlushed();
-    for (const [index, scan] of this.scans) {
-      if (!scan.run(isOver)) return true;
-      this.scans.delete(index);
-    }
+    // The awaited indexes go first, and take turns.
+    const names = this.waiting.indexes();
+    const awaited = this.indexes.get(names[this.slices++ % names.length]);
+    const isReady = awaited === undefined || this.catchUp(awaited, isOver);
+    if (!this.waiting.serve(isOver) || !isReady) return true;
+    for (const index of this.indexes.values()) if (!this.catchUp(index, isOver)) return true;
     for (const index of this.indexes.values()) {
-      while (index.expireNext()) if (isOver()) return true;
+      while (index.expireNext(index.keyExpiry)) if (isOver()) return true;
       for (const { vectors } of index.fields) while (!index.isBroken && vectors?.work()) if (isOver()) return true;
     }
-    return false;
+    return !this.waiting.serve(isOver);
+  }
+
+  /** Does the work that queries wait for. Returns false if some of it remains. */
+  private catchUp(index: SearchIndex, isOver: () => boolean): boolean {
+    if (this.scans.get(index)?.run(isOver) === false) return false;
+    this.scans.delete(index);
+    while (index.expireNext(index.fieldExpiry)) if (isOver()) return false;
+    return true;
   }
 
   memoryBytes(): number {
-    let bytes = this.cursors.bytes + this.catalog.wordBytes;
-    for (const { arena } of this.indexes.values()) bytes += arena.used + INDEX_OVERHEAD_BYTES;
-    return bytes;
+    if (this.arenaBytes === null) {
+      this.arenaBytes = 0;
+      for (const { arena } of this.indexes.values()) this.arenaBytes += arena.used;
+    }
+    return this.arenaBytes + this.indexes.size * INDEX_OVERHEAD_BYTES + this.cursors.bytes + this.catalog.wordBytes;
   }
 
-  info(): [string, number][] {
-    const fields = [...this.indexes.values()].flatMap((index) => index.fields);
-    const dialects = [...this.indexes.values()].reduce((all, { usage }) => all | usage.dialects, 0);
-    return [
-      ['search_number_of_indexes', this.indexes.size],
-      ['search_number_of_active_indexes_indexing', this.scans.size],
-      ['search_used_memory_indexes', this.memoryBytes()],
-      ['search_vectors_waiting', fields.reduce((sum, { vectors }) => sum + (vectors?.waiting ?? 0), 0)],
-      ...[1, 2, 3, 4].map((n): [string, number] => [`search_dialect_${n}`, (dialects >> n) & 1]),
-    ];
+  info(): InfoSection[] {
+    return infoSections(this);
   }
 
   settingsChanged(): void {
@@ -188,15 +240,24 @@ export class Search implements ModuleInstance, KeyListener {
   }
 
   changed(db: Database, e: number, event: number): void {
-    if (db.index !== 0) return;
     const cause = event === EVENT.expire || event === EVENT.persist ? 'ttl' : 'write';
-    for (const index of this.indexes.values()) if (index.covers(e)) index.update(e, cause);
+    if (db.index === 0) this.prefixes.each(db, e, this.updateKey, cause);
   }
 
   removed(db: Database, e: number): void {
-    if (db.index !== 0) return;
-    for (const index of this.indexes.values()) if (index.covers(e)) index.removeKey(e);
+    if (db.index === 0) this.prefixes.each(db, e, this.updateKey, 'removal');
   }
+
+  private readonly updateKey = (index: SearchIndex, e: number, cause: 'write' | 'ttl' | 'removal'): void => {
+    const before = index.arena.used;
+    if (cause === 'removal') index.removeKey(e);
+    else {
+      const startedAt = this.context.host.monotonicMs();
+      index.update(e, cause);
+      index.usage.indexingMs += this.context.host.monotonicMs() - startedAt;
+    }
+    if (this.arenaBytes !== null) this.arenaBytes += index.arena.used - before;
+  };
 
   slotDropped(db: Database, slot: number): void {
     if (db.index === 0 && db.keysInSlot(slot) > 0)
@@ -214,13 +275,15 @@ export class Search implements ModuleInstance, KeyListener {
   }
 
   private follow(change: CatalogChange): void {
+    this.arenaBytes = null;
     if (change.kind === 'create') {
       const index = this.create(change.definition.name);
-      if (!change.skipScan) this.startScan(index);
+      if (change.skipScan) index.lacksKeys = index.db.size > 0;
+      else this.startScan(index);
     } else if (change.kind === 'alter' || change.kind === 'synonyms' || change.kind === 'special-fields') {
       const index = this.indexes.get(change.index)!;
       index.redefine(this.catalog.indexes.get(change.index)!);
-      if (!change.skipScan) this.startScan(index);
+      if (!change.skipScan) this.startScan(index, fieldsChangedBy(change, index.definition));
     } else if (change.kind === 'drop') this.free(change.index);
     else if (change.kind === 'clear') for (const name of this.indexes.keys()) this.free(name);
     // Dictionaries need the feed only to learn of a flush.
@@ -229,9 +292,11 @@ export class Search implements ModuleInstance, KeyListener {
 
   private create(name: string): SearchIndex {
     this.free(name);
-    const index = new SearchIndex(this.context, this.catalog.indexes.get(name)!);
+    const index = new SearchIndex(this.context, this.catalog.indexes.get(name)!, this.usage.indexed);
     index.usage.isTimed = this.seesAllUses;
     this.indexes.set(name, index);
+    this.prefixes.add(index.definition.prefixes, index);
+    this.arenaBytes = null;
     return index;
   }
 
@@ -239,6 +304,7 @@ export class Search implements ModuleInstance, KeyListener {
     const index = this.indexes.get(name);
     if (index === undefined) return;
     this.indexes.delete(name);
+    this.prefixes.delete(index.definition.prefixes, index);
     this.cursors.deleteAllOf(name);
     this.scans.delete(index);
     index.free();
@@ -246,15 +312,19 @@ export class Search implements ModuleInstance, KeyListener {
 
   /** Expired keys and fields that are still stored, as on a replica, exist again when the clock is set back. */
   private followClock(index: SearchIndex): void {
-    const { reader } = index;
-    if (this.context.engine.now >= reader.expirySeenAt - CLOCK_JITTER_MS) return;
-    reader.expirySeenAt = Number.NEGATIVE_INFINITY;
+    if (this.context.engine.expiryClock > index.lastExpiry) return;
+    index.lastExpiry = Number.NEGATIVE_INFINITY;
     this.startScan(index);
   }
 
-  private startScan(index: SearchIndex): void {
+  /** `fields` are those that the scan fills, or null if it can add documents. It replaces a running scan. */
+  private startScan(index: SearchIndex, fields: readonly Field[] | null = null): void {
     if (index.db.size === 0) return;
-    this.scans.set(index, new InitialScan(index));
+    const running = this.scans.get(index);
+    const earlier = running === undefined ? [] : running.fields;
+    const isPartial = fields !== null && earlier !== null && !index.lacksKeys;
+    index.lacksKeys = false;
+    this.scans.set(index, new InitialScan(index, isPartial ? new Set([...earlier, ...fields]) : null));
     this.context.requestWork();
   }
 }

@@ -39,6 +39,7 @@ export interface ShardNode {
     readonly clusterAllowReadsWhenDown: boolean;
     readonly clusterNodeTimeout: number;
     readonly masterauth: string;
+    readonly maxmemory: number;
   };
   readonly access: {
     readonly users: { readonly default: ShardUser; all(): ShardUser[]; find(name: string): ShardUser | null };
@@ -58,6 +59,7 @@ export interface ShardNode {
   readonly checks: {
     readonly pause: object | null;
     readonly isHeld: unknown;
+    readonly wasOutOfMemory: boolean;
     readonly holds: Set<(request: Request, session: Session) => boolean>;
     isPausedFor(cause: 'migrate'): boolean;
     set(bit: 'paused', on: boolean): void;

@@ -77,7 +77,7 @@ export function infoText(node: Node, requested: readonly string[]): string {
   const showsModules = requested.includes('everything') || requested.includes('modules');
   const sections = [
     ...selected.map(({ title, fields }) => [title, withProfile(node, fields(node))] as const),
-    ...node.runningModules.infoSections((title) => showsModules || requested.includes(title)),
+    ...node.runningModules.infoSections(showsModules ? null : requested),
   ];
   return sections.map(([title, fields]) => `# ${title}\r\n${formatFields(fields)}`).join('\r\n');
 }

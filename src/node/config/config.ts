@@ -109,7 +109,7 @@ export class Config extends Fields {
   applyModuleArguments(): void {
     for (const { name, defaultsOf, directiveOf, directiveValue } of this.builtinModules ?? []) {
       const { path, args = [] } = this.loaded(name) ?? {};
-      const defaults = path === undefined ? {} : (defaultsOf?.(this.profile) ?? {});
+      const defaults = path === undefined ? {} : (defaultsOf?.(this.profile, args) ?? {});
       for (const [directive, value] of Object.entries(defaults)) this.setModuleDefault(this.find(directive)!, value);
       for (const [i, argument] of args.entries()) {
         const directive = directiveOf?.(argument);

@@ -143,7 +143,7 @@ export class CatalogCopy {
     if (item[0] === 'd') for (const args of old) this.run(['FT.DICTDEL', ...args.slice(1)]);
     else if (old.length > 0) this.run(item[0] === 'i' ? ['FT.DROPINDEX', name, KEEP] : ['FT.ALIASDEL', name]);
     for (const args of commands) this.run(args);
-    for (const alias of aliases) this.run(['FT.ALIASADD', alias, name]);
+    for (const alias of aliases) this.run(['FT._ALIASADDIFNX', alias, name]);
   }
 
   private commit(versions: VersionMap): void {

@@ -19,16 +19,20 @@ import { checkCommand } from '../commands/permissions.js';
 import { ftProfile } from '../commands/profile.js';
 import { ftSearch } from '../commands/search.js';
 import { ftDictChange, ftTagVals } from '../commands/words.js';
+import { errorText } from '../error-texts.js';
 import { ftHybrid } from '../hybrid/command.js';
 import type { Search } from '../search.js';
+import { SearchError } from '../search-error.js';
 import { ftSpellcheck } from '../spelling/spellcheck.js';
 import { VERSIONS_DICTIONARY } from '../storage/records.js';
+import { QUERY_COMMANDS } from '../usage.js';
+import { NO_COMMAND, whenShardsAreReady } from '../waiting-queries.js';
 import { CatalogCopy, CHANGES, INTERNAL_SESSION } from './catalog-copy.js';
 import { CHANGE_PARTS, changeEverywhere, createEverywhere, dropEverywhere, expireEverywhere } from './changes.js';
 import { SEARCH_PARTS, searchEverywhere } from './hits.js';
 import { HYBRID_PARTS, hybridEverywhere } from './hybrid.js';
 import { answerPart } from './parts.js';
-import type { ClusterCommand, Part, Question } from './questions.js';
+import type { ClusterCommand, Part, PartQuestion, Question } from './questions.js';
 import {
   infoEverywhere,
   profileEverywhere,
@@ -79,7 +83,13 @@ export class SearchCluster {
   }
 
   /** Runs a client's command in cluster mode. */
-  run(handler: SearchHandler, args: string[], request: Request, reply: ReplyWriter, session: Session): void {
+  run(
+    handler: SearchHandler,
+    args: string[],
+    request: Request,
+    reply: ReplyWriter,
+    session: Session,
+  ): 'blocked' | 'done' {
     const { search } = this;
     const { shards } = search;
     if (handler === ftDictChange && args[1] === VERSIONS_DICTIONARY) fail('ERR This dictionary is reserved');
@@ -88,10 +98,19 @@ export class SearchCluster {
     const { name, flags } = session.node.table.commands[request.command]!;
     if (command) {
       args[0] = name.toUpperCase();
-      shards.run(request, reply, session, (cluster) => command({ search, cluster, session }, args));
-    } else if (session.node.isReplica && (flags & FLAG.WRITE) !== 0) reply.error(ERRORS.READ_ONLY_REPLICA);
+      shards.run(request, reply, session, (cluster) =>
+        this.counted(
+          name,
+          args,
+          whenShardsAreReady(search, () => command({ search, cluster, session }, args)),
+        ),
+      );
+      return 'blocked';
+    }
+    if (session.node.isReplica && (flags & FLAG.WRITE) !== 0) reply.error(ERRORS.READ_ONLY_REPLICA);
     else if (WRITERS.has(handler) || handler === ftAdd) this.copy.record(() => handler(search, args, reply, session));
     else handler(search, args, reply, session);
+    return 'done';
   }
 
   /** Clients send FT.CURSOR to any node, but the cursor is on the one that ran FT.AGGREGATE. */
@@ -109,7 +128,7 @@ export class SearchCluster {
     const { search, copy } = this;
     switch (question.kind) {
       case 'part':
-        return answerPart(search, PARTS.find(({ name }) => name === question.part)!, question, scope);
+        return this.answerPart(question, scope);
       case 'digest':
         return copy.versions.digest;
       case 'versions':
@@ -130,6 +149,32 @@ export class SearchCluster {
         return copy.repeat(question.change);
       case 'cursor':
         return answerCursor(search, question);
+    }
+  }
+
+  private answerPart(question: PartQuestion, scope: ShardScope): unknown {
+    const { search } = this;
+    // The coordinators of earlier releases lack this setting, and do not ask again.
+    search.command = { args: question.args, mayWait: 'search-max-build-wait' in question.settings };
+    try {
+      return answerPart(search, PARTS.find(({ name }) => name === question.part)!, question, scope);
+    } finally {
+      search.command = NO_COMMAND;
+    }
+  }
+
+  /** Counts a query in INFO when its shards have answered. */
+  private *counted<T>(name: string, args: readonly string[], command: Asking<T>): Asking<T> {
+    const { context, usage } = this.search;
+    if (!QUERY_COMMANDS.has(name)) return yield* command;
+    const startedAt = context.host.monotonicMs();
+    try {
+      const result = yield* command;
+      usage.answered(name, context.host.monotonicMs() - startedAt);
+      return result;
+    } catch (error) {
+      if (error instanceof SearchError) usage.failed(errorText(context.engine.profile, error.message, args));
+      throw error;
     }
   }
 

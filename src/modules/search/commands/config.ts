@@ -1,4 +1,5 @@
 /** FT.CONFIG, and the arguments of `loadmodule`. Both are older names for the directives in schema/settings.ts. */
+import type { Profile } from '../../../base/profiles.js';
 import { displayText } from '../../../base/text.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import type { ModuleContext } from '../../module.js';
@@ -29,6 +30,7 @@ const IRREGULAR_NAMES: Partial<Record<SettingName, readonly string[]>> = {
   'search-threads': ['SEARCH_THREADS'],
   'search-io-threads': ['SEARCH_IO_THREADS'],
   'search-max-timeout': [],
+  'search-max-build-wait': [],
   'search-tie-order': [],
   'search-monitor-expiration': [],
   'search-disk-buffer-percentage': [],
@@ -51,6 +53,12 @@ const RETIRED_OPTIONS: ReadonlyMap<string, string | null> = new Map([
   ['MT_MODE', 'MT_MODE_OFF'],
   ['OSS_GLOBAL_PASSWORD', 'Password: *******'],
   ['UPGRADE_INDEX', null],
+]);
+
+/** The directive that WORKER_THREADS stands for, by the value of MT_MODE. */
+const THREADS_OF_MODE = new Map<string | undefined, SettingName>([
+  ['MT_MODE_FULL', 'search-workers'],
+  ['MT_MODE_ONLY_ON_OPERATIONS', 'search-min-operation-workers'],
 ]);
 
 /** The arguments that take no value. */
@@ -101,17 +109,33 @@ function warnOfDeprecation(context: ModuleContext, action: string, name: string)
 
 function optionValue(context: ModuleContext, name: string): string | null {
   const setting = OPTIONS.get(name);
-  if (setting === undefined) return retiredValue(context.args, name);
+  if (setting === undefined) return retiredValue(context, name);
   const text = context.settingText(setting[0]);
   if (setting[1] === 'yes/no') return String(text === 'yes');
   if (setting[0].endsWith('results') && Number(text) === UNLIMITED) return 'unlimited';
   return text === '' ? null : text;
 }
 
-function retiredValue(args: readonly string[], name: string): string | null {
-  const isShown = ['WORKER_THREADS', 'MT_MODE', '_FORK_GC_CLEAN_NUMERIC_EMPTY_NODES'].includes(name);
-  const at = isShown ? args.findLastIndex((arg) => arg.toUpperCase() === name) : -1;
-  return (at < 0 ? undefined : args[at + 1]) ?? RETIRED_OPTIONS.get(name) ?? null;
+function retiredValue(context: ModuleContext, name: string): string | null {
+  const threads = THREADS_OF_MODE.get(argumentOf(context.args, 'MT_MODE')?.toUpperCase());
+  if (name === 'WORKER_THREADS' && threads !== undefined) return context.settingText(threads);
+  const isShown = name === 'MT_MODE' || name === '_FORK_GC_CLEAN_NUMERIC_EMPTY_NODES';
+  return (isShown ? argumentOf(context.args, name) : undefined) ?? RETIRED_OPTIONS.get(name) ?? null;
+}
+
+function argumentOf(args: readonly string[], name: string): string | undefined {
+  const at = args.findLastIndex((arg) => arg.toUpperCase() === name);
+  return at < 0 ? undefined : args[at + 1];
+}
+
+export function defaultsOf(profile: Profile, args: readonly string[]): Partial<Record<SettingName, string>> {
+  const defaults: Partial<Record<SettingName, string>> = { 'search-default-scorer': profile.searchDefaultScorer };
+  const mode = argumentOf(args, 'MT_MODE')?.toUpperCase();
+  const count = argumentOf(args, 'WORKER_THREADS') ?? '0';
+  const threads = THREADS_OF_MODE.get(mode);
+  if (threads !== undefined && count !== '0') defaults[threads] = count;
+  if (mode === 'MT_MODE_OFF' && count === '0') defaults['search-min-operation-workers'] = '0';
+  return defaults;
 }
 
 function setOption(context: ModuleContext, name: string, text: string | undefined): void {

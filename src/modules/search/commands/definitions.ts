@@ -1,4 +1,5 @@
 /** The commands that create indexes, add fields and manage aliases. */
+import type { Profile } from '../../../base/profiles.js';
 import type { Session } from '../../../commands/handler.js';
 import { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
@@ -7,12 +8,14 @@ import { simple, writeValue } from '../reply-value.js';
 import { parseCreate } from '../schema/create.js';
 import { parseFields } from '../schema/fields.js';
 import type { IndexDefinition } from '../schema/definition.js';
+import { pathErrorOf } from '../schema/paths.js';
 import { missingFeatureOf } from '../schema/runtime.js';
 import type { Search } from '../search.js';
 import { isConditional, propagate } from './handler.js';
 
-/** Each write tests the prefixes of every index. */
+/** Each tick visits every index. */
 const MAX_INDEXES = 10_000;
+const MAX_PREFIXES = 1_000_000;
 
 export function ftCreate(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
   checkArity(args, 5);
@@ -20,12 +23,29 @@ export function ftCreate(search: Search, args: readonly string[], reply: ReplyWr
   if (search.indexes.has(args[1])) return isConditional(args) ? reply.ok() : fail('Index already exists');
   if (search.indexes.size >= MAX_INDEXES && !session.fromPrimary) fail(`A server is limited to ${MAX_INDEXES} indexes`);
   const definition = parseCreate(args);
+  if (isNew(args, session)) checkDefinition(definition, search.context.engine.profile);
   // Its expiry deletes keys, and no user is known by then.
   if (definition.temporaryMs !== null) checkMayDeleteAll(session);
   checkRuntime(search, definition);
   search.catalog.apply({ kind: 'create', definition, skipScan: definition.skipInitialScan });
   propagate(search, 'FT._CREATEIFNX', args);
   reply.ok();
+}
+
+/** False for a command that repeats what some server has already accepted. */
+const isNew = (args: readonly string[], session: Session): boolean => !session.fromPrimary && !isConditional(args);
+
+function checkDefinition(definition: IndexDefinition, profile: Profile): void {
+  const { length } = definition.prefixes;
+  if (length > MAX_PREFIXES) fail(`Number of prefixes (${length}) exceeds maximum allowed (${MAX_PREFIXES})`);
+  if (profile.searchStrictDefinitions && definition.noFields && definition.maxTextFields)
+    fail('MAXTEXTFIELDS cannot be used with NOFIELDS');
+  checkPaths(definition);
+}
+
+function checkPaths(definition: IndexDefinition): void {
+  const error = pathErrorOf(definition);
+  if (error !== null) fail(error);
 }
 
 function checkRuntime({ context }: Search, definition: IndexDefinition): void {
@@ -40,7 +60,7 @@ export function checkMayDeleteAll(session: Session): void {
   fail('NOPERM A TEMPORARY index deletes its documents, so it needs the permission to DEL all keys');
 }
 
-export function ftAlter(search: Search, args: readonly string[], reply: ReplyWriter): void {
+export function ftAlter(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
   checkArity(args, 5);
   const index = search.open(args[1], 'Unknown index name');
   const reader = new Arguments(args, 2);
@@ -51,6 +71,7 @@ export function ftAlter(search: Search, args: readonly string[], reply: ReplyWri
   const [path, as, alias] = args.slice(reader.at);
   if (isConditional(args) && index.field(as?.toUpperCase() === 'AS' ? alias : path) !== undefined) return reply.ok();
   const fields = parseFields(reader, index.definition);
+  if (isNew(args, session)) checkPaths({ ...index.definition, fields, scoreField: null, languageField: null });
   checkRuntime(search, { ...index.definition, fields });
   search.catalog.apply({ kind: 'alter', index: index.definition.name, fields, skipScan });
   propagate(search, 'FT._ALTERIFNX', args);
@@ -62,9 +83,11 @@ export function ftList(search: Search, args: readonly string[], reply: ReplyWrit
   writeValue(reply, { set: [...search.indexes.keys()].sort().map(simple) });
 }
 
-export function ftAliasAdd(search: Search, args: readonly string[], reply: ReplyWriter): void {
+export function ftAliasAdd(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
   checkTarget(search, args);
   const [, alias, index] = args;
+  if (search.context.engine.profile.searchStrictDefinitions && isNew(args, session) && search.indexes.has(alias))
+    fail('Alias conflicts with an existing index name');
   const target = search.catalog.aliases.get(alias);
   if (target !== undefined && !(target === index && isConditional(args))) fail('Alias already exists');
   search.catalog.apply({ kind: 'set-alias', alias, index });

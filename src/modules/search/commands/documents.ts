@@ -6,6 +6,7 @@ import { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { Meter } from '../aggregate/meter.js';
 import { Arguments, checkArity, fail } from '../arguments.js';
+import { IndexView } from '../execution/index-view.js';
 import { contentOfHash } from '../execution/loader.js';
 import type { Budget } from '../execution/scope.js';
 import { compileExpression } from '../expression/compile.js';
@@ -17,6 +18,7 @@ import { parseNumber } from '../number-text.js';
 import { writeValue } from '../reply-value.js';
 import type { IndexDefinition, SpecialFields } from '../schema/definition.js';
 import type { Search } from '../search.js';
+import { SearchError } from '../search-error.js';
 import { indexCommands } from '../storage/records.js';
 import { languageNamed } from '../text/languages.js';
 import { deleteAndPropagate } from './drop.js';
@@ -98,9 +100,9 @@ export function ftMget(search: Search, args: readonly string[], reply: ReplyWrit
 
 export function ftGet(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
   const index = open(search, args[1], session);
-  const { budget } = search.scopeOf(session);
-  search.settle(index, budget);
-  for (const key of args.slice(2)) writeValue(reply, fieldsOf(index, index.documents.find(key), budget));
+  // The keys of the command have been checked.
+  const view = new IndexView(search, index, { ...search.scopeOf(session), mayRead: null });
+  for (const key of args.slice(2)) writeValue(reply, fieldsOf(view, index.documents.find(key)));
 }
 
 /** The permissions for the keys were checked for the selected database. */
@@ -108,8 +110,9 @@ function open(search: Search, name: string, session: Session, error = 'Unknown I
   return session.database === 0 ? search.open(name, error) : fail('The documents of an index are in database 0');
 }
 
-function fieldsOf(index: SearchIndex, doc: number, budget: Budget): string[] | null {
-  if (doc === 0) return null;
+function fieldsOf(view: IndexView, doc: number): string[] | null {
+  const { index, budget } = view;
+  if (doc === 0 || !view.shows(doc)) return null;
   return index.reader.isJson ? [] : contentOfHash(index.read(doc), index.definition, budget);
 }
 
@@ -139,7 +142,7 @@ function parseAddition(args: readonly string[], definition: IndexDefinition, may
   return { flags, condition, fields: args.slice(reader.at), special };
 }
 
-/** Evaluates IF on the key that the index's reader has open. */
+/** Evaluates IF on the key that the index's reader has open. It is false if it needs a missing value. */
 function holds(condition: string, index: SearchIndex, budget: Budget): boolean {
   const { profile } = index.context.engine;
   const meter = new Meter(budget, profile);
@@ -150,10 +153,17 @@ function holds(condition: string, index: SearchIndex, budget: Budget): boolean {
     matchedTermsColumn: () => undefined,
     columnOf(name) {
       const target = index.field(name);
+      if (target === undefined && profile.searchStrictDefinitions)
+        fail(`Property \`${name}\` not loaded nor in pipeline`);
       const value = index.reader.first(target?.path ?? new ValuePath(name));
       meter.reserve(sizeOf(value));
       return row.push(typeof value === 'string' && target?.field.type === 'NUMERIC' ? parseNumber(value) : value) - 1;
     },
   });
-  return isTrue(evaluate(row));
+  try {
+    return isTrue(evaluate(row));
+  } catch (error) {
+    if (error instanceof SearchError && error.message.includes('consider using EXISTS')) return false;
+    throw error;
+  }
 }

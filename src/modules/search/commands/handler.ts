@@ -6,7 +6,7 @@ import { FLAG } from '../../../commands/row.js';
 import type { Database } from '../../../keyspace/database.js';
 import { MAX_TEXT_BYTES, type Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
-import { instanceOf } from '../../module.js';
+import { instanceOf, type ModuleContext } from '../../module.js';
 import { fail } from '../arguments.js';
 import { errorText } from '../error-texts.js';
 import { NO_KEYS } from '../execution/scope.js';
@@ -14,6 +14,8 @@ import { SHORT_TEXT, sliceOf } from '../index/key-reader.js';
 import { MAX_QUERY_TOKENS } from '../query/lexer.js';
 import type { Search } from '../search.js';
 import { SearchError } from '../search-error.js';
+import { QUERY_COMMANDS } from '../usage.js';
+import { IndexNotReady, NO_COMMAND } from '../waiting-queries.js';
 import { checkCommand } from './permissions.js';
 
 /** `args` are byte strings, starting with the name of the command. */
@@ -34,21 +36,57 @@ export function handler(run: SearchHandler): Handler {
     const { buf, off, len } = request;
     for (let i = 0; i < request.argc; i++)
       args.push(len[i] <= SHORT_TEXT ? latin1Of(buf, off[i], len[i]) : request.text(i));
-    const mark = reply.mark();
-    const search = instanceOf<Search>(db, 'search');
-    search.mayRead = search.context.keyPermission(request, session, 0);
-    try {
-      if (search.mayRead !== null) checkAccess(search, args, request, session);
-      if (search.shards.cluster === null || session.fromPrimary) run(search, args, reply, session);
-      else search.cluster.run(run, args, request, reply, session);
-    } catch (error) {
-      if (!(error instanceof SearchError)) throw error;
-      reply.dropFrom(mark);
-      reply.error(errorText(session.node.profile, error.message, args));
-    } finally {
-      search.mayRead = NO_KEYS;
-    }
+    execute({ search: instanceOf<Search>(db, 'search'), run, args, request, session }, reply, true);
   };
+}
+
+interface Call {
+  readonly search: Search;
+  readonly run: SearchHandler;
+  readonly args: string[];
+  readonly request: Request;
+  readonly session: Session;
+}
+
+/** A query that has waited for its index comes here a second time, and is checked again. */
+function execute(call: Call, reply: ReplyWriter, isFirst: boolean): void {
+  const { search, run, args, request, session } = call;
+  const { context, shards, usage } = search;
+  const { name, flags } = session.node.table.commands[request.command]!;
+  const isQuery = QUERY_COMMANDS.has(name);
+  const mayBlock = isFirst && !session.inExec && !session.isScript && !session.fromPrimary;
+  // A cursor may have given up rows by the time that its read fails.
+  const mayWait = mayBlock && (flags & FLAG.READONLY) !== 0 && name !== 'ft.cursor';
+  const mark = reply.mark();
+  const startedAt = isQuery ? context.host.monotonicMs() : 0;
+  search.mayRead = context.keyPermission(request, session, 0);
+  search.command = { args, mayWait };
+  try {
+    if (search.mayRead !== null) checkAccess(search, args, request, session);
+    if (isQuery && name !== 'ft.cursor') checkMemory(context);
+    if (!isFirst && shards.isNeeded(session)) fail('TRYAGAIN Slots have moved while the query waited for its index');
+    if (shards.cluster === null || session.fromPrimary) run(search, args, reply, session);
+    else if (search.cluster.run(run, args, request, reply, session) === 'blocked') return;
+    if (isQuery) usage.answered(name, context.host.monotonicMs() - startedAt);
+  } catch (error) {
+    if (!(error instanceof SearchError)) throw error;
+    reply.dropFrom(mark);
+    if (mayWait && error instanceof IndexNotReady) {
+      const later = { ...call, request: request.copy() };
+      return search.waiting.add(request, session, error, (out) => execute(later, out, false));
+    }
+    const text = errorText(session.node.profile, error.message, args);
+    if (isQuery) usage.failed(text);
+    reply.error(text);
+  } finally {
+    search.mayRead = NO_KEYS;
+    search.command = NO_COMMAND;
+  }
+}
+
+function checkMemory({ node, setting }: ModuleContext): void {
+  if (node.config.maxmemory > 0 && node.checks.wasOutOfMemory && setting('search-on-oom') === 'fail')
+    fail('Not enough memory available to execute the query');
 }
 
 /** The dispatcher has checked the selected database, but all indexes are in database 0. */

@@ -1,8 +1,10 @@
 /** FT.INFO. Clients expect all fields of Redis, so those for structures that do not exist here are 0. */
+import type { Profile } from '../../../base/profiles.js';
 import type { Session } from '../../../commands/handler.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import type { KeyPermission } from '../../module.js';
 import { checkArity } from '../arguments.js';
+import { errorText } from '../error-texts.js';
 import { IndexView } from '../execution/index-view.js';
 import type { Scope } from '../execution/scope.js';
 import type { Failures } from '../index/field-index.js';
@@ -46,17 +48,19 @@ export function describeIndex(
   if (search.scans.get(index)?.run(() => budget.isOver())) search.scans.delete(index);
   const scan = search.scans.get(index);
   const scope = scopeOf({ timeoutMs: 0 });
-  const view = new IndexView(search, index, scope, scan !== undefined || index.isBroken);
+  const view = new IndexView(search, index, scope, 'counts');
+  const { profile } = search.context.engine;
+  const isDetailed = profile.searchDetailedIndexInfo;
   const flags = INDEX_FLAGS.filter(([, flag]) => definition[flag] && flag !== 'skipInitialScan');
   return record({
     index_name: simple(definition.name),
     index_options: flags.map(([keyword]) => simple(keyword)),
-    index_definition: describeRule(definition),
+    index_definition: describeRule(definition, isDetailed),
     attributes: definition.fields.map((field) => describeField(field, resp)),
     num_docs: view.documents,
     ...describeSize(index),
     hash_indexing_failures: index.failures.count,
-    total_indexing_time: double(usage.scanMs),
+    total_indexing_time: double(usage.indexingMs),
     indexing: scan === undefined ? 0 : 1,
     percent_indexed: double(scan?.progress ?? 1),
     number_of_uses: usage.count,
@@ -70,18 +74,22 @@ export function describeIndex(
     }),
     stopwords_list: definition.stopWords ?? undefined,
     dialect_stats: record(Object.fromEntries([1, 2, 3, 4].map((n) => [`dialect_${n}`, (usage.dialects >> n) & 1]))),
-    'Index Errors': describeFailures(index.failures, scope.mayRead),
-    'field statistics': index.fields.map(({ field, failures }) =>
+    'Index Errors': record({
+      ...describeFailures(index.failures, scope.mayRead, profile),
+      'background indexing status': isDetailed ? simple(index.isBroken ? 'OOM failure' : 'OK') : undefined,
+    }),
+    'field statistics': index.fields.map(({ field, failures, vectors }) =>
       record({
         identifier: simple(field.path),
         attribute: simple(field.name),
-        'Index Errors': describeFailures(failures, scope.mayRead),
+        'Index Errors': record(describeFailures(failures, scope.mayRead, profile)),
+        ...(isDetailed && vectors !== null ? { memory: vectors.bytes, marked_deleted: 0 } : {}),
       }),
     ),
   });
 }
 
-function describeRule(definition: IndexDefinition): ReplyValue {
+function describeRule(definition: IndexDefinition, isDetailed: boolean): ReplyValue {
   const optional = (text: string | null): ReplyValue | undefined => (text === null ? undefined : simple(text));
   return record({
     key_type: simple(definition.on),
@@ -92,6 +100,7 @@ function describeRule(definition: IndexDefinition): ReplyValue {
     default_score: definition.score === 0 ? undefined : double(definition.score),
     score_field: optional(definition.scoreField),
     payload_field: optional(definition.payloadField),
+    indexes_all: isDetailed ? simple(String(definition.indexAll)) : undefined,
   });
 }
 
@@ -138,11 +147,15 @@ function describeSize({ arena, documents, fields, postings, terms, writes }: Sea
 }
 
 /** An error can quote a value, so it is shown only to a user who may read the key. */
-function describeFailures({ count, lastError, lastKey }: Failures, mayRead: KeyPermission | null): ReplyValue {
+function describeFailures(
+  { count, lastError, lastKey }: Failures,
+  mayRead: KeyPermission | null,
+  profile: Profile,
+): Record<string, ReplyValue> {
   const isShown = mayRead === null || mayRead(Buffer.from(lastKey, 'latin1'), 0, lastKey.length);
-  return record({
+  return {
     'indexing failures': count,
-    'last indexing error': simple(isShown ? lastError : 'N/A'),
+    'last indexing error': simple(isShown ? errorText(profile, lastError, ['FT.INFO']) : 'N/A'),
     'last indexing error key': isShown ? lastKey : 'N/A',
-  });
+  };
 }

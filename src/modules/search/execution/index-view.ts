@@ -1,7 +1,8 @@
-/** An index as one query sees it. Documents outside the scope affect no match, count, limit or score. */
+/** An index as one query sees it. Expired documents and those outside the scope affect no match, count or score. */
 import { Slice } from '../../../base/slice.js';
 import type { SearchIndex } from '../index/search-index.js';
 import { ListCursor } from '../index/sorted-lists.js';
+import type { QueryNode } from '../query/ast.js';
 import type { Search } from '../search.js';
 import type { Budget, Scope, Statistics } from './scope.js';
 
@@ -19,19 +20,22 @@ export class IndexView implements Statistics {
   readonly tiesByKey: boolean;
   private readonly stamps: Float64Array;
 
+  /** With the `use` 'counts', the index may be incomplete. */
   constructor(
     readonly search: Search,
     readonly index: SearchIndex,
     scope: Scope,
-    mayBePartial = false,
+    use: QueryNode | 'any' | 'counts' = 'any',
   ) {
-    if (!mayBePartial) search.settle(index, scope.budget);
+    if (use !== 'counts') search.settle(index, scope.budget, use === 'any' ? null : use);
     this.budget = scope.budget;
     this.documents = index.documents.size;
     this.totalLength = index.totalLength;
     this.statistics = scope.statistics ?? this;
     this.tiesByKey = search.setting('search-tie-order') === 'key';
     this.stamps = index.documents.stamps.values;
+    if (index.hasExpired(index.keyExpiry))
+      index.keyExpiry.eachBefore(index.db.engine.expiredBefore, (doc) => this.hideDocument(doc));
     if (scope.hasSlot !== null || scope.mayRead !== null) this.hide(scope);
   }
 
@@ -71,10 +75,16 @@ export class IndexView implements Statistics {
       if (hasSlot === null || hasSlot(documents.slot(doc))) {
         if (mayRead === null || mayRead(documents.keySlice(doc, key).u8, key.off, key.len)) return;
       }
-      this.hidden ??= new Uint8Array(documents.limit);
-      this.hidden[doc] = 1;
-      this.documents--;
-      this.totalLength -= documents.lengths.values[doc];
+      this.hideDocument(doc);
     });
+  }
+
+  private hideDocument(doc: number): void {
+    const { documents } = this.index;
+    if (!this.shows(doc)) return;
+    this.hidden ??= new Uint8Array(documents.limit);
+    this.hidden[doc] = 1;
+    this.documents--;
+    this.totalLength -= documents.lengths.values[doc];
   }
 }

@@ -1,6 +1,6 @@
 /**
- * When each document next changes by expiry. The keyspace deletes expired keys and fields later than that, and on a
- * replica only when the primary says so, but a query must not see them.
+ * When the key of each document expires, or the next of its fields. The keyspace deletes them later than that, and on
+ * a replica only when the primary says so, but a query must not see them.
  */
 import { NO_EXPIRY } from '../../../keyspace/entry.js';
 import { Column } from './blocks.js';
@@ -32,6 +32,12 @@ export class ExpiryTimes {
 
   /** Returns a document, or 0. */
   firstBefore(time: number): number {
-    return this.order.firstBelow(time);
+    return this.times === null ? 0 : this.order.firstBelow(time);
+  }
+
+  eachBefore(time: number, visit: (doc: number) => void): void {
+    this.order.scan({ min: 0, max: time, maxExclusive: true }, (words, at, end) => {
+      for (; at < end; at += 3) visit(words[at + 2]);
+    });
   }
 }

@@ -4,6 +4,7 @@
  */
 import { nextSlot } from '../../../keyspace/scan.js';
 import { SLOT_COUNT } from '../../../slots/slot-set.js';
+import type { Field } from '../schema/definition.js';
 import type { SearchIndex } from './search-index.js';
 
 const BUCKETS_PER_CHECK = 16;
@@ -13,7 +14,11 @@ export class InitialScan {
   private cursor = 0;
   private visited = 0;
 
-  constructor(private readonly index: SearchIndex) {}
+  /** `fields` lack values until the scan ends. Null means that whole documents may be missing or wrong. */
+  constructor(
+    private readonly index: SearchIndex,
+    readonly fields: ReadonlySet<Field> | null,
+  ) {}
 
   /** The part of the keys that is done. Below 1. */
   get progress(): number {
@@ -29,7 +34,7 @@ export class InitialScan {
       this.cursor = isEmpty ? 0 : db.engine.tables.scan(db.slotTable(this.slot), this.cursor, this.visit);
       if (this.cursor === 0) this.slot = nextSlot(db, this.slot);
     }
-    usage.scanMs += context.host.monotonicMs() - startedAt;
+    usage.indexingMs += context.host.monotonicMs() - startedAt;
     return this.slot === SLOT_COUNT;
   }
 

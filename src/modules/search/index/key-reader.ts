@@ -8,10 +8,10 @@ import type { ReplyWriter } from '../../../resp/writer.js';
 import { documentsOf, rootOf } from '../../json/commands/key.js';
 import type { JsonDocuments } from '../../json/document/documents.js';
 import type { Path } from '../../json/document/path.js';
-import { parsePath } from '../../json/document/path-parser.js';
 import { ARRAY, BOOLEAN, isContainer, isNumber, NULL, STRING } from '../../json/document/slots.js';
 import { fail } from '../arguments.js';
 import type { Budget } from '../execution/scope.js';
+import { parseSearchPath } from '../schema/paths.js';
 
 /** Longer strings come close to the limit of V8. */
 const MAX_VALUE_MIB = 256;
@@ -35,14 +35,12 @@ export class ValuePath {
   }
 
   get json(): Path {
-    return (this.parsed ??= parsePath(this.text));
+    return (this.parsed ??= parseSearchPath(this.text));
   }
 }
 
 export class KeyReader {
   entry = NONE;
-  /** The latest time at which a key or a field was left out because it had expired. */
-  expirySeenAt = Number.NEGATIVE_INFINITY;
   private root = NONE;
   private readonly hashes: HashType;
   private readonly slice = new Slice();
@@ -65,21 +63,32 @@ export class KeyReader {
     const { db, hashes } = this;
     this.entry = e;
     if (e === NONE) return false;
-    const isExpired = db.isExpired(e);
-    const expiredFields = db.hasFieldTtls(e) ? hashes.ttls.countBefore(e, db.engine.expiredBefore) : 0;
-    if (isExpired || expiredFields > 0) this.expirySeenAt = Math.max(this.expirySeenAt, db.engine.now);
-    if (isExpired) return false;
+    if (db.isExpired(e)) return false;
     if (this.isJson) return (this.root = rootOf(db, e)) !== WRONG;
     if (db.type(e) !== TYPE_HASH) return false;
+    const expiredFields = db.hasFieldTtls(e) ? hashes.ttls.countBefore(e, db.engine.expiredBefore) : 0;
     return expiredFields === 0 || expiredFields < hashes.count(e);
   }
 
-  /** When the key or the next of its fields expires. */
-  nextExpiry(): number {
+  /** The latest expiry time that has passed for the key `e` or one of its fields, or -Infinity. */
+  lastExpiry(e: number): number {
+    const { db, hashes, cursor } = this;
+    const { expiredBefore } = db.engine;
+    if (db.isExpired(e)) return db.expireAt(e);
+    let at = Number.NEGATIVE_INFINITY;
+    if (!db.hasFieldTtls(e) || hashes.ttls.earliest(e) >= expiredBefore) return at;
+    for (hashes.start(e, cursor); hashes.next(cursor); ) {
+      if (cursor.expireAt < expiredBefore) at = Math.max(at, cursor.expireAt);
+    }
+    return at;
+  }
+
+  /** When the next field expires. */
+  nextFieldExpiry(): number {
     const { db, entry, hashes, cursor } = this;
-    let at = db.expireAt(entry);
+    let at = NO_EXPIRY;
     const earliest = db.hasFieldTtls(entry) ? hashes.ttls.earliest(entry) : NO_EXPIRY;
-    if (earliest >= db.engine.expiredBefore) return Math.min(at, earliest);
+    if (earliest >= db.engine.expiredBefore) return earliest;
     for (hashes.start(entry, cursor); hashes.next(cursor); ) {
       if (cursor.expireAt >= db.engine.expiredBefore) at = Math.min(at, cursor.expireAt);
     }

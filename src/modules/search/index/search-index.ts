@@ -12,7 +12,7 @@ import { fail } from '../arguments.js';
 import { parseNumber } from '../number-text.js';
 import { compileFilter } from '../expression/filter.js';
 import type { CatalogEntry, Synonyms } from '../schema/catalog.js';
-import type { IndexDefinition } from '../schema/definition.js';
+import type { FieldType, IndexDefinition } from '../schema/definition.js';
 import { type WordRules, wordRulesOf } from '../schema/settings.js';
 import { SearchError } from '../search-error.js';
 import { languageNamed } from '../text/languages.js';
@@ -24,6 +24,7 @@ import { Failures, FieldIndex } from './field-index.js';
 import { type FieldValues, MAX_DOCUMENT_BYTES, readValues, TOO_LARGE } from './field-values.js';
 import { KeyReader, ValuePath } from './key-reader.js';
 import { Postings } from './postings.js';
+import { startsWith } from './prefix-table.js';
 import type { TermDictionary } from './term-dictionary.js';
 
 /** With WITHSUFFIXTRIE, each byte of a new word is an insertion. It counts this often toward a document's limit. */
@@ -60,8 +61,13 @@ export class SearchIndex {
    * For FT.INFO and TEMPORARY. `dialects` has a bit for each dialect. While `isTimed` is false, `lastAt` may have
    * missed a use, and says nothing about how long the index has been idle.
    */
-  readonly usage = { count: 0, lastAt: 0, isTimed: false, dialects: 0, scanMs: 0 };
-  private readonly expiryTimes: ExpiryTimes;
+  readonly usage = { count: 0, lastAt: 0, isTimed: false, dialects: 0, indexingMs: 0 };
+  /** Whether a scan has been left out, so that existing keys may have no document. */
+  lacksKeys = false;
+  /** The latest expiry time of a key or field that is left out although it was still stored. */
+  lastExpiry = Number.NEGATIVE_INFINITY;
+  readonly keyExpiry: ExpiryTimes;
+  readonly fieldExpiry: ExpiryTimes;
   private readonly filter: ReturnType<typeof compileFilter> | null;
   private readonly byName = new Map<string, FieldIndex>();
   /** The paths that the definition names outside the schema. */
@@ -72,6 +78,8 @@ export class SearchIndex {
   constructor(
     readonly context: ModuleContext,
     entry: CatalogEntry,
+    /** The server's counters of indexed fields. */
+    private readonly indexed: Record<FieldType, number>,
   ) {
     const { definition } = entry;
     const seed = (context.host.random() * 2 ** 30) | 0;
@@ -85,7 +93,8 @@ export class SearchIndex {
     this.postings = new Postings(this.arena, this.documents, seed);
     this.terms = this.postings.createDictionary();
     this.missing = this.postings.createDictionary();
-    this.expiryTimes = new ExpiryTimes(this.postings.triples, this.documents);
+    this.keyExpiry = new ExpiryTimes(this.postings.triples, this.documents);
+    this.fieldExpiry = new ExpiryTimes(this.postings.triples, this.documents);
     this.filter = definition.filter === null ? null : compileFilter(definition.filter, context.engine.profile);
     this.writer = new DocumentWriter(this);
     this.usage.lastAt = context.wallMs();
@@ -114,21 +123,19 @@ export class SearchIndex {
     const bytes = this.db.bytes(e);
     const offset = this.db.keyOffset(e);
     const length = this.db.keyLength(e);
-    for (const prefix of this.definition.prefixes) {
-      let i = 0;
-      while (i < prefix.length && i < length && bytes[offset + i] === prefix.charCodeAt(i)) i++;
-      if (i === prefix.length) return !this.isBroken;
-    }
+    for (const prefix of this.definition.prefixes) if (startsWith(bytes, offset, length, prefix)) return true;
     return false;
   }
 
   /** Brings the document of a covered key up to date. Only a `write` moves it to the end of the order of ties. */
   update(e: number, cause: 'write' | 'ttl' | 'scan'): void {
+    if (this.isBroken) return;
     const key = this.keyOf(e);
     const doc = this.documents.find(key);
+    this.lastExpiry = Math.max(this.lastExpiry, this.reader.lastExpiry(e));
     try {
       if (!this.reader.open(e) || !this.passesFilter(key)) this.remove(doc);
-      else if (cause === 'ttl' && doc !== 0 && !this.db.hasFieldTtls(e)) this.expiryTimes.set(doc, this.db.expireAt(e));
+      else if (cause === 'ttl' && doc !== 0 && !this.db.hasFieldTtls(e)) this.setExpiry(doc, e);
       else this.write(e, key, doc, cause === 'write');
     } catch (error) {
       if (error instanceof OutOfMemoryError) this.isBroken = true;
@@ -139,12 +146,17 @@ export class SearchIndex {
   }
 
   removeKey(e: number): void {
-    this.remove(this.documents.find(this.keyOf(e)));
+    if (!this.isBroken) this.remove(this.documents.find(this.keyOf(e)));
   }
 
-  /** Updates one document whose key or field has expired but may still be stored. Returns false if there is none. */
-  expireNext(): boolean {
-    const doc = this.isBroken ? 0 : this.expiryTimes.firstBefore(this.db.engine.expiredBefore);
+  /** Whether a document has a key or a field, as `times` selects, that has expired but may still be stored. */
+  hasExpired(times: ExpiryTimes): boolean {
+    return !this.isBroken && times.firstBefore(this.db.engine.expiredBefore) !== 0;
+  }
+
+  /** Updates one such document. Returns false if there is none. */
+  expireNext(times: ExpiryTimes): boolean {
+    const doc = this.isBroken ? 0 : times.firstBefore(this.db.engine.expiredBefore);
     if (doc !== 0) this.update(this.entryOf(doc), 'scan');
     return doc !== 0;
   }
@@ -183,14 +195,31 @@ export class SearchIndex {
     const score = this.score();
     if (old !== 0) this.clear(old);
     const doc = old || documents.add(key, db.slotOfTable(db.tableOf(e)));
+    const terms = this.terms.names.size;
     this.writer.write(doc, values);
-    this.expiryTimes.set(doc, this.reader.nextExpiry());
+    this.count(values, this.terms.names.size - terms);
+    this.setExpiry(doc, e);
     this.totalLength += documents.lengths.values[doc];
     this.writes++;
     documents.scores.values[doc] = score;
     if (old !== 0 && !isWrite) return;
     this.usage.lastAt = this.context.wallMs();
     documents.stamps.values[doc] = this.lastStamp = Math.max(this.lastStamp + 1, Math.floor(this.usage.lastAt * 1000));
+  }
+
+  private count(values: readonly (FieldValues | null)[], newTerms: number): void {
+    if (newTerms > 0) this.indexed.TEXT += newTerms;
+    for (let i = 0; i < values.length; i++) {
+      const { type, noIndex } = this.fields[i].field;
+      const value = values[i];
+      if (type !== 'TEXT' && !noIndex && value !== null && (value.bytes > 0 || value.vectors !== null))
+        this.indexed[type]++;
+    }
+  }
+
+  private setExpiry(doc: number, e: number): void {
+    this.keyExpiry.set(doc, this.db.expireAt(e));
+    this.fieldExpiry.set(doc, this.reader.nextFieldExpiry());
   }
 
   private readFields(key: string): (FieldValues | null)[] {
@@ -221,7 +250,8 @@ export class SearchIndex {
     if (doc === 0) return;
     this.clear(doc);
     this.postings.remove(doc);
-    this.expiryTimes.set(doc, NO_EXPIRY);
+    this.keyExpiry.set(doc, NO_EXPIRY);
+    this.fieldExpiry.set(doc, NO_EXPIRY);
     this.documents.remove(doc);
   }
 

@@ -18,6 +18,9 @@ export const INDEX_FLAGS = [
   ['SKIPINITIALSCAN', 'skipInitialScan'],
 ] as const;
 
+/** Options of RediSearch 1, which later versions also accept without an effect. */
+const RETIRED_FLAGS = ['ASYNC', 'NOSCOREIDX'];
+
 const TEXT_OPTIONS = [
   ['FILTER', 'filter'],
   ['LANGUAGE', 'language'],
@@ -53,9 +56,7 @@ export function parseCreate(args: readonly string[]): IndexDefinition {
   while (!reader.accept('SCHEMA')) readOption(reader, draft);
   if (draft.prefixes.length === 0) draft.prefixes = [''];
   if (!(draft.score >= 0 && draft.score <= 1)) fail('Invalid score');
-  draft.language = languageNamed(draft.language) ?? fail('Invalid language');
   draft.noHighlight ||= draft.noOffsets;
-  if (draft.filter !== null) compileFilter(draft.filter);
   draft.fields = parseFields(reader, draft);
   return draft;
 }
@@ -66,18 +67,24 @@ function readOption(reader: Arguments, draft: Draft): void {
   const flag = INDEX_FLAGS.find(([keyword]) => keyword === word);
   const text = TEXT_OPTIONS.find(([keyword]) => keyword === word);
   if (flag !== undefined) draft[flag[1]] = true;
+  else if (word === 'LANGUAGE') draft.language = languageNamed(reader.text(word)) ?? fail('Invalid language');
+  else if (word === 'FILTER') compileFilter((draft.filter = reader.text(word)));
   else if (text !== undefined) draft[text[1]] = reader.text(word);
   else if (word === 'PREFIX') draft.prefixes = reader.list(word);
-  else if (word === 'SCORE') draft.score = parseNumber(reader.text(word));
+  else if (word === 'SCORE') draft.score = readScore(reader.text(word));
   else if (word === 'TEMPORARY') draft.temporaryMs = Math.min(reader.unsigned(word), 2 ** 40) * 1000;
   else if (word === 'STOPWORDS') draft.stopWords = [...new Set(reader.list(word).map(foldCase))].sort();
   else if (word === 'INDEXALL') draft.indexAll = readIndexAll(reader);
-  // RediSearch 2 and later also accept ASYNC and still index each write before its reply.
-  else if (word === 'ASYNC') return;
+  else if (RETIRED_FLAGS.includes(word)) return;
   else if (word !== 'ON') fail(`Unknown argument \`${argument}\``);
   else if (reader.accept('HASH')) draft.on = 'HASH';
   else if (reader.accept('JSON')) draft.on = 'JSON';
   else fail(`Invalid rule type: ${reader.text(word)}`);
+}
+
+/** The range is checked after the other options. */
+function readScore(text: string): number {
+  return Number.isNaN(Number.parseFloat(text)) ? fail('Invalid score') : parseNumber(text);
 }
 
 function readIndexAll(reader: Arguments): boolean {

@@ -1,5 +1,4 @@
 /** The directives of Search. commands/config.ts has their older names. */
-import type { Profile } from '../../../base/profiles.js';
 import type { ModuleSetting, SettingOf } from '../../module.js';
 import { SCORERS } from '../execution/scorer.js';
 
@@ -25,6 +24,7 @@ export const SETTINGS = [
   ['search-max-prefix-expansions', 'integer', 100_000,   [1, LONG_MAX],  'A query fails if a pattern matches more terms than this.'],
   ['search-timeout',               'integer', 500,       [0, LONG_MAX],  'The default TIMEOUT, in milliseconds.'],
   ['search-max-timeout',           'integer', 5000,      [1, INT_MAX],   'The milliseconds that replace TIMEOUT 0 and any longer TIMEOUT.'],
+  ['search-max-build-wait',        'integer', 10_000,    [1, INT_MAX],   'The milliseconds that a query waits for an index that is being built.'],
   ['search-default-dialect',       'integer', 1,         [1, 4],         'The dialect of a query without DIALECT.'],
   ['search-default-scorer',        'text',    'tfidf',   checkScorer,    'The scorer of a query without SCORER. Under redis-8, the default is BM25STD.'],
   ['search-bm25std-tanh-factor',   'integer', 4,         [1, 10_000],    'The divisor of the scorer BM25STD.TANH.'],
@@ -116,10 +116,6 @@ export const STARTUP_SETTINGS: readonly SettingName[] = [
   'search-raw-docid-encoding',
   'search-bg-index-sleep-gap',
 ];
-
-export function defaultsOf(profile: Profile): Partial<Record<SettingName, string>> {
-  return { 'search-default-scorer': profile.searchDefaultScorer };
-}
 
 export function conflictOf(setting: SettingOf, changed: string | null): string | null {
   const [min, max] = [Number(setting('search-_min-trim-delay-ms')), Number(setting('search-_max-trim-delay-ms'))];

@@ -1,8 +1,8 @@
 /** Writes the fields of an index (layout.ts). */
 import type { AuxField } from '../../../persistence/module-aux.js';
 import { isStatic } from '../../json/document/path.js';
-import { parsePath } from '../../json/document/path-parser.js';
 import type { Field, IndexDefinition } from '../schema/definition.js';
+import { parseSearchPath } from '../schema/paths.js';
 import { DEFAULTS, type VectorOptions } from '../vector/options.js';
 import {
   ALGORITHMS,
@@ -83,7 +83,7 @@ function indexFlags(definition: IndexDefinition, synonyms: boolean): bigint {
 }
 
 function hasManyValues({ on }: IndexDefinition, { path }: Field): boolean {
-  return on === 'JSON' && !isStatic(parsePath(path));
+  return on === 'JSON' && !isStatic(parseSearchPath(path));
 }
 
 function encodeField(definition: IndexDefinition, field: Field): AuxField[] {

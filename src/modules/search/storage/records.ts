@@ -10,6 +10,7 @@ import { AFTER_KEYS, type AuxRecord, BEFORE_KEYS } from '../../../persistence/mo
 import type { AuxFormat, Definition, OnSkipped } from '../../module.js';
 import type { Catalog } from '../schema/catalog.js';
 import { createArguments, parseCreate } from '../schema/create.js';
+import { pathErrorOf } from '../schema/paths.js';
 import { missingFeatureOf } from '../schema/runtime.js';
 import { SearchError } from '../search-error.js';
 import { decodeIndex } from './decode.js';
@@ -113,7 +114,10 @@ const labelOf = ({ definition }: StoredIndex): string => `search index ${quoted(
 export function indexCommands(index: StoredIndex): Definition {
   const { definition, synonyms, aliases } = index;
   const { name } = definition;
-  const create = [['FT.CREATE', ...createArguments({ ...definition, skipInitialScan: false })]];
+  // Only the replicated form accepts these in every profile.
+  const isFaulty = pathErrorOf(definition) !== null || (definition.noFields && definition.maxTextFields);
+  const command = isFaulty ? 'FT._CREATEIFNX' : 'FT.CREATE';
+  const create = [[command, ...createArguments({ ...definition, skipInitialScan: false })]];
   const groups = new Map<string, string[]>();
   for (const [term, ids] of synonyms)
     for (const id of ids) {
