@@ -6,6 +6,7 @@ import { startWithModules } from '../../test/conformance/modules/real-modules.mj
 import { residentKiB } from '../../test/support/process-stats.mjs';
 import { encode } from '../../test/support/resp.mjs';
 import { fixed, median, thousands } from '../numbers.mjs';
+import { measureCursor } from './cursor.mjs';
 import { nouns } from './data.mjs';
 
 const SCHEMA = 'word TAG definition TEXT category TAG SORTABLE size NUMERIC SORTABLE'.split(' ');
@@ -120,6 +121,17 @@ export async function measureSearch({ rounds, scale }, verdicts) {
       [0, 1].map((side) => median(times.map((pair) => pair[side]))),
     );
   }
+  const cursors = await both(({ client }) => measureCursor(client, count, rounds, () => cpuMicros(client)));
+  report(
+    'cursor, first page',
+    'us',
+    cursors.map(({ first }) => first),
+  );
+  report(
+    'cursor, each row',
+    'us',
+    cursors.map(({ each }) => each),
+  );
   const updates = writes(all, Math.min(count, 80 * BATCH), 40_001);
   report('HSET, new text', 'us', await both((side) => timeWrites(side, updates)));
   await both(({ server }) => server.stop());

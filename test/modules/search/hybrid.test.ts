@@ -2,6 +2,7 @@
 import { Redis } from 'ioredis';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { startCluster, startServer } from '../../../src/embed/start.js';
+import { startSearch } from './start.js';
 
 const WORDS = ['red', 'tea', 'cup', 'pot', 'jar'];
 const DOCS = Array.from({ length: 40 }, (_, n) => ({
@@ -112,6 +113,19 @@ test('steps run on the fused rows', async () => {
   expect(rows[0]).toMatchObject({ g: 'g0', t: 'red red red red' });
 });
 
+test('total_results counts what FILTER keeps, whatever LIMIT returns', async () => {
+  const all = '2 SEARCH * VSIM @v $q COMBINE RRF 2 WINDOW 40';
+  expect(await hybrid(`${all} FILTER @n<15 LIMIT 0 2`)).toMatchObject({ total: 15, rows: { length: 2 } });
+  expect((await hybrid(`${all} GROUPBY 1 @g FILTER @g=='g1'`)).total).toBe(1);
+});
+
+test('FT.PROFILE has both queries of each shard', async () => {
+  const reply = await run(proxy, 'FT.PROFILE i HYBRID QUERY SEARCH tea VSIM @v $q PARAMS 2 q', blob([3, 2]));
+  expect(reply[8][1].map((shard) => pairs(shard).map(([name]) => name))).toEqual(
+    Array(3).fill(['Shard ID', 'SEARCH', 'VSIM']),
+  );
+});
+
 test('a tag scores 0, and a cosine is mapped to the range from 0 to 1', async () => {
   const { rows } = await hybrid('SEARCH @g:{g0} YIELD_SCORE_AS a VSIM @c $q FILTER @n==0 YIELD_SCORE_AS b');
   expect([rows[0].a, Number(rows[0].b)]).toEqual(['0', expect.closeTo((1 + 2 / Math.sqrt(13)) / 2, 5)]);
@@ -141,6 +155,10 @@ test.each([
   ['SEARCH * VSIM @v $other', 'No such parameter'],
   ['SEARCH * VSIM v $q', 'needs a @field'],
   ['SEARCH * VSIM @v $q KNN 2 K 0', 'Invalid K value'],
+  ['SEARCH * VSIM @v $q KNN 4 K 1 K 2', 'Duplicate K argument'],
+  ['SEARCH * VSIM @v $q KNN 9 K 1', 'Expected arguments 9, but 6 were provided'],
+  ['SEARCH * VSIM @v $q RANGE 4 RADIUS 1 EPSILON 0', 'Invalid EPSILON value'],
+  ['3 SEARCH * VSIM @v $q', 'only two subqueries'],
   ['SEARCH * VSIM @v $q RANGE 0', 'RADIUS'],
   ['SEARCH * VSIM @v $q COMBINE RRF 2 ALPHA 1', 'Unknown argument `ALPHA` in RRF'],
   ['SEARCH * VSIM @v $q YIELD_SCORE_AS n', 'already exists in schema'],
@@ -149,4 +167,21 @@ test.each([
   ['SEARCH *=>[KNN\t1\t@v\t$q] VSIM @v $q', 'not allowed'],
 ])('%s is refused', async (line, error) => {
   for (const target of [server, proxy]) await expect(hybridOn(target, line)).rejects.toThrow(error);
+});
+
+test.each([
+  ['DIALECT 2', 'DIALECT is not supported'],
+  ['LOAD 1 t', 'got: t in LOAD'],
+  ['GROUPBY 0 REDUCE TOLIST 1 t', 'got: t in TOLIST'],
+  ['NOSORT SORTBY 1 @t', 'NOSORT is not allowed with SORTBY'],
+  ['COMBINE LINEAR 2 BETA 1', 'Missing value for ALPHA'],
+  ['FILTER 3 pot POLICY ADHOC_BF', 'POLICY: Invalid value'],
+  ['FILTER pot=>{$weight:3}', 'Weight attributes are not allowed'],
+])('only redis-8 refuses %s', (clause, error) => {
+  const errors = ['valkey-9', 'redis-8'].map((profile) => {
+    const { call } = startSearch(profile);
+    call('FT.CREATE i SCHEMA t TEXT v VECTOR FLAT 6 TYPE UINT8 DIM 1 DISTANCE_METRIC L2');
+    return call(`FT.HYBRID i SEARCH * VSIM @v $q ${clause} PARAMS 2 q a`).message;
+  });
+  expect(errors).toEqual([undefined, expect.stringContaining(error)]);
 });

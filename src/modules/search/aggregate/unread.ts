@@ -2,6 +2,8 @@
  * The matches that a cursor has not loaded yet. They are kept as keys, because a key identifies a document across
  * updates, slot migrations and failovers, and so no row is repeated.
  */
+import type { Slice } from '../../../base/slice.js';
+import type { Budget } from '../execution/scope.js';
 import type { Aggregation } from './steps.js';
 
 /** After FILTER has dropped rows, a page loads up to this many keys at once. */
@@ -30,32 +32,58 @@ export class UnreadKeys {
   returned = 0;
   /** The number of loads for the current page. */
   attempts = 0;
-  /** One string takes a third of the memory of an array. */
-  private readonly text: string;
+  private count = 0;
+  /** The keys, one after the other. Strings would take three times the memory, and most of the first page's time. */
+  private data = Buffer.alloc(0);
   private readonly ends: Uint32Array;
 
   /** `matchedAtWrite` is the count of the index's writes when the keys matched, or null if shards listed them. */
   constructor(
-    keys: readonly string[],
+    capacity: number,
     readonly matchedAtWrite: number | null,
+    private readonly budget: Pick<Budget, 'allocate'>,
   ) {
-    this.text = keys.join('');
-    this.ends = new Uint32Array(keys.length + 1);
-    for (let i = 0; i < keys.length; i++) this.ends[i + 1] = this.ends[i] + keys[i].length;
+    this.ends = new Uint32Array(capacity + 1);
   }
 
   get bytes(): number {
-    return this.text.length + this.ends.byteLength;
+    return this.data.length + this.ends.byteLength;
   }
 
   get left(): number {
-    return this.ends.length - 1 - this.position;
+    return this.count - this.position;
+  }
+
+  add({ u8, off, len }: Slice): void {
+    const start = this.append(len);
+    const { data } = this;
+    for (let i = 0; i < len; i++) data[start + i] = u8[off + i];
+  }
+
+  addText(key: string): void {
+    const start = this.append(key.length);
+    const { data } = this;
+    for (let i = 0; i < key.length; i++) data[start + i] = key.charCodeAt(i);
   }
 
   /** The keys to load for `rows` more rows. Their number doubles with each attempt that falls short. */
   next(rows: number): string[] {
-    const { text, ends, position } = this;
+    const { data, ends, position } = this;
     const length = Math.min(this.left, Math.max(rows, Math.min(rows * 2 ** this.attempts, MAX_READ_AHEAD)));
-    return Array.from({ length }, (_, i) => text.slice(ends[position + i], ends[position + i + 1]));
+    const start = ends[position];
+    const text = data.toString('latin1', start, ends[position + length]);
+    return Array.from({ length }, (_, i) => text.slice(ends[position + i] - start, ends[position + i + 1] - start));
+  }
+
+  /** Makes room for one more key, and returns its offset. */
+  private append(length: number): number {
+    const start = this.ends[this.count];
+    if (start + length > this.data.length) {
+      const size = Math.ceil(1.5 * (start + length));
+      this.budget.allocate(size - this.data.length);
+      this.data = Buffer.concat([this.data], size);
+    }
+    this.ends[++this.count] = start + length;
+    return start;
   }
 }

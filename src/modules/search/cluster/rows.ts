@@ -59,10 +59,10 @@ function* streamEverywhere(
   const { search, session } = coordinator;
   const { name } = tables[0].definition;
   const { budget } = search.scopeOf(session, plan.query);
-  const keys: string[] = [];
-  for (const rows = new MergedRows(tables, budget); rows.next(); )
-    budget.allocate(sizeOf((keys[keys.length] = rows.key())));
-  const { id } = openStream(search, name, plan, args, new UnreadKeys(keys, null), session);
+  const count = tables.reduce((sum, { values, columns }) => sum + values.length / columns.length, 0);
+  const keys = new UnreadKeys(count, null, budget);
+  for (const rows = new MergedRows(tables, budget); rows.next(); ) keys.addText(rows.key());
+  const { id } = openStream(search, name, plan, args, keys, session);
   try {
     return yield* cursorEverywhere(coordinator, ['FT.CURSOR', 'READ', name, String(id)], search.shards.cluster!.myId);
   } catch (error) {

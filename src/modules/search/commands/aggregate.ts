@@ -1,4 +1,5 @@
 /** FT.AGGREGATE. */
+import { Slice } from '../../../base/slice.js';
 import type { Session } from '../../../commands/handler.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import type { AggregateResult } from '../aggregate/pipeline.js';
@@ -6,7 +7,6 @@ import { writeRows } from '../aggregate/reply.js';
 import { UnreadKeys } from '../aggregate/unread.js';
 import { checkArity } from '../arguments.js';
 import { openRows } from '../execution/rows.js';
-import { sizeOf } from '../expression/value.js';
 import type { Search } from '../search.js';
 import {
   type AggregatePlan,
@@ -32,9 +32,9 @@ export function ftAggregate(search: Search, args: readonly string[], reply: Repl
   const pipeline = createPipeline(search, definition, plan, source, scope.budget);
   if (!mayStream(plan) || source.usesVectors || source.count() <= plan.cursor!.count)
     return replyAggregate(search, definition.name, plan, pipeline.run(), reply, session);
-  const keys: string[] = [];
-  while (source.next()) scope.budget.allocate(sizeOf((keys[keys.length] = source.key())));
-  const { id, cursor } = openStream(search, definition.name, plan, args, new UnreadKeys(keys, index.writes), session);
+  const keys = new UnreadKeys(source.count(), index.writes, scope.budget);
+  for (const key = new Slice(); source.next(); ) keys.add(source.keySlice(key));
+  const { id, cursor } = openStream(search, definition.name, plan, args, keys, session);
   try {
     loadPage(search, id, cursor, scope);
   } catch (error) {

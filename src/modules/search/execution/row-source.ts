@@ -1,4 +1,5 @@
 /** The matches of a query, as FT.AGGREGATE reads them. */
+import type { Slice } from '../../../base/slice.js';
 import type { Value } from '../expression/value.js';
 
 /** A byte string, or a number for a NUMERIC field, a distance or a JSON number. */
@@ -18,6 +19,8 @@ export interface RowSource {
   /** Moves to the next match. Throws a `SearchError` when the query's time is up. */
   next(): boolean;
   key(): string;
+  /** Points `out` at the key. */
+  keySlice(out: Slice): Slice;
   score(): number;
   /** The text terms of the query that the document has. */
   matchedTerms(): string[];

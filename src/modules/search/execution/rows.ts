@@ -1,4 +1,5 @@
 /** Runs a query for FT.AGGREGATE. */
+import type { Slice } from '../../../base/slice.js';
 import type { Value } from '../expression/value.js';
 import type { SearchIndex } from '../index/search-index.js';
 import { childrenOf, type QueryNode } from '../query/ast.js';
@@ -122,6 +123,10 @@ class Rows implements RowSource {
 
   key(): string {
     return this.execution.index.documents.key(this.doc);
+  }
+
+  keySlice(out: Slice): Slice {
+    return this.execution.index.documents.keySlice(this.doc, out);
   }
 
   score(): number {
