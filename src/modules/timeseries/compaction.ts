@@ -1,6 +1,6 @@
 /**
- * Keeps the destinations of compaction rules up to date. A bucket is written when a later one begins. Rules treat
- * a NaN sample as absent.
+ * Keeps the destinations of compaction rules up to date. A bucket is written when a later one begins, even with
+ * a NaN. A bucket in which the aggregator has taken no sample into account is not written.
  *
  * A source and its destination name each other, and a rule counts only while both do. A rule without its destination
  * is hidden but kept, because MIGRATE moves the two keys one at a time. It catches up when both are together again.
@@ -10,10 +10,20 @@
 import type { Database } from '../../keyspace/database.js';
 import { EVENT } from '../../keyspace/events.js';
 import { blockIn, entryNamed, storeOf } from './keys.js';
-import { accumulate, accumulateEdge, bucketStart, lastSampleOf, resultOf, TOTAL, TWA } from './query/bucket.js';
+import {
+  accumulate,
+  accumulateEdge,
+  bucketStart,
+  isAggregated,
+  lastSampleOf,
+  resultOf,
+  TOTAL,
+  TWA,
+} from './query/bucket.js';
 import { queryRange } from './query/range.js';
 import { NAME, RULES, SOURCE } from './storage/layout.js';
 import {
+  AGGREGATOR,
   bucketingOf,
   DESTINATION,
   destinationName,
@@ -84,18 +94,34 @@ export function compactArrived(db: Database, e: number): void {
   const origin = originOf(db, series);
   const own = activeRules(db, series).map((rule) => ({ source: series, rule }));
   for (const { source, rule } of origin === null ? own : [origin, ...own]) {
-    const [openUntil, last] = [rule.get(OPEN_UNTIL), source.lastNumberTime];
+    const [openUntil, last] = [rule.get(OPEN_UNTIL), source.lastTime];
     if (openUntil !== 0 && last >= openUntil) recompute(db, willChange(db, source), rule, openedAt(rule), last);
   }
 }
 
 /** Call this after a sample was appended. `previous` is the time of the sample before it, or -1. */
-export function compactAppended(db: Database, series: Series, previous: number, time: number, value: number): void {
+export function compactAppended(
+  db: Database,
+  series: Series,
+  previous: number,
+  followsNaN: boolean,
+  time: number,
+  value: number,
+): void {
   const rule = storeOf(db).currentRule;
   for (let block = series.fields.word(RULES); block !== 0; block = rule.word(NEXT_RULE)) {
-    if (rule.moveTo(block).get(OPEN_UNTIL) === 0) openBucket(rule, time);
-    if (time < rule.get(OPEN_UNTIL)) accumulate(rule, time, value);
-    else closeBucket(db, series, rule, previous, [time, value]);
+    const aggregator = rule.moveTo(block).word(AGGREGATOR);
+    const counts = isAggregated(value, aggregator);
+    if (rule.get(OPEN_UNTIL) === 0) {
+      if (!counts) continue;
+      openBucket(rule, time);
+    } else if (followsNaN && counts && aggregator === TWA && rule.get(TOTAL.COUNT) === 0) {
+      // The bucket of the last number was closed by a NaN, before the line from that number was known.
+      recompute(db, series, rule, series.before(time)?.[0] ?? time, time);
+      continue;
+    }
+    if (time >= rule.get(OPEN_UNTIL)) closeBucket(db, series, rule, previous, [time, value]);
+    else if (counts) accumulate(rule, time, value);
   }
 }
 
@@ -104,13 +130,16 @@ function closeBucket(db: Database, series: Series, rule: Struct, previous: numbe
   if (destination === null) return;
   if (previous >= rule.get(OPEN_UNTIL)) return recompute(db, series, rule, openedAt(rule), next[0]);
   const { aggregator } = bucketingOf(rule);
-  const last = aggregator === TWA ? lastSampleOf(rule) : null;
+  const [counts, isEmpty] = [isAggregated(next[1], aggregator), rule.get(TOTAL.COUNT) === 0];
+  const last = aggregator === TWA && counts && !isEmpty ? lastSampleOf(rule) : null;
   accumulateEdge(rule, last, next, rule.get(OPEN_UNTIL));
-  put(willChange(db, destination), openedAt(rule), resultOf(rule, aggregator));
-  db.wroteEntry(entryNamed(db, rule.word(DESTINATION)), EVENT['ts.add:dest']);
+  if (!isEmpty) {
+    put(willChange(db, destination), openedAt(rule), resultOf(rule, aggregator));
+    db.wroteEntry(entryNamed(db, rule.word(DESTINATION)), EVENT['ts.add:dest']);
+  }
   openBucket(rule, next[0]);
   accumulateEdge(rule, last, next, openedAt(rule));
-  accumulate(rule, next[0], next[1]);
+  if (counts) accumulate(rule, next[0], next[1]);
 }
 
 function put(series: Series, time: number, value: number): void {
@@ -136,7 +165,7 @@ export function compactRepeated(db: Database, series: Series): void {
 function recompute(db: Database, series: Series, rule: Struct, from: number, to: number): void {
   const bucketing = bucketingOf(rule);
   const destination = destinationOf(db, series, rule);
-  const last = series.lastNumberTime;
+  const last = series.lastTime;
   const wasOpen = rule.get(OPEN_UNTIL) !== 0;
   if (destination === null) {
     // Going back makes the rule catch up from there.
@@ -163,10 +192,12 @@ function recompute(db: Database, series: Series, rule: Struct, from: number, to:
 function refill(series: Series, rule: Struct, time: number): void {
   openBucket(rule, time);
   const start = openedAt(rule);
-  if (bucketingOf(rule).aggregator === TWA) accumulateEdge(rule, series.before(start), series.after(start - 1), start);
+  const { aggregator } = bucketingOf(rule);
+  const first = aggregator === TWA ? series.after(start - 1) : null;
+  if (first !== null) accumulateEdge(rule, series.before(start), first, start);
   series.scan(Math.max(start, series.retainedFrom), rule.get(OPEN_UNTIL) - 1, false, ({ numbers, count }) => {
     for (let i = 0; i < 2 * count; i += 2)
-      if (!Number.isNaN(numbers[i + 1])) accumulate(rule, numbers[i], numbers[i + 1]);
+      if (isAggregated(numbers[i + 1], aggregator)) accumulate(rule, numbers[i], numbers[i + 1]);
     return true;
   });
 }

@@ -13,7 +13,7 @@ import { renameInRules } from './compaction.js';
 import { blockIn } from './keys.js';
 import { type Selection, select } from './query/selection.js';
 import { SeriesError } from './series-error.js';
-import { directiveOf } from './settings.js';
+import { argumentNames, directiveOf, takesValue } from './settings.js';
 import { WAS_UNLINKED } from './storage/layout.js';
 import { removeRules } from './storage/rules.js';
 import { Series } from './storage/series.js';
@@ -55,10 +55,20 @@ export class TimeSeries implements ModuleInstance {
       Error: SeriesError,
       answer: (selection, scope) => select(context, context.engine.database(0), selection, scope),
     });
-    const { args } = context;
-    for (const [i, argument] of args.entries())
-      if (directiveOf(argument) === null && directiveOf(args[i - 1] ?? '') === null && !isInteger(argument))
-        context.log('warning', `The TimeSeries argument ${displayText(argument)} has no effect`);
+    this.logArguments();
+  }
+
+  private logArguments(): void {
+    const { context } = this;
+    const names = argumentNames(context.args).map((i) => context.args[i]);
+    for (const name of names)
+      if (directiveOf(name) === null && !isInteger(name))
+        context.log('warning', `The TimeSeries argument ${displayText(name)} has no effect`);
+    const deprecated = names.filter((name) => takesValue(name) && directiveOf(name) !== name.toLowerCase());
+    if (deprecated.length === 0 || !context.engine.profile.seriesArgumentsDeprecated) return;
+    context.log('warning', 'Deprecated load-time configuration options were used for TimeSeries');
+    for (const name of deprecated)
+      context.log('warning', `${name} is deprecated: ${directiveOf(name) ? `use ${directiveOf(name)}` : 'remove it'}`);
   }
 
   followKeys(hasSeries: boolean): void {

@@ -3,13 +3,14 @@ import { seriesDocs } from './commands/docs.js';
 import { SERIES_ROWS } from './commands/rows.js';
 import { compactArrived } from './compaction.js';
 import { TimeSeries } from './instance.js';
-import { directiveOf, SETTINGS } from './settings.js';
+import { argumentError, directiveOf, SETTINGS } from './settings.js';
 import { SeriesStore } from './storage/store.js';
 
 export const timeseriesModule: BuiltinModule = {
   name: 'timeseries',
   commands: { name: 'module', rows: SERIES_ROWS, docs: seriesDocs },
   settings: SETTINGS,
+  argumentError,
   directiveOf,
   types: {
     // A tool that loads values has no instance.

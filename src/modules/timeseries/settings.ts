@@ -1,7 +1,7 @@
 /** The defaults for new series: Redis 8's directives, and the older arguments of `loadmodule`. */
 import type { ModuleSetting } from '../module.js';
 import { isInteger } from '../scanning.js';
-import { AGGREGATORS, type Bucketing, TWA } from './query/bucket.js';
+import { AGGREGATORS, type Bucketing } from './query/bucket.js';
 import { MAX_RULES } from './storage/rules.js';
 import { MAX_TIME } from './storage/samples.js';
 import { isChunkSize, POLICIES } from './storage/series.js';
@@ -22,7 +22,7 @@ export function parseCompactionPolicy(text: string): (Bucketing & { retention: n
     const [name, bucket, kept, offset = '0', extra] = rule.split(':');
     const aggregator = AGGREGATORS.indexOf(name.toLowerCase());
     const [duration, retention, alignment] = [bucket, kept, offset].map(durationOf);
-    if (aggregator < 1 || aggregator > TWA || extra !== undefined) return null;
+    if (aggregator < 1 || extra !== undefined) return null;
     if (!(duration > 0 && duration + retention + alignment <= MAX_TIME)) return null;
     rules.push({ aggregator, duration, retention, alignment });
   }
@@ -43,6 +43,7 @@ export const SETTINGS: readonly ModuleSetting[] = [
   ['ts-encoding',             'one of',  'compressed', ['compressed', 'uncompressed'], 'Encoding of a new series.'],
   ['ts-ignore-max-time-diff', 'integer', 0,            [0, MAX_TIME],     'Time limit of IGNORE for a new series.'],
   ['ts-ignore-max-val-diff',  'text',    '0',          checkDifference,   'Value limit of IGNORE for a new series.'],
+  ['ts-num-threads',          'integer', 3,            [1, 16],           'No effect: queries use the main thread.'],
   ['ts-retention-policy',     'integer', 0,            [0, MAX_TIME],     'Retention of a new series, in ms.'],
 ];
 
@@ -51,4 +52,23 @@ export function directiveOf(argument: string): string | null {
   const name = argument.toLowerCase().replaceAll('_', '-');
   if (name === 'chunk-type') return 'ts-encoding';
   return SETTINGS.find(([known]) => known === name || known === `ts-${name}`)?.[0] ?? null;
+}
+
+/** Arguments of `loadmodule` that take a value but have no directive. Shards do not log in to each other. */
+const PASSWORD_ARGUMENTS = ['oss_global_password', 'global-password'];
+
+export const isPasswordArgument = (argument: string): boolean => PASSWORD_ARGUMENTS.includes(argument.toLowerCase());
+
+/** The indexes of the arguments of `loadmodule` that are not the value of another. */
+export function argumentNames(args: readonly string[]): number[] {
+  const names: number[] = [];
+  for (let i = 0; i < args.length; i += takesValue(args[i]) ? 2 : 1) names.push(i);
+  return names;
+}
+
+export const takesValue = (argument: string): boolean => directiveOf(argument) !== null || isPasswordArgument(argument);
+
+export function argumentError(args: readonly string[]): string | null {
+  const last = args.length - 1;
+  return argumentNames(args).includes(last) && takesValue(args[last]) ? `${args[last]} needs a value` : null;
 }

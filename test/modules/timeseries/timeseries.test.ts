@@ -10,6 +10,7 @@ import { decode } from '../../support/resp.mjs';
 import { TestNode } from '../../support/test-node.js';
 
 const ON = 'loadmodule redistimeseries.so';
+const OTHERS = ['twa', 'min', 'countnan', 'countall'];
 const RULE = 'TS.CREATE a; TS.CREATE b; TS.CREATERULE a b AGGREGATION sum 10';
 
 /** `run` takes commands separated by semicolons, and returns the last reply as a flat list. */
@@ -38,7 +39,8 @@ test.each([
   const model = new Map<number, number>();
   const bucket = 20 * unit;
   run(`TS.CREATE k ENCODING ${encoding} CHUNK_SIZE 48 DUPLICATE_POLICY LAST LABELS a b`);
-  for (const name of ['sum', 'twa']) run(`TS.CREATE ${name}; TS.CREATERULE k ${name} AGGREGATION ${name} ${bucket}`);
+  for (const name of ['sum', ...OTHERS])
+    run(`TS.CREATE ${name}; TS.CREATERULE k ${name} AGGREGATION ${name} ${bucket}`);
   for (let step = 0, now = 0; step < 400; step++) {
     const time = pick(below(now), now, (now += below(9 * unit)), now);
     if (below(8) === 0) {
@@ -46,7 +48,7 @@ test.each([
       const deleted = [...model.keys()].filter((at) => at >= from && at <= to && model.delete(at));
       expect(numbers(`TS.DEL k ${from} ${to}`)).toEqual([deleted.length]);
     } else {
-      model.set(time, pick(1, below(99), random() - 0.5, below(1e4) / 100, Number.NaN));
+      model.set(time, pick(1, below(99), random() - 0.5, below(1e4) / 100, Number.NaN, Number.NaN));
       run(`TS.ADD k ${time} ${model.get(time)}`);
     }
     if (step % 50 === 0) expect(run(`TS.ALTER k CHUNK_SIZE ${pick(48, 256)}; DEBUG RELOAD`)).toBe('OK');
@@ -58,10 +60,11 @@ test.each([
     for (const [at, value] of samples)
       if (!Number.isNaN(value)) sums.set(at - (at % bucket), (sums.get(at - (at % bucket)) ?? 0) + value);
     expect(numbers('TS.RANGE sum - + LATEST').join()).toBe([...sums].join());
-    expect(run('TS.RANGE twa - + LATEST')).toBe(run(`TS.RANGE k - + AGGREGATION twa ${bucket}`));
+    for (const name of OTHERS)
+      expect(run(`TS.RANGE ${name} - + LATEST`), name).toBe(run(`TS.RANGE k - + AGGREGATION ${name} ${bucket}`));
   }
   const other = start();
-  for (const each of [run, other.run]) each('MSET k 1 sum 1 twa 1; DEL k sum twa');
+  for (const each of [run, other.run]) for (const key of ['k', 'sum', ...OTHERS]) each(`SET ${key} 1; DEL ${key}`);
   expect(node.node.engine.arena.used).toBe(other.node.node.engine.arena.used);
 });
 
@@ -88,7 +91,14 @@ test.each([
   ['TS.REVRANGE k - + AGGREGATION sum 10 EMPTY', '30,5,20,0,10,0,0,4'],
   ['TS.RANGE k 2 9 AGGREGATION twa 2 EMPTY COUNT 1', /^2,2\.76/],
   ['TS.ADD k 2 1 ON_DUPLICATE SUM', /cannot combine NaN/],
-  ['TS.CREATERULE k d AGGREGATION countAll 10', /a rule takes one aggregator/],
+  ['TS.CREATERULE k d AGGREGATION min,max 10', /a rule takes exactly one aggregator/],
+  ['TS.RANGE k 0 19 AGGREGATION last 10 EMPTY', '0,3,10,3'],
+  ['TS.RANGE k 10 39 AGGREGATION last 10 EMPTY', '10,NaN,20,NaN,30,5'],
+  ['TS.RANGE k 10 29 AGGREGATION count 5 EMPTY', '10,0'],
+  ['TS.REVRANGE k - + AGGREGATION countNaN 10 EMPTY', '30,0,20,0,10,1,0,1'],
+  ['TS.ADD k 45 -nan; TS.RANGE k 30 99 AGGREGATION twa 10 EMPTY', '30,.*,40,NaN'],
+  ['TS.ADD k 40 nan; TS.INCRBY k 1', /NaN value/],
+  ['TS.ADD k 40 nan; TS.DECRBY k 1; TS.GET k', '40,NaN'],
   ['TS.MRANGE - + AGGREGATION min,max 1 FILTER a=b GROUPBY a REDUCE sum', /GROUPBY is not allowed/],
   ['TS.ADD k 9007199254740992 1', /must be at most/],
   ['TS.ADD k 9007199254740991 1; TS.RANGE k - + AGGREGATION sum 1 EMPTY', /limited to 10000000 samples/],
@@ -172,17 +182,56 @@ test('the size limit does not apply to a command from the primary', () => {
   expect(replica.run('INFO', 'commandstats')).toMatch(/ts.createrule:calls=1,.*failed_calls=0/i);
 });
 
+test('a NaN closes the bucket of a rule, and a bucket without numbers is not written, even after a reload', () => {
+  const { run } = start();
+  expect(run(`${RULE}; TS.MADD a 1 4 a 2 nan a 3 5 a 12 nan; TS.RANGE b - +`)).toBe('0,9');
+  expect(run('DEBUG RELOAD; TS.ADD a 25 1; TS.RANGE b - + LATEST')).toBe('0,9,20,1');
+});
+
+test.each([
+  ['redis-8', 'count', '1,1,2,0'],
+  ['valkey-9', 'count', '1,1,2,NaN'],
+  ['redis-8', 'countNaN', '1,1,2,2'],
+  ['redis-8', 'countAll', '1,2,2,2'],
+])('in %s, REDUCE %s over NaNs gives %s', (profile, reducer, expected) => {
+  const { run } = start(`compat ${profile}`);
+  run('TS.CREATE a LABELS g 1; TS.CREATE b LABELS g 1; TS.MADD a 1 7 a 2 nan b 1 nan b 2 nan');
+  expect(run(`TS.MRANGE - + FILTER g=1 GROUPBY g REDUCE ${reducer}`)).toBe(`g=1,,${expected}`);
+});
+
+test('only redis-8 refuses a hexadecimal value', () => {
+  expect(start('compat redis-8').run('TS.ADD k 1 0x2A')).toMatch(/invalid value/);
+  expect(start().run('TS.ADD k 1 0x2A; TS.GET k')).toBe('1,42');
+});
+
 test('a rule finds the last number without decoding the NaNs after it', () => {
   const { run } = start('ts-chunk-size-bytes 48');
-  run(`${RULE}; TS.ADD a 1 7; TS.MADD ${Array.from({ length: 2000 }, (_, i) => `a ${i + 2} nan`).join(' ')}`);
+  run(
+    `${RULE.replace('sum', 'twa')}; TS.ADD a 1 7; TS.MADD ${Array.from({ length: 2000 }, (_, i) => `a ${i + 2} nan`).join(' ')}`,
+  );
   const reversals = vi.spyOn(Samples.prototype, 'reverse');
   expect(run('TS.ADD a 2001 1 ON_DUPLICATE LAST; TS.ADD a 2002 nan; TS.DEL a 2001 2001; TS.GET b LATEST')).toBe('0,7');
-  expect(reversals.mock.calls.length).toBeLessThan(3);
+  expect(reversals.mock.calls.length).toBeLessThan(8);
   reversals.mockRestore();
 });
 
 test('an invalid argument of loadmodule prevents the start', () => {
   expect(startRefusal(new TestNode(`${ON} RETENTION_POLICY 1h`).node.config)?.[0]).toContain('RETENTION_POLICY');
+  expect(startRefusal(new TestNode(`${ON} COMPACTION_POLICY`).node.config)?.[0]).toContain('needs a value');
+});
+
+test('ts-compaction-policy takes countAll', () => {
+  const { client, run } = start();
+  client.run('CONFIG', 'SET', 'ts-compaction-policy', 'countall:1s:0;max:1s:0');
+  expect(run('TS.ADD k 1 nan; TS.ADD k 1000 1; TS.GET k_COUNTALL_1000')).toBe('0,1');
+  expect(run('EXISTS k_MAX_1000')).toBe('1');
+});
+
+test('redis-8 names the directive of an argument of loadmodule', () => {
+  const node = new TestNode('compat redis-8', `${ON} NUM_THREADS 2 OSS_GLOBAL_PASSWORD hush`);
+  expect(node.connect().cmd('CONFIG GET ts-num-threads')).toContain('\r\n2\r\n');
+  expect(node.log.join()).toContain('NUM_THREADS is deprecated: use ts-num-threads');
+  expect(node.log.join()).not.toContain('hush');
 });
 
 test.each([0, 5, 9])('a retention of %i survives CONFIG REWRITE despite an argument of loadmodule', (ms) => {
@@ -196,6 +245,9 @@ test('key permissions apply to queries by labels and to the destination of a rul
   const { run } = start('compat redis-8', 'user u on nopass ~a +@timeseries');
   expect(run('TS.CREATE a LABELS x 1; TS.CREATE b LABELS x 1; AUTH u p; TS.QUERYINDEX x=1')).toBe('a');
   expect(run('TS.CREATERULE a b AGGREGATION sum 1')).toMatch(/^-NOPERM/);
+  for (const query of ['TS.MGET', 'TS.MRANGE - +']) expect(run(`${query} FILTER x=1`)).toMatch(/^-NOPERM/);
+  const older = start('user u on nopass ~a +@all');
+  expect(older.run('TS.CREATE a LABELS x 1; TS.CREATE b LABELS x 1; AUTH u p; TS.MGET FILTER x=1')).toBe('a,,');
 });
 
 test('encoding version 9 is refused by name', () => {

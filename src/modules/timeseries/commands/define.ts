@@ -12,7 +12,7 @@ import { createModuleValue } from '../../module-keys.js';
 import { activeRules, destinationOf, originOf } from '../compaction.js';
 import { timeSeriesOf } from '../instance.js';
 import { requestFor, SERIES_TYPE, seriesIn, storeOf } from '../keys.js';
-import { AGGREGATORS, TWA } from '../query/bucket.js';
+import { AGGREGATORS } from '../query/bucket.js';
 import { fail, SeriesError } from '../series-error.js';
 import { CHUNK_SIZES, parseCompactionPolicy } from '../settings.js';
 import { isLabel, type Label, MAX_LABELS } from '../storage/labels.js';
@@ -181,7 +181,7 @@ export const alter: Handler = (request, reply, db) => {
 export const createRule: Handler = (request, reply, db) => {
   if (!request.is(3, 'aggregation')) failArity(request);
   const { aggregators, duration } = readAggregators(request, 4);
-  if (aggregators.length > 1 || aggregators[0] > TWA) fail('a rule takes one aggregator, and not countNaN or countAll');
+  if (aggregators.length > 1) fail('a rule takes exactly one aggregator');
   const bucketing = { aggregator: aggregators[0], duration, alignment: request.argc > 6 ? boundedAt(request, 6) : 0 };
   if (!(bucketing.alignment >= 0)) fail("Couldn't parse alignTimestamp");
   if (request.same(1, 2)) fail('the source key and destination key should be different');

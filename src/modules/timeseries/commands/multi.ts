@@ -1,4 +1,5 @@
 /** The commands that select series by their labels. In a cluster they ask all shards. */
+import type { Profile } from '../../../base/profiles.js';
 import type { Handler } from '../../../commands/handler.js';
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
@@ -16,7 +17,7 @@ import { startEntries, startEntry, writeLabels, writeOptionalSample, writeSample
 
 interface Plan {
   readonly selection: Selection;
-  write(reply: ReplyWriter, found: readonly Selected[]): void;
+  write(reply: ReplyWriter, found: readonly Selected[], profile: Profile): void;
 }
 
 const byKey = (a: Selected, b: Selected): number => (a.key < b.key ? -1 : 1);
@@ -27,11 +28,11 @@ function selecting(parse: (request: Request) => Plan): Handler {
     const { shards, context } = timeSeriesOf(db);
     if (!shards.isNeeded(session)) {
       const scope = { hasSlot: null, mayRead: context.keyPermission(request, session, db.index) };
-      return write(reply, select(context, db, selection, scope).sort(byKey));
+      return write(reply, select(context, db, selection, scope).sort(byKey), context.engine.profile);
     }
     shards.run(request, reply, session, function* (cluster) {
       const answers = yield* cluster.askAll<Selected[]>(selection);
-      return (out) => write(out, answers.flatMap(({ value }) => value).sort(byKey));
+      return (out) => write(out, answers.flatMap(({ value }) => value).sort(byKey), context.engine.profile);
     });
   };
 }
@@ -86,7 +87,8 @@ export function mrange(isReversed: boolean): Handler {
     if (groupAt === request.argc) return { selection: { ...selection, range }, write: rangeWriter(range, choice) };
     if (groupAt + 4 !== request.argc || !request.is(groupAt + 2, 'reduce')) failArity(request);
     const reducer = choiceAt(request, groupAt + 3, AGGREGATORS);
-    if (reducer < 1 || reducer >= TWA || ['first', 'last'].includes(AGGREGATORS[reducer])) fail('Invalid reducer type');
+    if (reducer < 1 || reducer === TWA || ['first', 'last'].includes(AGGREGATORS[reducer]))
+      fail('Invalid reducer type');
     if (range.aggregators.length > 1) fail('GROUPBY is not allowed with more than one aggregator');
     const write = groupWriter(range, choice, request.text(groupAt + 1), reducer);
     return { selection: { ...selection, range: memberQuery(range), needsLabels: true }, write };
@@ -118,7 +120,7 @@ function groupsOf(found: readonly Selected[], name: string): [value: string, mem
 }
 
 function groupWriter(range: ColumnQuery, choice: LabelChoice, name: string, reducer: number): Plan['write'] {
-  return (reply, found) => {
+  return (reply, found, profile) => {
     const groups = groupsOf(found, name);
     startEntries(reply, groups.length);
     for (const [value, members] of groups) {
@@ -132,7 +134,7 @@ function groupWriter(range: ColumnQuery, choice: LabelChoice, name: string, redu
         writeValue(reply, { map: ['sources', keys] });
       }
       const lists = members.map(({ samples }) => samples!);
-      writeSamples(reply, reduceSeries(lists, reducer, range));
+      writeSamples(reply, reduceSeries(lists, reducer, range, profile.seriesCountOfNoNumbers));
     }
   };
 }

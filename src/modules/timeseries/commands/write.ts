@@ -34,18 +34,20 @@ const NOT_LATEST = 'TSDB: timestamp must be equal to or higher than the maximum 
 const TIME_TOO_LARGE = `ERR TSDB: invalid timestamp, must be at most ${MAX_TIME}`;
 const BEYOND_RETENTION =
   'When a series has compactions, deleting samples or compaction buckets beyond the series retention period is not possible';
+const LOWER_X = 0x78;
 const ADDED = EVENT['ts.add'];
 
 const isDigit = (byte: number): boolean => byte >= ZERO && byte <= ZERO + 9;
 
-/** A value is written as in JSON, or in hexadecimal. Returns NaN otherwise. */
-function valueAt(request: Request, i: number): number {
+/** A value is written as in JSON, or in hexadecimal if the profile allows that. Returns NaN otherwise. */
+function valueAt(request: Request, i: number, allowsHex: boolean): number {
   const { buf, off, len } = request;
   const first = buf[off[i]] === MINUS ? off[i] + 1 : off[i];
   const end = off[i] + len[i];
   let p = first;
   while (p < end && isDigit(buf[p])) p++;
   if (p === first || (p > first + 1 && buf[first] === ZERO)) return Number.NaN;
+  if (!allowsHex && p < end && (buf[p] | 0x20) === LOWER_X) return Number.NaN;
   const isValid = p === end || buf[p] !== DOT || (p + 1 < end && isDigit(buf[p + 1]));
   return isValid ? doubleAt(request, i) : Number.NaN;
 }
@@ -77,10 +79,9 @@ function store(db: Database, series: Series, time: number, value: number, policy
   const { lastTime } = series;
   const hasRules = series.fields.word(RULES) !== 0;
   if (time > lastTime) {
-    const compacts = hasRules && !Number.isNaN(value);
-    const previous = compacts ? series.lastNumberTime : -1;
+    const followsNaN = Number.isNaN(series.lastValue);
     series.append(time, value);
-    if (compacts) compactAppended(db, series, previous, time, value);
+    if (hasRules) compactAppended(db, series, lastTime, followsNaN, time, value);
     return null;
   }
   if (time < series.retainedFrom) return 'ERR TSDB: Timestamp is older than retention';
@@ -101,11 +102,13 @@ function addSample(
   reply: ReplyWriter,
   db: Database,
   hasOptions: boolean,
+  fromPrimary: boolean,
   isCurrent = false,
 ): string | null {
-  const value = valueAt(request, k + 2);
+  const value = valueAt(request, k + 2, fromPrimary || db.engine.profile.seriesHexValues);
   const time = timeAt(request, k + 1, db);
-  const invalid = Number.isNaN(value) && !request.is(k + 2, 'nan') ? 'ERR TSDB: invalid value' : checkTime(time);
+  const isInvalid = Number.isNaN(value) && !request.is(k + 2, 'nan') && !request.is(k + 2, '-nan');
+  const invalid = isInvalid ? 'ERR TSDB: invalid value' : checkTime(time);
   if (invalid !== null) return invalid;
   const series = storeOf(db).current;
   const e = isCurrent ? NONE : db.find(request, k);
@@ -137,8 +140,8 @@ function addSample(
   return null;
 }
 
-export const add: Handler = (request, reply, db) => {
-  const error = addSample(request, 1, reply, db, true);
+export const add: Handler = (request, reply, db, session) => {
+  const error = addSample(request, 1, reply, db, true, session.fromPrimary);
   if (error !== null) reply.error(error);
 };
 
@@ -147,7 +150,8 @@ export const madd: Handler = (request, reply, db, session) => {
   reply.arrayHeader((request.argc - 1) / 3);
   let error: string | null = null;
   for (let k = 1; k < request.argc; k += 3) {
-    error = addSample(request, k, reply, db, false, k > 1 && error === null && request.same(k, k - 3));
+    const isCurrent: boolean = k > 1 && error === null && request.same(k, k - 3);
+    error = addSample(request, k, reply, db, false, session.fromPrimary, isCurrent);
     // RedisTimeSeries accepts this timestamp, so skipping the sample would lose data on a replica or in an AOF load.
     if (error === TIME_TOO_LARGE) reply.error(error);
     else if (error !== null) replyItemError(reply, session, error);
@@ -155,7 +159,7 @@ export const madd: Handler = (request, reply, db, session) => {
 };
 
 function counter(sign: number, event: number): Handler {
-  return (request, reply, db) => {
+  return (request, reply, db, session) => {
     const e = db.find(request, 1);
     let series = e === NONE ? null : seriesIn(db, e);
     const step = doubleAt(request, 2);
@@ -166,6 +170,8 @@ function counter(sign: number, event: number): Handler {
     if (invalid !== null) return reply.error(invalid);
     series ??= createForSample(db, request);
     if (time < series.lastTime) return reply.error(NOT_LATEST);
+    // Earlier releases stored NaN here, and their AOF and replication stream must still apply.
+    if (Number.isNaN(series.lastValue) && !session.fromPrimary) fail('cannot increment/decrement NaN value');
     const value = series.lastValue + sign * step;
     if (isRedundant(db, series, time, value)) return reply.integer(series.lastTime);
     store(db, series, time, value, LAST);

@@ -1,11 +1,16 @@
 /** The aggregators, and the running totals of one time bucket. HOT path (benchmark: timeseries). */
 import type { Sample, Samples } from '../storage/samples.js';
 
-/** By their number in files. Encoding version 8 has none after `twa`, so rules cannot use those. */
+/** By their number in files. RedisTimeSeries 1.12 has none after `twa`. */
 export const AGGREGATORS =
   ' min max sum avg count first last range std.p std.s var.p var.s twa countnan countall'.split(' ');
 export const TWA = AGGREGATORS.indexOf('twa');
 export const COUNT_NAN = AGGREGATORS.indexOf('countnan');
+
+/** Whether an aggregator takes a value into account. */
+export function isAggregated(value: number, aggregator: number): boolean {
+  return Number.isNaN(value) ? aggregator >= COUNT_NAN : aggregator !== COUNT_NAN;
+}
 
 export interface Bucketing {
   readonly aggregator: number;

@@ -1,6 +1,15 @@
 /** GROUPBY: combines the samples of several series by timestamp. */
 import { MAX_TIME, Samples } from '../storage/samples.js';
-import { AGGREGATORS, accumulate, clearTotals, createTotals, resultOf, TOTAL } from './bucket.js';
+import {
+  AGGREGATORS,
+  accumulate,
+  COUNT_NAN,
+  clearTotals,
+  createTotals,
+  isAggregated,
+  resultOf,
+  TOTAL,
+} from './bucket.js';
 import type { ColumnQuery } from './columns.js';
 
 /** The query for each series. With GROUPBY, `first` and `last` follow time, and not the direction of the reply. */
@@ -9,8 +18,14 @@ export function memberQuery(query: ColumnQuery): ColumnQuery {
   return query.isReversed && isOrdered ? { ...query, isReversed: false, count: MAX_TIME } : query;
 }
 
-/** The lists are the results of `memberQuery`. NaN stands for an empty bucket. */
-export function reduceSeries(lists: readonly Float64Array[], reducer: number, query: ColumnQuery): Float64Array {
+/** The lists are the results of `memberQuery`. `noCount` is the result of `count` for a time that has only NaNs. */
+export function reduceSeries(
+  lists: readonly Float64Array[],
+  reducer: number,
+  query: ColumnQuery,
+  noCount: number,
+): Float64Array {
+  const ofNothing = reducer >= COUNT_NAN ? 0 : AGGREGATORS[reducer] === 'count' ? noCount : Number.NaN;
   const { isReversed, count } = memberQuery(query);
   const all = merge(lists, isReversed ? -1 : 1);
   const out = new Samples();
@@ -19,8 +34,8 @@ export function reduceSeries(lists: readonly Float64Array[], reducer: number, qu
     const time = all[i];
     clearTotals(totals);
     for (; i < all.length && all[i] === time; i += 2)
-      if (!Number.isNaN(all[i + 1])) accumulate(totals, time, all[i + 1]);
-    out.push(time, totals.doubles[TOTAL.COUNT] === 0 ? Number.NaN : resultOf(totals, reducer));
+      if (isAggregated(all[i + 1], reducer)) accumulate(totals, time, all[i + 1]);
+    out.push(time, totals.doubles[TOTAL.COUNT] === 0 ? ofNothing : resultOf(totals, reducer));
   }
   if (isReversed !== query.isReversed) out.reverse();
   return out.view().subarray(0, 2 * query.count);

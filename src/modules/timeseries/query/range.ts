@@ -15,7 +15,7 @@ import {
   lastSampleOf,
   resultOf,
   resultOfNothing,
-  COUNT_NAN,
+  isAggregated,
   TWA,
 } from './bucket.js';
 
@@ -94,6 +94,9 @@ class BucketStream {
   private previous: Sample | null = null;
   /** The sample beyond the range. Only a time-weighted average looks outside the range. */
   private readonly beyond: Sample | null = null;
+  /** The times of the first and the last sample that the aggregator has left out, or NaN. EMPTY reports their buckets. */
+  private firstSkipped = Number.NaN;
+  private lastSkipped = Number.NaN;
   private readonly step: number;
   private readonly isWeighted: boolean;
 
@@ -113,8 +116,12 @@ class BucketStream {
     const { numbers, count } = samples;
     const { duration, aggregator } = this.aggregation;
     for (let i = 0; i < 2 * count; i += 2) {
-      if (Number.isNaN(numbers[i + 1]) ? aggregator < COUNT_NAN : aggregator === COUNT_NAN) continue;
       const time = numbers[i];
+      if (!isAggregated(numbers[i + 1], aggregator)) {
+        if (Number.isNaN(this.firstSkipped)) this.firstSkipped = time;
+        this.lastSkipped = time;
+        continue;
+      }
       if (!(time >= this.start && time < this.start + duration)) this.open([time, numbers[i + 1]]);
       if (aggregator >= TWA) accumulate(totals, time, numbers[i + 1]);
       else i = accumulateRun(totals, samples, i, this.start, this.start + duration) - 2;
@@ -123,7 +130,9 @@ class BucketStream {
 
   end(): void {
     const { from, to, isReversed } = this.query;
-    this.close(this.beyond, bucketStart(isReversed ? from : to, this.aggregation) + this.step);
+    const edge = isReversed ? from : to;
+    const isBridged = this.beyond !== null && (this.previous !== null || !Number.isNaN(this.start));
+    this.close(this.beyond, bucketStart(isBridged ? edge : this.lastSkipped, this.aggregation) + this.step);
   }
 
   private open(sample: Sample): void {
@@ -138,21 +147,25 @@ class BucketStream {
   private close(next: Sample | null, until: number): void {
     const { query, aggregation, step } = this;
     let gap = this.start + step;
-    if (Number.isNaN(gap)) gap = bucketStart(query.isReversed ? query.to : query.from, aggregation);
-    else {
+    if (Number.isNaN(gap)) {
+      const edge = query.isReversed ? query.to : query.from;
+      gap = bucketStart(this.previous !== null && next !== null ? edge : this.firstSkipped, aggregation);
+    } else {
       if (this.isWeighted || aggregation.reportsEmpty) this.previous = lastSampleOf(totals);
       if (this.isWeighted) accumulateEdge(totals, this.previous, next, this.edge(this.start, !query.isReversed));
       this.report(this.start, resultOf(totals, aggregation.aggregator));
     }
-    if (!aggregation.reportsEmpty || this.previous === null || next === null) return;
+    if (!aggregation.reportsEmpty) return;
     const count = Math.min((until - gap) / step, query.count - results.count);
+    if (!(count > 0)) return;
     checkResultCount(results.count + count);
     for (let i = 0; i < count; i++, gap += step) this.report(gap, this.emptyValue(gap, this.previous, next));
   }
 
-  private emptyValue(start: number, previous: Sample, next: Sample): number {
+  private emptyValue(start: number, previous: Sample | null, next: Sample | null): number {
     const { aggregator } = this.aggregation;
-    if (!this.isWeighted) return AGGREGATORS[aggregator] === 'last' ? previous[1] : resultOfNothing(aggregator);
+    if (AGGREGATORS[aggregator] === 'last') return previous?.[1] ?? Number.NaN;
+    if (!this.isWeighted || previous === null || next === null) return resultOfNothing(aggregator);
     const [a, b] = this.query.isReversed ? [next, previous] : [previous, next];
     return (interpolate(a, b, this.edge(start, false)) + interpolate(a, b, this.edge(start, true))) / 2;
   }

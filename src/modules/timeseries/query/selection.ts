@@ -3,7 +3,7 @@ import type { Database } from '../../../keyspace/database.js';
 import { NONE } from '../../../keyspace/entry.js';
 import { keySlot } from '../../../slots/key-slot.js';
 import type { ModuleContext } from '../../module.js';
-import { checkHeap, UNCHECKED_BYTES } from '../series-error.js';
+import { checkHeap, SeriesError, UNCHECKED_BYTES } from '../series-error.js';
 import type { ShardScope } from '../../shards/responder.js';
 import { latestOf } from '../compaction.js';
 import { blockIn, entryNamed, storeOf } from '../keys.js';
@@ -32,6 +32,7 @@ export interface Selected {
 
 /** About the heap that a series or a label takes, without its text. */
 const OBJECT_BYTES = 128;
+const UNREADABLE = 'NOPERM TSDB: the filter selects a key that this user may not read';
 
 const lastOf = (series: Series): Sample | null =>
   series.chunkCount === 0 ? null : [series.lastTime, series.lastValue];
@@ -44,14 +45,18 @@ export function select(
 ): Selected[] {
   const { labels, current: series } = storeOf(db);
   const found: Selected[] = [];
+  const needsEveryKey = db.engine.profile.seriesRefusesUnreadable && (selection.needsLast || selection.range !== null);
   let total = 0;
   let bytes = 0;
   let checkedBytes = 0;
   labels.find(selection.matchers, (block) => {
     const e = entryNamed(db, series.moveTo(block).fields.word(NAME));
     if (e === NONE || blockIn(db, e) !== block || db.isExpired(e)) return;
-    if (mayRead?.(db.bytes(e), db.keyOffset(e), db.keyLength(e)) === false) return;
     if (hasSlot?.(keySlot(db.bytes(e), db.keyOffset(e), db.keyLength(e))) === false) return;
+    if (mayRead?.(db.bytes(e), db.keyOffset(e), db.keyLength(e)) === false) {
+      if (needsEveryKey) throw new SeriesError(UNREADABLE);
+      return;
+    }
     const latest = selection.wantsLatest ? latestOf(db, series) : null;
     const samples = selection.range && queryColumns(series, selection.range, latest).slice();
     checkResultCount((total += (samples?.length ?? 0) / 2));

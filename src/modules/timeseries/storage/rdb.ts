@@ -16,7 +16,7 @@ import {
   readNumbers,
 } from '../../../keyspace/types/modules/module-type.js';
 import { MAX_TEXT_BYTES } from '../../../resp/request.js';
-import { AGGREGATORS, resultOf, SCALE, TOTAL } from '../query/bucket.js';
+import { AGGREGATORS, COUNT_NAN, clearTotals, resultOf, SCALE, TOTAL } from '../query/bucket.js';
 import { isLabel, type Label, type LabelIndex, MAX_LABELS } from './labels.js';
 import { CHUNK_SIZE, IGNORE_TIME, IGNORE_VALUE, POLICY, RETENTION, UNCOMPRESSED } from './layout.js';
 import { loadChunk, saveChunks } from './rdb-chunks.js';
@@ -49,7 +49,7 @@ const RULE_FIELDS: readonly (readonly [aggregators: string, fields: readonly Rul
   ['min max range', [[D, TOTAL.MAX], [D, TOTAL.MIN]]],
   ['sum',           [[D, TOTAL.SUM]]],
   ['avg',           [[D, sumOrMean], [D, TOTAL.COUNT], [U, hasOverflowed]]],
-  ['count',         [[D, TOTAL.COUNT]]],
+  ['count countnan countall', [[D, TOTAL.COUNT]]],
   ['first',         [[D, TOTAL.FIRST], [U, isEmpty]]],
   ['last',          [[D, TOTAL.LAST]]],
   ['std var',       [[D, TOTAL.SUM], [D, TOTAL.SQUARES], [U, TOTAL.COUNT]]],
@@ -112,6 +112,10 @@ export function* loadSeries(series: Series, index: LabelIndex, input: ModuleInpu
   for (let i = 0; i < ruleCount; i++) if (!(yield* loadRule(series, input))) return false;
   const [chunkCount] = yield* readNumbers(input, U);
   for (let i = 0; i < chunkCount; i++) if (!(yield* loadChunk(series, input))) return false;
+  // Some aggregators store no count, and a NaN can have opened their bucket.
+  if (Number.isNaN(series.lastValue))
+    for (const rule of rulesOf(series))
+      if (bucketingOf(rule).aggregator < COUNT_NAN && series.after(openedAt(rule) - 1) === null) clearTotals(rule);
   return true;
 }
 

@@ -10,7 +10,7 @@ export const OPEN_UNTIL = TOTALS_LENGTH;
 const DURATION = TOTALS_LENGTH + 1;
 const ALIGNMENT = TOTALS_LENGTH + 2;
 // Words
-const AGGREGATOR = 2 * (TOTALS_LENGTH + 3);
+export const AGGREGATOR = 2 * (TOTALS_LENGTH + 3);
 export const DESTINATION = AGGREGATOR + 1;
 export const NEXT_RULE = AGGREGATOR + 2;
 export const RULE_LENGTH = TOTALS_LENGTH + 5;

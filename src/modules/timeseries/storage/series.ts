@@ -121,11 +121,6 @@ export class Series {
     return this.chunkCount === 0 ? 0 : this.chunk(this.chunkCount - 1).get(LAST_VALUE);
   }
 
-  /** The time of the last sample that is not NaN, or -1. */
-  get lastNumberTime(): number {
-    return Number.isNaN(this.lastValue) ? (this.before(this.lastTime)?.[0] ?? -1) : this.lastTime;
-  }
-
   /** The time of the first retained sample, or 0. */
   get firstTime(): number {
     if (this.chunkCount === 0) return 0;
