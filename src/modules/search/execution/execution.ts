@@ -5,7 +5,16 @@
 import { fail, orFail } from '../arguments.js';
 import type { SearchIndex } from '../index/search-index.js';
 import type { TermDictionary } from '../index/term-dictionary.js';
-import type { GeoNode, GroupNode, KnnNode, QueryNode, ShapeNode, TagNode, VectorRangeNode } from '../query/ast.js';
+import {
+  childrenOf,
+  type GeoNode,
+  type GroupNode,
+  type KnnNode,
+  type QueryNode,
+  type ShapeNode,
+  type TagNode,
+  type VectorRangeNode,
+} from '../query/ast.js';
 import type { Search } from '../search.js';
 import { parseShape } from '../shapes/wkt.js';
 import { IndexView } from './index-view.js';
@@ -20,6 +29,7 @@ import { NormalizedScorer, Scorer } from './scorer.js';
 
 /** About the heap that a term's iterator takes. */
 const ITERATOR_BYTES = 400;
+const MAX_K = 2 ** 58;
 
 /** The distance of each document that a vector query found. */
 export type Distances = ReadonlyMap<number, number>;
@@ -46,6 +56,7 @@ export class Execution {
   iterator(): DocumentIterator {
     const { query } = this;
     const root = (query.kind === 'knn' ? this.nearest(query) : this.filter(query)) ?? new EmptyIterator();
+    if (this.distances.size > 0) this.dropUnmatchedDistances(query);
     this.view.search.profiler?.watch(root);
     return root;
   }
@@ -281,22 +292,43 @@ export class Execution {
   /** Runs a vector query, once for all iterators. */
   private vectors(node: KnnNode | VectorRangeNode): Distances {
     this.neighbors ??= new Map();
-    let found = this.neighbors.get(node);
-    if (found !== undefined) return found;
-    this.neighbors.set(node, (found = this.findVectors(node)));
+    const known = this.neighbors.get(node);
+    if (known !== undefined) return known;
+    const found = new Map<number, number>();
+    this.neighbors.set(node, found);
+    // The distance of KNN comes before those of its filter.
     const name = node.distanceName;
-    if (name === null) return found;
-    if (this.index.field(name) !== undefined) fail(`Property \`${name}\` already exists in schema`);
-    if (this.distances.has(name)) fail(`Property \`${name}\` specified more than once`);
-    this.distances.set(name, found);
+    const isRepeated = name !== null && this.distances.has(name);
+    if (name !== null) this.distances.set(name, found);
+    this.findVectors(node, found);
+    if (name !== null && this.index.field(name) !== undefined) fail(`Property \`${name}\` already exists in schema`);
+    if (isRepeated) fail(`Property \`${name}\` specified more than once`);
     return found;
   }
 
-  private findVectors(node: KnnNode | VectorRangeNode): Distances {
+  /** In `(range other) | third`, a document that matches only `third` has no distance, even if it is in the range. */
+  private dropUnmatchedDistances(node: QueryNode): void {
+    for (const child of childrenOf(node)) {
+      this.dropUnmatchedDistances(child);
+      if (node.kind !== 'union' && node.kind !== 'optional') continue;
+      const names = child.kind === 'intersect' ? distanceNamesIn(child).filter((name) => this.distances.has(name)) : [];
+      if (names.length === 0) continue;
+      const branch = this.build(child);
+      const docs: number[] = [];
+      while (branch !== null && this.next(branch) !== END) docs.push(branch.doc);
+      for (const name of names) {
+        const all = this.distances.get(name)!;
+        this.distances.set(name, new Map(docs.filter((doc) => all.has(doc)).map((doc) => [doc, all.get(doc)!])));
+      }
+    }
+  }
+
+  private findVectors(node: KnnNode | VectorRangeNode, found: Map<number, number>): void {
     const { view } = this;
+    if (node.kind === 'knn' && node.k > MAX_K && view.search.context.engine.profile.searchVectorErrors8)
+      fail(`SEARCH_LIMIT_OVER KNN K parameter is too large. It must not exceed ${BigInt(MAX_K)}`);
     const vectors = this.index.field(node.field)?.vectors;
-    const found = new Map<number, number>();
-    if (!vectors) return found;
+    if (!vectors) return;
     const query = {
       vector: Buffer.from(node.blob, 'latin1'),
       attributes: node.attributes,
@@ -314,7 +346,6 @@ export class Execution {
       order.sort((a, b) => distances[a] - distances[b] || view.compareTies(docs[a], docs[b])).length = node.k;
     }
     for (const i of order) found.set(docs[i], distances[i]);
-    return found;
   }
 
   private candidates({ filter }: KnnNode): number[] | null {
@@ -324,6 +355,11 @@ export class Execution {
     while (root !== null && this.next(root) !== END) docs.push(root.doc);
     return docs;
   }
+}
+
+function distanceNamesIn(node: QueryNode): string[] {
+  if (node.kind !== 'vector-range') return childrenOf(node).flatMap(distanceNamesIn);
+  return node.distanceName === null ? [] : [node.distanceName];
 }
 
 function weighted(iterator: DocumentIterator | null, weight: number): DocumentIterator | null {
