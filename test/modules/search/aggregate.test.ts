@@ -29,6 +29,11 @@ test.each([
   expect(values).toEqual(expected);
 });
 
+test('timefmt gives null for a result of 1,024 bytes', () => {
+  const year = (padding: number) => older.call(`FT.AGGREGATE i * APPLY timefmt(0,'${'-'.repeat(padding)}%Y') AS x`)[1][1];
+  expect([year(1019).length, year(1020)]).toEqual([1023, null]);
+});
+
 test('the FILTER of an index follows the precedence of the profile', () => {
   const counts = ['valkey-9', 'redis-8'].map((profile) => {
     const { call } = start(profile);

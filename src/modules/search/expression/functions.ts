@@ -10,6 +10,8 @@ import { type Environment, isList, isTrue, sizeOf, textOrNull, toNumber, toText,
 type Implementation = (args: readonly Value[], environment: Environment) => Value;
 
 const MAX_MATCHED_TERMS = 100;
+/** As in Redis, a longer result of `timefmt` is null. */
+const MAX_TIME_BYTES = 1023;
 /** More than any conversion of a time format produces for each of its characters. */
 const TIME_BYTES_PER_CHARACTER = 64;
 
@@ -180,7 +182,8 @@ function timeText(args: readonly Value[], environment: Environment): Value {
   const template = args.length > 1 ? textAt(args, 1, 'time', 'TYPE(v, RSValue_String)') : '%FT%TZ';
   environment.reserve(template.length * TIME_BYTES_PER_CHARACTER);
   const date = dateOf(args[0]);
-  return date && (formatTime(date, template) || null);
+  const text = date === null ? '' : formatTime(date, template);
+  return text === '' || text.length > MAX_TIME_BYTES ? null : text;
 }
 
 function timestamp(args: readonly Value[], environment: Environment): Value {
