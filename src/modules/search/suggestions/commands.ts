@@ -63,7 +63,7 @@ export function ftSugget(request: Request, reply: ReplyWriter, db: Database): vo
   if (typeof options === 'string') return reply.error(options);
   const r = moduleRecord(db, db.lookup(request, 1), SUGGESTIONS_TYPE);
   if (r === WRONG) return reply.error(ERRORS.WRONGTYPE);
-  if (r === NONE) return reply.nil();
+  if (r === NONE) return db.engine.profile.searchDropsEmptySuggestions ? reply.arrayHeader(0) : reply.nil();
   const prefix = request.text(2);
   if (foldedCharacters(prefix).length > MAX_PREFIX.characters) return reply.error('Invalid query');
   const trees = treesOf(db);
@@ -97,16 +97,23 @@ function parseGetOptions(request: Request): GetOptions | string {
   return options;
 }
 
-/** FT.SUGDEL key string. As in RediSearch, the key stays after its last suggestion is deleted. */
+/** FT.SUGDEL key string */
 export function ftSugdel(request: Request, reply: ReplyWriter, db: Database): void {
   if (request.argc !== 3) return reply.error(wrongArity('FT.SUGDEL'));
-  const r = moduleRecord(db, db.find(request, 1), SUGGESTIONS_TYPE);
+  const e = db.find(request, 1);
+  const r = moduleRecord(db, e, SUGGESTIONS_TYPE);
   if (r === WRONG) return reply.error(ERRORS.WRONGTYPE);
   const text = request.text(2);
   const node = r === NONE || isTooLong(text) ? 0 : treesOf(db).find(r, text);
   if (node === 0) return reply.integer(0);
   treesOf(db).remove(r, node);
   db.wrote(request, 1, EVENT.none, 1);
+  if (db.engine.profile.searchDropsEmptySuggestions && treesOf(db).word(r, COUNT) === 0) {
+    db.remove(e);
+    db.wrote(request, 1, EVENT.del, 0);
+    // A replica or an AOF may be read under another profile.
+    db.engine.changes?.instead(db.index, 2).text('DEL').argument(request, 1);
+  }
   reply.integer(1);
 }
 
