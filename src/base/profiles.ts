@@ -298,6 +298,8 @@ const DIFFERENCES = {
   searchRefusesMore:           [false,         false,          true],
   /** From dialect 2 on, single quotes work like double quotes. */
   searchSingleQuotes:          [false,         false,          true],
+  /** From dialect 2 on, `.5` and `1.e3` are numbers. Otherwise their points are skipped, like other punctuation. */
+  searchBareDecimalPoints:     [false,         false,          true],
   /** From dialect 2 on, a union or intersection also takes in one of its own kind on its right. */
   searchFlattensGroups:        [false,         false,          true],
   /** From dialect 2 on, a tag of several words keeps its stop words. */

@@ -14,6 +14,8 @@ const ROWS: Record<string, readonly Row[]> = {
   SEARCH_INDEX_EXISTS: ['Index already exists', 'Alias already exists', 'Property `{}` already exists in schema'],
   SEARCH_SYNTAX: [
     'Syntax error at offset {}', 'Syntax error: {}', 'Invalid GeoFilter {}', 'Invalid value ({}',
+    'Unknown field at offset {}', 'Expected a {} field at offset {}', "'ismissing' requires {}", 'Unknown Field {}',
+    'Field is not a {}', 'Invalid numeric range {}', 'Numeric/Geo filter value/s cannot be empty',
     ['The query is nested more than {}', 'Parser stack overflow. The query is nested more than {}'],
   ],
   SEARCH_PARAM_NOT_FOUND: [['No such parameter {}', 'Parameter not found {}']],
@@ -33,7 +35,7 @@ const ROWS: Record<string, readonly Row[]> = {
   ],
   SEARCH_QUERY_BAD: [
     'No such language', 'No such scorer {}', 'Duplicate field in schema - {}', 'field does not support phonetics',
-    'Use `INDEXEMPTY` {}', 'Cannot use highlight/summarize {}',
+    'Use `INDEXEMPTY` {}', 'Cannot use highlight/summarize {}', 'HIGHLIGHT/SUMMARIZE is not supported {}',
   ],
   SEARCH_PROP_NOT_FOUND: [
     'Property `{}` not loaded nor in schema', 'No such property {}',
@@ -53,6 +55,7 @@ const ROWS: Record<string, readonly Row[]> = {
   SEARCH_PATH_BAD: ['Invalid JSONPath {}'],
   SEARCH_JSON_TYPE_INVALID: ['Invalid JSON type: {}'],
   SEARCH_GEO_COORDINATES_INVALID: ['Invalid geo coordinates: {}'],
+  SEARCH_ORDER_OPTION_BAD: ['slop/inorder are not supported {}'],
   SEARCH_TIMEOUT: ['Timeout limit was reached'],
   SEARCH_PARSE_ARGS: [
     'Bad arguments for {}', 'Bad SORTBY arguments', 'Bad lower range: {}', 'Bad upper range: {}',
@@ -60,7 +63,7 @@ const ROWS: Record<string, readonly Row[]> = {
     'Need an argument for {}', 'Need argument for {}',
     'DIALECT requires {}', 'TIMEOUT requires {}', 'FILTER requires 3 arguments', 'GEOFILTER requires 5 arguments',
     'Unknown distance unit {}', 'Multiple SORTBY steps {}', 'Multiple PARAMS {}', 'EXPLAINSCORE must be {}',
-    'RETURN path AS name {}', 'LOAD path AS name {}', 'BM25STD_TANH_FACTOR must be {}',
+    'Alias for RETURN {}', 'RETURN path AS name {}', 'LOAD path AS name {}', 'BM25STD_TANH_FACTOR must be {}',
     '{} is not supported on FT.{}', 'SORTBY MAX is not supported by FT.SEARCH',
     'Could not convert argument to expected type', 'Value is outside acceptable bounds',
     'Invalid geo string', 'Geo string cannot be longer than {}',

@@ -123,7 +123,10 @@ function statistics(search: Search, indexes: SearchIndex[], fields: FieldIndex[]
       errors_for_index_with_max_failures: Math.max(0, ...failures),
       ...errorsOf('shard', () => 0),
     },
-    coordinator_warnings_and_errors: errorsOf('coord', (kind) => usage.errors[kind]),
+    coordinator_warnings_and_errors: {
+      ...errorsOf('coord', (kind) => usage.errors[kind]),
+      coord_total_query_warnings_max_prefix_expansions: usage.expansionWarnings,
+    },
     multi_threading: zeros('', THREAD_FIELDS),
     dialect_statistics: dialects(indexes),
   };

@@ -2,7 +2,7 @@
 import { formatScore } from '../../../base/numbers.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { isList, operandOf, toText, type Value } from '../expression/value.js';
-import { writeValue } from '../reply-value.js';
+import { simple, writeValue } from '../reply-value.js';
 import type { AggregateResult } from './pipeline.js';
 
 export interface RowFormat {
@@ -20,6 +20,7 @@ export function writeRows(
   format: RowFormat,
   start: number,
   end: number,
+  warnings: readonly string[] = [],
 ): void {
   const { rows, progress } = result;
   const { expand, noContent, withSortKeys } = format;
@@ -44,7 +45,9 @@ export function writeRows(
     if (!noContent) writeFields(reply, withSortKeys ? row.slice(1) : row, expand);
     if (isMap) reply.raw('+values\r\n*0\r\n');
   }
-  if (isMap) reply.raw('+warning\r\n*0\r\n');
+  if (!isMap) return;
+  reply.simple('warning');
+  writeValue(reply, warnings.map(simple));
 }
 
 /** `fields` has names and values in turn. */

@@ -5,7 +5,7 @@ import { replySearch } from '../commands/search.js';
 import { parseSearch, type SearchPlan } from '../commands/search-plan.js';
 import { Execution } from '../execution/execution.js';
 import { executeSearch, type Hit, type SearchResult } from '../execution/hits.js';
-import { prepareQuery, type QueryOptions } from '../execution/query-options.js';
+import { allowWarnings, prepareQuery, type QueryOptions } from '../execution/query-options.js';
 import { compareSortKeys } from '../execution/ranking.js';
 import type { Statistics } from '../execution/scope.js';
 import type { SearchIndex } from '../index/search-index.js';
@@ -14,7 +14,7 @@ import type { Search } from '../search.js';
 import { collect, collectStatistics } from './parts.js';
 import type { Coordinator, Part, PartContext } from './questions.js';
 
-type ShardHits = SearchResult & { readonly k: number };
+type ShardHits = SearchResult & { readonly k: number; readonly warnings?: readonly string[] };
 
 /** Writes may shift a page by this many hits between two rounds. Beyond that, a last round loads all hits. */
 const PAGE_MARGIN = 50;
@@ -35,7 +35,7 @@ export function* searchEverywhere(coordinator: Coordinator, args: string[]): Ask
     const page = hits.slice(offset, offset + count);
     const loaded = keys && new Set(keys);
     if (page.every(({ key }) => loaded?.has(key) ?? true))
-      return (reply) => replySearch(reply, plan, { total, hits: page });
+      return (reply) => replySearch(coordinator.search, reply, plan, { total, hits: page });
   }
 }
 
@@ -45,6 +45,7 @@ function merge({ search, session }: Coordinator, plan: SearchPlan, results: read
   const byKey = search.setting('search-tie-order') === 'key';
   const ties = (a: Hit, b: Hit): number => (byKey ? 0 : a.stamp - b.stamp) || (a.key < b.key ? -1 : 1);
   const [{ k }] = results;
+  plan.query.warnings = new Set(results.flatMap(({ warnings }) => warnings ?? []));
   const hits = results.flatMap((result) => result.hits);
   if (hits.length > k) hits.sort((a, b) => a.distance! - b.distance! || ties(a, b)).length = k;
   hits.sort((a, b) => {
@@ -69,14 +70,21 @@ export function statisticsOf({ search, args, scope }: PartContext, options: Quer
 
 const STATISTICS: Part<Statistics> = {
   name: 'search-statistics',
-  run: (context) => statisticsOf(context, parseSearch(context.search, context.args).query),
+  run: (context) => statisticsOf(context, planOf(context).query),
 };
+
+function planOf({ search, args, resp }: PartContext): SearchPlan {
+  const plan = parseSearch(search, args);
+  allowWarnings(search, plan.query, resp);
+  return plan;
+}
 
 /** `k` is infinite without KNN. With it, a shard returns all its neighbors, because any of them may be on the page. */
 const HITS: Part<ShardHits> = {
   name: 'hits',
-  run({ search, args, resp, scope, keys }) {
-    const plan = parseSearch(search, args);
+  run(context) {
+    const { search, args, resp, scope, keys } = context;
+    const plan = planOf(context);
     const index = search.open(args[1]);
     if (plan.query.expand && resp === 2) fail('EXPAND format is only supported with RESP3');
     const k = knnOf(search, index, plan.query)?.k;
@@ -84,7 +92,7 @@ const HITS: Part<ShardHits> = {
     plan.offset = 0;
     if (keys !== undefined) plan.loadedKeys = new Set(keys);
     const { total, hits } = executeSearch(search, index, plan, scope(plan.query));
-    return { total, hits, k: k ?? Number.POSITIVE_INFINITY };
+    return { total, hits, k: k ?? Number.POSITIVE_INFINITY, warnings: [...(plan.query.warnings ?? [])] };
   },
 };
 

@@ -17,6 +17,7 @@ import {
 } from '../commands/aggregate-plan.js';
 import { addRows, openStream, ownerOf, useCursor, wantedKeys, writePage } from '../commands/cursor.js';
 import type { FieldReader, RowSource } from '../execution/row-source.js';
+import { allowWarnings } from '../execution/query-options.js';
 import { openRows, rowsOfKeys } from '../execution/rows.js';
 import type { Statistics } from '../execution/scope.js';
 import { sizeOf, type Value } from '../expression/value.js';
@@ -24,7 +25,7 @@ import type { Search } from '../search.js';
 import { INTERNAL_SESSION } from './catalog-copy.js';
 import { knnOf, statisticsOf } from './hits.js';
 import { collect, collectStatistics } from './parts.js';
-import type { Coordinator, CursorQuestion, Part } from './questions.js';
+import type { Coordinator, CursorQuestion, Part, PartContext } from './questions.js';
 import { asText, MergedRows, type Table } from './tables.js';
 
 type Readers = Map<string, () => Value | undefined>;
@@ -47,6 +48,7 @@ export function* aggregateEverywhere(coordinator: Coordinator, args: string[]): 
   if (listing.length > 0) tables = yield* collect(coordinator, ROWS, args, statistics);
   const { budget } = search.scopeOf(session, plan.query);
   const result = createPipeline(search, definition, plan, new MergedRows(tables, budget), budget).run();
+  plan.query.warnings = new Set(tables.flatMap(({ warnings }) => warnings ?? []));
   return (reply) => replyAggregate(search, definition.name, plan, result, reply, session);
 }
 
@@ -116,14 +118,21 @@ const NEEDS_UPGRADE = 'ERR A node of an earlier release cannot serve this cursor
 
 const STATISTICS: Part<Statistics> = {
   name: 'aggregate-statistics',
-  run: (context) => statisticsOf(context, parseAggregate(context.search, context.args).query),
+  run: (context) => statisticsOf(context, planOf(context).query),
 };
+
+function planOf({ search, args, resp }: PartContext): AggregatePlan {
+  const plan = parseAggregate(search, args);
+  if (plan.cursor === null) allowWarnings(search, plan.query, resp);
+  return plan;
+}
 
 /** Sends the values of all matches, the keys of all matches (`listsKeys`), or the values of chosen `keys`. */
 const ROWS: Part<Table> = {
   name: 'rows',
-  run({ search, args, scope: scopeOf, keys, listsKeys }) {
-    const plan = parseAggregate(search, args);
+  run(context) {
+    const { search, args, scope: scopeOf, keys, listsKeys } = context;
+    const plan = planOf(context);
     const { query, aggregation } = plan;
     const index = search.open(args[1]);
     const scope = scopeOf(query);
@@ -158,6 +167,7 @@ const ROWS: Part<Table> = {
       k,
       columns: [...readers.keys()],
       values,
+      warnings: [...(query.warnings ?? [])],
     };
   },
 };

@@ -14,6 +14,7 @@ export interface Table {
   readonly columns: readonly string[];
   /** Row after row. */
   readonly values: readonly (Value | undefined)[];
+  readonly warnings?: readonly string[];
 }
 
 /** A coordinator of an earlier release knows the matches of a JSONPath only as text. */

@@ -6,6 +6,7 @@ import type { AggregateResult } from '../aggregate/pipeline.js';
 import { writeRows } from '../aggregate/reply.js';
 import { UnreadKeys } from '../aggregate/unread.js';
 import { checkArity } from '../arguments.js';
+import { allowWarnings, takeWarnings } from '../execution/query-options.js';
 import { openRows } from '../execution/rows.js';
 import type { Search } from '../search.js';
 import {
@@ -27,6 +28,7 @@ export function ftAggregate(search: Search, args: readonly string[], reply: Repl
   const index = search.open(args[1]);
   const { definition } = index;
   checkFormat(plan, definition, reply.resp);
+  if (plan.cursor === null) allowWarnings(search, plan.query, reply.resp);
   const scope = search.scopeOf(session, plan.query);
   const source = openRows(search, index, plan.query, scope);
   const pipeline = createPipeline(search, definition, plan, source, scope.budget);
@@ -54,7 +56,15 @@ export function replyAggregate(
   session: Session,
 ): void {
   checkRowCount(search, result.rows.length);
-  if (plan.cursor === null) return writeRows(reply, result, formatOf(search, plan), 0, Number.POSITIVE_INFINITY);
+  if (plan.cursor === null)
+    return writeRows(
+      reply,
+      result,
+      formatOf(search, plan),
+      0,
+      Number.POSITIVE_INFINITY,
+      takeWarnings(search, plan.query),
+    );
   const { id, cursor } = openCursor(search, index, plan, result, session);
   writePage(search, id, cursor, reply);
 }

@@ -29,11 +29,22 @@ function explain(search: Search, args: readonly string[]): string[] {
   const options = { ...queryOptions(search, args), inFields: null };
   const lines: string[] = [];
   let bytes = 0;
-  explainQuery(prepareQuery(search, search.open(args[1]), options), (line) => {
+  const print = (line: string): void => {
     bytes += line.length;
     if (bytes > MAX_EXPLANATION_MIB * 2 ** 20) fail(`The explanation is longer than ${MAX_EXPLANATION_MIB} MiB`);
     lines.push(line);
-  });
+  };
+  const index = search.open(args[1]);
+  const { dialects } = index.usage;
+  const root = prepareQuery(search, index, options);
+  index.usage.dialects = dialects; // an explanation is no use of its dialect
+  if (options.inKeys !== null && search.context.engine.profile.searchExplainsKeys) {
+    print('INTERSECT {');
+    // Search 8 prints its internal numbers of the documents.
+    print(`  IDS {${options.inKeys.join(',')}}`);
+    explainQuery(root, print, '  ');
+    print('}');
+  } else explainQuery(root, print);
   return [...lines, ''];
 }
 

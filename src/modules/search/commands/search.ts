@@ -4,6 +4,7 @@ import type { Session } from '../../../commands/handler.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { fail } from '../arguments.js';
 import { executeSearch, type SearchResult } from '../execution/hits.js';
+import { allowWarnings, takeWarnings } from '../execution/query-options.js';
 import type { Explanation } from '../execution/scorer.js';
 import { type ReplyValue, simple, writeDouble, writeValue } from '../reply-value.js';
 import type { Search } from '../search.js';
@@ -12,11 +13,12 @@ import { parseSearch, type SearchPlan } from './search-plan.js';
 export function ftSearch(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
   const plan = parseSearch(search, args);
   const index = search.open(args[1]);
+  allowWarnings(search, plan.query, reply.resp);
   if (plan.query.expand && reply.resp === 2) fail('EXPAND format is only supported with RESP3');
-  replySearch(reply, plan, executeSearch(search, index, plan, search.scopeOf(session, plan.query), true));
+  replySearch(search, reply, plan, executeSearch(search, index, plan, search.scopeOf(session, plan.query), true));
 }
 
-export function replySearch(reply: ReplyWriter, plan: SearchPlan, result: SearchResult): void {
+export function replySearch(search: Search, reply: ReplyWriter, plan: SearchPlan, result: SearchResult): void {
   const { total, hits } = result;
   const parts =
     1 + Number(plan.withScores) + Number(plan.withPayloads) + Number(plan.withSortKeys) + Number(!plan.noContent);
@@ -35,7 +37,7 @@ export function replySearch(reply: ReplyWriter, plan: SearchPlan, result: Search
     writeHit(reply, plan, result, i);
     reply.raw('+values\r\n*0\r\n');
   }
-  reply.raw('+warning\r\n*0\r\n');
+  writeValue(label(reply, 'warning'), takeWarnings(search, plan.query).map(simple));
 }
 
 function writeHit(reply: ReplyWriter, plan: SearchPlan, { hits, writeFields }: SearchResult, i: number): void {

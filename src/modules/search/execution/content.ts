@@ -24,7 +24,7 @@ export class Content {
     if (sortBy !== null && !distances.has(sortBy)) first.push(sortBy);
     if (returned === null) {
       const marked = plan.highlighting?.fieldNames.filter((name) => !first.includes(name)) ?? [];
-      this.names = first.concat(marked, index.reader.isJson ? '$' : []);
+      this.names = [...new Set(first.concat(plan.loaded, marked, index.reader.isJson ? '$' : []))];
     } else {
       this.names = first.filter((name) => returned.has(name));
       for (const name of returned.keys()) if (!first.includes(name)) this.names.push(name);

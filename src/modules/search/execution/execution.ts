@@ -74,13 +74,10 @@ export class Execution {
   scorer(): Scorer {
     const { scorer, payload, tanhFactor } = this.options;
     const { statistics } = this.view;
-    if (scorer === 'BM25STD.TANH')
-      return new NormalizedScorer(this.index, statistics, `tanh(score / ${tanhFactor})`, (x) =>
-        Math.tanh(x / tanhFactor),
-      );
+    if (scorer === 'BM25STD.TANH') return new NormalizedScorer(this.index, statistics, 'TANH', tanhFactor);
     if (scorer !== 'BM25STD.NORM') return new Scorer(scorer, this.index, statistics, payload);
     const best = (statistics.bestScore ?? this.bestScore()) || 1;
-    return new NormalizedScorer(this.index, statistics, `score / best score ${best.toFixed(2)}`, (x) => x / best);
+    return new NormalizedScorer(this.index, statistics, 'NORM', best);
   }
 
   /** KNN is left out, because a shard does not know which of its neighbors remain. */
@@ -212,7 +209,7 @@ export class Execution {
 
   private pattern(dictionary: TermDictionary, pattern: Pattern, fields: FieldFilter): DocumentIterator | null {
     const { view } = this;
-    const texts = expandPattern(view, dictionary, pattern);
+    const texts = expandPattern(view, dictionary, pattern, this.options.warnings);
     const name = `${pattern.kind.toUpperCase()} - ${pattern.text}`;
     const union = new Union(
       texts.map((text) => this.term(dictionary, text, fields)!),

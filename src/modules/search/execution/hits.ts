@@ -44,6 +44,8 @@ export function executeSearch(
   repliesAtOnce = false,
 ): SearchResult {
   if (plan.query.expand && !index.reader.isJson) fail('EXPAND format is only supported with JSON');
+  if (plan.highlighting !== null && index.reader.isJson && search.context.engine.profile.searchRefusesMore)
+    fail('HIGHLIGHT/SUMMARIZE is not supported with JSON indexes');
   if (plan.highlighting !== null && index.definition.noHighlight) {
     fail('Cannot use highlight/summarize because NOOFSETS was specified at index level');
   }
@@ -51,7 +53,12 @@ export function executeSearch(
   const root = execution.iterator();
   if (plan.count === 0) return { total: count(execution, root), hits: [] };
   const { sortBy } = plan;
-  if (sortBy !== null && !execution.distances.has(sortBy) && index.field(sortBy) === undefined) {
+  if (
+    sortBy !== null &&
+    !execution.distances.has(sortBy) &&
+    !plan.loaded.includes(sortBy) &&
+    index.field(sortBy) === undefined
+  ) {
     fail(`Property \`${sortBy}\` not loaded nor in schema`);
   }
   const loader = new Loader(execution);
@@ -70,9 +77,12 @@ export function executeSearch(
     : { total, hits };
 }
 
-function returnsPlainHashes({ index, distances }: Execution, { returned, sortBy, highlighting }: SearchPlan): boolean {
+function returnsPlainHashes(
+  { index, distances }: Execution,
+  { returned, sortBy, highlighting, loaded }: SearchPlan,
+): boolean {
   const { on, languageField, scoreField, payloadField } = index.definition;
-  if (on !== 'HASH' || distances.size > 0) return false;
+  if (on !== 'HASH' || distances.size + loaded.length > 0) return false;
   return (returned ?? sortBy ?? highlighting ?? languageField ?? scoreField ?? payloadField) === null;
 }
 

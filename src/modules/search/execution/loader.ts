@@ -60,6 +60,7 @@ export class Loader {
 
   /** The reader of the value that orders documents: a stored one, or else the first one in the key. */
   sortKey(name: string): ValueReader {
+    if (name === '__key') return this.value(name);
     const stored = this.stored(name);
     if (stored !== undefined || !this.execution.index.reader.isJson) return stored ?? this.first(name);
     const path = this.pathOf(name);

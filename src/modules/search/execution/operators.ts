@@ -170,7 +170,10 @@ export class Union extends Group {
 
   override explain(scorer: Scorer): Explanation {
     if (!this.isExpansion) return super.explain(scorer);
-    return [scorer.explainGroup(this.weight, this.total(scorer)), [this.matched[0].explain(scorer)]];
+    const [term] = this.matched;
+    // Search 8 shows no union around a pattern's only term. The estimates tell that for a whole cluster.
+    if (scorer.isRevised && this.weight === 1 && term.estimate === this.estimate) return term.explain(scorer);
+    return [scorer.explainGroup(this.weight, this.total(scorer)), [term.explain(scorer)]];
   }
 
   override spread(): number {

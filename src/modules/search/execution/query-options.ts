@@ -1,9 +1,12 @@
 /** The options that FT.SEARCH and FT.AGGREGATE share, and the query tree that they lead to. */
+import { isStatic } from '../../json/document/path.js';
 import { type Arguments, fail, toInteger } from '../arguments.js';
 import type { SearchIndex } from '../index/search-index.js';
 import { createNode, type QueryNode } from '../query/ast.js';
 import { type Expander, expandQuery } from '../query/expand.js';
 import { parseQuery } from '../query/parser.js';
+import { checkFilter, checkOrdering } from '../query/validate.js';
+import type { Field } from '../schema/definition.js';
 import type { Search } from '../search.js';
 import { languageNamed, stemmerFor } from '../text/languages.js';
 import { NO_STOP_WORDS } from '../text/stop-words.js';
@@ -12,6 +15,8 @@ import { SCORERS, type ScorerName } from './scorer.js';
 export interface QueryOptions {
   text: string;
   dialect: number;
+  /** The command has the option DIALECT. */
+  hasDialect: boolean;
   params: Map<string, string> | null;
   verbatim: boolean;
   expander: Expander;
@@ -30,6 +35,8 @@ export interface QueryOptions {
   timeoutMs: number | null;
   /** FORMAT EXPAND: JSON values become nested replies. */
   expand: boolean;
+  /** If the reply can show warnings, a pattern with too many terms adds one here instead of failing the query. */
+  warnings: Set<string> | null;
   /** Changes the expanded query, for FT.HYBRID. */
   rewrite: ((root: QueryNode) => QueryNode) | null;
 }
@@ -38,6 +45,7 @@ export function createQueryOptions(search: Search, text: string): QueryOptions {
   return {
     text,
     dialect: search.limit('search-default-dialect'),
+    hasDialect: false,
     params: null,
     verbatim: false,
     expander: 'DEFAULT',
@@ -53,8 +61,20 @@ export function createQueryOptions(search: Search, text: string): QueryOptions {
     payload: null,
     timeoutMs: null,
     expand: false,
+    warnings: null,
     rewrite: null,
   };
+}
+
+/** Call it only if the reply shows `options.warnings`. RESP2 has no place for them. */
+export function allowWarnings(search: Search, options: QueryOptions, resp: number): void {
+  if (resp === 3 && search.context.engine.profile.searchWarnsOfExpansions) options.warnings = new Set();
+}
+
+/** Returns the warnings for the reply, and counts them for INFO. */
+export function takeWarnings({ usage }: Search, { warnings }: QueryOptions): string[] {
+  usage.expansionWarnings += warnings?.size ?? 0;
+  return [...(warnings ?? [])];
 }
 
 function scorerNamed(name: string): ScorerName {
@@ -65,6 +85,7 @@ function scorerNamed(name: string): ScorerName {
 export function readQueryOption(reader: Arguments, options: QueryOptions): boolean {
   if (reader.accept('DIALECT')) {
     const dialect = toInteger(reader.next('Need an argument for DIALECT'));
+    options.hasDialect = true;
     options.dialect =
       dialect >= 1 && dialect <= 4 ? dialect : fail('DIALECT requires a non negative integer >=1 and <= 4');
   } else if (reader.accept('TIMEOUT')) {
@@ -110,17 +131,30 @@ function readParams(list: readonly string[], options: QueryOptions): void {
 /** Parses the query, and adds the filters and the expansions of its words. */
 export function prepareQuery(search: Search, index: SearchIndex, options: QueryOptions): QueryNode {
   const { definition, synonyms } = index;
-  const { dialect, params } = options;
+  const { dialect, params, inOrder } = options;
+  const { profile } = search.context.engine;
+  if (profile.searchRefusesMore && options.expand && options.hasDialect && dialect < 3)
+    fail('EXPAND format requires dialect 3 or greater');
   const stopWords = options.noStopWords ? NO_STOP_WORDS : index.stopWords;
   const inFields = options.inFields?.length ? options.inFields : null;
-  let root = parseQuery(options.text, { definition, dialect, params, stopWords, inFields });
+  let root = parseQuery(options.text, { profile, definition, dialect, params, stopWords, inFields, inOrder });
+  if (profile.searchChecksFields && dialect > 1) for (const filter of options.filters) checkFilter(filter, definition);
+  const isPositional = inOrder || options.slop >= 0;
+  if (profile.searchRefusesMore && (isPositional || options.text.includes('=>')))
+    checkOrdering(root, unorderedFields(index), isPositional);
   index.usage.dialects |= 1 << dialect;
   if (options.filters.length > 0) root = withFilters(root, options.filters.slice().reverse());
   if (!options.verbatim) {
     const stem = stemmerFor(options.language ?? definition.language, search.context.library);
-    root = expandQuery(root, { definition, synonyms, stem, expander: options.expander });
+    root = expandQuery(root, { profile, definition, synonyms, stem, expander: options.expander });
   }
   return options.rewrite?.(root) ?? root;
+}
+
+/** The TEXT fields whose JSONPath can have several matches. Search 8 gives those no order. */
+function unorderedFields({ definition, fields }: SearchIndex): Field[] {
+  if (definition.on !== 'JSON' || definition.noOffsets) return [];
+  return fields.filter(({ field, path }) => field.type === 'TEXT' && !isStatic(path.json)).map(({ field }) => field);
 }
 
 function withFilters(node: QueryNode | null, filters: QueryNode[]): QueryNode {

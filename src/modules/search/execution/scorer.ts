@@ -21,6 +21,8 @@ export type Explanation = string | readonly [string, readonly Explanation[]];
 const K1 = Math.fround(1.2);
 const K1_PLUS_1 = Math.fround(K1 + 1);
 const B = 0.5;
+/** That of BM25STD in Search 8. */
+const REVISED_B = 0.75;
 /** Covers the effect of adding the same shares in another order. */
 const ROUNDING_MARGIN = 1e-9;
 
@@ -34,6 +36,9 @@ export class Scorer {
   doc = 0;
   /** Whether `bound` applies. */
   readonly isSum: boolean;
+  /** The formulas and the wording are those of Search 8. */
+  readonly isRevised: boolean;
+  private readonly b: number;
   private readonly averageLength: number;
   readonly isTfidf: boolean;
   private readonly scores: Float32Array;
@@ -47,6 +52,8 @@ export class Scorer {
     private readonly statistics: Statistics,
     private readonly payload: string | null,
   ) {
+    this.isRevised = index.context.engine.profile.searchRevisedScores;
+    this.b = this.isRevised ? REVISED_B : B;
     this.averageLength = statistics.totalLength / statistics.documents;
     this.isTfidf = name === 'TFIDF' || name === 'TFIDF.DOCNORM';
     this.isSum = this.isTfidf || name === 'BM25' || name === 'BM25STD';
@@ -64,7 +71,12 @@ export class Scorer {
     if (name === 'DISMAX') return words || 0;
     const score = words * this.scores[doc];
     if (name === 'BM25STD') return score || 0;
+    if (this.hasNoNorm()) return 0;
     return (this.isTfidf ? score / this.norms[doc] : score) / root.spread() || 0;
+  }
+
+  private hasNoNorm(): boolean {
+    return this.isTfidf && this.norms[this.doc] === 0 && this.isRevised;
   }
 
   /** At least the score of a document whose terms' shares add up to `sum`. Those of TFIDF are exact integers. */
@@ -76,15 +88,18 @@ export class Scorer {
   idf(frequency: number): number {
     const { documents } = this.statistics;
     if (this.name !== 'BM25STD') return 31 - Math.clz32(1 + (documents + 1) / frequency);
-    return Math.log(Math.fround(1 + Math.fround((documents - frequency + 0.5) / (frequency + 0.5))));
+    const odds = (documents - frequency + 0.5) / (frequency + 0.5);
+    return Math.log(this.isRevised ? 1 + odds : Math.fround(1 + Math.fround(odds)));
   }
 
   term(weight: number, frequency: number, idf: number): number {
     if (this.isTfidf) return weight * frequency * idf;
     if (this.name === 'DISMAX') return weight * frequency;
-    if (this.name === 'BM25') return (idf * frequency) / (frequency + K1 * (1 - B + B * this.averageLength));
-    const length = this.averageLength > 0 ? (B * this.norms[this.doc]) / this.averageLength : B;
-    return (weight * idf * frequency * K1_PLUS_1) / (frequency + K1 * (1 - B + length));
+    const { b, averageLength } = this;
+    if (this.name === 'BM25')
+      return ((this.isRevised ? weight : 1) * idf * frequency) / (frequency + K1 * (1 - B + B * averageLength));
+    const length = averageLength > 0 ? (b * this.norms[this.doc]) / averageLength : b;
+    return (weight * idf * frequency * K1_PLUS_1) / (frequency + K1 * (1 - b + length));
   }
 
   /** The share of a condition that is not a term, such as a range. */
@@ -107,6 +122,7 @@ export class Scorer {
       return `String length is ${this.payload?.length}. Bit count is ${bits}. Result is (1 / count + 1) = ${fixed(1 / (1 + bits))}`;
     }
     if (this.isTfidf && this.scores[doc] === 0) return 'Document score is 0';
+    if (this.hasNoNorm()) return `Document ${this.name === 'TFIDF' ? 'max frequency' : 'length'} is 0`;
     const family = this.isTfidf ? 'TFIDF' : 'BM25';
     const words = `words ${family} ${fixed(root.score(this))} * document score ${fixed(this.scores[doc])}`;
     const norm = this.isTfidf ? ` / norm ${this.norms[doc]}` : '';
@@ -118,11 +134,12 @@ export class Scorer {
     const score = fixed(this.term(weight, frequency, idf));
     if (this.isTfidf) return `(TFIDF ${score} = Weight ${fixed(weight)} * TF ${frequency} * IDF ${fixed(idf)})`;
     if (this.name === 'DISMAX') return this.explainConstant(weight, frequency);
-    if (this.name === 'BM25') return `(${score} = IDF ${fixed(idf)} * ${this.explainSaturation(frequency)})`;
+    const showsWeight = this.isRevised || (weight !== 1 && this.name === 'BM25STD');
+    const factors = `${showsWeight ? `Weight ${fixed(weight)} * ` : ''}IDF ${fixed(idf)}`;
+    if (this.name === 'BM25') return `(${score} = ${factors} * ${this.explainSaturation(frequency)})`;
     const f = `F ${fixed(frequency)}`;
-    const factors = `${weight === 1 ? '' : `Weight ${fixed(weight)} * `}IDF ${fixed(idf)}`;
     const lengths = `Doc Len ${this.norms[this.doc]} / Average Doc Len ${fixed(this.averageLength)}`;
-    return `${text}: (${score} = ${factors} * (${f} * (k1 1.2 + 1)) / (${f} + k1 1.2 * (1 - b 0.5 + b 0.5 * ${lengths})))`;
+    return `${text}: (${score} = ${factors} * (${f} * (k1 1.2 + 1)) / (${f} + k1 1.2 * (1 - b ${this.b} + b ${this.b} * ${lengths})))`;
   }
 
   explainConstant(weight: number, frequency: number): string {
@@ -163,20 +180,30 @@ export class Scorer {
 export class NormalizedScorer extends Scorer {
   override readonly isSum = false;
 
+  /** `divisor` is the best score for NORM, and the stretch factor for TANH. */
   constructor(
     index: SearchIndex,
     statistics: Statistics,
-    private readonly formula: string,
-    private readonly normalize: (score: number) => number,
+    private readonly method: 'NORM' | 'TANH',
+    private readonly divisor: number,
   ) {
     super('BM25STD', index, statistics, null);
   }
 
   override score(root: DocumentIterator, doc: number): number {
-    return this.normalize(super.score(root, doc)) || 0;
+    const score = super.score(root, doc);
+    return (this.method === 'NORM' ? score / this.divisor : Math.tanh(score / this.divisor)) || 0;
   }
 
   override explain(root: DocumentIterator): Explanation {
-    return [`Normalized BM25 : ${fixed(this.score(root, root.doc))} = ${this.formula}`, [super.explain(root)]];
+    const { divisor } = this;
+    const original = fixed(super.score(root, root.doc));
+    if (this.method === 'TANH')
+      return [
+        `Final Normalized BM25 : tanh(stretch factor 1/${divisor} * Final BM25 ${original})`,
+        [super.explain(root)],
+      ];
+    const quotient = `Original Score: ${original} / Max Score: ${fixed(divisor)}`;
+    return [`Final BM25STD.NORM: ${fixed(this.score(root, root.doc))} = ${quotient}`, [root.explain(this)]];
   }
 }

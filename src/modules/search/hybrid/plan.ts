@@ -86,7 +86,8 @@ function readText(search: Search, reader: Arguments, aliases: Aliases): QueryOpt
   if (!reader.accept('SEARCH')) fail('SEARCH argument is required');
   const query = createQueryOptions(search, reader.text('SEARCH'));
   query.dialect = Math.max(2, query.dialect);
-  query.scorer = 'BM25STD';
+  // The directive applies only where its default is that of Search 8.
+  if (search.context.engine.profile.searchDefaultScorer !== 'BM25STD') query.scorer = 'BM25STD';
   while (!reader.accept('VSIM')) {
     if (reader.done) fail('VSIM argument is required');
     if (reader.peek() === 'DIALECT') fail(NO_DIALECT);

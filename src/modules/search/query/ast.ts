@@ -37,6 +37,8 @@ export interface FuzzyNode extends NodeOptions {
   kind: 'fuzzy';
   text: string;
   distance: number;
+  /** Dialect 1 has no empty word. */
+  skipsEmpty: boolean;
 }
 
 /** `exact` is a quoted phrase: an intersection in order and without gaps. */
@@ -56,6 +58,7 @@ export interface TagValue {
   text: string;
   /** The words as the query spells them, for FT.EXPLAIN. */
   words: readonly string[];
+  isParameter: boolean;
 }
 
 /** In this node and the following ones, `field` may be unknown or of another type. Then nothing matches. */

@@ -5,7 +5,16 @@ import { SearchError } from '../search-error.js';
 import type { QueryNode } from './ast.js';
 import type { Lexer } from './lexer.js';
 
-const VECTOR_ATTRIBUTES: readonly string[] = ['ef_runtime', 'epsilon', 'hybrid_policy', 'batch_size'];
+const VECTOR_ATTRIBUTES: readonly string[] = [
+  'ef_runtime',
+  'epsilon',
+  'hybrid_policy',
+  'batch_size',
+  'search_window_size',
+  'search_buffer_capacity',
+  'use_search_history',
+  'shard_k_ratio',
+];
 
 /** Starts at the opening brace. */
 export function parseAttributes(lexer: Lexer, node: QueryNode | null): void {
@@ -17,7 +26,7 @@ export function parseAttributes(lexer: Lexer, node: QueryNode | null): void {
     lexer.expect(':');
     if (lexer.isTerm() && lexer.isParameter && !lexer.context.params?.has(lexer.text))
       throw new SearchError(`No such parameter \`${lexer.text}\``);
-    attributes.push([name, lexer.takeTerm()]);
+    attributes.push([name, lexer.takeTermOrEmpty()]);
   } while (lexer.accept(';'));
   lexer.expect('}');
   if (node === null) return;
@@ -43,6 +52,7 @@ function setAttribute(node: QueryNode, name: string, value: string): boolean {
   const isVector = node.kind === 'knn' || node.kind === 'vector-range';
   if (isVector && VECTOR_ATTRIBUTES.includes(key)) node.attributes.push([name, value]);
   else if (!isVector || key !== 'yield_distance_as') throw new SearchError(`Invalid attribute ${name}`);
+  else if (value === '') return false;
   else if (node.distanceName === null) node.distanceName = value;
   else throw new SearchError(`Distance field was specified twice for vector query: ${node.distanceName} and ${value}`);
   return true;

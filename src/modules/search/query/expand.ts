@@ -1,4 +1,5 @@
 /** Replaces each word of a query with the union of the word, its synonyms, its sound and its stem. */
+import type { Profile } from '../../../base/profiles.js';
 import type { Synonyms } from '../schema/catalog.js';
 import type { IndexDefinition } from '../schema/definition.js';
 import { SearchError } from '../search-error.js';
@@ -13,6 +14,7 @@ import { searches } from './validate.js';
 export type Expander = 'DEFAULT' | 'SBSTEM' | 'SYNONYM' | 'PHONETIC';
 
 export interface ExpansionContext {
+  readonly profile: Profile;
   readonly expander: Expander;
   readonly definition: IndexDefinition;
   readonly synonyms: Synonyms;
@@ -20,7 +22,7 @@ export interface ExpansionContext {
   readonly stem: Stemmer | null;
 }
 
-/** Changes the tree in place, and returns its new root. As in the real module, `-`, `~` and KNN stop the expansion. */
+/** Changes the tree in place, and returns its new root. In Search 2.10, `-`, `~` and KNN stop the expansion. */
 export function expandQuery(root: QueryNode, context: ExpansionContext): QueryNode {
   return new Expansion(context).expand(root);
 }
@@ -34,6 +36,9 @@ class Expansion {
     if (node.kind === 'term') return node.verbatim ? node : this.expandTerm(node);
     if (node.kind === 'intersect' || node.kind === 'union')
       node.children = node.children.map((child) => this.expand(child));
+    else if (!this.context.profile.searchExpandsAllClauses) return node;
+    else if (node.kind === 'not' || node.kind === 'optional') node.child = this.expand(node.child);
+    else if (node.kind === 'knn' && node.filter !== null) node.filter = this.expand(node.filter);
     return node;
   }
 
@@ -54,14 +59,23 @@ class Expansion {
       const words = Array.from(ranges, ([start, end]) => this.variant(node, text.slice(start, end)));
       if (words.length > 0) children.push(groupNode('intersect', node, words));
     } else {
+      const stemmed = { fields: this.stemmedFields(node) };
+      if (stemmed.fields?.length === 0 && this.context.profile.searchExpandsAllClauses)
+        return children.length === 1 ? node : groupNode('union', node, children);
       const root = stem(text);
-      children.push(this.variant(node, `+${root}`));
-      if (root !== text) children.push(this.variant(node, root));
+      children.push(this.variant(stemmed, `+${root}`));
+      if (root !== text) children.push(this.variant(stemmed, root));
     }
     return groupNode('union', node, children);
   }
 
-  private variant(original: TermNode, text: string): QueryNode {
+  private stemmedFields(node: TermNode): readonly string[] | null {
+    const { definition, profile } = this.context;
+    if (node.fields === null || !profile.searchExpandsAllClauses) return node.fields;
+    return definition.fields.filter((field) => searches(node, field) && !field.noStem).map(({ name }) => name);
+  }
+
+  private variant(original: Pick<TermNode, 'fields'>, text: string): QueryNode {
     if (++this.added > MAX_QUERY_TOKENS)
       throw new SearchError(`The query has more than ${MAX_QUERY_TOKENS} stems, sounds and synonyms`);
     const node = createNode({ kind: 'term', text, expanded: true, verbatim: true });

@@ -24,7 +24,7 @@ export function explainQuery(node: QueryNode, print: (line: string) => void, ind
 function explainTag({ kind, words }: TagValue, print: (line: string) => void, indent: string, fields: string): void {
   if (words.length === 1) return print(indent + fields + describeWord(kind, words[0]));
   print(`${indent}${fields}INTERSECT {`);
-  for (const word of words) print(`${indent}  ${fields}${removeEscapes(foldCase(word))}`);
+  for (const word of words) print(`${indent}  ${fields}${describeWord('term', removeEscapes(foldCase(word)))}`);
   print(`${indent}}`);
 }
 

@@ -42,14 +42,20 @@ export function parseTags(lexer: Lexer, field: string): QueryNode {
 function parseTag(lexer: Lexer): TagValue {
   const kind = lexer.is('pattern') ? lexer.patternKind : 'term';
   const standsAlone = lexer.is('pattern') || lexer.is('stop-word');
-  const words = [standsAlone || lexer.is('phrase') ? lexer.takeValue() : lexer.takeTerm()];
+  const { profile, stopWords } = lexer.context;
+  const dropsStopWords = lexer.isLegacy || !profile.searchTagsKeepStopWords;
+  const { isParameter } = lexer;
+  const isQuoted = lexer.is('phrase');
+  const words = [standsAlone || isQuoted ? lexer.takeValue() : lexer.takeTerm()];
   while (!standsAlone && (lexer.isTerm() || lexer.is('phrase') || (words.length > 1 && lexer.is('stop-word')))) {
-    // The real module drops the stop words after the second word.
-    if (words.length > 1 && !lexer.isParameter && lexer.context.stopWords.has(foldCase(lexer.text))) lexer.advance();
+    // Search 2.10 drops the stop words after the second word.
+    if (dropsStopWords && words.length > 1 && !lexer.isParameter && stopWords.has(foldCase(lexer.text)))
+      lexer.advance();
     else words.push(lexer.takeValue());
   }
   const text = words.length === 1 ? words[0] : words.join(' ');
-  return { kind, text: kind === 'wildcard' ? text : removeEscapes(text), words };
+  if (isQuoted && profile.searchSingleQuotes) words[0] = words[0].replaceAll("\\'", "'");
+  return { kind, text: kind === 'wildcard' ? text : removeEscapes(text), words, isParameter };
 }
 
 /** Starts after the opening bracket of a numeric range, a circle, a shape or a vector range. */
@@ -62,7 +68,7 @@ export function parseBrackets(lexer: Lexer, field: string): QueryNode {
   if (!lexer.isLegacy && (first.isExclusive || second.isExclusive)) throw lexer.syntaxError();
   const bounds = [first, second, parseBound(lexer, lexer.isLegacy)];
   const [longitude, latitude, radius] = bounds.map((bound) => numberOf(lexer, bound));
-  const unit = (lexer.isLegacy ? lexer.expect('word') : lexer.takeTerm()).toLowerCase() as GeoNode['unit'];
+  const unit = (lexer.isLegacy ? lexer.expect('word') : lexer.takeTermOrEmpty()).toLowerCase() as GeoNode['unit'];
   lexer.expect(']');
   if (!UNITS.includes(unit)) lexer.defer('Invalid GeoFilter unit');
   if (Math.abs(longitude) > 180 || Math.abs(latitude) > 90) lexer.defer('Invalid GeoFilter lat/lon');
@@ -75,6 +81,7 @@ export function parseComparison(lexer: Lexer, field: string): QueryNode {
   const { operator } = lexer;
   lexer.advance();
   const bound = { ...parseBound(lexer, false), isExclusive: operator.length === 1 };
+  numberOf(lexer, bound);
   const range = rangeNode(lexer, field, operator[0] === '<' ? LOWEST : bound, operator[0] === '>' ? HIGHEST : bound);
   return operator === '!=' ? createNode({ kind: 'not', child: range }) : range;
 }
@@ -82,8 +89,11 @@ export function parseComparison(lexer: Lexer, field: string): QueryNode {
 export function parseMissing(lexer: Lexer): QueryNode {
   lexer.advance();
   lexer.expect('(');
-  const field = removeEscapes(lexer.expect('field'));
+  const { name: field, offset } = lexer.takeField();
   lexer.expect(')');
+  const { definition, profile } = lexer.context;
+  if (profile.searchErrorCodes && findField(definition, field)?.indexMissing === false)
+    lexer.defer(`'ismissing' requires defining the field with 'INDEXMISSING' at offset ${offset} near ${field}`);
   return createNode({ kind: 'missing', field });
 }
 
@@ -91,14 +101,18 @@ export function parseMissing(lexer: Lexer): QueryNode {
 export function parseKnn(lexer: Lexer, left: QueryNode | null): QueryNode {
   lexer.expect('[');
   const { offset } = lexer;
-  const command = lexer.expect('word');
+  const command = lexer.expect(lexer.isEmptyWord() ? 'phrase' : 'word');
   const countName = lexer.text;
   if (!lexer.is('parameter') && !(lexer.is('number') && isInteger(countName))) throw lexer.syntaxError();
-  const count = lexer.takeValue();
-  if (!isInteger(count, '+')) lexer.defer(`Invalid numeric value (${count}) for parameter \`${countName}\``);
-  const field = removeEscapes(lexer.expect('field'));
+  const isLiteral = lexer.is('number');
+  lexer.advance();
+  const named = lexer.takeField();
+  const field = named.name;
   const parameter = lexer.text;
   const blob = takeParameter(lexer);
+  // A missing vector is reported before a missing or invalid count.
+  const count = isLiteral ? countName : lexer.parameter(countName);
+  if (!isInteger(count, '+')) lexer.defer(`Invalid numeric value (${count}) for parameter \`${countName}\``);
   if (command.toUpperCase() !== 'KNN')
     throw new SearchError(`Syntax error: Expecting Vector Similarity command at offset ${offset} near ${command}`);
   const attributes: [string, string][] = [];
@@ -109,6 +123,7 @@ export function parseKnn(lexer: Lexer, left: QueryNode | null): QueryNode {
     else attributes.push([name, lexer.takeTerm()]);
   }
   lexer.expect(']');
+  lexer.checkType(named, 'VECTOR');
   const filter = left?.kind === 'all' ? null : left;
   const node = createNode({ kind: 'knn', field, blob, parameter, attributes, distanceName, k: Number(count), filter });
   if (lexer.accept('=>')) parseAttributes(lexer, node);
@@ -144,19 +159,20 @@ function takeParameter(lexer: Lexer): string {
 
 function parseBound(lexer: Lexer, mayBeExclusive: boolean): Bound {
   let isExclusive = false;
-  let sign = 1;
+  let minuses = 0;
   do {
     if (mayBeExclusive && lexer.accept('(')) isExclusive = true;
-    while (lexer.accept('-')) sign = -sign;
+    while (lexer.accept('-')) minuses++;
   } while (lexer.isLegacy && lexer.is('('));
-  if (lexer.is('word')) throw lexer.syntaxError();
+  const allowsMinuses = lexer.isLegacy || !lexer.context.profile.searchRefusesMore;
+  if (lexer.is('word') || (minuses > 1 && !allowsMinuses)) throw lexer.syntaxError();
   const parameter = lexer.isParameter ? lexer.text : null;
   const text = lexer.takeTerm();
   const isOpen = text[0] === '(';
   const value = parseNumber(isOpen ? text.slice(1) : text);
   // A literal is NaN only if it overflows or underflows.
   const number = parameter === null && Number.isNaN(value) ? Number(text) : value;
-  return { value: sign * number, isExclusive: isExclusive || isOpen, text, parameter };
+  return { value: minuses % 2 === 0 ? number : -number, isExclusive: isExclusive || isOpen, text, parameter };
 }
 
 function numberOf(lexer: Lexer, { value, text, parameter }: Bound): number {
@@ -166,7 +182,9 @@ function numberOf(lexer: Lexer, { value, text, parameter }: Bound): number {
 
 function rangeNode(lexer: Lexer, field: string, min: Bound, max: Bound): QueryNode {
   if (Number.isNaN(min.value)) lexer.defer(`Bad lower range: ${min.text}`);
-  if (Number.isNaN(max.value)) lexer.defer(`Bad upper range: ${max.text}`);
+  const isReversed = min !== max && max.parameter !== null && max.value === LOWEST.value && min.value > max.value;
+  if (Number.isNaN(max.value) || (isReversed && lexer.context.profile.searchRefusesMore))
+    lexer.defer(`Bad upper range: ${max.text}`);
   return createNode({
     kind: 'numeric',
     field,

@@ -1,19 +1,29 @@
 /** Splits a query into tokens, one at a time. Punctuation that has no meaning in the dialect is skipped. */
-import { closingQuote, skipAny, skipDecimal, SPACES } from '../../scanning.js';
-import type { IndexDefinition } from '../schema/definition.js';
+import type { Profile } from '../../../base/profiles.js';
+import { closingQuote, skipAny, skipDecimal, skipDigits, SPACES } from '../../scanning.js';
+import { type FieldType, findField, type IndexDefinition } from '../schema/definition.js';
 import { SearchError } from '../search-error.js';
 import { foldCase } from '../text/case.js';
-import { wordEnd } from '../text/characters.js';
+import { removeEscapes, WORD_BYTES, wordEnd } from '../text/characters.js';
 import type { StopWords } from '../text/stop-words.js';
 import type { PatternNode } from './ast.js';
 
 export interface QueryContext {
+  readonly profile: Profile;
   readonly definition: IndexDefinition;
   readonly dialect: number;
   readonly params: ReadonlyMap<string, string> | null;
   readonly stopWords: StopWords;
   /** INFIELDS. */
   readonly inFields?: readonly string[] | null;
+  /** INORDER. */
+  readonly inOrder: boolean;
+}
+
+/** A field as a query names it. */
+export interface FieldName {
+  readonly name: string;
+  readonly offset: number;
 }
 
 type Punctuation = '(' | ')' | '{' | '}' | '[' | ']' | '|' | '-' | '~' | '*' | '%' | ':' | ';' | '"';
@@ -52,6 +62,9 @@ export class Lexer {
   patternKind: PatternNode['kind'] = 'prefix';
   /** The token is a parameter, or a pattern around one. */
   isParameter = false;
+  private readonly checksFields: boolean;
+  /** The characters that start a phrase. */
+  private readonly quotes: string;
   private at = 0;
   private tokenCount = 0;
   private unclosedQuotes = '';
@@ -63,6 +76,8 @@ export class Lexer {
     readonly context: QueryContext,
   ) {
     this.isLegacy = context.dialect === 1;
+    this.checksFields = !this.isLegacy && context.profile.searchChecksFields;
+    this.quotes = this.isLegacy ? '' : context.profile.searchSingleQuotes ? `"'` : '"';
     this.countBytes(query.length);
     this.advance();
   }
@@ -91,20 +106,44 @@ export class Lexer {
 
   /** Consumes any token, and returns its text or the value of its parameter. */
   takeValue(): string {
-    let value = this.text;
-    if (this.isParameter) {
-      const parameter = this.context.params?.get(value);
-      if (parameter === undefined) this.defer(`No such parameter \`${value}\``);
-      value = parameter ?? '';
-      this.countBytes(value.length);
-    }
+    const value = this.isParameter ? this.parameter(this.text) : this.text;
     this.advance();
     return value;
+  }
+
+  parameter(name: string): string {
+    const value = this.context.params?.get(name);
+    if (value === undefined) this.defer(`No such parameter \`${name}\``);
+    else this.countBytes(value.length);
+    return value ?? '';
+  }
+
+  takeField(token: Token = 'field'): FieldName {
+    const { offset } = this;
+    const name = removeEscapes(this.expect(token));
+    if (this.checksFields && findField(this.context.definition, name) === undefined)
+      throw new SearchError(`Unknown field at offset ${offset} near ${name}`);
+    return { name, offset };
+  }
+
+  /** Call it after the field's clause, whose syntax errors come first. */
+  checkType({ name, offset }: FieldName, type: FieldType): void {
+    if (this.checksFields && findField(this.context.definition, name)?.type !== type)
+      throw new SearchError(`Expected a ${type} field at offset ${offset} near ${name}`);
   }
 
   takeTerm(): string {
     if (!this.isTerm()) throw this.syntaxError();
     return this.takeValue();
+  }
+
+  /** The empty phrase, which also stands for an empty word. */
+  isEmptyWord(): boolean {
+    return this.token === 'phrase' && this.text === '';
+  }
+
+  takeTermOrEmpty(): string {
+    return this.isEmptyWord() ? this.takeValue() : this.takeTerm();
   }
 
   syntaxError(): SearchError {
@@ -149,8 +188,8 @@ export class Lexer {
       return end > at + 1 && this.emit('field', end, query.slice(at + 1, end));
     }
     if (char === '=') return query[at + 1] === '>' && this.emit('=>', at + 2, query.slice(at + 1, at + 3));
-    if (!this.isLegacy && (char === "'" || (char === 'w' && query[at + 1] === "'")) && this.scanSingleQuoted(at))
-      return true;
+    const isSingleQuoted = char === "'" ? !this.quotes.includes(char) : char === 'w' && query[at + 1] === "'";
+    if (isSingleQuoted && !this.isLegacy && this.scanSingleQuoted(at)) return true;
     return this.scanOperand(at) || (PUNCTUATION.includes(char) && this.emit(char as Punctuation, at + 1, this.text));
   }
 
@@ -161,7 +200,7 @@ export class Lexer {
     let token: Token;
     let end: number;
     let text: string;
-    if (query[start] === '"' && !this.isLegacy) {
+    if (this.quotes.includes(query[start])) {
       token = 'phrase';
       end = this.quoteEnd(start);
       if (end === 0) return false;
@@ -198,7 +237,24 @@ export class Lexer {
     const word = this.query.slice(unsigned, unsigned + 3);
     if ((this.isLegacy ? word : word.toLowerCase()) === 'inf') return unsigned + 3;
     const signs = this.isLegacy ? '-' : '+-';
-    return skipDecimal(this.query, start, signs, signs);
+    const end = skipDecimal(this.query, start, signs, signs);
+    return this.isLegacy || !this.context.profile.searchBareDecimalPoints ? end : this.barePointEnd(start, end);
+  }
+
+  /** Extends a number that ends at `end` to `.5` or `1.e3`. A point right after a word, as in `v1.5`, separates. */
+  private barePointEnd(start: number, end: number): number {
+    const { query } = this;
+    const digits = skipAny(query, start, '+-', 1);
+    const point = skipDigits(query, digits);
+    const isLeading = point === digits;
+    if (query[point] !== '.' || (isLeading && WORD_BYTES[query.charCodeAt(start - 1)] === 1)) return end;
+    const fractionEnd = skipDigits(query, point + 1);
+    const hasFraction = fractionEnd > point + 1;
+    if (isLeading && !hasFraction) return end;
+    const exponent = skipAny(query, fractionEnd + 1, '+-', 1);
+    const last = skipDigits(query, exponent);
+    if (query[fractionEnd]?.toLowerCase() === 'e' && last > exponent) return last;
+    return hasFraction ? fractionEnd : end;
   }
 
   private scanSingleQuoted(at: number): boolean {
@@ -226,6 +282,7 @@ export class Lexer {
     const start = skipAny(this.query, this.at, SPACES);
     const operator = COMPARISONS.find((each) => this.query.startsWith(each, start));
     if (operator === undefined) return false;
+    if ('=<>!'.includes(this.query[skipAny(this.query, start + operator.length, SPACES)])) throw this.syntaxError();
     this.operator = operator;
     return this.emit('comparison', start + operator.length, this.text);
   }

@@ -2,10 +2,12 @@
 import { SearchError } from '../search-error.js';
 import { foldCase } from '../text/case.js';
 import { removeEscapes, SEPARATORS } from '../text/characters.js';
-import { childrenOf, createNode, type QueryNode } from './ast.js';
+import { parseNumber } from '../number-text.js';
+import { type FieldType, findField } from '../schema/definition.js';
+import { childrenOf, createNode, type GroupNode, type QueryNode } from './ast.js';
 import { parseAttributes } from './attributes.js';
 import { parseBrackets, parseComparison, parseKnn, parseMissing, parseTags } from './field-clauses.js';
-import { Lexer, type QueryContext, type Token } from './lexer.js';
+import { type FieldName, Lexer, type QueryContext, type Token } from './lexer.js';
 import { validateQuery } from './validate.js';
 
 export type { QueryContext };
@@ -16,6 +18,16 @@ export const MAX_QUERY_DEPTH = 256;
 type Operator = 'none' | 'and' | 'or' | 'not' | 'optional' | 'field';
 /** Null stands for a clause of stop words only. */
 type Clause = QueryNode | null;
+
+/** The field that each clause needs. `not` stands for `@n != 1`. */
+const FIELD_TYPES: Partial<Record<QueryNode['kind'], FieldType>> = {
+  tag: 'TAG',
+  numeric: 'NUMERIC',
+  not: 'NUMERIC',
+  geo: 'GEO',
+  shape: 'GEOSHAPE',
+  'vector-range': 'VECTOR',
+};
 
 const TIGHT: readonly Token[] = ['number', '%', 'pattern', 'parameter'];
 const OPERANDS: readonly Token[] = [...TIGHT, 'word', 'stop-word', 'phrase', 'field', 'ismissing', '('];
@@ -46,22 +58,32 @@ const CONTINUES: Record<'legacy' | 'current', Record<Operator, ReadonlySet<Token
 /** Throws a `SearchError` for an invalid query. */
 export function parseQuery(text: string, context: QueryContext): QueryNode {
   const lexer = new Lexer(text, context);
-  const root = new Parser(lexer).query() ?? createNode({ kind: 'empty' });
+  const root = new Parser(lexer, text).query() ?? createNode({ kind: 'empty' });
   lexer.finish();
-  validateQuery(root, context.definition);
+  validateQuery(root, context);
   if (context.inFields != null) restrict(root, textFields(context, context.inFields));
   return root;
 }
 
 class Parser {
   private readonly continues: Record<Operator, ReadonlySet<Token>>;
+  /** The kinds of group that take in a left operand. This reorders the parts, which some queries cannot allow. */
+  private readonly openGroups: GroupNode['kind'][] = [];
   private depth = 0;
   private fieldClauses = 0;
   /** Only opening parentheses have been read, so `*` may follow. */
   private isAtStart = true;
 
-  constructor(private readonly lexer: Lexer) {
+  constructor(
+    private readonly lexer: Lexer,
+    text: string,
+  ) {
     this.continues = CONTINUES[lexer.isLegacy ? 'legacy' : 'current'];
+    const { profile, inOrder } = lexer.context;
+    if (lexer.isLegacy || !profile.searchFlattensGroups) return;
+    this.openGroups.push('union');
+    if (!inOrder && !(text.includes('=>') && text.toLowerCase().includes('$inorder')))
+      this.openGroups.push('intersect');
   }
 
   query(): Clause {
@@ -74,8 +96,10 @@ class Parser {
    */
   private expression(operator: Operator, isTextOnly: boolean, mayStartUnion = false): Clause {
     const { lexer } = this;
-    if (++this.depth > MAX_QUERY_DEPTH)
-      throw new SearchError(`The query is nested more than ${MAX_QUERY_DEPTH} levels deep`);
+    if (++this.depth > MAX_QUERY_DEPTH) {
+      const place = lexer.isLegacy ? `${lexer.syntaxError().message}. ` : '';
+      throw new SearchError(`${place}The query is nested more than ${MAX_QUERY_DEPTH} levels deep`);
+    }
     const fieldClauses = this.fieldClauses;
     let left = this.operand(isTextOnly);
     let isInUnion = false;
@@ -91,10 +115,14 @@ class Parser {
         parseAttributes(lexer, left);
       } else if (lexer.accept('|')) {
         // A union that starts with two text clauses takes no other kind, so `a|b|c @n:[1 2]` is `(a|b|c) @n:[1 2]`.
-        left = join('union', left, this.expression('or', isTextOnly || (isInUnion && isText), isInUnion && !isText));
+        left = this.join(
+          'union',
+          left,
+          this.expression('or', isTextOnly || (isInUnion && isText), isInUnion && !isText),
+        );
         isInUnion = !lexer.isLegacy;
       } else {
-        left = join('intersect', left, this.expression('and', isTextOnly));
+        left = this.join('intersect', left, this.expression('and', isTextOnly));
         isInUnion = false;
       }
     }
@@ -150,7 +178,9 @@ class Parser {
     const { token } = lexer;
     const source = foldCase(lexer.takeTerm());
     if (token !== 'parameter' && lexer.context.stopWords.has(source)) return null;
-    const isNumber = token === 'number' || (token === 'parameter' && !Number.isNaN(Number(source)));
+    const isNumber =
+      token === 'number' ||
+      (token === 'parameter' && !(Number.isNaN(Number(source)) && Number.isNaN(parseNumber(source))));
     return termNode(removeEscapes(source), isNumber);
   }
 
@@ -203,35 +233,52 @@ class Parser {
     const { lexer } = this;
     let distance = 0;
     while (distance < 3 && lexer.accept('%')) distance++;
-    const text = removeEscapes(foldCase(lexer.is('stop-word') ? lexer.takeValue() : lexer.takeTerm()));
+    const text = removeEscapes(foldCase(lexer.is('stop-word') ? lexer.takeValue() : lexer.takeTermOrEmpty()));
     for (let i = 0; i < distance; i++) lexer.expect('%');
-    return createNode({ kind: 'fuzzy', text, distance });
+    return createNode({ kind: 'fuzzy', text, distance, skipsEmpty: lexer.isLegacy });
   }
 
   private fieldClause(): Clause {
     const { lexer } = this;
-    const names = [removeEscapes(lexer.takeValue())];
-    if (lexer.is('comparison')) return parseComparison(lexer, names[0]);
-    while (lexer.accept('|')) names.push(removeEscapes(lexer.expect(lexer.is('number') ? 'number' : 'word')));
+    const first = lexer.takeField();
+    if (lexer.is('comparison')) return this.checked(first, parseComparison(lexer, first.name));
+    const fields = [first];
+    while (lexer.accept('|'))
+      fields.push(lexer.takeField(lexer.is('number') || lexer.isEmptyWord() ? lexer.token : 'word'));
     lexer.expect(':');
-    if (names.length === 1 && lexer.accept('{')) return parseTags(lexer, names[0]);
-    if (names.length === 1 && lexer.accept('[')) return parseBrackets(lexer, names[0]);
+    if (fields.length === 1 && lexer.accept('{')) return this.checked(first, parseTags(lexer, first.name));
+    if (fields.length === 1 && lexer.accept('[')) return this.checked(first, parseBrackets(lexer, first.name));
     const clause = this.expression('field', !lexer.isLegacy);
+    for (const field of fields) lexer.checkType(field, 'TEXT');
+    const names = fields.map(({ name }) => name);
     if (clause !== null) restrict(clause, textFields(lexer.context, names));
     return clause;
+  }
+
+  private checked(field: FieldName, clause: QueryNode): QueryNode {
+    const { profile, definition } = this.lexer.context;
+    this.lexer.checkType(field, FIELD_TYPES[clause.kind]!);
+    const isUnknown = profile.searchChecksFields && findField(definition, field.name) === undefined;
+    return isUnknown ? createNode({ kind: 'empty' }) : clause;
+  }
+
+  /** A left operand of the same kind takes in the right one, even if it has parentheses or attributes. */
+  private join(kind: 'intersect' | 'union', left: Clause, right: Clause): Clause {
+    if (left === null || right === null) return left ?? right;
+    if (left.kind === kind && left.fields === null) {
+      left.children.push(right);
+      return left;
+    }
+    const isPlain = right.fields === null && right.weight === 1 && right.slop === -1;
+    if (right.kind !== kind || !isPlain || !this.openGroups.includes(kind))
+      return createNode({ kind, children: [left, right] });
+    right.children.push(left);
+    return right;
   }
 }
 
 function termNode(text: string, verbatim: boolean): QueryNode {
   return createNode({ kind: 'term', text, expanded: false, verbatim });
-}
-
-/** A left operand of the same kind takes in the right one, even if it has parentheses or attributes. */
-function join(kind: 'intersect' | 'union', left: Clause, right: Clause): Clause {
-  if (left === null || right === null) return left ?? right;
-  if (left.kind !== kind || left.fields !== null) return createNode({ kind, children: [left, right] });
-  left.children.push(right);
-  return left;
 }
 
 function textFields({ definition }: QueryContext, names: readonly string[]): string[] {

@@ -3,7 +3,7 @@ import { EditDistance } from '../execution/edit-distance.js';
 import type { IndexView } from '../execution/index-view.js';
 import { END } from '../execution/iterator.js';
 import { TermIterator } from '../execution/leaves.js';
-import { expandPattern } from '../execution/patterns.js';
+import { EXPANSION_MARKERS, expandPattern } from '../execution/patterns.js';
 import type { Budget } from '../execution/scope.js';
 import type { TermNode } from '../query/ast.js';
 import { foldCase } from '../text/case.js';
@@ -22,9 +22,6 @@ export interface CheckedWord {
   /** The number of documents that have each correction. */
   readonly corrections: ReadonlyMap<string, number>;
 }
-
-/** Stems, sounds and synonym groups are terms, but not words. */
-const EXPANSION_MARKERS = '+<~';
 
 export function checkSpelling(view: IndexView, { words, distance, included, excluded }: SpellingPlan): CheckedWord[] {
   const { budget } = view;

@@ -50,6 +50,7 @@ export class Highlighting {
     if (this.fieldNames.length > 0 && !this.tags.has(field) && !this.styles.has(field)) return text;
     const tags = this.tags.get(field) ?? this.tags.get(null) ?? NO_TAGS;
     const style = this.styles.get(field) ?? this.styles.get(null);
+    if (text === '' && matchOf('') !== undefined) return tags[0] + tags[1] + (style?.separator ?? '');
     tokenizer.reset(Buffer.from(text, 'latin1'), 0, text.length, language);
     const markup = tags[0].length + tags[1].length + (style?.separator.length ?? 0);
     const fragments = findFragments(tokenizer, matchOf, Math.floor(MAX_MARKUP_BYTES / Math.max(64, markup)));
