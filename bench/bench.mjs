@@ -5,7 +5,8 @@
  *    applications       the workloads in applications/workloads.mjs, each profile beside its own server
  *    defaults           redis-benchmark's default tests at depths 16 and 64, beside Valkey
  *    memory             memory per key                    slot-migration   atomic slot migration, beside Valkey
- *    search             indexing, and text, tag and numeric queries on 82,000 × --scale documents
+ *    search             indexing, and text, tag and numeric queries on 82,000 × --scale documents;
+ *                       queries beside background work on 60,000 × --scale (17 for a million); many indexes
  *    timeseries         speed, memory and stalls beside RedisTimeSeries
  *    arrays             speed, memory and stalls beside Redis 8.8
  *    vectors            FLAT and HNSW fields of Search    vector-sets      both on 20,000 × --scale embeddings
@@ -61,6 +62,7 @@ import { measureResharding } from './resharding.mjs';
 import { measureSlotMigration } from './slot-migration.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
 import { STREAMS, TYPES } from './types.mjs';
+import { measureSearchSize } from './wordnet/size.mjs';
 import { measureSearch } from './wordnet/text.mjs';
 import { measureTimeSeries } from './timeseries.mjs';
 import { measureArrays } from './arrays.mjs';
@@ -155,7 +157,10 @@ const measure = {
   types: (verdicts) => commands(TYPES, 'types ', verdicts),
   modules: (verdicts) =>
     measureModules({ rounds, scale: size.scale, keys: Number(options.keys ?? size.keys) }, verdicts),
-  search: (verdicts) => measureSearch({ rounds, scale: size.scale }, verdicts),
+  search: async (verdicts) => [
+    ...(await measureSearch({ rounds, scale: size.scale }, verdicts)),
+    ...(await measureSearchSize(size, verdicts)),
+  ],
   timeseries: (verdicts) => measureTimeSeries({ rounds, scale: size.scale }, verdicts),
   arrays: (verdicts) => measureArrays({ rounds, scale: size.scale }, verdicts),
   vectors: (verdicts) => measureVectorFields({ rounds, scale: size.scale }, verdicts),

@@ -29,6 +29,8 @@ const THRESHOLDS = [
   ['types P=16 geo-mean',      1.0,     null,  'throughput, ours / redis'],
   ['modules P=16 each test',   1.0,     null,  'throughput, ours / redis with the real modules'],
   ['search',                   1.0,     null,  'requests per CPU second, ours / redis 8'],
+  ['search stall',             null,    50,    'ms of the slowest reply while a query meets background work'],
+  ['search indexes',           null,    2,     'CPU of an unindexed write beside 1,000 indexes / beside one'],
   ['search memory',            null,    1.0,   'per document with its index, ours / redis 8'],
   ['time series command',      1.0,     null,  'requests per CPU second, ours / redis 8'],
   ['array command',            1.0,     null,  'requests per CPU second, ours / redis 8'],
