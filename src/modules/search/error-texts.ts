@@ -52,6 +52,8 @@ const ROWS: Record<string, readonly Row[]> = {
   ],
   SEARCH_OUT_OF_MEMORY: ['Not enough memory available to execute the query'],
   SEARCH_OPTION_BAD: ['Not modifiable at runtime'],
+  SEARCH_VECTOR_BLOB_SIZE_MISMATCH: ['Could not add vector with blob size {}'],
+  SEARCH_VECTOR_LEN_BAD: ['Invalid vector length. {}'],
   SEARCH_PATH_BAD: ['Invalid JSONPath {}'],
   SEARCH_JSON_TYPE_INVALID: ['Invalid JSON type: {}'],
   SEARCH_GEO_COORDINATES_INVALID: ['Invalid geo coordinates: {}'],

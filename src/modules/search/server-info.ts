@@ -106,7 +106,11 @@ function statistics(search: Search, indexes: SearchIndex[], fields: FieldIndex[]
   return {
     fields_statistics: describeFields(search, fields),
     memory: describeMemory(search, indexes),
-    vector_index: { used_memory_vector_index: sum(fields, ({ vectors }) => vectors?.bytes ?? 0) },
+    vector_index: {
+      used_memory_vector_index: sum(fields, ({ vectors }) => vectors?.bytes ?? 0),
+      hnsw_direct_main_thread_insertions: 0,
+      tiered_index_frontend_buffer_size: sum(fields, ({ vectors }) => vectors?.waiting ?? 0),
+    },
     cursors: {
       global_idle_user: cursors.size,
       global_total_user: cursors.size,

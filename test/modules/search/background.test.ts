@@ -30,6 +30,26 @@ function start(...conf: string[]) {
   return { server, client, other, search, create: () => client.cmd('FT.CREATE i SCHEMA t TEXT g TAG') };
 }
 
+test('after FT.ALTER, old fields are queried at once, and a query that needs a new field waits', () => {
+  const { server, client, other, search, create } = start();
+  create();
+  const finish = slowDown(server.host);
+  client.cmd('FT.ALTER i SCHEMA ADD u TEXT n NUMERIC SORTABLE');
+  const sorted = 'FT.SEARCH i @g:{a} SORTBY n DESC NOCONTENT LIMIT 0 1';
+  const waiting = [count('cup'), count('@u:cup'), count('@n>=0'), sorted].map((line) => {
+    const waiter = server.connect();
+    expect(waiter.cmd(line), line).toBe('');
+    return waiter;
+  });
+  for (const query of ['*', '@t:teas', '@g:{a}']) expect(other.cmd(count(query)), query).toBe(ALL);
+  other.cmd('MULTI');
+  other.cmd(count('@t:tea'));
+  expect(other.cmd('EXEC')).toBe(`*1\r\n${ALL}`);
+  expect(search.scans.size).toBe(1);
+  finish();
+  expect(waiting.map((waiter) => waiter.take())).toEqual([ALL, ALL, ALL, `*2\r\n:${COUNT}\r\n$5\r\nk1999\r\n`]);
+});
+
 test.each([
   ['SKIPINITIALSCAN SCHEMA t TEXT', 'FT.ALTER i SCHEMA ADD g TAG', '@t:tea'],
   ['FILTER @m=="cup" SCHEMA t TEXT', 'FT.ALTER i SCHEMA ADD u AS m TAG', '@t:tea'],

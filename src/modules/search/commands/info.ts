@@ -83,7 +83,9 @@ export function describeIndex(
         identifier: simple(field.path),
         attribute: simple(field.name),
         'Index Errors': record(describeFailures(failures, scope.mayRead, profile)),
-        ...(isDetailed && vectors !== null ? { memory: vectors.bytes, marked_deleted: 0 } : {}),
+        ...(isDetailed && vectors !== null
+          ? { memory: vectors.bytes, marked_deleted: 0, direct_hnsw_insertions: 0, flat_buffer_size: vectors.waiting }
+          : {}),
       }),
     ),
   });

@@ -49,7 +49,7 @@ export class Execution {
   ) {
     this.query = prepareQuery(search, index, options);
     search.profiler?.parsed();
-    this.view = new IndexView(search, index, scope);
+    this.view = new IndexView(search, index, scope, this.query);
   }
 
   /** Returns a new iterator over the matches. It may yield hidden documents, which `next` skips. */
