@@ -68,6 +68,10 @@ const ROWS: Record<string, readonly Row[]> = {
     'Alias for RETURN {}', 'RETURN path AS name {}', 'LOAD path AS name {}', 'BM25STD_TANH_FACTOR must be {}',
     '{} is not supported on FT.{}', 'SORTBY MAX is not supported by FT.SEARCH',
     'Could not convert argument to expected type', 'Value is outside acceptable bounds',
+    [
+      "'Field `{}` cannot be defined with both `NOINDEX` and `INDEXMISSING`'",
+      'Field cannot be defined with both `NOINDEX` and `INDEXMISSING` `{}`',
+    ],
     'Invalid geo string', 'Geo string cannot be longer than {}',
     'Invalid field type for field {}', 'Fields arguments are missing', 'Tag separator must be {}',
   ],

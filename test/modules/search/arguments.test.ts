@@ -49,6 +49,21 @@ test('a change of search-min-stem-len applies to the documents that are already 
   expect(client.run('FT.SEARCH', 'i', 'boating', 'NOCONTENT')).toContain(':0');
 });
 
+test.each([
+  ['0', ':1'],
+  ['100', ':0'],
+])('search-multi-text-slop %s decides whether a phrase spans the values of an array', (slop, total) => {
+  const client = new TestNode(...REDIS_8, 'loadmodule rejson.so', `search-multi-text-slop ${slop}`).connect();
+  client.cmd('FT.CREATE i ON JSON SCHEMA $[*] AS t TEXT');
+  client.cmd('JSON.SET k $ ["green","tea"]');
+  expect(client.run('FT.SEARCH', 'i', '"green tea"', 'NOCONTENT')).toContain(total);
+});
+
+test('WORKER_THREADS and MT_MODE stand for the directives that replaced them', () => {
+  const client = new TestNode('loadmodule redisearch.so WORKER_THREADS 7 MT_MODE MT_MODE_FULL').connect();
+  expect(client.cmd('CONFIG GET search-workers')).toContain('\n7\r');
+});
+
 test('INDEXALL survives a reload, and INFO reports the dialects in use', () => {
   const client = new TestNode(...REDIS_8, 'enable-debug-command yes').connect();
   expect(client.run('FT.CREATE', 'i', 'INDEXALL', 'yes', 'SCHEMA', 't', 'TEXT')).toContain('use ENABLE/DISABLE');

@@ -72,6 +72,8 @@ test.each(PROFILES)('FT.INFO reports a document that was left out in %s', (profi
   const isNew = profile === 'redis-8';
   const code = isNew ? 'SEARCH_NUMERIC_VALUE_INVALID ' : '';
   expect(valueIn(errors, 'last indexing error')).toBe(`${code}Invalid numeric value: 'one'`);
+  call('HSET e n 1');
+  expect(Number(valueIn(call('FT.INFO i'), 'key_table_size_mb'))).toBeGreaterThan(0);
   expect(errors.slice(6)).toEqual(isNew ? ['background indexing status', 'OK'] : []);
   expect(definition.slice(6)).toEqual(isNew ? ['indexes_all', 'true'] : []);
 });

@@ -27,11 +27,11 @@ export class DocumentTable {
   readonly scores: Column<Float32Array>;
   /** The Unix time of indexing in microseconds. No two are equal. */
   readonly stamps: Column<Float64Array>;
+  keyBytes = 0;
   private readonly columns: { reserve(length: number): void }[] = [];
   private readonly names: NameTable;
   private capacity = 16;
   private firstFree = 0;
-  private keyBytes = 0;
 
   constructor(
     private readonly arena: Arena,

@@ -35,7 +35,7 @@ export const SETTINGS = [
 const NODE_SETTINGS = [
   ['search-min-stem-len',             'integer', 4,        [2, UINT_MAX], 'The shortest word that is stemmed. A change rebuilds the indexes.'],
   ['search-min-phonetic-term-len',    'integer', 3,        [1, LONG_MAX], 'The shortest word that is indexed by its sound. A change rebuilds the indexes.'],
-  ['search-multi-text-slop',          'integer', 100,      [1, UINT_MAX], 'The distance in words between the values of a JSON array.'],
+  ['search-multi-text-slop',          'integer', 100,      [0, UINT_MAX], 'The distance in words between the values of a JSON array.'],
   ['search-index-cursor-limit',       'integer', 128,      [0, LONG_MAX], 'The most cursors of one index.'],
   ['search-cursor-max-idle',          'integer', 300_000,  [1, LONG_MAX], 'The longest idle time of a cursor, in ms.'],
   ['search-on-timeout',               'one of',  'fail',   ON_TIMEOUT,    'A query that times out always fails. Any other value logs a warning.'],
@@ -137,6 +137,6 @@ export function wordRulesOf(setting: (name: SettingName) => unknown): WordRules 
   return {
     minStemLength: Number(setting('search-min-stem-len')),
     minPhoneticLength: Number(setting('search-min-phonetic-term-len')),
-    multiTextSlop: Number(setting('search-multi-text-slop')),
+    multiTextSlop: Math.max(1, Number(setting('search-multi-text-slop'))),
   };
 }
