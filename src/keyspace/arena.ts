@@ -107,6 +107,10 @@ export class Arena {
   readonly pool = new SegmentPool();
   private hasReserve = true; // also true until a reserve is first needed
   private reservedWhenRefused = 0;
+  private shortCount = 0;
+
+  /** `shortSegments` are the sizes of the first segments. An owner of many arenas makes them smaller. */
+  constructor(private readonly shortSegments: readonly number[] = [FIRST_SEG_BYTES]) {}
 
   alloc(bytes: number): number {
     if (bytes > SMALL_MAX) return this.isLarge(bytes) ? this.allocLarge(bytes) : this.allocRun(bytes);
@@ -179,7 +183,7 @@ export class Arena {
     this.i32.length = this.u8.length = this.f64.length = this.view.length = 0;
     this.segFree.length = this.segHint.length = this.unusedSegs.length = 0;
     this.partial.fill(0);
-    this.used = this.reserved = 0;
+    this.used = this.reserved = this.shortCount = 0;
     if (this.isShort) this.tryRecover();
   }
 
@@ -294,7 +298,7 @@ export class Arena {
       if (firstFree !== 0) this.segHint[seg] = firstFree;
     }
     this.addSegment();
-    return this.takePages(n, c); // recurses at most twice, as only the first segment can be too short
+    return this.takePages(n, c); // ends, as only the first segments can be too short
   }
 
   private carve(seg: number, p: number, n: number, c: number): number {
@@ -336,19 +340,21 @@ export class Arena {
   // ---- segments ----------------------------------------------------------
 
   /**
-   * Adds a segment as one free run of pages. In the first segment, page 0 is skipped because address 0 means null. That
-   * segment is also shorter than the others, so the page numbers past its end are marked as allocated.
+   * Adds a segment as one free run of pages. In the first segment, page 0 is skipped because address 0 means null. In a
+   * short segment, the page numbers past its end are marked as allocated.
    */
   private addSegment(): void {
     const isFirst = this.u8.length === 0;
-    const bytes = isFirst ? FIRST_SEG_BYTES : SEG_BYTES;
-    const seg = this.newSegment(bytes);
+    const isShort = this.shortCount < this.shortSegments.length;
+    const bytes = isShort ? this.shortSegments[this.shortCount] : SEG_BYTES;
+    const seg = this.newSegment(bytes, isShort ? bytes / PAGE_BYTES + 1 : SEG_PAGES);
     const begin = seg * SEG_PAGES + (isFirst ? 1 : 0);
     const end = seg * SEG_PAGES + bytes / PAGE_BYTES;
     this.cls[begin] = CLASS_FREE;
     this.runLen[begin] = this.segFree[seg] = end - begin;
     this.segHint[seg] = begin;
-    if (!isFirst) return this.refillReserve();
+    if (!isShort) return this.refillReserve();
+    this.shortCount++;
     this.cls[end] = CLASS_RUN;
     this.runLen[end] = SEG_PAGES - end;
   }
@@ -356,7 +362,7 @@ export class Arena {
   private allocLarge(bytes: number): number {
     if (this.u8.length === 0) this.addSegment();
     if (this.freeSegments <= SPARE_SEGS) throw new OutOfMemoryError(NO_ADDRESSES);
-    const seg = this.newSegment(roundUpToPages(bytes));
+    const seg = this.newSegment(roundUpToPages(bytes), SEG_PAGES);
     const rounded = this.u8[seg].length;
     const p = seg * SEG_PAGES;
     this.segFree[seg] = -1;
@@ -367,7 +373,8 @@ export class Arena {
     return (seg << SEG_SHIFT) | 0;
   }
 
-  private newSegment(wanted: number): number {
+  /** The page tables get room for `pages` pages of the segment. */
+  private newSegment(wanted: number, pages: number): number {
     if (this.freeSegments === 0) throw new OutOfMemoryError(NO_ADDRESSES);
     const memory = wanted === SEG_BYTES ? this.pool.takeSegment() : this.pool.takeLarge(wanted);
     if (memory === null) throw new OutOfMemoryError(NO_MEMORY);
@@ -378,7 +385,7 @@ export class Arena {
     this.f64[seg] = new Float64Array(memory);
     this.view[seg] = new DataView(memory);
     this.reserved += bytes;
-    if ((seg + 1) * SEG_PAGES > this.cls.length) this.growPageTables((seg + 1) * SEG_PAGES);
+    if (seg * SEG_PAGES + pages > this.cls.length) this.growPageTables(seg * SEG_PAGES + pages);
     return seg;
   }
 
