@@ -271,6 +271,14 @@ export const PARTS = [
   part('modules-vectors', 'random arrays, series, vectors, shapes, beside Redis 8.8', js('vectors/differential.mjs'), {
     ci: [5, '--cases 12 --seed 101'],
   }),
+  part(
+    'modules-vector-recall',
+    'HNSW finds as much as in the real module, on many kinds of data',
+    js('vectors/recall.mjs'),
+    {
+      ci: [8, '--shard {1..40}/40'],
+    },
+  ),
   part('modules-vector-interop', 'vector sets and arrays move to and from Redis 8.8', js('vectors/interop.mjs'), {
     ci: [8, ''],
   }),

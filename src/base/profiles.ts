@@ -344,7 +344,7 @@ const DIFFERENCES = {
   searchProfileByShard:        [false,         false,          true],
 
   // ── Search: vectors and shapes ──
-  /** Errors about vector fields and queries are worded as in Search 8, which also accepts $SHARD_K_RATIO. */
+  /** Errors about vector fields and queries are worded as in Search 8, which also limits K. */
   searchVectorErrors8:         [false,         false,          true],
 
   // ── TimeSeries ──

@@ -8,6 +8,11 @@ import type { Profile } from '../../base/profiles.js';
 /** A text that gets the code in front, or a text and its new wording. `{}` stands for any part, which is kept. */
 type Row = string | readonly [before: string, after: string];
 
+const vectorParameter = (before: string, after = before): Row => [
+  `Error parsing vector similarity parameters: ${before}`,
+  `${after} (Error parsing vector similarity parameters)`,
+];
+
 // biome-ignore format: a table
 const ROWS: Record<string, readonly Row[]> = {
   SEARCH_INDEX_NOT_FOUND: ['Unknown index name (or name is an alias itself)'],
@@ -20,7 +25,14 @@ const ROWS: Record<string, readonly Row[]> = {
   ],
   SEARCH_PARAM_NOT_FOUND: [['No such parameter {}', 'Parameter not found {}']],
   SEARCH_ARG_UNRECOGNIZED: ['Unknown argument {}', 'Unknown keyword {}'],
-  SEARCH_OPTION_INVALID: ['Invalid attribute {}'],
+  SEARCH_VECTOR_BLOB_SIZE_MISMATCH: ['Could not add vector with blob size {}'],
+  SEARCH_VALUE_BAD: [vectorParameter('Invalid value was given')],
+  SEARCH_PARAM_DUP: [vectorParameter('Parameter was specified twice')],
+  SEARCH_HYBRID_ATTR_NON_HYBRID: [vectorParameter('hybrid query attributes {}')],
+  SEARCH_RANGE_ATTR_NON_RANGE: [vectorParameter('range query attributes {}')],
+  SEARCH_ADHOC_BATCH_SIZE_IRRELEVANT: [vectorParameter("'batch size' {} 'ADHOC_BF' policy", "'batch size' {} the selected policy")],
+  SEARCH_ADHOC_EF_RUNTIME_IRRELEVANT: [vectorParameter("'EF_RUNTIME' {} 'ADHOC_BF' policy", "'EF_RUNTIME' {} the selected policy")],
+  SEARCH_OPTION_INVALID: [vectorParameter('Invalid option'), 'Invalid attribute {}'],
   SEARCH_ATTR_BAD: ['No such field', 'Not a tag field', 'Count accepts 0 values only'],
   SEARCH_NUMERIC_VALUE_INVALID: ['Invalid numeric value{}', 'Could not convert value to a number'],
   SEARCH_EXPR: ['Unknown symbol {}', 'Unknown function name {}'],
@@ -34,6 +46,7 @@ const ROWS: Record<string, readonly Row[]> = {
     'Parameters must be specified in PARAM VALUE pairs', 'Fields must be specified in FIELD VALUE pairs',
   ],
   SEARCH_QUERY_BAD: [
+    'Error parsing vector similarity query: {}',
     'No such language', 'No such scorer {}', 'Duplicate field in schema - {}', 'field does not support phonetics',
     'Use `INDEXEMPTY` {}', 'Cannot use highlight/summarize {}', 'HIGHLIGHT/SUMMARIZE is not supported {}',
   ],

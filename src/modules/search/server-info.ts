@@ -180,6 +180,8 @@ function traitsOf(field: Field): string[] {
     CaseSensitive: field.type === 'TAG' && field.caseSensitive,
     Flat: field.type === 'VECTOR' && field.vector.algorithm === 'FLAT',
     HNSW: field.type === 'VECTOR' && field.vector.algorithm === 'HNSW',
+    SVS_VAMANA: field.type === 'VECTOR' && field.vector.algorithm === 'SVS-VAMANA',
+    SVS_VAMANA_Compressed: field.type === 'VECTOR' && field.vector.compression !== undefined,
   };
   return Object.entries(traits).flatMap(([name, isSet]) => (isSet ? [name] : []));
 }

@@ -11,6 +11,7 @@
  * HOT path (benchmark: `--parts vectors`).
  */
 import { Links } from './links.js';
+import type { ProductLinks } from './product-links.js';
 import { UNDEFINED_DISTANCE, type VectorStore } from './vector-store.js';
 import type { Neighbors } from './workspace.js';
 
@@ -33,6 +34,8 @@ export class Hnsw extends Links {
   constructor(
     private readonly store: VectorStore,
     m: number,
+    /** The owner keeps a record in it for each node. */
+    readonly products: ProductLinks | null = null,
   ) {
     super(store.memory, m);
   }
@@ -47,7 +50,7 @@ export class Hnsw extends Links {
    */
   search(width: number, copies: number, accepts: Accepts | null, effort: number): Neighbors {
     if (this.entry === NONE) return this.memory.workspace.found.clear();
-    return this.searchLayer(this.descend(0), 0, width, copies, accepts, effort);
+    return this.searchLayer(this.descend(0), 0, width, copies, accepts, effort, this.products);
   }
 
   /** Puts a node without links into the layers up to `level`. */
@@ -63,12 +66,17 @@ export class Hnsw extends Links {
     store.setTarget(node);
     const ownDistance = store.distanceTo(node);
     if (ownDistance === UNDEFINED_DISTANCE) return this.setLevel(node, NONE);
-    if (this.entry === NONE) return this.place(node, level);
+    if (this.entry === NONE) {
+      this.products?.admit(node, 0);
+      return this.place(node, level);
+    }
+    let nearest = 0;
     // The bottom layer comes first, because it shows whether the vector is a duplicate.
     for (let layer = 0; layer <= Math.min(level, this.topLevel); layer++) {
       if (node === this.entry) return;
       store.setTarget(node);
-      const found = this.searchLayer(this.descend(layer), layer, Math.max(width, this.m), 0, null, Infinity);
+      const found = this.searchLayer(this.descend(layer), layer, Math.max(width, this.m), 0, null, Infinity, null);
+      if (layer === 0) nearest = found.distances[0];
       const original = layer === 0 ? this.findEqual(node, found, ownDistance) : NONE;
       if (original !== NONE && level <= this.level(original)) return this.chain(node, original, 0);
       if (original !== NONE) this.takeOver(node, original, level);
@@ -78,6 +86,9 @@ export class Hnsw extends Links {
       }
     }
     if (level > this.topLevel) this.entry = node;
+    if (!this.products?.admit(node, nearest)) return;
+    store.setTarget(node, true);
+    this.products.attach(node, this.search(this.maxDegree(0), 0, null, Infinity));
   }
 
   /** Takes a node out of all layers. Its vector must still be in the store. */
@@ -96,6 +107,7 @@ export class Hnsw extends Links {
   /** Removes a node and gives its index to the last one. The caller then does the same in the store. */
   remove(node: number): void {
     const last = this.count - 1;
+    this.products?.remove(node, this);
     this.detach(node);
     this.renumber(last, node);
     if (this.entry === last) this.entry = node;
@@ -141,6 +153,7 @@ export class Hnsw extends Links {
     copies: number,
     accepts: Accepts | null,
     effort: number,
+    products: ProductLinks | null,
   ): Neighbors {
     const { store } = this;
     const { workspace } = this.memory;
@@ -152,11 +165,19 @@ export class Hnsw extends Links {
     marks[start] = mark;
     frontier.push(start, store.distanceTo(start));
     let bound = accepts === null || accepts(start) ? found.offer(start, frontier.distances[0], width) : Infinity;
+    if (products !== null && products.longest !== NONE && products.longest !== start) {
+      const { longest } = products;
+      const distance = store.distanceTo(longest);
+      marks[longest] = mark;
+      frontier.push(longest, -Infinity); // its neighbors can be good answers even if it points away from the target
+      if (distance < bound && (accepts === null || accepts(longest))) bound = found.offer(longest, distance, width);
+    }
     for (let steps = 1; steps < effort && frontier.count > 0 && frontier.distances[0] <= bound; steps++) {
       const node = frontier.ids[0];
       const nodeDistance = frontier.distances[0];
       frontier.pop();
       this.unmarkedNeighbors(node, layer, mark);
+      if (products !== null) this.appendUnmarked(products, node, layer, mark);
       store.measure(batch);
       const { ids, distances, count } = batch;
       for (let i = 0; i < count; i++) {
@@ -183,13 +204,18 @@ export class Hnsw extends Links {
 
   /** Marks the neighbors, and leaves those that were not marked before in the workspace's batch. */
   private unmarkedNeighbors(node: number, layer: number, mark: number): void {
+    this.memory.workspace.batch.clear();
+    this.appendUnmarked(this, node, layer, mark);
+  }
+
+  private appendUnmarked(links: Links, node: number, layer: number, mark: number): void {
     const { marks, batch } = this.memory.workspace;
-    const words = this.wordsOf(node, layer);
-    const list = this.listAt(node, layer);
+    const words = links.wordsOf(node, layer);
+    const list = links.listAt(node, layer);
     const degree = words[list];
-    while (batch.ids.length < degree) batch.append(0, 0);
+    let { count } = batch;
+    while (batch.ids.length < count + degree) batch.append(0, 0);
     const { ids } = batch;
-    let count = 0;
     for (let i = 1; i <= degree; i++) {
       const id = words[list + i];
       ids[count] = id;

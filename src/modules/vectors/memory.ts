@@ -8,7 +8,7 @@
  * and memory is returned by moving arrays out of a sparse segment and dropping it. Records refer to each other by
  * index, so a move is a plain copy. An address or view is valid until any array of the server changes its length.
  *
- * The records count in the arena's `used`, and so in `used_memory`. A reset of the arena frees all arrays.
+ * The records count in the arena's `used`, and so in `used_memory`.
  */
 import type { Arena } from '../../keyspace/arena.js';
 import { MissingFeatureError, NO_MEMORY, OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
@@ -99,26 +99,40 @@ export function checkAddressSpace(): void {
 }
 
 const memories = new WeakMap<Arena, VectorMemory>();
+const pools = new WeakMap<object, Segments>();
 
-/** The segments that are charged to one arena. */
+/** The arrays that are charged to one arena. */
 export class VectorMemory {
   /** True after a reset of the arena. Nothing that was allocated before may be used or freed. */
   isReset = false;
-  readonly workspace = new Workspace();
-  private current: Segment | null = null;
-  private ownSegmentCount = 0;
+  readonly segments: Segments;
+  readonly workspace: Workspace;
 
-  private constructor(readonly arena: Arena) {
+  private constructor(
+    readonly arena: Arena,
+    owner: object,
+  ) {
+    this.segments = pools.get(owner) ?? new Segments();
+    this.workspace = this.segments.workspace;
     memories.set(arena, this);
+    if (owner !== arena) pools.set(owner, this.segments);
     arena.resetListeners.push(() => {
       this.isReset = true;
       memories.delete(arena);
     });
   }
 
-  static of(arena: Arena): VectorMemory {
-    return memories.get(arena) ?? new VectorMemory(arena);
+  /** Arenas with the same owner share their segments, so a reset of one of them does not free its arrays. */
+  static of(arena: Arena, owner: object = arena): VectorMemory {
+    return memories.get(arena) ?? new VectorMemory(arena, owner);
   }
+}
+
+/** Decides in which segment each array lies. */
+class Segments {
+  readonly workspace = new Workspace();
+  private current: Segment | null = null;
+  private ownSegmentCount = 0;
 
   /** Changes the room of an array and keeps its records. Returns false if the OS refuses the memory. */
   resize(array: Records, bytes: number): boolean {
@@ -131,7 +145,8 @@ export class VectorMemory {
   }
 
   private tryMove(array: Records, bytes: number): boolean {
-    if (bytes > array.room && !this.arena.pool.canAllocate(bytes - array.room)) return false;
+    const { arena } = array.memory;
+    if (bytes > array.room && !arena.pool.canAllocate(bytes - array.room)) return false;
     try {
       if (array.hasOwnSegment && bytes > array.room) array.segment.growTo(bytes);
       else this.move(array, bytes);
@@ -140,7 +155,7 @@ export class VectorMemory {
       if (error instanceof RangeError || (error instanceof MissingFeatureError && bytes <= array.room)) return false;
       throw error;
     }
-    this.arena.reserved += bytes - array.room;
+    arena.reserved += bytes - array.room;
     array.room = bytes;
     return true;
   }
@@ -226,7 +241,7 @@ export class Records {
     // Unused room in whole pages is not resident, but the copies that a moving array leaves behind are.
     const factor = this.room >= PAGE_BYTES && !this.hasOwnSegment ? 3 : 1.25;
     const bytes = Math.min(MAX_ARRAY_BYTES, Math.max(needed, this.room * factor));
-    if (!this.memory.resize(this, bytes)) throw new OutOfMemoryError(NO_MEMORY);
+    if (!this.memory.segments.resize(this, bytes)) throw new OutOfMemoryError(NO_MEMORY);
   }
 
   /** Appends a zeroed record and returns its index. */
@@ -246,6 +261,6 @@ export class Records {
   truncate(count: number): void {
     this.memory.arena.used -= (this.count - count) * this.stride;
     this.count = count;
-    if (count * this.stride * 4 < this.room) this.memory.resize(this, count * this.stride * 1.25);
+    if (count * this.stride * 4 < this.room) this.memory.segments.resize(this, count * this.stride * 1.25);
   }
 }

@@ -24,6 +24,8 @@ const SLOT_BYTES = (SCRATCH_BYTES - BATCH_BYTES) / 4;
 
 export abstract class VectorStore extends Records {
   protected target = QUERY;
+  /** False while distances are measured to choose links, which an IP index does not do by the product. */
+  protected isQuery = true;
   private readonly code: WebAssembly.Module;
   private readonly scratch: number;
 
@@ -43,8 +45,9 @@ export abstract class VectorStore extends Records {
   /** Sets the distance from the target for each vector of the list. */
   abstract measure(list: Neighbors): void;
 
-  setTarget(id: number): void {
+  setTarget(id: number, isQuery = id === QUERY): void {
     this.target = id;
+    this.isQuery = isQuery;
     this.segment
       .kernel(this.code)
       .widen(this.header(id) + HEADER_BYTES, this.stride - HEADER_BYTES, this.scratch + SLOT_BYTES);

@@ -8,6 +8,7 @@ import { VectorIndex } from '../../../src/modules/search/vector/vector-index.js'
 import { Records, VectorMemory } from '../../../src/modules/vectors/memory.js';
 import { drawFrom, times } from '../../conformance/vectors/draw.mjs';
 import { ENCODE } from '../../conformance/vectors/field-cases.mjs';
+import { dataOf } from '../../conformance/vectors/recall-cases.mjs';
 import { tries } from '../../support/tries.js';
 import { faultsOf } from './invariants.js';
 
@@ -207,4 +208,26 @@ test.each([32, 64])('IP finds the best of vectors with %i dimensions and unequal
     return index.nearest(query(target), 10).docs.filter((doc) => best.includes(doc));
   });
   expect(found.length / 400).toBeGreaterThan(0.9);
+});
+
+test.each([
+  ['2 % 2 to 20 times longer', 'IP', 16, 'random', 0.95],
+  ['1 % 10 times longer', 'IP', 16, 'short first', 0.9],
+  ['one tight cluster, far from the queries', 'L2', 16, 'random', 0.6],
+  ['normalized', 'COSINE', 2, 'random', 0.5],
+])('%s, by %s with M %i, %s: recall is above %f, also after deletions', (distribution, metric, m, order, least) => {
+  const { index, encode, query } = setUp({ metric, m, dimension: 64, efRuntime: 10 });
+  const { vectors, queries, recallOf } = dataOf({ distribution, metric, order, dimension: 64 }, 1500);
+  const recall = () => recallOf(queries.map((target) => index.nearest(query(target), 10).docs));
+  const link = (docs) => {
+    for (const doc of docs) index.add(doc, [encode(vectors[doc])]);
+    while (index.work());
+  };
+  link(vectors.keys());
+  expect(recall()).toBeGreaterThan(least);
+  const replaced = [...vectors.keys()].filter((doc) => doc % 3 === 0);
+  for (const doc of replaced) index.remove(doc);
+  link(replaced);
+  expect(faultsOf(index.graph)).toEqual([]);
+  expect(recall()).toBeGreaterThan(least);
 });

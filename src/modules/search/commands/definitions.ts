@@ -22,7 +22,7 @@ export function ftCreate(search: Search, args: readonly string[], reply: ReplyWr
   if (session.database !== 0) fail('Cannot create index on db != 0');
   if (search.indexes.has(args[1])) return isConditional(args) ? reply.ok() : fail('Index already exists');
   if (search.indexes.size >= MAX_INDEXES && !session.fromPrimary) fail(`A server is limited to ${MAX_INDEXES} indexes`);
-  const definition = parseCreate(args);
+  const definition = parseCreate(args, search.context.engine.profile);
   if (isNew(args, session)) checkDefinition(definition, search.context.engine.profile);
   // Its expiry deletes keys, and no user is known by then.
   if (definition.temporaryMs !== null) checkMayDeleteAll(session);
@@ -70,7 +70,7 @@ export function ftAlter(search: Search, args: readonly string[], reply: ReplyWri
   if (reader.done) fail('No fields provided');
   const [path, as, alias] = args.slice(reader.at);
   if (isConditional(args) && index.field(as?.toUpperCase() === 'AS' ? alias : path) !== undefined) return reply.ok();
-  const fields = parseFields(reader, index.definition);
+  const fields = parseFields(reader, index.definition, search.context.engine.profile);
   if (isNew(args, session)) checkPaths({ ...index.definition, fields, scoreField: null, languageField: null });
   checkRuntime(search, { ...index.definition, fields });
   search.catalog.apply({ kind: 'alter', index: index.definition.name, fields, skipScan });

@@ -108,7 +108,8 @@ export class FieldIndex {
     if (field.noIndex) return;
     if (field.type === 'TAG') this.tags = postings.createDictionary();
     if (field.type === 'NUMERIC' || field.type === 'GEO') this.numbers = new NumberIndex(postings.triples);
-    if (field.type === 'VECTOR') this.vectors = new VectorIndex(arena, field.vector, () => context.host.random());
+    if (field.type === 'VECTOR')
+      this.vectors = new VectorIndex(arena, field.vector, () => context.host.random(), context);
     if (field.type === 'GEOSHAPE') this.shapes = new ShapeIndex(arena, field.coordinates);
     if ('withSuffixTrie' in field && field.withSuffixTrie) (this.tags ?? index.terms).indexSuffixes();
   }

@@ -32,11 +32,13 @@ const SUFFIX_COST = 8;
 /** The scratch arrays of Postings, for a text of one-letter words. */
 const HEAP_PER_BYTE = 32;
 const SMALL_DOCUMENT_BYTES = 64 * 1024;
+/** A server can have thousands of small indexes, and V8 collects garbage for every 64 MiB that they reserve. */
+const SHORT_SEGMENTS = [96 << 10, 1 << 20];
 
 export class SearchIndex {
   definition: IndexDefinition;
   synonyms: Synonyms;
-  readonly arena = new Arena();
+  readonly arena = new Arena(SHORT_SEGMENTS);
   readonly db: Database;
   readonly reader: KeyReader;
   readonly stopWords: StopWords;

@@ -1,4 +1,5 @@
 /** Converts between the arguments of FT.CREATE and an index definition. */
+import type { Profile } from '../../../base/profiles.js';
 import { Arguments, fail } from '../arguments.js';
 import { parseNumber } from '../number-text.js';
 import { compileFilter } from '../expression/filter.js';
@@ -30,7 +31,7 @@ const TEXT_OPTIONS = [
 ] as const;
 
 /** `args[0]` is the name of the command. */
-export function parseCreate(args: readonly string[]): IndexDefinition {
+export function parseCreate(args: readonly string[], profile?: Profile): IndexDefinition {
   const draft: Draft = {
     name: args[1],
     on: 'HASH',
@@ -57,7 +58,7 @@ export function parseCreate(args: readonly string[]): IndexDefinition {
   if (draft.prefixes.length === 0) draft.prefixes = [''];
   if (!(draft.score >= 0 && draft.score <= 1)) fail('Invalid score');
   draft.noHighlight ||= draft.noOffsets;
-  draft.fields = parseFields(reader, draft);
+  draft.fields = parseFields(reader, draft, profile);
   return draft;
 }
 

@@ -1,5 +1,6 @@
 /** Converts between the SCHEMA arguments of FT.CREATE and FT.ALTER and field definitions. */
 import { formatScore } from '../../../base/numbers.js';
+import type { Profile } from '../../../base/profiles.js';
 import { type Arguments, fail, orFail } from '../arguments.js';
 import { parseVectorOptions, vectorArguments } from '../vector/options.js';
 import type { Field, IndexDefinition, TagField, TextField } from './definition.js';
@@ -13,8 +14,8 @@ const PHONETIC_FORMAT =
   'Matcher Format: <2 chars algorithm>:<2 chars language>. Support algorithms: double metaphone (dm). ' +
   'Supported languages: English (en), French (fr), Portuguese (pt) and Spanish (es)';
 
-/** Reads all remaining arguments as new fields of `definition`. */
-export function parseFields(reader: Arguments, definition: IndexDefinition): Field[] {
+/** Reads all remaining arguments as new fields of `definition`. The profile only words errors. */
+export function parseFields(reader: Arguments, definition: IndexDefinition, profile?: Profile): Field[] {
   if (reader.done) fail('Fields arguments are missing');
   const fields = [...definition.fields];
   while (!reader.done) {
@@ -22,7 +23,7 @@ export function parseFields(reader: Arguments, definition: IndexDefinition): Fie
     const path = reader.next();
     const name = reader.accept('AS') ? reader.next('AS requires an argument') : path;
     if (fields.some((field) => field.name === name)) fail(`Duplicate field in schema - ${name}`);
-    const field = readType(reader, name, path, definition.on);
+    const field = readType(reader, name, path, definition.on, profile);
     if (reader.accept('INDEXMISSING')) field.indexMissing = true;
     if (field.type !== 'VECTOR') readModifiers(reader, field, definition.on);
     fields.push(field);
@@ -33,7 +34,13 @@ export function parseFields(reader: Arguments, definition: IndexDefinition): Fie
   return fields.slice(definition.fields.length);
 }
 
-function readType(reader: Arguments, name: string, path: string, on: IndexDefinition['on']): Draft<Field> {
+function readType(
+  reader: Arguments,
+  name: string,
+  path: string,
+  on: IndexDefinition['on'],
+  profile?: Profile,
+): Draft<Field> {
   const common = { name, path, sortable: false, unnormalized: false, noIndex: false, indexMissing: false };
   const textual = { ...common, withSuffixTrie: false, indexEmpty: false };
   const type = reader.next(`Field \`${name}\` does not have a type`).toUpperCase();
@@ -50,7 +57,7 @@ function readType(reader: Arguments, name: string, path: string, on: IndexDefini
     };
   }
   if (type !== 'VECTOR') fail(`Invalid field type for field \`${name}\``);
-  const { options, next } = orFail(parseVectorOptions(reader.args, reader.at));
+  const { options, next } = orFail(parseVectorOptions(reader.args, reader.at, profile?.searchVectorErrors8));
   reader.at = next;
   return { ...common, type, vector: options };
 }

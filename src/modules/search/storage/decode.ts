@@ -1,7 +1,7 @@
 /** Reads the fields of an index (layout.ts). The result has the right shape, but its values are not validated. */
 import type { Field, IndexDefinition } from '../schema/definition.js';
 import { SearchError } from '../search-error.js';
-import { DEFAULTS, type VectorOptions } from '../vector/options.js';
+import { DEFAULTS, decodeSvs, type VectorOptions } from '../vector/options.js';
 import type { FieldReader } from './field-reader.js';
 import {
   ALGORITHMS,
@@ -27,7 +27,7 @@ export function decodeIndex(reader: FieldReader, version: number): StoredIndex {
   const name = reader.text();
   const flags = unpackFlags(INDEX_FLAG, reader.integer());
   const fields = reader.list(() => decodeField(reader, version));
-  const [on, epsilons = '', indexAllMark] = reader.text().split('\0');
+  const [on, epsilons = '', indexAllMark, svs = ''] = reader.text().split('\0');
   if (on !== 'HASH' && on !== 'JSON') throw new SearchError('the type of documents is unknown');
   const rule = {
     prefixes: reader.list(() => reader.text()),
@@ -56,17 +56,17 @@ export function decodeIndex(reader: FieldReader, version: number): StoredIndex {
     indexAll,
     temporaryMs: flags.temporary ? timeoutMs : null,
     stopWords,
-    fields: withEpsilons(fields, epsilons.split(',')),
+    fields: withExtensions(fields, epsilons.split(','), svs.split(',')),
   };
   return { definition, synonyms, aliases: reader.list(() => reader.text()) };
 }
 
-function withEpsilons(fields: readonly Field[], epsilons: readonly string[]): Field[] {
-  return fields.map((field, i) =>
-    field.type === 'VECTOR' && epsilons[i]
-      ? { ...field, vector: { ...field.vector, epsilon: Number(epsilons[i]) } }
-      : field,
-  );
+function withExtensions(fields: readonly Field[], epsilons: readonly string[], svs: readonly string[]): Field[] {
+  return fields.map((field, i) => {
+    if (field.type !== 'VECTOR') return field;
+    const vector = epsilons[i] ? { ...field.vector, epsilon: Number(epsilons[i]) } : field.vector;
+    return { ...field, vector: svs[i] ? decodeSvs(vector, svs[i]) : vector };
+  });
 }
 
 function decodeField(reader: FieldReader, version: number): Field {

@@ -3,7 +3,7 @@ import type { AuxField } from '../../../persistence/module-aux.js';
 import { isStatic } from '../../json/document/path.js';
 import type { Field, IndexDefinition } from '../schema/definition.js';
 import { parseSearchPath } from '../schema/paths.js';
-import { DEFAULTS, type VectorOptions } from '../vector/options.js';
+import { DEFAULTS, encodeSvs, mOf, type VectorOptions } from '../vector/options.js';
 import {
   ALGORITHMS,
   COORDINATES,
@@ -39,7 +39,9 @@ export function encodeIndex({ definition, synonyms, aliases }: StoredIndex): Aux
   const epsilons = fields.map((field) =>
     field.type === 'VECTOR' && field.vector.epsilon !== DEFAULTS.epsilon ? field.vector.epsilon : '',
   );
-  const extensions = [epsilons.join('') === '' ? '' : epsilons.join(','), definition.indexAll ? INDEX_ALL : ''];
+  const svs = fields.map((field) => (field.type === 'VECTOR' ? encodeSvs(field.vector) : ''));
+  const listOf = (values: readonly (string | number)[]): string => (values.join('') === '' ? '' : values.join(','));
+  const extensions = [listOf(epsilons), definition.indexAll ? INDEX_ALL : '', listOf(svs)];
   while (extensions.at(-1) === '') extensions.pop();
   return [
     textField(definition.name),
@@ -119,9 +121,18 @@ function encodeParameters(definition: IndexDefinition, field: Field): AuxField[]
 function encodeVector(options: VectorOptions, isMulti: boolean): number[] {
   const type = ELEMENT_TYPES.indexOf(options.type);
   const bytes = options.dimension * ELEMENT_BYTES[type];
-  const algorithm = ALGORITHMS.indexOf(options.algorithm);
+  const algorithm = ALGORITHMS.indexOf(options.algorithm === 'FLAT' ? 'FLAT' : 'HNSW');
   const common = [type, options.dimension, METRICS.indexOf(options.metric), Number(isMulti), VECTOR_BLOCK];
   if (options.algorithm === 'FLAT') return [bytes, algorithm, ...common, VECTOR_BLOCK];
   const efRuntime = Math.min(options.efRuntime, Number.MAX_SAFE_INTEGER);
-  return [bytes, ALGORITHMS.indexOf('TIERED'), algorithm, 0, ...common, options.m, options.efConstruction, efRuntime];
+  return [
+    bytes,
+    ALGORITHMS.indexOf('TIERED'),
+    algorithm,
+    0,
+    ...common,
+    mOf(options),
+    options.efConstruction,
+    efRuntime,
+  ];
 }

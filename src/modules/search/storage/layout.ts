@@ -12,7 +12,7 @@
  *
  * A list starts with its count, and `x?` with 0 or 1. The format has no place for EPSILON. Where one is set, the
  * epsilons of all fields follow the NUL of the word HASH or JSON, where RediSearch stops reading. INDEXALL follows
- * them in the same way.
+ * them in the same way. An SVS-VAMANA field is stored as HNSW, and its other options come last in that word.
  */
 import type { CatalogEntry } from '../schema/catalog.js';
 

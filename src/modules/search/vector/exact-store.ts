@@ -7,7 +7,7 @@
  */
 import { ELEMENTS } from '../../vectors/kernels.js';
 import type { VectorMemory } from '../../vectors/memory.js';
-import { QUERY, UNDEFINED_DISTANCE, VectorStore } from '../../vectors/vector-store.js';
+import { UNDEFINED_DISTANCE, VectorStore } from '../../vectors/vector-store.js';
 import type { Neighbors } from '../../vectors/workspace.js';
 import type { VectorOptions } from './options.js';
 
@@ -57,6 +57,11 @@ export class ExactStore extends VectorStore {
     } else if (metric === 'COSINE') this.normalize(type === 'FLOAT32' ? f32 : f64, at);
   }
 
+  /** Only an IP index keeps the lengths of all types. */
+  lengthOf(id: number): number {
+    return Math.sqrt(this.segment.f64[this.header(id) >>> 3]);
+  }
+
   measure(list: Neighbors): void {
     this.compare(list);
     const { ids, distances, count } = list;
@@ -70,7 +75,7 @@ export class ExactStore extends VectorStore {
 
   private distanceOf(id: number, sum: number): number {
     if (this.formula === 'squares') return sum;
-    if (this.formula === 'product' && (this.target === QUERY || this.options.metric !== 'IP')) return 1 - sum;
+    if (this.formula === 'product' && (this.isQuery || this.options.metric !== 'IP')) return 1 - sum;
     const a = this.segment.f64[this.header(id) >>> 3];
     const b = this.segment.f64[this.header(this.target) >>> 3];
     if (this.formula === 'product') return linkDistance(a + b - 2 * sum, a, b);

@@ -20,6 +20,9 @@ const ERROR = 3;
 const MIN_SEPARATION = 4;
 /** Beyond this magnitude or its inverse, the exact kernel can overflow or underflow, and an estimate would not. */
 const MAX_MAGNITUDE = 1e15;
+/** The share of the comparisons while linking that may need exact vectors, and about how many are remembered. */
+const MAX_UNRESOLVED = 0.1;
+const REMEMBERED = 1 << 20;
 
 export function isWorthQuantizing({ type, dimension }: VectorOptions): boolean {
   return type === 'FLOAT32' && dimension >= 64;
@@ -27,6 +30,9 @@ export function isWorthQuantizing({ type, dimension }: VectorOptions): boolean {
 
 export class QuantizedStore extends VectorStore {
   private isExactTargetSet = false;
+  /** The recent comparisons while linking, and those of them that 8 bits could not decide. */
+  private compared = 0;
+  private unresolved = 0;
   private readonly isProduct: boolean;
   /** The cosine distance of unit vectors is half their squared distance. */
   private readonly factor: number;
@@ -66,8 +72,8 @@ export class QuantizedStore extends VectorStore {
     f32[header + ERROR] = largest < MAX_MAGNITUDE && largest > 1 / MAX_MAGNITUDE ? Math.sqrt(error) : NaN;
   }
 
-  override setTarget(id: number): void {
-    super.setTarget(id);
+  override setTarget(id: number, isQuery = id === QUERY): void {
+    super.setTarget(id, isQuery);
     this.isExactTargetSet = false;
   }
 
@@ -76,6 +82,8 @@ export class QuantizedStore extends VectorStore {
   }
 
   measure(list: Neighbors): void {
+    // A distant query passes the test of separation, but cannot rank vectors that are closer together than their errors.
+    if (this.isQuery && this.unresolved > this.compared * MAX_UNRESOLVED) return this.withExactTarget().measure(list);
     this.compare(list);
     const { ids, distances, count } = list;
     const { f32, f64 } = this.segment;
@@ -84,16 +92,23 @@ export class QuantizedStore extends VectorStore {
     const squares = f64[target >>> 1];
     const scale = f32[target + SCALE];
     const error = f32[target + ERROR];
+    let unresolved = 0;
     for (let i = 0; i < count; i++) {
       const header = (base + Math.imul(ids[i], stride)) >>> 2;
       const product = distances[i] * scale * f32[header + SCALE];
       const squaredDistance = squares + f64[header >>> 1] - 2 * product;
       const separation = MIN_SEPARATION * (error + f32[header + ERROR]);
-      if (!(squaredDistance > separation * separation)) distances[i] = this.exactDistanceTo(ids[i]);
-      else if (!isProduct) distances[i] = squaredDistance * factor;
-      else if (this.target === QUERY) distances[i] = 1 - product;
+      if (!(squaredDistance > separation * separation)) {
+        distances[i] = this.exactDistanceTo(ids[i]);
+        unresolved++;
+      } else if (!isProduct) distances[i] = squaredDistance * factor;
+      else if (this.isQuery) distances[i] = 1 - product;
       else distances[i] = linkDistance(squaredDistance, squares, f64[header >>> 1]);
     }
+    if (this.isQuery) return;
+    const shift = +(this.compared > REMEMBERED);
+    this.compared = (this.compared >> shift) + count;
+    this.unresolved = (this.unresolved >> shift) + unresolved;
   }
 
   /** Whether the exact distance of a vector, which `measure` has estimated, is certainly above `bound`. */
@@ -112,8 +127,12 @@ export class QuantizedStore extends VectorStore {
   }
 
   exactDistanceTo(id: number): number {
-    if (!this.isExactTargetSet) this.exact.setTarget(this.target);
+    return this.withExactTarget().distanceTo(id);
+  }
+
+  private withExactTarget(): ExactStore {
+    if (!this.isExactTargetSet) this.exact.setTarget(this.target, this.isQuery);
     this.isExactTargetSet = true;
-    return this.exact.distanceTo(id);
+    return this.exact;
   }
 }

@@ -10,12 +10,13 @@ import type { Arena } from '../../../keyspace/arena.js';
 import { OutOfMemoryError } from '../../../keyspace/memory/segment-pool.js';
 import { type Accepts, ALWAYS_SCANNED, EXPANSION_COST, Hnsw } from '../../vectors/hnsw.js';
 import { type Records, VectorMemory } from '../../vectors/memory.js';
+import { ProductLinks } from '../../vectors/product-links.js';
 import { BATCH, QUERY, UNDEFINED_DISTANCE, type VectorStore } from '../../vectors/vector-store.js';
 import type { Neighbors } from '../../vectors/workspace.js';
 import { type Attributes, parseAttributes, type QueryKind, type RuntimeParameters } from './attributes.js';
 import { Collector, type VectorHits } from './collector.js';
 import { ExactStore } from './exact-store.js';
-import type { VectorOptions } from './options.js';
+import { mOf, type VectorOptions } from './options.js';
 import { NONE, Owners } from './owners.js';
 import { isWorthQuantizing, QuantizedStore } from './quantized-store.js';
 import { blobBytes, formatDistance } from './values.js';
@@ -37,6 +38,13 @@ const RANGE_WIDTH = 32;
 /** An unfiltered search of this width takes about a millisecond, so it need not check the time. */
 const MAX_UNTIMED_WIDTH = 256;
 const INSERTIONS_PER_STEP = 2;
+/**
+ * A smaller M is raised halfway to this one. A link takes room in both of its nodes, and with so few of them the graph
+ * would find much less than one with one-way links.
+ */
+const SMALL_M = 10;
+/** A search of less than this width is repeated with a larger one if the query lies outside the data. */
+const MIN_OUTSIDE_WIDTH = 32;
 
 export class VectorIndex {
   private readonly exact: ExactStore;
@@ -52,18 +60,29 @@ export class VectorIndex {
     arena: Arena,
     private readonly options: VectorOptions,
     private readonly random: () => number,
+    /** The indexes of one owner share their segments. Call `free` before the arena is reset. */
+    owner: object = arena,
   ) {
-    const memory = VectorMemory.of(arena);
+    const memory = VectorMemory.of(arena, owner);
     this.exact = new ExactStore(memory, options);
     this.quantized = isWorthQuantizing(options) ? new QuantizedStore(this.exact) : null;
     this.store = this.quantized ?? this.exact;
     this.owners = new Owners(memory);
     this.arrays = [this.exact, this.quantized, this.owners].filter((array) => array !== null);
-    this.graph = options.algorithm === 'HNSW' ? new Hnsw(this.store, Math.max(2, options.m)) : null;
+    this.graph = options.algorithm === 'FLAT' ? null : this.createGraph();
+  }
+
+  private createGraph(): Hnsw {
+    const { store, exact, options } = this;
+    const m = Math.max(mOf(options), Math.ceil((mOf(options) + SMALL_M) / 2));
+    return new Hnsw(store, m, options.metric === 'IP' ? new ProductLinks(store, m, (id) => exact.lengthOf(id)) : null);
   }
 
   get bytes(): number {
-    return this.arrays.reduce((sum, array) => sum + array.bytes, this.graph?.bytes ?? 0);
+    return this.arrays.reduce(
+      (sum, array) => sum + array.bytes,
+      (this.graph?.bytes ?? 0) + (this.graph?.products?.bytes ?? 0),
+    );
   }
 
   /** The number of vectors that `work` has yet to link. */
@@ -100,6 +119,7 @@ export class VectorIndex {
   free(): void {
     if (this.store.memory.isReset) return;
     this.graph?.freeSome(Infinity);
+    this.graph?.products?.truncate(0);
     for (const array of this.arrays) array.truncate(0);
   }
 
@@ -109,12 +129,15 @@ export class VectorIndex {
     if (graph === null || this.waiting === 0 || graph.memory.arena.isShort) return false;
     try {
       graph.reserve(graph.count + INSERTIONS_PER_STEP);
+      graph.products?.reserve(graph.count + INSERTIONS_PER_STEP);
     } catch (error) {
       if (error instanceof OutOfMemoryError) return false;
       throw error;
     }
-    for (let n = Math.min(INSERTIONS_PER_STEP, this.waiting); n > 0; n--)
+    for (let n = Math.min(INSERTIONS_PER_STEP, this.waiting); n > 0; n--) {
+      graph.products?.append();
       graph.attach(graph.append(), this.options.efConstruction, this.random());
+    }
     return this.waiting > 0;
   }
 
@@ -124,8 +147,23 @@ export class VectorIndex {
     if (typeof parameters === 'string') return parameters;
     const hits = new Collector(k, UNDEFINED_DISTANCE, query.claimHits);
     if (k === 0) return hits.finish();
-    const { EF_RUNTIME = this.options.efRuntime, BATCH_SIZE = 0, HYBRID_POLICY } = parameters;
-    return this.collect(query, hits, Math.max(k, EF_RUNTIME, BATCH_SIZE), k, HYBRID_POLICY, () => hits.count >= k);
+    const { EF_RUNTIME, SEARCH_WINDOW_SIZE, SEARCH_BUFFER_CAPACITY = 0, BATCH_SIZE = 0, HYBRID_POLICY } = parameters;
+    const ef = EF_RUNTIME ?? SEARCH_WINDOW_SIZE ?? this.options.efRuntime;
+    const width = Math.max(k, ef, SEARCH_BUFFER_CAPACITY, BATCH_SIZE);
+    return this.collect(query, hits, width, k, HYBRID_POLICY, (found) => hits.count >= k && !this.isOutside(found));
+  }
+
+  /**
+   * Whether the query is much farther from what a narrow search has found than those vectors are from each other. The
+   * answers to such a query are not each other's neighbors, so a narrow search misses many.
+   */
+  private isOutside({ ids, distances, count }: Neighbors): boolean {
+    const { store } = this;
+    if (count < 2 || count >= MIN_OUTSIDE_WIDTH || this.options.metric === 'IP') return false;
+    store.setTarget(ids[0]);
+    const spread = store.distanceTo(ids[count - 1]);
+    store.setTarget(QUERY);
+    return distances[0] > 2 * spread;
   }
 
   /** The documents within `radius`, or the text of an error. */
