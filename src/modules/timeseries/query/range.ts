@@ -94,7 +94,7 @@ class BucketStream {
   private previous: Sample | null = null;
   /** The sample beyond the range. Only a time-weighted average looks outside the range. */
   private readonly beyond: Sample | null = null;
-  /** The times of the first and the last sample that the aggregator has left out, or NaN. EMPTY reports their buckets. */
+  /** The times of the first and last sample that the aggregator left out, or NaN. EMPTY reports their buckets. */
   private firstSkipped = Number.NaN;
   private lastSkipped = Number.NaN;
   private readonly step: number;
