@@ -45,6 +45,8 @@ export const NO_ADDRESSES = 'the limit of 32 GiB of data per server is reached';
 
 /** A preallocated block satisfies a request only if the block is smaller than the requested size times this factor. */
 const MAX_OVERSIZE = 1.25;
+/** A segment this small is in the C heap, where zeroing would make it resident. The arena needs no zeros. */
+const MAX_UNZEROED_BYTES = 128 << 10;
 
 export class SegmentPool {
   /** Called before each allocation from the OS. The allocation fails if this returns false. */
@@ -86,7 +88,7 @@ export class SegmentPool {
     this.preallocated = null;
     if (preallocated !== null && preallocated.byteLength >= bytes && preallocated.byteLength < bytes * MAX_OVERSIZE)
       return preallocated;
-    return this.allocate(bytes);
+    return this.allocate(bytes, bytes > MAX_UNZEROED_BYTES);
   }
 
   /** Refills the reserve if necessary. Returns false if the OS refuses the memory. */
@@ -109,11 +111,11 @@ export class SegmentPool {
     if (memory.byteLength === SEG_BYTES) this.idle.push(memory);
   }
 
-  /** Allocates zeroed memory from the OS. Returns null on failure. */
-  allocate(bytes: number): ArrayBuffer | null {
+  /** Allocates memory from the OS. Returns null on failure. */
+  allocate(bytes: number, isZeroed = true): ArrayBuffer | null {
     if (!this.canAllocate(bytes)) return null;
     try {
-      return new ArrayBuffer(bytes);
+      return isZeroed ? new ArrayBuffer(bytes) : Buffer.allocUnsafeSlow(bytes).buffer;
     } catch {
       return null;
     }

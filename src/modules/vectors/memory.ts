@@ -30,6 +30,7 @@ const MAX_SHARED_ARRAY_BYTES = 2 << 20;
 const SPARE_SEGMENTS = 8;
 const MIN_SPARE_ARRAY_BYTES = 1 << 18;
 const SPARE_BYTES = 48 << 20;
+const MIN_TRIPLED_BYTES = 1024;
 const MAX_ARRAY_BYTES = 2 ** 32 - SCRATCH_BYTES - PAGE_BYTES;
 const NO_ADDRESS_SPACE = 'Vectors need a WebAssembly memory, which reserves 10 GiB of address space. Check ulimit -v';
 const TOO_LARGE = 'the limit of 4 GiB of vectors per index or vector set is reached';
@@ -239,7 +240,7 @@ export class Records {
     if (needed <= this.room) return;
     if (needed > MAX_ARRAY_BYTES) throw new OutOfMemoryError(TOO_LARGE);
     // Unused room in whole pages is not resident, but the copies that a moving array leaves behind are.
-    const factor = this.room >= PAGE_BYTES && !this.hasOwnSegment ? 3 : 1.25;
+    const factor = this.room >= MIN_TRIPLED_BYTES && !this.hasOwnSegment ? 3 : 1.25;
     const bytes = Math.min(MAX_ARRAY_BYTES, Math.max(needed, this.room * factor));
     if (!this.memory.segments.resize(this, bytes)) throw new OutOfMemoryError(NO_MEMORY);
   }

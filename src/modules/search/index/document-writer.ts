@@ -63,7 +63,7 @@ export class DocumentWriter {
       }
     } else if (vectors !== null) {
       target.vectors!.add(doc, vectors);
-      context.requestWork();
+      if (target.vectors!.waiting > 0) context.requestWork();
     } else if (shape !== null) target.shapes!.add(doc, shape);
     else if (numbers.length === 1) postings.addNumber(target.numbers!, numbers[0]);
     else for (const number of new Set(numbers)) postings.addNumber(target.numbers!, number);

@@ -17,7 +17,7 @@ export class Collector {
     public bound: number,
     private readonly claim: (hits: number) => void,
   ) {
-    this.pruneAt = k;
+    this.pruneAt = k + 1;
   }
 
   get count(): number {
@@ -33,8 +33,12 @@ export class Collector {
   /** The hits by distance. All that tie with the k-th are included, because the caller decides their order. */
   finish(): VectorHits {
     if (this.count > this.k) this.prune();
-    const hits = [...this.distances].sort((a, b) => a[1] - b[1] || a[0] - b[0]);
-    return { docs: hits.map((hit) => hit[0]), distances: hits.map((hit) => hit[1]) };
+    const docs = [...this.distances.keys()];
+    const distances = [...this.distances.values()];
+    // A graph search delivers its hits in order.
+    if (distances.every((distance, i) => i === 0 || distances[i - 1] < distance)) return { docs, distances };
+    const order = docs.map((_, i) => i).sort((a, b) => distances[a] - distances[b] || docs[a] - docs[b]);
+    return { docs: order.map((i) => docs[i]), distances: order.map((i) => distances[i]) };
   }
 
   private prune(): void {
