@@ -64,6 +64,7 @@ import { measureThroughput, TESTS } from './throughput.mjs';
 import { STREAMS, TYPES } from './types.mjs';
 import { measureSearchSize } from './wordnet/size.mjs';
 import { measureSearch } from './wordnet/text.mjs';
+import { measureVectorSize } from './wordnet/vector-size.mjs';
 import { measureTimeSeries } from './timeseries.mjs';
 import { measureArrays } from './arrays.mjs';
 import { measureVectorFields, measureVectorSets } from './wordnet/vectors.mjs';
@@ -160,6 +161,7 @@ const measure = {
   search: async (verdicts) => [
     ...(await measureSearch({ rounds, scale: size.scale }, verdicts)),
     ...(await measureSearchSize(size, verdicts)),
+    ...(await measureVectorSize({ rounds, scale: size.scale }, verdicts)),
   ],
   timeseries: (verdicts) => measureTimeSeries({ rounds, scale: size.scale }, verdicts),
   arrays: (verdicts) => measureArrays({ rounds, scale: size.scale }, verdicts),

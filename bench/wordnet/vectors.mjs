@@ -153,9 +153,9 @@ export class Comparison {
     this.row(`${name}, µs`, 'vector command', means);
   }
 
-  async search(name, queriesAt, truth) {
+  async search(name, queriesAt, truth, widths = [10, 50, 200]) {
     const [ours, real] = this.pair;
-    for (const realEf of [10, 50, 200]) {
+    for (const realEf of widths) {
       const wanted = await real.recall(queriesAt(realEf), truth);
       let ef = realEf;
       let recall;
