@@ -28,7 +28,7 @@ export class ProductLinks extends Links {
     super(store.memory, m);
   }
 
-  /** Notes the length of a new node. Returns whether the node needs links, given the distance to its nearest neighbor. */
+  /** Notes the length of a new node. Returns whether it needs links, given its nearest neighbor's distance. */
   admit(node: number, nearest: number): boolean {
     this.offerAsLongest(node);
     this.minLength = Math.min(this.minLength, this.lengthOf(node));

@@ -30,7 +30,7 @@ function shapesOf(dimension, random) {
   return { random, normal, noise, embedding, near };
 }
 
-/** Each makes a vector. `cluster` is a random index. A query is a vector of the same distribution, scaled to length 1. */
+/** Each makes a vector. `cluster` is a random index. A query is such a vector, scaled to length 1. */
 const DISTRIBUTIONS = {
   normalized: ({ embedding }) => embedding(),
   '2 % 1.3 times longer': ({ embedding, random }) => scaled(embedding(), random() < 0.02 ? 1.3 : 1),
@@ -74,7 +74,7 @@ export const CASES = Object.keys(DISTRIBUTIONS)
 
 export const titleOf = ({ distribution, metric, m, order }) => `${distribution}, ${metric}, M ${m}, ${order}`;
 
-/** The vectors in the order of insertion, the queries, and a function from the indexes found for each query to recall. */
+/** The vectors in the order of insertion, the queries, and the recall of the indexes found for them. */
 export function dataOf({ distribution, metric, order, dimension }, count, seed = 1) {
   const { random, below } = drawFrom(seed);
   const shapes = shapesOf(dimension, random);

@@ -31,9 +31,9 @@ const { values: options } = parseArgs({
 });
 
 async function recalls(client, { dimension, metric, m }, { vectors, queries, recallOf }) {
-  const field = `HNSW 10 TYPE FLOAT32 DIM ${dimension} DISTANCE_METRIC ${metric} M ${m} EF_CONSTRUCTION ${EF_CONSTRUCTION}`;
+  const field = `HNSW 10 TYPE FLOAT32 DIM ${dimension} DISTANCE_METRIC ${metric} M ${m}`;
   await client.call('FLUSHALL');
-  await client.call(...`FT.CREATE i SCHEMA v VECTOR ${field}`.split(' '));
+  await client.call(...`FT.CREATE i SCHEMA v VECTOR ${field} EF_CONSTRUCTION ${EF_CONSTRUCTION}`.split(' '));
   await client.pipeline(vectors.map((vector, i) => ['HSET', i, 'v', blobOf(vector)]));
   // Vectors that are not linked yet would be found by a scan.
   const isLinked = async () => !/search_vectors_waiting:[1-9]/.test(await client.call('INFO', 'search'));

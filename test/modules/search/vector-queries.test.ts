@@ -71,7 +71,8 @@ test.each([
 test.each([
   ['', 'graph_max_degree,32,construction_window_size,200,compression,NO_COMPRESSION'],
   [
-    ' GRAPH_MAX_DEGREE 41 CONSTRUCTION_WINDOW_SIZE 90 EPSILON 0.3 COMPRESSION LeanVec8x8 TRAINING_THRESHOLD 3000 REDUCE 1',
+    ' GRAPH_MAX_DEGREE 41 CONSTRUCTION_WINDOW_SIZE 90 EPSILON 0.3 ' +
+      'COMPRESSION LeanVec8x8 TRAINING_THRESHOLD 3000 REDUCE 1',
     'graph_max_degree,41,construction_window_size,90,compression,GlobalSQ8,training_threshold,3000',
   ],
 ])('an SVS-VAMANA field with the options "%s" answers queries and survives a reload', (options, shown) => {

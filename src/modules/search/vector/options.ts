@@ -18,7 +18,7 @@ export interface VectorOptions extends SvsOptions {
   readonly epsilon: number;
 }
 
-/** The options that only SVS-VAMANA has. Those of its compression are kept, but do not change how vectors are stored. */
+/** The options that only SVS-VAMANA has. Those of its compression are kept, but have no effect. */
 interface SvsOptions {
   readonly maxDegree?: number;
   readonly compression?: (typeof COMPRESSIONS)[number];
@@ -56,6 +56,7 @@ function number(min: number, max = 2 ** 63, isValid = Number.isInteger): Parse {
 /** `label` names the option in the errors of Search 2.10. */
 type Row = readonly [name: string, key: keyof VectorOptions | null, algorithms: string, label: string, parse: Parse];
 
+const notNegative = number(0, Infinity, Number.isFinite);
 const ALL = ALGORITHMS.join(' ');
 const SVS = 'SVS-VAMANA';
 
@@ -74,7 +75,7 @@ const PARAMETERS: readonly Row[] = [
   ['COMPRESSION',              'compression',       SVS,           '',               oneOf(COMPRESSIONS)],
   ['TRAINING_THRESHOLD',       'trainingThreshold', SVS,           '',               number(1)],
   ['REDUCE',                   'reduce',            SVS,           '',               number(1)],
-  ['EPSILON',                  'epsilon',           `HNSW ${SVS}`, 'epsilon',        number(0, Infinity, Number.isFinite)],
+  ['EPSILON',                  'epsilon',           `HNSW ${SVS}`, 'epsilon',        notNegative],
   ['INITIAL_CAP',              null,                'FLAT HNSW',   'initial cap',    number(0)],
   ['BLOCK_SIZE',               null,                'FLAT',        'blocksize',      number(1)],
 ];
@@ -85,7 +86,7 @@ const MANDATORY = PARAMETERS.filter(([, , algorithms]) => algorithms === ALL);
 const parametersOf = (algorithm: string): Row[] => PARAMETERS.filter((row) => row[2].split(' ').includes(algorithm));
 const bad = (what: string, why: string): string => `Bad arguments for vector similarity ${what}: ${why}`;
 
-/** Parses the arguments after the word VECTOR. Returns the text of an error as a string, optionally that of Search 8. */
+/** Parses the arguments after the word VECTOR. Returns an error as a string, optionally in Search 8's words. */
 export function parseVectorOptions(
   args: readonly string[],
   at: number,

@@ -82,7 +82,7 @@ export class QuantizedStore extends VectorStore {
   }
 
   measure(list: Neighbors): void {
-    // A distant query passes the test of separation, but cannot rank vectors that are closer together than their errors.
+    // A distant query passes the test of separation, but cannot rank vectors that differ by less than their errors.
     if (this.isQuery && this.unresolved > this.compared * MAX_UNRESOLVED) return this.withExactTarget().measure(list);
     this.compare(list);
     const { ids, distances, count } = list;
