@@ -30,7 +30,8 @@ test.each([
 });
 
 test('timefmt gives null for a result of 1,024 bytes', () => {
-  const year = (padding: number) => older.call(`FT.AGGREGATE i * APPLY timefmt(0,'${'-'.repeat(padding)}%Y') AS x`)[1][1];
+  const year = (padding: number) =>
+    older.call(`FT.AGGREGATE i * APPLY timefmt(0,'${'-'.repeat(padding)}%Y') AS x`)[1][1];
   expect([year(1019).length, year(1020)]).toEqual([1023, null]);
 });
 
@@ -66,6 +67,7 @@ test.each([
   ['WITHCOUNT GROUPBY 1 @km FILTER @km>0 LIMIT 0 1', 4, 1],
   ['WITHCOUNT SORTBY 0 MAX 4', 5, 4],
   ['LIMIT 0 2', 1, 2],
+  ['LIMIT 0 0 SORTBY 1 @km MAX 2', 5, 0],
 ])('in redis-8, %s counts %i and returns %i rows', (steps, total, length) => {
   const [count, ...rows] = newer.call(`FT.AGGREGATE i * ${steps}`);
   expect([count, rows.length]).toEqual([total, length]);

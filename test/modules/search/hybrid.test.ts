@@ -173,6 +173,7 @@ test.each([
   ['DIALECT 2', 'DIALECT is not supported'],
   ['LOAD 1 t', 'got: t in LOAD'],
   ['GROUPBY 0 REDUCE TOLIST 1 t', 'got: t in TOLIST'],
+  ['LOAD 1 @t APPLY @__score', 'not loaded nor in pipeline: `__score`'],
   ['NOSORT SORTBY 1 @t', 'NOSORT is not allowed with SORTBY'],
   ['COMBINE LINEAR 2 BETA 1', 'Missing value for ALPHA'],
   ['FILTER 3 pot POLICY ADHOC_BF', 'POLICY: Invalid value'],
@@ -184,4 +185,12 @@ test.each([
     return call(`FT.HYBRID i SEARCH * VSIM @v $q ${clause} PARAMS 2 q a`).message;
   });
   expect(errors).toEqual([undefined, expect.stringContaining(error)]);
+});
+
+test('in redis-8, a warning names the query whose pattern has too many terms', () => {
+  const { call } = startSearch('redis-8', 'search-max-prefix-expansions 1');
+  call('FT.CREATE i SCHEMA t TEXT v VECTOR FLAT 6 TYPE UINT8 DIM 1 DISTANCE_METRIC L2');
+  for (const word of ['teapot', 'teacup']) call(`HSET ${word} t ${word} v a`);
+  const reply = call('FT.HYBRID i SEARCH teacup VSIM @v $q FILTER tea* PARAMS 2 q a');
+  expect(reply[5]).toEqual(['Max prefix expansions limit was reached (VSIM)']);
 });

@@ -41,8 +41,14 @@ test.each([
   ['oak\t-fir', 'TEXT'],
   ['oak|ash', 'UNION'],
   ['* INKEYS 1 d1', 'ID-LIST-SORTED'],
+  ['@v:[VECTOR_RANGE\t1\t$q]', 'METRIC SORTED BY ID - VECTOR DISTANCE'],
 ])('the iterator of %j is %s', (query, type) => {
   expect(member(shardOf(`SEARCH QUERY ${query}`), 'Iterators profile')[1]).toBe(type);
+});
+
+test('FT.SEARCH lists the stages for distances and normalized scores', () => {
+  const stages = stagesOf(shardOf('SEARCH QUERY oak=>[KNN\t1\t@v\t$q] SCORER BM25STD.NORM NOCONTENT'));
+  expect(stages).toEqual(['Index 1', 'Metrics Applier 1', 'Scorer 1', 'Score Max Normalizer 1', 'Sorter 1']);
 });
 
 test('the steps of an aggregation name their expressions', () => {

@@ -159,7 +159,10 @@ function readSort(reader: Arguments, step: OrderStep, { needsPrefixes }: Aggrega
   const keys = sortKeysOf(words);
   if (keys.length > MAX_SORT_KEYS) fail(`Cannot sort by more than ${MAX_SORT_KEYS} fields`);
   step.keys = keys.length === 0 && profile.searchAggregateCounts ? null : keys;
-  if (reader.accept('MAX')) step.count = reader.unsigned('MAX') || null;
+  if (!reader.accept('MAX')) return;
+  const count = reader.unsigned('MAX') || null;
+  // LIMIT 0 0 asks for the number of rows, wherever it stands.
+  if (step.count !== 0) step.count = count;
 }
 
 const isDirection = (word: string): boolean => ['ASC', 'DESC'].includes(word.toUpperCase());

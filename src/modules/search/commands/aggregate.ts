@@ -20,8 +20,6 @@ import {
 } from './aggregate-plan.js';
 import { loadPage, openCursor, openStream, writePage } from './cursor.js';
 
-export { parseAggregate };
-
 export function ftAggregate(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
   checkArity(args, 3);
   const plan = parseAggregate(search, args);

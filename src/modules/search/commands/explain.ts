@@ -6,7 +6,7 @@ import { prepareQuery, type QueryOptions } from '../execution/query-options.js';
 import { explainQuery } from '../query/explain.js';
 import type { Search } from '../search.js';
 import { SearchError } from '../search-error.js';
-import { parseAggregate } from './aggregate.js';
+import { parseAggregate } from './aggregate-plan.js';
 import { parseSearch } from './search-plan.js';
 
 const MAX_EXPLANATION_MIB = 32;

@@ -35,7 +35,7 @@ export function ftProfile(search: Search, args: readonly string[], reply: ReplyW
       // The profile of a slow query is worth most, so the error only replaces the result.
       reply.dropFrom(mark);
       reply.error(errorText(session.node.profile, error.message, args));
-      profiler.warning = TIMEOUT;
+      profiler.warnings.add(TIMEOUT);
     }
   };
   const report = (): ReplyValue => {

@@ -165,7 +165,12 @@ export class Execution {
       case 'knn':
         return this.nearest(node);
       case 'vector-range':
-        return this.set('VECTOR', `${node.field} ${node.radius} ${node.parameter}`, [...this.vectors(node).keys()], 0);
+        return this.set(
+          'METRIC - VECTOR DISTANCE',
+          `${node.field} ${node.radius} ${node.parameter}`,
+          [...this.vectors(node).keys()],
+          0,
+        );
       case 'all':
         return this.all();
       case 'empty':

@@ -64,9 +64,9 @@ export function executeSearch(
   const loader = new Loader(execution);
   const scorer = sortBy === null || plan.withScores ? execution.scorer() : null;
   const ranking = new Ranking(execution.view, plan.offset + plan.count, plan.direction);
+  const stages = search.profiler === null ? null : announceStages(execution, plan, scorer !== null);
   const total = rank(execution, root, ranking, scorer, sortBy === null ? null : loader.sortKey(sortBy));
-  search.profiler?.stage('Index', total);
-  if (scorer !== null) search.profiler?.stage('Scorer', total);
+  if (stages !== null) for (const type of stages) search.profiler!.stage(type, total);
   const page = ranking.sorted().slice(plan.offset);
   search.profiler?.stage('Sorter', page.length);
   const isDirect = repliesAtOnce && returnsPlainHashes(execution, plan);
@@ -75,6 +75,16 @@ export function executeSearch(
   return isDirect
     ? { total, hits, writeFields: (reply, i) => index.read(page[i].doc).writeHash(reply) }
     : { total, hits };
+}
+
+/** Tells the profiler all stages, and returns those that see every match. */
+function announceStages({ view, distances, options }: Execution, plan: SearchPlan, isScored: boolean): string[] {
+  const stages = ['Index'];
+  if (distances.size > 0) stages.push('Metrics Applier');
+  if (isScored) stages.push('Scorer');
+  if (isScored && options.scorer === 'BM25STD.NORM') stages.push('Score Max Normalizer');
+  for (const type of [...stages, 'Sorter', ...(plan.noContent ? [] : ['Loader'])]) view.search.profiler!.expect(type);
+  return stages;
 }
 
 function returnsPlainHashes(

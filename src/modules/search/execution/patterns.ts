@@ -67,7 +67,7 @@ export function expandPattern(
     const matches = testOf(view, dictionary, pattern);
     dictionary.eachCandidate(...literalsOf(pattern), (term) => offer(term, matches(term)));
   }
-  if (search.profiler !== null && warnings?.has(TOO_MANY_TERMS)) search.profiler.warning = TOO_MANY_TERMS;
+  if (search.profiler !== null && warnings?.has(TOO_MANY_TERMS)) search.profiler.warnings.add(TOO_MANY_TERMS);
   return Array.from(found, (term) => dictionary.names.name(term)).sort();
 }
 

@@ -28,8 +28,8 @@ const NEWER_TYPES: Readonly<Record<string, string>> = {
 const TERM_TYPES = ['TEXT', 'TAG', 'NUMERIC', 'GEO'];
 
 export class Profiler {
-  /** Why the query has no result. */
-  warning: string | null = null;
+  /** Why the result is incomplete or missing. */
+  readonly warnings = new Set<string>();
   private readonly startedAt: number;
   private endedAt: number | null = null;
   private lapAt: number;
@@ -101,7 +101,7 @@ export class Profiler {
       'Iterators profile': isNewer ? (iterators[0] ?? []) : iterators,
       'Result processors profile': this.describeStages(),
     };
-    if (isNewer) return record({ ...times, Warning: this.warnings(), ...lists });
+    if (isNewer) return record({ ...times, Warning: this.describeWarnings(), ...lists });
     if (resp === 3) return record({ ...times, Warning: simple('None'), ...lists });
     const entries = Object.entries({ ...times, Warning: [], ...lists });
     return entries.flatMap(([name, value]) => (value === undefined ? [] : [[simple(name)].concat(value)]));
@@ -112,7 +112,7 @@ export class Profiler {
     const stages = this.describeStages();
     return record({
       'Total profile time': this.totalTime(),
-      Warning: this.warnings(),
+      Warning: this.describeWarnings(),
       'Result processors profile': stages,
     });
   }
@@ -125,8 +125,8 @@ export class Profiler {
     return this.time((this.endedAt ?? this.clock.monotonicMs()) - this.startedAt);
   }
 
-  private warnings(): ReplyValue {
-    return [simple(this.warning ?? 'None')];
+  private describeWarnings(): ReplyValue {
+    return (this.warnings.size === 0 ? ['None'] : [...this.warnings]).map(simple);
   }
 
   private describeStages(): ReplyValue[] {

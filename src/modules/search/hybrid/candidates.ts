@@ -23,6 +23,8 @@ export interface CandidateTable {
   /** The names of each candidate's `values`. */
   readonly columns: readonly string[];
   readonly candidates: readonly Candidate[];
+  /** A shard of an earlier release sends none. */
+  readonly warnings?: readonly string[];
 }
 
 const CANDIDATE_BYTES = 400;
@@ -61,7 +63,16 @@ export function findCandidates(search: Search, index: SearchIndex, plan: HybridP
     const stamp = text.view.tiesByKey ? 0 : rows.stamp();
     return { key, stamp, score: scores.get(doc), nearness: nearness.get(doc), values };
   });
-  return { definition: index.definition, metric: field.vector.metric, columns: [...readers.keys()], candidates };
+  const warnings = Object.entries(plan.warnings ?? {}).flatMap(([name, set]) =>
+    [...set].map((text) => `${text} (${name})`),
+  );
+  return {
+    warnings,
+    definition: index.definition,
+    metric: field.vector.metric,
+    columns: [...readers.keys()],
+    candidates,
+  };
 }
 
 /** Gives a query its own report in FT.PROFILE. */
@@ -92,8 +103,8 @@ function best(
     const value = rate(root);
     ranking.offer(root.doc, Number.isNaN(value) ? Number.NEGATIVE_INFINITY : value, null);
   }
-  const kept = new Map(ranking.sorted().map(({ doc, score }) => [doc, score]));
   const { profiler } = execution.view.search;
+  const kept = new Map(ranking.sorted().map(({ doc, score }) => [doc, score]));
   for (const type of ['Index', stages[0]]) profiler?.stage(type, total);
   for (const type of [stages[1], 'Loader', 'Depleter']) profiler?.stage(type, kept.size);
   return kept;

@@ -7,7 +7,7 @@ import { writeFields } from '../aggregate/reply.js';
 import { createPipeline } from '../commands/aggregate-plan.js';
 import { openCursor } from '../commands/cursor.js';
 import type { Budget } from '../execution/scope.js';
-import { record, writeDouble, writeValue } from '../reply-value.js';
+import { type ReplyValue, record, simple, writeDouble, writeValue } from '../reply-value.js';
 import type { Search } from '../search.js';
 import { type CandidateTable, findCandidates } from './candidates.js';
 import { FusedRows } from './fused-rows.js';
@@ -40,6 +40,8 @@ export class HybridQuery {
     const { search, plan } = this;
     const [{ definition, metric, columns }] = tables;
     const candidates = tables.flatMap((table) => table.candidates);
+    const warnings = [...new Set(tables.flatMap((table) => table.warnings ?? []))].sort().map(simple);
+    search.usage.expansionWarnings += Math.min(1, warnings.length);
     const { all, text, vector } = fuse(plan, metric, candidates, budget);
     search.profiler?.stage('Hybrid Merger', all.length);
     const runSteps = (matches: Match[]): AggregateResult => {
@@ -48,13 +50,18 @@ export class HybridQuery {
     };
     if (plan.cursor !== null) {
       const results = [text, vector].map(runSteps);
-      return (reply) => this.writeCursors(reply, definition.name, results);
+      return (reply) => this.writeCursors(reply, definition.name, results, warnings);
     }
     const result = runSteps(all);
-    return (reply) => this.writeRows(reply, result);
+    return (reply) => this.writeRows(reply, result, warnings);
   }
 
-  private writeCursors(reply: ReplyWriter, index: string, results: readonly AggregateResult[]): void {
+  private writeCursors(
+    reply: ReplyWriter,
+    index: string,
+    results: readonly AggregateResult[],
+    warnings: ReplyValue,
+  ): void {
     const { search, plan, session } = this;
     const ids: number[] = [];
     try {
@@ -63,15 +70,17 @@ export class HybridQuery {
       for (const id of ids) search.cursors.delete(id);
       throw error;
     }
-    writeValue(reply, record({ SEARCH: ids[0], VSIM: ids[1], warnings: [] }));
+    writeValue(reply, record({ SEARCH: ids[0], VSIM: ids[1], warnings }));
   }
 
-  private writeRows(reply: ReplyWriter, { rows, progress }: AggregateResult): void {
+  private writeRows(reply: ReplyWriter, { rows, progress }: AggregateResult, warnings: ReplyValue): void {
     reply.mapHeader(4);
     reply.raw(`+total_results\r\n:${progress.at(-1)}\r\n+results\r\n`);
     reply.arrayHeader(rows.length);
     for (const row of rows) writeFields(reply, row, false);
-    reply.raw('+warnings\r\n*0\r\n+execution_time\r\n');
+    reply.simple('warnings');
+    writeValue(reply, warnings);
+    reply.simple('execution_time');
     writeDouble(reply, Math.max(MIN_REPORTED_MS, this.search.context.host.monotonicMs() - this.startedAt));
   }
 }

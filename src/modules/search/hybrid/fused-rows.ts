@@ -41,6 +41,9 @@ export class FusedRows implements Source {
   }
 
   stored(name: string): FieldReader | undefined {
+    // In Redis, LOAD replaces the score unless it names it.
+    if (name === '__score' && this.plan.isStrict && this.plan.aggregation.steps.some(({ kind }) => kind === 'load'))
+      return undefined;
     return this.computed(name) ?? this.reader(this.findColumn(`stored ${name}`, (rows) => rows.stored(name)));
   }
 

@@ -36,6 +36,8 @@ export interface HybridPlan extends AggregatePlan {
   isSorted: boolean;
   /** Whether the forms that Redis 8 lacks are refused. */
   readonly isStrict: boolean;
+  /** The warnings of each query. Null if a pattern with too many terms is an error. */
+  readonly warnings: Record<'SEARCH' | 'VSIM', Set<string>> | null;
 }
 
 const NO_DIALECT =
@@ -60,6 +62,7 @@ export function parseHybrid(search: Search, args: readonly string[]): HybridPlan
     noContent: false,
     isSorted: true,
     isStrict,
+    warnings: search.context.engine.profile.searchWarnsOfExpansions ? { SEARCH: new Set(), VSIM: new Set() } : null,
   };
   const { aggregation } = plan;
   while (!reader.done) {

@@ -6,8 +6,8 @@ import type { HybridPlan } from './plan.js';
 
 export const DISTANCE = '__hybrid_distance';
 
-export function textQuery({ query }: HybridPlan): QueryOptions {
-  return { ...query, rewrite: (root) => prepare(root, 'SEARCH', true) };
+export function textQuery({ query, warnings }: HybridPlan): QueryOptions {
+  return { ...query, warnings: warnings?.SEARCH ?? null, rewrite: (root) => prepare(root, 'SEARCH', true) };
 }
 
 export function vectorQuery(plan: HybridPlan): QueryOptions {
@@ -20,7 +20,7 @@ export function vectorQuery(plan: HybridPlan): QueryOptions {
     const range = createNode({ ...search, kind: 'vector-range', radius });
     return filter === null ? range : createNode({ kind: 'intersect', children: [filter, range] });
   };
-  return { ...plan.query, text, rewrite };
+  return { ...plan.query, text, warnings: plan.warnings?.VSIM ?? null, rewrite };
 }
 
 export function neighborCount({ vector, fusion }: HybridPlan): number {
