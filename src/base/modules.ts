@@ -15,7 +15,7 @@ export interface ModuleInfo {
   readonly files: readonly string[];
   /** For a module without files: the profile in which it is on. The rows of a native feature name it too. */
   readonly partOf?: ProfileName;
-  /** True if COMMAND and arity errors spell the module's commands in upper case. */
+  /** True if COMMAND, ACL CAT and errors spell the module's commands in upper case. */
   readonly isUpperCase?: boolean;
   readonly types: readonly ValueTypeInfo[];
   /** Keyspace events, by their class character. */
@@ -62,6 +62,7 @@ const TABLE = {
     types: [{ name: 'trietype0', version: 1 }],
     events: {},
     categories: { search: 'ft.' },
+    isUpperCase: true,
   },
   timeseries: {
     name: 'timeseries', version: 11202, options: '', files: ['redistimeseries'],

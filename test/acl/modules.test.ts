@@ -36,7 +36,7 @@ describe.each(['redis-8', 'valkey-9'])('%s', (profile) => {
     const names = commands.map(({ name }) => name).filter((name) => name.startsWith(`${prefix}.`));
     const client = new TestNode(`compat ${profile}`, ...MODULES).connect();
     expect(allowedBy(profile, `~* +@${category}`)).toEqual(names);
-    expect(wordsOf(client.cmd(`ACL CAT ${category}`))).toEqual(names);
+    expect(wordsOf(client.cmd(`ACL CAT ${category}`).toLowerCase())).toEqual(names);
     expect(wordsOf(client.cmd('ACL CAT'))).toContain(category);
   });
 

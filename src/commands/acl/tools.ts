@@ -22,7 +22,7 @@ export const aclCat: ConnectionHandler = (request, reply, _db, session) => {
   if (category === undefined) return reply.error(`ERR Unknown category '${quoted(request.text(2)).slice(0, 128)}'`);
   const found = visible.filter(({ categories }) => (categories & category[1]) !== 0);
   reply.arrayHeader(found.length);
-  for (const { name } of found) reply.bulkText(name);
+  for (const { shownName } of found) reply.bulkText(shownName);
 };
 
 const PASSWORD_BITS = 256;

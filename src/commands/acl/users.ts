@@ -89,7 +89,7 @@ export const aclDryRun: ConnectionHandler = (request, reply, _db, session) => {
   if (!arityMatches) return reply.error(`ERR wrong number of arguments for '${command.name}' command`);
   const denied = acl.checkPermissions(user, request, FIRST, session);
   if (denied === null) return reply.ok();
-  const object = denied.lack === 'command' ? command.name : request.text(denied.at);
+  const object = denied.lack === 'command' ? command.shownName : request.text(denied.at);
   if (reply.profile.newerAcl) reply.bulkText(describeDenial(user.name, denied.lack, object, true));
   else
     reply.bulkText(

@@ -144,7 +144,7 @@ export class Access implements AuthApi {
   }
 
   private describe(request: Request, { user }: BaseClient, denied: DeniedResource): string {
-    return describeDenial(user?.name ?? '', denied, this.node.table.commands[request.command]!.name, false);
+    return describeDenial(user?.name ?? '', denied, this.node.table.commands[request.command]!.shownName, false);
   }
 
   /** Returns true if the client may run the request. Does not record denials in the ACL log. */

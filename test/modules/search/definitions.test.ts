@@ -117,3 +117,15 @@ test('FT.CONFIG and module arguments are logged as deprecated under redis-8', ()
   call('FT.CONFIG SET ON_TIMEOUT RETURN');
   expect(node.log.join()).toContain("'search-on-timeout' is set but not supported");
 });
+
+test('COMMAND and ACL spell the commands of Search in upper case, as the real module does', () => {
+  const { raw } = startSearch('redis-8');
+  raw('ACL SETUSER default -ft.search');
+  for (const line of [
+    'COMMAND DOCS ft.search',
+    'COMMAND INFO ft.search',
+    'ft.search i *',
+    'ACL DRYRUN default ft.search',
+  ])
+    expect(raw(line), line).toContain('FT.SEARCH');
+});

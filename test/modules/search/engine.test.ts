@@ -105,7 +105,7 @@ test.each([1, 2, 3])('fuzzy matching within %i edits equals the definition of th
 test('every command is in the ACL category search', () => {
   const { call } = start();
   expect(call('ACL CAT search').sort()).toEqual(call('COMMAND LIST FILTERBY MODULE search').sort());
-  expect(call('ACL CAT write')).toContain('ft.dropindex');
+  expect(call('ACL CAT write')).toContain('FT.DROPINDEX');
 });
 
 test('queries span many pages and terms, and memory stays level under updates', () => {
