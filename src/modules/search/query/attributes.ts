@@ -14,6 +14,7 @@ const VECTOR_ATTRIBUTES: readonly string[] = [
   'search_buffer_capacity',
   'use_search_history',
   'shard_k_ratio',
+  'rerank',
 ];
 
 /** Starts at the opening brace. */
