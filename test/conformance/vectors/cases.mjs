@@ -8,7 +8,10 @@ import { seriesCommands } from './series-cases.mjs';
 import { setCommands } from './set-cases.mjs';
 
 /** Search and TimeSeries run in a profile that behaves as the real modules, which are older than those of Redis 8. */
-export const profileOf = (family) => (FAMILIES[family].modules.length === 0 ? 'redis-8' : 'valkey-9');
+export function profileOf(family) {
+  if (family === 'series') return 'redis-7.0'; // Redis refuses the DUMP payloads of Valkey 9
+  return FAMILIES[family].modules.length === 0 ? 'redis-8' : 'valkey-9';
+}
 
 export const FAMILIES = {
   sets: { modules: [], commands: (seed, length) => [['HELLO', seed % 3 === 0 ? 3 : 2], ...setCommands(seed, length)] },
@@ -52,7 +55,7 @@ const SERIES_READS = ['TS.GET', 'TS.MGET', 'TS.RANGE', 'TS.REVRANGE', 'TS.MRANGE
 /** Each gets both decoded replies, which are arrays. */
 const COMPARE = {
   HELLO(ours, real) {
-    const isExpected = (module) => module[1] !== 'vectorset' || ours[1] === 'redis';
+    const isExpected = (module) => module[1] !== 'vectorset' || ours[3].startsWith('8.');
     return same(modulesOf(ours), modulesOf(real).filter(isExpected));
   },
   ARINFO: (ours, real) => real.every((x, i) => x === ours[i] || (i % 2 === 1 && /dir|dense|sparse/.test(real[i - 1]))),
