@@ -134,6 +134,13 @@ describe('scores', () => {
     expect(scoreOf('redis-8', '"mint"', 'EXPLAINSCORE', 'SCORER', scorer)[1][0]).toBe(text);
   });
 
+  test('a rare tag does not rank first in an index without text', () => {
+    const { call } = startSearch('redis-8');
+    call('FT.CREATE i SCHEMA f TAG');
+    for (const [key, tag] of Object.entries({ a: 'common', b: 'common', c: 'rare' })) call(`HSET ${key} f ${tag}`);
+    expect(call('FT.SEARCH i @f:{rare|common} NOCONTENT')).toEqual([3, 'a', 'b', 'c']);
+  });
+
   test('TFIDF is 0 for a document without text', () => {
     const { call } = start('redis-8');
     call('HSET p:1 other 1');

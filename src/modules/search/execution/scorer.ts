@@ -98,6 +98,8 @@ export class Scorer {
     const { b, averageLength } = this;
     if (this.name === 'BM25')
       return ((this.isRevised ? weight : 1) * idf * frequency) / (frequency + K1 * (1 - B + B * averageLength));
+    // Without any text in the index, Search 8 ranks all matches alike.
+    if (averageLength === 0 && this.isRevised) return 0;
     const length = averageLength > 0 ? (b * this.norms[this.doc]) / averageLength : b;
     return (weight * idf * frequency * K1_PLUS_1) / (frequency + K1 * (1 - b + length));
   }
