@@ -52,5 +52,5 @@ export async function measureVectorSize({ rounds, scale }, verdicts) {
   await until(isLinked, { intervalMs: 250, timeoutMs: 3_600_000 });
   await table.search('HNSW', (ef) => knn(`EF_RUNTIME ${ef}`), truth, [10]);
   await table.each((each) => each.stop());
-  return table.figures;
+  return Object.entries(table.figures).map(([name, figure]) => ({ name, ...figure }));
 }
