@@ -84,7 +84,7 @@ export function dataOf({ distribution, metric, order, dimension }, count, seed =
     return { vector, cluster, length: Math.sqrt(dot(vector, vector)) };
   };
   const items = times(count, make).sort(ORDERS[order]);
-  const queries = times(QUERIES, () => unit(make().vector));
+  const queries = times(QUERIES, () => (distribution.includes('far') ? shapes.embedding() : unit(make().vector)));
   const distance = DISTANCES[metric];
   const bounds = queries.map((query) => new Float64Array(items.map((item) => distance(query, item))).sort()[K - 1]);
   const hitsOf = (found, i) => found.slice(0, K).filter((at) => distance(queries[i], items[at]) <= bounds[i]);

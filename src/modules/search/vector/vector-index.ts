@@ -43,8 +43,8 @@ const INSERTIONS_PER_STEP = 2;
  * would find much less than one with one-way links.
  */
 const SMALL_M = 10;
-/** A search of less than this width is repeated with a larger one if the query lies outside the data. */
-const MIN_OUTSIDE_WIDTH = 32;
+/** The best products lie close together, so their 8-bit estimates select this many candidates for each result. */
+const PRODUCT_CANDIDATES = 1.5;
 
 export class VectorIndex {
   private readonly exact: ExactStore;
@@ -149,17 +149,20 @@ export class VectorIndex {
     if (k === 0) return hits.finish();
     const { EF_RUNTIME, SEARCH_WINDOW_SIZE, SEARCH_BUFFER_CAPACITY = 0, BATCH_SIZE = 0, HYBRID_POLICY } = parameters;
     const ef = EF_RUNTIME ?? SEARCH_WINDOW_SIZE ?? this.options.efRuntime;
-    const width = Math.max(k, ef, SEARCH_BUFFER_CAPACITY, BATCH_SIZE);
-    return this.collect(query, hits, width, k, HYBRID_POLICY, (found) => hits.count >= k && !this.isOutside(found));
+    const least = this.quantized !== null && this.options.metric === 'IP' ? Math.ceil(k * PRODUCT_CANDIDATES) : k;
+    const width = Math.max(least, ef, SEARCH_BUFFER_CAPACITY, BATCH_SIZE);
+    // A query outside the data gets one more search, which is wider.
+    const isEnough = (found: Neighbors): boolean => hits.count >= k && (found.count > width || !this.isOutside(found));
+    return this.collect(query, hits, width, k, HYBRID_POLICY, isEnough);
   }
 
   /**
-   * Whether the query is much farther from what a narrow search has found than those vectors are from each other. The
-   * answers to such a query are not each other's neighbors, so a narrow search misses many.
+   * Whether the query is much farther from what a search has found than those vectors are from each other. The
+   * answers to such a query are not each other's neighbors, so a search misses many.
    */
   private isOutside({ ids, distances, count }: Neighbors): boolean {
     const { store } = this;
-    if (count < 2 || count >= MIN_OUTSIDE_WIDTH || this.options.metric === 'IP') return false;
+    if (count < 2 || this.options.metric === 'IP') return false;
     store.setTarget(ids[0]);
     const spread = store.distanceTo(ids[count - 1]);
     store.setTarget(QUERY);
