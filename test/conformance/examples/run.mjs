@@ -5,7 +5,7 @@
  * `--only node`, `django` and `go` share the pinned downloads of other parts. `--only fresh` gives each JavaScript
  * example its own `npm install`, as a user does.
  */
-import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { needPrograms } from '../../../scripts/apt.mjs';
 import { fetchPackages, NPM_CALL } from '../../../scripts/fetch-packages.mjs';
@@ -33,7 +33,16 @@ const NODE_EXAMPLES = {
   development: startTwice,
 };
 
-const search = (app) => npmTest(app, 3);
+/** Each test also runs under redis-8, where Search has other error texts, scores and checks. */
+function search(app) {
+  for (const name of readdirSync(app).filter((file) => file.endsWith('.test.js'))) {
+    const source = readFileSync(join(app, name), 'utf8');
+    const copy = source.replaceAll('startServer({ ', "startServer({ compat: 'redis-8', ");
+    expectMatch(copy, /compat: 'redis-8'/, `the copy of ${name}`);
+    writeFileSync(join(app, `redis-8-${name}`), copy);
+  }
+  return npmTest(app, 6);
+}
 
 const manifestOf = (dir) => JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8'));
 
