@@ -44,7 +44,7 @@ export class Search implements ModuleInstance, KeyListener {
   readonly cursors: Cursors;
   readonly shards: Shards<Question>;
   readonly cluster = new SearchCluster(this);
-  /** The coordinator's settings, while this node answers as a shard. */
+  /** The coordinator's settings while this node answers as a shard, or a cursor's while it loads a page. */
   borrowedSettings: Readonly<Record<string, number | string>> | null = null;
   readonly termSums = new TermSums();
   /** Set while FT.PROFILE runs its query. */

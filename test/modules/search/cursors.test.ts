@@ -77,6 +77,17 @@ describe.each(['server', 'cluster'])('%s', (kind) => {
     expect(pages.flat().map(([, n]) => Number(n))).toEqual(range(COUNT).toSpliced(20, 4, 1023));
   });
 
+  test('a later page matches with the shortest prefix of the first page', async () => {
+    const setMinPrefix = (length: number) =>
+      Promise.all((target.nodes ?? [target]).map((node) => run(node, `CONFIG SET search-min-prefix ${length}`)));
+    await setMinPrefix(1);
+    const pages = await pagesOf('@state:{f*} LOAD 1 n WITHCURSOR COUNT 7', async () => {
+      await setMinPrefix(2);
+      await run(target, `HSET ${keyOf(0)} n 0`);
+    });
+    expect(pages.flat().map(([, n]) => Number(n))).toEqual(range(COUNT));
+  });
+
   test('dropping the index ends the cursor', async () => {
     onTestFinished(() => target.restore(snapshot));
     const drop = async () => void (await run(target, 'FT.DROPINDEX i'));
@@ -119,6 +130,18 @@ test('a cursor keeps keys instead of values, and a failed page can be read again
   ).toEqual(['8', '4']);
   call(`FT.CURSOR DEL i ${id}`);
   expect(withCursor - used()).toSatisfy((bytes: number) => bytes > 0 && bytes < 50_000);
+});
+
+test('a cursor ends when the selector that allowed its keys loses the command', () => {
+  const { call } = startSearch('redis-7.0');
+  call('FT.CREATE i SCHEMA n NUMERIC');
+  for (const n of range(5)) call(`HSET ${keyOf(n)} n ${n}`);
+  call('ACL SETUSER clerk on >secret +@all ~own:*', '(~crate:* +@all)');
+  call('AUTH clerk secret');
+  const [, id] = call('FT.AGGREGATE i * LOAD 1 n WITHCURSOR COUNT 1');
+  expect(call(`FT.CURSOR READ i ${id}`)).toEqual([[1, ['n', '1']], id]);
+  call('ACL SETUSER clerk clearselectors', '(~crate:* +hset)');
+  expect(call(`FT.CURSOR READ i ${id}`).message).toBe('Cursor not found');
 });
 
 test.each([

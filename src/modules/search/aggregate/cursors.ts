@@ -23,14 +23,23 @@ export function isCursorOf(id: number, nodeId: string): boolean {
   return id > 0 && id - (id % IDS_PER_NODE) === baseOf(nodeId);
 }
 
+interface Unread {
+  readonly keys: UnreadKeys;
+  readonly plan: AggregatePlan;
+  /** The command, for the shards. */
+  readonly args: string[];
+  /** The settings that decided which keys matched. They may change, or differ on the node that reads a later page. */
+  readonly settings: Readonly<Record<string, number>>;
+}
+
 export interface Cursor {
   readonly index: string;
-  /** The user and the user's key patterns. The rows are valid only for these. */
+  /** The user and the rules that decide which keys the user may read. The rows are valid only for these. */
   readonly owner: string;
   readonly format: RowFormat;
   result: AggregateResult;
-  /** Null once `result` has all remaining rows. `args` are the command, for the shards. */
-  unread: { readonly keys: UnreadKeys; readonly plan: AggregatePlan; readonly args: string[] } | null;
+  /** Null once `result` has all remaining rows. */
+  unread: Unread | null;
   readonly maxIdleMs: number;
   /** The number of rows in a reply. */
   count: number;

@@ -25,14 +25,14 @@ const MAX_ATTEMPTS = 5;
 const SHARED_SETTINGS = SETTINGS.map(([name]) => name).filter((name) => name !== 'search-max-timeout');
 
 export function* collect<T>(
-  { search, cluster, session, profile }: Coordinator,
+  { search, cluster, session, profile, settings: fixed }: Coordinator,
   part: Part<T>,
   args: string[],
   statistics: Statistics | null = null,
   keys?: readonly string[],
   listsKeys = false,
 ): Asking<T[]> {
-  const settings = Object.fromEntries(SHARED_SETTINGS.map((name) => [name, search.setting(name)]));
+  const settings = Object.fromEntries(SHARED_SETTINGS.map((name) => [name, fixed?.[name] ?? search.setting(name)]));
   const options = { resp: session.resp, profile: profile?.detail ?? null, isNewerProfile: profile?.isNewer, settings };
   const question: PartQuestion = { kind: 'part', part: part.name, args, statistics, keys, listsKeys, ...options };
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {

@@ -68,6 +68,8 @@ export interface Coordinator {
   readonly search: Search;
   readonly cluster: Asker<Question>;
   readonly session: Session;
+  /** Set by FT.CURSOR. These replace the node's own settings. */
+  readonly settings?: PartQuestion['settings'];
   /** Set by FT.PROFILE. `reports` gets one entry for each shard. */
   readonly profile?: {
     readonly detail: 'full' | 'limited';

@@ -25,13 +25,15 @@ import type { Search } from '../search.js';
 import { INTERNAL_SESSION } from './catalog-copy.js';
 import { knnOf, statisticsOf } from './hits.js';
 import { collect, collectStatistics } from './parts.js';
-import type { Coordinator, CursorQuestion, Part, PartContext } from './questions.js';
+import type { Coordinator, CursorQuestion, Part, PartContext, PartQuestion } from './questions.js';
 import { asText, MergedRows, type Table } from './tables.js';
 
 type Readers = Map<string, () => Value | undefined>;
 
 /** The bytes of the reply, or the documents that the holder of the cursor needs first. */
-type CursorAnswer = string | { readonly args: string[]; readonly position: number; readonly keys: readonly string[] };
+type CursorAnswer =
+  | string
+  | (Pick<PartQuestion, 'args' | 'settings'> & { readonly position: number; readonly keys: readonly string[] });
 
 export function* aggregateEverywhere(coordinator: Coordinator, args: string[]): Asking<WriteReply> {
   const { search, session } = coordinator;
@@ -82,8 +84,8 @@ export function* cursorEverywhere(coordinator: Coordinator, args: string[], hold
   const question: CursorQuestion = { kind: 'cursor', args, resp: session.resp, owner: ownerOf(session), loaded: null };
   let answer = yield* cluster.ask<CursorAnswer>(holder, question);
   while (typeof answer !== 'string') {
-    const { position, keys } = answer;
-    const tables = yield* collect(coordinator, ROWS, answer.args, null, keys);
+    const { position, keys, settings } = answer;
+    const tables = yield* collect({ ...coordinator, settings }, ROWS, answer.args, null, keys);
     answer = yield* cluster.ask<CursorAnswer>(holder, {
       ...question,
       loaded: { position, keyCount: keys.length, tables },
@@ -109,7 +111,8 @@ export function answerCursor(search: Search, { args, resp, owner, loaded }: Curs
     const keys = wantedKeys(cursor);
     if (keys === null) return writePage(search, id, cursor, reply);
     if (loaded === undefined) fail(NEEDS_UPGRADE);
-    wanted = { args: cursor.unread!.args, position: cursor.unread!.keys.position, keys };
+    const unread = cursor.unread!;
+    wanted = { args: unread.args, settings: unread.settings, position: unread.keys.position, keys };
   });
   return wanted ?? bytes;
 }

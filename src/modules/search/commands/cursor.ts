@@ -76,7 +76,11 @@ function checkSubcommand(args: readonly string[]): void {
 
 export function ownerOf(session: Session): string {
   const user = session.node.acl.userOf(session);
-  return user === null ? '' : [user.name, ...[user.root, ...user.others].map(({ keyRules }) => keyRules)].join('\n');
+  if (user === null) return '';
+  if (user.others.length === 0) return `${user.name}\n${user.root.keyRules}`;
+  // The key patterns of a selector count only while it allows the query.
+  const rules = [user.root, ...user.others].flatMap((each) => [each.keyRules, each.commandRules, each.databaseRules]);
+  return [user.name, ...rules].join('\n');
 }
 
 export function openCursor(
@@ -112,7 +116,8 @@ export function openStream(
 ): OpenCursor {
   // An alias or the default dialect may change between two pages.
   const fixed = [args[0], index, args[2], 'DIALECT', String(plan.query.dialect), ...args.slice(3)];
-  return openCursor(search, index, plan, NO_ROWS, session, { keys, plan, args: fixed });
+  const settings = { 'search-min-prefix': search.limit('search-min-prefix') };
+  return openCursor(search, index, plan, NO_ROWS, session, { keys, plan, args: fixed, settings });
 }
 
 /** The keys whose rows the next page still needs, or null if it is complete. */
@@ -123,12 +128,17 @@ export function wantedKeys({ unread, result, position, count }: Cursor): string[
 
 /** Completes the next page from this server's index. */
 export function loadPage(search: Search, id: number, cursor: Cursor, scope: Scope): void {
-  for (let keys = wantedKeys(cursor); keys !== null; keys = wantedKeys(cursor)) {
-    const { plan, keys: unread } = cursor.unread!;
-    const index = search.open(cursor.index);
-    index.usage.count--; // a cursor is one use
-    const source = rowsOfKeys(search, index, plan.query, scope, keys, unread.matchedAtWrite);
-    addRows(search, { id, cursor }, keys.length, source, index.definition, scope.budget);
+  const { plan, keys: unread, settings } = cursor.unread!;
+  search.borrowedSettings = settings;
+  try {
+    for (let keys = wantedKeys(cursor); keys !== null; keys = wantedKeys(cursor)) {
+      const index = search.open(cursor.index);
+      index.usage.count--; // a cursor is one use
+      const source = rowsOfKeys(search, index, plan.query, scope, keys, unread.matchedAtWrite);
+      addRows(search, { id, cursor }, keys.length, source, index.definition, scope.budget);
+    }
+  } finally {
+    search.borrowedSettings = null;
   }
 }
 
