@@ -11,7 +11,7 @@ import { withDeployment } from '../../../src/tools/net/deployment.js';
 import { type Job, Report, selectionOf } from '../../../src/tools/copy/job.js';
 import { Transfer } from '../../../src/tools/copy/transfer.js';
 import { differences, FAR, readAll, seed } from '../../conformance/copy/data.mjs';
-import { ask, runCli, startDeployment } from '../../conformance/copy/deployments.mjs';
+import { ask, startCli, startDeployment } from '../../conformance/copy/deployments.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 
 const dir = mkdtempSync(join(tmpdir(), 'sextet-copy-test-'));
@@ -170,9 +170,10 @@ test('a TEMPORARY index in an AOF loses its timer, also through a redis-shake fi
   writeFileSync(toml, `[aof_reader]\nfilepath = '${path}'\n[redis_writer]\naddress = '127.0.0.1:${server.port}'\n`);
   for (const args of [[path, single.address], [toml]]) {
     await ask(server, 'FLUSHALL');
-    expect((await runCli('copy', ...args)).output).toContain('created as permanent');
+    expect((await startCli(['copy', ...args], { cwd: dir }).ended).output).toContain('created as permanent');
     const definitions = String(await ask(server, 'FT._DUMP'));
     expect(definitions).toMatch(/one.*two/s);
     expect(definitions).not.toContain('TEMPORARY');
   }
+  expect(readdirSync(join(dir, 'data'))).toContain('shake.log');
 });
