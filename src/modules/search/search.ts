@@ -111,7 +111,7 @@ export class Search implements ModuleInstance, KeyListener {
       if (scan?.run(isOver) === false) throw this.backlogOf(name);
       if (scan !== undefined) this.scans.delete(index);
       while (index.expireNext(index.fieldExpiry))
-        if (isOver() && index.hasExpired(index.fieldExpiry)) throw this.backlogOf(name);
+        if (isOver() && index.hasExpired(index.fieldExpiry)) throw new IndexNotReady(name, 0.99, this.scans.get(index));
     }
     for (let i = 0; i < EXPIRIES_PER_QUERY && index.expireNext(index.keyExpiry); i++) this.arenaBytes = null;
     if (index.isBroken) fail(`${name}: the index ran out of memory. Drop it and create it again.`);
@@ -197,9 +197,10 @@ export class Search implements ModuleInstance, KeyListener {
 
   /** Does the work that queries wait for. Returns false if some of it remains. */
   private catchUp(index: SearchIndex, isOver: () => boolean): boolean {
+    // Expired fields go first, because they hold up every query, and a scan only some.
+    while (index.expireNext(index.fieldExpiry)) if (isOver()) return false;
     if (this.scans.get(index)?.run(isOver) === false) return false;
     this.scans.delete(index);
-    while (index.expireNext(index.fieldExpiry)) if (isOver()) return false;
     return true;
   }
 

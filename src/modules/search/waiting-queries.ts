@@ -10,6 +10,7 @@
 import type { Session } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { Asking, WriteReply } from '../shards/shards.js';
+import type { InitialScan } from './index/initial-scan.js';
 import type { Search } from './search.js';
 import { SearchError } from './search-error.js';
 
@@ -28,6 +29,8 @@ export class IndexNotReady extends SearchError {
   constructor(
     readonly index: string,
     progress: number,
+    /** A running scan that the query can do without. It then waits only for expired fields. */
+    readonly unneededScan?: InitialScan,
   ) {
     super(`${index}: ${NOT_READY} (${Math.floor(progress * 100)}%). Retry when FT.INFO shows indexing 0.`);
   }
@@ -35,6 +38,7 @@ export class IndexNotReady extends SearchError {
 
 interface WaitingQuery {
   readonly index: string;
+  readonly unneededScan: InitialScan | undefined;
   readonly run: WriteReply;
 }
 
@@ -52,9 +56,14 @@ export class WaitingQueries {
     return [...new Set([...this.queries.values()].map(({ index }) => index))];
   }
 
-  add(request: Request, session: Session, error: IndexNotReady, run: WriteReply): void {
+  add(request: Request, session: Session, error: IndexNotReady, resume: WriteReply): void {
     const { search } = this;
-    this.queries.set(session, { index: error.index, run });
+    const copy = request.copy();
+    const run: WriteReply = (reply) => {
+      const refusal = session.isUnrestricted ? null : search.context.node.access.check(copy, session);
+      return refusal === null ? resume(reply) : reply.error(refusal);
+    };
+    this.queries.set(session, { index: error.index, unneededScan: error.unneededScan, run });
     session.block(request, {
       timeoutMs: search.limit('search-max-build-wait'),
       keys: null,
@@ -70,13 +79,21 @@ export class WaitingQueries {
     const { node } = context;
     if (this.size === 0 || shards.isLoading || node.scripting.busyReply !== null) return true;
     if (node.durable?.state.isServing === false) return true;
-    for (const [session, { index, run }] of this.queries) {
-      if (this.search.backlogOf(index) !== null) continue;
+    for (const [session, query] of this.queries) {
+      if (!this.isReady(query)) continue;
       node.updateTime(context.host.monotonicMs());
-      node.blocking.unblockWith(session, run);
+      node.blocking.unblockWith(session, query.run);
       if (isOver()) return false;
     }
     return true;
+  }
+
+  /** Runs for each query after each slice of work, so it must cost far less than the error of `backlogOf`. */
+  private isReady({ index: name, unneededScan }: WaitingQuery): boolean {
+    const index = this.search.indexes.get(name);
+    if (index === undefined) return true;
+    const scan = this.search.scans.get(index);
+    return (scan === undefined || scan === unneededScan) && !index.hasExpired(index.fieldExpiry);
   }
 }
 

@@ -1,6 +1,6 @@
 /** What the code of this directory needs from the node. Modules use it only through `Shards`. */
 import type { ByteLink, Host, LinkEvents } from '../../base/host.js';
-import type { Session } from '../../commands/handler.js';
+import type { ConnectionSession, Session } from '../../commands/handler.js';
 import type { Engine } from '../../keyspace/engine.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -43,6 +43,8 @@ export interface ShardNode {
   };
   readonly access: {
     readonly users: { readonly default: ShardUser; all(): ShardUser[]; find(name: string): ShardUser | null };
+    /** Returns the NOPERM error and records it in the ACL log, or returns null. */
+    check(request: Request, session: ConnectionSession): string | null;
   };
   /** Null outside cluster mode. */
   readonly membership: {

@@ -1,5 +1,5 @@
 /** Queries beside the background work of an index: never a part of an answer, and no long step. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { pair } from '../../support/replication.js';
 import { TestNetwork } from '../../support/test-network.js';
 import { type TestHost, TestNode } from '../../support/test-node.js';
@@ -88,8 +88,56 @@ test('a wait ends with an error after search-max-build-wait, a drop or a lost pe
   server.advance(200);
   expect([client.take(), user.take()]).toEqual([
     expect.stringContaining('no such index'),
-    expect.stringMatching(/^-NOPERM/),
+    "-NOPERM User u has no permissions to run the 'FT.SEARCH' command\r\n",
   ]);
+  expect(other.cmd('ACL LOG')).toMatch(/ft\.search/i);
+});
+
+test('a slice of background work creates no error for each waiting query', () => {
+  const { server, client, search, create } = start();
+  const finish = slowDown(server.host);
+  create();
+  expect(client.cmd(count('tea'))).toBe('');
+  const backlogOf = vi.spyOn(search, 'backlogOf');
+  finish();
+  expect([client.take(), backlogOf.mock.calls.length]).toEqual([ALL, 0]);
+});
+
+test('a query on old fields waits for expired fields, but not for the scan of FT.ALTER', () => {
+  const { server, client, other, search, create } = start();
+  create();
+  client.cmd('DEBUG SET-ACTIVE-EXPIRE 0');
+  for (const key of ['k0', 'k1', 'k2']) client.cmd(`HPEXPIRE ${key} 5000 FIELDS 1 t`);
+  const finish = slowDown(server.host);
+  client.cmd('FT.ALTER i SCHEMA ADD u TEXT');
+  expect(other.cmd(count('@u:cup'))).toBe('');
+  server.host.wallOffsetMs += 6000;
+  let reply = client.cmd(count('@t:tea'));
+  while (reply === '' && search.scans.size > 0) {
+    server.host.finishIteration();
+    reply = client.take();
+  }
+  expect([reply, search.scans.size]).toEqual([`*1\r\n:${COUNT - 3}\r\n`, 1]);
+  finish();
+});
+
+test.each([
+  'FT.SEARCH i * FILTER n 5 9 NOCONTENT',
+  'FT.SEARCH i cup INFIELDS 1 u LIMIT 0 0',
+  'FT.SEARCH i -@u:cup LIMIT 0 0',
+  'FT.SEARCH i ismissing(@u) LIMIT 0 0 DIALECT 2',
+  'FT.SEARCH i @u:"cup" LIMIT 0 0',
+  'FT.AGGREGATE i * GROUPBY 0 REDUCE SUM 1 @n',
+  'FT.AGGREGATE i * APPLY @n+1 AS m SORTBY 2 @m DESC MAX 1',
+])('%s has its final answer during FT.ALTER', (line) => {
+  const { server, client, create } = start();
+  create();
+  client.cmd('HDEL k7 u');
+  const finish = slowDown(server.host);
+  client.cmd('FT.ALTER i SCHEMA ADD u TEXT INDEXMISSING n NUMERIC SORTABLE');
+  const early = client.cmd(line);
+  finish();
+  expect(early + client.take()).toBe(client.cmd(line));
 });
 
 test('MULTI and scripts cannot wait, so they build the index within their timeout or fail', () => {
