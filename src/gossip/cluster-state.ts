@@ -136,6 +136,11 @@ export class ClusterState {
   readonly lostByShard = new Map<number, Millis>();
   /** Those of these slots that the replica has not yet seen without keys. */
   readonly undeletedSlots = new Set<number>();
+  /**
+   * On a replica: the imported slots that a replicated SETSLOT NODE has given to its primary, which has not claimed
+   * them yet. The primary runs the command last. Until then the source's claim can take them back, without their keys.
+   */
+  readonly unclaimedImports = new Set<number>();
   /** When the replication offset last changed. Unlike `replicatedAt`, a timeout of the link does not advance this. */
   readonly progress = { offset: 0, at: 0 };
   /** The probe that began when this node yielded to its replica. See `endYield` in slot-handoff.ts. */

@@ -9,7 +9,7 @@
  * of order. A stale packet only shows that its sender is alive.
  */
 
-import { sameBitmap } from '../slots/slot-set.js';
+import { hasSlot, sameBitmap } from '../slots/slot-set.js';
 import type { ClusterState, LinkRecord } from './cluster-state.js';
 import { adoptEpochs, resolveCollision } from './epochs.js';
 import { capabilitiesIn, processExtensions } from './extensions.js';
@@ -179,6 +179,9 @@ function processClaim(state: ClusterState, packet: Heartbeat, sender: Node, ctx:
   if (infersFailover) inferFailover(state, sender, packet.sender, ctx);
   onRoleChange(state, sender, primaryId, ctx);
   if (infersFailover && sender.id === state.me.primaryId) followGrandPrimary(state, ctx);
+
+  if (sender.id === state.me.primaryId)
+    for (const slot of state.unclaimedImports) if (hasSlot(slots, slot)) state.unclaimedImports.delete(slot);
 
   const shardPrimary = sender.role === 'primary' ? sender : state.table.primaryOf(sender);
   if (shardPrimary && !sameBitmap(slots, state.slots.bitmapOf(shardPrimary.id))) {

@@ -112,8 +112,14 @@ const DELETION_MS = 1000;
 /**
  * Called on a promoted replica. If its primary failed right after handing off slots, their keys have not been deleted.
  * The same holds if this node lagged or was loading a snapshot. Keys that have come back since belong to an import.
+ * So do those of an import that the primary never claimed, which is opened again.
  */
 export function dropLostSlots(state: ClusterState, ctx: StepContext): void {
+  for (const slot of state.unclaimedImports) {
+    const owner = state.ownerOf(slot);
+    if (owner !== null && owner !== state.me) state.moves.import(slot, owner.id);
+  }
+  state.unclaimedImports.clear();
   const slots = [...state.lostByShard]
     .filter(([slot, at]) => at > state.progress.at - DELETION_MS || state.undeletedSlots.has(slot))
     .map(([slot]) => slot)

@@ -33,6 +33,7 @@ export function becomeReplicaOf(state: ClusterState, primary: Node, data: 'of-sh
   state.emptiedEpoch = 0;
   const keepsOpenSlots = state.profile.replicatedSetSlot && data === 'of-shard';
   if (!keepsOpenSlots && (me.role === 'primary' || state.profile.replicatedSetSlot)) state.moves.closeAll();
+  if (data === 'none') state.unclaimedImports.clear();
   if (me.role === 'primary') state.demotedAt = ctx.now;
   state.table.setPrimaryOf(me, primary);
   state.election = null;

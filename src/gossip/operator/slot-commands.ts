@@ -86,6 +86,7 @@ export function setSlot(
   if (refusal) return refuse(refusal);
   if (how === 'dry-run') return ACCEPTED;
   const before = slotState(state, slot);
+  if (move.to !== 'node') state.unclaimedImports.delete(slot);
   if (move.to === 'stable') state.moves.close(slot);
   else if (move.to === 'migrating') state.moves.migrate(slot, move.nodeId);
   else if (move.to === 'importing') beginImport(state, slot, state.table.get(move.nodeId)!);
@@ -138,6 +139,8 @@ function assignOnReplica(state: ClusterState, slot: number, node: Node, ctx: Ste
   const primary = state.table.shardPrimary();
   const wasOurs = state.slots.ownerOf(slot) === primary.id;
   state.moves.migrate(slot, null);
+  if (node !== primary) state.unclaimedImports.delete(slot);
+  else if (!wasOurs && state.moves.importingFrom(slot) !== null) state.unclaimedImports.add(slot);
   if (node === primary) state.moves.import(slot, null);
   state.assignSlot(slot, node);
   if (wasOurs && node !== primary) followIfEmpty(state, primary, node, ctx);

@@ -144,6 +144,29 @@ function emptiedRival(stage: Stage): void {
   stage.waitForReplica('7001', 6000);
 }
 
+/** The target fails while its SETSLOT NODE waits for one replica. The other one has run it, and has the only copy. */
+function unclaimedImport(stage: Stage): void {
+  const send = (name: string, ...args: string[]): void => {
+    stage.sim.machine(name).openConsole()?.send(args);
+    stage.pass(100);
+  };
+  const setSlot = (name: string, how: string, other: string): void =>
+    send(name, 'CLUSTER', 'SETSLOT', String(SLOT), how, stage.id(other));
+  writeKey(stage);
+  stage.at('7001', 'CLUSTER', 'BUMPEPOCH');
+  setSlot('7002', 'IMPORTING', '7001');
+  setSlot('7001', 'MIGRATING', '7002');
+  send('7001', 'MIGRATE', stage.sim.machine('7002').address, '7002', '{b}', '0', '1000');
+  stage.partition(['7008'], 6000);
+  stage.pass(1);
+  setSlot('7002', 'NODE', '7002');
+  stage.until('7001 has won the slot back', () => stage.view('7005').slots.ownerOf(SLOT) === stage.id('7001'), 1500);
+  stage.kill('7002', 6000);
+  stage.waitForPrimary('7005', 4000);
+  stage.pass(500);
+  stage.expect('the key is served', stage.client('7001', 'GET', '{b}').includes('kept'));
+}
+
 const REDIS_8 = { conf: ['compat redis-8'] };
 const VALKEY = { conf: ['compat valkey-9'] };
 const WITH_DEBUG = { conf: [...REDIS_8.conf, 'enable-debug-command yes'] };
@@ -161,4 +184,5 @@ export const KNOWN_MIGRATION_BUGS: readonly KnownBug[] = [
   [33, 'stalled-claim', 'both sides of a migration delete the keys', stalledClaim, VALKEY],
   [33, 'empty-claim', 'a replaced target wins the slots without their keys', emptyClaim, VALKEY],
   [34, 'emptied-rival', 'a replaced primary stays an empty primary', emptiedRival, FIXED_SHARDS],
+  [34, 'unclaimed-import', 'a promoted replica deletes imported keys', unclaimedImport, { ...VALKEY, replicasEach: 2 }],
 ];

@@ -27,4 +27,5 @@ testSeed('cluster', 30_452, ['proxy']);
 testSeed('durability', 30_610, ['durability', 'proxy', 'expiry', 'follower']);
 testSeed('search', 30_806, ['search', 'expiry', 'follower']);
 testSeed('search', 40_046, ['proxy', 'search']);
+testSeed('search', 130_011, ['search', 'newcomer']);
 testSeed('search', 1_012_032_285, ['search']);
