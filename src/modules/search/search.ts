@@ -221,6 +221,8 @@ export class Search implements ModuleInstance, KeyListener {
     for (const [name, { wordRules }] of [...this.indexes]) {
       if (JSON.stringify(wordRules) !== rules) this.startScan(this.create(name));
     }
+    const hidesExpired = Boolean(this.context.setting('search-monitor-expiration'));
+    for (const { reader } of this.indexes.values()) reader.hidesExpired = hidesExpired;
   }
 
   leftCluster(): void {
@@ -311,9 +313,13 @@ export class Search implements ModuleInstance, KeyListener {
     index.free();
   }
 
-  /** Expired keys and fields that are still stored, as on a replica, exist again when the clock is set back. */
+  /**
+   * Expired keys and fields that are still stored, as on a replica, match again when the clock is set back or
+   * `search-monitor-expiration` is switched off.
+   */
   private followClock(index: SearchIndex): void {
-    if (this.context.engine.expiryClock > index.lastExpiry) return;
+    if (index.lastExpiry === Number.NEGATIVE_INFINITY) return;
+    if (index.reader.hidesExpired && this.context.engine.expiryClock > index.lastExpiry) return;
     index.lastExpiry = Number.NEGATIVE_INFINITY;
     this.startScan(index);
   }

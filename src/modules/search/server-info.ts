@@ -129,6 +129,7 @@ function statistics(search: Search, indexes: SearchIndex[], fields: FieldIndex[]
     },
     coordinator_warnings_and_errors: {
       ...errorsOf('coord', (kind) => usage.errors[kind]),
+      coord_total_query_warnings_oom: usage.oomWarnings,
       coord_total_query_warnings_max_prefix_expansions: usage.expansionWarnings,
     },
     multi_threading: zeros('', THREAD_FIELDS),

@@ -26,6 +26,8 @@ export class Usage {
   readonly errors: Record<ErrorKind, number> = { syntax: 0, arguments: 0, timeout: 0, oom: 0 };
   /** The replies that warned of a pattern with too many terms. */
   expansionWarnings = 0;
+  /** The queries that `search-on-oom return` answered without results. */
+  oomWarnings = 0;
   /** The fields that were indexed with a value. For TEXT, the terms that were added to an index. */
   readonly indexed: Record<FieldType, number> = { TEXT: 0, TAG: 0, NUMERIC: 0, GEO: 0, GEOSHAPE: 0, VECTOR: 0 };
 

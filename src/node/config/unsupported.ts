@@ -21,7 +21,6 @@ const UNSUPPORTED: readonly Row[] = [
   ['socket-mark-id',        (c) => c.socketMarkId !== 0,         'sockets are not marked'],
   ['dual-channel-replication-enabled', (c) => c.dualChannelReplicationEnabled, 'a full sync uses one connection'],
   ['search-on-timeout',     (c) => isNot(c, 'search-on-timeout', 'fail'),        'a query that times out fails'],
-  ['search-monitor-expiration', (c) => isNot(c, 'search-monitor-expiration', 'yes'), 'expired keys never match'],
 ];
 
 /** Returns one warning for each unsupported directive that is enabled. */

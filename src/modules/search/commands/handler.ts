@@ -6,7 +6,7 @@ import { FLAG } from '../../../commands/row.js';
 import type { Database } from '../../../keyspace/database.js';
 import { MAX_TEXT_BYTES, type Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
-import { instanceOf, type ModuleContext } from '../../module.js';
+import { instanceOf } from '../../module.js';
 import { fail } from '../arguments.js';
 import { errorText } from '../error-texts.js';
 import { NO_KEYS } from '../execution/scope.js';
@@ -16,6 +16,7 @@ import type { Search } from '../search.js';
 import { SearchError } from '../search-error.js';
 import { QUERY_COMMANDS } from '../usage.js';
 import { IndexNotReady, NO_COMMAND } from '../waiting-queries.js';
+import { skipsQuery } from './out-of-memory.js';
 import { checkCommand } from './permissions.js';
 
 /** `args` are byte strings, starting with the name of the command. */
@@ -63,7 +64,7 @@ function execute(call: Call, reply: ReplyWriter, isFirst: boolean): void {
   search.command = { args, mayWait };
   try {
     if (search.mayRead !== null) checkAccess(search, args, request, session);
-    if (isQuery && name !== 'ft.cursor') checkMemory(context);
+    if (isQuery && name !== 'ft.cursor' && skipsQuery(search, name, args, reply)) return;
     if (!isFirst && shards.isNeeded(session)) fail('TRYAGAIN Slots have moved while the query waited for its index');
     if (shards.cluster === null || session.fromPrimary) run(search, args, reply, session);
     else if (search.cluster.run(run, args, request, reply, session) === 'blocked') return;
@@ -82,11 +83,6 @@ function execute(call: Call, reply: ReplyWriter, isFirst: boolean): void {
     search.mayRead = NO_KEYS;
     search.command = NO_COMMAND;
   }
-}
-
-function checkMemory({ node, setting }: ModuleContext): void {
-  if (node.config.maxmemory > 0 && node.checks.wasOutOfMemory && setting('search-on-oom') === 'fail')
-    fail('Not enough memory available to execute the query');
 }
 
 /** The dispatcher has checked the selected database, but all indexes are in database 0. */

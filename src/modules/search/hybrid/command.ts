@@ -53,7 +53,7 @@ export class HybridQuery {
       return (reply) => this.writeCursors(reply, definition.name, results, warnings);
     }
     const result = runSteps(all);
-    return (reply) => this.writeRows(reply, result, warnings);
+    return (reply) => writeHybridRows(reply, result, warnings, search.context.host.monotonicMs() - this.startedAt);
   }
 
   private writeCursors(
@@ -72,15 +72,15 @@ export class HybridQuery {
     }
     writeValue(reply, record({ SEARCH: ids[0], VSIM: ids[1], warnings }));
   }
+}
 
-  private writeRows(reply: ReplyWriter, { rows, progress }: AggregateResult, warnings: ReplyValue): void {
-    reply.mapHeader(4);
-    reply.raw(`+total_results\r\n:${progress.at(-1)}\r\n+results\r\n`);
-    reply.arrayHeader(rows.length);
-    for (const row of rows) writeFields(reply, row, false);
-    reply.simple('warnings');
-    writeValue(reply, warnings);
-    reply.simple('execution_time');
-    writeDouble(reply, Math.max(MIN_REPORTED_MS, this.search.context.host.monotonicMs() - this.startedAt));
-  }
+export function writeHybridRows(reply: ReplyWriter, result: AggregateResult, warnings: ReplyValue, ms: number): void {
+  reply.mapHeader(4);
+  reply.raw(`+total_results\r\n:${result.progress.at(-1)}\r\n+results\r\n`);
+  reply.arrayHeader(result.rows.length);
+  for (const row of result.rows) writeFields(reply, row, false);
+  reply.simple('warnings');
+  writeValue(reply, warnings);
+  reply.simple('execution_time');
+  writeDouble(reply, Math.max(MIN_REPORTED_MS, ms));
 }

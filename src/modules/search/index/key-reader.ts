@@ -41,6 +41,8 @@ export class ValuePath {
 
 export class KeyReader {
   entry = NONE;
+  /** False to read expired keys and fields like all others, as long as they are stored. */
+  hidesExpired = true;
   private root = NONE;
   private readonly hashes: HashType;
   private readonly slice = new Slice();
@@ -54,6 +56,10 @@ export class KeyReader {
     this.hashes = db.engine.values.hashes;
   }
 
+  get expiredBefore(): number {
+    return this.hidesExpired ? this.db.engine.expiredBefore : Number.NEGATIVE_INFINITY;
+  }
+
   get json(): JsonDocuments {
     return documentsOf(this.db);
   }
@@ -63,18 +69,18 @@ export class KeyReader {
     const { db, hashes } = this;
     this.entry = e;
     if (e === NONE) return false;
-    if (db.isExpired(e)) return false;
+    if (db.expireAt(e) < this.expiredBefore) return false;
     if (this.isJson) return (this.root = rootOf(db, e)) !== WRONG;
     if (db.type(e) !== TYPE_HASH) return false;
-    const expiredFields = db.hasFieldTtls(e) ? hashes.ttls.countBefore(e, db.engine.expiredBefore) : 0;
+    const expiredFields = db.hasFieldTtls(e) ? hashes.ttls.countBefore(e, this.expiredBefore) : 0;
     return expiredFields === 0 || expiredFields < hashes.count(e);
   }
 
   /** The latest expiry time that has passed for the key `e` or one of its fields, or -Infinity. */
   lastExpiry(e: number): number {
     const { db, hashes, cursor } = this;
-    const { expiredBefore } = db.engine;
-    if (db.isExpired(e)) return db.expireAt(e);
+    const { expiredBefore } = this;
+    if (db.expireAt(e) < this.expiredBefore) return db.expireAt(e);
     let at = Number.NEGATIVE_INFINITY;
     if (!db.hasFieldTtls(e) || hashes.ttls.earliest(e) >= expiredBefore) return at;
     for (hashes.start(e, cursor); hashes.next(cursor); ) {
@@ -88,30 +94,30 @@ export class KeyReader {
     const { db, entry, hashes, cursor } = this;
     let at = NO_EXPIRY;
     const earliest = db.hasFieldTtls(entry) ? hashes.ttls.earliest(entry) : NO_EXPIRY;
-    if (earliest >= db.engine.expiredBefore) return earliest;
+    if (earliest >= this.expiredBefore) return earliest;
     for (hashes.start(entry, cursor); hashes.next(cursor); ) {
-      if (cursor.expireAt >= db.engine.expiredBefore) at = Math.min(at, cursor.expireAt);
+      if (cursor.expireAt >= this.expiredBefore) at = Math.min(at, cursor.expireAt);
     }
     return at;
   }
 
   /** Points `out` at the value of a hash field. */
   field(path: ValuePath, out: Slice): boolean {
-    return this.hashes.getWithTtl(this.entry, path.field, out) >= this.db.engine.expiredBefore;
+    return this.hashes.getWithTtl(this.entry, path.field, out) >= this.expiredBefore;
   }
 
   /** The slices are valid during the call. */
   eachField(visit: (name: Slice, value: Slice) => void): void {
     const { hashes, cursor } = this;
     for (hashes.start(this.entry, cursor); hashes.next(cursor); ) {
-      if (cursor.expireAt >= this.db.engine.expiredBefore) visit(cursor.field, cursor.value);
+      if (cursor.expireAt >= this.expiredBefore) visit(cursor.field, cursor.value);
     }
   }
 
   writeHash(reply: ReplyWriter): void {
     const { hashes, cursor, db, entry } = this;
     const { field, value } = cursor;
-    const now = db.engine.expiredBefore;
+    const now = this.expiredBefore;
     reply.mapHeader(hashes.count(entry) - (db.hasFieldTtls(entry) ? hashes.ttls.countBefore(entry, now) : 0));
     for (hashes.start(entry, cursor); hashes.next(cursor); ) {
       if (cursor.expireAt < now) continue;

@@ -89,6 +89,7 @@ export class SearchIndex {
     this.synonyms = entry.synonyms;
     this.db = context.engine.database(0);
     this.reader = new KeyReader(this.db, definition.on === 'JSON');
+    this.reader.hidesExpired = Boolean(context.setting('search-monitor-expiration'));
     this.stopWords = new StopWords(definition.stopWords);
     this.wordRules = wordRulesOf(context.setting);
     this.documents = new DocumentTable(this.arena, seed);
@@ -153,12 +154,12 @@ export class SearchIndex {
 
   /** Whether a document has a key or a field, as `times` selects, that has expired but may still be stored. */
   hasExpired(times: ExpiryTimes): boolean {
-    return !this.isBroken && times.firstBefore(this.db.engine.expiredBefore) !== 0;
+    return !this.isBroken && times.firstBefore(this.reader.expiredBefore) !== 0;
   }
 
   /** Updates one such document. Returns false if there is none. */
   expireNext(times: ExpiryTimes): boolean {
-    const doc = this.isBroken ? 0 : times.firstBefore(this.db.engine.expiredBefore);
+    const doc = this.isBroken ? 0 : times.firstBefore(this.reader.expiredBefore);
     if (doc !== 0) this.update(this.entryOf(doc), 'scan');
     return doc !== 0;
   }

@@ -39,7 +39,8 @@ const NODE_SETTINGS = [
   ['search-index-cursor-limit',       'integer', 128,      [0, LONG_MAX], 'The most cursors of one index.'],
   ['search-cursor-max-idle',          'integer', 300_000,  [1, LONG_MAX], 'The longest idle time of a cursor, in ms.'],
   ['search-on-timeout',               'one of',  'fail',   ON_TIMEOUT,    'A query that times out always fails. Any other value logs a warning.'],
-  ['search-on-oom',                   'one of',  'return', ON_OOM,        'With fail, queries are refused above maxmemory. Otherwise they run in full.'],
+  ['search-on-oom',                   'one of',  'ignore', ON_OOM,        'Above maxmemory, a query gets an empty result with return, an error with fail, and runs with ignore.'],
+  ['search-monitor-expiration',       'yes/no',  'yes',    null,          'With no, expired keys and fields match until they are deleted.'],
   ['search-enable-unstable-features', 'yes/no',  'no',     null,          'Allows unstable features.'],
   ['search-_print-profile-clock',     'yes/no',  'yes',    null,          'FT.PROFILE reports times.'],
   ['search-_info-on-zero-indexes',    'yes/no',  'no',     null,          'Under redis-8, INFO has all sections of Search even without an index.'],
@@ -52,7 +53,6 @@ const NO_STRUCTURE = 'No effect: the indexes have other structures.';
 const NO_PACING = 'No effect: background work runs in slices of 1 ms.';
 const NO_OOM_STOP = 'No effect: maxmemory does not stop a build.';
 const NO_FRISO = 'No effect: the runtime splits Chinese text.';
-const NO_EXPIRED = 'No effect: expired keys and fields never match.';
 const NO_COORDINATOR = 'No effect: the shards are asked over the cluster bus.';
 
 /** These tune parts of RediSearch that do not exist here. They are checked, stored and reported. */
@@ -82,7 +82,6 @@ const TUNING_SETTINGS = [
   ['search-raw-docid-encoding',                   'yes/no',  'no',      null,             NO_STRUCTURE],
   ['search-disk-buffer-percentage',               'integer', 20,        [0, 100],         NO_STRUCTURE],
   ['search-friso-ini',                            'text',    '',        anyText,          NO_FRISO],
-  ['search-monitor-expiration',                   'yes/no',  'yes',     null,             NO_EXPIRED],
   ['search-bg-index-sleep-gap',                   'integer', 100,       [1, UINT_MAX],    NO_PACING],
   ['search-bg-index-sleep-duration-us',           'integer', 1,         [1, 999_999],     NO_PACING],
   ['search-indexer-yield-every-ops',              'integer', 1000,      [1, UINT_MAX],    NO_PACING],
