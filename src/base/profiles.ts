@@ -318,6 +318,8 @@ const DIFFERENCES = {
   // ── Search: definitions, indexing and FT.INFO ──
   /** The default of `search-default-scorer`. */
   searchDefaultScorer:         ['tfidf',       'tfidf',        'BM25STD'],
+  /** The default of `search-workers` is the number of CPUs instead of 0. */
+  searchWorkerPerCpu:          [false,         false,          true],
   /** The log advises directives in place of module arguments and FT.CONFIG, which has subcommands. */
   searchDeprecatesOptions:     [false,         false,          true],
   /** INFO has a section for each subject of Search, such as `search_memory`, instead of one. */

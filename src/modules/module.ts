@@ -34,8 +34,8 @@ export interface BuiltinModule extends TypeProvider {
   readonly settingProfiles?: readonly ProfileName[];
   /** The settings that CONFIG SET refuses. */
   readonly startupSettings?: readonly string[];
-  /** The defaults that depend on the profile or on several arguments. Called only if the module is on. */
-  readonly defaultsOf?: (profile: Profile, args: readonly string[]) => Readonly<Record<string, string>>;
+  /** The defaults that depend on the profile, the machine or several arguments. Called only if the module is on. */
+  readonly defaultsOf?: (profile: Profile, args: readonly string[], cpus: number) => Readonly<Record<string, string>>;
   /** The error for settings that contradict each other, or null. `changed` is a name of CONFIG SET; null at startup. */
   readonly conflictOf?: (setting: SettingOf, changed: string | null) => string | null;
   /** Why the arguments of `loadmodule` prevent the start, or null. */

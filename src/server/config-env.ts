@@ -4,6 +4,7 @@
  * Errors are returned as strerror() texts, which the parser includes in its messages.
  */
 import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { Glob } from '../base/glob.js';
 import { BUILTIN_MODULES } from '../modules/builtin.js';
@@ -25,6 +26,7 @@ export function realConfigEnv(knowsCommand: (name: string) => boolean): ConfigEn
     tryAppend: (path) => errorOf(() => appendFileSync(path, '')),
     standardInput: () => readFileSync(0),
     knowsCommand,
+    cpuCount: availableParallelism,
     modules: BUILTIN_MODULES,
   };
 }

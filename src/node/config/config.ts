@@ -72,18 +72,20 @@ export class Config extends Fields {
 
   private readonly directives: Map<string, Directive>;
   private readonly workingDir: WorkingDirectory;
+  private readonly cpuCount: () => number;
   /** The arguments that the file or the command line gave to each directive. */
   private readonly given = new Map<string, readonly string[]>();
   private readonly hooks = new Map<Act, ConfigHook>();
   private readonly listeners: ((names: readonly string[]) => void)[] = [];
 
-  constructor(env: Pick<ConfigEnv, 'cwd' | 'chdir' | 'modules'>) {
+  constructor(env: Pick<ConfigEnv, 'cwd' | 'chdir' | 'cpuCount' | 'modules'>) {
     super();
     this.workingDir = {
       cwd: () => byteString(env.cwd()),
       chdir: (folder) => env.chdir(decodeText(folder)),
     };
     this.builtinModules = env.modules;
+    this.cpuCount = env.cpuCount;
     this.directives = makeDirectives(this.workingDir, env.modules);
     const fields: PropertyDescriptorMap = {};
     for (const { field, setting } of this.directives.values())
@@ -109,7 +111,7 @@ export class Config extends Fields {
   applyModuleArguments(): void {
     for (const { name, defaultsOf, directiveOf, directiveValue } of this.builtinModules ?? []) {
       const { path, args = [] } = this.loaded(name) ?? {};
-      const defaults = path === undefined ? {} : (defaultsOf?.(this.profile, args) ?? {});
+      const defaults = path === undefined ? {} : (defaultsOf?.(this.profile, args, this.cpuCount()) ?? {});
       for (const [directive, value] of Object.entries(defaults)) this.setModuleDefault(this.find(directive)!, value);
       for (const [i, argument] of args.entries()) {
         const directive = directiveOf?.(argument);

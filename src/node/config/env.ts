@@ -22,6 +22,8 @@ export interface ConfigEnv {
   tryAppend(path: string): string | null;
   standardInput(): Uint8Array;
   knowsCommand(name: string): boolean;
+  /** The number of CPUs, on which some defaults depend. */
+  cpuCount(): number;
   /** The modules that the program has, whether they are switched on or not. */
   readonly modules: readonly BuiltinModule[];
   /** Set for a sentinel, which accepts `sentinel` lines and has its own commands and default values. */
@@ -32,8 +34,8 @@ export interface ConfigEnv {
 }
 
 /**
- * Creates an environment that reads files through `read`. `chdir` and `tryAppend` always succeed, and glob patterns
- * match no files.
+ * Creates an environment that reads files through `read`. `chdir` and `tryAppend` always succeed, glob patterns
+ * match no files, and there is one CPU on every machine.
  */
 export function inMemoryEnv(
   read: (path: string) => Uint8Array | null,
@@ -53,6 +55,7 @@ export function inMemoryEnv(
     matching: () => [],
     tryAppend: () => null,
     standardInput: () => new Uint8Array(0),
+    cpuCount: () => 1,
     modules,
     knowsCommand: () => true,
   };

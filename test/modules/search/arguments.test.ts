@@ -1,4 +1,7 @@
 import { expect, test } from 'vitest';
+import { BUILTIN_MODULES } from '../../../src/modules/builtin.js';
+import { Config } from '../../../src/node/config/config.js';
+import { inMemoryEnv } from '../../../src/node/config/env.js';
 import { TestNode } from '../../support/test-node.js';
 
 test('the arguments of loadmodule are the defaults of their directives', () => {
@@ -62,6 +65,19 @@ test.each([
 test('WORKER_THREADS and MT_MODE stand for the directives that replaced them', () => {
   const client = new TestNode('loadmodule redisearch.so WORKER_THREADS 7 MT_MODE MT_MODE_FULL').connect();
   expect(client.cmd('CONFIG GET search-workers')).toContain('\n7\r');
+});
+
+test.each([
+  ['redis-8', '', 3, '3'],
+  ['redis-8', '', 64, '16'],
+  ['redis-8', 'MT_MODE MT_MODE_OFF', 3, '0'],
+  ['redis-7.0', '', 3, '0'],
+])('in %s with the arguments "%s" and %i CPUs, search-workers is %s', (profile, args, cpus, workers) => {
+  const config = new Config({ ...inMemoryEnv(() => null, BUILTIN_MODULES), cpuCount: () => cpus });
+  config.set(config.find('compat')!, [profile], { inFile: true, atStartup: true });
+  config.modules.push(`redisearch.so ${args}`.trim().split(' '));
+  config.applyModuleArguments();
+  expect(config.show(['search-workers'])).toEqual([['search-workers', workers]]);
 });
 
 test('INDEXALL survives a reload, and INFO reports the dialects in use', () => {

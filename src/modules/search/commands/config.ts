@@ -6,7 +6,7 @@ import type { ModuleContext } from '../../module.js';
 import { isInteger } from '../../scanning.js';
 import { checkArity, fail, MISSING_ARGUMENT, OUT_OF_BOUNDS, toInteger, WRONG_TYPE } from '../arguments.js';
 import { record, type ReplyValue, simple, writeValue } from '../reply-value.js';
-import { ALL_SETTINGS, type SettingName, STARTUP_SETTINGS, UNLIMITED } from '../schema/settings.js';
+import { ALL_SETTINGS, MAX_WORKERS, type SettingName, STARTUP_SETTINGS, UNLIMITED } from '../schema/settings.js';
 import type { Search } from '../search.js';
 
 type Setting = (typeof ALL_SETTINGS)[number];
@@ -64,7 +64,7 @@ const THREADS_OF_MODE = new Map<string | undefined, SettingName>([
 /** The arguments that take no value. */
 const FLAGS = ['NOGC', 'NO_MEM_POOLS', 'FORK_GC_CLEAN_NUMERIC_EMPTY_NODES'];
 
-const TOO_MANY_WORKERS = 'Number of worker threads cannot exceed 16';
+const TOO_MANY_WORKERS = `Number of worker threads cannot exceed ${MAX_WORKERS}`;
 const TOO_HIGH: Partial<Record<SettingName, string>> = {
   'search-default-dialect': 'Default dialect version cannot be higher than 4',
   'search-workers': TOO_MANY_WORKERS,
@@ -128,13 +128,19 @@ function argumentOf(args: readonly string[], name: string): string | undefined {
   return at < 0 ? undefined : args[at + 1];
 }
 
-export function defaultsOf(profile: Profile, args: readonly string[]): Partial<Record<SettingName, string>> {
+export function defaultsOf(
+  profile: Profile,
+  args: readonly string[],
+  cpus: number,
+): Partial<Record<SettingName, string>> {
   const defaults: Partial<Record<SettingName, string>> = { 'search-default-scorer': profile.searchDefaultScorer };
+  if (profile.searchWorkerPerCpu) defaults['search-workers'] = String(Math.min(cpus, MAX_WORKERS));
   const mode = argumentOf(args, 'MT_MODE')?.toUpperCase();
   const count = argumentOf(args, 'WORKER_THREADS') ?? '0';
   const threads = THREADS_OF_MODE.get(mode);
   if (threads !== undefined && count !== '0') defaults[threads] = count;
-  if (mode === 'MT_MODE_OFF' && count === '0') defaults['search-min-operation-workers'] = '0';
+  if (mode === 'MT_MODE_OFF' && count === '0')
+    defaults['search-workers'] = defaults['search-min-operation-workers'] = '0';
   return defaults;
 }
 

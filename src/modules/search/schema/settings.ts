@@ -4,6 +4,7 @@ import { SCORERS } from '../execution/scorer.js';
 
 /** Stands for -1 and `unlimited` in the two limits on results. */
 export const UNLIMITED = 2 ** 31;
+export const MAX_WORKERS = 16;
 const INT_MAX = 2 ** 31 - 1;
 const UINT_MAX = 2 ** 32 - 1;
 const LONG_MAX = 2n ** 63n - 1n;
@@ -58,8 +59,8 @@ const NO_COORDINATOR = 'No effect: the shards are asked over the cluster bus.';
 /** These tune parts of RediSearch that do not exist here. They are checked, stored and reported. */
 // biome-ignore format: a table
 const TUNING_SETTINGS = [
-  ['search-workers',                              'integer', 0,         [0, 16],          NO_THREADS],
-  ['search-min-operation-workers',                'integer', 4,         [0, 16],          NO_THREADS],
+  ['search-workers',                              'integer', 0,         [0, MAX_WORKERS], `${NO_THREADS} Under redis-8, the default is the number of CPUs.`],
+  ['search-min-operation-workers',                'integer', 4,         [0, MAX_WORKERS], NO_THREADS],
   ['search-workers-priority-bias-threshold',      'integer', 1,         [0, LONG_MAX],    NO_THREADS],
   ['search-tiered-hnsw-buffer-limit',             'integer', 1024,      [0, LONG_MAX],    NO_THREADS],
   ['search-_free-resource-on-thread',             'yes/no',  'yes',     null,             NO_THREADS],
