@@ -326,7 +326,10 @@ const DIFFERENCES = {
   searchInfoSections:          [false,         false,          true],
   /** FT.INFO shows INDEXALL, the state of the background indexing and the memory of each vector field. */
   searchDetailedIndexInfo:     [false,         false,          true],
-  /** Refuses an alias with the name of an index, NOFIELDS with MAXTEXTFIELDS, and unknown fields in FT.ADD's IF. */
+  /**
+   * Refuses an alias with the name of an index, NOFIELDS with MAXTEXTFIELDS, unknown fields in FT.ADD's IF, FT.ALTER
+   * beyond 32 TEXT fields without MAXTEXTFIELDS, and more than 4,096 synonym groups for a term.
+   */
   searchStrictDefinitions:     [false,         false,          true],
 
   // ── Search: aggregations, FT.HYBRID and FT.PROFILE ──

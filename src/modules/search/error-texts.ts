@@ -65,6 +65,7 @@ const ROWS: Record<string, readonly Row[]> = {
     'LIMIT exceeds maximum of {}', 'OFFSET exceeds maximum of {}',
     'The `offset` of the LIMIT must be 0 when `num` is 0',
     'Schema is limited to {}', '{} query string is too long. {}',
+    'Cannot add more fields. {}', 'Maximum group IDs per term limit reached',
   ],
   SEARCH_OUT_OF_MEMORY: ['Not enough memory available to execute the query'],
   SEARCH_OPTION_BAD: ['Not modifiable at runtime'],

@@ -78,6 +78,31 @@ test.each(PROFILES)('FT.INFO reports a document that was left out in %s', (profi
   expect(definition.slice(6)).toEqual(isNew ? ['indexes_all', 'true'] : []);
 });
 
+test('under redis-8, FT.ALTER goes beyond 32 TEXT fields only in an index that was created wide', () => {
+  const texts = (count: number): string => Array.from({ length: count }, (_, i) => `t${i} TEXT`).join(' ');
+  for (const [profile, definition, alter, reply] of [
+    ['redis-8', `SCHEMA ${texts(31)}`, 'FT.ALTER i SCHEMA ADD x TEXT y TEXT NOINDEX', '+OK'],
+    ['redis-8', `SCHEMA ${texts(32)}`, 'FT.ALTER i SCHEMA ADD x TEXT', 'Cannot add more fields'],
+    ['redis-8', `SCHEMA ${texts(32)}`, 'FT._ALTERIFNX i SCHEMA ADD x TEXT', '+OK'],
+    ['redis-8', `MAXTEXTFIELDS SCHEMA ${texts(32)}`, 'FT.ALTER i SCHEMA ADD x TEXT', '+OK'],
+    ['redis-8', `SCHEMA ${texts(33)}`, 'FT.ALTER i SCHEMA ADD x TEXT', '+OK'],
+    ['redis-7.0', `SCHEMA ${texts(32)}`, 'FT.ALTER i SCHEMA ADD x TEXT', '+OK'],
+  ]) {
+    const { raw } = startSearch(profile);
+    raw(`FT.CREATE i ${definition}`);
+    expect(raw(alter)).toContain(reply);
+  }
+});
+
+test('under redis-8, a term is in at most 4,096 synonym groups', () => {
+  const { raw } = startSearch('redis-8');
+  raw('FT.CREATE i SCHEMA t TEXT');
+  for (let i = 0; i < 4096; i++) raw(`FT.SYNUPDATE i g${i} oak`);
+  expect(raw('FT.SYNUPDATE i more elm OAK')).toContain('Maximum group IDs per term limit reached');
+  expect(raw('FT.SYNDUMP i')).not.toContain('elm');
+  expect(raw('FT.SYNUPDATE i g4095 elm oak')).toBe('+OK\r\n');
+});
+
 test('INFO has the sections of Search 8, and counts fields, documents and queries', () => {
   const { call, raw } = startSearch('redis-8');
   const titles = (section) => raw(`INFO ${section}`).match(/(?<=# )search\w*/g);

@@ -26,6 +26,8 @@ export const CHANGES: ReadonlyMap<string, SearchHandler> = new Map([
 
 /** All that these commands read of a session. The coordinator has checked the permissions of the real one. */
 export const INTERNAL_SESSION = { database: 0, fromPrimary: false, isUnrestricted: true } as Session;
+/** For a definition that another primary has accepted, perhaps under other limits. */
+const ADOPTING_SESSION = { ...INTERNAL_SESSION, fromPrimary: true } as Session;
 
 /** A command that has run on one primary, with the versions of the items that it changed. */
 export interface Change {
@@ -142,7 +144,7 @@ export class CatalogCopy {
     const aliases = item[0] === 'i' && commands.length > 0 ? this.search.catalog.aliasesOf(name) : [];
     if (item[0] === 'd') for (const args of old) this.run(['FT.DICTDEL', ...args.slice(1)]);
     else if (old.length > 0) this.run(item[0] === 'i' ? ['FT.DROPINDEX', name, KEEP] : ['FT.ALIASDEL', name]);
-    for (const args of commands) this.run(args);
+    for (const args of commands) this.run(args, ADOPTING_SESSION);
     for (const alias of aliases) this.run(['FT._ALIASADDIFNX', alias, name]);
   }
 
@@ -151,9 +153,9 @@ export class CatalogCopy {
     if (versions.size > 0) this.changedAt = this.search.context.host.monotonicMs();
   }
 
-  private run(args: readonly string[]): string {
+  private run(args: readonly string[], session = INTERNAL_SESSION): string {
     const handler = CHANGES.get(baseName(args[0]))!;
-    return this.render(2, (reply) => handler(this.search, [...args], reply, INTERNAL_SESSION));
+    return this.render(2, (reply) => handler(this.search, [...args], reply, session));
   }
 }
 

@@ -7,7 +7,7 @@ import { Arguments, checkArity, fail } from '../arguments.js';
 import { simple, writeValue } from '../reply-value.js';
 import { parseCreate } from '../schema/create.js';
 import { parseFields } from '../schema/fields.js';
-import type { IndexDefinition } from '../schema/definition.js';
+import { type Field, type IndexDefinition, isWide } from '../schema/definition.js';
 import { pathErrorOf } from '../schema/paths.js';
 import { missingFeatureOf } from '../schema/runtime.js';
 import type { Search } from '../search.js';
@@ -43,6 +43,13 @@ function checkDefinition(definition: IndexDefinition, profile: Profile): void {
   checkPaths(definition);
 }
 
+function checkAddition(definition: IndexDefinition, fields: readonly Field[], profile: Profile): void {
+  const altered = { ...definition, fields: [...definition.fields, ...fields] };
+  if (profile.searchStrictDefinitions && isWide(altered) && !isWide(definition))
+    fail('Cannot add more fields. Declare index with wide fields to allow adding unlimited fields');
+  checkPaths({ ...definition, fields, scoreField: null, languageField: null });
+}
+
 function checkPaths(definition: IndexDefinition): void {
   const error = pathErrorOf(definition);
   if (error !== null) fail(error);
@@ -71,7 +78,7 @@ export function ftAlter(search: Search, args: readonly string[], reply: ReplyWri
   const [path, as, alias] = args.slice(reader.at);
   if (isConditional(args) && index.field(as?.toUpperCase() === 'AS' ? alias : path) !== undefined) return reply.ok();
   const fields = parseFields(reader, index.definition, search.context.engine.profile);
-  if (isNew(args, session)) checkPaths({ ...index.definition, fields, scoreField: null, languageField: null });
+  if (isNew(args, session)) checkAddition(index.definition, fields, search.context.engine.profile);
   checkRuntime(search, { ...index.definition, fields });
   search.catalog.apply({ kind: 'alter', index: index.definition.name, fields, skipScan });
   propagate(search, 'FT._ALTERIFNX', args);

@@ -4,29 +4,41 @@ import type { ReplyWriter } from '../../../resp/writer.js';
 import { checkArity, fail } from '../arguments.js';
 import { IndexView } from '../execution/index-view.js';
 import { writeValue } from '../reply-value.js';
-import { bytesOfWords } from '../schema/catalog.js';
+import { bytesOfWords, type Synonyms } from '../schema/catalog.js';
 import type { Search } from '../search.js';
+import { foldCase } from '../text/case.js';
 import { propagate } from './handler.js';
 
 /** They are on the JavaScript heap, and a snapshot writes them in one step. */
 const MAX_WORD_MIB = 64;
+const MAX_GROUPS_PER_TERM = 4096;
 
 function checkRoom({ catalog }: Search, words: readonly string[], session: Session): void {
   if (!session.fromPrimary && catalog.wordBytes + bytesOfWords(words) > MAX_WORD_MIB * 2 ** 20)
     fail(`Dictionaries and synonyms are limited to ${MAX_WORD_MIB} MiB`);
 }
 
+function checkGroups(synonyms: Synonyms, group: string, terms: readonly string[]): void {
+  for (const term of terms) {
+    const groups = synonyms.get(foldCase(term)) ?? [];
+    if (groups.length >= MAX_GROUPS_PER_TERM && !groups.includes(group))
+      fail('Maximum group IDs per term limit reached');
+  }
+}
+
 export function ftSynUpdate(search: Search, args: readonly string[], reply: ReplyWriter, session: Session): void {
   checkArity(args, 4);
-  const index = search.open(args[1], 'Unknown index name').definition.name;
+  const { definition, synonyms } = search.open(args[1], 'Unknown index name');
   const skipScan = args[3].toUpperCase() === 'SKIPINITIALSCAN';
   const terms = args.slice(skipScan ? 4 : 3);
+  if (search.context.engine.profile.searchStrictDefinitions && !session.fromPrimary)
+    checkGroups(synonyms, args[2], terms);
   checkRoom(
     search,
     terms.flatMap((term) => [term, args[2]]),
     session,
   );
-  search.catalog.apply({ kind: 'synonyms', index, group: args[2], terms, skipScan });
+  search.catalog.apply({ kind: 'synonyms', index: definition.name, group: args[2], terms, skipScan });
   propagate(search, 'FT.SYNUPDATE', args);
   reply.ok();
 }

@@ -86,3 +86,10 @@ export type SpecialFields = Partial<Record<'scoreField' | 'languageField' | 'pay
 export function findField(definition: IndexDefinition, name: string): Field | undefined {
   return definition.fields.find((field) => field.name === name);
 }
+
+const NARROW_TEXT_FIELDS = 32;
+
+/** Whether RediSearch would give the index room for more than 32 TEXT fields, which it decides in FT.CREATE. */
+export function isWide({ maxTextFields, fields }: IndexDefinition): boolean {
+  return maxTextFields || fields.filter(({ type, noIndex }) => type === 'TEXT' && !noIndex).length > NARROW_TEXT_FIELDS;
+}

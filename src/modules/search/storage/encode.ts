@@ -1,7 +1,7 @@
 /** Writes the fields of an index (layout.ts). */
 import type { AuxField } from '../../../persistence/module-aux.js';
 import { isStatic } from '../../json/document/path.js';
-import type { Field, IndexDefinition } from '../schema/definition.js';
+import { type Field, type IndexDefinition, isWide } from '../schema/definition.js';
 import { parseSearchPath } from '../schema/paths.js';
 import { DEFAULTS, encodeSvs, mOf, type VectorOptions } from '../vector/options.js';
 import {
@@ -22,7 +22,6 @@ import {
 
 const NO_TIMEOUT = -1000;
 const NOT_INDEXED = 0xffff;
-const NARROW_TEXT_FIELDS = 32;
 /** The default capacity and block size of RediSearch. */
 const VECTOR_BLOCK = 1024;
 
@@ -70,7 +69,7 @@ function indexFlags(definition: IndexDefinition, synonyms: boolean): bigint {
     stopWords: definition.stopWords !== null,
     frequencies: !definition.noFreqs,
     highlighting: !definition.noHighlight,
-    wideSchema: definition.maxTextFields || texts.filter(({ noIndex }) => !noIndex).length > NARROW_TEXT_FIELDS,
+    wideSchema: isWide(definition),
     synonyms,
     temporary: definition.temporaryMs !== null,
     phonetic: texts.some(({ phonetic }) => phonetic),
