@@ -3,7 +3,7 @@
  *
  * The values of a module can be loaded, saved and replicated while the module is off. Only its commands are hidden.
  */
-import type { ProfileName } from './profiles.js';
+import type { Profile, ProfileName } from './profiles.js';
 
 /** What the core knows about a module without loading its code (modules/module.ts). */
 export interface ModuleInfo {
@@ -119,6 +119,11 @@ export function isModuleName(name: string): name is LoadableModuleName {
 /** Replaces `all` by every module, and removes duplicates. */
 export function expandModules(names: readonly (LoadableModuleName | 'all')[]): LoadableModuleName[] {
   return [...new Set(names.flatMap((name) => (name === 'all' ? MODULE_NAMES : [name])))];
+}
+
+/** The version that MODULE LIST, HELLO and INFO report. */
+export function moduleVersionIn(profile: Profile, module: ModuleName): number {
+  return (isModuleName(module) ? profile.moduleVersion : null) ?? MODULES[module].version;
 }
 
 /** The argument of `loadmodule` that switches a module on. */

@@ -289,6 +289,9 @@ const DIFFERENCES = {
 
   // The modules behave as Search 8.8 and TimeSeries 8.8 in redis-8, and otherwise as Search 2.10 and TimeSeries 1.12.
 
+  /** The version that all loadable modules report, or null if each has its own. */
+  moduleVersion:               [null,          null,           80_800],
+
   // ── Search: queries, text and scores ──
   /** Search's errors start with a code, such as SEARCH_SYNTAX. */
   searchErrorCodes:            [false,         false,          true],

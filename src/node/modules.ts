@@ -7,7 +7,9 @@ import {
   MODULES,
   moduleFile,
   moduleOfPath,
+  moduleVersionIn,
 } from '../base/modules.js';
+import type { Profile } from '../base/profiles.js';
 import type { Engine } from '../keyspace/engine.js';
 import { MODULE_TYPES } from '../keyspace/types/modules/module-type.js';
 import type { BuiltinModule } from '../modules/module.js';
@@ -45,9 +47,10 @@ export function logModules(
 }
 
 /** The fields of INFO modules. */
-export function moduleFields(modules: readonly LoadedModule[]): [name: string, value: string][] {
+export function moduleFields(modules: readonly LoadedModule[], profile: Profile): [name: string, value: string][] {
   return modules.map(({ module }) => {
-    const { name, version, options } = MODULES[module];
+    const { name, options } = MODULES[module];
+    const version = moduleVersionIn(profile, module);
     return ['module', `name=${name},ver=${version},api=1,filters=0,usedby=[],using=[],options=[${options}]`];
   });
 }

@@ -39,6 +39,14 @@ test('MODULE LIST, HELLO, INFO and COMMAND name a module that is on', () => {
   expect(client.cmd('JSON.GET k')).toMatch(/^-ERR unknown command/);
 });
 
+test('under redis-8, the loadable modules have the version of Redis', () => {
+  const client = new TestNode('compat redis-8', 'loadmodule redisearch.so', 'loadmodule rejson.so').connect();
+  for (const line of ['MODULE LIST', 'HELLO'])
+    expect(client.cmd(line).match(/(?<=\nver\r\n:)\d+/g)).toEqual(['1', '80800', '80800']);
+  expect(client.cmd('INFO modules')).toContain('name=search,ver=80800,');
+  expect(client.cmd('INFO modules')).toContain('search_version:8.8.0\r\n');
+});
+
 test('while a module is off, its commands are unknown and the log says how to switch it on', () => {
   const node = new TestNode();
   const client = node.connect();

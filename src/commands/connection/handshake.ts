@@ -95,7 +95,7 @@ function writeHello(reply: ReplyWriter, session: ConnectionSession): void {
     reply.bulkText(node.isReplica ? 'replica' : 'master');
   }
   reply.bulkText('modules');
-  writeModules(reply, node.modules);
+  writeModules(reply, node);
   if (zone === '') return;
   reply.bulkText('availability_zone');
   reply.bulkText(zone);

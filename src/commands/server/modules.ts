@@ -1,22 +1,22 @@
 /** MODULE. The built-in modules are switched on at startup, and native code cannot be loaded. */
-import { describeModuleOff, type LoadedModule, MODULES, moduleOfPath } from '../../base/modules.js';
+import { describeModuleOff, MODULES, moduleOfPath, moduleVersionIn } from '../../base/modules.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import type { Handler } from '../handler.js';
+import type { ConnectionApi, Handler } from '../handler.js';
 
 /** Writes the module list of MODULE LIST and HELLO. */
-export function writeModules(reply: ReplyWriter, modules: readonly LoadedModule[]): void {
+export function writeModules(reply: ReplyWriter, { modules, profile }: ConnectionApi): void {
   reply.arrayHeader(modules.length);
   for (const { module, path, args } of modules) {
     reply.mapHeader(4);
     for (const text of ['name', MODULES[module].name, 'ver']) reply.bulkText(text);
-    reply.integer(MODULES[module].version);
+    reply.integer(moduleVersionIn(profile, module));
     for (const text of ['path', path, 'args']) reply.bulkText(text);
     reply.arrayHeader(args.length);
     for (const arg of args) reply.bulkText(arg);
   }
 }
 
-export const moduleList: Handler = (_request, reply, _db, { node }) => writeModules(reply, node.modules);
+export const moduleList: Handler = (_request, reply, _db, { node }) => writeModules(reply, node);
 
 /** MODULE LOAD path …, MODULE LOADEX path … */
 export const moduleLoad: Handler = (request, reply, _db, { node }) => {

@@ -1,5 +1,5 @@
 /** The sections of Search in INFO. Monitors expect Redis' fields, so those for threads and garbage collection are 0. */
-import { MODULES } from '../../base/modules.js';
+import { moduleVersionIn } from '../../base/modules.js';
 import type { InfoSection } from '../module.js';
 import type { FieldIndex } from './index/field-index.js';
 import type { SearchIndex } from './index/search-index.js';
@@ -73,7 +73,7 @@ export function infoSections(search: Search): InfoSection[] {
   if (!context.engine.profile.searchInfoSections)
     return [section('', { ...counts, used_memory_indexes: search.memoryBytes(), ...dialects(indexes) })];
   const showsAll = Boolean(context.setting('search-_info-on-zero-indexes'));
-  const { version } = MODULES.search;
+  const version = moduleVersionIn(context.engine.profile, 'search');
   const sections = {
     version: { version: [Math.floor(version / 10_000), Math.floor(version / 100) % 100, version % 100].join('.') },
     indexes: {

@@ -29,7 +29,7 @@ interface Section {
   readonly fields: (node: Node) => readonly Field[];
 }
 
-const loadedModuleFields = (node: Node): readonly Field[] => moduleFields(node.modules);
+const loadedModuleFields = (node: Node): readonly Field[] => moduleFields(node.modules, node.profile);
 
 function hotKeyFields({ diagnosis: { hotKeys } }: Node): readonly Field[] {
   if (hotKeys === null) return [];
