@@ -88,6 +88,13 @@ export class AllowedCommands {
     return null;
   }
 
+  /** Applies the rules again, so that they cover the commands that the catalog has got since. */
+  refresh(): void {
+    const rules = [...this.given];
+    this.setAll(this.allowsFutureCommands);
+    for (const [name, allowed] of rules) this.apply(`${allowed ? '+' : '-'}${name}`, true);
+  }
+
   private applyKnown(rule: string, name: string, allowed: boolean): RuleError | null {
     if (name.startsWith('@')) return this.setCategory(name.slice(1), allowed) ? null : RULE_ERRORS.unknown;
     const bar = name.lastIndexOf('|');

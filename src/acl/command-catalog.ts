@@ -44,6 +44,11 @@ export class CommandCatalog {
     return (this.list ??= this.read());
   }
 
+  /** Call this when the server has got more commands. */
+  refresh(): void {
+    this.list = this.names = this.members = null;
+  }
+
   /** Looks up a command by its lower-case name. */
   find(name: string): Command | null {
     this.names ??= new Map(this.commands.filter(({ isHidden }) => !isHidden).map((command) => [command.name, command]));

@@ -112,6 +112,10 @@ export class Selector {
     yield* this.commands.allowedArguments();
   }
 
+  refreshCommands(): void {
+    this.commands.refresh();
+  }
+
   get allowsAll(): boolean {
     return this.allKeys && this.allChannels && this.commands.isAll && this.databases === null;
   }

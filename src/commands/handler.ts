@@ -210,6 +210,8 @@ export interface NodeApi extends ConnectionApi {
   readonly scripting: ScriptingApi;
   readonly diagnosis: HotKeysApi;
   readonly migration: MigrationApi;
+  /** Used by MODULE LOAD. `load` returns the reason for a failure, or null. */
+  readonly runningModules: { load(line: readonly string[], values: ReadonlyMap<string, string>): string | null };
   /** Used by INFO, DEBUG, SAVE and the other server commands. */
   readonly server: ServerApi;
 }

@@ -88,11 +88,11 @@ export interface Command<H = unknown> {
 
 export class CommandTable<H = Handler> {
   /** All commands by ID, including hidden ones. */
-  readonly commands: readonly Command<H>[];
+  commands: readonly Command<H>[];
   /** The commands and subcommands that the profile has. */
-  readonly visible: readonly Command<H>[];
+  visible: readonly Command<H>[];
   /** The visible commands except subcommands. */
-  readonly topLevel: readonly Command[];
+  topLevel: readonly Command[];
   /** The handlers by command ID. Fault injection can replace an entry temporarily. */
   readonly handlers: H[];
 
@@ -104,7 +104,7 @@ export class CommandTable<H = Handler> {
   readonly keyStep: Uint8Array;
   readonly memberArg: Uint8Array;
 
-  private readonly buckets: Int16Array;
+  private buckets: Int16Array;
   private readonly names: Uint8Array;
   private readonly nameLengths: Uint8Array;
   private readonly containers: Int16Array;
@@ -124,8 +124,7 @@ export class CommandTable<H = Handler> {
     modules: readonly ModuleName[] = [],
   ) {
     const commands = commandsOf(groups, profile, modules) as readonly Command<H>[];
-    const columns = COLUMNS.get(commands) ?? new Columns(commands);
-    COLUMNS.set(commands, columns);
+    const columns = columnsOf(commands);
     this.commands = commands;
     this.handlers = columns.handlers.slice() as H[];
     this.containers = columns.containers.slice(); // changed by `rename`
@@ -142,6 +141,16 @@ export class CommandTable<H = Handler> {
     this.nameLengths = columns.nameLengths;
     this.isContainer = columns.isContainer;
     this.masks = columns.masks;
+  }
+
+  /** Shows the commands of more modules. A hidden command already has its ID and its entries in the arrays. */
+  showModules(modules: readonly ModuleName[]): void {
+    this.commands = commandsOf(this.groups, this.profile, modules) as readonly Command<H>[];
+    const { visible, topLevel, buckets, containers } = columnsOf(this.commands);
+    this.visible = visible as readonly Command<H>[];
+    this.topLevel = topLevel;
+    this.buckets = buckets;
+    for (const { id } of visible) if (this.containers[id] !== RENAMED) this.containers[id] = containers[id];
   }
 
   /**
@@ -253,6 +262,11 @@ export class CommandTable<H = Handler> {
 }
 
 const COLUMNS = new WeakMap<readonly Command[], Columns>();
+
+function columnsOf(commands: readonly Command[]): Columns {
+  if (!COLUMNS.has(commands)) COLUMNS.set(commands, new Columns(commands));
+  return COLUMNS.get(commands)!;
+}
 
 /** The arrays of a table. They depend only on the commands, so all nodes in a process share them. */
 class Columns {

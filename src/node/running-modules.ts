@@ -1,13 +1,14 @@
 /** Runs the built-in modules of one node: starts each when it is needed, and gives it its context. */
 import type { ByteLink, LinkEvents } from '../base/host.js';
-import { describeModuleOff, type ModuleName, MODULES } from '../base/modules.js';
+import { describeModuleOff, loadedModules, type ModuleName, MODULES } from '../base/modules.js';
+import { displayText } from '../base/text.js';
 import { type KeyListener, replaceListener } from '../keyspace/key-feed.js';
 import { definitionsOf, moduleOfAux } from '../modules/definitions.js';
 import type { InfoSection, ModuleContext, ModuleInstance } from '../modules/module.js';
 import type { KeyWriter } from '../persistence/key-writer.js';
 import type { AuxRecord } from '../persistence/module-aux.js';
 import { unsupportedWarnings } from './config/unsupported.js';
-import { logModules } from './modules.js';
+import { logModules, moduleRefusal } from './modules.js';
 import type { Node } from './node.js';
 
 const SLICE_MS = 1;
@@ -40,6 +41,32 @@ export class RunningModules {
     this.clusterChanged();
   }
 
+  /**
+   * Implements MODULE LOAD, with the arguments of a `loadmodule` line. The node is then as if it had started with that
+   * line. Returns a line for the log if it fails, or null.
+   */
+  load(line: readonly string[], values: ReadonlyMap<string, string>): string | null {
+    const { config, modules, table, access, clients } = this.node;
+    const refusal = moduleRefusal([...config.modules, line], config.builtinModules);
+    if (refusal !== null) return refusal[0]!;
+    const loaded = loadedModules([line])[0]!;
+    const module = config.builtinModules.find(({ name }) => name === loaded.module);
+    if (module === undefined) return 'This program has no modules';
+    const error = config.addModule(module, line, values);
+    if (error !== null) return error;
+    modules.push(loaded);
+    table.showModules(modules.map((each) => each.module));
+    for (const [from, to] of config.renamedCommands)
+      if (table.byName(Buffer.from(from, 'latin1'))?.module === module.name)
+        table.rename(Buffer.from(from, 'latin1'), Buffer.from(to, 'latin1'));
+    access.refreshCommands();
+    clients.updateAccess();
+    this.node.log('notice', `Module '${MODULES[module.name].name}' loaded from ${displayText(loaded.path)}`);
+    // A module that has kept data while it was off is already running, with other settings.
+    this.instance(module.name).settingsChanged?.();
+    return null;
+  }
+
   private instance(name: ModuleName): ModuleInstance {
     return this.instances.get(name) ?? this.startModule(name);
   }
@@ -57,8 +84,12 @@ export class RunningModules {
       engine,
       host,
       node: this.node,
-      isOn: modules.some(({ module }) => module === name) || MODULES[name].partOf === engine.profile.name,
-      args: modules.find(({ module }) => module === name)?.args ?? [],
+      get isOn() {
+        return modules.some(({ module }) => module === name) || MODULES[name].partOf === engine.profile.name;
+      },
+      get args() {
+        return modules.find(({ module }) => module === name)?.args ?? [];
+      },
       hasHeap: (bytes) => host.process.heap?.canAllocate(bytes) ?? true,
       wallMs: () => clock.at(host.monotonicMs()),
       log: (level, text) => this.node.log(level, text),

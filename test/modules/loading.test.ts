@@ -66,3 +66,59 @@ test('a script can call module commands', () => {
   expect(client.run('EVAL', "return redis.call('BF.MADD', KEYS[1], 'a', 'a')", '1', 'k')).toBe('*2\r\n:1\r\n:0\r\n');
   expect(client.run('EVAL_RO', "return redis.call('BF.ADD', KEYS[1], 'b')", '1', 'k')).toMatch(/^-ERR Write commands/);
 });
+
+const MAY_LOAD = 'enable-module-command yes';
+
+test.each(['redis-7.0', 'redis-8'])(
+  'after MODULE LOAD in %s, a node is as if it had started with the module',
+  (name) => {
+    const conf = [
+      `compat ${name}`,
+      MAY_LOAD,
+      'rename-command FT.TAGVALS ""',
+      'rename-command ECHO ""',
+      'user a on nopass ~* +@all -@dangerous',
+      'user b on nopass ~* -@all +get (~x* +@read -ft.info +ft.explain)',
+    ];
+    const started = new TestNode(...conf, 'loadmodule redisearch.so MINPREFIX 5').connect();
+    const loaded = new TestNode(...conf).connect();
+    expect(loaded.cmd('ACL LIST')).toContain('user b');
+    expect(loaded.cmd('MODULE LOAD redisearch.so MINPREFIX 5')).toBe('+OK\r\n');
+    const lines = [
+      'MODULE LIST',
+      'COMMAND LIST',
+      'CONFIG GET search-*',
+      'ACL CAT',
+      'ACL LIST',
+      'FT.TAGVALS i g',
+      'ECHO x',
+    ];
+    for (const user of ['a', 'b'])
+      for (const command of ['FT.DROPINDEX', 'FT.INFO', 'FT.EXPLAIN', 'FT.SEARCH'])
+        lines.push(`ACL DRYRUN ${user} ${command} i`);
+    for (const line of [...lines, 'FT.CREATE i SCHEMA g TAG']) expect(loaded.cmd(line), line).toBe(started.cmd(line));
+  },
+);
+
+test('a rule against a module that was off applies to a connected client after MODULE LOAD', () => {
+  const client = new TestNode(MAY_LOAD, 'compat redis-8', 'user default on nopass ~* &* +@all -@json').connect();
+  client.cmd('MODULE LOAD rejson.so');
+  expect(client.cmd('JSON.GET k')).toMatch(/^-NOPERM/);
+});
+
+test('MODULE LOADEX sets directives, also those for the start, and changes nothing if it fails', () => {
+  const client = new TestNode(MAY_LOAD).connect();
+  for (const rest of [
+    'CONFIG port 1',
+    'CONFIG search-timeout x',
+    'ARGS TIMEOUT x',
+    'CONFIG search-timeout',
+    'TIMEOUT 1',
+  ])
+    expect(client.cmd(`MODULE LOADEX redisearch.so CONFIG search-min-prefix 7 ${rest}`)).toMatch(/^-ERR Error loading/);
+  expect(client.cmd('MODULE LIST')).toBe('*0\r\n');
+  client.cmd('MODULE LOADEX redisearch.so CONFIG search-no-gc yes CONFIG search-timeout 9 ARGS TIMEOUT 8 WORKERS 3');
+  for (const [name, value] of Object.entries({ NOGC: 'true', TIMEOUT: '9', WORKERS: '3', MINPREFIX: '2' }))
+    expect(client.cmd(`FT.CONFIG GET ${name}`)).toContain(`\n${value}\r`);
+  expect(client.cmd('MODULE LOAD redisearch.so')).toMatch(/^-ERR Error loading/);
+});

@@ -1,5 +1,6 @@
-/** MODULE. The built-in modules are switched on at startup, and native code cannot be loaded. */
-import { describeModuleOff, MODULES, moduleOfPath, moduleVersionIn } from '../../base/modules.js';
+/** MODULE. It switches built-in modules on; native code cannot be loaded. */
+import { MODULES, moduleVersionIn } from '../../base/modules.js';
+import { displayText } from '../../base/text.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { ConnectionApi, Handler } from '../handler.js';
 
@@ -18,14 +19,19 @@ export function writeModules(reply: ReplyWriter, { modules, profile }: Connectio
 
 export const moduleList: Handler = (_request, reply, _db, { node }) => writeModules(reply, node);
 
-/** MODULE LOAD path …, MODULE LOADEX path … */
+/** MODULE LOAD path [arg …], MODULE LOADEX path [CONFIG name value …] [ARGS arg …] */
 export const moduleLoad: Handler = (request, reply, _db, { node }) => {
-  const path = request.text(2);
-  const module = moduleOfPath(path);
-  let reason = 'this server runs no native code';
-  if (node.modules.some((loaded) => loaded.module === module)) reason = 'it is already loaded';
-  else if (module !== null) reason = describeModuleOff('this', module);
-  node.log('warning', `Module ${path} failed to load: ${reason}`);
+  const isExtended = request.is(1, 'loadex');
+  const values = new Map<string, string>();
+  let at = 3;
+  for (; isExtended && at + 2 < request.argc && request.is(at, 'config'); at += 3)
+    values.set(request.text(at + 1), request.text(at + 2));
+  const isValid = !isExtended || at === request.argc || request.is(at++, 'args');
+  const line = [request.text(2)];
+  while (at < request.argc) line.push(request.text(at++));
+  const error = isValid ? node.runningModules.load(line, values) : 'Syntax error in the arguments of MODULE LOADEX';
+  if (error === null) return reply.ok();
+  node.log('warning', displayText(error));
   reply.error('ERR Error loading the extension. Please check the server logs.');
 };
 

@@ -79,6 +79,13 @@ export class Access implements AuthApi {
     });
   }
 
+  /** Extends the users' rules to the commands of a module that has been switched on. */
+  refreshCommands(): void {
+    this.aclContext.catalog.refresh();
+    for (const { root, others } of this.users.all())
+      for (const selector of [root, ...others]) selector.refreshCommands();
+  }
+
   get hasPassword(): boolean {
     return !this.users.default.noPassword;
   }

@@ -12,6 +12,7 @@ import { durabilityConflict } from './durability.js';
 import { describeModuleOff, loadedModules, type LoadedModule, type ModuleName } from '../../base/modules.js';
 import { describeOtherProfile, type Profile, PROFILES } from '../../base/profiles.js';
 import { byteString, decodeText } from '../../base/text.js';
+import type { BuiltinModule } from '../../modules/module.js';
 import { ERRORS } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
 import { checkAnnounced } from './announced.js';
@@ -109,18 +110,42 @@ export class Config extends Fields {
 
   /** Makes the arguments of `loadmodule` the defaults of their directives. `startRefusal` reports invalid ones. */
   applyModuleArguments(): void {
-    for (const { name, defaultsOf, directiveOf, directiveValue } of this.builtinModules ?? []) {
-      const { path, args = [] } = this.loaded(name) ?? {};
-      const defaults = path === undefined ? {} : (defaultsOf?.(this.profile, args, this.cpuCount()) ?? {});
-      for (const [directive, value] of Object.entries(defaults)) this.setModuleDefault(this.find(directive)!, value);
-      for (const [i, argument] of args.entries()) {
-        const directive = directiveOf?.(argument);
-        if (!directive) continue;
-        const value = args[i + 1] ?? '';
-        const error = this.setModuleDefault(this.find(directive)!, directiveValue?.(directive, value) ?? value);
-        if (error !== null) this.moduleArgumentErrors.push(`Module ${path} failed to load: ${argument}: ${error}`);
-      }
+    for (const module of this.builtinModules ?? []) this.moduleArgumentErrors.push(...this.applyArguments(module));
+  }
+
+  private applyArguments({ name, defaultsOf, directiveOf, directiveValue }: BuiltinModule): string[] {
+    const { path, args = [] } = this.loaded(name) ?? {};
+    const defaults = path === undefined ? {} : (defaultsOf?.(this.profile, args, this.cpuCount()) ?? {});
+    for (const [directive, value] of Object.entries(defaults)) this.setModuleDefault(this.find(directive)!, value);
+    return args.flatMap((argument, i) => {
+      const directive = directiveOf?.(argument);
+      if (!directive) return [];
+      const value = args[i + 1] ?? '';
+      const error = this.setModuleDefault(this.find(directive)!, directiveValue?.(directive, value) ?? value);
+      return error === null ? [] : `Module ${path} failed to load: ${argument}: ${error}`;
+    });
+  }
+
+  /** Adds a `loadmodule` line and values for the module's directives. A failure only returns a log line. */
+  addModule(module: BuiltinModule, line: readonly string[], values: ReadonlyMap<string, string>): string | null {
+    const own = [...this.all()].filter((directive) => directive.module === module.name);
+    const before = own.map(({ setting }) => setting.checkpoint());
+    this.modules.push(line);
+    const errors = this.applyArguments(module);
+    for (const [name, value] of values) {
+      const directive = own.find((each) => each === this.find(name) && this.has(each));
+      const taken = directive ? this.set(directive, [value], { inFile: false }) : refused('it has no such directive');
+      if (!taken.ok) errors.push(`Module ${line[0]} failed to load: ${name}: ${taken.error}`);
     }
+    const error = errors[0] ?? module.conflictOf?.((name) => this.find(name)?.setting.field(), null) ?? null;
+    if (error === null) return null;
+    this.modules.pop();
+    this.restore(
+      own.map((directive) => ({ directive })),
+      before,
+    );
+    for (const { name } of own) this.moduleDefaults.delete(name);
+    return error;
   }
 
   private setModuleDefault({ name, setting, field }: Directive, value: string): string | null {
@@ -278,7 +303,7 @@ export class Config extends Fields {
     return null;
   }
 
-  private restore(pairs: readonly Pair[], before: readonly (() => void)[]): void {
+  private restore(pairs: readonly Pick<Pair, 'directive'>[], before: readonly (() => void)[]): void {
     for (const back of before) back();
     for (const { directive } of pairs) Reflect.set(this, directive.field, directive.setting.field());
   }

@@ -41,7 +41,7 @@ export abstract class RespServer<C extends BaseClient, H = ConnectionHandler<C>>
   abstract readonly dispatcher: Dispatcher<C>;
   abstract readonly mode: string;
   readonly profile: Profile;
-  readonly modules: readonly LoadedModule[];
+  readonly modules: LoadedModule[];
   readonly table: CommandTable<H>;
   readonly out: ReplyWriter;
   readonly replyQueue: ReplyQueue;
