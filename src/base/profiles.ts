@@ -313,6 +313,8 @@ const DIFFERENCES = {
   searchRevisedScores:         [false,         false,          true],
   /** In RESP3, a pattern with too many terms is cut short with a warning. Otherwise the query fails. */
   searchWarnsOfExpansions:     [false,         false,          true],
+  /** Before dialect 3, FT.SEARCH sorts a JSON array that is not SORTABLE by its text instead of its first element. */
+  searchSortsArraysAsText:     [false,         false,          true],
   /** FT.EXPLAIN shows INKEYS. */
   searchExplainsKeys:          [false,         false,          true],
   /** FT.SUGDEL deletes a key with its last suggestion, and FT.SUGGET of a missing key is empty instead of nil. */

@@ -48,6 +48,11 @@ export class Columns {
     return this.readers.push(read) - 1;
   }
 
+  /** Adds a column that is not a property. */
+  defineUnnamed(read: FieldReader): number {
+    return this.readers.push(read) - 1;
+  }
+
   /** Finds a property that needs no LOAD. */
   find(name: string): number | undefined {
     if (this.allFields !== undefined && this.definition.on === 'HASH') this.loadFromSchema(name);

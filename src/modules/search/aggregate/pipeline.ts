@@ -33,7 +33,7 @@ export interface PipelineContext extends Pick<ReducerContext, 'random' | 'maxCol
 }
 
 export interface AggregateResult {
-  /** Each row has names and values in turn. */
+  /** Each row has names and values in turn, after the score of WITHSCORES and the key of WITHSORTKEYS. */
   readonly rows: Value[][];
   /**
    * The number of documents, or of groups, that had been read when each row was complete, and at the end. The count in
@@ -55,6 +55,7 @@ export class Pipeline {
   private read = 0;
   private isGrouped = false;
   private sortColumn: number | undefined;
+  private scoreColumn: number | undefined;
 
   /** Throws a `SearchError` if a step names a property that it cannot have. */
   constructor(
@@ -65,7 +66,8 @@ export class Pipeline {
     this.meter = new Meter(context.budget, context.profile);
     this.columns = new Columns(source, context.definition);
     for (const name of source.distanceNames) this.columns.define(name, source.stored(name));
-    if (aggregation.addScores) this.columns.define('__score', () => source.score());
+    if (aggregation.hasScoreProperty) this.columns.define('__score', () => source.score());
+    if (aggregation.withScores) this.scoreColumn = this.columns.defineUnnamed(() => source.score());
     this.rows = this.documents(source, this.columns);
     if (aggregation.addScores) this.append('Scorer', () => this.rows);
     if (aggregation.addScores && context.normalizesScores) this.append('Score Max Normalizer', () => this.rows);
@@ -82,6 +84,7 @@ export class Pipeline {
     for (let row = this.rows(); row !== undefined; row = this.rows()) {
       const fields = this.columns.fieldsOf(row);
       if (this.aggregation.withSortKeys) fields.unshift(row[this.sortColumn ?? -1] ?? null);
+      if (this.aggregation.withScores) fields.unshift(row[this.scoreColumn ?? -1] ?? 0);
       const size = sizeOf(fields);
       this.meter.hold(size);
       bytes += size;
@@ -168,7 +171,7 @@ export class Pipeline {
     });
     this.columns = new Columns(null, context.definition);
     this.isGrouped = true;
-    this.sortColumn = undefined;
+    this.sortColumn = this.scoreColumn = undefined;
     for (const name of [...names, ...reductions.map((reduction) => reduction.name)]) {
       if (this.columns.byName.has(name)) fail(`Property \`${name}\` specified more than once`);
       this.columns.define(name);

@@ -2,13 +2,14 @@
 import { formatScore } from '../../../base/numbers.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { isList, operandOf, toText, type Value } from '../expression/value.js';
-import { simple, writeValue } from '../reply-value.js';
+import { simple, writeDouble, writeValue } from '../reply-value.js';
 import type { AggregateResult } from './pipeline.js';
 
 export interface RowFormat {
   /** FORMAT EXPAND: numbers and JSON values keep their types. */
   readonly expand: boolean;
   readonly noContent: boolean;
+  readonly withScores: boolean;
   readonly withSortKeys: boolean;
   /** The protocols whose count is taken after the last row of a reply, instead of the first. */
   readonly countsAtEnd: readonly number[];
@@ -23,11 +24,12 @@ export function writeRows(
   warnings: readonly string[] = [],
 ): void {
   const { rows, progress } = result;
-  const { expand, noContent, withSortKeys } = format;
+  const { expand, noContent, withScores, withSortKeys } = format;
   const last = format.countsAtEnd.includes(reply.resp) ? end - 1 : start;
   const total = Math.max(0, progress[Math.min(last, rows.length)] - (start === 0 ? 0 : progress[start - 1]));
   const page = rows.slice(start, end);
-  const parts = Number(withSortKeys) + Number(!noContent);
+  const leading = Number(withScores) + Number(withSortKeys);
+  const parts = leading + Number(!noContent);
   const isMap = reply.resp === 3;
   if (isMap) {
     reply.raw(`%5\r\n+attributes\r\n*0\r\n+total_results\r\n:${total}\r\n`);
@@ -39,10 +41,12 @@ export function writeRows(
   }
   for (const row of page) {
     if (isMap) reply.mapHeader(parts + 1);
+    if (withScores && isMap) reply.simple('score');
+    if (withScores) writeDouble(reply, row[0] as number);
     if (withSortKeys && isMap) reply.simple('sortkey');
-    if (withSortKeys) writeValue(reply, sortKeyText(operandOf(row[0])));
+    if (withSortKeys) writeValue(reply, sortKeyText(operandOf(row[leading - 1])));
     if (!noContent && isMap) reply.simple('extra_attributes');
-    if (!noContent) writeFields(reply, withSortKeys ? row.slice(1) : row, expand);
+    if (!noContent) writeFields(reply, leading > 0 ? row.slice(leading) : row, expand);
     if (isMap) reply.raw('+values\r\n*0\r\n');
   }
   if (!isMap) return;

@@ -43,7 +43,10 @@ export type Step =
 
 export interface Aggregation {
   readonly steps: Step[];
+  /** Whether documents are scored: for the property `__score` (ADDSCORES), for the reply (WITHSCORES), or both. */
   addScores: boolean;
+  hasScoreProperty: boolean;
+  withScores: boolean;
   /** Whether an expression may call `matched_terms`. */
   usesTerms: boolean;
   /** Each row of the result starts with the value of its first sort key. */
@@ -65,6 +68,8 @@ export const EMPTY_PAGE_WITH_OFFSET = 'The `offset` of the LIMIT must be 0 when 
 export const createAggregation = (): Aggregation => ({
   steps: [],
   addScores: false,
+  hasScoreProperty: false,
+  withScores: false,
   usesTerms: false,
   withSortKeys: false,
   countsAll: false,
@@ -86,7 +91,7 @@ export function readStep(reader: Arguments, aggregation: Aggregation, search: Se
   else if (reader.accept('GROUPBY')) steps.push(readGroup(reader));
   else if (reader.accept('SORTBY')) readSort(reader, orderStep(steps), aggregation, profile);
   else if (reader.accept('LIMIT')) readLimit(reader, orderStep(steps), search);
-  else if (reader.accept('ADDSCORES')) aggregation.addScores = true;
+  else if (reader.accept('ADDSCORES')) aggregation.addScores = aggregation.hasScoreProperty = true;
   else if (reader.accept('FILTER'))
     steps.push({ kind: 'filter', expression: readExpression(reader, aggregation, profile) });
   else if (reader.accept('APPLY')) {

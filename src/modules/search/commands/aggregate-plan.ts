@@ -30,6 +30,7 @@ export function parseAggregate(search: Search, args: readonly string[]): Aggrega
     if (reader.accept('WITHCURSOR')) plan.cursor = readCursorOptions(reader, search);
     else if (reader.accept('WITHCOUNT')) aggregation.countsAll = search.context.engine.profile.searchAggregateCounts;
     else if (reader.accept('WITHOUTCOUNT')) aggregation.countsAll = false;
+    else if (reader.accept('WITHSCORES')) aggregation.addScores = aggregation.withScores = true;
     else if (reader.accept('WITHSORTKEYS')) aggregation.withSortKeys = true;
     else if (reader.accept('NOCONTENT')) plan.noContent = true;
     else if (SEARCH_ONLY_OPTIONS.includes(reader.peek())) fail(`${reader.peek()} is not supported on FT.AGGREGATE`);
@@ -71,7 +72,8 @@ export function checkRowCount(search: Search, count: number): void {
 
 export function formatOf(search: Search, { query, aggregation, noContent }: AggregatePlan): RowFormat {
   const countsAtEnd = aggregation.countsAll ? [2, 3] : search.context.engine.profile.searchAggregateCounts ? [3] : [];
-  return { expand: query.expand, noContent, withSortKeys: aggregation.withSortKeys, countsAtEnd };
+  const { withScores, withSortKeys } = aggregation;
+  return { expand: query.expand, noContent, withScores, withSortKeys, countsAtEnd };
 }
 
 export function createPipeline(

@@ -44,7 +44,8 @@ function writeEmpty(search: Search, command: string, args: readonly string[], re
   if (command === 'HYBRID') return writeHybridRows(reply, NO_ROWS, [simple(WARNING)], 0);
   const { expand, hasCursor } = layoutOf(search, command, args);
   if (hasCursor) reply.arrayHeader(2);
-  writeRows(reply, NO_ROWS, { expand, noContent: true, withSortKeys: false, countsAtEnd: [] }, 0, 0, [WARNING]);
+  const format = { expand, noContent: true, withScores: false, withSortKeys: false, countsAtEnd: [] };
+  writeRows(reply, NO_ROWS, format, 0, 0, [WARNING]);
   if (hasCursor) reply.integer(0);
 }
 

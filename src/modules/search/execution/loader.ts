@@ -62,11 +62,12 @@ export class Loader {
   sortKey(name: string): ValueReader {
     if (name === '__key') return this.value(name);
     const stored = this.stored(name);
-    if (stored !== undefined || !this.execution.index.reader.isJson) return stored ?? this.first(name);
+    const { reader, context } = this.execution.index;
+    const isArrayText = !this.isMultiValue && context.engine.profile.searchSortsArraysAsText;
+    if (stored !== undefined || !reader.isJson || isArrayText) return stored ?? this.first(name);
     const path = this.pathOf(name);
     return (doc) => {
-      const reader = this.open(doc);
-      const [s] = reader.matches(path, 1);
+      const [s] = this.open(doc).matches(path, 1);
       return s === undefined ? undefined : firstElement(reader, s);
     };
   }

@@ -44,7 +44,8 @@ export function parseSpellcheck(search: Search, index: SearchIndex, args: string
       (mode === 'INCLUDE' ? included : excluded).push(dictionary);
     } else if (reader.accept('FULLSCOREINFO')) showsCounts = true;
     else if (reader.peek() === 'DIALECT' || reader.peek() === 'PARAMS') readQueryOption(reader, options);
-    else fail(`Unknown argument \`${args[reader.at]}\``);
+    // As in Redis, whose documented syntax has words after the dictionary that it never reads.
+    else reader.next();
   }
   return { words: wordsOf(prepareQuery(search, index, options)), distance, included, excluded, showsCounts };
 }

@@ -1,0 +1,39 @@
+import { expect, test } from 'vitest';
+import { startSearch } from './start.js';
+
+const words = (reply: string): string => reply.replaceAll('\r\n', ' ').trim();
+
+test('WITHSCORES puts the score before each row of FT.AGGREGATE, and 0 before a group', () => {
+  const { call, raw } = startSearch('redis-7.0');
+  call('FT.CREATE i SCHEMA t TEXT n NUMERIC SORTABLE');
+  call('HSET a n 2 t', 'oak oak elm');
+  call('HSET b n 1 t', 'oak elm elm');
+  call('HSET c t ash');
+  const aggregate = (steps: string): string => words(raw(`FT.AGGREGATE i oak WITHSCORES ${steps}`));
+  expect(aggregate('WITHSORTKEYS SORTBY 1 @n')).toBe('*7 :2 $3 0.5 $2 #1 *2 $1 n $1 1 $1 1 $2 #2 *2 $1 n $1 2');
+  expect(aggregate('GROUPBY 1 @n')).toBe('*5 :2 $1 0 *2 $1 n $1 2 $1 0 *2 $1 n $1 1');
+  raw('HELLO 3');
+  expect(aggregate('WITHSORTKEYS SORTBY 1 @n')).toContain('*2 %4 +score ,0.5 +sortkey $2 #1 +extra_attributes %1');
+});
+
+test('FT.SPELLCHECK skips an argument that it does not know', () => {
+  const { call, raw } = startSearch('redis-8');
+  call('FT.CREATE i SCHEMA t TEXT');
+  call('FT.DICTADD trees oak');
+  expect(raw('FT.SPELLCHECK i oxx TERMS INCLUDE trees elm DISTANCE 2')).toContain('oak');
+});
+
+test.each([
+  ['redis-8', 2, 'y x'],
+  ['redis-8', 3, 'x y'],
+  ['redis-7.0', 2, 'x y'],
+])('in %s and dialect %i, SORTBY orders the JSON arrays [9] and [10] as %s', (profile, dialect, order) => {
+  const { call, raw } = startSearch(profile);
+  for (const line of [
+    'FT.CREATE j ON JSON SCHEMA $.v AS v NUMERIC',
+    'JSON.SET x $ {"v":[9]}',
+    'JSON.SET y $ {"v":[10]}',
+  ])
+    call(line);
+  expect(raw(`FT.SEARCH j * NOCONTENT SORTBY v DIALECT ${dialect}`).match(/[xy]/g)).toEqual(order.split(' '));
+});
