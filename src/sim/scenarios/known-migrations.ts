@@ -94,7 +94,7 @@ function stalledClaim(stage: Stage): void {
   stage.sim.watchers.push({
     stepped: ({ name }, _event, effects) => {
       if (name === '7005' && effects.some(({ kind }) => kind === 'RoleChanged'))
-        stage.partition([name], 3000, ['7001']);
+        stage.partition(['7003', '7004', '7005', '7006'], 3000, ['7001']);
     },
   });
   replaceTarget(stage, { kind: 'pause', atMs: 0, machine: '7002', forMs: 3000 });
