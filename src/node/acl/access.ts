@@ -181,7 +181,9 @@ export class Access implements AuthApi {
       client.transaction.database = integerAt(request, 1);
     if (reason === null) return null;
     const object =
-      reason === 'command' || aclCheck.deniedIndex === 0 ? aclCheck.command.name : request.text(aclCheck.deniedIndex);
+      reason === 'command' || aclCheck.deniedIndex === 0
+        ? aclCheck.command.shownName
+        : request.text(aclCheck.deniedIndex);
     this.logDenial(client, request, { reason, context, object, user: user.name });
     return reason;
   }

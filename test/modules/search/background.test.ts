@@ -90,7 +90,7 @@ test('a wait ends with an error after search-max-build-wait, a drop or a lost pe
     expect.stringContaining('no such index'),
     "-NOPERM User u has no permissions to run the 'FT.SEARCH' command\r\n",
   ]);
-  expect(other.cmd('ACL LOG')).toMatch(/ft\.search/i);
+  expect(other.cmd('ACL LOG')).toContain('object\r\n$9\r\nFT.SEARCH');
 });
 
 test('a slice of background work creates no error for each waiting query', () => {
@@ -119,6 +119,17 @@ test('a query on old fields waits for expired fields, but not for the scan of FT
   }
   expect([reply, search.scans.size]).toEqual([`*1\r\n:${COUNT - 3}\r\n`, 1]);
   finish();
+});
+
+test('a cursor waits for the new field that its query needs, and loses no row', () => {
+  const { server, client, create } = start();
+  create();
+  const [, id] = client.cmd('FT.AGGREGATE i tea LOAD 1 n WITHCURSOR COUNT 1').match(/:(\d+)\r\n$/);
+  const finish = slowDown(server.host);
+  client.cmd('FT.ALTER i SCHEMA ADD u TEXT');
+  expect(client.cmd(`FT.CURSOR READ i ${id} COUNT ${COUNT}`).length).toBe(0);
+  finish();
+  expect(client.take().match(/\nn\r/g)).toHaveLength(COUNT - 1);
 });
 
 test.each([

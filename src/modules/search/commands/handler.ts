@@ -56,8 +56,7 @@ function execute(call: Call, reply: ReplyWriter, isFirst: boolean): void {
   const { name, flags } = session.node.table.commands[request.command]!;
   const isQuery = QUERY_COMMANDS.has(name);
   const mayBlock = isFirst && !session.inExec && !session.isScript && !session.fromPrimary;
-  // A cursor may have given up rows by the time that its read fails.
-  const mayWait = mayBlock && (flags & FLAG.READONLY) !== 0 && name !== 'ft.cursor';
+  const mayWait = mayBlock && (flags & FLAG.READONLY) !== 0;
   const mark = reply.mark();
   const startedAt = isQuery ? context.host.monotonicMs() : 0;
   search.mayRead = context.keyPermission(request, session, 0);
