@@ -5,8 +5,9 @@
  *    applications       the workloads in applications/workloads.mjs, each profile beside its own server
  *    defaults           redis-benchmark's default tests at depths 16 and 64, beside Valkey
  *    memory             memory per key                    slot-migration   atomic slot migration, beside Valkey
- *    search             indexing, and text, tag and numeric queries on 82,000 × --scale documents;
- *                       queries beside background work on 60,000 × --scale (17 for a million); many indexes
+ *    search             indexing, and text, tag and numeric queries on 82,000 × --scale documents
+ *    search-size        queries beside background work on 60,000 × --scale (17 for a million); 1,000 indexes
+ *    vector-size        2,000 small vector indexes, a FLAT build and narrow HNSW queries, on generated vectors
  *    timeseries         speed, memory and stalls beside RedisTimeSeries
  *    arrays             speed, memory and stalls beside Redis 8.8
  *    vectors            FLAT and HNSW fields of Search    vector-sets      both on 20,000 × --scale embeddings
@@ -158,11 +159,9 @@ const measure = {
   types: (verdicts) => commands(TYPES, 'types ', verdicts),
   modules: (verdicts) =>
     measureModules({ rounds, scale: size.scale, keys: Number(options.keys ?? size.keys) }, verdicts),
-  search: async (verdicts) => [
-    ...(await measureSearch({ rounds, scale: size.scale }, verdicts)),
-    ...(await measureSearchSize(size, verdicts)),
-    ...(await measureVectorSize({ rounds, scale: size.scale }, verdicts)),
-  ],
+  search: (verdicts) => measureSearch({ rounds, scale: size.scale }, verdicts),
+  'search-size': (verdicts) => measureSearchSize(size, verdicts),
+  'vector-size': (verdicts) => measureVectorSize({ rounds, scale: size.scale }, verdicts),
   timeseries: (verdicts) => measureTimeSeries({ rounds, scale: size.scale }, verdicts),
   arrays: (verdicts) => measureArrays({ rounds, scale: size.scale }, verdicts),
   vectors: (verdicts) => measureVectorFields({ rounds, scale: size.scale }, verdicts),

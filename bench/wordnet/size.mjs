@@ -1,5 +1,5 @@
 /**
- * The rows of `--parts search` about background work and many indexes. `--scale 17` runs them with a million documents.
+ * `--parts search-size`: background work and many indexes. `--scale 17` runs them with a million documents.
  * A stall is the slowest PING of a second client while the query runs.
  */
 import { startWithModules } from '../../test/conformance/modules/real-modules.mjs';

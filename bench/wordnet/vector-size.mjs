@@ -1,5 +1,5 @@
 /**
- * The rows of `--parts search` about vectors: many small indexes, building a FLAT index, and narrow HNSW queries.
+ * `--parts vector-size`: many small indexes, building a FLAT index, and narrow HNSW queries.
  * The vectors are generated, so these rows need no embedding model. `--parts vectors` uses real embeddings.
  */
 import { blobOf, times } from '../../test/conformance/vectors/draw.mjs';
