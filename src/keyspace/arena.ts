@@ -356,7 +356,7 @@ export class Arena {
     if (!isShort) return this.refillReserve();
     this.shortCount++;
     this.cls[end] = CLASS_RUN;
-    this.runLen[end] = SEG_PAGES - end;
+    this.runLen[end] = SEG_PAGES - bytes / PAGE_BYTES;
   }
 
   private allocLarge(bytes: number): number {
