@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test, vi } from 'vitest';
+import { AGGREGATORS } from '../../../src/modules/timeseries/query/bucket.js';
 import { Samples } from '../../../src/modules/timeseries/storage/samples.js';
 import { rewriteConfig } from '../../../src/node/config/rewrite.js';
 import { startRefusal } from '../../../src/node/config/unsupported.js';
@@ -197,6 +198,18 @@ test.each([
   const { run } = start(`compat ${profile}`);
   run('TS.CREATE a LABELS g 1; TS.CREATE b LABELS g 1; TS.MADD a 1 7 a 2 nan b 1 nan b 2 nan');
   expect(run(`TS.MRANGE - + FILTER g=1 GROUPBY g REDUCE ${reducer}`)).toBe(`g=1,,${expected}`);
+});
+
+test.each(AGGREGATORS.slice(1))('a reload keeps the open %s bucket of a series that ends with a NaN', (name) => {
+  // The retention hides the number of the first bucket, whose totals are 0. The second one has no number.
+  const results = ['PING', 'DEBUG RELOAD'].map((between) =>
+    start().run(
+      `TS.CREATE a RETENTION 2; TS.CREATE b; TS.CREATERULE a b AGGREGATION ${name} 10; TS.MADD a 1 0 a 8 nan; ` +
+        `${between}; TS.ADD a 12 nan; ${between}; TS.ADD a 25 4; TS.RANGE b - + LATEST`,
+    ),
+  );
+  expect(results[0]).toMatch(/^0,\d/);
+  expect(results[1]).toBe(results[0]);
 });
 
 test('only redis-8 refuses a hexadecimal value', () => {

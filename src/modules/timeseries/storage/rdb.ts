@@ -16,7 +16,7 @@ import {
   readNumbers,
 } from '../../../keyspace/types/modules/module-type.js';
 import { MAX_TEXT_BYTES } from '../../../resp/request.js';
-import { AGGREGATORS, COUNT_NAN, clearTotals, resultOf, SCALE, TOTAL } from '../query/bucket.js';
+import { AGGREGATORS, clearTotals, resultOf, SCALE, TOTAL } from '../query/bucket.js';
 import { isLabel, type Label, type LabelIndex, MAX_LABELS } from './labels.js';
 import { CHUNK_SIZE, IGNORE_TIME, IGNORE_VALUE, POLICY, RETENTION, UNCOMPRESSED } from './layout.js';
 import { loadChunk, saveChunks } from './rdb-chunks.js';
@@ -60,6 +60,24 @@ const RULE_FIELDS: readonly (readonly [aggregators: string, fields: readonly Rul
 const fieldsOf = (aggregator: number): readonly RuleField[] | undefined =>
   RULE_FIELDS.find(([names]) => names.split(' ').includes(AGGREGATORS[aggregator]?.split('.')[0]))?.[1];
 
+/**
+ * These aggregators store no count, but a NaN can open their bucket. The samples do not tell whether it is still empty,
+ * because retention can remove them. So an empty bucket is saved with a total that no samples can produce.
+ */
+const EMPTY_MARKS: Readonly<Record<string, readonly [total: number, mark: number] | undefined>> = {
+  min: [TOTAL.MIN, Number.POSITIVE_INFINITY],
+  max: [TOTAL.MAX, Number.NEGATIVE_INFINITY],
+  range: [TOTAL.MAX, Number.NEGATIVE_INFINITY],
+  sum: [TOTAL.SUM, -0],
+  first: [TOTAL.FIRST, Number.NaN],
+  last: [TOTAL.LAST, Number.NaN],
+};
+
+function hasEmptyMark(rule: Struct): boolean {
+  const entry = EMPTY_MARKS[AGGREGATORS[bucketingOf(rule).aggregator]];
+  return entry !== undefined && Object.is(rule.get(entry[0]), entry[1]);
+}
+
 const saveText = (out: ModuleOutput, text: string): void => out.string(Buffer.from(text, 'latin1'));
 
 export function saveSeries(series: Series, index: LabelIndex, out: ModuleOutput): ModuleSaver {
@@ -91,9 +109,10 @@ function saveRule(rule: Struct, out: ModuleOutput): void {
   for (const n of [duration, alignment, aggregator]) out.unsigned(n);
   if (rule.get(OPEN_UNTIL) === 0) out.unsigned64(-1, -1);
   else out.unsigned(openedAt(rule));
+  const mark = rule.get(OPEN_UNTIL) !== 0 && isEmpty(rule) ? EMPTY_MARKS[AGGREGATORS[aggregator]] : undefined;
   for (const [tag, source] of fieldsOf(aggregator)!) {
     const value = typeof source === 'number' ? rule.get(source) : source(rule);
-    if (tag === D) out.double(value);
+    if (tag === D) out.double(source === mark?.[0] ? mark[1] : value);
     else out.unsigned(value);
   }
 }
@@ -112,10 +131,6 @@ export function* loadSeries(series: Series, index: LabelIndex, input: ModuleInpu
   for (let i = 0; i < ruleCount; i++) if (!(yield* loadRule(series, input))) return false;
   const [chunkCount] = yield* readNumbers(input, U);
   for (let i = 0; i < chunkCount; i++) if (!(yield* loadChunk(series, input))) return false;
-  // Some aggregators store no count, and a NaN can have opened their bucket.
-  if (Number.isNaN(series.lastValue))
-    for (const rule of rulesOf(series))
-      if (bucketingOf(rule).aggregator < COUNT_NAN && series.after(openedAt(rule) - 1) === null) clearTotals(rule);
   return true;
 }
 
@@ -163,6 +178,7 @@ function* loadRule(series: Series, input: ModuleInput): ModuleLoader {
   rule.set(TOTAL.COUNT, 1); // for the aggregators that store no count
   for (const [i, [tag, source]] of fields.entries())
     if (typeof source === 'number') rule.set(source, tag === U ? Math.min(values[i], MAX_TIME) : values[i]);
+  if (hasEmptyMark(rule)) clearTotals(rule);
   if (AGGREGATORS[aggregator] !== 'avg') return true;
   const [value, count, isMean] = values;
   rule.set(TOTAL.SUM, isMean ? Number.POSITIVE_INFINITY : value);
