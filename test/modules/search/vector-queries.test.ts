@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { parseCreate } from '../../../src/modules/search/schema/create.js';
+import { mOf } from '../../../src/modules/search/vector/options.js';
 import { startSearch } from './start.js';
 
 /** One byte for each vector, so that a letter is a vector. */
@@ -105,4 +107,13 @@ test('small indexes share the memory of their vectors, and a dropped one leaves 
   ]);
   call('FLUSHALL');
   expect(segment.arrays.size).toBe(0);
+});
+
+test('an SVS-VAMANA field is not stored with an M of 1, which crashes RediSearch', () => {
+  const storedM = (degree: number) => {
+    const options = `TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2 GRAPH_MAX_DEGREE ${degree}`;
+    const definition = parseCreate(`FT.CREATE i SCHEMA v VECTOR SVS-VAMANA 8 ${options}`.split(' '));
+    return definition.fields.map((field) => field.type === 'VECTOR' && mOf(field.vector));
+  };
+  expect([1, 2, 5].flatMap(storedM)).toEqual([2, 2, 3]);
 });

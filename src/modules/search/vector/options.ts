@@ -26,9 +26,12 @@ interface SvsOptions {
   readonly reduce?: number;
 }
 
+/** RediSearch 2.10 crashes after loading a file with an M of 1. */
+const MIN_DERIVED_M = 2;
+
 /** The M of a field's graph. A node of the bottom layer has up to twice as many links. */
 export const mOf = ({ m, maxDegree }: VectorOptions): number =>
-  maxDegree === undefined ? m : Math.ceil(maxDegree / 2);
+  maxDegree === undefined ? m : Math.max(MIN_DERIVED_M, Math.ceil(maxDegree / 2));
 
 const DEFAULT_MAX_DEGREE = 32;
 const MIN_TRAINING_THRESHOLD = 1024;
