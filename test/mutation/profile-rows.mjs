@@ -18,6 +18,17 @@ export const TESTS = [
   'modules/json/fpha',
   'commands/streams/newer-profiles',
   'acl/modules',
+  'modules/search/search-8',
+  'modules/search/error-texts',
+  'modules/search/definitions',
+  'modules/search/aggregate',
+  'modules/search/hybrid',
+  'modules/search/profile',
+  'modules/search/vector-queries',
+  'modules/search/options',
+  'modules/search/arguments',
+  'modules/timeseries/timeseries',
+  'modules/loading',
   'node/field-ttls',
   'node/replication/limits',
   'sentinel/commands',
@@ -59,7 +70,7 @@ export async function differingCells() {
   const { PROFILES, DEFAULT_PROFILE } = await importSource('base/profiles.ts');
   const { clusterRulesOf } = await importSource('gossip/rules.ts');
   const cells = Object.entries(DEFAULT_PROFILE).flatMap(([row, old]) =>
-    Object.values(PROFILES).flatMap((profile) => (profile[row] === old ? [] : [[row, profile.name]])),
+    Object.values(PROFILES).flatMap((profile) => (Object.is(profile[row], old) ? [] : [[row, profile.name]])),
   );
   return [...cells, ...Object.keys(clusterRulesOf(DEFAULT_PROFILE)).map((rule) => [rule, CLUSTER_COLUMN])];
 }

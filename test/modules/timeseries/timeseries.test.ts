@@ -212,6 +212,11 @@ test.each(AGGREGATORS.slice(1))('a reload keeps the open %s bucket of a series t
   expect(results[1]).toBe(results[0]);
 });
 
+test('only redis-8 shows the default duplicate policy in TS.INFO', () => {
+  expect(start('compat redis-8').run('TS.CREATE k; TS.INFO k')).toContain('duplicatePolicy,block,');
+  expect(start().run('TS.CREATE k; TS.INFO k')).toContain('duplicatePolicy,,');
+});
+
 test('only redis-8 refuses a hexadecimal value', () => {
   expect(start('compat redis-8').run('TS.ADD k 1 0x2A')).toMatch(/invalid value/);
   expect(start().run('TS.ADD k 1 0x2A; TS.GET k')).toBe('1,42');
