@@ -68,7 +68,9 @@ export function argumentNames(args: readonly string[]): number[] {
 
 export const takesValue = (argument: string): boolean => directiveOf(argument) !== null || isPasswordArgument(argument);
 
+/** As in RedisTimeSeries, COMPACTION_POLICY may lack its value if it is the only argument. */
 export function argumentError(args: readonly string[]): string | null {
   const last = args.length - 1;
+  if (last === 0 && directiveOf(args[0]) === 'ts-compaction-policy') return null;
   return argumentNames(args).includes(last) && takesValue(args[last]) ? `${args[last]} needs a value` : null;
 }

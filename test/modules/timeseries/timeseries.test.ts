@@ -235,7 +235,9 @@ test('a rule finds the last number without decoding the NaNs after it', () => {
 
 test('an invalid argument of loadmodule prevents the start', () => {
   expect(startRefusal(new TestNode(`${ON} RETENTION_POLICY 1h`).node.config)?.[0]).toContain('RETENTION_POLICY');
-  expect(startRefusal(new TestNode(`${ON} COMPACTION_POLICY`).node.config)?.[0]).toContain('needs a value');
+  const refusalOf = (args: string) => startRefusal(new TestNode(`${ON} ${args}`).node.config);
+  expect(refusalOf('ENCODING compressed COMPACTION_POLICY')?.[0]).toContain('needs a value');
+  expect(refusalOf('COMPACTION_POLICY')).toBeNull();
 });
 
 test('ts-compaction-policy takes countAll', () => {
