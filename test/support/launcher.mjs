@@ -7,7 +7,8 @@
  * process exits are killed by pid.
  */
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve as resolvePath } from 'node:path';
 import { Client } from './client.mjs';
@@ -110,7 +111,8 @@ export class Server {
     await this.#exited;
     clearTimeout(timer);
     running.delete(this);
-    if (this.#options.dir === undefined) rmSync(this.dir, { recursive: true, force: true, maxRetries: 10 });
+    // A forked child can still create a file. Unlike `rmSync`, `rm` lists the directory again when it retries.
+    if (this.#options.dir === undefined) await rm(this.dir, { recursive: true, force: true, maxRetries: 10 });
   }
 }
 

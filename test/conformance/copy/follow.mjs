@@ -38,6 +38,14 @@ const startFollower = () => startCli(['copy', source.address, target.address, '-
 let follower = startFollower();
 process.once('exit', () => follower.child.kill('SIGKILL'));
 
+/** A copy that loses a node while it makes its plan exits, so no fault may come before its first key. */
+async function awaitFirstKey() {
+  const [from, to] = [source, target].map((side) => side.connect().on('error', () => {}));
+  const starts = String(await from.incr('starts'));
+  await until(async () => (await to.get('starts')) === starts, { timeoutMs: 60_000 });
+  for (const client of [from, to]) client.disconnect();
+}
+
 async function withRole(side, role) {
   const roles = await Promise.all(side.servers.map((server) => ask(server, 'ROLE')));
   return side.servers.filter((_, i) => roles[i][0] === role);
@@ -75,6 +83,7 @@ const FAULTS = {
     follower.child.kill('SIGKILL');
     await follower.ended;
     follower = startFollower();
+    await awaitFirstKey();
   },
   'cut links': async (side) => {
     for (const server of await withRole(side, 'master'))
@@ -139,6 +148,7 @@ async function readSide(side) {
 }
 
 await Promise.all([source, target].map(settle));
+await awaitFirstKey();
 let [passed, failed] = [0, 0];
 for (let round = 1; round <= Number(options.rounds) && failed === 0; round++) {
   const [name, fault] = pick(Object.entries(FAULTS));
