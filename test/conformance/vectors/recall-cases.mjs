@@ -65,7 +65,7 @@ function isDistinct({ distribution, metric, m, order }) {
   return metric !== 'COSINE' || !/longer|lengths|far/.test(distribution);
 }
 
-/** From 64 dimensions on, the graph is built from an 8-bit copy. The cases take turns with and without it. */
+/** From 64 dimensions on, the graph is built from an 8-bit copy. The cases alternate between fewer and more. */
 export const CASES = Object.keys(DISTRIBUTIONS)
   .flatMap((distribution) => Object.keys(DISTANCES).map((metric) => ({ distribution, metric })))
   .flatMap((row) => [16, 4, 2].flatMap((m) => Object.keys(ORDERS).map((order) => ({ ...row, m, order }))))
