@@ -222,14 +222,17 @@ test('only redis-8 refuses a hexadecimal value', () => {
   expect(start().run('TS.ADD k 1 0x2A; TS.GET k')).toBe('1,42');
 });
 
-test('a rule finds the last number without decoding the NaNs after it', () => {
+test.each([
+  ['sum', 3],
+  ['twa', 8],
+])('a %s rule finds the last number without decoding the NaNs after it', (name, limit) => {
   const { run } = start('ts-chunk-size-bytes 48');
   run(
-    `${RULE.replace('sum', 'twa')}; TS.ADD a 1 7; TS.MADD ${Array.from({ length: 2000 }, (_, i) => `a ${i + 2} nan`).join(' ')}`,
+    `${RULE.replace('sum', name)}; TS.ADD a 1 7; TS.MADD ${Array.from({ length: 2000 }, (_, i) => `a ${i + 2} nan`).join(' ')}`,
   );
   const reversals = vi.spyOn(Samples.prototype, 'reverse');
   expect(run('TS.ADD a 2001 1 ON_DUPLICATE LAST; TS.ADD a 2002 nan; TS.DEL a 2001 2001; TS.GET b LATEST')).toBe('0,7');
-  expect(reversals.mock.calls.length).toBeLessThan(8);
+  expect(reversals.mock.calls.length).toBeLessThan(limit);
   reversals.mockRestore();
 });
 
