@@ -27,6 +27,7 @@ export const ALLOWANCES = {
   'stranded-shard':        'durable shards left without a listed copy or a majority',
   'durable-takeover':      'durable clusters in which TAKEOVER was allowed to lose writes',
   'kept-keys':             'keys that a follower kept because it could not know who wrote them',
+  'unreported-cutover':    'reruns that needed --accept-loss because the copy was killed right after it had verified',
   'shifted-expiry':        'expiry times that MIGRATE shifted in the target of a copy',
 } as const;
 

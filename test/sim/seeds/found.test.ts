@@ -29,3 +29,4 @@ testSeed('search', 30_806, ['search', 'expiry', 'follower']);
 testSeed('search', 40_046, ['proxy', 'search']);
 testSeed('search', 130_011, ['search', 'newcomer']);
 testSeed('search', 1_012_032_285, ['search']);
+testSeed('copy', 1_500_001_787);

@@ -11,6 +11,7 @@
  */
 import { PROFILE_NAMES, type ProfileName } from '../../../base/profiles.js';
 import { STAGING, TARGET_COMMANDS } from '../../../copy/commands.js';
+import { parseState } from '../../../copy/follow-state.js';
 import { Random } from '../../../sim/random.js';
 import type { Run, SeededSimulation } from '../../../sim/seeded/runner.js';
 import { DATA_FAULTS, EVICTING, failOver, type Fault, FAULT_MS, SERVER_FAULTS } from './faults.js';
@@ -220,10 +221,15 @@ function supervise(world: World, command: Command): void {
   const { end } = world.run;
   if (end === null || end.isSuccess) return;
   const message = end.error?.message ?? end.outcome;
-  const hasLostSource = message.includes('restarted without its data');
+  // The simulated clients switch only after exit code 0, so the user follows the advice of this refusal.
+  const isUnusedCutover =
+    world.wasKilledWhenVerified &&
+    message.includes('has been verified') &&
+    world.sim.allowances.use('unreported-cutover', world.run);
+  const acceptsLoss = isUnusedCutover || message.includes('restarted without its data');
   const isExplained =
-    hasLostSource || world.wasInterrupted || /^different$|evicted|OOM|Every primary and replica/.test(message);
-  if (isExplained && world.faults > 0) world.start({ ...command, acceptsLoss: hasLostSource });
+    acceptsLoss || world.wasInterrupted || /^different$|evicted|OOM|Every primary and replica/.test(message);
+  if (isExplained && world.faults > 0) world.start({ ...command, acceptsLoss });
   else world.sim.violate(GUARANTEES.survives, `it has ended with: ${message}`);
 }
 
@@ -234,6 +240,7 @@ function restarting(command: Command, downMs: (random: Random) => number, losesP
     run.process.kill();
     if (losesPower) world.disk.losePower();
     world.hasLostPower ||= losesPower;
+    world.wasKilledWhenVerified = (parseState(run.process.load() ?? '')?.verifiedMarks.length ?? 0) > 0;
     world.isToolDown = true;
     world.sim.clock.after(downMs(random), () => {
       world.isToolDown = false;

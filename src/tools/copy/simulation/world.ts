@@ -109,6 +109,8 @@ export class World {
   /** True if the tool has been given an address of the source as its target. */
   private isMisdirected = false;
   hasLostPower = false;
+  /** True if the last kill came after the tool had recorded a verified cutover, and before it could report that. */
+  wasKilledWhenVerified = false;
   hasReportedKeptKeys = false;
   /** What the comparison of the latest cutover has found. */
   differences: Comparison['differences'] = [];
