@@ -3,6 +3,7 @@ import { TAGS } from '../clients/ledger.js';
 import { isSuccess, type Outcome, Requester } from '../clients/requester.js';
 import { Random } from '../random.js';
 import type { Simulation } from '../simulation/simulation.js';
+import type { AcknowledgedDrops } from './drops.js';
 import { INDEX, INVARIANTS, isReadable } from './invariants.js';
 
 export const USED_TAGS = TAGS.slice(0, 8);
@@ -16,8 +17,6 @@ const SAMPLE_MS = 50;
 export class SearchClient {
   readonly name: string;
   readonly counts = { answered: 0, failed: 0, changes: 0 };
-  /** The indexes whose FT.DROPINDEX was acknowledged. Their names are not used again. */
-  readonly dropped: string[] = [];
   changesDefinitions = true;
   isStopped = false;
   private readonly random: Random;
@@ -28,6 +27,8 @@ export class SearchClient {
   constructor(
     private readonly sim: Simulation,
     index: number,
+    /** The name of a dropped index is not used again. */
+    private readonly drops: AcknowledgedDrops,
   ) {
     this.name = `search-client-${index + 1}`;
     this.requester = new Requester(sim, this.name, `10.0.9.${index + 31}`);
@@ -81,7 +82,7 @@ export class SearchClient {
       const isDone = isSuccess(reply);
       if (isDone) this.counts.changes++;
       if (isDone && line === own) {
-        if (created !== null) this.dropped.push(created);
+        if (created !== null) this.drops.add(created);
         this.created = created === null ? name : null;
       }
       this.work();

@@ -9,6 +9,7 @@ import type { Counts } from '../seeded/runner.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation, Watcher } from '../simulation/simulation.js';
 import { CREATE, KEPT_KEYS, SearchClient, USED_TAGS } from './client.js';
+import { AcknowledgedDrops } from './drops.js';
 import { checkRebuilt, describeDivergence, INVARIANTS, ownsSlots, STANDING_INDEX, searchOf } from './invariants.js';
 import { DroppedDocuments, TemporaryIndex } from './lifetimes.js';
 
@@ -23,6 +24,7 @@ export class SearchWorkload implements Workload, Watcher {
   private readonly sim: Simulation;
   private readonly random: Random;
   private readonly clients: readonly [SearchClient, SearchClient];
+  private readonly drops: AcknowledgedDrops;
   private readonly temporary: TemporaryIndex;
   private readonly dropped: DroppedDocuments;
   /** The machines that have owned slots without a break since the standing index was created. */
@@ -31,7 +33,8 @@ export class SearchWorkload implements Workload, Watcher {
   constructor(private readonly cluster: ClusterUnderTest) {
     const sim = (this.sim = cluster.run.sim);
     this.random = new Random(sim.seed, 70);
-    this.clients = [new SearchClient(sim, 0), new SearchClient(sim, 1)];
+    this.drops = new AcknowledgedDrops(sim, cluster.isDurable);
+    this.clients = [new SearchClient(sim, 0, this.drops), new SearchClient(sim, 1, this.drops)];
     this.hosts = this.clients.map(({ name }) => name);
     this.temporary = new TemporaryIndex(sim);
     this.dropped = new DroppedDocuments(cluster);
@@ -97,9 +100,10 @@ export class SearchWorkload implements Workload, Watcher {
   check(): void {
     const { sim, clients } = this;
     sim.pass(DRAIN_MS);
-    const dropped = clients.flatMap((client) => client.dropped);
+    const dropped = this.drops.binding;
     if (!sim.passUntil(() => describeDivergence(sim, dropped) === null, RECOVERY_MS))
       sim.violate(INVARIANTS.definitions, describeDivergence(sim, dropped) ?? '');
+    this.drops.countLosses();
     for (const machine of sim.running) checkRebuilt(sim, machine);
     this.dropped.check();
     const [client] = clients;

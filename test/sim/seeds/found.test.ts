@@ -30,3 +30,4 @@ testSeed('search', 40_046, ['proxy', 'search']);
 testSeed('search', 130_011, ['search', 'newcomer']);
 testSeed('search', 1_012_032_285, ['search']);
 testSeed('copy', 1_500_001_787);
+testSeed('search', 1_600_000_137, ['search', 'users']);

@@ -1,0 +1,48 @@
+/**
+ * The indexes whose FT.DROPINDEX was acknowledged. A drop is a write on every primary, so it is lost like any other
+ * write if each of them restarts from an older file or is replaced. One primary that keeps it is enough.
+ */
+import type { Node } from '../../node/node.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Simulation, Watcher } from '../simulation/simulation.js';
+import { ownsSlots, searchOf } from './invariants.js';
+
+export class AcknowledgedDrops implements Watcher {
+  /** For each index, the primaries that cannot have lost its drop. */
+  private readonly keepers = new Map<string, Set<Machine>>();
+
+  constructor(
+    private readonly sim: Simulation,
+    isDurable: boolean,
+  ) {
+    // A durable cluster keeps every acknowledged write.
+    if (!isDurable) sim.watchers.push(this);
+  }
+
+  add(index: string): void {
+    this.keepers.set(index, new Set(this.sim.running.filter(({ node }) => ownsSlots(node!))));
+  }
+
+  booted(machine: Machine, { config }: Node): void {
+    if (!config.appendonly || config.appendfsync !== 'always') this.forget(machine);
+  }
+
+  ran(machine: Machine): void {
+    if (machine.node !== null && !ownsSlots(machine.node)) this.forget(machine);
+  }
+
+  /** The indexes that must not exist. */
+  get binding(): string[] {
+    return [...this.keepers].flatMap(([index, keepers]) => (keepers.size > 0 ? index : []));
+  }
+
+  countLosses(): void {
+    for (const [index, keepers] of this.keepers)
+      if (keepers.size === 0 && this.sim.running.some(({ node }) => searchOf(node!).catalog.indexes.has(index)))
+        this.sim.allowances.use('lost-drop', index);
+  }
+
+  private forget(machine: Machine): void {
+    for (const keepers of this.keepers.values()) keepers.delete(machine);
+  }
+}
