@@ -249,7 +249,7 @@ export const PARTS = [
     ci: [40, '--only passwords,terminals,guide,pitfalls'],
   }),
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs'), {
-    ci: [22, '--only {bullmq,redlock,rq|cluster}'],
+    ci: [22, '--only {bullmq,redlock,rq|cluster|check-commands,check-jobs}'],
   }),
   part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
     ci: [49, '--only slice'],

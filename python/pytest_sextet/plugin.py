@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import re
+import warnings
 from collections.abc import Iterator
 from typing import Any
 
@@ -13,6 +14,7 @@ from .bridge import Bridge, SextetError
 from .handles import Cluster, Server
 
 BRIDGE = pytest.StashKey[Bridge]()
+SERVER = pytest.StashKey[Server]()
 KINDS = {"server": (Server, "startServer"), "cluster": (Cluster, "startCluster")}
 CLUSTER_DEFAULTS = {"primaries": 3, "replicas": 1, "proxy": False, "durability": "async"}
 
@@ -32,6 +34,29 @@ def pytest_runtest_makereport(item: pytest.Item):
         lines = bridge.call(None, "takeLog")
         if lines and report.failed:
             report.sections.append(("Captured sextet log", _with_options("\n".join(lines))))
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_call(item: pytest.Item) -> None:
+    """Runs after a test has passed, so that a finding is a failure of the test and not an error of its teardown."""
+    if SERVER in item.stash:
+        _report_cluster_check(item.stash[SERVER])
+
+
+def _report_cluster_check(server: Server) -> None:
+    """Fails with the errors that check_cluster has found since the previous call. Notes alone are a warning."""
+    try:
+        verdict = server._call("takeClusterVerdict")
+    except SextetError as error:
+        if error.code == "NOT_RUNNING":  # the fixture's reset reports this
+            return
+        raise
+    if verdict is None:
+        return
+    text = re.sub(r"checkCluster: { accept: (.*) }$", r'check_cluster={"accept": \1}', verdict["text"])
+    if verdict["hasErrors"]:
+        pytest.fail(text, pytrace=False)
+    warnings.warn(text, pytest.PytestWarning, stacklevel=1)
 
 
 def _with_options(log: str) -> str:
@@ -61,8 +86,10 @@ def _start(bridge: Bridge, kind: str, options: dict[str, Any]):
     __tracebackhide__ = True
     if "isolation" in options:
         raise SextetError("There is no option 'isolation': the servers run in a child process", "INVALID_OPTION")
+    options = {"checkCluster" if name == "check_cluster" else name: value for name, value in options.items()}
     if kind == "cluster":
         options = {**CLUSTER_DEFAULTS, **options}
+        options.pop("checkCluster", None)  # the options are also the server's, and a cluster refuses such commands
     else:
         options = {name: value for name, value in options.items() if name not in CLUSTER_DEFAULTS}
     handle, function = KINDS[kind]
@@ -74,6 +101,7 @@ def sextet_session_server(_sextet_bridge: Bridge, sextet_options: dict[str, Any]
     """The shared server, for fixtures with a wider scope than one test. What they write is not reset."""
     with _start(_sextet_bridge, "server", sextet_options) as server:
         yield server
+        _report_cluster_check(server)
 
 
 @pytest.fixture(scope="session")
@@ -118,7 +146,9 @@ def sextet_server(request, _sextet_bridge, sextet_options, monkeypatch) -> Itera
         monkeypatch.delenv("REDIS_PASSWORD", raising=False)  # an inherited one belongs to another server
         for name, value in server.environment.items():
             monkeypatch.setenv(name, value)
+        request.node.stash[SERVER] = server
         yield server
+        _report_cluster_check(server)
 
 
 @pytest.fixture

@@ -126,6 +126,31 @@ def test_wider_fixtures_keep_their_data_and_failures_show_hints(pytester):
     )
 
 
+def test_check_cluster_fails_only_the_test_that_crosses_slots_under_xdist(pytester: pytest.Pytester) -> None:
+    pytester.makepyfile("""
+        import pytest
+
+        @pytest.fixture(scope="session")
+        def sextet_options():
+            return {"check_cluster": True}
+
+        def test_unsafe(sextet_client):
+            sextet_client.mget("user:1", "user:2")
+
+        def test_note(sextet_client):
+            sextet_client.keys()
+
+        @pytest.mark.sextet(check_cluster={"accept": ["cross-slot MGET"]}, primaries=1, replicas=0)
+        def test_accepted(sextet_client, sextet_cluster):
+            sextet_client.mget("user:1", "user:2")
+    """)
+    result = pytester.runpytest_subprocess("-n", "1")
+    result.assert_outcomes(passed=2, failed=1)
+    result.stdout.fnmatch_lines(
+        ["*_ test_unsafe _*", "error: cross-slot MGET user:*", '*check_cluster={"accept":*', "*note: one-node KEYS*"]
+    )
+
+
 def test_servers_end_when_pytest_is_killed(pytester):
     pytester.makepyfile("""
         import os, pathlib

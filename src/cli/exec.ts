@@ -8,6 +8,7 @@ import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import spawn from 'cross-spawn';
 import { isCode } from '../tools/cluster-directory.js';
+import { reportClusterCheck, validateClusterCheck } from './exec/cluster-check.js';
 import { closeAll, startDeployments } from './exec/deployments.js';
 import { withDevServer } from './exec/development.js';
 import { EXEC_OPTIONS, type ExecOptions } from './exec/options.js';
@@ -28,6 +29,7 @@ export const execCommand: Subcommand<typeof EXEC_OPTIONS> = {
   options: EXEC_OPTIONS,
   examples: [
     'exec -- pytest',
+    'exec --check-cluster -- npm test',
     'exec --cluster --replicas 1 -- go test ./...',
     'exec --compat redis-8 --modules all -- mvn test',
     'exec --standalone --cluster --sentinel --clock manual -- cargo test',
@@ -42,6 +44,7 @@ const EXIT = { notExecutable: 126, notFound: 127, signalBase: 128 };
 async function runExec(options: ExecOptions, terminal: Terminal, root: string): Promise<number> {
   const [program, ...args] = options.args;
   if (!program) throw new UsageError('expected a command to run, such as "sextet exec -- pytest"');
+  validateClusterCheck(options);
   if (options.dir !== null)
     return withDevServer(options, terminal, root, (variables) => runChild(program, args, variables, terminal));
   const deployments = await startDeployments(options, terminal, root);
@@ -50,7 +53,9 @@ async function runExec(options: ExecOptions, terminal: Terminal, root: string): 
   try {
     const caFile = tlsDir && join(tlsDir, 'ca.crt');
     if (tls && caFile) writeFileSync(caFile, tls.ca);
-    return await runChild(program, args, execVariables(deployments, options, caFile), terminal);
+    const code = await runChild(program, args, execVariables(deployments, options, caFile), terminal);
+    const checkCode = options.checkCluster ? reportClusterCheck(deployments[0]!, options, terminal) : 0;
+    return code || checkCode;
   } finally {
     if (tlsDir) rmSync(tlsDir, { recursive: true, force: true });
     await closeAll(deployments);

@@ -21,6 +21,7 @@ export const ALERT = {
   tracked: 256, // a client uses CLIENT TRACKING
   slotStats: 512, // cluster-slot-stats-enabled
   sampled: 16_384, // cluster-compatibility-sample-ratio
+  inspected: 32_768, // the cluster check of an embedded server
   heap: 4096, // the JavaScript heap is nearly full
 } as const;
 
@@ -70,7 +71,7 @@ export interface CommandChecks<S extends Session> extends ConnectionChecks<S> {
   suspend(request: Request, session: S, mark: number): void;
   /** Sends a command to MONITOR clients after its reply is written. */
   feedMonitors(request: Request, session: S): void;
-  /** Called after a command's reply is written, if `ALERT.monitored` or `ALERT.tracked` is set. */
+  /** Called after a command's reply is written, if `ALERT.monitored`, `tracked`, `sampled` or `inspected` is set. */
   afterCommand(request: Request, session: S): void;
   /** Evicts keys from the tracking table if it is over its limit. */
   limitTracking(session: S): void;

@@ -37,7 +37,7 @@ const LONG_MICROS = 500;
 /** Alerts that do not force ordinary clients off the fast path. */
 const FAST_PATH_ALERTS = ALERT.replicas | ALERT.timeEach;
 /** The ALERT bits that require the `afterCommand` hook. AFTER_REQUEST holds those that require `afterRequest`. */
-const AFTER_COMMAND = ALERT.monitored | ALERT.tracked | ALERT.sampled;
+const AFTER_COMMAND = ALERT.monitored | ALERT.tracked | ALERT.sampled | ALERT.inspected;
 const AFTER_REQUEST = ALERT.ready | ALERT.tracked | ALERT.sampled;
 
 export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {

@@ -69,6 +69,7 @@ const SERVER_RULES: Rules<ServerOptions> = {
   port:      PORT,
   seed:      FUNCTION,
   rest:      REST,
+  checkCluster: either(BOOLEAN, OBJECT),
 };
 
 // biome-ignore format: a table
@@ -109,6 +110,10 @@ const DIRECTIVE_VALUE = rule('a string, a number or a boolean', (value) =>
 
 export function checkServerOptions(options: ServerOptions): void {
   checkStartOptions('startServer', options, SERVER_RULES);
+  const { checkCluster, isolation } = options;
+  if (typeof checkCluster === 'object') checkOptions('startServer', checkCluster, { accept: arrayOf(TEXT) });
+  if (checkCluster && isolation === 'process')
+    throw invalidOption("The option 'checkCluster' is not supported with isolation: 'process'");
 }
 
 export function checkClusterOptions(options: ClusterOptions): void {

@@ -149,6 +149,14 @@ export interface ServerOptions extends CommonOptions {
    * @default false
    */
   readonly rest?: boolean | RestOptions;
+  /**
+   * Reports the commands of clients that would fail on a cluster. A fixture fails the test that sent them; otherwise
+   * `close()` rejects with the report. `accept` lists known findings, such as `'cross-slot MGET user:*'`. The server's
+   * own methods, including `command()`, are not checked. Not supported with `isolation: 'process'`.
+   *
+   * @default false
+   */
+  readonly checkCluster?: boolean | { readonly accept?: readonly string[] };
 }
 
 /** The options of `startCluster`, in addition to `CommonOptions`. */
@@ -851,6 +859,8 @@ export type ErrorCode =
   | 'INVALID_ARGUMENT'
   /** The server rejected its configuration or files, or could not listen. */
   | 'START_FAILED'
+  /** `checkCluster` found errors. The message is the report. */
+  | 'CLUSTER_CHECK_FAILED'
   /** The call needs a server that is stopped. */
   | 'NOT_RUNNING'
   /** The server replied with an error. The message is the text of the reply. */

@@ -35,6 +35,8 @@ interface Pause {
   readonly until: number;
 }
 
+type CommandInspector = Pick<CommandChecks<Client>, 'afterCommand'>;
+
 export class NodeCommandChecks extends ClientChecks<Client> implements CommandChecks<Client> {
   declare protected readonly node: Node;
   alert = 0;
@@ -55,6 +57,13 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   isHeld: ((request: Request, client: Client) => boolean) | null = null;
   /** Like `isHeld`, for the queries of modules (modules/shards/holds.ts). */
   readonly holds = new Set<(request: Request, session: Session) => boolean>();
+  private inspector: CommandInspector | null = null;
+
+  /** Passes every executed command to `inspector`, including those of transactions and scripts. */
+  inspectWith(inspector: CommandInspector): void {
+    this.inspector = inspector;
+    this.set('inspected', true);
+  }
 
   set(bit: keyof typeof ALERT, on: boolean): void {
     this.alert = on ? this.alert | ALERT[bit] : this.alert & ~ALERT[bit];
@@ -119,6 +128,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     if ((this.alert & ALERT.monitored) !== 0) this.feedMonitors(request, client);
     if ((this.alert & ALERT.tracked) !== 0) this.node.tracking.hasRun(request, client);
     if ((this.alert & ALERT.sampled) !== 0) this.node.compatibility.afterCommand(request, client);
+    this.inspector?.afterCommand(request, client);
   }
 
   limitTracking(client: Client): void {

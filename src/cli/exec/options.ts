@@ -35,6 +35,13 @@ export const EXEC_OPTIONS = {
   modules: MODULES_OPTION,
   rdb: stringOption('--rdb <file>', 'load the keys of this RDB file; the file is not changed'),
   dir: stringOption('--dir <dir>', 'keep the data in this directory, and share its server with other processes'),
+  checkCluster: flagOption('--check-cluster', 'report the commands that would fail on a cluster'),
+  checkAccept: {
+    flags: '--check-accept <rule>',
+    description: 'accept known findings, such as "cross-slot MGET"; can be repeated',
+    parse: (rules: readonly string[]): readonly string[] | null => (rules.length > 0 ? rules : null),
+  },
+  checkJson: stringOption('--check-json <file>', 'also write the report to this file as JSON'),
   settings: CONFIG_OPTION,
 };
 

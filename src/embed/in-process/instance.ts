@@ -20,6 +20,8 @@ import { nodeBackend } from '../../server/rest/node-backend.js';
 import { openRestPort } from '../../server/rest/rest-port.js';
 import { Tls } from '../../server/tls/tls.js';
 import { checkNextTick } from '../calls.js';
+import type { Findings } from '../check/findings.js';
+import { Inspector } from '../check/inspector.js';
 import { SextetError } from '../error.js';
 import type { Disturbance } from '../public.js';
 import type { ApiConnection, CommandArgs } from '../connection.js';
@@ -41,6 +43,8 @@ interface InstanceOptions {
   readonly isOffline: boolean;
   /** Runs the SEXTET commands. Null if the server does not have them. */
   readonly control: RunControl | null;
+  /** Receives the findings of the cluster check. Null if the check is off. */
+  readonly findings: Findings | null;
 }
 
 export class InProcessInstance implements Instance {
@@ -61,14 +65,17 @@ export class InProcessInstance implements Instance {
   private constructor(
     private readonly host: EmbeddedHost,
     conf: string,
-    { clock, control }: InstanceOptions,
+    { clock, control, findings }: InstanceOptions,
   ) {
     const { config, notes } = configOf(conf);
+    if (findings !== null && config.clusterEnabled)
+      throw new SextetError('INVALID_OPTION', "The cluster check needs a standalone server. Remove 'cluster-enabled'.");
     const applyLogLevel = (): void => void (host.loglevel = config.loglevel);
     applyLogLevel();
     config.onChange(applyLogLevel);
     for (const note of notes) host.log.log('warning', note);
     this.node = new DisturbedNode(host, config, control === null ? [] : [controlGroup(this, control)]);
+    if (findings !== null) this.node.checks.inspectWith(new Inspector(this.node, findings));
     this.recorder = new ChangeRecord(this.node, clock);
     const timeUser = timeUserOf(this.node);
     clock.users.add(timeUser);

@@ -2,7 +2,9 @@
 import type { Duplex } from 'node:stream';
 import { byteString } from '../../base/text.js';
 import { saveCodeCache } from '../../server/bundle/api.js';
+import { Findings, type Verdict } from '../check/findings.js';
 import { runControlCommand } from '../control/actions.js';
+import { SextetError } from '../error.js';
 import { filesForMemory } from '../input-files.js';
 import type { Cluster, SentinelDeployment, ServerOptions } from '../public.js';
 import { TestServer } from '../server.js';
@@ -23,6 +25,8 @@ export interface ServerContext extends NodeContext {
 export class EmbeddedServer extends TestServer<InProcessInstance> {
   readonly log: string[] = [];
   files = this.emptyFiles();
+  /** Null without the option `checkCluster`. */
+  readonly findings: Findings | null;
   private currentHost: EmbeddedHost | null = null;
 
   constructor(
@@ -30,6 +34,8 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
     options: ServerOptions,
   ) {
     super(() => context.realHost.random(), options);
+    const { checkCluster } = options;
+    this.findings = checkCluster ? new Findings(checkCluster === true ? [] : checkCluster.accept) : null;
   }
 
   protected override get clock(): VirtualClock {
@@ -49,6 +55,7 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
     const target = { server: this, group: context.cluster ?? context.deployment ?? null };
     return InProcessInstance.start(this.currentHost, conf, {
       clock: context.clock,
+      findings: this.findings,
       isOffline: context.isOffline === true,
       control: this.options.control ? (name, args) => runControlCommand(name, args, target) : null,
     });
@@ -58,6 +65,14 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
     await super.close();
     // Test runners kill their workers, so there may be no exit event.
     saveCodeCache('finished');
+    const verdict = this.takeClusterVerdict();
+    if (verdict?.hasErrors) throw new SextetError('CLUSTER_CHECK_FAILED', verdict.text);
+    if (verdict !== null) console.warn(verdict.text);
+  }
+
+  /** The fixtures and the pytest plugin call this after each test. `close` reports what is left. */
+  takeClusterVerdict(): Verdict | null {
+    return this.findings?.takeVerdict() ?? null;
   }
 
   protected override advanceClock(ms: number): Promise<void> {

@@ -1,5 +1,7 @@
-/** What the fixtures of all test runners do after a test: collect the server logs and close the test's client. */
+/** What the fixtures of all test runners do after a test: collect the server logs and findings, and close the client. */
+import type { EmbeddedServer } from '../in-process/server.js';
 import type { Cluster, Server } from '../public.js';
+import bundle = require('./bundle.cjs');
 
 /** The maximum number of lines shown from the end of each log. */
 const MAX_LOG_LINES = 20;
@@ -23,6 +25,14 @@ function followLogs(instance: Server | Cluster): () => string {
   return () => marks.flatMap(newLines).join('\n');
 }
 
+/** Returns the error with which `checkCluster` fails the test, or null. A report with only notes is printed. */
+function takeClusterError(instance: Server | Cluster | null): Error | null {
+  const verdict = (instance as Partial<EmbeddedServer> | null)?.takeClusterVerdict?.();
+  if (verdict?.hasErrors) return new bundle.SextetError('CLUSTER_CHECK_FAILED', verdict.text);
+  if (verdict) console.warn(verdict.text);
+  return null;
+}
+
 /** Closes a client without sending QUIT, because the test may have killed or paused the server. */
 async function endClient(client: unknown): Promise<void> {
   const closable = client as Closable;
@@ -30,4 +40,4 @@ async function endClient(client: unknown): Promise<void> {
   await (closable.destroy ?? closable.disconnect ?? closable.close).call(closable);
 }
 
-export = { followLogs, endClient };
+export = { followLogs, takeClusterError, endClient };

@@ -6,6 +6,12 @@ import sextet = require('./sextet.cjs');
 
 const createGlobalSetup: typeof api.createGlobalSetup = (options = {}) => {
   bundle.checkSetupOptions(options);
+  // Jest never calls the teardown, which would report the findings.
+  if (options.server?.checkCluster)
+    throw new bundle.SextetError(
+      'INVALID_OPTION',
+      "createGlobalSetup() does not support 'checkCluster'. Use a fixture, or 'sextet exec --check-cluster' instead.",
+    );
   let running: Server | Cluster | null = null;
   const teardown = async (): Promise<void> => running?.close();
   return async () => {

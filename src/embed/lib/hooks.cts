@@ -9,10 +9,14 @@ import warnings = require('./warnings.cjs');
 
 type Hook<Args extends unknown[] = []> = (run: (...args: Args) => Promise<void> | void) => void;
 
-/** `AfterArgs` are the arguments that the runner passes to an `afterEach` hook. */
+/**
+ * `AfterArgs` are the arguments that the runner passes to an `afterEach` hook. `failTest` fails the test from that hook,
+ * in a way that lets the other hooks and tests run.
+ */
 function onHooks<AfterArgs extends unknown[]>(
   { before, beforeEach, afterEach, after }: { before: Hook; beforeEach: Hook; afterEach: Hook<AfterArgs>; after: Hook },
   reportIfFailed: (logs: () => string, ...args: AfterArgs) => void,
+  failTest: (error: Error, ...args: AfterArgs) => void,
 ): typeof api {
   function use<Instance extends Server | Cluster>(fixture: SharedInstance<Instance>): Instance {
     let logs = (): string => '';
@@ -34,6 +38,8 @@ function onHooks<AfterArgs extends unknown[]>(
     afterEach(async (...args) => {
       activeNames.pop(); // until the warning, the active tests are nested
       await fixture.leave();
+      const error = aftermath.takeClusterError(fixture.one);
+      if (error !== null) failTest(error, ...args);
       reportIfFailed(logs, ...args);
     });
     after(() => fixture.close());

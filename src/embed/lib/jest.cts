@@ -40,7 +40,11 @@ function reportIfFailed(logs: () => string): void {
   if (hasFailed && logs() !== '') throw Object.assign(new Error(logs()), { stack: logs() });
 }
 
+function failTest(error: Error): never {
+  throw error;
+}
+
 const jestHooks = { before, beforeEach, afterEach, after: afterAll };
-const { useServer, useCluster, useClient } = hooks.onHooks<[]>(jestHooks, reportIfFailed);
+const { useServer, useCluster, useClient } = hooks.onHooks<[]>(jestHooks, reportIfFailed, failTest);
 
 export = { useServer, useCluster, useClient };

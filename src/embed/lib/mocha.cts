@@ -11,26 +11,28 @@ interface MochaTest {
   readonly err?: { stack?: string };
 }
 
-type Context = { readonly currentTest?: MochaTest };
+/** In a hook, `test` is the hook itself. */
+type Context = { readonly currentTest?: MochaTest; readonly test: { error(error: Error): void } };
 type MochaHook = (run: (this: Context) => Promise<void> | void) => void;
 declare const before: MochaHook, beforeEach: MochaHook, afterEach: MochaHook, after: MochaHook;
 
-function reportIfFailed(logs: () => string, test: MochaTest | undefined): void {
+function reportIfFailed(logs: () => string, { currentTest: test }: Context): void {
   if (test?.state === 'failed' && test.err?.stack !== undefined) test.err.stack += `\n${logs()}`.trimEnd();
 }
 
 // Mocha defines its globals after it has loaded the modules of `--require`, so they are read on each call.
-const { useServer, useCluster, useClient } = hooks.onHooks<[MochaTest | undefined]>(
+const { useServer, useCluster, useClient } = hooks.onHooks<[Context]>(
   {
     before: (run) => before(() => run()),
     beforeEach: (run) => beforeEach(() => run()),
     afterEach: (run) =>
       afterEach(function () {
-        return run(this.currentTest);
+        return run(this);
       }),
     after: (run) => after(() => run()),
   },
   reportIfFailed,
+  (error, { test }) => test.error(error), // throwing would skip the remaining tests
 );
 
 /** Mocha awaits this function before it loads the test files, so they can read the variables as they load. */
@@ -47,7 +49,7 @@ const mochaHooks: typeof api.mochaHooks = async () => {
       logs = aftermath.followLogs(server);
     },
     async afterEach(this: Context) {
-      reportIfFailed(logs, this.currentTest);
+      reportIfFailed(logs, this);
       writesOutsideTests = await bundle.trackWrites(server);
     },
   };

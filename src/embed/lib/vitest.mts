@@ -5,10 +5,10 @@
  * `opened` fixture. Before 4.1, Vitest identifies a file-scoped fixture by its name alone, so file-scoped `server` and
  * `cluster` fixtures would ignore the options of a second `testWith`.
  */
-import { test as baseTest, type RunnerTask, type TestAPI } from 'vitest';
+import { test as baseTest, type RunnerTestCase, type TestAPI } from 'vitest';
 import type * as api from '../public-vitest.js';
 import type { Cluster, ClusterOptions, Server, ServerOptions } from '../public.js';
-import { endClient, followLogs } from './aftermath.cjs';
+import { endClient, followLogs, takeClusterError } from './aftermath.cjs';
 import type { SharedInstance } from './shared-instance.js';
 import { sharedCluster, sharedServer } from './shared.cjs';
 import { sharedKeys } from './warnings.cjs';
@@ -24,7 +24,7 @@ const EXCLUSIVE_OPTIONS = ['port', 'rest'] as const;
 /** The instances that the tests of a file have used, by their source. Concurrent tests each take another one. */
 type Opened = Map<Source, SharedInstance[]>;
 type Use<Value> = (value: Value) => Promise<void>;
-type Context = api.Fixtures & { opened: Opened; task: RunnerTask };
+type Context = api.Fixtures & { opened: Opened; task: RunnerTestCase };
 
 export function testWith<Client = never, ClusterClient = never>(
   options: api.FixtureOptions<Client, ClusterClient>,
@@ -55,7 +55,7 @@ export const test: TestAPI<api.Fixtures> = testWith({});
 async function trackOpened({}, use: Use<Opened>): Promise<void> {
   const opened: Opened = new Map();
   await use(opened);
-  for (const shared of [...opened.values()].flat()) await shared.close();
+  await Promise.all([...opened.values()].flat().map((shared) => shared.close()));
 }
 
 async function provideClient<Client>(client: Client, use: Use<Client>): Promise<void> {
@@ -67,7 +67,7 @@ async function provideClient<Client>(client: Client, use: Use<Client>): Promise<
 async function provideShared<Instance extends Server | Cluster>(
   opened: Opened,
   source: Source<Instance>,
-  task: RunnerTask,
+  task: RunnerTestCase,
   use: Use<Instance>,
 ): Promise<void> {
   const pool = (opened.get(source) ?? []) as SharedInstance<Instance>[];
@@ -79,6 +79,9 @@ async function provideShared<Instance extends Server | Cluster>(
     const instance = await shared.enter();
     const logs = followLogs(instance);
     await use(instance);
+    const clusterError = takeClusterError(instance);
+    // Throwing here would skip the teardown of other fixtures.
+    if (clusterError !== null) task.context.onTestFinished(() => Promise.reject(clusterError));
     const error = task.result?.state === 'fail' ? task.result.errors?.at(-1) : undefined;
     if (error !== undefined) error.message = `${error.message}\n${logs()}`.trimEnd();
   } finally {

@@ -77,33 +77,44 @@ export class ClusterCompatibility {
   private slotOf(command: Command, request: Request): number {
     let slot = NO_SLOT;
     const { keys } = this;
-    const { range, keySpecs, name } = command;
-    if (keySpecs.some(({ flags }) => (flags & KEY_FLAG.NOT_KEY) !== 0)) {
-      const end = range.last < 0 ? request.argc : range.last + 1; // shard channels
-      for (let i = range.first; i < end; i++) slot = merge(slot, slotOfText(request.text(i)));
-    }
-    findKeys(command, request, keys);
+    findRoutedArguments(command, request, keys);
     for (let k = 0; k < keys.count; k++) slot = merge(slot, slotOfText(request.text(keys.at[k]!)));
-    return (name === 'sort' || name === 'sort_ro') && sortLeavesSlot(request, slot) ? SEVERAL_SLOTS : slot;
+    if (command.name !== 'sort' && command.name !== 'sort_ro') return slot;
+    return sortPatternsOf(request).some((each) => each !== '#' && slotOfPattern(each) !== slot) ? SEVERAL_SLOTS : slot;
   }
 }
 
-function usesOtherDatabase(name: string, request: Request): boolean {
-  if (name === 'select') return integerAt(request, 1) !== 0;
-  if (name !== 'copy') return name === 'swapdb' || name === 'move';
-  for (let i = 3; i + 1 < request.argc; i++) if (request.is(i, 'db') && integerAt(request, i + 1) !== 0) return true;
-  return false;
+/** Fills `keys` with the positions of a request's keys and shard channels. */
+export function findRoutedArguments(command: Command, request: Request, keys: KeyPositions): void {
+  const { range, keySpecs } = command;
+  findKeys(command, request, keys);
+  if (!keySpecs.some(({ flags }) => (flags & KEY_FLAG.NOT_KEY) !== 0)) return;
+  const end = range.last < 0 ? request.argc : range.last + 1;
+  for (let i = range.first; i < end; i++) keys.push(i, 0);
 }
 
-function sortLeavesSlot(request: Request, slot: number): boolean {
+function usesOtherDatabase(name: string, request: Request): boolean {
+  return name === 'swapdb' || name === 'move' || databaseNamedBy(name, request) !== 0;
+}
+
+/** Returns the database argument of SELECT, MOVE or COPY, and otherwise 0. */
+export function databaseNamedBy(name: string, request: Request): number {
+  if (name === 'select' || name === 'move') return integerAt(request, request.argc - 1);
+  for (let i = 3; name === 'copy' && i + 1 < request.argc; i++)
+    if (request.is(i, 'db') && integerAt(request, i + 1) !== 0) return integerAt(request, i + 1);
+  return 0;
+}
+
+/** Returns the GET patterns of a SORT, and the BY patterns that name keys. */
+export function sortPatternsOf(request: Request): string[] {
+  const patterns: string[] = [];
   for (let i = 2; i + 1 < request.argc; i++) {
     const isBy = request.is(i, 'by');
     if (request.is(i, 'store')) i++;
     else if (isBy || request.is(i, 'get')) {
       const pattern = request.text(++i);
-      const namesKeys = isBy ? pattern.includes('*') : pattern !== '#';
-      if (namesKeys && slotOfPattern(pattern) !== slot) return true;
+      if (!isBy || pattern.includes('*')) patterns.push(pattern);
     }
   }
-  return false;
+  return patterns;
 }

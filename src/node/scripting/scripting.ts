@@ -479,6 +479,11 @@ export class Scripting implements ScriptingApi {
     return this.running?.client ?? null;
   }
 
+  /** The EVAL or FCALL request of that script. */
+  get runningRequest(): Request | null {
+    return this.running?.call.request ?? null;
+  }
+
   get runningProgram(): RunningProgram | null {
     if (this.running === null) return null;
     const { call, engine } = this.running;

@@ -5,6 +5,8 @@
  * takes over. Each program gets new servers. Those that support clusters run again in the `cluster` suite, on six
  * shared nodes. The `proxy` suite runs those whose keys fit a cluster through `sextet proxy`, as standalone clients.
  *
+ * `check-commands` and `check-jobs` compare the verdicts of the cluster check with real clusters.
+ *
  * `--only redlock,cluster` selects suites. `--server real` runs against Redis, to validate the checks themselves. The
  * first run installs the packages from npm and PyPI (`install.mjs`).
  */
@@ -14,6 +16,8 @@ import { startProxy } from '../../support/proxy.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';
 import { endRuns, runGroup } from '../harness.mjs';
 import { runSuites } from '../suites.mjs';
+import { checkCommands } from './check-commands.mjs';
+import { checkJobs } from './check-jobs.mjs';
 import { fetchForNode, fetchForPython, PYTHON_DIR } from './install.mjs';
 
 // biome-ignore format: a table
@@ -77,4 +81,6 @@ await runSuites('packages', ['redis-server', 'redis-cli'], {
   ...Object.fromEntries(alone),
   cluster: (checks, kind) => checkInCluster(checks, kind, false),
   proxy: (checks, kind) => checkInCluster(checks, kind, true),
+  'check-commands': checkCommands,
+  'check-jobs': checkJobs,
 });

@@ -10,6 +10,7 @@ import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { fetchPackages } from '../../../scripts/fetch-packages.mjs';
+import { expectMatch } from '../../support/checks.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';
 import { endRuns } from '../harness.mjs';
@@ -36,6 +37,16 @@ const RUNS = [
   ['pytest on a cluster', false, 2,     `sextet/bin/sextet.js exec --cluster --replicas 1 ${PYTEST} pytest/test_cluster.py`],
 ];
 
+/** The runs in which `checkCluster` fails one of two tests. */
+// biome-ignore format: a table
+const CHECKED_RUNS = [
+  // fixtures   output                                       arguments of node
+  ['vitest',    /FAIL.*crosses slots.*1 failed \| 1 passed/s, 'vitest/vitest.mjs run -c check-cluster/vitest.config.mjs'],
+  ['jest',      /› crosses slots.*1 failed, 1 passed/s,       'jest/bin/jest.js hooks --runInBand --roots check-cluster'],
+  ['node-test', /not ok 1 - crosses.*# pass 1\n# fail 1/s,    '--test --test-reporter=tap check-cluster/hooks.test.cjs'],
+  ['mocha',     /1\) crosses slots.*stays in.*1 failing/s,    `${MOCHA} check-cluster/hooks.test.cjs`],
+];
+
 const localPath = (name) => join(import.meta.dirname, name);
 
 async function gitUrl() {
@@ -53,6 +64,11 @@ async function install(dir, source) {
   return app;
 }
 
+function runNode(app, command, options) {
+  const [first, ...args] = command.split(' ');
+  return run(app, process.execPath, [first.startsWith('-') ? first : join('node_modules', first), ...args], options);
+}
+
 function suiteFor(sourceIn, runs) {
   return (checks) =>
     withTempDir(async (dir) => {
@@ -61,10 +77,13 @@ function suiteFor(sourceIn, runs) {
       const app = await install(dir, source);
       for (const [name, isFake, tests, command] of runs)
         await checks.check(`${name}${isFake ? ' with fake timers' : ''}`, async () => {
-          const [first, ...args] = command.split(' ');
-          const program = first.startsWith('-') ? first : join('node_modules', first);
           const variables = { PYTHONPATH: PYTHON_DIR, FAKE_TIMERS: isFake ? 'yes' : 'no' };
-          return expectPassed(await run(app, process.execPath, [program, ...args], { variables }), tests);
+          return expectPassed(await runNode(app, command, { variables }), tests);
+        });
+      for (const [RUNNER, output, command] of CHECKED_RUNS)
+        await checks.check(`sextet/${RUNNER} fails the test that crosses slots`, async () => {
+          const text = await runNode(app, command, { exitCode: 1, variables: { RUNNER } });
+          for (const pattern of [output, /error: cross-slot MGET a b/]) expectMatch(text, pattern, 'the output');
         });
     });
 }

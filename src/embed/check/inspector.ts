@@ -1,0 +1,140 @@
+/**
+ * Decides which commands of a standalone server would go wrong on a cluster of the same profile. It assumes that any
+ * two slots may be on different nodes. test/conformance/packages/check-commands.mjs compares it with real clusters.
+ */
+import type { Transaction } from '../../commands/handler.js';
+import { KeyPositions } from '../../commands/keys.js';
+import type { Client } from '../../node/client.js';
+import { databaseNamedBy, findRoutedArguments, sortPatternsOf } from '../../node/diagnosis/cluster-compatibility.js';
+import type { Node } from '../../node/node.js';
+import type { Request } from '../../resp/request.js';
+import { SCRIPT_FLAG } from '../../scripting/shebang.js';
+import { ANY_SLOT, keySlot, slotOfPattern } from '../../slots/key-slot.js';
+import { DelayedConnection } from '../in-process/delayed-connection.js';
+import { DirectClient } from '../in-process/direct-client.js';
+import type { Findings } from './findings.js';
+import type { Key, Kind } from './kinds.js';
+
+const MAX_KEY_BYTES = 1024;
+const UNSUPPORTED = /^(swapdb|replicaof|slaveof|failover)$/;
+const ONE_NODE =
+  /^(keys|scan|randomkey|dbsize|flush(all|db)|(script|function)\|(load|flush|delete|restore)|config\|set|pubsub\|(?!help).*)$/;
+const NOTIFICATION_CHANNEL = /^__key(space|event|\*)/;
+
+export class Inspector {
+  private readonly positions = new KeyPositions();
+  /** A client has already dropped its queue and its watched keys when EXEC is inspected. */
+  private readonly transactions = new WeakMap<Client, Transaction>();
+  private readonly watched = new WeakMap<Client, Map<string, Key>>();
+  /** The KEYS of the running script. Reading them for each of its commands would take quadratic time. */
+  private declared: { names: Set<string>; first: Key | undefined; spansSlots: boolean } | null = null;
+
+  constructor(
+    private readonly node: Node,
+    private readonly findings: Findings,
+  ) {}
+
+  /** The commands inside a transaction or script arrive before the EXEC or EVAL itself. */
+  afterCommand(request: Request, client: Client): void {
+    const { caller, runningRequest } = this.node.scripting;
+    if (!client.isScript) this.declared = null;
+    if (!isApplication(client.isScript ? caller : client)) return;
+    const keys = this.keysOf(request);
+    if (client.isScript) this.inspectScriptKeys(runningRequest!, keys);
+    else {
+      this.findings.commandCount++;
+      if (spansSlots(keys)) this.report('cross-slot', request, keys);
+      if (!client.inExec) this.followTransaction(request, client, keys);
+    }
+    this.inspectArguments(request, keys);
+  }
+
+  private inspectArguments(request: Request, keys: readonly Key[]): void {
+    const { config, scripting } = this.node;
+    const name = this.nameOf(request);
+    const isStandaloneScript = ((scripting.declaredBy(request) ?? 0) & SCRIPT_FLAG['no-cluster']) !== 0;
+    if (UNSUPPORTED.test(name) || isStandaloneScript) this.report('unsupported', request, keys);
+    if (databaseNamedBy(name, request) >= config.clusterDatabases) this.report('database', request, keys);
+    if (name === 'sort' || name === 'sort_ro') this.inspectSort(request);
+    if (reachesOneNode(name, request)) this.report('one-node', request, keys);
+  }
+
+  private inspectSort(request: Request): void {
+    const key = keyAt(request, 1);
+    for (const name of sortPatternsOf(request)) {
+      const slot = slotOfPattern(name);
+      if (this.node.profile.sortPatternsInSlot && (name === '#' || slot === key.slot)) continue;
+      const pattern = { name: name.slice(0, MAX_KEY_BYTES), slot: slot === ANY_SLOT ? null : slot };
+      this.report('sort-pattern', request, [key, pattern]);
+    }
+  }
+
+  private inspectScriptKeys(script: Request, used: readonly Key[]): void {
+    if (this.declared === null) {
+      const keys = this.keysOf(script);
+      this.declared = { names: new Set(keys.map(({ name }) => name)), first: keys[0], spansSlots: spansSlots(keys) };
+    }
+    if (this.declared.spansSlots) return; // the call itself is reported
+    const { names, first } = this.declared;
+    for (const key of used) {
+      // A client sends a script without KEYS to any node.
+      if (key.slot !== first?.slot) this.report('script-key', script, first ? [first, key] : [key]);
+      else if (!names.has(key.name)) this.report('undeclared-key', script, [key]);
+    }
+  }
+
+  private followTransaction(request: Request, client: Client, keys: readonly Key[]): void {
+    if (client.transaction !== null) return void this.transactions.set(client, client.transaction);
+    const name = this.nameOf(request);
+    const transaction = this.transactions.get(client);
+    if (name === 'watch') {
+      const watched = this.watched.get(client) ?? new Map<string, Key>();
+      for (const key of keys) watched.set(key.name, key);
+      this.watched.set(client, watched);
+    } else if (name === 'exec' && transaction !== undefined) {
+      const watched = this.watched.get(client)?.values() ?? [];
+      const all = [...watched, ...transaction.queued.flatMap((queued) => this.keysOf(queued))];
+      if (spansSlots(all)) this.report('transaction', request, all);
+    }
+    this.transactions.delete(client);
+    if (client.watchCount === 0) this.watched.delete(client);
+  }
+
+  private report(kind: Kind, request: Request, keys: readonly Key[]): void {
+    // Clients choose between EVAL and EVALSHA by the state of the script cache.
+    this.findings.add({ kind, command: this.nameOf(request).replace('evalsha', 'eval').toUpperCase(), keys });
+  }
+
+  private nameOf(request: Request): string {
+    return this.node.table.commands[request.command]!.name;
+  }
+
+  private keysOf(request: Request): Key[] {
+    const { positions } = this;
+    findRoutedArguments(this.node.table.commands[request.command]!, request, positions);
+    return Array.from(positions.at.subarray(0, positions.count), (i) => keyAt(request, i));
+  }
+}
+
+/** False for the AOF, the primary and the connections of the embedded API. */
+function isApplication(client: Client | null): boolean {
+  const link = client?.link;
+  return link instanceof DelayedConnection && !(link.link instanceof DirectClient) && !client?.fromPrimary;
+}
+
+function reachesOneNode(name: string, request: Request): boolean {
+  const args = (): Key[] => Array.from({ length: request.argc - 1 }, (_, i) => keyAt(request, i + 1));
+  if (name === 'subscribe' || name === 'psubscribe') return args().some((each) => NOTIFICATION_CHANNEL.test(each.name));
+  // JSON.MGET is routed by its first key, and returns null for the keys of other nodes.
+  return name === 'json.mget' ? spansSlots(args().slice(0, -1)) : ONE_NODE.test(name);
+}
+
+function keyAt({ buf, off, len }: Request, i: number): Key {
+  const [start, length] = [off[i]!, len[i]!];
+  const name = buf.toString('latin1', start, start + Math.min(length, MAX_KEY_BYTES));
+  return { name, slot: keySlot(buf, start, length) };
+}
+
+function spansSlots(keys: readonly Key[]): boolean {
+  return keys.some(({ slot }) => slot !== keys[0]!.slot);
+}

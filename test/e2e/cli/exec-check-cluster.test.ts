@@ -1,0 +1,39 @@
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { CLI_PATH, ENVIRONMENT, RunningProcess } from './cli-runner.js';
+
+const CLIENT = `
+  const [, commands, code] = process.argv;
+  require('node:net').connect(process.env.REDIS_PORT, process.env.REDIS_HOST).end(commands).resume();
+  process.exitCode = Number(code);`;
+
+async function exec(options: string[], commands: string, exitCode = 0) {
+  const args = [CLI_PATH, 'exec', ...options, '--', process.execPath, '-e', CLIENT, commands, String(exitCode)];
+  const running = new RunningProcess(process.execPath, args, { env: ENVIRONMENT });
+  return { code: await running.ended, err: running.err };
+}
+
+test('--check-cluster prints its errors, writes them as JSON and exits with 1', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'sextet-check-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const file = join(dir, 'report.json');
+  const { code, err } = await exec(['--check-cluster', '--check-json', file], 'MGET a b\nKEYS *\n');
+  expect([code, err]).toEqual([1, expect.stringContaining('\n  Example: "a" (slot 15495), "b" (slot 3300)\n')]);
+  expect(JSON.parse(readFileSync(file, 'utf8'))).toMatchObject({
+    commands: 2,
+    errors: [{ id: 'cross-slot MGET a b', count: 1 }],
+    notes: [{ id: 'one-node KEYS' }],
+  });
+});
+
+test.each([
+  ['--check-cluster --check-accept cross-slot', 'MGET a b\nKEYS *\n', 0, 0, '1 note in 2 commands (1 accepted)'],
+  ['--check-cluster', 'SELECT 1\n', 7, 7, 'error: database SELECT'],
+  ['--check-cluster', '', 0, 1, 'Nothing was checked'],
+  ['--check-cluster --sentinel', '', 0, 2, 'cannot be combined with --sentinel'],
+  ['--check-accept cross-slot', '', 0, 2, 'needs --check-cluster'],
+])('exec %s with %j turns the exit code %d into %d', async (options, commands, own, code, text) => {
+  expect(await exec(options.split(' '), commands, own)).toEqual({ code, err: expect.stringContaining(text) });
+});

@@ -1,0 +1,131 @@
+/** The option `checkCluster`. test/conformance/packages/check-commands.mjs compares its verdicts with real clusters. */
+import { Redis } from 'ioredis';
+import { expect, onTestFinished, test } from 'vitest';
+import { byteString } from '../../src/base/text.js';
+import { Findings } from '../../src/embed/check/findings.js';
+import type { Occurrence } from '../../src/embed/check/kinds.js';
+import type { EmbeddedServer } from '../../src/embed/in-process/server.js';
+import type { ServerOptions } from '../../src/embed/public.js';
+import { startCluster, startSentinel, startServer } from '../../src/embed/start.js';
+
+async function start(options: ServerOptions = {}) {
+  const server = (await startServer({ checkCluster: true, ...options })) as EmbeddedServer;
+  const client = new Redis(server.port, server.host).on('error', () => {});
+  onTestFinished(() => {
+    client.disconnect();
+    return server.close();
+  });
+  const take = (): string[] => {
+    const { errors, notes } = server.findings!.takeReport();
+    return [...errors, ...notes].map(({ id, count }) => `${count} ${id}`);
+  };
+  return { server, client, take };
+}
+
+function mget(...names: string[]): Occurrence {
+  return { kind: 'cross-slot', command: 'MGET', keys: names.map((name, slot) => ({ name, slot })) };
+}
+
+test('close() stops the server and rejects with a grouped report that has no values', async () => {
+  const { server, client } = await start();
+  for (const id of [1, 2]) await client.mset(`user:${id}:name`, 'secret', `user:${id}:cart`, 'secret');
+  const error = await server.close().catch((thrown) => thrown);
+  expect([error.code, server.isRunning]).toEqual(['CLUSTER_CHECK_FAILED', false]);
+  expect(error.message).toContain('error: cross-slot MSET user:*:cart user:*:name (2 times)');
+  expect(error.message).toContain('"{user:1}:name", "{user:1}:cart"');
+  expect(error.message).not.toContain('secret');
+});
+
+test("findings survive restarts and restores, and the AOF and the server's methods add none", async () => {
+  const { server, client, take } = await start({ data: { a: '1', b: ['x'] }, config: { appendonly: true } });
+  await server.snapshot();
+  await client.mset('a', 1, 'b', 2);
+  await server.restart();
+  await client.mset('a', 1, 'b', 2);
+  await server.command('EVAL', "redis.call('MGET', 'a', 'b')", 0);
+  await server.keys();
+  await server.clear();
+  await server.restore();
+  expect(take()).toEqual(['2 cross-slot MSET a b']);
+});
+
+test('REST requests and module commands are checked', async () => {
+  const { server, client, take } = await start({ rest: true, modules: ['json'] });
+  const { url, token } = server.rest!;
+  const body = '[["GET","a"],["GET","b"]]';
+  await fetch(`${url}/multi-exec`, { method: 'POST', headers: { authorization: `Bearer ${token}` }, body });
+  await client.call('JSON.MSET', 'a', '$', '1', 'b', '$', '2');
+  await client.call('JSON.MGET', 'a', 'b', '$');
+  expect(take()).toEqual(['1 transaction EXEC a b', '1 cross-slot JSON.MSET a b', '1 one-node JSON.MGET a']);
+});
+
+test.each(['redis-7.0', 'redis-8'] as const)('%s: a command that blocks counts once', async (compat) => {
+  const { server, client, take } = await start({ compat });
+  const popped = client.blpop('a', 'b', 0);
+  await expect.poll(() => server.command('INFO', 'clients')).toContain('blocked_clients:1');
+  await server.command('RPUSH', 'b', 'x');
+  await popped;
+  expect(take()).toEqual(['1 cross-slot BLPOP a b']);
+});
+
+test('each note is reported once', async () => {
+  const { client, take } = await start();
+  await client.keys('*');
+  await client.eval("redis.call('MGET', KEYS[1], '{q}:7')", 1, '{q}:id');
+  expect(take()).toEqual(['1 one-node KEYS', '1 undeclared-key EVAL {q}:*']);
+  await client.keys('*');
+  await client.subscribe('__keyevent@0__:expired');
+  expect(take()).toEqual(['1 one-node SUBSCRIBE']);
+});
+
+test.each([
+  ['cross-slot', 1],
+  ['cross-slot mget', 1],
+  ['cross-slot MGET user:* cart:*', 1],
+  ['cross-slot MGET user:*', 0],
+  ['cross-slot DEL', 0],
+  ['transaction', 0],
+])('the rule %j accepts %d occurrences', (rule, count) => {
+  const findings = new Findings([rule]);
+  findings.add(mget('user:1', 'cart:1'));
+  expect(findings.takeReport().accepted).toBe(count);
+});
+
+test.each([
+  ['session:alice', 'session:*'],
+  ['task-meta-9f3a', 'task-meta-*'],
+  ['{user:17}:cart', '{user:*}:cart'],
+  ['a:b:c:d:e:f:g', 'a:b:c:d:e:*'],
+  [byteString('é:\u202e'), 'é:*'],
+  ['k:\x1b[2J\n\xff "$(x)\\', 'k:*'],
+  [`${'a'.repeat(20)}-${'b'.repeat(999)}`, `${'a'.repeat(20)}-*`],
+  ['', '*'],
+])('key %# is escaped, and its finding is accepted by its own ID', (name, pattern) => {
+  const findings = new Findings();
+  findings.add(mget(name));
+  const { id, example } = findings.takeReport().errors[0]!;
+  expect(id).toBe(`cross-slot MGET ${pattern}`);
+  expect(example[0]!.key).toMatch(/^[ -~é]{0,103}$/);
+  const accepting = new Findings([id]);
+  accepting.add(mget(name));
+  expect(accepting.takeVerdict()).toBeNull();
+});
+
+test('the number of findings is bounded, and notes do not hide errors', () => {
+  const findings = new Findings();
+  for (const kind of ['one-node', 'database'] as const)
+    for (let i = 0; i < 150; i++) findings.add({ kind, command: `C${i}`, keys: [] });
+  const { errors, notes, omitted } = findings.takeReport();
+  expect([errors.length, notes.length, omitted]).toEqual([100, 100, 100]);
+});
+
+test.each([
+  [startServer, { isolation: 'process' }, "isolation: 'process'"],
+  [startServer, { config: { 'cluster-enabled': true } }, 'standalone'],
+  [startServer, { checkCluster: { accept: ['MGET'] } }, 'starts with one of cross-slot'],
+  [startServer, { checkCluster: { acept: [] } }, 'acept'],
+  [startCluster, {}, 'checkCluster'],
+  [startSentinel, {}, 'checkCluster'],
+])('unusable options %# are refused', async (starter, options, text) => {
+  await expect(starter({ checkCluster: true, ...options } as never)).rejects.toThrow(text);
+});
