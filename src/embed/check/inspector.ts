@@ -17,8 +17,11 @@ import type { Key, Kind } from './kinds.js';
 
 const MAX_KEY_BYTES = 1024;
 const UNSUPPORTED = /^(swapdb|replicaof|slaveof|failover)$/;
-const ONE_NODE =
-  /^(keys|scan|randomkey|dbsize|flush(all|db)|(script|function)\|(load|flush|delete|restore)|config\|set|pubsub\|(?!help).*)$/;
+const ONE_NODE: ReadonlySet<string> = new Set(
+  `keys scan randomkey dbsize flushall flushdb config|set script|load script|flush
+   function|load function|flush function|delete function|restore
+   pubsub|channels pubsub|numsub pubsub|numpat pubsub|shardchannels pubsub|shardnumsub`.split(/\s+/),
+);
 const NOTIFICATION_CHANNEL = /^__key(space|event|\*)/;
 
 export class Inspector {
@@ -126,7 +129,7 @@ function reachesOneNode(name: string, request: Request): boolean {
   const args = (): Key[] => Array.from({ length: request.argc - 1 }, (_, i) => keyAt(request, i + 1));
   if (name === 'subscribe' || name === 'psubscribe') return args().some((each) => NOTIFICATION_CHANNEL.test(each.name));
   // JSON.MGET is routed by its first key, and returns null for the keys of other nodes.
-  return name === 'json.mget' ? spansSlots(args().slice(0, -1)) : ONE_NODE.test(name);
+  return name === 'json.mget' ? spansSlots(args().slice(0, -1)) : ONE_NODE.has(name);
 }
 
 function keyAt({ buf, off, len }: Request, i: number): Key {

@@ -1,4 +1,4 @@
-/** What the fixtures of all test runners do after a test: collect the server logs and findings, and close the client. */
+/** What the fixtures of all test runners do after a test: collect logs and findings, and close the client. */
 import type { EmbeddedServer } from '../in-process/server.js';
 import type { Cluster, Server } from '../public.js';
 import bundle = require('./bundle.cjs');

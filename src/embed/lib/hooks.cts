@@ -10,7 +10,7 @@ import warnings = require('./warnings.cjs');
 type Hook<Args extends unknown[] = []> = (run: (...args: Args) => Promise<void> | void) => void;
 
 /**
- * `AfterArgs` are the arguments that the runner passes to an `afterEach` hook. `failTest` fails the test from that hook,
+ * `AfterArgs` are the arguments that the runner passes to an `afterEach` hook. `failTest` fails the test from there,
  * in a way that lets the other hooks and tests run.
  */
 function onHooks<AfterArgs extends unknown[]>(

@@ -1,6 +1,6 @@
 /**
- * Compares the cluster check with real clusters in each profile. A case must have errors exactly if the cluster sends an
- * error reply that the standalone server does not send.
+ * Compares the cluster check with real clusters in each profile. A case must have errors exactly if the cluster sends
+ * an error reply that the standalone server does not send.
  *
  * A node with all slots lets plain scripts and WATCH cross slots, which fails once there is a second shard. Those cases
  * run on a node that has only the slot of {a}.
@@ -16,7 +16,7 @@ const SLOT_OF_A = 15_495;
 const SETUPS = [...Object.keys(REFERENCE_OF).map((compat) => [compat, {}]), ['valkey-9', { 'cluster-databases': 2 }]];
 
 /** A is a key with the tag {a}. Each case runs with B in the same slot, and in another one. */
-const COMMANDS = `MGET A B, MSET A 1 B 2, MSET A B, MSETNX A 1 B 2, MSETEX 2 A 1 B 2, DEL A B, UNLINK A B, EXISTS A B,
+const COMMANDS = `MGET A B, MSET A 1 B 2, MSET A B, MSETNX A 1 B 2, DEL A B, UNLINK A B, EXISTS A B,
   TOUCH A B, RENAME A B, RENAMENX A B, COPY A B, LCS A B, BITOP AND A B, PFCOUNT A B, PFMERGE A B, RPOPLPUSH A B,
   LMOVE A B LEFT LEFT, LMPOP 2 A B LEFT, SMOVE A B x, SINTER A B, SUNIONSTORE A B, SDIFF A B, SINTERCARD 2 A B,
   ZUNION 2 A B, ZINTERSTORE A 1 B, ZDIFFSTORE A 1 B, ZRANGESTORE A B 0 1, ZMPOP 2 A B MIN, XREAD STREAMS A B 0 0,
@@ -44,13 +44,15 @@ const ON_ALL_SLOTS = [
   `FUNCTION LOAD REPLACE #!lua~name=l\nredis.register_function('f',function()${call('GET B')}end); FCALL f 1 A`,
 ];
 
-/** Returns the commands as scripts, without the cases in which a real server has a bug. They must run last. */
-function scriptsFor(compat) {
+/** Returns the cases for a node with all slots, without those in which the real server has a bug. */
+function casesFor(compat) {
+  const isValkey = compat === 'valkey-9';
+  // Valkey 9.1.0 does not check the slots of MSETEX, and Redis 8.8.0 does not check them in a script.
+  const msetex = isValkey ? [] : ['MSETEX 2 A 1 B 2'];
   // Once Valkey 9.1.0 has refused a cross-slot command of a script, it also refuses valid commands of later scripts.
-  // Redis 8.8.0 does not check the slots of MSETEX in a script.
-  const staysInSlot = (command) => compat === 'valkey-9' || command.startsWith('MSETEX');
-  const commands = COMMANDS.map((each) => (staysInSlot(each) ? each.replace(/\bB\b/, '{a}2') : each));
-  return [...commands, 'MGET A B'].map((each) => `EVAL #!lua\n${call(each)} 1 A`);
+  const commands = COMMANDS.map((each) => (isValkey ? each.replace(/\bB\b/, '{a}2') : each));
+  const scripts = [...commands, 'MGET A B'].map((each) => `EVAL #!lua\n${call(each)} 1 A`);
+  return [...ON_ALL_SLOTS, ...msetex, ...scripts];
 }
 
 const ON_ONE_SLOT = [
@@ -94,7 +96,7 @@ async function checkSetup(checks, compat, config) {
     startOneShard(REFERENCE_OF[compat], config, [SLOT_OF_A, SLOT_OF_A]),
   ]);
   const name = [compat, ...Object.entries(config).flat()].join(' ');
-  await checks.check(`${name}: a node with all slots`, () => compare(ours, allSlots, [...ON_ALL_SLOTS, ...scriptsFor(compat)]));
+  await checks.check(`${name}: a node with all slots`, () => compare(ours, allSlots, casesFor(compat)));
   await checks.check(`${name}: a node with one slot`, () => compare(ours, oneSlot, ON_ONE_SLOT));
   await ours.close();
 }

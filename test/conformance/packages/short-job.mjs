@@ -1,4 +1,4 @@
-/** One short use of a package at REDIS_URL, for check-jobs.mjs: `node short-job.mjs bullmq PREFIX`. An error ends it. */
+/** One short use of a package at REDIS_URL, for check-jobs.mjs: `node short-job.mjs bullmq PREFIX`. */
 import { once } from 'node:events';
 import { requirePackage } from './install.mjs';
 

@@ -41,7 +41,7 @@ const RUNS = [
 // biome-ignore format: a table
 const CHECKED_RUNS = [
   // fixtures   output                                       arguments of node
-  ['vitest',    /FAIL.*crosses slots.*1 failed \| 1 passed/s, 'vitest/vitest.mjs run -c check-cluster/vitest.config.mjs'],
+  ['vitest',    /FAIL.*crosses slots.*1 failed \| 1 passed/s, 'vitest/vitest.mjs run --dir check-cluster'],
   ['jest',      /› crosses slots.*1 failed, 1 passed/s,       'jest/bin/jest.js hooks --runInBand --roots check-cluster'],
   ['node-test', /not ok 1 - crosses.*# pass 1\n# fail 1/s,    '--test --test-reporter=tap check-cluster/hooks.test.cjs'],
   ['mocha',     /1\) crosses slots.*stays in.*1 failing/s,    `${MOCHA} check-cluster/hooks.test.cjs`],

@@ -1,1 +1,0 @@
-export default { test: { include: ['check-cluster/*.test.mjs'], testTimeout: 120_000 } };
