@@ -1,4 +1,5 @@
 /** The option `checkCluster`. test/conformance/packages/check-commands.mjs compares its verdicts with real clusters. */
+import { createHash } from 'node:crypto';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import { byteString } from '../../src/base/text.js';
@@ -92,7 +93,45 @@ test.each([
 });
 
 test.each([
+  ['cross-slot EVALSHA', 'EVAL', 1],
+  ['cross-slot evalsha_ro a', 'EVAL_RO', 1],
+  ['cross-slot EVAL', 'EVAL_RO', 0],
+  ['one-node SCRIPT LOAD', 'SCRIPT|LOAD', 1],
+  ['one-node SCRIPT|LOAD', 'SCRIPT|LOAD', 1],
+  ['one-node script', 'SCRIPT|LOAD', 1],
+  ['one-node SCRIPT FLUSH', 'SCRIPT|LOAD', 0],
+])('the rule %j accepts %s %d times', (rule, command, count) => {
+  const findings = new Findings([rule]);
+  findings.add({ kind: rule.split(' ')[0] as Occurrence['kind'], command, keys: [] });
+  expect(findings.takeReport().accepted).toBe(count);
+});
+
+test.each([
+  ['app:cart:7 app:user:7', '"app:cart:{7}", "app:user:{7}".'],
+  ['v1:cart:1 v1:user:1', '"v1:cart:{1}", "v1:user:{1}".'],
+  ['u:1:a:x u:1:b:x', '"{u:1}:a:x", "{u:1}:b:x".'],
+  ['cart:art user:art', '"cart:{art}", "user:{art}". All keys with this tag share one node.'],
+  ['u:1:a u:1:b u:2:a', '"{u}:1:a", "{u}:1:b". All keys with this tag share one node.'],
+  [':a :b', '"{tag}:a", "{tag}:b". All keys with this tag share one node.'],
+  ['u:1:a u:1:b {x}', undefined],
+])('the suggested hash tag fits all of %s', (keys, hint) => {
+  const findings = new Findings();
+  findings.add(mget(...keys.split(' ')));
+  expect(findings.takeReport().errors[0]!.fix.split('With a tag: ')[1]).toBe(hint);
+});
+
+test('keys with random IDs make one finding', () => {
+  const findings = new Findings();
+  for (let i = 0; i < 1000; i++)
+    findings.add(mget(`session:${createHash('md5').update(String(i)).digest('base64url')}:lastSeenAt`));
+  expect(findings.takeReport().errors.map(({ id }) => id)).toEqual(['cross-slot MGET session:*:lastSeenAt']);
+});
+
+test.each([
   ['session:alice', 'session:*'],
+  ['user:jo.doe@example.com:cart', 'user:*:cart'],
+  ['session_xQ-7b', 'session_*'],
+  ['cart:{17}', 'cart:{*}'],
   ['task-meta-9f3a', 'task-meta-*'],
   ['{user:17}:cart', '{user:*}:cart'],
   ['a:b:c:d:e:f:g', 'a:b:c:d:e:*'],
@@ -123,6 +162,7 @@ test.each([
   [startServer, { isolation: 'process' }, "isolation: 'process'"],
   [startServer, { config: { 'cluster-enabled': true } }, 'standalone'],
   [startServer, { checkCluster: { accept: ['MGET'] } }, 'starts with one of cross-slot'],
+  [startServer, { checkCluster: { accept: ['cross-slot user:*'] } }, 'must be a command'],
   [startServer, { checkCluster: { acept: [] } }, 'acept'],
   [startCluster, {}, 'checkCluster'],
   [startSentinel, {}, 'checkCluster'],

@@ -1,7 +1,7 @@
 /** A rule that accepts known findings: `kind [command [key pattern…]]`, such as `cross-slot MGET user:*`. */
 import { Glob } from '../../base/glob.js';
 import { describeValue, invalidOption } from '../validate.js';
-import { KINDS, type Occurrence } from './kinds.js';
+import { KINDS, type Occurrence, reportedName } from './kinds.js';
 
 export type AcceptRule = (occurrence: Occurrence) => boolean;
 
@@ -12,10 +12,17 @@ export function parseAcceptRule(text: string): AcceptRule {
       `Cannot accept ${describeValue(text)}. A rule looks like 'cross-slot MGET user:*', and starts with one of ` +
         `${Object.keys(KINDS).join(', ')}.`,
     );
+  if (command !== undefined && !/^[\w.|]+$/.test(command))
+    throw invalidOption(
+      `Cannot accept ${describeValue(text)}. The second word must be a command, as in 'cross-slot MGET user:*'.`,
+    );
+  const name = command === undefined ? undefined : reportedName(command);
+  // In `SCRIPT LOAD`, the word after the command is a subcommand. `SCRIPT` alone stands for all subcommands.
+  const subcommandPrefix = `${name}|${patterns[0]?.toUpperCase() ?? ''}`;
   const takesAnyKey = patterns.length === 0 || patterns.includes('*'); // as a glob, * does not match an empty key
   const globs = patterns.map((pattern) => new Glob(Buffer.from(pattern)));
   return (found) =>
     found.kind === kind &&
-    (command === undefined || command.toUpperCase() === found.command) &&
+    (name === undefined || found.command === name || found.command.startsWith(subcommandPrefix)) &&
     (takesAnyKey || found.keys.every(({ name }) => globs.some((glob) => glob.matches(Buffer.from(name, 'latin1')))));
 }

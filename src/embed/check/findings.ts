@@ -1,6 +1,7 @@
 /** Groups and counts the findings of one server's cluster check, across its restarts and restores. */
 import { displayText } from '../../base/text.js';
 import { type AcceptRule, parseAcceptRule } from './accept-rule.js';
+import { suggestHashTag } from './hash-tag.js';
 import { patternsOf } from './key-patterns.js';
 import { type Key, KINDS, type Occurrence } from './kinds.js';
 import { type Finding, formatReport, type Report } from './report.js';
@@ -40,7 +41,7 @@ export class Findings {
     else {
       const pair = examplePair(keys);
       const example = pair.map(({ name, slot }) => ({ key: shown(name), slot }));
-      const hint = kind === 'sort-pattern' || kind === 'database' ? '' : hashTagHint(pair);
+      const hint = kind === 'sort-pattern' || kind === 'database' ? '' : hashTagHint(keys, pair);
       group.set(id, { id, kind, command, patterns, count: 1, example, problem, fix: fix + hint });
     }
   }
@@ -75,15 +76,11 @@ function examplePair(keys: readonly Key[]): Key[] {
   return [keys[0], keys.find(({ slot }) => slot !== keys[0]!.slot)].filter((key) => key !== undefined);
 }
 
-/** Suggests the longest common prefix as the hash tag, or else a segment that both keys have. */
-function hashTagHint(pair: readonly Key[]): string {
-  const [a, b] = pair.map(({ name }) => name.split(':'));
-  if (a === undefined || b === undefined || pair.some(({ name }) => /[{}]/.test(name))) return '';
-  let common = 0;
-  while (common < a.length && a[common] === b[common]) common++;
-  const tag = a.slice(0, common).join(':') || a.find((segment) => segment !== '' && b.includes(segment));
-  const tagged = pair.map(({ name }) => shown(tag ? name.replace(tag, '{$&}') : `{tag}${name}`));
-  return ` With a tag: "${tagged.join('", "')}".`;
+function hashTagHint(keys: readonly Key[], pair: readonly Key[]): string {
+  const tag = pair.length < 2 ? null : suggestHashTag(keys.map(({ name }) => name));
+  if (tag === null) return '';
+  const tagged = pair.map(({ name }) => shown(tag.apply(name)));
+  return ` With a tag: "${tagged.join('", "')}".${tag.hasIdentifier ? '' : ' All keys with this tag share one node.'}`;
 }
 
 function shown(name: string): string {

@@ -13,7 +13,7 @@ import { ANY_SLOT, keySlot, slotOfPattern } from '../../slots/key-slot.js';
 import { DelayedConnection } from '../in-process/delayed-connection.js';
 import { DirectClient } from '../in-process/direct-client.js';
 import type { Findings } from './findings.js';
-import type { Key, Kind } from './kinds.js';
+import { type Key, type Kind, reportedName } from './kinds.js';
 
 const MAX_KEY_BYTES = 1024;
 const UNSUPPORTED = /^(swapdb|replicaof|slaveof|failover)$/;
@@ -104,8 +104,7 @@ export class Inspector {
   }
 
   private report(kind: Kind, request: Request, keys: readonly Key[]): void {
-    // Clients choose between EVAL and EVALSHA by the state of the script cache.
-    this.findings.add({ kind, command: this.nameOf(request).replace('evalsha', 'eval').toUpperCase(), keys });
+    this.findings.add({ kind, command: reportedName(this.nameOf(request)), keys });
   }
 
   private nameOf(request: Request): string {

@@ -10,7 +10,10 @@ import type { Key } from './kinds.js';
 const MAX_PATTERNS = 8;
 const MAX_SEGMENTS = 6;
 const WORDS = /^[\p{L}{}_./-]{0,24}$/u;
-const LEADING_WORDS = /^[\p{L}{}_./-]{0,23}[{}_./-]/u;
+/** Random IDs also contain `-` and `_`, so the words after the first must be in lower case. */
+const LEADING_WORDS = /^[{_/]?\p{L}{0,23}[{}_./-](?:\p{Ll}{3,12}[{}_./-]){0,3}/u;
+/** A Base64 ID may have no digit, but it has more capitals than a name in camel case. */
+const RANDOM_CASE = /^(?=.*[a-z])(?:[^A-Z]*[A-Z]){5}/;
 
 export function patternsOf(keys: readonly Key[]): string[] {
   const patterns = new Set<string>();
@@ -25,7 +28,13 @@ function patternOf(name: string): string {
   return segments.join(':') || '*';
 }
 
-function generalize(segment: string): string {
-  if (WORDS.test(segment)) return segment;
-  return `${LEADING_WORDS.exec(segment)?.[0] ?? ''}*${segment.endsWith('}') ? '}' : ''}`;
+export function isIdentifier(segment: string): boolean {
+  return !WORDS.test(segment) || RANDOM_CASE.test(segment);
+}
+
+/** Only the first segment keeps its leading words. In a later one, they may be part of an ID or an email address. */
+function generalize(segment: string, index: number): string {
+  if (!isIdentifier(segment)) return segment;
+  const start = (index === 0 ? LEADING_WORDS : /^\{/).exec(segment)?.[0] ?? '';
+  return `${start}*${segment.endsWith('}') && start !== segment ? '}' : ''}`;
 }

@@ -60,3 +60,8 @@ export interface Occurrence {
   readonly command: string;
   readonly keys: readonly Key[];
 }
+
+/** EVALSHA is reported as EVAL, because clients choose between them by the state of the script cache. */
+export function reportedName(command: string): string {
+  return command.toUpperCase().replace('EVALSHA', 'EVAL');
+}
