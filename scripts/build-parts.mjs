@@ -20,6 +20,7 @@ const PARTS = {
   embedded:           ['embed/in-process/', 'embed/server.ts', 'embed/options.ts', 'embed/in-memory.ts'],
   'embedded-cluster': ['embed/in-process/cluster.ts', 'embed/cluster'],
   control:            ['embed/control/'],
+  explore:            ['embed/explore/'],
   cluster:            ['node/cluster/', 'node/durable/', 'commands/cluster/'],
   sentinel:           ['server/sentinel/main.ts#startSentinel', 'embed/sentinel/'],
   proxy:              ['embed/proxy.ts'],

@@ -67,12 +67,12 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   readonly nodes: N[] = [];
   protected abstract readonly clock: AdvancedTime;
   private readonly listeners = new EventEmitter().setMaxListeners(0);
-  private readonly snapshots = new Snapshots<ClusterSnapshot<N>>();
+  readonly snapshots = new Snapshots<ClusterSnapshot<N>>();
   /** The event poller and its timer. Null until the first listener is added. */
   private polling: { poller: EventPoller; timer: Timer } | null = null;
   private runningProxy: EmbeddedProxy | null = null;
   /** Set by `close`, so that work which is still in progress starts no node. */
-  private isClosed = false;
+  isClosed = false;
   private hasWarned = false;
 
   constructor(
@@ -143,7 +143,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     return this.runningProxy?.endpoint;
   }
 
-  private get isDurable(): boolean {
+  get isDurable(): boolean {
     return this.options.durability === 'quorum';
   }
 
@@ -417,7 +417,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   /** Waits until the reachable replicas have all writes of a primary. */
-  private async untilReplicated(primary: N): Promise<void> {
+  async untilReplicated(primary: N): Promise<void> {
     const replicas = this.replicasOf(primary).filter((node) => node.isActive && this.canConnect(node, primary));
     if (replicas.length === 0) return;
     // WAIT covers the writes up to the connection's previous command. Its own timeout would be on the virtual clock.
@@ -621,7 +621,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 }
 
-function slotOf(key: Key): number {
+export function slotOf(key: Key): number {
   checkArgument('A key', key, KEY);
   const bytes = Buffer.from(key);
   return keySlot(bytes, 0, bytes.length);

@@ -4,7 +4,7 @@
  * Jest runs each test file in its own realm, where `instanceof Error` is false for errors created outside it. The
  * bundle loader runs in that realm too, and passes its `Error` to the bundle.
  */
-import type { ErrorCode } from './public.js';
+import type { ErrorCode, FailedCase } from './public.js';
 
 /** Passed in by bin/run-bundle.js. Undefined when the sources run unbundled. */
 declare const CallersError: ErrorConstructor | undefined;
@@ -13,6 +13,8 @@ const BaseError = typeof CallersError === 'undefined' ? Error : CallersError;
 const BRAND = Symbol.for('sextet.error');
 
 export class SextetError extends BaseError {
+  declare readonly failures?: readonly FailedCase[];
+
   constructor(
     readonly code: ErrorCode,
     message: string,

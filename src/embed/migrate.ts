@@ -41,18 +41,24 @@ export function startMovingSlots(slots: readonly number[], from: TestClusterNode
   return run(openSlots, slots, from, to);
 }
 
+/** Moves the keys of the slots, and leaves the slots open. `moveKeyByKey` completes the migration. */
+export function moveKeysOnly(slots: readonly number[], from: TestClusterNode, to: TestClusterNode): Promise<void> {
+  return run(migrateSlots, slots, from, to, 'assign');
+}
+
 function run(
   steps: (plan: MigrationPlan) => Migration<Buffer>,
   slots: readonly number[],
   from: TestClusterNode,
   to: TestClusterNode,
+  stopAt?: 'assign',
 ): Promise<void> {
   return from.withAdminConnection((source) =>
     to.withAdminConnection(async (target) => {
       const auth = await authArguments(target);
       const plan = { slots, sourceId: from.id, targetId: to.id, target: to, auth };
       const migration = steps({ ...plan, batchSize: BATCH_SIZE, timeoutMs: TIMEOUT_MS });
-      for (let next = migration.next(); !next.done; ) {
+      for (let next = migration.next(); !next.done && next.value.kind !== stopAt; ) {
         const { kind, node, commands } = next.value;
         const [reply] = await executeAll(node === 'source' ? source : target, commands);
         next = migration.next(kind === 'list-keys' ? (listOf(reply) as readonly Buffer[]) : undefined);

@@ -95,12 +95,16 @@ const DISTURBANCE_RULES: Rules<Disturbance> = {
   error:     rule('one line of text', (value) => typeof value === 'string' && /^[^\r\n]+$/.test(value)),
   delayMs:   DURATION,
   times:     either(integer(1, Number.MAX_SAFE_INTEGER), INFINITY),
+  skip:      integer(0, Number.MAX_SAFE_INTEGER),
+  drop:      oneOf('request', 'reply'),
   key:       TEXT,
 };
 
 export function checkDisturbance(command: string, disturbance: Disturbance): void {
   checkArgument('The command of disturb()', command, TEXT);
   checkOptions('disturb', disturbance, DISTURBANCE_RULES);
+  if (disturbance.drop !== undefined && disturbance.error !== undefined)
+    throw invalidOption("disturb() cannot combine 'drop' with 'error', because the client gets no reply");
 }
 
 const DIRECTIVE_VALUE = rule('a string, a number or a boolean', (value) =>

@@ -32,6 +32,72 @@ export function startCluster(options?: ClusterOptions): Promise<Cluster>;
  */
 export function startSentinel(options?: SentinelOptions): Promise<SentinelDeployment>;
 
+/**
+ * Runs `test` without faults to count the commands of its clients, and then again from the same data for each command
+ * and each fault. Rejects with a `SextetError` that lists the `failures`. Calls of `target.command()` are neither counted
+ * nor disturbed, so use them for assertions. Afterwards, the data is as it was before the call.
+ *
+ * @example
+ * const client = new Redis(server.url);
+ * const summary = await explore(server, async () => {
+ *   await client.sadd('paid', 'order:1');
+ *   assert.equal(await server.command('SCARD', 'paid'), 1);
+ * });
+ * assert.equal(summary.cases, 2);
+ */
+export function explore(
+  target: Server | Cluster,
+  test: () => unknown,
+  options?: ExploreOptions,
+): Promise<ExploreSummary>;
+
+/** A fault that `explore` injects at a command. */
+export type Fault =
+  /** The connection closes before the command runs. */
+  | 'lost-request'
+  /** The command runs, and the connection closes instead of delivering the reply. */
+  | 'lost-reply'
+  /** The command runs and is replicated. A replica takes over, and the reply is lost. Needs a cluster with replicas. */
+  | 'failover'
+  /** A write is acknowledged, and a replica that lacks it takes over. Needs a cluster with replicas. */
+  | 'lost-write'
+  /** The slot of the command's keys moves, which causes ASK and then MOVED. Needs a cluster with two primaries. */
+  | 'migration';
+
+/** The options of `explore`. */
+export interface ExploreOptions {
+  /** The faults to inject. By default, these are all faults that the server or cluster allows. */
+  readonly faults?: readonly Fault[];
+  /** Runs one case, such as `'lost-reply@3'`. Commands count from 1. */
+  readonly only?: string;
+  /**
+   * The real time after which one run of the function fails.
+   *
+   * @default 3000
+   */
+  readonly timeoutMs?: number;
+}
+
+/** The result of `explore` when all cases pass. */
+export interface ExploreSummary {
+  /** The number of commands in the run without faults. */
+  readonly commands: number;
+  /** The number of runs in which a fault was injected. */
+  readonly cases: number;
+  /** What limited the search, such as commands that differ between runs. */
+  readonly notes: string[];
+  /** The summary and its notes, for printing. */
+  readonly text: string;
+}
+
+/** A case of `explore` in which the function failed. */
+export interface FailedCase {
+  /** The value for the option `only`. */
+  readonly case: string;
+  /** What the function threw, or a `SextetError` with the code `TIMEOUT`. */
+  readonly error: unknown;
+}
+
 /** The options that servers and clusters have in common. In a cluster, they apply to every node. */
 export interface CommonOptions {
   /**
@@ -732,6 +798,21 @@ export interface Disturbance {
    */
   readonly times?: number;
   /**
+   * The number of matching calls to let pass first. In a cluster, each node counts its own calls.
+   *
+   * @default 0
+   */
+  readonly skip?: number;
+  /**
+   * Closes the connection before the command runs (`'request'`), or instead of sending its reply (`'reply'`). Earlier
+   * replies of a pipeline are delivered, and later commands do not run. To lose the reply of a transaction, disturb EXEC.
+   *
+   * @example
+   * server.disturb('INCR', { drop: 'reply' });
+   * assert.equal(await new Redis(server.url).incr('visits'), 2); // ioredis has sent it again
+   */
+  readonly drop?: 'request' | 'reply';
+  /**
    * A glob-style pattern, as in KEYS. Only calls with a matching key are affected.
    *
    * @example
@@ -841,6 +922,8 @@ export type Wanted = 'ok' | 'fail' | (() => boolean | Promise<boolean>);
 export class SextetError extends Error {
   constructor(code: ErrorCode, message: string);
   readonly code: ErrorCode;
+  /** With the code `EXPLORE_FAILED`, all failing cases. `cause` is the error of the first. */
+  readonly failures?: readonly FailedCase[];
 }
 
 /** The `code` of a `SextetError`. */
@@ -857,7 +940,9 @@ export type ErrorCode =
   | 'REPLY_ERROR'
   /** The connection closed before the reply arrived. */
   | 'CONNECTION_CLOSED'
-  /** The cluster did not reach the expected state in time. */
+  /** The function of `explore` failed, or no fault could be injected. */
+  | 'EXPLORE_FAILED'
+  /** The cluster did not reach the expected state in time, or a run of `explore` did not end. */
   | 'TIMEOUT'
   /** The call is not possible with this `isolation` or in this state. */
   | 'UNSUPPORTED';

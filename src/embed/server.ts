@@ -99,15 +99,15 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   rest: RestEndpoint | undefined;
   abstract readonly log: readonly string[];
   protected abstract readonly clock: AdvancedTime;
-  protected instance: I | null = null;
+  instance: I | null = null;
   certificates: Certificates | null = null;
   protected readonly isClusterNode: boolean = false;
   private hasInputFiles = false;
   /** Set by `close`, so that work which is still in progress does not start the server again. */
-  private isClosed = false;
+  isClosed = false;
   /** Ends a SEXTET KILL or PAUSE with FOR. Any other change of the server's state cancels it. */
   private recoveryTimer: Timer | null = null;
-  private readonly snapshots = new Snapshots<NodeSnapshot & AdvancedTime>();
+  readonly snapshots = new Snapshots<NodeSnapshot & AdvancedTime>();
   /** The `resolve` functions of the commands that wait for a reply on the built-in connection, oldest first. */
   private readonly pending = new Set<(reply: RawReply) => void>();
 

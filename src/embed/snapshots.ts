@@ -4,7 +4,9 @@ import type { Snapshot } from './public.js';
 
 export class Snapshots<State> {
   private readonly states = new WeakMap<Snapshot, State>();
-  private latest: Snapshot | null = null;
+  latest: Snapshot | null = null;
+  /** Called when a restore begins. */
+  onRestore: ((snapshot: Snapshot | null) => void) | null = null;
 
   add(state: State, keyCount: number): Snapshot {
     this.latest = Object.freeze({ keyCount });
@@ -13,6 +15,7 @@ export class Snapshots<State> {
   }
 
   stateOf(snapshot: Snapshot | null = this.latest): State {
+    this.onRestore?.(snapshot);
     const state = snapshot === null ? undefined : this.states.get(snapshot);
     if (state !== undefined) return state;
     throw new SextetError('INVALID_ARGUMENT', 'restore() needs a snapshot of the same object. Call snapshot() first.');

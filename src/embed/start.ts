@@ -4,6 +4,8 @@
  */
 import { RealHost } from '../server/real-host.js';
 import { withCallerStack } from './error.js';
+import { exploreFunction } from './explore/function.js';
+import { search } from './explore/search.js';
 import { InMemoryTarget } from './in-memory.js';
 import { EmbeddedCluster } from './in-process/cluster.js';
 import { EmbeddedServer } from './in-process/server.js';
@@ -56,6 +58,12 @@ export const startSentinel: typeof api.startSentinel = (options = {}) =>
     checkSentinelOptions(options);
     return startWithData(new EmbeddedDeployment(sharedRealHost(), options), options);
   });
+
+export const explore: typeof api.explore = (target, test, options = {}) =>
+  withCallerStack(() => exploreFunction(target, test, options));
+
+/** For the pytest plugin, which runs the function itself. */
+export const exploreWith: typeof search = (...args) => search(...args);
 
 let realHost: RealHost | null = null;
 

@@ -21,7 +21,7 @@ const STEPS_PER_NODE_TIMEOUT = 20;
 const NODE_TIMEOUT_MS = 15_000;
 const GROUP = rule('an array of nodes', Array.isArray);
 
-class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
+export class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
   protected override readonly isClusterNode = true;
   group = 0;
   /** The nodes that `cut` has made unreachable from this node, even if they are in the same partition. */

@@ -1,5 +1,5 @@
 /**
- * A client connection that can delay replies to commands that have already been executed.
+ * A client connection that can delay or lose replies to commands that have already been executed.
  *
  *   reply ▸ reply ▸ ┃ delayed reply ▸ reply ▸ …     everything after a barrier is sent when its delay ends
  */
@@ -12,6 +12,9 @@ export class DelayedConnection implements Connection {
    * its delay has elapsed.
    */
   private readonly steps: (() => boolean)[] = [];
+  /** The reply that `intercept` waits for. */
+  private awaited: { earlierBytes: number; readonly onOutput: () => 'send' | 'discard' } | null = null;
+  private holds = 0;
 
   constructor(
     readonly link: Connection,
@@ -20,12 +23,31 @@ export class DelayedConnection implements Connection {
 
   /** Delays all subsequent writes until `ms` milliseconds from now. */
   delay(ms: number): void {
+    this.host.after(ms, this.addBarrier());
+  }
+
+  /** Hides all subsequent writes and the end of the connection from the client, until the result is called. */
+  hold(): () => void {
+    const lift = this.addBarrier();
+    this.holds++;
+    return () => {
+      this.holds--;
+      lift();
+    };
+  }
+
+  /** Lets `onOutput` decide about each write that follows the next `earlierBytes` bytes. */
+  intercept(earlierBytes: number, onOutput: () => 'send' | 'discard'): void {
+    this.awaited = { earlierBytes, onOutput };
+  }
+
+  private addBarrier(): () => void {
     let isDone = false;
     this.steps.push(() => isDone);
-    this.host.after(ms, () => {
+    return () => {
       isDone = true;
       this.flush();
-    });
+    };
   }
 
   private flush(): void {
@@ -41,6 +63,11 @@ export class DelayedConnection implements Connection {
   }
 
   write(bytes: Buffer): void {
+    const { awaited } = this;
+    if (awaited !== null) {
+      awaited.earlierBytes -= bytes.length;
+      if (awaited.earlierBytes < 0 && awaited.onOutput() === 'discard') return;
+    }
     const chunk = this.steps.length === 0 ? bytes : Buffer.from(bytes); // copy, because the node reuses its buffer
     this.enqueue(() => this.link.write(chunk));
   }
@@ -50,7 +77,8 @@ export class DelayedConnection implements Connection {
   }
 
   close(): void {
-    this.link.close();
+    if (this.holds > 0) this.enqueue(() => this.link.close());
+    else this.link.close();
   }
 
   queuedBytes(): number {

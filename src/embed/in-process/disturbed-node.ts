@@ -1,9 +1,10 @@
 /**
- * A node with fault injection for commands: the next calls of a command fail, their replies are delayed, or an
- * outage closes the connection.
+ * A node with fault injection for commands: the next calls of a command fail, their replies are delayed, or the
+ * connection closes.
  *
  * The command's handler is replaced until its faults are used up. The usual checks before a command therefore still
- * run, and other commands are not slowed down.
+ * run, and other commands are not slowed down. A lost request or reply is a fault of the network, so it applies when
+ * the request arrives, even if a transaction only queues the command.
  */
 import { Glob } from '../../base/glob.js';
 import type { Handler } from '../../commands/handler.js';
@@ -17,13 +18,18 @@ import { SextetError } from '../error.js';
 import type { Disturbance } from '../public.js';
 import { DelayedConnection } from './delayed-connection.js';
 import { DirectClient } from './direct-client.js';
+import type { EmbeddedHost } from './host.js';
 
 interface Fault extends Disturbance {
   /** Null stands for every command that has keys. */
   readonly command: Command | null;
   readonly keyPattern: Glob | null;
   callsLeft: number;
+  skipsLeft: number;
 }
+
+/** Sees each request of an application before it runs. Returns false to keep it from running. */
+export type RequestFilter = (node: DisturbedNode, request: Request, client: Client) => boolean;
 
 /**
  * The commands that work during an outage. A test in another language has only the server's port, so it must be able to
@@ -32,10 +38,16 @@ interface Fault extends Disturbance {
 const DURING_OUTAGE = /^(sextet\|.*|auth|hello|select|client\|set(name|info))$/;
 
 export class DisturbedNode extends Node {
+  declare readonly host: EmbeddedHost;
   /** The clients that wait for the reply to a SEXTET command. */
   readonly controllers = new Set<Client>();
   /** The newest fault comes first, and takes precedence. */
   private faults: Fault[] = [];
+  private drops: Fault[] = [];
+  /** The clients whose last request has run. Their connections close once it has a reply. */
+  private readonly ending = new Set<Client>();
+  /** The clients whose request has passed the faults and was then postponed by a pause. */
+  private readonly admitted = new WeakSet<Client>();
   hasOutage = false;
   private readonly keyPositions = new KeyPositions();
 
@@ -53,14 +65,80 @@ export class DisturbedNode extends Node {
     if (!this.controllers.has(client)) super.drop(client);
   }
 
+  override gone(client: Client): void {
+    this.ending.delete(client);
+    super.gone(client);
+  }
+
+  override execute(request: Request, client: Client): void {
+    if (this.host.context.requestFilter === undefined && this.drops.length + this.ending.size === 0)
+      return super.execute(request, client);
+    if (!this.admitted.delete(client) && !this.admits(request, client)) return;
+    super.execute(request, client);
+    if (client.postponed) this.admitted.add(client);
+  }
+
+  private admits(request: Request, client: Client): boolean {
+    if (this.ending.has(client)) {
+      postpone(client);
+      return false;
+    }
+    if (isApplication(client) && this.host.context.requestFilter?.(this, request, client) === false) return false;
+    const command = this.table.commands[request.command];
+    const { link } = client;
+    if (command === undefined || !(link instanceof DelayedConnection) || client.isReplica) return true;
+    if (this.drops.length === 0 || this.redirects(request, client)) return true;
+    const fault = this.takeFault(this.drops, command, request);
+    if (fault === undefined) return true;
+    if (fault.delayMs) {
+      this.replyQueue.sendNow(client);
+      link.delay(fault.delayMs);
+    }
+    if (fault.drop === 'reply') this.endAtReply(client, 'discard');
+    else client.closeAfterReply();
+    return fault.drop === 'reply';
+  }
+
+  /** True if the request would get a reply that tells a cluster client to try again. */
+  redirects(request: Request, client: Client): boolean {
+    if (!this.isWellFormed(request)) return false;
+    return /^(MOVED|ASK|TRYAGAIN|CLUSTERDOWN) /.test(this.checks.redirect(request, request.command, client) ?? '');
+  }
+
+  /**
+   * Makes the request that is about to run the last one of its connection. Earlier replies are delivered. `onReply` is
+   * called when the request's own reply is about to be written, which for a blocking command can be much later.
+   */
+  endAtReply(client: Client, reply: 'send' | 'discard', onReply: () => void = () => {}): void {
+    let hasReply = false;
+    const end = (): void => {
+      if (hasReply) return;
+      hasReply = true;
+      onReply();
+      this.host.endOfIteration(() => client.gone || this.close(client));
+    };
+    this.replyQueue.sendNow(client);
+    this.ending.add(client);
+    linkOf(client).intercept(client.heldBytes, () => {
+      if (client.waiter !== null) return 'send'; // a push message to a client that is still blocked
+      end();
+      return reply;
+    });
+    if (client.replies !== 'on') end();
+  }
+
+  get applications(): Client[] {
+    return [...this.clients.all.values()].filter(isApplication);
+  }
+
   disturb(name: string, disturbance: Disturbance): void {
-    const { key, times = 1 } = disturbance;
+    const { key, times = 1, skip = 0 } = disturbance;
     const command = name === '*' ? null : this.commandNamed(name);
     if (command !== null && key !== undefined && !hasKeys(command))
       throw new SextetError('INVALID_ARGUMENT', `Cannot disturb '${name}' by key, because the command has no keys`);
     const keyPattern = key === undefined ? null : new Glob(Buffer.from(key));
     const others = this.faults.filter((fault) => fault.command !== command || fault.key !== key);
-    this.setFaults([{ ...disturbance, command, keyPattern, callsLeft: times }, ...others]);
+    this.setFaults([{ ...disturbance, command, keyPattern, callsLeft: times, skipsLeft: skip }, ...others]);
   }
 
   private commandNamed(name: string): Command {
@@ -73,7 +151,7 @@ export class DisturbedNode extends Node {
     this.hasOutage = hasOutage;
     this.setFaults(this.faults);
     if (!hasOutage) return;
-    for (const client of [...this.clients.all.values()]) if (isApplication(client)) this.drop(client);
+    for (const client of this.applications) this.drop(client);
   }
 
   clearDisturbances(): void {
@@ -83,8 +161,9 @@ export class DisturbedNode extends Node {
 
   private setFaults(faults: Fault[]): void {
     this.faults = faults;
+    this.drops = faults.filter(({ drop }) => drop !== undefined);
     for (const command of this.table.commands) {
-      const own = faults.filter((fault) => appliesTo(fault, command));
+      const own = faults.filter((fault) => fault.drop === undefined && appliesTo(fault, command));
       const run = own.length === 0 ? command.run : this.disturbedHandler(command, own);
       this.table.handlers[command.id] = this.hasOutage && !DURING_OUTAGE.test(command.name) ? disconnecting(run) : run;
     }
@@ -94,19 +173,48 @@ export class DisturbedNode extends Node {
   private disturbedHandler(command: Command<Handler>, faults: readonly Fault[]): Handler {
     return (request, reply, db, session) => {
       const { link } = session as Client;
-      const fault = faults.find(({ keyPattern }) => keyPattern === null || this.hasKey(command, request, keyPattern));
-      if (fault === undefined || !(link instanceof DelayedConnection)) return command.run(request, reply, db, session);
-      if (--fault.callsLeft <= 0) this.setFaults(this.faults.filter((each) => each !== fault));
-      if (fault.delayMs) link.delay(fault.delayMs);
+      const fault = link instanceof DelayedConnection ? this.takeFault(faults, command, request) : undefined;
+      if (fault === undefined) return command.run(request, reply, db, session);
+      if (fault.delayMs) linkOf(session as Client).delay(fault.delayMs);
       if (fault.error === undefined) command.run(request, reply, db, session);
       else reply.error(fault.error);
     };
   }
 
-  private hasKey(command: Command, request: Request, pattern: Glob): boolean {
-    const count = Math.max(0, findKeys(command, request, this.keyPositions));
-    return this.keyPositions.at.subarray(0, count).some((i) => pattern.matches(request.bytes(i)));
+  /** Counts a call. A fault that skips it leaves it to the older faults. */
+  private takeFault(faults: readonly Fault[], command: Command, request: Request): Fault | undefined {
+    for (const fault of faults) {
+      const { keyPattern } = fault;
+      if (!appliesTo(fault, command)) continue;
+      if (keyPattern !== null && !this.keysOf(request).some((key) => keyPattern.matches(key))) continue;
+      if (fault.skipsLeft-- > 0) continue;
+      if (--fault.callsLeft <= 0) this.setFaults(this.faults.filter((each) => each !== fault));
+      return fault;
+    }
+    return undefined;
   }
+
+  /** The keys are valid as long as the request is. */
+  keysOf(request: Request): Uint8Array[] {
+    if (!this.isWellFormed(request)) return [];
+    const count = Math.max(0, findKeys(this.table.commands[request.command]!, request, this.keyPositions));
+    return Array.from(this.keyPositions.at.subarray(0, count), (i) => request.bytes(i));
+  }
+
+  isWellFormed({ command, argc }: Request): boolean {
+    const arity = this.table.commands[command]?.arity;
+    return arity !== undefined && (arity > 0 ? argc === arity : argc >= -arity);
+  }
+}
+
+/** Leaves the current request in the client's parser, as a pause does. `Blocking.resumeClients` runs it. */
+export function postpone(client: Client): void {
+  client.waiting = client.postponed = true;
+}
+
+/** The connection of a client to which faults apply. */
+export function linkOf(client: Client): DelayedConnection {
+  return client.link as DelayedConnection;
 }
 
 /** False for scripts, the AOF, replication links and the connections of the embedded API. */

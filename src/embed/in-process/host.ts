@@ -19,6 +19,7 @@ import { secureRandomBytes } from '../../server/random.js';
 import type { RealHost } from '../../server/real-host.js';
 import { realImmediate } from '../../server/real-timers.js';
 import type { Tls } from '../../server/tls/tls.js';
+import type { RequestFilter } from './disturbed-node.js';
 import type { VirtualClock } from './virtual-clock.js';
 
 /** The dependencies that a node receives from its server or cluster. */
@@ -27,6 +28,8 @@ export interface NodeContext {
   readonly clock: VirtualClock;
   /** Returns true if the node can reach `port`, that is, if no simulated partition or cut blocks it. */
   reaches(port: number): boolean;
+  /** Set while `explore` runs. It is here so that it outlasts a restart of the node. */
+  requestFilter?: RequestFilter | undefined;
 }
 
 const LEVELS: readonly LogLevel[] = ['debug', 'verbose', 'notice', 'warning'];
@@ -63,7 +66,7 @@ export class EmbeddedHost implements Host {
   private readonly links = new Map<ByteLink, number>();
 
   constructor(
-    private readonly context: NodeContext,
+    readonly context: NodeContext,
     readonly files: Files,
     readonly lines: string[],
   ) {

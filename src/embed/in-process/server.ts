@@ -26,7 +26,7 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
   private currentHost: EmbeddedHost | null = null;
 
   constructor(
-    private readonly context: ServerContext,
+    readonly context: ServerContext,
     options: ServerOptions,
   ) {
     super(() => context.realHost.random(), options);

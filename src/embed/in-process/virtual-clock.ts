@@ -66,6 +66,8 @@ export class VirtualClock {
   readonly isReal: boolean;
   /** Counts the readings of the wall time that were in another second than the reading before. */
   secondChanges = 0;
+  /** While this is true, `advance` fires timers but lets no key expire. */
+  keepsWallTime = false;
   private lastSecond = 0;
   /** How far the wall time is ahead of the source. */
   private wallAheadMs = 0;
@@ -142,7 +144,7 @@ export class VirtualClock {
   /** Moves the clock ahead without firing timers. */
   skip(ms: number): void {
     this.aheadMs += ms;
-    this.wallAheadMs += ms;
+    if (!this.keepsWallTime) this.wallAheadMs += ms;
   }
 
   after(ms: number, run: () => void): Timer {

@@ -1,0 +1,129 @@
+/**
+ * The faults that change a cluster. The application waits during each change (run.ts), and no key expires.
+ *
+ *   failover     run ▸ replicate ▸ promote a replica ▸ close the old primary's connections
+ *   lost-write   cut replication ▸ run ▸ promote a replica ▸ reply ▸ close the old primary's connections
+ *   migration    move the keys ▸ run, which gives ASK ▸ assign the slot ▸ reply
+ *
+ * The old primary becomes a replica at once, like one that restarts after a crash. Each change is reversed afterwards,
+ * because `restore` would otherwise restart all nodes.
+ */
+import { CRON_MS } from '../../node/connections/resp-server.js';
+import { slotOf } from '../cluster.js';
+import type { EmbeddedCluster, EmbeddedNode } from '../in-process/cluster.js';
+import { linkOf } from '../in-process/disturbed-node.js';
+import { moveKeyByKey, moveKeysOnly } from '../migrate.js';
+import type { SeenCommand } from './commands.js';
+import type { Injector, Site } from './run.js';
+
+const NO_REPLICAS = 'needs a cluster with replicas';
+
+export function failover(cluster: EmbeddedCluster | null): Injector | string {
+  if (!cluster?.nodes.some(({ role }) => role === 'replica')) return NO_REPLICAS;
+  return {
+    appliesTo: (command) => shardOf(cluster, command).replicas.length > 0,
+    inject(site) {
+      const { primary, replicas } = shardOf(cluster, site.command);
+      const replace = (): Promise<void> => promote(cluster, replicas[0]!, primary);
+      site.node.endAtReply(site.client, 'discard', () => failPrimary(cluster, site, replace));
+      return true;
+    },
+  };
+}
+
+export function lostWrite(cluster: EmbeddedCluster | null): Injector | string {
+  if (!cluster?.nodes.some(({ role }) => role === 'replica')) return NO_REPLICAS;
+  return {
+    appliesTo: (command) => command.mayWrite && shardOf(cluster, command).replicas.length > 0,
+    inject(site) {
+      const { run, node, client } = site;
+      const { primary, replicas } = shardOf(cluster, site.command);
+      const fail = (): void =>
+        failPrimary(cluster, site, async () => {
+          if (cluster.isDurable) await cluster.waitFor(() => replicas.some(({ role }) => role === 'primary'));
+          else await replicas[0]!.write([['CLUSTER', 'FAILOVER', 'TAKEOVER']]);
+          cluster.heal();
+          await cluster.settle();
+        });
+      run.change(async () => {
+        await cluster.untilReplicated(primary);
+        if (cluster.isDurable) {
+          // The primary withholds its reply, and only an election can replace it.
+          cluster.partition([primary]);
+          run.resume(site, () => node.endAtReply(client, 'send'));
+          return fail();
+        }
+        for (const replica of replicas) cluster.cut(replica, primary);
+        run.resume(site, () => node.endAtReply(client, 'send', fail));
+      });
+      return run.postpone(site);
+    },
+  };
+}
+
+export function migration(cluster: EmbeddedCluster | null): Injector | string {
+  if (cluster === null || cluster.primaries.length < 2) return 'needs a cluster with two primaries or more';
+  return {
+    appliesTo: ({ key }) => key !== null,
+    inject(site) {
+      const key = site.command.key!;
+      change(cluster, site, [linkOf(site.client).hold()], async () => {
+        const source = cluster.primaryOf(key);
+        const target = cluster.primaries.find((each) => each !== source)!;
+        site.run.undo = () => moveSlot(cluster, key, source);
+        if (!cluster.isDurable) {
+          await moveKeysOnly([slotOf(key)], source, target);
+          site.run.resume(site);
+        }
+        await moveSlot(cluster, key, target);
+        await cluster.advance(CRON_MS); // redirects the blocked clients, even on a manual clock
+      });
+      return site.run.postpone(site);
+    },
+  };
+}
+
+function shardOf(cluster: EmbeddedCluster, { port }: SeenCommand): { primary: EmbeddedNode; replicas: EmbeddedNode[] } {
+  const primary = cluster.nodes.find((node) => node.port === port)!;
+  return { primary, replicas: cluster.replicasOf(primary).filter(({ isActive }) => isActive) };
+}
+
+/** `releases` end the holds on the connections that must not notice the change before it is complete. */
+function change(cluster: EmbeddedCluster, { run }: Site, releases: (() => void)[], work: () => Promise<void>): void {
+  run.change(
+    async () => {
+      run.isInjected = cluster.clock.keepsWallTime = true;
+      await work().finally(() => (cluster.clock.keepsWallTime = false));
+    },
+    () => {
+      for (const release of releases) release();
+    },
+  );
+}
+
+/** The clients are closed first, because a primary that has crashed sends no redirection to its blocked clients. */
+function failPrimary(cluster: EmbeddedCluster, site: Site, replace: () => Promise<void>): void {
+  const { primary } = shardOf(cluster, site.command);
+  const clients = site.node.applications;
+  const releases = clients.map((client) => linkOf(client).hold());
+  change(cluster, site, releases, async () => {
+    for (const client of clients) if (!client.gone) site.node.close(client);
+    await replace();
+    const promoted = cluster.nodes.find(({ id }) => id === primary.primaryId)!;
+    site.run.undo = () => promote(cluster, primary, promoted);
+  });
+}
+
+/** TAKEOVER needs no votes, which a primary grants to a shard only once in two node timeouts. */
+async function promote(cluster: EmbeddedCluster, replica: EmbeddedNode, primary: EmbeddedNode): Promise<void> {
+  if (cluster.isDurable) return cluster.failover(replica);
+  await cluster.untilReplicated(primary);
+  await replica.write([['CLUSTER', 'FAILOVER', 'TAKEOVER']]);
+  await cluster.settle();
+}
+
+async function moveSlot(cluster: EmbeddedCluster, key: Buffer, target: EmbeddedNode): Promise<void> {
+  if (cluster.isDurable) return cluster.moveSlot(key, target);
+  await moveKeyByKey([slotOf(key)], cluster.primaryOf(key), target);
+  await cluster.settle();
+}

@@ -1,0 +1,78 @@
+/** The texts of `explore`. */
+import { stripVTControlCharacters } from 'node:util';
+import { escapeControls } from '../../base/text.js';
+import { SextetError } from '../error.js';
+import type { FailedCase, Fault } from '../public.js';
+import { describeValue } from '../validate.js';
+import { FAULTS } from './faults.js';
+import type { Run } from './run.js';
+
+export interface Case {
+  readonly fault: Fault;
+  /** The number of the command, from 1. */
+  readonly at: number;
+}
+
+export interface Failure extends Case {
+  readonly run: Run;
+  readonly error: unknown;
+}
+
+const COMMANDS_AROUND = 4;
+const MAX_LISTED_CASES = 10;
+const MAX_ERROR_LINES = 12;
+const MAX_LINE_LENGTH = 200;
+
+export function nameOf({ fault, at }: Case): string {
+  return `${fault}@${at}`;
+}
+
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+export function listCases(cases: readonly Case[]): string {
+  const rest = cases.length - MAX_LISTED_CASES;
+  return cases.slice(0, MAX_LISTED_CASES).map(nameOf).join(', ') + (rest > 0 ? ` and ${rest} more` : '');
+}
+
+export function withNotes(text: string, notes: readonly string[]): string {
+  return [text, ...notes.map((note) => `Note: ${note}`)].join('\n');
+}
+
+/** Returns the start of an error's message as an indented block. */
+export function showError(error: unknown): string {
+  const { message } = Object(error);
+  const text = typeof message === 'string' && message !== '' ? message : describeValue(error);
+  const lines = stripVTControlCharacters(text).split(/\r?\n/);
+  return lines
+    .filter((line) => line.trim() !== '')
+    .slice(0, MAX_ERROR_LINES)
+    .map((line) => `  ${escapeControls(line.slice(0, MAX_LINE_LENGTH))}`)
+    .join('\n');
+}
+
+export function showFailure(failure: Failure, isDurable: boolean): string {
+  const { fault, at, run, error } = failure;
+  const first = Math.max(1, at - COMMANDS_AROUND);
+  const last = Math.min(run.commands.length, at + COMMANDS_AROUND);
+  const lines = run.commands.slice(first - 1, last).map(({ text }, i) => {
+    return `  ${first + i === at ? '>' : ' '} ${String(first + i).padStart(String(last).length)}  ${text}`;
+  });
+  if (run.count > last) lines.push(`    and ${run.count - last} more`);
+  const command = `command ${at} (${run.commands[at - 1]!.text.split(' ')[0]})`;
+  return [
+    `${nameOf(failure)}: ${FAULTS[fault].describe(command, isDurable)}`,
+    lines.join('\n'),
+    `The function then failed:\n${showError(error)}`,
+  ].join('\n\n');
+}
+
+/** `failures` is not enumerable, because runners would print the stack of every case. */
+export function searchError(message: string, failures: readonly FailedCase[] = [], cause?: unknown): SextetError {
+  const hidden = (value: unknown): PropertyDescriptor => ({ value, writable: true, configurable: true });
+  return Object.defineProperties(new SextetError('EXPLORE_FAILED', message), {
+    failures: hidden(failures),
+    ...(cause !== undefined && { cause: hidden(cause) }),
+  });
+}

@@ -1,0 +1,109 @@
+/** One run of the test's function, as the nodes see it: counts the commands, and starts the fault at one of them. */
+import type { Client } from '../../node/client.js';
+import { realMonotonicMs } from '../../server/real-timers.js';
+import { type DisturbedNode, postpone, type RequestFilter } from '../in-process/disturbed-node.js';
+import { nextIteration } from '../in-process/virtual-clock.js';
+import { isApplicationCommand, lacksScript, recordOf, type SeenCommand } from './commands.js';
+
+/** The work of a search grows with the square of this number. */
+export const MAX_COMMANDS = 1000;
+
+/** The request at which a fault is injected. */
+export interface Site {
+  readonly run: Run;
+  readonly node: DisturbedNode;
+  readonly client: Client;
+  readonly command: SeenCommand;
+}
+
+export interface Injector {
+  appliesTo(command: SeenCommand): boolean;
+  /** Sets `run.isInjected` once the fault has happened. Returns false to keep the request from running now. */
+  inject(site: Site): boolean;
+}
+
+export class Run {
+  /** The first `MAX_COMMANDS` commands. */
+  readonly commands: SeenCommand[] = [];
+  count = 0;
+  hasRedirects = false;
+  isInjected = false;
+  /** Reverses the fault's change to the cluster. */
+  undo: (() => Promise<void>) | null = null;
+  private isOver = false;
+  private changes: Promise<void> = Promise.resolve();
+  private pendingChanges = 0;
+  private changesMs = 0;
+  private readonly postponed = new Map<Client, DisturbedNode>();
+  /** The client that `resume` is serving, and what to do before its first request, which is already counted. */
+  private resumed: { readonly client: Client; before: (() => void) | null } | null = null;
+
+  constructor(private readonly fault: { readonly at: number; readonly injector: Injector } | null) {}
+
+  readonly filter: RequestFilter = (node, request, client) => {
+    if (!isApplicationCommand(node, request, client)) return true;
+    const resumed = this.resumed?.client === client ? this.resumed : null;
+    if (resumed?.before) {
+      resumed.before();
+      resumed.before = null;
+      return true;
+    }
+    if (this.pendingChanges > 0 && resumed === null) return this.postpone({ node, client });
+    const isRedirected = node.redirects(request, client);
+    this.hasRedirects ||= isRedirected;
+    if (this.isOver || isRedirected || lacksScript(node, request, client) || ++this.count > MAX_COMMANDS) return true;
+    const command = recordOf(node, request, client);
+    this.commands.push(command);
+    if (this.count !== this.fault?.at || !this.fault.injector.appliesTo(command)) return true;
+    return this.fault.injector.inject({ run: this, node, client, command });
+  };
+
+  /** Keeps the current request waiting until `resume`, or until the changes are done. */
+  postpone({ node, client }: Pick<Site, 'node' | 'client'>): false {
+    postpone(client);
+    this.postponed.set(client, node);
+    return false;
+  }
+
+  /** Runs the postponed request of a fault, and the rest of its pipeline. */
+  resume({ node, client }: Site, before: () => void = () => {}): void {
+    this.postponed.delete(client);
+    this.resumed = { client, before };
+    node.blocking.resumeClients([client]);
+    this.resumed = null;
+  }
+
+  /**
+   * Changes the cluster while all commands of the application wait. The outcome therefore does not depend on the speed
+   * of the machine, or on how many retries fit into the change. `done` is called even if the run is already over.
+   */
+  change(work: () => Promise<void>, done: () => void = () => {}): void {
+    if (this.isOver) return done();
+    this.pendingChanges++;
+    const beganAt = realMonotonicMs();
+    this.changes = this.changes
+      .then(nextIteration)
+      .then(work)
+      .finally(() => {
+        this.changesMs += realMonotonicMs() - beganAt;
+        done();
+        if (--this.pendingChanges > 0) return;
+        for (const [client, node] of [...this.postponed]) {
+          this.postponed.delete(client);
+          node.host.whenActive(() => node.blocking.resumeClients([client]));
+        }
+      });
+    this.changes.catch(() => {}); // `end` reports it
+  }
+
+  /** Waits for the changes in progress, and returns the real time of all changes. */
+  async waitedMs(): Promise<number> {
+    do await this.changes;
+    while (this.pendingChanges > 0);
+    return this.changesMs;
+  }
+
+  async end(): Promise<void> {
+    await this.waitedMs().finally(() => (this.isOver = true));
+  }
+}

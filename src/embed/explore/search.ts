@@ -1,0 +1,240 @@
+/**
+ * The search of `explore`, for a function in any language.
+ *
+ *   run without faults ─▶ for each fault and command:  run with the fault ─▶ reset ─▶ recover, if needed
+ *
+ * A reset does not reach the application's clients. After a case they may be reconnecting, have commands left to resend,
+ * or have an outdated slot map. To recover, the function runs without faults until it passes, so that a case never fails
+ * because of an earlier one.
+ */
+import { pause } from '../../tools/wait.js';
+import { SextetError } from '../error.js';
+import type { ExploreOptions, ExploreSummary, Fault } from '../public.js';
+import { arrayOf, checkOptions, integer, invalidOption, oneOf, type Rules, rule } from '../validate.js';
+import { FAULTS } from './faults.js';
+import type { Case, Failure } from './report.js';
+import { counted, listCases, nameOf, searchError, showError, showFailure, withNotes } from './report.js';
+import { type Injector, MAX_COMMANDS, Run } from './run.js';
+import { Target } from './target.js';
+
+/** How a run of the function failed. */
+export interface Thrown {
+  readonly error: unknown;
+  /** Set if the function is still running. Waits a little, and resolves with true if it has ended. */
+  readonly hasEnded?: () => Promise<boolean>;
+}
+
+/** The part of `explore` that depends on the language. */
+export interface Driver {
+  /** Runs the function, and resolves with null if it passes. A rejection ends the search. */
+  call(run: Pick<Run, 'waitedMs'>): Promise<Thrown | null>;
+  /** Returns the source text of the option that replays a case. */
+  onlyOption(name: string): string;
+  warn(message: string): void;
+}
+
+interface PlannedCase extends Case {
+  readonly injector: Injector;
+}
+
+interface Result {
+  readonly run: Run;
+  readonly thrown: Thrown | null;
+  readonly isInjected: boolean;
+}
+
+const NAMES = Object.keys(FAULTS) as Fault[];
+const CASE_NAME = new RegExp(`^(${NAMES.join('|')})@[1-9]\\d*$`);
+const RULES: Rules<ExploreOptions> = {
+  faults: arrayOf(oneOf(...NAMES)),
+  only: rule("a case such as 'lost-reply@3'", (value) => typeof value === 'string' && CASE_NAME.test(value)),
+  timeoutMs: integer(1, 2 ** 31 - 1),
+};
+/** The pause before each attempt to recover. Together they outlast the first reconnection delay of common clients. */
+const RECOVERY_PAUSES_MS = [0, 10, 50, 100, 250, 600];
+
+export async function search(given: unknown, driver: Driver, options: ExploreOptions): Promise<ExploreSummary> {
+  const target = new Target(given);
+  checkOptions('explore', options, RULES);
+  return target.borrow(() => new Search(target, driver, options).run());
+}
+
+class Search {
+  private readonly notes: string[] = [];
+  private readonly failures: Failure[] = [];
+  private readonly injected: Case[] = [];
+  private readonly missed: Case[] = [];
+  private readonly unfinished: Case[] = [];
+  private difference: string | null = null;
+  private baseline = new Run(null);
+  private readonly only: Case | null = null;
+
+  constructor(
+    private readonly target: Target,
+    private readonly driver: Driver,
+    private readonly options: ExploreOptions,
+  ) {
+    const [fault, at] = options.only?.split('@') ?? [];
+    if (fault !== undefined) this.only = { fault: fault as Fault, at: Number(at) };
+  }
+
+  async run(): Promise<ExploreSummary> {
+    const injectors = this.chooseFaults();
+    await this.countCommands();
+    const cases = [...injectors].flatMap(([fault, injector]) => this.casesOf(fault, injector));
+    for (const [i, planned] of cases.entries()) {
+      const needsRecovery = await this.tryCase(planned);
+      const left = cases.length - i - 1;
+      const thrown = needsRecovery && left > 0 ? await this.recover() : null;
+      if (thrown === null) continue;
+      const problem =
+        `${counted(left, 'case')} did not run, because after ${nameOf(planned)} the function fails even without a fault. ` +
+        `Create its clients and other state inside it, and close them there.\n${showError(thrown.error)}`;
+      if (this.failures.length === 0) throw searchError(`explore() stopped: ${problem}`, [], thrown.error);
+      this.notes.push(problem);
+      break;
+    }
+    return this.conclude();
+  }
+
+  private chooseFaults(): Map<Fault, Injector> {
+    const { only, options, target } = this;
+    if (options.faults?.length === 0) throw invalidOption("The option 'faults' of explore() must not be empty");
+    if (only !== null && options.faults?.includes(only.fault) === false)
+      throw invalidOption(`The case '${nameOf(only)}' needs '${only.fault}' in the option 'faults' of explore()`);
+    const wanted = only === null ? options.faults : [only.fault];
+    const injectors = new Map<Fault, Injector>();
+    for (const fault of wanted ?? NAMES) {
+      const injector = FAULTS[fault].injectorFor(target.cluster);
+      if (typeof injector !== 'string') injectors.set(fault, injector);
+      else if (wanted !== undefined) throw new SextetError('UNSUPPORTED', `The fault '${fault}' ${injector}`);
+      else if (target.cluster !== null) this.notes.push(`'${fault}' was not tried, because it ${injector}.`);
+    }
+    return injectors;
+  }
+
+  private async countCommands(): Promise<void> {
+    const first = await this.runOnce(null);
+    // A client with an outdated slot map sends MULTI and EXEC twice.
+    const { run, thrown } = first.run.hasRedirects ? await this.runOnce(null) : first;
+    if (thrown !== null)
+      throw searchError(
+        `The function of explore() fails without a fault:\n${showError(thrown.error)}`,
+        [],
+        thrown.error,
+      );
+    if (run.count === 0)
+      throw searchError(
+        'explore() injected no fault, because the function sent no command. Connect its client to this server or ' +
+          'cluster, and wait for the replies. Handshakes and calls of command() do not count.',
+      );
+    if (run.count > MAX_COMMANDS)
+      throw searchError(
+        `The function sent ${run.count} commands, and explore() allows ${MAX_COMMANDS}. Write its data before the call.`,
+      );
+    this.baseline = run;
+  }
+
+  private casesOf(fault: Fault, injector: Injector): PlannedCase[] {
+    const { only, baseline } = this;
+    const all = baseline.commands.flatMap((each, i) =>
+      injector.appliesTo(each) ? { fault, at: i + 1, injector } : [],
+    );
+    const cases = all.filter(({ at }) => only === null || at === only.at);
+    if (all.length === 0) this.notes.push(`'${fault}' applies to none of the commands.`);
+    else if (cases.length === 0) this.notes.push(`There is no case ${this.options.only}, only ${listCases(all)}.`);
+    return cases;
+  }
+
+  private async runOnce(planned: PlannedCase | null): Promise<Result> {
+    const { target } = this;
+    const run = new Run(planned);
+    let result: Result;
+    target.checkOwned();
+    target.setFilter(run.filter);
+    try {
+      const thrown = await this.driver.call(run).finally(() => run.end());
+      result = { run, thrown, isInjected: run.isInjected };
+    } finally {
+      target.setFilter(undefined);
+      await target.reset(run.undo);
+    }
+    if (result.thrown?.hasEnded === undefined) return result;
+    // The reset has freed locks and blocked clients, so a function that hung may now go on and write.
+    if (!(await result.thrown.hasEnded()) && planned !== null) this.unfinished.push(planned);
+    await target.reset();
+    return result;
+  }
+
+  /** Returns true if the clients may need to recover. */
+  private async tryCase(planned: PlannedCase): Promise<boolean> {
+    let result = await this.runOnce(planned);
+    // The previous case may have passed while its client was still disconnected.
+    if (!result.isInjected && (await this.recover()) === null) result = await this.runOnce(planned);
+    const { run, thrown, isInjected } = result;
+    if (!isInjected && thrown !== null && this.failures.length === 0)
+      throw searchError(
+        `The function of explore() passed at first, but later failed without a fault. Create its clients and other ` +
+          `state inside it.\n${showError(thrown.error)}`,
+        [],
+        thrown.error,
+      );
+    this.difference ??= this.differenceIn(run, planned);
+    (isInjected ? this.injected : this.missed).push(planned);
+    if (isInjected && thrown !== null) this.failures.push({ ...planned, run, error: thrown.error });
+    return thrown !== null || run.undo !== null;
+  }
+
+  /** Returns the last failure if the function no longer passes. */
+  private async recover(): Promise<Thrown | null> {
+    let last: Thrown | null = null;
+    for (const ms of RECOVERY_PAUSES_MS) {
+      if (ms > 0) await pause(ms).then(() => this.target.reset());
+      const { run, thrown } = await this.runOnce(null);
+      if (thrown?.hasEnded !== undefined && last?.hasEnded !== undefined) return thrown;
+      last = thrown;
+      // An application that tolerates errors passes while it is disconnected, but sends fewer commands.
+      if (thrown === null && (run.count >= this.baseline.count || this.difference !== null)) break;
+    }
+    return last;
+  }
+
+  private differenceIn({ commands }: Run, planned: Case): string | null {
+    const expected = this.baseline.commands.slice(0, planned.at);
+    const i = expected.findIndex(({ name }, k) => name !== commands[k]?.name);
+    if (i < 0) return null;
+    return (
+      `The commands differ between runs: command ${i + 1} was ${expected[i]!.text} at first, and ` +
+      `${commands[i]?.text ?? 'missing'} in ${nameOf(planned)}. The search may miss commands, and a case may not replay.`
+    );
+  }
+
+  private conclude(): ExploreSummary {
+    const { failures, injected, missed, unfinished, driver } = this;
+    const warnings = [
+      this.difference,
+      missed.length > 0 && `The function ended before the fault was reached in ${listCases(missed)}.`,
+      unfinished.length > 0 &&
+        `The function was left running in ${listCases(unfinished)}, which can affect later cases.`,
+    ].filter((each) => typeof each === 'string');
+    const notes = [...this.notes, ...warnings];
+    const [commands, cases] = [this.baseline.count, injected.length];
+    const scope = `${counted(cases, 'case')} over ${counted(commands, 'command')}`;
+    const [first, ...others] = failures;
+    if (first !== undefined) {
+      const paragraphs = [
+        `explore() ran ${scope}, and ${failures.length} failed.`,
+        showFailure(first, this.target.cluster?.isDurable === true),
+        `To replay this case, pass ${driver.onlyOption(nameOf(first))}.` +
+          (others.length > 0 ? `\nAlso failed: ${listCases(others)}.` : ''),
+      ];
+      const failed = failures.map((each) => ({ case: nameOf(each), error: each.error }));
+      throw searchError(withNotes(paragraphs.join('\n\n'), notes), failed, first.error);
+    }
+    if (cases === 0) throw searchError(withNotes('explore() injected no fault.', notes));
+    const faults = new Set(injected.map(({ fault }) => fault));
+    const text = withNotes(`explore() ran ${scope}, and all passed (${[...faults].join(', ')}).`, notes);
+    if (warnings.length > 0) driver.warn(text);
+    return { commands, cases, notes, text };
+  }
+}

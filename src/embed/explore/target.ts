@@ -1,0 +1,84 @@
+/** The server or cluster of a search: shows its requests to each run, and takes it back to its first state. */
+import { executeAll } from '../connection.js';
+import { SextetError } from '../error.js';
+import { EmbeddedCluster } from '../in-process/cluster.js';
+import type { RequestFilter } from '../in-process/disturbed-node.js';
+import { EmbeddedServer } from '../in-process/server.js';
+import type { Snapshot } from '../public.js';
+import { checkArgument, rule } from '../validate.js';
+
+const RESTORABLE = rule('a server or a cluster', (value) => 'restore' in Object(value));
+
+export class Target {
+  readonly cluster: EmbeddedCluster | null;
+  private readonly whole: EmbeddedServer | EmbeddedCluster;
+  private snapshot: Snapshot | undefined;
+  private isTakenOver = false;
+
+  constructor(given: unknown) {
+    this.whole = supported(given);
+    this.cluster = this.whole instanceof EmbeddedServer ? null : this.whole;
+  }
+
+  private get servers(): readonly EmbeddedServer[] {
+    return this.whole instanceof EmbeddedServer ? [this.whole] : this.whole.nodes;
+  }
+
+  /** Calls `use` with a snapshot that the test's own `restore()` does not see. */
+  async borrow<T>(use: () => Promise<T>): Promise<T> {
+    const { snapshots } = this.whole;
+    if (snapshots.onRestore !== null)
+      throw new SextetError('UNSUPPORTED', 'Another explore() is using this server or cluster. Await it first.');
+    snapshots.onRestore = (snapshot) => {
+      if (snapshot === this.snapshot) return;
+      this.setFilter(undefined);
+      this.isTakenOver = true;
+      snapshots.onRestore = null;
+    };
+    try {
+      const { latest } = snapshots;
+      this.snapshot = await this.whole.snapshot();
+      snapshots.latest = latest;
+      return await use();
+    } finally {
+      if (!this.isTakenOver) snapshots.onRestore = null;
+    }
+  }
+
+  /** A runner abandons a test at its timeout. The search must not disturb the next test, or restart a closed server. */
+  checkOwned(): void {
+    if (!this.isTakenOver && !this.whole.isClosed) return;
+    const cause = `explore() stopped, because ${this.isTakenOver ? 'restore' : 'close'}() was called`;
+    throw new SextetError('NOT_RUNNING', `${cause}. If the test has timed out, give it more time.`);
+  }
+
+  setFilter(filter: RequestFilter | undefined): void {
+    if (!this.isTakenOver) for (const { context } of this.servers) context.requestFilter = filter;
+  }
+
+  /** The scripts stay cached, because a client that outlives a run remembers which ones it has sent. */
+  async reset(undo: (() => Promise<void>) | null = null): Promise<void> {
+    this.checkOwned();
+    const scripts = new Map(this.servers.map((server) => [server, server.instance?.scripts ?? []]));
+    await undo?.().catch(() => {}); // the function has changed the cluster too, so `restore` restarts the nodes
+    this.checkOwned();
+    await this.whole.restore(this.snapshot);
+    for (const server of this.servers) {
+      const loads = (scripts.get(server) ?? []).map((code) => ['SCRIPT', 'LOAD', code]);
+      if (loads.length > 0) await server.withAdminConnection((runner) => executeAll(runner, loads));
+    }
+  }
+}
+
+function supported(given: unknown): EmbeddedServer | EmbeddedCluster {
+  checkArgument('The first argument of explore()', given, RESTORABLE);
+  if (given instanceof EmbeddedServer) {
+    if (given.context.cluster !== undefined)
+      throw new SextetError('INVALID_ARGUMENT', 'explore() needs the whole cluster, not one of its nodes');
+    if (given.context.deployment === undefined) return given;
+  } else if (given instanceof EmbeddedCluster) return given;
+  throw new SextetError(
+    'UNSUPPORTED',
+    "explore() needs a server or cluster in this process. It does not support isolation: 'process' or Sentinel.",
+  );
+}
