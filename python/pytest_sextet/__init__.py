@@ -1,6 +1,7 @@
 """pytest fixtures for a Redis server and cluster. The fixtures are in plugin.py."""
 
-from .bridge import SextetError
+from .bridge import FailedCase, SextetError
+from .exploration import ExploreSummary, explore
 from .handles import Cluster, Server
 
-__all__ = ["Cluster", "Server", "SextetError"]
+__all__ = ["Cluster", "ExploreSummary", "FailedCase", "Server", "SextetError", "explore"]

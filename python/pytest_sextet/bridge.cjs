@@ -13,7 +13,7 @@ const sextet = require('./server/bin/run-bundle.js').loadBundle('server');
 const MAX_LOG_LINES = 200;
 
 let log = [];
-/** The servers, clusters and snapshots that Python refers to. */
+/** The servers, clusters, snapshots and searches that Python refers to. */
 const objects = new Map();
 const refs = new WeakMap();
 let lastRef = 0;
@@ -34,6 +34,7 @@ const functions = {
   startServer: (options) => start(sextet.startServer, options),
   startCluster: (options) => start(sextet.startCluster, options),
   environmentOf: sextet.environmentOf,
+  explore: sextet.exploreStepwise,
   takeLog: () => log.splice(0),
   release(object) {
     for (const each of [object, ...(object.nodes ?? [])]) objects.delete(refs.get(each));
@@ -48,6 +49,7 @@ function decode(_key, value) {
 
 function encode(value) {
   if (Array.isArray(value)) return value.map(encode);
+  if (typeof value === 'bigint') return { $int: String(value) };
   const staysHere = value?.close !== undefined || value?.keyCount !== undefined;
   if (!staysHere) return value ?? null;
   if (!refs.has(value)) refs.set(value, ++lastRef);

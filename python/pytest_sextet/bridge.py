@@ -11,12 +11,19 @@ import subprocess
 import tempfile
 import threading
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 PACKAGE = Path(__file__).parent
 #: Only ends a hang, such as a Lua script that never returns.
 TIMEOUT_SECONDS = 120
 MAX_SAFE_INTEGER = 2**53 - 1
+
+
+class FailedCase(NamedTuple):
+    """A case of explore() in which the function failed. `case` is the value for the option `only`."""
+
+    case: str
+    error: BaseException
 
 
 class SextetError(Exception):
@@ -25,6 +32,7 @@ class SextetError(Exception):
     def __init__(self, message: str, code: str = "START_FAILED") -> None:
         super().__init__(message)
         self.code = code
+        self.failures: list[FailedCase] = []
 
 
 def find_node() -> str:
@@ -64,6 +72,10 @@ def _encode(value: Any) -> Any:
     return str(value) if isinstance(value, int) and abs(value) > MAX_SAFE_INTEGER else value
 
 
+def _decode(value: dict[str, Any]) -> Any:
+    return int(value["$int"]) if "$int" in value else value
+
+
 class Bridge:
     def __init__(self) -> None:
         command = [find_node(), str(PACKAGE / "bridge.cjs")]
@@ -94,7 +106,7 @@ class Bridge:
         # A call that Ctrl-C or a test's timeout has interrupted leaves its reply in the pipe.
         for line in self._process.stdout:
             if line.startswith(b'{"id":%d,' % request["id"]):
-                return json.loads(line)
+                return json.loads(line, object_hook=_decode)
         code = self._process.wait()
         self._stderr.seek(0)
         reason = self._hang or f"exited with code {code}\n{self._stderr.read().decode(errors='replace')}"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import contextlib
 from collections.abc import Iterable, Iterator
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Literal
 
 from .bridge import Bridge
 
@@ -47,6 +47,11 @@ class Handle:
         tls = self._call("tls")
         return {"ssl_ca_data": tls["ca"]} if tls else {}
 
+    def command(self, *args: str | bytes | float) -> Any:
+        """Runs a command without a client. Strings in the reply are decoded, and an error reply raises SextetError."""
+        __tracebackhide__ = True
+        return self._call("command", *args)
+
     def advance(self, seconds: float | timedelta) -> None:
         """Advances the clock. Keys expire, blocked commands time out and elections run."""
         self._call("advance", _milliseconds(seconds))
@@ -59,9 +64,14 @@ class Handle:
         delay: float | timedelta = 0,
         times: int = 1,
         key: str | None = None,
+        skip: int = 0,
+        drop: Literal["request", "reply"] | None = None,
     ) -> None:
-        """Makes the next calls of a command fail, or reply `delay` seconds late. `key` is a glob-style pattern."""
-        fault = {"error": error, "delayMs": _milliseconds(delay), "times": times, "key": key}
+        """Makes the next calls of a command fail, or reply `delay` seconds late. `key` is a glob-style pattern.
+
+        `drop` closes the connection before or after the command runs. The first `skip` calls are not affected.
+        """
+        fault = {"error": error, "delayMs": _milliseconds(delay), "times": times, "key": key, "skip": skip, "drop": drop}
         self._call("disturb", command, {name: value for name, value in fault.items() if value is not None})
 
     def drop_connections(self) -> int:

@@ -55,9 +55,9 @@ export function explore(
 export type Fault =
   /** The connection closes before the command runs. */
   | 'lost-request'
-  /** The command runs, and the connection closes instead of delivering the reply. */
+  /** The command runs, and the connection closes instead of delivering the reply. Earlier replies arrive. */
   | 'lost-reply'
-  /** The command runs and is replicated. A replica takes over, and the reply is lost. Needs a cluster with replicas. */
+  /** The command runs and is replicated. A replica takes over, and the pipeline's replies are lost. Needs replicas. */
   | 'failover'
   /** A write is acknowledged, and a replica that lacks it takes over. Needs a cluster with replicas. */
   | 'lost-write'

@@ -5,7 +5,7 @@
 import { RealHost } from '../server/real-host.js';
 import { withCallerStack } from './error.js';
 import { exploreFunction } from './explore/function.js';
-import { search } from './explore/search.js';
+import { StepwiseSearch } from './explore/stepwise.js';
 import { InMemoryTarget } from './in-memory.js';
 import { EmbeddedCluster } from './in-process/cluster.js';
 import { EmbeddedServer } from './in-process/server.js';
@@ -63,7 +63,9 @@ export const explore: typeof api.explore = (target, test, options = {}) =>
   withCallerStack(() => exploreFunction(target, test, options));
 
 /** For the pytest plugin, which runs the function itself. */
-export const exploreWith: typeof search = (...args) => search(...args);
+export function exploreStepwise(target: unknown, options: api.ExploreOptions): StepwiseSearch {
+  return new StepwiseSearch(target, options);
+}
 
 let realHost: RealHost | null = null;
 

@@ -25,6 +25,8 @@ export function failover(cluster: EmbeddedCluster | null): Injector | string {
     inject(site) {
       const { primary, replicas } = shardOf(cluster, site.command);
       const replace = (): Promise<void> => promote(cluster, replicas[0]!, primary);
+      // A server sends the replies to a pipeline together, so a crash loses the earlier ones too.
+      if (!site.command.mayBlock) site.node.requestHandler.dropReplies();
       site.node.endAtReply(site.client, 'discard', () => failPrimary(cluster, site, replace));
       return true;
     },
@@ -63,6 +65,8 @@ export function lostWrite(cluster: EmbeddedCluster | null): Injector | string {
 
 export function migration(cluster: EmbeddedCluster | null): Injector | string {
   if (cluster === null || cluster.primaries.length < 2) return 'needs a cluster with two primaries or more';
+  if (cluster.isDurable && cluster.primaries[0]?.instance?.node.profile.slotMigration === null)
+    return "needs compat: 'redis-8' or 'valkey-9' under durability: 'quorum'";
   return {
     appliesTo: ({ key }) => key !== null,
     inject(site) {
@@ -110,7 +114,11 @@ function failPrimary(cluster: EmbeddedCluster, site: Site, replace: () => Promis
     for (const client of clients) if (!client.gone) site.node.close(client);
     await replace();
     const promoted = cluster.nodes.find(({ id }) => id === primary.primaryId)!;
-    site.run.undo = () => promote(cluster, primary, promoted);
+    site.run.undo = async () => {
+      await promote(cluster, primary, promoted);
+      // A connection that has sent READONLY gets no MOVED for a script, so its client would never notice the change.
+      await promoted.dropConnections();
+    };
   });
 }
 

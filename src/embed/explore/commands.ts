@@ -13,6 +13,7 @@ export interface SeenCommand {
   readonly text: string;
   readonly key: Buffer | null;
   readonly mayWrite: boolean;
+  readonly mayBlock: boolean;
   /** The port of the node that received it. */
   readonly port: number;
 }
@@ -51,6 +52,7 @@ export function recordOf(node: DisturbedNode, request: Request, client: Client):
     text: showCommand(node, request, name),
     key: key === undefined ? null : Buffer.from(key),
     mayWrite: runsNow && node.checks.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client),
+    mayBlock: runsNow && (node.table.flags[request.command]! & FLAG.BLOCKING) !== 0,
     port: node.config.port || node.config.tlsPort,
   };
 }

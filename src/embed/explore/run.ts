@@ -26,6 +26,7 @@ export class Run {
   /** The first `MAX_COMMANDS` commands. */
   readonly commands: SeenCommand[] = [];
   count = 0;
+  /** True if a request was redirected before the fault. MULTI and EXEC may then have been counted twice. */
   hasRedirects = false;
   isInjected = false;
   /** Reverses the fault's change to the cluster. */
@@ -50,7 +51,7 @@ export class Run {
     }
     if (this.pendingChanges > 0 && resumed === null) return this.postpone({ node, client });
     const isRedirected = node.redirects(request, client);
-    this.hasRedirects ||= isRedirected;
+    this.hasRedirects ||= isRedirected && (this.fault === null || this.count < this.fault.at);
     if (this.isOver || isRedirected || lacksScript(node, request, client) || ++this.count > MAX_COMMANDS) return true;
     const command = recordOf(node, request, client);
     this.commands.push(command);

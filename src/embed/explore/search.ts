@@ -50,8 +50,8 @@ const RULES: Rules<ExploreOptions> = {
   only: rule("a case such as 'lost-reply@3'", (value) => typeof value === 'string' && CASE_NAME.test(value)),
   timeoutMs: integer(1, 2 ** 31 - 1),
 };
-/** The pause before each attempt to recover. Together they outlast the first reconnection delay of common clients. */
-const RECOVERY_PAUSES_MS = [0, 10, 50, 100, 250, 600];
+/** The pauses between attempts to recover. Together they outlast the first reconnection delay of common clients. */
+const RETRY_PAUSES_MS = [0, 10, 50, 100, 250, 600];
 
 export async function search(given: unknown, driver: Driver, options: ExploreOptions): Promise<ExploreSummary> {
   const target = new Target(given);
@@ -83,10 +83,12 @@ class Search {
     await this.countCommands();
     const cases = [...injectors].flatMap(([fault, injector]) => this.casesOf(fault, injector));
     for (const [i, planned] of cases.entries()) {
-      const needsRecovery = await this.tryCase(planned);
+      const result = await this.tryCase(planned);
       const left = cases.length - i - 1;
-      const thrown = needsRecovery && left > 0 ? await this.recover() : null;
-      if (thrown === null) continue;
+      // The rest of the test needs a current slot map too.
+      const needsRecovery = result.run.undo !== null || (result.thrown !== null && left > 0);
+      const thrown = needsRecovery ? await this.recover() : null;
+      if (thrown === null || left === 0) continue;
       const problem =
         `${counted(left, 'case')} did not run, because after ${nameOf(planned)} the function fails even without a fault. ` +
         `Create its clients and other state inside it, and close them there.\n${showError(thrown.error)}`;
@@ -114,9 +116,7 @@ class Search {
   }
 
   private async countCommands(): Promise<void> {
-    const first = await this.runOnce(null);
-    // A client with an outdated slot map sends MULTI and EXEC twice.
-    const { run, thrown } = first.run.hasRedirects ? await this.runOnce(null) : first;
+    const { run, thrown } = await this.repeatUntil((result) => !result.run.hasRedirects);
     if (thrown !== null)
       throw searchError(
         `The function of explore() fails without a fault:\n${showError(thrown.error)}`,
@@ -166,11 +166,11 @@ class Search {
     return result;
   }
 
-  /** Returns true if the clients may need to recover. */
-  private async tryCase(planned: PlannedCase): Promise<boolean> {
+  private async tryCase(planned: PlannedCase): Promise<Result> {
     let result = await this.runOnce(planned);
     // The previous case may have passed while its client was still disconnected.
-    if (!result.isInjected && (await this.recover()) === null) result = await this.runOnce(planned);
+    const isDoubtful = !result.isInjected || this.isMisrouted(result.run);
+    if (isDoubtful && (await this.recover()) === null) result = await this.runOnce(planned);
     const { run, thrown, isInjected } = result;
     if (!isInjected && thrown !== null && this.failures.length === 0)
       throw searchError(
@@ -182,21 +182,31 @@ class Search {
     this.difference ??= this.differenceIn(run, planned);
     (isInjected ? this.injected : this.missed).push(planned);
     if (isInjected && thrown !== null) this.failures.push({ ...planned, run, error: thrown.error });
-    return thrown !== null || run.undo !== null;
+    return result;
   }
 
   /** Returns the last failure if the function no longer passes. */
   private async recover(): Promise<Thrown | null> {
-    let last: Thrown | null = null;
-    for (const ms of RECOVERY_PAUSES_MS) {
+    // An application that tolerates errors passes while it is disconnected, but sends fewer commands.
+    const isComplete = (run: Run): boolean => run.count >= this.baseline.count || this.difference !== null;
+    const last = await this.repeatUntil(({ run, thrown }) => thrown === null && isComplete(run) && !this.isMisrouted(run));
+    return last.thrown;
+  }
+
+  private isMisrouted(run: Run): boolean {
+    return run.hasRedirects && !this.baseline.hasRedirects;
+  }
+
+  /** Runs the function without faults a limited number of times, and returns the last result. */
+  private async repeatUntil(isGood: (result: Result) => boolean): Promise<Result> {
+    let result = await this.runOnce(null);
+    for (const ms of RETRY_PAUSES_MS) {
+      const hasTimedOut = result.thrown?.hasEnded !== undefined;
+      if (isGood(result) || hasTimedOut) break;
       if (ms > 0) await pause(ms).then(() => this.target.reset());
-      const { run, thrown } = await this.runOnce(null);
-      if (thrown?.hasEnded !== undefined && last?.hasEnded !== undefined) return thrown;
-      last = thrown;
-      // An application that tolerates errors passes while it is disconnected, but sends fewer commands.
-      if (thrown === null && (run.count >= this.baseline.count || this.difference !== null)) break;
+      result = await this.runOnce(null);
     }
-    return last;
+    return result;
   }
 
   private differenceIn({ commands }: Run, planned: Case): string | null {

@@ -5,9 +5,6 @@ import { EmbeddedCluster } from '../in-process/cluster.js';
 import type { RequestFilter } from '../in-process/disturbed-node.js';
 import { EmbeddedServer } from '../in-process/server.js';
 import type { Snapshot } from '../public.js';
-import { checkArgument, rule } from '../validate.js';
-
-const RESTORABLE = rule('a server or a cluster', (value) => 'restore' in Object(value));
 
 export class Target {
   readonly cluster: EmbeddedCluster | null;
@@ -71,7 +68,9 @@ export class Target {
 }
 
 function supported(given: unknown): EmbeddedServer | EmbeddedCluster {
-  checkArgument('The first argument of explore()', given, RESTORABLE);
+  // The message does not show the value, because a client or a URL may contain a password.
+  if (!('snapshot' in Object(given)))
+    throw new SextetError('INVALID_ARGUMENT', 'The first argument of explore() must be a server or cluster of sextet');
   if (given instanceof EmbeddedServer) {
     if (given.context.cluster !== undefined)
       throw new SextetError('INVALID_ARGUMENT', 'explore() needs the whole cluster, not one of its nodes');

@@ -44,7 +44,7 @@ async function example(checks, dir) {
 
 async function plugin(checks, dir) {
   const pytest = await install(dir, 'tests');
-  await checks.check("the plugin's own tests pass", async () => expectPassed(await pytest([]), 15));
+  await checks.check("the plugin's own tests pass", async () => expectPassed(await pytest([]), 23));
 }
 
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, endRuns);
