@@ -64,7 +64,7 @@ def test_an_interrupted_search_leaves_no_fault_and_no_data(sextet_server, client
 
     def interrupted():
         client.incr("n")
-        if next(runs) == 1:
+        if next(runs) == 2:
             raise KeyboardInterrupt
         client.incr("n")
 

@@ -33,9 +33,9 @@ export function startCluster(options?: ClusterOptions): Promise<Cluster>;
 export function startSentinel(options?: SentinelOptions): Promise<SentinelDeployment>;
 
 /**
- * Runs `test` without faults to count the commands of its clients, and then again from the same data for each command
- * and each fault. Rejects with a `SextetError` that lists the `failures`. Calls of `target.command()` are neither counted
- * nor disturbed, so use them for assertions. Afterwards, the data is as it was before the call.
+ * Runs `test` twice without faults to count the commands of its clients, and then again from the same data for each
+ * command and each fault. Rejects with a `SextetError` that lists the `failures`. `target.command()` is neither counted
+ * nor disturbed, so use it for assertions. Each run ends with a `restore()` of the state before the call.
  *
  * @example
  * const client = new Redis(server.url);

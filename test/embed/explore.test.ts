@@ -9,7 +9,7 @@ import { explore, startCluster, startServer } from '../../src/embed/start.js';
 const cleanups: (() => unknown)[] = [];
 
 afterEach(async () => {
-  vi.restoreAllMocks();
+  vi.restoreAllMocks().useRealTimers();
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup();
 });
 
@@ -17,7 +17,10 @@ async function withServer(options: api.ServerOptions = {}, clientOptions: RedisO
   const server = await startServer(options);
   const tls = server.tls && { tls: server.tls };
   const client = new Redis(server.url, { retryStrategy: () => 1, lazyConnect: true, ...tls, ...clientOptions });
-  cleanups.push(() => server.close(), () => client.disconnect());
+  cleanups.push(
+    () => server.close(),
+    () => client.disconnect(),
+  );
   await client.on('error', () => {}).connect();
   return { server, client };
 }
@@ -25,7 +28,10 @@ async function withServer(options: api.ServerOptions = {}, clientOptions: RedisO
 async function withCluster(options: api.ClusterOptions) {
   const cluster = await startCluster(options);
   const client = new RedisCluster(cluster.addresses, { retryDelayOnFailover: 5 }).on('error', () => {});
-  cleanups.push(() => cluster.close(), () => client.disconnect());
+  cleanups.push(
+    () => cluster.close(),
+    () => client.disconnect(),
+  );
   return { cluster, client };
 }
 
@@ -37,7 +43,10 @@ function pipeline({ port, host }: api.Server, ...commands: string[]): Promise<st
 }
 
 function errorOf(search: Promise<api.ExploreSummary>): Promise<api.SextetError> {
-  return search.then((summary) => expect.fail(summary.text), (error) => error);
+  return search.then(
+    (summary) => expect.fail(summary.text),
+    (error) => error,
+  );
 }
 
 async function failedCases(search: Promise<api.ExploreSummary>): Promise<string[]> {
@@ -56,7 +65,10 @@ function countsOnce(target: api.Server | api.Cluster, increment: () => Promise<u
 }
 
 describe('disturb()', () => {
-  test.each([['request', '1'], ['reply', '2']])('a lost %s delivers the earlier replies and runs no later command', async (drop, count) => {
+  test.each([
+    ['request', '1'],
+    ['reply', '2'],
+  ])('a lost %s delivers the earlier replies and runs no later command', async (drop, count) => {
     const { server } = await withServer({ control: true });
     await server.command('SEXTET', 'DISTURB', 'INCR', 'SKIP', 1, 'DROP', drop);
     expect(await pipeline(server, 'INCR n', 'PING', 'INCR n', 'INCR n')).toBe(':1\r\n+PONG\r\n');
@@ -120,7 +132,11 @@ describe('explore() on a server', () => {
     `);
     expect(error.failures).toEqual([{ case: 'lost-reply@3', error: error.cause }]);
     expect(await failedCases(explore(server, run, { only: 'lost-reply@3' }))).toEqual(['lost-reply@3']);
-    expect(await explore(server, run, { faults: ['lost-request'] })).toMatchObject({ commands: 3, cases: 3, notes: [] });
+    expect(await explore(server, run, { faults: ['lost-request'] })).toMatchObject({
+      commands: 3,
+      cases: 3,
+      notes: [],
+    });
   });
 
   test("the data and the test's latest snapshot stay as they were", async () => {
@@ -151,7 +167,10 @@ describe('explore() on a server', () => {
   });
 
   test('the next case waits for a client that is still reconnecting', async () => {
-    const { server, client } = await withServer({}, { enableOfflineQueue: false, maxRetriesPerRequest: 0, retryStrategy: () => 20 });
+    const { server, client } = await withServer(
+      {},
+      { enableOfflineQueue: false, maxRetriesPerRequest: 0, retryStrategy: () => 20 },
+    );
     expect(await explore(server, () => client.get('k').catch(() => null))).toMatchObject({ cases: 2, notes: [] });
   });
 
@@ -166,20 +185,43 @@ describe('explore() on a server', () => {
     const { server, client } = await withServer();
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
     let runs = 0;
-    const summary = await explore(server, () => Promise.all([runs++ === 0 && client.del('k'), client.get('k')]));
+    const summary = await explore(server, () => Promise.all([runs++ < 2 && client.del('k'), client.get('k')]));
     expect(summary.text).toMatchInlineSnapshot(`
       "explore() ran 2 cases over 2 commands, and all passed (lost-request, lost-reply).
       Note: The commands differ between runs: command 1 was DEL k at first, and GET k in lost-request@1. The search may miss commands, and a case may not replay.
       Note: The function ended before the fault was reached in lost-request@2, lost-reply@2."
     `);
     expect(warn).toHaveBeenCalledExactlyOnceWith(summary.text, 'SextetWarning');
+    runs = 0;
+    const initializing = await explore(server, () => Promise.all([runs++ === 0 && client.del('k'), client.get('k')]));
+    expect(initializing).toMatchObject({ commands: 1, notes: [expect.stringContaining('follow the second run')] });
+  });
+
+  test('fake timers do not stop the search', async () => {
+    const { server } = await withServer();
+    vi.useFakeTimers();
+    expect(
+      await failedCases(
+        explore(
+          server,
+          countsOnce(server, () => pipeline(server, 'INCR n')),
+        ),
+      ),
+    ).toEqual(['lost-request@1']);
   });
 
   test('REST requests are counted and lose their replies', async () => {
     const { server } = await withServer({ rest: true });
     const { url, token } = server.rest!;
     const send = async () => (await fetch(`${url}/incr/n`, { headers: { authorization: `Bearer ${token}` } })).json();
-    expect(await failedCases(explore(server, countsOnce(server, () => send().catch(send))))).toEqual(['lost-reply@1']);
+    expect(
+      await failedCases(
+        explore(
+          server,
+          countsOnce(server, () => send().catch(send)),
+        ),
+      ),
+    ).toEqual(['lost-reply@1']);
   });
 
   test('a search that can inject no fault is an error', async () => {
@@ -237,7 +279,10 @@ describe('explore() on a cluster', () => {
     const run = async () => outputs.push((await pipeline(node, 'GET k')) + (await pipeline(node, 'GET k')));
     const { cases, notes } = await explore(cluster, run);
     expect(outputs).toContainEqual(expect.stringMatching(/^-ASK .*-MOVED /s));
-    expect([cases, notes]).toEqual([6, [expect.stringContaining("'failover'"), expect.stringContaining("'lost-write'")]]);
+    expect([cases, notes]).toEqual([
+      6,
+      [expect.stringContaining("'failover'"), expect.stringContaining("'lost-write'")],
+    ]);
     await expect(explore(node, run)).rejects.toThrow('needs the whole cluster');
   });
 

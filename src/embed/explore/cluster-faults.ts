@@ -36,7 +36,9 @@ export function failover(cluster: EmbeddedCluster | null): Injector | string {
 export function lostWrite(cluster: EmbeddedCluster | null): Injector | string {
   if (!cluster?.nodes.some(({ role }) => role === 'replica')) return NO_REPLICAS;
   return {
-    appliesTo: (command) => command.mayWrite && shardOf(cluster, command).replicas.length > 0,
+    // A durable primary would be replaced while a blocking command is still waiting, before it has written anything.
+    appliesTo: (command) =>
+      command.mayWrite && !(command.mayBlock && cluster.isDurable) && shardOf(cluster, command).replicas.length > 0,
     inject(site) {
       const { run, node, client } = site;
       const { primary, replicas } = shardOf(cluster, site.command);

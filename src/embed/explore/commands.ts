@@ -20,7 +20,7 @@ export interface SeenCommand {
 
 /** How often a client sends these depends on its connections and caches, so counting them would shift the numbers. */
 const HANDSHAKE =
-  /^(hello|auth|client|info|select|ping|cluster|command|asking|readonly|readwrite|quit|script\|(load|exists))(\||$)/;
+  /^(hello|auth|client|info|select|ping|cluster|command|asking|readonly|readwrite|reset|quit|script\|(load|exists))(\||$)/;
 /** Other nodes and the test's controls use the client port too. */
 const INTERNAL = /^(replconf|psync|sync|restore-asking|sextet)(\||$)/;
 const MAX_SHOWN_ARGUMENTS = 8;

@@ -12,9 +12,9 @@ interface FaultRow {
 
 const LOST_REQUEST: Injector = {
   appliesTo: () => true,
-  inject({ run, client }) {
+  inject({ run, node, client }) {
     run.isInjected = true;
-    client.closeAfterReply();
+    node.endBeforeRequest(client);
     return false;
   },
 };

@@ -8,8 +8,8 @@ import { type Driver, search, type Thrown } from './search.js';
 
 /** Below the five seconds that Vitest and Jest give a test, so that a hang is reported with its case. */
 const DEFAULT_TIMEOUT_MS = 3000;
-/** How long a function that has timed out gets to end after the reset. */
-const GRACE_MS = 500;
+/** How long a function that has timed out gets to end after each reset. */
+const GRACE_MS = 100;
 
 export function exploreFunction(
   target: unknown,

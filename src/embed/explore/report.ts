@@ -40,6 +40,17 @@ export function withNotes(text: string, notes: readonly string[]): string {
   return [text, ...notes.map((note) => `Note: ${note}`)].join('\n');
 }
 
+/** Compares the first `count` commands of two runs. The caller ends the sentence by naming the later run. */
+export function firstDifference(earlier: Run, later: Run, count: number): string | null {
+  for (let i = 0; i < count; i++) {
+    const [before, after] = [earlier.commands[i], later.commands[i]];
+    if (before?.name === after?.name) continue;
+    const change = `was ${before?.text ?? 'missing'} at first, and ${after?.text ?? 'missing'}`;
+    return `The commands differ between runs: command ${i + 1} ${change}`;
+  }
+  return null;
+}
+
 /** Returns the start of an error's message as an indented block. */
 export function showError(error: unknown): string {
   const { message } = Object(error);

@@ -1,7 +1,7 @@
 /**
  * The search of `explore`, for a function in any language.
  *
- *   run without faults ─▶ for each fault and command:  run with the fault ─▶ reset ─▶ recover, if needed
+ *   two runs without faults ─▶ for each fault and command:  run with the fault ─▶ reset ─▶ recover, if needed
  *
  * A reset does not reach the application's clients. After a case they may be reconnecting, have commands left to resend,
  * or have an outdated slot map. To recover, the function runs without faults until it passes, so that a case never fails
@@ -13,7 +13,16 @@ import type { ExploreOptions, ExploreSummary, Fault } from '../public.js';
 import { arrayOf, checkOptions, integer, invalidOption, oneOf, type Rules, rule } from '../validate.js';
 import { FAULTS } from './faults.js';
 import type { Case, Failure } from './report.js';
-import { counted, listCases, nameOf, searchError, showError, showFailure, withNotes } from './report.js';
+import {
+  counted,
+  firstDifference,
+  listCases,
+  nameOf,
+  searchError,
+  showError,
+  showFailure,
+  withNotes,
+} from './report.js';
 import { type Injector, MAX_COMMANDS, Run } from './run.js';
 import { Target } from './target.js';
 
@@ -52,6 +61,7 @@ const RULES: Rules<ExploreOptions> = {
 };
 /** The pauses between attempts to recover. Together they outlast the first reconnection delay of common clients. */
 const RETRY_PAUSES_MS = [0, 10, 50, 100, 250, 600];
+const RESETS_AFTER_HANG = 5;
 
 export async function search(given: unknown, driver: Driver, options: ExploreOptions): Promise<ExploreSummary> {
   const target = new Target(given);
@@ -66,6 +76,7 @@ class Search {
   private readonly missed: Case[] = [];
   private readonly unfinished: Case[] = [];
   private difference: string | null = null;
+  private firstRunNote: string | null = null;
   private baseline = new Run(null);
   private readonly only: Case | null = null;
 
@@ -115,24 +126,32 @@ class Search {
     return injectors;
   }
 
+  /** A first run may also initialize the application, so the second one decides the numbers. */
   private async countCommands(): Promise<void> {
+    const first = await this.checkedRun('');
+    this.baseline = await this.checkedRun(' in its second run');
+    const change = firstDifference(first, this.baseline, MAX_COMMANDS);
+    if (change !== null) this.firstRunNote = `${change} in the second run. The cases follow the second run.`;
+  }
+
+  private async checkedRun(when: string): Promise<Run> {
     const { run, thrown } = await this.repeatUntil((result) => !result.run.hasRedirects);
     if (thrown !== null)
       throw searchError(
-        `The function of explore() fails without a fault:\n${showError(thrown.error)}`,
+        `The function of explore() fails without a fault${when}:\n${showError(thrown.error)}`,
         [],
         thrown.error,
       );
     if (run.count === 0)
       throw searchError(
-        'explore() injected no fault, because the function sent no command. Connect its client to this server or ' +
+        `explore() injected no fault, because the function sent no command${when}. Connect its client to this server or ` +
           'cluster, and wait for the replies. Handshakes and calls of command() do not count.',
       );
     if (run.count > MAX_COMMANDS)
       throw searchError(
         `The function sent ${run.count} commands, and explore() allows ${MAX_COMMANDS}. Write its data before the call.`,
       );
-    this.baseline = run;
+    return run;
   }
 
   private casesOf(fault: Fault, injector: Injector): PlannedCase[] {
@@ -160,9 +179,13 @@ class Search {
       await target.reset(run.undo);
     }
     if (result.thrown?.hasEnded === undefined) return result;
-    // The reset has freed locks and blocked clients, so a function that hung may now go on and write.
-    if (!(await result.thrown.hasEnded()) && planned !== null) this.unfinished.push(planned);
-    await target.reset();
+    // A reset frees locks and blocked clients, so a function that hung may now go on, write, and block again.
+    for (let i = 0; i < RESETS_AFTER_HANG; i++) {
+      const hasEnded = await result.thrown.hasEnded();
+      await target.reset();
+      if (hasEnded) return result;
+    }
+    if (planned !== null) this.unfinished.push(planned);
     return result;
   }
 
@@ -189,7 +212,9 @@ class Search {
   private async recover(): Promise<Thrown | null> {
     // An application that tolerates errors passes while it is disconnected, but sends fewer commands.
     const isComplete = (run: Run): boolean => run.count >= this.baseline.count || this.difference !== null;
-    const last = await this.repeatUntil(({ run, thrown }) => thrown === null && isComplete(run) && !this.isMisrouted(run));
+    const last = await this.repeatUntil(
+      ({ run, thrown }) => thrown === null && isComplete(run) && !this.isMisrouted(run),
+    );
     return last.thrown;
   }
 
@@ -209,20 +234,15 @@ class Search {
     return result;
   }
 
-  private differenceIn({ commands }: Run, planned: Case): string | null {
-    const expected = this.baseline.commands.slice(0, planned.at);
-    const i = expected.findIndex(({ name }, k) => name !== commands[k]?.name);
-    if (i < 0) return null;
-    return (
-      `The commands differ between runs: command ${i + 1} was ${expected[i]!.text} at first, and ` +
-      `${commands[i]?.text ?? 'missing'} in ${nameOf(planned)}. The search may miss commands, and a case may not replay.`
-    );
+  private differenceIn(run: Run, planned: Case): string | null {
+    const change = firstDifference(this.baseline, run, planned.at);
+    return change && `${change} in ${nameOf(planned)}. The search may miss commands, and a case may not replay.`;
   }
 
   private conclude(): ExploreSummary {
     const { failures, injected, missed, unfinished, driver } = this;
     const warnings = [
-      this.difference,
+      this.difference ?? this.firstRunNote,
       missed.length > 0 && `The function ended before the fault was reached in ${listCases(missed)}.`,
       unfinished.length > 0 &&
         `The function was left running in ${listCases(unfinished)}, which can affect later cases.`,

@@ -41,6 +41,11 @@ export class DelayedConnection implements Connection {
     this.awaited = { earlierBytes, onOutput };
   }
 
+  /** Makes the end of the connection look like a network failure. A REST client would otherwise get a response. */
+  endSilently(): void {
+    if ('reportsClose' in this.link) this.link.reportsClose = false;
+  }
+
   private addBarrier(): () => void {
     let isDone = false;
     this.steps.push(() => isDone);

@@ -47,7 +47,7 @@ export class DisturbedNode extends Node {
   /** The clients whose last request has run. Their connections close once it has a reply. */
   private readonly ending = new Set<Client>();
   /** The clients whose request has passed the faults and was then postponed by a pause. */
-  private readonly admitted = new WeakSet<Client>();
+  private readonly admitted = new Set<Client>();
   hasOutage = false;
   private readonly keyPositions = new KeyPositions();
 
@@ -67,11 +67,15 @@ export class DisturbedNode extends Node {
 
   override gone(client: Client): void {
     this.ending.delete(client);
+    this.admitted.delete(client);
     super.gone(client);
   }
 
   override execute(request: Request, client: Client): void {
-    if (this.host.context.requestFilter === undefined && this.drops.length + this.ending.size === 0)
+    if (
+      this.host.context.requestFilter === undefined &&
+      this.drops.length + this.ending.size + this.admitted.size === 0
+    )
       return super.execute(request, client);
     if (!this.admitted.delete(client) && !this.admits(request, client)) return;
     super.execute(request, client);
@@ -95,7 +99,7 @@ export class DisturbedNode extends Node {
       link.delay(fault.delayMs);
     }
     if (fault.drop === 'reply') this.endAtReply(client, 'discard');
-    else client.closeAfterReply();
+    else this.endBeforeRequest(client);
     return fault.drop === 'reply';
   }
 
@@ -103,6 +107,12 @@ export class DisturbedNode extends Node {
   redirects(request: Request, client: Client): boolean {
     if (!this.isWellFormed(request)) return false;
     return /^(MOVED|ASK|TRYAGAIN|CLUSTERDOWN) /.test(this.checks.redirect(request, request.command, client) ?? '');
+  }
+
+  /** Closes the connection after the earlier replies. The caller must not run the current request. */
+  endBeforeRequest(client: Client): void {
+    linkOf(client).endSilently();
+    client.closeAfterReply();
   }
 
   /**
@@ -119,6 +129,7 @@ export class DisturbedNode extends Node {
     };
     this.replyQueue.sendNow(client);
     this.ending.add(client);
+    linkOf(client).endSilently();
     linkOf(client).intercept(client.heldBytes, () => {
       if (client.waiter !== null) return 'send'; // a push message to a client that is still blocked
       end();

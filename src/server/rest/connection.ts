@@ -33,6 +33,8 @@ export class RestConnection implements Connection, ExchangeOwner {
   readonly descriptor = -1;
   readonly requiresToken = true;
   hasReadOnlyToken = false;
+  /** Fault injection clears this to close the connection without a response. */
+  reportsClose = true;
   readonly remote: string;
   readonly local: string;
   /** Null if the server has refused the connection. */
@@ -175,7 +177,7 @@ export class RestConnection implements Connection, ExchangeOwner {
   private abortRequest(): boolean {
     this.closeAfterResponse();
     this.exchange = null;
-    if (this.response?.headersSent !== false) return false;
+    if (!this.reportsClose || this.response?.headersSent !== false) return false;
     this.refuse(CLOSED);
     return true;
   }
