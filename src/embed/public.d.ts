@@ -805,7 +805,7 @@ export interface Disturbance {
   readonly skip?: number;
   /**
    * Closes the connection before the command runs (`'request'`), or instead of sending its reply (`'reply'`). Earlier
-   * replies of a pipeline are delivered, and later commands do not run. To lose the reply of a transaction, disturb EXEC.
+   * replies of a pipeline are delivered, and later commands do not run. To lose a transaction's reply, disturb EXEC.
    *
    * @example
    * server.disturb('INCR', { drop: 'reply' });

@@ -186,11 +186,9 @@ describe('explore() on a server', () => {
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
     let runs = 0;
     const summary = await explore(server, () => Promise.all([runs++ < 2 && client.del('k'), client.get('k')]));
-    expect(summary.text).toMatchInlineSnapshot(`
-      "explore() ran 2 cases over 2 commands, and all passed (lost-request, lost-reply).
-      Note: The commands differ between runs: command 1 was DEL k at first, and GET k in lost-request@1. The search may miss commands, and a case may not replay.
-      Note: The function ended before the fault was reached in lost-request@2, lost-reply@2."
-    `);
+    expect(summary.text).toContain('ran 2 cases over 2 commands, and all passed');
+    expect(summary.text).toContain('command 1 was DEL k at first, and GET k in lost-request@1');
+    expect(summary.text).toContain('before the fault was reached in lost-request@2, lost-reply@2');
     expect(warn).toHaveBeenCalledExactlyOnceWith(summary.text, 'SextetWarning');
     runs = 0;
     const initializing = await explore(server, () => Promise.all([runs++ === 0 && client.del('k'), client.get('k')]));

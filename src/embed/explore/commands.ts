@@ -19,8 +19,8 @@ export interface SeenCommand {
 }
 
 /** How often a client sends these depends on its connections and caches, so counting them would shift the numbers. */
-const HANDSHAKE =
-  /^(hello|auth|client|info|select|ping|cluster|command|asking|readonly|readwrite|reset|quit|script\|(load|exists))(\||$)/;
+const HANDSHAKE = /^(hello|auth|client|info|select|ping|cluster|command|asking|read(only|write)|reset|quit)(\||$)/;
+const SCRIPT_CACHE = /^script\|(load|exists)$/;
 /** Other nodes and the test's controls use the client port too. */
 const INTERNAL = /^(replconf|psync|sync|restore-asking|sextet)(\||$)/;
 const MAX_SHOWN_ARGUMENTS = 8;
@@ -33,7 +33,7 @@ function nameOf(node: DisturbedNode, request: Request): string {
 
 export function isApplicationCommand(node: DisturbedNode, request: Request, client: Client): boolean {
   const name = nameOf(node, request);
-  return client.migration === null && !HANDSHAKE.test(name) && !INTERNAL.test(name);
+  return client.migration === null && ![HANDSHAKE, SCRIPT_CACHE, INTERNAL].some((names) => names.test(name));
 }
 
 /** True if the reply would be NOSCRIPT, after which clients send the script and try again. */

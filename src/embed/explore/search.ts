@@ -3,8 +3,8 @@
  *
  *   two runs without faults ─▶ for each fault and command:  run with the fault ─▶ reset ─▶ recover, if needed
  *
- * A reset does not reach the application's clients. After a case they may be reconnecting, have commands left to resend,
- * or have an outdated slot map. To recover, the function runs without faults until it passes, so that a case never fails
+ * A reset does not reach the application's clients. After a case they may be reconnecting, have commands to resend,
+ * or have an outdated slot map. To recover, the function runs without faults until it passes, so that no case fails
  * because of an earlier one.
  */
 import { pause } from '../../tools/wait.js';
