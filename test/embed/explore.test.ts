@@ -268,6 +268,9 @@ describe('explore() on a cluster', () => {
     expect([owners.size, cluster.primaryOf('n').id]).toEqual([3, primary.id]);
     const transaction = countsOnce(cluster, () => client.multi().incr('n').exec());
     await expect(explore(cluster, transaction, { only: 'failover@3' })).rejects.toThrow('n is 2');
+    await explore(cluster, () => expect(pipeline(primary, 'PING', 'GET n')).resolves.toMatch('PONG'), {
+      only: 'failover@1',
+    });
   });
 
   test('a migration gives ASK and then MOVED, and the summary names the faults that were left out', async () => {

@@ -35,6 +35,7 @@ export class Run {
   private changes: Promise<void> = Promise.resolve();
   private pendingChanges = 0;
   private changesMs = 0;
+  private readonly inHandshake = new WeakSet<Client>();
   private readonly postponed = new Map<Client, DisturbedNode>();
   /** The client that `resume` is serving, and what to do before its first request, which is already counted. */
   private resumed: { readonly client: Client; before: (() => void) | null } | null = null;
@@ -42,7 +43,12 @@ export class Run {
   constructor(private readonly fault: { readonly at: number; readonly injector: Injector } | null) {}
 
   readonly filter: RequestFilter = (node, request, client) => {
-    if (!isApplicationCommand(node, request, client)) return true;
+    if (!isApplicationCommand(node, request, client)) {
+      this.inHandshake.add(client);
+      return true;
+    }
+    // Whether a handshake shares a packet with a command depends on the previous case, so no fault takes its replies.
+    if (this.inHandshake.delete(client)) node.replyQueue.sendNow(client);
     const resumed = this.resumed?.client === client ? this.resumed : null;
     if (resumed?.before) {
       resumed.before();
