@@ -55,7 +55,7 @@ export function explore(
 export type Fault =
   /** The connection closes before the command runs. */
   | 'lost-request'
-  /** The command runs, and the connection closes instead of delivering the reply. Earlier replies arrive. */
+  /** The command runs, and the connection closes before its reply and the earlier ones of its pipeline arrive. */
   | 'lost-reply'
   /** The command runs and is replicated. A replica takes over, and the pipeline's replies are lost. Needs replicas. */
   | 'failover'
