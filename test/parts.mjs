@@ -251,8 +251,11 @@ export const PARTS = [
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs'), {
     ci: [22, '--only {bullmq,redlock,rq|cluster}'],
   }),
+  part('explore', 'the verdicts of explore(), beside Redis behind a relay', js('explore/run.mjs'), {
+    ci: [10, '--only {ioredis|node-redis|redis-py --cases 2|cluster --cases 1}'],
+  }),
   part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
-    ci: [49, '--only slice'],
+    ci: [54, '--only slice'],
     long: ['--only tarball,git'],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
