@@ -13,7 +13,7 @@ import { fetchPackages } from '../../../scripts/fetch-packages.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';
 import { endRuns } from '../harness.mjs';
-import { expectPassed, fetchRunners, packTarball, run } from '../installed.mjs';
+import { expectPassed, fetchRunners, installWheel, packTarball, run } from '../installed.mjs';
 import { runSuites } from '../suites.mjs';
 
 const PYTHON_DIR = join(PROJECT, 'build/packages/pytest');
@@ -24,14 +24,14 @@ const MOCHA = 'mocha/bin/mocha.js --timeout 120000';
 // biome-ignore format: a table
 const RUNS = [
   // name                 fake   tests  arguments of node; a program is in node_modules
-  ['Vitest',              false, 12,    'vitest/vitest.mjs run --maxWorkers=1'],
-  ['Vitest',              true,  13,    'vitest/vitest.mjs run --maxWorkers=1'],
-  ['Jest',                false, 12,    'jest/bin/jest.js --runInBand'],
-  ['Jest',                true,  13,    'jest/bin/jest.js --runInBand'],
-  ['node:test',           false, 8,     '--test --test-reporter=tap node/scenarios.test.cjs'],
-  ['node:test',           true,  9,     '--test --test-reporter=tap node/scenarios.test.cjs'],
-  ['Mocha',               false, 11,    `${MOCHA} --require sextet/mocha mocha`],
-  ['Mocha',               true,  12,    `${MOCHA} --require sextet/mocha mocha`],
+  ['Vitest',              false, 13,    'vitest/vitest.mjs run --maxWorkers=1'],
+  ['Vitest',              true,  14,    'vitest/vitest.mjs run --maxWorkers=1'],
+  ['Jest',                false, 13,    'jest/bin/jest.js --runInBand'],
+  ['Jest',                true,  14,    'jest/bin/jest.js --runInBand'],
+  ['node:test',           false, 9,     '--test --test-reporter=tap node/scenarios.test.cjs'],
+  ['node:test',           true,  10,    '--test --test-reporter=tap node/scenarios.test.cjs'],
+  ['Mocha',               false, 12,    `${MOCHA} --require sextet/mocha mocha`],
+  ['Mocha',               true,  13,    `${MOCHA} --require sextet/mocha mocha`],
   ['pytest',              false, 5,     `sextet/bin/sextet.js exec ${PYTEST} pytest/test_server.py`],
   ['pytest on a cluster', false, 2,     `sextet/bin/sextet.js exec --cluster --replicas 1 ${PYTEST} pytest/test_cluster.py`],
 ];
@@ -66,6 +66,10 @@ function suiteFor(sourceIn, runs) {
           const variables = { PYTHONPATH: PYTHON_DIR, FAKE_TIMERS: isFake ? 'yes' : 'no' };
           return expectPassed(await run(app, process.execPath, [program, ...args], { variables }), tests);
         });
+      await checks.check('pytest with the plugin', async () => {
+        await installWheel(dir);
+        return expectPassed(await run(app, join(dir, 'venv/bin/pytest'), ['-q', 'pytest/test_explore.py']), 2);
+      });
     });
 }
 

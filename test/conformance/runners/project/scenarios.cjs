@@ -12,6 +12,7 @@ module.exports = (runner) => {
   const tools = { ...runner, ...require('sextet'), ...require(runner.fixtures), ...require('ioredis') };
   runner.describe('a server', () => serverTests(tools));
   runner.describe('a cluster', () => clusterTests(tools));
+  runner.describe('explore', () => exploreTests(tools));
   runner.describe('sextet/ioredis', () => mockTests(tools));
   if (HAS_FAKE_TIMERS) runner.describe('the fake clock', () => fakeClockTests(tools));
 };
@@ -69,6 +70,31 @@ function clusterTests({ test, useCluster }) {
       await cluster.settle();
       assert.equal(await cluster.command('DECR', 'stock'), 8);
     });
+}
+
+function exploreTests({ test, advanceTimers, explore, useServer, useClient, SextetError, Redis }) {
+  const server = useServer();
+  const client = useClient(() => {
+    const redis = new Redis(server.url);
+    // ioredis reconnects on a timer.
+    if (HAS_FAKE_TIMERS) redis.on('reconnecting', (delayMs) => advanceTimers(delayMs));
+    return redis;
+  });
+
+  test('finds the lost reply that doubles an INCR, and accepts an SADD', async () => {
+    const error = await explore(server, async () => {
+      await client.incr('visits');
+      assert.equal(await server.command('GET', 'visits'), '1');
+    }).catch((error) => error);
+    assert.ok(error instanceof SextetError);
+    assert.equal(String(error.failures.map((failure) => failure.case)), 'lost-reply@1');
+
+    const summary = await explore(server, async () => {
+      await client.sadd('visitors', 'ann');
+      assert.equal(await server.command('SCARD', 'visitors'), 1);
+    });
+    assert.equal(summary.cases, 2);
+  });
 }
 
 function mockTests({ test, advanceTimers }) {
