@@ -23,7 +23,7 @@
  *    resharding         moving slots with redis-cli --cluster reshard
  *    rest               the REST endpoint, beside a Node.js server that forwards through ioredis
  * Alone: embedded (the test API), stalls (event-loop stalls and their causes), field-expiry (the longest stall while a
- * million hash fields expire).
+ * million hash fields expire), explore (a search for faults over ten commands).
  *
  * Ratios are sextet / the other server. The exit code is 1 if a threshold is missed or redis-server is missing. Wide
  * ranges indicate a busy machine.
@@ -48,6 +48,7 @@ import { measureCluster } from './cluster.mjs';
 import { measureCopy } from './copy.mjs';
 import { measureDurable } from './durable.mjs';
 import { measureEmbedded } from './embedded/embedded.mjs';
+import { measureExplore } from './embedded/explore.mjs';
 import { measureAof, measureFresh, measureSingle, measureTls, measureVisits } from './latency/pairs.mjs';
 import { measureFieldExpiry } from './latency/field-expiry.mjs';
 import { measureStalls } from './latency/stalls.mjs';
@@ -179,6 +180,7 @@ const measure = {
   start: (verdicts) => measureStart({ rounds: size.starts, start }, verdicts),
   connections: (verdicts) => measureConnections({ count: size.connections, start }, verdicts),
   cluster: (verdicts) => measureCluster({ idleMs: size.idleMs }, verdicts),
+  explore: (verdicts) => measureExplore({ rounds: size.starts }, verdicts),
   embedded: (verdicts) => measureEmbedded({ rounds: size.starts, start }, verdicts),
   sentinel: (verdicts) => measureSentinel({ rounds }, verdicts),
   memory: (verdicts) => measureKeys({ keys: Number(options.keys ?? size.keys), start }, verdicts),

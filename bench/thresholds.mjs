@@ -76,6 +76,8 @@ const THRESHOLDS = [
   ['embedded reset',           null,    0.5,   'time to undo ten changes of 1,000 keys, ours / ioredis-mock'],
   ['embedded large reset',     null,    1.5,   'time to undo ten changes, of 200,000 keys / of 1,000 keys'],
   ['embedded sentinel',        null,    500,   'ms from killing the primary until the sentinels have settled'],
+  ['explore server',           null,    1000,  'ms for all faults at each of ten commands, on a server'],
+  ['explore cluster',          null,    10000, 'ms for all faults at each of ten commands, on six nodes'],
   ['sentinel failover',        null,    1.0,   'time from killing the primary to +switch-master, ours / redis'],
   ['npm start to ok',          null,    3000,  'ms until cluster_state:ok on all six'],
 ];

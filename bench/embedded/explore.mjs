@@ -1,0 +1,43 @@
+/** Measures `explore` over ten commands with all faults, on a server and on six nodes, through a default ioredis. */
+import assert from 'node:assert/strict';
+import { Cluster, Redis } from 'ioredis';
+import { fixed, median } from '../numbers.mjs';
+
+const COMMANDS = 10;
+
+/** Survives every fault, including a lost write. The keys are spread over the shards. */
+async function fillCache(client) {
+  for (let i = 0; i < COMMANDS; i++) assert.equal(await client.set(`page:${i}`, 'html'), 'OK');
+}
+
+async function timeSearch(explore, target, client) {
+  try {
+    await client.on('error', () => {}).ping();
+    const startedAt = performance.now();
+    const { commands, cases } = await explore(target, () => fillCache(client));
+    assert.equal(commands, COMMANDS);
+    return { ms: performance.now() - startedAt, cases };
+  } finally {
+    client.disconnect();
+    await target.close();
+  }
+}
+
+export async function measureExplore({ rounds }, verdicts) {
+  const { explore, startCluster, startServer } = await import('../../lib/sextet.cjs');
+  const runs = { server: [], cluster: [] };
+  for (let round = 0; round < rounds; round++) {
+    const server = await startServer();
+    runs.server.push(await timeSearch(explore, server, new Redis(server.url)));
+    const cluster = await startCluster({ replicas: 1 });
+    runs.cluster.push(await timeSearch(explore, cluster, new Cluster(cluster.addresses)));
+  }
+  console.log(`\nexplore() over ${COMMANDS} commands, median of ${rounds}`);
+  const medians = {};
+  for (const [name, trials] of Object.entries(runs)) {
+    medians[name] = median(trials.map(({ ms }) => ms));
+    const verdict = verdicts.judge(`explore ${name}`, '', medians[name]);
+    console.log(`${name.padEnd(10)} ${trials[0].cases} cases  ${fixed(medians[name], 0)} ms  ${verdict}`);
+  }
+  return medians;
+}
