@@ -1,0 +1,27 @@
+/** Follows docs/FINDING-BUGS.md as a reader does, and compares the output with the page. */
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { ROOT } from './cli/cli-runner.js';
+
+const PAGE = readFileSync(join(ROOT, 'docs/FINDING-BUGS.md'), 'utf8');
+const [program, failure, replay, fix, success] = [...PAGE.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, text]) => text);
+
+function run(input: string) {
+  return spawnSync(process.execPath, ['--input-type=module'], { cwd: ROOT, input, encoding: 'utf8', timeout: 60_000 });
+}
+
+test('the program fails with the report on the page', () => {
+  expect(run(program)).toMatchObject({ status: 1, stderr: expect.stringContaining(failure) });
+});
+
+test('the replay runs only the failing case', () => {
+  const { stderr } = run(program.replace(/^const summary = .*\n/m, replay));
+  expect(stderr).toContain(failure.replace(/\d+ cases/, '1 case'));
+});
+
+test('the fixed program passes and exits', () => {
+  const fixed = program.replace(/^async function pay\(.*?^}\n/ms, fix);
+  expect(run(fixed)).toMatchObject({ status: 0, stdout: success, stderr: '' });
+});
