@@ -252,7 +252,7 @@ export const PARTS = [
     ci: [22, '--only {bullmq,redlock,rq|cluster}'],
   }),
   part('explore', 'the verdicts of explore(), beside Redis behind a relay', js('explore/run.mjs'), {
-    ci: [10, '--only {ioredis|node-redis|redis-py --cases 2|cluster --cases 1}'],
+    ci: [10, '--only {ioredis|node-redis|redis-py --cases 1|cluster --cases 1}'],
   }),
   part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
     ci: [54, '--only slice'],

@@ -72,6 +72,10 @@ const bullmq = (options) => async (connection, inspect) => {
 
 const setIfFree = (redis) => redis.set(LOCK, 'token', 'EX', 600, 'NX');
 const ownsLock = async (redis) => (await setIfFree(redis)) || (await redis.get(LOCK)) === 'token';
+const moveIn = (batch) => batch.decrby(ANN, 10).incrby(BOB, 10).exec();
+
+// For node-redis
+const transferInMulti = (redis) => redis.multi().decrBy(ANN, 10).incrBy(BOB, 10).exec();
 const transferOnce = (redis) => redis.eval(TRANSFER_ONCE, { keys: [ANN, BOB, DONE], arguments: ['id'] });
 
 const programsOf = (rows) => rows.map(([name, isRight, run]) => ({ name, isRight, run }));
@@ -81,8 +85,8 @@ export const IOREDIS = programsOf([
   // name                           right  run
   ['counter, INCR',                 false, counter((redis) => redis.incr(VISITS), 'GET')],
   ['counter, SADD of an ID',        true,  counter((redis) => redis.sadd(VISITS, 'id'), 'SCARD')],
-  ['transfer, pipeline',            false, transfer((redis) => redis.pipeline().decrby(ANN, 10).incrby(BOB, 10).exec())],
-  ['transfer, MULTI',               false, transfer((redis) => redis.multi().decrby(ANN, 10).incrby(BOB, 10).exec())],
+  ['transfer, pipeline',            false, transfer((redis) => moveIn(redis.pipeline()))],
+  ['transfer, MULTI',               false, transfer((redis) => moveIn(redis.multi()))],
   ['transfer, script',              false, transfer((redis) => redis.eval(TRANSFER, 2, ANN, BOB))],
   ['transfer, script with an ID',   true,  transfer((redis) => redis.eval(TRANSFER_ONCE, 3, ANN, BOB, DONE, 'id'))],
   ['lock, SET NX',                  false, lock(setIfFree)],
@@ -98,7 +102,7 @@ export const IOREDIS = programsOf([
 export const NODE_REDIS = programsOf([
   ['counter, INCR',                 false, counter((redis) => redis.incr(VISITS), 'GET')],
   ['counter, INCR retried',         false, counter((redis) => retried(() => redis.incr(VISITS)), 'GET')],
-  ['transfer, MULTI retried',       false, transfer((redis) => retried(() => redis.multi().decrBy(ANN, 10).incrBy(BOB, 10).exec()))],
+  ['transfer, MULTI retried',       false, transfer((redis) => retried(() => transferInMulti(redis)))],
   ['transfer, script with an ID',   true,  transfer((redis) => retried(() => transferOnce(redis)))],
   ['cache-aside, ignores an error', false, cacheAside((redis) => redis.del(PRICE).catch(() => {}))],
   ['cache-aside, DEL retried',      true,  cacheAside((redis) => retried(() => redis.del(PRICE)))],

@@ -11,19 +11,20 @@ import { until } from '../../support/until.mjs';
 import { SEED, TAG } from './programs.mjs';
 import { Relay } from './relay.mjs';
 
-export const CONNECTION_FAULTS = {
+const CONNECTION_FAULTS = {
   'lost-request': async () => null,
   'lost-reply': (forward) => forward().then(() => null),
 };
 
 export const CLUSTER_FAULTS = {
-  async failover(forward, shard) {
+  async failover(forward, unsent, shard) {
+    unsent.length = 0;
     await forward();
     await shard.replica.untilSynced(shard.primary);
     await failOver(shard);
     return null;
   },
-  async 'lost-write'(forward, shard) {
+  async 'lost-write'(forward, _, shard) {
     await shard.replica.untilSynced(shard.primary);
     await shard.primary.call('ACL', 'SETUSER', 'default', '-psync', '-sync');
     await shard.primary.call('CLIENT', 'KILL', 'TYPE', 'replica');
@@ -31,7 +32,7 @@ export const CLUSTER_FAULTS = {
     await failOver(shard);
     return reply;
   },
-  async migration(forward, shard) {
+  async migration(forward, _, shard) {
     const { primary, others } = shard;
     const [target] = others;
     const slot = await primary.call('CLUSTER', 'KEYSLOT', TAG);
@@ -67,14 +68,15 @@ export function searchServer(test) {
 }
 
 /** Only the second shard, which has the slot of the programs' keys, needs a replica. */
-export function searchCluster(test) {
-  return search(CLUSTER_FAULTS, async (at, fault) => {
+export function searchCluster(test, names) {
+  const faults = Object.fromEntries(names.map((name) => [name, CLUSTER_FAULTS[name]]));
+  return search(faults, async (at, fault) => {
     const { nodes, shards } = await startCluster({ kind: 'real', layout: [[{}], [{}, {}], [{}]] });
     try {
       const [[first], [primary, replica], [third]] = shards;
       const shard = { primary, replica, others: [first, third] };
       for (const command of SEED) await primary.call(...command);
-      const relay = new Relay({ at, fault: (forward) => fault(forward, shard) });
+      const relay = new Relay({ at, fault: (forward, unsent) => fault(forward, unsent, shard) });
       const natMap = {};
       for (const { port } of nodes) natMap[`127.0.0.1:${port}`] = { host: '127.0.0.1', port: await relay.listen(port) };
       const inspect = (...args) => shard.primary.call(...args);

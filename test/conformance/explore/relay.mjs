@@ -9,7 +9,8 @@ const UNCOUNTED = /^(HELLO|AUTH|CLIENT|INFO|SELECT|PING|CLUSTER|COMMAND|ASKING|R
 
 /**
  * `forward` runs the command on the server. A fault returns the reply for the client, or null to close the connection.
- * @typedef {(forward: () => Promise<Buffer>) => Promise<Buffer | null>} Fault
+ * `unsent` has the earlier replies of a pipeline, which are delivered unless the fault removes them.
+ * @typedef {(forward: () => Promise<Buffer>, unsent: Buffer[]) => Promise<Buffer | null>} Fault
  */
 
 export class Relay {
@@ -40,10 +41,11 @@ export class Relay {
     this.#closers.push(() => socket.destroy());
     socket.on('error', () => {}).on('close', () => upstream.close());
     try {
-      for await (const request of requestsOf(socket)) {
-        const reply = await this.#exchange(decode(request), upstream);
-        if (reply === null) break;
-        socket.write(reply);
+      for await (const batch of batchesOf(socket)) {
+        const unsent = [];
+        const staysOpen = await this.#runBatch(batch, upstream, unsent);
+        socket.write(Buffer.concat(unsent));
+        if (!staysOpen) break;
       }
     } catch {
       // The client has left, or the server was killed.
@@ -52,19 +54,29 @@ export class Relay {
     socket.resume().end();
   }
 
-  #exchange(args, upstream) {
+  async #runBatch(batch, upstream, unsent) {
+    for (const request of batch) {
+      const reply = await this.#exchange(decode(request), upstream, unsent);
+      if (reply === null) return false;
+      unsent.push(reply);
+    }
+    return true;
+  }
+
+  #exchange(args, upstream, unsent) {
     const forward = () => upstream.callRaw(...args);
     if (UNCOUNTED.test(args[0]) || ++this.commands !== this.plan.at) return forward();
-    this.injection = this.plan.fault(forward);
+    this.injection = this.plan.fault(forward, unsent);
     return this.injection;
   }
 }
 
-async function* requestsOf(socket) {
+/** Yields the requests of each read. Redis answers them in one write. */
+async function* batchesOf(socket) {
   let unread = Buffer.alloc(0);
   for await (const chunk of socket.iterator({ destroyOnReturn: false })) {
     const { frames, rest } = splitFrames(Buffer.concat([unread, chunk]));
     unread = rest;
-    yield* frames;
+    yield frames;
   }
 }

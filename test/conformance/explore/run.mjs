@@ -22,7 +22,7 @@ import { CLUSTER_FAULTS, searchCluster, searchServer } from './real.mjs';
 const host = '127.0.0.1';
 /** Long enough that a busy machine does not change a verdict. */
 const timeoutMs = 60_000;
-const CLUSTER_SAMPLE = IOREDIS.filter(({ name }) => /^(counter|transfer, script|lock|queue)/.test(name));
+const CLUSTER_SAMPLE = IOREDIS.filter(({ name }) => /^(counter|transfer, (script|MULTI)|lock|queue)/.test(name));
 
 const ignore = () => {};
 const ioredis = ({ port }) => new Redis(port, host).on('error', ignore);
@@ -92,12 +92,13 @@ async function redisPy(checks, slice, dir) {
 
 async function cluster(checks, _, slice) {
   checks.heading('ioredis on a cluster');
-  const faults = Object.keys(CLUSTER_FAULTS);
   for (const program of sliceOf(CLUSTER_SAMPLE, slice))
     await checks.check(program.name, async () => {
+      // The other faults need a write or a key, which the relay cannot recognize inside a transaction.
+      const faults = program.name.includes('MULTI') ? ['failover'] : Object.keys(CLUSTER_FAULTS);
       const test = testOf(program, ioredisCluster);
       const ours = await searchSextet(await sextet.startCluster({ replicas: 1 }), test, { faults });
-      return compare(ours, await searchCluster(test));
+      return compare(ours, await searchCluster(test, faults));
     });
 }
 
