@@ -13,7 +13,11 @@ import { Relay } from './relay.mjs';
 
 const CONNECTION_FAULTS = {
   'lost-request': async () => null,
-  'lost-reply': (forward) => forward().then(() => null),
+  async 'lost-reply'(forward, unsent) {
+    unsent.length = 0;
+    await forward();
+    return null;
+  },
 };
 
 export const CLUSTER_FAULTS = {
