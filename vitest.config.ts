@@ -15,6 +15,8 @@ const SLOW_UNIT = [
   'test/{sentinel/failover,tools/copy/simulation,lab/scenes,embed/time}.test.ts',
   'test/node/{cluster/modern,maxmemory,persistence/aof/crash}.test.ts',
 ];
+/** CI runs all of these on every commit, and only a share of the other slow files. */
+const KEPT_SEEDS = ['test/sim/seeds/found.test.ts'];
 /** Files that start dozens of processes. */
 const SLOW_E2E = [
   'test/e2e/cli/{addresses,admin,bind,client,concurrent,copy*,doctor,lab,recovery,rest,sentinel,sim,tls,up}.test.ts',
@@ -54,7 +56,8 @@ export default defineConfig({
     projects: [
       project('unit', unit, ['test/**/*.test.ts'], ['test/e2e/**', 'test/conformance/**', ...SLOW_UNIT]),
       project('e2e', e2e, ['test/e2e/**/*.test.ts'], SLOW_E2E),
-      project('slow-unit', unit, SLOW_UNIT),
+      project('slow-unit', unit, SLOW_UNIT, KEPT_SEEDS),
+      project('kept-seeds', unit, KEPT_SEEDS),
       project('slow-e2e', e2e, SLOW_E2E),
     ],
   },

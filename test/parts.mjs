@@ -46,14 +46,15 @@ export const PARTS = [
     ci: [20, 'test/{e2e/cli/recovery|e2e/cli/up|e2e/embed/processes|sim/known}'],
   }),
   part('slow-unit', 'the simulations that `npm test` leaves out', `${VITEST} --project slow-unit`, {
-    ci: [215, '--maxWorkers 1'],
+    ci: [50, '--maxWorkers 1 --shard {1..3}/3'],
   }),
+  part('kept-seeds', 'the seeds that once found a fault', `${VITEST} --project kept-seeds`, { ci: [80, ''] }),
   part('slow-e2e', 'the tools and clusters that `npm test` leaves out', `${VITEST} --project slow-e2e`, {
-    ci: [60, '--shard {1..3}/3'],
+    ci: [45, '--shard {1..4}/4'],
   }),
 
   part('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
-    ci: [140, '--beyond-external --shard {1..12}/12'],
+    ci: [90, '--beyond-external --shard {1..20}/20'],
   }),
   part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
     ci: [35, '--shard {1..24}/24 --jobs 1'],
@@ -63,7 +64,7 @@ export const PARTS = [
     long: ['', '--server alternate'],
   }),
   part('official-external', 'the official suite in external mode', js('run.mjs'), {
-    ci: [45, '--shard {1..6}/6'],
+    ci: [28, '--shard {1..10}/10'],
   }),
   part('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
     ci: [8, '--unit 05'],
@@ -166,7 +167,7 @@ export const PARTS = [
     long: ['', '--kills'],
   }),
   part('cluster-modern', 'migration and replacement beside Valkey and Redis 8', js('cluster/modern/run.mjs'), {
-    ci: [18, '--only passwords --family valkey-9', '--only bus --family redis-8'],
+    ci: [9, '--only {passwords --family valkey-9|bus --family redis-8}'],
   }),
   part('cluster-speed', 'the duration of `redis-cli --cluster reshard`', js('cluster/speed.mjs'), {
     ci: [5, '--slots 20 --keys 5 --rounds 1'],
@@ -246,7 +247,7 @@ export const PARTS = [
   }),
 
   part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs'), {
-    ci: [40, '--only passwords,terminals,guide,pitfalls'],
+    ci: [28, '--only {passwords,pitfalls|terminals,guide}'],
   }),
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs'), {
     ci: [22, '--only {bullmq,redlock,rq|cluster|check-commands,check-jobs}'],
@@ -341,7 +342,7 @@ export const PARTS = [
     long: ['runtimes'],
   }),
   part('platform-ioredis', 'sextet/ioredis with ioredis 4, 5 and 6 (downloads them)', 'test/platforms/ioredis.mjs', {
-    ci: [13, '4.31.0 5.2.4 6.2.0'],
+    ci: [6, '{4.31.0|5.2.4|6.2.0}'],
   }),
   part('platform-newest-node', 'smoke test with the newest Node', 'test/platforms/smoke.mjs newest-node', {
     ci: [11, '--quick'],
