@@ -812,8 +812,9 @@ export interface Disturbance {
    */
   readonly skip?: number;
   /**
-   * Closes the connection before the command runs (`'request'`), or instead of sending its reply (`'reply'`). Earlier
-   * replies of a pipeline are delivered, and later commands do not run. To lose a transaction's reply, disturb EXEC.
+   * Closes the connection before the command runs (`'request'`), or instead of sending its reply (`'reply'`). Later
+   * commands of a pipeline do not run. `'reply'` also loses the pipeline's earlier replies, except at a blocking
+   * command. To lose a transaction's reply, disturb EXEC.
    *
    * @example
    * server.disturb('INCR', { drop: 'reply' });

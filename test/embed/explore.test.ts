@@ -66,12 +66,12 @@ function countsOnce(target: api.Server | api.Cluster, increment: () => Promise<u
 
 describe('disturb()', () => {
   test.each([
-    ['request', '1'],
-    ['reply', '2'],
-  ])('a lost %s delivers the earlier replies and runs no later command', async (drop, count) => {
+    ['request', '1', ':1\r\n+PONG\r\n'],
+    ['reply', '2', ''],
+  ])('a lost %s ends its pipeline', async (drop, count, output) => {
     const { server } = await withServer({ control: true });
     await server.command('SEXTET', 'DISTURB', 'INCR', 'SKIP', 1, 'DROP', drop);
-    expect(await pipeline(server, 'INCR n', 'PING', 'INCR n', 'INCR n')).toBe(':1\r\n+PONG\r\n');
+    expect(await pipeline(server, 'INCR n', 'PING', 'INCR n', 'INCR n')).toBe(output);
     expect(await server.command('GET', 'n')).toBe(count);
   });
 
@@ -79,9 +79,34 @@ describe('disturb()', () => {
     const { server } = await withServer();
     server.disturb('INCR', { drop: 'reply' });
     server.disturb('EXEC', { drop: 'reply' });
-    expect(await pipeline(server, 'MULTI', 'INCR a', 'EXEC')).toBe('+OK\r\n');
-    expect(await pipeline(server, 'MULTI', 'INCR b', 'EXEC')).toBe('+OK\r\n+QUEUED\r\n');
+    expect(await pipeline(server, 'MULTI', 'INCR a', 'EXEC')).toBe('');
+    expect(await pipeline(server, 'MULTI', 'INCR b', 'EXEC')).toBe('');
     expect(await server.command('MGET', 'a', 'b')).toEqual([null, '1']);
+  });
+
+  test.each([{}, { delayMs: 1 }])(
+    'ioredis repeats a transaction without a reply, as in explore(): %o',
+    async (more) => {
+      const { server, client } = await withServer();
+      const run = countsOnce(server, () => client.multi().incr('n').exec());
+      await expect(explore(server, run, { only: 'lost-reply@3' })).rejects.toThrow('n is 2');
+      server.disturb('EXEC', { drop: 'reply', ...more });
+      await expect(run()).rejects.toThrow('n is 2');
+    },
+  );
+
+  test('SEXTET DISTURB keeps its own reply in a pipeline, so that no client resends it forever', async () => {
+    const { server } = await withServer({ control: true });
+    expect(await pipeline(server, 'SEXTET DISTURB INCR DROP REPLY', 'INCR n')).toBe('+OK\r\n');
+  });
+
+  test('a lost reply does not take the replies to other clients', async () => {
+    const { server, client } = await withServer();
+    const job = client.blpop('q', 0);
+    await expect.poll(() => server.command('CLIENT', 'LIST')).toContain('flags=b');
+    server.disturb('INCR', { drop: 'reply' });
+    await pipeline(server, 'RPUSH q a', 'INCR n');
+    expect(await job).toEqual(['q', 'a']);
   });
 
   test.each([
@@ -193,6 +218,14 @@ describe('explore() on a server', () => {
     runs = 0;
     const initializing = await explore(server, () => Promise.all([runs++ === 0 && client.del('k'), client.get('k')]));
     expect(initializing).toMatchObject({ commands: 1, notes: [expect.stringContaining('follow the second run')] });
+  });
+
+  test('a command that the function does not await causes a warning', async () => {
+    const { server, client } = await withServer();
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+    const summary = await explore(server, () => client.get('k').then(() => void client.incr('n')));
+    expect(summary.notes).toEqual([expect.stringContaining('INCR n arrived after the function had ended')]);
+    expect(warn).toHaveBeenCalledOnce();
   });
 
   test('fake timers do not stop the search', async () => {

@@ -25,8 +25,7 @@ export function failover(cluster: EmbeddedCluster | null): Injector | string {
     inject(site) {
       const { primary, replicas } = shardOf(cluster, site.command);
       const replace = (): Promise<void> => promote(cluster, replicas[0]!, primary);
-      // A server sends the replies to a pipeline together, so a crash loses the earlier ones too.
-      if (!site.command.mayBlock) site.node.requestHandler.dropReplies();
+      if (!site.command.mayBlock) site.node.loseEarlierReplies();
       site.node.endAtReply(site.client, 'discard', () => failPrimary(cluster, site, replace));
       return true;
     },

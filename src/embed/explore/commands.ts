@@ -52,7 +52,7 @@ export function recordOf(node: DisturbedNode, request: Request, client: Client):
     text: showCommand(node, request, name),
     key: key === undefined ? null : Buffer.from(key),
     mayWrite: runsNow && node.checks.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client),
-    mayBlock: runsNow && (node.table.flags[request.command]! & FLAG.BLOCKING) !== 0,
+    mayBlock: node.mayBlock(request, client),
     port: node.config.port || node.config.tlsPort,
   };
 }

@@ -22,8 +22,7 @@ const LOST_REQUEST: Injector = {
 const LOST_REPLY: Injector = {
   appliesTo: () => true,
   inject({ run, node, client, command }) {
-    // A server sends the replies to a pipeline in one packet. ioredis resends a transaction only if it got none.
-    if (!command.mayBlock) node.requestHandler.dropReplies();
+    if (!command.mayBlock) node.loseEarlierReplies();
     node.endAtReply(client, 'discard', () => (run.isInjected = true));
     return true;
   },

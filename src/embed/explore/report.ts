@@ -27,10 +27,6 @@ export function nameOf({ fault, at }: Case): string {
   return `${fault}@${at}`;
 }
 
-export function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? '' : 's'}`;
-}
-
 export function listCases(cases: readonly Case[]): string {
   const rest = cases.length - MAX_LISTED_CASES;
   return cases.slice(0, MAX_LISTED_CASES).map(nameOf).join(', ') + (rest > 0 ? ` and ${rest} more` : '');

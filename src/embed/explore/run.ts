@@ -29,6 +29,8 @@ export class Run {
   /** True if a request was redirected before the fault. MULTI and EXEC may then have been counted twice. */
   hasRedirects = false;
   isInjected = false;
+  /** The first command that arrived during the reset, because the function did not wait for it. */
+  lateCommand: SeenCommand | null = null;
   /** Reverses the fault's change to the cluster. */
   undo: (() => Promise<void>) | null = null;
   private isOver = false;
@@ -47,6 +49,10 @@ export class Run {
       this.inHandshake.add(client);
       return true;
     }
+    if (this.isOver) {
+      this.lateCommand ??= recordOf(node, request, client);
+      return true;
+    }
     // Whether a handshake shares a packet with a command depends on the previous case, so no fault takes its replies.
     if (this.inHandshake.delete(client)) node.replyQueue.sendNow(client);
     const resumed = this.resumed?.client === client ? this.resumed : null;
@@ -58,7 +64,7 @@ export class Run {
     if (this.pendingChanges > 0 && resumed === null) return this.postpone({ node, client });
     const isRedirected = node.redirects(request, client);
     this.hasRedirects ||= isRedirected && (this.fault === null || this.count < this.fault.at);
-    if (this.isOver || isRedirected || lacksScript(node, request, client) || ++this.count > MAX_COMMANDS) return true;
+    if (isRedirected || lacksScript(node, request, client) || ++this.count > MAX_COMMANDS) return true;
     const command = recordOf(node, request, client);
     this.commands.push(command);
     if (this.count !== this.fault?.at || !this.fault.injector.appliesTo(command)) return true;

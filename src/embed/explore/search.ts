@@ -7,22 +7,14 @@
  * or have an outdated slot map. To recover, the function runs without faults until it passes, so that no case fails
  * because of an earlier one.
  */
+import { counted } from '../../tools/user-error.js';
 import { pause } from '../../tools/wait.js';
 import { SextetError } from '../error.js';
 import type { ExploreOptions, ExploreSummary, Fault } from '../public.js';
 import { arrayOf, checkOptions, integer, invalidOption, oneOf, type Rules, rule } from '../validate.js';
 import { FAULTS } from './faults.js';
 import type { Case, Failure } from './report.js';
-import {
-  counted,
-  firstDifference,
-  listCases,
-  nameOf,
-  searchError,
-  showError,
-  showFailure,
-  withNotes,
-} from './report.js';
+import { firstDifference, listCases, nameOf, searchError, showError, showFailure, withNotes } from './report.js';
 import { type Injector, MAX_COMMANDS, Run } from './run.js';
 import { Target } from './target.js';
 
@@ -101,7 +93,7 @@ class Search {
       const thrown = needsRecovery ? await this.recover() : null;
       if (thrown === null || left === 0) continue;
       const problem =
-        `${counted(left, 'case')} did not run, because after ${nameOf(planned)} the function fails even without a fault. ` +
+        `${counted(left, 'case', 'cases')} did not run, because after ${nameOf(planned)} the function fails even without a fault. ` +
         `Create its clients and other state inside it, and close them there.\n${showError(thrown.error)}`;
       if (this.failures.length === 0) throw searchError(`explore() stopped: ${problem}`, [], thrown.error);
       this.notes.push(problem);
@@ -175,8 +167,7 @@ class Search {
       const thrown = await this.driver.call(run).finally(() => run.end());
       result = { run, thrown, isInjected: run.isInjected };
     } finally {
-      target.setFilter(undefined);
-      await target.reset(run.undo);
+      await target.reset(run.undo).finally(() => target.setFilter(undefined));
     }
     if (result.thrown?.hasEnded === undefined) return result;
     // A reset frees locks and blocked clients, so a function that hung may now go on, write, and block again.
@@ -241,15 +232,17 @@ class Search {
 
   private conclude(): ExploreSummary {
     const { failures, injected, missed, unfinished, driver } = this;
+    const { lateCommand } = this.baseline;
     const warnings = [
       this.difference ?? this.firstRunNote,
+      lateCommand && `${lateCommand.text} arrived after the function had ended, so it got no fault. Await its reply.`,
       missed.length > 0 && `The function ended before the fault was reached in ${listCases(missed)}.`,
       unfinished.length > 0 &&
         `The function was left running in ${listCases(unfinished)}, which can affect later cases.`,
     ].filter((each) => typeof each === 'string');
     const notes = [...this.notes, ...warnings];
     const [commands, cases] = [this.baseline.count, injected.length];
-    const scope = `${counted(cases, 'case')} over ${counted(commands, 'command')}`;
+    const scope = `${counted(cases, 'case', 'cases')} over ${counted(commands, 'command', 'commands')}`;
     const [first, ...others] = failures;
     if (first !== undefined) {
       const paragraphs = [

@@ -9,6 +9,7 @@
 import { Glob } from '../../base/glob.js';
 import type { Handler } from '../../commands/handler.js';
 import { findKeys, hasKeys, KeyPositions } from '../../commands/keys.js';
+import { FLAG } from '../../commands/row.js';
 import type { Command } from '../../commands/table.js';
 import type { Client } from '../../node/client.js';
 import type { Connection } from '../../node/connections/base-client.js';
@@ -94,6 +95,7 @@ export class DisturbedNode extends Node {
     if (this.drops.length === 0 || this.redirects(request, client)) return true;
     const fault = this.takeFault(this.drops, command, request);
     if (fault === undefined) return true;
+    if (fault.drop === 'reply' && !this.mayBlock(request, client)) this.loseEarlierReplies();
     if (fault.delayMs) {
       this.replyQueue.sendNow(client);
       link.delay(fault.delayMs);
@@ -107,6 +109,19 @@ export class DisturbedNode extends Node {
   redirects(request: Request, client: Client): boolean {
     if (!this.isWellFormed(request)) return false;
     return /^(MOVED|ASK|TRYAGAIN|CLUSTERDOWN) /.test(this.checks.redirect(request, request.command, client) ?? '');
+  }
+
+  mayBlock(request: Request, client: Client): boolean {
+    if (client.transaction !== null || !this.isWellFormed(request)) return false;
+    return (this.table.flags[request.command]! & FLAG.BLOCKING) !== 0;
+  }
+
+  /**
+   * Unless a command blocks, a server sends the replies to a pipeline in one packet, so they are lost together. This
+   * matters because ioredis resends a transaction only if it got none of them.
+   */
+  loseEarlierReplies(): void {
+    this.requestHandler.dropReplies();
   }
 
   /** Closes the connection after the earlier replies. The caller must not run the current request. */
