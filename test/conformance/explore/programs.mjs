@@ -5,6 +5,7 @@
  * share a hash tag, so the programs also run on a cluster. Clients keep their default settings.
  */
 import assert from 'node:assert/strict';
+import { until } from '../../support/until.mjs';
 import { requirePackage } from '../packages/install.mjs';
 
 export const TAG = '{app}';
@@ -49,6 +50,18 @@ const queue = (handleOne) => async (redis, inspect) => {
   assert.deepEqual(new Set([handled, ...stored]), new Set(['a', 'b']));
 };
 
+/** The jobs arrive only after the consumer has blocked. */
+const waitingConsumer = (handleOne) => async (redis, inspect) => {
+  await inspect('DEL', JOBS);
+  const produce = async () => {
+    await until(async () => /^blocked_clients:1/m.test(await inspect('INFO', 'clients')));
+    await inspect('RPUSH', JOBS, 'a', 'b');
+  };
+  await Promise.all([queue(handleOne)(redis, inspect), produce()]);
+};
+
+const pop = async (redis) => (await redis.blpop(JOBS, 0))[1];
+
 async function moveAndAcknowledge(redis) {
   const job = await redis.blmove(JOBS, ACTIVE, 'LEFT', 'RIGHT', 0);
   await redis.lrem(ACTIVE, 1, job);
@@ -91,8 +104,10 @@ export const IOREDIS = programsOf([
   ['transfer, script with an ID',   true,  transfer((redis) => redis.eval(TRANSFER_ONCE, 3, ANN, BOB, DONE, 'id'))],
   ['lock, SET NX',                  false, lock(setIfFree)],
   ['lock, checks its token',        true,  lock(ownsLock)],
-  ['queue, BLPOP',                  false, queue(async (redis) => (await redis.blpop(JOBS, 0))[1])],
+  ['queue, BLPOP',                  false, queue(pop)],
   ['queue, BLMOVE',                 true,  queue(moveAndAcknowledge)],
+  ['waiting consumer, BLPOP',       false, waitingConsumer(pop)],
+  ['waiting consumer, BLMOVE',      true,  waitingConsumer(moveAndAcknowledge)],
   ['cache-aside',                   true,  cacheAside((redis) => redis.del(PRICE))],
   ['BullMQ',                        false, bullmq({})],
   ['BullMQ with jobId',             true,  bullmq({ jobId: 'welcome-ann' })],
