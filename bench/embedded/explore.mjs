@@ -1,4 +1,4 @@
-/** Measures `explore` over ten commands with all faults, on a server and on six nodes, through a default ioredis. */
+/** Measures `explore` over ten commands with all faults, on a server and on six nodes, through ioredis. */
 import assert from 'node:assert/strict';
 import { Cluster, Redis } from 'ioredis';
 import { fixed, median } from '../numbers.mjs';
@@ -25,10 +25,14 @@ async function timeSearch(explore, target, client) {
 
 export async function measureExplore({ rounds }, verdicts) {
   const { explore, startCluster, startServer } = await import('../../lib/sextet.cjs');
-  const runs = { server: [], cluster: [] };
+  const runs = { server: [], 'server, immediate reconnect': [], cluster: [] };
   for (let round = 0; round < rounds; round++) {
     const server = await startServer();
     runs.server.push(await timeSearch(explore, server, new Redis(server.url)));
+    // By default, ioredis waits before it reconnects. Without that delay, the row shows the cost of the search itself.
+    const second = await startServer();
+    const eager = new Redis(second.url, { retryStrategy: () => 0 });
+    runs['server, immediate reconnect'].push(await timeSearch(explore, second, eager));
     const cluster = await startCluster({ replicas: 1 });
     runs.cluster.push(await timeSearch(explore, cluster, new Cluster(cluster.addresses)));
   }
@@ -37,7 +41,7 @@ export async function measureExplore({ rounds }, verdicts) {
   for (const [name, trials] of Object.entries(runs)) {
     medians[name] = median(trials.map(({ ms }) => ms));
     const verdict = verdicts.judge(`explore ${name}`, '', medians[name]);
-    console.log(`${name.padEnd(10)} ${trials[0].cases} cases  ${fixed(medians[name], 0)} ms  ${verdict}`);
+    console.log(`${name.padEnd(28)} ${trials[0].cases} cases  ${fixed(medians[name], 0)} ms  ${verdict}`);
   }
   return medians;
 }
