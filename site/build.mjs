@@ -3,7 +3,7 @@
  * installs VitePress into build/site-tools, so that the project's `npm ci` does not have to.
  */
 import { execFileSync } from 'node:child_process';
-import { cpSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fetchPackages, NPM_CALL } from '../scripts/fetch-packages.mjs';
 import { deadLinks } from './dead-links.mjs';
@@ -30,6 +30,9 @@ execFileSync(process.execPath, [vitepress, 'build', SOURCE, '--outDir', OUT], { 
 rmSync(join(OUT, '404.html')); // a host would serve it at any depth, where it cannot find its scripts
 relocate(OUT);
 cpSync(join(ROOT, 'dist', 'lab'), join(OUT, 'lab'), { recursive: true });
+// The lab links back only here, because `sextet lab` serves it without the manual.
+const labPage = join(OUT, 'lab', 'index.html');
+writeFileSync(labPage, readFileSync(labPage, 'utf8').replace('<body>', '<body data-home="../">'));
 
 const dead = deadLinks(OUT);
 for (const link of dead) console.error(`Dead link in ${link}`);

@@ -3,6 +3,17 @@ import { readManual, slugify } from '../scripts/manual.mjs';
 import { pageName } from './pages.mjs';
 import { PLACEHOLDER } from './relocate.mjs';
 
+/** VitePress sends the source text of these functions to the browser, so they cannot use anything outside them. */
+const miniSearch = {
+  // "Next.js" is one word, which "nextjs" finds too.
+  options: { tokenize: (text) => text.replace(/\.(?=js\b)/gi, '').match(/[\p{L}\p{N}]+/gu) ?? [] },
+  searchOptions: {
+    combineWith: 'AND',
+    fuzzy: false, // names differ by one letter, such as HSET and MSET, or Spring and string
+    prefix: (term) => term.length > 2, // a word such as "a" would match every section
+  },
+};
+
 export default {
   title: 'sextet',
   description: 'A Redis server and cluster for tests and development, without Docker or a native build',
@@ -28,8 +39,7 @@ export default {
   vite: { esbuild: { tsconfigRaw: '{}' }, build: { chunkSizeWarningLimit: 2000, reportCompressedSize: false } },
   themeConfig: {
     logo: '/logo.svg',
-    // As a prefix, a word such as "a" would match every section.
-    search: { provider: 'local', options: { miniSearch: { searchOptions: { prefix: (term) => term.length > 2 } } } },
+    search: { provider: 'local', options: { miniSearch } },
     outline: [2, 3],
     nav: [
       { text: 'Get started', link: '/getting-started' },

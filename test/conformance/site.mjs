@@ -66,7 +66,23 @@ await checks.check('search leads to a section', async () => {
   assert.equal(page.url(), `${BASE}errors.html#noscript-after-a-reset`);
 });
 
+await checks.check('search finds names and error codes, and nothing that only resembles them', async () => {
+  await page.locator('#local-search button').click();
+  const search = async (text) => {
+    await page.locator('#localsearch-input').fill('qqqq');
+    await page.locator('.no-results').waitFor();
+    await page.locator('#localsearch-input').fill(text);
+    await page.locator('.result.selected').waitFor();
+    return (await page.locator('.result').allTextContents()).join('\n');
+  };
+  assert.doesNotMatch(await search('spring'), /string/i);
+  assert.doesNotMatch(await search('next.js'), /Next steps/);
+  assert.match(await search('nextjs'), /Next\.js/);
+  assert.match(await search('connect ECONNREFUSED'), /Common errors/);
+});
+
 await checks.check('dark mode persists across page loads', async () => {
+  await open('manual.html');
   await page.locator('.VPNavBarAppearance button').click();
   await open('platforms.html');
   await page.locator('html.dark').waitFor();
@@ -89,12 +105,27 @@ await checks.check('an indented code block does not widen the page on a phone', 
   assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 390);
 });
 
-await checks.check('the lab is one click from the first page', async () => {
+await checks.check('a table has a shadow only while it hides columns', async () => {
+  await open('overview.html');
+  const tables = page.locator('.vp-doc table');
+  const table = tables.nth(await tables.evaluateAll((all) => all.findIndex((one) => one.scrollWidth > 450)));
+  const hasShadow = async () =>
+    !(await table.screenshot()).equals(await table.screenshot({ style: 'table { --shadow: transparent !important }' }));
+  await page.setViewportSize({ width: 1440, height: 900 });
+  assert.equal(await hasShadow(), false);
+  await page.setViewportSize({ width: 390, height: 844 });
+  assert.equal(await hasShadow(), true);
+  await screenshot('phone-shadow');
+});
+
+await checks.check('the lab is one click from the first page, and links back', async () => {
   await open('index.html');
   await screenshot('phone-home');
   await page.locator('.VPHero').getByText('Open the lab').click();
   await page.locator('.node').first().waitFor();
   await screenshot('phone-lab');
+  await page.getByRole('link', { name: 'sextet' }).click();
+  await page.locator('.VPHero').waitFor();
 });
 
 await checks.check('no script fails, and no request leaves the site', () => assert.deepEqual(errors, []));

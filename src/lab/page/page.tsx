@@ -63,9 +63,19 @@ export function Page({ lab }: { lab: Lab }): JSX.Element {
 }
 
 function Head({ lab }: { lab: Lab }): JSX.Element {
+  const { home } = document.body.dataset;
   return (
     <header>
-      <h1>sextet lab {!lab.backend.capabilities.time && <span class="live">Live</span>}</h1>
+      <h1>
+        {home === undefined ? (
+          'sextet'
+        ) : (
+          <a href={home} title="Back to the manual">
+            sextet
+          </a>
+        )}{' '}
+        lab {!lab.backend.capabilities.time && <span class="live">Live</span>}
+      </h1>
       {lab.backend.capabilities.time && (
         <>
           <button type="button" onClick={() => lab.show('lessons')}>
