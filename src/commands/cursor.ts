@@ -30,6 +30,8 @@ export interface ScanOptions {
   readonly type: string | null;
   /** NOSCORES or NOVALUES: the reply has only the members or fields. */
   readonly noValues: boolean;
+  /** Upstash's WITHTYPE: each key in the reply is followed by its type. */
+  readonly withType: boolean;
 }
 
 /** Parses a cursor as C's strtoul does. Replies with an error and returns NaN if it is invalid. */
@@ -73,11 +75,13 @@ export function readScanOptions(
   from: number,
   reply: ReplyWriter,
   extraOption: 'type' | 'novalues' | 'noscores' | 'no type',
+  allowsWithType = false,
 ): ScanOptions | null {
   let glob: Glob | null = null;
   let count = DEFAULT_COUNT;
   let type: string | null = null;
   let noValues = false;
+  let withType = false;
   for (let i = from; i < request.argc; i += 2) {
     const hasValue = i + 1 < request.argc;
     if (hasValue && request.is(i, 'count')) {
@@ -92,9 +96,12 @@ export function readScanOptions(
     } else if ((extraOption === 'novalues' || extraOption === 'noscores') && request.is(i, extraOption)) {
       noValues = true;
       i--; // the option has no value
+    } else if (allowsWithType && request.is(i, 'withtype')) {
+      withType = true;
+      i--;
     } else return syntaxError(reply, misplacedOption(request, i, reply.profile));
   }
-  return { glob, count, type, noValues };
+  return { glob, count, type, noValues, withType };
 }
 
 /** Compiles a glob pattern. Returns null for '*', which matches everything. */

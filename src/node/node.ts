@@ -42,6 +42,7 @@ import { NodeReplication } from './replication/api.js';
 import { Replication } from './replication/replication.js';
 import { Tracking } from './tracking/tracking.js';
 import { Scripting } from './scripting/scripting.js';
+import { acceptsKeyLocking } from './scripting/key-locks.js';
 import { WriteGuard } from './replication/refusals.js';
 import { WallClock } from './time/wall-clock.js';
 import type { ClientControlApi } from '../commands/connection/client-api.js';
@@ -334,6 +335,10 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   get mode(): string {
     return this.isCluster ? 'cluster' : 'standalone';
+  }
+
+  get hasUpstashSyntax(): boolean {
+    return acceptsKeyLocking(this.config);
   }
 
   override get databaseCount(): number {

@@ -7,6 +7,7 @@
  * A transaction waits for the reply to MULTI. If an ACL denied MULTI, the commands would otherwise run one by one.
  */
 import { decodeText } from '../base/text.js';
+import { clampFieldExpiry } from './field-expiry.js';
 import { type Format, FORMATS } from './formats.js';
 import type { Command } from './json-commands.js';
 import { checkCommand, type CommandInfo, LAST_ON_CONNECTION } from './policy.js';
@@ -57,7 +58,7 @@ export class Exchange implements TranscoderEvents {
       const info = owner.describe(command);
       const error = checkCommand(command, info, request);
       if (error !== null && request.kind !== 'pipeline') return this.fail(error);
-      if (error === null) requests += encode(command);
+      if (error === null) requests += encode(clampFieldExpiry(info?.name ?? '', command));
       if (info?.name === LAST_ON_CONNECTION) owner.closeAfterResponse();
       this.errors.push(error);
     }

@@ -95,7 +95,8 @@ export function copy(request: Request, reply: ReplyWriter, db: Database, session
     } else return reply.error(ERRORS.SYNTAX);
   }
   if (isElsewhere) return reply.error(ERRORS.COPY_IN_CLUSTER);
-  if (to === db && request.same(1, 2)) return reply.error(ERRORS.SAME_OBJECT);
+  if (to === db && request.same(1, 2))
+    return session.node.hasUpstashSyntax ? reply.integer(0) : reply.error(ERRORS.SAME_OBJECT);
   const e = db.lookup(request, 1);
   if (e === NONE) return reply.integer(0);
   const old = to.find(request, 2);

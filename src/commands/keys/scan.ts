@@ -10,7 +10,7 @@ import { expireIfNeeded, eachKey, KeyScan, randomKey } from '../../keyspace/scan
 import { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { globOf, readCursor, readScanOptions } from '../cursor.js';
-import type { Handler } from '../handler.js';
+import type { Handler, Session } from '../handler.js';
 
 export function keys(request: Request, reply: ReplyWriter, db: Database): void {
   const glob = globOf(request, 1);
@@ -45,10 +45,10 @@ function touchingArbitraryKeys(handler: Handler): Handler {
 export const scan = touchingArbitraryKeys(scanKeys);
 export const randomkey = touchingArbitraryKeys(writeRandomKey);
 
-function scanKeys(request: Request, reply: ReplyWriter, db: Database): void {
+function scanKeys(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
   const cursor = readCursor(request, 1, reply);
   if (Number.isNaN(cursor)) return;
-  const options = readScanOptions(request, 2, reply, 'type');
+  const options = readScanOptions(request, 2, reply, 'type', session.node.hasUpstashSyntax);
   if (options === null) return;
   const scanner = new KeyScan();
   const next = scanner.step(db, cursor, options.count);
@@ -60,7 +60,8 @@ function scanKeys(request: Request, reply: ReplyWriter, db: Database): void {
     if (!matches(options.glob, db, e)) continue;
     if (options.type === null ? expireIfNeeded(db, e) : !isOfType(db, e, options.type)) continue;
     db.writeKey(e, reply);
-    count++;
+    if (options.withType) reply.bulkText(db.typeName(e));
+    count += options.withType ? 2 : 1;
   }
   reply.arrayAt(mark, count);
 }

@@ -25,6 +25,12 @@ const TOO_MANY_CLIENTS = new Refusal('ERR max number of clients reached', 503);
 const NO_USER = new Refusal('WRONGPASS the ACL user of the REST endpoint is disabled or does not exist', 401);
 const CLOSED = new Refusal('ERR the server closed the connection, and the command may have run. See its log.', 503);
 
+/**
+ * Clients send their last token back, so that a replica of Upstash waits for their writes. Here reads go where writes
+ * go, so the token of a request needs no check. Clients only expect a new one after each write.
+ */
+let lastSyncToken = 0;
+
 /** Starts an interval in real time, which is what a client measures even if the node's clock stands still. */
 export type Every = (ms: number, run: () => void) => Timer;
 
@@ -128,6 +134,7 @@ export class RestConnection implements Connection, ExchangeOwner {
       const headers = ['Content-Type', contentType, 'Cache-Control', 'no-store'];
       if (isLast) headers.push('Content-Length', String(Buffer.byteLength(text, charset)));
       if (this.isClosing) headers.push('Connection', 'close');
+      if (status === 200) headers.push('Upstash-Sync-Token', (++lastSyncToken).toString(16));
       if (status === 401) headers.push('WWW-Authenticate', 'Bearer');
       if (status === 405) headers.push('Allow', METHODS.join(', '));
       response.writeHead(status, headers);
