@@ -121,6 +121,12 @@ export function expandModules(names: readonly (LoadableModuleName | 'all')[]): L
   return [...new Set(names.flatMap((name) => (name === 'all' ? MODULE_NAMES : [name])))];
 }
 
+/** Parses names that are separated by commas, such as `json,search` or `all`. Returns null if one is unknown. */
+export function parseModules(text: string): LoadableModuleName[] | null {
+  const names = text.split(',').map((name) => name.trim());
+  return names.every((name) => name === 'all' || isModuleName(name)) ? expandModules(names) : null;
+}
+
 /** The version that MODULE LIST, HELLO and INFO report. */
 export function moduleVersionIn(profile: Profile, module: ModuleName): number {
   return (isModuleName(module) ? profile.moduleVersion : null) ?? MODULES[module].version;
@@ -153,11 +159,12 @@ export function modulesOfProfile(profile: ProfileName): LoadedModule[] {
 }
 
 /** Returns a log message that says how to switch a module on. `subject` is what needs the module. */
-export function describeModuleOff(subject: string, module: ModuleName): string {
+export function describeModuleOff(subject: string, module: ModuleName, advice = ''): string {
   const { partOf } = MODULES[module];
-  if (partOf !== undefined) return `${subject} needs another profile. Start the server with 'compat ${partOf}'.`;
+  const start = `${advice} Start the server with`.trimStart();
+  if (partOf !== undefined) return `${subject} needs another profile. ${start} 'compat ${partOf}'.`;
   return (
     `${subject} needs the built-in ${module} module, which is off. ` +
-    `Start the server with 'loadmodule ${moduleFile(module)}'; no such file is needed.`
+    `${start} 'loadmodule ${moduleFile(module)}'; no such file is needed.`
   );
 }

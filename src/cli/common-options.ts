@@ -1,6 +1,6 @@
 /** Options and limits that several subcommands share. */
 import { DURABILITY_MODES } from '../client/durability.js';
-import { expandModules, isModuleName, MODULE_NAMES, type LoadableModuleName } from '../base/modules.js';
+import { expandModules, MODULE_NAMES, parseModules, type LoadableModuleName } from '../base/modules.js';
 import { parseSetting, type Setting } from '../tools/redis-conf.js';
 import { UserError } from '../tools/user-error.js';
 import { PROFILE_NAMES } from '../base/profiles.js';
@@ -21,15 +21,14 @@ export const DIR_OPTION = withDefault(
 
 export const MODULES_OPTION = {
   flags: '--modules <names>',
-  description:
-    `built-in modules, separated by commas: ${MODULE_NAMES.join(', ')}, or all; ` +
-    'use all with --compat redis-8 in place of the redis:8 image',
+  description: `built-in modules, separated by commas: ${MODULE_NAMES.join(', ')}, or all`,
   parse: (values: readonly string[]): LoadableModuleName[] =>
-    expandModules(values.flatMap((text) => text.split(',')).map(parseModule)),
+    expandModules(values.flatMap((text) => text.split(',')).flatMap(parseModule)),
 };
 
-function parseModule(name: string): LoadableModuleName | 'all' {
-  if (name === 'all' || isModuleName(name)) return name;
+function parseModule(name: string): LoadableModuleName[] {
+  const modules = parseModules(name);
+  if (modules !== null) return modules;
   throw new UsageError(`--modules expects ${MODULE_NAMES.join(', ')} or all, got "${name}"`);
 }
 

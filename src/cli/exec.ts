@@ -13,6 +13,7 @@ import { closeAll, startDeployments } from './exec/deployments.js';
 import { withDevServer } from './exec/development.js';
 import { EXEC_OPTIONS, type ExecOptions } from './exec/options.js';
 import { execVariables } from './exec/variables.js';
+import { applyLike } from './like-option.js';
 import { type Subcommand, UsageError } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 
@@ -31,7 +32,7 @@ export const execCommand: Subcommand<typeof EXEC_OPTIONS> = {
     'exec -- pytest',
     'exec --check-cluster -- npm test',
     'exec --cluster --replicas 1 -- go test ./...',
-    'exec --compat redis-8 --modules all -- mvn test',
+    'exec --like redis:8 -- mvn test',
     'exec --standalone --cluster --sentinel --clock manual -- cargo test',
     'exec --dir .sextet -- npm run dev',
   ],
@@ -41,7 +42,9 @@ export const execCommand: Subcommand<typeof EXEC_OPTIONS> = {
 /** The exit codes of a POSIX shell. */
 const EXIT = { notExecutable: 126, notFound: 127, signalBase: 128 };
 
-async function runExec(options: ExecOptions, terminal: Terminal, root: string): Promise<number> {
+async function runExec(given: ExecOptions, terminal: Terminal, root: string): Promise<number> {
+  const allowsRest = given.standalone || given.cluster || given.proxy || !given.sentinel;
+  const options = { ...applyLike(given, allowsRest, terminal), like: null };
   const [program, ...args] = options.args;
   if (!program) throw new UsageError('expected a command to run, such as "sextet exec -- pytest"');
   validateClusterCheck(options);

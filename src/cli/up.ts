@@ -15,7 +15,7 @@ import { type ServerCommand, serverCommand } from '../tools/launch.js';
 import type { Progress } from '../tools/manager.js';
 import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
 import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, startAnywhere } from '../tools/ports.js';
-import { inQuotes, type Setting } from '../tools/redis-conf.js';
+import { inQuotes, NO_MODULES, type Setting } from '../tools/redis-conf.js';
 import type { DirectoryClaim } from '../tools/running/directory-claim.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';
@@ -33,6 +33,7 @@ import {
 } from './common-options.js';
 import {
   flagOption,
+  GIVEN,
   integerOption,
   type ParsedOptions,
   type Subcommand,
@@ -54,6 +55,7 @@ import { catchStopSignals, onParentExit } from './cluster/stop-request.js';
 import { connectionExamples } from './cluster/connection-examples.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { clusterTable } from './cluster/cluster-table.js';
+import { applyLike, LIKE_OPTION } from './like-option.js';
 import { applyProxyOptions, PROXY_OPTIONS, stopLocalProxy, wantsProxy } from './proxy/local.js';
 import { printLocalStatus } from './status.js';
 import type { Terminal } from './terminal.js';
@@ -84,6 +86,7 @@ const OPTIONS = {
   sentinel: flagOption('--sentinel', 'run a primary, two replicas by default, and three sentinels'),
   password: stringOption('--password <password>', 'require this password from clients and replicas'),
   tls: flagOption('--tls', 'use TLS for clients and nodes, with generated certificates'),
+  like: LIKE_OPTION,
   modules: MODULES_OPTION,
   compat: COMPAT_OPTION,
   durability: DURABILITY_OPTION,
@@ -113,7 +116,7 @@ export const upCommand: Subcommand<typeof OPTIONS> = {
   examples: [
     'up',
     'up --standalone',
-    'up --standalone --rest',
+    'up --standalone --like upstash',
     'up --sentinel',
     'up --durability quorum --compat redis-8',
     'up --bind 0.0.0.0 --password secret --metrics-port 9121',
@@ -123,7 +126,8 @@ export const upCommand: Subcommand<typeof OPTIONS> = {
   run: runUp,
 };
 
-async function runUp(options: UpOptions, terminal: Terminal, root: string): Promise<number> {
+async function runUp(given: UpOptions, terminal: Terminal, root: string): Promise<number> {
+  const options = applyLike(given, !given.noRest && !given.sentinel, terminal);
   const mode = options.sentinel ? '--sentinel' : options.standalone ? '--standalone' : null;
   if (mode !== null && options.nodes !== null)
     throw new UsageError(`--nodes does not apply to ${mode}; use --replicas to add replicas`);
@@ -231,6 +235,7 @@ async function start(
 function settingsOf(options: UpOptions): readonly Setting[] {
   const { password } = options;
   const modules = options.modules.map((module): Setting => ['loadmodule', moduleFile(module)]);
+  if (options.like !== null) modules.unshift(NO_MODULES); // the directory may have those of another image
   const compat: Setting[] = options.compat === null ? [] : [['compat', options.compat]];
   const settings = [...exposureSettings(options), ...compat, ...modules, ...options.settings];
   return password === null ? settings : [...settings, ['requirepass', inQuotes(password)]];
@@ -281,7 +286,9 @@ async function reportAlreadyRunning(
 function requireOptionsInEffect(options: UpOptions, clusterDir: ClusterDirectory, downCommand: string): void {
   const unmet = unmetOptions(options, clusterDir);
   if (unmet.length === 0) return;
-  const flags = unmet.map(({ name }) => OPTIONS[name].flags.split(' ')[0]).join(', ');
+  const isFromLike = (name: string) => ['compat', 'modules', 'rest'].includes(name) && !options[GIVEN].has(name);
+  const names = new Set(unmet.map(({ name }) => (isFromLike(name) ? 'like' : name)));
+  const flags = [...names].map((name) => OPTIONS[name].flags.split(' ')[0]).join(', ');
   const advice = unmet.every(({ change }) => change === 'restart')
     ? `Run "${downCommand}", which keeps the data, and then this command again.`
     : 'A directory keeps its mode and its nodes. Use add-node or remove-node, or another --dir.';

@@ -14,6 +14,7 @@
  * HOT path (all benchmarks).
  */
 import { ERRORS, notInSubscribedMode, wrongArity } from '../base/errors.js';
+import { describeImagesWith } from '../base/images.js';
 import { describeModuleOff } from '../base/modules.js';
 import { describeOtherProfile } from '../base/profiles.js';
 import { BATCH } from '../resp/reader.js';
@@ -141,9 +142,12 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     if (!this.reportedHidden.has(id)) {
       const { name, profiles, module } = table.commands[id];
       const subject = `The command '${name}'`;
+      const images = describeImagesWith(profiles, module);
       session.node.log(
         'warning',
-        module === null ? describeOtherProfile(subject, profiles, table.profile) : describeModuleOff(subject, module),
+        module === null
+          ? `${describeOtherProfile(subject, profiles, table.profile)} ${images}`
+          : describeModuleOff(subject, module, images),
       );
       this.reportedHidden.add(id);
     }

@@ -8,6 +8,7 @@ import { EmbeddedCluster } from './in-process/cluster.js';
 import { refusedSocket } from './in-process/memory-socket.js';
 import { EmbeddedServer } from './in-process/server.js';
 import { VirtualClock } from './in-process/virtual-clock.js';
+import { reportInexactLike, resolveLike } from './like.js';
 import { COMMON_RULES, checkStartOptions, configLines } from './options.js';
 import type { MockServerOptions } from './public-ioredis.js';
 import type { Cluster, Data, Server } from './public.js';
@@ -16,8 +17,8 @@ import type { Cluster, Data, Server } from './public.js';
 const NOMINAL_PORT = 6379;
 
 export function checkInMemoryOptions(method: string, options: MockServerOptions): void {
-  const { compat, modules, config } = COMMON_RULES;
-  checkStartOptions(method, options, { compat, modules, config });
+  const { like, compat, modules, config } = COMMON_RULES;
+  checkStartOptions(method, options, { like, compat, modules, config });
 }
 
 export class InMemoryTarget {
@@ -39,14 +40,15 @@ export class InMemoryTarget {
     });
     this.target =
       kind === 'server'
-        ? new EmbeddedServer(context(), { ...options, port: NOMINAL_PORT })
-        : new EmbeddedCluster(realHost, { ...options, clock: now });
+        ? new EmbeddedServer(context(), { ...options, port: NOMINAL_PORT, rest: false })
+        : new EmbeddedCluster(realHost, { ...options, clock: now, rest: false });
+    reportInexactLike(options);
     this.ready = reportedOnConnect(this.target.start().then(() => saveCodeCache('started')));
   }
 
   /** True if the target was started with at least these options. */
   has(options: MockServerOptions): boolean {
-    const lines = configLines({ ...this.options, compat: this.options.compat ?? 'redis-7.0' });
+    const lines = configLines({ ...this.options, compat: resolveLike(this.options).compat ?? 'redis-7.0' });
     return configLines(options).every((line) => lines.includes(line));
   }
 

@@ -5,10 +5,12 @@
  */
 import { resolve } from 'node:path';
 import { DURABILITY_MODES, QUORUM_DIRECTIVES } from '../client/durability.js';
-import { expandModules, MODULE_NAMES, moduleFile } from '../base/modules.js';
+import { findLike, LIKE_NAMES } from '../node/config/like.js';
+import { MODULE_NAMES, moduleFile, parseModules } from '../base/modules.js';
 import { PROFILE_NAMES } from '../base/profiles.js';
 import { quote } from '../base/quoting.js';
 import { directiveText } from './input-files.js';
+import { resolveLike } from './like.js';
 import type {
   AddNodeOptions,
   ClusterOptions,
@@ -45,6 +47,11 @@ const TLS_FILES = rule(
     Object.values(value).every(TEXT.accepts),
 );
 const TOKEN = rule('printable ASCII without spaces', (value) => typeof value === 'string' && /^[!-~]+$/.test(value));
+const LIKE = rule(LIKE_NAMES, (value) => typeof value === 'string' && findLike(value) !== null);
+const MODULE_LIST = rule(
+  "names with commas, such as 'json,search'",
+  (value) => typeof value === 'string' && parseModules(value) !== null,
+);
 const REST_RULES: Rules<RestOptions> = { port: PORT, token: TOKEN, readOnlyToken: TOKEN };
 export const REST = either(BOOLEAN, OBJECT);
 
@@ -59,8 +66,9 @@ export const COMMON_RULES: Rules<CommonOptions> = {
   tls:       either(BOOLEAN, TLS_FILES),
   control:   BOOLEAN,
   onLog:     FUNCTION,
+  like:      LIKE,
   compat:    oneOf(...PROFILE_NAMES),
-  modules:   either(oneOf('all'), arrayOf(oneOf(...MODULE_NAMES, 'all'))),
+  modules:   either(MODULE_LIST, arrayOf(oneOf(...MODULE_NAMES, 'all'))),
 };
 
 // biome-ignore format: a table
@@ -156,9 +164,12 @@ export function checkStartOptions<O extends CommonOptions>(method: string, optio
 
 /** The options that a cluster passes on to each of its nodes. */
 export function commonOptionsOf(options: CommonOptions & Pick<ClusterOptions, 'rest'>): CommonOptions {
-  const common = Object.fromEntries(Object.entries(options).filter(([name]) => name in COMMON_RULES));
+  // With `like`, each node would open a REST endpoint of its own.
+  const inherited = Object.entries(options).filter(([name]) => name in COMMON_RULES && name !== 'like');
+  const { compat, modules } = resolveLike(options);
+  const common = { ...Object.fromEntries(inherited), ...(compat && { compat }), modules };
   // The proxy has the REST endpoint, but the nodes run its scripts.
-  return options.rest ? { ...common, config: { 'lua-key-locking': true, ...options.config } } : common;
+  return restOptionsOf(options) ? { ...common, config: { 'lua-key-locking': true, ...options.config } } : common;
 }
 
 /** The options of a cluster's members. A server that only loads the cluster's `rdb` gets `commonOptionsOf`. */
@@ -168,7 +179,8 @@ export function nodeOptionsOf(options: ClusterOptions): CommonOptions {
 }
 
 /** Returns null if the REST endpoint is off. */
-export function restOptionsOf({ rest }: Pick<ServerOptions, 'rest'>): RestOptions | null {
+export function restOptionsOf(options: Pick<ServerOptions, 'rest' | 'like'>): RestOptions | null {
+  const { like, rest = like !== undefined && findLike(like)?.rest } = options;
   return rest === true ? {} : rest || null;
 }
 
@@ -178,9 +190,10 @@ function directivesOf(options: CommonOptions): readonly Config[] {
   const password = options.password === undefined ? null : quoted(options.password);
   // Replicas log in with the password, wherever it is set.
   const primaryAuth = password ?? options.config?.requirepass;
+  const { compat, modules } = resolveLike(options);
   return [
-    options.compat === undefined ? {} : { compat: options.compat },
-    { loadmodule: expandModules([options.modules ?? []].flat()).map(moduleFile) },
+    compat === null ? {} : { compat },
+    { loadmodule: modules.map(moduleFile) },
     password === null ? {} : { requirepass: password },
     primaryAuth === undefined ? {} : { masterauth: primaryAuth },
     // The path is absolute, because a child process has another working directory.

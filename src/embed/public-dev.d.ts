@@ -7,7 +7,7 @@ import type { CommonOptions, RestOptions } from './public.js';
  * and starts nothing.
  *
  * @example
- * const redis = new Redis(await redisUrl({ compat: 'redis-8' }));
+ * const redis = new Redis(await redisUrl({ like: 'redis:8' }));
  */
 export function redisUrl(options?: DevOptions): Promise<string>;
 
@@ -21,10 +21,10 @@ export function redisUrl(options?: DevOptions): Promise<string>;
 export function restCredentials(options?: DevOptions): Promise<{ url: string; token: string }>;
 
 /**
- * The options of `redisUrl`, in addition to `compat`, `modules`, `password` and `config` of `CommonOptions`. The call
- * rejects if the server is in use and lacks one of the given options.
+ * The options of `redisUrl`, in addition to `like`, `compat`, `modules`, `password` and `config` of `CommonOptions`.
+ * The call rejects if the server is in use and lacks one of the given options.
  */
-export interface DevOptions extends Pick<CommonOptions, 'compat' | 'modules' | 'password' | 'config'> {
+export interface DevOptions extends Pick<CommonOptions, 'like' | 'compat' | 'modules' | 'password' | 'config'> {
   /**
    * The data directory, relative to the working directory. It is created if it does not exist.
    *

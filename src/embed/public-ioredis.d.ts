@@ -36,7 +36,7 @@ export function closeAll(): Promise<void>;
  * already started without them.
  *
  * @example
- * configure({ compat: 'redis-8', modules: ['json'] });
+ * configure({ like: 'redis:8' });
  */
 export function configure(options: MockServerOptions): void;
 
@@ -57,7 +57,7 @@ export function serverOf(
 export function clusterOf(client?: ioredis.Cluster | number | string): Promise<sextet.Cluster>;
 
 /** The options of a server or cluster of this module. Those of its first client override those of `configure()`. */
-export type MockServerOptions = Pick<sextet.CommonOptions, 'compat' | 'modules' | 'config'>;
+export type MockServerOptions = Pick<sextet.CommonOptions, 'like' | 'compat' | 'modules' | 'config'>;
 
 /** The options of ioredis, `MockServerOptions`, and one more. */
 export interface MockOptions extends ioredis.RedisOptions, MockServerOptions {

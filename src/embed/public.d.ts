@@ -157,15 +157,24 @@ export interface CommonOptions {
    */
   readonly control?: boolean;
   /**
+   * [What you run in production](PROFILES.md#say-what-you-run), such as `'redis:7.4-alpine'`, `'valkey/valkey:9'`,
+   * `'redis/redis-stack'` or `'upstash'`. It sets the defaults of `compat`, `modules` and `rest`.
+   *
+   * @example
+   * const server = await startServer({ like: 'redis:8' });
+   * assert.equal(await server.command('JSON.SET', 'doc', '$', '{}'), 'OK');
+   */
+  readonly like?: string;
+  /**
    * Switches on built-in [modules](MODULES.md): JSON, Search, and Bloom filters with the other probabilistic types.
-   * Use `'all'` with `compat: 'redis-8'` in place of the `redis:8` image.
+   * A string is `'all'`, or names with commas, such as `'json,search'`.
    *
    * @default []
    * @example
    * const server = await startServer({ modules: ['bloom'] });
    * assert.equal(await server.command('BF.ADD', 'seen', 'alice'), 1);
    */
-  readonly modules?: 'all' | readonly ('json' | 'bloom' | 'search' | 'timeseries' | 'all')[];
+  readonly modules?: string | readonly ('json' | 'bloom' | 'search' | 'timeseries' | 'all')[];
   /**
    * The [profile](PROFILES.md): the server whose commands, replies and file formats this one has.
    *

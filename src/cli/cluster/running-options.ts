@@ -37,6 +37,7 @@ const RULES: { readonly [Name in OptionName]: Rule<UpOptions[Name]> } = {
   port:        ['restart', (port, { members, requestedPort }) => [0, members[0]?.port, requestedPort].includes(port)],
   password:    ['restart', (password, running) => password === running.password],
   tls:         ['restart', (_, { configs }) => configs.every(isSecure)],
+  like:        ['restart', hasNoOtherModules], // the options that it has filled in have their own rules
   modules:     ['restart', (names, { configs }) => configs.every((config) => hasModules(config, names))],
   compat:      ['restart', (name, { configs }) => configs.every((config) => profileIn(config) === name)],
   bind:        ['restart', hasExposure('bind')],
@@ -89,6 +90,11 @@ function hasExposure(directive: string) {
 function hasModules(config: string, names: readonly string[]): boolean {
   const loaded = valuesIn(config, 'loadmodule').map((value) => moduleOfPath(value));
   return names.every((name) => loaded.some((module) => module === name));
+}
+
+function hasNoOtherModules(_: unknown, { configs }: Running, { modules, settings }: UpOptions): boolean {
+  const count = modules.length + settings.filter(([name]) => name === 'loadmodule').length;
+  return configs.every((config) => valuesIn(config, 'loadmodule').length <= count);
 }
 
 function profileIn(config: string): string | undefined {

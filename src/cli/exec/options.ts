@@ -7,6 +7,7 @@ import {
   MODULES_OPTION,
   PORT_RANGE,
 } from '../common-options.js';
+import { LIKE_OPTION } from '../like-option.js';
 import { choiceOption, flagOption, integerOption, type ParsedOptions, stringOption } from '../subcommand.js';
 
 export const EXEC_OPTIONS = {
@@ -30,6 +31,7 @@ export const EXEC_OPTIONS = {
   clock: choiceOption('--clock <clock>', 'with manual, only SEXTET ADVANCE moves the time', ['real', 'manual'], {
     defaultText: 'real',
   }),
+  like: LIKE_OPTION,
   compat: COMPAT_OPTION,
   durability: DURABILITY_OPTION,
   modules: MODULES_OPTION,

@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path';
 import { DEFAULT_DEV_DIR } from '../../tools/cluster-directory.js';
 import { createRestEndpoint, type RestEndpoint } from '../../tools/rest-endpoint.js';
 import { withCallerStack } from '../error.js';
+import { reportInexactLike } from '../like.js';
 import { HOST } from '../ports.js';
 import type { DevOptions } from '../public-dev.js';
 import { FILES, prepareDirectory } from './directory.js';
@@ -25,6 +26,7 @@ export interface DevServer {
 /** Shows which option provides a command that the application has tried. The server's hints name directives. */
 function emitHint(message: string): void {
   const hint = message
+    .replace(/--like (\S+)/g, "like: '$1'")
     .replace(/'compat ([\w.-]+)'/g, "compat: '$1'")
     .replace(/Start the server with 'loadmodule .*/, "It is available with modules: 'all'.");
   if (hint !== message) process.emitWarning(hint, 'SextetWarning');
@@ -44,6 +46,7 @@ export class DevClient {
   use(options: DevOptions): Promise<DevServer> {
     return withCallerStack(async () => {
       const wanted = settingsOf(options);
+      reportInexactLike(options);
       const dir = prepareDirectory(resolve(options.dir ?? DEFAULT_DEV_DIR));
       const { settings } = await (this.leases.get(dir) ?? this.join(dir, wanted));
       this.followLog(dir, settings.port);

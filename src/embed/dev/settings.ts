@@ -15,8 +15,8 @@ export interface Settings {
   readonly rest?: RestChoices | undefined;
 }
 
-const { compat, modules, password, config } = COMMON_RULES;
-const RULES: Rules<DevOptions> = { dir: TEXT, port: PORT, compat, modules, password, config, rest: REST };
+const { like, compat, modules, password, config } = COMMON_RULES;
+const RULES: Rules<DevOptions> = { dir: TEXT, port: PORT, like, compat, modules, password, config, rest: REST };
 
 /** With `everysec`, a write can still be in the server's buffer when it is acknowledged. */
 const DEFAULT_LINES = ['compat redis-7.0', `bind ${HOST}`, 'save ""', 'appendonly yes', 'appendfsync always'];

@@ -58,9 +58,9 @@ function configure(options: MockServerOptions): void {
 function applyServerOptions(
   kind: 'server' | 'cluster',
   address: string,
-  { compat, modules, config }: MockServerOptions,
+  { like, compat, modules, config }: MockServerOptions,
 ): void {
-  const given = Object.entries({ compat, modules, config }).filter(([, value]) => value !== undefined);
+  const given = Object.entries({ like, compat, modules, config }).filter(([, value]) => value !== undefined);
   if (given.length === 0) return;
   const options = Object.fromEntries(given);
   bundle.checkInMemoryOptions(kind === 'server' ? 'Redis' : 'Cluster', options);

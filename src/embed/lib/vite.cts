@@ -16,7 +16,7 @@ async function configure(options: DevOptions, config: UserConfig, { mode }: Conf
     delete process.env.REDIS_URL;
     const { envDir = '' } = config;
     const fromFile = envDir !== false && vite.loadEnv(mode, path.resolve(root, envDir), 'REDIS_URL').REDIS_URL;
-    if (options.rest && envDir !== false)
+    if ((options.rest ?? options.like === 'upstash') && envDir !== false)
       Object.assign(process.env, vite.loadEnv(mode, path.resolve(root, envDir), ['UPSTASH_REDIS_', 'KV_REST_API_']));
     try {
       assignedUrl = fromFile || (await dev.redisUrl({ ...options, dir }));

@@ -7,12 +7,14 @@
  * An argument that starts with `--` is an option name, unless the previous option has no value yet. So `--port --bind`
  * sets the port to "--bind" and fails. Only `--save` (which disables snapshots) and `--sentinel` may have no value.
  */
+import { findLike, LIKE_NAMES } from './like.js';
 import { MODULE_NAMES, moduleFile } from '../../base/modules.js';
 import { DEFAULT_PROFILE, isProfileName, PROFILE_NAMES, PROFILES } from '../../base/profiles.js';
 import { byteString } from '../../base/text.js';
 import { Config } from './config.js';
 import { ConfigLoader, type LoadFailure } from './load.js';
 import { quote, splitArguments } from './setting.js';
+import { readShorthands } from './shorthands.js';
 import { trim } from '../../base/quoting.js';
 import type { ConfigEnv } from './env.js';
 
@@ -29,7 +31,9 @@ const USAGE = `Usage: sextet-server [/path/to/redis.conf] [options] [-]
 
 Options:
        --<directive> <value>  any directive of redis.conf
+       --like <name>          what you run in production, such as redis:8, valkey/valkey:9 or redis/redis-stack
        --compat <profile>     the server to behave as: ${PROFILE_NAMES.join(', ')} (default: redis-7.0)
+       --modules <names>      built-in modules, separated by commas: ${MODULE_NAMES.join(', ')}, or all
        --loadmodule <file>    switch on a built-in module: ${MODULE_NAMES.map(moduleFile).join(', ')}
 
 Examples:
@@ -56,28 +60,37 @@ export function parseCommandLine(typed: readonly string[], env: ConfigEnv): Comm
     config.set(config.find(name)!, [value], { inFile: true });
   const argv = typed.map((word) => withPlainDashes(word, config));
   const [first] = argv;
-  const options = first === '--compat' ? argv.slice(2) : argv;
+  const options = first === '--compat' || first === '--like' ? argv.slice(2) : argv;
   if (options[0] === '-v' || options[0] === '--version') return versionOf(argv);
   if (first === '-h' || first === '--help') return { ok: false, stderr: USAGE, log: '', notes: [] };
   const missing = UNSUPPORTED_MODES.find((mode) => argv.includes(mode));
-  if (missing !== undefined)
-    return { ok: false, stderr: `sextet-server has no ${missing} mode.\n`, log: '', notes: [] };
+  if (missing !== undefined) return refuse(`sextet-server has no ${missing} mode`);
   const loader = new ConfigLoader(config, env);
   if (first === undefined) return { ok: true, run: true, config, notes: [] };
   const file = first.startsWith('-') ? null : absolutePath(first, env.cwd());
   config.file = file === null ? null : byteString(file);
   const lines = new OptionLines();
   lines.addAll(argv.slice(file === null ? 0 : 1), file === null);
-  const failure = loader.load(file, lines.standardInput, lines.text);
+  const shorthands = readShorthands(lines.text);
+  if (typeof shorthands === 'string') return refuse(shorthands);
+  const failure = loader.load(file, lines.standardInput, shorthands.lines.join('\n'), shorthands);
+  if (failure === null && shorthands.like?.rest && config.restPort !== 0 && config.restToken === '')
+    return refuse(`--like ${shorthands.like.name} needs --rest-token <token>, or --rest-port 0 for no REST endpoint`);
   const { notes } = loader;
   return failure === null ? { ok: true, run: true, config, notes } : { ...failure, notes };
 }
 
-/** The output of `--version`, for the profile of `--compat`. External tools look for `v=`, `malloc=` and `bits=`. */
+function refuse(reason: string): CommandLine {
+  return { ok: false, stderr: `${reason}.\n`, log: '', notes: [] };
+}
+
+/** The output of `--version`, for the chosen profile. External tools look for `v=`, `malloc=` and `bits=`. */
 function versionOf(argv: readonly string[]): CommandLine {
-  const name = argv.includes('--compat') ? (argv[argv.indexOf('--compat') + 1] ?? '') : DEFAULT_PROFILE.name;
-  if (!isProfileName(name))
-    return { ok: false, stderr: `--compat must be one of ${PROFILE_NAMES.join(', ')}.\n`, log: '', notes: [] };
+  const after = (flag: string): string | null => (argv.includes(flag) ? (argv[argv.indexOf(flag) + 1] ?? '') : null);
+  const like = after('--like');
+  const name = after('--compat') ?? (like === null ? DEFAULT_PROFILE.name : findLike(like)?.compat);
+  if (name === undefined) return refuse(`--like must be ${LIKE_NAMES}`);
+  if (!isProfileName(name)) return refuse(`--compat must be one of ${PROFILE_NAMES.join(', ')}`);
   const { title, version } = PROFILES[name];
   return { ok: true, run: false, print: `${title} server v=${version} sha=00000000:0 malloc=libc bits=64 build=0\n` };
 }
@@ -85,7 +98,7 @@ function versionOf(argv: readonly string[]): CommandLine {
 /** Turns `—port` back into `--port`. Web pages and word processors replace two hyphens with a dash. */
 function withPlainDashes(word: string, config: Config): string {
   const [dashes, name] = /^[\u2010-\u2015\u2212]-?([a-z][\w-]*)/i.exec(word) ?? [];
-  if (dashes === undefined || config.find(name!) === undefined) return word;
+  if (dashes === undefined || !(config.find(name!) || name === 'like' || name === 'modules')) return word;
   return `--${word.slice(dashes.length - name!.length)}`;
 }
 

@@ -17,6 +17,7 @@ import type { Config } from './config.js';
 import { hintFor, isVariable } from './file/hints.js';
 import { replaceLookAlikes, beforeValue, isUtf8, type LookAlike, lookAlikes } from './file/look-alikes.js';
 import { cText, type Directive, splitArguments } from './setting.js';
+import { expandShorthands, type Shorthands } from './shorthands.js';
 import { textOf } from './file/text.js';
 import type { ConfigEnv } from './env.js';
 
@@ -67,13 +68,21 @@ export class ConfigLoader {
   }
 
   /** Loads the file, stdin and `options`, which holds the command-line options as configuration lines. */
-  load(file: string | null, withStandardInput: boolean, options: string): LoadFailure | null {
-    const failure = this.loadPart(file, withStandardInput, options);
+  load(file: string | null, withStandardInput: boolean, options: string, shorthands?: Shorthands): LoadFailure | null {
+    const failure =
+      this.loadPart(file, withStandardInput, options) ?? (shorthands ? this.loadShorthands(shorthands) : null);
     this.config.applyModuleArguments();
     // `compat` may be on any line, so the profile is known only now.
     for (const directive of this.loaded)
       if (!this.config.has(directive)) this.notes.push(this.config.describeForeign(directive));
     return failure;
+  }
+
+  private loadShorthands(shorthands: Shorthands): LoadFailure | null {
+    const isGiven = (name: string): boolean => [...this.loaded].some((directive) => directive.name === name);
+    const { lines, note } = expandShorthands(shorthands, this.config, isGiven, this.env.sentinel !== undefined);
+    if (note !== null) this.notes.push(note);
+    return lines.length === 0 ? null : this.loadText(lines.join('\n'));
   }
 
   private loadPart(file: string | null, withStandardInput: boolean, options: string | null): LoadFailure | null {

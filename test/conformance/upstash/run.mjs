@@ -19,7 +19,7 @@ const { Ratelimit, MultiRegionRatelimit } = require('@upstash/ratelimit');
 const vercel = require('@vercel/kv');
 const { startCluster, startServer } = require(join(PROJECT, 'lib/sextet.cjs'));
 
-const OPTIONS = { rest: true, compat: 'redis-8', modules: ['json'] };
+const OPTIONS = { like: 'upstash' };
 /** Windows start at multiples of their length, and none may end during a run. */
 const WINDOW = '36500 d';
 const ALGORITHMS = {
@@ -47,6 +47,23 @@ async function checkCommands(redis) {
   same(await redis.pipeline().incr('a').type('hash').exec(), [2, 'hash']);
   same(await redis.multi().set('a', 5).incr('a').exec(), ['OK', 6]);
   await rejects(redis.incr('hash'), /WRONGTYPE/);
+}
+
+/** The tests of @upstash/redis expect these results from the service. The keys are those of `checkCommands`. */
+async function checkExtensions(redis) {
+  const types = {};
+  let cursor = '0';
+  do {
+    const [next, page] = await redis.scan(cursor, { withType: true, count: 1, match: '[^d]*' });
+    for (const { key, type } of page) types[key] = type;
+    cursor = next;
+  } while (cursor !== '0');
+  same(types, { a: 'string', hash: 'hash', stream: 'stream', zset: 'zset' });
+  const token = redis.readYourWritesSyncToken;
+  same(await redis.copy('a', 'a'), 'NOT_COPIED');
+  same(await redis.hexpireat('hash', 'a', Date.now()), [1]);
+  same(await redis.hpexpireat('hash', 'a', Date.now() * 1000), [1]);
+  ok(token && redis.readYourWritesSyncToken !== token);
 }
 
 async function checkAutoPipelining() {
@@ -124,6 +141,7 @@ async function checkClients(checks, { rest }, prefixOf) {
       const options = { responseEncoding, enableAutoPipelining };
       await checks.check(`commands with ${JSON.stringify(options)}`, () => checkCommands(Redis.fromEnv(options)));
     }
+  await checks.check('what Upstash has beyond Redis', () => checkExtensions(redis));
   await checks.check('concurrent commands share a request, and fail separately', checkAutoPipelining);
   await checks.check('subscribe', () => checkSubscription(redis, 'subscribe', 'room/1', 'message'));
   await checks.check('psubscribe', () => checkSubscription(redis, 'psubscribe', 'room/?', 'pmessage'));

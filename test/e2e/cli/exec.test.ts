@@ -76,7 +76,9 @@ test('exec starts a server, a cluster and a Sentinel group, shows each hint once
   ]);
   expect((await finish()).trim().split('\n')).toEqual([
     expect.stringMatching(/^sextet: The directive 'bf-error-rate' .* --compat redis-8/),
-    expect.stringMatching(/^sextet: The command 'hexpire' .* --compat valkey-9 or --compat redis-8\.$/),
+    expect.stringMatching(
+      /^sextet: The command 'hexpire' .* --compat valkey-9 or --compat redis-8\..* --like redis:8 /,
+    ),
     expect.stringMatching(/^sextet: The command 'json.set' .* --modules json or --modules all\.$/i),
   ]);
   const log = readFileSync(logFile, 'utf8');

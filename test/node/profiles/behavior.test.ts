@@ -40,7 +40,8 @@ describe('a command of another profile', () => {
     const client = server.connect();
     for (let i = 0; i < 2; i++) expect(client.cmd('DELIFEQ k v')).toContain('-ERR unknown command');
     expect(server.log.filter((line) => line.includes('delifeq'))).toEqual([
-      "warning: The command 'delifeq' is not part of the profile redis-7.0. It is available with 'compat valkey-9'.",
+      "warning: The command 'delifeq' is not part of the profile redis-7.0. It is available with 'compat valkey-9'. " +
+        'The option --like valkey/valkey:9 includes it.',
     ]);
   });
 

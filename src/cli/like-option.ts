@@ -1,0 +1,42 @@
+/** The option `--like` of `up` and `exec`. */
+import { findLike, type Like, LIKE_NAMES, resolveLike } from '../embed/like.js';
+import type { LoadableModuleName } from '../base/modules.js';
+import type { ProfileName } from '../base/profiles.js';
+import type { Setting } from '../tools/redis-conf.js';
+import { configOf, given } from './exec/deployments.js';
+import { type OptionSpec, UsageError } from './subcommand.js';
+import type { Terminal } from './terminal.js';
+
+export const LIKE_OPTION: OptionSpec<Like | null> = {
+  flags: '--like <name>',
+  description: 'what you run in production, such as redis:8, valkey/valkey:9, redis/redis-stack or upstash',
+  env: 'SEXTET_LIKE',
+  parse(values) {
+    const name = values.at(-1);
+    if (name === undefined) return null;
+    const like = findLike(name);
+    if (like === null) throw new UsageError(`--like must be ${LIKE_NAMES}, got ${JSON.stringify(name)}`);
+    return like;
+  },
+};
+
+interface Options {
+  readonly like: Like | null;
+  readonly compat: ProfileName | null;
+  readonly modules: LoadableModuleName[];
+  readonly rest: boolean;
+  readonly settings: Setting[];
+}
+
+/** Fills in the options that `--like` stands for, and reports an inexact match. */
+export function applyLike<O extends Options>(options: O, allowsRest: boolean, terminal: Terminal): O {
+  const { like, settings } = options;
+  if (like === null) return options;
+  const { compat, modules, note } = resolveLike({
+    like: like.name,
+    ...given({ compat: options.compat, modules: options.modules.length > 0 ? options.modules : null }),
+    config: Object.fromEntries(configOf(settings)),
+  });
+  if (note !== null) terminal.printError(`sextet: ${note}`);
+  return { ...options, compat, modules, rest: options.rest || (like.rest && allowsRest) };
+}

@@ -1,0 +1,61 @@
+/** Parses the value of the option `like`, and combines it with the explicit options. */
+import { IMAGE_NAMES, type Match, matchImage } from '../../base/images.js';
+import { type LoadableModuleName, moduleOfPath } from '../../base/modules.js';
+import { type ProfileName, PROFILES } from '../../base/profiles.js';
+
+/** Completes the sentence "… must be". */
+export const LIKE_NAMES =
+  `one of ${IMAGE_NAMES.join(', ')} ` + '(an image may have a tag, as in redis:7, redis:8 or redis:7.4-alpine)';
+
+/** `[REGISTRY/][library/]NAME[:TAG][@DIGEST]`. A registry has a dot or a port in its name. */
+const REFERENCE = /^(?:[\w-]+[.:][\w.:-]+\/)?(?:(?:docker\/)?library\/)?([a-z/-]+)(?::([\w.-]+))?(?:@sha256:\w+)?$/;
+const TAG = /^(?:(\d+)(?:\.(\d+))?(?:\.\d+)?|latest|edge|unstable|alpine[\d.]*|bullseye|bookworm|trixie)(?:-.+)?$/;
+
+export interface Like extends Match {
+  readonly name: string;
+}
+
+/** Returns null for an unknown name. */
+export function findLike(name: string): Like | null {
+  const [, image = '', tag = 'latest'] = REFERENCE.exec(name) ?? [];
+  const version = TAG.exec(tag)?.slice(1).filter(Boolean).map(Number);
+  const match = version && matchImage(image, version);
+  // A service has no registry and no tags.
+  return !match || (match.rest && name !== image) ? null : { ...match, name };
+}
+
+/** The options and directives that the user has given beside `like`. */
+export interface Explicit {
+  readonly hasCompat: boolean;
+  readonly modules: readonly LoadableModuleName[] | null;
+  /** The values of the `loadmodule` directives. */
+  readonly loadmodule: readonly string[];
+}
+
+export interface Expansion {
+  /** Null if the user has chosen the profile. */
+  readonly compat: ProfileName | null;
+  readonly modules: LoadableModuleName[];
+  /** For an inexact match, the message that says what was chosen. */
+  readonly note: string | null;
+}
+
+export function expandLike(like: Like, explicit: Explicit): Expansion {
+  const wanted = explicit.modules ?? like.modules;
+  const modules = withoutLoaded(wanted, explicit.loadmodule);
+  if (explicit.hasCompat) return { compat: null, modules, note: null };
+  const { title, version } = PROFILES[like.compat];
+  const note =
+    `No profile matches ${like.name} exactly. Using ${like.compat} (${title} ${version}) with ` +
+    `${wanted.length === 0 ? 'no modules' : `the modules ${wanted.join(', ')}`}.`;
+  return { compat: like.compat, modules, note: like.isExact ? null : note };
+}
+
+/** A server refuses to load a module twice, and the user's own `loadmodule` line may have arguments. */
+export function withoutLoaded(
+  modules: readonly LoadableModuleName[],
+  loadmodule: readonly string[],
+): LoadableModuleName[] {
+  const loaded = loadmodule.flatMap((value) => value.split(/[\s"']/)).map(moduleOfPath);
+  return modules.filter((module) => !loaded.includes(module));
+}
