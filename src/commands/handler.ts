@@ -198,7 +198,7 @@ export interface NodeApi extends ConnectionApi {
   readonly engine: Engine;
   readonly isCluster: boolean;
   /** True on a node behind a REST endpoint, where some commands accept what Upstash does and Redis does not. */
-  readonly hasUpstashSyntax?: boolean;
+  readonly hasUpstashSyntax: boolean;
   /** Null unless cluster mode is enabled. */
   readonly clusterApi: ClusterApi | null;
   readonly clientControl: ClientControlApi;

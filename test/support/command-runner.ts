@@ -56,6 +56,7 @@ export class CommandRunner implements KeyObserver {
       table: profile === DEFAULT_PROFILE ? TABLE : new CommandTable(ALL_GROUPS, profile),
       modules: [],
       isCluster: false,
+      hasUpstashSyntax: false,
       isReplica: false,
       log: () => {},
       server: stubOf<ServerApi>('the server', { saving: NO_FILE, debug }),
