@@ -348,7 +348,7 @@ export const PARTS = [
     ci: [11, '--quick'],
   }),
   part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
-    ci: [10, '--only example'],
+    ci: [14, '--only {example|plugin|api|recipes|command}'],
   }),
   part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs', {
     ci: [7, ''],

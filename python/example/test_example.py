@@ -5,6 +5,8 @@ import os
 import pytest
 import redis
 
+import sextet
+
 
 def test_session_expires(sextet_server, sextet_client):
     sextet_client.set("session", "alice", ex=3600)
@@ -27,10 +29,15 @@ def test_client_follows_a_failover(sextet_cluster, sextet_cluster_client):
     assert sextet_cluster_client.incr("visits") == 1
 
 
-@pytest.mark.sextet(compat="redis-8", modules="all")
+@pytest.mark.sextet(like="redis:8")
 def test_json(sextet_client):
     sextet_client.json().set("users", "$", ["alice", "bob"])
     assert sextet_client.json().get("users", '$[?(@ =~ "^a")]') == ["alice"]
+
+
+def test_without_fixtures():
+    with sextet.start_server(like="redis:8") as server, server.client() as client:
+        assert client.ping()
 
 
 def test_error_reaches_the_caller(sextet_server, sextet_client):

@@ -1,7 +1,4 @@
-"""pytest fixtures for a Redis server and cluster. The fixtures are in plugin.py."""
+"""pytest fixtures for a Redis server and cluster (plugin.py). This package also exports the API of `sextet`."""
 
-from .bridge import FailedCase, SextetError
-from .exploration import ExploreSummary, explore
-from .handles import Cluster, Server
-
-__all__ = ["Cluster", "ExploreSummary", "FailedCase", "Server", "SextetError", "explore"]
+from sextet import *  # noqa: F403
+from sextet import __all__ as __all__

@@ -3,20 +3,26 @@
 from __future__ import annotations
 
 import contextlib
-import re
-import warnings
 from collections.abc import Iterator
 from typing import Any
 
 import pytest
 
-from .bridge import Bridge, SextetError
-from .handles import Cluster, Server
+from sextet import Cluster, Server, SextetError
+from sextet.bridge import Bridge
+from sextet.names import python_hints
+from sextet.start import report_cluster_check, start_in
+
+pytest_plugins = ["pytest_sextet.async_fixtures"]
 
 BRIDGE = pytest.StashKey[Bridge]()
 SERVER = pytest.StashKey[Server]()
-KINDS = {"server": (Server, "startServer"), "cluster": (Cluster, "startCluster")}
-CLUSTER_DEFAULTS = {"primaries": 3, "replicas": 1, "proxy": False, "durability": "async"}
+KINDS = {"server": Server, "cluster": Cluster}
+#: The server and the cluster share one dict of options, and each leaves out those of the other.
+FOREIGN_OPTIONS = {
+    "server": {"primaries", "replicas", "proxy", "durability"},
+    "cluster": {"check_cluster", "checkCluster"},
+}
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -33,7 +39,7 @@ def pytest_runtest_makereport(item: pytest.Item):
     with contextlib.suppress(SextetError):  # if the process has exited, the fixtures report it
         lines = bridge.call(None, "takeLog")
         if lines and report.failed:
-            report.sections.append(("Captured sextet log", _with_options("\n".join(lines))))
+            report.sections.append(("Captured sextet log", python_hints("\n".join(lines))))
 
 
 @pytest.hookimpl(trylast=True)
@@ -44,25 +50,10 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 
 
 def _report_cluster_check(server: Server) -> None:
-    """Fails with the errors that check_cluster has found since the previous call. Notes alone are a warning."""
     try:
-        verdict = server._call("takeClusterVerdict")
-    except SextetError as error:
-        if error.code == "NOT_RUNNING":  # the fixture's reset reports this
-            return
-        raise
-    if verdict is None:
-        return
-    text = re.sub(r"checkCluster: { accept: (.*) }$", r'check_cluster={"accept": \1}', verdict["text"])
-    if verdict["hasErrors"]:
-        pytest.fail(text, pytrace=False)
-    warnings.warn(text, pytest.PytestWarning, stacklevel=1)
-
-
-def _with_options(log: str) -> str:
-    """The server's hints name redis.conf directives, but a test has options."""
-    log = re.sub(r"'compat ([\w.-]+)'", r'the option compat="\1"', log)
-    return re.sub(r"Start the server with 'loadmodule .*", 'It is available with the option modules="all".', log)
+        report_cluster_check(server, pytest.PytestWarning)
+    except AssertionError as error:
+        raise pytest.fail.Exception(str(error), pytrace=False) from None
 
 
 @pytest.fixture(scope="session")
@@ -84,16 +75,8 @@ def _sextet_bridge(pytestconfig: pytest.Config) -> Iterator[Bridge]:
 
 def _start(bridge: Bridge, kind: str, options: dict[str, Any]):
     __tracebackhide__ = True
-    if "isolation" in options:
-        raise SextetError("There is no option 'isolation': the servers run in a child process", "INVALID_OPTION")
-    options = {"checkCluster" if name == "check_cluster" else name: value for name, value in options.items()}
-    if kind == "cluster":
-        options = {**CLUSTER_DEFAULTS, **options}
-        options.pop("checkCluster", None)  # the options are also the server's, and a cluster refuses such commands
-    else:
-        options = {name: value for name, value in options.items() if name not in CLUSTER_DEFAULTS}
-    handle, function = KINDS[kind]
-    return contextlib.closing(handle(bridge, bridge.call(None, function, options)))
+    own = {name: value for name, value in options.items() if name not in FOREIGN_OPTIONS[kind]}
+    return start_in(bridge, KINDS[kind], own)
 
 
 @pytest.fixture(scope="session")
@@ -139,15 +122,40 @@ def _for_test(request: pytest.FixtureRequest, bridge: Bridge, kind: str, options
             yield shared
 
 
+@contextlib.contextmanager
+def _environment(monkeypatch: pytest.MonkeyPatch, variables: dict[str, str | None]) -> Iterator[None]:
+    """Sets the variables, and sets them again after undo(), which restores a REDIS_URL that may name a real server.
+
+    A separate MonkeyPatch is not enough. Other fixtures patch the same variables before and after this one, and only
+    a single stack undoes them all in the right order.
+    """
+    undo = monkeypatch.undo
+
+    def apply() -> None:
+        for name, value in variables.items():
+            if value is None:
+                monkeypatch.delenv(name, raising=False)
+            else:
+                monkeypatch.setenv(name, value)
+
+    def undo_and_apply() -> None:
+        undo()
+        apply()
+
+    apply()
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(monkeypatch, "undo", undo_and_apply)
+        yield
+
+
 @pytest.fixture
 def sextet_server(request, _sextet_bridge, sextet_options, monkeypatch) -> Iterator[Server]:
     """A standalone server that is reset after the test. Sets REDIS_URL."""
     with _for_test(request, _sextet_bridge, "server", sextet_options) as server:
-        monkeypatch.delenv("REDIS_PASSWORD", raising=False)  # an inherited one belongs to another server
-        for name, value in server.environment.items():
-            monkeypatch.setenv(name, value)
         request.node.stash[SERVER] = server
-        yield server
+        # An inherited password belongs to another server.
+        with _environment(monkeypatch, {"REDIS_PASSWORD": None, **server.environment}):
+            yield server
         _report_cluster_check(server)
 
 
@@ -158,10 +166,9 @@ def sextet_cluster(request, _sextet_bridge, sextet_options, monkeypatch) -> Iter
         prefixes = ["REDIS_CLUSTER_", "REDIS_PROXY_"]  # the other names are the server's
         if {"sextet_server", "sextet_session_server"}.isdisjoint(request.fixturenames):
             prefixes += ["UPSTASH_", "KV_REST_"]
-        for name, value in cluster.environment.items():
-            if name.startswith(tuple(prefixes)):
-                monkeypatch.setenv(name, value)
-        yield cluster
+        variables = {name: value for name, value in cluster.environment.items() if name.startswith(tuple(prefixes))}
+        with _environment(monkeypatch, variables):
+            yield cluster
 
 
 @pytest.fixture

@@ -9,7 +9,8 @@ from datetime import timedelta
 import pytest
 import redis
 
-from pytest_sextet import SextetError, bridge
+from pytest_sextet import SextetError
+from sextet import bridge
 
 pytest_plugins = ["pytester"]
 
@@ -122,7 +123,7 @@ def test_wider_fixtures_keep_their_data_and_failures_show_hints(pytester):
     result = pytester.runpytest_subprocess("--tb=short")
     result.assert_outcomes(passed=1, failed=2, errors=2)
     result.stdout.fnmatch_lines(
-        ["*marker cannot change*", "*SextetError*colck*", '*compat="redis-8"*', '*modules="all"*']
+        ["*marker cannot change*", "*SextetError*colck*", '*like="redis:8"*', '*modules="all"*']
     )
 
 
@@ -151,6 +152,30 @@ def test_check_cluster_fails_only_the_test_that_crosses_slots_under_xdist(pytest
     )
 
 
+def test_undo_does_not_restore_an_inherited_url(pytester, monkeypatch):
+    monkeypatch.setenv("REDIS_URL", "inherited")
+    monkeypatch.setenv("REDIS_PASSWORD", "inherited")
+    pytester.makepyfile("""
+        import os, pytest
+
+        @pytest.fixture
+        def earlier(monkeypatch):
+            monkeypatch.setenv("REDIS_URL", "earlier")
+
+        @pytest.mark.sextet(primaries=1, replicas=0)
+        def test_undo(earlier, sextet_server, sextet_cluster, monkeypatch):
+            monkeypatch.undo()
+            assert os.environ["REDIS_URL"] == sextet_server.url
+            assert os.environ["REDIS_CLUSTER_URL"] == sextet_cluster.url
+            assert "REDIS_PASSWORD" not in os.environ
+            monkeypatch.setenv("REDIS_URL", "later")
+
+        def test_afterwards():
+            assert os.environ["REDIS_URL"] == os.environ["REDIS_PASSWORD"] == "inherited"
+    """)
+    pytester.runpytest_subprocess().assert_outcomes(passed=2)
+
+
 def test_servers_end_when_pytest_is_killed(pytester):
     pytester.makepyfile("""
         import os, pathlib
@@ -173,7 +198,7 @@ def test_servers_end_when_pytest_is_killed(pytester):
     [
         ("v20.9.0", "", "needs Node.js 20.19 or later, but .* printed 'v20.9.0'"),
         ("v22.0.0", "echo broken >&2; exit 3", "exited with code 3\nbroken"),
-        ("v22.0.0", "exec sleep 600", r"takeLog\(\) did not return"),
+        ("v22.0.0", "exec sleep 600", r"take_log\(\) did not return"),
     ],
 )
 def test_an_unusable_node_is_explained(tmp_path, monkeypatch, request, version, script, message):

@@ -47,11 +47,16 @@ export async function packTarball(dir) {
   return join(dir, `${manifest.name}-${manifest.version}.tgz`);
 }
 
-/** Creates the virtual environment `venv` in `dir`, with the pytest plugin and other pinned packages. */
-export async function installWheel(dir, ...others) {
+/** Returns a function that runs pip in `dir`, with only the pinned packages available. */
+export function pinnedPip(dir) {
   const download = 'python3 -m pip download --quiet --requirement requirements.txt';
   fetchPackages(WHEELS, [join(import.meta.dirname, 'pytest/requirements.txt')], download);
-  const pip = (...args) => run(dir, 'python3', ['-m', 'pip', ...args, '--no-index', '--find-links', WHEELS]);
+  return (...args) => run(dir, 'python3', ['-m', 'pip', ...args, '--no-index', '--find-links', WHEELS]);
+}
+
+/** Creates the virtual environment `venv` in `dir`, with the pytest plugin and other pinned packages. */
+export async function installWheel(dir, ...others) {
+  const pip = pinnedPip(dir);
   await pip('wheel', '--no-deps', join(PROJECT, 'python'));
   const wheel = readdirSync(dir).find((name) => name.endsWith('.whl'));
   await run(dir, 'python3', ['-m', 'venv', '--without-pip', 'venv']);

@@ -42,6 +42,8 @@ export function formatCommand(shell: ShellContext, command: string, dir: string)
 }
 
 export function program(shell: ShellContext): string {
+  // The command of the Python wheel knows how it was started, and its user may have no `node` on PATH.
+  if (shell.environment.SEXTET_INVOCATION) return shell.environment.SEXTET_INVOCATION;
   const bin = join(shell.root, 'bin', 'sextet.js');
   const path = (shell.environment.PATH ?? shell.environment.Path ?? '').split(delimiter);
   const isOnPath = path.some((dir) => isAbsolute(dir) && !isAddedByNpm(dir) && resolvesTo(join(dir, 'sextet'), bin));

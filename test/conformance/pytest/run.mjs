@@ -2,30 +2,39 @@
  * Builds the wheel of the pytest plugin, installs it in a fresh virtual environment outside the checkout, and runs
  * tests there: `node test/conformance/pytest/run.mjs`.
  *
- * `--only example` runs `python/example`, and `--only plugin` runs `python/tests`. The first run downloads the build
- * backend and the dependencies, at the versions pinned in this directory. It needs pip 22.3 or later.
+ * `--only` selects among the suites at the end of this file. The first run downloads the build backend and the
+ * dependencies, at the versions pinned in this directory. It needs pip 22.3 or later.
  */
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fetchPackages } from '../../../scripts/fetch-packages.mjs';
 import { expect } from '../../support/checks.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';
 import { endRuns } from '../harness.mjs';
-import { expectPassed, installWheel, run } from '../installed.mjs';
+import { expectPassed, installWheel, pinnedPip, run } from '../installed.mjs';
 import { runSuites } from '../suites.mjs';
 
 /** Returns a function that runs the environment's pytest on a copy of `python/<tests>`. */
-async function install(dir, tests) {
-  await installWheel(dir, 'pytest-xdist');
+function pytestOn(dir, tests) {
   cpSync(join(PROJECT, 'python', tests), join(dir, tests), { recursive: true });
-  return (args, options) => run(dir, join(dir, 'venv/bin/pytest'), ['-q', tests, ...args], options);
+  return (args, options) => run(join(dir, tests), join(dir, 'venv/bin/pytest'), ['-q', ...args], options);
+}
+
+/** Fetches the packages of `<name>.txt`, which only one suite needs, and returns their directory. */
+function fetchPinned(name, action) {
+  const dir = join(PROJECT, `build/packages/python-${name}`);
+  const command = `python3 -m pip ${action} --quiet --no-deps --requirement ${name}.txt`;
+  fetchPackages(dir, [join(import.meta.dirname, `${name}.txt`)], command);
+  return dir;
 }
 
 async function example(checks, dir) {
-  const pytest = await install(dir, 'example');
+  await installWheel(dir, 'pytest-xdist');
+  const pytest = pytestOn(dir, 'example');
   await checks.check('the example passes on each of two xdist workers', async () => {
-    const args = '-n 2 --dist each --junit-xml report.xml -o junit_family=legacy'.split(' ');
-    return expectPassed(await pytest(args), 18);
+    const args = '-n 2 --dist each --junit-xml ../report.xml -o junit_family=legacy'.split(' ');
+    return expectPassed(await pytest(args), 20);
   });
   await checks.check('each worker has one server', () => {
     const ports = new Set(readFileSync(join(dir, 'report.xml'), 'utf8').match(/name="port" value="\d+"/g));
@@ -33,22 +42,58 @@ async function example(checks, dir) {
   });
   await checks.check('without Node.js, the error says what to install', async () => {
     const text = await pytest(['-x'], { exitCode: 1, variables: { PATH: join(dir, 'venv/bin') } });
-    expect(/^sextet needs Node.js [\d.]+ or later, but 'node' was not found/m.test(text), text);
+    expect(/^sextet needs Node.js [\d.]+ or later, but 'node' was not found.*\[nodejs\]/m.test(text), text);
   });
-  await checks.check('the code in docs/PYTEST.md is part of the example', () => {
-    const source = readFileSync(join(dir, 'example/test_example.py'), 'utf8');
+  await checks.check('the code in docs/PYTEST.md is part of the example or a recipe', () => {
+    const source = ['python/example', 'python/recipes']
+      .flatMap((folder) => readdirSync(join(PROJECT, folder)).map((name) => join(PROJECT, folder, name)))
+      .filter((path) => path.endsWith('.py'))
+      .map((path) => readFileSync(path, 'utf8'))
+      .join('');
     const blocks = readFileSync(join(PROJECT, 'docs/PYTEST.md'), 'utf8').match(/(?<=```python\n)[^`]*/g);
     for (const code of blocks) expect(source.includes(code), code);
   });
 }
 
-async function plugin(checks, dir) {
-  const pytest = await install(dir, 'tests');
-  await checks.check("the plugin's own tests pass", async () => expectPassed(await pytest([]), 24));
+async function ownTests(checks, dir, files, count) {
+  await installWheel(dir, 'pytest-xdist');
+  await checks.check(files.join(' and '), async () => expectPassed(await pytestOn(dir, 'tests')(files), count));
+}
+
+async function recipes(checks, dir) {
+  const variables = { PYTHONPATH: fetchPinned('recipes', 'install --no-compile --target .') };
+  await installWheel(dir);
+  const pytest = pytestOn(dir, 'recipes');
+  await checks.check('the recipes pass without warnings', async () =>
+    expectPassed(await pytest(['--ignore', 'test_unittest.py'], { variables }), 11),
+  );
+  await checks.check("the unittest recipe passes in unittest's own runner", async () => {
+    const text = await run(dir, join(dir, 'venv/bin/python'), ['-m', 'unittest', 'recipes/test_unittest.py']);
+    expect(text.includes('Ran 2 tests'), text);
+  });
+}
+
+async function command(checks, dir) {
+  const pip = pinnedPip(dir);
+  const wheels = fetchPinned('packaging', 'download');
+  const install = (...names) => pip('--python', 'venv', 'install', '--no-compile', '--find-links', wheels, ...names);
+  await run(dir, 'python3', ['-m', 'venv', '--without-pip', 'venv']);
+  await install('build', 'hatchling');
+  await checks.check('the wheel builds from its sdist, and installs with [nodejs]', async () => {
+    await run(dir, join(dir, 'venv/bin/python'), ['-m', 'build', '--no-isolation', '-o', '.', join(PROJECT, 'python')]);
+    await install(`./${readdirSync(dir).find((name) => name.endsWith('.whl'))}[nodejs]`);
+  });
+  await checks.check('the command and the fixtures work without node on PATH', async () => {
+    const variables = { PATH: join(dir, 'venv/bin') };
+    return expectPassed(await pytestOn(dir, 'tests')(['test_command.py'], { variables }), 8);
+  });
 }
 
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, endRuns);
 await runSuites('pytest-plugin', ['python3'], {
   example: (checks) => withTempDir((dir) => example(checks, dir)),
-  plugin: (checks) => withTempDir((dir) => plugin(checks, dir)),
+  plugin: (checks) => withTempDir((dir) => ownTests(checks, dir, ['test_plugin.py'], 18)),
+  api: (checks) => withTempDir((dir) => ownTests(checks, dir, ['test_api.py', 'test_explore.py'], 20)),
+  recipes: (checks) => withTempDir((dir) => recipes(checks, dir)),
+  command: (checks) => withTempDir((dir) => command(checks, dir)),
 });

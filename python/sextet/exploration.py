@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import inspect
 import signal
+import sys
 import threading
 import time
 import warnings
@@ -12,9 +13,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any, Literal
 
-import pytest
-
-from .bridge import FailedCase, SextetError
+from .errors import FailedCase, SextetError
 from .handles import Cluster, Server
 
 Fault = Literal["lost-request", "lost-reply", "failover", "lost-write", "migration"]
@@ -86,6 +85,9 @@ def explore(
 def _run(function: Callable[[], object], seconds: float, errors: list[BaseException]) -> dict[str, Any] | None:
     """Returns None if the function passes. Otherwise adds its exception to `errors`, and describes it."""
     __tracebackhide__ = True
+    pytest = sys.modules.get("pytest")
+    ends_test = (pytest.exit.Exception, pytest.xfail.Exception) if pytest else ()
+    fails_run = (Exception, pytest.fail.Exception) if pytest else Exception
     has_alarm = hasattr(signal, "setitimer") and threading.current_thread() is threading.main_thread()
     try:
         (_call_with_alarm if has_alarm else _call_in_thread)(function, seconds)
@@ -93,9 +95,9 @@ def _run(function: Callable[[], object], seconds: float, errors: list[BaseExcept
         message = f"The function did not finish within {seconds:g} s. If it is only slow, raise timeout."
         errors.append(SextetError(message, "TIMEOUT").with_traceback(hang.__traceback__))
         return {"index": len(errors) - 1, "message": message, "isRunning": hang.is_running}
-    except (pytest.exit.Exception, pytest.xfail.Exception):
+    except ends_test:
         raise
-    except (Exception, pytest.fail.Exception) as error:
+    except fails_run as error:
         errors.append(error)
         return {"index": len(errors) - 1, "message": f"{type(error).__name__}: {error}"}
     return None

@@ -1,4 +1,4 @@
-"""The objects that the fixtures return. Each method calls the method of the same name in the JavaScript API."""
+"""Servers and clusters. Each method calls the method of the same name in the JavaScript API."""
 
 from __future__ import annotations
 
@@ -7,14 +7,21 @@ from collections.abc import Iterable, Iterator
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Literal
 
-from .bridge import Bridge
+from .bridge import MAX_SAFE_INTEGER, Bridge
+from .errors import SextetError
 
 if TYPE_CHECKING:
     import redis
+    import redis.asyncio
+    from typing_extensions import Self
 
 
 def _milliseconds(duration: float | timedelta) -> int:
-    return round((duration.total_seconds() if isinstance(duration, timedelta) else duration) * 1000)
+    seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
+    if not isinstance(seconds, (int, float)) or not 0 <= seconds * 1000 <= MAX_SAFE_INTEGER:
+        problem = f"A duration must be a non-negative number of seconds or a timedelta, not {duration!r}"
+        raise SextetError(problem, "INVALID_ARGUMENT")
+    return round(seconds * 1000)
 
 
 class Handle:
@@ -22,9 +29,17 @@ class Handle:
 
     url: str
 
-    def __init__(self, bridge: Bridge, ref: dict[str, int]) -> None:
+    def __init__(self, bridge: Bridge, ref: dict[str, str]) -> None:
         self._bridge = bridge
         self._ref = ref
+        self._cleanup = contextlib.ExitStack()
+        self._cleanup.callback(bridge.call, None, "close", ref)
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
 
     def _call(self, name: str, *args: Any) -> Any:
         __tracebackhide__ = True
@@ -34,7 +49,7 @@ class Handle:
         return isinstance(other, Handle) and self._ref == other._ref
 
     def __hash__(self) -> int:
-        return self._ref["$ref"]
+        return hash(self._ref["$ref"])
 
     @property
     def environment(self) -> dict[str, str]:
@@ -46,6 +61,10 @@ class Handle:
         """With the `tls` option, the arguments that make redis-py trust the certificate."""
         tls = self._call("tls")
         return {"ssl_ca_data": tls["ca"]} if tls else {}
+
+    def _ssl(self) -> dict[str, Any]:
+        """`ssl_options` for a client that gets no URL."""
+        return {"ssl": True, **self.ssl_options} if self.ssl_options else {}
 
     def command(self, *args: str | bytes | float) -> Any:
         """Runs a command without a client. Strings in the reply are decoded, and an error reply raises SextetError."""
@@ -89,15 +108,14 @@ class Handle:
             self._bridge.call(None, "release", snapshot)
 
     def close(self) -> None:
-        """Stops the servers. The fixtures call this."""
-        self._call("close")
-        self._bridge.call(None, "release", self._ref)
+        """Stops the servers. A second call does nothing."""
+        self._cleanup.close()
 
 
 class Server(Handle):
     """A standalone server, or a node of a cluster."""
 
-    def __init__(self, bridge: Bridge, ref: dict[str, int]) -> None:
+    def __init__(self, bridge: Bridge, ref: dict[str, str]) -> None:
         super().__init__(bridge, ref)
         self.url = self._call("url")
         self.host: str = self._call("host")
@@ -117,6 +135,12 @@ class Server(Handle):
         import redis  # pytest loads the plugin in every run, also in those that need no Redis
 
         return redis.Redis.from_url(self.url, **{**self.ssl_options, **options})
+
+    def async_client(self, **options: Any) -> redis.asyncio.Redis:
+        """Like client(), for asyncio."""
+        import redis.asyncio
+
+        return redis.asyncio.Redis.from_url(self.url, **{**self.ssl_options, **options})
 
     def start_outage(self) -> None:
         """Makes the commands of all clients fail with a ConnectionError. The server keeps its data."""
@@ -153,7 +177,7 @@ class Server(Handle):
 class Cluster(Handle):
     """A Redis Cluster. `url` is that of its first node."""
 
-    def __init__(self, bridge: Bridge, ref: dict[str, int]) -> None:
+    def __init__(self, bridge: Bridge, ref: dict[str, str]) -> None:
         super().__init__(bridge, ref)
         self.url = self.environment["REDIS_CLUSTER_URL"]
         self.proxy_url: str | None = self.environment.get("REDIS_PROXY_URL")
@@ -174,9 +198,17 @@ class Cluster(Handle):
         """Returns a new client. `options` go to `RedisCluster`."""
         from redis.cluster import ClusterNode, RedisCluster
 
-        nodes = [ClusterNode(**address) for address in self._call("addresses")]
-        ssl = {"ssl": True, **self.ssl_options} if self.ssl_options else {}
-        return RedisCluster(**{"startup_nodes": nodes, "password": self._call("password"), **ssl, **options})
+        return RedisCluster(**{**self._client_options(ClusterNode), **options})
+
+    def async_client(self, **options: Any) -> redis.asyncio.RedisCluster:
+        """Like client(), for asyncio."""
+        from redis.asyncio.cluster import ClusterNode, RedisCluster
+
+        return RedisCluster(**{**self._client_options(ClusterNode), **options})
+
+    def _client_options(self, node_class: type) -> dict[str, Any]:
+        nodes = [node_class(**address) for address in self._call("addresses")]
+        return {"startup_nodes": nodes, "password": self._call("password"), **self._ssl()}
 
     def primary_of(self, key: str | bytes) -> Server:
         return Server(self._bridge, self._call("primaryOf", key))

@@ -2,59 +2,26 @@
 
 from __future__ import annotations
 
+import atexit
 import contextlib
 import json
 import os
-import re
-import shutil
 import subprocess
 import tempfile
 import threading
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
+
+from .errors import SextetError
+from .names import python_message
+from .nodejs import find_node
 
 PACKAGE = Path(__file__).parent
 #: Only ends a hang, such as a Lua script that never returns.
 TIMEOUT_SECONDS = 120
 MAX_SAFE_INTEGER = 2**53 - 1
-
-
-class FailedCase(NamedTuple):
-    """A case of explore() in which the function failed. `case` is the value for the option `only`."""
-
-    case: str
-    error: BaseException
-
-
-class SextetError(Exception):
-    """A server could not start, or refused a call. `code` is an ErrorCode of the JavaScript API."""
-
-    def __init__(self, message: str, code: str = "START_FAILED") -> None:
-        super().__init__(message)
-        self.code = code
-        self.failures: list[FailedCase] = []
-
-
-def find_node() -> str:
-    """Returns the path of a Node.js that is new enough."""
-    manifest = json.loads((PACKAGE / "server/package.json").read_text(encoding="utf-8"))
-    minimum = manifest["engines"]["node"].removeprefix(">=")
-    name = os.environ.get("SEXTET_NODE") or "node"
-    node = shutil.which(name)
-    problem = f"'{name}' was not found"
-    if node is not None:
-        run = subprocess.run([node, "--version"], capture_output=True, text=True, timeout=TIMEOUT_SECONDS, check=False)
-        if run.stdout.startswith("v") and _numbers(run.stdout) >= _numbers(minimum):
-            return node
-        problem = f"'{node} --version' printed {(run.stdout + run.stderr).strip()!r}"
-    raise SextetError(
-        f"sextet needs Node.js {minimum} or later, but {problem}. "
-        "Install it from https://nodejs.org and add it to PATH, or set SEXTET_NODE to its path."
-    )
-
-
-def _numbers(version: str) -> list[int]:
-    return [int(part) for part in re.findall(r"\d+", version)]
+#: The codes of errors whose text comes from the server, and not from the JavaScript API.
+VERBATIM = {"REPLY_ERROR", "CLUSTER_CHECK_FAILED"}
 
 
 def _encode(value: Any) -> Any:
@@ -69,6 +36,8 @@ def _encode(value: Any) -> Any:
         return {"$bytes": value.hex()}
     if isinstance(value, os.PathLike):
         return os.path.abspath(value)
+    if value is not None and not isinstance(value, (str, int, float)):
+        raise SextetError(f"A value of type {type(value).__name__} cannot be sent to the server", "INVALID_ARGUMENT")
     return str(value) if isinstance(value, int) and abs(value) > MAX_SAFE_INTEGER else value
 
 
@@ -84,10 +53,13 @@ class Bridge:
         self._lock = threading.Lock()
         self._last_id = 0
         self._hang: str | None = None
+        atexit.register(self.close)
 
     def call(self, target: Any, name: str, *args: Any) -> Any:
         __tracebackhide__ = True
         with self._lock:
+            if self._stderr.closed:
+                raise SextetError("The server has been closed", "NOT_RUNNING")
             self._last_id += 1
             watchdog = threading.Timer(TIMEOUT_SECONDS, self._end_hang, [name])
             watchdog.start()
@@ -96,7 +68,8 @@ class Bridge:
             finally:
                 watchdog.cancel()
         if "error" in reply:
-            raise SextetError(reply["error"], reply["code"])
+            message = reply["error"] if reply["code"] in VERBATIM else python_message(reply["error"])
+            raise SextetError(message, reply["code"])
         return reply["value"]
 
     def _exchange(self, request: dict[str, Any]) -> dict[str, Any]:
@@ -113,10 +86,11 @@ class Bridge:
         raise SextetError(f"The Node.js process of sextet {reason}".strip(), "NOT_RUNNING")
 
     def _end_hang(self, name: str) -> None:
-        self._hang = f"was killed, because {name}() did not return within {TIMEOUT_SECONDS} seconds"
+        self._hang = python_message(f"was killed, because {name}() did not return within {TIMEOUT_SECONDS} seconds")
         self._process.kill()
 
     def close(self) -> None:
+        atexit.unregister(self.close)
         # Closing stdin is not enough, because a process that a test has forked may hold a copy of the pipe.
         self._process.kill()
         with contextlib.suppress(OSError):

@@ -1,11 +1,11 @@
 /**
- * Runs the servers of one pytest process, and lets bridge.py call the embedded API. Each message is a line of JSON:
+ * Runs servers for Python, and lets bridge.py call the embedded API. Each message is a line of JSON:
  *
- *   stdin   {"id": 1, "target": {"$ref": 1}, "name": "advance", "args": [1000]}     calls a method or reads a property
+ *   stdin   {"id": 1, "target": {"$ref": "…"}, "name": "advance", "args": [1000]}   calls a method or reads a property
  *   stdout  {"id": 1, "value": null}  or  {"id": 1, "error": "…", "code": "TIMEOUT"}
  *
  * Unlike the SEXTET command, the pipes still work after a test has killed a server or changed its password. They also
- * close when pytest is killed, which ends this process.
+ * close when Python is killed, which ends this process.
  */
 const { createInterface } = require('node:readline');
 const sextet = require('./server/bin/run-bundle.js').loadBundle('server');
@@ -13,6 +13,8 @@ const sextet = require('./server/bin/run-bundle.js').loadBundle('server');
 const MAX_LOG_LINES = 200;
 
 let log = [];
+/** The advice for commands that another profile or a module has. */
+const hints = new Set();
 /** The servers, clusters, snapshots and searches that Python refers to. */
 const objects = new Map();
 const refs = new WeakMap();
@@ -20,13 +22,22 @@ let lastRef = 0;
 
 function onLog({ port, level, message }) {
   if (log.push(`${port} ${level}: ${message}`) > MAX_LOG_LINES) log.shift();
+  if (/'(compat|loadmodule) /.test(message)) hints.add(message);
 }
 
+/** Returns the server or cluster, and the warnings about its options. */
 async function start(starter, options) {
-  const started = await starter({ ...options, onLog });
+  const warnings = [];
+  const started = await starter({
+    ...options,
+    onLog(entry) {
+      if (entry.message.startsWith('No profile matches ')) warnings.push(entry.message);
+      onLog(entry);
+    },
+  });
   // The notices of a cluster's start would fill the report of the first test.
   log = log.filter((line) => /^\d+ warning: /.test(line));
-  return started;
+  return [started, warnings];
 }
 
 /** The target of a request that names none. */
@@ -36,6 +47,11 @@ const functions = {
   environmentOf: sextet.environmentOf,
   explore: sextet.exploreStepwise,
   takeLog: () => log.splice(0),
+  hints: () => [...hints],
+  async close(object) {
+    await object.close?.(); // a node may already have been released with its cluster
+    functions.release(object);
+  },
   release(object) {
     for (const each of [object, ...(object.nodes ?? [])]) objects.delete(refs.get(each));
   },
@@ -44,7 +60,7 @@ const functions = {
 function decode(_key, value) {
   if (value?.$bytes !== undefined) return Buffer.from(value.$bytes, 'hex');
   if (value?.$set !== undefined) return new Set(value.$set);
-  return value?.$ref === undefined ? value : objects.get(value.$ref);
+  return value?.$ref === undefined ? value : (objects.get(value.$ref) ?? value);
 }
 
 function encode(value) {
@@ -52,13 +68,15 @@ function encode(value) {
   if (typeof value === 'bigint') return { $int: String(value) };
   const staysHere = value?.close !== undefined || value?.keyCount !== undefined;
   if (!staysHere) return value ?? null;
-  if (!refs.has(value)) refs.set(value, ++lastRef);
+  // With the pid, a node of another process cannot be mistaken for one of this process.
+  if (!refs.has(value)) refs.set(value, `${process.pid}:${++lastRef}`);
   objects.set(refs.get(value), value);
   return { $ref: refs.get(value) };
 }
 
 async function answer({ id, target, name, args }) {
-  if (target === undefined) return { id, error: 'The server was closed at the end of its test', code: 'NOT_RUNNING' };
+  if (target?.$ref !== undefined)
+    return { id, error: 'The server was closed at the end of its test', code: 'NOT_RUNNING' };
   try {
     const member = (target ?? functions)[name];
     return { id, value: encode(typeof member === 'function' ? await member.apply(target, args) : member) };

@@ -1,0 +1,18 @@
+"""A Redis server and cluster for tests and development. The pytest fixtures are in pytest_sextet."""
+
+from .errors import FailedCase, SextetError, SextetWarning
+from .exploration import ExploreSummary, explore
+from .handles import Cluster, Server
+from .start import start_cluster, start_server
+
+__all__ = [
+    "Cluster",
+    "ExploreSummary",
+    "FailedCase",
+    "Server",
+    "SextetError",
+    "SextetWarning",
+    "explore",
+    "start_cluster",
+    "start_server",
+]
