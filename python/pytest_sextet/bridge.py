@@ -1,0 +1,5 @@
+"""Keeps `from pytest_sextet.bridge import SextetError` working."""
+
+from sextet.errors import SextetError
+
+__all__ = ["SextetError"]
