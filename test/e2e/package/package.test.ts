@@ -33,12 +33,23 @@ afterAll(() => rmSync(parentDir, { recursive: true, force: true }));
 test('the package has no dependencies and contains no paths from the build machine', () => {
   expect(readdirSync(join(installed, '..')).filter((name) => !name.startsWith('.'))).toEqual(['sextet']);
   const pages = ['CHANGELOG.md', 'LICENSE', 'README.md', 'SECURITY.md'];
-  expect(readdirSync(installed).sort()).toEqual([...pages, 'bin', 'dist', 'docs', 'examples', 'lib', 'package.json']);
+  expect(readdirSync(installed).sort()).toEqual([...pages, 'bin', 'dist', 'docs', 'lib', 'package.json']);
   for (const entry of readdirSync(installed, { recursive: true, withFileTypes: true })) {
     if (!entry.isFile()) continue;
     const bytes = readFileSync(join(entry.parentPath, entry.name));
     for (const path of [ROOT, parentDir]) expect(`${entry.name} ${bytes.includes(path)}`).toMatch(/ false$/);
   }
+});
+
+test('the package has no test, source or configuration file that a glob such as **/*.test.ts would find', () => {
+  const patterns = [
+    /[._](test|spec|stories|bench|cy|config)\.\w+$/,
+    /(^|\/)(tests?|specs?|__\w+__|\.[^/]+|[jt]sconfig.*|requirements\.txt|go\.mod)$/,
+    /(?<!\.d)\.([cm]?ts|[jt]sx|py|go)$/,
+    /(?<!^bin)\/package\.json$/,
+  ];
+  const files = readdirSync(installed, { recursive: true }).map((path) => path.replaceAll('\\', '/'));
+  expect(files.filter((path) => patterns.some((pattern) => pattern.test(path)))).toEqual([]);
 });
 
 test("the package has every page of the manual except the contributors' pages", () => {
