@@ -14,6 +14,7 @@ import { UsageError } from './subcommand.js';
 import { Terminal } from './terminal.js';
 
 export { DevClient } from '../embed/dev/client.js';
+export { findDevDirectory } from '../embed/dev/location.js';
 export { serveDirectory } from '../embed/dev/server.js';
 export { subprocessStarters } from '../embed/subprocess/start.js';
 export { serveSeeds } from './seeds/worker.js';

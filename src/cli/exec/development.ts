@@ -30,7 +30,11 @@ export async function withDevServer(
     return run({});
   }
   const onLog = logListener(null, terminal);
-  const client = new DevClient(root, (message, port) => onLog({ level: 'warning', message, port, role: 'primary' }));
+  const client = new DevClient(
+    root,
+    (message, port) => onLog({ level: 'warning', message, port, role: 'primary' }),
+    (message) => terminal.printError(`sextet: ${message}`),
+  );
   try {
     const config = Object.fromEntries(configOf(settings));
     const server = await client.use({ ...given({ dir, port, password, compat, modules }), config, rest: startsRest });

@@ -2,14 +2,14 @@
  * The development servers that one process uses. It holds one lease for each directory, however often a reloaded module
  * asks, and starts a server again that has exited.
  */
-import { join, resolve } from 'node:path';
-import { DEFAULT_DEV_DIR } from '../../tools/cluster-directory.js';
+import { join } from 'node:path';
 import { createRestEndpoint, type RestEndpoint } from '../../tools/rest-endpoint.js';
 import { withCallerStack } from '../error.js';
 import { HOST } from '../ports.js';
 import type { DevOptions } from '../public-dev.js';
-import { FILES, prepareDirectory } from './directory.js';
+import { FILES, prepareDirectory, readSettings } from './directory.js';
 import { checkCompatible, joinServer, type Lease, leaveServer } from './join.js';
+import { findDevDirectory, shadowedDirectory } from './location.js';
 import { followWarnings } from './log-follower.js';
 import { type Settings, settingsOf, urlOf } from './settings.js';
 
@@ -39,13 +39,14 @@ export class DevClient {
   constructor(
     private readonly root: string,
     private readonly onWarning: (message: string, port: number) => void = emitHint,
+    private readonly warn: (message: string) => void = (message) => process.emitWarning(message, 'SextetWarning'),
   ) {}
 
   use(options: DevOptions): Promise<DevServer> {
     return withCallerStack(async () => {
       const wanted = settingsOf(options);
-      const dir = prepareDirectory(resolve(options.dir ?? DEFAULT_DEV_DIR));
-      const { settings } = await (this.leases.get(dir) ?? this.join(dir, wanted));
+      const dir = this.prepare(findDevDirectory(options.dir));
+      const { settings } = await (this.leases.get(dir) ?? this.joinFirst(dir, wanted));
       this.followLog(dir, settings.port);
       checkCompatible(dir, wanted, settings);
       const rest = wanted.rest && createRestEndpoint(settings.rest?.port ?? 0, settings.rest);
@@ -53,10 +54,27 @@ export class DevClient {
     });
   }
 
+  private prepare(path: string): string {
+    const other = shadowedDirectory(path);
+    const dir = prepareDirectory(path);
+    if (other !== undefined)
+      this.warn(`Starting an empty development server in ${path}. To use the data in ${other}, set dir to that path.`);
+    return dir;
+  }
+
   private followLog(dir: string, port: number): void {
     if (this.followers.has(dir)) return;
     const stop = followWarnings(join(dir, FILES.log), (message) => this.onWarning(message, port));
     this.followers.set(dir, stop);
+  }
+
+  private async joinFirst(dir: string, wanted: Settings): Promise<Lease> {
+    const expected = wanted.port || readSettings(dir)?.port;
+    const lease = await this.join(dir, wanted);
+    const { port } = lease.settings;
+    if (expected !== undefined && port !== expected)
+      this.warn(`Port ${expected} is in use, so the development server has moved to port ${port}.`);
+    return lease;
   }
 
   private join(dir: string, wanted: Settings): Promise<Lease> {
@@ -71,9 +89,7 @@ export class DevClient {
 
   /** Uses the settings of the server that has exited, which include its port and the options of its other users. */
   private rejoin(dir: string, settings: Settings): void {
-    this.join(dir, settings).catch((error: Error) =>
-      process.emitWarning(`The development server has exited. ${error.message}`, 'SextetWarning'),
-    );
+    this.join(dir, settings).catch((error: Error) => this.warn(`The development server has exited. ${error.message}`));
   }
 
   /** Resolves when the servers that have no other user have exited. */

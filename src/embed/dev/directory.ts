@@ -15,6 +15,11 @@ export const FILES = {
   log: 'server.log',
 };
 
+export interface StoredSettings extends Settings {
+  /** Keeps the port and the tokens of the REST endpoint across starts without one. */
+  readonly previousRest?: Settings['rest'];
+}
+
 /** Creates the directory, and returns its path without symbolic links. */
 export function prepareDirectory(path: string): string {
   const refusal = (reason: string): SextetError =>
@@ -23,6 +28,7 @@ export function prepareDirectory(path: string): string {
     makeDirectory(path);
     const names = readdirSync(path);
     if (!names.includes(FILES.lock)) {
+      if (names.includes('cluster.json')) throw refusal('it belongs to "sextet up"');
       // The server would overwrite a redis.conf, and ignore the keys of a dump.rdb.
       if (names.some((name) => !name.startsWith('.'))) throw refusal('it contains other files');
       writeFileSync(join(path, FILES.lock), '', { flag: 'a' });
@@ -35,7 +41,7 @@ export function prepareDirectory(path: string): string {
 }
 
 /** Returns null if the file is missing or damaged. The next server writes it again. */
-export function readSettings(dir: string): Settings | null {
+export function readSettings(dir: string): StoredSettings | null {
   const path = join(dir, FILES.settings);
   try {
     const settings = JSON.parse(readFileSync(path, 'utf8'));

@@ -53,6 +53,17 @@ export async function runningSettings(dir: string): Promise<Settings | null> {
   return isReady ? readSettings(dir) : null;
 }
 
+/** Stops the directory's server unless it has users, who would start it again at once. */
+export async function stopIfIdle(dir: string): Promise<'not-running' | 'stopped' | 'in-use' | 'no-reply'> {
+  const socket = await connectToHolder(lockNameOf(dir));
+  if (socket === null) return 'not-running';
+  socket.on('error', () => {}); // `close` follows
+  const isInUse = (await isAcknowledged(socket)) && (await send(socket, MESSAGE.STOP_IF_IDLE));
+  const hasExited = socket.destroyed;
+  socket.destroy();
+  return isInUse ? 'in-use' : hasExited ? 'stopped' : 'no-reply';
+}
+
 /** Returns null if the server has exited or is about to. */
 async function handshake(socket: Socket, dir: string, wanted: Settings): Promise<Lease | null> {
   let isJoined = false;

@@ -1,6 +1,7 @@
 /** Starts the process of a development server, and explains why a start has failed. */
 import { spawn } from 'node:child_process';
 import { closeSync, fstatSync, openSync, readFileSync, statSync, truncateSync } from 'node:fs';
+import Module from 'node:module';
 import { join } from 'node:path';
 import { asFileError } from '../../server/file-error.js';
 import { LOG_TAIL_LINES } from '../../tools/launch.js';
@@ -24,7 +25,7 @@ export function launchServer(root: string, request: StartRequest): Launch {
   const logPath = join(request.dir, FILES.log);
   const log = openLog(logPath);
   const logStart = fstatSync(log).size;
-  const child = spawn(process.execPath, [join(root, 'lib', 'dev-server.cjs')], {
+  const child = spawn(process.execPath, [...plugAndPlayFlags(root), join(root, 'lib', 'dev-server.cjs')], {
     cwd: request.dir,
     // The application's NODE_OPTIONS may open a debugger, or preload the module that starts this server.
     env: { ...process.env, NODE_OPTIONS: undefined, [REQUEST_VARIABLE]: JSON.stringify(request) },
@@ -43,6 +44,17 @@ export function launchServer(root: string, request: StartRequest): Launch {
     if (code !== 0) fail(logTail(logPath, logStart));
   });
   return launch;
+}
+
+/** What Yarn adds to `node:module`. */
+interface PlugAndPlay {
+  findPnpApi?(path: string): { resolveRequest(request: string, issuer: null): string } | null;
+}
+
+/** Yarn's Plug'n'Play keeps this package in an archive, which Node.js can read only with the project's `.pnp.cjs`. */
+function plugAndPlayFlags(root: string): string[] {
+  const api = (Module as PlugAndPlay).findPnpApi?.(join(root, 'package.json'));
+  return api ? ['--require', api.resolveRequest('pnpapi', null)] : [];
 }
 
 function openLog(path: string): number {

@@ -2,6 +2,7 @@
  * The process of a development server: an ordinary `sextet-server` that also holds the locks of its directory. They are
  * released only when the process has exited, so two servers never write to one AOF.
  */
+import { createHash } from 'node:crypto';
 import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { takeLock } from '../../server/lock/file-lock.js';
@@ -11,7 +12,7 @@ import { claimDirectory } from '../../tools/running/directory-claim.js';
 import { acquireLock } from '../../tools/running/named-lock.js';
 import { until } from '../../tools/wait.js';
 import { freePorts, HOST } from '../ports.js';
-import { FILES, readSettings } from './directory.js';
+import { FILES, readSettings, type StoredSettings } from './directory.js';
 import { lockNameOf, REQUEST_VARIABLE, type StartRequest } from './protocol.js';
 import { allLinesOf, type Settings } from './settings.js';
 import { Users } from './users.js';
@@ -28,7 +29,7 @@ export async function serveDirectory(runServer: (onReady: () => void) => void): 
   if ((await acquireLock(lockNameOf(dir), (socket) => users.accept(socket))) === null) return;
   await excludeOthers(dir);
   process.umask(0o077); // the files hold the password and the data
-  const settings = await completed(wanted, readSettings(dir));
+  const settings = await completed(wanted, dir);
   writeFileSync(FILES.config, `# Generated at each start. Edits are lost.\n${allLinesOf(settings).join('\n')}\n`);
   process.argv.splice(2, process.argv.length, FILES.config);
   let isReady = false;
@@ -52,17 +53,21 @@ async function excludeOthers(dir: string): Promise<void> {
 }
 
 /** Fills in the ports and tokens that the options leave open, if possible with those of the previous server. */
-async function completed(wanted: Settings, previous: Settings | null): Promise<Settings> {
-  const port = wanted.port || (await choosePort(previous?.port, wanted.rest?.port));
-  if (!wanted.rest) return { ...wanted, port };
-  const restPort = wanted.rest.port || (await choosePort(previous?.rest?.port, port));
-  const { token, readOnlyToken } = createRestEndpoint(restPort, { ...previous?.rest, ...wanted.rest });
+async function completed(wanted: Settings, dir: string): Promise<StoredSettings> {
+  const previous = readSettings(dir);
+  const previousRest = previous?.rest ?? previous?.previousRest;
+  const port = wanted.port || (await choosePort(dir, previous?.port, wanted.rest?.port));
+  if (!wanted.rest) return { ...wanted, port, previousRest };
+  const restPort = wanted.rest.port || (await choosePort(`${dir} rest`, previousRest?.port, port));
+  const { token, readOnlyToken } = createRestEndpoint(restPort, { ...previousRest, ...wanted.rest });
   return { ...wanted, port, rest: { port: restPort, token, readOnlyToken } };
 }
 
-async function choosePort(previous: number | undefined, reserved = 0): Promise<number> {
+/** A new port is derived from `name`, so that a GUI's saved connection also works after the directory was deleted. */
+async function choosePort(name: string, previous: number | undefined, reserved = 0): Promise<number> {
   if (previous !== undefined && previous !== reserved && (await couldListen(previous, HOST))) return previous;
-  return (await freePorts(1, Math.random, [reserved]))[0]!;
+  const fraction = createHash('sha256').update(name).digest().readUInt32BE() / 2 ** 32;
+  return (await freePorts(1, () => fraction, [reserved]))[0]!;
 }
 
 /** Nobody could join the server without its settings file. Its users start a new one. */

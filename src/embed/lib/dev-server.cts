@@ -17,8 +17,9 @@ if (process.argv[2] === 'serve') {
       process.exit(1);
     });
 } else {
+  const args = [...process.execArgv, __filename, 'serve'];
   childProcess
-    .spawn(process.execPath, [__filename, 'serve'], { stdio: ['ignore', 1, 2], detached: true, windowsHide: true })
+    .spawn(process.execPath, args, { stdio: ['ignore', 1, 2], detached: true, windowsHide: true })
     .once('exit', (code) => process.exit(code ?? 1));
   process.stdin.resume().once('end', () => process.exit(0));
 }

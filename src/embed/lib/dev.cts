@@ -14,7 +14,8 @@ interface State {
 
 /** The state is global, because a hot reload may evaluate this module again. */
 const STATE = Symbol.for('sextet.dev');
-const globals = globalThis as { [STATE]?: State };
+const HAS_WARNED = Symbol.for('sextet.dev.warned');
+const globals = globalThis as { [STATE]?: State; [HAS_WARNED]?: true };
 
 /** `variable` is the one that would have named an existing server. */
 function createClient(variable: string): DevClient {
@@ -52,8 +53,18 @@ async function useServer(options: api.DevOptions, variable: string): Promise<Dev
   return server;
 }
 
-const redisUrl: typeof api.redisUrl = async (options = {}) =>
-  process.env.REDIS_URL || (await useServer(options, 'REDIS_URL')).url;
+const redisUrl: typeof api.redisUrl = async (options = {}) => {
+  if (!process.env.REDIS_URL) return (await useServer(options, 'REDIS_URL')).url;
+  if (options.rest && !restUrl() && !globals[HAS_WARNED]) {
+    globals[HAS_WARNED] = true;
+    process.emitWarning(
+      'REDIS_URL is set, so sextet starts no server and no REST endpoint. Remove REDIS_URL from the environment and ' +
+        'from .env files, or set UPSTASH_REDIS_REST_URL and UPSTASH_REDIS_REST_TOKEN too.',
+      'SextetWarning',
+    );
+  }
+  return process.env.REDIS_URL;
+};
 
 function restUrl(): string | undefined {
   return process.env.UPSTASH_REDIS_REST_URL || process.env.KV_REST_API_URL;

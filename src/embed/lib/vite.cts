@@ -1,5 +1,6 @@
 /** `sextet/vite`: calls `redisUrl` for Vite's development and preview servers. */
 import type { ConfigEnv, Plugin, UserConfig } from 'vite';
+import type { findDevDirectory } from '../dev/location.js';
 import type { DevOptions } from '../public-dev.js';
 import dev = require('./dev.cjs');
 import fs = require('node:fs');
@@ -11,19 +12,24 @@ let assignedUrl: string | undefined;
 async function configure(options: DevOptions, config: UserConfig, { mode }: ConfigEnv): Promise<UserConfig> {
   const vite = await import('vite');
   const root = path.resolve(config.root ?? '');
-  const dir = path.resolve(root, options.dir ?? '.sextet');
-  if (!process.env.REDIS_URL || process.env.REDIS_URL === assignedUrl) {
-    delete process.env.REDIS_URL;
-    const { envDir = '' } = config;
-    const fromFile = envDir !== false && vite.loadEnv(mode, path.resolve(root, envDir), 'REDIS_URL').REDIS_URL;
-    if (options.rest && envDir !== false)
-      Object.assign(process.env, vite.loadEnv(mode, path.resolve(root, envDir), ['UPSTASH_REDIS_', 'KV_REST_API_']));
-    try {
-      assignedUrl = fromFile || (await dev.redisUrl({ ...options, dir }));
-    } finally {
-      // If a restart fails, Vite keeps its previous server running.
-      if (assignedUrl !== undefined) process.env.REDIS_URL = assignedUrl;
-    }
+  const bundle: { findDevDirectory: typeof findDevDirectory } = require('../bin/run-bundle.js').loadBundle('cli');
+  const dir = bundle.findDevDirectory(options.dir, root);
+  const { envDir = '' } = config;
+  const loadEnv = (...prefixes: string[]): Record<string, string> =>
+    envDir === false ? {} : vite.loadEnv(mode, path.resolve(root, envDir), prefixes);
+  if (options.rest) Object.assign(process.env, loadEnv('UPSTASH_REDIS_', 'KV_REST_API_'));
+  const isInherited = process.env.REDIS_URL && process.env.REDIS_URL !== assignedUrl;
+  if (!isInherited) {
+    delete process.env.REDIS_URL; // Vite prefers the environment to the files
+    const fromFile = loadEnv('REDIS_URL').REDIS_URL;
+    if (fromFile) process.env.REDIS_URL = fromFile;
+  }
+  try {
+    const url = await dev.redisUrl({ ...options, dir });
+    assignedUrl = isInherited ? undefined : url;
+  } finally {
+    // If a restart fails, Vite keeps its previous server running.
+    if (assignedUrl !== undefined) process.env.REDIS_URL = assignedUrl;
   }
   // Vite watches and serves the files of a project. Any `deny` list replaces its default one, which protects `.env`.
   const paths = fs.existsSync(dir) ? [dir, fs.realpathSync(dir)] : [];

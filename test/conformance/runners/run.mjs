@@ -6,7 +6,7 @@
  * `--only git` installs the last commit from a git URL, which downloads the build tools. `--only slice` is the tarball
  * with each runner once. The first run also downloads the runners, at the versions pinned in this directory.
  */
-import { cpSync } from 'node:fs';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { fetchPackages } from '../../../scripts/fetch-packages.mjs';
@@ -69,6 +69,27 @@ function runNode(app, command, options) {
   return run(app, process.execPath, [first.startsWith('-') ? first : join('node_modules', first), ...args], options);
 }
 
+/** The package stays in Yarn's archive. The application starts in a subfolder, and is an ES module. */
+async function plugAndPlay(dir, tarball) {
+  const [app, subfolder] = [join(dir, 'yarn'), join(dir, 'yarn', 'src')];
+  const variables = {
+    REDIS_URL: '',
+    YARN_NODE_LINKER: 'pnp',
+    YARN_GLOBAL_FOLDER: join(dir, 'yarn-cache'),
+    YARN_ENABLE_NETWORK: '0',
+    YARN_ENABLE_TELEMETRY: '0',
+  };
+  const program = join(fetchRunners(), 'node_modules/@yarnpkg/cli-dist/bin/yarn.js');
+  const yarn = (cwd, ...args) => run(cwd, process.execPath, [program, ...args], { variables });
+  mkdirSync(subfolder, { recursive: true });
+  writeFileSync(join(app, 'package.json'), '{}');
+  writeFileSync(join(app, 'yarn.lock'), '');
+  writeFileSync(join(subfolder, 'app.mjs'), "import { redisUrl } from 'sextet/dev'; console.log(await redisUrl());");
+  await yarn(app, 'add', `sextet@file:${tarball}`);
+  expectMatch(await yarn(subfolder, 'node', 'app.mjs'), /^redis:\/\/127/m, 'the URL');
+  expectMatch(await yarn(app, 'run', 'sextet', 'down'), /development server in .sextet/, 'sextet down');
+}
+
 function suiteFor(sourceIn, runs) {
   return (checks) =>
     withTempDir(async (dir) => {
@@ -85,6 +106,8 @@ function suiteFor(sourceIn, runs) {
           const text = await runNode(app, command, { exitCode: 1, variables: { RUNNER } });
           for (const pattern of [output, /error: cross-slot MGET a b/]) expectMatch(text, pattern, 'the output');
         });
+      if (sourceIn === packTarball)
+        await checks.check("development mode under Yarn Plug'n'Play", () => plugAndPlay(dir, source));
       await checks.check('pytest with the plugin', async () => {
         await installWheel(dir);
         return expectPassed(await run(app, join(dir, 'venv/bin/pytest'), ['-q', 'pytest/test_explore.py']), 2);

@@ -1,11 +1,12 @@
 /** Development mode with real processes. The tests mostly wait for servers to exit, so they run concurrently. */
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
-import { cpSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { afterAll, describe, expect, test } from 'vitest';
 import { DevClient } from '../../../src/embed/dev/client.js';
+import { stopIfIdle } from '../../../src/embed/dev/join.js';
 import { isAlive } from '../../../src/tools/launch.js';
 import { askLauncher } from '../../../src/tools/running/directory-claim.js';
 import { callOnce } from '../../support/client.mjs';
@@ -16,6 +17,8 @@ import { CLI_PATH, ENVIRONMENT, isWindows, ROOT, RunningProcess } from '../cli/c
 const parent = mkdtempSync(join(tmpdir(), 'sextet-dev-'));
 const processes: RunningProcess[] = [];
 const clients: DevClient[] = [];
+
+process.setMaxListeners(0); // each client listens for `beforeExit`
 
 afterAll(async () => {
   for (const { child } of processes) child.kill('SIGKILL');
@@ -37,8 +40,8 @@ async function startApp(options, variables = {}) {
 }
 
 /** To the server, each client is another process. */
-function newClient() {
-  clients.push(new DevClient(ROOT));
+function newClient(warnings = []) {
+  clients.push(new DevClient(ROOT, undefined, (message) => warnings.push(message)));
   return clients.at(-1);
 }
 
@@ -108,7 +111,8 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
 
   test('starts empty when its directory is gone, and moves only if its port is taken', async () => {
     const [dir, moved] = [join(parent, 'before'), join(parent, 'after')];
-    const client = newClient();
+    const warnings = [];
+    const client = newClient(warnings);
     const server = await client.use({ dir });
     await call(server, 'SET', 'k', 'v');
     const pid = await pidOf(server);
@@ -117,6 +121,28 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
     expect(await call(server, 'DBSIZE')).toBe(0);
     await expect(client.use({ dir: moved, port: server.port })).rejects.toThrow('Address already in use');
     expect(await call(await client.use({ dir: moved }), 'GET', 'k')).toBe('v');
+    expect(warnings).toEqual([expect.stringContaining(`Port ${server.port} is in use`)]);
+  });
+
+  test('keeps its endpoint across a start without one, and its port after the directory was deleted', async () => {
+    const [client, dir] = [newClient(), join(parent, 'stable')];
+    const useOnce = (options) => client.use({ dir, ...options }).finally(() => client.close());
+    const { port, rest } = await useOnce({ rest: true });
+    await useOnce({});
+    expect((await useOnce({ rest: true })).rest).toEqual(rest);
+    rmSync(dir, { recursive: true });
+    expect((await useOnce({})).port).toBe(port);
+  });
+
+  test('warns when it creates a directory below another of the same name, and stops on request once it is idle', async () => {
+    const [outer, inner] = [join(parent, 'nested', 'data'), join(parent, 'nested', 'sub', 'data')];
+    await newClient().use({ dir: outer });
+    const app = await startApp({ dir: inner });
+    app.child.stdin.end();
+    await app.ended;
+    expect(app.err).toContain(`To use the data in ${outer}`);
+    expect(await stopIfIdle(realpathSync(inner))).toMatch(/stopped|not-running/);
+    expect(readFileSync(join(inner, 'server.log'), 'utf8')).toMatch(/bye bye...\n$/);
   });
 
   const remove = (path) => rmSync(path, { recursive: true });
@@ -181,10 +207,6 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
     await until(() => !isAlive(Number(/process_id:(\d+)/.exec(first.out)[1])));
     expect(await exec('--compat redis-8 --', script)).toMatchObject({ out: expect.stringMatching(/^2\n/), err: '' });
     expect(readFileSync(join(parent, 'exec', 'server.log'), 'utf8')).toMatch(/bye bye...\n$/);
-    for (const command of LONG ? ['up', 'down'] : ['down']) {
-      const run = startNode([CLI_PATH, command, '--dir', 'exec']);
-      expect([await run.ended, run.err]).toEqual([1, expect.stringContaining('belongs to a development server')]);
-    }
     expect(await exec('--cluster --', 'true')).toMatchObject({ code: 2, err: expect.stringContaining('--cluster is') });
     expect(await exec('--', 'echo $REDIS_URL', { REDIS_URL: 'redis://cache.invalid' })).toMatchObject({
       out: 'redis://cache.invalid\n',

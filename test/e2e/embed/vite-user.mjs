@@ -21,6 +21,12 @@ await resolveConfig(config(), 'serve');
 delete process.env.VITEST;
 await resolveConfig({ ...config(), mode: 'staging' }, 'serve');
 assert.equal(process.env.REDIS_URL, 'redis://staging.invalid');
+
+const warnings = [];
+process.removeAllListeners('warning').on('warning', ({ message }) => warnings.push(message));
+for (const name of ['UPSTASH_REDIS_REST_URL', 'KV_REST_API_URL']) delete process.env[name];
+await resolveConfig({ ...config({ rest: true }), mode: 'staging' }, 'serve');
+await until(() => warnings.length > 0);
 assert.ok(!existsSync(join(root, '.sextet')));
 
 const vite = await (await createServer(config())).listen();
@@ -39,4 +45,5 @@ await vite.restart();
 await assert.rejects(resolveConfig(config({ compat: 'redis-8' }), 'serve'), /other options: compat/);
 assert.deepEqual([(await vite.ssrLoadModule('/app.js')).url, await serverPid()], [url, pid]);
 await vite.close();
+assert.match(warnings.join('\n'), /^REDIS_URL is set, so sextet starts no server and no REST endpoint.*$/);
 console.log(pid);
