@@ -21,6 +21,7 @@ const KEPT_SEEDS = ['test/sim/seeds/found.test.ts'];
 const SLOW_E2E = [
   'test/e2e/cli/{addresses,admin,bind,client,concurrent,copy*,doctor,lab,recovery,rest,sentinel,sim,tls,up}.test.ts',
   'test/e2e/{certificates,proxy,readme,restart,embed/{dev,processes},package/{build,fixtures}}.test.ts',
+  'test/e2e/cli/directories.test.ts',
   'test/e2e/{caching,streams}/*.test.ts',
 ];
 

@@ -2,12 +2,15 @@
  * `sextet down`: stops the nodes of a cluster directory, regardless of which process started them, and keeps the data.
  * A `sextet up` that runs these nodes in the foreground exits when they have stopped.
  */
-import { ClusterDirectory } from '../tools/cluster-directory.js';
+import { realpathSync } from 'node:fs';
+import { stopIfIdle } from '../embed/dev/join.js';
+import type { ClusterDirectory } from '../tools/cluster-directory.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { stopNodes, isRunning, discoverNodes } from '../tools/running/discovery.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
 import { stopLocalProxy } from './proxy/local.js';
+import { directoryOf, mentionDevelopment } from './servers.js';
 import type { ParsedOptions, Subcommand } from './subcommand.js';
 import type { Terminal } from './terminal.js';
 
@@ -27,9 +30,10 @@ export const downCommand: Subcommand<typeof OPTIONS> = {
   run: runDown,
 };
 
-async function runDown(options: DownOptions, terminal: Terminal): Promise<number> {
-  const clusterDir = new ClusterDirectory(options.dir);
-  clusterDir.refuseIfDevelopment();
+async function runDown(options: DownOptions, terminal: Terminal, root: string): Promise<number> {
+  const clusterDir = directoryOf(options);
+  if (clusterDir.isDevelopment) return stopDevelopment(clusterDir, terminal);
+  mentionDevelopment('down', options, terminal, root);
   const orphans = await orphansOf(clusterDir.path);
   await killOrphans(orphans);
   if (orphans.length > 0) {
@@ -50,4 +54,17 @@ async function runDown(options: DownOptions, terminal: Terminal): Promise<number
   );
   for (const name of killed) terminal.printError(`${name} did not shut down and was killed. See its log for details.`);
   return killed.length === 0 ? 0 : 1;
+}
+
+async function stopDevelopment({ path, displayPath }: ClusterDirectory, terminal: Terminal): Promise<number> {
+  const outcome = await stopIfIdle(realpathSync.native(path));
+  const subject = `The development server in ${displayPath}`;
+  if (outcome === 'no-reply') throw new UserError(`${subject} does not respond. Its log shows its process ID.`);
+  if (outcome === 'in-use') {
+    throw new UserError(
+      `${subject} is in use. Stop your application and any "sextet exec --dir". The server then stops by itself.`,
+    );
+  }
+  terminal.print(`${subject} ${outcome === 'stopped' ? 'has stopped' : 'is not running'}. Its data is kept.`);
+  return 0;
 }

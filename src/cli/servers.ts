@@ -6,9 +6,11 @@
  * REDIS_URL is never read, because it may name a production server.
  */
 import { existsSync, realpathSync } from 'node:fs';
+import { join } from 'node:path';
 import { type Address, isLoopback } from '../client/address.js';
 import { fieldOf } from '../client/info.js';
 import { runningSettings } from '../embed/dev/join.js';
+import { findDevDirectory } from '../embed/dev/location.js';
 import { SextetError } from '../embed/error.js';
 import { primariesOf } from '../tools/admin/operations.js';
 import { type LocalTarget, openServer, withSurvey } from '../tools/admin/survey.js';
@@ -20,7 +22,7 @@ import { discoverNodes, isRunning } from '../tools/running/discovery.js';
 import { orphansOf } from '../tools/running/orphans.js';
 import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';
 import { counted, UserError } from '../tools/user-error.js';
-import { currentShell, formatCommand } from './cluster/shell-command.js';
+import { currentShell, formatCommand, program } from './cluster/shell-command.js';
 import { DEFAULT_DIR } from './common-options.js';
 import {
   type ConnectionSettings,
@@ -32,6 +34,9 @@ import {
   serverAt,
 } from './endpoints.js';
 import { GIVEN } from './subcommand.js';
+import type { Terminal } from './terminal.js';
+
+type DirOptions = Pick<ServerOptions, 'dir' | typeof GIVEN>;
 
 /** Where local nodes listen. Another loopback address may have a different server on the same port. */
 const OWN_HOSTS = [LOCALHOST, '::1', 'localhost'];
@@ -63,15 +68,46 @@ export async function resolveServer(
 }
 
 /** Returns the data directory, or the default development directory if the project has only that. */
-export function directoryOf(options: ServerOptions): ClusterDirectory {
-  const development = new ClusterDirectory(DEFAULT_DEV_DIR);
-  const isChosen = options[GIVEN].has('dir') || options.dir !== DEFAULT_DIR || existsSync(DEFAULT_DIR);
-  return !isChosen && development.isDevelopment ? development : new ClusterDirectory(options.dir);
+export function directoryOf(options: DirOptions): ClusterDirectory {
+  const development = new ClusterDirectory(findDevDirectory());
+  const isMeant = hasDefaultDir(options)
+    ? !existsSync(DEFAULT_DIR) && !existsSync(join(development.path, '..', DEFAULT_DIR))
+    : options.dir === DEFAULT_DEV_DIR;
+  return isMeant && development.isDevelopment ? development : new ClusterDirectory(options.dir);
+}
+
+function hasDefaultDir(options: DirOptions): boolean {
+  return !options[GIVEN].has('dir') && options.dir === DEFAULT_DIR;
+}
+
+/** Returns the development directory if a subcommand that is given `named` uses it, otherwise null. */
+export function developmentOf(named: Server | null, options: ServerOptions): ClusterDirectory | null {
+  const dir = named === null && execServers(options).length === 0 ? directoryOf(options) : null;
+  return dir?.isDevelopment ? dir : null;
+}
+
+/** For the subcommands that need several nodes. Advice to start the server or to name a node would lead nowhere. */
+export function refuseDevelopment(named: Server | null, options: ServerOptions, root: string): void {
+  const dir = developmentOf(named, options);
+  if (dir === null) return;
+  throw new UserError(
+    `${dir.displayPath} belongs to a development server, which is always a single node. ` +
+      `Run "${program(currentShell(root))} up" to create a cluster in a directory of its own.`,
+  );
+}
+
+/** In a project with both directories, names the one that the subcommand does not use. */
+export function mentionDevelopment(command: string, options: DirOptions, terminal: Terminal, root: string): void {
+  if (!hasDefaultDir(options) || directoryOf(options).isDevelopment) return;
+  const { isDevelopment, path } = new ClusterDirectory(findDevDirectory());
+  if (isDevelopment)
+    terminal.printError(`For the development server, run "${formatCommand(currentShell(root), command, path)}".`);
 }
 
 /** The settings file alone is not enough, because another server may have taken the port of a stopped one. */
 export async function developmentServer(dir: ClusterDirectory, options: ServerOptions, root: string): Promise<Server> {
-  const running = await runningSettings(realpathSync.native(dir.path)).catch((error) => {
+  const path = dir.isDevelopment ? realpathSync.native(dir.path) : dir.path; // it may be deleted during --watch
+  const running = await runningSettings(path).catch((error) => {
     throw error instanceof SextetError ? new UserError(error.message) : error;
   });
   if (running === null) {

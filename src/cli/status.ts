@@ -2,19 +2,29 @@
  * `sextet status`: shows the nodes of a data directory or of the deployment at an address, their roles and usage, and
  * whether they agree on the topology. The exit code is 0 if the deployment is healthy.
  */
+import { join } from 'node:path';
 import { formatAddress } from '../client/address.js';
+import { FILES } from '../embed/dev/directory.js';
 import { type Target, withSurvey } from '../tools/admin/survey.js';
 import type { ClusterDirectory } from '../tools/cluster-directory.js';
 import { inspectionEntryOf } from '../tools/net/entry.js';
 import { UserError } from '../tools/user-error.js';
 import { atMostOneAddress, targetOf } from './admin/target.js';
+import { localAccessOf, withGuiAdvice } from './cluster/gui-advice.js';
 import { restStatusOf } from './cluster/local-rest.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { type Status, statusJson, statusOf, statusText, withProxy } from './cluster/status-report.js';
 import { watch } from './cluster/watch.js';
 import { NO_COLOR_OPTION } from './common-options.js';
-import { namedServer, SERVER_OPTIONS } from './endpoints.js';
-import { execServers, localTarget } from './servers.js';
+import { namedServer, SERVER_OPTIONS, type ServerOptions } from './endpoints.js';
+import {
+  developmentOf,
+  developmentServer,
+  endpointOf,
+  execServers,
+  localTarget,
+  mentionDevelopment,
+} from './servers.js';
 import { localProxyOf } from './proxy/local.js';
 import { withSentinelStatus } from './sentinel/status.js';
 import { flagOption, type ParsedOptions, type Subcommand } from './subcommand.js';
@@ -42,28 +52,36 @@ export const statusCommand: Subcommand<typeof OPTIONS> = {
 
 async function runStatus(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
   const named = namedServer(options.args[0] ?? null, options);
+  const development = developmentOf(named, options);
+  if (development !== null)
+    return showStatus(() => readDevelopment(development, options, root), null, options, terminal);
   const [first = null, ...others] = named === null ? execServers(options) : [named];
+  if (first === null && !options.json) mentionDevelopment('status', options, terminal, root);
   let code = 0;
   for (const server of options.json || options.watch ? [first] : [first, ...others]) {
     const target = await targetOf(server, options, root, inspectionEntryOf);
-    code = Math.max(code, await showStatus(target, options, terminal, root));
+    code = Math.max(
+      code,
+      await showStatus(() => readStatus(target, root), upCommandOf(target, root), options, terminal),
+    );
   }
   return code;
 }
 
+/** `upCommand` is null unless the nodes are those of `sextet up`. */
 async function showStatus(
-  target: Target,
+  read: () => Promise<Status>,
+  upCommand: string | null,
   options: ParsedOptions<typeof OPTIONS>,
   terminal: Terminal,
-  root: string,
 ): Promise<number> {
-  const asText = (status: Status) => statusText(status, terminal, upCommandOf(target, root));
-  const asJson = (status: Status) => statusJson(status, 'dir' in target);
+  const asText = (status: Status) => statusText(status, terminal, upCommand);
+  const asJson = (status: Status) => statusJson(status, upCommand !== null);
   if (options.watch) {
     const json = options.json ? (status: Status) => JSON.stringify(asJson(status)) : null;
-    return exitCodeOf(await watch(() => readStatus(target, root), terminal, { full: asText, json }));
+    return exitCodeOf(await watch(read, terminal, { full: asText, json }));
   }
-  const status = await readStatus(target, root);
+  const status = await read();
   terminal.print(options.json ? JSON.stringify(asJson(status), null, 2) : asText(status));
   return exitCodeOf(status);
 }
@@ -88,7 +106,21 @@ async function readStatus(target: Target, root: string): Promise<Status> {
   const status = await withSentinelStatus(target, (servers) => readServers(servers, root));
   if (!('dir' in target)) return status;
   const rest = await restStatusOf(target.dir);
-  return withProxy({ ...status, ...(rest && { rest }) }, await localProxyOf(target.dir));
+  const advised = withGuiAdvice(status, localAccessOf(target.dir));
+  return withProxy({ ...advised, ...(rest && { rest }) }, await localProxyOf(target.dir));
+}
+
+/** Finds the server each time, because it may start, stop or move during --watch. */
+async function readDevelopment(dir: ClusterDirectory, options: ServerOptions, root: string): Promise<Status> {
+  try {
+    const server = await developmentServer(dir, options, root);
+    const status = await readServers(await endpointOf(server), root);
+    const notes = [`This is the development server of ${dir.displayPath}.`];
+    const passwordFile = server.settings.password === null ? null : join(dir.displayPath, FILES.config);
+    return withGuiAdvice({ ...status, notes }, { passwordFile, caFile: null });
+  } catch (error) {
+    return { ...downStatus(dir.displayPath, error), isStandalone: true };
+  }
 }
 
 async function readServers(target: Target, root: string): Promise<Status> {
@@ -99,7 +131,11 @@ async function readServers(target: Target, root: string): Promise<Status> {
   try {
     return await withSurvey(target, (survey) => statusOf(address, survey));
   } catch (error) {
-    if (!(error instanceof UserError)) throw error;
-    return { dir: address, state: 'down', slotsCovered: 0, problems: [error.message], nodes: [] };
+    return downStatus(address, error);
   }
+}
+
+function downStatus(dir: string, error: unknown): Status {
+  if (!(error instanceof UserError)) throw error;
+  return { dir, state: 'down', slotsCovered: 0, problems: [error.message], nodes: [] };
 }

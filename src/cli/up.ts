@@ -9,7 +9,7 @@
 import { QUORUM_DIRECTIVES } from '../client/durability.js';
 import { moduleFile } from '../base/modules.js';
 import { startCluster, DEFAULT_SHAPE, type RunningCluster } from '../tools/cluster.js';
-import { ClusterDirectory } from '../tools/cluster-directory.js';
+import { ClusterDirectory, DEFAULT_DEV_DIR } from '../tools/cluster-directory.js';
 import { exposureSettings } from '../tools/exposure.js';
 import { type ServerCommand, serverCommand } from '../tools/launch.js';
 import type { Progress } from '../tools/manager.js';
@@ -55,6 +55,7 @@ import { connectionExamples } from './cluster/connection-examples.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { clusterTable } from './cluster/cluster-table.js';
 import { applyProxyOptions, PROXY_OPTIONS, stopLocalProxy, wantsProxy } from './proxy/local.js';
+import { directoryOf } from './servers.js';
 import { printLocalStatus } from './status.js';
 import type { Terminal } from './terminal.js';
 
@@ -134,6 +135,7 @@ async function runUp(options: UpOptions, terminal: Terminal, root: string): Prom
   if (mode !== null && options.durability === 'quorum')
     throw new UsageError(`--durability quorum needs a cluster, so it does not apply to ${mode}`);
   const clusterDir = new ClusterDirectory(options.dir);
+  if (options.dir === DEFAULT_DEV_DIR) directoryOf(options).refuseIfDevelopment(); // it may be in a parent folder
   checkDurability(options, clusterDir);
   checkRestOptions(options, clusterDir);
   const found = await terminal.withProgress(async (progress) => {

@@ -17,7 +17,7 @@ import { firstFew, UserError } from '../../tools/user-error.js';
 import { currentShell, formatCommand } from '../cluster/shell-command.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { namedServer, parseServer, SERVER_OPTIONS } from '../endpoints.js';
-import { endpointOf, execServers, withKnownSettings } from '../servers.js';
+import { endpointOf, execServers, refuseDevelopment, withKnownSettings } from '../servers.js';
 import { flagOption, type ParsedOptions, type Subcommand, stringOption, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { atMostOneAddress, CLUSTER_OPTION, targetOf } from './target.js';
@@ -55,6 +55,7 @@ async function runAddNode(options: AddNodeOptions, terminal: Terminal, root: str
   const named = namedServer(options.cluster, options);
   if (address !== undefined && named === null && execServers(options).length === 0)
     throw new UsageError('use --cluster to name the cluster that the server at this address should join');
+  refuseDevelopment(named, options, root);
   const target = await targetOf(named, options, root);
   const { label, primary } = await terminal.withProgress((progress) => {
     if (!('dir' in target)) return addRunning(target, address, options, progress);

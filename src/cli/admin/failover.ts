@@ -8,7 +8,7 @@ import { NO_COLOR_OPTION } from '../common-options.js';
 import { SERVER_OPTIONS } from '../endpoints.js';
 import { flagOption, type ParsedOptions, type Subcommand } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
-import { CLUSTER_OPTION, exactlyOneNode, managedBySentinels, targetOfNode } from './target.js';
+import { CLUSTER_OPTION, exactlyOneNode, managedBySentinels, refuseStopped, targetOfNode } from './target.js';
 
 const OPTIONS = {
   force: flagOption('--force', 'do not wait for the primary; its latest writes may be lost'),
@@ -33,6 +33,7 @@ export const failoverCommand: Subcommand<typeof OPTIONS> = {
 
 async function runFailover(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
   const { target, reference } = await targetOfNode(options.args[0] ?? '', options, root);
+  await refuseStopped(target, root);
   const [sentinel] = 'dir' in target ? sentinelsOf(target.description) : [];
   if (sentinel !== undefined) throw managedBySentinels(PRIMARY_NAME, sentinel.port);
   const mode = options.takeover ? 'takeover' : options.force ? 'force' : 'coordinated';

@@ -14,7 +14,7 @@ import { pause } from '../../tools/wait.js';
 import { catchStopSignals } from '../cluster/stop-request.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { namedServers, SERVER_OPTIONS, type Server } from '../endpoints.js';
-import { directoryOf, execServers } from '../servers.js';
+import { developmentOf } from '../servers.js';
 import { flagOption, integerOption, type ParsedOptions, type Subcommand, withDefault } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { targetOf } from './target.js';
@@ -64,10 +64,10 @@ async function runLogs(options: LogsOptions, terminal: Terminal, root: string): 
 }
 
 async function sourcesOf(reference: Server | string | null, options: LogsOptions, root: string): Promise<Source[]> {
-  const dir = directoryOf(options);
-  if (reference === null && dir.isDevelopment && execServers(options).length === 0)
-    return [['server', new LogFile(resolve(dir.path, FILES.log))]];
   const named = typeof reference === 'string' ? null : reference;
+  const dir = developmentOf(named, options);
+  if (dir !== null && reference !== null) throw new UserError('A development server has one log. Omit the node name');
+  if (dir !== null) return [['server', new LogFile(resolve(dir.path, FILES.log))]];
   const target = await targetOf(named, options, root);
   if (!('dir' in target) && typeof reference === 'string')
     throw new UserError(`Only the nodes of "sextet up" have names. Give an address, or --dir for "${reference}"`);

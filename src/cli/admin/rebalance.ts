@@ -6,10 +6,11 @@ import type { Survey } from '../../tools/admin/survey.js';
 import { counted, UserError } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { namedServer, SERVER_OPTIONS } from '../endpoints.js';
+import { refuseDevelopment } from '../servers.js';
 import { flagOption, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { SlotMover } from './slot-mover.js';
-import { atMostOneAddress, targetOf } from './target.js';
+import { atMostOneAddress, refuseStopped, targetOf } from './target.js';
 
 type Weight = readonly [node: string, weight: number];
 
@@ -45,7 +46,10 @@ function parseWeight(text: string): Weight {
 }
 
 async function runRebalance(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
-  const target = await targetOf(namedServer(options.args[0] ?? null, options), options, root);
+  const named = namedServer(options.args[0] ?? null, options);
+  refuseDevelopment(named, options, root);
+  const target = await targetOf(named, options, root);
+  await refuseStopped(target, root);
   const mover = new SlotMover(target, terminal, options.dryRun);
   const count = (await mover.finishOpenSlots()) + (await mover.move((survey) => planFor(survey, options.weights)));
   if (count === 0) terminal.print('The cluster is already balanced.');

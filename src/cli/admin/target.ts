@@ -2,7 +2,9 @@
 import { formatAddress } from '../../client/address.js';
 import type { Target } from '../../tools/admin/survey.js';
 import { entryOf } from '../../tools/net/entry.js';
+import { LOCALHOST } from '../../tools/ports.js';
 import { UserError } from '../../tools/user-error.js';
+import { currentShell, formatCommand } from '../cluster/shell-command.js';
 import {
   CONNECTION_OPTIONS,
   isAddress,
@@ -18,6 +20,7 @@ import {
   execServers,
   localTarget,
   ownerOf,
+  refuseDevelopment,
   resolveServer,
   withKnownSettings,
 } from '../servers.js';
@@ -52,6 +55,7 @@ export async function targetOfNode(
 ): Promise<{ target: Target; reference: string }> {
   const own = isAddress(node) ? parseServer(node, options) : null;
   const named = namedServer(options.cluster, options) ?? own;
+  refuseDevelopment(named, options, root);
   const target = await targetOf(named, options, root, (location) => {
     if (location.sentinel === null) return entryOf(location);
     throw managedBySentinels(location.sentinel.group, location.addresses[0]?.port ?? 0);
@@ -60,6 +64,15 @@ export async function targetOfNode(
   if (own === null || /^\d+$/.test(node)) return { target, reference: node };
   const { address } = await endpointOf(await withKnownSettings(own, options));
   return { target, reference: formatAddress(address) };
+}
+
+export async function refuseStopped(target: Target, root: string): Promise<void> {
+  if (!('dir' in target)) return;
+  const { dir, description } = target;
+  const addresses = description.members.map(({ port }) => ({ host: LOCALHOST, port }));
+  if (await ownerOf(addresses, dir)) return;
+  const up = formatCommand(currentShell(root), 'up', dir.path);
+  throw new UserError(`No nodes are running in ${dir.displayPath}. Run "${up}" first.`);
 }
 
 export function managedBySentinels(group: string, port: number): UserError {

@@ -21,6 +21,8 @@ export interface Status {
   readonly sentinels?: readonly SentinelRow[];
   readonly proxy?: LocalProxy;
   readonly rest?: RestStatus;
+  /** Advice that only the text form shows. */
+  readonly notes?: readonly string[];
 }
 
 export function withProxy(status: Status, proxy: LocalProxy | null): Status {
@@ -53,6 +55,7 @@ export function statusText(status: Status, terminal: Terminal, upCommand: string
   const { proxy } = status;
   if (proxy?.running) parts.push(`\n  The proxy is running at ${proxy.host}:${proxy.port} (pid ${proxy.pid}).`);
   if (status.rest) parts.push(describeRest(status.rest));
+  if (status.notes) parts.push(`\n  ${status.notes.join('\n  ')}`);
   if (!isHealthy) parts.push(`\n${firstFew(status.problems)}`);
   const hasStoppedSentinel = status.sentinels?.some(({ state }) => state === 'unreachable');
   if (upCommand !== null && (hasStoppedSentinel || status.nodes.some(({ line }) => line === null)))

@@ -10,7 +10,7 @@ import { Watch } from '../../tools/watch/watch.js';
 import { readLink } from '../../sim/playback/link.js';
 import { NO_COLOR_OPTION, PORT_RANGE } from '../common-options.js';
 import { namedServers, SERVER_OPTIONS, type Server } from '../endpoints.js';
-import { endpointOf, execCluster, resolveServer } from '../servers.js';
+import { endpointOf, execCluster, refuseDevelopment, resolveServer } from '../servers.js';
 import { flagOption, GIVEN, integerOption, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
 import { currentShell, shellQuote, displayPath } from '../cluster/shell-command.js';
 import { catchStopSignals, onParentExit } from '../cluster/stop-request.js';
@@ -79,6 +79,7 @@ async function runLab(options: LabOptions, terminal: Terminal, root: string): Pr
 /** Returns the running cluster to show, or nothing for a simulation. */
 async function liveServers(named: readonly Server[], options: LabOptions, root: string): Promise<Server[]> {
   if (named.length > 0) return Promise.all(named.map((server) => resolveServer(server, options, root)));
+  if (options[GIVEN].has('dir')) refuseDevelopment(null, options, root);
   const server = options[GIVEN].has('dir') ? await resolveServer(null, options, root) : await execCluster(options);
   return server === undefined ? [] : [server];
 }

@@ -3,6 +3,7 @@ import { byteString, decodeText } from '../../base/text.js';
 import type { Address } from '../../client/address.js';
 import type { Settings } from '../../proxy/settings.js';
 import { type ProxyConfig, parseEntryPoint } from '../../server/proxy/config-file.js';
+import { UserError } from '../../tools/user-error.js';
 import {
   type ConnectionSettings,
   NO_SETTINGS,
@@ -11,7 +12,7 @@ import {
   type ServerOptions,
   usesTls,
 } from '../endpoints.js';
-import { resolveServer } from '../servers.js';
+import { directoryOf, execServers, refuseDevelopment, resolveServer } from '../servers.js';
 import { GIVEN, UsageError } from '../subcommand.js';
 
 const SETTING_NAMES = [
@@ -34,7 +35,12 @@ export async function addBackend(config: ProxyConfig, given: ServerOptions, root
   const [first] = named;
   if (first === undefined && config.entryPoints.length > 0) return applySettings(config.settings, options, options);
   const all = first === undefined ? null : { ...first, addresses: named.flatMap(({ addresses }) => addresses) };
+  refuseDevelopment(all, options, root);
   const { addresses, settings } = await resolveServer(all, options, root, { prefersCluster: true });
+  if (all === null && execServers(options).length === 0 && directoryOf(options).describe()?.standalone)
+    throw new UserError(
+      'The proxy needs a cluster, but this directory has standalone servers. Connect to them directly.',
+    );
   config.entryPoints.unshift(...addresses.map(({ host, port }): Address => ({ host: byteString(host), port })));
   applySettings(config.settings, settings, first?.settings ?? options);
 }
