@@ -357,7 +357,7 @@ export const PARTS = [
     ci: [5, ''],
   }),
   part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
-    ci: [30, '--only {node|django|go}'],
+    ci: [30, '--only {node|django|go|nextjs-dev}'],
   }),
   part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', js('site.mjs'), {
     ci: [27, ''],

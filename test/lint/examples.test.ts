@@ -30,7 +30,7 @@ describe.each(EXAMPLES)('examples/%s', (name) => {
       expect(lines('test/conformance/packages/requirements.txt')).toEqual(expect.arrayContaining(required));
     } else {
       const { dependencies, devDependencies } = JSON.parse(read(`examples/${name}/package.json`));
-      const folder = name === 'search' ? 'examples/search' : 'runners';
+      const folder = ['search', 'nextjs'].includes(name) ? `examples/${name}` : 'runners';
       const pinned = JSON.parse(read(`test/conformance/${folder}/package-lock.json`)).packages[''].dependencies;
       expect(pinned).toMatchObject({ ...dependencies, ...devDependencies });
       expect(pinned).not.toHaveProperty('sextet');

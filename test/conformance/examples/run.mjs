@@ -16,12 +16,13 @@ import { endRuns } from '../harness.mjs';
 import { expectPassed, fetchRunners, installWheel, packTarball, run } from '../installed.mjs';
 import { fetchForPython, PYTHON_DIR } from '../packages/install.mjs';
 import { runSuites } from '../suites.mjs';
+import { nextjsDevelopment, nextjsProduction } from './nextjs.mjs';
 
 /** The default of five seconds is too short for a busy machine. */
 const TIMEOUT = '--testTimeout=120000';
 
 /** What running an example inside the checkout leaves there. */
-const LEFTOVERS = ['node_modules', 'package-lock.json', 'venv', '.sextet'];
+const LEFTOVERS = ['node_modules', 'package-lock.json', 'venv', '.sextet', '.next'];
 
 const NODE_EXAMPLES = {
   vitest: (app) => npmTest(app, 2, TIMEOUT),
@@ -69,11 +70,16 @@ function link(target, path) {
   symlinkSync(target, path);
 }
 
+function unpack(app, tarball) {
+  const installed = join(app, 'node_modules', 'sextet');
+  mkdirSync(installed, { recursive: true });
+  return run(installed, 'tar', ['-xzf', tarball, '--strip-components=1']);
+}
+
 /** Links only the packages that the example declares, so that a missing declaration fails. */
 async function linkPackages(app, tarball, downloads = fetchRunners()) {
   const modules = join(app, 'node_modules');
-  mkdirSync(join(modules, 'sextet'), { recursive: true });
-  await run(join(modules, 'sextet'), 'tar', ['-xzf', tarball, '--strip-components=1']);
+  await unpack(app, tarball);
   const { dependencies, devDependencies } = manifestOf(app);
   const names = Object.keys({ ...dependencies, ...devDependencies });
   const shared = join(downloads, 'node_modules');
@@ -86,14 +92,19 @@ async function linkPackages(app, tarball, downloads = fetchRunners()) {
 }
 
 /** No other part needs these frameworks, so they have a lock file of their own. */
-function linkSearchPackages(app, tarball) {
-  const downloads = join(PROJECT, 'build/packages/search');
-  fetchPackages(
-    downloads,
-    [join(app, 'package.json'), join(import.meta.dirname, 'search/package-lock.json')],
-    NPM_CALL,
-  );
-  return linkPackages(app, tarball, downloads);
+function fetchOwnPackages(app) {
+  const downloads = join(PROJECT, 'build/packages', basename(app));
+  const lockFile = join(import.meta.dirname, basename(app), 'package-lock.json');
+  fetchPackages(downloads, [join(app, 'package.json'), lockFile], NPM_CALL);
+  return downloads;
+}
+
+const linkSearchPackages = (app, tarball) => linkPackages(app, tarball, fetchOwnPackages(app));
+
+/** Turbopack follows no link out of the project. */
+async function copyNextPackages(app, tarball) {
+  await run(app, 'cp', ['-R', '-P', join(fetchOwnPackages(app), 'node_modules'), '.']);
+  await unpack(app, tarball);
 }
 
 const npmInstall = (app, tarball) => run(app, 'npm', ['install', '--no-audit', '--no-fund', '--save-dev', tarball]);
@@ -130,5 +141,7 @@ await runSuites('examples', ['npm', 'tar'], {
   django: (checks) => checks.check('django', () => withTempDir(django)),
   go: (checks) => npmExamples(checks, { go }, npmInstall),
   search: (checks) => npmExamples(checks, { search }, linkSearchPackages),
+  nextjs: (checks) => npmExamples(checks, { nextjs: nextjsProduction }, copyNextPackages),
+  'nextjs-dev': (checks) => npmExamples(checks, { nextjs: nextjsDevelopment }, copyNextPackages),
   fresh: (checks) => npmExamples(checks, { ...NODE_EXAMPLES, search }, npmInstall),
 });
