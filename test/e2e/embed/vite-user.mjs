@@ -45,5 +45,5 @@ await vite.restart();
 await assert.rejects(resolveConfig(config({ compat: 'redis-8' }), 'serve'), /other options: compat/);
 assert.deepEqual([(await vite.ssrLoadModule('/app.js')).url, await serverPid()], [url, pid]);
 await vite.close();
-assert.match(warnings.join('\n'), /^REDIS_URL is set, so sextet starts no server and no REST endpoint.*$/);
+assert.equal(warnings.filter((message) => message.includes('no REST endpoint')).length, 1);
 console.log(pid);
