@@ -106,7 +106,8 @@ const NO_FILE = /^1 .*(Cannot (open|read)|not a backup)/s;
 // biome-ignore format: a table
 const COMMANDS = {
   'status @':                       { running: /^0 .*: ok.*connect a Redis GUI to redis:/s, stopped: DOWN },
-  'status @ --json':                { running: /^0 \{.*"state": "ok"/s, stopped: /^1 \{.*"down"/s, idle: /^1 \{.*"down"/s },
+  'status @ --json':                { running: /^0 \{.*"state": "ok"/s, stopped: /^1 \{.*"down"/s,
+                                      idle: /^1 \{.*"down"/s },
   'doctor @':                       { running: /^0 .*checked/s, stopped: DOWN },
   'logs @':                         { up: /^0 .*\d+:[MSX] /s, development: /^0 .*Ready to accept/s },
   'logs @ nobody':                  { up: NO_NODE, development: /^1 .*Omit the node name/ },
@@ -116,7 +117,8 @@ const COMMANDS = {
   'compare @ OTHER':                { running: /^0 .*1 key/s },
   'backup @ --scan new':            { running: /^0 .*Saved 1 key/s },
   'lab --dir DIR':                  { development: SINGLE, cluster: /^0 .*#live=/s, running: NO_SLOTS },
-  'proxy @':                        { development: SINGLE, cluster: /^0 1 entry point/, running: /^1 .*needs a cluster/ },
+  'proxy @':                        { development: SINGLE, cluster: /^0 1 entry point/,
+                                      running: /^1 .*needs a cluster/ },
   'add-node @ --replica-of nobody': { development: SINGLE, running: NO_NODE, stopped: DOWN },
   'remove-node @ node-1':           { development: SINGLE, sentinel: /^1 .*Fail over first/, up: /^1 .*only node/ },
   'failover @ node-1':              { development: SINGLE, sentinel: MANAGED, running: /^1 .*replica/, stopped: DOWN },
