@@ -8,7 +8,7 @@ const miniSearch = {
   // "Next.js" is one word, which "nextjs" finds too.
   options: { tokenize: (text) => text.replace(/\.(?=js\b)/gi, '').match(/[\p{L}\p{N}]+/gu) ?? [] },
   searchOptions: {
-    combineWith: 'AND',
+    combineWith: 'OR', // a pasted error has words that no page has, such as a port or a key
     fuzzy: false, // names differ by one letter, such as HSET and MSET, or Spring and string
     prefix: (term) => term.length > 2, // a word such as "a" would match every section
   },

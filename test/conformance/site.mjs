@@ -78,7 +78,14 @@ await checks.check('search finds names and error codes, and nothing that only re
   assert.doesNotMatch(await search('spring'), /string/i);
   assert.doesNotMatch(await search('next.js'), /Next steps/);
   assert.match(await search('nextjs'), /Next\.js/);
-  assert.match(await search('connect ECONNREFUSED'), /Common errors/);
+  for (const [message, section] of [
+    ['[ioredis] Unhandled error event: Error: connect ECONNREFUSED 127.0.0.1:6380', 'econnrefused'],
+    ["ReplyError: ERR unknown command 'JSON.SET', with args beginning with: 'user:1'", 'unknown-command'],
+  ]) {
+    await search(message);
+    const link = await page.locator('.result').first().getAttribute('href');
+    assert.equal(link.split('/').at(-1), `errors.html#${section}`);
+  }
 });
 
 await checks.check('dark mode persists across page loads', async () => {
