@@ -75,8 +75,10 @@ async function runChild(
   const hasTerminal = process.stdin.isTTY || process.stderr.isTTY;
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
     process.on(signal, () => (signal === 'SIGINT' && hasTerminal) || child.kill(signal));
+  // SEXTET_INVOCATION describes this process only. A nested sextet may be another installation.
+  const env = { ...process.env, ...variables, SEXTET_INVOCATION: undefined };
   // Without the handlers above, a signal right after the spawn would end this process and leave the command running.
-  const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...variables } });
+  const child = spawn(program, args, { stdio: 'inherit', env });
   try {
     const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals];
     return code ?? EXIT.signalBase + constants.signals[signal];

@@ -110,3 +110,12 @@ test('exec exits with 127 if the command does not exist', async () => {
   expect(await running.ended).toBe(127);
   expect(running.err).toContain('Cannot run sextet-no-such-program: command not found');
 });
+
+test('a nested sextet does not advise the command of the Python wheel that started exec', async () => {
+  const args = [CLI_PATH, 'exec', '--', process.execPath, CLI_PATH, 'unknown'];
+  const running = new RunningProcess(process.execPath, args, {
+    env: { ...ENVIRONMENT, SEXTET_INVOCATION: 'venv/bin/sextet' },
+  });
+  expect(await running.ended).toBe(2);
+  expect(running.err).toMatch(/Run "(?!venv).* --help"/);
+});
