@@ -25,7 +25,9 @@ export async function withDevServer(
   if (rest && !startsRest) terminal.printError(`sextet: ${restVariable} is already set, so the command uses that URL.`);
   if (process.env.REDIS_URL) {
     if (startsRest)
-      throw new UserError('--rest cannot serve the server of REDIS_URL. Unset it, or set UPSTASH_REDIS_REST_URL too.');
+      throw new UserError(
+        'REDIS_URL is set, so sextet starts no REST endpoint. Unset it, or set UPSTASH_REDIS_REST_URL too.',
+      );
     terminal.printError('sextet: REDIS_URL is already set, so the command uses that server.');
     return run({});
   }

@@ -55,7 +55,8 @@ async function useServer(options: api.DevOptions, variable: string): Promise<Dev
 
 const redisUrl: typeof api.redisUrl = async (options = {}) => {
   if (!process.env.REDIS_URL) return (await useServer(options, 'REDIS_URL')).url;
-  if (options.rest && !restUrl() && !globals[HAS_WARNED]) {
+  const wantsRest = options.rest ?? options.like === 'upstash';
+  if (wantsRest && !restUrl() && !globals[HAS_WARNED]) {
     globals[HAS_WARNED] = true;
     process.emitWarning(
       'REDIS_URL is set, so sextet starts no server and no REST endpoint. Remove REDIS_URL from the environment and ' +

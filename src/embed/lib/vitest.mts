@@ -19,7 +19,11 @@ interface Source<Instance extends Server | Cluster = Server | Cluster> {
 }
 
 /** Only one instance can have a given port, or be the one that the REST variables in `process.env` name. */
-const EXCLUSIVE_OPTIONS = ['port', 'rest'] as const;
+function exclusiveOption({ port, rest, like }: Source['options'] = {}): string | undefined {
+  if (port) return 'port';
+  if (rest) return 'rest';
+  return rest === undefined && like === 'upstash' ? 'like' : undefined;
+}
 
 /** The instances that the tests of a file have used, by their source. Concurrent tests each take another one. */
 type Opened = Map<Source, SharedInstance[]>;
@@ -71,7 +75,7 @@ async function provideShared<Instance extends Server | Cluster>(
   use: Use<Instance>,
 ): Promise<void> {
   const pool = (opened.get(source) ?? []) as SharedInstance<Instance>[];
-  const exclusive = EXCLUSIVE_OPTIONS.find((name) => source.options?.[name]);
+  const exclusive = exclusiveOption(source.options);
   const shared = pool.find(({ isInUse }) => !isInUse || exclusive !== undefined) ?? source.open();
   if (!pool.includes(shared)) opened.set(source, [...pool, shared]);
   if (shared.isInUse) sharedKeys(`The option '${exclusive}' allows only one server, so run them in sequence.`);

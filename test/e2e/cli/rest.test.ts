@@ -54,7 +54,7 @@ test.each(['--standalone', '--cluster', '--dir=exec'])('exec %s --rest sets the 
 test('exec --dir --rest keeps an inherited endpoint, and needs one beside an inherited REDIS_URL', async () => {
   const args = [CLI_PATH, 'exec', '--dir=exec', '--rest', '--', process.execPath, '-p', 'process.env.KV_REST_API_URL'];
   expect(await node(args, { KV_REST_API_URL: 'given' })).toMatch(/^0 given\n.*already set/);
-  expect(await node(args, { REDIS_URL: 'given' })).toMatch(/^1 .*--rest cannot serve/);
+  expect(await node(args, { REDIS_URL: 'given' })).toMatch(/^1 .*REDIS_URL is set, .*no REST endpoint/);
 });
 
 test('a fixture sets the variables until it closes', async () => {

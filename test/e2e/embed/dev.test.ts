@@ -175,6 +175,16 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
     expect([url, existsSync(join(parent, 'unused'))]).toEqual(['rediss://cache.invalid', false]);
   });
 
+  test.each([
+    [{ like: 'upstash' }, true],
+    [{ like: 'upstash', rest: false }, false],
+  ])('with %j, warns that REDIS_URL prevents the REST endpoint: %s', async (options, warns) => {
+    const script = `require(process.argv[1]).redisUrl(${JSON.stringify(options)})`;
+    const variables = { REDIS_URL: 'redis://cache.invalid', UPSTASH_REDIS_REST_URL: '', KV_REST_API_URL: '' };
+    const app = startNode(['-e', script, join(ROOT, 'lib', 'dev.cjs')], variables);
+    expect([await app.ended, app.err.includes('no REST endpoint')]).toEqual([0, warns]);
+  });
+
   test('serves a bundled application, warns once in production, and checks the options of each call', async () => {
     const project = join(parent, 'bundled');
     const outfile = join(project, 'out', 'app.mjs');

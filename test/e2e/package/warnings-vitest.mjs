@@ -16,6 +16,7 @@ function overlap(test, check) {
 
 const withStock = testWith({ server: { data: { stock: 9 } } });
 const withRest = testWith({ server: { rest: true } });
+const withUpstash = testWith({ server: { like: 'upstash' } });
 const withPort = testWith({ server: { port: Number(readFileSync('port.txt', 'utf8')) } });
 
 describe.each([1, 2])('concurrent tests have their own keys, round %i', () =>
@@ -24,6 +25,7 @@ describe.each([1, 2])('concurrent tests have their own keys, round %i', () =>
 
 describe('a fixed port', () => overlap(withPort)); // warns: The option 'port'
 describe('REST', () => overlap(withRest)); // warns: The option 'rest'
+describe('Upstash', () => overlap(withUpstash)); // warns: The option 'like'
 
 describe('hooks', () => {
   const cluster = useCluster({ primaries: 1 });
