@@ -26,7 +26,8 @@ export function restCredentials(options?: DevOptions): Promise<{ url: string; to
  */
 export interface DevOptions extends Pick<CommonOptions, 'like' | 'compat' | 'modules' | 'password' | 'config'> {
   /**
-   * The data directory, relative to the working directory. It is created if it does not exist.
+   * The data directory, which is created if it does not exist. The default is in the
+   * [project's root](DEVELOPMENT.md#the-directory). Any other path is relative to the working directory.
    *
    * @default '.sextet'
    */
