@@ -250,6 +250,8 @@ test('every example in the docs type-checks under strict', () => {
   const guides = pages
     .filter((path) => path.endsWith('.md') && path !== 'docs/API.md')
     .map((path) => withoutIncludes(readFileSync(join(ROOT, path), 'utf8'))) // those run in their own projects
+    // This walkthrough is one JavaScript program and edits to it, which finding-bugs.test.ts runs.
+    .map((page) => page.replace(/^# Finding bugs.*?(?=\n## Will it work on a cluster)/s, ''))
     .flatMap((page) => [...page.matchAll(/^```m?[jt]s\n(.*?)^```/gms)])
     .map(([, code = '']) => (code.includes('import assert') ? code : `${IMPORT_ASSERT}\n${code}`));
   const reference = readApi().flatMap(({ names: [module], entries }) => {
