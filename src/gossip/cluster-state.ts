@@ -8,6 +8,7 @@
  * slot: only voters count towards a quorum.
  */
 
+import type { Decisions } from './decisions.js';
 import type { DurableState } from './durable/state.js';
 import { NO_DETAILS, type NodeDetails } from './node-details.js';
 import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
@@ -151,6 +152,8 @@ export class ClusterState {
 
   /** Null unless `durability quorum` is set. Its shard records then decide roles and slots. */
   durable: DurableState | null = null;
+  /** Empty, except in an exercise. */
+  decisions: Decisions = {};
 
   currentEpoch = 0; // the highest epoch seen: the cluster's logical clock
   lastVoteEpoch = 0;

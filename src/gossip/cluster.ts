@@ -14,6 +14,7 @@
  * and members/coverage. This file only dispatches events to the code that collects the inputs of those decisions.
  */
 
+import type { Decisions } from './decisions.js';
 import { executeDurably } from './durable/commands.js';
 import { sendStatus } from './durable/exchange.js';
 import { admits, onDurableInput, onDurableMessage, onDurableTick, settle } from './durable/protocol.js';
@@ -79,6 +80,10 @@ export class Cluster {
     for (const effect of effects)
       if (effect.kind === 'Log' && !effect.isVerbatim) effect.text = adaptLogLine(this.state, effect.text);
     return effects;
+  }
+
+  replaceDecisions(decisions: Decisions): void {
+    this.state.decisions = decisions;
   }
 
   // ── queries ───────────────────────────────────────────────────────────────

@@ -62,7 +62,7 @@ export function mustBumpEpoch(me: Claimant, other: Claimant): boolean {
 type Claimant = Pick<Node, 'id' | 'role' | 'configEpoch'>;
 
 export function resolveCollision(state: ClusterState, sender: Node, ctx: StepContext): void {
-  if (!mustBumpEpoch(state.me, sender)) return;
+  if (!(state.decisions.mustBumpEpoch ?? mustBumpEpoch)(state.me, sender)) return;
   state.currentEpoch++;
   state.me.configEpoch = state.currentEpoch;
   ctx.saveDurably('a config epoch collision');

@@ -150,6 +150,7 @@ export function confirmClaim(state: ClusterState, claimant: Node, bitmap: Uint8A
 function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Claim, now: Millis): ClaimOutcome {
   const outcome: ClaimOutcome = { won: 0, wonFromShard: 0, lostByMe: [] };
   const shardPrimary = state.table.shardPrimary();
+  const judge = state.decisions.judgeClaim ?? judgeClaim;
   confirmClaim(state, claimant, bitmap);
   for (const slot of state.successors.keys()) if (!hasSlot(bitmap, slot)) dropSuccessor(state, slot, claimant);
   for (const slot of differingSlots(bitmap, state.slots.bitmapOf(claimant.id))) {
@@ -161,7 +162,7 @@ function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Cl
     const importing = state.moves.importingFrom(slot) !== null;
     const abandoned = state.abandoned.has(slot);
     const justImported = owner === state.me && isJustImported(state, slot, claimant, now);
-    const verdict = judgeClaim(claimant.id, epoch, { owner, abandoned, importing, justImported });
+    const verdict = judge(claimant.id, epoch, { owner, abandoned, importing, justImported });
     if (verdict === 'operator-decides' && epoch > owner!.configEpoch) recordSuccessor(state, slot, claimant);
     if (verdict === 'operator-decides' && epoch <= owner!.configEpoch) dropSuccessor(state, slot, claimant);
     if (verdict !== 'wins') continue;

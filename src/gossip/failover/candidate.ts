@@ -216,7 +216,9 @@ function rankOf(state: Readonly<ClusterState>): number {
   const offset = state.announcedOffset();
   const winsTie = (node: Node): boolean => state.rules.ranksTiesById && node.id < state.me.id;
   const isBetter = (node: Node): boolean => node.replOffset > offset || (node.replOffset === offset && winsTie(node));
-  return siblingReplicas(state).filter((node) => !node.noFailover && isBetter(node)).length;
+  const rivals = siblingReplicas(state).filter((node) => !node.noFailover);
+  const rank = rivals.filter(isBetter).length;
+  return state.decisions.replaceRank?.(rank, offset, rivals) ?? rank;
 }
 
 /** Returns true if this replica has data, and all replicas of the shard have marked their primary FAIL. */

@@ -37,7 +37,8 @@ export type VoteRefusal =
   | { why: 'primary-unknown' }
   | { why: 'primary-is-up' }
   | { why: 'voted-recently'; waitMs: Millis }
-  | { why: 'slot-claim-is-old'; slot: number; ownerEpoch: number; requestEpoch: number };
+  | { why: 'slot-claim-is-old'; slot: number; ownerEpoch: number; requestEpoch: number }
+  | { why: 'exercise-rule' }; // only from a replacement: see decisions.ts
 
 export type VoteVerdict = { granted: true; epoch: number } | { granted: false; refusal: VoteRefusal };
 
@@ -94,6 +95,8 @@ export function describeRefusal(refusal: VoteRefusal): string {
       return `can't vote about this master before ${refusal.waitMs} milliseconds`;
     case 'slot-claim-is-old':
       return `slot ${refusal.slot} epoch (${refusal.ownerEpoch}) > reqEpoch (${refusal.requestEpoch})`;
+    case 'exercise-rule':
+      return 'the function written for the exercise refused';
   }
 }
 

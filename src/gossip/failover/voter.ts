@@ -20,7 +20,7 @@ import { type Ballot, decideVote, describeRefusal, type VoteRefusal } from './vo
 export function onVoteRequest(state: ClusterState, candidate: Node, packet: Packet, ctx: StepContext): void {
   if (candidate.primaryId !== state.me.primaryId) recordProgress(state, ctx);
   const ballot = ballotFor(state, candidate, packet, ctx.now);
-  const verdict = decideVote(ballot);
+  const verdict = (state.decisions.decideVote ?? decideVote)(ballot);
   state.verdicts.set(candidate.id, { verdict, epoch: packet.sender.currentEpoch, at: ctx.now });
   if (!verdict.granted) return denyVote(state, candidate, verdict.refusal, ctx);
   state.lastVoteEpoch = verdict.epoch;

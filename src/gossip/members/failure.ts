@@ -66,7 +66,8 @@ function mayReport(state: ClusterState, node: Node): boolean {
 function failIfQuorum(state: ClusterState, node: Node, ctx: StepContext): void {
   if (node.health !== 'suspected') return;
   const agreeing = state.failReportCount(node, ctx.now) + (mayReport(state, state.me) ? 1 : 0);
-  if (agreeing < state.quorum()) return;
+  const isAgreed = state.decisions.isFailureAgreed?.(agreeing) ?? agreeing >= state.quorum();
+  if (!isAgreed) return;
   ctx.log('notice', `Marking node ${node.id} as failing (quorum reached).`);
   announceFail(state, node, ctx);
 }

@@ -49,6 +49,7 @@ export class Redirector implements SlotView<NodeId> {
   private readonly migrateId: number;
   /** CLUSTERSCAN's cursor is routed like a key, but is not looked up. */
   private readonly clusterScanId: number;
+  private rule = decideRedirect<NodeId>;
 
   constructor(
     private readonly cluster: Routing,
@@ -88,6 +89,15 @@ export class Redirector implements SlotView<NodeId> {
       node: (id) => nodes.get(id) ?? null,
     };
     return new Redirector(routing, this.table, this.engine, this.config, this.programs, this.api);
+  }
+
+  /**
+   * Lets an exercise decide every request that has keys. The fast path is overridden on this instance, so that other
+   * instances need no flag to test.
+   */
+  replaceRule(rule: typeof decideRedirect<NodeId>): void {
+    this.rule = rule;
+    this.servesAll = () => false;
   }
 
   // ── SlotView ──────────────────────────────────────────────────────────────
@@ -149,7 +159,7 @@ export class Redirector implements SlotView<NodeId> {
       if (this.crossesDatabases(requests, client.database))
         return { serve: false, why: 'try-again', slot, here: 0, missing: 0 };
     }
-    return decideRedirect(this.describe(request, id, client), this);
+    return this.rule(this.describe(request, id, client), this);
   }
 
   /** True if this node serves every request for the slot, whatever the command and the client. */
