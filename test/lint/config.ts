@@ -41,7 +41,7 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
   ['proxy',       layer(true,  false, 'base resp slots client')],
   ['rest',        layer(true,  false, 'base')],
   ['sim',         layer(true,  false, `${ALL_BELOW_NODE} node proxy`)],
-  ['lab',         layer(false, false, 'sim')], // only sim/playback and sim/lessons
+  ['lab',         layer(false, false, 'sim')], // only sim/playback, sim/lessons and sim/exercises
   ['server',      layer(false, false, `${ALL_BELOW_NODE} node proxy rest`)],
   ['tools',       layer(false, false, `${ALL_BELOW_NODE} copy node sim server`)],
   ['embed',       layer(false, false, `${ALL_BELOW_NODE} node proxy server tools`)],
@@ -50,7 +50,10 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
 
 /** Directories that may import only part of what their layer allows. */
 export const RESTRICTED_IMPORTS: readonly { readonly from: string; readonly mayImport: RegExp }[] = [
-  { from: 'src/lab/page/', mayImport: /^src\/(lab\/|sim\/lessons\/|sim\/playback\/(types|link|routing)\.js$)/ },
+  {
+    from: 'src/lab/page/',
+    mayImport: /^src\/(lab\/|sim\/(lessons\/|exercises\/(catalogue|types)\.js$|playback\/(types|link|routing)\.js$))/,
+  },
 ];
 
 /** The client connection layer, which must load without a node or a keyspace. */

@@ -2,6 +2,8 @@
  * Limits on scenarios and actions. Both can come from an untrusted URL, which must not be able to freeze the browser.
  * link.ts checks the syntax, and this file checks the values.
  */
+import { ANSWER_TYPES } from '../exercises/answer-types.js';
+import { isExerciseName } from '../exercises/types.js';
 import type { Lesson } from '../lessons/lesson.js';
 import { parseCommandLine } from '../../node/config/command-line.js';
 import { inMemoryEnv } from '../../node/config/env.js';
@@ -12,6 +14,7 @@ import type { Action, Scenario } from './types.js';
 export const MAX_RUN_MS = 3_600_000;
 export const NO_CLIENTS_WITH_SENTINELS = 'background clients need a cluster, and this run uses sentinels';
 const MAX_STEPS = 2000;
+const MAX_ANSWERS = 2000;
 const MAX_LINE = 4096;
 const MAX_DELAY_MS = 60_000;
 const YEAR_MS = 365 * 86_400_000;
@@ -44,7 +47,19 @@ export function validateScenario(scenario: Scenario, lessons: readonly Lesson[])
   if (lesson !== null && !lessons.some(({ name }) => name === lesson)) return `there is no lesson "${lesson}"`;
   const isInOrder = steps.every(({ atMs }, i) => atMs >= (steps[i - 1]?.atMs ?? 0) && atMs <= MAX_RUN_MS);
   if (!isInOrder) return 'actions must be in chronological order and within the first hour';
-  return validateConf(scenario.conf);
+  return validateExercise(scenario) ?? validateConf(scenario.conf);
+}
+
+function validateExercise({ exercise, answers = [], primaries, lesson, sentinels, proxy }: Scenario): string | null {
+  if (exercise === undefined) return answers.length === 0 ? null : 'a run with answers must name its exercise';
+  if (!isExerciseName(exercise)) return `there is no exercise "${exercise}"`;
+  if (primaries === 0 || lesson !== null || sentinels || proxy)
+    return 'an exercise needs a cluster, and no lesson, sentinels or proxy';
+  if (answers.length > MAX_ANSWERS) return `a run can have at most ${MAX_ANSWERS} answers, not ${answers.length}`;
+  if (new Set(answers.map(({ question }) => question)).size < answers.length) return 'a question has two answers';
+  const { max } = ANSWER_TYPES[exercise];
+  const invalid = answers.find(({ answer }) => !Number.isInteger(answer) || !isWithin(answer, 0, max));
+  return invalid === undefined ? null : `${invalid.answer} is not an answer in the exercise "${exercise}"`;
 }
 
 function validateConf(conf: readonly string[]): string | null {

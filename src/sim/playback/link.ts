@@ -7,7 +7,7 @@
  * characters are percent-encoded, so a link needs no quoting in a shell or a chat. Links are untrusted input: sizes are
  * bounded, and error messages are safe to display.
  */
-import type { Action, ActionKind, Scenario, SlotRange, Step } from './types.js';
+import type { Action, ActionKind, RecordedAnswer, Scenario, SlotRange, Step } from './types.js';
 
 /** Two runs of a link are identical only if this version is the same. */
 export { SEXTET_VERSION } from '../../base/version.js';
@@ -22,7 +22,7 @@ const MAX_NAME = 300;
 /** The cluster bus is a full mesh, so simulating more nodes than this would overload a browser. */
 export const MAX_NODES = 30;
 export const MAX_CLIENTS = 100;
-const MAX_SEED = 0xffff_ffff;
+const MAX_UINT32 = 0xffff_ffff;
 const DAY_MS = 86_400_000;
 
 /** Encodes and decodes one type of value. */
@@ -87,6 +87,15 @@ const SLOTS: Codec<SlotRange> = {
     const [first, last, ...more] = text.split('-').map(integer(16_383).read);
     const isRange = typeof first === 'number' && typeof last === 'number' && first <= last && more.length === 0;
     return isRange ? [first, last] : wrong(text, 'a range of slots');
+  },
+};
+
+const ANSWER: Codec<RecordedAnswer> = {
+  write: ({ question, answer }) => `${question}:${answer}`,
+  read: (text) => {
+    const [question, answer, ...more] = text.split(':').map(integer(MAX_UINT32).read);
+    const isPair = typeof question === 'number' && typeof answer === 'number' && more.length === 0;
+    return isPair ? { question, answer } : wrong(text, 'the number of a question and its answer');
   },
 };
 
@@ -190,7 +199,7 @@ export function readAction(text: string): Action | { wrong: string } {
  * otherwise mistake the last character for punctuation.
  */
 const PARTS: Codecs<Required<LinkFields>> = {
-  seed: integer(MAX_SEED),
+  seed: integer(MAX_UINT32),
   primaries: integer(MAX_NODES),
   replicasEach: integer(MAX_NODES),
   loners: integer(MAX_NODES),
@@ -199,6 +208,8 @@ const PARTS: Codecs<Required<LinkFields>> = {
   slotSplit: oneOf('redis-cli'),
   sentinels: integer(MAX_NODES),
   proxy: YES_NO,
+  exercise: NAME,
+  answers: list(ANSWER, ','),
   lesson: LESSON,
   steps: list(STEP, ','),
   atMs: AT,
@@ -207,7 +218,7 @@ const PARTS: Codecs<Required<LinkFields>> = {
 /** Default values, which are omitted from a link. */
 const DEFAULTS = { replicasEach: 0, loners: 0, clients: 0, conf: [], lesson: null, steps: [] };
 /** Fields that a scenario and its link can lack. */
-const OPTIONAL: readonly string[] = ['slotSplit', 'sentinels', 'proxy'];
+const OPTIONAL: readonly string[] = ['slotSplit', 'sentinels', 'proxy', 'exercise', 'answers'];
 
 /** Returns the URL fragment, without `#`. */
 export function linkOf(scenario: Scenario, atMs: number): string {

@@ -7,6 +7,7 @@
  * Within one instant, simulation events run first, then the tick (every 100 ms), then actions. An action therefore has
  * the same effect whether it is applied interactively or read from a scenario.
  */
+import { type Answerer, substitute } from '../exercises/substitution.js';
 import type { Lesson } from '../lessons/lesson.js';
 import { addMachines, agree, formCluster, type ClusterShape } from '../simulation/formation.js';
 import type { Machine } from '../simulation/machine.js';
@@ -27,11 +28,15 @@ export interface PlaybackOptions {
   readonly lua: Simulation['lua'];
   /** Needed for scenarios with sentinels or a proxy. */
   readonly services?: Readonly<Partial<Record<ServiceName, Service>>>;
+  /** Answers the questions of an exercise while it is graded. Default: the scenario's recorded answers. */
+  readonly answerer?: Answerer;
 }
 
 /** The network latency range in milliseconds. The latency is high enough for the user to watch a packet travel. */
 const LAG: Lag = [30, 90];
 const FORMED_IN_MS = 20_000;
+/** A verdict needs several runs, and most of their cost would be the idle time after a small cluster has formed. */
+const EXERCISE_FORMED_IN_MS = 8000;
 const FIRST_PORT = 7001;
 /** With these settings a failover takes about four seconds. */
 const CONF: readonly string[] = [
@@ -52,6 +57,7 @@ export class ScenarioRun {
   private readonly clients: number;
   private readonly conf: readonly string[];
   private readonly lessonRunner: LessonRunner | null;
+  private readonly formedInMs: number;
   private steps: readonly Step[];
   private stepsDone = 0;
   private ticks = 0;
@@ -60,6 +66,7 @@ export class ScenarioRun {
 
   constructor(scenario: Scenario, options: PlaybackOptions) {
     this.steps = scenario.steps;
+    this.formedInMs = scenario.exercise === undefined ? FORMED_IN_MS : EXERCISE_FORMED_IN_MS;
     this.sim = new Simulation(scenario.seed, LAG);
     this.sim.trace.hashesContents = true;
     this.sim.lua = options.lua;
@@ -67,7 +74,7 @@ export class ScenarioRun {
     const followedKey = lesson?.scenes.find(({ facts }) => facts?.includes('value'))?.key;
     const service = serviceFor(scenario, options);
     this.recording = new Recording(this.sim, () => this.now, { service, followedKey });
-    this.workload = new Workload(this.sim, this.recording);
+    this.workload = new Workload(this.sim, this.recording, substitute(scenario, this, options.answerer));
     this.actionRunner = new ActionRunner(this.sim, this.recording, this.workload, () => this.addMachine());
     this.lessonRunner =
       lesson === undefined ? null : new LessonRunner(lesson, this.recording, (action) => this.actionRunner.do(action));
@@ -94,7 +101,7 @@ export class ScenarioRun {
 
   /** The playback time in milliseconds, which is negative while the initial cluster forms. */
   get now(): number {
-    return this.sim.clock.now - FORMED_IN_MS;
+    return this.sim.clock.now - this.formedInMs;
   }
 
   /** Replaces the scenario's steps. The new list must begin with the steps that have already been applied. */
@@ -108,7 +115,7 @@ export class ScenarioRun {
       const step = this.steps[this.stepsDone];
       const observeAt = this.lessonRunner?.isObserving ? nextObservation(this.observedAtMs) : Number.POSITIVE_INFINITY;
       const until = Math.min(atMs, tickAt, observeAt, step?.atMs ?? atMs);
-      this.sim.clock.runUntil(FORMED_IN_MS + until, () => false);
+      this.sim.clock.runUntil(this.formedInMs + until, () => false);
       if (until === tickAt) this.tick(tickAt);
       else if (until === observeAt) this.observe(observeAt);
       else if (step !== undefined && until === step.atMs) {

@@ -34,10 +34,21 @@ export interface Scenario {
   readonly sentinels?: number;
   /** True to run a cluster proxy. The background clients then connect only to the proxy. */
   readonly proxy?: boolean;
+  /** The name of the exercise whose rule is replaced by `answers`. */
+  readonly exercise?: string;
+  /** The student's answers that differ from sextet's. Every other question gets sextet's answer. */
+  readonly answers?: readonly RecordedAnswer[];
   /** The name of the lesson to run, or null. The lesson's actions are not included in `steps`. */
   readonly lesson: string | null;
   /** The user's actions, in chronological order. */
   readonly steps: readonly Step[];
+}
+
+export interface RecordedAnswer {
+  /** A hash of the question's inputs, which stays valid when the user changes the run. */
+  readonly question: number;
+  /** The answer, encoded by the exercise's `AnswerType`. */
+  readonly answer: number;
 }
 
 export interface Step {
@@ -282,6 +293,8 @@ export type MarkKind =
   /** The verdict on the student's answer to the lesson's question. The text explains the verdict. */
   | 'correct'
   | 'incorrect'
+  /** In an exercise, the student's function gave a different answer than sextet's rule. */
+  | 'decision'
   /** An acknowledged write was lost. */
   | 'loss';
 

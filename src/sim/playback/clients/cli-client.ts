@@ -16,9 +16,12 @@ export interface CliClientEvents {
   readonly nameAt: (endpoint: string) => string;
 }
 
+/** Replaces the way in which the client chooses nodes and retries requests. */
+export type Router = (client: RedirectingClient) => Pick<RedirectingClient, 'follow'>;
+
 export class CliClient {
   snapshot: ClientSnapshot | null = null;
-  private readonly client: RedirectingClient;
+  private readonly client: ReturnType<Router>;
   private readonly queue: CliRequest[] = [];
   private isBusy = false;
 
@@ -26,8 +29,9 @@ export class CliClient {
     sim: Simulation,
     readonly name: string,
     private readonly events: CliClientEvents,
+    router: Router = (client) => client,
   ) {
-    this.client = new RedirectingClient(sim, name, '10.0.7.1');
+    this.client = router(new RedirectingClient(sim, name, '10.0.7.1'));
   }
 
   visit(visit: CliRequest): void {

@@ -14,7 +14,7 @@ import { parseRedirection } from '../routing.js';
 
 /** Receives a reply as redis-cli prints it, or null if the connection closed or timed out. */
 export type OnReply = (answer: string | null, endpoint: string) => void;
-type Args = readonly (string | Uint8Array)[];
+export type Args = readonly (string | Uint8Array)[];
 
 const TIMEOUT_MS = 3000;
 const MAX_REDIRECTIONS = 16;
@@ -58,13 +58,18 @@ export class RedirectingClient implements Party {
     this.send(args, endpoint, handleReply);
   }
 
-  send(args: Args, endpoint: string, onReply: OnReply): void {
+  /** `wasSent` is false if the connection could not be opened, so that the node cannot have run the request. */
+  send(
+    args: Args,
+    endpoint: string,
+    onReply: (answer: string | null, endpoint: string, wasSent: boolean) => void,
+  ): void {
     const line = this.connections.get(endpoint) ?? this.open(endpoint);
     let hasReplied = false;
     const answer = (text: string | null): void => {
       if (hasReplied) return;
       hasReplied = true;
-      onReply(text, endpoint);
+      onReply(text, endpoint, line.end.peer !== null);
     };
     line.reader.expectReply(args.map(String));
     line.waiting.push(answer);

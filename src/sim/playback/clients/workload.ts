@@ -10,10 +10,10 @@ import type { SlotRange } from '../types.js';
 import { SlotMigrator } from './slot-migrator.js';
 import { WriteTracker } from './write-tracker.js';
 import { BackgroundClient, type BackgroundClientEvents } from './background-client.js';
-import { CliClient } from './cli-client.js';
+import { CliClient, type Router } from './cli-client.js';
 
 const CHECK_MS = 1000;
-const VISITOR = 'visitor';
+export const VISITOR = 'visitor';
 
 export class Workload {
   private readonly users: BackgroundClient[] = [];
@@ -25,14 +25,20 @@ export class Workload {
   constructor(
     private readonly sim: Simulation,
     private readonly recording: Recording,
+    router?: Router,
   ) {
     const onChange = (): void => this.publish();
     this.writeTracker = new WriteTracker(sim);
-    this.cliClient = new CliClient(sim, VISITOR, {
-      onChange,
-      onReply: (answer) => recording.mark('answer', VISITOR, recording.readable(answer)),
-      nameAt: this.nameAt,
-    });
+    this.cliClient = new CliClient(
+      sim,
+      VISITOR,
+      {
+        onChange,
+        onReply: (answer) => recording.mark('answer', VISITOR, recording.readable(answer)),
+        nameAt: this.nameAt,
+      },
+      router,
+    );
     this.migrator = new SlotMigrator(sim, {
       onChange,
       onRefusal: (refusal) => recording.mark('refusal', null, refusal),

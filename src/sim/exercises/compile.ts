@@ -1,0 +1,46 @@
+/**
+ * Turns a student's source text into a function. This runs the text with the caller's privileges and without a time
+ * limit, so call it in a worker that can be terminated. Playback never imports this file.
+ */
+import { findExercise } from './catalogue.js';
+import { literal, printable } from './literal.js';
+import type { CodeError, ExerciseName } from './types.js';
+
+export type StudentFunction = (inputs: object) => unknown;
+
+const EXPORT_KEYWORDS = /^([ \t]*)export[ \t]+(?:default[ \t]+|(?=function|const|let|var|async|\{))/gm;
+/** `new Function` puts this many lines before the body. */
+const HEADER_LINES = 2;
+
+/** The source must define the exercise's function by name. It may define helpers too, and exports are ignored. */
+export function compile(name: ExerciseName, source: string): StudentFunction | CodeError {
+  const { functionName } = findExercise(name)!;
+  const body = `'use strict'; ${source.replace(/^\ufeff?(#!.*)?/, '').replace(EXPORT_KEYWORDS, '$1')}`;
+  try {
+    new Function(body); // parsed alone, so that a message cannot mention the code that is appended below
+  } catch (error) {
+    return { kind: 'syntax', message: `Your code is not valid JavaScript: ${describeSyntaxError(error)}.` };
+  }
+  try {
+    const load = new Function('module', `${body}\n; return typeof ${functionName} === 'function' && ${functionName};`);
+    const found: unknown = load({ exports: {} });
+    if (typeof found === 'function') return found as StudentFunction;
+    return { kind: 'no-function', message: `Your code must define a function named ${functionName}.` };
+  } catch (error) {
+    return { kind: 'exception', message: `Your code threw ${describeThrown(error)} while it was loaded.` };
+  }
+}
+
+function describeSyntaxError(error: unknown): string {
+  const message = printable((error as Error).message);
+  // After an unclosed bracket, the engine complains about the end of its own wrapper.
+  return /token '[)}]'|function literal/.test(message) ? `${message}. Check that all brackets are paired` : message;
+}
+
+/** Describes an exception of compiled code, with its line in the source if the engine reports one. */
+export function describeThrown(error: unknown): string {
+  if (!(error instanceof Error)) return literal(error);
+  const line = /(?:<anonymous>|> Function):(\d+):\d+/.exec(error.stack ?? '')?.[1];
+  const text = `"${printable(`${error.name}: ${error.message}`)}"`;
+  return line === undefined ? text : `${text} on line ${Number(line) - HEADER_LINES}`;
+}
