@@ -1,5 +1,5 @@
 /**
- * `npm run build:lab` builds the lab page and its worker as static files in `dist/lab/`. They use relative paths and
+ * `npm run build:lab` builds the lab page and its workers as static files in `dist/lab/`. They use relative paths and
  * load nothing external, so any web server can host them, even in a subdirectory.
  *
  * Without the build tools (`npm ci --omit=dev`), `dist/lab/` is left unchanged.
@@ -30,6 +30,8 @@ const BROWSER_ALIASES = {
   'redis-errors': join(PACKAGES, 'redis-errors', 'lib', 'modern.js'),
 };
 
+const BROWSER_GLOBALS = { inject: { Buffer: ['buffer', 'Buffer'] } };
+
 /** Returns a plugin that replaces source files. `sources` maps paths to their replacements. */
 function replacing(sources) {
   const entries = Object.entries(sources);
@@ -59,6 +61,29 @@ async function extractCommandDocs() {
   return sources;
 }
 
+/** Bundles the grader's worker as one file, because its Content-Security-Policy allows no imports. */
+async function bundleGrader(plugins) {
+  const { build } = await import('vite');
+  const { output } = await build({
+    configFile: false,
+    root: ROOT,
+    logLevel: 'error',
+    plugins,
+    resolve: { alias: BROWSER_ALIASES },
+    build: {
+      write: false,
+      target: 'es2022',
+      modulePreload: false,
+      rolldownOptions: {
+        input: join(ROOT, 'src', 'lab', 'grader-worker.ts'),
+        transform: BROWSER_GLOBALS,
+        output: { codeSplitting: false, entryFileNames: 'grader-[hash].js' },
+      },
+    },
+  });
+  return output.find(({ isEntry }) => isEntry);
+}
+
 async function buildLab() {
   const { build } = await import('vite');
   const { readDeciders } = await import('./rule-code.mjs');
@@ -71,6 +96,8 @@ async function buildLab() {
       inputs.add(id.slice(Math.max(0, id.lastIndexOf('node_modules/'))));
     },
   };
+  const workerPlugins = [replacements, luaOnDemand, withoutProse, recordInputs];
+  const grader = await bundleGrader(workerPlugins);
   await build({
     configFile: false,
     root: join(ROOT, 'src', 'lab', 'page'),
@@ -80,13 +107,13 @@ async function buildLab() {
     resolve: { alias: BROWSER_ALIASES },
     // Set explicitly. Otherwise a build started from a test would use development mode and embed local paths.
     oxc: { jsx: { runtime: 'automatic', importSource: 'preact', development: false } },
-    define: { RULE_CODE: JSON.stringify(await readDeciders()) },
+    define: { RULE_CODE: JSON.stringify(await readDeciders()), GRADER_FILE: JSON.stringify(grader.fileName) },
     build: { outDir: OUT, emptyOutDir: true, target: 'es2022', modulePreload: { polyfill: false } },
     worker: {
       format: 'es',
-      plugins: () => [replacements, luaOnDemand, withoutProse, recordInputs],
+      plugins: () => workerPlugins,
       rolldownOptions: {
-        transform: { inject: { Buffer: ['buffer', 'Buffer'] } },
+        transform: BROWSER_GLOBALS,
         // Keeps shared code out of the worker's entry file. A chunk that imports that file could evaluate it again.
         output: {
           codeSplitting: { groups: [{ name: 'simulator', tags: ['$initial'], test: /^(?!.*lab\/worker\.ts$)/ }] },
@@ -94,6 +121,7 @@ async function buildLab() {
       },
     },
   });
+  writeFileSync(join(OUT, 'assets', grader.fileName), grader.code);
   writeFileSync(join(OUT, 'LICENSES.txt'), licencesOf([...inputs], ROOT));
   writeFileSync(join(OUT, 'sbom.cdx.json'), sbomOf([...inputs], ROOT));
 }

@@ -6,11 +6,17 @@ import { gzipSync } from 'node:zlib';
 const ASSETS = join(import.meta.dirname, '..', 'dist', 'lab', 'assets');
 
 /** The parts that are downloaded on first use, and the names of their files. */
-const ON_DEMAND = { sentinel: /^sentinel-/, proxy: /^proxy-/, docs: /^command-docs-/, lua: /^lua-|\.wasm$/ };
+const ON_DEMAND = {
+  sentinel: /^sentinel-/,
+  proxy: /^proxy-/,
+  docs: /^command-docs-/,
+  lua: /^lua-|\.wasm$/,
+  grader: /^grader-/,
+};
 
 /** Returns the bytes that every visit downloads, and the bytes of each part that is loaded on demand. */
 export function labSizes() {
-  const sizes = { initial: 0, onDemand: { sentinel: 0, proxy: 0, docs: 0, lua: 0 } };
+  const sizes = { initial: 0, onDemand: { sentinel: 0, proxy: 0, docs: 0, lua: 0, grader: 0 } };
   for (const name of readdirSync(ASSETS)) {
     const { length } = gzipSync(readFileSync(join(ASSETS, name)));
     const part = Object.keys(ON_DEMAND).find((key) => ON_DEMAND[key].test(name));

@@ -22,3 +22,13 @@ test('progress is kept in memory if the browser blocks its storage', () => {
   course.reach('slots', 'solved');
   expect([course.statusOf('slots'), course.isSaved]).toEqual(['solved', false]);
 });
+
+test('a draft that a full storage refuses replaces the stored one until the page is closed', () => {
+  const refuse = (): never => {
+    throw new Error('QuotaExceededError');
+  };
+  const course = new CourseProgress(() => ({ getItem: () => 'old', setItem: refuse, removeItem: refuse }));
+  expect(course.draftOf('vote')).toBe('old');
+  course.saveDraft('vote', '');
+  expect([course.draftOf('vote'), course.isSaved]).toEqual(['', false]);
+});

@@ -44,6 +44,13 @@ const POLICY = [
   "frame-ancestors 'none'",
 ].join('; ');
 
+/**
+ * A worker has the policy of its own script. The grader may evaluate a student's code, and may not use the network.
+ * scripts/build-lab.mjs names the file.
+ */
+const GRADER_POLICY = "default-src 'none'; script-src 'unsafe-eval'";
+const GRADER_FILE = /^assets\/grader-[\w-]+\.js$/;
+
 const HEADERS: OutgoingHttpHeaders = {
   'Content-Security-Policy': POLICY,
   'Cross-Origin-Opener-Policy': 'same-origin',
@@ -98,6 +105,7 @@ export class PageServer {
     const name = path === '' ? INDEX_FILE : path;
     const bytes = read(this.dir, name);
     if (bytes === null) return sendError(response, 404, 'File not found.');
+    if (GRADER_FILE.test(name)) response.setHeader('Content-Security-Policy', GRADER_POLICY);
     const type = TYPES[extname(name)] ?? 'application/octet-stream';
     response.writeHead(200, { 'Content-Type': type, 'Content-Length': bytes.length });
     response.end(method === 'HEAD' ? undefined : bytes);

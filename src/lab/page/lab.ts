@@ -14,12 +14,15 @@ import type {
   Scenario,
   View,
 } from '../../sim/playback/types.js';
+import type { Exercise, Failed } from '../../sim/exercises/types.js';
+import { readLink } from '../../sim/playback/link.js';
 import type { Lesson } from '../../sim/lessons/lesson.js';
 import { LESSONS } from '../../sim/lessons/table.js';
 import type { Backend } from '../backend.js';
+import { ExerciseSession } from './exercise/session.js';
 import { marksUntil, verdictsIn } from './marks.js';
 import { orderOf } from './stage/shards.js';
-import { CourseProgress } from './story/course-progress.js';
+import { CourseProgress, keyOf } from './story/course-progress.js';
 import { askedAt, isWaiting, nextPause, type Progress, progressAt } from './story/progress.js';
 import { Player } from './time/player.js';
 
@@ -28,7 +31,10 @@ export type Selected =
   | { readonly kind: 'way'; readonly from: string; readonly to: string }
   | { readonly kind: 'packet'; readonly id: number };
 
-export type WindowName = 'lessons' | 'new-run' | 'share' | 'keys';
+/** A failed attempt at an exercise, with its run and the time of the harm. */
+type Failure = Failed & { readonly scenario: Scenario; readonly atMs: number };
+
+export type WindowName = 'lessons' | 'exercise' | 'new-run' | 'share' | 'keys';
 export type Theme = 'light' | 'dark';
 
 export const DEFAULT_SCENARIO: Scenario = {
@@ -47,7 +53,7 @@ export const DEFAULT_SCENARIO: Scenario = {
  * The kinds of marks that appear as ticks on the timeline and at which `skip()` stops. When ticks overlap, the kind
  * that is listed later is shown.
  */
-export const NOTABLE_KINDS: readonly MarkKind[] = ['scene', 'outcome', 'deed', 'turn', 'loss'];
+export const NOTABLE_KINDS: readonly MarkKind[] = ['scene', 'outcome', 'deed', 'turn', 'loss', 'decision'];
 const SKIP_STEP_MS = 500;
 const MAX_SKIP_MS = 60_000;
 const KEPT_EVENTS = 200;
@@ -75,6 +81,9 @@ export class Lab {
   theme: Theme = 'light';
   readonly player: Player;
   readonly course = new CourseProgress(() => localStorage);
+  /** The exercise that was opened last. */
+  session: ExerciseSession | null = null;
+  private lastFailure: Failure | null = null;
   private wantsHint = false;
   /** The status that a correct verdict earns. It is null for a verdict that a shared link only replays. */
   private credit: 'shown' | 'solved' | null = null;
@@ -87,7 +96,7 @@ export class Lab {
       view: (atMs) => backend.view(atMs),
       onView: (view) => this.keep(view),
       onChange: () => this.changed(),
-      haltAfter: (atMs) => (this.lesson ? nextPause(this.lesson, this.marks, atMs) : Number.POSITIVE_INFINITY),
+      haltAfter: (atMs) => this.haltAfter(atMs),
       isWaiting: (atMs) => this.lesson !== undefined && isWaiting(this.lesson, this.progress, atMs),
       onError: (error) => this.fail(error),
     });
@@ -227,6 +236,36 @@ export class Lab {
     const view = await this.backend.view(atMs);
     this.keep(view);
     return view.picture;
+  }
+
+  openExercise(exercise: Exercise): void {
+    if (this.session?.exercise !== exercise)
+      this.session = new ExerciseSession(exercise, this.course, () => this.changed());
+    this.course.reach(keyOf(exercise), 'started');
+    this.show('exercise');
+  }
+
+  /** Plays the run of a failed attempt from its start to the harm. */
+  async playFailure(verdict: Failed): Promise<void> {
+    this.show(null);
+    const link = readLink(verdict.link);
+    if ('wrong' in link) return this.fail(link.wrong);
+    this.lastFailure = { ...verdict, ...link };
+    await this.open(link.scenario);
+    if (this.failure === null) return;
+    if (this.window === null && link.atMs > 0) this.autoplay();
+    await this.player.explore(link.atMs); // puts all decisions on the timeline
+    this.changed();
+  }
+
+  /** The failure that the run shows. It is null after an action, which may have prevented the harm. */
+  get failure(): Failure | null {
+    return this.lastFailure?.scenario === this.scenario ? this.lastFailure : null;
+  }
+
+  private haltAfter(atMs: number): number {
+    if (this.lesson) return nextPause(this.lesson, this.marks, atMs);
+    return this.failure && atMs < this.failure.atMs ? this.failure.atMs : Number.POSITIVE_INFINITY;
   }
 
   autoplay(): void {

@@ -4,6 +4,7 @@
  */
 import type { JSX } from 'preact';
 import { useLayoutEffect, useReducer } from 'preact/hooks';
+import { findExercise } from '../../sim/exercises/catalogue.js';
 import { ClusterPanel } from './controls/cluster-panel.js';
 import { NodePanel } from './controls/node-panel.js';
 import { FaultList } from './controls/fault-list.js';
@@ -15,6 +16,8 @@ import { KeyList } from './dialogs/key-list.js';
 import { LessonList } from './dialogs/lessons.js';
 import { NewRun } from './dialogs/new-run.js';
 import { Share } from './dialogs/share.js';
+import { ExerciseDialog } from './exercise/exercise-dialog.js';
+import { ReplayHeadline } from './exercise/replay-headline.js';
 import { Figures } from './story/figures.js';
 import { Headline } from './story/headline.js';
 import { Terms } from './story/terms.js';
@@ -30,13 +33,14 @@ export function Page({ lab }: { lab: Lab }): JSX.Element {
   useSystemTheme(lab);
   useKeys(lab);
   const problem = useScrollIntoView(lab.problem);
+  const exercise = findExercise(lab.scenario.exercise ?? '');
   document.documentElement.dataset.theme = lab.theme;
   return (
     <div class="page">
       <Head lab={lab} />
       <div class="room">
         <main>
-          <Headline lab={lab} />
+          {exercise ? <ReplayHeadline lab={lab} exercise={exercise} /> : <Headline lab={lab} />}
           <Stages lab={lab} />
           <Figures lab={lab} />
           <Legend lab={lab} />
@@ -110,6 +114,7 @@ function Selection({ lab }: { lab: Lab }): JSX.Element {
 function Window({ lab }: { lab: Lab }): JSX.Element | null {
   const close = (): void => lab.show(null);
   if (lab.window === 'lessons') return <LessonList lab={lab} onClose={close} />;
+  if (lab.window === 'exercise') return <ExerciseDialog lab={lab} session={lab.session!} />;
   if (lab.window === 'new-run') return <NewRun lab={lab} onClose={close} />;
   if (lab.window === 'share') return <Share lab={lab} onClose={close} />;
   return lab.window === 'keys' ? <KeyList lab={lab} onClose={close} /> : null;

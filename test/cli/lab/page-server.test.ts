@@ -19,6 +19,7 @@ beforeAll(async () => {
   writeFileSync(join(dir, 'index.html'), '<!doctype html>');
   writeFileSync(join(dir, 'assets', 'a b.js'), 'export {};');
   writeFileSync(join(dir, 'assets', 'lua.wasm'), '\0asm');
+  writeFileSync(join(dir, 'assets', 'grader-a_1.js'), '');
   if (process.platform !== 'win32') symlinkSync(join(tempDir, 'secret.txt'), join(dir, 'link.txt'));
   server = new PageServer(dir, null);
   address = new URL(await server.listen(0));
@@ -64,6 +65,13 @@ describe('page server', () => {
     expect(response.headers['content-type']).toBe(type);
     expect(response.headers['cache-control']).toBe('no-store');
     expect(response.headers['content-security-policy']).toMatch(/^default-src 'none'; /);
+  });
+
+  test('only the grader may evaluate code, and it may load nothing', async () => {
+    const policyOf = async (path: string): Promise<unknown> => (await get(path)).headers['content-security-policy'];
+    expect(await policyOf('/assets/grader-a_1.js')).toBe("default-src 'none'; script-src 'unsafe-eval'");
+    for (const path of ['/', '/assets/a%20b.js', '/?assets/grader-a_1.js', '/assets/grader-missing.js'])
+      expect(await policyOf(path)).toContain("; script-src 'self' 'wasm-unsafe-eval';");
   });
 
   test.each([

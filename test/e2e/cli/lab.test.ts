@@ -142,6 +142,7 @@ test.skipIf(browserPath === undefined)(
       });
       await page.goto(/http:\S+/.exec(lab.output)?.[0] ?? '');
       await page.getByRole('heading', { name: 'sextet lab Live', exact: true }).waitFor();
+      expect(await page.getByRole('button', { name: /lesson|exercise|tour/i }).count()).toBe(0);
       await page.getByLabel('include keyspace events').check();
       await writeOnceWatched(Number(first));
       await page.getByText(`${first} set {06S}9`).waitFor();

@@ -50,7 +50,8 @@ export class LabBrowser {
       if (!response.ok()) this.errors.push(`status ${response.status()} for ${response.url()}`);
     });
     page.on('request', (request) => {
-      if (!request.url().startsWith(this.address)) this.errors.push(`unexpected request to ${request.url()}`);
+      if (!request.url().startsWith(new URL('.', address).href))
+        this.errors.push(`unexpected request to ${request.url()}`);
     });
     await page.goto(address);
     await page

@@ -1,19 +1,23 @@
-/** The course: its chapters, their lessons and the student's progress. */
+/** The course: its chapters, their lessons and exercises, and the student's progress. */
 import type { JSX } from 'preact';
+import { EXERCISES } from '../../../sim/exercises/catalogue.js';
+import type { Exercise } from '../../../sim/exercises/types.js';
 import type { Lesson } from '../../../sim/lessons/lesson.js';
 import { COURSE, LESSONS } from '../../../sim/lessons/table.js';
 import { Dialog } from '../dialog.js';
 import type { Lab } from '../lab.js';
-import type { LessonStatus } from '../story/course-progress.js';
+import { keyOf, type LessonStatus } from '../story/course-progress.js';
 
 const LABELS: Readonly<Record<LessonStatus, string>> = { started: 'Started', shown: 'Answer shown', solved: 'Solved' };
 
 export function LessonList({ lab, onClose }: { lab: Lab; onClose: () => void }): JSX.Element {
   const statusOf = ({ name }: Lesson): LessonStatus | undefined => lab.course.statusOf(name);
   const solvedIn = (lessons: readonly Lesson[]): number => lessons.filter((one) => statusOf(one) === 'solved').length;
+  const exercises = EXERCISES.map((exercise) => lab.course.statusOf(keyOf(exercise)));
   const reset = (): void => {
-    if (!confirm('Reset your progress in all lessons?')) return;
+    if (!confirm('Reset your progress in all lessons and exercises? Your code is kept.')) return;
     for (const { name } of LESSONS) lab.course.reset(name);
+    for (const exercise of EXERCISES) lab.course.reset(keyOf(exercise));
     lab.changed();
   };
   return (
@@ -21,10 +25,14 @@ export function LessonList({ lab, onClose }: { lab: Lab; onClose: () => void }):
       <div class="course">
         <progress aria-label="Solved lessons" value={solvedIn(LESSONS)} max={LESSONS.length} />
         <span>{`${solvedIn(LESSONS)} of ${LESSONS.length} solved`}</span>
-        <button type="button" disabled={!LESSONS.some(statusOf)} onClick={reset}>
+        <button type="button" disabled={!LESSONS.some(statusOf) && !exercises.some(Boolean)} onClick={reset}>
           Reset
         </button>
       </div>
+      <p class="muted">
+        In an exercise, you write a rule and the cluster runs it. You have solved{' '}
+        {exercises.filter((status) => status === 'solved').length} of {EXERCISES.length}.
+      </p>
       {!lab.course.isSaved && <p class="bad">This browser blocks storage, so closing the page resets your progress.</p>}
       {COURSE.map(({ title, summary, lessons }) => (
         <div key={title} class="chapter">
@@ -33,13 +41,30 @@ export function LessonList({ lab, onClose }: { lab: Lab; onClose: () => void }):
           </h3>
           <p>{summary}</p>
           <ol class="lessons">
-            {lessons.map((lesson) => (
-              <Entry key={lesson.name} lab={lab} lesson={lesson} onClose={onClose} />
-            ))}
+            {lessons.flatMap((lesson) => [
+              <Entry key={lesson.name} lab={lab} lesson={lesson} onClose={onClose} />,
+              ...EXERCISES.filter((one) => one.lesson === lesson.name).map((exercise) => (
+                <ExerciseEntry key={keyOf(exercise)} lab={lab} exercise={exercise} />
+              )),
+            ])}
           </ol>
         </div>
       ))}
     </Dialog>
+  );
+}
+
+function ExerciseEntry({ lab, exercise }: { lab: Lab; exercise: Exercise }): JSX.Element {
+  const status = lab.course.statusOf(keyOf(exercise));
+  return (
+    <li class={`exercise-entry ${status ?? ''}`}>
+      <button type="button" onClick={() => lab.openExercise(exercise)}>
+        <span class="number" aria-hidden="true">
+          {'{ }'}
+        </span>
+        Exercise: {exercise.title} {status && <small>{LABELS[status]}</small>}
+      </button>
+    </li>
   );
 }
 

@@ -2,18 +2,22 @@
  * The dialog that explains a reason code. It shows a summary of the rule, a link to the Redis Cluster specification,
  * and the source code of the function that makes the decision, with the relevant line highlighted.
  */
-import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
+import { createContext, type JSX } from 'preact';
+import { useContext, useState } from 'preact/hooks';
 import { type Decider, type Rule, RULES, SPECIFICATION, type Subject } from '../../rules/reasons.js';
 import { Dialog } from '../dialog.js';
 
 /** Injected at build time by scripts/rule-code.mjs. */
 declare const RULE_CODE: Readonly<Record<Decider, { file: string; line: number; text: string }>>;
 
+/** False during an exercise, because the source code would give the solution away. */
+export const ShowsRules = createContext(true);
+
 export function RuleOf({ subject, reason }: { subject: Subject; reason: string }): JSX.Element | null {
   const [isOpen, setIsOpen] = useState(false);
   const rule = (RULES[subject] as Readonly<Record<string, Rule>>)[reason];
-  if (rule === undefined) return null;
+  const isShown = useContext(ShowsRules);
+  if (rule === undefined || !isShown) return null;
   return (
     <>
       <button type="button" class="quiet rule" aria-haspopup="dialog" onClick={() => setIsOpen(true)}>

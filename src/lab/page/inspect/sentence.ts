@@ -6,7 +6,7 @@ import type { Mark, MarkKind } from '../../../sim/playback/types.js';
 import { VISITOR } from '../stage/clients.js';
 
 /** The kinds of marks that are always shown. Log lines are optional. */
-export const SHOWN_KINDS: readonly MarkKind[] = ['deed', 'refusal', 'turn', 'loss', 'typed', 'answer'];
+export const SHOWN_KINDS: readonly MarkKind[] = ['deed', 'refusal', 'turn', 'loss', 'typed', 'answer', 'decision'];
 
 /** The maximum length of a reply in the event log. The node's console shows longer replies in full. */
 const MAX_REPLY_LENGTH = 80;
@@ -14,6 +14,7 @@ const MAX_REPLY_LENGTH = 80;
 export function sentenceOf({ kind, who, text }: Mark): string {
   const sender = who === VISITOR ? 'redis-cli' : who;
   if (kind === 'typed') return `${sender}> ${text}`;
+  if (kind === 'decision') return `◆ ${sender}: ${text}`;
   if (kind === 'answer') return `${sender}: ${shortened(text)}`;
   return kind === 'deed' || kind === 'refusal' || who === null ? text : `${who} ${text}`;
 }

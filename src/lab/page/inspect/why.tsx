@@ -9,6 +9,7 @@ import { useScrollIntoView } from '../scroll-into-view.js';
 import type { Lab } from '../lab.js';
 import { timeText } from '../time/format.js';
 import { AnswerText } from './answer.js';
+import { ShowsRules } from './rule.js';
 
 const LAST_SLOT = 16_383;
 
@@ -42,7 +43,9 @@ export function Why({ lab, node }: { lab: Lab; node: string }): JSX.Element {
         {asked !== null && <p class="muted">{`${node} at ${timeText(asked.atMs)}:`}</p>}
         {asked?.answer === null && <p>No reply. The node is down, or it does not know the selected node.</p>}
       </div>
-      {asked?.answer && <AnswerText answer={asked.answer} />}
+      <ShowsRules.Provider value={lab.scenario.exercise === undefined}>
+        {asked?.answer && <AnswerText answer={asked.answer} />}
+      </ShowsRules.Provider>
     </section>
   );
 }

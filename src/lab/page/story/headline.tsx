@@ -1,5 +1,6 @@
 /** The narration above the diagram, with the buttons that move the story on. It is a live region for screen readers. */
 import type { JSX } from 'preact';
+import { EXERCISES } from '../../../sim/exercises/catalogue.js';
 import type { Lesson } from '../../../sim/lessons/lesson.js';
 import { LESSONS } from '../../../sim/lessons/table.js';
 import type { Lab } from '../lab.js';
@@ -92,12 +93,18 @@ function LessonButtons({ lab, lesson }: { lab: Lab; lesson: Lesson }): JSX.Eleme
 
 function QuestionButtons({ lab, lesson }: { lab: Lab; lesson: Lesson }): JSX.Element {
   const next = LESSONS[LESSONS.indexOf(lesson) + 1];
+  const exercise = EXERCISES.find((one) => one.lesson === lesson.name);
   const isSolved = lab.verdict?.kind === 'correct';
   return (
     <>
       {!isSolved && (
         <button type="button" onClick={() => (lab.hasHint ? void lab.showSolution(lesson) : lab.showHint())}>
           {lab.hasHint ? 'Show me' : 'Hint'}
+        </button>
+      )}
+      {exercise && (
+        <button type="button" class="offer" title={exercise.title} onClick={() => lab.openExercise(exercise)}>
+          Exercise
         </button>
       )}
       <button

@@ -1,0 +1,15 @@
+/**
+ * The Web Worker that grades one attempt at an exercise. No other script of the lab may evaluate text as code.
+ * scripts/build-lab.mjs bundles it as one file, because its Content-Security-Policy allows no downloads.
+ */
+import { grade } from '../sim/exercises/grade.js';
+import type { Attempt, Report } from './grader.js';
+
+addEventListener('message', ({ data: { name, source, startWith }, ports: [port] }: MessageEvent<Attempt>) => {
+  const report = (message: Report): void => port!.postMessage(message);
+  try {
+    report(grade(name, source, { startWith, onProgress: (progress) => report({ outcome: 'running', ...progress }) }));
+  } catch (error) {
+    report({ outcome: 'aborted', message: `The grader failed. This is a bug in sextet: ${error}`, situations: [] });
+  }
+});

@@ -1,0 +1,52 @@
+/** The student's work on one exercise. It outlives the dialog, so the verdict is still there after a replay. */
+import type { Exercise } from '../../../sim/exercises/types.js';
+import { Grader, type Report } from '../../grader.js';
+import { type CourseProgress, keyOf } from '../story/course-progress.js';
+
+export class ExerciseSession {
+  readonly grader = new Grader();
+  report: Report | null = null;
+  shownHints = 0;
+  private gradedSource = '';
+  private lastFailure: string | undefined;
+
+  constructor(
+    readonly exercise: Exercise,
+    private readonly course: CourseProgress,
+    private readonly onChange: () => void,
+  ) {}
+
+  get source(): string {
+    return this.course.draftOf(this.exercise.name) ?? this.exercise.starter;
+  }
+
+  get isRunning(): boolean {
+    return this.report?.outcome === 'running';
+  }
+
+  /** True if the code was edited after the run that `report` describes. */
+  get isOutdated(): boolean {
+    return this.report !== null && this.source !== this.gradedSource;
+  }
+
+  /** Saves every edit, because code that exhausts the memory can end the whole tab. */
+  edit(source: string): void {
+    this.course.saveDraft(this.exercise.name, source);
+    this.onChange();
+  }
+
+  showHint(): void {
+    this.shownHints++;
+    this.onChange();
+  }
+
+  run(): void {
+    this.gradedSource = this.source;
+    this.grader.run({ name: this.exercise.name, source: this.gradedSource, startWith: this.lastFailure }, (report) => {
+      this.report = report;
+      if (report.outcome === 'failed') this.lastFailure = report.situation;
+      if (report.outcome === 'passed') this.course.reach(keyOf(this.exercise), 'solved');
+      this.onChange();
+    });
+  }
+}

@@ -1,0 +1,127 @@
+/** Solves exercises in the page, as `sextet lab` serves it and as a static site does. */
+import type { Locator, Page } from 'playwright-core';
+import { preview } from 'vite';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { SOLUTIONS } from '../../../src/sim/exercises/solutions.js';
+import { button, expectSameUnderNode, inBrowser, moment, node, press } from './gestures.js';
+
+const PAUSED = '#v1/seed=1/primaries=3';
+const ENTRY = 'Exercise: Vote in an election';
+
+const editor = (page: Page): Locator => page.getByRole('textbox', { name: 'Your code' });
+const graders = (page: Page): number => page.workers().filter((worker) => worker.url().includes('grader')).length;
+
+/** Fails if the Tab key cannot reach the element. */
+async function tabTo(target: Locator): Promise<void> {
+  await target.waitFor();
+  for (let presses = 0; presses < 60; presses++) {
+    if (await target.evaluate((element) => element.matches(':focus'))) return;
+    await press(target.page(), 'Tab');
+  }
+  throw new Error(`Tab does not reach ${target}.`);
+}
+
+async function activate(page: Page, name: string): Promise<void> {
+  await tabTo(button(page, name));
+  await press(page, 'Enter');
+}
+
+async function submit(page: Page, source: string): Promise<void> {
+  await tabTo(editor(page));
+  await press(page, 'ControlOrMeta+a');
+  await page.keyboard.insertText(source);
+  await press(page, 'Control+Enter');
+}
+
+const verdict = (page: Page): Promise<string> =>
+  page.getByRole('status').filter({ hasNotText: 'Running…' }).innerText();
+
+inBrowser('exercises', (lab) => {
+  afterEach(() => lab().closePages());
+
+  test('the keyboard alone leads through an endless loop and a failing run to a pass', async () => {
+    const page = await lab().open(lab().address + PAUSED);
+    await press(page, 'l');
+    await tabTo(button(page, ENTRY));
+    expect(graders(page)).toBe(0);
+    await Promise.all([page.waitForEvent('worker'), press(page, 'Enter')]);
+
+    await submit(page, 'function grantVote() { for (;;); }');
+    await page.getByText(/^Situation 1 of/).waitFor();
+    await activate(page, 'Show hint 1 of 4');
+    expect(await page.getByRole('region', { name: 'Hints' }).getByRole('listitem').count()).toBe(1);
+    expect(await verdict(page)).toContain('endless loop');
+
+    const refusal = 'function grantVote() { return false; }';
+    await submit(page, refusal);
+    const failure = await verdict(page);
+    await activate(page, 'Play the run');
+    const replay = page.getByRole('region', { name: 'Replay' });
+    expect(`Not yet. ${await replay.getByRole('heading').innerText()}`).toBe(failure);
+    await page.locator('.tick.decision').first().waitFor();
+    await press(page, ...'++++');
+    await moment(page, /harm at ([\d.]+ s)/.exec(await replay.innerText())![1]!).waitFor();
+    expect(await page.locator('.journal').innerText()).toContain('your function returns false');
+    expect(JSON.stringify(await expectSameUnderNode(page))).not.toContain('grantVote');
+    await activate(page, 'Back to your code');
+    expect(await editor(page).inputValue()).toBe(refusal);
+
+    await submit(page, SOLUTIONS.vote.source);
+    expect(await verdict(page)).toMatch(/^Passed/);
+    expect(await page.locator('.solution').textContent()).toBe(SOLUTIONS.vote.source);
+    expect(await page.getByRole('link').getAttribute('href')).toBe(SOLUTIONS.vote.specification.url);
+
+    // The address is now a link to the failing run.
+    await page.reload();
+    await node(page, '7002').press('Enter');
+    await page.locator('.why select').selectOption('cluster');
+    await page.locator('.why .answer').waitFor();
+    expect(await page.getByRole('button', { name: /^Rule/ }).count()).toBe(0);
+    expect(graders(page)).toBe(0);
+    await press(page, 'Escape', 'l');
+    await activate(page, `${ENTRY} Solved`);
+    expect(await editor(page).inputValue()).toBe(SOLUTIONS.vote.source);
+  }, 300_000);
+
+  test('a lesson offers its exercise, which reports mistakes on a static site without storage', async () => {
+    const site = await preview({
+      configFile: false,
+      base: '/course/lab/',
+      build: { outDir: lab().dir },
+      preview: { host: '127.0.0.1', port: 0 },
+    });
+    onTestFinished(() => site.close());
+    const page = await lab().open(`${site.resolvedUrls!.local[0]}${PAUSED}/lesson=slots/atMs=20000`);
+    await page.evaluate(`void Object.defineProperty(window, 'localStorage', { get() { throw new Error('Denied'); } })`);
+    await button(page, 'Exercise').click();
+    await page.getByText('This browser refuses to store your code.').waitFor();
+
+    await submit(page, 'for (;;);');
+    await button(page, 'Stop').click();
+    expect(await verdict(page)).toContain('You stopped');
+    for (const [source, message] of [
+      [' '.repeat(100_001), 'longer than the limit'],
+      ['postMessage(null);\nthrow new Error("<b>bold</b>");', '<b>bold</b>" on line 2'],
+      ['function keySlot() {}', 'returned undefined'],
+      ['function keySlot() {', 'not valid JavaScript'],
+    ] as const) {
+      await submit(page, source);
+      expect(await verdict(page)).toContain(message);
+    }
+    await press(page, 'Enter', 'k', 'Escape');
+    await button(page, 'Exercise').click();
+    expect(await editor(page).inputValue()).toBe('function keySlot() {\n  k');
+  });
+
+  test('a grader that cannot be downloaded gets a message, and the next run tries again', async () => {
+    const page = await lab().open(lab().address + PAUSED);
+    await page.route('**/grader-*', (route) => route.abort());
+    await button(page, 'Lessons').click();
+    await button(page, ENTRY).click();
+    await submit(page, '// nothing');
+    expect(await verdict(page)).toContain('Cannot load the grader');
+    await page.unrouteAll();
+    await button(page, 'Run').click();
+    expect(await verdict(page)).toContain('must define a function named grantVote');
+  });
+});
