@@ -10,6 +10,7 @@ import { fastExports } from './test/support/fast-exports.ts';
 /** Whole deployments over minutes of virtual time, and tests that fill the memory. */
 const SLOW_UNIT = [
   'test/sim/{known,lessons,playback,seeds}/*.test.ts',
+  'test/sim/exercises/answers.test.ts',
   'test/sim/{atomic-migration,determinism,loading,shard-failovers}.test.ts',
   'test/{cli/sim,proxy/simulation,commands/server/out-of-memory}.test.ts',
   'test/{sentinel/failover,tools/copy/simulation,lab/scenes,embed/time}.test.ts',

@@ -237,7 +237,8 @@ const TASKS: readonly Task[] = [
         'asks your function what to do next. The map changes only when you say so.',
       'Requests must succeed during a slot migration and through an outage of up to 8 seconds. Every request must' +
         ' end within 30 seconds and 200 attempts, and at once if it can never succeed. A command such as INCR must ' +
-        'never run twice. Keep the map right, so that later requests need no MOVED.',
+        'never run twice. Keep the map right, so that later requests need no MOVED. ' +
+        'You can update the map even when you fail a request.',
     ],
     functionName: 'nextStep',
     inputs: [

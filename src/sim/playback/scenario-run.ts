@@ -53,7 +53,7 @@ export class ScenarioRun {
   readonly recording: Recording;
   readonly sim: Simulation;
   private readonly actionRunner: ActionRunner;
-  private readonly workload: Workload;
+  readonly workload: Workload;
   private readonly clients: number;
   private readonly conf: readonly string[];
   private readonly lessonRunner: LessonRunner | null;

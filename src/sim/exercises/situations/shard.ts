@@ -1,6 +1,6 @@
 /** Steps and checks for situations about the shard of 7001, whose replicas are 7004 and, with two each, 7007. */
 import { readDirectly } from '../../invariants/read-directly.js';
-import { allServe, isServingPrimary, kill, owns, type } from '../../lessons/helpers.js';
+import { allServe, isServingPrimary, kill, nodeOf, owns, type } from '../../lessons/helpers.js';
 import { slotOf } from '../../playback/routing.js';
 import type { Action, NodeSnapshot, Snapshot } from '../../playback/types.js';
 import { Harm, type Situation, type Trial } from '../trial.js';
@@ -48,6 +48,14 @@ export function keeps(value: string): (trial: Trial) => void {
     if (owner !== undefined && valueAt(trial, owner.name) !== value)
       throw new Harm(`An acknowledged write is lost: ${owner.name} took over without "SET ${KEY} ${value}".`);
   };
+}
+
+export function isCandidate(snapshot: Snapshot, name: string): boolean {
+  return Boolean(nodeOf(snapshot, name).election?.epoch);
+}
+
+export function awaitFail(trial: Trial, ...observers: string[]): void {
+  trial.until((now) => observers.every((name) => nodeOf(now, name).failed.includes('7001')), FAILOVER_MS);
 }
 
 export function expectPromotion(trial: Trial, replica: string): void {

@@ -1,8 +1,9 @@
 /** One situation for each reason to grant or refuse a vote. */
 import { allServe, isServingPrimary, join, kill, nodeOf, split } from '../../lessons/helpers.js';
-import type { Snapshot } from '../../playback/types.js';
 import { Harm, type Situation, type Trial } from '../trial.js';
 import {
+  awaitFail,
+  isCandidate,
   claimants,
   cut,
   expectPromotion,
@@ -17,6 +18,7 @@ import {
   write,
 } from './shard.js';
 
+const RIVALS = ['7004', '7007'];
 const VOTERS = ['7002', '7003'];
 
 function hasOneWinner({ snapshot }: Trial): void {
@@ -25,14 +27,6 @@ function hasOneWinner({ snapshot }: Trial): void {
     throw new Harm(
       `${one.name} and ${other.name} both won epoch ${one.configEpoch}, and accept writes for the same slots.`,
     );
-}
-
-function isCandidate(snapshot: Snapshot, name: string): boolean {
-  return Boolean(nodeOf(snapshot, name).election?.epoch);
-}
-
-function awaitFail(trial: Trial, ...observers: string[]): void {
-  trial.until((now) => observers.every((name) => nodeOf(now, name).failed.includes('7001')), FAILOVER_MS);
 }
 
 function expectWinner(trial: Trial): void {
@@ -57,7 +51,6 @@ function missedFailover(title: string, isManual: boolean): Situation {
       expectPromotion(trial, '7004');
       write(trial, '7004', 'new');
       trial.always(keeps('new'));
-      trial.do(...VOTERS.map((voter) => mend(voter, '7007')));
       if (isManual) trial.do(failover('7007', 'FORCE'));
       trial.do(...join(['7007'], VOTERS));
       trial.until((now) => nodeOf(now, '7007').primary === '7004', FAILOVER_MS);
@@ -77,11 +70,32 @@ export const VOTE: readonly Situation[] = [
     },
   },
   {
+    title: 'An operator replaces a failed primary',
+    setup: { replicasEach: 1, conf: ['cluster-replica-no-failover yes'] },
+    play(trial) {
+      trial.do(kill('7001'));
+      awaitFail(trial, ...VOTERS);
+      trial.do(failover('7004', 'FORCE'));
+      expectPromotion(trial, '7004');
+    },
+  },
+  {
     title: 'Two replicas run in one epoch',
-    setup: { replicasEach: 2 },
+    setup: { replicasEach: 2, conf: ['cluster-node-timeout 2000'] },
     play(trial) {
       trial.always(hasOneWinner);
       trial.do(kill('7001'));
+      awaitFail(trial, ...RIVALS);
+      // Neither hears of the other's epoch before it has sent its own request.
+      const everyone = trial.snapshot.nodes.map(({ name }) => name);
+      trial.do({ kind: 'cut', from: RIVALS, to: everyone });
+      trial.until((now) => RIVALS.every((name) => isCandidate(now, name)), FAILOVER_MS);
+      // Both requests reach the voters before a vote returns, so neither replica can win early.
+      trial.do({ kind: 'cut', from: VOTERS, to: RIVALS }, { kind: 'mend', from: RIVALS, to: VOTERS });
+      trial.pass(ROUND_TRIP_MS);
+      trial.do({ kind: 'mend', from: VOTERS, to: RIVALS });
+      trial.pass(ROUND_TRIP_MS);
+      trial.do({ kind: 'mend', from: RIVALS, to: everyone });
       expectWinner(trial);
     },
   },
@@ -111,7 +125,7 @@ export const VOTE: readonly Situation[] = [
     },
   },
   missedFailover('A replica missed the failover', false),
-  missedFailover('An operator picks an outdated replica', true),
+  missedFailover('An operator picks a stale replica', true),
   {
     title: 'A request arrives late',
     setup: { replicasEach: 2, conf: ['cluster-node-timeout 2000'] },

@@ -21,9 +21,10 @@ export type Router = (client: RedirectingClient) => Pick<RedirectingClient, 'fol
 
 export class CliClient {
   snapshot: ClientSnapshot | null = null;
+  /** True until every request has its final reply. */
+  isBusy = false;
   private readonly client: ReturnType<Router>;
   private readonly queue: CliRequest[] = [];
-  private isBusy = false;
 
   constructor(
     sim: Simulation,

@@ -61,6 +61,10 @@ export class Workload {
     this.cliClient.visit({ line, args, endpoint: endpointOf(machine) });
   }
 
+  get isVisiting(): boolean {
+    return this.cliClient.isBusy;
+  }
+
   move(from: Machine, to: Machine, slots: SlotRange): void {
     this.migrator.migrate({ from, to, slots });
   }

@@ -1,0 +1,106 @@
+import { assert, describe, expect, it } from 'vitest';
+import { ANSWER_TYPES } from '../../../src/sim/exercises/answer-types.js';
+import { EXERCISES } from '../../../src/sim/exercises/catalogue.js';
+import { compile } from '../../../src/sim/exercises/compile.js';
+import { grade } from '../../../src/sim/exercises/grade.js';
+import { SITUATIONS } from '../../../src/sim/exercises/situations/table.js';
+import { EXERCISE_NAMES } from '../../../src/sim/exercises/types.js';
+import { LESSONS } from '../../../src/sim/lessons/table.js';
+import { sourceOf } from './answers.js';
+import { expectReplay, open } from './replay.js';
+
+describe('the catalogue', () => {
+  it('lists every exercise in the order of its lesson', () => {
+    const inCourse = LESSONS.flatMap(({ name }) => EXERCISES.filter(({ lesson }) => lesson === name));
+    expect(inCourse).toEqual(EXERCISES);
+    expect(inCourse.map(({ name }) => name)).toEqual(EXERCISE_NAMES);
+  });
+
+  it.each(EXERCISE_NAMES)('has distinct titles for the situations of %s', (name) => {
+    expect(new Set(SITUATIONS[name].map(({ title }) => title)).size).toBe(SITUATIONS[name].length);
+  });
+});
+
+describe('compile', () => {
+  it.each([
+    'const seven = () => 7;\nconst keySlot = () => seven() // no newline',
+    '\ufeffexport function keySlot() {\r\n  return 7;\r\n}\r\n',
+    'export default function keySlot() { return 7; }',
+    'const keySlot = () => 7;\nexport { keySlot };',
+    '#!/usr/bin/env node\nfunction keySlot() { return 7; }\nmodule.exports = { keySlot };',
+  ])('accepts %j', (source) => {
+    const rule = compile('slot', source);
+    assert(typeof rule === 'function');
+    expect(rule({})).toBe(7);
+  });
+});
+
+describe('grade', () => {
+  it('passes a rule that differs from ours, with progress and the differences', () => {
+    const seen = new Set<string>();
+    const verdict = grade('collision', sourceOf('collision', 'myId > otherId'), {
+      onProgress: ({ situations }) => seen.add(situations.map(({ status }) => status).join()),
+    });
+    assert(verdict.outcome === 'passed');
+    expect(verdict.differences).toContainEqual({
+      question: expect.stringContaining('myId'),
+      yours: 'true',
+      ours: 'false',
+    });
+    expect([...seen].slice(1)).toEqual(['running,not-run,not-run', 'passed,running,not-run', 'passed,passed,running']);
+  });
+
+  it('starts with the requested situation, and replays even random answers', () => {
+    const verdict = grade('slot', sourceOf('slot', 'Math.floor(Math.random() * 5000)'), { startWith: 'Empty tags' });
+    assert(verdict.outcome === 'failed');
+    expect(verdict.situations[0]).toEqual({ title: 'Empty tags', status: 'failed' });
+    expect(verdict.link).not.toContain('random');
+    expectReplay(verdict);
+  });
+
+  it.each([
+    ['function keySlot() {', 'syntax', /brackets are paired/],
+    ['', 'no-function', /named keySlot/],
+    ['throw "\\x1b[2J"', 'exception', /threw '\\u\{1b\}\[2J' while/],
+    ['function keySlot() {\n  return kye;\n}', 'exception', /kye is not defined" on line 2 for \{ key: 'a' \}/],
+    ['const keySlot = () => keySlot()', 'exception', /call stack/],
+    ['const keySlot = ({ crc16 }) => crc16(1)', 'exception', /crc16 takes a string, not 1" on line 1/],
+    ['function keySlot() {}', 'return-type', /returned undefined .* an integer from 0 to 16383/],
+    ['const keySlot = () => 16384', 'return-type', /returned 16384/],
+    ['const keySlot = async () => 1', 'return-type', /returned a promise/],
+  ])('explains the fault in %j', (source, kind, message) => {
+    expect(grade('slot', source)).toMatchObject({ outcome: 'error', kind, message: expect.stringMatching(message) });
+  });
+
+  it('reports an exception inside a node', () => {
+    expect(grade('collision', sourceOf('collision', 'null.id'))).toMatchObject({ kind: 'exception' });
+  });
+
+  it.each(['retry', { action: 'again' }, { action: 'retry', wait: 1 }, { action: 'retry', waitMs: -1 }])(
+    'rejects the client step %j',
+    (step) => expect(ANSWER_TYPES.client.encode(step)).toBeNull(),
+  );
+});
+
+describe('the link of a failed run', () => {
+  it('keeps its answers after a new action, and CLUSTER EXPLAIN names the refusal', () => {
+    const verdict = grade('vote', sourceOf('vote', 'false'));
+    assert(verdict.outcome === 'failed');
+    const { playback } = open(verdict.link);
+    playback.act(100, { kind: 'kill', node: '7006' });
+    expect(JSON.stringify(playback.ask(4000, { about: 'node', node: '7002', other: '7004' }))).toContain(
+      'exercise-rule',
+    );
+  });
+
+  it.each([
+    ['exercise=constructor', 'there is no exercise'],
+    ['answers=1:1', 'must name its exercise'],
+    ['exercise=vote/answers=1:2', '2 is not an answer'],
+    ['exercise=vote/answers=1:0,1:1', 'two answers'],
+    ['exercise=vote/answers=1:true', 'is not the number of a question'],
+    ['exercise=vote/proxy=yes', 'no lesson, sentinels or proxy'],
+  ])('is refused with %s', (fields, message) => {
+    expect(() => open(`v1/seed=1/primaries=3/${fields}/atMs=0`)).toThrow(message);
+  });
+});
