@@ -260,8 +260,8 @@ export const PARTS = [
     long: ['--only tarball,git'],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
-    // The page's titles with the word "link", its other titles, or the exercises.
-    ci: [35, 'test/e2e/lab/{page -t link|page -t ^(?!.*link)|exercise}'],
+    // Of each file, the titles with one word, or all others.
+    ci: [35, 'test/e2e/lab/{page -t link|page -t ^(?!.*link)|exercise -t keyboard|exercise -t ^(?!.*keyboard)}'],
     long: ['test/e2e/lab/ test/e2e/cli/lab'],
   }),
 

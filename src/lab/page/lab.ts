@@ -24,7 +24,7 @@ import { marksUntil, verdictsIn } from './marks.js';
 import { orderOf } from './stage/shards.js';
 import { CourseProgress, keyOf } from './story/course-progress.js';
 import { askedAt, isWaiting, nextPause, type Progress, progressAt } from './story/progress.js';
-import { Player } from './time/player.js';
+import { Player, SPEEDS } from './time/player.js';
 
 export type Selected =
   | { readonly kind: 'node'; readonly node: string }
@@ -61,6 +61,8 @@ const KEPT_EVENTS = 200;
 const AUTOPLAY_SPEED = 0.5;
 /** Slow enough to follow a single packet. */
 const LESSON_SPEED = 0.2;
+/** A failing run plays at the lowest speed that reaches the harm within this real time. */
+const REPLAY_MS = 8000;
 
 export class Lab {
   scenario: Scenario = DEFAULT_SCENARIO;
@@ -189,7 +191,7 @@ export class Lab {
   }
 
   async startLesson({ name, setup }: Lesson): Promise<void> {
-    if (this.player.speed === AUTOPLAY_SPEED) this.player.speed = LESSON_SPEED;
+    if (this.player.speed === AUTOPLAY_SPEED || this.scenario.exercise) this.player.speed = LESSON_SPEED;
     await this.open({ ...setup, lesson: name, steps: [] });
     this.player.play();
   }
@@ -253,7 +255,8 @@ export class Lab {
     this.lastFailure = { ...verdict, ...link };
     await this.open(link.scenario);
     if (this.failure === null) return;
-    if (this.window === null && link.atMs > 0) this.autoplay();
+    this.player.speed = SPEEDS.find((speed) => speed * REPLAY_MS >= link.atMs) ?? SPEEDS.at(-1)!;
+    if (this.window === null && link.atMs > 0) this.player.play();
     await this.player.explore(link.atMs); // puts all decisions on the timeline
     this.changed();
   }

@@ -34,7 +34,7 @@ async function submit(page: Page, source: string): Promise<void> {
 }
 
 const verdict = (page: Page): Promise<string> =>
-  page.getByRole('status').filter({ hasNotText: 'Running…' }).innerText();
+  page.getByRole('dialog').getByRole('status').filter({ hasNotText: 'Running…' }).innerText();
 
 inBrowser('exercises', (lab) => {
   afterEach(() => lab().closePages());
@@ -63,8 +63,12 @@ inBrowser('exercises', (lab) => {
     await moment(page, /harm at ([\d.]+ s)/.exec(await replay.innerText())![1]!).waitFor();
     expect(await page.locator('.journal').innerText()).toContain('your function returns false');
     expect(JSON.stringify(await expectSameUnderNode(page))).not.toContain('grantVote');
+    await node(page, '7003').press('Enter');
+    await press(page, 'p');
+    await replay.getByText('inputs without a recorded answer get sextet’s rule').waitFor();
     await activate(page, 'Back to your code');
     expect(await editor(page).inputValue()).toBe(refusal);
+    expect(await page.locator('textarea:focus').count()).toBe(1);
 
     await submit(page, SOLUTIONS.vote.source);
     expect(await verdict(page)).toMatch(/^Passed/);

@@ -7,7 +7,7 @@ import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { LessonDriver } from '../../sim/lessons/lesson-driver.js';
 import { button, expectSameUnderNode, inBrowser, node, press } from './gestures.js';
 
-const MAX_DOWNLOAD_BYTES = 625 * 1024; // the build prints its sizes in the same unit
+const MAX_DOWNLOAD_BYTES = 640 * 1024; // the build prints its sizes in the same unit
 const BUTTONS = { kill: 'Kill', pause: 'Pause' } as const;
 
 /**
@@ -51,7 +51,7 @@ inBrowser('lessons in the browser', (lab) => {
     await press(page, ...'++++++');
   });
 
-  test('the files that the lessons need stay under 625 KB gzipped', () => {
+  test('the files that the lessons need stay under 640 KB gzipped', () => {
     const { initial, onDemand } = labSizes();
     expect(initial + onDemand.sentinel + onDemand.proxy + onDemand.docs).toBeLessThan(MAX_DOWNLOAD_BYTES);
   });

@@ -6,7 +6,7 @@ import type { Lab } from '../lab.js';
 const MAX_CLIENTS = 6;
 
 export function ClusterPanel({ lab }: { lab: Lab }): JSX.Element {
-  if (lab.lesson)
+  if (lab.lesson || lab.scenario.exercise)
     return (
       <section class="cluster">
         <details>

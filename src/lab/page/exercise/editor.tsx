@@ -18,6 +18,8 @@ export function Editor({ session }: { session: ExerciseSession }): JSX.Element {
       <pre aria-hidden="true">{lines.map((_, at) => at + 1).join('\n')}</pre>
       <textarea
         aria-label="Your code"
+        // A student who returns from a replay has already read the task.
+        autofocus={session.report !== null}
         value={source}
         rows={Math.max(MIN_ROWS, lines.length + 1)}
         wrap="off"

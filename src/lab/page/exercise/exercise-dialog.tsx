@@ -30,8 +30,8 @@ export function ExerciseDialog({ lab, session }: { lab: Lab; session: ExerciseSe
           {!lab.course.isSaved && (
             <p class="bad">This browser refuses to store your code. Copy it before you close the page.</p>
           )}
-          {session.report === null && <p class="muted">{GROUND_RULES}</p>}
           <Result lab={lab} session={session} />
+          {session.report?.outcome !== 'passed' && <p class="muted">{GROUND_RULES}</p>}
         </div>
       </div>
     </Dialog>

@@ -8,17 +8,17 @@ import { timeText } from '../time/format.js';
 
 export function ReplayHeadline({ lab, exercise }: { lab: Lab; exercise: Exercise }): JSX.Element {
   const { failure, player } = lab;
-  const back = useRef<HTMLButtonElement>(null);
+  const box = useRef<HTMLElement>(null);
   // The button that started the replay has gone with its dialog.
   useLayoutEffect(() => {
-    if (failure) back.current?.focus();
+    if (failure) box.current?.focus();
   }, [failure]);
   const skipTo = (atMs: number): void => {
     player.pause();
     player.seek(atMs);
   };
   return (
-    <section class="story asking replay" aria-label="Replay">
+    <section ref={box} tabIndex={-1} class="story asking replay" aria-label="Replay">
       <div aria-live="polite">
         <small>
           <b>Exercise: {exercise.title}</b> · {failure?.situation ?? 'recorded answers'}
@@ -33,7 +33,7 @@ export function ReplayHeadline({ lab, exercise }: { lab: Lab; exercise: Exercise
         </p>
       </div>
       <div class="next">
-        <button ref={back} type="button" class="main" onClick={() => lab.openExercise(exercise)}>
+        <button type="button" class="main" onClick={() => lab.openExercise(exercise)}>
           {lab.session?.exercise === exercise ? 'Back to your code' : 'Open the exercise'}
         </button>
         {failure && (
