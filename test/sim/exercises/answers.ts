@@ -130,7 +130,7 @@ export const ANSWERS: Readonly<Record<ExerciseName, Answers>> = {
       ['gives up early', ['15000', '5000'], 'Another shard is down', FAILS],
       ['resends no read', [' && !isReadOnly', ''], 'The primary hangs during a read', FAILS],
       ['resends INCR', ['!isReadOnly', 'false'], 'The reply to INCR is lost', /ran twice/],
-      ['fails without a refresh', ["'fail', refresh: true", "'fail'"], 'The primary hangs during a write', /timing out/],
+      ['fails, keeps the map', ["'fail', refresh: true", "'fail'"], 'The primary hangs during a write', /timing out/],
       ['retries any error', ["reply === 'ERROR' || ", ''], 'The command is wrong', /never succeed/],
       ['never gives up', ['15000', 'Infinity'], 'The cluster does not recover', /hangs/],
       ['never waits', "{ action: 'retry' }", 'A slot has moved', /floods/],
