@@ -77,10 +77,7 @@ inBrowser('exercises', (lab) => {
 
     // The address is now a link to the failing run.
     await page.reload();
-    await node(page, '7002').press('Enter');
-    await page.locator('.why select').selectOption('cluster');
-    await page.locator('.why .answer').waitFor();
-    expect(await page.getByRole('button', { name: /^Rule/ }).count()).toBe(0);
+    await button(page, 'Open the exercise').waitFor();
     expect(graders(page)).toBe(0);
     await press(page, 'Escape', 'l');
     await activate(page, `${ENTRY} Solved`);
@@ -115,6 +112,17 @@ inBrowser('exercises', (lab) => {
     await press(page, 'Enter', 'k', 'Escape');
     await button(page, 'Exercise').click();
     expect(await editor(page).inputValue()).toBe('function keySlot() {\n  k');
+  });
+
+  test.each([
+    ['shown in an ordinary run', '', true],
+    ['hidden in the run of an exercise', '/exercise=vote', false],
+  ])('"Rule" is %s', async (_, field, isShown) => {
+    const page = await lab().open(lab().address + PAUSED + field);
+    await node(page, '7002').click();
+    await page.locator('.why select').selectOption('7001');
+    await page.locator('.why .answer').waitFor();
+    expect(await page.locator('button.rule').first().isVisible()).toBe(isShown);
   });
 
   test('a grader that cannot be downloaded gets a message, and the next run tries again', async () => {
