@@ -5,7 +5,8 @@ import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { SOLUTIONS } from '../../../src/sim/exercises/solutions.js';
 import { button, expectSameUnderNode, inBrowser, moment, node, press } from './gestures.js';
 
-const PAUSED = '#v1/seed=1/primaries=3';
+const THREE = '#v1/seed=1/primaries=3';
+const PAUSED = `${THREE}/atMs=0`;
 const ENTRY = 'Exercise: Vote in an election';
 
 const editor = (page: Page): Locator => page.getByRole('textbox', { name: 'Your code' });
@@ -92,7 +93,7 @@ inBrowser('exercises', (lab) => {
       preview: { host: '127.0.0.1', port: 0 },
     });
     onTestFinished(() => site.close());
-    const page = await lab().open(`${site.resolvedUrls!.local[0]}${PAUSED}/lesson=slots/atMs=20000`);
+    const page = await lab().open(`${site.resolvedUrls!.local[0]}${THREE}/lesson=slots/atMs=20000`);
     await page.evaluate(`void Object.defineProperty(window, 'localStorage', { get() { throw new Error('Denied'); } })`);
     await button(page, 'Exercise').click();
     await page.getByText('This browser refuses to store your code.').waitFor();
@@ -118,7 +119,7 @@ inBrowser('exercises', (lab) => {
     ['shown in an ordinary run', '', true],
     ['hidden in the run of an exercise', '/exercise=vote', false],
   ])('"Rule" is %s', async (_, field, isShown) => {
-    const page = await lab().open(lab().address + PAUSED + field);
+    const page = await lab().open(`${lab().address}${THREE}${field}/atMs=0`);
     await node(page, '7002').click();
     await page.locator('.why select').selectOption('7001');
     await page.locator('.why .answer').waitFor();
