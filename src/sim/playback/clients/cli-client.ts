@@ -16,18 +16,23 @@ export interface CliClientEvents {
   readonly nameAt: (endpoint: string) => string;
 }
 
+/** Replaces the way in which the client chooses nodes and retries requests. */
+export type Router = (client: RedirectingClient) => Pick<RedirectingClient, 'follow'>;
+
 export class CliClient {
   snapshot: ClientSnapshot | null = null;
-  private readonly client: RedirectingClient;
+  /** True until every request has its final reply. */
+  isBusy = false;
+  private readonly client: ReturnType<Router>;
   private readonly queue: CliRequest[] = [];
-  private isBusy = false;
 
   constructor(
     sim: Simulation,
     readonly name: string,
     private readonly events: CliClientEvents,
+    router: Router = (client) => client,
   ) {
-    this.client = new RedirectingClient(sim, name, '10.0.7.1');
+    this.client = router(new RedirectingClient(sim, name, '10.0.7.1'));
   }
 
   visit(visit: CliRequest): void {
