@@ -260,8 +260,8 @@ export const PARTS = [
     long: ['--only tarball,git'],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
-    // The titles with this word, or all others.
-    ci: [35, 'test/e2e/lab/page -t {link|^(?!.*link)}'],
+    // The titles with this word, or all others; and one lesson on one screen.
+    ci: [43, 'test/e2e/lab/page -t {link|^(?!.*link)}', 'test/e2e/lab/layout -t lesson.{1..16}.at.{1366|390}'],
     long: ['test/e2e/lab/ test/e2e/cli/lab'],
   }),
 

@@ -1,23 +1,14 @@
-/** Checks the picture of every scene at the moment at which playback pauses, on a desktop and on a phone. */
+/** Checks the picture of every scene at the moment at which playback pauses, on a desktop, a laptop and a phone. */
 import { describe, expect, test } from 'vitest';
-import { type Box, isInside, overlap, touchesRing } from '../../src/lab/page/stage/boxes.js';
 import { outcomeSubject, type Diagram, diagramOf } from '../../src/lab/page/stage/diagram.js';
-import type { Size } from '../../src/lab/page/stage/layout.js';
 import { packetsOf } from '../../src/lab/page/stage/packets.js';
+import { recordOf } from '../../src/lab/page/stage/shard-records.js';
 import { askedAt, nextPause, progressAt } from '../../src/lab/page/story/progress.js';
 import type { Lesson } from '../../src/sim/lessons/lesson.js';
 import { LESSONS } from '../../src/sim/lessons/table.js';
-import { recordLesson } from '../../src/sim/playback/lesson-record.js';
-import { SERVICES } from '../../src/sim/playback/services/all.js';
-import type { LessonRecord } from '../../src/sim/playback/types.js';
+import { faultsOf } from './layout-faults.js';
+import { DESKTOP, LAPTOP, PHONE, stageSizesOf, stepsOf } from './lesson-steps.js';
 
-/** The size of the diagram in windows of 1440 × 900 and 390 × 844, alone and in a lesson that compares two runs. */
-const DESKTOP: Size = [1079, 590, 16.42];
-const ALONE: readonly Size[] = [DESKTOP, [390, 447, 15]];
-const COMPARED: readonly Size[] = [
-  [539, 454, 16.42],
-  [390, 388, 15],
-];
 /** A headline may be true only from its outcome on, unless the outcome follows within this time. */
 const MAX_LEAD_MS = 1000;
 
@@ -31,62 +22,38 @@ function measure(text: string, fontSize: number): number {
   );
 }
 
-const runs = new Map<Lesson, LessonRecord>();
-
-function runOf(lesson: Lesson): LessonRecord {
-  if (!runs.has(lesson)) runs.set(lesson, recordLesson(lesson, { lessons: [], lua: null, services: SERVICES }));
-  return runs.get(lesson)!;
-}
-
 const named = (name: string): Lesson => LESSONS.find((lesson) => lesson.name === name)!;
 
-function diagramAt(lesson: Lesson, scene: number, size = DESKTOP): Diagram {
-  return diagramOf(outcomeSubject(lesson, runOf(lesson), scene), size, measure);
+function diagramAt(lesson: Lesson, scene: number, size = DESKTOP.alone): Diagram {
+  return diagramOf(outcomeSubject(lesson, stepsOf(lesson), scene), size, measure);
 }
 
-function faultsOf(diagram: Diagram): string[] {
-  const { layout, nodes, clients, boxes, labels, picture, arcs } = diagram;
-  const all: (readonly [string, Box])[] = [
-    ...nodes.map(({ node, box }) => [node.name, box] as const),
-    ...clients.map(({ name }) => [name, boxes.get(name)!] as const),
-    ...labels.map(({ badge, box }) => [badge.text, box] as const),
-    ...packetsOf(diagram, picture.flights, picture.atMs, measure).flatMap(({ name }) =>
-      name ? [[name.text, name.box] as const] : [],
-    ),
-  ];
-  return all.flatMap(([name, box], at) => [
-    ...(isInside(layout, box) ? [] : [`${name} is cut off`]),
-    ...(arcs.length > 0 && touchesRing(layout, box) ? [`${name} covers the ring`] : []),
-    ...all.slice(at + 1).flatMap(([other, otherBox]) => (overlap(box, otherBox) ? [`${name} covers ${other}`] : [])),
-  ]);
-}
-
-const CASES = LESSONS.flatMap((lesson) => [
-  { title: lesson.title, lesson, sizes: lesson.comparison ? COMPARED : ALONE, isPlayed: true },
-  ...(lesson.comparison
-    ? [
-        {
-          title: `${lesson.title}: counterpart`,
-          lesson: lesson.comparison.counterpart,
-          sizes: COMPARED.slice(0, 1),
-          isPlayed: false,
-        },
-      ]
+const CASES = LESSONS.flatMap((played) => [
+  { title: played.title, lesson: played, played },
+  ...(played.comparison
+    ? [{ title: `${played.title}: counterpart`, lesson: played.comparison.counterpart, played }]
     : []),
 ]);
 
-describe.each(CASES)('$title', ({ lesson, sizes, isPlayed }) => {
-  test('no node, client or label covers another or the slot ring', () => {
-    const faults = sizes.flatMap((size) =>
-      lesson.scenes.flatMap((_, scene) =>
-        faultsOf(diagramAt(lesson, scene, size)).map((fault) => `scene ${scene}, width ${size[0]}: ${fault}`),
+describe.each(CASES)('$title', ({ lesson, played }) => {
+  const isPlayed = lesson === played;
+  // A counterpart has no question, and a phone does not show it.
+  const steps = isPlayed ? [...lesson.scenes, lesson.question] : lesson.scenes;
+  const screens = isPlayed ? [DESKTOP, LAPTOP, PHONE] : [DESKTOP, LAPTOP];
+
+  test.each(screens)('no step has an overlap or a floating badge at $width × $height', (screen) => {
+    const faults = steps.flatMap((_, step) =>
+      stageSizesOf(screen, played, step).flatMap((size) =>
+        faultsOf(diagramAt(lesson, step, size), measure).map(
+          (fault) => `step ${step + 1}, height ${size[1]}: ${fault}`,
+        ),
       ),
     );
     expect(faults).toEqual([]);
   });
 
   test('every scene pauses on a picture that shows its headline, before the actions of the next scene', () => {
-    const { outcomes, marks } = runOf(lesson);
+    const { outcomes, marks } = stepsOf(lesson);
     const faults = lesson.scenes.flatMap(({ until, shows = until, leadIn }, index) => {
       const picture = outcomes[index]!;
       const { scene, startedAtMs } = progressAt(marks, picture.atMs);
@@ -152,7 +119,7 @@ describe('the figures of a comparison', () => {
   function figuresOf(name: string): (number | null)[][] {
     const { counterpart, measures } = named(name).comparison!;
     expect(counterpart.scenes).toHaveLength(named(name).scenes.length);
-    return measures.map(({ of }) => [named(name), counterpart].map((lesson) => of(runOf(lesson).marks)));
+    return measures.map(({ of }) => [named(name), counterpart].map((lesson) => of(stepsOf(lesson).marks)));
   }
 
   test('atomic slot migration needs one command instead of five, and no ASK', () => {
@@ -181,4 +148,25 @@ describe('the figures of a comparison', () => {
 test('the quorum lesson does not label an unacknowledged write as lost, and shows the in-sync set', () => {
   expect(diagramAt(named('quorum'), 3).labels.map(({ badge }) => badge.text)).not.toContain('score=11 lost');
   expect(diagramAt(named('quorum'), 5).picture.nodes.find(({ name }) => name === '7004')?.inSync).toEqual(['7004']);
+});
+
+test.each([
+  [0, '7001', ['7001', '7004']],
+  [1, '7001', ['7001', '7004']],
+  [2, '7004', ['7004']],
+  [4, '7004', ['7001', '7004']],
+  [5, '7004', ['7004']],
+])('scene %i of the quorum lesson shows the newest shard record: primary %s, in sync %j', (scene, primary, inSync) => {
+  const { nodes, picture } = diagramAt(named('quorum'), scene);
+  expect(recordOf('7001', picture.nodes)?.primary).toBe(primary);
+  expect(recordOf('7005', picture.nodes)?.primary).toBe('7002');
+  expect(nodes.filter(({ shard, isInSync }) => shard === 0 && isInSync).map(({ node }) => node.name)).toEqual(inSync);
+});
+
+test('no node is marked as in sync without durability quorum', () => {
+  expect(diagramAt(named('split-brain'), 0).nodes.filter(({ isInSync }) => isInSync)).toEqual([]);
+});
+
+test('a scene hides the timeout that an isolated node runs for a healthy one', () => {
+  expect(diagramAt(named('quorum'), 1).nodes.find(({ node }) => node.name === '7002')?.badges).toEqual([]);
 });

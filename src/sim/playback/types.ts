@@ -136,6 +136,9 @@ export interface NodeSnapshot {
   readonly failed: readonly string[];
   /** Under `durability quorum`, the in-sync set in the last committed record that the node has of its shard. */
   readonly inSync?: readonly string[] | undefined;
+  /** Under `durability quorum`, the ID of the node's shard, and the last committed record that it has of each shard. */
+  readonly shard?: string | null;
+  readonly records?: readonly RecordSnapshot[];
   /** The election that this replica is running, if any. */
   readonly election: {
     readonly epoch: number;
@@ -327,4 +330,13 @@ export interface LessonRecord {
   /** The snapshot at the outcome of each scene. */
   readonly outcomes: readonly Snapshot[];
   readonly marks: readonly Mark[];
+}
+
+/** A shard record of `durability quorum`, with node names in place of node IDs. */
+export interface RecordSnapshot {
+  readonly shard: string;
+  readonly term: number;
+  readonly version: number;
+  readonly primary: string;
+  readonly inSync: readonly string[];
 }

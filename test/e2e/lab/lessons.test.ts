@@ -6,6 +6,7 @@ import type { Action } from '../../../src/sim/playback/types.js';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { LessonDriver } from '../../sim/lessons/lesson-driver.js';
 import { button, expectSameUnderNode, inBrowser, node, press } from './gestures.js';
+import { CLIPPED, OVERLAPS } from './measurements.js';
 
 const MAX_DOWNLOAD_BYTES = 625 * 1024; // the build prints its sizes in the same unit
 const BUTTONS = { kill: 'Kill', pause: 'Pause' } as const;
@@ -27,20 +28,6 @@ async function answer(page: Page, [action, ...more]: readonly Action[]): Promise
   await input.press('Enter');
   await input.blur();
 }
-
-/** Runs in the page. Returns the texts of the nodes, clients and labels that cover each other. */
-const OVERLAPS = `(() => {
-  const all = [...document.querySelectorAll('.overlay > *')];
-  const overlap = (...pair) => {
-    const [a, b] = pair.map((element) => element.getBoundingClientRect());
-    return a.left < b.right - 1 && b.left < a.right - 1 && a.top < b.bottom - 1 && b.top < a.bottom - 1;
-  };
-  return all.filter((a) => all.some((b) => a !== b && overlap(a, b))).map((element) => element.textContent);
-})()`;
-
-/** Runs in the page. Returns the texts of the client cards that are too small for them. */
-const CLIPPED = `[...document.querySelectorAll('.client')]
-  .filter((card) => card.scrollHeight > card.clientHeight + 1).map((card) => card.textContent)`;
 
 inBrowser('lessons in the browser', (lab) => {
   let page: Page;

@@ -12,7 +12,7 @@ export interface Badge {
   readonly shard?: number | undefined;
   /** The fraction of a timer that is left. */
   readonly left?: number;
-  readonly votes?: { readonly votes: number; readonly needed: number };
+  readonly votes?: { readonly votes: number; readonly needed: number } | undefined;
 }
 
 export const CLUSTER_DOWN: Badge = { text: 'cluster down', tone: 'plain' };
@@ -52,7 +52,7 @@ export function eventBadges(
 export function badgesOf(node: NodeSnapshot, nodes: readonly NodeSnapshot[], atMs: number): Badge[] {
   const badges = [electionOf(node, atMs) ?? healthOf(node, nodes, atMs) ?? []].flat();
   if (node.isLeader) badges.push({ text: 'leader', tone: 'election' });
-  if (isSuperseded(node, nodes)) badges.push({ text: 'stale primary', tone: 'failure' });
+  if (isSuperseded(node, nodes)) badges.push({ text: 'stale primary', short: 'stale', tone: 'failure' });
   for (const { state, first, count } of node.openSlots ?? [])
     badges.push({ text: `${state} ${count === 1 ? first : `${count} slots`}`, short: state, tone: 'plain' });
   if (node.atomicMigration) badges.push({ text: `${node.atomicMigration.direction}ing`, tone: 'plain' });

@@ -25,6 +25,7 @@ import { ALL_TOPICS, factsOf, linesOf, nodeBox } from './node-text.js';
 import { type Arc, arcsOf } from './owners.js';
 import { type Label, placeLabels } from './placement.js';
 import { promotionsOf, type Route, routesOf } from './routes.js';
+import { recordsOf } from './shard-records.js';
 import { orderOf, shardsOf } from './shards.js';
 import { type Wall, wallsOf } from './walls.js';
 
@@ -49,6 +50,7 @@ export interface DrawnNode {
   readonly badges: readonly Badge[];
   readonly shard: number | undefined;
   readonly isInFocus: boolean;
+  readonly isInSync: boolean;
 }
 
 /** The diagram before its labels are placed. */
@@ -81,6 +83,7 @@ export function diagramOf(subject: Subject, size: Size, measure: MeasureText): D
   const obstacles = {
     boxes: [...new Set(drawing.boxes.values())],
     hasRing: drawing.arcs.length > 0,
+    walls: drawing.walls,
     arrows: arrowPoints(drawing),
   };
   return { ...drawing, labels: placeLabels(drawing.layout, obstacles, annotations(drawing, measure)) };
@@ -88,12 +91,12 @@ export function diagramOf(subject: Subject, size: Size, measure: MeasureText): D
 
 /** Returns the outcome of a scene in a recorded run. */
 export function outcomeSubject({ scenes }: Lesson, run: LessonRecord, index: number): Subject {
-  const [picture, scene] = [run.outcomes[index]!, scenes[index]!];
+  const [picture, scene] = [run.outcomes[index]!, scenes[index]];
   const { atMs } = picture;
   const order = [...new Set([...orderOf(run.initialNodes), ...picture.nodes.map(({ name }) => name)])];
   const marks = run.marks.filter((mark) => mark.atMs <= atMs);
   const lesson = { sinceMs: progressAt(marks, atMs).startedAtMs, scene };
-  return { picture, atMs, marks, initialNodes: run.initialNodes, order, focus: scene.focus, lesson };
+  return { picture, atMs, marks, initialNodes: run.initialNodes, order, focus: scene?.focus ?? [], lesson };
 }
 
 function drawingOf(subject: Subject, size: Size, measure: MeasureText): Drawing {
@@ -173,9 +176,14 @@ function drawnNode(
   const events = eventBadges(node, picture, marks, atMs);
   // Every primary reports that the cluster is down, which would bury the badges that a scene is about.
   const isQuiet = events.length > 0 || (subject.lesson?.scene !== undefined && (!isInFocus || lines.length > 1));
+  // An isolated node times out on healthy peers, which would draw attention away from the scene's nodes.
+  const hidesTimeout = subject.lesson?.scene !== undefined && focus.length > 0 && !isInFocus;
   const badges = [
     ...events,
     ...badgesOf(node, picture.nodes, atMs).filter((badge) => !isQuiet || badge !== CLUSTER_DOWN),
-  ].filter(({ votes }) => !(hidesVotes && votes));
-  return { node, lines, badges, shard, isInFocus, box: nodeBox(layout, name, lines, measure) };
+  ].filter(
+    ({ votes, left, tone }) => !(hidesVotes && votes) && !(hidesTimeout && left !== undefined && tone === 'warn'),
+  );
+  const isInSync = recordsOf(picture.nodes).some(({ inSync }) => inSync.includes(name));
+  return { node, lines, badges, shard, isInFocus, isInSync, box: nodeBox(layout, name, lines, measure) };
 }

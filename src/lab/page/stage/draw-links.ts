@@ -7,7 +7,7 @@ import { edgeOf } from './boxes.js';
 import { between, distance } from './layout.js';
 import type { Frame, Pen } from './pen.js';
 import { shardColour } from './shards.js';
-import { isCut, sidesOf } from './walls.js';
+import { isCut, sidesOf, wallWidthOf } from './walls.js';
 
 /** A scene about heartbeats draws bolder links, if there are few. */
 const MAX_BOLD_NODES = 4;
@@ -87,6 +87,6 @@ export function drawWalls(pen: Pen, { layout, walls }: Frame): void {
     pen.context.lineTo(to.x, to.y);
   }
   pen.context.lineCap = 'round';
-  pen.stroke({ width: layout.unit * 0.5, colour: '--muted' });
+  pen.stroke({ width: wallWidthOf(layout), colour: '--muted' });
   pen.context.lineCap = 'butt';
 }

@@ -4,7 +4,7 @@ import type { Badge } from './badges.js';
 import { boxAt, type MeasureText } from './boxes.js';
 import type { Drawing } from './diagram.js';
 import { between, distance, fontSizeOf, onOval, type Point, SLOTS } from './layout.js';
-import type { Wanted } from './placement.js';
+import type { SizedBadge, Wanted } from './placement.js';
 import { along } from './routes.js';
 import { isCut, sidesOf } from './walls.js';
 
@@ -15,8 +15,8 @@ const MAX_NARROW_PIN = 20;
 export function annotations(drawing: Drawing, measure: MeasureText): Wanted[] {
   const { layout, nodes, routes, pins, arcs, shards } = drawing;
   const fontSize = fontSizeOf(layout);
-  const sized = (long: Badge): Pick<Wanted, 'badge' | 'width' | 'height'> => {
-    const badge = layout.isSmall ? { ...long, text: long.short ?? long.text } : long;
+  const sized = (long: Badge, isShort = layout.isSmall): SizedBadge => {
+    const badge = isShort ? { ...long, text: long.short ?? long.text, votes: undefined } : long;
     const icons = (badge.left === undefined ? 0 : 1.5) + 1.2 * (badge.votes?.needed ?? 0);
     // Digits are measured as zeros, so that a countdown keeps its width and its position.
     const width = measure(badge.text.replace(/\d/g, '0'), fontSize) + (1.1 + icons) * fontSize;
@@ -28,9 +28,21 @@ export function annotations(drawing: Drawing, measure: MeasureText): Wanted[] {
     spots,
     isOptional,
   });
+  const keys = pins.map(({ slot, label, isLost }) => {
+    const owner = arcs.find(({ first, last }) => first <= slot && slot <= last)?.owners[0];
+    // A long name would cover the arrows of a narrow diagram. The client's card shows it.
+    const isBrief = layout.isNarrow && pins.length === 1 && label.length > MAX_NARROW_PIN;
+    const badge: Badge = isLost
+      ? { text: label, tone: 'failure' }
+      : { text: isBrief ? `slot ${slot}` : label, tone: 'key', shard: shards.get(owner ?? '') };
+    return { ...sized(badge), anchor: boxAt(onOval(layout.centre, layout.ring, (slot + 0.5) / SLOTS)), isPin: true };
+  });
   return [
-    ...nodes.flatMap(({ badges, box }) => badges.map((badge) => ({ ...sized(badge), anchor: box }))),
-    ...cutLabels(drawing).map(([text, spots]) => onLine({ text, tone: 'muted' }, spots)),
+    ...nodes.flatMap(({ badges, box }) =>
+      badges.map((badge) => ({ ...sized(badge), anchor: box, brief: sized(badge, true) })),
+    ),
+    ...cutLabels(drawing).map(([text, spots]) => ({ ...onLine({ text, tone: 'muted' }, spots), mayCoverWall: true })),
+    ...keys.filter(({ badge }) => badge.tone === 'failure'),
     ...routes.flatMap(({ kind, label, points }) =>
       label === undefined
         ? []
@@ -40,15 +52,7 @@ export function annotations(drawing: Drawing, measure: MeasureText): Wanted[] {
             kind === 'request',
           ),
     ),
-    ...pins.map(({ slot, label, isLost }) => {
-      const owner = arcs.find(({ first, last }) => first <= slot && slot <= last)?.owners[0];
-      // A long name would cover the arrows of a narrow diagram. The client's card shows it.
-      const isBrief = layout.isNarrow && pins.length === 1 && label.length > MAX_NARROW_PIN;
-      const badge: Badge = isLost
-        ? { text: label, tone: 'failure' }
-        : { text: isBrief ? `slot ${slot}` : label, tone: 'key', shard: shards.get(owner ?? '') };
-      return { ...sized(badge), anchor: boxAt(onOval(layout.centre, layout.ring, (slot + 0.5) / SLOTS)), isPin: true };
-    }),
+    ...keys.filter(({ badge }) => badge.tone === 'key'),
   ];
 }
 
@@ -77,8 +81,8 @@ export function migrationTargets({ openSlots = [], atomicMigration }: NodeSnapsh
   return atomicMigration?.direction === 'export' ? [...targets, atomicMigration.peer] : targets;
 }
 
-/** Returns points along the requests, the replication and migration arrows, and the walls. */
-export function arrowPoints({ layout, nodes, routes, walls }: Drawing): Point[] {
+/** Returns points along the requests and the replication and migration arrows. */
+export function arrowPoints({ layout, nodes, routes }: Drawing): Point[] {
   const links = nodes.flatMap(({ node, box }) =>
     [node.primary ?? '', ...migrationTargets(node)].flatMap((name) => {
       const other = layout.nodes.get(name);
@@ -89,8 +93,5 @@ export function arrowPoints({ layout, nodes, routes, walls }: Drawing): Point[] 
     const count = Math.ceil(distance(from, to) / (0.7 * layout.unit));
     return Array.from({ length: count }, (_, i) => between(from, to, i / count));
   };
-  return [
-    ...[...links, ...walls].flatMap(pointsOf),
-    ...routes.flatMap(({ kind, points }) => (kind === 'background' ? [] : points)),
-  ];
+  return [...links.flatMap(pointsOf), ...routes.flatMap(({ kind, points }) => (kind === 'background' ? [] : points))];
 }

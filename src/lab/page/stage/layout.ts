@@ -47,15 +47,19 @@ const CLIENT_HEIGHT = 7;
 const WIDEST_CLIENT = 20;
 const NARROW_BELOW = 42;
 const SMALL_BELOW = 28;
-/** The maximum aspect ratio of the ring. */
+/** The maximum aspect ratio of the ring. A low diagram exceeds it to keep the horizontal radius `ROOMY_RADIUS`. */
 const FLATTEST = 1.4;
+const ROOMY_RADIUS = 22;
+/** Nodes are wider than they are tall, so a horizontal distance gives less room than a vertical one by this factor. */
+const SPACING_ASPECT = 1.8;
+const TRACK_POINTS = 72;
 
 /**
  * `x` and `y` are half the width and height of a node. `inside` is the distance from the nodes to the middle of the
  * ring's band, and `outside` is the margin around it.
  */
 const LARGE = { x: 3.7, y: 2, inside: 2, outside: 1.5, band: 1.5 };
-const SMALL = { x: 2.1, y: 1.3, inside: 1.35, outside: 0.8, band: 1.1 };
+const SMALL = { x: 2.1, y: 1.3, inside: 1.35, outside: 0.65, band: 1.1 };
 
 export type Size = readonly [width: number, height: number, unit: number];
 
@@ -94,10 +98,14 @@ function laidOut(space: Size, { nodes, proxy, clients, hasRing }: Actors, size: 
   const centre = { x: (isInRow ? width : width - side) / 2, y: (isInRow ? height - clientRow - unit / 2 : height) / 2 };
   const within = (half: number): number => Math.max(unit, half - size.outside * unit);
   const [wide, high] = [within(centre.x), within(centre.y)];
-  const ring = { x: Math.min(wide, high * FLATTEST), y: Math.min(high, wide * FLATTEST) };
+  const ring = {
+    x: Math.min(wide, Math.max(high * FLATTEST, ROOMY_RADIUS * unit)),
+    y: Math.min(high, wide * FLATTEST),
+  };
   const card = { x: size.x * unit, y: size.y * unit };
   const room = hasRing ? grown(ring, -size.inside * unit) : ring;
-  const positions = new Map(nodes.map((name, at) => [name, inside(centre, room, card, (at + 0.5) / nodes.length)]));
+  const points = evenlySpaced(nodes.length, (turn) => inside(centre, room, card, turn));
+  const positions = new Map(nodes.map((name, at) => [name, points[at]!]));
   if (proxy !== undefined) positions.set(proxy, centre);
   return {
     width,
@@ -126,6 +134,20 @@ function laidOut(space: Size, { nodes, proxy, clients, hasRing }: Actors, size: 
     const alone = proxy === undefined ? 0.75 : 0.2;
     return { x: width - side / 2, y: height * (clients.length === 1 ? alone : (at + 0.5) / clients.length) };
   }
+}
+
+/** Returns points at equal distances along a closed track. Equal angles would crowd the ends of a flat ring. */
+function evenlySpaced(count: number, trackAt: (turn: number) => Point): Point[] {
+  const lengths = [0];
+  for (let i = 0; i < TRACK_POINTS; i++) {
+    const [a, b] = [trackAt(i / TRACK_POINTS), trackAt((i + 1) / TRACK_POINTS)];
+    lengths.push(lengths[i]! + Math.hypot((b.x - a.x) / SPACING_ASPECT, b.y - a.y));
+  }
+  return Array.from({ length: count }, (_, at) => {
+    const wanted = (lengths.at(-1)! * (at + 0.5)) / count;
+    const i = lengths.findLastIndex((length) => length <= wanted);
+    return trackAt((i + ((wanted - lengths[i]!) / (lengths[i + 1]! - lengths[i]!) || 0)) / TRACK_POINTS);
+  });
 }
 
 /** Returns the outermost position in a direction at which all corners of a node are inside an ellipse. */

@@ -12,7 +12,7 @@ import { shardColour } from './shards.js';
 
 /** Without `lab`, the node cannot be selected. */
 export function NodeButton({ lab, drawn }: { lab?: Lab | undefined; drawn: DrawnNode }): JSX.Element {
-  const { node, box, lines, shard, isInFocus } = drawn;
+  const { node, box, lines, shard, isInFocus, isInSync } = drawn;
   const look = {
     class: `node ${node.life} ${node.role ?? node.kind ?? ''} ${isInFocus ? 'focus' : ''}`,
     style: { ...styleOf(box), '--shard': `var(${shardColour(shard)})` },
@@ -23,6 +23,7 @@ export function NodeButton({ lab, drawn }: { lab?: Lab | undefined; drawn: Drawn
       {lines.map((line, at) => (
         <small key={at}>{line}</small>
       ))}
+      {isInSync && <i class="in-sync" />}
     </>
   );
   if (lab === undefined) return <div {...look}>{text}</div>;
@@ -40,12 +41,13 @@ export function NodeButton({ lab, drawn }: { lab?: Lab | undefined; drawn: Drawn
   );
 }
 
-function describe({ node, badges }: DrawnNode): string {
+function describe({ node, badges, isInSync }: DrawnNode): string {
   const isInCluster = node.kind === undefined;
   const parts = [
     node.monitors && node.life === 'runs' ? `sentinel for ${node.monitors}` : roleOf(node),
     isInCluster && node.role === 'primary' && `${slotCount(node)} slots`,
     ...factsOf(node, ALL_TOPICS),
+    isInSync && 'in sync',
     ...badges.map(({ text }) => text),
     isInCluster && node.life === 'runs' && node.role === 'replica' && node.state === 'fail' && 'cluster down',
   ];

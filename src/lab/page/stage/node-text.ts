@@ -45,6 +45,6 @@ export function nodeBox(layout: Layout, name: string, lines: readonly string[], 
   const fontSize = fontSizeOf(layout);
   const widths = [measure(name, unit * (isSmall ? 1 : 1.3)), ...lines.slice(1).map((line) => measure(line, fontSize))];
   const width = Math.max(2 * card.x, ...widths.map((one) => one + unit * (isSmall ? 0.7 : 1.1)));
-  const height = Math.max(2 * card.y, unit * (isSmall ? 1.8 : 2.35) + lines.length * fontSize * 1.15);
+  const height = Math.max(2 * card.y, unit * (isSmall ? 1.6 : 2.35) + lines.length * fontSize * 1.15);
   return boxAt(layout.nodes.get(name)!, width, height);
 }

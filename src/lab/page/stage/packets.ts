@@ -7,7 +7,7 @@ import { migrationTargets } from './labels.js';
 import { between, fontSizeOf, type Point } from './layout.js';
 import { STYLE_OF } from './packet-styles.js';
 import { along, pathBetween } from './routes.js';
-import { firstWall, isCut } from './walls.js';
+import { firstWall, isCut, touchesWall } from './walls.js';
 
 export interface Packet {
   readonly flight: Flight;
@@ -39,7 +39,7 @@ export function packetsOf(
   atMs: number | null,
   measure: MeasureText,
 ): Packet[] {
-  const { layout, arcs } = diagram;
+  const { layout, arcs, walls } = diagram;
   const size = 0.9 * layout.unit;
   const covering = [...new Set(diagram.boxes.values()), ...diagram.labels.map(({ box }) => box)];
   const packets = flights.flatMap((flight) => {
@@ -52,6 +52,7 @@ export function packetsOf(
   const isFree = (box: Box): boolean =>
     isInside(layout, box) &&
     !(arcs.length > 0 && touchesRing(layout, box)) &&
+    !touchesWall(layout, walls, box) &&
     !taken.some((other) => overlap(box, other));
   const named = new Set<string>();
   return packets

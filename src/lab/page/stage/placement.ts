@@ -1,6 +1,7 @@
 /**
- * Places the labels of the diagram. A label never covers a node, a client, the slot ring or another label. It takes the
- * free position that is nearest to its anchor, and avoids the arrows if it can.
+ * Places the labels of the diagram. A label never covers a node, a client, the slot ring or another label, and only
+ * the name of a cut covers a wall. A label takes the free position that is nearest to its anchor, and avoids the arrows
+ * if it can. A node's badge touches the node or another of its badges whenever there is room.
  *
  *      ┌ ─ ─ ─ ┐
  *   ┌ ─ ┌──────┐ ─ ┐     the candidates slide along each side of the anchor,
@@ -11,18 +12,25 @@
 import type { Badge } from './badges.js';
 import { type Box, boxAt, isInside, nearestIn, overlap, touchesRing } from './boxes.js';
 import { between, grown, type Layout, type Point } from './layout.js';
+import { touchesWall, type Wall } from './walls.js';
 
-export interface Wanted {
+export interface SizedBadge {
   readonly badge: Badge;
   readonly width: number;
   readonly height: number;
+}
+
+export interface Wanted extends SizedBadge {
   readonly anchor: Box;
+  /** The short form, which is used if the full one has no room next to the anchor. */
+  readonly brief?: SizedBadge;
   /** Positions on the line that the label names. They are tried first. */
   readonly spots?: readonly Point[];
   /** True for a key, which keeps enough distance from its slot for an arrow. */
   readonly isPin?: boolean;
   /** True if the label is left out when none of its `spots` is free. */
   readonly isOptional?: boolean;
+  readonly mayCoverWall?: boolean;
 }
 
 export interface Label extends Wanted {
@@ -34,36 +42,44 @@ export interface Label extends Wanted {
 export interface Obstacles {
   readonly boxes: readonly Box[];
   readonly hasRing: boolean;
+  readonly walls: readonly Wall[];
   /** Points along the arrows. */
   readonly arrows: readonly Point[];
 }
 
 /** The distances from the anchor, in multiples of `Layout.unit`. Costs have the same unit. */
-const GAPS = [0, 0.5, 1, 1.6, 2.2, 3, 4, 5, 6.5, 8, 10, 12];
+const GAPS = [0, 0.5, 1, 1.6, 2.2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 14, 16];
 const PIN_GAP = 2.2;
-const SHIFTS = [0, 0.15, -0.15, 0.3, -0.3, 0.5, -0.5, 0.75, -0.75, 1, -1];
+const SHIFTS = [0, ...[0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.75, 1].flatMap((shift) => [shift, -shift])];
 const COVERED_ARROW_COST = 0.9;
+const SHORT_ARROW_COST = 8;
 const HIDDEN_LINE_COST = 6;
 /** A badge that also touches another node could be read as that node's. */
 const AMBIGUITY_COST = 1.5;
+const STACKED_COST = 0.5;
+/** The distance from a label to a node or client other than its anchor, in pixels. It clears a highlight's outline. */
+const CLEARANCE = 5;
 
 export function placeLabels(layout: Layout, obstacles: Obstacles, wanted: readonly Wanted[]): Label[] {
   const labels: Label[] = [];
-  const taken = [...obstacles.boxes];
   for (const one of wanted) {
-    const label = place(layout, { ...obstacles, boxes: taken }, one);
-    if (label === null) continue;
-    labels.push(label);
-    taken.push(label.box);
+    const full = place(layout, obstacles, labels, one);
+    const label = full?.isDetached && one.brief ? place(layout, obstacles, labels, { ...one, ...one.brief }) : full;
+    if (label !== null) labels.push(label);
   }
   return labels;
 }
 
-function place(layout: Layout, { boxes, hasRing, arrows }: Obstacles, wanted: Wanted): Label | null {
-  const { anchor, width, height, spots = [], isPin } = wanted;
-  const others = boxes.filter((box) => box !== anchor);
+function place(layout: Layout, obstacles: Obstacles, placed: readonly Label[], wanted: Wanted): Label | null {
+  const { boxes, hasRing, walls, arrows } = obstacles;
+  const { anchor, width, height, spots = [], isPin, mayCoverWall } = wanted;
+  const others = [...boxes.filter((box) => box !== anchor), ...placed.map(({ box }) => box)];
   const isFree = (box: Box): boolean =>
-    isInside(layout, box) && !(hasRing && touchesRing(layout, box)) && !others.some((other) => overlap(box, other, 1));
+    isInside(layout, box) &&
+    !(hasRing && touchesRing(layout, box)) &&
+    (mayCoverWall || !touchesWall(layout, walls, box)) &&
+    !boxes.some((other) => overlap(box, other, other === anchor ? 0 : CLEARANCE)) &&
+    !placed.some((other) => overlap(box, other.box, 1));
   const spot = spots.map((point) => boxAt(point, width, height)).find(isFree);
   if (spot) return { ...wanted, box: spot, isDetached: false };
   if (wanted.isOptional) return null;
@@ -77,12 +93,17 @@ function place(layout: Layout, { boxes, hasRing, arrows }: Obstacles, wanted: Wa
     gap: 0,
     cost: Number.POSITIVE_INFINITY,
   };
+  const stacked = placed
+    .filter((label) => label.anchor === anchor && !label.isDetached)
+    .flatMap(({ box }) => candidatesAt({ ...wanted, anchor: box }, 1))
+    .map(({ box, cost }) => ({ box, cost: cost + STACKED_COST }));
+  const isOnNode = boxes.includes(anchor);
   for (const gap of GAPS) {
-    if (gap >= best.cost) break;
-    if (isPin && gap < PIN_GAP) continue;
-    for (const { box, cost: bias } of candidatesAt(wanted, gap * layout.unit)) {
-      if (gap + bias >= best.cost || !isFree(box)) continue;
-      const cost = gap + bias + penaltyOf(box, gap);
+    if (gap >= best.cost || (isOnNode && best.gap === 0 && Number.isFinite(best.cost))) break;
+    const gapCost = isPin && gap < PIN_GAP ? SHORT_ARROW_COST - gap : gap;
+    for (const { box, cost: bias } of [...candidatesAt(wanted, gap * layout.unit), ...(gap === 0 ? stacked : [])]) {
+      if (gapCost + bias >= best.cost || !isFree(box)) continue;
+      const cost = gapCost + bias + penaltyOf(box, gap);
       if (cost < best.cost) best = { box, gap, cost };
     }
   }

@@ -29,7 +29,7 @@ export function Stage({ lab }: { lab: Lab }): JSX.Element {
   const canvas = useCanvas(lab, diagram, stroke);
   useResolution(canvas, size);
   return (
-    <div class="stage" ref={box}>
+    <div class="stage" ref={box} data-at-ms={diagram.picture.atMs}>
       <canvas
         ref={canvas}
         onPointerDown={(event) => {

@@ -9,17 +9,26 @@ import { outcomeSubject, diagramOf } from './diagram.js';
 import { draw } from './draw.js';
 import { Overlay } from './overlay.js';
 import { measureText, Pen } from './pen.js';
+import { RecordCard } from './record-card.js';
+import { recordOf } from './shard-records.js';
+import { shardsOf } from './shards.js';
 import { Stage } from './stage.js';
 
 export function Stages({ lab }: { lab: Lab }): JSX.Element {
   const { counterpart: run, progress } = lab;
   const comparison = run?.outcomes[progress.scene] && lab.lesson?.comparison;
+  const nodes = lab.snapshot?.nodes ?? [];
+  // The selected node's shard, or else the first one. The caption stays, so that the diagram does not move.
+  const record = [lab.selectedNode?.name, ...lab.order].map((name) => recordOf(name, nodes)).find(Boolean);
   return (
     <div class={comparison ? 'stages compared' : 'stages'}>
       <figure>
-        {comparison && (
+        {(comparison || record) && (
           <figcaption>
-            <b>{comparison.title}</b>
+            {comparison && <b>{comparison.title}</b>}
+            {record && (
+              <RecordCard record={record} shard={shardsOf(lab.initialNodes ?? [], nodes).get(record.primary)} />
+            )}
           </figcaption>
         )}
         <Stage lab={lab} />

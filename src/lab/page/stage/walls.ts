@@ -7,6 +7,7 @@
  *     ▢   ▢
  */
 import type { LinkFault } from '../../../sim/playback/types.js';
+import { type Box, boxAt, overlap } from './boxes.js';
 import { between, distance, grown, type Layout, type Point } from './layout.js';
 
 export type Wall = readonly [from: Point, to: Point];
@@ -64,6 +65,24 @@ export function firstWall(walls: readonly Wall[], from: Point, to: Point): numbe
     return share >= 0 && share <= 1 && onWall >= 0 && onWall <= 1 ? [share] : [];
   });
   return shares.length === 0 ? null : Math.min(...shares);
+}
+
+export function wallWidthOf({ unit, isSmall }: Layout): number {
+  return unit * (isSmall ? 0.3 : 0.5);
+}
+
+/** A box is clear of a wall if it is outside the wall's bounding box, or entirely on one side of its line. */
+export function touchesWall(layout: Layout, walls: readonly Wall[], box: Box): boolean {
+  const margin = wallWidthOf(layout) / 2;
+  return walls.some(([a, b]) => {
+    const normal = { x: a.y - b.y, y: b.x - a.x };
+    const [width, height] = [Math.abs(normal.y), Math.abs(normal.x)];
+    const reach = (box.width / 2 + margin) * height + (box.height / 2 + margin) * width;
+    return (
+      overlap(box, boxAt(between(a, b, 0.5), width, height), margin) &&
+      Math.abs(dot(normal, { x: box.x - a.x, y: box.y - a.y })) < reach
+    );
+  });
 }
 
 function dot(a: Point, b: Point): number {

@@ -93,7 +93,17 @@ function runningSnapshot(
     knows: others.map(({ id }) => nameOf(id)),
     suspects: others.filter((node) => node.health === 'suspected').map(({ id }) => nameOf(id)),
     failed: others.filter((node) => node.health === 'failed').map(({ id }) => nameOf(id)),
-    ...(view.durable && { inSync: view.durable.own?.committed?.inSync.map(({ node }) => nameOf(node)) }),
+    ...(view.durable && {
+      inSync: view.durable.own?.committed?.inSync.map(({ node }) => nameOf(node)),
+      shard: view.durable.shardId,
+      records: view.durable.committedRecords.map(({ shard, term, version, primary, inSync }) => ({
+        shard,
+        term,
+        version,
+        primary: nameOf(primary),
+        inSync: inSync.map(({ node }) => nameOf(node)),
+      })),
+    }),
     election: electionOf(view),
     timers,
     openSlots: openSlotsOf(view, nameOf),
