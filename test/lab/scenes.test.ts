@@ -9,6 +9,8 @@ import { LESSONS } from '../../src/sim/lessons/table.js';
 import { faultsOf } from './layout-faults.js';
 import { DESKTOP, LAPTOP, PHONE, stageSizesOf, stepsOf } from './lesson-steps.js';
 
+/** A narrower font moves the labels, and can leave a later one without room. */
+const FONT_WIDTHS = [1, 0.95, 0.8];
 /** A headline may be true only from its outcome on, unless the outcome follows within this time. */
 const MAX_LEAD_MS = 1000;
 
@@ -24,8 +26,8 @@ function measure(text: string, fontSize: number): number {
 
 const named = (name: string): Lesson => LESSONS.find((lesson) => lesson.name === name)!;
 
-function diagramAt(lesson: Lesson, scene: number, size = DESKTOP.alone): Diagram {
-  return diagramOf(outcomeSubject(lesson, stepsOf(lesson), scene), size, measure);
+function diagramAt(lesson: Lesson, scene: number): Diagram {
+  return diagramOf(outcomeSubject(lesson, stepsOf(lesson), scene), DESKTOP.alone, measure);
 }
 
 const CASES = LESSONS.flatMap((played) => [
@@ -44,9 +46,13 @@ describe.each(CASES)('$title', ({ lesson, played }) => {
   test.each(screens)('no step has an overlap or a floating badge at $width × $height', (screen) => {
     const faults = steps.flatMap((_, step) =>
       stageSizesOf(screen, played, step).flatMap((size) =>
-        faultsOf(diagramAt(lesson, step, size), measure).map(
-          (fault) => `step ${step + 1}, height ${size[1]}: ${fault}`,
-        ),
+        FONT_WIDTHS.flatMap((scale) => {
+          const scaled = (text: string, fontSize: number): number => scale * measure(text, fontSize);
+          const diagram = diagramOf(outcomeSubject(lesson, stepsOf(lesson), step), size, scaled);
+          return faultsOf(diagram, scaled).map(
+            (fault) => `step ${step + 1}, height ${size[1]}, font ${scale}: ${fault}`,
+          );
+        }),
       ),
     );
     expect(faults).toEqual([]);

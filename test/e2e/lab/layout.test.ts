@@ -5,7 +5,7 @@ import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { linkOf } from '../../../src/sim/playback/link.js';
 import { LAPTOP, PHONE, stageSizesOf, stepsOf } from '../../lab/lesson-steps.js';
 import { button, inBrowser, press } from './gestures.js';
-import { CLIPPED, OVERLAPS, STAGE_SIZE } from './measurements.js';
+import { CLIPPED, FLOATING, OVERLAPS, STAGE_SIZE } from './measurements.js';
 
 inBrowser('the layout', (lab) => {
   afterEach(() => lab().closePages());
@@ -28,6 +28,7 @@ inBrowser('the layout', (lab) => {
           await page.screenshot({ path: `${process.env.SEXTET_SCREENSHOTS}/${lesson.name}-${width}-${step + 1}.png` });
         expect.soft(await page.evaluate(OVERLAPS), text).toEqual([]);
         expect.soft(await page.evaluate(CLIPPED), text).toEqual([]);
+        expect.soft(await page.evaluate(FLOATING), text).toEqual([]);
         // The computed check must not assume more room than the page gives.
         const [smallest] = stageSizesOf(screen, lesson, step);
         for (const axis of [0, 1]) expect.soft(size[axis], text).toBeGreaterThanOrEqual(smallest[axis] - 2);

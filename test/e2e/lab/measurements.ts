@@ -15,6 +15,15 @@ export const CLIPPED = `[...document.querySelectorAll('.overlay > *')]
   .filter((box) => box.scrollHeight > box.clientHeight + 1 || box.scrollWidth > box.clientWidth + 1)
   .map((box) => box.textContent)`;
 
+/** Returns the texts of the badges that touch neither their node nor an earlier badge of that node. */
+export const FLOATING = `[...document.querySelectorAll('.badge[data-node]')].filter((badge) => {
+  const parts = [...badge.parentElement.children].filter((part) => part.dataset.node === badge.dataset.node);
+  return !parts.slice(0, parts.indexOf(badge)).some((part) => {
+    const [a, b] = [badge, part].map((element) => element.getBoundingClientRect());
+    return a.left < b.right + 2 && b.left < a.right + 2 && a.top < b.bottom + 2 && b.top < a.bottom + 2;
+  });
+}).map((badge) => badge.textContent)`;
+
 /** Returns the width and height of the diagram, or false until every diagram has been laid out for its size. */
 export const STAGE_SIZE = `(() => {
   const all = [...document.querySelectorAll('.stage canvas')].filter((canvas) => canvas.clientWidth > 0);

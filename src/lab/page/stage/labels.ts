@@ -20,7 +20,7 @@ export function annotations(drawing: Drawing, measure: MeasureText): Wanted[] {
     const icons = (badge.left === undefined ? 0 : 1.5) + 1.2 * (badge.votes?.needed ?? 0);
     // Digits are measured as zeros, so that a countdown keeps its width and its position.
     const width = measure(badge.text.replace(/\d/g, '0'), fontSize) + (1.1 + icons) * fontSize;
-    return { badge, width, height: 1.6 * fontSize };
+    return { badge, width, height: (layout.isSmall ? 1.4 : 1.6) * fontSize };
   };
   const onLine = (badge: Badge, spots: readonly Point[], isOptional = false): Wanted => ({
     ...sized(badge),

@@ -15,6 +15,7 @@ export function NodeButton({ lab, drawn }: { lab?: Lab | undefined; drawn: Drawn
   const { node, box, lines, shard, isInFocus, isInSync } = drawn;
   const look = {
     class: `node ${node.life} ${node.role ?? node.kind ?? ''} ${isInFocus ? 'focus' : ''}`,
+    'data-node': node.name,
     style: { ...styleOf(box), '--shard': `var(${shardColour(shard)})` },
   };
   const text = (

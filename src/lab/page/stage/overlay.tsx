@@ -19,16 +19,20 @@ export function Overlay({ lab, diagram }: { lab?: Lab; diagram: Diagram }): JSX.
         <ClientCard key={client.name} client={client} box={boxes.get(client.name)!} />
       ))}
       {labels.map((label, at) => (
-        <LabelView key={at} label={label} />
+        <LabelView key={at} label={label} node={nodes.find(({ box }) => box === label.anchor)?.node.name} />
       ))}
     </div>
   );
 }
 
-function LabelView({ label: { badge, box } }: { label: Label }): JSX.Element {
+function LabelView({ label: { badge, box }, node }: { label: Label; node: string | undefined }): JSX.Element {
   const { text, tone, left, votes, shard } = badge;
   return (
-    <span class={`badge tone-${tone}`} style={{ ...styleOf(box), '--shard': `var(${shardColour(shard)})` }}>
+    <span
+      class={`badge tone-${tone}`}
+      data-node={node}
+      style={{ ...styleOf(box), '--shard': `var(${shardColour(shard)})` }}
+    >
       {left !== undefined && <i class="countdown" style={{ '--left': left }} />}
       {votes &&
         Array.from({ length: votes.needed }, (_, at) => <i key={at} class={at < votes.votes ? 'granted' : ''} />)}

@@ -56,21 +56,31 @@ const SHORT_ARROW_COST = 8;
 const HIDDEN_LINE_COST = 6;
 /** A badge that also touches another node could be read as that node's. */
 const AMBIGUITY_COST = 1.5;
+const DISPLACEMENT_COST = 10;
 const STACKED_COST = 0.5;
 /** The distance from a label to a node or client other than its anchor, in pixels. It clears a highlight's outline. */
 const CLEARANCE = 5;
 
 export function placeLabels(layout: Layout, obstacles: Obstacles, wanted: readonly Wanted[]): Label[] {
   const labels: Label[] = [];
-  for (const one of wanted) {
-    const full = place(layout, obstacles, labels, one);
-    const label = full?.isDetached && one.brief ? place(layout, obstacles, labels, { ...one, ...one.brief }) : full;
+  for (const [at, one] of wanted.entries()) {
+    const next = wanted[at + 1]?.anchor === one.anchor ? wanted[at + 1] : undefined;
+    const full = place(layout, obstacles, labels, one, next);
+    const label =
+      full?.isDetached && one.brief ? place(layout, obstacles, labels, { ...one, ...one.brief }, next) : full;
     if (label !== null) labels.push(label);
   }
   return labels;
 }
 
-function place(layout: Layout, obstacles: Obstacles, placed: readonly Label[], wanted: Wanted): Label | null {
+/** `next` is the following badge of the same node, for which this one leaves room. */
+function place(
+  layout: Layout,
+  obstacles: Obstacles,
+  placed: readonly Label[],
+  wanted: Wanted,
+  next?: Wanted,
+): Label | null {
   const { boxes, hasRing, walls, arrows } = obstacles;
   const { anchor, width, height, spots = [], isPin, mayCoverWall } = wanted;
   const others = [...boxes.filter((box) => box !== anchor), ...placed.map(({ box }) => box)];
@@ -84,7 +94,12 @@ function place(layout: Layout, obstacles: Obstacles, placed: readonly Label[], w
   if (spot) return { ...wanted, box: spot, isDetached: false };
   if (wanted.isOptional) return null;
 
+  const displacesNext = (box: Box): boolean =>
+    next !== undefined &&
+    place(layout, obstacles, [...placed, { ...wanted, box, isDetached: false }], { ...next, ...next.brief })!
+      .isDetached;
   const penaltyOf = (box: Box, gap: number): number =>
+    (gap === 0 && displacesNext(box) ? DISPLACEMENT_COST : 0) +
     COVERED_ARROW_COST * Math.min(3, arrows.filter((point) => overlap(box, boxAt(point), 2)).length) +
     (others.some((other) => other.height > height && overlap(box, other, layout.unit / 2)) ? AMBIGUITY_COST : 0) +
     (gap > 0 && isLineHidden(layout, leaderOf(layout, wanted, box), others) ? HIDDEN_LINE_COST : 0);
