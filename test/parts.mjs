@@ -260,8 +260,12 @@ export const PARTS = [
     long: ['--only tarball,git'],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
-    // Of each file, the titles with one word, or all others.
-    ci: [35, 'test/e2e/lab/{page -t link|page -t ^(?!.*link)|exercise -t keyboard|exercise -t ^(?!.*keyboard)}'],
+    // Of one file, the titles with one word or all others; and one lesson on one screen.
+    ci: [
+      43,
+      'test/e2e/lab/{page -t link|page -t ^(?!.*link)|exercise -t keyboard|exercise -t ^(?!.*keyboard)}',
+      'test/e2e/lab/layout -t lesson.{1..16}.at.{1366|390}',
+    ],
     long: ['test/e2e/lab/ test/e2e/cli/lab'],
   }),
 
