@@ -17,6 +17,7 @@ export { DevClient } from '../embed/dev/client.js';
 export { findDevDirectory } from '../embed/dev/location.js';
 export { serveDirectory } from '../embed/dev/server.js';
 export { subprocessStarters } from '../embed/subprocess/start.js';
+export { serveGrading } from './exercise/worker.js';
 export { serveSeeds } from './seeds/worker.js';
 
 declare const SEXTET_VERSION: string; // defined by scripts/build.mjs

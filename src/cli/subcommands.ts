@@ -12,6 +12,7 @@ import { copyCommand } from './copy/copy.js';
 import { doctorCommand } from './doctor.js';
 import { downCommand } from './down.js';
 import { execCommand } from './exec.js';
+import { exerciseCommand } from './exercise/exercise.js';
 import { labCommand } from './lab/lab.js';
 import { proxyCommand } from './proxy/proxy.js';
 import { checkRdbCommand } from './rdb/check-rdb.js';
@@ -41,6 +42,7 @@ export const SUBCOMMANDS: readonly Subcommand[] = [
   restoreCommand,
   simCommand,
   labCommand,
+  exerciseCommand,
   checkRdbCommand,
   checkAofCommand,
   rdbCommand,

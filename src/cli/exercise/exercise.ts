@@ -1,0 +1,104 @@
+/** `sextet exercise`: the lab's exercises as files, for a course. */
+import { EXERCISES, findExercise } from '../../sim/exercises/catalogue.js';
+import { EXERCISE_NAMES, type Exercise, type Verdict } from '../../sim/exercises/types.js';
+import { UserError } from '../../tools/user-error.js';
+import { shellQuote } from '../cluster/shell-command.js';
+import { NO_COLOR_OPTION } from '../common-options.js';
+import { flagOption, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
+import type { Terminal } from '../terminal.js';
+import { readAnswer, wrap, writeStartingFile } from './files.js';
+import { type Aborted, gradeInWorker } from './worker.js';
+
+const OPTIONS = {
+  json: flagOption('--json', 'print the result as JSON'),
+  noColor: NO_COLOR_OPTION,
+};
+
+const FORMS = 'list | start <name> [file] | grade <name> <file>';
+const ARGUMENT_COUNTS = new Map([
+  ['list', [0]],
+  ['start', [1, 2]],
+  ['grade', [2]],
+]);
+const STATUS_STYLES = { passed: 'green', failed: 'red', running: 'dim', 'not-run': 'dim' } as const;
+
+export const exerciseCommand: Subcommand<typeof OPTIONS> = {
+  name: 'exercise',
+  args: FORMS,
+  summary: 'write a rule of the cluster protocol and have it graded',
+  description:
+    'List the exercises, write the starting file of one, or grade an answer in a simulated cluster. The exit code of ' +
+    '"grade" is 0 for a pass and 1 otherwise. Grading runs the code in the file with your permissions.',
+  options: OPTIONS,
+  examples: ['exercise list', 'exercise start vote', 'exercise grade vote vote.js --json'],
+  checkArgs([action = 'list', ...args]) {
+    if (!ARGUMENT_COUNTS.get(action)?.includes(args.length)) throw new UsageError(`expected ${FORMS}`);
+    if (args[0] !== undefined && findExercise(args[0]) === undefined)
+      throw new UsageError(`unknown exercise "${args[0]}"; the exercises are ${EXERCISE_NAMES.join(', ')}`);
+  },
+  run: runExercise,
+};
+
+async function runExercise(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
+  const [action = 'list', name = '', file = `${name}.js`] = options.args;
+  const print = (value: object, text: string): void =>
+    terminal.print(options.json ? JSON.stringify(value, null, 2) : text);
+  if (action === 'list') {
+    const rows = EXERCISES.map((each) => [each.name, each.title, each.lesson]);
+    print(EXERCISES, terminal.table(['name', 'task', 'after the lesson'], rows));
+    return 0;
+  }
+  const exercise = findExercise(name)!;
+  if (action === 'start') {
+    writeStartingFile(exercise, file);
+    const next = `${terminal.program} exercise grade ${name} ${shellQuote(file)}`;
+    print({ exercise: name, file }, `Wrote ${file}, which describes the task. Edit it, then run:\n  ${next}`);
+    return 0;
+  }
+  const verdict = await gradeFile(exercise, file, terminal, root);
+  print({ exercise: name, file, ...verdict }, describeVerdict(verdict, terminal));
+  return verdict.outcome === 'passed' ? 0 : 1;
+}
+
+/** An unreadable file is a verdict too, so that a teacher's script gets JSON for every student. */
+async function gradeFile(
+  { name }: Exercise,
+  file: string,
+  terminal: Terminal,
+  root: string,
+): Promise<Verdict | Aborted> {
+  try {
+    const source = readAnswer(file);
+    return await terminal.withProgress((progress) =>
+      gradeInWorker(
+        { name, source, root },
+        {
+          onOutput: (text) => progress.note(text),
+          onProgress({ situations }) {
+            const at = situations.findIndex(({ status }) => status === 'running');
+            if (at >= 0) progress.step(`Situation ${at + 1} of ${situations.length}: ${situations[at]!.title}`);
+          },
+        },
+      ),
+    );
+  } catch (error) {
+    if (!(error instanceof UserError)) throw error;
+    return { outcome: 'error', kind: 'file', message: error.message, situations: [] };
+  }
+}
+
+function describeVerdict(verdict: Verdict | Aborted, terminal: Terminal): string {
+  const results = verdict.situations.map(
+    ({ title, status }) => `  ${terminal.paint(STATUS_STYLES[status], status.replace('-', ' ').padEnd(7))}  ${title}`,
+  );
+  const paragraphs = results.length > 0 ? [results.join('\n')] : [];
+  if (verdict.outcome === 'error') paragraphs.push(verdict.message);
+  else if (verdict.outcome === 'failed')
+    paragraphs.push(verdict.harm, `Watch the run:\n  ${terminal.program} lab ${shellQuote(verdict.link)}`);
+  else {
+    const { heading, url, summary } = verdict.solution.specification;
+    paragraphs.push("Passed. This is sextet's rule:", verdict.solution.source.trimEnd());
+    paragraphs.push(`${wrap(summary)}\nSee "${heading}" in the cluster specification:\n  ${url}`);
+  }
+  return paragraphs.join('\n\n');
+}

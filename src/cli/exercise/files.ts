@@ -1,0 +1,43 @@
+/** Writes the starting file of an exercise, and reads a student's answer. */
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { asFileError } from '../../server/file-error.js';
+import { GROUND_RULES } from '../../sim/exercises/catalogue.js';
+import type { Exercise } from '../../sim/exercises/types.js';
+import { isCode } from '../../tools/cluster-directory.js';
+import { configText } from '../../tools/redis-conf.js';
+import { UserError, withFile } from '../../tools/user-error.js';
+
+const MAX_ANSWER_BYTES = 100_000;
+
+export function writeStartingFile(exercise: Exercise, path: string): void {
+  const { title, task, inputs, returns, starter } = exercise;
+  const paragraphs = [
+    title,
+    ...task,
+    ['Inputs:', ...inputs.map(({ name, type, meaning }) => `- ${name} (${type}): ${meaning}`)].join('\n'),
+    `Returns: ${returns}`,
+    GROUND_RULES,
+  ];
+  const comment = wrap(paragraphs.join('\n\n')).replace(/^/gm, '// ').replace(/ +$/gm, '');
+  try {
+    writeFileSync(path, `${comment}\n\n${starter.trimEnd()}\n`, { flag: 'wx' });
+  } catch (error) {
+    if (isCode(error, 'EEXIST')) throw new UserError(`${path} already exists. Add another file name to the command.`);
+    throw new UserError(`Cannot write ${path}: ${asFileError(error).message}`);
+  }
+}
+
+/** Breaks lines between words, before column 100. */
+export function wrap(text: string): string {
+  return text.replace(/(?=.{97})(.{1,96}) /g, '$1\n');
+}
+
+export function readAnswer(path: string): string {
+  const stats = withFile(path, () => statSync(path));
+  if (!stats.isFile()) throw new UserError(`${path} is not a regular file.`);
+  if (stats.size > MAX_ANSWER_BYTES) throw new UserError(`${path} is larger than ${MAX_ANSWER_BYTES} bytes.`);
+  const text = configText(withFile(path, () => readFileSync(path)));
+  if (text.startsWith('{\\rtf') || text.includes('\0'))
+    throw new UserError(`${path} is not plain text. Save it from a code editor.`);
+  return text;
+}

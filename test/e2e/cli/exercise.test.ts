@@ -1,0 +1,57 @@
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, expect, test } from 'vitest';
+import { gradeInWorker } from '../../../src/cli/exercise/worker.js';
+import { SOLUTIONS } from '../../../src/sim/exercises/solutions.js';
+import { CLI_PATH, ENVIRONMENT, ROOT } from './cli-runner.js';
+
+const cwd = mkdtempSync(join(tmpdir(), 'sextet-exercise-'));
+afterAll(() => rmSync(cwd, { recursive: true }));
+
+const sextet = (...args) =>
+  spawnSync(process.execPath, [CLI_PATH, ...args], { cwd, env: ENVIRONMENT, encoding: 'utf8' });
+
+function grade(contents) {
+  writeFileSync(join(cwd, 'answer.js'), contents);
+  const { status, stdout, stderr } = sextet('exercise', 'grade', 'slot', 'answer.js', '--json');
+  return { status, stderr, ...JSON.parse(stdout) };
+}
+
+test('list names the exercises, and an unknown name is a usage error', () => {
+  expect(sextet('exercise', 'list').stdout.trim().split('\n')).toHaveLength(9);
+  expect(sextet('exercise', 'start', 'voting')).toMatchObject({ status: 2, stderr: expect.stringContaining('vote,') });
+});
+
+test('the starting file fails with a link that replays, and is never overwritten', () => {
+  expect(sextet('exercise', 'start', 'slot').status).toBe(0);
+  const verdict = grade(readFileSync(join(cwd, 'slot.js')));
+  expect(verdict).toMatchObject({ status: 1, outcome: 'failed' });
+  expect(sextet('sim', verdict.link).stdout).toContain(`checksum ${verdict.checksum}`);
+  writeFileSync(join(cwd, 'slot.js'), 'my work');
+  expect(sextet('exercise', 'start', 'slot').status).toBe(1);
+  expect(readFileSync(join(cwd, 'slot.js'), 'utf8')).toBe('my work');
+});
+
+test('a right answer passes as PowerShell saves it, and its output stays out of the JSON', () => {
+  const source = `\ufeffconsole.log('Émile\\x1b[2J'); Promise.reject(1);\n${SOLUTIONS.slot.source}`;
+  const verdict = grade(Buffer.from(source.replaceAll('\n', '\r\n'), 'utf16le'));
+  expect(verdict).toMatchObject({ status: 0, outcome: 'passed', stderr: expect.stringContaining('Émile\\x1b[2J') });
+});
+
+test.each([
+  ['exits with 0', 'process.exit(0)', 'crash'],
+  ['is rich text', '{\\rtf1 function}', 'file'],
+  ['is too large', ' '.repeat(100_001), 'file'],
+])('an answer that %s does not pass', (_, source, kind) => {
+  expect(grade(source)).toMatchObject({ status: 1, outcome: 'error', kind });
+});
+
+test('an endless loop is ended, even if it prints', async () => {
+  const output = [];
+  const task = { name: 'slot', source: "for (;;) console.log('x'.repeat(15_000));", root: ROOT };
+  const listener = { onProgress() {}, onOutput: (text) => output.push(text) };
+  expect(await gradeInWorker(task, listener, { cpuMs: 500, wallMs: 60_000 })).toMatchObject({ kind: 'timeout' });
+  expect(output).toEqual([expect.any(String), expect.stringContaining('further output is omitted')]);
+});
