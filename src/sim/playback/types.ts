@@ -202,6 +202,8 @@ export interface ClientSnapshot {
   readonly answer: string | null;
   /** The latest redirection that the last request received. */
   readonly redirection?: Redirection | null;
+  /** True if the request ended with that redirection. */
+  readonly hasGivenUp?: boolean;
   readonly acknowledged: number;
   readonly refused: number;
   /** The number of acknowledged writes that were lost. */

@@ -4,7 +4,7 @@ import type { ClientSnapshot, Mark, NodeSnapshot } from '../../../sim/playback/t
 import { exchangesIn, marksAfter } from '../marks.js';
 
 export interface Client extends ClientSnapshot {
-  /** False for a node's console, which shows a redirection without following it. */
+  /** False for a node's console, which only shows a redirection, and for a client that has given up. */
   readonly followsRedirections: boolean;
   /** True if the request was answered before the current scene of a lesson began. */
   readonly isStale: boolean;
@@ -38,7 +38,7 @@ export function clientsOf(snapshots: readonly ClientSnapshot[], marks: readonly 
   const isOld = (exchanges.at(-1)?.atMs ?? sinceMs) < sinceMs;
   const clients = snapshots.map((client) => ({
     ...client,
-    followsRedirections: true,
+    followsRedirections: !client.hasGivenUp,
     isStale: isOld && client.name === VISITOR,
   }));
   const at = exchanges.findLastIndex(({ kind }) => kind === 'typed');

@@ -52,7 +52,13 @@ export class CliClient {
         this.events.onReply(answer ?? `no reply from ${this.events.nameAt(from)}`);
         this.publish(visit, from, answer ?? 'no reply');
       },
-      () => this.next(),
+      (answer, from) => {
+        if (redirectionIn(answer, from)) {
+          this.snapshot = { ...this.snapshot!, hasGivenUp: true };
+          this.events.onChange();
+        }
+        this.next();
+      },
     );
   }
 
