@@ -239,6 +239,11 @@ export class Replication implements ChangeSink {
   /** Promotes this replica to primary. Returns false if it is already a primary. */
   promote(): boolean {
     if (this.primary === null) return false;
+    this.becomePrimary();
+    return true;
+  }
+
+  private becomePrimary(): void {
     const { primaryLink } = this;
     this.primary = null;
     primaryLink.step({ kind: 'Leave' });
@@ -255,12 +260,14 @@ export class Replication implements ChangeSink {
     this.onRoleChange();
     this.node.server.oomScore.apply();
     this.node.storage.aof.restart(); // a failed sync may have stopped the AOF
-    return true;
   }
 
-  /** Applies a role change decided by the cluster. */
+  /**
+   * Applies a role change decided by the cluster. A replica that has restarted follows no primary until it knows the
+   * address, so `this.primary` may already be null at a promotion.
+   */
   roleChanged(primary: { readonly ip: string; readonly port: number } | null): void {
-    if (primary === null) this.promote();
+    if (primary === null) this.becomePrimary();
     else this.follow(primary.ip, primary.port, false);
   }
 

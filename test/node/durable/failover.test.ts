@@ -139,3 +139,23 @@ test('a shard with a majority of all nodes serves while the other of two primari
   expect(info(machines[3], 'durability_state')).toBe('no-leader');
   expect(call(primary, 'SET', 'b', '1')).toBe('+OK\r\n');
 });
+
+test('a replica that is promoted before it has followed its primary expires keys and starts a new history', () => {
+  const { sim, primary, replica, call, until } = durableCluster(['save 3600 1']);
+  call(primary, 'SET', 'b', '1', 'PX', '20000');
+  const oldHistory = info(primary, 'master_replid');
+  // The replica loses its primary's address when a node with another ID answers there.
+  primary.kill('test');
+  for (const path of primary.disk.paths()) primary.disk.remove(path);
+  primary.boot();
+  until(() => text(replica, 'CLUSTER', 'NODES').includes('noaddr'));
+  replica.command('SHUTDOWN');
+  until(() => replica.node === null);
+  replica.boot();
+  expect(replica.node.isReplica).toBe(true);
+  until(() => !replica.node.isReplica);
+  expect(call(replica, 'GET', 'b')).toBe(ONE);
+  sim.pass(20_000);
+  expect(call(replica, 'DBSIZE')).toBe(':0\r\n');
+  expect(info(replica, 'master_replid2')).toBe(oldHistory);
+});
