@@ -209,6 +209,15 @@ test.each([
   expect(viewOf(sim, 7003)).toContain(`${idOf(7004).slice(0, 4)} primary - 7 ok 0-5460`);
 });
 
+test('a primary learns from other nodes of a TAKEOVER by the replica with the highest config epoch', () => {
+  const sim = sixNodes(9);
+  expect(sim.admin(7006, { name: 'BUMPEPOCH' })).toEqual({ ok: true, text: 'STILL 6' });
+  sim.partition([7006], [7003]);
+  accept(sim.admin(7006, { name: 'FAILOVER', how: 'takeover' }));
+  sim.run(NODE_TIMEOUT);
+  expect([sim.cluster(7003).role, sim.cluster(7006).role]).toEqual(['replica', 'primary']);
+});
+
 test('a manual failover is not delayed by an earlier failed attempt', () => {
   const sim = sixNodes(9);
   sim.partition([7004], [7002, 7003]);

@@ -6,7 +6,7 @@
  */
 
 import { type ClusterState, randomId } from '../cluster-state.js';
-import { bumpEpochWithoutConsensus } from '../epochs.js';
+import { bumpEpochWithoutConsensus, takeNextEpoch } from '../epochs.js';
 import { advanceElection, replacePrimary } from '../failover/candidate.js';
 import { beginManualFailover, endManualFailover } from '../failover/manual-failover.js';
 import { forgetNode, startHandshake } from '../members/handshake.js';
@@ -148,7 +148,9 @@ export function failover(state: ClusterState, how: CommandNamed<'FAILOVER'>['how
   if (how === 'agreed' && unreachable) return refuse({ why: 'failover-primary-down' });
   if (how === 'takeover') {
     ctx.log('warning', 'Taking over the master (user request).');
-    bumpEpochWithoutConsensus(state, ctx);
+    // Redis keeps a config epoch that is already the highest. The other nodes have recorded that epoch, so a primary
+    // that we cannot reach would ignore every UPDATE about us and go on accepting writes.
+    takeNextEpoch(state, ctx);
     replacePrimary(state, ctx);
     return ACCEPTED;
   }
