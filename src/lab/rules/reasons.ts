@@ -12,6 +12,7 @@ export const DECIDERS = {
   completeHandshake: 'src/gossip/members/handshake.ts',
   decideRedirect: 'src/slots/redirect.ts',
   decideVote: 'src/gossip/failover/vote.ts',
+  describeRefusal: 'src/gossip/failover/vote.ts',
   denyVote: 'src/gossip/failover/voter.ts',
   failIfQuorum: 'src/gossip/members/failure.ts',
   processPong: 'src/gossip/members/failure.ts',
@@ -140,7 +141,7 @@ export const RULES: { readonly [S in Subject]: Readonly<Record<Reasons[S], Rule>
     'primary-unknown':      ['decideVote', VOTING,   'The voter must itself have marked the candidate’s primary FAIL.'],
     'primary-is-up':        ['decideVote', VOTING,   'The voter must itself have marked the candidate’s primary FAIL.'],
     'voted-recently':       ['decideVote', VOTING,   'After voting for a replica, a primary does not vote for a replica of the same primary for two node timeouts.'],
-    'exercise-rule':        ['denyVote',   VOTING,   'In this run, the function written for the exercise decides each vote.'],
+    'exercise-rule':        ['describeRefusal', VOTING, 'In this run, the function written for the exercise decides each vote.'],
     'slot-claim-is-old':    ['decideVote', VOTING,   'The candidate’s config epoch must be at least as high as the config epoch that the voter has recorded for each claimed slot.'],
   },
   migration: {
