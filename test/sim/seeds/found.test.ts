@@ -31,3 +31,5 @@ testSeed('search', 130_011, ['search', 'newcomer']);
 testSeed('search', 1_012_032_285, ['search']);
 testSeed('copy', 1_500_001_787);
 testSeed('search', 1_600_000_137, ['search', 'users']);
+testSeed('durability', 1_600_001_500, ['durability', 'search', 'expiry']);
+testSeed('cluster', 1_600_003_692, ['users', 'follower']);

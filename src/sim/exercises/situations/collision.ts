@@ -6,7 +6,6 @@ import { claimants, failover, SLOT } from './shard.js';
 function takeovers(title: string, seed: number): Situation {
   return {
     title,
-    // The last replica already has the highest config epoch, so its takeover would not create a new one.
     setup: { seed, primaries: 1, replicasEach: 3 },
     play(trial) {
       // Both announce the takeover at once, so each decides before it hears the other's decision.
