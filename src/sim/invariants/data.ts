@@ -107,7 +107,10 @@ export class DataWatcher implements Watcher {
     if (isTaken) this.noteCopy(machine, view.me.primaryId);
     this.noteEpoch(machine, view.me.configEpoch, event, effects);
     for (const effect of effects) {
-      if (effect.kind === 'RoleChanged' && effect.role === 'replica') this.stepDown(machine, effect.primary.id);
+      if (effect.kind === 'RoleChanged' && effect.role === 'replica') {
+        this.stepDown(machine, effect.primary.id);
+        this.excuseUnreplicatedImports(machine, effect.primary.id);
+      }
       if (effect.kind === 'SlotsLost') this.giveBack(machine, effect.slots);
       if (effect.kind === 'RoleChanged') this.topologyChangedAt = this.sim.clock.now;
       if (effect.kind === 'RoleChanged' && effect.role === 'primary')
@@ -182,6 +185,33 @@ export class DataWatcher implements Watcher {
     this.stepDown(machine, winnerId, keys);
   }
 
+  /**
+   * Allows the loss of keys that MIGRATE gave to `target` too late for its promoted replica. `onPromotion` misses them,
+   * because the source still had them then. A plain CLUSTER FAILOVER pauses RESTORE, so it must lose none.
+   */
+  private excuseUnreplicatedImports(target: Machine, winnerId: string): void {
+    const winner = this.sim.machineOf(winnerId);
+    if (!winner?.node || this.followed.get(winner) !== target.name || this.promotions.get(winner) === 'plain') return;
+    for (const key of this.ledger.keys) {
+      if (this.migrator.moving.get(key.slot)?.to !== target || storedValue(winner.node, key) !== null) continue;
+      const had = storedValue(target.node!, key);
+      for (const write of key.writes)
+        if (counts(write) && isIn(had, write) && !isIn(null, write)) write.excuse = 'lost-in-failover';
+    }
+  }
+
+  /**
+   * True if the key is on the target of a migration, and `machine` has replaced the source without knowing about the
+   * migration. It then executes DEL instead of answering ASK, and the target's copy survives.
+   */
+  private missesMigratedKey(machine: Machine, key: Key): boolean {
+    const move = this.migrator.moving.get(key.slot);
+    const cluster = machine.node?.membership?.cluster;
+    if (!move?.to.node || cluster?.health.state !== 'ok' || machine === move.to) return false;
+    if (this.followed.get(machine) !== move.source.name || !cluster.slots.isMine(key.slot)) return false;
+    return cluster.view.moves.migratingTo(key.slot) === null && storedValue(move.to.node, key) !== null;
+  }
+
   private causeOf(machine: Machine, event: Event): PromotionCause {
     if (event.kind === 'AdminCommand') return 'takeover';
     return this.agreed.get(machine) === true ? (this.manualFailovers.get(machine) ?? 'forced') : 'elected';
@@ -189,6 +219,7 @@ export class DataWatcher implements Watcher {
 
   served(machine: Machine, _node: Node, end: Endpoint, changes: number): void {
     const write = pendingWriteOf(end);
+    if (write?.token === null && this.missesMigratedKey(machine, write.key)) write.excuse ??= 'diverged-migration';
     if (write === null || changes === 0) return;
     if (write.served !== null) return; // the key has been migrated since
     write.served = { machine: machine.name, instance: machine.instanceCount, atMs: this.sim.clock.now };
