@@ -33,3 +33,5 @@ testSeed('copy', 1_500_001_787);
 testSeed('search', 1_600_000_137, ['search', 'users']);
 testSeed('durability', 1_600_001_500, ['durability', 'search', 'expiry']);
 testSeed('cluster', 1_600_003_692, ['users', 'follower']);
+testSeed('proxy', 1_600_002_704, ['proxy', 'scripts', 'users']);
+testSeed('proxy', 1_600_003_778, ['proxy', 'search', 'scripts', 'newcomer']);
