@@ -17,6 +17,8 @@ import { Timeline } from './timeline.js';
 import { transitionsBetween } from './transitions.js';
 
 const ID = /[0-9a-f]{40}/g;
+/** Matches `‹7002›`. The bundle must be ASCII, and esbuild does not escape regular expressions. */
+const QUOTED_NAME = /\u2039(\w+)\u203a/g;
 /** The formation of the cluster is never shown, so only its end is recorded. Every machine runs within this time. */
 const LEAD_IN_MS = 1000;
 
@@ -71,7 +73,7 @@ export class Recording implements Watcher {
 
   /** Replaces names in the form `‹7002›` with node IDs. */
   withIds(text: string): string {
-    return text.replace(/‹(\w+)›/g, (match, name) => this.nodes.last.find((node) => node.name === name)?.id ?? match);
+    return text.replace(QUOTED_NAME, (match, name) => this.nodes.last.find((node) => node.name === name)?.id ?? match);
   }
 
   /** Replaces known node IDs with bare names. */
