@@ -93,6 +93,7 @@ function runSituation(
   const harm = harmIn(situation, trial);
   if (errors[0]) return { outcome: 'error', ...errors[0] };
   if (harm === null) return null;
+  if (answers.length === 0) throw new Error(`sextet’s own rule fails "${situation.title}". This is a bug in sextet.`);
   const link = linkOf({ ...trial.scenario, answers }, run.now);
   return { outcome: 'failed', situation: situation.title, harm, link, checksum: run.checksum(run.now) };
 }

@@ -23,6 +23,6 @@ function takeovers(title: string, seed: number): Situation {
 
 export const COLLISION: readonly Situation[] = [
   takeovers('Two takeovers at once', 1),
-  takeovers('The IDs start alike', 21),
+  takeovers('The IDs start alike', 3295),
   takeovers('The IDs end alike', 4),
 ];

@@ -17,10 +17,11 @@ function routes(title: string, keys: readonly string[]): Situation {
     title,
     play(trial) {
       for (const key of keys) {
-        const owner = new ClientRequest(trial, `GET "${key}"`).finish().redirectedTo('MOVED');
+        const quoted = JSON.stringify(key);
+        const owner = new ClientRequest(trial, `GET ${quoted}`).finish().redirectedTo('MOVED');
         if (owner !== null)
           throw new Harm(
-            `The client sends the key "${key}" to the wrong node, and needs a second round trip to reach ${owner}.`,
+            `The client sends the key ${quoted} to the wrong node, and needs a second round trip to reach ${owner}.`,
           );
       }
     },
@@ -42,4 +43,5 @@ export const SLOT_HASHING: readonly Situation[] = [
   routes('Empty tags', keysLike('{}*', 'user:{}{*}')),
   routes('Unpaired braces', keysLike('user:{*', '*}:name', 'a}*{b')),
   routes('Several braces', keysLike('{*}{name}', '{{*}}', 'a}b{*}')),
+  routes('Line breaks', keysLike('{*\n}', 'a\n{*}')),
 ];
