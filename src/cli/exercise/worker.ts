@@ -1,12 +1,15 @@
-/** Grades on a worker thread, which can be ended if the student's code loops or fills the memory. */
+/**
+ * Grades on a worker thread in a child process. The thread leaves the child free to measure the CPU time of an endless
+ * loop. The process is needed because V8 aborts all threads when one large allocation exceeds a worker's heap limit.
+ */
+import { spawn } from 'node:child_process';
 import { Console } from 'node:console';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
-import { parentPort, Worker, workerData } from 'node:worker_threads';
+import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
 import { grade } from '../../sim/exercises/grade.js';
 import type { ExerciseName, Progress, Verdict } from '../../sim/exercises/types.js';
 
-const ENTRY = "require(require('node:worker_threads').workerData.loader).loadBundle('cli').serveGrading()";
 /** The grader reports every 100 simulated ms. CPU time decides, so that a busy machine does not fail a right answer. */
 const SILENCE = { cpuMs: 10_000, wallMs: 120_000 };
 const WATCH_EVERY_MS = 100;
@@ -26,10 +29,27 @@ export interface GradingListener {
   onOutput(text: string): void;
 }
 
-type Message = string | Progress | Verdict;
+interface Task {
+  readonly name: ExerciseName;
+  readonly source: string;
+  readonly root: string;
+}
 
-/** The entry point of the thread. */
+type Job = Task & { readonly silence: typeof SILENCE };
+type AbortReason = Pick<Aborted, 'kind' | 'message'>;
+type Message = string | Progress | Verdict | AbortReason;
+
+function entryCode(root: string): string {
+  return `require(${JSON.stringify(join(root, 'bin', 'run-bundle.js'))}).loadBundle('cli').serveGrading()`;
+}
+
+/** The entry point of the child process and of its thread. */
 export function serveGrading(): void {
+  if (isMainThread) process.once('message', superviseThread).once('disconnect', () => process.exit());
+  else gradeOnThread();
+}
+
+function gradeOnThread(): void {
   const post = (message: Message): void => parentPort?.postMessage(message);
   let left = MAX_OUTPUT_LENGTH;
   // A worker's own stdout needs its event loop, which does not run during grading.
@@ -45,43 +65,53 @@ export function serveGrading(): void {
   post(grade(workerData.name, workerData.source, { onProgress: post }));
 }
 
-export async function gradeInWorker(
-  task: { readonly name: ExerciseName; readonly source: string; readonly root: string },
-  listener: GradingListener,
-  silence = SILENCE,
-): Promise<Verdict | Aborted> {
-  const thread = new Worker(ENTRY, {
+/** Runs in the child process. Relays the thread's messages, and reports a thread that ends or falls silent. */
+function superviseThread(job: Job): void {
+  const post = (message: Message): void => void process.send?.(message);
+  const thread = new Worker(entryCode(job.root), {
     eval: true,
-    workerData: { ...task, loader: join(task.root, 'bin', 'run-bundle.js') },
+    workerData: job,
     resourceLimits: { maxOldGenerationSizeMb: HEAP_MB },
-    stdout: true, // keeps the student's code out of the JSON
   });
-  let last: { progress: Progress; cpu: NodeJS.CpuUsage; at: number } | null = null;
-  let watchdog: NodeJS.Timeout | undefined;
-  const result = await new Promise<Verdict | Aborted>((resolve) => {
-    const abort = (kind: Aborted['kind'], message: string): void => {
-      const situations = (last?.progress.situations ?? []).map((each) =>
+  let last: { cpu: NodeJS.CpuUsage; at: number } | null = null;
+  thread.on('message', (message: Message) => {
+    if (typeof message !== 'string') last = { cpu: process.cpuUsage(), at: performance.now() };
+    post(message);
+  });
+  // Node.js delivers a pending verdict before `exit`, but not always before `error`.
+  let reason = 'Your code called process.exit().';
+  thread.on('error', (error) => (reason = `Grading stopped: ${error?.message ?? error}`));
+  thread.on('exit', () => post({ kind: 'crash', message: reason }));
+  setInterval(() => {
+    if (last === null) return;
+    const { cpuMs, wallMs } = job.silence;
+    if (process.cpuUsage(last.cpu).user / 1000 > cpuMs || performance.now() - last.at > wallMs)
+      post({ kind: 'timeout', message: 'Your code did not return. Look for an endless loop.' });
+  }, WATCH_EVERY_MS);
+}
+
+export function gradeInWorker(task: Task, listener: GradingListener, silence = SILENCE): Promise<Verdict | Aborted> {
+  const child = spawn(process.execPath, ['-e', entryCode(task.root)], { stdio: ['ignore', 'ignore', 'ignore', 'ipc'] });
+  return new Promise<Verdict | Aborted>((resolve, reject) => {
+    let progress: Progress = { situations: [] };
+    const abort = (reason: AbortReason): void => {
+      const situations = progress.situations.map((each) =>
         each.status === 'running' ? { ...each, status: 'failed' as const } : each,
       );
-      resolve({ outcome: 'error', kind, message, situations });
+      resolve({ outcome: 'error', ...reason, situations });
     };
-    thread.on('message', (message: Message) => {
+    child.on('message', (message: Message) => {
       if (typeof message === 'string') return listener.onOutput(message);
       if ('outcome' in message) return resolve(message);
-      last = { progress: message, cpu: process.cpuUsage(), at: performance.now() };
+      if ('kind' in message) return abort(message);
+      progress = message;
       listener.onProgress(message);
     });
-    // Node.js delivers a pending verdict before `exit`, but not always before `error`.
-    let reason = 'Your code called process.exit().';
-    thread.on('error', (error) => (reason = `Grading stopped: ${error?.message ?? error}`));
-    thread.on('exit', () => abort('crash', reason));
-    watchdog = setInterval(() => {
-      if (last === null) return;
-      if (process.cpuUsage(last.cpu).user / 1000 > silence.cpuMs || performance.now() - last.at > silence.wallMs)
-        abort('timeout', 'Your code did not return. Look for an endless loop.');
-    }, WATCH_EVERY_MS);
-  });
-  clearInterval(watchdog);
-  await thread.terminate();
-  return result;
+    child.on('error', reject);
+    child.on('close', (code, signal) => {
+      const cause = signal ?? `exit code ${code}`;
+      abort({ kind: 'crash', message: `Grading stopped with ${cause}. Look for a loop that fills the memory.` });
+    });
+    child.send({ ...task, silence } satisfies Job);
+  }).finally(() => child.removeAllListeners('message').kill('SIGKILL'));
 }

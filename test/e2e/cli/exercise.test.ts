@@ -13,9 +13,9 @@ afterAll(() => rmSync(cwd, { recursive: true }));
 const sextet = (...args) =>
   spawnSync(process.execPath, [CLI_PATH, ...args], { cwd, env: ENVIRONMENT, encoding: 'utf8' });
 
-function grade(contents) {
+function grade(contents, name = 'slot') {
   writeFileSync(join(cwd, 'answer.js'), contents);
-  const { status, stdout, stderr } = sextet('exercise', 'grade', 'slot', 'answer.js', '--json');
+  const { status, stdout, stderr } = sextet('exercise', 'grade', name, 'answer.js', '--json');
   return { status, stderr, ...JSON.parse(stdout) };
 }
 
@@ -40,8 +40,13 @@ test('a right answer passes as PowerShell saves it, and its output stays out of 
   expect(verdict).toMatchObject({ status: 0, outcome: 'passed', stderr: expect.stringContaining('Émile\\x1b[2J') });
 });
 
+test.each(['rank', 'redirect'])('the reference passes %s, whose situations name nodes by ID', (name) => {
+  expect(grade(SOLUTIONS[name].source, name)).toMatchObject({ status: 0, outcome: 'passed' });
+});
+
 test.each([
   ['exits with 0', 'process.exit(0)', 'crash'],
+  ['ends the whole process, as a full heap can', "process.kill(process.pid, 'SIGKILL')", 'crash'],
   ['is rich text', '{\\rtf1 function}', 'file'],
   ['is too large', ' '.repeat(100_001), 'file'],
 ])('an answer that %s does not pass', (_, source, kind) => {
