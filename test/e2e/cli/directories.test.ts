@@ -156,7 +156,11 @@ const KINDS = [
 
 test('the table has every subcommand that can be given a directory', () => {
   const covered = Object.keys(COMMANDS).map((line) => line.split(' ')[0]);
-  expect(SUBCOMMANDS.map(({ name }) => name).filter((name) => !covered.includes(name))).toEqual(['sim', 'completion']);
+  expect(SUBCOMMANDS.map(({ name }) => name).filter((name) => !covered.includes(name))).toEqual([
+    'sim',
+    'exercise',
+    'completion',
+  ]);
 });
 
 test.for(KINDS)('every subcommand handles %s', async ([, columnNames, setUp]) => {

@@ -127,6 +127,6 @@ export function beforeValue(line: string, chars: readonly LookAlike[]): readonly
     line,
     chars.map((char) => ({ ...char, meant: SIGNS.get(char.meant)! })),
   );
-  const [head] = /^[ \t\v\f\r␠∅]*[^ \t\v\f\r␠“"']*[␠∅]*/.exec(shape)!;
-  return chars.slice(0, head.replace(/[^␠∅–]/g, '').length);
+  const [head] = /^[ \t\v\f\r\u2420\u2205]*[^ \t\v\f\r\u2420\u201c"']*[\u2420\u2205]*/.exec(shape)!;
+  return chars.slice(0, head.replace(/[^\u2420\u2205\u2013]/g, '').length);
 }
