@@ -17,6 +17,7 @@
  *    streams            stream commands                   types            bitmaps, HyperLogLog, geo, SORT
  *    single, fresh, visits, aof, tls                      see latency/pairs.mjs
  *    start              the time to the first PONG        connections      10,000 idle clients
+ *    first-use          each command on a new server      suites           three test suites, also beside the mocks
  *    cluster            npm start, and six idle nodes     saving           BGSAVE, AOF rewrite, loading
  *    sentinel           failover times                    modules          JSON and Bloom, beside the real modules
  *    proxy              beside nutcracker                 copy             beside a replica's full sync
@@ -45,6 +46,8 @@ import { Verdicts } from './thresholds.mjs';
 import { measureApplications, PEERS } from './applications/applications.mjs';
 import { WORKLOADS } from './applications/workloads.mjs';
 import { measureCluster } from './cluster.mjs';
+import { measureFirstUse } from './cold/first-use.mjs';
+import { measureSuites } from './cold/suites.mjs';
 import { measureCopy } from './copy.mjs';
 import { measureDurable } from './durable.mjs';
 import { measureEmbedded } from './embedded/embedded.mjs';
@@ -178,6 +181,8 @@ const measure = {
   stalls: () => measureStalls(size),
   'field-expiry': (verdicts) => measureFieldExpiry({ scale: size.scale, start }, verdicts),
   start: (verdicts) => measureStart({ rounds: size.starts, start }, verdicts),
+  'first-use': (verdicts) => measureFirstUse({ rounds: size.starts }, verdicts),
+  suites: () => measureSuites({ rounds: size.starts }),
   connections: (verdicts) => measureConnections({ count: size.connections, start }, verdicts),
   cluster: (verdicts) => measureCluster({ idleMs: size.idleMs }, verdicts),
   explore: (verdicts) => measureExplore({ rounds: size.starts }, verdicts),

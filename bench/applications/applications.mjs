@@ -43,10 +43,11 @@ export async function measureApplications({ names, compat, servers, rounds, scal
     }
     await Promise.all(clusters.flatMap(([, nodes]) => nodes.map((node) => node.stop())));
   }
-  const ratios = Object.values(rows).flatMap((row) => peerOf(row)?.perSecond.ratio ?? []);
+  const counted = names.filter((name) => !WORKLOADS[name].isOutsideMean);
+  const ratios = counted.flatMap((name) => peerOf(rows[name])?.perSecond.ratio ?? []);
   if (ratios.length > 0) {
     const verdict = verdicts.judge('applications geo-mean', compat, geoMean(ratios));
-    console.log(`geo-mean of the throughput, sextet / the real server: ${fixed(geoMean(ratios))} ${verdict}`);
+    console.log(`geo-mean of the throughput without PUBLISH, sextet / its peer: ${fixed(geoMean(ratios))} ${verdict}`);
   }
   return rows;
 }
@@ -66,7 +67,8 @@ async function runRounds(workload, clusters, rounds, requests) {
   return samples;
 }
 
-async function runOnce({ run, drain }, nodes, requests) {
+async function runOnce({ reset, run, drain }, nodes, requests) {
+  await reset?.(nodes[0]);
   const cpuOfAll = () => sum(nodes.map(({ pid }) => cpuUs(pid)));
   const cpuBefore = cpuOfAll();
   const { perSecond, tailMs = Number.NaN } = await run(nodes[0], requests, nodes);

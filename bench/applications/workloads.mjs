@@ -4,9 +4,11 @@
  * @typedef {object} Workload
  * @property {string} about
  * @property {keyof typeof import('./deployments.mjs').DEPLOYMENTS} on
+ * @property {boolean} [isOutsideMean] the result holds only between sextet nodes, which send each other short headers
  * @property {number} requests per round; about a second of work
  * @property {(node: object, requests: number, nodes: object[]) => Promise<{ perSecond: number, tailMs?: number }>} run
  * @property {(node: object) => Promise<unknown>} [prepare] runs once, on an empty node
+ * @property {(node: object) => Promise<unknown>} [reset] runs before each round, outside its time
  * @property {(nodes: object[]) => Promise<void>} [drain] waits for the work that the other nodes still have to do
  */
 import { createHash } from 'node:crypto';
@@ -159,6 +161,13 @@ export const WORKLOADS = {
     prepare: filledWith((n) => `ZADD board ${(n * 7919) % 10_007} player:${n}`),
     run: atDepth(16, 'ZINCRBY', 'board', 7, 'player:__rand_int__'),
   },
+  growing: {
+    about: 'ZINCRBY into a growing sorted set',
+    on: 'node',
+    requests: 1_000_000,
+    reset: (node) => callOnce(node.port, 'FLUSHALL', 'SYNC'),
+    run: atDepth(16, 'ZINCRBY', 'board', 1, 'player:__rand_int__'),
+  },
   limiter: {
     about: 'rate-limiter script',
     on: 'node',
@@ -196,6 +205,7 @@ export const WORKLOADS = {
   publish: {
     about: 'PUBLISH in a cluster of three',
     on: 'three',
+    isOutsideMean: true,
     requests: 300_000,
     run: publish,
     drain: untilPublished,
@@ -203,6 +213,7 @@ export const WORKLOADS = {
   deliver: {
     about: 'PUBLISH, delivered on three nodes',
     on: 'three',
+    isOutsideMean: true,
     requests: 200_000,
     run: deliver,
     drain: untilPublished,

@@ -60,6 +60,7 @@ export async function measureFresh({ rounds, start }, verdicts) {
     const server = await start(kind);
     return runBenchmark(server, 10_000, SET).finally(() => server.stop());
   });
+  verdicts.judge('fresh cpu', '', found.cpu.ratio);
   verdicts.judge('fresh p99.9', '', found.tail.ratio);
   return found;
 }
