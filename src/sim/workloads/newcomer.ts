@@ -60,10 +60,18 @@ export class Newcomer implements Workload {
     const text = `${machine.name} gets FLUSHALL and CLUSTER RESET ${how}, and joins from another cluster`;
     sim.trace.note(text);
     machine.command('FLUSHALL');
-    machine.command('CLUSTER', 'RESET', how);
-    sim.admit(machine);
-    this.counts.joined++;
-    this.meet(machine, random);
+    const operator = machine.openConsole()!;
+    operator.send(['CLUSTER', 'RESET', how]);
+    // The reply follows the fsync. Until then, a power failure would undo the reset, and two clusters would meet.
+    const joinAfterReply = (): void => {
+      const reply = operator.takeReplies().toString();
+      if (reply === '') return void sim.clock.after(1, joinAfterReply);
+      if (reply !== '+OK\r\n') return sim.violate(INVARIANT, `CLUSTER RESET returns ${reply}`);
+      sim.admit(machine);
+      this.counts.joined++;
+      this.meet(machine, random);
+    };
+    joinAfterReply();
     return text;
   }
 

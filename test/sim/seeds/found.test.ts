@@ -35,3 +35,4 @@ testSeed('durability', 1_600_001_500, ['durability', 'search', 'expiry']);
 testSeed('cluster', 1_600_003_692, ['users', 'follower']);
 testSeed('proxy', 1_600_002_704, ['proxy', 'scripts', 'users']);
 testSeed('proxy', 1_600_003_778, ['proxy', 'search', 'scripts', 'newcomer']);
+testSeed('durability', 1_700_000_170, ['durability', 'proxy', 'newcomer']);
