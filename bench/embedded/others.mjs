@@ -41,8 +41,8 @@ export function compareWithOthers(rounds, verdicts) {
   judgeResets(medians, largeMs, verdicts);
   const runners = measureInRunners(rounds, PACKAGE_DIR, RUNNER_DIR);
   judgeStarts(medians, runners, verdicts);
-  printUncached(rounds);
-  return { ...medians, runners, sextet: { ...medians.sextet, large: largeMs } };
+  const [uncached] = measureUncached(rounds);
+  return { ...medians, runners, sextet: { ...medians.sextet, large: largeMs, uncached } };
 }
 
 function judgeStarts(medians, runners, verdicts) {
@@ -63,7 +63,7 @@ function judgeStarts(medians, runners, verdicts) {
 }
 
 /** The first start in a fresh container or CI job, which finds no code cache and writes one. */
-function printUncached(rounds) {
+function measureUncached(rounds) {
   const firstMs = (name) => {
     const dir = mkdtempSync(join(tmpdir(), 'sextet-bench-'));
     try {
@@ -72,8 +72,10 @@ function printUncached(rounds) {
       rmSync(dir, { recursive: true });
     }
   };
-  const cellOf = (name) => fixed(median(Array.from({ length: rounds }, () => firstMs(name))), 0);
-  printRow('first SET, no cache', NAMES.slice(0, 2).map(cellOf));
+  const times = NAMES.slice(0, 2).map((name) => median(Array.from({ length: rounds }, () => firstMs(name))));
+  const cells = times.map((ms) => fixed(ms, 0));
+  printRow('first SET, no cache', cells);
+  return times;
 }
 
 function judgeResets({ sextet, 'ioredis-mock': mock }, largeMs, verdicts) {

@@ -4,6 +4,7 @@ import { PROJECT } from './programs.mjs';
 
 describe.each([
   ['bench', 'bench/bench.mjs'],
+  ['bench:publish', 'bench/publish/publish.mjs'],
   ['check', 'scripts/check.mjs'],
   ['conformance', 'test/conformance/run.mjs'],
   ['test:long', 'scripts/run-parts.mjs'],

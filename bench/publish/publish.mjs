@@ -1,0 +1,63 @@
+/**
+ * `npm run bench:publish`: runs the published parts of the benchmark, and rewrites the tables of docs/PERFORMANCE.md.
+ *
+ * It takes about half an hour, and needs an idle machine and a tree without changes. The result of each part is kept in
+ * build/bench/COMMIT, so a run that was interrupted continues with the next part.
+ *
+ *    --commit HASH      writes the tables from the kept results of that commit, and measures nothing
+ */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { availableParallelism, cpus } from 'node:os';
+import { join } from 'node:path';
+import { parseCommandLine } from '../../scripts/command-line.mjs';
+import { PROJECT } from '../../test/support/programs.mjs';
+import { PAGE, PUBLISHED, writeTables } from './tables.mjs';
+
+const { values: options } = parseCommandLine(import.meta.filename, { options: { commit: { type: 'string' } } });
+const git = (...args) => execFileSync('git', args, { cwd: PROJECT, encoding: 'utf8' }).trim();
+
+function exitWith(message) {
+  console.error(`bench:publish: ${message}`);
+  process.exit(1);
+}
+
+/** Returns the JSON that the benchmark prints last. Its exit code also reports missed targets, which are published. */
+function measure(part) {
+  const args = ['bench/bench.mjs', '--json', '--parts', part, ...PUBLISHED[part].split(' ').filter(Boolean)];
+  console.log(`node ${args.join(' ')}`);
+  const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined }; // see ../start.mjs
+  const stdio = ['ignore', 'pipe', 'inherit'];
+  const { stdout } = spawnSync(process.execPath, args, { cwd: PROJECT, env, stdio, encoding: 'utf8' });
+  const lines = stdout.trimEnd().split('\n');
+  if (!lines.at(-1).startsWith('{')) exitWith(`the part ${part} has failed:\n${stdout}`);
+  const { figures, bars } = JSON.parse(lines.pop());
+  console.log(lines.join('\n'));
+  return { figures: figures[part], bars };
+}
+
+const describeMachine = () => ({ node: process.versions.node, cores: availableParallelism(), cpu: cpus()[0].model });
+
+const commit = git('rev-parse', '--short=8', options.commit ?? 'HEAD');
+const dir = join(PROJECT, 'build', 'bench', commit);
+
+function kept(name, produce) {
+  const path = join(dir, `${name}.json`);
+  if (!existsSync(path)) {
+    if (options.commit !== undefined) exitWith(`${path} is missing. Leave out --commit to measure the current commit.`);
+    writeFileSync(path, JSON.stringify(produce()));
+  }
+  return JSON.parse(readFileSync(path, 'utf8'));
+}
+
+if (options.commit === undefined) {
+  if (git('status', '--porcelain', '--', '.', `:!${PAGE}`) !== '')
+    exitWith('the tree has changes. Commit them first, because the page names the commit that was measured.');
+  execFileSync(process.execPath, ['scripts/build.mjs'], { cwd: PROJECT, stdio: 'inherit' });
+  mkdirSync(dir, { recursive: true });
+}
+const results = { machine: { commit, ...kept('machine', describeMachine) } };
+for (const part of Object.keys(PUBLISHED)) results[part] = kept(part, () => measure(part));
+const path = join(PROJECT, PAGE);
+writeFileSync(path, writeTables(readFileSync(path, 'utf8'), results));
+console.log(`Wrote ${PAGE}. Update the figures in README.md; test/lint/figures.test.ts compares them.`);
