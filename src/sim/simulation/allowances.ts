@@ -29,6 +29,7 @@ export const ALLOWANCES = {
   'durable-takeover':      'durable clusters in which TAKEOVER was allowed to lose writes',
   'kept-keys':             'keys that a follower kept because it could not know who wrote them',
   'unreported-cutover':    'reruns that needed --accept-loss because the copy was killed right after it had verified',
+  'late-eviction':         'copies whose target evicted keys between their last check and their exit',
   'shifted-expiry':        'expiry times that MIGRATE shifted in the target of a copy',
 } as const;
 

@@ -114,8 +114,10 @@ export const SERVER_FAULTS: Readonly<Record<string, Fault>> = {
     cut(world, TOOL, [random.pick(side.servers).name], random.between(100, FAULT_MS));
     return true;
   },
-  eviction: ({ sim, target, setting }) => {
+  eviction: (world) => {
+    const { sim, target, setting } = world;
     if (!setting.targetLines.includes(EVICTING[0])) return false;
+    world.evictedAt = sim.clock.now;
     target.onAll('CONFIG', 'SET', 'maxmemory', '1');
     target.onAll('PING');
     sim.clock.after(5, () => target.onAll('CONFIG', 'SET', 'maxmemory', '1gb'));

@@ -27,6 +27,8 @@ const DEFAULT_CHAOS_MS = 12_000;
 const SETTLE_MS = 100_000;
 /** The workload's keys with a short TTL are gone after this time. */
 const EXPIRY_MS = 1500;
+/** After its last check of the target, a cutover needs two more round trips to the source. */
+const LAST_CHECK_MS = 10;
 const MANAGED = '-@dangerous +info +keys';
 /** Commands of the target that a copy uses, and can do without. */
 const DISPENSABLE = ['-mset -msetnx', '-publish', '-dbsize'];
@@ -150,6 +152,11 @@ async function flushWithDenials(world: World): Promise<void> {
   await driver.pass(100);
 }
 
+/** No program can notice an eviction that follows its last question to the target. */
+function isLateEviction({ sim, evictedAt, run }: World): boolean {
+  return sim.clock.now - evictedAt <= LAST_CHECK_MS && sim.allowances.use('late-eviction', run);
+}
+
 // ── refusal ─────────────────────────────────────────────────────────────────
 
 async function refuse(world: World): Promise<void> {
@@ -197,7 +204,8 @@ async function copyOnce(world: World, seeded: Run): Promise<void> {
     if (messages.some((text) => text.includes('has not confirmed'))) return;
     const found = world.target.contents();
     const [missing] = [...expected].find(([key, value]) => found.get(key) !== value) ?? [];
-    if (missing !== undefined) sim.violate(GUARANTEES.there, `${missing} is "${found.get(missing)?.slice(-100)}"`);
+    if (missing !== undefined && !isLateEviction(world))
+      sim.violate(GUARANTEES.there, `${missing} is "${found.get(missing)?.slice(-100)}"`);
   };
   world.onExit = check;
   world.start({ mode: 'once', job: { keysPerSecond: 60, usesScan: random.chance(0.3) } });
@@ -346,7 +354,7 @@ async function cutOver(world: World, seeded: Run): Promise<void> {
   world.onExit = ({ end }) => {
     if (!end?.isSuccess || isFromReplica) return;
     const difference = world.isStable ? world.describeDifference() : null;
-    if (difference !== null) sim.violate(GUARANTEES.there, `verified, but ${difference}`);
+    if (difference !== null && !isLateEviction(world)) sim.violate(GUARANTEES.there, `verified, but ${difference}`);
   };
   // Writes that a replica receives during the comparison would fail the cutover for another reason.
   world.isWriting = !isFromReplica;

@@ -109,6 +109,8 @@ export class World {
   /** True if the tool has been given an address of the source as its target. */
   private isMisdirected = false;
   hasLostPower = false;
+  /** The time of the target's latest eviction. */
+  evictedAt = Number.NEGATIVE_INFINITY;
   /** True if the last kill came after the tool had recorded a verified cutover, and before it could report that. */
   wasKilledWhenVerified = false;
   hasReportedKeptKeys = false;
