@@ -3,6 +3,7 @@ import type { Timer } from '../../base/host.js';
 import { quote } from '../../base/quoting.js';
 import { type FollowState, formatState, newState, parseState } from '../../copy/follow-state.js';
 import { Follower, type FollowerSettings } from '../../copy/follower.js';
+import { describeTargetLoss, type TargetLoss, targetLossOf } from '../../copy/lineage.js';
 import type { Plan } from '../../copy/plan.js';
 import type { Effect, Event, Outcome, Status } from '../../copy/protocol.js';
 import type { Definition } from '../../modules/module.js';
@@ -23,6 +24,10 @@ import { makePlan } from './preflight.js';
 import { readStatuses } from './statuses.js';
 import { waitForReplicas } from './target-guard.js';
 import { checkBeforeFlush, flush } from './transfer.js';
+
+const NOT_VERIFIED =
+  'The cutover has failed, so do not switch the clients. Writes at the source stay paused for the time of --hold, ' +
+  'unless you run CLIENT UNPAUSE on its primaries and replicas.';
 
 export interface FollowOptions extends FollowerSettings {
   readonly store: FollowStore;
@@ -92,25 +97,34 @@ export class FollowRunner {
     }
     signal.removeEventListener('abort', stop);
     if (this.outcome === 'failed') throw failure;
-    if (this.outcome === 'verified' && this.timedDefinitions.length > 0) await this.startTimers();
+    if (this.outcome === 'verified' && this.timedDefinitions.length > 0) {
+      const loss = await this.startTimers();
+      if (loss !== null) throw new UserError(`${describeTargetLoss(loss)} ${NOT_VERIFIED}`);
+    }
     const hasVerdict = this.outcome === 'verified' || this.outcome === 'different';
     return { outcome: this.outcome, comparison: hasVerdict ? this.comparison : null, problems: this.problems };
   }
 
-  /** The cutover stands even if this fails, because the source is paused and the keys are in the target. */
-  private async startTimers(): Promise<void> {
+  /**
+   * The cutover stands even if this fails, because the source is paused and the keys are in the target. It does not
+   * stand if the target has lost keys meanwhile, which the result tells.
+   */
+  private async startTimers(): Promise<TargetLoss | null> {
     const { state, timedDefinitions, options } = this;
     const job = { ...this.job, existing: 'replace', flushesTarget: false } as const;
     const labels = new Set(timedDefinitions.map(({ label }) => label));
     // If the clients do not switch, the timers delete keys that the stream would never name again.
     state.checkpoints = [];
     state.definitions = state.definitions.map((one) => (labels.has(one.label) ? { ...one, isTimed: true } : one));
+    let loss: TargetLoss | null = null;
     try {
       await this.perform({ kind: 'save' });
       const target = await Deployment.open(this.target, state.targetNodes);
       this.opened.push(target);
       await startTimers(target, timedDefinitions, job, options.holdMs ?? 0);
-      state.verifiedMarks = (await readStatuses(target)).map(({ writeMark }) => writeMark ?? '');
+      const statuses = await readStatuses(target);
+      loss = targetLossOf(state.written, statuses);
+      state.verifiedMarks = loss === null ? statuses.map(({ writeMark }) => writeMark ?? '') : [];
       await this.perform({ kind: 'save' });
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
@@ -120,6 +134,7 @@ export class FollowRunner {
     } finally {
       this.disconnect();
     }
+    return loss;
   }
 
   private get problems(): number {
