@@ -129,7 +129,8 @@ const NESTED = {
       "string.format('%.14g', math.exp($w))", "string.format('%.10g', math.log(1 + math.abs($w * $w)))",
       'redis.REDIS_VERSION', '($s):gsub($p, $r, $w)'],
   t: ['{$v, $v}', '{$v, $v, $v}', '{[$k] = $v, [$k] = $v}', '{a = $v, b = $v}', '{err = $s}', '{ok = $s}',
-      '{double = $n}',
+      // The sign of a NaN in this reply is a known difference (docs/DIFFERENCES.md).
+      '{double = (function(number) return number ~= number and 0 or number end)($n)}',
       '{map = $t}', '{set = $t}', '{big_number = $s}', '{verbatim_string = {string = $s, format = $s}}',
       'cjson.decode($s)',
       'redis.error_reply($s)', 'redis.status_reply($s)', '{$f($v)}', '{unpack($t)}', '{unpack($t, $w, $w)}',
