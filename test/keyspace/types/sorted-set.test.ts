@@ -1,12 +1,13 @@
 /** Model test of sorted sets against a sorted array, with equal and infinite scores, in both encodings. */
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { Slice } from '../../../src/base/slice.js';
 import { ZSET_LISTPACK, ZSET_TREE } from '../../../src/keyspace/entry.js';
 import { LEFT, RIGHT } from '../../../src/keyspace/types/common.js';
 import { kindOf, recordOf } from '../../../src/keyspace/types/record.js';
 import { ADDED, UPPER_BOUND, LOWER_BOUND, SAME, ScoreCursor, UPDATED } from '../../../src/keyspace/types/sorted-set.js';
 import { ScoreTreeLoader } from '../../../src/keyspace/types/structures/score-tree-loader.js';
+import { TreeNodes } from '../../../src/keyspace/types/structures/tree-nodes.js';
 import { freeValue, newEntry, newParts, slice } from './helpers.js';
 import { seeds, tries } from '../../support/tries.js';
 
@@ -29,6 +30,7 @@ function contents({ zset, e }: Fixture, towards: typeof LEFT | typeof RIGHT): Pa
   return all;
 }
 
+const latin1 = (text: string): Slice => slice(Buffer.from(text, 'latin1'));
 const inOrder = (a: Pair, b: Pair): number => (a[1] !== b[1] ? (a[1] < b[1] ? -1 : 1) : a[0] < b[0] ? -1 : 1);
 
 class Scored {
@@ -44,7 +46,7 @@ function checkAll(w: Fixture, model: Map<string, number>, bounds: number[], text
   const order = [...model].sort(inOrder);
   expect(contents(w, RIGHT)).toEqual(order);
   expect(contents(w, LEFT)).toEqual([...order].reverse());
-  for (const [rank, [member]] of order.entries()) if (rank % 7 === 0) expect(zset.rank(e, slice(member))).toBe(rank);
+  for (const [rank, [member]] of order.entries()) if (rank % 7 === 0) expect(zset.rank(e, latin1(member))).toBe(rank);
   for (const x of bounds) {
     expect(zset.countScores(e, x, LOWER_BOUND)).toBe(order.filter(([, score]) => score < x).length);
     expect(zset.countScores(e, x, UPPER_BOUND)).toBe(order.filter(([, score]) => score <= x).length);
@@ -162,6 +164,70 @@ test.each(seeds(2))('a large sorted set matches a sorted array while it grows an
   expect(zset.count(e)).toBe(0);
   freeValue(w.arena, w.values, e);
   expect(w.arena.used).toBe(empty);
+});
+
+describe('a large sorted set with equal scores', () => {
+  const digits = (n: number): string => String(n).padStart(12, '0');
+  /** Spells `n` with the bytes at which padding and signs matter. Some results are prefixes of others. */
+  const bytes = (n: number): string => [...n.toString(5).slice(1)].map((d) => '\x00\x01\x7f\x80\xff'[+d]).join('');
+
+  test.each<[string, (n: number) => string]>([
+    ['have a common prefix', (n) => `player:${digits(n)}`],
+    ['have one of several prefixes', (n) => `${['', 'user:', 'user:eu:', 'usen:'][n % 101 < 4 ? n % 101 : 1]}${n}`],
+    ['have prefixes of many lengths', (n) => `${'p'.repeat(118 + (n % 11))}${n}`],
+    ['are binary', bytes],
+    ['are long', (n) => `id:${n}${'x'.repeat(245 + (n % 9))}`],
+  ])('matches a sorted array if the members %s', (_, nameOf) => {
+    const w = fixture();
+    const { zset, e, random } = w;
+    const model = new Map<string, number>();
+    const empty = w.arena.used;
+    for (const growth of [0.95, 0.6, 0.1, 0.9]) {
+      for (let n = 0; n < 15_000; n++) {
+        const name = nameOf(Math.floor(random() * 12_000));
+        if (random() < growth) {
+          model.set(name, (model.get(name) ?? 0) + 1);
+          zset.put(e, latin1(name), model.get(name)!);
+        } else expect(zset.delete(e, latin1(name))).toBe(model.delete(name));
+      }
+      checkAll(w, model, [1, 2], []);
+    }
+    freeValue(w.arena, w.values, e);
+    expect(w.arena.used).toBe(empty);
+  });
+
+  test('sorts a member that lacks the prefix or the score of its neighbours', () => {
+    const others = [
+      '',
+      'player:',
+      'player:0000000',
+      'plaxer:000000000050',
+      'plazer:000000000050',
+      'player:000000000050!',
+    ];
+    for (const other of others)
+      for (const x of [0, 1, 2]) {
+        const w = fixture();
+        const model = new Map(Array.from({ length: 200 }, (_, n) => [`player:${digits((n * 37) % 200)}`, 1]));
+        model.set(other, x);
+        for (const [name, score] of model) w.zset.put(w.e, slice(name), score);
+        checkAll(w, model, [0, 1, 2], [other]);
+        model.set(`player:${digits(199)}`, 3);
+        w.zset.put(w.e, slice(`player:${digits(199)}`), 3);
+        checkAll(w, model, [1, 3], []);
+      }
+  });
+
+  test('reads few other members per insert', () => {
+    const { zset, e, random } = fixture();
+    const insert = () => zset.put(e, slice(`player:${digits(Math.floor(random() * 1e6))}`), 1);
+    for (let n = 0; n < 20_000; n++) insert();
+    const lessMember = vi.spyOn(TreeNodes.prototype, 'lessMember');
+    for (let n = 0; n < 1000; n++) insert();
+    const reads = lessMember.mock.calls.length;
+    lessMember.mockRestore();
+    expect(reads).toBeLessThan(5000); // 14,000 without abbreviations
+  });
 });
 
 test('tree leaves are full if scores are inserted in ascending order, and half full in descending order', () => {

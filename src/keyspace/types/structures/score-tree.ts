@@ -99,7 +99,10 @@ export class ScoreTree {
     for (let d = 0, inner = this.height(r) - 1; d < inner; d++) {
       const w = this.arena.i32[node >>> SEG_SHIFT];
       const i = (node & SEG_MASK) << 1;
-      let c = nodes.lowerBound(node, INNER_SCORES, 1, m, score);
+      let c =
+        by > 0
+          ? nodes.insertionPoint(node, INNER_SCORES, 1, m, score)
+          : nodes.lowerBound(node, INNER_SCORES, 1, m, score);
       if (c === w[i + COUNT] || w[i + KEYS + c] !== m) c--;
       this.pathNode[d] = node;
       this.pathIndex[d] = c;
@@ -190,7 +193,7 @@ export class ScoreTree {
     this.setScore(m, score);
     if (this.root(r) === 0) this.setRoot(r, nodes.create(), 1);
     const leaf = this.descend(r, m, score, 1);
-    const at = nodes.lowerBound(leaf, LEAF_SCORES, 0, m, score);
+    const at = nodes.insertionPoint(leaf, LEAF_SCORES, 0, m, score);
     if (nodes.count(leaf) < LEAF_CAP) return nodes.openGap(leaf, LEAF_SCORES, at, m, score);
     // When appending to the last leaf, keep that leaf full and start a new one. Otherwise split the leaf in half.
     const keep = at === LEAF_CAP && nodes.word(leaf, NEXT) === 0 ? LEAF_CAP : LEAF_CAP >> 1;
@@ -260,7 +263,7 @@ export class ScoreTree {
       const fitsRight =
         last || this.sortsBefore(score, m, nodes.score(leaf, LEAF_SCORES, at + 1), nodes.word(leaf, KEYS + at + 1));
       if (fitsLeft && fitsRight) {
-        this.arena.f64[leaf >>> SEG_SHIFT][(leaf & SEG_MASK) + LEAF_SCORES + at] = score;
+        nodes.setKey(leaf, LEAF_SCORES, at, m, score);
         return this.setScore(m, score);
       }
     }
@@ -328,11 +331,7 @@ export class ScoreTree {
   private newFirst(d: number, m: number, score: number): void {
     for (; d >= 0; d--) {
       const at = this.pathIndex[d];
-      if (at === 0) continue;
-      const node = this.pathNode[d];
-      this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + KEYS + at] = m;
-      this.arena.f64[node >>> SEG_SHIFT][(node & SEG_MASK) + INNER_SCORES + at] = score;
-      return;
+      if (at !== 0) return this.nodes.setKey(this.pathNode[d], INNER_SCORES, at, m, score);
     }
   }
 

@@ -1,13 +1,17 @@
 /**
  * The layout of the B+-tree nodes of a sorted set, and the operations on one or two nodes.
  *
- *   leaf   1 KiB │ count │ next │ prev │ - │ member[84]                        │ score[84] │
- *   inner  1 KiB │ count │  -   │  -   │ - │ first[50] │ child[50] │ size[50]   │ score[50] │
- *                0                          16          216         416          616
+ *   leaf   1 KiB │ count │ next │ prev │ abbr. │ member[84]                         │ score[84] │
+ *   inner  1 KiB │ count │  -   │  -   │ abbr. │ first[50] │ child[50] │ size[50]   │ score[50] │
+ *                0                             16          216         416          616
  *
  * A node stores each score next to the member's address, so a search reads member bytes only to break ties. In an inner
  * node, first[i] (i > 0) is the first member under child i and score[i] is its score, so there are no separator keys to
  * allocate or free. first[0] is never read. size[i] is the number of members under child i.
+ *
+ * A node whose scores are all equal can be *abbreviated*. It then keeps only score[0], and `abbr.` points to the rest
+ * of the score array, which holds abbreviations of the members (abbreviations.ts). A change that does not fit this form
+ * expands the node again. Only inserts abbreviate a node.
  *
  * HOT path (benchmark: ZADD). Variables: `node` and `m` are the addresses of a node and a member, valid until the next
  * write. `w` and `f` view the node's segment as 32-bit words and as doubles. `i` is the index of the node's first word
@@ -16,12 +20,14 @@
 import { extrapolate } from '../../../base/numbers.js';
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
-import { LENS, LONG, META, SEG_MASK, SEG_SHIFT } from '../../entry.js';
+import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
+import { ABBREVIATIONS, Abbreviations, memberLength, memberStart, NO_ABBREVIATION } from './abbreviations.js';
 
 /** Offsets of the node fields, in 32-bit words. */
 export const COUNT = 0;
 export const NEXT = 1;
 export const PREV = 2;
+const ABBREVIATED = 3;
 export const KEYS = 4;
 export const CHILD = 54;
 export const SIZE = 104;
@@ -36,12 +42,8 @@ export const LEAF_SCORES = 44;
 export const INNER_SCORES = 77;
 const NODE_BYTES = 1024;
 const CACHE_LINE_WORDS = 16;
-
-/**
- * The offset of a member's bytes within its entry, in 32-bit words. A LONG member stores two length words at this
- * offset, followed by its bytes.
- */
-const MEMBER_WORD = 6;
+/** A search in a node with fewer members reads too few of them to need abbreviations. */
+const ABBREVIATED_FROM = 8;
 
 /** Whether a search stops before (LOWER_BOUND) or after (UPPER_BOUND) the members that equal the key. */
 export const LOWER_BOUND = 0;
@@ -51,8 +53,11 @@ export type Bound = typeof LOWER_BOUND | typeof UPPER_BOUND;
 export class TreeNodes {
   /** Accumulates the prefetched words, so that V8 does not optimise the memory loads away. */
   touched = 0;
+  private readonly abbreviations: Abbreviations;
 
-  constructor(readonly arena: Arena) {}
+  constructor(readonly arena: Arena) {
+    this.abbreviations = new Abbreviations(arena);
+  }
 
   count(node: number): number {
     return this.arena.i32[node >>> SEG_SHIFT][(node & SEG_MASK) << 1];
@@ -63,7 +68,7 @@ export class TreeNodes {
   }
 
   score(node: number, scores: number, at: number): number {
-    return this.arena.f64[node >>> SEG_SHIFT][(node & SEG_MASK) + scores + at];
+    return this.arena.f64[node >>> SEG_SHIFT][(node & SEG_MASK) + scores + (this.isAbbreviated(node) ? 0 : at)];
   }
 
   create(): number {
@@ -82,6 +87,40 @@ export class TreeNodes {
     this.touched = sum;
   }
 
+  // ---- abbreviations -------------------------------------------------------
+
+  /**
+   * Like `lowerBound`, for a member that is being inserted. Abbreviates the node if all scores equal `score`.
+   * Appending does not, because the members that were appended before are still in the CPU's caches.
+   */
+  insertionPoint(node: number, scores: number, low: number, m: number, score: number): number {
+    const at = this.lowerBound(node, scores, low, m, score);
+    const w = this.arena.i32[node >>> SEG_SHIFT];
+    const i = (node & SEG_MASK) << 1;
+    const f = this.arena.f64[node >>> SEG_SHIFT];
+    const s = (node & SEG_MASK) + scores;
+    const n = w[i + COUNT];
+    if (w[i + ABBREVIATED] !== 0 || at === n || n < ABBREVIATED_FROM) return at;
+    if (f[s + low] !== score || f[s + n - 1] !== score) return at;
+    f[s] = score;
+    w[i + ABBREVIATED] = node + scores + 1;
+    this.abbreviations.fill(w[i + ABBREVIATED], w, i + KEYS, low, n);
+    return at;
+  }
+
+  private isAbbreviated(node: number): boolean {
+    return this.word(node, ABBREVIATED) !== 0;
+  }
+
+  /** Restores the score array of a node, if it is abbreviated. */
+  private expand(node: number, scores: number): void {
+    if (!this.isAbbreviated(node)) return;
+    const f = this.arena.f64[node >>> SEG_SHIFT];
+    const s = (node & SEG_MASK) + scores;
+    f.fill(f[s], s, s + this.count(node));
+    this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + ABBREVIATED] = 0;
+  }
+
   // ---- comparison ----------------------------------------------------------
 
   /** Returns true if member `a` sorts before `b` in byte order. This breaks ties between equal scores. */
@@ -90,12 +129,10 @@ export class TreeNodes {
     const bw = this.arena.i32[b >>> SEG_SHIFT];
     let i = (a & SEG_MASK) << 1;
     let k = (b & SEG_MASK) << 1;
-    const aLong = (aw[i + META] & LONG) !== 0;
-    const bLong = (bw[k + META] & LONG) !== 0;
-    const aLength = aLong ? aw[i + MEMBER_WORD] : aw[i + LENS] & 255;
-    const bLength = bLong ? bw[k + MEMBER_WORD] : bw[k + LENS] & 255;
-    i += aLong ? MEMBER_WORD + 2 : MEMBER_WORD;
-    k += bLong ? MEMBER_WORD + 2 : MEMBER_WORD;
+    const aLength = memberLength(aw, i);
+    const bLength = memberLength(bw, k);
+    i = memberStart(aw, i);
+    k = memberStart(bw, k);
     for (let n = Math.min(aLength, bLength); n > 0; n -= 4, i++, k++) {
       let d = aw[i] ^ bw[k];
       if (n < 4) d &= (1 << (n * 8)) - 1;
@@ -110,10 +147,9 @@ export class TreeNodes {
   compareMember(m: number, bytes: Slice): number {
     const w = this.arena.i32[m >>> SEG_SHIFT];
     const i = (m & SEG_MASK) << 1;
-    const long = (w[i + META] & LONG) !== 0;
-    const length = long ? w[i + MEMBER_WORD] : w[i + LENS] & 255;
+    const length = memberLength(w, i);
     const u8 = this.arena.u8[m >>> SEG_SHIFT];
-    const first = i + (long ? MEMBER_WORD + 2 : MEMBER_WORD);
+    const first = memberStart(w, i);
     const at = first << 2;
     const n = Math.min(length, bytes.len);
     let x = 0;
@@ -133,12 +169,33 @@ export class TreeNodes {
     const f = this.arena.f64[node >>> SEG_SHIFT];
     const i = ((node & SEG_MASK) << 1) + KEYS;
     const s = (node & SEG_MASK) + scores;
+    if (w[i - KEYS + ABBREVIATED] !== 0) {
+      if (f[s] === score) return this.lowerBoundAbbreviated(node, low, m);
+      return f[s] < score ? w[i - KEYS] : low;
+    }
     let high = w[i - KEYS];
     while (low < high) {
       const mid = (low + high) >>> 1;
       const x = f[s + mid];
       const key = w[i + mid];
       if (x < score || (x === score && key !== m && this.lessMember(key, m))) low = mid + 1;
+      else high = mid;
+    }
+    return low;
+  }
+
+  private lowerBoundAbbreviated(node: number, low: number, m: number): number {
+    const w = this.arena.i32[node >>> SEG_SHIFT];
+    const i = (node & SEG_MASK) << 1;
+    const k = ((w[i + ABBREVIATED] & SEG_MASK) << 1) + ABBREVIATIONS;
+    const own = this.abbreviations.of(w[i + ABBREVIATED], m);
+    let high = w[i + COUNT];
+    // Without the common prefix, `m` sorts before all members or after all of them.
+    if (own === NO_ABBREVIATION) return low < high && this.lessMember(w[i + KEYS + low], m) ? high : low;
+    while (low < high) {
+      const mid = (low + high) >>> 1;
+      const x = w[k + mid];
+      if (x < own || (x === own && w[i + KEYS + mid] !== m && this.lessMember(w[i + KEYS + mid], m))) low = mid + 1;
       else high = mid;
     }
     return low;
@@ -156,10 +213,11 @@ export class TreeNodes {
   indexOfScore(node: number, scores: number, low: number, score: number, bound: Bound): number {
     const f = this.arena.f64[node >>> SEG_SHIFT];
     const s = (node & SEG_MASK) + scores;
+    const step = this.isAbbreviated(node) ? 0 : 1;
     let high = this.count(node);
     while (low < high) {
       const mid = (low + high) >>> 1;
-      const x = f[s + mid];
+      const x = f[s + mid * step];
       if (x < score || (x === score && bound === UPPER_BOUND)) low = mid + 1;
       else high = mid;
     }
@@ -190,12 +248,26 @@ export class TreeNodes {
     const s = (node & SEG_MASK) + scores + at;
     const n = w[i + COUNT]++ - at;
     w.copyWithin(a + 1, a, a + n);
-    f.copyWithin(s + 1, s, s + n);
-    w[a] = key;
-    f[s] = score;
+    if (w[i + ABBREVIATED] === 0) f.copyWithin(s + 1, s, s + n);
+    else this.abbreviations.move(w[i + ABBREVIATED], at + 1, at, n);
+    this.setKey(node, scores, at, key, score);
   }
 
-  /** Appends a member and its score to a leaf that is not full. */
+  /** Replaces the member and the score at index `at`. */
+  setKey(node: number, scores: number, at: number, key: number, score: number): void {
+    const w = this.arena.i32[node >>> SEG_SHIFT];
+    const i = (node & SEG_MASK) << 1;
+    w[i + KEYS + at] = key;
+    const f = this.arena.f64[node >>> SEG_SHIFT];
+    const s = (node & SEG_MASK) + scores;
+    if (w[i + ABBREVIATED] !== 0) {
+      if (f[s] === score && this.abbreviations.set(w[i + ABBREVIATED], at, key)) return;
+      this.expand(node, scores);
+    }
+    f[s + at] = score;
+  }
+
+  /** Appends a member and its score to a leaf that is neither full nor abbreviated. */
   append(leaf: number, m: number, score: number): void {
     const w = this.arena.i32[leaf >>> SEG_SHIFT];
     const i = (leaf & SEG_MASK) << 1;
@@ -212,11 +284,13 @@ export class TreeNodes {
     const s = (node & SEG_MASK) + scores + at;
     const n = --w[i + COUNT] - at;
     w.copyWithin(a, a + 1, a + 1 + n);
-    f.copyWithin(s, s + 1, s + 1 + n);
+    if (w[i + ABBREVIATED] === 0) f.copyWithin(s, s + 1, s + 1 + n);
+    else this.abbreviations.move(w[i + ABBREVIATED], at, at + 1, n);
   }
 
   /** Removes the first `taken` members of a leaf. */
   closeFirst(leaf: number, taken: number): void {
+    this.expand(leaf, LEAF_SCORES);
     const w = this.arena.i32[leaf >>> SEG_SHIFT];
     const f = this.arena.f64[leaf >>> SEG_SHIFT];
     const i = (leaf & SEG_MASK) << 1;
@@ -280,8 +354,7 @@ export class TreeNodes {
     const right = w[i + CHILD + at];
     if (scores === INNER_SCORES) {
       // first[0] of the right node is not maintained, so copy it from the parent.
-      this.arena.i32[right >>> SEG_SHIFT][((right & SEG_MASK) << 1) + KEYS] = w[i + KEYS + at];
-      this.arena.f64[right >>> SEG_SHIFT][(right & SEG_MASK) + INNER_SCORES] = this.score(parent, INNER_SCORES, at);
+      this.setKey(right, INNER_SCORES, 0, w[i + KEYS + at], this.score(parent, INNER_SCORES, at));
     }
     this.moveTail(right, 0, w[i + CHILD + at - 1], scores);
     this.release(right, scores);
@@ -290,6 +363,8 @@ export class TreeNodes {
 
   /** Moves the items of node `from`, starting at index `keep`, to the end of node `to`. */
   private moveTail(from: number, keep: number, to: number, scores: number): void {
+    this.expand(from, scores);
+    this.expand(to, scores);
     const w = this.arena.i32[from >>> SEG_SHIFT];
     const i = (from & SEG_MASK) << 1;
     const v = this.arena.i32[to >>> SEG_SHIFT];
