@@ -174,11 +174,26 @@ export class ReadAhead {
     this.load(extra, this.foundCount);
   }
 
-  /** Loads the first `n` addresses. NONE is readable too, because it is the unused start of the first segment. */
+  /**
+   * Loads the first `n` addresses, and may overwrite the rest. NONE is readable too, because it is the unused start of
+   * the first segment. Each iteration loads four addresses, because V8 repeats its checks in every iteration and fewer
+   * cache misses would then overlap. Eight are no faster.
+   */
   private load(at: Int32Array, n: number): void {
     const { i32 } = this.engine.arena;
     let { sum } = this;
-    for (let k = 0; k < n; k++) sum ^= i32[at[k] >>> SEG_SHIFT][(at[k] & SEG_MASK) << 1];
+    for (let k = n; (k & 3) !== 0; k++) at[k] = NONE;
+    for (let k = 0; k < n; k += 4) {
+      const a = at[k];
+      const b = at[k + 1];
+      const c = at[k + 2];
+      const d = at[k + 3];
+      sum ^=
+        i32[a >>> SEG_SHIFT][(a & SEG_MASK) << 1] ^
+        i32[b >>> SEG_SHIFT][(b & SEG_MASK) << 1] ^
+        i32[c >>> SEG_SHIFT][(c & SEG_MASK) << 1] ^
+        i32[d >>> SEG_SHIFT][(d & SEG_MASK) << 1];
+    }
     this.sum = sum;
   }
 
