@@ -11,7 +11,7 @@
  *
  * Data is stored outside the JavaScript heap because an implementation based on Maps of strings reaches only half of
  * redis-server's throughput, with high tail latency and twice the memory. V8 still counts ArrayBuffers as external
- * memory and runs a garbage collection of 6 to 9 ms for every 64 MiB reserved. SharedArrayBuffers are not counted, but
+ * memory and runs a garbage collection of 6 to 9 ms for almost every segment. SharedArrayBuffers are not counted, but
  * copying to and from them takes twice as long. Idle memory is released all at once. Releasing 300 MB keeps an OS
  * thread busy for 20 ms.
  */
