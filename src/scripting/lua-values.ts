@@ -30,12 +30,10 @@ const STRING_LENGTH = 12;
 const STRING_BYTES = 16;
 const TABLE_COLOR = 5;
 const BLACK = 4;
-const TABLE_FLAGS = 6;
 const TABLE_NODES_LOG = 7;
 const TABLE_META = 8;
 const TABLE_ARRAY = 12;
 const TABLE_NODES = 16;
-const TABLE_LAST_FREE = 20;
 const TABLE_ARRAY_LENGTH = 28;
 const NODE_BYTES = 32;
 const NODE_KEY = 16;
@@ -92,12 +90,6 @@ export class LuaValues {
     const at = view.getUint32(state + STATE_TOP, true);
     this.copy(at, value);
     view.setUint32(state + STATE_TOP, at + VALUE_BYTES, true);
-  }
-
-  /** Moves the top value down to `to` and pops everything above it. */
-  collapse(state: Address, to: Address): void {
-    this.copy(to, this.top(state));
-    this.lua.view.setUint32(state + STATE_TOP, to + VALUE_BYTES, true);
   }
 
   /** Pushes a string that `name` has interned. */
@@ -159,12 +151,6 @@ export class LuaValues {
   length(value: Address): number {
     const { view } = this.lua;
     return view.getUint32(view.getUint32(value, true) + STRING_LENGTH, true);
-  }
-
-  /** Returns the hash that places a string key in a table. */
-  hash(value: Address): number {
-    const { view } = this.lua;
-    return view.getInt32(view.getUint32(value, true) + STRING_HASH, true);
   }
 
   /** Whether a value is the string of the `length` bytes at `offset` in `other`. */
@@ -249,21 +235,6 @@ export class LuaValues {
     if (isMarked || i > this.arrayLength(table)) return api.lua_rawseti(state, -2, i);
     this.copy(this.inArray(table, i), value);
     this.drop(state);
-  }
-
-  /** Fills a hash node of a new table. `next` is the next node in its collision chain, or NOTHING. */
-  setNode(node: Address, key: Address, value: Address, next: Address): void {
-    this.copy(node, value);
-    this.copy(node + NODE_KEY, key);
-    this.lua.view.setUint32(node + NODE_NEXT, next, true);
-  }
-
-  /** Completes a table whose nodes `setNode` has filled. Lua will search for a free node below node `lastFree`. */
-  finishNodes(table: Address, lastFree: number): void {
-    const { view } = this.lua;
-    const t = view.getUint32(table, true);
-    view.setUint32(t + TABLE_LAST_FREE, this.node(table, lastFree), true);
-    view.setUint8(t + TABLE_FLAGS, 0); // the flags of a new table say that it has no field such as __index
   }
 
   /** Returns the size of a table's array part, which may contain nils. */

@@ -18,7 +18,7 @@
  */
 import { copyBytes, viewOf } from '../base/bytes.js';
 import type { WasmModule } from '../base/host.js';
-import type { Address, Emscripten, LuaApi } from './wasm/lua-api.js';
+import { type Address, type Emscripten, JSON_SCALAR_IMPORT, type LuaApi } from './wasm/lua-api.js';
 import { COUNTER, TIMEOUT_IMPORT, WORK } from './wasm/lua-loops.js';
 import { wasmFunction } from './wasm/wasm-function.js';
 
@@ -88,6 +88,8 @@ export class Lua {
   releaseBuffers: () => void = () => {};
   /** Called periodically during a long loop in C. Throwing aborts the loop and leaves this instance broken. */
   checkTimeout: () => void = () => {};
+  /** Called by json_decode. Pushes the JSON scalar at `at` and returns its end, or returns 0 if there is none. */
+  pushJsonScalar: (state: Address, at: Address) => Address = () => 0;
   private readonly emscripten: Emscripten;
   private readonly natives: Native[] = [];
   private readonly called: ((a: number, b: number) => void)[] = [];
@@ -152,6 +154,7 @@ export class Lua {
           return hasGrown;
         },
         [TIMEOUT_IMPORT]: () => this.onLoopCheck(),
+        [JSON_SCALAR_IMPORT]: (state: Address, at: Address, _unused: number) => this.pushJsonScalar(state, at),
       },
     });
   }

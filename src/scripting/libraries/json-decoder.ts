@@ -2,35 +2,27 @@
  * cjson.decode: parses JSON into a Lua value. null becomes cjson.null, because a table cannot hold nil. For duplicate
  * keys, the last value wins.
  *
- * HOT path (benchmarks: scripts, jobs). The parser is iterative: `ends` and `counts` describe each open table, and the
- * tables and their pending keys are on Lua's stack. The first elements of a table also wait on the stack, until
- * table-builder.ts creates the table from them. Lua's memory may grow with each value, but the input's address does
+ * HOT path (benchmarks: scripts, jobs). json_decode (wasm/lua-json.ts) decodes most documents. The parser here starts
+ * again with the others, and reports all errors. It is iterative: `ends` and `counts` describe each open table, and the
+ * tables and their pending keys are on Lua's stack. Lua's memory may grow with each value, but the input's address does
  * not change.
  */
 import type { Lua } from '../lua.js';
 import { LuaValues } from '../lua-values.js';
+import { JSON_LEVELS } from '../wasm/lua-api.js';
 import type { ArrayMetatable } from './json-arrays.js';
 import { SETTING } from './json-settings.js';
 import { JsonTokens, TOKEN } from './json-tokens.js';
 import type { Output } from './output.js';
-import { MAX_BUILT, TableBuilder } from './table-builder.js';
 
 /** Lua stack slots needed per array (table, value) and per object (table, key, value). */
 const LIST_SLOTS = 2;
 const OBJECT_SLOTS = 3;
-/**
- * Elements wait on the stack only in the outer levels, and only if decode_max_depth is too low for the input to fill
- * the stack. Otherwise they would change the depth at which Lua's stack limit is reported.
- */
-const WAITING_LEVELS = 16;
-const SAFE_MAX_DEPTH = 2000;
 
 export class JsonDecoder {
   private readonly tokens: JsonTokens;
   private readonly values: LuaValues;
-  private readonly builder: TableBuilder;
   private depth = 0;
-  private waitingLevels = 0;
   private maxDepth = 0;
   private marksArrays = false;
   /** For each nesting level: the token that closes the table, and the number of elements read so far. */
@@ -44,7 +36,7 @@ export class JsonDecoder {
   ) {
     this.tokens = new JsonTokens(lua, output);
     this.values = new LuaValues(lua);
-    this.builder = new TableBuilder(lua);
+    lua.pushJsonScalar = (state, at) => this.pushScalar(state, at);
   }
 
   /** Parses the JSON string in the first Lua argument and pushes the decoded value. */
@@ -57,9 +49,13 @@ export class JsonDecoder {
     }
     this.depth = 0;
     this.maxDepth = lua.view.getInt32(settings + SETTING.DECODE_DEPTH, true);
-    this.waitingLevels = this.maxDepth <= SAFE_MAX_DEPTH ? WAITING_LEVELS : 0;
     this.marksArrays = lua.view.getInt32(settings + SETTING.ARRAY_METATABLE, true) !== 0;
     tokens.begin(at, length, lua.view.getInt32(settings + SETTING.DECODE_INVALID, true) !== 0);
+    if (this.marksArrays || !this.decodeQuickly(state, at)) this.parse(state);
+  }
+
+  private parse(state: number): void {
+    const { tokens } = this;
     tokens.next(state);
     let isComplete = this.value(state);
     while (this.depth > 0) {
@@ -72,6 +68,29 @@ export class JsonDecoder {
     }
     tokens.next(state);
     this.expect(state, TOKEN.END, 'the end');
+  }
+
+  /** Returns false, and restores the stack, if json_decode declines the document or more input follows it. */
+  private decodeQuickly(state: number, at: number): boolean {
+    const { tokens } = this;
+    const { api } = this.lua;
+    tokens.at = api.json_decode(state, at, Math.min(this.maxDepth, JSON_LEVELS));
+    if (tokens.at !== 0) {
+      tokens.next(state);
+      if (tokens.type === TOKEN.END) return true;
+    }
+    api.lua_settop(state, 1);
+    tokens.at = at;
+    return false;
+  }
+
+  private pushScalar(state: number, at: number): number {
+    const { tokens } = this;
+    tokens.at = at;
+    tokens.next(state);
+    if (tokens.type < TOKEN.STRING || tokens.type > TOKEN.NULL) return 0;
+    this.value(state);
+    return tokens.at;
   }
 
   /** Pushes the value that starts at the current token. Returns false for a table whose elements are still unread. */
@@ -103,25 +122,17 @@ export class JsonDecoder {
   private open(state: number, slots: number, end: number): boolean {
     const { tokens, lua } = this;
     const depth = ++this.depth;
-    const waits = depth <= this.waitingLevels;
-    if (depth > this.maxDepth || !this.values.reserve(state, waits ? slots + 2 * MAX_BUILT : slots)) {
+    if (depth > this.maxDepth || !this.values.reserve(state, slots)) {
       lua.raise(state, `Found too many nested data structures (${depth}) at character ${tokens.offset}`);
     }
     tokens.next(state);
     this.ends[depth] = end;
     this.counts[depth] = 0;
     const isEmpty = tokens.type === end;
-    if (isEmpty || !waits) this.createTable(state, end, 0);
+    lua.api.lua_createtable(state, 0, 0);
+    if (this.marksArrays && end === TOKEN.LIST_END) this.arrays?.mark(state);
     if (isEmpty) this.depth--;
     return isEmpty;
-  }
-
-  /** Creates a table from the `count` elements that wait on the stack. */
-  private createTable(state: number, end: number, count: number): void {
-    if (count === 0) this.lua.api.lua_createtable(state, 0, 0);
-    else if (end === TOKEN.LIST_END) this.builder.list(state, count);
-    else this.builder.object(state, count);
-    if (this.marksArrays && end === TOKEN.LIST_END) this.arrays?.mark(state);
   }
 
   /**
@@ -132,15 +143,10 @@ export class JsonDecoder {
     const { tokens, lua, depth } = this;
     const end = this.ends[depth]!;
     const count = ++this.counts[depth]!;
-    const waits = depth <= this.waitingLevels && count <= MAX_BUILT;
-    if (!waits) {
-      if (end === TOKEN.OBJECT_END) lua.api.lua_rawset(state, -3);
-      else this.values.popIntoItem(state, count);
-    }
+    if (end === TOKEN.OBJECT_END) lua.api.lua_rawset(state, -3);
+    else this.values.popIntoItem(state, count);
     tokens.next(state);
-    const isLast = tokens.type === end;
-    if (waits && (isLast || count === MAX_BUILT)) this.createTable(state, end, count);
-    if (isLast) return false;
+    if (tokens.type === end) return false;
     this.expect(state, TOKEN.COMMA, end === TOKEN.OBJECT_END ? 'comma or object end' : 'comma or array end');
     tokens.next(state);
     return true;

@@ -4,13 +4,15 @@
  *   {1,2,nil,4}  [1,2,null,4]     {}  {}     {a=1}  {"a":1}     {[3]=1}  [null,null,1]     {[11]=1}  an error
  *   0.1  0.1     2^53  9.007199254741e+15    "a/b"  "a\/b"      bytes above 127 are copied unchanged
  *
- * HOT path (benchmark: scripts). Values are read directly from Lua's memory (lua-values.ts). The encoder is iterative:
+ * HOT path (benchmarks: scripts, jobs). json_encode (wasm/lua-json.ts) encodes most values. The encoder here starts
+ * again with the others, and reports all errors. It reads Lua's memory directly (lua-values.ts) and is iterative:
  * `next` and `last` hold the position in each open table, and the tables are on Lua's stack, which is limited to 8000
  * values.
  */
 import { writeDigits } from '../../base/bytes.js';
 import { GLOBALS, type Lua, TYPE } from '../lua.js';
 import { LuaValues, NOTHING } from '../lua-values.js';
+import { JSON_LEVELS } from '../wasm/lua-api.js';
 import type { ArrayMetatable } from './json-arrays.js';
 import { AS_NULL, SETTING, DEFAULT_PRECISION } from './json-settings.js';
 import type { Output } from './output.js';
@@ -28,6 +30,8 @@ const LONGEST_NUMBER = 24;
 const TOO_LONG = 1e14;
 /** Lua stack slots for a table and its key, or for a number and its string. */
 const STACK_SLOTS = 2;
+/** A higher ratio can overflow in `isTooSparse`. As in Redis, even an array without holes is then too sparse. */
+const MAX_SAFE_RATIO = 16;
 
 /** The escape character for each byte, or 0 if the byte is written unescaped. */
 const ESCAPES = new Uint8Array(256).fill(LETTER_U, 0, 32);
@@ -67,11 +71,23 @@ export class JsonEncoder {
     this.settings = settings;
     this.depth = 0;
     this.output.restart();
+    if (this.encodeQuickly(state)) return;
     this.value(state, this.values.argument(state, 1));
     while (this.depth > 0) {
       if (this.last[this.depth]! > 0) this.element(state);
       else this.field(state);
     }
+  }
+
+  /** Returns false if json_encode declines the value. That includes a text for which the buffer must grow. */
+  private encodeQuickly(state: number): boolean {
+    const { output } = this;
+    if (this.setting(SETTING.PRECISION) !== DEFAULT_PRECISION) return false;
+    if (this.setting(SETTING.SPARSE_RATIO) > MAX_SAFE_RATIO) return false;
+    const levels = Math.min(this.setting(SETTING.ENCODE_DEPTH), JSON_LEVELS);
+    const end = this.lua.api.json_encode(this.values.argument(state, 1), output.end, output.limit, levels);
+    if (end !== 0) output.end = end;
+    return end !== 0;
   }
 
   private setting(which: number): number {

@@ -18,7 +18,8 @@ const KEPT = 1024 * 1024;
 
 export class Output {
   private start = 0;
-  private limit = 0;
+  /** The address at which the allocated space ends. */
+  limit = 0;
   /** The address of the next byte to write. */
   end = 0;
 

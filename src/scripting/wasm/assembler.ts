@@ -1,6 +1,7 @@
 /**
- * Assembles the fast paths of lua-fast-paths.ts and the vector kernels. It reads a subset of the WebAssembly text
- * format: folded instructions, named locals and labels, and functions by index. V8 validates the result.
+ * Assembles the fast paths of the Lua binary and the vector kernels. It reads a subset of the WebAssembly text format:
+ * folded instructions, named locals and labels, functions by index, and line comments. As an extension, the operand
+ * `$name` stands for `(local.get $name)`, and `7` for `(i32.const 7)`. V8 validates the result.
  */
 import { leb128, OP, splitLocals } from './instructions.js';
 
@@ -10,14 +11,15 @@ type Expression = string | Expression[];
 const OPCODES: Readonly<Record<string, number>> = {
   block: 0x02, loop: 0x03, if: 0x04, br: 0x0c, br_if: 0x0d, return: 0x0f, call: 0x10, drop: 0x1a, select: 0x1b,
   'local.get': 0x20, 'local.set': 0x21, 'local.tee': 0x22,
-  'i32.load': 0x28, 'i64.load': 0x29, 'f64.load': 0x2b,
-  'i32.store': 0x36, 'i32.store8': 0x3a,
+  'i32.load': 0x28, 'i64.load': 0x29, 'f64.load': 0x2b, 'i32.load8_u': 0x2d,
+  'i32.store': 0x36, 'i64.store': 0x37, 'i32.store8': 0x3a,
   'i32.const': 0x41, 'i64.const': 0x42,
-  'i32.eqz': 0x45, 'i32.ne': 0x47, 'i32.lt_u': 0x49,
+  'i32.eqz': 0x45, 'i32.eq': 0x46, 'i32.ne': 0x47, 'i32.lt_u': 0x49, 'i32.gt_u': 0x4b,
   'i64.eqz': 0x50, 'i64.ge_u': 0x5a, 'f64.ne': 0x62,
-  'i32.add': 0x6a, 'i32.sub': 0x6b, 'i32.and': 0x71, 'i32.shr_u': 0x76,
-  'i64.div_u': 0x80, 'i64.rem_u': 0x82,
-  'i32.wrap_i64': 0xa7, 'i64.trunc_f64_s': 0xb0, 'f64.convert_i64_s': 0xb9,
+  'i32.clz': 0x67, 'i32.add': 0x6a, 'i32.sub': 0x6b, 'i32.mul': 0x6c,
+  'i32.and': 0x71, 'i32.or': 0x72, 'i32.shl': 0x74, 'i32.shr_u': 0x76,
+  'i64.add': 0x7c, 'i64.mul': 0x7e, 'i64.div_u': 0x80, 'i64.rem_u': 0x82,
+  'i32.wrap_i64': 0xa7, 'i64.extend_i32_u': 0xad, 'i64.trunc_f64_s': 0xb0, 'f64.convert_i64_s': 0xb9,
   'f64.store': 0x39, 'f32.add': 0x92, 'f64.add': 0xa0, 'f64.convert_i32_s': 0xb7, 'f64.promote_f32': 0xbb,
 };
 const SIMD_PREFIX = 0xfd;
@@ -32,6 +34,10 @@ const SIMD_OPCODES: Readonly<Record<string, number>> = {
 };
 const VALUE_TYPES: Readonly<Record<string, number>> = { i32: 0x7f, i64: 0x7e, v128: 0x7b };
 const NO_RESULT = 0x40;
+const UNREACHABLE = 0x00;
+/** Whether an instruction's first argument is a label, an index or a constant. */
+const hasImmediate = (name: string): boolean =>
+  ['local.', 'br', 'block', 'loop', 'call', '.const', '_lane'].some((part) => name.includes(part));
 
 /**
  * Returns a function body that runs `source` before the instructions of `body`. The source starts with a
@@ -49,6 +55,11 @@ export function prepend(body: Buffer, source: string): Buffer {
   const code = expressions.slice(parameters.length + locals.length).flatMap((each) => emit(each, indexes, []));
   const added = locals.flatMap(([, , type]) => [1, VALUE_TYPES[type as string]!]);
   return Buffer.concat([leb128(groups + locals.length), declarations, Buffer.from([...added, ...code]), instructions]);
+}
+
+/** Returns the body of a new function. The source is as for `prepend`, and must end with a `return`. */
+export function assembleBody(source: string): Buffer {
+  return prepend(Buffer.from([0, UNREACHABLE, OP.END]), source);
 }
 
 /**
@@ -83,7 +94,8 @@ export function assembleModule(functions: Readonly<Record<string, string>>): Uin
 
 function parse(source: string): Expression[] {
   const open: Expression[][] = [[]];
-  const spaced = source.replaceAll('(', ' ( ').replaceAll(')', ' ) ').replaceAll('\n', ' ');
+  const lines = source.split('\n').map((line) => line.split(';;')[0]);
+  const spaced = lines.join(' ').replaceAll('(', ' ( ').replaceAll(')', ' ) ');
   for (const token of spaced.split(' ').filter((word) => word !== '')) {
     if (token === '(') open.push([]);
     else {
@@ -96,11 +108,14 @@ function parse(source: string): Expression[] {
 
 /** `labels` has the names of the enclosing blocks, innermost first. */
 function emit(expression: Expression, locals: ReadonlyMap<Expression, number>, labels: readonly string[]): number[] {
+  if (typeof expression === 'string')
+    return emit([expression.startsWith('$') ? 'local.get' : 'i32.const', expression], locals, labels);
   const [name, ...rest] = expression as [string, ...Expression[]];
   const op = name in SIMD_OPCODES ? SIMD_PREFIX : OPCODES[name];
   if (op === undefined) throw new Error(`unknown WebAssembly instruction ${name}`);
-  const immediate = rest.find((each) => typeof each === 'string') ?? '';
-  const operands = rest.filter((each) => typeof each !== 'string');
+  const [first] = rest;
+  const immediate = typeof first === 'string' && (hasImmediate(name) || first.startsWith('offset=')) ? first : '';
+  const operands = immediate === '' ? rest : rest.slice(1);
   const all = (list: readonly Expression[], inside = labels): number[] =>
     list.flatMap((each) => emit(each, locals, inside));
   const block = (list: readonly Expression[]): number[] => [
@@ -110,7 +125,8 @@ function emit(expression: Expression, locals: ReadonlyMap<Expression, number>, l
     OP.END,
   ];
   if (op === OP.BLOCK || op === OP.LOOP) return block(operands);
-  if (op === OP.IF) return [...all(operands.slice(0, 1)), ...block(operands[1]!.slice(1))]; // (if condition (then …))
+  // (if condition (then …))
+  if (op === OP.IF) return [...all(operands.slice(0, 1)), ...block((operands[1] as Expression[]).slice(1))];
   const code = [...all(operands), op];
   if (op === SIMD_PREFIX) return [...code, ...simdSuffix(SIMD_OPCODES[name]!, immediate)];
   if (name.startsWith('local.')) return [...code, ...leb128(locals.get(immediate)!)];

@@ -14,6 +14,8 @@ export const OP = {
 } as const;
 
 const HEADER_BYTES = 8;
+const FUNCTION_SECTION = 3;
+const EXPORT_SECTION = 7;
 const CODE_SECTION = 10;
 
 /** Reads unsigned LEB128 numbers. */
@@ -54,6 +56,35 @@ export function mapBodies(code: Buffer, change: (body: Buffer, index: number) =>
   const section = new Reader(program.sized(), 0);
   const bodies = Array.from({ length: section.number() }, (_, index) => sized(change(section.sized(), index)));
   return Buffer.concat([before, sized(Buffer.concat([leb128(bodies.length), ...bodies])), code.subarray(program.at)]);
+}
+
+export interface AddedFunction {
+  /** The name under which the function is exported. */
+  readonly name: string;
+  /** The index of its signature in the module's type section. */
+  readonly type: number;
+  readonly body: Buffer;
+}
+
+/** Returns a copy of the module with more functions. `firstIndex` is the number of functions that it has so far. */
+export function addFunctions(code: Buffer, firstIndex: number, added: readonly AddedFunction[]): Buffer {
+  const exported = added.map(({ name }, i) =>
+    Buffer.concat([sized(Buffer.from(name)), leb128(0), leb128(firstIndex + i)]),
+  );
+  const items = new Map([
+    [FUNCTION_SECTION, added.map(({ type }) => leb128(type))],
+    [EXPORT_SECTION, exported],
+    [CODE_SECTION, added.map(({ body }) => sized(body))],
+  ]);
+  const parts = [code.subarray(0, HEADER_BYTES)];
+  for (const program = new Reader(code, HEADER_BYTES); program.at < code.length; ) {
+    const id = program.number();
+    const section = new Reader(program.sized(), 0);
+    const more = items.get(id);
+    const content = more && [leb128(section.number() + more.length), section.code.subarray(section.at), ...more];
+    parts.push(leb128(id), sized(content ? Buffer.concat(content) : section.code));
+  }
+  return Buffer.concat(parts);
 }
 
 /** Splits a body into the declarations of its `count` locals, which form `groups` runs of one type, and the rest. */

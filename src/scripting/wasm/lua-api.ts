@@ -6,6 +6,11 @@
 
 export type Address = number;
 
+/** The import through which json_decode calls the tokenizer. Only libraries that are never loaded used it. */
+export const JSON_SCALAR_IMPORT = '__syscall_unlinkat';
+/** The deepest nesting for which json_decode and json_encode are used. Both are recursive. */
+export const JSON_LEVELS = 64;
+
 /** Lua's C API. `state` is a lua_State pointer, and `i` is a stack index. */
 export interface LuaApi {
   malloc(bytes: number): Address;
@@ -76,6 +81,9 @@ export interface LuaApi {
   luaL_checklstring(state: Address, i: number, length: Address): Address;
   luaL_checkoption(state: Address, i: number, otherwise: Address, names: Address): number;
   luaL_checkstack(state: Address, n: number, text: Address): void;
+  /** Added by lua-json.ts. */
+  json_decode(state: Address, at: Address, levels: number): Address;
+  json_encode(value: Address, to: Address, limit: Address, levels: number): Address;
 }
 
 /** Runtime support that Emscripten adds. */

@@ -11,7 +11,7 @@
  *   in both builds. String positions, as in `s:sub(1, 2^32)`, are clamped instead. Positions of 2^63 or more become
  *   the minimum integer, as on x86-64.
  * - math.frexp. It returns the exponent 0 for inf and nan, as in Redis.
- * - Speed. The allocator and sprintf get a fast path (lua-fast-paths.ts).
+ * - Speed. The allocator and sprintf get a fast path (lua-fast-paths.ts). cjson gets new functions (lua-json.ts).
  * - Loop counters. They let sextet suspend or abort a slow script (lua-loops.ts).
  *
  * The risk: function indexes, byte patterns and structure offsets (in this directory, lua.ts, lua-values.ts and
@@ -21,9 +21,10 @@
  * checks its SHA-256. To upgrade, disassemble the new binary and derive every index, pattern and offset again.
  */
 
-import { prepend } from './assembler.js';
-import { mapBodies, mapInstructions, OP, replaceOnce } from './instructions.js';
+import { assembleBody, prepend } from './assembler.js';
+import { addFunctions, mapBodies, mapInstructions, OP, replaceOnce } from './instructions.js';
 import { ALLOCATE, FORMAT_INTEGER, L_ALLOC } from './lua-fast-paths.js';
+import { FIRST_ADDED, JSON_FUNCTIONS } from './lua-json.js';
 import { countLoops } from './lua-loops.js';
 
 const IMPORTED_FUNCTIONS = 27;
@@ -74,8 +75,10 @@ const PATCHES: ReadonlyMap<number, (body: Buffer) => Buffer> = new Map([
 
 /** Returns a patched copy of the stock Lua binary. */
 export function patchLua(original: Buffer): Buffer {
-  return mapBodies(original, (body, index) => {
+  const patched = mapBodies(original, (body, index) => {
     const fn = IMPORTED_FUNCTIONS + index;
     return countLoops(PATCHES.get(fn)?.(body) ?? body, fn);
   });
+  const added = JSON_FUNCTIONS.map(({ name, type, source }) => ({ name, type, body: assembleBody(source()) }));
+  return addFunctions(patched, FIRST_ADDED, added);
 }

@@ -53,7 +53,7 @@ export const ALLOCATE = `
       (return ${int(0)})))))`;
 
 /** The address of "%.14g", Lua's number format. */
-const NUMBER_FORMAT = 3715;
+export const NUMBER_FORMAT = 3715;
 /** The bits of 1e14, from which "%.14g" writes an exponent. The bits of negative numbers and NaN are higher. */
 const EXPONENT_FROM = new BigUint64Array(Float64Array.of(1e14).buffer)[0];
 
