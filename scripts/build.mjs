@@ -118,13 +118,14 @@ function writeAtomically(path, write) {
   renameSync(tempPathOf(path), path);
 }
 
-/** Patches the Lua binary at build time. Patching at run time would add 40 ms to the first script. */
+/** Patches the Lua binary and adds the sandbox. Patching at run time would add 40 ms to the first script. */
 async function buildLua(esbuild) {
-  const entryPoints = [join(ROOT, 'src/scripting/wasm/lua-code.ts')];
+  const entryPoints = [join(ROOT, 'src/scripting/wasm/precompile.ts')];
   const { outputFiles } = await esbuild.build({ entryPoints, bundle: true, write: false, format: 'esm' });
-  const { patchLua } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
+  const { buildLuaBinary } = await import(`data:text/javascript,${encodeURIComponent(outputFiles[0].text)}`);
   const wasm = fileURLToPath(import.meta.resolve('wasmoon-lua5.1/dist/liblua5.1.wasm'));
-  writeAtomically(join(DIST, 'lua51.wasm'), (tempPath) => writeFileSync(tempPath, patchLua(readFileSync(wasm))));
+  const binary = buildLuaBinary(readFileSync(wasm));
+  writeAtomically(join(DIST, 'lua51.wasm'), (tempPath) => writeFileSync(tempPath, binary));
 }
 
 async function buildAll(esbuild) {

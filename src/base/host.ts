@@ -329,6 +329,7 @@ declare global {
     class Module {
       constructor(bytes: Uint8Array);
       static imports(module: Module): { module: string; name: string }[];
+      static customSections(module: Module, name: string): ArrayBuffer[];
     }
     class CompileError extends Error {}
     class Instance {

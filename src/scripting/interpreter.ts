@@ -21,7 +21,7 @@ import { Guards } from './guards.js';
 import { asInt } from './libraries/json-settings.js';
 import { type Lua, type Native, REGISTRY, TYPE } from './lua.js';
 import { LuaValues } from './lua-values.js';
-import { SANDBOX } from './sandbox.js';
+import { SANDBOX, SANDBOX_NAME } from './sandbox.js';
 
 /** A compiled script or function, as a reference in Lua's registry. */
 export type Chunk = number;
@@ -71,7 +71,7 @@ export const DEBUG_RECORD = { bytes: 100, name: 4, source: 16, line: 20 } as con
 /** The time limit for code that the user of the debugger enters. */
 const ASIDE_MS = 1000;
 /** Source names of stack frames that are not user code. */
-const NO_SCRIPTS: ReadonlySet<string> = new Set(['=[C]', '=(tail call)', '=sandbox']);
+const NO_SCRIPTS: ReadonlySet<string> = new Set(['=[C]', '=(tail call)', SANDBOX_NAME]);
 const TOO_LONG = 'script stopped: it was in a C function for too long';
 
 /** Thrown to abort a loop in C that has exceeded the time limit. */
@@ -129,7 +129,7 @@ export class Interpreter {
       if (this.isStuck(this.now())) throw new EndlessLoop();
     };
     this.record = api.malloc(DEBUG_RECORD.bytes);
-    const error = lua.load(Buffer.from(SANDBOX, 'latin1'), '=sandbox');
+    const error = lua.load(lua.precompiled(SANDBOX_NAME) ?? Buffer.from(SANDBOX, 'latin1'), SANDBOX_NAME);
     if (error !== null) throw new Error(error);
     pushLibraries(state);
     for (const native of this.natives()) lua.pushNative(state, native);

@@ -108,7 +108,7 @@ export class Lua {
 
   /** `maxBytes` limits this instance's memory. A script that exceeds it fails with "not enough memory". */
   constructor(
-    module: WasmModule,
+    private readonly module: WasmModule,
     readonly maxBytes: number,
   ) {
     const { exports } = new WebAssembly.Instance(module, this.importsOf(module));
@@ -405,6 +405,12 @@ export class Lua {
   }
 
   // ── compilation and memory ────────────────────────────────────────────────
+
+  /** Returns the bytecode that the build has stored in the binary (wasm/precompile.ts), or null. */
+  precompiled(name: string): Uint8Array | null {
+    const [section] = WebAssembly.Module.customSections(this.module, name);
+    return section === undefined ? null : new Uint8Array(section);
+  }
 
   /** Compiles a chunk and pushes the function. Returns null or an error message. Callers must reject bytecode. */
   load(code: Uint8Array, name: string): string | null {

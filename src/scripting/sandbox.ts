@@ -14,6 +14,8 @@
  * As in Redis 7.0, when the error is a table with an `err` field, pcall returns that message instead of the table.
  */
 
+export const SANDBOX_NAME = '=sandbox';
+
 export const SANDBOX = `
 local libraries, can_yield, is_lua, guard, random, seed, has_old_names = ...
 local pcall, next, rawset, rawget, setmetatable, getmetatable = pcall, next, rawset, rawget, setmetatable, getmetatable
