@@ -107,6 +107,30 @@ test("the package loads although `require` returns a mock of fs, as after jest.m
   expect((await run(mock + EMBEDDED)).parts).toContain('embedded');
 });
 
+/** Exits once the part has been compiled. */
+const AWAIT_LUA = `setInterval(() => {
+  for (const { compiled } of globalThis[Symbol.for('sextet.bundles')].values()) if (compiled.has('lua')) process.exit();
+}, 20);`;
+
+test.each([['an embedded server', `require(root + '/lib/sextet.cjs').startServer();`]])(
+  '%s prepares Lua while it is idle',
+  async (_, script) => {
+    expect((await run(script + AWAIT_LUA)).parts).toContain('lua');
+  },
+);
+
+test('the warm-up does not keep a process alive', async () => {
+  expect((await run(`require(root + '/lib/sextet.cjs').startServer()`)).parts).not.toContain('lua');
+});
+
+test('the warm-up waits while a test spies on fs', async () => {
+  const script = `require(root + '/lib/sextet.cjs').startServer().then(() => {
+    require('node:fs').readFileSync = () => void (process.exitCode = 1);
+    setTimeout(() => {}, 300);
+  })`;
+  expect((await run(script)).parts).not.toContain('lua');
+});
+
 test.each(['statSync', 'writeFileSync'])('a spy on fs.%s sees no call from the cache', async (name) => {
   const script = `require(root + '/lib/sextet.cjs').startServer().then(async (server) => {
     require('node:fs').${name} = () => void (process.exitCode = 1);

@@ -39,9 +39,10 @@ export function makeEngine<Parts>(
   api: ScriptApi,
   kind: 'scripts' | 'functions',
   extend: (engine: Engine) => Parts,
+  lua?: Lua,
 ): (Engine & Parts) | string {
   try {
-    const engine = assemble(node, api, kind);
+    const engine = assemble(node, api, kind, lua ?? createLua(node));
     return { ...engine, ...extend(engine) };
   } catch (error) {
     // Creation can fail under `ulimit -v`, because V8 reserves about 10 GiB of address space per WebAssembly memory. It
@@ -51,8 +52,11 @@ export function makeEngine<Parts>(
   }
 }
 
-function assemble(node: Node, api: ScriptApi, kind: 'scripts' | 'functions'): Engine {
-  const lua = new Lua(node.host.luaModule(), LUA_BYTES);
+export function createLua(node: Node): Lua {
+  return new Lua(node.host.luaModule(), LUA_BYTES);
+}
+
+function assemble(node: Node, api: ScriptApi, kind: 'scripts' | 'functions', lua: Lua): Engine {
   const library = new RedisLibrary(lua, api, () => interpreter.suspendIfDue(node.dispatcher.startedMs));
   const now = (): number => node.host.monotonicMs();
   const { luaEnableDeprecatedApi } = node.config;

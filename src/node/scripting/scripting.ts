@@ -1,5 +1,5 @@
 /**
- * Runs scripts and functions on this node. The Lua engine is created on first use.
+ * Runs scripts and functions on this node. The Lua engine is created on first use, unless `prepare` has done it.
  *
  *   EVAL ─▶ allowed? ─▶ run ─┬─ finished or failed ─▶ reply
  *                        ▲    └─ time slice used up ─▶ suspended, like an EXEC in MIGRATE (suspended-exec.ts)
@@ -21,6 +21,7 @@ import type { Session } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Chunk, SliceResult } from '../../scripting/interpreter.js';
+import type { Lua } from '../../scripting/lua.js';
 import { cString } from '../../scripting/to-reply.js';
 import { Rand48 } from '../../scripting/rand48.js';
 import { digestOf, NOT_COMPILED, type Program, type Script, ScriptCache } from '../../scripting/script-cache.js';
@@ -36,6 +37,7 @@ import { causeOfBreak, type Engine, isWorthReplacing, makeEngine } from './engin
 import { Functions } from './functions.js';
 import { acceptsKeyLocking, KeyLocks } from './key-locks.js';
 import { refusalOf } from './preconditions.js';
+import { prepareEngine } from './prepare-engine.js';
 import { NodeScriptApi } from './script-api.js';
 
 /** A script is suspended after running for this long, so that the node can process cluster bus messages. */
@@ -85,6 +87,8 @@ export class Scripting implements ScriptingApi {
   private readonly calls: Calls;
   readonly functions: Functions;
   private engine: ScriptEngine | null = null;
+  /** An engine from `prepare` that no client has used yet. INFO does not count it, and SCRIPT FLUSH keeps it. */
+  private spare: { readonly engine: ScriptEngine; readonly hasDeprecatedApi: boolean } | null = null;
   private running: Running | null = null;
   private debugSession: DebugSession | null = null;
   private debugForks: DebugForks | null = null;
@@ -495,7 +499,33 @@ export class Scripting implements ScriptingApi {
   /** Returns the engine for EVAL scripts, creating it on first use. Returns an error message if creation fails. */
   private start(): ScriptEngine | string {
     if (this.engine !== null) return this.engine;
-    const engine = makeEngine(
+    const { spare } = this;
+    this.spare = null;
+    const isSpareUsable = spare?.hasDeprecatedApi === this.node.config.luaEnableDeprecatedApi;
+    const engine = isSpareUsable ? spare.engine : this.createEngine();
+    if (typeof engine !== 'string') this.engine = engine;
+    return engine;
+  }
+
+  /** Creates the engine ahead of the first script, in short steps. Ends early if a script arrives first. */
+  *prepare(): Generator<void, void> {
+    let hasDeprecatedApi = false;
+    const steps = prepareEngine(this.node, (lua) => {
+      hasDeprecatedApi = this.node.config.luaEnableDeprecatedApi;
+      return this.createEngine(lua);
+    });
+    while (this.uses === 0 && this.engine === null) {
+      const step = steps.next();
+      if (step.done) {
+        this.spare = step.value && { engine: step.value, hasDeprecatedApi };
+        return;
+      }
+      yield;
+    }
+  }
+
+  private createEngine(lua?: Lua): ScriptEngine | string {
+    return makeEngine(
       this.node,
       new NodeScriptApi(this.node, this.calls, this.context),
       'scripts',
@@ -503,9 +533,8 @@ export class Scripting implements ScriptingApi {
         keys: new ScriptArguments(interpreter, 'KEYS'),
         argv: new ScriptArguments(interpreter, 'ARGV'),
       }),
+      lua,
     );
-    if (typeof engine !== 'string') this.engine = engine;
-    return engine;
   }
 
   /**

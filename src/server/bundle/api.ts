@@ -10,6 +10,7 @@ export interface BundleLoader {
   /** Returns the exports of a part. */
   load(part: string): unknown;
   save(stage: RunStage): void;
+  hasRealFiles(): boolean;
 }
 
 /** Undefined when the sources run unbundled. */
@@ -18,4 +19,9 @@ declare const bundleLoader: BundleLoader | undefined;
 /** Writes the code cache if it is missing or incomplete. After the first call, the exit counts as 'finished' too. */
 export function saveCodeCache(stage: RunStage): void {
   if (typeof bundleLoader !== 'undefined') bundleLoader.save(stage);
+}
+
+/** Returns false while a test spies on `fs` or has replaced the file system. */
+export function hasRealFiles(): boolean {
+  return typeof bundleLoader === 'undefined' || bundleLoader.hasRealFiles();
 }

@@ -90,6 +90,7 @@ export class Bundle {
         return loaded.get(part);
       },
       save: (stage) => this.save(stage),
+      hasRealFiles: () => this.hasRealFiles(),
     };
     loader.load('core');
     return module.exports;
