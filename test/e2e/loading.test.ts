@@ -112,12 +112,12 @@ const AWAIT_LUA = `setInterval(() => {
   for (const { compiled } of globalThis[Symbol.for('sextet.bundles')].values()) if (compiled.has('lua')) process.exit();
 }, 20);`;
 
-test.each([['an embedded server', `require(root + '/lib/sextet.cjs').startServer();`]])(
-  '%s prepares Lua while it is idle',
-  async (_, script) => {
-    expect((await run(script + AWAIT_LUA)).parts).toContain('lua');
-  },
-);
+test.each([
+  ['an embedded server', `require(root + '/lib/sextet.cjs').startServer();`],
+  ['a server process', `${PROGRAM.replace("use('socket')", '{}')};`],
+])('%s prepares Lua while it is idle', async (_, script) => {
+  expect((await run(script + AWAIT_LUA)).parts).toContain('lua');
+});
 
 test('the warm-up does not keep a process alive', async () => {
   expect((await run(`require(root + '/lib/sextet.cjs').startServer()`)).parts).not.toContain('lua');
