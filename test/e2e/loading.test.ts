@@ -84,6 +84,16 @@ test('the cache serves the next start, settles after three runs, and does not hi
   expect(await run(EMBEDDED, { root })).toMatchObject({ uncached: 1 });
 });
 
+test('the first start does not wait for the cache, and the second writes it if the first run was killed', async () => {
+  const killed = `require(root + '/lib/sextet.cjs').startServer().then(() => process.kill(process.pid, 'SIGKILL'))`;
+  const isWritten = () => readdirSync(join(dir, 'sextet')).map((name) => statSync(join(dir, 'sextet', name)).size > 0);
+  for (const expected of [false, true]) {
+    await expect(run(killed)).rejects.toThrow();
+    expect(isWritten()).toEqual([expected, expected]);
+  }
+  expect(await run(EMBEDDED)).toMatchObject({ uncached: 0 });
+});
+
 test.each([
   ['', []],
   ['home/cache', []],

@@ -16,7 +16,7 @@ export interface BundleLoader {
 /** Undefined when the sources run unbundled. */
 declare const bundleLoader: BundleLoader | undefined;
 
-/** Writes the code cache if it is missing or incomplete. After the first call, the exit counts as 'finished' too. */
+/** Writes the code cache if that is due (loader.ts). After the first call, the exit counts as 'finished' too. */
 export function saveCodeCache(stage: RunStage): void {
   if (typeof bundleLoader !== 'undefined') bundleLoader.save(stage);
 }

@@ -85,6 +85,18 @@ export class CodeCache {
     }
   }
 
+  /** Creates an empty file for the key. Returns false if there is a file already, or if none can be created. */
+  reserve(key: string): boolean {
+    try {
+      createOwnDirectory(this.dir);
+      if (!isPrivate(statSync(this.dir))) return false;
+      writeFileSync(join(this.dir, key + EXTENSION), '', { flag: 'wx', mode: 0o600 });
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
   private removeOldest(): void {
     const files = readdirSync(this.dir)
       .filter((name) => name.endsWith(EXTENSION))

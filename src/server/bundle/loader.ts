@@ -5,8 +5,11 @@
  * part still loads after an upgrade, after a test has mocked `fs`, and after Jest has torn down its sandbox.
  *
  * V8 compiles a function on its first call, and a code cache holds only compiled functions. The cache is therefore
- * written once a server has started, and extended at the end of the first few runs. No timer writes it, because that
- * would stall clients.
+ * written at the end of the first few runs. No timer writes it, because that would stall clients.
+ *
+ * A run may be killed, or last too long to write the cache. The first run therefore leaves an empty file, and a run
+ * that finds this file writes the cache as soon as its server has started. That delays it by about 25 ms, which would
+ * be wasted in the only run of a container or a CI job.
  */
 import fs, { existsSync, readFileSync, statSync } from 'node:fs';
 import { join, sep } from 'node:path';
@@ -39,6 +42,8 @@ interface CompiledPart {
   readonly script: Script;
   readonly key: string;
   generation: number;
+  /** True if this process has created the part's empty cache file. */
+  isReserved?: boolean;
 }
 
 export class Bundle {
@@ -124,7 +129,10 @@ export class Bundle {
     for (const part of this.compiled.values()) {
       if (part.generation >= (stage === 'started' ? 0 : LAST_GENERATION)) continue;
       if (!this.hasRealFiles() || this.hasLostBytecode()) return;
-      this.cache.write(part.key, ++part.generation, () => part.script.createCachedData());
+      if (stage === 'started') part.isReserved ??= this.cache.reserve(part.key);
+      if (stage === 'started' && part.isReserved) continue;
+      part.generation = stage === 'started' ? 0 : Math.max(1, part.generation + 1);
+      this.cache.write(part.key, part.generation, () => part.script.createCachedData());
       if (stage === 'finished') part.generation = LAST_GENERATION; // one extension per process
     }
   }
