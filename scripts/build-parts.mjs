@@ -1,5 +1,5 @@
 /**
- * Splits the server bundle into a core and parts. A part is compiled and evaluated when it is first used.
+ * Splits a bundle into a core and parts. A part is compiled and evaluated when it is first used.
  *
  * `PARTS` lists the files through which each part is entered. A use of their functions and classes from any other file
  * becomes `(name ??= bundleLoader.load("part").name)`. A part also takes every declaration that only it can reach, and
@@ -38,6 +38,17 @@ const PARTS = {
                        'node/diagnosis/latency-doctor.ts'],
   'json-log':         ['server/logger.ts#jsonLogger'],
   replies:            ['resp/reply-reader.ts#ReplyReader'],
+};
+
+/** The subcommands that contain a node or its data structures. They share most of their code, so they are one part. */
+// biome-ignore format: a table
+export const CLI_PARTS = {
+  engine: ['cli/sim.ts#runSim', 'cli/seeds/worker.ts#serveSeeds', 'cli/lab/lab.ts#runLab',
+           'cli/exercise/exercise.ts#runExercise', 'cli/exercise/worker.ts#serveGrading',
+           'cli/rdb/rdb.ts#runRdb', 'cli/rdb/check-rdb.ts#runCheckRdb', 'cli/aof/check-aof.ts#AofChecker',
+           'cli/copy/copy.ts#runCopy', 'cli/copy/compare.ts#runCompare', 'tools/copy/backup.ts#backUp',
+           'tools/copy/copy.ts#restore', 'server/proxy/main.ts#runProxy', 'embed/dev/server.ts#serveDirectory',
+           'embed/subprocess/start.ts#subprocessStarters'],
 };
 
 /** Node's modules that are slow to load and that a plain start does not need. */

@@ -101,10 +101,10 @@ function tempPathOf(path) {
 /** Returns the paths of the bundled source files. */
 async function buildProgram(esbuild, plugins, name) {
   const startedAt = performance.now();
-  const { splitIntoParts } = await import('./build-parts.mjs'); // needs the build tools
+  const { CLI_PARTS, splitIntoParts } = await import('./build-parts.mjs'); // needs the build tools
   const options = { ...OPTIONS, plugins, entryPoints: [PROGRAMS[name]] };
   const { outputFiles, metafile } = await esbuild.build(options);
-  const parts = name === 'server' ? splitIntoParts(outputFiles[0].text) : [['core', outputFiles[0].text]];
+  const parts = splitIntoParts(outputFiles[0].text, name === 'cli' ? CLI_PARTS : undefined);
   const text = joinParts(parts);
   writeAtomically(join(DIST, `${name}.cjs`), (tempPath) => writeFileSync(tempPath, text));
   const [size, ms] = [Math.round(text.length / 1024), Math.round(performance.now() - startedAt)];

@@ -8,7 +8,7 @@ import { KNOWN_BUGS, type Scenario, SCENARIOS, traceScenario } from '../sim/scen
 import { USUAL } from '../sim/setting.js';
 import { COMPAT_OPTION, MAX_NODES } from './common-options.js';
 import { runSeedRange } from './seeds/range.js';
-import { reportOn, type SeedSetting, SIMULATIONS } from './seeds/simulations.js';
+import { reportOn, type SeedSetting } from './seeds/simulations.js';
 import {
   choiceOption,
   flagOption,
@@ -32,7 +32,8 @@ const FIRST_SEED = 1;
 const MAX_JOBS = 1024;
 /** The flags that select another simulation than that of a cluster. */
 const KINDS = ['sentinel', 'copy', 'proxy', 'search', 'durability'] as const;
-const FEATURES = Object.keys(SIMULATIONS.cluster.features);
+/** Taking these from `SIMULATIONS.cluster` would make every subcommand load the simulator. A test compares the two. */
+export const FEATURES = ['durability', 'proxy', 'search', 'scripts', 'expiry', 'users', 'newcomer', 'follower'];
 
 const OPTIONS = {
   nodes: integerOption('--nodes <n>', 'total number of nodes', {

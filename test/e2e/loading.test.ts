@@ -71,6 +71,14 @@ test('the code of optional features is outside the parts that every server loads
   expect(Object.fromEntries(found)).toEqual(homes);
 });
 
+test('`sextet exec` compiles neither the simulator nor a second copy of the node', async () => {
+  const script = `process.argv.push('exec', '--', process.execPath, '--version');
+    require(root + '/bin/run-bundle.js').runBundle('cli')`;
+  expect((await run(script)).parts).not.toContain('engine');
+  const [, core] = readFileSync(join(PROJECT, 'dist/cli.cjs'), 'latin1').split('//@part ');
+  expect(core!.match(/^\/\/ src\/(keyspace\/engine|node\/node|sim\/seeded\/runner)\.ts$/gm)).toBeNull();
+});
+
 test('the cache serves the next start, settles after three runs, and does not hide a patch', async () => {
   const root = copyOfPackage();
   const inodes = () => readdirSync(join(dir, 'sextet')).map((name) => statSync(join(dir, 'sextet', name)).ino);

@@ -1,6 +1,7 @@
 /** A seed fully determines a run, with or without tracing. */
 import { expect, test } from 'vitest';
 import { runSimulation, SIMULATIONS } from '../../src/cli/seeds/simulations.js';
+import { FEATURES } from '../../src/cli/sim.js';
 import { USUAL } from '../../src/sim/setting.js';
 import { seeds } from '../support/tries.js';
 
@@ -13,6 +14,10 @@ test.each(seeds(2))('two runs of seed %i have the same trace and checksum', asyn
   expect(again.trace).toEqual(once.trace);
   expect(again.checksum).toBe(once.checksum);
   expect(again.events).toBe(once.events);
+});
+
+test('`sextet sim --with` offers every feature', () => {
+  expect(FEATURES).toEqual(Object.keys(SIMULATIONS.cluster.features));
 });
 
 test('enabling tracing does not change the checksum of a run with all features', async () => {
