@@ -167,7 +167,7 @@ test.runIf(process.version.startsWith('v20.'))(
     const before = inodes();
     // Large buffers cause full collections. A bundle that loads afterwards must not hide the loss.
     await run(`${EMBEDDED}.then(() => {
-      for (let i = 0; i < 60; i++) new ArrayBuffer(1e8);
+      for (let i = 0; i < 300; i++) new ArrayBuffer(1e8);
       require(${JSON.stringify(copyOfPackage())} + '/bin/run-bundle.js').loadBundle('server');
     })`);
     expect(inodes()).toEqual(before);
