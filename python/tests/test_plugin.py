@@ -212,3 +212,25 @@ def test_an_unusable_node_is_explained(tmp_path, monkeypatch, request, version, 
         if "sleep" in script:
             monkeypatch.setattr(bridge, "TIMEOUT_SECONDS", 0.1)
         process.call(None, "takeLog")
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="uses a shell script")
+@pytest.mark.parametrize(("output", "size"), [("", 2**20), ('{"id":1,', 0), ('{"id":0,\n', 0)])
+def test_a_hang_in_the_middle_of_a_message_is_ended(tmp_path, monkeypatch, request, output, size):
+    node = tmp_path / "node"
+    node.write_text(f"#!/bin/sh\nprintf '{output}'\nexec sleep 600\n")
+    node.chmod(0o755)
+    monkeypatch.setattr(bridge, "find_node", lambda: str(node))
+    monkeypatch.setattr(bridge, "TIMEOUT_SECONDS", 0.1)
+    process = bridge.Bridge()
+    request.addfinalizer(process.close)
+    with pytest.raises(SextetError, match="did not return"):
+        process.call(None, "command", "x" * size)
+
+
+@pytest.mark.skipif(sys.platform == "win32", reason="cannot poll a pipe")
+def test_a_quick_call_starts_no_thread(sextet_server, monkeypatch):
+    with monkeypatch.context() as patch:
+        patch.setattr(bridge, "WATCHDOG_DELAY_MS", 60_000)
+        patch.setattr(bridge, "threading", None)
+        assert sextet_server.command("PING") == "PONG"
