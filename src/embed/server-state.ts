@@ -95,6 +95,9 @@ export interface KeyRecorder {
   readonly mirrorsPrimary: boolean;
   /** The configuration of the latest restore, or null after a CONFIG SET. */
   readonly config: Settings['config'] | null;
+  /** `config` if it is that of the latest `noteCapture`, and no module has added directives since. Otherwise null. */
+  readonly capturedConfig: Settings['config'] | null;
+  noteCapture(config: Settings['config']): void;
   /** Starts a new record. Returns the keys that the caller must write at once, or null for a full restore. */
   begin(request: RestoreRequest): KeyRepair | null;
   /** Makes the next restore a full one. */
@@ -125,6 +128,18 @@ async function readSettings(runner: CommandRunner, queries = ALL_SETTINGS): Prom
   };
 }
 
+/** Reuses the configuration of the previous snapshot if it is unchanged. A restore then need not read it either. */
+async function captureSettings(runner: CommandRunner, recorder?: KeyRecorder): Promise<Settings> {
+  if (recorder?.capturedConfig) {
+    const other = await readSettings(runner, OTHER_SETTINGS);
+    const config = recorder.capturedConfig; // a client may have changed it in the meantime
+    if (config && config.get('replicaof') === other.config.get('replicaof')) return { ...other, config };
+  }
+  const settings = await readSettings(runner);
+  recorder?.noteCapture(settings.config);
+  return settings;
+}
+
 async function readSwitches(runner: CommandRunner, { config }: Settings): Promise<Switches> {
   if (config.get('enable-debug-command') === 'no') return new Map();
   const reply = await runner.execute(['DEBUG', 'SWITCHES']).catch((error: SextetError) => {
@@ -141,8 +156,12 @@ async function readTime(runner: CommandRunner): Promise<number> {
 }
 
 /** Adds the commands that bring back the limits to `finish`. The caller must send them even after an error. */
-export async function captureState(runner: CommandRunner, finish: CommandArgs[]): Promise<ServerState> {
-  const settings = await readSettings(runner);
+export async function captureState(
+  runner: CommandRunner,
+  finish: CommandArgs[],
+  recorder?: KeyRecorder,
+): Promise<ServerState> {
+  const settings = await captureSettings(runner, recorder);
   const lifted = { ...settings, config: withoutLimits(settings.config) };
   finish.push(...configCommands(lifted, settings));
   await executeAll(runner, configCommands(settings, lifted));

@@ -461,7 +461,8 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     if (this.running.isPaused)
       throw new SextetError('UNSUPPORTED', `Cannot take a snapshot while ${this.address} is paused. Call resume().`);
     const limits: CommandArgs[] = [];
-    const state = await this.withAdminConnection((runner) => captureState(runner, limits)).finally(() =>
+    const { recorder } = this.running;
+    const state = await this.withAdminConnection((runner) => captureState(runner, limits, recorder)).finally(() =>
       this.finish(limits),
     );
     return { state, scripts: this.running.scripts ?? [], rdbFile: this.readFile(rdbFileName(this.options)) };

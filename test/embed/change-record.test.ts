@@ -165,6 +165,24 @@ test.for(['WATCH pad0', 'CLIENT TRACKING ON', 'subscribe __keyevent@0__:restore'
   },
 );
 
+test.for([
+  ['PING', 'hz', true],
+  ['CONFIG SET hz 20', 'hz', false],
+  ['MODULE LOAD redisbloom.so', 'bf-initial-size', false],
+] as const)('a snapshot after a restore and %s has the present %s', async ([line, name, isReused]) => {
+  const server = await startTestServer({ compat: 'redis-8', modules: [], config: { 'enable-module-command': true } });
+  await server.restore(await server.snapshot());
+  const { recorder } = instanceOf(server);
+  const previous = recorder.config;
+  await server.command(...(line.split(' ') as [string]));
+  const expected = await server.command('CONFIG', 'GET', name);
+  const snapshot = await server.snapshot();
+  await server.command('CONFIG', 'SET', name, 77);
+  await server.restore(snapshot);
+  expect(await server.command('CONFIG', 'GET', name)).toEqual(expected);
+  expect(recorder.config === previous).toBe(isReused);
+});
+
 test('TTLs and idle times start again on a clock that keeps running, also in the AOF', async () => {
   let now = 1e12;
   const config = { ...OPTIONS.config, appendonly: true };

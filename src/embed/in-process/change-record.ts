@@ -26,6 +26,7 @@ interface KeyIndex {
 
 export class ChangeRecord implements KeyListener, KeyRecorder {
   config: KeyRecorder['config'] = null;
+  private capture: { readonly config: ServerState['config']; readonly moduleCount: number } | null = null;
   /** The latest restore, or null if the changes since then are unknown. */
   private restore: RestoreRequest | null = null;
   private restoredAt = 0;
@@ -49,6 +50,15 @@ export class ChangeRecord implements KeyListener, KeyRecorder {
 
   get mirrorsPrimary(): boolean {
     return this.restore?.state.isReplica === true && !this.wouldNoticeFlush;
+  }
+
+  get capturedConfig(): KeyRecorder['config'] {
+    const { capture, config } = this;
+    return capture?.config === config && capture.moduleCount === this.node.modules.length ? config : null;
+  }
+
+  noteCapture(config: ServerState['config']): void {
+    this.capture = { config, moduleCount: this.node.modules.length };
   }
 
   begin(request: RestoreRequest): KeyRepair | null {
