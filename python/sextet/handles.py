@@ -115,6 +115,8 @@ class Handle:
 class Server(Handle):
     """A standalone server, or a node of a cluster."""
 
+    _checks_cluster = False
+
     def __init__(self, bridge: Bridge, ref: dict[str, str]) -> None:
         super().__init__(bridge, ref)
         self.url = self._call("url")

@@ -46,9 +46,12 @@ def _start_in_new_process(kind: type[Started], options: dict[str, Any]) -> Start
 def start_in(bridge: Bridge, kind: type[Started], options: dict[str, Any]) -> Started:
     __tracebackhide__ = True
     function, defaults = ("startCluster", {"replicas": 1}) if kind is Cluster else ("startServer", {})
-    ref, messages = bridge.call(None, function, {**defaults, **javascript_options(options)})
+    options = {**defaults, **javascript_options(options)}
+    ref, messages = bridge.call(None, function, options)
     with contextlib.ExitStack() as cleanup:  # a filter can turn a warning into an exception
         started = cleanup.enter_context(kind(bridge, ref))
+        if isinstance(started, Server):
+            started._checks_cluster = options.get("checkCluster", False) is not False  # {} switches it on too
         for message in messages:
             if message not in _shown_warnings:  # pytest resets Python's own record for each test
                 warnings.warn(python_hints(message), SextetWarning, stacklevel=4)
@@ -65,6 +68,8 @@ def _log_hints(bridge: Bridge) -> None:
 
 def report_cluster_check(server: Server, category: type[Warning] = SextetWarning) -> None:
     """Raises the errors that check_cluster has found since the previous call. Notes alone are a warning."""
+    if not server._checks_cluster:
+        return
     try:
         verdict = server._call("takeClusterVerdict")
     except SextetError as error:
