@@ -71,6 +71,14 @@ test('the code of optional features is outside the parts that every server loads
   expect(Object.fromEntries(found)).toEqual(homes);
 });
 
+test('`sextet exec` compiles neither the simulator nor a second copy of the node', async () => {
+  const script = `process.argv.push('exec', '--', process.execPath, '--version');
+    require(root + '/bin/run-bundle.js').runBundle('cli')`;
+  expect((await run(script)).parts).not.toContain('engine');
+  const [, core] = readFileSync(join(PROJECT, 'dist/cli.cjs'), 'latin1').split('//@part ');
+  expect(core!.match(/^\/\/ src\/(keyspace\/engine|node\/node|sim\/seeded\/runner)\.ts$/gm)).toBeNull();
+});
+
 test('the cache serves the next start, settles after three runs, and does not hide a patch', async () => {
   const root = copyOfPackage();
   const inodes = () => readdirSync(join(dir, 'sextet')).map((name) => statSync(join(dir, 'sextet', name)).ino);
@@ -82,6 +90,16 @@ test('the cache serves the next start, settles after three runs, and does not hi
   const bundle = join(root, 'dist/server.cjs');
   writeFileSync(bundle, readFileSync(bundle, 'latin1').replace('NOAUTH', 'NOAUTX'));
   expect(await run(EMBEDDED, { root })).toMatchObject({ uncached: 1 });
+});
+
+test('the first start does not wait for the cache, and the second writes it if the first run was killed', async () => {
+  const killed = `require(root + '/lib/sextet.cjs').startServer().then(() => process.kill(process.pid, 'SIGKILL'))`;
+  const isWritten = () => readdirSync(join(dir, 'sextet')).map((name) => statSync(join(dir, 'sextet', name)).size > 0);
+  for (const expected of [false, true]) {
+    await expect(run(killed)).rejects.toThrow();
+    expect(isWritten()).toEqual([expected, expected]);
+  }
+  expect(await run(EMBEDDED)).toMatchObject({ uncached: 0 });
 });
 
 test.each([
@@ -107,6 +125,30 @@ test("the package loads although `require` returns a mock of fs, as after jest.m
   expect((await run(mock + EMBEDDED)).parts).toContain('embedded');
 });
 
+/** Exits once the part has been compiled. */
+const AWAIT_LUA = `setInterval(() => {
+  for (const { compiled } of globalThis[Symbol.for('sextet.bundles')].values()) if (compiled.has('lua')) process.exit();
+}, 20);`;
+
+test.each([
+  ['an embedded server', `require(root + '/lib/sextet.cjs').startServer();`],
+  ['a server process', `${PROGRAM.replace("use('socket')", '{}')};`],
+])('%s prepares Lua while it is idle', async (_, script) => {
+  expect((await run(script + AWAIT_LUA)).parts).toContain('lua');
+});
+
+test('the warm-up does not keep a process alive', async () => {
+  expect((await run(`require(root + '/lib/sextet.cjs').startServer()`)).parts).not.toContain('lua');
+});
+
+test('the warm-up waits while a test spies on fs', async () => {
+  const script = `require(root + '/lib/sextet.cjs').startServer().then(() => {
+    require('node:fs').readFileSync = () => void (process.exitCode = 1);
+    setTimeout(() => {}, 300);
+  })`;
+  expect((await run(script)).parts).not.toContain('lua');
+});
+
 test.each(['statSync', 'writeFileSync'])('a spy on fs.%s sees no call from the cache', async (name) => {
   const script = `require(root + '/lib/sextet.cjs').startServer().then(async (server) => {
     require('node:fs').${name} = () => void (process.exitCode = 1);
@@ -125,7 +167,7 @@ test.runIf(process.version.startsWith('v20.'))(
     const before = inodes();
     // Large buffers cause full collections. A bundle that loads afterwards must not hide the loss.
     await run(`${EMBEDDED}.then(() => {
-      for (let i = 0; i < 60; i++) new ArrayBuffer(1e8);
+      for (let i = 0; i < 300; i++) new ArrayBuffer(1e8);
       require(${JSON.stringify(copyOfPackage())} + '/bin/run-bundle.js').loadBundle('server');
     })`);
     expect(inodes()).toEqual(before);
