@@ -79,9 +79,12 @@ const REEXPORTS = {
 export async function compileLib(esbuild, root) {
   const read = (path) => readFileSync(join(root, path), 'utf8');
   const files = { ...REEXPORTS };
+  const { name: ownName, publishAs } = JSON.parse(read('package.json'));
+  const define = { PUBLISHED_NAME: JSON.stringify(publishAs.npm ?? ownName) };
   for (const name of readdirSync(join(root, SOURCES)).filter((file) => /\.[cm]ts$/.test(file))) {
     const sourcefile = `${SOURCES}/${name}`;
-    const options = { loader: 'ts', target: 'node20.19', sourcefile, banner: `// Generated from ${sourcefile}.` };
+    const banner = `// Generated from ${sourcefile}.`;
+    const options = { loader: 'ts', target: 'node20.19', sourcefile, banner, define };
     files[name.replace(/ts$/, 'js')] = (await esbuild.transform(read(sourcefile), options)).code;
   }
   for (const [name, [source, suffix]] of Object.entries(DECLARATIONS))

@@ -48,8 +48,6 @@ const LIBRARIES = {
 
 const PROGRAMS = { server: 'src/embed/start.ts', cli: 'src/cli/main.ts' };
 
-const { version } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
-
 /** The loader passes these to each part. The last one is for src/embed/error.ts. */
 const PARAMETERS = 'require, module, bundleLoader, CallersError';
 
@@ -69,7 +67,7 @@ const OPTIONS = {
   legalComments: 'none',
   // The bundle is ASCII and already wrapped in a function, so the loader needs no second copy of it (4 MB of RSS).
   charset: 'ascii',
-  define: { 'import.meta.url': 'bundleLoader.url', SEXTET_VERSION: JSON.stringify(version) },
+  define: { 'import.meta.url': 'bundleLoader.url' },
   logLevel: 'warning',
 };
 

@@ -1,6 +1,7 @@
 /** The VitePress configuration. The navigation comes from docs/README.md. */
 import { readManual, slugify } from '../scripts/manual.mjs';
-import { pageName } from './pages.mjs';
+import { readIdentity } from '../scripts/release/identity.mjs';
+import { pageName, ROOT } from './pages.mjs';
 import { PLACEHOLDER } from './relocate.mjs';
 
 /** VitePress sends the source text of these functions to the browser, so they cannot use anything outside them. */
@@ -47,6 +48,7 @@ export default {
       { text: 'API', link: '/api' },
       // The lab is a separate application. A target keeps VitePress' router from handling the link.
       { text: 'Lab', link: '/lab/', target: '_self' },
+      { text: readIdentity(ROOT).version, link: '/changelog' },
     ],
     sidebar: readManual().map(({ title, pages }) => ({
       text: title,

@@ -4,7 +4,7 @@ import { join, posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { INDEX, readManual } from '../scripts/manual.mjs';
 
-const ROOT = fileURLToPath(new URL('..', import.meta.url));
+export const ROOT = fileURLToPath(new URL('..', import.meta.url));
 const README_NAMES = { 'README.md': 'overview', [INDEX]: 'manual' };
 
 /** Matches code as well as link targets, so that what looks like a link inside code is left alone. */

@@ -354,6 +354,9 @@ export const PARTS = [
   part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
     ci: [14, '--only {example|plugin|api|recipes|command}'],
   }),
+  part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs'), {
+    ci: [70, '--only {npm|pypi}'],
+  }),
   part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs', {
     ci: [7, ''],
   }),

@@ -5,5 +5,5 @@
  */
 
 export const REDIS_VERSION = '7.0.15';
-/** A test checks that this matches package.json. */
-export const SEXTET_VERSION = '0.1.0';
+/** `npm run release:prepare` copies this from package.json, which a pure layer cannot read. */
+export const SEXTET_VERSION = '0.2.0';

@@ -3,6 +3,7 @@
  *
  * An error that the user can fix is printed as a message. Any other error is a bug and keeps its stack trace.
  */
+import { SEXTET_VERSION } from '../base/version.js';
 import { saveCodeCache } from '../server/bundle/api.js';
 import { describeDenial } from '../server/permissions.js';
 import { UserError } from '../tools/user-error.js';
@@ -19,8 +20,6 @@ export { serveDirectory } from '../embed/dev/server.js';
 export { subprocessStarters } from '../embed/subprocess/start.js';
 export { serveGrading } from './exercise/worker.js';
 export { serveSeeds } from './seeds/worker.js';
-
-declare const SEXTET_VERSION: string; // defined by scripts/build.mjs
 
 // Here and not in `main`, because the other exports need the cache too.
 saveCodeCache('started');

@@ -47,10 +47,24 @@ export async function packTarball(dir) {
   return join(dir, `${manifest.name}-${manifest.version}.tgz`);
 }
 
-/** Returns a function that runs pip in `dir`, with only the pinned packages available. */
-export function pinnedPip(dir) {
+/** Returns the directory with the wheels that sextet's wheel needs. */
+export function pinnedWheels() {
   const download = 'python3 -m pip download --quiet --requirement requirements.txt';
   fetchPackages(WHEELS, [join(import.meta.dirname, 'pytest/requirements.txt')], download);
+  return WHEELS;
+}
+
+/** Fetches the packages of `pytest/<name>.txt`, which few suites need, and returns their directory. */
+export function fetchPinned(name, action) {
+  const dir = join(PROJECT, `build/packages/python-${name}`);
+  const command = `python3 -m pip ${action} --quiet --no-deps --requirement ${name}.txt`;
+  fetchPackages(dir, [join(import.meta.dirname, `pytest/${name}.txt`)], command);
+  return dir;
+}
+
+/** Returns a function that runs pip in `dir`, with only the pinned packages available. */
+export function pinnedPip(dir) {
+  pinnedWheels();
   return (...args) => run(dir, 'python3', ['-m', 'pip', ...args, '--no-index', '--find-links', WHEELS]);
 }
 

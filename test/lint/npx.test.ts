@@ -7,10 +7,10 @@ const ROOT = new URL('../../', import.meta.url);
 
 /** Matches one of the commands, then any flags, then the bare name of a package or program of this project. */
 const withName = (commands: string): RegExp =>
-  new RegExp(`\\b(?:${commands})(?: -\\S+)* (?:pytest-)?sextet(?:-server|-sentinel)?(?![\\w/-]|@file:)`, 'g');
+  new RegExp(`\\b(?:${commands})(?: -\\S+)* (?:pytest-)?sextet(?:-server|-sentinel)?(?![\\w/-]|@file:|@npm:)`, 'g');
 const FETCHES_IF_MISSING = withName('npx(?! --no-install )|bunx|npm exec');
 const ALWAYS_FETCHES = withName('(?:npm|pnpm|yarn|bun|pip|uv) (?:install|i|add|dlx)');
-const LOCAL_INSTALL = /project that depends on sextet|npm install (--save-dev |-D )?\S+\.tgz/;
+const LOCAL_INSTALL = /project that depends on sextet|npm install (--save-dev |-D )?(\S+\.tgz|sextet@npm:)/;
 
 /** Readers arrive by links and by search, so each section must state the local install itself. */
 function unsafeCommands(page: string): string[] {
@@ -30,6 +30,7 @@ test.each([
   ['In a project that depends on sextet: pnpm dlx sextet', ['pnpm dlx sextet']],
   ['npm install -D sextet@latest', ['npm install -D sextet']],
   ['npm install sextet-0.1.0.tgz && npx sextet up', []],
+  ['npm install -D sextet@npm:@acme/sextet && npx sextet up', []],
 ])('%j has the unsafe commands %j', (page, commands) => expect(unsafeCommands(page)).toEqual(commands));
 
 test.runIf(existsSync(new URL('.git', ROOT)))('no page runs npx sextet without a local install', () => {

@@ -20,10 +20,6 @@ test.each([...COMMANDS])('%s is a valid command', (command) => {
   }
 });
 
-test('the README installs the tarball of the current version', () => {
-  expect(readmeCommands()).toContain(`npm install --save-dev ../sextet/sextet-${PACKAGE.version}.tgz`);
-});
-
 test('the README and COMMANDS.md give the same total of commands', () => {
   const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
   const [, total] = /\(docs\/COMMANDS\.md\) has (\d+)/.exec(read('README.md'))!;

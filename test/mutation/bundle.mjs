@@ -23,7 +23,7 @@ export async function bundleWith(row, entry, outfile, further = []) {
     target: 'node20.19',
     format: 'esm',
     // The bundle is outside the project, and must still find the project's packages.
-    define: { SEXTET_VERSION: '"mutant"', 'import.meta.url': JSON.stringify(`${pathToFileURL(ROOT)}/`) },
+    define: { 'import.meta.url': JSON.stringify(`${pathToFileURL(ROOT)}/`) },
     banner: {
       js: `import { createRequire as requireIn } from 'node:module'; const require = requireIn('${pathToFileURL(ROOT)}/');`,
     },

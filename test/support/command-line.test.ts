@@ -7,6 +7,8 @@ describe.each([
   ['bench:publish', 'bench/publish/publish.mjs'],
   ['check', 'scripts/check.mjs'],
   ['conformance', 'test/conformance/run.mjs'],
+  ['release', 'scripts/release/release.mjs'],
+  ['release:prepare', 'scripts/release/prepare.mjs'],
   ['test:long', 'scripts/run-parts.mjs'],
 ])('npm run %s', (name, path) => {
   const run = (option: string) => spawnSync(process.execPath, [path, option], { cwd: PROJECT, encoding: 'utf8' });

@@ -12,6 +12,9 @@ interface State {
   assignedRestUrl?: string;
 }
 
+/** The package's name on npm, under which it is installed if it has no alias. scripts/build-lib.mjs defines it. */
+declare const PUBLISHED_NAME: string;
+
 /** The state is global, because a hot reload may evaluate this module again. */
 const STATE = Symbol.for('sextet.dev');
 const HAS_WARNED = Symbol.for('sextet.dev.warned');
@@ -26,15 +29,17 @@ function createClient(variable: string): DevClient {
   for (const origin of [typeof __filename === 'string' && __filename, process.argv[1], 'package.json']) {
     if (!origin) continue;
     const load = createRequire(path.resolve(origin));
-    let root: string;
-    try {
-      root = path.dirname(load.resolve('sextet/package.json'));
-    } catch (error) {
-      cause = error;
-      continue;
+    for (const name of new Set([PUBLISHED_NAME, 'sextet'])) {
+      let root: string;
+      try {
+        root = path.dirname(load.resolve(`${name}/package.json`));
+      } catch (error) {
+        cause = error;
+        continue;
+      }
+      const bundle: { DevClient: typeof DevClient } = load(path.join(root, 'bin', 'run-bundle.js')).loadBundle('cli');
+      return new bundle.DevClient(root);
     }
-    const bundle: { DevClient: typeof DevClient } = load(path.join(root, 'bin', 'run-bundle.js')).loadBundle('cli');
-    return new bundle.DevClient(root);
   }
   throw new Error(`${variable} is not set, and the package sextet is not installed to start a server.`, { cause });
 }

@@ -7,26 +7,17 @@
  */
 import { cpSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fetchPackages } from '../../../scripts/fetch-packages.mjs';
 import { expect } from '../../support/checks.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';
 import { endRuns } from '../harness.mjs';
-import { expectPassed, installWheel, pinnedPip, run } from '../installed.mjs';
+import { expectPassed, fetchPinned, installWheel, pinnedPip, run } from '../installed.mjs';
 import { runSuites } from '../suites.mjs';
 
 /** Returns a function that runs the environment's pytest on a copy of `python/<tests>`. */
 function pytestOn(dir, tests) {
   cpSync(join(PROJECT, 'python', tests), join(dir, tests), { recursive: true });
   return (args, options) => run(join(dir, tests), join(dir, 'venv/bin/pytest'), ['-q', ...args], options);
-}
-
-/** Fetches the packages of `<name>.txt`, which only one suite needs, and returns their directory. */
-function fetchPinned(name, action) {
-  const dir = join(PROJECT, `build/packages/python-${name}`);
-  const command = `python3 -m pip ${action} --quiet --no-deps --requirement ${name}.txt`;
-  fetchPackages(dir, [join(import.meta.dirname, `${name}.txt`)], command);
-  return dir;
 }
 
 async function example(checks, dir) {

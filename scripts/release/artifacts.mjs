@@ -1,0 +1,73 @@
+/** Builds the files of a release, and verifies those of an earlier run. */
+import { createHash } from 'node:crypto';
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fetchPackages } from '../fetch-packages.mjs';
+import { ROOT, run } from './run.mjs';
+
+export const OUT = join(ROOT, 'build', 'release');
+const PYTHON_TOOLS = join(ROOT, 'build', 'release-tools');
+export const CHECKSUMS = 'SHA256SUMS';
+/** Says which commit was built, and which steps were left out. It is written last, and marks a complete build. */
+const RECORD = 'release.json';
+
+/** Runs a module of build, hatchling or twine, which the first call installs. */
+export function runPythonTool(args) {
+  const install = 'python3 -m pip install --quiet --target . --requirement requirements.txt';
+  fetchPackages(PYTHON_TOOLS, [join(import.meta.dirname, 'requirements.txt')], install);
+  run('python3', ['-m', ...args], { env: { ...process.env, PYTHONPATH: PYTHON_TOOLS } });
+}
+
+/** The published manifest has no scripts, so npm runs nothing and warns about nothing when it is installed. */
+export function buildTarball({ npm }) {
+  const { scripts, devDependencies, publishAs, ...manifest } = JSON.parse(readFileSync(join(ROOT, 'package.json')));
+  const source = mkdtempSync(join(tmpdir(), 'sextet-release-'));
+  try {
+    for (const name of manifest.files) cpSync(join(ROOT, name), join(source, name), { recursive: true });
+    const text = JSON.stringify({ ...manifest, name: npm ?? manifest.name }, null, 2);
+    writeFileSync(join(source, 'package.json'), `${text}\n`);
+    run('npm', ['pack', '--loglevel', 'warn', '--pack-destination', OUT], { cwd: source });
+  } finally {
+    rmSync(source, { recursive: true, force: true });
+  }
+}
+
+/** `build` makes the wheel from the sdist, which shows that the sdist is complete. */
+export function buildPythonPackages() {
+  runPythonTool(['build', '--no-isolation', '--outdir', OUT, 'python']);
+}
+
+export function buildSite({ version }) {
+  run('npm', ['run', 'site']);
+  run('tar', ['-czf', join(OUT, `sextet-site-${version}.tar.gz`), '-C', 'build', 'site']);
+}
+
+export function artifacts() {
+  return readdirSync(OUT)
+    .filter((name) => name !== CHECKSUMS && name !== RECORD)
+    .sort();
+}
+
+/** In the format of `sha256sum`. */
+function checksums() {
+  const digestOf = (name) =>
+    createHash('sha256')
+      .update(readFileSync(join(OUT, name)))
+      .digest('hex');
+  return artifacts()
+    .map((name) => `${digestOf(name)}  ${name}\n`)
+    .join('');
+}
+
+export function finishBuild(record) {
+  writeFileSync(join(OUT, CHECKSUMS), checksums());
+  writeFileSync(join(OUT, RECORD), `${JSON.stringify(record)}\n`);
+}
+
+/** Returns the record of a complete build whose files are unchanged, or null. */
+export function findBuild() {
+  if (![RECORD, CHECKSUMS].every((name) => existsSync(join(OUT, name)))) return null;
+  if (readFileSync(join(OUT, CHECKSUMS), 'utf8') !== checksums()) return null;
+  return JSON.parse(readFileSync(join(OUT, RECORD), 'utf8'));
+}

@@ -1,0 +1,151 @@
+/**
+ * `npm run release`: checks the tree, runs the tests and the hunt, and builds the tarball, the wheel, the sdist and the
+ * site into build/release, with their checksums. It uploads nothing without --upload.
+ *
+ *   --minutes N        the length of the hunt. Default: 30
+ *   --skip STEPS       leaves out some of tests, hunt and site, separated by commas. For rehearsals
+ *   --upload npm,pypi  uploads to one or both. A complete build of the same commit is used again
+ *   --registry URL     the npm registry. Default: that of npm's configuration
+ *   --index URL        the upload address of the Python index. Default: PyPI, or that of twine's configuration
+ *
+ * A build without tests or hunt is uploaded only to a --registry and an --index on this machine.
+ */
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { Missing } from '../apt.mjs';
+import { exitWithUsageError, parseCommandLine } from '../command-line.mjs';
+import * as build from './artifacts.mjs';
+import { newestChange, outdatedFiles, problemWith, readIdentity } from './identity.mjs';
+import { git, ReleaseError, ROOT, run } from './run.mjs';
+
+const DEFAULT_MINUTES = '30';
+const CHECKS = ['tests', 'hunt'];
+const ADDRESS_OPTIONS = { npm: 'registry', pypi: 'index' };
+const LOOPBACK = ['127.0.0.1', 'localhost', '[::1]'];
+
+function readOptions() {
+  const text = { type: 'string' };
+  const options = { minutes: text, skip: text, upload: text, registry: text, index: text };
+  const { values } = parseCommandLine(import.meta.filename, { options });
+  const list = (name, known) => {
+    const items = [...new Set(values[name]?.split(','))];
+    if (items.some((item) => !known.includes(item))) exitWithUsageError(`--${name} takes some of ${known.join(', ')}`);
+    return items;
+  };
+  const [skipped, targets] = [list('skip', [...CHECKS, 'site']), list('upload', Object.keys(ADDRESS_OPTIONS))];
+  if (!/^[1-9]\d{0,4}$/.test(values.minutes ?? DEFAULT_MINUTES))
+    exitWithUsageError('--minutes must be a whole number from 1 to 99999');
+  if (values.minutes !== undefined && skipped.includes('hunt')) exitWithUsageError('--minutes needs the hunt');
+  for (const [target, name] of Object.entries(ADDRESS_OPTIONS)) {
+    const address = values[name];
+    if (address !== undefined && !targets.includes(target)) exitWithUsageError(`--${name} needs --upload ${target}`);
+    if (address !== undefined && !(URL.canParse(address) && /^https?:/.test(address)))
+      exitWithUsageError(`--${name} must be an HTTP or HTTPS URL`);
+    const isLocal = address !== undefined && LOOPBACK.includes(new URL(address).hostname);
+    if (targets.includes(target) && !isLocal && skipped.some((step) => CHECKS.includes(step)))
+      exitWithUsageError(`Without the tests or the hunt, --upload ${target} needs a --${name} on this machine`);
+  }
+  return { minutes: DEFAULT_MINUTES, ...values, skipped, targets };
+}
+
+function checkClean() {
+  const changes = git('status', '--porcelain');
+  if (changes !== '') throw new ReleaseError(`the tree has changes. Commit or remove them:\n${changes}`);
+}
+
+/** Returns the commit. */
+function checkTree(identity, targets) {
+  const { version } = identity;
+  const problem = problemWith(identity);
+  if (problem !== null) throw new ReleaseError(`in package.json, ${problem}.`);
+  checkClean();
+  const outdated = outdatedFiles(ROOT, identity).map(([path]) => path);
+  if (outdated.length > 0)
+    throw new ReleaseError(`package.json does not match ${outdated.join(', ')}. Run "npm run release:prepare".`);
+  if (newestChange(ROOT) !== version) {
+    const advice = 'Describe the changes under "Unreleased", and run "npm run release:prepare -- --version NEW".';
+    throw new ReleaseError(`CHANGELOG.md starts with "${newestChange(ROOT)}" instead of ${version}. ${advice}`);
+  }
+  const commit = git('rev-parse', 'HEAD');
+  const tag = `v${version}`;
+  if (git('tag', '--list', tag) !== '' && git('rev-parse', `${tag}^{commit}`) !== commit)
+    throw new ReleaseError(`the tag ${tag} names another commit. Run "npm run release:prepare -- --version NEW".`);
+  const target = targets.find((name) => identity[name] === null);
+  if (target !== undefined)
+    throw new ReleaseError(`the package has no name on ${target}. Run "npm run release:prepare -- --${target} NAME".`);
+  return commit;
+}
+
+function buildAll(identity, commit, { skipped, minutes }) {
+  // Files that an earlier build has left must not be packed.
+  for (const dir of [build.OUT, join(ROOT, 'dist'), join(ROOT, 'lib')]) rmSync(dir, { recursive: true, force: true });
+  mkdirSync(build.OUT, { recursive: true });
+  const steps = {
+    install: () => run('npm', ['ci', '--no-audit', '--no-fund']),
+    tests: () => {
+      for (const script of ['types', 'lint', 'test']) run('npm', ['run', script]);
+    },
+    hunt: () => run('npm', ['run', 'hunt', '--', '--minutes', minutes]),
+    tarball: build.buildTarball,
+    'wheel and sdist': build.buildPythonPackages,
+    site: build.buildSite,
+  };
+  for (const [name, step] of Object.entries(steps)) {
+    console.log(`\n== ${name}${skipped.includes(name) ? ': skipped' : ''}`);
+    if (!skipped.includes(name)) step(identity);
+  }
+  checkClean();
+  if (git('rev-parse', 'HEAD') !== commit) throw new ReleaseError('another commit was checked out during the build.');
+  build.finishBuild({ commit, skipped });
+}
+
+const pathsOf = (pattern) => build.artifacts().flatMap((name) => (pattern.test(name) ? join(build.OUT, name) : []));
+
+const UPLOADS = {
+  npm({ npm }, { registry }) {
+    // A registry that npm's configuration names for the scope would win over --registry.
+    const scopes = ['', ...(npm.startsWith('@') ? [`${npm.split('/')[0]}:`] : [])];
+    const flags = registry === undefined ? [] : scopes.map((scope) => `--${scope}registry=${registry}`);
+    run('npm', ['publish', ...pathsOf(/\.tgz$/), '--access', 'public', '--loglevel', 'warn', ...flags]);
+  },
+  pypi(_, { index }) {
+    const flags = index === undefined ? [] : ['--repository-url', index];
+    const files = pathsOf(/\.whl$|^(?!sextet-site-).*\.tar\.gz$/);
+    build.runPythonTool(['twine', 'upload', '--disable-progress-bar', ...flags, ...files]);
+  },
+};
+
+function upload(identity, options) {
+  for (const [i, target] of options.targets.entries()) {
+    console.log(`\n== upload to ${target}`);
+    try {
+      UPLOADS[target](identity, options);
+    } catch (error) {
+      error.message += ` To continue with the same files, use --upload ${options.targets.slice(i)}.`;
+      throw error;
+    }
+  }
+}
+
+function release(options) {
+  const { skipped, targets } = options;
+  const identity = readIdentity(ROOT);
+  const commit = checkTree(identity, targets);
+  const earlier = targets.length > 0 ? build.findBuild() : null;
+  const isBuilt = earlier?.commit === commit && earlier.skipped.every((step) => skipped.includes(step));
+  if (isBuilt) console.log('Using the files in build/release, which are from this commit and unchanged.');
+  else buildAll(identity, commit, options);
+  upload(identity, options);
+  console.log(`\nsextet ${identity.version}, from commit ${commit.slice(0, 8)}, is in build/release:\n`);
+  console.log(readFileSync(join(build.OUT, build.CHECKSUMS), 'utf8'));
+  if (!isBuilt && skipped.length > 0) console.log(`Skipped: ${skipped.join(', ')}.`);
+  const names = targets.map((target) => `${identity[target]} to ${target}`);
+  console.log(names.length === 0 ? 'Nothing was uploaded.' : `Uploaded ${names.join(' and ')}.`);
+}
+
+try {
+  release(readOptions());
+} catch (error) {
+  console.error(error instanceof ReleaseError || error instanceof Missing ? `release: ${error.message}` : error);
+  process.exitCode = 1;
+}

@@ -1,0 +1,19 @@
+/** Runs the programs of a release in the project's directory. */
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+
+export const ROOT = join(import.meta.dirname, '../..');
+
+/** A failure whose message is enough for the person who releases. */
+export class ReleaseError extends Error {}
+
+/** The program shares the terminal, so that npm and twine can ask for a password. Returns its output if it is piped. */
+export function run(program, args, options = {}) {
+  const { status, signal, error, stdout } = spawnSync(program, args, { cwd: ROOT, stdio: 'inherit', ...options });
+  const outcome = error?.message ?? (signal === null ? `exit code ${status}` : signal);
+  // Later arguments can be URLs with passwords.
+  if (status !== 0) throw new ReleaseError(`"${[program, ...args.slice(0, 2)].join(' ')}" has failed (${outcome}).`);
+  return stdout?.toString().trim();
+}
+
+export const git = (...args) => run('git', args, { stdio: ['ignore', 'pipe', 'inherit'] });

@@ -1,0 +1,100 @@
+/** Checks the version, the published names and the refusals of a release. The part `release` rehearses a whole one. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { newestChange, outdatedFiles, problemWith, readIdentity } from '../../scripts/release/identity.mjs';
+import { PROJECT } from '../support/programs.mjs';
+
+const FILES = 'scripts docs package.json package-lock.json README.md CHANGELOG.md python/pyproject.toml src/base';
+const identity = readIdentity(PROJECT);
+
+/** A repository with the files that a release checks first. It has version 7.0.0, and no published names. */
+function repository() {
+  const dir = mkdtempSync(join(tmpdir(), 'sextet-release-'));
+  onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+  for (const path of FILES.split(' ')) cpSync(join(PROJECT, path), join(dir, path), { recursive: true });
+  const write = (path, text) => writeFileSync(join(dir, path), text);
+  for (const [path, text] of outdatedFiles(dir, { version: '7.0.0', npm: null, pypi: null })) write(path, text);
+  write('CHANGELOG.md', '# Changelog\n\n## 7.0.0\n');
+  const author = ['-c', 'user.name=Test', '-c', 'user.email=test@example.com', '-c', 'commit.gpgsign=false'];
+  const git = (...args) => execFileSync('git', [...author, ...args], { cwd: dir, stdio: 'pipe' });
+  const commit = () => {
+    git('add', '-A');
+    git('commit', '-m', 'Change');
+  };
+  git('init');
+  commit();
+  const run = (script, ...args) =>
+    spawnSync(process.execPath, [`scripts/release/${script}.mjs`, ...args], { cwd: dir, encoding: 'utf8' });
+  return { dir, git, commit, write, run, read: (path) => readFileSync(join(dir, path), 'utf8') };
+}
+
+test('every file has the version and the names of package.json (run `npm run release:prepare`)', () => {
+  expect(problemWith(identity)).toBeNull();
+  expect(outdatedFiles(PROJECT, identity).map(([path]) => path)).toEqual([]);
+  expect(['Unreleased', identity.version]).toContain(newestChange(PROJECT));
+});
+
+describe('release:prepare', () => {
+  test('changes every install line, also when a name changes again', () => {
+    const { dir, run, read } = repository();
+    expect(run('prepare', '--npm', 'first-name', '--pypi', 'first-name').status).toBe(0);
+    expect(run('prepare', '--npm', '@acme/redis.js', '--pypi', 'acme-redis').status).toBe(0);
+    const pages = readdirSync(join(dir, 'docs')).filter((name) => name.endsWith('.md') && name !== 'CONTRIBUTING.md');
+    const manual = ['README.md', ...pages.map((name) => `docs/${name}`)].map(read).join('');
+    expect(manual.match(/.*(\.tgz|\.whl|npm pack|not published on|first-name|pytest.sextet-).*/g)).toBeNull();
+    expect(manual).toContain('`yarn add -D sextet@npm:@acme/redis.js`');
+    expect(manual).toContain('pip install -r requirements.txt acme-redis\n');
+    expect(read('python/pyproject.toml')).toContain('name = "acme-redis"');
+  });
+
+  test('gives the section "Unreleased" the new version', () => {
+    const { run, read, write } = repository();
+    write('CHANGELOG.md', '## Unreleased\n\n## 7.0.0\n');
+    expect(run('prepare', '--version', '7.0.0').stderr).toContain('already has a section 7.0.0');
+    expect(run('prepare', '--version', '7.1.0').status).toBe(0);
+    expect(read('CHANGELOG.md')).toBe('## 7.1.0\n\n## 7.0.0\n');
+    expect(read('src/base/version.ts')).toContain("SEXTET_VERSION = '7.1.0'");
+    expect(read('README.md')).toContain('../sextet/sextet-7.1.0.tgz');
+  });
+
+  test.each([
+    [{ npm: 'sextet' }, 'belongs to another project'],
+    [{ npm: 'Acme Redis' }, 'is not an npm package name'],
+    [{ pypi: 'a"b' }, 'is not a normalized Python project name'],
+    [{ version: '1.2' }, 'is not a version'],
+  ])('refuses %j', (change, reason) => expect(problemWith({ ...identity, ...change })).toContain(reason));
+});
+
+describe('a release is refused before it builds', () => {
+  const LOCAL = ['--upload', 'npm', '--registry', 'http://127.0.0.1:1/'];
+  const committed = (path, text) => (repo) => {
+    repo.write(path, text);
+    repo.commit();
+  };
+  const afterTag = (repo) => {
+    repo.git('tag', 'v7.0.0');
+    committed('notes.txt', '')(repo);
+  };
+
+  const unchanged = () => {};
+
+  test.each([
+    ['with an untracked file', (repo) => repo.write('notes.txt', ''), [], 'the tree has changes'],
+    ['with a second version', committed('src/base/version.ts', "SEXTET_VERSION = '1.0.0'"), [], 'match src/base'],
+    ['with unreleased changes', committed('CHANGELOG.md', '## Unreleased\n'), [], 'starts with "Unreleased"'],
+    ['if its tag is elsewhere', afterTag, [], 'v7.0.0 names another commit'],
+    ['without a name to upload', unchanged, LOCAL, 'has no name on npm'],
+    ['to publish without a hunt', unchanged, ['--skip', 'hunt', '--upload', 'pypi'], 'needs a --index on this machine'],
+    ['with an unused address', unchanged, LOCAL.slice(2), '--registry needs --upload npm'],
+  ])('%s', (_, change, options, message) => {
+    const repo = repository();
+    change(repo);
+    const { status, stderr } = repo.run('release', ...options);
+    expect(stderr).toContain(message);
+    expect(status).not.toBe(0);
+    expect(existsSync(join(repo.dir, 'build'))).toBe(false);
+  });
+});
