@@ -357,6 +357,7 @@ export const PARTS = [
   part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs'), {
     ci: [70, '--only {npm|pypi}'],
   }),
+  part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), { ci: [60, ''] }),
   part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs', {
     ci: [7, ''],
   }),

@@ -1,0 +1,102 @@
+/**
+ * Runs the `console` blocks of the manual and compares their output. transcript.mjs describes the blocks.
+ *
+ *   node --import tsx test/conformance/guides/run.mjs [--only COPY,PROXY]
+ *
+ * Each page runs in an empty project that has sextet and the packages of this checkout. The ports 7000 to 7099 are
+ * replaced by free ones, and `sextet up` starts at the first of them. A page that names `valkey-server` gets Valkey's
+ * programs.
+ */
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { basename, delimiter, dirname, join } from 'node:path';
+import { PAGES } from '../../../scripts/include-examples.mjs';
+import { startAnywhere } from '../../../src/tools/ports.js';
+import { expect } from '../../support/checks.mjs';
+import { PROJECT, serverCommand } from '../../support/launcher.mjs';
+import { BUS_PORT_OFFSET, isPortFree } from '../../support/ports.mjs';
+import { run, withTempDir } from '../cluster/nodes.mjs';
+import { runSuites } from '../suites.mjs';
+import { exitCodeOf, matchesOutput, stepsOf } from './transcript.mjs';
+
+const FIRST_PORT = 7000;
+const PORT_COUNT = 100;
+const LIMIT_MS = 180_000;
+const PACKAGES = ['ioredis', 'redis', 'vitest', 'vite'];
+
+async function freeRange() {
+  for (;;) {
+    const first = startAnywhere(Math.random());
+    const ports = Array.from({ length: PORT_COUNT }, (_, i) => [first + i, first + i + BUS_PORT_OFFSET]).flat();
+    if ((await Promise.all(ports.map(isPortFree))).every(Boolean)) return first;
+  }
+}
+
+/** Moves the numbers in a range of ports, and those of their bus ports, to another range. */
+function movePorts(text, from, to) {
+  return text.replace(/(?<![\w.])\d{4,5}(?!\w|\.\d)/g, (digits) => {
+    const isIn = (first) => Number(digits) >= first && Number(digits) < first + PORT_COUNT;
+    return isIn(from) || isIn(from + BUS_PORT_OFFSET) ? String(Number(digits) - from + to) : digits;
+  });
+}
+
+function createProject(dir) {
+  const bin = join(dir, 'node_modules', '.bin');
+  mkdirSync(bin, { recursive: true });
+  writeFileSync(join(dir, 'package.json'), '{ "type": "module" }');
+  symlinkSync(PROJECT, join(dir, 'node_modules', 'sextet'));
+  for (const name of PACKAGES) symlinkSync(join(PROJECT, 'node_modules', name), join(dir, 'node_modules', name));
+  symlinkSync(join(PROJECT, 'node_modules', '.bin', 'vitest'), join(bin, 'vitest'));
+  for (const [name, path] of Object.entries(JSON.parse(readFileSync(join(PROJECT, 'package.json'))).bin))
+    symlinkSync(join(PROJECT, path), join(bin, name));
+  return bin;
+}
+
+/** Kills what a failed example has left running. A daemon has left its process group, but not its environment. */
+function killLeftovers(dir) {
+  for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
+    try {
+      if (readFileSync(`/proc/${pid}/environ`, 'latin1').includes(`GUIDE_DIR=${dir}\0`)) process.kill(pid, 'SIGKILL');
+    } catch {
+      // the process has ended, or belongs to another user
+    }
+  }
+}
+
+async function runPage(checks, name, steps, parentDir) {
+  const [first, cwd, globalBin] = [await freeRange(), join(parentDir, 'app'), join(parentDir, 'bin')];
+  // As after a global installation, so that the messages name `sextet` instead of `npx sextet`.
+  symlinkSync(createProject(cwd), globalBin);
+  const usesValkey = steps.some(({ command }) => command?.includes('valkey-server'));
+  const path = [globalBin, ...(usesValkey ? [dirname((await serverCommand('valkey'))[0])] : []), process.env.PATH];
+  const inherited = Object.entries(process.env).filter(
+    ([variable]) => !/^(SEXTET_|REDIS_|npm_|INIT_CWD)/.test(variable),
+  );
+  const env = { ...Object.fromEntries(inherited), PATH: path.join(delimiter), NO_COLOR: '1', GUIDE_DIR: parentDir };
+  const toFree = (text) => movePorts(text, FIRST_PORT, first);
+  for (const { file, text, command, input, output } of steps) {
+    if (file !== undefined) {
+      mkdirSync(dirname(join(cwd, file)), { recursive: true });
+      writeFileSync(join(cwd, file), toFree(text));
+      continue;
+    }
+    await checks.check(`${name}: ${command}`, async () => {
+      const typed = toFree(command).replace(/\bsextet cli\b(?! --raw)/, '$& --no-raw'); // as on a terminal
+      const port = /\bsextet up\b/.test(command) && { SEXTET_PORT: String(first) };
+      const options = { cwd, env: { ...env, ...port }, limitMs: LIMIT_MS, input: toFree(input.join('\n')) };
+      const { code, out } = await run('bash', ['-c', `exec 2>&1; ${typed}`], options);
+      const shown = movePorts(out, first, FIRST_PORT);
+      expect(code === exitCodeOf(command), `it exited with ${code}:\n${shown}`);
+      expect(matchesOutput(output, shown), `it printed:\n${shown}`);
+    });
+  }
+}
+
+const suites = PAGES.flatMap((path) => {
+  const [name, steps] = [
+    path === 'README.md' ? 'overview' : basename(path, '.md'),
+    stepsOf(readFileSync(join(PROJECT, path), 'utf8')),
+  ];
+  const suite = (checks) => withTempDir((dir) => runPage(checks, name, steps, dir).finally(() => killLeftovers(dir)));
+  return steps.some(({ command }) => command !== undefined) ? [[name, suite]] : [];
+});
+await runSuites('guides', ['redis-cli'], Object.fromEntries(suites));
