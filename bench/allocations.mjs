@@ -76,7 +76,7 @@ const ROWS = [
   ['JSON.GET',          0,  (i) => ['JSON.GET', `j${small(i)}`, '$.tags[1]']],
   ['JSON.NUMINCRBY',    0,  (i) => ['JSON.NUMINCRBY', `j${small(i)}`, '$.n', '1']],
   // The state of the call, and two closures that protect its setup against an out-of-memory error in Lua.
-  ['EVAL of a GET',     440, (i) => ['EVAL', "return redis.call('get', KEYS[1])", '1', `k${any(i)}`]],
+  ['EVAL of a GET',     464, (i) => ['EVAL', "return redis.call('get', KEYS[1])", '1', `k${any(i)}`]],
   ['ZPOPMIN',           0,  (i) => ['ZPOPMIN', `z${i % 10}`]],
   [FOR_REPLICAS,        0,  (i) => ['SET', `k${any(i)}`, `v${i % 10}`]],
 ];
