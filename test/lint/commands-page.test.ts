@@ -3,9 +3,12 @@
  * To regenerate it: `npx vitest run test/lint/commands-page -u`.
  */
 import { expect, test } from 'vitest';
+import { MODULES } from '../../src/base/modules.js';
 import { isProfileName } from '../../src/base/profiles.js';
+import { GROUPS } from '../../src/commands/groups.js';
 import type { Row } from '../../src/commands/row.js';
 import { ALL_GROUPS, BUILTIN_MODULES } from '../../src/modules/builtin.js';
+import type { BuiltinModule } from '../../src/modules/module.js';
 import { directiveRowOf } from '../../src/node/config/directives.js';
 import { ALIASES, DIRECTIVES as CORE_DIRECTIVES, type DirectiveRow } from '../../src/node/config/table.js';
 
@@ -14,6 +17,7 @@ const DIRECTIVES = [
   ...CORE_DIRECTIVES,
   ...BUILTIN_MODULES.flatMap((module) => (module.settings ?? []).map((each) => directiveRowOf(each, module))),
 ];
+const NO_EFFECT = 'No effect: ';
 const EXTENSION = '[extension](DIFFERENCES.md#extensions)';
 
 const hasFlag = (flags: string, flag: string): boolean => flags.split(' ').includes(flag);
@@ -31,6 +35,10 @@ function table(header: readonly string[], rows: readonly (readonly string[])[]):
 /** Names the profiles that have a row, or returns '' if all have it. */
 const onlyIn = (flags: string): string => flags.split(' ').filter(isProfileName).map(code).join(', ');
 
+/** A command such as CLIENT, which does nothing but hold its subcommands, gets no line of its own. */
+const listed = (rows: readonly Row[]): Row[] =>
+  rows.filter(([, , , , , , summary]) => !summary.startsWith('Groups the subcommands')).sort(byName);
+
 function commandCells([name, , flags, , since, , summary]: Row): string[] {
   return [
     code(name.replace('|', ' ').toUpperCase()),
@@ -39,29 +47,66 @@ function commandCells([name, , flags, , since, , summary]: Row): string[] {
   ];
 }
 
-/** Several entries of ALL_GROUPS can share a name. */
+/** Several entries of GROUPS can share a name. */
 function commandSection(group: string): string {
-  const rows = ALL_GROUPS.filter(({ name }) => name === group).flatMap(({ rows }) => rows);
-  return `### ${group}\n\n${table(['Command', 'Since', 'Summary'], rows.sort(byName).map(commandCells))}`;
+  const rows = GROUPS.filter(({ name }) => name === group).flatMap(({ rows }) => rows);
+  return `### ${group}\n\n${table(['Command', 'Since', 'Summary'], listed(rows).map(commandCells))}`;
+}
+
+function moduleSection({ name, commands }: BuiltinModule): string {
+  const { partOf } = MODULES[name];
+  const condition = partOf ? `Only in ${code(partOf)}.` : `Needs ${code(`--modules ${name}`)}.`;
+  const rows = listed(commands.rows)
+    .map(commandCells)
+    .map(([command, since, summary]) => [command, since === EXTENSION ? `${summary} An ${EXTENSION}.` : summary]);
+  return `### ${name}\n\n${condition}\n\n${table(['Command', 'Summary'], rows)}`;
 }
 
 function directiveCells([name, kind, initial, range, flags, , description]: DirectiveRow): string[] {
   const notes = [
     kind === 'one of' || kind === 'some of' ? `Values: ${range?.map((value) => code(String(value))).join(', ')}.` : '',
     ...ALIASES.filter(([, target]) => target === name).map(([alias]) => `Alias: ${code(alias)}.`),
-    hasFlag(flags, 'extension') ? `An ${EXTENSION}.` : '',
-    onlyIn(flags) === '' ? '' : `Only in ${onlyIn(flags)}.`,
+    hasFlag(flags, 'start') ? 'Immutable.' : hasFlag(flags, 'protected') ? 'Protected.' : '',
   ];
-  const configSet = hasFlag(flags, 'start') ? 'no' : hasFlag(flags, 'protected') ? 'protected' : 'yes';
-  return [code(name), code(initial), configSet, [description, ...notes].filter(Boolean).join(' ')];
+  return [code(name), code(initial), [description, ...notes].filter(Boolean).join(' ')];
+}
+
+const hasNoEffect = ([, , , , , , description]: DirectiveRow): boolean => description.startsWith(NO_EFFECT);
+
+function directiveSections(): string {
+  const titleOf = (row: DirectiveRow): string => {
+    const [, , , , flags] = row;
+    if (hasFlag(flags, 'extension')) return 'Only in sextet';
+    if (onlyIn(flags) !== '') return `Only in ${onlyIn(flags)}`;
+    return CORE_DIRECTIVES.includes(row) ? 'In every profile' : 'With Search or TimeSeries';
+  };
+  const rows = DIRECTIVES.filter((row) => !hasNoEffect(row)).sort(byName);
+  const section = (title: string): string => {
+    const cells = rows.filter((row) => titleOf(row) === title).map(directiveCells);
+    return `### ${title}\n\n${table(['Directive', 'Default', 'Description'], cells)}`;
+  };
+  return [...new Set(rows.map(titleOf))].sort().map(section).join('\n\n');
+}
+
+/** Has one line for each reason. */
+function noEffectTable(): string {
+  const rows = DIRECTIVES.filter(hasNoEffect).sort(byName);
+  const entryOf = ([name, , initial, , flags]: DirectiveRow): string =>
+    `${code(name)} (${code(initial) || 'empty'}${hasFlag(flags, 'start') ? ', immutable' : ''})`;
+  const reasonOf = ([, , , , , , description]: DirectiveRow): string =>
+    description.slice(NO_EFFECT.length).replace(/^(?!maxmemory)./, (first) => first.toUpperCase());
+  const entriesOf = (reason: string): string[] => rows.filter((row) => reasonOf(row) === reason).map(entryOf);
+  const lines = [...new Set(rows.map(reasonOf))].map((reason) => [reason, entriesOf(reason).join(', ')]);
+  return table(['Reason', 'Directives and their defaults'], lines);
 }
 
 function countTable(): string {
   const count = (rows: readonly Row[]): string => String(rows.filter((row) => !isSubcommand(row)).length);
-  const core = ALL_GROUPS.filter(({ module }) => !module).flatMap(({ rows }) => rows);
-  const common = core.filter(([, , flags]) => onlyIn(flags) === '');
-  const newer = core.filter((row) => !common.includes(row));
-  const ofModules = COMMANDS.filter((row) => !core.includes(row));
+  const common = GROUPS.flatMap(({ rows }) => rows).filter(([, , flags]) => onlyIn(flags) === '');
+  const ofModules = BUILTIN_MODULES.filter(({ name }) => !MODULES[name].partOf).flatMap(
+    ({ commands }) => commands.rows,
+  );
+  const newer = COMMANDS.filter((row) => !common.includes(row) && !ofModules.includes(row));
   const rows = [
     [count(common), 'always: these are the commands of Redis 7.0.15'],
     [count(newer), 'with the [profile](PROFILES.md) `valkey-9` or `redis-8`, as marked below'],
@@ -71,7 +116,7 @@ function countTable(): string {
 }
 
 function renderPage(): string {
-  const groups = [...new Set(ALL_GROUPS.map(({ name }) => name))];
+  const groups = [...new Set(GROUPS.map(({ name }) => name))];
   const subcommands = COMMANDS.filter(isSubcommand).length;
   return `# Commands and directives
 
@@ -89,18 +134,23 @@ The commands of Redis 7.0.15 work as they do there, except as listed in [DIFFERE
 \`COMMAND DOCS <name>\` returns a command's arguments. "Since" is the Redis version that added the command. A
 command that Redis 7.0 lacks shows the profiles that have it instead.
 
-${groups.map(commandSection).join('\n\n')}
+${[...groups.map(commandSection), ...BUILTIN_MODULES.map(moduleSection)].join('\n\n')}
 
 ## Directives
 
-Set a directive in redis.conf, as \`--name value\` on the command line of \`sextet-server\`, or with CONFIG SET where
-the table allows it. "Protected" means that CONFIG SET needs \`enable-protected-configs\`. redis.conf also accepts
-\`include\`, \`user\` and \`rename-command\`.
+Set a directive in redis.conf, as \`--name value\` on the command line of \`sextet-server\`, or with CONFIG SET.
+CONFIG SET refuses an immutable directive, and needs \`enable-protected-configs\` for a protected one. redis.conf also
+accepts \`include\`, \`loadmodule\`, \`user\` and \`rename-command\`.
 
-The descriptions give each directive's meaning in Redis. Some directives
-[have no effect in sextet](DIFFERENCES.md#directives-without-effect).
+Most descriptions give the directive's meaning in Redis. Some directives of
+[Redis 7.0](DIFFERENCES.md#directives-without-effect) and of [newer servers](PROFILES.md#directives) have no effect in
+sextet. The defaults can differ by profile.
 
-${table(['Directive', 'Default', 'CONFIG SET', 'Description'], [...DIRECTIVES].sort(byName).map(directiveCells))}
+${directiveSections()}
+
+### Module directives without effect
+
+${noEffectTable()}
 `;
 }
 
