@@ -120,6 +120,18 @@ test.each([
   expect(findings.takeReport().errors[0]!.fix.split('With a tag: ')[1]).toBe(hint);
 });
 
+test.each([
+  ['MGET', true],
+  ['DEL', true],
+  ['RENAME', false],
+  ['MSETNX', false],
+  ['EVAL', false],
+])('the advice for %s is to send one command per slot: %s', (command, isSplittable) => {
+  const findings = new Findings();
+  findings.add({ ...mget('a', 'b'), command });
+  expect(findings.takeReport().errors[0]!.fix.includes('one command per slot')).toBe(isSplittable);
+});
+
 test('keys with random IDs make one finding', () => {
   const findings = new Findings();
   for (let i = 0; i < 1000; i++)

@@ -3,7 +3,7 @@ import { displayText } from '../../base/text.js';
 import { type AcceptRule, parseAcceptRule } from './accept-rule.js';
 import { suggestHashTag } from './hash-tag.js';
 import { patternsOf } from './key-patterns.js';
-import { type Key, KINDS, type Occurrence } from './kinds.js';
+import { fixOf, type Key, KINDS, type Occurrence } from './kinds.js';
 import { type Finding, formatReport, type Report } from './report.js';
 
 /** The limit applies to each severity, so that notes cannot crowd out errors. */
@@ -31,7 +31,7 @@ export class Findings {
   add(occurrence: Occurrence): void {
     if (this.rules.some((accepts) => accepts(occurrence))) return void this.acceptedCount++;
     const { kind, command, keys } = occurrence;
-    const { severity, problem, fix } = KINDS[kind];
+    const { severity, problem } = KINDS[kind];
     const patterns = patternsOf(keys);
     const id = [kind, command, ...patterns].join(' ');
     const group = this.groups[severity];
@@ -42,7 +42,7 @@ export class Findings {
       const pair = examplePair(keys);
       const example = pair.map(({ name, slot }) => ({ key: shown(name), slot }));
       const hint = kind === 'sort-pattern' || kind === 'database' ? '' : hashTagHint(keys, pair);
-      group.set(id, { id, kind, command, patterns, count: 1, example, problem, fix: fix + hint });
+      group.set(id, { id, kind, command, patterns, count: 1, example, problem, fix: fixOf(occurrence) + hint });
     }
   }
 

@@ -5,7 +5,7 @@ export const KINDS = {
   'cross-slot': {
     severity: 'error',
     problem: 'The keys of one command are in different slots.',
-    fix: 'Give the keys the same hash tag, or send one command per slot.',
+    fix: 'Give the keys the same hash tag.',
   },
   transaction: {
     severity: 'error',
@@ -45,6 +45,15 @@ export const KINDS = {
 } as const satisfies Record<string, { severity: Severity; problem: string; fix: string }>;
 
 export type Kind = keyof typeof KINDS;
+
+/** Commands that treat each key or channel separately. RENAME or SINTER, for example, cannot be split. */
+const SPLITTABLE = /^(?:MGET|MSET|DEL|UNLINK|EXISTS|TOUCH|S(?:UN)?SUBSCRIBE|JSON\.M[GS]ET|TS\.MADD)$/;
+
+export function fixOf({ kind, command }: Occurrence): string {
+  if (kind === 'cross-slot' && SPLITTABLE.test(command))
+    return 'Give the keys the same hash tag, or send one command per slot.';
+  return KINDS[kind].fix;
+}
 
 /** A key or shard channel. `name` is a byte string, and may be truncated. */
 export interface Key {
