@@ -40,6 +40,10 @@ export async function withDevServer(
   try {
     const config = Object.fromEntries(configOf(settings));
     const server = await client.use({ ...given({ dir, port, password, compat, modules }), config, rest: startsRest });
+    // `--like` has already announced its profile and modules.
+    const added = server.modules.filter((name) => !modules.some((wanted) => wanted === name));
+    if (compat !== null && added.length > 0)
+      terminal.printError(`sextet: The development server also has the modules ${added.join(', ')}.`);
     return await run(execVariables([server], options, undefined));
   } catch (error) {
     throw error instanceof SextetError ? new UserError(error.message) : error;

@@ -12,13 +12,15 @@ import { FILES, prepareDirectory, readSettings } from './directory.js';
 import { checkCompatible, joinServer, type Lease, leaveServer } from './join.js';
 import { findDevDirectory, shadowedDirectory } from './location.js';
 import { followWarnings } from './log-follower.js';
-import { type Settings, settingsOf, urlOf } from './settings.js';
+import { modulesOf, type Settings, settingsOf, urlOf } from './settings.js';
 
 export interface DevServer {
   readonly host: string;
   readonly port: number;
   readonly password: string | undefined;
   readonly url: string;
+  /** Includes the modules that only another user has asked for. */
+  readonly modules: readonly string[];
   /** Undefined unless the options ask for it. */
   readonly rest: RestEndpoint | undefined;
 }
@@ -47,13 +49,14 @@ export class DevClient {
   use(options: DevOptions): Promise<DevServer> {
     return withCallerStack(async () => {
       const wanted = settingsOf(options);
-      reportInexactLike(options);
       const dir = this.prepare(findDevDirectory(options.dir));
       const { settings } = await (this.leases.get(dir) ?? this.joinFirst(dir, wanted));
       this.followLog(dir, settings.port);
       checkCompatible(dir, wanted, settings);
+      const modules = modulesOf(settings);
+      reportInexactLike({ ...options, modules });
       const rest = wanted.rest && createRestEndpoint(settings.rest?.port ?? 0, settings.rest);
-      return { host: HOST, port: settings.port, password: settings.password, url: urlOf(settings), rest };
+      return { host: HOST, port: settings.port, password: settings.password, url: urlOf(settings), rest, modules };
     });
   }
 

@@ -1,4 +1,5 @@
 /** Turns the options of development mode into a server's settings, and compares those with a running server's. */
+import { type LoadableModuleName, moduleOfPath } from '../../base/modules.js';
 import { type RestChoices, restLines } from '../../tools/rest-endpoint.js';
 import { COMMON_RULES, checkStartOptions, configLines, PORT, REST, restOptionsOf } from '../options.js';
 import { HOST } from '../ports.js';
@@ -55,6 +56,12 @@ export function settingsOf(options: DevOptions): Settings {
 
 function directiveOf(line: string): string {
   return line.slice(0, line.indexOf(' ')).toLowerCase();
+}
+
+/** Returns the modules that the server loads. */
+export function modulesOf({ lines }: Settings): LoadableModuleName[] {
+  const words = lines.filter((line) => directiveOf(line) === 'loadmodule').flatMap((line) => line.split(/[\s"']/));
+  return words.flatMap((word) => moduleOfPath(word) ?? []) as LoadableModuleName[];
 }
 
 /** Returns the server's whole redis.conf. */

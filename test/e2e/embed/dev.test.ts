@@ -109,6 +109,17 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
     for (const name of ['redis.conf', 'settings.json']) expect(statSync(join(dir, name)).mode & 0o77).toBe(0);
   });
 
+  test('names the modules that it has when a user with an inexact `like` joins it', async () => {
+    const dir = join(parent, 'like');
+    await newClient().use({ dir, like: 'redis:8', modules: ['json'] });
+    const app = await startApp({ dir, like: 'redis:7' });
+    await until(() => app.err.includes('No profile matches'));
+    expect(app.err).toContain('with the modules json.');
+    const exec = startNode([CLI_PATH, 'exec', '--like', 'redis:7', '--dir', dir, '--', process.execPath, '-v']);
+    expect(await exec.ended).toBe(0);
+    expect(exec.err).toContain('also has the modules json.');
+  });
+
   test('starts empty when its directory is gone, and moves only if its port is taken', async () => {
     const [dir, moved] = [join(parent, 'before'), join(parent, 'after')];
     const warnings = [];
