@@ -33,8 +33,8 @@ export function startCluster(options?: ClusterOptions): Promise<Cluster>;
 export function startSentinel(options?: SentinelOptions): Promise<SentinelDeployment>;
 
 /**
- * Runs `test` twice without faults to count the commands of its clients, and then again from the same data for each
- * command and each fault. Rejects with a `SextetError` that lists the `failures`. `target.command()` is neither counted
+ * Runs `test` twice to count its clients' commands, and then from the same data for each command and each
+ * fault. Rejects with a `SextetError` that lists the `failures`. `target.command()` is neither counted
  * nor disturbed, so use it for assertions. Each run ends with a `restore()` of the state before the call.
  *
  * @example
@@ -107,7 +107,7 @@ export interface CommonOptions {
   readonly config?: Config;
   /**
    * `'none'` runs servers in the current process, with a virtual clock and their files in memory. `'process'` runs each
-   * in a child process, which suits tests that measure or block the current process.
+   * in a [child process](IN-TESTS.md#run-servers-in-child-processes).
    *
    * @default 'none'
    */
@@ -147,8 +147,7 @@ export interface CommonOptions {
   readonly tls?: boolean | TlsFiles;
   /**
    * Adds the [SEXTET command](IN-TESTS.md#the-sextet-command), through which any client can advance the clock and
-   * inject
-   * faults. Not supported with `isolation: 'process'`.
+   * inject faults. Not supported with `isolation: 'process'`.
    *
    * @default false
    * @example
@@ -166,7 +165,7 @@ export interface CommonOptions {
    */
   readonly like?: string;
   /**
-   * Switches on built-in [modules](MODULES.md): JSON, Search, and Bloom filters with the other probabilistic types.
+   * Switches on built-in [modules](MODULES.md): JSON, Search, time series and the probabilistic types.
    * A string is `'all'`, or names with commas, such as `'json,search'`.
    *
    * @default []
@@ -264,8 +263,7 @@ export interface ClusterOptions extends CommonOptions {
   /** Runs once after start-up and `data`, to set up anything else. Fixtures restore the result before each test. */
   readonly seed?: (cluster: Cluster) => unknown;
   /**
-   * Also starts a proxy, through which clients without cluster support can use the cluster. It splits MGET, MSET, DEL
-   * and similar commands whose keys are in several slots.
+   * Also starts a proxy, through which clients without cluster support can use the cluster. See [PROXY.md](PROXY.md).
    *
    * @default false
    */
@@ -343,8 +341,7 @@ export interface Server {
   /** The lines of the server log, across restarts. An in-process server keeps at least the last 10,000. */
   readonly log: readonly string[];
   /**
-   * Executes a command over a built-in connection. An error reply rejects the promise with a `SextetError` whose
-   * message is the text of the reply.
+   * Executes a command over a built-in connection. An error reply rejects with a `SextetError`.
    *
    * @example
    * await server.command('SET', 'count', 1);
@@ -406,7 +403,7 @@ export interface Server {
    * eventually mark the node as failed. Not supported with `isolation: 'process'` on Windows.
    */
   pause(): void;
-  /** Resumes a paused server. The server then processes everything that arrived during the pause. */
+  /** Resumes a paused server, which then processes what has arrived. */
   resume(): void;
   /**
    * Writes keys with SET, RPUSH, SADD, HSET, ZADD and XADD. Existing keys are not deleted first.
@@ -474,7 +471,7 @@ export interface Cluster {
   readonly tls: { ca: string } | undefined;
   /**
    * Executes a command on the primary of its keys, and follows MOVED and ASK. A command without keys runs on one
-   * primary only; see `commandAll()`. FLUSHALL, FLUSHDB, DBSIZE, KEYS and SCAN emit a warning that says so.
+   * primary only; see `commandAll()`. The first FLUSHALL, FLUSHDB, DBSIZE, KEYS or SCAN emits a warning.
    *
    * @example
    * await cluster.command('SET', 'stock', 9);
@@ -513,24 +510,15 @@ export interface Cluster {
    */
   settle(): Promise<void>;
   /**
-   * Advances the clock until a condition holds. On timeout, rejects with the state of each node.
+   * Advances the clock until a condition holds. After `withinMs` on that clock (default: 60,000), rejects with the
+   * state of each node.
    *
    * @example
    * const primary = cluster.primaryOf('key');
    * cluster.partition([primary]);
    * await cluster.waitFor(() => primary.state === 'fail', { withinMs: 30_000 });
    */
-  waitFor(
-    condition: Wanted,
-    options?: {
-      /**
-       * The timeout, measured on the cluster's clock.
-       *
-       * @default 60_000
-       */
-      readonly withinMs?: number;
-    },
-  ): Promise<void>;
+  waitFor(condition: Wanted, options?: { readonly withinMs?: number }): Promise<void>;
   /**
    * Adds an event listener and returns a function that removes it. Events are detected by polling the nodes every 100
    * ms on the cluster's clock, so they include changes that clients cause.

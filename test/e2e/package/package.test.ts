@@ -125,6 +125,19 @@ test('every path that an earlier release exported still resolves, and other file
   );
 });
 
+test('`exports` has the nine documented entry points, and otherwise only paths of earlier releases', () => {
+  const documented = new Set(readApi().flatMap(({ names }) => names));
+  const released = readFileSync(join(import.meta.dirname, 'released-paths.txt'), 'utf8').match(/^sextet.*/gm);
+  const { exports } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
+  const entries = Object.keys(exports).map((key) => `sextet${key.slice(1)}`);
+  // The bill of materials, and patterns that stand for released paths. Add nothing here either.
+  const others = ['bin/*', 'docs/*', 'dist/lab/*', 'dist/sbom.cdx.json', 'lib/*.d.cts', 'lib/*.d.mts'];
+  expect(documented.size).toBe(9);
+  expect(entries).toEqual(expect.arrayContaining([...documented]));
+  const rest = entries.filter((entry) => !documented.has(entry) && !released.includes(entry));
+  expect(rest).toEqual(others.map((path) => `sextet/${path}`));
+});
+
 test.each(['sextet', 'sextet/node-test'])(
   '%s has the declared exports for import, and they are writable for require',
   (name) => {
