@@ -7,7 +7,8 @@ import { CLI_PATH, ROOT } from './cli/cli-runner.js';
 
 const PAGE = readFileSync(join(ROOT, 'docs/FINDING-BUGS.md'), 'utf8');
 const BLOCKS = [...PAGE.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, text]) => text);
-const [program, failure, replay, fix, success, checkCommand, report] = BLOCKS;
+const [program, transcript, replay, fix, success, checkCommand, report] = BLOCKS;
+const [, failure] = transcript.split(/^\.\.\.\n/m);
 
 function run(input: string) {
   return spawnSync(process.execPath, ['--input-type=module'], { cwd: ROOT, input, encoding: 'utf8', timeout: 60_000 });

@@ -11,12 +11,13 @@ const PREFIX_WIDTH = 16;
 
 test('running the lab scenario linked in EXPLAIN.md produces the CLUSTER EXPLAIN reply shown there', async () => {
   const page = readFileSync('docs/EXPLAIN.md', 'utf8');
-  const link = /^v1\/\S+$/m.exec(page)?.[0] ?? 'no link in the page';
+  const link = /^v1\/\S+/m.exec(page)?.[0] ?? 'no link in the page';
   const out = new FakeStream(false);
   expect(await runSim(parseOptions(simCommand, [link], {}), new Terminal(out, new FakeStream(false), {}))).toBe(0);
 
   const lines = out.text.split('\n').map((line) => line.slice(PREFIX_WIDTH));
   const start = lines.indexOf('> CLUSTER EXPLAIN');
-  const reply = lines.slice(start, lines.indexOf('', start)).join('\n');
-  expect(/^> CLUSTER EXPLAIN$[^`]+/m.exec(page)?.[0]).toBe(`${reply}\n`);
+  const shown = /^> CLUSTER EXPLAIN$.*?(?=\n\.\.\.$)/ms.exec(page)?.[0].split('\n') ?? ['no reply in the page'];
+  expect(shown.length).toBeGreaterThan(10);
+  expect(lines.slice(start, start + shown.length)).toEqual(shown);
 });

@@ -80,7 +80,8 @@ async function runPage(checks, name, steps, parentDir) {
       continue;
     }
     await checks.check(`${name}: ${command}`, async () => {
-      const typed = toFree(command).replace(/\bsextet cli\b(?! --raw)/, '$& --no-raw'); // as on a terminal
+      const moved = /\bsextet sim\b/.test(command) ? command : toFree(command); // simulated nodes open no port
+      const typed = moved.replace(/\bsextet cli\b(?! --raw)/, '$& --no-raw'); // as on a terminal
       const port = /\bsextet up\b/.test(command) && { SEXTET_PORT: String(first) };
       const options = { cwd, env: { ...env, ...port }, limitMs: LIMIT_MS, input: toFree(input.join('\n')) };
       const { code, out } = await run('bash', ['-c', `exec 2>&1; ${typed}`], options);
