@@ -1,15 +1,16 @@
 /**
  * One attempt at a cutover, as a part of the follower's state machine.
  *
- *   inspecting ─▶ pausing ─▶ draining ─▶ fencing ─▶ comparing ─▶ confirming ─▶ rechecking ─▶ holding ─▶ verified
- *                 primaries   rounds     replicas       │          rounds
- *                                                       └─▶ different
+ *   inspecting ─▶ pausing ─▶ draining ─▶ fencing ─▶ comparing ─▶ confirming ─▶ rechecking ─▶ holding ─▶ closing
+ *                 primaries   rounds     replicas       │          rounds                                   │
+ *                                                       └─▶ different                            verified ◀─┘
  *
  * Invariants:
  *   C1  Nothing is paused unless the pause can stop all writes (fence.ts).
  *   C2  Until `holding`, the pause is a short lease, so the source recovers by itself if this process dies.
  *   C3  `verified` means that the lease never lapsed, that no change arrived after the drain, and that the same nodes
  *       in the same roles have accepted the hold.
+ *   C4  The last question goes to the target, so that it cannot lose keys unnoticed while the source answers slowly.
  *
  * Replicas are paused after the drain, because a paused replica stops applying its primary's writes.
  */
@@ -18,8 +19,19 @@ import { type Effect, giveUp, interrupt } from './protocol.js';
 
 export const LEASE_MS = 10_000;
 const RENEWAL_MS = LEASE_MS / 10;
+/** The part of the hold that may pass before the verdict. The rest is for switching the clients. */
+const CLOSING_MS = LEASE_MS / 2;
 
-type Stage = 'inspecting' | 'pausing' | 'draining' | 'fencing' | 'comparing' | 'confirming' | 'rechecking' | 'holding';
+type Stage =
+  | 'inspecting'
+  | 'pausing'
+  | 'draining'
+  | 'fencing'
+  | 'comparing'
+  | 'confirming'
+  | 'rechecking'
+  | 'holding'
+  | 'closing';
 
 /** The follower runs rounds until the target has everything that the source has now, and then calls `onCaughtUp`. */
 export type Next = readonly Effect[] | 'catch-up' | 'verified';
@@ -30,6 +42,7 @@ export class Cutover {
   /** The time until which every paused node is known to stay paused. Null before the first pause. */
   private leaseEndsAt: number | null = null;
   private hasLapsed = false;
+  private heldAt = 0;
 
   constructor(private readonly holdMs: number) {}
 
@@ -62,7 +75,11 @@ export class Cutover {
     this.leaseEndsAt = Math.max(this.leaseEndsAt ?? 0, sentAt + LEASE_MS);
     if (isRenewal) return [];
     if (this.hasLapsed) return [interrupt('The pause of the source has lapsed during the cutover.')];
-    if (this.stage === 'holding') return 'verified';
+    if (this.stage === 'holding') {
+      this.stage = 'closing';
+      this.heldAt = now;
+      return [{ kind: 'check-target' }];
+    }
     this.stage = this.stage === 'pausing' ? 'draining' : 'comparing';
     return this.stage === 'draining' ? 'catch-up' : [{ kind: 'compare' }];
   }
@@ -75,6 +92,10 @@ export class Cutover {
     if (hadChanges) return [interrupt('The source has accepted writes during the cutover.')];
     this.stage = 'rechecking';
     return [{ kind: 'inspect-fence' }];
+  }
+
+  onTargetKept(now: number): Next {
+    return now - this.heldAt < CLOSING_MS ? 'verified' : [interrupt('The target has stalled during the cutover.')];
   }
 
   onEqual(): Next {

@@ -163,6 +163,8 @@ export class Follower {
         return this.proceed(this.cutover.onInspected(event.nodes, now));
       case 'paused':
         return this.proceed(this.current?.cutover?.onPaused(event.effect, now) ?? []);
+      case 'target-checked':
+        return this.onTargetChecked(event.target, now);
       case 'lease-due':
         return this.current?.cutover?.onLeaseDue(now) ?? [];
       case 'compared':
@@ -402,6 +404,11 @@ export class Follower {
   }
 
   // ── the end of a session ──────────────────────────────────────────────────
+
+  private onTargetChecked(target: readonly NodeStatus[], now: number): readonly Effect[] {
+    const loss = targetLossOf(this.state.written, target);
+    return loss === null ? this.proceed(this.cutover.onTargetKept(now)) : this.onTargetLoss(loss);
+  }
 
   private proceed(next: Next): readonly Effect[] {
     if (next === 'verified') {

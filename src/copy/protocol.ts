@@ -60,6 +60,7 @@ export type Event =
   | { readonly kind: 'replicas-waited'; readonly isConfirmed: boolean }
   | { readonly kind: 'fence-inspected'; readonly nodes: readonly FenceNode[] }
   | { readonly kind: 'paused'; readonly effect: Effect & { kind: 'pause' } }
+  | { readonly kind: 'target-checked'; readonly target: readonly NodeStatus[] }
   | { readonly kind: 'compared'; readonly isEqual: boolean }
   | { readonly kind: 'failed'; readonly reason: string; readonly isTransient: boolean }
   // The following events arrive while an effect is being performed.
@@ -102,6 +103,7 @@ export type Effect =
   | { readonly kind: 'save' }
   | { readonly kind: 'acknowledge'; readonly offsets: readonly number[] }
   | { readonly kind: 'inspect-fence' }
+  | { readonly kind: 'check-target' }
   /** Pauses writes at the inspected nodes. A renewal runs beside another effect, and its event has no effects. */
   | {
       readonly kind: 'pause';

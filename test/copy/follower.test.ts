@@ -40,6 +40,7 @@ function play(
     'wait-for-replicas': () => ({ kind: 'replicas-waited', isConfirmed: true }),
     'inspect-fence':     () => ({ kind: 'fence-inspected', nodes: [fenceNode('a')] }),
     pause:               (effect) => ({ kind: 'paused', effect }),
+    'check-target':      () => ({ kind: 'target-checked', target: [world.target] }),
     compare:             () => ({ kind: 'compared', isEqual: true }),
     sleep:               () => ({ kind: 'woke' }),
     fail:                ({ reason, isTransient }) => ({ kind: 'failed', reason, isTransient }),
@@ -74,6 +75,17 @@ test('a cutover pauses the primaries, then the replicas, and holds only after th
     { kind: 'compare' },
     { kind: 'pause', ms: 60_000, hasReplicas: true },
     { kind: 'finish', outcome: 'verified' },
+  ]);
+});
+
+test.each([
+  ['has evicted 3 keys', (world: World) => void (world.target = statusOf('b', { evictedKeys: 3 }))],
+  ['has stalled', (world: World) => void (world.now += LEASE_MS / 2)],
+])('a cutover ends the hold and is not verified if the target %s after it', (reason, happen) => {
+  const effects = play({ holdMs: 60_000 }, (effect, world) => effect.kind === 'check-target' && happen(world));
+  expect(ofKind(effects, 'fail', 'unpause', 'finish').slice(0, 2)).toMatchObject([
+    { kind: 'fail', reason: expect.stringContaining(reason) },
+    { kind: 'unpause' },
   ]);
 });
 

@@ -219,6 +219,8 @@ export class FollowRunner {
         return void session.acknowledge(effect.offsets, this.state.checkpoints);
       case 'inspect-fence':
         return { kind: 'fence-inspected', nodes: await session.fence.inspect() };
+      case 'check-target':
+        return { kind: 'target-checked', target: await readStatuses(session.target) };
       case 'pause':
         await session.fence.pause(effect.ms, effect.hasReplicas);
         return { kind: 'paused', effect };

@@ -38,3 +38,4 @@ testSeed('proxy', 1_600_003_778, ['proxy', 'search', 'scripts', 'newcomer']);
 testSeed('durability', 1_700_000_170, ['durability', 'proxy', 'newcomer']);
 testSeed('copy', 1_700_000_657);
 testSeed('copy', 1_700_000_927);
+testSeed('copy', 1_710_000_437);

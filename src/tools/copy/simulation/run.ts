@@ -27,7 +27,7 @@ const DEFAULT_CHAOS_MS = 12_000;
 const SETTLE_MS = 100_000;
 /** The workload's keys with a short TTL are gone after this time. */
 const EXPIRY_MS = 1500;
-/** After its last check of the target, a cutover needs two more round trips to the source. */
+/** Covers the reply to the last check of the target, and saving the state. */
 const LAST_CHECK_MS = 10;
 const MANAGED = '-@dangerous +info +keys';
 /** Commands of the target that a copy uses, and can do without. */
