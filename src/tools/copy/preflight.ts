@@ -16,6 +16,7 @@ import {
 } from '../../copy/plan.js';
 import { ReplyError } from '../../resp/reply-parser.js';
 import { sleep } from '../net/client-host.js';
+import type { Connection } from '../net/connection.js';
 import { countKeys, totalKeys } from '../net/databases.js';
 import { type Deployment, describeLocation } from '../net/deployment.js';
 import { Interrupted, isTransient, withoutArguments } from '../net/errors.js';
@@ -36,6 +37,10 @@ const INVALID = 'sextet-probe';
 const UNKNOWN = /unknown (sub)?command/i;
 const DENIED = /NOPERM .*permissions to (run|access .*channel)/i;
 const NOT_WRITABLE = /^(READONLY|OOM|MISCONF|NOREPLICAS) /;
+
+type Row = readonly [name: string, use: CommandUse];
+
+const isModuleCommand = (name: string): boolean => name.includes('.');
 
 /** Throws if the copy must not start. A string is the path of a file. */
 export async function makePlan(
@@ -101,7 +106,7 @@ function isUsedOn({ format, isCluster }: Deployment, name: string): boolean {
 function isRefusal(name: string, text: string): boolean {
   if (name === STAGING) return text.startsWith('NOPERM');
   // A server without a module is no restriction: what needs the module is left out with a note, or as a value.
-  return DENIED.test(text) || (UNKNOWN.test(text) && !name.includes('.'));
+  return DENIED.test(text) || (UNKNOWN.test(text) && !isModuleCommand(name));
 }
 
 async function inspectSide(
@@ -128,7 +133,7 @@ async function inspectSide(
 async function probe(
   side: Deployment,
   node: Address,
-  rows: readonly (readonly [name: string, use: CommandUse])[],
+  rows: readonly Row[],
   queues: boolean,
 ): Promise<[name: string, text: string][]> {
   const words: Record<string, string> = { KEY: unusedKeyOf(side, node), BAD: INVALID };
@@ -140,15 +145,28 @@ async function probe(
     return !(reply instanceof ReplyError);
   };
   try {
+    const absent = await absentModuleCommands(connection, rows);
     await send('EXEC', 'EXEC');
     const isQueuing = queues && (await send('MULTI', 'MULTI'));
-    const sent = rows.filter(([name, { isUnsafe }]) => name !== 'MULTI' && name !== 'EXEC' && (isQueuing || !isUnsafe));
+    const skipped = new Set(['MULTI', 'EXEC', ...absent]);
+    const sent = rows.filter(([name, { isUnsafe }]) => !skipped.has(name) && (isQueuing || !isUnsafe));
     await Promise.all(sent.map(([name, use]) => send(name, use.probe)));
     if (!queues) await send('MULTI', 'MULTI');
     return errors;
   } finally {
     connection.close();
   }
+}
+
+/**
+ * A probe for a module that is off would make a sextet node log that the module is needed. If the node refuses COMMAND,
+ * no command counts as absent.
+ */
+async function absentModuleCommands(connection: Connection, rows: readonly Row[]): Promise<string[]> {
+  const names = rows.map(([name]) => name).filter(isModuleCommand);
+  if (names.length === 0) return [];
+  const infos = arrayOf(await connection.ask('COMMAND', 'INFO', ...names));
+  return names.filter((_, i) => infos[i] === null);
 }
 
 /**

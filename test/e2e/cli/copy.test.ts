@@ -60,6 +60,11 @@ describe('copy', () => {
     expect(await differing()).toEqual([]);
   });
 
+  test('does not make the target log that it needs a module which the data does not use', async () => {
+    expect((await runCli('copy', source.address, target.address)).code).toBe(0);
+    for (const server of target.servers) expect(server.log()).not.toContain('needs the built-in');
+  });
+
   test('falls back to SCAN if PSYNC is forbidden, and prints no password', async () => {
     const { code, output } = await runCli('copy', `redis://${NO_PSYNC}:${source.address}`, target.address);
     expect([code, output.includes('Reading with SCAN'), output.includes('hunter2')]).toEqual([0, true, false]);
