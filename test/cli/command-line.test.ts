@@ -42,9 +42,23 @@ test('the help of a subcommand shows its own description, default and environmen
   expect(flat('rdb')).toContain('in the summary (default: 10) --');
 });
 
+/** A table leaves out its last columns if they are empty. */
+const trimmed = (row: string): string => row.replace(/( {2}\|)+$/, '');
 const rowOf = ({ flags, description, defaultText = '', env }: OptionSpec<unknown>): string =>
-  `| \`${flags}\` | ${description} | ${defaultText} | ${env ? `\`${env}\`` : ''} |`;
-const rowsIn = (section: string) => section.split('\n').filter((line) => line.startsWith('| `-'));
+  trimmed(`| \`${flags}\` | ${description} | ${defaultText} | ${env ? `\`${env}\`` : ''} |`);
+const rowsIn = (section: string) => (section.match(/^\| `-.*/gm) ?? []).map(trimmed);
+const sectionOf = (name: string) => MANUAL.split(/^## /m).find((text) => text.startsWith(`sextet ${name}\n`)) ?? '';
+
+/** Returns the rows that a section takes from the table of `copy` by naming their options. */
+function rowsFromCopy(section: string): string[] {
+  const flags = /takes (`--[^.]*)\sof\s\[`copy`\]/.exec(section)?.[1].match(/--[\w-]+/g) ?? [];
+  return flags.map((flag) => rowsIn(sectionOf('copy')).find((row) => row.split(/[` ]/)[2] === flag) ?? flag);
+}
+
+test('docs/CLI.md names the subcommands without --no-color', () => {
+  const names = SUBCOMMANDS.filter(({ options }) => !('noColor' in options)).map(({ name }) => `\`${name}\``);
+  expect(/all\scommands\sexcept([^.]*)/.exec(MANUAL)?.[1].match(/`.*?`/g)).toEqual(names);
+});
 
 test('docs/CLI.md lists the connection options and the subcommands that take them', () => {
   const section = MANUAL.split(/^#+ /m).find((text) => text.startsWith('Connection options\n')) ?? '';
@@ -55,7 +69,7 @@ test('docs/CLI.md lists the connection options and the subcommands that take the
 
 describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) => {
   const specs = Object.values(options);
-  const section = MANUAL.split(/^## /m).find((text) => text.startsWith(`sextet ${name}\n`)) ?? '';
+  const section = sectionOf(name);
 
   test('--help lists all options of the subcommand and no others', () => {
     const listed = [...helpFor(name, '--help').matchAll(/^ {2}(-\S+(?: \S+){0,2})/gm)].map(([, flags]) => flags);
@@ -74,7 +88,8 @@ describe.each(SUBCOMMANDS)('sextet $name', ({ name, args, options, examples }) =
   test('docs/CLI.md contains the usage line and the options of the subcommand', () => {
     expect(section).toContain(`\n    sextet ${name} [options]${args ? ` ${args}` : ''}\n`);
     const shared = 'url' in options ? [SERVER_OPTIONS, CLIENT_OPTIONS].flatMap(Object.values).map(rowOf) : [];
-    expect(rowsIn(section)).toEqual(specs.map(rowOf).filter((row) => !shared.includes(row)));
+    const own = specs.filter(({ flags }) => flags !== '--no-color').map(rowOf);
+    expect([...rowsFromCopy(section), ...rowsIn(section)]).toEqual(own.filter((row) => !shared.includes(row)));
   });
 });
 
