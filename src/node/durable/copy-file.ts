@@ -60,7 +60,10 @@ export class CopyFile {
     if (this.isBesideAof && !this.syncAof()) this.discard();
   }
 
-  /** Writes or erases the file beside the AOF, as the state of the AOF requires. */
+  /**
+   * Writes or erases the file beside the AOF, as the state of the AOF requires. The node keeps its ID when persistence
+   * is weakened, because a primary with a new ID would not be listed.
+   */
   update(id: CopyId): void {
     const { storage, replication } = this.node;
     if (!this.isWanted || storage.aof.state !== 'on') this.discard();

@@ -143,6 +143,7 @@ export class DurableMode {
     if (record !== seen.record || slotsVersion !== seen.slotsVersion) {
       this.seen = { record, slotsVersion };
       const hasShrunk = record !== null && record.inSync.length < (seen.record?.inSync.length ?? 0);
+      // The set may shrink below `min-replicas-to-write`, because a listed replica refuses a full sync.
       if (hasShrunk && state.inSyncReplicas < node.config.minReplicasToWrite) this.abandonOutput();
       const mayHaveLost =
         record?.transfers !== seen.record?.transfers ||
