@@ -9,6 +9,8 @@ import { ROOT, run } from './run.mjs';
 export const OUT = join(ROOT, 'build', 'release');
 const PYTHON_TOOLS = join(ROOT, 'build', 'release-tools');
 export const CHECKSUMS = 'SHA256SUMS';
+/** Matches the wheel and the sdist. */
+export const PYTHON_PACKAGES = /\.whl$|^(?!sextet-site-).*\.tar\.gz$/;
 /** Says which commit was built, and which steps were left out. It is written last, and marks a complete build. */
 const RECORD = 'release.json';
 
@@ -36,6 +38,7 @@ export function buildTarball({ npm }) {
 /** `build` makes the wheel from the sdist, which shows that the sdist is complete. */
 export function buildPythonPackages() {
   runPythonTool(['build', '--no-isolation', '--outdir', OUT, 'python']);
+  runPythonTool(['twine', 'check', '--strict', ...pathsOf(PYTHON_PACKAGES)]);
 }
 
 export function buildSite({ version }) {
@@ -43,11 +46,13 @@ export function buildSite({ version }) {
   run('tar', ['-czf', join(OUT, `sextet-site-${version}.tar.gz`), '-C', 'build', 'site']);
 }
 
-export function artifacts() {
+function artifacts() {
   return readdirSync(OUT)
     .filter((name) => name !== CHECKSUMS && name !== RECORD)
     .sort();
 }
+
+export const pathsOf = (pattern) => artifacts().flatMap((name) => (pattern.test(name) ? join(OUT, name) : []));
 
 /** In the format of `sha256sum`. */
 function checksums() {

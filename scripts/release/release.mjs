@@ -99,18 +99,16 @@ function buildAll(identity, commit, { skipped, minutes }) {
   build.finishBuild({ commit, skipped });
 }
 
-const pathsOf = (pattern) => build.artifacts().flatMap((name) => (pattern.test(name) ? join(build.OUT, name) : []));
-
 const UPLOADS = {
   npm({ npm }, { registry }) {
     // A registry that npm's configuration names for the scope would win over --registry.
     const scopes = ['', ...(npm.startsWith('@') ? [`${npm.split('/')[0]}:`] : [])];
     const flags = registry === undefined ? [] : scopes.map((scope) => `--${scope}registry=${registry}`);
-    run('npm', ['publish', ...pathsOf(/\.tgz$/), '--access', 'public', '--loglevel', 'warn', ...flags]);
+    run('npm', ['publish', ...build.pathsOf(/\.tgz$/), '--access', 'public', '--loglevel', 'warn', ...flags]);
   },
   pypi(_, { index }) {
     const flags = index === undefined ? [] : ['--repository-url', index];
-    const files = pathsOf(/\.whl$|^(?!sextet-site-).*\.tar\.gz$/);
+    const files = build.pathsOf(build.PYTHON_PACKAGES);
     build.runPythonTool(['twine', 'upload', '--disable-progress-bar', ...flags, ...files]);
   },
 };
