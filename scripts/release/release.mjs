@@ -81,7 +81,11 @@ function buildAll(identity, commit, { skipped, minutes }) {
   for (const dir of [build.OUT, join(ROOT, 'dist'), join(ROOT, 'lib')]) rmSync(dir, { recursive: true, force: true });
   mkdirSync(build.OUT, { recursive: true });
   const steps = {
-    install: () => run('npm', ['ci', '--no-audit', '--no-fund']),
+    // The options keep `ignore-scripts` in an .npmrc and NODE_ENV=production from changing what is built.
+    install: () => {
+      run('npm', ['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund']);
+      run('npm', ['run', 'prepare']);
+    },
     tests: () => {
       for (const script of ['types', 'lint', 'test']) run('npm', ['run', script]);
     },

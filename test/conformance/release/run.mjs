@@ -44,7 +44,9 @@ function withRelease(checks, target, use) {
       writeFileSync(config, `@acme:registry=${registry}\n${registry.slice('http:'.length)}:_authToken=any\n`);
       const variables = { npm_config_globalconfig: config, TWINE_USERNAME: 'any', TWINE_PASSWORD: 'any' };
       const address = target === 'npm' ? `--registry ${registry}` : `--index ${index}`;
-      const release = (flags) => shell(copy, `npm run -s release -- --skip tests,hunt,site ${flags}`, variables);
+      // With these settings, a plain `npm ci` installs no tools and builds nothing.
+      const owner = { ...variables, npm_config_ignore_scripts: 'true', NODE_ENV: 'production' };
+      const release = (flags) => shell(copy, `npm run -s release -- --skip tests,hunt,site ${flags}`, owner);
       const isListed = async () =>
         (await fetch(target === 'npm' ? registry + NPM_NAME : `${index}simple/${PYPI_NAME}/`)).ok;
       await checks.check('the release builds three packages with their checksums, and uploads nothing', async () => {
