@@ -47,7 +47,8 @@ export function buildSite({ version }) {
 }
 
 function artifacts() {
-  return readdirSync(OUT)
+  return readdirSync(OUT, { withFileTypes: true })
+    .flatMap((entry) => (entry.isFile() ? entry.name : []))
     .filter((name) => name !== CHECKSUMS && name !== RECORD)
     .sort();
 }
@@ -70,9 +71,15 @@ export function finishBuild(record) {
   writeFileSync(join(OUT, RECORD), `${JSON.stringify(record)}\n`);
 }
 
-/** Returns the record of a complete build whose files are unchanged, or null. */
+/** Returns the record of a complete build, or null. */
 export function findBuild() {
   if (![RECORD, CHECKSUMS].every((name) => existsSync(join(OUT, name)))) return null;
-  if (readFileSync(join(OUT, CHECKSUMS), 'utf8') !== checksums()) return null;
   return JSON.parse(readFileSync(join(OUT, RECORD), 'utf8'));
+}
+
+/** Returns the names of the files that were changed, added or removed after a complete build. */
+export function changedFiles() {
+  const [before, now] = [readFileSync(join(OUT, CHECKSUMS), 'utf8'), checksums()].map((text) => text.split('\n'));
+  const lines = [...before, ...now].filter((line) => before.includes(line) !== now.includes(line));
+  return [...new Set(lines.map((line) => line.replace(/^\w+ +/, '')))];
 }

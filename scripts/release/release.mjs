@@ -129,12 +129,21 @@ function upload(identity, options) {
   }
 }
 
+function canReuseBuild(commit, { skipped }) {
+  const earlier = build.findBuild();
+  if (earlier?.commit !== commit || !earlier.skipped.every((step) => skipped.includes(step))) return false;
+  // A new build would delete the owner's files, and upload others than those that the owner has inspected.
+  const changed = build.changedFiles();
+  if (changed.length === 0) return true;
+  const advice = 'Undo that, or run "npm run release" to build again.';
+  throw new ReleaseError(`these files in build/release differ from the build: ${changed.join(', ')}. ${advice}`);
+}
+
 function release(options) {
   const { skipped, targets } = options;
   const identity = readIdentity(ROOT);
   const commit = checkTree(identity, targets);
-  const earlier = targets.length > 0 ? build.findBuild() : null;
-  const isBuilt = earlier?.commit === commit && earlier.skipped.every((step) => skipped.includes(step));
+  const isBuilt = targets.length > 0 && canReuseBuild(commit, options);
   if (isBuilt) console.log('Using the files in build/release, which are from this commit and unchanged.');
   else buildAll(identity, commit, options);
   upload(identity, options);

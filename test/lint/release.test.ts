@@ -1,6 +1,7 @@
 /** Checks the version, the published names and the refusals of a release. The part `release` rehearses a whole one. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -97,4 +98,29 @@ describe('a release is refused before it builds', () => {
     expect(status).not.toBe(0);
     expect(existsSync(join(repo.dir, 'build'))).toBe(false);
   });
+});
+
+describe('an upload of an earlier build', () => {
+  const UPLOAD = ['--skip', 'tests,hunt', '--upload', 'npm', '--registry', 'http://127.0.0.1:1/'];
+
+  test.each(['acme-7.0.0.tgz', 'acme-7.0.0.tgz.asc'])(
+    'is refused after %s was written, and keeps the files',
+    (name) => {
+      const { dir, git, commit, read, run, write } = repository();
+      run('prepare', '--npm', 'acme');
+      write('.gitignore', 'build');
+      commit();
+      // The site has been unpacked for a look.
+      mkdirSync(join(dir, 'build/release/site'), { recursive: true });
+      write('build/release/acme-7.0.0.tgz', '');
+      write('build/release/SHA256SUMS', `${createHash('sha256').digest('hex')}  acme-7.0.0.tgz\n`);
+      write(
+        'build/release/release.json',
+        JSON.stringify({ commit: `${git('rev-parse', 'HEAD')}`.trim(), skipped: [] }),
+      );
+      write(`build/release/${name}`, 'changed');
+      expect(run('release', ...UPLOAD).stderr).toContain(`differ from the build: ${name}. `);
+      expect(read(`build/release/${name}`)).toBe('changed');
+    },
+  );
 });
