@@ -117,13 +117,24 @@ const UPLOADS = {
   },
 };
 
+/** A retry without its address would go to the public registry. The address is not shown: it can have a password. */
+function describeRetry(targets, options) {
+  const addresses = targets.map((target) => ADDRESS_OPTIONS[target]).filter((name) => options[name] !== undefined);
+  const flags = [`--upload ${targets}`, ...addresses.map((name) => `the same --${name}`)].join(' and ');
+  const advice = {
+    npm: 'If the registry already has this version, leave out npm.',
+    pypi: 'If the index refuses a file that it already has, send the other one with "twine upload".',
+  };
+  return `To continue with the same files, use ${flags}. ${advice[targets[0]]}`;
+}
+
 function upload(identity, options) {
   for (const [i, target] of options.targets.entries()) {
     console.log(`\n== upload to ${target}`);
     try {
       UPLOADS[target](identity, options);
     } catch (error) {
-      error.message += ` To continue with the same files, use --upload ${options.targets.slice(i)}.`;
+      error.message += `\n${describeRetry(options.targets.slice(i), options)}`;
       throw error;
     }
   }

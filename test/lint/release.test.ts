@@ -103,21 +103,30 @@ describe('a release is refused before it builds', () => {
 describe('an upload of an earlier build', () => {
   const UPLOAD = ['--skip', 'tests,hunt', '--upload', 'npm', '--registry', 'http://127.0.0.1:1/'];
 
+  /** Its tarball is empty, so npm fails before it connects. */
+  function built() {
+    const repo = repository();
+    const { dir, git, commit, run, write } = repo;
+    run('prepare', '--npm', 'acme');
+    write('.gitignore', 'build');
+    commit();
+    // The site has been unpacked for a look.
+    mkdirSync(join(dir, 'build/release/site'), { recursive: true });
+    write('build/release/acme-7.0.0.tgz', '');
+    write('build/release/SHA256SUMS', `${createHash('sha256').digest('hex')}  acme-7.0.0.tgz\n`);
+    const record = { commit: `${git('rev-parse', 'HEAD')}`.trim(), skipped: [], minutes: '1' };
+    write('build/release/release.json', JSON.stringify(record));
+    return repo;
+  }
+
+  test('names the address for a retry after it has failed', () => {
+    expect(built().run('release', ...UPLOAD).stderr).toContain('use --upload npm and the same --registry. ');
+  });
+
   test.each(['acme-7.0.0.tgz', 'acme-7.0.0.tgz.asc'])(
     'is refused after %s was written, and keeps the files',
     (name) => {
-      const { dir, git, commit, read, run, write } = repository();
-      run('prepare', '--npm', 'acme');
-      write('.gitignore', 'build');
-      commit();
-      // The site has been unpacked for a look.
-      mkdirSync(join(dir, 'build/release/site'), { recursive: true });
-      write('build/release/acme-7.0.0.tgz', '');
-      write('build/release/SHA256SUMS', `${createHash('sha256').digest('hex')}  acme-7.0.0.tgz\n`);
-      write(
-        'build/release/release.json',
-        JSON.stringify({ commit: `${git('rev-parse', 'HEAD')}`.trim(), skipped: [] }),
-      );
+      const { read, run, write } = built();
       write(`build/release/${name}`, 'changed');
       expect(run('release', ...UPLOAD).stderr).toContain(`differ from the build: ${name}. `);
       expect(read(`build/release/${name}`)).toBe('changed');
