@@ -11,7 +11,7 @@ const PYTHON_TOOLS = join(ROOT, 'build', 'release-tools');
 export const CHECKSUMS = 'SHA256SUMS';
 /** Matches the wheel and the sdist. */
 export const PYTHON_PACKAGES = /\.whl$|^(?!sextet-site-).*\.tar\.gz$/;
-/** Says which commit was built, and which steps were left out. It is written last, and marks a complete build. */
+/** Has the commit, the skipped steps and the hunt's length. It is written last, and marks a complete build. */
 const RECORD = 'release.json';
 
 /** Runs a module of build, hatchling or twine, which the first call installs. */

@@ -45,7 +45,7 @@ function readOptions() {
     if (targets.includes(target) && !isLocal && skipped.some((step) => CHECKS.includes(step)))
       exitWithUsageError(`Without the tests or the hunt, --upload ${target} needs a --${name} on this machine`);
   }
-  return { minutes: DEFAULT_MINUTES, ...values, skipped, targets };
+  return { ...values, skipped, targets };
 }
 
 function checkClean() {
@@ -76,7 +76,7 @@ function checkTree(identity, targets) {
   return commit;
 }
 
-function buildAll(identity, commit, { skipped, minutes }) {
+function buildAll(identity, commit, { skipped, minutes = DEFAULT_MINUTES }) {
   // Files that an earlier build has left must not be packed.
   for (const dir of [build.OUT, join(ROOT, 'dist'), join(ROOT, 'lib')]) rmSync(dir, { recursive: true, force: true });
   mkdirSync(build.OUT, { recursive: true });
@@ -100,7 +100,7 @@ function buildAll(identity, commit, { skipped, minutes }) {
   }
   checkClean();
   if (git('rev-parse', 'HEAD') !== commit) throw new ReleaseError('another commit was checked out during the build.');
-  build.finishBuild({ commit, skipped });
+  build.finishBuild({ commit, skipped, minutes });
 }
 
 const UPLOADS = {
@@ -140,9 +140,13 @@ function upload(identity, options) {
   }
 }
 
-function canReuseBuild(commit, { skipped }) {
+function canReuseBuild(commit, { skipped, minutes }) {
   const earlier = build.findBuild();
   if (earlier?.commit !== commit || !earlier.skipped.every((step) => skipped.includes(step))) return false;
+  if (minutes !== undefined && Number(minutes) > Number(earlier.minutes)) {
+    const advice = `Leave out --minutes, or run "npm run release -- --minutes ${minutes}" first.`;
+    throw new ReleaseError(`the files in build/release had a hunt with --minutes ${earlier.minutes}. ${advice}`);
+  }
   // A new build would delete the owner's files, and upload others than those that the owner has inspected.
   const changed = build.changedFiles();
   if (changed.length === 0) return true;

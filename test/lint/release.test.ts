@@ -123,6 +123,11 @@ describe('an upload of an earlier build', () => {
     expect(built().run('release', ...UPLOAD).stderr).toContain('use --upload npm and the same --registry. ');
   });
 
+  test('is refused if --minutes asks for a longer hunt', () => {
+    const { stderr } = built().run('release', '--minutes', '60', ...UPLOAD.slice(2));
+    expect(stderr).toContain('had a hunt with --minutes 1. ');
+  });
+
   test.each(['acme-7.0.0.tgz', 'acme-7.0.0.tgz.asc'])(
     'is refused after %s was written, and keeps the files',
     (name) => {
