@@ -123,7 +123,7 @@ function primaryOf(sim: Simulation, node: Node): Machine | null {
  * replica does not sync until an operator intervenes or a key is written to the primary (see
  * gossip/failover/rescue.ts).
  */
-function keepsOldData(sim: Simulation, { membership }: Node): boolean {
+export function keepsOldData(sim: Simulation, { membership }: Node): boolean {
   const view = membership?.cluster.view;
   if (view?.rescue == null) return false;
   const why = ineligibility(candidacy(view, sim.clock.now))?.why;

@@ -5,6 +5,7 @@ import type { Node } from '../../node/node.js';
 import { slotOfKey } from '../../proxy/routing/keys.js';
 import { ownersOf } from '../cluster/workload.js';
 import { hasKey } from '../invariants/read-directly.js';
+import { keepsOldData } from '../invariants/steady-state.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation } from '../simulation/simulation.js';
 
@@ -83,7 +84,10 @@ function localHits(search: Search, index: string, query: string): string {
 /** Returns how the nodes' definitions are wrong, or null. */
 export function describeDivergence(sim: Simulation, dropped: readonly string[]): string | null {
   const views = new Map<string, string>();
-  for (const { name, node } of sim.running) {
+  for (const machine of sim.running) {
+    const { name, node } = machine;
+    // Its definitions are as old as its keys.
+    if (keepsOldData(sim, node!) && sim.allowances.use('replica-keeps-data', machine)) continue;
     const { catalog, cluster } = searchOf(node!);
     const returned = dropped.find((index) => catalog.indexes.has(index));
     if (returned !== undefined) return `${name} has the dropped index ${returned}`;

@@ -39,3 +39,4 @@ testSeed('durability', 1_700_000_170, ['durability', 'proxy', 'newcomer']);
 testSeed('copy', 1_700_000_657);
 testSeed('copy', 1_700_000_927);
 testSeed('copy', 1_710_000_437);
+testSeed('search', 1_710_000_489, ['search', 'expiry', 'users', 'newcomer']);
