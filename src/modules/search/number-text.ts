@@ -4,6 +4,9 @@ import { skipDecimal } from '../scanning.js';
 
 const TIE = '5'.padEnd(31, '0');
 
+/** How the real module prints a vector distance that is not a number: 0 / 0 has its sign bit set on x86-64. */
+export const UNDEFINED_DISTANCE_TEXT = '-nan';
+
 /** Like C's `strtod` on the whole text. Returns NaN for anything else. */
 export function parseNumber(text: string): number {
   const x = text !== '' && skipDecimal(text, 0, '-', '') === text.length ? Number(text) : Number.NaN;

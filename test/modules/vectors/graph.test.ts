@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { Arena } from '../../../src/keyspace/arena.js';
 import { OutOfMemoryError } from '../../../src/keyspace/memory/segment-pool.js';
 import { METRICS, VECTOR_TYPES } from '../../../src/modules/search/vector/options.js';
-import { formatDistance } from '../../../src/modules/search/vector/values.js';
+import { UNDEFINED_DISTANCE } from '../../../src/modules/vectors/vector-store.js';
 import { VectorIndex } from '../../../src/modules/search/vector/vector-index.js';
 import { Records, VectorMemory } from '../../../src/modules/vectors/memory.js';
 import { drawFrom, times } from '../../conformance/vectors/draw.mjs';
@@ -143,7 +143,7 @@ test('a graph answers filters, ranges and documents with many vectors as a scan 
     for (const radius of [0.001, 0.5])
       expect(graph.index.within(query, radius)).toEqual(flat.index.within(query, radius));
   }
-  expect(graph.index.nearest(flat.query([0, 0], filters[2]), 2).distances.map(formatDistance)[1]).toBe('nan');
+  expect(graph.index.nearest(flat.query([0, 0], filters[2]), 2).distances[1]).toBe(UNDEFINED_DISTANCE);
 });
 
 test('arrays share segments, keep their records when they move, and leave sparse segments', () => {

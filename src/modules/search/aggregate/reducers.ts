@@ -1,6 +1,6 @@
 /** The REDUCE functions of GROUPBY. QUANTILE and COUNT_DISTINCTISH are exact, where the real module estimates. */
 import { Arguments, fail } from '../arguments.js';
-import { compareValues, isList, type Row, sizeOf, toNumber, type Value } from '../expression/value.js';
+import { compareForSort, isList, type Row, sizeOf, toNumber, type Value } from '../expression/value.js';
 import { collect } from './collect.js';
 import type { Columns } from './columns.js';
 import type { Meter } from './meter.js';
@@ -214,7 +214,7 @@ function firstValue(setup: Setup): Reducer {
       if (by !== undefined && row[column] === undefined) return;
       const key = by === undefined ? null : (row[by] ?? null);
       const first = firsts.at(group);
-      if (first && (key === null || (first[1] !== null && sign * compareValues(key, first[1]) >= 0))) return;
+      if (first && (key === null || (first[1] !== null && sign * compareForSort(key, first[1]) >= 0))) return;
       meter.release(sizeOf(first));
       meter.hold(sizeOf((firsts[group] = [row[column] ?? null, key])));
     },

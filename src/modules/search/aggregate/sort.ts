@@ -1,5 +1,5 @@
 /** SORTBY. */
-import { compareValues, type Row, sizeOf } from '../expression/value.js';
+import { compareForSort, type Row, sizeOf } from '../expression/value.js';
 import type { Meter } from './meter.js';
 
 export interface SortColumn {
@@ -56,7 +56,7 @@ export class TopRows {
       const y = b.row[column];
       this.meter.scan(typeof x === 'string' ? x.length : 0);
       const isMissing = x === undefined || y === undefined;
-      const order = isMissing ? Number(x === undefined) - Number(y === undefined) : sign * compareValues(x, y);
+      const order = isMissing ? Number(x === undefined) - Number(y === undefined) : sign * compareForSort(x, y);
       if (order !== 0) return order;
     }
     return this.reversesTies ? b.position - a.position : a.position - b.position;

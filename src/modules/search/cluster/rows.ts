@@ -3,6 +3,7 @@
  * rows in the order of one server. So every reducer is exact, including quantiles and the rounding of sums.
  */
 import type { Asking, WriteReply } from '../../shards/shards.js';
+import { UNDEFINED_DISTANCE } from '../../vectors/vector-store.js';
 import type { Source } from '../aggregate/columns.js';
 import type { Aggregation } from '../aggregate/steps.js';
 import { UnreadKeys } from '../aggregate/unread.js';
@@ -147,7 +148,10 @@ const ROWS: Part<Table> = {
       readers.set('place', () => places.get(source.key()));
       index.usage.count--; // a cursor is one use
     } else readers.set('tie', search.setting('search-tie-order') === 'key' ? () => source.key() : () => source.stamp());
-    if (knn !== null) readers.set('distance', source.stored(knn.distanceName!)!);
+    if (knn !== null) {
+      const distance = source.stored(knn.distanceName!)!;
+      readers.set('distance', () => (typeof distance() === 'number' ? distance() : UNDEFINED_DISTANCE));
+    }
     const requested: Readers = new Map();
     if (aggregation.addScores) requested.set('score', () => source.score());
     if (aggregation.usesTerms) requested.set('terms', () => source.matchedTerms());

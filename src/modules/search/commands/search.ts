@@ -2,10 +2,12 @@
 import { formatScore } from '../../../base/numbers.js';
 import type { Session } from '../../../commands/handler.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
+import { UNDEFINED_DISTANCE } from '../../vectors/vector-store.js';
 import { fail } from '../arguments.js';
-import { executeSearch, type SearchResult } from '../execution/hits.js';
+import { executeSearch, type Hit, type SearchResult } from '../execution/hits.js';
 import { allowWarnings, takeWarnings } from '../execution/query-options.js';
 import type { Explanation } from '../execution/scorer.js';
+import { UNDEFINED_DISTANCE_TEXT } from '../number-text.js';
 import { type ReplyValue, simple, writeDouble, writeValue } from '../reply-value.js';
 import type { Search } from '../search.js';
 import { parseSearch, type SearchPlan } from './search-plan.js';
@@ -40,16 +42,18 @@ export function replySearch(search: Search, reply: ReplyWriter, plan: SearchPlan
   writeValue(label(reply, 'warning'), takeWarnings(search, plan.query).map(simple));
 }
 
+function sortKeyText({ sortKey, distance }: Hit): string | null {
+  if (typeof sortKey !== 'number') return sortKey === null ? null : `$${sortKey}`;
+  return `#${sortKey === UNDEFINED_DISTANCE && sortKey === distance ? UNDEFINED_DISTANCE_TEXT : formatScore(sortKey)}`;
+}
+
 function writeHit(reply: ReplyWriter, plan: SearchPlan, { hits, writeFields }: SearchResult, i: number): void {
-  const { key, score, explanation, payload, sortKey, fields } = hits[i];
+  const { key, score, explanation, payload, fields } = hits[i];
   label(reply, 'id').bulkText(key);
   if (explanation !== null) writeValue(label(reply, 'score'), [{ double: score }, explanationValue(explanation)]);
   else if (plan.withScores) writeDouble(label(reply, 'score'), score);
   if (plan.withPayloads) writeValue(label(reply, 'payload'), payload);
-  if (plan.withSortKeys) {
-    const text = typeof sortKey === 'number' ? `#${formatScore(sortKey)}` : `$${sortKey}`;
-    writeValue(label(reply, 'sortkey'), sortKey === null ? null : text);
-  }
+  if (plan.withSortKeys) writeValue(label(reply, 'sortkey'), sortKeyText(hits[i]));
   if (plan.noContent) return;
   label(reply, 'extra_attributes');
   if (writeFields !== undefined) return writeFields(reply, i);

@@ -1,7 +1,8 @@
 /** The fields that FT.SEARCH returns for a match. Distances and the field of SORTBY come first, as in Redis. */
+import { UNDEFINED_DISTANCE } from '../../vectors/vector-store.js';
 import { fail } from '../arguments.js';
 import type { SearchPlan } from '../commands/search-plan.js';
-import { formatNumber } from '../number-text.js';
+import { formatNumber, UNDEFINED_DISTANCE_TEXT } from '../number-text.js';
 import type { ReplyValue } from '../reply-value.js';
 import { stemmerFor } from '../text/languages.js';
 import { soundOf } from '../text/phonetics.js';
@@ -89,7 +90,11 @@ export class Content {
 
   private readerOf(name: string): ValueReader<ReplyValue> {
     const { loader, execution, plan } = this;
-    if (execution.distances.has(name)) return loader.value(name);
+    const distances = execution.distances.get(name);
+    if (distances !== undefined) {
+      const undefinedValue = plan.query.expand ? { double: Number.NaN } : UNDEFINED_DISTANCE_TEXT;
+      return (doc) => (distances.get(doc) === UNDEFINED_DISTANCE ? undefinedValue : distances.get(doc));
+    }
     if (plan.query.expand) return loader.expanded(name);
     return plan.returned === null && name === plan.sortBy && !loader.isMultiValue
       ? loader.sortKey(name)

@@ -1,7 +1,8 @@
 /** Reads the values of matches: distances, SORTABLE columns, and fields of the keys. */
 import { ARRAY, isNumber, OBJECT, STRING } from '../../json/document/slots.js';
+import { UNDEFINED_DISTANCE } from '../../vectors/vector-store.js';
 import type { JsonValue } from '../expression/value.js';
-import { parseNumber } from '../number-text.js';
+import { parseNumber, UNDEFINED_DISTANCE_TEXT } from '../number-text.js';
 import { type KeyReader, ValuePath } from '../index/key-reader.js';
 import type { ReplyValue } from '../reply-value.js';
 import type { IndexDefinition } from '../schema/definition.js';
@@ -11,6 +12,13 @@ import type { Budget } from './scope.js';
 
 /** Returns undefined for a missing value, and null for a JSON null. */
 export type ValueReader<T = FieldValue> = (doc: number) => T | null | undefined;
+
+/** Like the matches of a JSONPath, an undefined distance has one form for replies and another for computations. */
+const UNDEFINED_PROPERTY: JsonValue = {
+  json: UNDEFINED_DISTANCE_TEXT,
+  first: Number.NaN,
+  expanded: { double: Number.NaN },
+};
 
 /** The names and values of the open hash, in turn, without the fields for the language, score and payload. */
 export function contentOfHash(reader: KeyReader, definition: IndexDefinition, budget: Budget): string[] {
@@ -79,6 +87,9 @@ export class Loader {
 
   /** Like `value`, but an array of matches keeps its first value for computations. */
   property(name: string): ValueReader<FieldValue | JsonValue> {
+    const distances = this.execution.distances.get(name);
+    if (distances !== undefined)
+      return (doc) => (distances.get(doc) === UNDEFINED_DISTANCE ? UNDEFINED_PROPERTY : distances.get(doc));
     return this.valueAs(name, (json, reader, slots): JsonValue => {
       const first = firstElement(reader, slots[0]) ?? null;
       if (!this.execution.options.expand) return { json, first };

@@ -79,6 +79,11 @@ export function compareValues(a: Value, b: Value, isStrict = false): number {
   return order(toText(a), toText(b));
 }
 
+/** Like `compareValues`, but NaN is the largest number. If it equaled every number, it would disorder the others. */
+export function compareForSort(a: Value, b: Value): number {
+  return compareValues(a, b) || Number(Number.isNaN(operandOf(a))) - Number(Number.isNaN(operandOf(b)));
+}
+
 export function areEqual(a: Value, b: Value): boolean {
   return compareValues(a, b) === 0;
 }

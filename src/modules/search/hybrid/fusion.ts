@@ -1,4 +1,5 @@
 /** Merges the text ranking and the vector ranking of FT.HYBRID into one. */
+import { UNDEFINED_DISTANCE } from '../../vectors/vector-store.js';
 import type { Budget } from '../execution/scope.js';
 import type { Value } from '../expression/value.js';
 import type { VectorOptions } from '../vector/options.js';
@@ -41,12 +42,16 @@ export function fuse(
     match.fused += share(i, alpha * match.text);
   }
   for (const [i, match] of vector.entries()) {
-    const distance = -match.candidate.nearness!;
-    match.vector = metric === 'L2' ? 1 / (1 + distance) : 1 - distance / 2;
+    match.vector = similarity(metric, -match.candidate.nearness!);
     match.fused += share(i, beta * match.vector);
   }
   const all = [...new Set([...text, ...vector])];
   return { all: plan.isSorted ? ranked(all, ({ fused }) => fused, budget) : all, text, vector };
+}
+
+function similarity(metric: VectorOptions['metric'], distance: number): number {
+  if (distance === UNDEFINED_DISTANCE) return 0;
+  return metric === 'L2' ? 1 / (1 + distance) : 1 - distance / 2;
 }
 
 /** The matches that have a value, with the highest first. */

@@ -1,6 +1,5 @@
-/** Reads the vectors of a document, and formats distances. A string result is the text of an indexing error. */
+/** Reads the vectors of a document. A string result is the text of an indexing error. */
 import { ELEMENTS } from '../../vectors/kernels.js';
-import { UNDEFINED_DISTANCE } from '../../vectors/vector-store.js';
 import type { VectorOptions } from './options.js';
 
 export function blobBytes({ type, dimension }: VectorOptions): number {
@@ -57,14 +56,4 @@ function toHalf(x: number, fractionBits: number, bias: number): number {
   const rounded = units % 2 === 0.5 ? units - 0.5 : Math.round(units);
   const infinity = (2 * bias + 1) << fractionBits;
   return (x < 0 ? 0x8000 : 0) | Math.min(infinity, ((exponent + bias - 1) << fractionBits) + rounded);
-}
-
-/** Formats like `%.12g`, except that an integer keeps all its digits. */
-export function formatDistance(distance: number): string {
-  if (distance === UNDEFINED_DISTANCE) return 'nan';
-  if (Number.isSafeInteger(distance)) return String(distance);
-  const rounded = Number(distance.toPrecision(12));
-  if (Math.abs(rounded) >= 1e-4 && Math.abs(rounded) < 1e12) return String(rounded);
-  const [digits, exponent] = rounded.toExponential().split('e');
-  return `${digits}e${exponent[0]}${exponent.slice(1).padStart(2, '0')}`;
 }

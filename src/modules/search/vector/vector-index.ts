@@ -13,13 +13,14 @@ import { type Records, VectorMemory } from '../../vectors/memory.js';
 import { ProductLinks } from '../../vectors/product-links.js';
 import { BATCH, QUERY, UNDEFINED_DISTANCE, type VectorStore } from '../../vectors/vector-store.js';
 import type { Neighbors } from '../../vectors/workspace.js';
+import { formatNumber } from '../number-text.js';
 import { type Attributes, parseAttributes, type QueryKind, type RuntimeParameters } from './attributes.js';
 import { Collector, type VectorHits } from './collector.js';
 import { ExactStore } from './exact-store.js';
 import { mOf, type VectorOptions } from './options.js';
 import { NONE, Owners } from './owners.js';
 import { isWorthQuantizing, QuantizedStore } from './quantized-store.js';
-import { blobBytes, formatDistance } from './values.js';
+import { blobBytes } from './values.js';
 
 export interface VectorQuery {
   readonly vector: Uint8Array;
@@ -173,10 +174,8 @@ export class VectorIndex {
   within(query: VectorQuery, radius: number): VectorHits | string {
     const parameters = this.prepare(query, 'range');
     if (typeof parameters === 'string') return parameters;
-    if (radius < 0) {
-      const shown = radius === -Infinity ? '-inf' : formatDistance(radius);
-      return `Error parsing vector similarity query: negative radius (${shown}) given in a range query`;
-    }
+    if (radius < 0)
+      return `Error parsing vector similarity query: negative radius (${formatNumber(radius)}) given in a range query`;
     const rounded = this.options.type === 'FLOAT64' ? radius : Math.fround(radius);
     const hits = new Collector(Infinity, Math.min(rounded, UNDEFINED_DISTANCE / 2), query.claimHits);
     const reach = radius * (1 + (parameters.EPSILON ?? this.options.epsilon));
