@@ -24,6 +24,8 @@ export interface ShardScope {
   readonly mayRead: KeyPermission | null;
   /** The user's own patterns within `mayRead`. Default: null, for all keys. */
   readonly readable?: Question['readable'];
+  /** The keys that fail `mayRead` because another shard answers for them during a migration. Default: none. */
+  readonly skipped?: ReadonlySet<string>;
 }
 
 export interface ShardService<Q> {
@@ -153,7 +155,8 @@ export class Responder<Q> {
     const { slots } = this.cluster;
     const shared = new Set(open?.slots);
     const hasSlot = this.hasForeignKeys() ? (slot: number) => slots.isMine(slot) || shared.has(slot) : null;
-    return this.service.answer(body as Q, { hasSlot, readable, mayRead: keyTest(readable, new Set(open?.skipped)) });
+    const skipped = new Set(open?.skipped);
+    return this.service.answer(body as Q, { hasSlot, readable, skipped, mayRead: keyTest(readable, skipped) });
   }
 
   private databases(): Database[] {

@@ -41,7 +41,7 @@ export function select(
   context: ModuleContext,
   db: Database,
   selection: Selection,
-  { hasSlot, mayRead }: ShardScope,
+  { hasSlot, mayRead, skipped }: ShardScope,
 ): Selected[] {
   const { labels, current: series } = storeOf(db);
   const found: Selected[] = [];
@@ -54,7 +54,7 @@ export function select(
     if (e === NONE || blockIn(db, e) !== block || db.isExpired(e)) return;
     if (hasSlot?.(keySlot(db.bytes(e), db.keyOffset(e), db.keyLength(e))) === false) return;
     if (mayRead?.(db.bytes(e), db.keyOffset(e), db.keyLength(e)) === false) {
-      if (needsEveryKey) throw new SeriesError(UNREADABLE);
+      if (needsEveryKey && !skipped?.has(series.name)) throw new SeriesError(UNREADABLE);
       return;
     }
     const latest = selection.wantsLatest ? latestOf(db, series) : null;
