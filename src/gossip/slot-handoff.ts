@@ -15,6 +15,7 @@ import type { Node, NodeId } from './node-table.js';
 import type { StepContext } from './step.js';
 
 export type Handoff =
+  | { step: 'grant'; ranges: readonly SlotRange[] } // expect the target's claim of these slots
   | { step: 'claim'; ranges: readonly SlotRange[] } // take these slots with a new config epoch, and probe
   | { step: 'probe' }
   | { step: 'relay'; targetId: NodeId } // tell all nodes of the target's claim
@@ -30,6 +31,7 @@ export type Probe = ReadonlyMap<NodeId, number>;
 const FENCE_EPOCHS = 3;
 
 export function runHandoff(state: ClusterState, handoff: Handoff, ctx: StepContext): void {
+  if (handoff.step === 'grant') return forgetImports(state, handoff.ranges);
   if (handoff.step === 'relay') return relayClaim(state, handoff.targetId, ctx);
   if (handoff.step === 'claim') {
     takeClaimEpoch(state, ctx);
@@ -43,6 +45,14 @@ export function runHandoff(state: ClusterState, handoff: Handoff, ctx: StepConte
     ctx.saveDurably('the claim of a failed target was fenced');
   }
   for (const node of state.table.members()) ping(state, node, ctx);
+}
+
+/**
+ * After an import key by key, the former owner's claims count as delayed packets for a node timeout. If that node is
+ * now the target, its claim is new. A source that ignored it would serve the slots again beside the target.
+ */
+function forgetImports(state: ClusterState, ranges: readonly SlotRange[]): void {
+  for (const { from, to } of ranges) for (let slot = from; slot <= to; slot++) state.imported.delete(slot);
 }
 
 /**

@@ -43,3 +43,20 @@ test.each([
   expect(await to.command('STRLEN', 'b')).toBe(value.length);
   expect(await from.command('DBSIZE')).toBe(0);
 });
+
+test.each(['valkey-9', 'redis-8'])(
+  'under %s, a slot that has just arrived key by key can go back atomically, and has one owner',
+  async (compat) => {
+    const cluster = await startTestCluster({ primaries: 2, clock: 'manual', config: { compat } });
+    await cluster.command('SET', 'b', 'v');
+    const [first, second] = [cluster.primaryOf('b'), cluster.primaryOf('a')];
+    await cluster.halfMoveSlot('b', second);
+    await cluster.moveSlot('b', second);
+    const movedAt = Number((await first.command('TIME'))[0]);
+    await cluster.moveSlot('b', first);
+    await expect(second.command('SET', 'b', 'lost')).rejects.toThrow('MOVED');
+    expect(await first.command('GET', 'b')).toBe('v');
+    // On the virtual clock: the source has not waited for its distrust of the former owner's claims to end.
+    expect(Number((await first.command('TIME'))[0]) - movedAt).toBeLessThan(5);
+  },
+);

@@ -95,7 +95,7 @@ export type JobEffect =
   | { kind: 'SendSnapshot' } // yields SnapshotSent; the writes to each slot follow its keys
   | { kind: 'Hold'; commands: 'writes' | 'all' } // for the job's slots, until Finished
   | { kind: 'RequestAcks' } // from this node's replicas
-  | { kind: 'Claim' | 'Probe' | 'Fence' | 'Relay' } // see gossip/slot-handoff.ts
+  | { kind: 'ExpectClaim' | 'Claim' | 'Probe' | 'Fence' | 'Relay' } // see gossip/slot-handoff.ts
   | { kind: 'RequestHandoff' } // from the shard's leader
   | { kind: 'Finished'; outcome: Outcome };
 
@@ -322,7 +322,7 @@ export class Job {
   }
 
   private grant(facts: Facts): void {
-    this.effects.push({ kind: 'Hold', commands: 'all' });
+    this.effects.push({ kind: 'Hold', commands: 'all' }, { kind: 'ExpectClaim' });
     this.send({ kind: 'grant' }, facts);
     if (facts.handoff !== undefined) this.effects.push({ kind: 'RequestHandoff' });
     this.enter('granted', facts);

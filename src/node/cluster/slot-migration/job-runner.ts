@@ -320,6 +320,9 @@ export class JobRunner {
           if (this.hold === 'all') this.owner.removeExporter(this.exporter); // nothing may follow the grant
           this.owner.holdChanged();
           break;
+        case 'ExpectClaim':
+          this.membership.handoff({ step: 'grant', ranges: this.job.spec.ranges });
+          break;
         case 'RequestAcks':
           this.node.replication.requestAcks();
           break;
