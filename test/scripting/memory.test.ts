@@ -130,6 +130,16 @@ describe('when the Lua interpreter cannot be created', () => {
     });
   }
 
+  test('the error names --jitless instead of the memory limits if the runtime has no WebAssembly', () => {
+    const server = new TestNode();
+    vi.stubGlobal('WebAssembly', undefined);
+    try {
+      expect(server.connect().run('EVAL', 'return 1', '0')).toMatch(/no WebAssembly\. .* without --jitless\.\r\n$/);
+    } finally {
+      vi.unstubAllGlobals();
+    }
+  });
+
   test.each([
     ['EVAL', 'return 1', '0'],
     ['SCRIPT', 'LOAD', 'return 1'],

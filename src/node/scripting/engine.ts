@@ -45,8 +45,9 @@ export function makeEngine<Parts>(
     const engine = assemble(node, api, kind, lua ?? createLua(node));
     return { ...engine, ...extend(engine) };
   } catch (error) {
-    // Creation can fail under `ulimit -v`, because V8 reserves about 10 GiB of address space per WebAssembly memory. It
-    // also fails with --jitless, which disables WebAssembly.
+    if (typeof WebAssembly === 'undefined')
+      return 'Cannot create the Lua interpreter: this runtime has no WebAssembly. Start Node.js without --jitless.';
+    // Creation can fail under `ulimit -v`, because V8 reserves about 10 GiB of address space per WebAssembly memory.
     const reason = error instanceof Error ? error.message : String(error);
     return `Cannot create the Lua interpreter: ${reason}. Check the server's memory limits (ulimit -v).`;
   }
