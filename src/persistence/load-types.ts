@@ -55,6 +55,7 @@ export type FeedResult =
 export function describeDatabase(index: number, databaseCount: number): string {
   const message = `FATAL: Data file was created with a Redis server configured to handle more than ${databaseCount} databases`;
   if (databaseCount > 1) return `${message}. Exiting`;
-  const why = `It has keys in database ${index}, and a cluster has only database 0`;
-  return `${message}. ${why}: MOVE the keys on a server without cluster mode and save again. Exiting`;
+  const why = `It has keys in database ${index}, and a cluster node has only database 0 by default`;
+  const raise = `set cluster-databases to at least ${index + 1} in the configuration file`;
+  return `${message}. ${why}: ${raise}, or MOVE the keys on a server without cluster mode and save again. Exiting`;
 }
