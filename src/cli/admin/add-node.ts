@@ -61,7 +61,11 @@ async function runAddNode(options: AddNodeOptions, terminal: Terminal, root: str
     if (!('dir' in target)) return addRunning(target, address, options, progress);
     if (address === undefined)
       return withMembersLocked(target.dir, (locked) => addLocal(locked, options, root, progress));
-    throw new UserError(`The cluster in ${target.dir.displayPath} starts its own nodes. Omit the address`);
+    throw new UserError(
+      `The cluster in ${target.dir.displayPath} starts its own nodes. Omit the address. ` +
+        'To add other servers, start a cluster with "up --dir" in another directory, and give that --dir only to ' +
+        '"up" and "down".',
+    );
   });
   const rebalance =
     'dir' in target

@@ -30,6 +30,10 @@ test('a local cluster grows, rebalances, fails over and shrinks without losing k
   await Promise.all(keys.map((key) => client.set(key, 'v')));
   client.disconnect();
 
+  expect(cli.run('add-node', '1', '--cluster', String(cli.status().nodes[0]!.port))).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('To add other servers, start a cluster with "up --dir"'),
+  });
   expect(await succeed('add-node')).toMatch(/Added node-2 on port \d+ as a primary without slots/);
   await foreground.waitForOutput('Started node-2.');
   expect(await succeed('rebalance', '--weight', 'node-1=63')).toContain('node-1 → node-2: 256 slots (16128-16383)');
