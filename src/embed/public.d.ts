@@ -264,6 +264,7 @@ export interface ClusterOptions extends CommonOptions {
   readonly seed?: (cluster: Cluster) => unknown;
   /**
    * Also starts a proxy, through which clients without cluster support can use the cluster. See [PROXY.md](PROXY.md).
+   * Its timeouts run in real time, so `advance()` does not shorten them.
    *
    * @default false
    */
