@@ -164,8 +164,7 @@ function saving({ saving: { figures } }) {
 }
 
 function search({ search: text, vectors }) {
-  const list = (bars) =>
-    bars.map(({ subject, value }) => `${subject.replace(', ', ' with ')} ${fixed(value)}`).join(', ');
+  const list = (bars) => bars.map(({ subject, value }) => `${subject}: ${fixed(value)}`).join('; ');
   const rates = barsOf(text, 'search');
   const isWrite = ({ subject }) => subject.startsWith('HSET');
   const cost = (name) => fixed(vectors.figures[name].ours / vectors.figures[name].real);

@@ -1,0 +1,59 @@
+/** Compares the figures that the README repeats with the tables that `npm run bench:publish` has written. */
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { PAGE, readTables, TABLES } from '../../bench/publish/tables.mjs';
+
+const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+
+const tables = readTables(read(PAGE));
+const readme = read('README.md').replace(/\s+/g, ' ');
+
+const numbersIn = (cell: string): number[] =>
+  cell.match(/\d[\d,]*(\.\d+)?/g).map((text) => Number(text.replace(',', '')));
+/** The numbers of each cell after the first, in the row that starts with `title`. */
+const rowOf = (table: string, title: string): number[][] =>
+  tables[table]
+    .find(([first]) => first.startsWith(title))
+    .slice(1)
+    .map((cell) => (/\d/.test(cell) ? numbersIn(cell) : []));
+
+function warmFigures(): string[] {
+  const [valkey, redis8, redis7] = rowOf('applications', 'Geometric mean').map(([mean]) => mean.toFixed(2));
+  const counted = tables.applications.slice(
+    1,
+    tables.applications.findIndex(([title]) => title === 'Geometric mean'),
+  );
+  const lowest = Math.min(...counted.flatMap(([, ...cells]) => cells.map((cell) => numbersIn(cell)[0])));
+  return [
+    `On ${counted.length} application workloads`,
+    `${redis7} times the throughput of Redis 7.0, ${redis8} of Redis 8.8 and ${valkey} of Valkey 9.1`,
+    `The slowest has ${lowest.toFixed(2)}`,
+  ];
+}
+
+function coldFigures(): string[] {
+  const suites = tables.suites.slice(1).map(([, uncached, , real]) => numbersIn(uncached)[0] / numbersIn(real)[0]);
+  const [[ours], [real]] = rowOf('cold', 'CPU for the first 10,000');
+  const [[first], [mock]] = rowOf('cold', 'The first SET');
+  const [[cached, uncached]] = rowOf('cold', '`startCluster');
+  return [
+    `${Math.min(...suites).toFixed(1)} to ${Math.max(...suites).toFixed(1)} times as long as with Redis`,
+    `${(ours / real).toFixed(1)} times Redis' CPU`,
+    `after ${first} ms (ioredis-mock: ${mock} ms)`,
+    `in ${cached} ms, or ${uncached} ms without`,
+  ];
+}
+
+function memoryFigures(): string[] {
+  const [server, node] = ['Server', 'Cluster node, after'].map((title) => rowOf('idle', title)[0][0]);
+  return [`An idle server uses about ${server} MB and a cluster node ${node} MB`];
+}
+
+test('PERFORMANCE.md has every table, and names the commit', () => {
+  expect(Object.keys(tables)).toEqual(Object.keys(TABLES));
+  expect(tables.method[0]).toEqual(['Commit', expect.stringMatching(/^`[0-9a-f]{8,}`$/)]);
+});
+
+test.each([...warmFigures(), ...coldFigures(), ...memoryFigures()])('the README says "%s"', (phrase) => {
+  expect(readme.includes(phrase)).toBe(true);
+});

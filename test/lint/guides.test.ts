@@ -1,0 +1,57 @@
+/** Checks the shape of the guides and the size of the manual. The part `guides` runs the examples. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { readManual } from '../../scripts/manual.mjs';
+import { exitCodeOf, matchesOutput, stepsOf } from '../conformance/guides/transcript.mjs';
+
+const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+
+const MAX_WORDS = 91_000;
+const OTHER_GROUPS = ['Getting started', 'Reference', 'Contributing'];
+const GUIDES = readManual()
+  .filter(({ title }) => !OTHER_GROUPS.includes(title))
+  .flatMap(({ pages }) => pages.map(({ path }) => path))
+  .filter((path) => path.startsWith('docs/'));
+/** Their examples need installations, so the parts `examples` and `pytest-plugin` run them. */
+const RUN_ELSEWHERE = ['docs/RECIPES.md', 'docs/PYTEST.md'];
+
+describe.each(GUIDES)('%s', (path) => {
+  const sections = read(path).split(/^## /m);
+
+  test.skipIf(RUN_ELSEWHERE.includes(path))('opens with a task and its output', () => {
+    const steps = stepsOf(sections.slice(0, 2).join(''));
+    expect(steps.some(({ output }) => output?.some((line) => /\w/.test(line)))).toBe(true);
+  });
+
+  test('ends with its limits', () => expect(sections.at(-1)).toMatch(/^Limits\b/));
+});
+
+test(`docs/ has at most ${MAX_WORDS} words`, () => {
+  const pages = readdirSync(new URL('../../docs', import.meta.url)).filter((name) => name.endsWith('.md'));
+  expect(pages.flatMap((name) => read(`docs/${name}`).match(/\S+/g)).length).toBeLessThanOrEqual(MAX_WORDS);
+});
+
+test('a page has files, commands, input and output', () => {
+  const page = [
+    'Save this as `a.mjs`:\n\n```js\nrun();\n```',
+    'See `b.mjs`:\n\n```js\nother();\n```',
+    '```console\n$ sextet cli \\\n-c\n> PING\nPONG\n$ npm test # exits with 1\n> test\n```',
+  ].join('\n\n');
+  const steps = stepsOf(page);
+  expect(steps).toEqual([
+    { file: 'a.mjs', text: 'run();\n' },
+    { command: 'sextet cli -c', input: ['PING'], output: ['PONG', ''] },
+    { command: 'npm test # exits with 1', input: [], output: ['> test', ''] },
+  ]);
+  expect(steps.slice(1).map(({ command }) => exitCodeOf(command))).toEqual([0, 1]);
+});
+
+test.each([
+  [['a', 'b'], 'a \n\nb\n', true],
+  [['a'], 'a\nb\n', false],
+  [['a.c (1)'], 'abc (1)', false],
+  [['a ... c'], 'a b c', true],
+  [['a ... c'], 'a b\nb c', false],
+  [['...', 'c', '...'], 'a\nb\nc', true],
+  [[], 'a', false],
+])('the output %j matches %j: %s', (expected, text, isMatch) => expect(matchesOutput(expected, text)).toBe(isMatch));
