@@ -1,5 +1,5 @@
 /**
- * Prepares Lua while a new server is idle. Otherwise the first script waits about 25 ms for V8's compilers, which is
+ * Prepares Lua while a new server is idle. Otherwise the first script waits about 30 ms for V8's compilers, which is
  * enough to fail a test with a time limit.
  *
  *   quiet ─▶ step ─▶ quiet ─▶ step ─▶ … a request that arrives meanwhile waits for one step at most

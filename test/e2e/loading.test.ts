@@ -63,6 +63,8 @@ test('the code of optional features is outside the parts that every server loads
     'sentinel/failover/failover.ts': 'sentinel',
     'proxy/proxy.ts': 'proxy',
     'scripting/sandbox.ts': 'lua',
+    'scripting/libraries/cjson.ts': 'lua-libraries',
+    'scripting/debugger/debugger.ts': 'lua-debugger',
     'server/tls/authorities.ts': 'tls',
     'server/rest/connection.ts': 'http',
     'commands/strings/docs.ts': 'docs',

@@ -1,5 +1,6 @@
 /** Lua is prepared while a new server is idle, and clients cannot tell. */
 import { afterEach, describe, expect, test, vi } from 'vitest';
+import { Interpreter } from '../../src/scripting/interpreter.js';
 import { TestNode } from '../support/test-node.js';
 
 const LONG_ENOUGH_MS = 500;
@@ -60,6 +61,14 @@ describe('a prepared engine', () => {
       expect(client.run('EVAL', 'return 7', '0')).toBe(':7\r\n');
       expect(steps.next().done).toBe(true);
     }
+  });
+
+  test('is given up if a sample runs out of memory', () => {
+    const { server, client, luaModule } = start();
+    vi.spyOn(Interpreter.prototype, 'begin').mockReturnValueOnce('not enough memory');
+    for (const _ of server.node.scripting.prepare());
+    expect(client.run('EVAL', 'return 1', '0')).toBe(':1\r\n');
+    expect(luaModule).toHaveBeenCalledTimes(2);
   });
 
   test('leaves it to the first script to report that Lua cannot be started', () => {

@@ -2,9 +2,8 @@
  * Creates a Lua engine in short steps, and runs sample scripts in it. V8 compiles each function of Lua and of its
  * libraries at the first call, so the samples spare a client's first script most of that work.
  */
-import type { Lua } from '../../scripting/lua.js';
 import type { Node } from '../node.js';
-import { createLua, type Engine } from './engine.js';
+import type { Engine, Steps } from './engine.js';
 
 /**
  * They must leave no trace, so they use no commands, no random numbers and no settings of cjson. They are short because
@@ -17,39 +16,22 @@ const SAMPLES = [
 ];
 const SAMPLE_NAME = '=sample';
 
-/**
- * Yields between steps of a few milliseconds. `complete` builds the engine around a Lua instance. Returns null if Lua
- * cannot be started; the first script then tries again and reports the reason.
- */
-export function* prepareEngine<E extends Engine>(
-  node: Node,
-  complete: (lua: Lua) => E | string,
-): Generator<void, E | null> {
-  let lua: Lua;
-  try {
-    yield; // loading this file was a step
-    node.host.luaModule();
-    yield;
-    lua = createLua(node);
-  } catch {
-    return null;
-  }
-  yield;
-  const engine = complete(lua);
+/** Returns null if Lua cannot be started. The first script then tries again and reports the reason. */
+export function* prepareEngine<E extends Engine>(node: Node, creation: Steps<E | string>): Steps<E | null> {
+  yield; // loading this file was a step
+  const engine = yield* creation;
   if (typeof engine === 'string') return null;
+  const { interpreter } = engine;
   for (const source of SAMPLES) {
     yield;
-    runSample(engine, source, node.host.monotonicMs());
+    // A sample fails only if the system is out of memory.
+    const chunk = interpreter.compile(Buffer.from(source), SAMPLE_NAME);
+    if (typeof chunk === 'string') return null;
+    yield;
+    if (interpreter.begin(chunk, node.host.monotonicMs(), () => {}) !== null) return null;
+    if (interpreter.resume(Number.POSITIVE_INFINITY, 0).kind !== 'finished') return null;
+    interpreter.drop(); // a debugger needs a new thread for its line hook
+    interpreter.forget(chunk);
   }
   return engine;
-}
-
-function runSample({ interpreter }: Engine, source: string, nowMs: number): void {
-  const chunk = interpreter.compile(Buffer.from(source), SAMPLE_NAME);
-  if (typeof chunk === 'string') throw new Error(chunk);
-  interpreter.begin(chunk, nowMs, () => {});
-  const result = interpreter.resume(Number.POSITIVE_INFINITY, 0);
-  if (result.kind === 'failed') throw new Error(result.error.text);
-  interpreter.drop(); // a debugger needs a new thread for its line hook
-  interpreter.forget(chunk);
 }

@@ -21,7 +21,6 @@ import type { Session } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Chunk, SliceResult } from '../../scripting/interpreter.js';
-import type { Lua } from '../../scripting/lua.js';
 import { cString } from '../../scripting/to-reply.js';
 import { Rand48 } from '../../scripting/rand48.js';
 import { digestOf, NOT_COMPILED, type Program, type Script, ScriptCache } from '../../scripting/script-cache.js';
@@ -33,7 +32,7 @@ import { Calls, type RunContext } from './calls.js';
 import { type Conditions, CurrentConditions } from './conditions.js';
 import { DebugForks } from './debug-fork.js';
 import { DebugSession, MAX_DEBUG_INPUT_BYTES } from './debug-session.js';
-import { causeOfBreak, type Engine, isWorthReplacing, makeEngine } from './engine.js';
+import { causeOfBreak, type Engine, engineSteps, isWorthReplacing, runAllSteps, type Steps } from './engine.js';
 import { Functions } from './functions.js';
 import { acceptsKeyLocking, KeyLocks } from './key-locks.js';
 import { refusalOf } from './preconditions.js';
@@ -88,7 +87,7 @@ export class Scripting implements ScriptingApi {
   readonly functions: Functions;
   private engine: ScriptEngine | null = null;
   /** An engine from `prepare` that no client has used yet. INFO does not count it, and SCRIPT FLUSH keeps it. */
-  private spare: { readonly engine: ScriptEngine; readonly hasDeprecatedApi: boolean } | null = null;
+  private spare: ScriptEngine | null = null;
   private running: Running | null = null;
   private debugSession: DebugSession | null = null;
   private debugForks: DebugForks | null = null;
@@ -501,40 +500,31 @@ export class Scripting implements ScriptingApi {
     if (this.engine !== null) return this.engine;
     const { spare } = this;
     this.spare = null;
-    const isSpareUsable = spare?.hasDeprecatedApi === this.node.config.luaEnableDeprecatedApi;
-    const engine = isSpareUsable ? spare.engine : this.createEngine();
+    const isSpareUsable = spare?.interpreter.hasDeprecatedApi === this.node.config.luaEnableDeprecatedApi;
+    const engine = isSpareUsable ? spare : runAllSteps(this.engineSteps());
     if (typeof engine !== 'string') this.engine = engine;
     return engine;
   }
 
   /** Creates the engine ahead of the first script, in short steps. Ends early if a script arrives first. */
-  *prepare(): Generator<void, void> {
-    let hasDeprecatedApi = false;
-    const steps = prepareEngine(this.node, (lua) => {
-      hasDeprecatedApi = this.node.config.luaEnableDeprecatedApi;
-      return this.createEngine(lua);
-    });
+  *prepare(): Steps<void> {
+    const steps = prepareEngine(this.node, this.engineSteps());
     while (this.uses === 0 && this.engine === null) {
       const step = steps.next();
       if (step.done) {
-        this.spare = step.value && { engine: step.value, hasDeprecatedApi };
+        this.spare = step.value;
         return;
       }
       yield;
     }
   }
 
-  private createEngine(lua?: Lua): ScriptEngine | string {
-    return makeEngine(
-      this.node,
-      new NodeScriptApi(this.node, this.calls, this.context),
-      'scripts',
-      ({ interpreter }) => ({
-        keys: new ScriptArguments(interpreter, 'KEYS'),
-        argv: new ScriptArguments(interpreter, 'ARGV'),
-      }),
-      lua,
-    );
+  private engineSteps(): Steps<ScriptEngine | string> {
+    const api = new NodeScriptApi(this.node, this.calls, this.context);
+    return engineSteps(this.node, api, 'scripts', ({ interpreter }) => ({
+      keys: new ScriptArguments(interpreter, 'KEYS'),
+      argv: new ScriptArguments(interpreter, 'ARGV'),
+    }));
   }
 
   /**
