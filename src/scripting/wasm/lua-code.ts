@@ -12,6 +12,7 @@
  *   the minimum integer, as on x86-64.
  * - math.frexp. It returns the exponent 0 for inf and nan, as in Redis.
  * - Speed. The allocator and sprintf get a fast path (lua-fast-paths.ts). cjson gets new functions (lua-json.ts).
+ * - The initial memory is smaller.
  * - Loop counters. They let sextet suspend or abort a slow script (lua-loops.ts).
  *
  * The risk: function indexes, byte patterns and structure offsets (in this directory, lua.ts, lua-values.ts and
@@ -73,9 +74,15 @@ const PATCHES: ReadonlyMap<number, (body: Buffer) => Buffer> = new Map([
   [498, (body) => prepend(body, FORMAT_INTEGER)],
 ]);
 
+/**
+ * The memory section with 256 and with 72 initial pages. V8 counts untouched pages too, and 16 MiB would start a full
+ * garbage collection in a new process, which stalls its clients for 10 ms. Static data and the C stack take 65 pages.
+ */
+const MEMORY_SECTIONS = [bytesOf('050701018002808002'), bytesOf('0506010148808002')] as const;
+
 /** Returns a patched copy of the stock Lua binary. */
 export function patchLua(original: Buffer): Buffer {
-  const patched = mapBodies(original, (body, index) => {
+  const patched = mapBodies(replaceOnce(original, ...MEMORY_SECTIONS), (body, index) => {
     const fn = IMPORTED_FUNCTIONS + index;
     return countLoops(PATCHES.get(fn)?.(body) ?? body, fn);
   });
