@@ -109,6 +109,7 @@ function cold(results) {
     ['`npm start` until six nodes are ready',             ms(cluster.upMs), ''],
     [`The first use of ${first.commands} commands, 0.3 s after the start`, `(${ms(first.ours.totalMs)})`, `Redis ${ms(first.real.totalMs)}`],
     ['The slowest of them',                               `(${slowest(first.ours)})`, `Redis ${slowest(first.real)}`],
+    ['The slowest PING of the first 0.6 s',               `(${ms(first.ours.stallMs)})`, `Redis ${ms(first.real.stallMs)}`],
     ['CPU for the first 10,000 SETs',                     ms(fresh.cpu.ours * 10), `Redis ${ms(fresh.cpu.real * 10)}`],
   ]);
 }
