@@ -44,7 +44,7 @@ export interface FollowState {
   definitions: readonly {
     readonly label: string;
     readonly drop: readonly (readonly string[])[];
-    /** True for a TEMPORARY index whose timer a cutover has started. */
+    /** True for a TEMPORARY index whose timer a cutover may have started. The checkpoints are then void. */
     readonly isTimed?: boolean;
   }[];
   /** The Unix time in ms until which a verified cutover holds the source paused. */

@@ -16,6 +16,7 @@
  *   F5  A key leaves the ledger only after the target's replicas have its deletion.
  *   F6  The source never sees an acknowledgement of its exact offset, except while it shuts down.
  *   F7  After a verified cutover, a target that may have new writes is left alone, unless the user accepts their loss.
+ *   F8  A cutover is saved before its verdict, and its timers before they start. If it fails, both are undone.
  */
 import { AuditSchedule, type AuditScope, describeSilentSource } from './audit.js';
 import { Cutover, type Next } from './cutover.js';
@@ -65,6 +66,7 @@ const CAUGHT_UP = { roundMs: 1000, roundsWithoutGain: 3 };
 const STOP_TIMEOUT_MS = 10_000;
 
 const SOURCE_LOSS = 'The source may have lost writes in a failover or a restart.';
+const TIMER_LOSS = 'The timers of TEMPORARY indexes may have deleted keys in the target.';
 const WRITTEN_SINCE_CUTOVER =
   'A cutover of this copy has been verified, and the target may have been written to since. Copying again would ' +
   'overwrite those writes, so the target is unchanged. Add --accept-loss if the clients still use the source.';
@@ -96,6 +98,8 @@ class Session {
   round: Round | null = null;
   goal: Goal | null = null;
   cutover: Cutover | null = null;
+  /** While the state has a cutover that awaits its verdict: the value of `heldUntil` before it. Otherwise null. */
+  earlierHeldUntil: number | null = null;
   thoroughAt = Number.NEGATIVE_INFINITY;
   /** True while the target's replicas may lack a write. */
   isUnconfirmed = true;
@@ -160,16 +164,17 @@ export class Follower {
         this.session.isUnconfirmed = !event.isConfirmed;
         return this.endRound(now);
       case 'fence-inspected':
-        return this.proceed(this.cutover.onInspected(event.nodes, now));
+        return this.proceed(this.cutover.onInspected(event.nodes, now), now);
       case 'paused':
-        return this.proceed(this.current?.cutover?.onPaused(event.effect, now) ?? []);
+        return this.proceed(this.current?.cutover?.onPaused(event.effect, now) ?? [], now);
       case 'target-checked':
         return this.onTargetChecked(event.target, now);
       case 'lease-due':
         return this.current?.cutover?.onLeaseDue(now) ?? [];
       case 'compared':
-        this.session.isUnconfirmed = true; // the comparison copies read counters
-        return event.isEqual ? this.proceed(this.cutover.onEqual()) : this.finish('different');
+        return event.isEqual ? this.onEqual(event.timedLabels, now) : this.finish('different');
+      case 'timers-started':
+        return this.proceed(this.cutover.onTimersStarted(), now);
       case 'stop':
         return this.onStop(now);
       case 'failed':
@@ -226,6 +231,7 @@ export class Follower {
       ...(hasKeptAll(state.read, source) ? [] : [SOURCE_LOSS]),
       ...(targetLoss === null ? [] : [describeTargetLoss(targetLoss)]),
       ...(targetLoss === null && wasEmptied(state.written, target) ? ['The target has been emptied.'] : []),
+      ...(state.definitions.some(({ isTimed }) => isTimed) ? [TIMER_LOSS] : []),
     ];
     if (losses.length > 0) {
       state.checkpoints = [];
@@ -382,7 +388,7 @@ export class Follower {
     const { goal, cutover } = session;
     if (goal !== null && round.reachesGoal && !session.isUnconfirmed) {
       session.goal = null;
-      return cutover === null ? this.finish('stopped') : this.proceed(cutover.onCaughtUp(goal.hadChanges, now));
+      return cutover === null ? this.finish('stopped') : this.proceed(cutover.onCaughtUp(goal.hadChanges, now), now);
     }
     if (stopRequestedAt !== null && now - stopRequestedAt > STOP_TIMEOUT_MS) return this.finish('stopped-early');
     const { holdMs } = this.settings;
@@ -405,20 +411,41 @@ export class Follower {
 
   // ── the end of a session ──────────────────────────────────────────────────
 
-  private onTargetChecked(target: readonly NodeStatus[], now: number): readonly Effect[] {
-    const loss = targetLossOf(this.state.written, target);
-    return loss === null ? this.proceed(this.cutover.onTargetKept(now)) : this.onTargetLoss(loss);
+  private onEqual(timedLabels: readonly string[], now: number): readonly Effect[] {
+    const { session, state } = this;
+    session.isUnconfirmed = true; // the comparison copies read counters, and the timers are writes too
+    state.definitions = state.definitions.map((one) =>
+      timedLabels.includes(one.label) ? { ...one, isTimed: true } : one,
+    );
+    return this.proceed(this.cutover.onEqual(timedLabels.length > 0, now), now);
   }
 
-  private proceed(next: Next): readonly Effect[] {
+  private onTargetChecked(target: readonly NodeStatus[], now: number): readonly Effect[] {
+    const loss = targetLossOf(this.state.written, target);
+    return loss === null ? this.proceed(this.cutover.onTargetKept(now), now) : this.onTargetLoss(loss);
+  }
+
+  private proceed(next: Next, now: number): readonly Effect[] {
+    if (next === 'held') return this.onHeld(now);
     if (next === 'verified') {
-      this.state.heldUntil = this.session.survey.wallMs + (this.settings.holdMs ?? 0);
-      this.state.verifiedMarks = this.session.survey.target.map(({ writeMark }) => writeMark ?? '');
-      return [{ kind: 'save' }, ...this.finish('verified')];
+      const holdLeftMs = this.cutover.holdLeftMs(now);
+      this.current = null;
+      return [{ kind: 'disconnect' }, { kind: 'finish', outcome: 'verified', holdLeftMs }];
     }
     if (next !== 'catch-up') return next;
     this.session.goal = { offsets: null, hadChanges: false };
     return [...this.cutover.renewals, { kind: 'take-changes' }];
+  }
+
+  /** A save can take any time, so it precedes the last check (C4). */
+  private onHeld(now: number): readonly Effect[] {
+    const { session, state } = this;
+    // The survey is later than the start of its round, so this time is not too early.
+    const wallMs = session.survey.wallMs + Math.ceil(now - this.round.startedAt);
+    session.earlierHeldUntil = state.heldUntil;
+    state.heldUntil = Math.max(state.heldUntil, wallMs + (this.settings.holdMs ?? 0));
+    state.verifiedMarks = session.survey.target.map(({ writeMark }) => writeMark ?? '');
+    return [{ kind: 'save' }, { kind: 'check-target' }];
   }
 
   /** Between rounds, the follower first catches up. Anything else is abandoned. */
@@ -446,12 +473,20 @@ export class Follower {
     return [...this.endSession(), { kind: 'finish', outcome }];
   }
 
+  /** Ends a session without a verified cutover. The save is last, because the effects after a failure are skipped. */
   private endSession(): readonly Effect[] {
     const session = this.current;
     this.current = null;
+    const heldUntil = session?.earlierHeldUntil ?? null;
+    if (heldUntil !== null) Object.assign(this.state, { heldUntil, verifiedMarks: [] });
     // CLIENT UNPAUSE would also end the hold of a verified cutover, whose clients may have switched already.
     const mustUnpause = session?.cutover?.hasPaused && session.survey.wallMs >= this.state.heldUntil;
-    return [...(mustUnpause ? [{ kind: 'unpause' } as const] : []), { kind: 'disconnect' }];
+    return [
+      ...(mustUnpause ? [{ kind: 'unpause' } as const] : []),
+      { kind: 'disconnect' },
+      ...(session?.cutover?.hasTimers ? [{ kind: 'stop-timers' } as const] : []),
+      ...(heldUntil === null ? [] : [{ kind: 'save' } as const]),
+    ];
   }
 }
 

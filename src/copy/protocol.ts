@@ -50,7 +50,7 @@ export interface Applied {
 }
 
 export type Event =
-  | { readonly kind: 'start' | 'woke' | 'flushed' | 'copied' }
+  | { readonly kind: 'start' | 'woke' | 'flushed' | 'copied' | 'timers-started' }
   | { readonly kind: 'connected' | 'surveyed'; readonly survey: Survey }
   | { readonly kind: 'losses-counted'; readonly losses: readonly Losses[] }
   | { readonly kind: 'streams-opened'; readonly hasSnapshot: readonly boolean[] }
@@ -61,7 +61,8 @@ export type Event =
   | { readonly kind: 'fence-inspected'; readonly nodes: readonly FenceNode[] }
   | { readonly kind: 'paused'; readonly effect: Effect & { kind: 'pause' } }
   | { readonly kind: 'target-checked'; readonly target: readonly NodeStatus[] }
-  | { readonly kind: 'compared'; readonly isEqual: boolean }
+  /** `timedLabels` name the source's TEMPORARY indexes. */
+  | { readonly kind: 'compared'; readonly isEqual: boolean; readonly timedLabels: readonly string[] }
   | { readonly kind: 'failed'; readonly reason: string; readonly isTransient: boolean }
   // The following events arrive while an effect is being performed.
   /** `apply` has read from the source, and writes only after the effects of this event. */
@@ -103,6 +104,7 @@ export type Effect =
   | { readonly kind: 'save' }
   | { readonly kind: 'acknowledge'; readonly offsets: readonly number[] }
   | { readonly kind: 'inspect-fence' }
+  /** Fails if a paused node has closed its connection by the time of the target's answer. */
   | { readonly kind: 'check-target' }
   /** Pauses writes at the inspected nodes. A renewal runs beside another effect, and its event has no effects. */
   | {
@@ -116,6 +118,10 @@ export type Effect =
   | { readonly kind: 'remind'; readonly ms: number }
   | { readonly kind: 'unpause' }
   | { readonly kind: 'compare' }
+  /** Creates the TEMPORARY indexes again with timers that are longer by `extraMs`, and waits `buildMs` at most. */
+  | { readonly kind: 'start-timers'; readonly extraMs: number; readonly buildMs: number }
+  /** Makes those indexes permanent again, on connections of its own. A failure is only noted. */
+  | { readonly kind: 'stop-timers' }
   /** Makes the running effect fail. The session remains, so that it can be ended in order. */
   | { readonly kind: 'abandon' }
   | { readonly kind: 'disconnect' }
@@ -127,7 +133,8 @@ export type Effect =
   | { readonly kind: 'status'; readonly status: Status }
   /** Fails with this reason, also in the effect that is waiting for this step. */
   | { readonly kind: 'fail'; readonly reason: string; readonly isTransient: boolean }
-  | { readonly kind: 'finish'; readonly outcome: Outcome };
+  /** `holdLeftMs` comes with the outcome `verified`. */
+  | { readonly kind: 'finish'; readonly outcome: Outcome; readonly holdLeftMs?: number };
 
 /** Ends the session, so that the next one starts from the state. */
 export function interrupt(reason: string): Effect {

@@ -28,6 +28,7 @@ function play(
     ...{ hasNewPrimaries: false, activity: null, wallMs: world.now },
   });
   const taken = () => ({ checkpoints: [CHECKPOINT], receivedBytes: [0], hasChanges: world.hasChanges });
+  const timedLabels = state.definitions.map(({ label }) => label);
   // biome-ignore format: a table
   const answers: Partial<Record<Effect['kind'], (effect: never) => object>> = {
     connect:             () => ({ kind: 'connected', survey: survey() }),
@@ -41,7 +42,8 @@ function play(
     'inspect-fence':     () => ({ kind: 'fence-inspected', nodes: [fenceNode('a')] }),
     pause:               (effect) => ({ kind: 'paused', effect }),
     'check-target':      () => ({ kind: 'target-checked', target: [world.target] }),
-    compare:             () => ({ kind: 'compared', isEqual: true }),
+    compare:             () => ({ kind: 'compared', isEqual: true, timedLabels }),
+    'start-timers':      () => ({ kind: 'timers-started' }),
     sleep:               () => ({ kind: 'woke' }),
     fail:                ({ reason, isTransient }) => ({ kind: 'failed', reason, isTransient }),
   };
@@ -97,6 +99,54 @@ test.each([
   expect(ofKind(effects, 'fail', 'unpause', 'finish').slice(0, 2)).toMatchObject([
     { kind: 'fail', reason: expect.stringContaining(reason) },
     { kind: 'unpause' },
+  ]);
+});
+
+const timedState = (): FollowState => ({ ...newState('job', false), definitions: [{ label: 'index', drop: [] }] });
+
+test('timers are saved before they start, and reach the replicas before the hold', () => {
+  const state = timedState();
+  const saved: unknown[] = [];
+  const effects = play({ holdMs: 60_000, state }, ({ kind }) => {
+    if (kind === 'save') saved.push(state.definitions[0]?.isTimed);
+    if (kind === 'start-timers') expect(saved.at(-1)).toBe(true);
+  });
+  expect(kindsOf(effects, 'start-timers', 'wait-for-replicas', 'pause', 'stop-timers', 'finish').slice(-4)).toEqual([
+    'start-timers',
+    'wait-for-replicas',
+    'pause',
+    'finish',
+  ]);
+});
+
+test('nothing is awaited after the last check, and the verdict says how much of the hold is left', () => {
+  const effects = play({ holdMs: 60_000 }, (effect, world) => {
+    if (effect.kind === 'pause' && effect.ms === 60_000) world.now += 3000;
+  });
+  expect(effects.slice(-3)).toEqual([
+    { kind: 'check-target' },
+    { kind: 'disconnect' },
+    { kind: 'finish', outcome: 'verified', holdLeftMs: 57_000 },
+  ]);
+});
+
+test('a cutover that fails in its last check ends the hold, stops its timers and is not recorded', () => {
+  const state = timedState();
+  const failed = { kind: 'failed', reason: 'NOPERM', isTransient: false };
+  const effects = play({ holdMs: 60_000, state }, ({ kind }) => kind === 'check-target' && failed);
+  expect(kindsOf(effects.slice(-5), 'unpause', 'stop-timers', 'save')).toEqual(['unpause', 'stop-timers', 'save']);
+  expect(state).toMatchObject({ heldUntil: 0, verifiedMarks: [], definitions: [{ isTimed: true }] });
+});
+
+test('a cutover fails if its timers would not outlast the hold', () => {
+  const effects = play({ holdMs: 60_000, state: timedState() }, ({ kind }, world) => {
+    if (kind === 'start-timers') world.now += 60_000;
+  });
+  expect(ofKind(effects, 'fail', 'unpause', 'stop-timers', 'finish')).toMatchObject([
+    { reason: expect.stringContaining('Raise --hold') },
+    { kind: 'unpause' },
+    { kind: 'stop-timers' },
+    { outcome: 'failed' },
   ]);
 });
 

@@ -33,7 +33,7 @@ const MUTATIONS = [
   ['G3-unlisted-means-empty',    'tools/net/databases.ts',      'if (listed.size > 0) return listed;',                 'if (true) return listed;',            'once',    118],
   ['G4-cutover-from-a-replica',  'copy/fence.ts',               'if (isRead && replicaOf !== null)',                   'if (false)',                          'cutover', 42],
   ['G4-replicas-not-paused',     'tools/copy/source-fence.ts',  'isRead || hasReplicas',                               'isRead',                              'cutover', 2],
-  ['G4-unpaused-at-the-end',     'copy/follower.ts',            ' && session.survey.wallMs >= this.state.heldUntil',   '',                                    'cutover', 27],
+  ['G4-unpaused-at-the-end',     'copy/follower.ts',            "[{ kind: 'disconnect' }, { kind: 'finish',",          "[{ kind: 'unpause' }, { kind: 'disconnect' }, { kind: 'finish',", 'cutover', 27],
   ['G5-events-assumed',          'copy/audit.ts',               'return hasSetting || events > 0;',                    'return true;',                        'follow',  15],
   ['G5-no-audits',               'copy/follower.ts',            'session.audits?.take(now, offsets !== null)',         '[]',                                  'follow',  15],
   ['G5-filters-not-audited',     'copy/audit.ts',               "scopes: ['modules'],   mayRead: true",                'scopes: [], mayRead: true',           'follow',  85],

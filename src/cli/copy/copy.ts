@@ -128,7 +128,8 @@ async function follow(
     printPlan(terminal, plan);
     return 0;
   }
-  const { outcome, comparison, problems } = await exclusively(description, filters, (claim) => runner().run(claim));
+  const result = await exclusively(description, filters, (claim) => runner().run(claim));
+  const { outcome, comparison, problems } = result;
   meter.done();
   const code = printSummary(terminal, job, meter.seconds, comparison === null ? problems : 0);
   if (comparison === null) {
@@ -136,11 +137,12 @@ async function follow(
     terminal.print(`Stopped${when}. The same command resumes from ${statePath}.`);
     return options.cutover || outcome !== 'stopped' ? 1 : code;
   }
+  const secondsLeft = Math.round(result.holdLeftMs / 1000);
   const differs = printComparison(terminal, comparison, SHOWN_DIFFERENCES);
   terminal.print(
     differs
       ? 'The cutover failed (A is the source, B the target). The source accepts writes again.'
-      : `The cutover is verified. Writes at the source stay paused for ${options.hold} s: switch the clients now.`,
+      : `The cutover is verified. Writes at the source stay paused for ${secondsLeft} s: switch the clients now.`,
   );
   return differs;
 }

@@ -9,7 +9,7 @@ import type { Connection } from '../net/connection.js';
 import type { Deployment } from '../net/deployment.js';
 import { errorOf, isTransient, withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
-import { counted } from '../user-error.js';
+import { counted, UserError } from '../user-error.js';
 import { withLongerTimer, withoutTimer, withoutTimers } from './idle-timers.js';
 import { type Job, Report, refusalOfAny } from './job.js';
 
@@ -100,35 +100,41 @@ async function writeDefinition(
   return job.existing === 'skip' ? null : write([...(old ?? wanted).drop, ...wanted.create]);
 }
 
-/**
- * Creates TEMPORARY indexes again with their timers, after a cutover. Clients may go on using them at the source until
- * the hold ends, so each timer is longer by that time. No document is then deleted earlier than at the source.
- */
+export interface TimerOptions {
+  /** The time by which each timer is longer than at the source. */
+  readonly extraMs: number;
+  /** The longest wait for the indexes to be built. */
+  readonly buildMs: number;
+}
+
+/** Creates TEMPORARY indexes again with their timers, for a cutover. Throws if that costs the target an index. */
 export async function startTimers(
   target: Deployment,
   definitions: readonly Definition[],
   job: Job,
-  holdMs: number,
+  { extraMs, buildMs }: TimerOptions,
 ): Promise<void> {
-  const seconds = Math.ceil(holdMs / 1000);
-  const deadline = target.host.monotonicMs() + holdMs / 2;
+  const seconds = Math.ceil(extraMs / 1000);
+  const deadline = target.host.monotonicMs() + buildMs;
   let started = 0;
   for (const definition of definitions) {
-    const refusals: string[] = [];
-    const report = new Report({ note: () => {}, problem: ({ reason }) => refusals.push(reason) });
-    await writeDefinitions(target, [withLongerTimer(definition, seconds)], { ...job, report }, true);
-    if (refusals.length === 0) started++;
-    else {
-      job.report.note(`The target refuses the timer, so it keeps a permanent ${refusals[0]}`);
-      await writeDefinitions(target, [definition], job);
+    const wasThere = await hasIndex(target, definition);
+    const refusal = await replaceDefinition(target, withLongerTimer(definition, seconds), job, true);
+    if (refusal === null) {
+      started++;
+      continue;
     }
+    const again = await replaceDefinition(target, definition, job, false);
+    if (wasThere && !(await hasIndex(target, definition)))
+      throw new UserError(`The target has dropped an index and refuses to create it again: ${again ?? refusal}`);
+    job.report.note(`The target refuses the timer, so it keeps a permanent ${refusal}`);
   }
-  for (const { label, create } of definitions)
-    while (await isBeingBuilt(target, create[0]?.[1] ?? '')) {
+  for (const definition of definitions)
+    while (await isBeingBuilt(target, definition)) {
       if (target.host.monotonicMs() < deadline) await sleep(target.host, BUILD_POLL_MS);
       else {
         job.report.note(
-          `The ${label} is still being built. Its results are incomplete until FT.INFO shows indexing 0.`,
+          `The ${definition.label} is still being built. Its results are incomplete until FT.INFO shows indexing 0.`,
         );
         break;
       }
@@ -141,9 +147,40 @@ export async function startTimers(
   );
 }
 
-async function isBeingBuilt(target: Deployment, index: string): Promise<boolean> {
-  const infos = (await target.onPrimaries((link) => ask(link, ['FT.INFO', index]))) as Reply[];
-  return infos.map(arrayOf).some((info) => info.some((one, i) => `${one} ${info[i + 1]}` === 'indexing 1'));
+/** Undoes `startTimers`, also after a part of it. Throws the first refusal, once every index has been tried. */
+export async function stopTimers(target: Deployment, definitions: readonly Definition[], job: Job): Promise<void> {
+  const refusals: (string | null)[] = [];
+  for (const definition of definitions) refusals.push(await replaceDefinition(target, definition, job, false));
+  const refusal = refusals.find((one) => one !== null);
+  if (refusal !== undefined) throw new UserError(`The target refuses the ${refusal}`);
+}
+
+/** Returns the label with the reason for a refusal, or null. A refusal does not count as a problem of the job. */
+async function replaceDefinition(
+  target: Deployment,
+  definition: Definition,
+  job: Job,
+  keepsTimer: boolean,
+): Promise<string | null> {
+  const refusals: string[] = [];
+  const report = new Report({ note: () => {}, problem: ({ reason }) => refusals.push(reason) });
+  await writeDefinitions(target, [definition], { ...job, existing: 'replace', report }, keepsTimer);
+  return refusals[0] ?? null;
+}
+
+/** Returns the reply to FT.INFO of each primary, which is empty for an error. */
+async function indexInfos(target: Deployment, { create }: Definition): Promise<(readonly unknown[])[]> {
+  const replies = (await target.onPrimaries((link) => ask(link, ['FT.INFO', create[0]?.[1] ?? '']))) as Reply[];
+  return replies.map(arrayOf);
+}
+
+async function hasIndex(target: Deployment, index: Definition): Promise<boolean> {
+  return (await indexInfos(target, index)).every((info) => info.length > 0);
+}
+
+async function isBeingBuilt(target: Deployment, index: Definition): Promise<boolean> {
+  const infos = await indexInfos(target, index);
+  return infos.some((info) => info.some((one, i) => `${one} ${info[i + 1]}` === 'indexing 1'));
 }
 
 export const contentOf = ({ create }: Definition): string => JSON.stringify(create);

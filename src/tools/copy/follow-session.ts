@@ -34,7 +34,7 @@ export class FollowSession {
   constructor(
     readonly source: Deployment,
     readonly target: Deployment,
-    private readonly job: Job,
+    readonly job: Job,
     state: FollowState,
     owned: OwnedKeys,
     dispatch: (event: Event) => Promise<unknown>,
@@ -106,7 +106,7 @@ export class FollowSession {
     if (streams.length === 0 || snapshots > 0)
       Object.assign(this.job.report, { read: 0, expected: await totalKeys(source) });
     await transfer.begin();
-    await this.mirror.stopTimers();
+    await this.mirror.dropTimedIndexes();
     if (streams.length === 0) await transfer.byScan(source);
     await Promise.all(
       streams.map(async (feed) => {

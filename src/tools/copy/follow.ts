@@ -3,7 +3,6 @@ import type { Timer } from '../../base/host.js';
 import { quote } from '../../base/quoting.js';
 import { type FollowState, formatState, newState, parseState } from '../../copy/follow-state.js';
 import { Follower, type FollowerSettings } from '../../copy/follower.js';
-import { describeTargetLoss, type TargetLoss, targetLossOf } from '../../copy/lineage.js';
 import type { Plan } from '../../copy/plan.js';
 import type { Effect, Event, Outcome, Status } from '../../copy/protocol.js';
 import type { Definition } from '../../modules/module.js';
@@ -13,7 +12,7 @@ import { Deployment, type Location } from '../net/deployment.js';
 import { Interrupted } from '../net/errors.js';
 import { UserError } from '../user-error.js';
 import type { Comparison } from './compare.js';
-import { copiesDefinitions, distinctDefinitions, readAuxRecords, startTimers } from './definitions.js';
+import { copiesDefinitions, distinctDefinitions, readAuxRecords, stopTimers } from './definitions.js';
 import { FollowSession } from './follow-session.js';
 import type { Claim, FollowStore } from './follow-store.js';
 import { readLibraries, unionOf } from './functions.js';
@@ -24,10 +23,6 @@ import { makePlan } from './preflight.js';
 import { readStatuses } from './statuses.js';
 import { waitForReplicas } from './target-guard.js';
 import { checkBeforeFlush, flush } from './transfer.js';
-
-const NOT_VERIFIED =
-  'The cutover has failed, so do not switch the clients. Writes at the source stay paused for the time of --hold, ' +
-  'unless you run CLIENT UNPAUSE on its primaries and replicas.';
 
 export interface FollowOptions extends FollowerSettings {
   readonly store: FollowStore;
@@ -41,6 +36,8 @@ export interface FollowResult {
   readonly outcome: Exclude<Outcome, 'failed'>;
   /** The verification of a cutover, if it has come that far. */
   readonly comparison: Comparison | null;
+  /** The time for which the source stays paused from now on, if the outcome is `verified`. */
+  readonly holdLeftMs: number;
   /** The number of things that could not be copied, including those of earlier runs. */
   readonly problems: number;
 }
@@ -58,8 +55,10 @@ export class FollowRunner {
   private wake: () => void = () => {};
   private isAbandoned = false;
   private comparison: Comparison | null = null;
-  private timedDefinitions: readonly Definition[] = [];
+  /** What `stop-timers` undoes. The job knows which commands the target refuses. */
+  private timers: { readonly definitions: readonly Definition[]; readonly job: Job } | null = null;
   private outcome: Outcome | null = null;
+  private holdLeftMs = 0;
 
   constructor(
     private readonly source: Location,
@@ -97,44 +96,9 @@ export class FollowRunner {
     }
     signal.removeEventListener('abort', stop);
     if (this.outcome === 'failed') throw failure;
-    if (this.outcome === 'verified' && this.timedDefinitions.length > 0) {
-      const loss = await this.startTimers();
-      if (loss !== null) throw new UserError(`${describeTargetLoss(loss)} ${NOT_VERIFIED}`);
-    }
-    const hasVerdict = this.outcome === 'verified' || this.outcome === 'different';
-    return { outcome: this.outcome, comparison: hasVerdict ? this.comparison : null, problems: this.problems };
-  }
-
-  /**
-   * The cutover stands even if this fails, because the source is paused and the keys are in the target. It does not
-   * stand if the target has lost keys meanwhile, which the result tells.
-   */
-  private async startTimers(): Promise<TargetLoss | null> {
-    const { state, timedDefinitions, options } = this;
-    const job = { ...this.job, existing: 'replace', flushesTarget: false } as const;
-    const labels = new Set(timedDefinitions.map(({ label }) => label));
-    // If the clients do not switch, the timers delete keys that the stream would never name again.
-    state.checkpoints = [];
-    state.definitions = state.definitions.map((one) => (labels.has(one.label) ? { ...one, isTimed: true } : one));
-    let loss: TargetLoss | null = null;
-    try {
-      await this.perform({ kind: 'save' });
-      const target = await Deployment.open(this.target, state.targetNodes);
-      this.opened.push(target);
-      await startTimers(target, timedDefinitions, job, options.holdMs ?? 0);
-      const statuses = await readStatuses(target);
-      loss = targetLossOf(state.written, statuses);
-      state.verifiedMarks = loss === null ? statuses.map(({ writeMark }) => writeMark ?? '') : [];
-      await this.perform({ kind: 'save' });
-    } catch (error) {
-      if (!(error instanceof UserError)) throw error;
-      job.report.note(
-        `Check the TEMPORARY search indexes of the target: one may be missing or permanent. ${error.message}`,
-      );
-    } finally {
-      this.disconnect();
-    }
-    return loss;
+    const { outcome, holdLeftMs, problems } = this;
+    const hasVerdict = outcome === 'verified' || outcome === 'different';
+    return { outcome, comparison: hasVerdict ? this.comparison : null, holdLeftMs, problems };
   }
 
   private get problems(): number {
@@ -174,6 +138,8 @@ export class FollowRunner {
         return void this.closeDeployments();
       case 'disconnect':
         return void this.disconnect();
+      case 'stop-timers':
+        return void (await this.stopTimers());
       case 'note':
         return void report.note(effect.text);
       case 'problem':
@@ -183,6 +149,7 @@ export class FollowRunner {
       case 'fail':
         throw new (effect.isTransient ? Interrupted : UserError)(effect.reason);
       case 'finish':
+        this.holdLeftMs = effect.holdLeftMs ?? 0;
         return void (this.outcome = effect.outcome);
       default:
         return this.performInSession(effect, this.session as FollowSession);
@@ -219,20 +186,45 @@ export class FollowRunner {
         return void session.acknowledge(effect.offsets, this.state.checkpoints);
       case 'inspect-fence':
         return { kind: 'fence-inspected', nodes: await session.fence.inspect() };
-      case 'check-target':
-        return { kind: 'target-checked', target: await readStatuses(session.target) };
+      case 'check-target': {
+        const target = await readStatuses(session.target);
+        session.fence.checkConnections();
+        return { kind: 'target-checked', target };
+      }
       case 'pause':
         await session.fence.pause(effect.ms, effect.hasReplicas);
         return { kind: 'paused', effect };
       case 'unpause':
         for (const node of await session.fence.unpause()) report.note(`${node} has not confirmed CLIENT UNPAUSE.`);
         return undefined;
-      case 'compare':
+      case 'compare': {
         this.comparison = await session.compare();
-        this.timedDefinitions = session.mirror.timedDefinitions;
-        return { kind: 'compared', isEqual: this.comparison.differences.length + this.comparison.unlisted === 0 };
+        const isEqual = this.comparison.differences.length + this.comparison.unlisted === 0;
+        return { kind: 'compared', isEqual, timedLabels: session.mirror.timedDefinitions.map(({ label }) => label) };
+      }
+      case 'start-timers':
+        this.timers = { definitions: session.mirror.timedDefinitions, job: session.job };
+        await session.mirror.startTimers(effect);
+        return { kind: 'timers-started' };
       default:
         return effect satisfies never;
+    }
+  }
+
+  /** The session's connections may be the reason for which the cutover has failed. */
+  private async stopTimers(): Promise<void> {
+    if (this.timers === null) return;
+    const { definitions, job } = this.timers;
+    this.timers = null;
+    try {
+      const target = await Deployment.open(this.target, this.state.targetNodes);
+      await stopTimers(target, definitions, job).finally(() => target.close());
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+      job.report.note(
+        'A TEMPORARY index of the target may be missing, or may delete its documents, until the copy has run again. ' +
+          error.message,
+      );
     }
   }
 
@@ -300,7 +292,8 @@ export class FollowRunner {
 }
 
 type RunnerEffect = 'connect' | 'save' | 'forget-deleted' | 'sleep' | 'wake' | 'remind' | 'abandon' | 'disconnect';
-type SessionEffect = Exclude<Effect, { kind: RunnerEffect | 'note' | 'problem' | 'status' | 'fail' | 'finish' }>;
+type ReportEffect = 'note' | 'problem' | 'status' | 'fail' | 'finish';
+type SessionEffect = Exclude<Effect, { kind: RunnerEffect | ReportEffect | 'stop-timers' }>;
 
 function ignoreUserError(error: unknown): void {
   if (!(error instanceof UserError)) throw error;

@@ -27,6 +27,8 @@ import {
   NO_DEFINITIONS,
   readAuxRecords,
   runOnPrimaries,
+  startTimers,
+  type TimerOptions,
   writeDefinitions,
 } from './definitions.js';
 import { type Libraries, NO_LIBRARIES, readLibraries, unionOf, writeLibraries } from './functions.js';
@@ -76,6 +78,7 @@ export class Mirror {
   hasStreams = false;
   /** The source's TEMPORARY indexes, as far as their present definitions are known. */
   timedDefinitions: readonly Definition[] = [];
+  private hasStartedTimers = false;
   private dumpMs = 0;
   /** A target that cannot list its definitions would otherwise rebuild every index whenever one changes. */
   private writtenDefinitions = new Set<string>();
@@ -328,7 +331,10 @@ export class Mirror {
     if (records === null) return this.replayDefinitions(changes);
     const definitions = distinctDefinitions(records, job.report);
     this.timedDefinitions = definitions.filter(hasTimer);
-    const current = definitions.map(({ label, drop }) => ({ label, drop }));
+    const current = definitions.map((definition) => {
+      const { label, drop } = definition;
+      return this.hasStartedTimers && hasTimer(definition) ? { label, drop, isTimed: true } : { label, drop };
+    });
     // A dictionary with other words has other commands to delete it, so its old form is obsolete too.
     const kept = new Set(current.map((each) => JSON.stringify(each)));
     const obsolete = state.definitions.filter((old) => !kept.has(JSON.stringify(old)));
@@ -342,8 +348,13 @@ export class Mirror {
     if (await waitForReplicas(target, state.written, job.report)) state.definitions = current;
   }
 
+  startTimers(options: TimerOptions): Promise<void> {
+    this.hasStartedTimers = true;
+    return startTimers(this.options.target, this.timedDefinitions, this.options.job, options);
+  }
+
   /** Drops the indexes whose timers an earlier cutover has started. They could delete keys while these are copied. */
-  async stopTimers(): Promise<void> {
+  async dropTimedIndexes(): Promise<void> {
     const { target, job, state } = this.options;
     for (const { drop, isTimed } of state.definitions) if (isTimed) await runOnPrimaries(target, drop, job.report);
   }

@@ -10,7 +10,7 @@ import { ReplyError } from '../../resp/reply-parser.js';
 import { sleep } from '../net/client-host.js';
 import type { Connection } from '../net/connection.js';
 import type { Deployment } from '../net/deployment.js';
-import { errorOf } from '../net/errors.js';
+import { errorOf, Interrupted } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
 import { UserError } from '../user-error.js';
 
@@ -89,6 +89,12 @@ export class SourceFence {
   async pause(ms: number, hasReplicas: boolean): Promise<void> {
     const nodes = [...this.connections.values()].filter(({ isRead }) => isRead || hasReplicas);
     await Promise.all(nodes.map(({ connection }) => connection.call('CLIENT', 'PAUSE', ms, 'WRITE')));
+  }
+
+  /** Throws if a node may have restarted since it was paused. */
+  checkConnections(): void {
+    for (const [name, { connection }] of this.connections)
+      if (connection.isLost) throw new Interrupted(`The connection to ${name} was lost during the cutover.`);
   }
 
   /** Returns the nodes that may still be paused. */

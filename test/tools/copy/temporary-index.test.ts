@@ -2,8 +2,9 @@
 import { expect, test } from 'vitest';
 import { withoutTimer } from '../../../src/tools/copy/idle-timers.js';
 import { Report } from '../../../src/tools/copy/job.js';
-import { HOLD_MS } from '../../../src/tools/copy/simulation/world.js';
-import { runToEnd, startFollower, stopFollower, worldOf } from './scene.js';
+import { TOOL } from '../../../src/tools/copy/simulation/tool-process.js';
+import { HOLD_MS, USER, type World } from '../../../src/tools/copy/simulation/world.js';
+import { ended, runToEnd, startFollower, stopFollower, worldOf } from './scene.js';
 
 function inUse(setting = {}) {
   const world = worldOf({ hasBloom: true, ...setting });
@@ -41,12 +42,96 @@ test('a cutover starts the timer, which outlasts the hold, and a later run repai
   const world = inUse();
   const { end, output } = await runToEnd(world, { mode: 'cutover' });
   expect([end?.outcome, output]).toEqual(['verified', expect.stringContaining('now has 1 TEMPORARY index')]);
-  await world.driver.pass(HOLD_MS + 3500);
+  await world.driver.pass(2 * HOLD_MS + 3500);
   expect(world.target.run(['DBSIZE'])).toBe(30);
   await world.driver.pass(1500);
   expect(world.target.run(['DBSIZE'])).toBe(0);
   expect((await runToEnd(world, { mode: 'cutover', acceptsLoss: true })).end?.outcome).toBe('verified');
   expect(world.target.run(['DBSIZE'])).toBe(30);
+});
+
+/** Starts a cutover, and calls `happen` when it first sends a request that matches. */
+function cutOverWith(world: World, request: RegExp, happen: () => void): ReturnType<typeof ended> {
+  const { process } = world.start({ mode: 'cutover' });
+  const { onWrite } = process;
+  process.onWrite = (to, bytes) => {
+    onWrite(to, bytes);
+    if (!request.test(Buffer.from(bytes).toString('latin1'))) return;
+    process.onWrite = onWrite;
+    happen();
+  };
+  return ended(world);
+}
+
+const TIMER = /TEMPORARY/;
+const HOLD = new RegExp(`PAUSE\\r\\n\\$\\d+\\r\\n${HOLD_MS}\\r`);
+const contentsOf = ({ target }: World) => [target.run(['DBSIZE']), String(target.run(['FT._LIST']))];
+
+/** Suspends the tool while it saves a state that names a verified cutover, once. */
+function suspendInLastSave({ run: { process } }: World): void {
+  const save = process.save.bind(process);
+  process.save = (text) => {
+    if (JSON.parse(text).heldUntil > 0) {
+      process.save = save;
+      process.suspend(9000);
+    }
+    return save(text);
+  };
+}
+
+test.each([
+  ['its timers start', TIMER, ({ run }: World) => run.process.suspend(9000)],
+  ['it awaits the hold', HOLD, ({ run }: World) => run.process.suspend(9000)],
+  ['it saves the cutover', HOLD, suspendInLastSave],
+])('a cutover that is suspended while %s exits with the whole hold ahead', async (_, request, suspend) => {
+  const world = inUse();
+  let exitedAt = 0;
+  world.onExit = () => (exitedAt = world.sim.clock.now);
+  expect((await cutOverWith(world, request, () => suspend(world))).end?.outcome).toBe('verified');
+  await world.driver.pass(exitedAt + HOLD_MS - 500 - world.sim.clock.now);
+  expect(world.source.run(['SET', 'late', '1'])).toBeUndefined();
+  expect(contentsOf(world)).toEqual([30, 'recent']);
+});
+
+test('a source that restarts while the target delays its last answer is paused again', async () => {
+  const world = inUse({ sourceLines: ['appendonly yes', 'appendfsync always'] });
+  const { sim, source, target } = world;
+  const [from, to] = [source.servers[0]!, target.servers[0]!];
+  const { end } = await cutOverWith(world, HOLD, () => {
+    sim.network.cut(to.name, TOOL);
+    sim.clock.after(100, () => from.kill('killed'));
+    sim.clock.after(200, () => from.boot());
+    sim.clock.after(2000, () => sim.network.heal(to.name, TOOL));
+  });
+  expect([end?.outcome, source.run(['SET', 'late', '1'])]).toEqual(['verified', undefined]);
+});
+
+test.each([
+  ['its timers start', TIMER],
+  ['it awaits the hold', HOLD],
+])('a cutover that is stopped while %s leaves no pause and no timer', async (_, request) => {
+  const world = inUse();
+  const { end } = await cutOverWith(world, request, () => world.sim.clock.after(0, () => world.run.stop.abort()));
+  expect([end?.outcome, String(world.source.run(['SET', 'late', '1']))]).toEqual(['stopped-early', 'OK']);
+  await world.driver.pass(3 * HOLD_MS);
+  expect(contentsOf(world)).toEqual([30, 'recent']);
+});
+
+test('after a kill while the timers start, the source recovers and the next run repairs the target', async () => {
+  const world = inUse();
+  await cutOverWith(world, TIMER, () => world.sim.clock.after(1, () => world.run.process.kill()));
+  expect([String(world.source.run(['SET', 'late', '1'])), world.target.run(['DBSIZE'])]).toEqual(['OK', 0]);
+  await startFollower(world);
+  await world.driver.pass(3 * HOLD_MS);
+  expect(contentsOf(world)).toEqual([31, 'recent']);
+});
+
+test('a cutover fails if the target drops the index and refuses to create it again', async () => {
+  const world = inUse();
+  const deny = (): void => world.target.onAll('ACL', 'SETUSER', USER, '-ft.create');
+  const { end, output } = await cutOverWith(world, /_FORCEKEEPDOCS/, deny);
+  expect([end?.outcome, String(world.source.run(['SET', 'late', '1']))]).toEqual(['failed', 'OK']);
+  expect(output).toMatch(/may be missing.*refuses to create it again/s);
 });
 
 test('the index stays permanent if the user may not create a TEMPORARY one', async () => {

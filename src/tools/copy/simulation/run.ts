@@ -236,9 +236,7 @@ function supervise(world: World, command: Command): void {
     world.sim.allowances.use('unreported-cutover', world.run);
   const acceptsLoss = isUnusedCutover || message.includes('restarted without its data');
   const isExplained =
-    acceptsLoss ||
-    world.wasInterrupted ||
-    /^different$|evicted|do not switch|OOM|Every primary and replica/.test(message);
+    acceptsLoss || world.wasInterrupted || /^different$|evicted|OOM|Every primary and replica/.test(message);
   if (isExplained && world.faults > 0) world.start({ ...command, acceptsLoss });
   else world.sim.violate(GUARANTEES.survives, `it has ended with: ${message}`);
 }
