@@ -338,7 +338,9 @@ export class Mirror {
     // A dictionary with other words has other commands to delete it, so its old form is obsolete too.
     const kept = new Set(current.map((each) => JSON.stringify(each)));
     const obsolete = state.definitions.filter((old) => !kept.has(JSON.stringify(old)));
-    const changed = definitions.filter((definition) => !this.writtenDefinitions.has(contentOf(definition)));
+    // An obsolete form stays listed until the replicas confirm its deletion. Deleting it again hits its successor.
+    const isDropped = ({ label }: Definition): boolean => obsolete.some((old) => old.label === label);
+    const changed = definitions.filter((one) => isDropped(one) || !this.writtenDefinitions.has(contentOf(one)));
     if (changed.length + obsolete.length === 0) return;
     state.definitions = [...obsolete, ...current];
     await beforeWrite();

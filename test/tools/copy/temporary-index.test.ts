@@ -134,6 +134,20 @@ test('a cutover fails if the target drops the index and refuses to create it aga
   expect(output).toMatch(/may be missing.*refuses to create it again/s);
 });
 
+test('the run after a cutover keeps the index although a replica of the target is late', async () => {
+  const world = inUse({ target: 'replicated' });
+  const { sim, target } = world;
+  const [primary, replica] = [target.primaries[0]!.name, target.replicas[0]!.name];
+  await runToEnd(world, { mode: 'cutover' });
+  await world.driver.pass(HOLD_MS);
+  const run = world.start({ mode: 'follow', acceptsLoss: true });
+  sim.network.cut(replica, primary);
+  await world.driver.passUntil(() => run.status === 'following', 60_000);
+  sim.network.heal(replica, primary);
+  await stopFollower(world);
+  expect(contentsOf(world)).toEqual([30, 'recent']);
+});
+
 test('the index stays permanent if the user may not create a TEMPORARY one', async () => {
   const world = inUse({ targetRules: '-del' });
   expect((await runToEnd(world, { mode: 'cutover' })).output).toContain('keeps a permanent search index "recent"');
