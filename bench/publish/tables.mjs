@@ -45,14 +45,7 @@ function marked(ratio, isLowerBetter = false) {
 }
 
 function method({ machine: { commit, node, cores, cpu } }) {
-  const options = Object.entries(PUBLISHED).map(([part, flags]) => `\`${`${part} ${flags}`.trim()}\``);
-  return table(
-    ['Commit', `\`${commit}\``],
-    [
-      ['Machine', `${cores} cores (${cpu.trim()}), Node.js ${node}`],
-      ['`--parts`', options.join(', ')],
-    ],
-  );
+  return table(['Commit', `\`${commit}\``], [['Machine', `${cores} cores (${cpu.trim()}), Node.js ${node}`]]);
 }
 
 function applications({ applications: { figures } }) {
@@ -104,12 +97,11 @@ function cold(results) {
     ['`sextet-server` until its first PONG',              pair(start.ours, start.uncached), `Redis ${ms(start.real)}, an empty Node.js process ${ms(start.empty)}`],
     ['The first SET in a test, with loading the modules', pair(sextet.first, sextet.uncached), beside('first')],
     ['A second server',                                   ms(sextet.further), beside('further')],
-    ['Undoing ten changes of 1,000 keys',                 ms(sextet.reset), beside('reset')],
+    ['Resetting 1,000 keys after ten changes',            ms(sextet.reset), beside('reset')],
     ['`startCluster({ replicas: 1 })` in a new process',  pair(embedded.firstSix, embedded.uncachedSix), ''],
     ['`npm start` until six nodes are ready',             ms(cluster.upMs), ''],
     [`The first use of ${first.commands} commands, 0.3 s after the start`, `(${ms(first.ours.totalMs)})`, `Redis ${ms(first.real.totalMs)}`],
     ['The slowest of them',                               `(${slowest(first.ours)})`, `Redis ${slowest(first.real)}`],
-    ['The slowest PING of the first 0.6 s',               `(${ms(first.ours.stallMs)})`, `Redis ${ms(first.real.stallMs)}`],
     ['CPU for the first 10,000 SETs',                     ms(fresh.cpu.ours * 10), `Redis ${ms(fresh.cpu.real * 10)}`],
   ]);
 }
@@ -127,13 +119,16 @@ function defaults({ throughput, visits }) {
 }
 
 function memory({ memory: { figures } }) {
-  const cellsOf = ({ bytes, ratio }) => [thousands(bytes.ours), fixed(ratio)];
   const withTtl = (what) => figures.cluster.find((shape) => shape.what === `${what}, with a TTL`);
   return table(
-    ['Data', 'Bytes per key', 'Beside Valkey', 'Bytes with a TTL', 'Beside Valkey'],
+    ['Data', 'Bytes per key', 'Beside Valkey', 'With a TTL'],
     figures.cluster
       .filter(({ what }) => withTtl(what))
-      .map((shape) => [capitalized(shape.what), ...cellsOf(shape), ...cellsOf(withTtl(shape.what))]),
+      .map(({ what, bytes, ratio }) => [
+        capitalized(what),
+        thousands(bytes.ours),
+        ...[ratio, withTtl(what).ratio].map((each) => fixed(each)),
+      ]),
   );
 }
 
@@ -142,7 +137,6 @@ function idle({ start, cluster: { figures } }) {
     ['Idle process', 'Resident MB', 'Share of a core'],
     [
       ['Server', fixed(start.figures.idleMb, 0), ''],
-      ['Cluster node, 5 s after its start', fixed(figures.early, 0), ''],
       ['Cluster node, after 25 s', fixed(Math.max(...figures.memory), 0), `${fixed(Math.max(...figures.idle), 1)}%`],
     ],
   );
@@ -156,7 +150,6 @@ function saving({ saving: { figures } }) {
   // biome-ignore format: a table
   return table(['Measurement', 'sextet', 'Redis'], [
     ['BGSAVE, ms',                        ...each(({ saveMs }) => saveMs, ms)],
-    ['BGREWRITEAOF, ms',                  ...each(({ rewriteMs }) => rewriteMs, ms)],
     ['Throughput kept during BGSAVE',     ...each(keptShare, percent)],
     ['p99.9 latency during BGSAVE, ms',   ...each(({ during }) => during.tailMs, ms)],
     ['Extra memory during BGSAVE',        ...each(extraMemory, percent)],
@@ -165,15 +158,18 @@ function saving({ saving: { figures } }) {
 }
 
 function search({ search: text, vectors }) {
-  const list = (bars) => bars.map(({ subject, value }) => `${subject}: ${fixed(value)}`).join('; ');
   const rates = barsOf(text, 'search');
   const isWrite = ({ subject }) => subject.startsWith('HSET');
+  const queries = rates.filter((bar) => !isWrite(bar)).sort((a, b) => a.value - b.value);
+  const named = ({ subject, value }) => `${fixed(value)} (${subject})`;
+  const middle = fixed(median(queries.map(({ value }) => value)));
+  const spread = `${named(queries[0])} to ${named(queries.at(-1))}, median ${middle}`;
   const cost = (name) => fixed(vectors.figures[name].ours / vectors.figures[name].real);
   const values = (bars) => bars.map(({ value }) => fixed(value)).join(', ');
   // biome-ignore format: a table
   return table(['Measurement', 'Result'], [
     ['Rate of indexing new and changed documents',    values(rates.filter(isWrite))],
-    ['Rate of queries',                               list(rates.filter((bar) => !isWrite(bar)))],
+    [`Rate of ${queries.length} kinds of query`,      spread],
     ['`used_memory` and growth of resident memory',   values(barsOf(text, 'search memory'))],
     ['Rate of FLAT queries',                          values(barsOf(vectors, 'vector command'))],
     ['Rate of HNSW queries at the recall of EF 10, 50 and 200', values(barsOf(vectors, 'graph search'))],

@@ -34,13 +34,14 @@ function warmFigures(): string[] {
 function coldFigures(): string[] {
   const suites = tables.suites.slice(1).map(([, uncached, , real]) => numbersIn(uncached)[0] / numbersIn(real)[0]);
   const [[ours], [real]] = rowOf('cold', 'CPU for the first 10,000');
-  const [[first], [mock]] = rowOf('cold', 'The first SET');
+  const [[firstCached, first], [mock]] = rowOf('cold', 'The first SET');
   const [[cached, uncached]] = rowOf('cold', '`startCluster');
   return [
     `${Math.min(...suites).toFixed(1)} to ${Math.max(...suites).toFixed(1)} times as long as with Redis`,
     `${(ours / real).toFixed(1)} times Redis' CPU`,
     `after ${first} ms (ioredis-mock: ${mock} ms)`,
-    `in ${cached} ms, or ${uncached} ms without`,
+    `six nodes start in ${uncached} ms`,
+    `a code cache makes these ${firstCached} and ${cached} ms`,
   ];
 }
 
