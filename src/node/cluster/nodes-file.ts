@@ -10,7 +10,9 @@
  * clean shutdown removes the log.
  *
  * At startup, the newest state in the log is used if nodes.conf matches a logged state or is a partial overwrite of one
- * by another. Otherwise nodes.conf was edited by hand, and it takes precedence over the log.
+ * by another. Otherwise nodes.conf takes precedence over the log. It was edited by hand, or the log is outdated: the
+ * truncation after a checkpoint is not synced, so a power failure can bring back the first of the earlier records. The
+ * two cases can leave the same bytes, so the warning names both.
  *
  * Checkpoints are limited to about 5 % of the elapsed time, so they are less frequent on a slow disk.
  */
@@ -74,7 +76,12 @@ export class NodesFile {
     if (!read.ok) return read; // keep the log, in case the operator restores nodes.conf
     log.remove();
     log.inPlace = [inPlace];
-    if (states === null) read.warnings.push(`${path} was modified after its log was written, so the log is discarded`);
+    if (states === null) {
+      read.warnings.push(
+        `${path} matches no state in its log, so the log is discarded. ` +
+          `Either ${path} was edited, or a power failure left an outdated log.`,
+      );
+    }
     const replacement = readReplacement(files, path, read.saved);
     return replacement === null ? read : this.replaceBy(replacement);
   }

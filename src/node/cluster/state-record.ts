@@ -52,8 +52,8 @@ function readRecords(bytes: Uint8Array): RecordedState[] {
 }
 
 /**
- * Returns the logged states, oldest first. Returns null if nodes.conf was edited by hand, that is, if it is neither a
- * logged state nor the result of an interrupted checkpoint.
+ * Returns the logged states, oldest first. Returns null if nodes.conf is neither a logged state nor the result of an
+ * interrupted checkpoint.
  */
 export function statesInLogs(file: Uint8Array, logs: readonly (Uint8Array | null)[]): RecordedState[] | null {
   const states = logs.flatMap((log) => (log === null ? [] : readRecords(log)));

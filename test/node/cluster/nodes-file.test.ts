@@ -261,9 +261,29 @@ test('a hand-edited nodes.conf is loaded and nodes.conf.log is discarded', () =>
   expect(read).toMatchObject({
     ok: true,
     saved: { currentEpoch: 6 },
-    warnings: ['nodes.conf was modified after its log was written, so the log is discarded'],
+    warnings: [expect.stringMatching(/the log is discarded.* edited/)],
   });
   expect(host.files.read('nodes.conf.log')).toBeNull();
+});
+
+test('if a power failure leaves outdated records in nodes.conf.log, the warning names that cause', () => {
+  const warnings = Array.from({ length: 40 }, (_, seed) => {
+    const disk = emptyDisk(seed);
+    const host = new DiskHost(disk);
+    const file = new NodesFile(host, 'nodes.conf');
+    file.read();
+    for (const epoch of [1, 2, 3, 4]) file.saveDurably(stateOf(epoch));
+    host.advance(100); // the checkpoint truncates the log
+    file.write(stateOf(5));
+    disk.losePower();
+    const read = new NodesFile(new DiskHost(disk), 'nodes.conf').read();
+    expect(read?.ok && read.saved.currentEpoch).toBeGreaterThanOrEqual(4);
+    return read?.ok ? read.warnings : [];
+  });
+  expect([...new Set(warnings.flat())]).toEqual([
+    'nodes.conf matches no state in its log, so the log is discarded. ' +
+      'Either nodes.conf was edited, or a power failure left an outdated log.',
+  ]);
 });
 
 test.each([3, 40, 200])(
