@@ -1,4 +1,4 @@
-/** `sextet add-node`: starts another node in the local cluster, or joins a running server to any cluster. */
+/** `sextet add-node`: starts another node in the local cluster, or joins a running server to another cluster. */
 import { formatAddress } from '../../client/address.js';
 import { addMember, withMembersLocked } from '../../tools/admin/local-members.js';
 import { joinCluster, leastReplicatedPrimary, replicate } from '../../tools/admin/membership.js';
@@ -39,7 +39,7 @@ export const addNodeCommand: Subcommand<typeof OPTIONS> = {
   summary: 'add a primary or a replica to a running cluster',
   description:
     'Start another node in the local cluster. With an address and --cluster, join the empty server at that address ' +
-    'to any cluster instead. A new primary has no slots until you run rebalance.',
+    'to any other cluster instead. A new primary has no slots until you run rebalance.',
   options: OPTIONS,
   examples: ['add-node', 'add-node --replica-of node-1', 'add-node 10.0.0.7:7000 --cluster 10.0.0.1:7000 --replica'],
   run: runAddNode,
