@@ -12,6 +12,7 @@ import { reportOn, type SeedSetting } from './seeds/simulations.js';
 import {
   choiceOption,
   flagOption,
+  GIVEN,
   integerOption,
   type ParsedOptions,
   stringOption,
@@ -111,19 +112,18 @@ export async function runSim(options: SimOptions, terminal: Terminal, root: stri
   return runNamedScenario(name, terminal);
 }
 
-/** A link or a scenario fully defines its simulation. */
+/** A link or a scenario fully defines its simulation, so no option applies. */
 function refuseSeedOptions(options: SimOptions, what: string): void {
-  for (const name of [...KINDS, 'seed', 'from', 'minutes', 'compat', 'with', 'jobs'] as const)
-    if (options[name] !== null && options[name] !== false)
-      throw new UsageError(`--${name} cannot be used with ${what}`);
+  const [name] = options[GIVEN];
+  if (name !== undefined) throw new UsageError(`--${name} cannot be used with ${what}`);
 }
 
 async function runSeeds(options: SimOptions, terminal: Terminal, root: string): Promise<number> {
   const setting = settingOf(options);
   const { seed, seeds: count } = options;
   if (seed !== null) {
-    for (const name of ['from', 'jobs'] as const)
-      if (options[name] !== null) throw new UsageError(`--seed and --${name} cannot be used together`);
+    for (const name of ['seeds', 'from', 'jobs'])
+      if (options[GIVEN].has(name)) throw new UsageError(`--seed and --${name} cannot be used together`);
     const { text, hasFailed } = await reportOn(seed, setting, 'trace');
     terminal.print(text);
     return hasFailed ? 1 : 0;

@@ -105,6 +105,7 @@ describe('sim', () => {
     ['--with users,lua',                       'unknown feature "lua"; the features are durability, proxy, search, scripts, expiry, users, newcomer, follower'],
     ['--seed 3 --jobs 2',                      '--seed and --jobs cannot be used together'],
     ['--seed 3 --from 1',                      '--seed and --from cannot be used together'],
+    ['--seed 1 --seeds 3',                     '--seed and --seeds cannot be used together'],
     ['--seeds 2 --from 4294967295',            'the range of seeds exceeds the maximum seed, 4294967295'],
     ['--nodes 2',                              '2 nodes cannot form three or more primaries with a replica each; try --nodes 6'],
     ['--nodes 7',                              '7 nodes cannot form three or more primaries with a replica each; try --nodes 8'],
@@ -112,5 +113,19 @@ describe('sim', () => {
     ['--nodes 2 --replicas 0',                 '2 nodes cannot form three or more primaries with 0 replicas each; try --nodes 3'],
   ])('rejects %s', async (args, message) => {
     await expect(sim(...args.split(' '))).rejects.toThrow(new UsageError(message));
+  });
+
+  const VALUES: Record<string, string> = { durability: 'quorum', with: 'none', compat: 'redis-8' };
+
+  test.each(Object.entries(simCommand.options))('a scenario and a link reject --%s', async (name, { flags }) => {
+    const option = flags.includes('<') ? `--${name}=${VALUES[name] ?? 6}` : flags;
+    await expect(sim('story', option)).rejects.toThrow(`--${name} cannot be used with "sim story"`);
+    await expect(sim('v1/seed=1', option)).rejects.toThrow(`--${name} cannot be used with a link`);
+  });
+
+  test('the variables for seeded runs do not keep a scenario from running', async () => {
+    const terminal = new Terminal(new FakeStream(false), new FakeStream(false), {});
+    const env = { SEXTET_SEEDS: '5', SEXTET_NODES: '6', SEXTET_REPLICAS: '1' };
+    expect(await runSim(parseOptions(simCommand, ['story'], env), terminal)).toBe(0);
   });
 });
