@@ -100,6 +100,8 @@ test.each([
   ['one-node SCRIPT|LOAD', 'SCRIPT|LOAD', 1],
   ['one-node script', 'SCRIPT|LOAD', 1],
   ['one-node SCRIPT FLUSH', 'SCRIPT|LOAD', 0],
+  ['one-node json.mget', 'JSON.MGET', 1],
+  ['cross-slot MSETEX', 'MSETEX', 1], // only in the newer profiles
 ])('the rule %j accepts %s %d times', (rule, command, count) => {
   const findings = new Findings([rule]);
   findings.add({ kind: rule.split(' ')[0] as Occurrence['kind'], command, keys: [] });
@@ -175,6 +177,10 @@ test.each([
   [startServer, { config: { 'cluster-enabled': true } }, 'standalone'],
   [startServer, { checkCluster: { accept: ['MGET'] } }, 'starts with one of cross-slot'],
   [startServer, { checkCluster: { accept: ['cross-slot user:*'] } }, 'must be a command'],
+  [startServer, { checkCluster: { accept: ['cross-slot MGTE'] } }, 'There is no command MGTE. Did you mean MGET?'],
+  [startServer, { checkCluster: { accept: ['one-node script laod'] } }, 'Did you mean SCRIPT LOAD?'],
+  [startServer, { checkCluster: { accept: ['one-node SCRIPT|LAOD'] } }, 'There is no command SCRIPT LAOD'],
+  [startServer, { checkCluster: { accept: ['one-node SCRIPT *'] } }, 'There is no command SCRIPT *'],
   [startServer, { checkCluster: { acept: [] } }, 'acept'],
   [startCluster, {}, 'checkCluster'],
   [startSentinel, {}, 'checkCluster'],

@@ -1,5 +1,7 @@
 /** A rule that accepts known findings: `kind [command [key pattern…]]`, such as `cross-slot MGET user:*`. */
 import { Glob } from '../../base/glob.js';
+import { ALL_GROUPS } from '../../modules/builtin.js';
+import { nearest } from '../../node/config/file/nearest.js';
 import { describeValue, invalidOption } from '../validate.js';
 import { KINDS, type Occurrence, reportedName } from './kinds.js';
 
@@ -17,6 +19,7 @@ export function parseAcceptRule(text: string): AcceptRule {
       `Cannot accept ${describeValue(text)}. The second word must be a command, as in 'cross-slot MGET user:*'.`,
     );
   const name = command === undefined ? undefined : reportedName(command);
+  if (name !== undefined) checkCommand(text, name, patterns[0]);
   // In `SCRIPT LOAD`, the word after the command is a subcommand. `SCRIPT` alone stands for all subcommands.
   const subcommandPrefix = `${name}|${patterns[0]?.toUpperCase() ?? ''}`;
   const takesAnyKey = patterns.length === 0 || patterns.includes('*'); // as a glob, * does not match an empty key
@@ -25,4 +28,17 @@ export function parseAcceptRule(text: string): AcceptRule {
     found.kind === kind &&
     (name === undefined || found.command === name || found.command.startsWith(subcommandPrefix)) &&
     (takesAnyKey || found.keys.every(({ name }) => globs.some((glob) => glob.matches(Buffer.from(name, 'latin1')))));
+}
+
+/** Knows the commands of all profiles and modules, so that one list of rules serves every configuration. */
+function checkCommand(rule: string, name: string, nextWord: string | undefined): void {
+  const names = ALL_GROUPS.flatMap(({ rows }) => rows.map((row) => reportedName(row[0])));
+  const hasSubcommand = nextWord !== undefined && names.some((each) => each.startsWith(`${name}|`));
+  const fullName = hasSubcommand ? `${name}|${nextWord.toUpperCase()}` : name;
+  if (names.includes(fullName)) return;
+  const meant = nearest(fullName, names);
+  const advice = meant === null ? '' : ` Did you mean ${meant.replace('|', ' ')}?`;
+  throw invalidOption(
+    `Cannot accept ${describeValue(rule)}. There is no command ${fullName.replace('|', ' ')}.${advice}`,
+  );
 }

@@ -37,3 +37,8 @@ test.each([
 ])('exec %s with %j turns the exit code %d into %d', async (options, commands, own, code, text) => {
   expect(await exec(options.split(' '), commands, own)).toEqual({ code, err: expect.stringContaining(text) });
 });
+
+test('a rule with a misspelled command is a usage error', async () => {
+  const result = await exec(['--check-cluster', '--check-accept', 'cross-slot MGTE'], '');
+  expect(result).toEqual({ code: 2, err: expect.stringContaining('Did you mean MGET?') });
+});
