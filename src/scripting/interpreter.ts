@@ -73,6 +73,7 @@ const ASIDE_MS = 1000;
 /** Source names of stack frames that are not user code. */
 const NO_SCRIPTS: ReadonlySet<string> = new Set(['=[C]', '=(tail call)', SANDBOX_NAME]);
 const TOO_LONG = 'script stopped: it was in a C function for too long';
+const ASIDE_TOO_LONG = `script stopped: code entered in the debugger may run for ${ASIDE_MS} ms`;
 
 /** Thrown to abort a loop in C that has exceeded the time limit. */
 export class EndlessLoop extends Error {
@@ -109,6 +110,8 @@ export class Interpreter {
   deadline = Number.POSITIVE_INFINITY;
   /** True if the running script has already exceeded the time limit inside a C function. */
   private wasStuck = false;
+  /** True during `callAside`. Its code cannot be suspended, so the time limit also ends plain Lua loops. */
+  private isAside = false;
   /** Must be set before the first script begins. */
   tracer: LineTracer | null = null;
 
@@ -279,6 +282,7 @@ export class Interpreter {
     let error: string | null = null;
     this.deadline = this.now() + ASIDE_MS - this.hardLimitMs;
     this.wasStuck = false;
+    this.isAside = true;
     const failure = lua.protect(() => {
       const thread = api.lua_newthread(state);
       this.hookAt(thread, ON_COUNT, ROUNDS);
@@ -291,7 +295,7 @@ export class Interpreter {
       }
       api.lua_remove(state, error === null ? -2 : -1);
     });
-    this.wasStuck = false;
+    this.wasStuck = this.isAside = false;
     return failure ?? error;
   }
 
@@ -404,7 +408,7 @@ export class Interpreter {
     if (!this.isStuck(now)) return this.hookAt(thread, ON_COUNT | ON_RETURN, ROUNDS);
     this.wasStuck = true;
     this.hookAt(thread, ON_COUNT, 0);
-    this.lua.pushText(thread, TOO_LONG);
+    this.lua.pushText(thread, this.isAside ? ASIDE_TOO_LONG : TOO_LONG);
     api.lua_error(thread);
   }
 

@@ -158,8 +158,11 @@ test('an endless loop stops the script, and fails in eval', () => {
   Object.assign(server.host, { clockReadMicros: 30_000, keepsClockReadTime: true });
   const { send } = debug(server, 'SYNC', 'while true do end');
   expect(send('c')).toContain('stop reason = timeout reached, infinite loop?');
-  expect(send('e', 'while true do pcall(function() while true do end end) end')).toContain('<error> script stopped');
+  for (const code of ['while true do end', 'while true do pcall(function() while true do end end) end'])
+    expect(send('e', code)).toContain('<error> script stopped: code entered in the debugger may run for 1000 ms');
   expect(send('a')).toContain('script aborted for user request');
+  const stuck = "string.gsub('a', 'a', function() while true do end end)";
+  expect(connect(server).send('EVAL', stuck, '0')).toContain('in a C function for too long');
 });
 
 test.each([
