@@ -22,6 +22,7 @@ import { asInt } from './libraries/json-settings.js';
 import { type Lua, type Native, REGISTRY, TYPE } from './lua.js';
 import { LuaValues } from './lua-values.js';
 import { SANDBOX, SANDBOX_NAME } from './sandbox.js';
+import { DEBUG_RECORD, STATE_BASE_CALLS, STATE_OPEN_CALLS } from './wasm/lua-layout.js';
 
 /** A compiled script or function, as a reference in Lua's registry. */
 export type Chunk = number;
@@ -63,11 +64,6 @@ const ON_COUNT = 8;
 const NEW_LINE = 2;
 const COUNTED = 3;
 const ROUNDS = 100_000;
-/** Offsets of `nCcalls` and `baseCcalls` in Lua 5.1.5's lua_State. A thread can yield only if they are equal. */
-const OPEN_CALLS = 52;
-const BASE_CALLS = 54;
-/** The size of lua_Debug, and the offsets of its fields. */
-export const DEBUG_RECORD = { bytes: 100, name: 4, source: 16, line: 20 } as const;
 /** The time limit for code that the user of the debugger enters. */
 const ASIDE_MS = 1000;
 /** Source names of stack frames that are not user code. */
@@ -362,9 +358,10 @@ export class Interpreter {
 
   // ── time ──────────────────────────────────────────────────────────────────
 
+  /** A thread can yield only if no C call has been opened since it was resumed. */
   private canYield(thread: number): boolean {
     const { view } = this.lua;
-    return view.getUint16(thread + OPEN_CALLS, true) <= view.getUint16(thread + BASE_CALLS, true);
+    return view.getUint16(thread + STATE_OPEN_CALLS, true) <= view.getUint16(thread + STATE_BASE_CALLS, true);
   }
 
   private hookAt(thread: number, events: number, rounds: number): void {

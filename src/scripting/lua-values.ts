@@ -1,43 +1,40 @@
 /**
  * Reads and writes Lua values directly in Lua's memory, because a WebAssembly call per value would dominate the cost.
  *
- *   lua_State   8 top · 12 base · 20 call info    the stack runs from base up to, but excluding, top
- *   value       0 number, boolean or address · 8 type                                                      16 bytes
- *   string      8 hash · 12 length · 16 bytes …
- *   call info   8 end of the stack space that the function may use
- *   table       5 collector's color · 6 flags · 7 log₂ of the node count · 8 metatable · 12 array · 16 nodes
- *               20 last free node · 28 array size
- *   node        0 value · 16 key · 28 next node in the collision chain                                     32 bytes
- *
- * These are the offsets in Lua 5.1.5 with 32-bit pointers. The binary is pinned, and lua-values.test.ts checks these
- * reads against the C API. An address is valid only until Lua runs or its API is called.
+ * wasm/lua-layout.ts has the offsets, and lua-values.test.ts checks these reads against the C API. An address is
+ * valid only until Lua runs or its API is called.
  */
 import { type Lua, REGISTRY, TYPE } from './lua.js';
+import {
+  CALL_TOP,
+  NODE_BYTES,
+  NODE_KEY,
+  NODE_NEXT,
+  STATE_BASE,
+  STATE_CALL,
+  STATE_TOP,
+  STRING_DATA,
+  STRING_HASH,
+  STRING_LENGTH,
+  TABLE_ARRAY,
+  TABLE_ARRAY_LENGTH,
+  TABLE_COLOR,
+  TABLE_METATABLE,
+  TABLE_NODES,
+  TABLE_NODES_LOG,
+  VALUE_BYTES,
+  VALUE_TYPE,
+  VALUE_UPPER_HALF,
+} from './wasm/lua-layout.js';
+
+export { VALUE_BYTES } from './wasm/lua-layout.js';
 
 type Address = number;
 
-const STATE_TOP = 8;
-const STATE_BASE = 12;
-const STATE_CALL = 20;
-const CALL_TOP = 8;
 /** LUAI_MAXCSTACK: the number of values that a native function may have on the stack. */
 const MAX_STACK = 8000;
-export const VALUE_BYTES = 16;
-const VALUE_TYPE = 8;
-const HALF = 4;
-const STRING_HASH = 8;
-const STRING_LENGTH = 12;
-const STRING_BYTES = 16;
-const TABLE_COLOR = 5;
+/** The collector's bit for a table that it has marked. */
 const BLACK = 4;
-const TABLE_NODES_LOG = 7;
-const TABLE_META = 8;
-const TABLE_ARRAY = 12;
-const TABLE_NODES = 16;
-const TABLE_ARRAY_LENGTH = 28;
-const NODE_BYTES = 32;
-const NODE_KEY = 16;
-const NODE_NEXT = 28;
 
 /** The null address, returned for a missing or nil value. */
 export const NOTHING = 0;
@@ -127,7 +124,7 @@ export class LuaValues {
     const { view } = this.lua;
     // Copy the payload as two integers. Copying it as a double could corrupt a pointer whose bits look like a NaN.
     view.setInt32(to, view.getInt32(value, true), true);
-    view.setInt32(to + HALF, view.getInt32(value + HALF, true), true);
+    view.setInt32(to + VALUE_UPPER_HALF, view.getInt32(value + VALUE_UPPER_HALF, true), true);
     view.setInt32(to + VALUE_TYPE, view.getInt32(value + VALUE_TYPE, true), true);
   }
 
@@ -145,7 +142,7 @@ export class LuaValues {
 
   /** Returns the address of a string's bytes. */
   bytes(value: Address): Address {
-    return this.lua.view.getUint32(value, true) + STRING_BYTES;
+    return this.lua.view.getUint32(value, true) + STRING_DATA;
   }
 
   length(value: Address): number {
@@ -222,7 +219,7 @@ export class LuaValues {
 
   hasMetatable(table: Address): boolean {
     const { view } = this.lua;
-    return view.getUint32(view.getUint32(table, true) + TABLE_META, true) !== 0;
+    return view.getUint32(view.getUint32(table, true) + TABLE_METATABLE, true) !== 0;
   }
 
   /** Pops a value into index `i` of the table below it, like lua_rawseti. */

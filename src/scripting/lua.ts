@@ -19,6 +19,7 @@
 import { copyBytes, viewOf } from '../base/bytes.js';
 import type { WasmModule } from '../base/host.js';
 import { type Address, type Emscripten, JSON_SCALAR_IMPORT, type LuaApi } from './wasm/lua-api.js';
+import { CALL_FUNCTION, CLOSURE_UPVALUES, STATE_CALL } from './wasm/lua-layout.js';
 import { COUNTER, TIMEOUT_IMPORT, WORK } from './wasm/lua-loops.js';
 import { wasmFunction } from './wasm/wasm-function.js';
 
@@ -42,10 +43,6 @@ export const REGISTRY = -10_000;
 export const GLOBALS = -10_002;
 /** Pseudo-index of the second upvalue, which holds the value that a library's functions share. */
 export const SHARED = GLOBALS - 2;
-/** Offsets of lua_State.ci, CallInfo.func and a C closure's upvalues. See also lua-values.ts. */
-const STATE_CALL = 20;
-const CALL_FUNCTION = 4;
-const CLOSURE_UPVALUES = 24;
 
 const PAGE = 65_536;
 /** Strings up to this length are copied into Lua's memory through a preallocated buffer. */

@@ -11,7 +11,8 @@
  */
 import type { Profile } from '../../base/profiles.js';
 import type { Request } from '../../resp/request.js';
-import { DEBUG_RECORD, type Interpreter, type LineTracer, type SliceResult } from '../interpreter.js';
+import type { Interpreter, LineTracer, SliceResult } from '../interpreter.js';
+import { DEBUG_RECORD } from '../wasm/lua-layout.js';
 import type { CommandReply, ScriptObserver } from '../redis-library.js';
 import { describeReply, describeValue } from './describe.js';
 import { type Frame, Frames } from './frames.js';

@@ -2,12 +2,18 @@
  * Reads the call stack of a script that has yielded in its line hook. The sandbox runs each pcall and coroutine in a
  * thread of its own, so the stack is a chain of threads, each of which waits in the sandbox for the next.
  */
-import { DEBUG_RECORD } from '../interpreter.js';
 import type { Lua } from '../lua.js';
+import {
+  CALL_FUNCTION,
+  CLOSURE_PROTO,
+  DEBUG_RECORD,
+  INSTRUCTION_BYTES,
+  PROTO_CODE,
+  PROTO_LINE_INFO,
+  STATE_CALL,
+  STATE_SAVED_PC,
+} from '../wasm/lua-layout.js';
 
-/** Offsets in Lua 5.1.5: lua_State.ci and .savedpc, CallInfo.func, LClosure.p, Proto.code and .lineinfo. */
-const [CALL, SAVED_PC, FUNCTION, PROTO, CODE, LINE_INFO] = [20, 24, 4, 16, 12, 20];
-const INSTRUCTION_BYTES = 4;
 const USER_SCRIPT = '@user_script';
 /** Lua counts each tail call as a level, so a loop of them would give millions. */
 const MAX_LEVELS = 1000;
@@ -38,23 +44,23 @@ export class Frames {
    * therefore report its line again: Lua does that for the first instruction of a line.
    */
   repeatsLine(thread: number): boolean {
-    const closure = this.pointerAt(this.pointerAt(this.pointerAt(thread + CALL) + FUNCTION));
-    const proto = this.pointerAt(closure + PROTO);
-    const offset = this.pointerAt(thread + SAVED_PC) - this.pointerAt(proto + CODE);
-    const line = this.pointerAt(proto + LINE_INFO) + offset;
+    const closure = this.pointerAt(this.pointerAt(this.pointerAt(thread + STATE_CALL) + CALL_FUNCTION));
+    const proto = this.pointerAt(closure + CLOSURE_PROTO);
+    const offset = this.pointerAt(thread + STATE_SAVED_PC) - this.pointerAt(proto + PROTO_CODE);
+    const line = this.pointerAt(proto + PROTO_LINE_INFO) + offset;
     return offset === 0 || this.pointerAt(line) !== this.pointerAt(line - INSTRUCTION_BYTES);
   }
 
   /** Calls `read` with the script's frames, innermost first, and with the program counter as the hook saw it. */
   inspect(root: number, stopped: number, read: (frames: readonly Frame[]) => void): void {
-    const savedPc = this.pointerAt(stopped + SAVED_PC);
-    this.lua.view.setUint32(stopped + SAVED_PC, savedPc + INSTRUCTION_BYTES, true);
+    const savedPc = this.pointerAt(stopped + STATE_SAVED_PC);
+    this.lua.view.setUint32(stopped + STATE_SAVED_PC, savedPc + INSTRUCTION_BYTES, true);
     const threads = [root];
     while (threads[0] !== stopped) threads.unshift(this.awaitedBy(threads[0]!));
     try {
       read(threads.flatMap((thread) => this.framesOf(thread)));
     } finally {
-      this.lua.view.setUint32(stopped + SAVED_PC, savedPc, true);
+      this.lua.view.setUint32(stopped + STATE_SAVED_PC, savedPc, true);
     }
   }
 

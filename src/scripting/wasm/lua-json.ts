@@ -2,12 +2,28 @@
  * The common cases of cjson.decode and cjson.encode, as functions that lua-code.ts adds to the Lua binary.
  *
  * They never report an error. A function *declines* its input by returning 0, and the general code in
- * libraries/json-decoder.ts or libraries/json-encoder.ts then starts again. lua-values.ts shows the structure offsets.
+ * libraries/json-decoder.ts or libraries/json-encoder.ts then starts again. lua-layout.ts has the structure offsets.
  *
  * HOT path (benchmarks: scripts, jobs).
  */
 import { TYPE } from '../lua.js';
 import { NUMBER_FORMAT } from './lua-fast-paths.js';
+import {
+  NODE_BYTES,
+  STATE_TOP,
+  STRING_DATA,
+  STRING_LENGTH,
+  TABLE_ARRAY,
+  TABLE_ARRAY_LENGTH,
+  TABLE_FLAGS,
+  TABLE_LAST_FREE,
+  TABLE_METATABLE,
+  TABLE_NODES,
+  TABLE_NODES_LOG,
+  VALUE_BYTES,
+  VALUE_TYPE,
+  VALUE_UPPER_HALF,
+} from './lua-layout.js';
 
 /** Function indexes in the pinned binary. `PUSH_SCALAR` is the import `JSON_SCALAR_IMPORT`. */
 const PUSH_SCALAR = 15;
@@ -26,10 +42,8 @@ const [DECODE, DECODE_TABLE, BUILD_LIST, BUILD_OBJECT, ENCODE, ENCODE_TABLE] = [
 /** The binary's type indexes for functions that take two, three or four i32 and return one. */
 const [TAKES_2, TAKES_3, TAKES_4] = [4, 1, 2];
 
-const [TOP, VALUE_TYPE, STRING_LENGTH] = ['offset=8', 'offset=8', 'offset=12'];
-const [FLAGS, NODES_LOG, METATABLE, ARRAY] = ['offset=6', 'offset=7', 'offset=8', 'offset=12'];
-const [NODES, LAST_FREE, ARRAY_LENGTH] = ['offset=16', 'offset=20', 'offset=28'];
-const [VALUE_BYTES, PAIR_BYTES, STRING_HEADER] = [16, 32, 16];
+/** A value and a key, on the stack or as a table's node. */
+const PAIR_BYTES = NODE_BYTES;
 
 const char = (text: string): number => text.charCodeAt(0);
 const plus = (name: string, n: number | string): string => `(i32.add ${name} ${n})`;
@@ -37,10 +51,10 @@ const advance = (name: string, n: number): string => `(local.set ${name} ${plus(
 const declineIf = (condition: string): string => `(if ${condition} (then (return 0)))`;
 const isOneOf = (name: string, chars: string): string =>
   [...chars].map((each) => `(i32.eq ${name} ${char(each)})`).reduce((a, b) => `(i32.or ${a} ${b})`);
-const typeOf = (value: string): string => `(i32.load ${VALUE_TYPE} ${value})`;
+const typeOf = (value: string): string => `(i32.load offset=${VALUE_TYPE} ${value})`;
 const second = (pair: string): string => plus(pair, VALUE_BYTES);
 const copyValue = (to: string, from: string): string =>
-  `(i64.store ${to} (i64.load ${from})) (i32.store ${VALUE_TYPE} ${to} ${typeOf(from)})`;
+  `(i64.store ${to} (i64.load ${from})) (i32.store offset=${VALUE_TYPE} ${to} ${typeOf(from)})`;
 /** Repeats `body` while `condition` holds. */
 const whileTrue = (condition: string, body: string): string =>
   `(loop $again (if ${condition} (then ${body} (br $again))))`;
@@ -59,10 +73,10 @@ const SKIP_SPACE = `(loop $space (if (i32.lt_u ${READ_BYTE} 33) (then
   (if ${isOneOf('$byte', ' \n\r\t')} (then ${advance('$at', 1)} (br $space))))))`;
 
 const pushAndReturn = (type: number, store: string, end: string): string => `
-  (local.set $top (i32.load ${TOP} $state))
+  (local.set $top (i32.load offset=${STATE_TOP} $state))
   ${store}
-  (i32.store ${VALUE_TYPE} $top ${type})
-  (i32.store ${TOP} $state ${second('$top')})
+  (i32.store offset=${VALUE_TYPE} $top ${type})
+  (i32.store offset=${STATE_TOP} $state ${second('$top')})
   (return ${end})`;
 
 const decodeWord = (word: string, type: number, payload: number): string => `
@@ -139,18 +153,19 @@ const decodeTable = (): string => `
 
 /** Finds the new `$table` on top of the stack, and the `$first` of the `$count` elements below it. */
 const findElements = (elementBytes: number): string => `
-  (local.set $table (i32.load (local.tee $top (i32.sub (i32.load ${TOP} $state) ${VALUE_BYTES}))))
+  (local.set $table (i32.load (local.tee $top (i32.sub (i32.load offset=${STATE_TOP} $state) ${VALUE_BYTES}))))
   (local.set $next (local.tee $first (i32.sub $top (i32.mul $count ${elementBytes}))))`;
 const BUILD_HEADER = `
   (param $state i32) (param $count i32) (local $table i32) (local $top i32) (local $first i32) (local $next i32)
   (local $slot i32)`;
-const REPLACE_ELEMENTS = `${copyValue('$first', '$top')} (i32.store ${TOP} $state ${second('$first')}) (return 1)`;
+const REPLACE_ELEMENTS = `
+  ${copyValue('$first', '$top')} (i32.store offset=${STATE_TOP} $state ${second('$first')}) (return 1)`;
 
 /** Replaces the top `$count` values with an array of them. Its size is a power of two, as if they were appended. */
 const buildList = (): string => `${BUILD_HEADER}
   (call ${LUA_CREATETABLE} $state (i32.shl 1 (i32.sub 32 (i32.clz ${plus('$count', -1)}))) 0)
   ${findElements(VALUE_BYTES)}
-  (local.set $slot (i32.load ${ARRAY} $table))
+  (local.set $slot (i32.load offset=${TABLE_ARRAY} $table))
   (loop $item
     ${copyValue('$slot', '$next')}
     ${advance('$slot', VALUE_BYTES)}
@@ -170,11 +185,11 @@ const buildObject = (): string => `${BUILD_HEADER}
   (local $nodes i32) (local $end i32) (local $fullLog i32) (local $pair i32)
   (call ${LUA_CREATETABLE} $state 0 $count)
   ${findElements(PAIR_BYTES)}
-  (local.set $fullLog (i32.load8_u ${NODES_LOG} $table))
-  (local.set $end ${plus(`(local.tee $nodes (i32.load ${NODES} $table))`, PAIR_BYTES)})
-  (i32.store ${LAST_FREE} $table $end)
-  (i32.store8 ${NODES_LOG} $table 0)
-  (i32.store8 ${FLAGS} $table 0) ;; the flags of a new table say that it has no field such as __index
+  (local.set $fullLog (i32.load8_u offset=${TABLE_NODES_LOG} $table))
+  (local.set $end ${plus(`(local.tee $nodes (i32.load offset=${TABLE_NODES} $table))`, PAIR_BYTES)})
+  (i32.store offset=${TABLE_LAST_FREE} $table $end)
+  (i32.store8 offset=${TABLE_NODES_LOG} $table 0)
+  (i32.store8 offset=${TABLE_FLAGS} $table 0) ;; the flags of a new table say that it has no field such as __index
   (loop $insert
     (if (i32.eq (i32.sub $next $first) (i32.sub $end $nodes)) (then
       ;; The table is full. Its nodes move to the stack, over the pairs that they came from.
@@ -183,19 +198,21 @@ const buildObject = (): string => `${BUILD_HEADER}
       (loop $remove
         ${copyValue('$pair', second('$slot'))}
         ${copyValue(second('$pair'), '$slot')}
-        (i32.store ${VALUE_TYPE} $slot ${TYPE.NIL})
-        (i64.store ${VALUE_TYPE} ${second('$slot')} (i64.const 0)) ;; the key's type and the collision chain
+        (i32.store offset=${VALUE_TYPE} $slot ${TYPE.NIL})
+        (i64.store offset=${VALUE_TYPE} ${second('$slot')} (i64.const 0)) ;; the key's type and the collision chain
         ${advance('$slot', PAIR_BYTES)}
         (br_if $remove (i32.ne (local.tee $pair ${plus('$pair', PAIR_BYTES)}) $next)))
-      (i32.store ${LAST_FREE} $table (local.tee $end ${plus('$end', '(i32.sub $end $nodes)')}))
-      (i32.store8 ${NODES_LOG} $table ${plus(`(i32.load8_u ${NODES_LOG} $table)`, 1)})
+      (i32.store offset=${TABLE_LAST_FREE} $table (local.tee $end ${plus('$end', '(i32.sub $end $nodes)')}))
+      (i32.store8 offset=${TABLE_NODES_LOG} $table ${plus(`(i32.load8_u offset=${TABLE_NODES_LOG} $table)`, 1)})
       (loop $reinsert ;; Lua starts with the last node
         ${advance('$pair', -PAIR_BYTES)}
         ${findSlot('$pair')}
         ${copyValue('$slot', second('$pair'))}
         (br_if $reinsert (i32.ne $pair $first)))))
     ${findSlot('$next')}
-    (if ${typeOf('$slot')} (then (i32.store8 ${NODES_LOG} $table $fullLog) (return 0))) ;; Lua frees this size
+    (if ${typeOf('$slot')} (then
+      (i32.store8 offset=${TABLE_NODES_LOG} $table $fullLog) ;; Lua frees this size
+      (return 0)))
     ${copyValue('$slot', second('$next'))}
     (br_if $insert (i32.ne (local.tee $next ${plus('$next', PAIR_BYTES)}) $top)))
   ${REPLACE_ELEMENTS}`;
@@ -208,6 +225,7 @@ const SPARE_BYTES = 128;
 const NUMBER_ARGUMENT = 520;
 /** The sign bit and the exponent in the upper half of a double. */
 const [SIGN, EXPONENT] = [1 << 31, 0x7ff0_0000];
+const READ_UPPER_HALF = `(local.tee $upper (i32.load offset=${VALUE_UPPER_HALF} $value))`;
 
 const write = (byte: number | string): string => `(i32.store8 $to ${byte}) ${advance('$to', 1)}`;
 const returnWord = (word: string): string =>
@@ -222,8 +240,8 @@ const encodeValue = (): string => `${ENCODE_HEADER}
   (local $type i32) (local $at i32) (local $end i32) (local $byte i32) (local $upper i32)
   ${declineIf(`(i32.gt_u ${plus('$to', SPARE_BYTES)} $limit)`)}
   (if (i32.eq (local.tee $type ${typeOf('$value')}) ${TYPE.STRING}) (then
-    (local.set $at ${plus('(i32.load $value)', STRING_HEADER)})
-    (local.set $end ${plus('$at', `(i32.load ${STRING_LENGTH} (i32.load $value))`)})
+    (local.set $at ${plus('(i32.load $value)', STRING_DATA)})
+    (local.set $end ${plus('$at', `(i32.load offset=${STRING_LENGTH} (i32.load $value))`)})
     ${declineIf(`(i32.gt_u (i32.mul (i32.sub $end $at) 2) (i32.sub $limit ${plus('$to', SPARE_BYTES)}))`)}
     ${write(char('"'))}
     (loop $next (if (i32.ne $at $end) (then
@@ -239,7 +257,7 @@ const encodeValue = (): string => `${ENCODE_HEADER}
     ${write(char('"'))}
     (return $to)))
   (if (i32.eq $type ${TYPE.NUMBER}) (then
-    ${declineIf(`(i32.eq (i32.and (local.tee $upper (i32.load offset=4 $value)) ${EXPONENT}) ${EXPONENT})`)}
+    ${declineIf(`(i32.eq (i32.and ${READ_UPPER_HALF} ${EXPONENT}) ${EXPONENT})`)}
     ;; sprintf has a fast path for integers without a sign.
     (if (i32.and $upper ${SIGN}) (then ${write(char('-'))}))
     (i32.store ${NUMBER_ARGUMENT} (i32.load $value))
@@ -263,10 +281,10 @@ const encodeNext = (value: string): string =>
  */
 const encodeTable = (): string => `${ENCODE_HEADER}
   (local $at i32) (local $end i32) (local $separator i32) (local $isList i32) (local $hasEnded i32)
-  ${declineIf(`(i32.load ${METATABLE} $value)`)}
+  ${declineIf(`(i32.load offset=${TABLE_METATABLE} $value)`)}
   (local.set $separator ${char('[')})
-  (local.set $at (i32.load ${ARRAY} $value))
-  (local.set $end ${plus('$at', `(i32.mul (i32.load ${ARRAY_LENGTH} $value) ${VALUE_BYTES})`)})
+  (local.set $at (i32.load offset=${TABLE_ARRAY} $value))
+  (local.set $end ${plus('$at', `(i32.mul (i32.load offset=${TABLE_ARRAY_LENGTH} $value) ${VALUE_BYTES})`)})
   (loop $item (if (i32.ne $at $end) (then
     (block $done
       (if (i32.eqz ${typeOf('$at')}) (then (local.set $hasEnded 1) (br $done)))
@@ -278,8 +296,8 @@ const encodeTable = (): string => `${ENCODE_HEADER}
     (br $item))))
   (local.set $isList (i32.eq $separator ${char(',')}))
   (local.set $separator ${char('{')})
-  (local.set $at (i32.load ${NODES} $value))
-  (local.set $end ${plus('$at', `(i32.shl ${PAIR_BYTES} (i32.load8_u ${NODES_LOG} $value))`)})
+  (local.set $at (i32.load offset=${TABLE_NODES} $value))
+  (local.set $end ${plus('$at', `(i32.shl ${PAIR_BYTES} (i32.load8_u offset=${TABLE_NODES_LOG} $value))`)})
   (loop $field
     (if ${typeOf('$at')} (then
       ${declineIf(`(i32.or $isList (i32.ne ${typeOf(second('$at'))} ${TYPE.STRING}))`)}
