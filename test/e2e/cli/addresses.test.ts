@@ -20,16 +20,8 @@ import { freePort, startServer } from '../../support/launcher.mjs';
 import { closeServers, serve } from '../../tools/mock-server.js';
 import { CLI_PATH, ROOT, RunningProcess } from './cli-runner.js';
 
-// `lab` stops as soon as it has started.
-vi.mock('../../../src/cli/cluster/stop-request.js', () => ({
-  catchStopSignals: () => ({ signal: AbortSignal.abort() }),
-  onParentExit() {},
-}));
-// The own default of `cli` becomes a port of this test, so that no row can reach a developer's server.
-vi.mock('../../../src/tools/ports.js', async (original) => ({
-  ...(await original()),
-  DEFAULT_STANDALONE_PORT: await (await import('../../support/launcher.mjs')).freePort(),
-}));
+vi.mock('../../../src/cli/cluster/stop-request.js', async () => (await import('./mocks.js')).stopRequest());
+vi.mock('../../../src/tools/ports.js', async (original) => (await import('./mocks.js')).ports(original));
 
 const temp = mkdtempSync(join(tmpdir(), 'sextet-addresses-'));
 const [data, saved] = [join(temp, 'data'), join(temp, 'saved')];

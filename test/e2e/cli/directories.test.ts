@@ -16,16 +16,8 @@ import { FakeStream } from '../../cli/fake-stream.js';
 import { startServer } from '../../support/launcher.mjs';
 import { CLI_PATH, ENVIRONMENT, ROOT, RunningProcess } from './cli-runner.js';
 
-// `lab` stops as soon as it has started.
-vi.mock('../../../src/cli/cluster/stop-request.js', () => ({
-  catchStopSignals: () => ({ signal: AbortSignal.abort() }),
-  onParentExit() {},
-}));
-// The own default of `cli` becomes a port of this test, so that no cell can reach a developer's server.
-vi.mock('../../../src/tools/ports.js', async (original) => ({
-  ...(await original()),
-  DEFAULT_STANDALONE_PORT: await (await import('../../support/launcher.mjs')).freePort(),
-}));
+vi.mock('../../../src/cli/cluster/stop-request.js', async () => (await import('./mocks.js')).stopRequest());
+vi.mock('../../../src/tools/ports.js', async (original) => (await import('./mocks.js')).ports(original));
 
 const [temp, cwd] = [realpathSync(mkdtempSync(join(tmpdir(), 'sextet-directories-'))), process.cwd()];
 let other = null;
