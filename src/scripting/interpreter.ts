@@ -22,6 +22,7 @@ import { asInt } from './libraries/json-settings.js';
 import { type Lua, type Native, REGISTRY, TYPE } from './lua.js';
 import { LuaValues } from './lua-values.js';
 import { SANDBOX, SANDBOX_NAME } from './sandbox.js';
+import { DEBUG_RECORD, STATE_BASE_CALLS, STATE_OPEN_CALLS } from './wasm/lua-layout.js';
 
 /** A compiled script or function, as a reference in Lua's registry. */
 export type Chunk = number;
@@ -63,16 +64,12 @@ const ON_COUNT = 8;
 const NEW_LINE = 2;
 const COUNTED = 3;
 const ROUNDS = 100_000;
-/** Offsets of `nCcalls` and `baseCcalls` in Lua 5.1.5's lua_State. A thread can yield only if they are equal. */
-const OPEN_CALLS = 52;
-const BASE_CALLS = 54;
-/** The size of lua_Debug, and the offsets of its fields. */
-export const DEBUG_RECORD = { bytes: 100, name: 4, source: 16, line: 20 } as const;
 /** The time limit for code that the user of the debugger enters. */
 const ASIDE_MS = 1000;
 /** Source names of stack frames that are not user code. */
 const NO_SCRIPTS: ReadonlySet<string> = new Set(['=[C]', '=(tail call)', SANDBOX_NAME]);
 const TOO_LONG = 'script stopped: it was in a C function for too long';
+const ASIDE_TOO_LONG = `script stopped: code entered in the debugger may run for ${ASIDE_MS} ms`;
 
 /** Thrown to abort a loop in C that has exceeded the time limit. */
 export class EndlessLoop extends Error {
@@ -109,6 +106,8 @@ export class Interpreter {
   deadline = Number.POSITIVE_INFINITY;
   /** True if the running script has already exceeded the time limit inside a C function. */
   private wasStuck = false;
+  /** True during `callAside`. Its code cannot be suspended, so the time limit also ends plain Lua loops. */
+  private isAside = false;
   /** Must be set before the first script begins. */
   tracer: LineTracer | null = null;
 
@@ -278,6 +277,7 @@ export class Interpreter {
     let error: string | null = null;
     this.deadline = this.now() + ASIDE_MS - this.hardLimitMs;
     this.wasStuck = false;
+    this.isAside = true;
     const failure = lua.protect(() => {
       const thread = api.lua_newthread(state);
       this.hookAt(thread, ON_COUNT, ROUNDS);
@@ -290,7 +290,7 @@ export class Interpreter {
       }
       api.lua_remove(state, error === null ? -2 : -1);
     });
-    this.wasStuck = false;
+    this.wasStuck = this.isAside = false;
     return failure ?? error;
   }
 
@@ -357,9 +357,10 @@ export class Interpreter {
 
   // ── time ──────────────────────────────────────────────────────────────────
 
+  /** A thread can yield only if no C call has been opened since it was resumed. */
   private canYield(thread: number): boolean {
     const { view } = this.lua;
-    return view.getUint16(thread + OPEN_CALLS, true) <= view.getUint16(thread + BASE_CALLS, true);
+    return view.getUint16(thread + STATE_OPEN_CALLS, true) <= view.getUint16(thread + STATE_BASE_CALLS, true);
   }
 
   private hookAt(thread: number, events: number, rounds: number): void {
@@ -403,7 +404,7 @@ export class Interpreter {
     if (!this.isStuck(now)) return this.hookAt(thread, ON_COUNT | ON_RETURN, ROUNDS);
     this.wasStuck = true;
     this.hookAt(thread, ON_COUNT, 0);
-    this.lua.pushText(thread, TOO_LONG);
+    this.lua.pushText(thread, this.isAside ? ASIDE_TOO_LONG : TOO_LONG);
     api.lua_error(thread);
   }
 
