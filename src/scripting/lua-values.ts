@@ -27,8 +27,6 @@ import {
   VALUE_UPPER_HALF,
 } from './wasm/lua-layout.js';
 
-export { VALUE_BYTES } from './wasm/lua-layout.js';
-
 type Address = number;
 
 /** LUAI_MAXCSTACK: the number of values that a native function may have on the stack. */

@@ -11,7 +11,8 @@
 import type { Request } from '../../resp/request.js';
 import type { Interpreter } from '../../scripting/interpreter.js';
 import { type Lua, TYPE } from '../../scripting/lua.js';
-import { LuaValues, VALUE_BYTES } from '../../scripting/lua-values.js';
+import { LuaValues } from '../../scripting/lua-values.js';
+import { VALUE_BYTES } from '../../scripting/wasm/lua-layout.js';
 
 /** Manages one of the Lua global tables KEYS and ARGV. */
 export class ScriptArguments {

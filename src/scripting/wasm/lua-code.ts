@@ -15,11 +15,11 @@
  * - The initial memory is smaller.
  * - Loop counters. They let sextet suspend or abort a slow script (lua-loops.ts).
  *
- * The risk: function indexes, byte patterns and structure offsets (in this directory, lua.ts, lua-values.ts and
- * interpreter.ts) are valid for one exact build. With another build, a missing byte pattern throws, but a patch by
- * index may silently change the wrong function, giving wrong script results or a script that cannot be stopped. The
- * digest is not checked at run time. Instead, package.json pins the version and test/scripting/lua-source.test.ts
- * checks its SHA-256. To upgrade, disassemble the new binary and derive every index, pattern and offset again.
+ * The risk: the function indexes, byte patterns and structure offsets in this directory are valid for one exact build.
+ * With another build, a missing byte pattern throws, but a patch by index may silently change the wrong function,
+ * giving wrong script results or a script that cannot be stopped. The digest is not checked at run time. Instead,
+ * package.json pins the version and test/scripting/lua-source.test.ts checks its SHA-256. To upgrade, disassemble the
+ * new binary and derive every index, pattern and offset again.
  */
 
 import { assembleBody, prepend } from './assembler.js';
