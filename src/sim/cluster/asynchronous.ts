@@ -19,7 +19,7 @@ import { Random } from '../random.js';
 import type { Counts, Run, Steps } from '../seeded/runner.js';
 import { NODE_TIMEOUT_MS, type Setting, settingFor, shapeFor } from '../setting.js';
 import { addMachines, formCluster } from '../simulation/formation.js';
-import type { Machine } from '../simulation/machine.js';
+import type { RunningMachine } from '../simulation/machine.js';
 import type { Simulation } from '../simulation/simulation.js';
 import { emptyOneShard, expectConvergence, killMinorityOfPrimaries, orphanOnePrimary } from './endings.js';
 import { type ClusterPhases, ownersOf } from './workload.js';
@@ -75,7 +75,7 @@ export class AsynchronousCluster implements ClusterPhases {
     return this.writes;
   }
 
-  copiesOf(): Machine[] {
+  copiesOf(): RunningMachine[] {
     return [];
   }
 
@@ -147,7 +147,7 @@ export class AsynchronousCluster implements ClusterPhases {
 
   /** Under `valkey-9`, CLUSTER SETSLOT waits for a follower as for any replica. */
   private awaitFollower(): Steps<boolean> {
-    const streams = this.sim.running.map(({ node }) => [node!.replication, node!.replication.history.offset] as const);
+    const streams = this.sim.running.map(({ node }) => [node.replication, node.replication.history.offset] as const);
     // A follower acknowledges one byte less than it has.
     const hasCaughtUp = (): boolean =>
       streams.every(([{ replicas }, offset]) => replicas.states.every(({ ackedOffset }) => ackedOffset >= offset - 1));

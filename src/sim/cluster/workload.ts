@@ -4,7 +4,7 @@ import type { Fault } from '../faults/fault.js';
 import type { FaultContext } from '../faults/plan.js';
 import type { Random } from '../random.js';
 import type { Counts, Run, Steps } from '../seeded/runner.js';
-import type { Machine } from '../simulation/machine.js';
+import type { Machine, RunningMachine } from '../simulation/machine.js';
 import type { Simulation } from '../simulation/simulation.js';
 
 /** What a workload knows about the cluster. */
@@ -19,7 +19,7 @@ export interface ClusterUnderTest {
   /** True while the cluster promises to keep every acknowledged write. */
   readonly keepsEveryWrite: boolean;
   /** The running machines that must have every acknowledged write to the slot. */
-  copiesOf(slot: number): Machine[];
+  copiesOf(slot: number): RunningMachine[];
   /** Reports a moment at which a fault on the machine is likely to show a bug. */
   onCriticalMoment(machine: Machine): void;
 }

@@ -10,7 +10,7 @@ import type { FaultContext } from '../faults/plan.js';
 import { Random } from '../random.js';
 import type { Counts, Run, Steps } from '../seeded/runner.js';
 import { addMachines, formCluster } from '../simulation/formation.js';
-import type { Machine } from '../simulation/machine.js';
+import type { Machine, RunningMachine } from '../simulation/machine.js';
 import type { Simulation } from '../simulation/simulation.js';
 import { Clients, claimantsOf } from './clients.js';
 import { DurableFaults } from './faults.js';
@@ -70,7 +70,7 @@ export class DurableCluster implements ClusterPhases {
     return this.faults.takeovers === 0;
   }
 
-  copiesOf(slot: number): Machine[] {
+  copiesOf(slot: number): RunningMachine[] {
     const record = this.observer.shards.find(({ slots }) => covers(slots, slot));
     return record === undefined || !this.keepsEveryWrite ? [] : this.observer.holdersOf(record);
   }

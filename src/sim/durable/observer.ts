@@ -7,7 +7,7 @@ import type { DurableState } from '../../gossip/durable/state.js';
 import { formatRanges, type SlotRange } from '../../slots/slot-set.js';
 import { readDirectly } from '../invariants/read-directly.js';
 import type { Instance } from '../simulation/instance.js';
-import type { Machine } from '../simulation/machine.js';
+import type { Machine, RunningMachine } from '../simulation/machine.js';
 import type { Simulation, Watcher } from '../simulation/simulation.js';
 import type { KeyHistory } from './history.js';
 import { INVARIANTS } from './invariants.js';
@@ -60,8 +60,8 @@ export class Observer implements Watcher {
   }
 
   /** The running machines with a copy that the record lists. */
-  holdersOf({ inSync }: ShardRecord): Machine[] {
-    return this.sim.machines.filter((machine) => inSync.some(({ copy }) => copy === stateOf(machine)?.copy));
+  holdersOf({ inSync }: ShardRecord): RunningMachine[] {
+    return this.sim.running.filter((machine) => inSync.some(({ copy }) => copy === stateOf(machine)?.copy));
   }
 
   stepped(machine: Machine): void {
@@ -104,7 +104,7 @@ export class Observer implements Watcher {
     const [owner, rival] = this.shards.filter(({ slots }) => covers(slots, slot));
     if (rival !== undefined) this.sim.violate(INVARIANTS.records, `two shards own slot ${slot}`);
     for (const { name, node } of owner === undefined ? [] : this.holdersOf(owner)) {
-      const length = readDirectly(node!, key)?.length ?? 0;
+      const length = readDirectly(node, key)?.length ?? 0;
       if (length < confirmed)
         this.sim.violate(INVARIANTS.copies, `${name} has ${length} bytes of ${key}, and a reply showed ${confirmed}`);
     }

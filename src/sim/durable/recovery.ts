@@ -58,7 +58,7 @@ export class Recovery {
   /** A stranded shard cannot finish a handoff, and its lost primary cannot be forgotten. */
   private describeShard(record: ShardRecord, isClusterWhole: boolean): string | null {
     const { sim, observer } = this;
-    const holders = observer.holdersOf(record);
+    const holders: Machine[] = observer.holdersOf(record);
     const members = sim.machines.filter((machine) => stateOf(machine)?.shardId === record.shard);
     if (!holders.some((machine) => stateOf(machine)?.isServing)) return 'has no leader';
     const outsider = members.find((machine) => !holders.includes(machine));
@@ -83,7 +83,9 @@ export class Recovery {
     for (const { key, slot } of this.histories) {
       const owner = shards.find(({ slots }) => covers(slots, slot));
       if (cluster.slots.ownerOf(slot) !== owner?.primary) return `has the wrong owner for slot ${slot}`;
-      const expected = owner.shard === shardId ? readDirectly(this.sim.machineOf(owner.primary)!.node!, key) : null;
+      const primary = owner.shard === shardId ? this.sim.machineOf(owner.primary)?.node : null;
+      if (primary === undefined) return `follows ${owner.primary}, which no longer exists`;
+      const expected = primary && readDirectly(primary, key);
       if (readDirectly(node, key) !== expected) return `has a foreign or outdated key ${key}`;
     }
     return null;

@@ -20,7 +20,7 @@ export class AcknowledgedDrops implements Watcher {
   }
 
   add(index: string): void {
-    this.keepers.set(index, new Set(this.sim.running.filter(({ node }) => ownsSlots(node!))));
+    this.keepers.set(index, new Set(this.sim.running.filter(({ node }) => ownsSlots(node))));
   }
 
   booted(machine: Machine, { config }: Node): void {
@@ -38,7 +38,7 @@ export class AcknowledgedDrops implements Watcher {
 
   countLosses(): void {
     for (const [index, keepers] of this.keepers)
-      if (keepers.size === 0 && this.sim.running.some(({ node }) => searchOf(node!).catalog.indexes.has(index)))
+      if (keepers.size === 0 && this.sim.running.some(({ node }) => searchOf(node).catalog.indexes.has(index)))
         this.sim.allowances.use('lost-drop', index);
   }
 

@@ -87,8 +87,8 @@ export function describeDivergence(sim: Simulation, dropped: readonly string[]):
   for (const machine of sim.running) {
     const { name, node } = machine;
     // Its definitions are as old as its keys.
-    if (keepsOldData(sim, node!) && sim.allowances.use('replica-keeps-data', machine)) continue;
-    const { catalog, cluster } = searchOf(node!);
+    if (keepsOldData(sim, node) && sim.allowances.use('replica-keeps-data', machine)) continue;
+    const { catalog, cluster } = searchOf(node);
     const returned = dropped.find((index) => catalog.indexes.has(index));
     if (returned !== undefined) return `${name} has the dropped index ${returned}`;
     const { versions } = cluster.copy;

@@ -81,7 +81,7 @@ export class DroppedDocuments {
   check(keys: readonly string[] = this.deleted): void {
     const { cluster } = this;
     for (const key of keys) {
-      const holder = cluster.copiesOf(slotOfKey(key)).find(({ node }) => hasKey(node!, key));
+      const holder = cluster.copiesOf(slotOfKey(key)).find(({ node }) => hasKey(node, key));
       if (holder !== undefined) cluster.run.sim.violate(INVARIANTS.deleted, `${holder.name} still has ${key}`);
     }
   }

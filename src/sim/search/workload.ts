@@ -1,4 +1,5 @@
 /** Search in a cluster: writes, queries and changes of definitions, with frequent slot migrations. */
+import type { Node } from '../../node/node.js';
 import { slotOfKey } from '../../proxy/routing/keys.js';
 import { REQUEST_TIMEOUT_MS } from '../clients/requester.js';
 import { type ClusterUnderTest, ownersOf, RECOVERY_MS, type Workload } from '../cluster/workload.js';
@@ -53,7 +54,7 @@ export class SearchWorkload implements Workload, Watcher {
     this.clients[0].send(`FT.CREATE ${STANDING_INDEX} PREFIX 1 none SCHEMA t TEXT`);
     for (const key of KEPT_KEYS) write(sim, documentOf(random, key));
     sim.pass(SETUP_MS);
-    this.witnesses = sim.running.filter((machine) => !machine.node?.isReplica && hasStandingIndex(machine));
+    this.witnesses = sim.running.filter(({ node }) => !node.isReplica && hasStandingIndex(node));
   }
 
   drawFaults({ machines, chaosMs }: FaultContext): Fault[] {
@@ -93,8 +94,9 @@ export class SearchWorkload implements Workload, Watcher {
 
   ran(machine: Machine): void {
     if (!this.witnesses.includes(machine)) return;
-    if (!ownsSlots(machine.node!)) this.died(machine);
-    else if (!hasStandingIndex(machine)) this.sim.violate(INVARIANTS.standing, `${machine.name} has lost it`);
+    const { node } = machine;
+    if (node === null || !ownsSlots(node)) this.died(machine);
+    else if (!hasStandingIndex(node)) this.sim.violate(INVARIANTS.standing, `${machine.name} has lost it`);
   }
 
   check(): void {
@@ -118,8 +120,8 @@ export class SearchWorkload implements Workload, Watcher {
   }
 }
 
-function hasStandingIndex({ node }: Machine): boolean {
-  return searchOf(node!).catalog.indexes.has(STANDING_INDEX);
+function hasStandingIndex(node: Node): boolean {
+  return searchOf(node).catalog.indexes.has(STANDING_INDEX);
 }
 
 function documentOf(random: Random, key: string): string {

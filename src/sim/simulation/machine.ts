@@ -26,6 +26,9 @@ const NODES_FILE = 'nodes.conf';
 /** A client connection on the machine itself. */
 export type LocalConsole = Pick<ServerConnection, 'send' | 'takeReplies'> & { readonly isOpen?: boolean };
 
+/** A machine whose node is up. The type holds only until the next event, which may end the process. */
+export type RunningMachine = Machine & { readonly node: Node };
+
 export class Machine implements Site {
   readonly name: string;
   readonly disk: Disk;

@@ -13,7 +13,7 @@ import { Allowances } from './allowances.js';
 import { Clock } from './clock.js';
 import type { Endpoint } from './endpoint.js';
 import { Instance } from './instance.js';
-import { Machine } from './machine.js';
+import { Machine, type RunningMachine } from './machine.js';
 import { type Lag, Network, DEFAULT_LAG } from './network.js';
 import { Trace } from './trace.js';
 
@@ -93,7 +93,7 @@ export class Simulation {
   /** Makes a running outsider a member. To the watchers, it starts now. */
   admit(machine: Machine): void {
     this.machines.push(...this.outsiders.splice(this.outsiders.indexOf(machine), 1));
-    this.onBoot(machine, machine.node!);
+    if (machine.node !== null) this.onBoot(machine, machine.node);
   }
 
   machine(name: string): Machine {
@@ -102,8 +102,9 @@ export class Simulation {
     return found;
   }
 
-  get running(): Machine[] {
-    return this.machines.filter((machine) => machine.isRunning);
+  /** The machines with a running node. A process that is paused before its start has no node yet. */
+  get running(): RunningMachine[] {
+    return this.machines.filter((machine): machine is RunningMachine => machine.isRunning && machine.node !== null);
   }
 
   /** Returns the running machine with this node ID. */

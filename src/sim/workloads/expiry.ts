@@ -55,9 +55,9 @@ export class ExpiryWorkload implements Workload {
   check(): void {
     const { sim } = this.cluster.run;
     const describeDifference = (): string | null => {
-      for (const { name, node } of sim.running.filter((each) => each.node?.replication.isConnected)) {
-        const primary = sim.machineOf(node?.clusterApi?.shardPrimaryId ?? '')?.node;
-        const key = primary && this.keys.find((each) => hasKey(node!, each.name) !== hasKey(primary, each.name));
+      for (const { name, node } of sim.running.filter((each) => each.node.replication.isConnected)) {
+        const primary = sim.machineOf(node.clusterApi?.shardPrimaryId ?? '')?.node;
+        const key = primary && this.keys.find((each) => hasKey(node, each.name) !== hasKey(primary, each.name));
         if (key) return `${name} and its primary disagree on ${key.name}`;
       }
       return null;
@@ -104,7 +104,7 @@ export class ExpiryWorkload implements Workload {
   }
 
   private checkCopies({ name }: VolatileKey): void {
-    const holder = this.cluster.copiesOf(slotOfKey(name)).find(({ node }) => hasKey(node!, name));
+    const holder = this.cluster.copiesOf(slotOfKey(name)).find(({ node }) => hasKey(node, name));
     if (holder !== undefined) this.cluster.run.sim.violate(INVARIANTS.gone, `${holder.name} still has ${name}`);
   }
 

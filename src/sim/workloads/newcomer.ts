@@ -32,7 +32,7 @@ export class Newcomer implements Workload {
     clusterCommand(machine, 'ADDSLOTSRANGE', '0', '16383');
     const write = (): boolean => {
       machine.command('HSET', OLD_KEY, 't', 'old');
-      return hasKey(machine.node!, OLD_KEY);
+      return machine.node !== null && hasKey(machine.node, OLD_KEY);
     };
     if (!sim.passUntil(write, RECOVERY_MS)) return sim.violate(INVARIANT, 'its first cluster does not start');
     for (const index of features.includes('search') ? [INDEX, STANDING_INDEX] : []) {
@@ -49,7 +49,7 @@ export class Newcomer implements Workload {
 
   check(): void {
     const { sim } = this.cluster.run;
-    const holder = sim.running.find(({ node }) => hasKey(node!, OLD_KEY));
+    const holder = sim.running.find(({ node }) => hasKey(node, OLD_KEY));
     if (holder !== undefined) sim.violate(INVARIANT, `${holder.name} has a key of the other cluster`);
   }
 
@@ -60,7 +60,8 @@ export class Newcomer implements Workload {
     const text = `${machine.name} gets FLUSHALL and CLUSTER RESET ${how}, and joins from another cluster`;
     sim.trace.note(text);
     machine.command('FLUSHALL');
-    const operator = machine.openConsole()!;
+    const operator = machine.openConsole();
+    if (operator === null) return text; // the node has thrown, which violates invariant 0
     operator.send(['CLUSTER', 'RESET', how]);
     // The reply follows the fsync. Until then, a power failure would undo the reset, and two clusters would meet.
     const joinAfterReply = (): void => {

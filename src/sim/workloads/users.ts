@@ -52,7 +52,7 @@ export class RestrictedUsers implements Workload {
   check(): void {
     const { sim } = this.cluster.run;
     for (const { name, node } of sim.running) {
-      const tag = USED_TAGS.find((each) => hasKey(node!, each + UNWRITTEN));
+      const tag = USED_TAGS.find((each) => hasKey(node, each + UNWRITTEN));
       if (tag !== undefined) sim.violate(INVARIANTS.denied, `${name} has the key ${tag}${UNWRITTEN}`);
     }
   }

@@ -56,3 +56,13 @@ test('when a slow-disk fault ends during an event, the remaining fsyncs of that 
   sim.pass(200);
   expect(machine.isPaused).toBe(false);
 });
+
+test('a process that is paused before its start is not listed as running until it has a node', () => {
+  const { sim, machine } = started();
+  machine.kill('kill -9');
+  machine.pause(250);
+  machine.boot();
+  expect(sim.running).toHaveLength(0);
+  sim.pass(300);
+  expect(sim.running).toHaveLength(1);
+});

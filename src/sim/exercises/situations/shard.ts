@@ -31,7 +31,8 @@ export function claimants(snapshot: Snapshot): NodeSnapshot[] {
 }
 
 export function valueAt({ run }: Trial, name: string, key = KEY): string | null {
-  return readDirectly(run.sim.machine(name).node!, key);
+  const { node } = run.sim.machine(name);
+  return node && readDirectly(node, key);
 }
 
 /** Writes `KEY` on a primary, and gives the write time to reach the replicas. */
