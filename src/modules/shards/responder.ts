@@ -4,6 +4,7 @@ import { latin1Of } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
 import type { Database } from '../../keyspace/database.js';
+import type { SlotMove } from '../../slots/slot-moves.js';
 import type { KeyPermission } from '../module.js';
 import { MAX_MESSAGE_MIB } from './channel.js';
 import { sizeOf } from './codec.js';
@@ -109,7 +110,7 @@ export class Responder<Q> {
     node.membership?.wakeIfLate(now);
     const layout: Layout = {
       owned: cluster.slots.rangesOf(cluster.myId),
-      migrating: cluster.moves.migrations().filter(({ slot }) => cluster.slots.isMine(slot)),
+      migrating: cluster.moves.migrations().filter((move) => this.splitsSlot(move)),
       importing: cluster.moves.imports().map(({ slot }) => slot),
     };
     const writes = 'question' in request && request.question.writes;
@@ -130,6 +131,16 @@ export class Responder<Q> {
       node.engine.feed?.deliver();
       node.dispatcher.propagation.endUnit(!writes);
     }
+  }
+
+  /**
+   * Whether another shard may have keys of the slot. A slot stays MIGRATING after its target has become a replica of
+   * this node, but that target has no keys of its own, and a query that waited for it would never succeed.
+   */
+  private splitsSlot({ slot, with: targetId }: SlotMove<string>): boolean {
+    const { cluster } = this;
+    const target = cluster.node(targetId);
+    return cluster.slots.isMine(slot) && !(target?.role === 'replica' && target.primaryId === cluster.myId);
   }
 
   private refusal(origin: string, request: ShardRequest, layout: Layout): string | null {

@@ -11,6 +11,7 @@ export interface Member {
   readonly id: string;
   readonly address: { readonly ip: string; readonly port: number; readonly busPort: number };
   readonly role: string;
+  readonly primaryId: string | null;
   readonly health: string;
 }
 

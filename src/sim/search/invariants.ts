@@ -36,7 +36,11 @@ export function ownsSlots({ membership }: Node): boolean {
 export function isReadable(sim: Simulation, key: string): boolean {
   const slot = slotOfKey(key);
   const has = (node?: Node | null): boolean => node != null && hasKey(node, key);
-  const targetOf = (node: Node | null) => sim.machineOf(node?.membership?.cluster.moves.migratingTo(slot) ?? '')?.node;
+  const targetOf = (owner: Node | null): Node | null | undefined => {
+    const target = sim.machineOf(owner?.membership?.cluster.moves.migratingTo(slot) ?? '')?.node;
+    // A target that has become the owner's replica redirects clients, although it has the keys until it syncs.
+    return target?.clusterApi?.shardPrimaryId === owner?.clusterApi?.myId ? null : target;
+  };
   const owners = ownersOf(sim, slot);
   return owners.length > 0 && owners.every(({ node }) => has(node) || has(targetOf(node)));
 }

@@ -174,6 +174,28 @@ test('a new node gets the index, and a key on both sides of an open slot counts 
   for (const node of [added, source]) expect(await keysOn(node)).toEqual(KEYS);
 });
 
+/** Opens a slot to a new node, makes that node a replica, and returns the keys that a query finds, or its error. */
+async function queryAfterTargetFollows(primary) {
+  const added = await cluster.addNode();
+  await cluster.halfMoveSlot('{1}', added);
+  await run(added, `CLUSTER REPLICATE ${primary.id}`);
+  await cluster.settle();
+  let outcome = null;
+  void keysOn(added)
+    .catch(({ message }) => message)
+    .then((result) => (outcome = result));
+  await expect.poll(() => cluster.advance(500).then(() => outcome), { timeout: 20_000 }).not.toBeNull();
+  return outcome;
+}
+
+test('a query succeeds if the target of an open slot has become a replica of its source', async () => {
+  expect(await queryAfterTargetFollows(cluster.primaryOf('{1}'))).toEqual(KEYS);
+});
+
+test('a query fails if the target of an open slot has become a replica in another shard', async () => {
+  expect(await queryAfterTargetFollows(otherThan(cluster.primaryOf('{1}')))).toMatch('is being migrated to it');
+});
+
 test('a shard that cannot answer is named, and no definition changes', async () => {
   const [node, victim] = cluster.primaries;
   victim.kill();

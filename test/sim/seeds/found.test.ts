@@ -30,6 +30,7 @@ testSeed('search', 40_046, ['proxy', 'search']);
 testSeed('search', 130_011, ['search', 'newcomer']);
 testSeed('search', 1_012_032_285, ['search']);
 testSeed('search', 1_340_019_381, ['durability', 'search']);
+testSeed('search', 1_340_019_579, ['proxy', 'search', 'users']);
 testSeed('copy', 1_500_001_787);
 testSeed('search', 1_600_000_137, ['search', 'users']);
 testSeed('durability', 1_600_001_500, ['durability', 'search', 'expiry']);
