@@ -77,7 +77,7 @@ function byLetters({ name, text }: Value, field: 'flags' | 'capa', known: string
 
 function byDatabase({ name, integer, session }: Value): Test | string {
   const count = session.node.databaseCount;
-  if (!(Math.abs(integer) < 2 ** 31)) return `ERR ${name.toUpperCase()} is not an integer or out of range`;
+  if (integer !== (integer | 0)) return `ERR ${name.toUpperCase()} is not an integer or out of range`;
   if (integer < 0 || integer >= count) return `ERR ${name.toUpperCase()} number should be between 0 and ${count - 1}`;
   return ({ database }) => database === integer;
 }

@@ -53,7 +53,7 @@ export const evaluateDigestReadOnly = evalDigest(true);
 /** Parses numkeys. Replies with an error and returns -1 if it is invalid. */
 function readKeyCount(request: Request, reply: ReplyWriter): number {
   const keys = parseInteger(request.buf, request.off[2], request.len[2]);
-  if (!Number.isFinite(keys)) reply.error(ERRORS.NOT_INTEGER);
+  if (Number.isNaN(keys)) reply.error(ERRORS.NOT_INTEGER);
   else if (keys > request.argc - FIRST_KEY) reply.error("ERR Number of keys can't be greater than number of args");
   else if (keys < 0) reply.error("ERR Number of keys can't be negative");
   else return keys;

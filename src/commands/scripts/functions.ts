@@ -173,7 +173,7 @@ function call(isReadOnly: boolean): Handler {
     const program = scripting.functions.find(request.text(1));
     if (program === null) return reply.error('ERR Function not found');
     const keys = parseInteger(request.buf, request.off[2], request.len[2]);
-    if (!Number.isFinite(keys)) reply.error('ERR Bad number of keys provided');
+    if (Number.isNaN(keys)) reply.error('ERR Bad number of keys provided');
     else if (keys > request.argc - FIRST_KEY) reply.error("ERR Number of keys can't be greater than number of args");
     else if (keys < 0) reply.error("ERR Number of keys can't be negative");
     else scripting.run({ program, request, keys, isReadOnly }, reply, session);
