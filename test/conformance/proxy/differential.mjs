@@ -1,7 +1,8 @@
 /**
  * Sends the commands that the proxy parses or combines itself through the proxy and to one real standalone server, and
  * compares the replies: `node test/conformance/proxy/differential.mjs`. The sessions of sessions.mjs run as they are in
- * RESP2 and RESP3, and then with malformed copies of their commands in between.
+ * RESP2 and RESP3, then with each integer argument at the limits of its range, and then with malformed copies of their
+ * commands in between.
  *
  *    --profile redis-8   a profile, a list of them, or all
  *    --server real       the nodes are the profile's real server instead of sextet
@@ -15,7 +16,7 @@ import { REFERENCE_OF } from '../../support/programs.mjs';
 import { decodeTagged, encode } from '../../support/resp.mjs';
 import { until } from '../../support/until.mjs';
 import { finish } from '../harness.mjs';
-import { FIXTURE, JUNK, SESSIONS } from './sessions.mjs';
+import { FIXTURE, JUNK, LIMITS, SESSIONS } from './sessions.mjs';
 import { profilesOf, startProxiedCluster } from './stage.mjs';
 
 const { values: options } = parseArgs({
@@ -37,10 +38,13 @@ const CLEAN_UP = `CONFIG SET requirepass '' slowlog-log-slower-than -1; ACL DELU
   SCRIPT FLUSH; FUNCTION FLUSH; FLUSHALL`;
 /** The refusals that docs/PROXY.md lists. The standalone server must not run such a command either. */
 const DOCUMENTED =
-  /^-(CROSSSLOT|ERR DB index is out of range: a cluster|ERR .* through the proxy|ERR WAITAOF cannot cover)/;
-/** A malformed form of these could block forever, lock the test out, get several replies or span slots in MULTI. */
-const NEVER_MALFORMED =
-  /^(config|acl setuser|blpop|xread|client reply|[ps]?(un)?subscribe|reset|multi|exec|discard|incr|lpush|watch s)/i;
+  /^-(CROSSSLOT|ERR (DB index is out of range: a cluster|DB .* 0 and 0$|.* through the proxy|WAITAOF cannot cover))/;
+/** A malformed form of these could block forever, lock the test out, get several replies or be refused in MULTI. */
+const NEVER_MALFORMED = new RegExp(
+  '^(config|acl setuser|blpop|xread|client reply|[ps]?(un)?subscribe|reset|' +
+    'multi|exec|discard|incr|lpush|watch s|select 0$)',
+  'i',
+);
 
 const totals = { passed: 0, failed: 0 };
 const reported = new Set();
@@ -55,15 +59,23 @@ function commandsOf(session) {
   return session.split(/;\s*|\n\s*/).map((command) => command.split(' '));
 }
 
+function mayBlock(args) {
+  return /^wait/i.test(args[0]) && args.at(-1) !== '1' && args.slice(1, -1).some((arg) => /^[1-9]/.test(arg));
+}
+
+function atLimits(command) {
+  const places = [...command.keys()].filter((at) => /^(-?\d+|\$ID|\$OTHER)$/.test(command[at]));
+  return places.flatMap((at) => LIMITS.map((limit) => command.with(at, limit))).filter((args) => !mayBlock(args));
+}
+
 function malformed(command) {
   const args = [...command];
   const at = 1 + randomBelow(args.length);
   const junk = JUNK[randomBelow(JUNK.length)];
   args.splice(at, ...[[1], [1, junk], [0, junk], [args.length]][randomBelow(4)]);
-  const mayBlock = /^wait/i.test(args[0]) && args.at(-1) !== '1' && args.slice(1, -1).some((arg) => /^[1-9]/.test(arg));
   // Small IDs name different clients on the two sides.
   const namesClient = /^(2:)?client (list|kill|tracking)/i.test(args.join(' ')) && /^[12]$/.test(junk);
-  return mayBlock || namesClient ? command.slice(0, 1) : args;
+  return mayBlock(args) || namesClient ? command.slice(0, 1) : args;
 }
 
 const items = (reply) => reply.slice(1);
@@ -77,6 +89,8 @@ const inAnyOrder = (reply) => (Array.isArray(reply) ? [reply[0], ...items(reply)
 /** Removes what differs between any two servers, such as IDs, times and the order of a hash table. */
 const NORMAL_FORMS = [
   [/^(keys|sunion|sinter|sdiff|pubsub (shard)?channels)( |$)/, sorted],
+  // A cursor that no server has returned selects arbitrary keys.
+  [/^scan -?[1-9]/, ([type]) => type],
   [/^scan /, ([type, cursor, keys]) => [type, cursor, sorted(keys)]],
   [/^role/, shapeOf],
   [/^hello/, (reply) => [reply.length, fieldsOf(reply, /^\$(server|version|proto|mode|role)$/)]],
@@ -154,9 +168,10 @@ async function runSession(label, servers, admins, resp, commands) {
   for (const client of [...proxied.clients, ...standalone.clients]) client.close();
 }
 
-function withMalformed(commands) {
+/** Puts the variants of each command before it. */
+function withVariants(commands, variantsOf) {
   const mixed = commands.flatMap((command) =>
-    NEVER_MALFORMED.test(command.join(' ')) ? [command] : [malformed(command), command],
+    NEVER_MALFORMED.test(command.join(' ')) ? [command] : [...variantsOf(command), command],
   );
   return Object.assign(mixed, { isMalformed: mixed.map((command) => !commands.includes(command)) });
 }
@@ -168,9 +183,14 @@ async function compareProfile(profile) {
   ]);
   const admins = await Promise.all(servers.map((server) => server.connect()));
   CONSTANTS.$SHA = await admins[1].call('SCRIPT', 'LOAD', 'return(1)');
-  for (let round = -2; round < Number(options.rounds); round++)
+  const runAll = async (resp, variantsOf) => {
     for (const commands of SESSIONS.map(commandsOf))
-      await runSession(profile, servers, admins, 2 + (round & 1), round < 0 ? commands : withMalformed(commands));
+      await runSession(profile, servers, admins, resp, withVariants(commands, variantsOf));
+  };
+  for (const resp of [2, 3]) await runAll(resp, () => []);
+  await runAll(2, atLimits);
+  for (let round = 0; round < Number(options.rounds); round++)
+    await runAll(2 + (round & 1), (command) => [malformed(command)]);
   for (const admin of admins) admin.close();
   await stopAll();
 }

@@ -76,6 +76,11 @@ export const SESSIONS = [
    INFO nosuch`,
 ];
 
+/** The limits of integers with 32, 53 and 64 bits, and the values just beyond them. */
+export const LIMITS = [31n, 53n, 63n, 64n].flatMap((bits) =>
+  [2n ** bits - 1n, 2n ** bits, -(2n ** bits), -(2n ** bits) - 1n].map(String),
+);
+
 /** Replaces an argument in a malformed command. */
 export const JUNK = ['', '0', '1', '2', '-1', '01', '1.5', 'x', 'nan', 'inf', '1e400', ' 1', 'a\r\nb', 'a\0b'].concat(
   ['2147483648', '9223372036854775807', '9223372036854775808', '-9223372036854775808'],
