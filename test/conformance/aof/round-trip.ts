@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { checkAof, checkAofCommand } from '../../../src/cli/aof/check-aof.js';
 import { parseOptions } from '../../../src/cli/command-line.js';
-import { printable } from '../../../src/cli/key-text.js';
+import { printableBytes } from '../../../src/cli/key-text.js';
 import { Terminal } from '../../../src/cli/terminal.js';
 import { AofWriter } from '../../../src/persistence/aof/aof-writer.js';
 import {
@@ -173,10 +173,11 @@ async function checkSextetFiles(seed: number, server: CommandRunner, form: 'rdb'
  * accumulates across files, and escapes unprintable bytes.
  */
 function common(said: string, dir: string, path: string): string {
-  const shown = said.replaceAll("got: '\n'", "got: '\\x0a'");
+  // A NUL byte ends Redis' message.
+  const shown = said.replaceAll("got: '\n'", "got: '\\x0a'").replaceAll("got: '\n", "got: '\\x00'\n");
   const known = shown.replaceAll(/got: 00..$/gm, 'got: 00'); // Redis prints stale buffer contents here
   const counted = path === MANIFEST ? known.replaceAll(/ok_up_to_line=\d+/g, '') : known;
-  const lines = counted.replaceAll(dir, 'FOLDER').split('\n').map(printable);
+  const lines = counted.replaceAll(dir, 'FOLDER').split('\n').map(printableBytes);
   return lines.filter((line) => !/^(\[|\s|---|$)/.test(line)).join('\n');
 }
 
@@ -247,6 +248,18 @@ async function checkCorruptFiles(seed: number): Promise<void> {
   });
 }
 
+/** Both checkers quote the byte that stands in place of a `$`. Random damage seldom puts these there. */
+async function checkWrongPrefixes(): Promise<void> {
+  for (const byte of [0x00, 0x0a, 0x0d, 0x1b, 0x7f, 0x9b, 0xa4, 0xff])
+    await withTempDir(async (dir) => {
+      const path = join(AOF_DIR, NAME);
+      mkdirSync(join(dir, AOF_DIR));
+      writeFileSync(join(dir, path), `*1\r\n${String.fromCharCode(byte)}4\r\nPING\r\n`, 'latin1');
+      await compareCheckers(byte, dir, path, []);
+    });
+}
+
+await checkWrongPrefixes();
 for (let seed = firstSeed; seed < firstSeed + rounds; seed++) {
   const loaded = await checkRedisFiles(seed, withoutMinusZero(randomCommands(seeded(seed), 120, Date.now())));
   await checkSextetFiles(seed, loaded, 'aof');
