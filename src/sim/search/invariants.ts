@@ -36,7 +36,11 @@ export function ownsSlots({ membership }: Node): boolean {
 export function isReadable(sim: Simulation, key: string): boolean {
   const slot = slotOfKey(key);
   const has = (node?: Node | null): boolean => node != null && hasKey(node, key);
-  const targetOf = (node: Node | null) => sim.machineOf(node?.membership?.cluster.moves.migratingTo(slot) ?? '')?.node;
+  const targetOf = (owner: Node | null): Node | null | undefined => {
+    const target = sim.machineOf(owner?.membership?.cluster.moves.migratingTo(slot) ?? '')?.node;
+    // A target that has become the owner's replica redirects clients, although it has the keys until it syncs.
+    return target?.clusterApi?.shardPrimaryId === owner?.clusterApi?.myId ? null : target;
+  };
   const owners = ownersOf(sim, slot);
   return owners.length > 0 && owners.every(({ node }) => has(node) || has(targetOf(node)));
 }
@@ -87,8 +91,8 @@ export function describeDivergence(sim: Simulation, dropped: readonly string[]):
   for (const machine of sim.running) {
     const { name, node } = machine;
     // Its definitions are as old as its keys.
-    if (keepsOldData(sim, node!) && sim.allowances.use('replica-keeps-data', machine)) continue;
-    const { catalog, cluster } = searchOf(node!);
+    if (keepsOldData(sim, node) && sim.allowances.use('replica-keeps-data', machine)) continue;
+    const { catalog, cluster } = searchOf(node);
     const returned = dropped.find((index) => catalog.indexes.has(index));
     if (returned !== undefined) return `${name} has the dropped index ${returned}`;
     const { versions } = cluster.copy;
