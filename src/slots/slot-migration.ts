@@ -72,7 +72,8 @@ export function* openSlots<Key extends MigrationArg>(plan: MigrationPlan): Migra
   yield { kind: 'migrating', node: 'source', commands: setSlots(plan, 'MIGRATING', plan.targetId) };
 }
 
-function* moveKeys<Key extends MigrationArg>(plan: MigrationPlan, slot: number): Migration<Key> {
+/** Yields the steps that move the keys of one open slot, until the source has none. */
+export function* moveKeys<Key extends MigrationArg>(plan: MigrationPlan, slot: number): Migration<Key> {
   const getKeys = ['CLUSTER', 'GETKEYSINSLOT', String(slot), String(plan.batchSize)];
   for (;;) {
     const keys = yield { kind: 'list-keys', node: 'source', slot, commands: [getKeys] };

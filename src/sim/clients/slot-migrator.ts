@@ -7,9 +7,18 @@
  * As in redis-cli, MIGRATE gets REPLACE only after both values have been compared. If they differ, redis-cli stops and
  * asks the user; this operator consults the ledger and keeps the newer value. A half-migrated slot keeps its original
  * target, even if another migration of it is requested.
+ *
+ * A target that has failed over can remain a primary, or join another shard, while its promoted replica has the keys
+ * that were moved. Like `redis-cli --cluster fix`, the operator collects such keys before it goes on.
  */
 import { ReplyError } from '../../resp/reply-reader.js';
-import { type Migration, type MigrationPlan, migrateCommand, migrateSlots } from '../../slots/slot-migration.js';
+import {
+  type Migration,
+  type MigrationPlan,
+  migrateCommand,
+  migrateSlots,
+  moveKeys,
+} from '../../slots/slot-migration.js';
 import { readDirectly } from '../invariants/read-directly.js';
 import type { Machine } from '../simulation/machine.js';
 import { storedValue } from './values.js';
@@ -26,8 +35,12 @@ interface Move {
   source: Machine;
   from: Machine;
   to: Machine;
+  /** Every node that was the target or one of its replicas. */
+  holders: ReadonlySet<Machine>;
   refusals: number;
   keys: number;
+  /** If this move only collects the keys of a holder, the migration that waits for it. */
+  readonly parent?: Move;
 }
 
 /** One attempt at a migration. After an error, the migration restarts with a new attempt. */
@@ -64,7 +77,8 @@ export class SlotMigrator {
   }
 
   move(slots: readonly number[], from: Machine, to: Machine): void {
-    for (const slot of slots) this.queue.push({ slot, source: from, from, to, refusals: 0, keys: 0 });
+    for (const slot of slots)
+      this.queue.push({ slot, source: from, from, to, holders: new Set(), refusals: 0, keys: 0 });
     if (this.current === null) this.next();
   }
 
@@ -84,10 +98,19 @@ export class SlotMigrator {
     move.to = this.primaryOf(half?.to ?? move.to);
     move.source = half?.source ?? move.from;
     if (move.from === move.to) return this.done(move);
+    const shard = this.sim.machines.filter((machine) => this.primaryOf(machine) === move.to);
+    move.holders = new Set([...(half?.holders ?? []), ...shard]);
     this.moving.set(move.slot, move);
+    const holder = [...move.holders].find((machine) => machine !== move.to && hasImport(machine, move.slot));
+    if (isInDoubt(move, holder)) return this.refused(move);
+    if (holder === undefined) this.begin(move, migrateSlots);
+    else this.begin({ ...move, from: holder, parent: move }, collectKeys);
+  }
+
+  private begin(move: Move, steps: (plan: MigrationPlan) => Migration<string>): void {
     const plan = {
       slots: [move.slot],
-      sourceId: idOf(move.from),
+      sourceId: idOf((move.parent ?? move).from),
       targetId: idOf(move.to),
       get target() {
         return { host: move.to.address, port: move.to.port };
@@ -95,7 +118,7 @@ export class SlotMigrator {
       batchSize: BATCH,
       timeoutMs: MIGRATE_TIMEOUT_MS,
     };
-    this.resume({ move, plan, migration: migrateSlots(plan) });
+    this.resume({ move, plan, migration: steps(plan) });
   }
 
   /** Returns the primary of the machine's shard, which may be the machine itself. */
@@ -110,7 +133,7 @@ export class SlotMigrator {
   private resume(attempt: Attempt, listedKeys?: readonly string[]): void {
     const { move, plan, migration } = attempt;
     const { done, value: step } = migration.next(listedKeys);
-    if (done) return this.completed(move);
+    if (done) return move.parent === undefined ? this.completed(move) : this.collected(move, move.parent);
     const [args = []] = step.commands;
     if (step.kind === 'move-keys') return this.migrate(attempt, step.keys, args);
     this.client.send(step.node === 'source' ? move.from : move.to, [args], (reply) => {
@@ -140,7 +163,8 @@ export class SlotMigrator {
     if ([...verdicts.values()].includes('unknown')) return this.refused(move);
     for (const name of keys) this.excuseDiscarded(move, name, verdicts.get(name) === 'target');
     const outdated = keys.filter((name) => verdicts.get(name) === 'target');
-    for (const name of outdated) if (move.from.command('DEL', name) === null) return this.refused(move);
+    for (const name of outdated)
+      if (!move.from.commands(['ASKING'], ['DEL', name])?.toString().startsWith(':')) return this.refused(move);
     this.noteMoved(outdated, move);
     const others = keys.filter((name) => verdicts.get(name) === 'source');
     if (others.length === 0) return this.resume(attempt);
@@ -184,6 +208,12 @@ export class SlotMigrator {
     return { key, onSource, onTarget };
   }
 
+  private collected({ slot, from, to }: Move, parent: Move): void {
+    this.sim.trace.note(`the keys of slot ${slot} on ${from.name} have been collected on ${to.name}`);
+    this.queue.unshift(parent);
+    this.next();
+  }
+
   private completed(move: Move): void {
     const { slot, from, to, keys } = move;
     this.sim.trace.note(`slot ${slot} has moved from ${from.name} to ${to.name} with ${keys} keys`);
@@ -217,6 +247,8 @@ export class SlotMigrator {
       if (!keys.includes(key.name)) continue;
       this.excuseLostInRestart(key, move); // must run before the `served` times are overwritten
       for (const write of key.writes) {
+        // The target executed DEL while the key was on a holder that no longer replicated it.
+        if (move.parent && write.token === null && write.served !== null) write.excuse ??= 'diverged-migration';
         if (write.served !== null) write.served = origin;
         write.isReplicated = false;
       }
@@ -225,6 +257,7 @@ export class SlotMigrator {
 
   /** Schedules a retry of a failed migration. After MAX_REFUSALS failures the slot stays half migrated. */
   private refused(move: Move): void {
+    if (move.parent !== undefined) return this.refused(move.parent);
     if (this.current !== move) return;
     this.sim.trace.note(`the migration of slot ${move.slot} from ${move.from.name} to ${move.to.name} has stalled`);
     this.current = null;
@@ -233,6 +266,34 @@ export class SlotMigrator {
       if (this.current === null) this.next();
     });
   }
+}
+
+/** The steps that move a holder's keys to the target. A node accepts MIGRATE for another's slot only if it is open. */
+function* collectKeys(plan: MigrationPlan): Migration<string> {
+  const [slot = 0] = plan.slots;
+  const setSlot = (...args: string[]) => [['CLUSTER', 'SETSLOT', String(slot), ...args]];
+  yield { kind: 'importing', node: 'target', commands: setSlot('IMPORTING', plan.sourceId) };
+  yield { kind: 'importing', node: 'source', commands: setSlot('IMPORTING', plan.sourceId) };
+  yield* moveKeys<string>(plan, slot);
+  yield { kind: 'assign', node: 'source', commands: setSlot('STABLE') };
+}
+
+/** True if the machine is a primary that imports another node's slot, or has keys of it. */
+function hasImport({ node }: Machine, slot: number): boolean {
+  const view = node?.membership?.cluster.view;
+  if (view?.me.role !== 'primary' || view.slots.isMine(slot)) return false;
+  return view.moves.importingFrom(slot) !== null || node!.engine.database(0).keysInSlot(slot) > 0;
+}
+
+/**
+ * True if the target has been replaced, and either does not know it yet or its successor may be down. Going on could
+ * then leave the slot without the keys that were moved.
+ */
+function isInDoubt({ to, holders }: Move, holder: Machine | undefined): boolean {
+  const countOn = ({ node }: Machine) => node?.membership?.cluster.slots.slotsOf(idOf(to)).length;
+  if (to.node === null) return false;
+  if (countOn(to) === 0) return [...holders].some(({ node }) => node === null || node.loading.progress !== null);
+  return holder !== undefined && countOn(holder) === 0;
 }
 
 function isOk(reply: Outcome): boolean {
