@@ -14,7 +14,7 @@ import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { Endpoint } from '../simulation/endpoint.js';
 import type { Party } from '../simulation/network.js';
 import type { Simulation } from '../simulation/simulation.js';
-import { type Key, type KeyKind, type Ledger, type WriteOrigin, TAGS, type Write } from './ledger.js';
+import { type Key, type KeyKind, type Ledger, TAGS, type Write } from './ledger.js';
 import { SimConnection } from './connection.js';
 import { FORMATS, MAX_FILTER_ITEMS } from './values.js';
 
@@ -33,6 +33,7 @@ export interface ClientOptions {
   readonly followers?: number;
   /** Returns how many replicas a machine has, including failed replicas. */
   readonly replicasOf: (machine: string) => number;
+  readonly onAcknowledged: (write: Write) => void;
   /** Called when WAIT reports that `count` replicas have received the write. */
   readonly onWaited: (write: Write, count: number, sentAtMs: number) => void;
   /** Called with each value that is read. `found` is null if the key does not exist. */
@@ -182,16 +183,9 @@ export class SimClient implements Party {
     }
     this.owners.set(key.slot, `${connection.host}:${connection.port}`);
     write.state = 'acknowledged';
-    write.served ??= this.originOf(connection); // still unset if a client pause delayed the write
+    this.options.onAcknowledged(write);
     if (this.options.waitFor > 0 && this.random.chance(0.3)) return this.wait(request, write, connection);
     this.scheduleNext();
-  }
-
-  private originOf(connection: SimConnection): WriteOrigin | null {
-    const machine = this.sim.machines.find(({ address }) => address === connection.host);
-    return machine === undefined
-      ? null
-      : { machine: machine.name, instance: machine.instanceCount, atMs: this.sim.clock.now };
   }
 
   private wait(request: ClientRequest, write: Write, connection: SimConnection): void {

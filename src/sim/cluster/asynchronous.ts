@@ -164,6 +164,7 @@ export class AsynchronousCluster implements ClusterPhases {
         const view = sim.machine(name).node?.membership?.cluster.view;
         return view === undefined ? 0 : view.table.replicasOf(view.me).length;
       },
+      onAcknowledged: (write) => data.acknowledged(write),
       onWaited: (write, count, askedAtMs) => data.waited(write, count, askedAtMs),
       onRead: (key, found) => data.read(key, found),
     });

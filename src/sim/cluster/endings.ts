@@ -15,14 +15,19 @@ import type { Simulation } from '../simulation/simulation.js';
 const ADOPTION_MS = 2.5 * NODE_TIMEOUT_MS + 5000 + 1000;
 const RESYNC_MS = 10_000;
 
-/** The running nodes must agree within two node timeouts plus 5 s, plus 2 s for each primary after the first. */
+/**
+ * The running nodes must agree within two node timeouts plus 5 s, plus 2 s for each primary after the first. Agreement
+ * alone is not enough, because right after a kill they still agree on the dead owner.
+ */
 export function expectConvergence(
   sim: Simulation,
   invariant: string,
   machines: readonly Machine[],
   primaries: number,
 ): void {
-  if (!sim.passUntil(() => agree(machines), 2 * NODE_TIMEOUT_MS + 5000 + 2000 * (primaries - 1)))
+  const owners = (): string[] => [...(machines[0]?.node?.membership?.cluster.slots.holders ?? [])];
+  const hasConverged = (): boolean => agree(machines) && owners().every((id) => sim.machineOf(id) !== null);
+  if (!sim.passUntil(hasConverged, 2 * NODE_TIMEOUT_MS + 5000 + 2000 * (primaries - 1)))
     sim.violate(invariant, describeViews(machines));
 }
 

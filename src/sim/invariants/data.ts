@@ -186,17 +186,18 @@ export class DataWatcher implements Watcher {
   }
 
   /**
-   * Allows the loss of keys that MIGRATE gave to `target` too late for its promoted replica. `onPromotion` misses them,
-   * because the source still had them then. A plain CLUSTER FAILOVER pauses RESTORE, so it must lose none.
+   * Allows the loss of what MIGRATE and redirected clients gave to `target` too late for its promoted replica.
+   * `onPromotion` misses these writes, because the source still had them then, or they were yet to come. A plain
+   * CLUSTER FAILOVER pauses writes and RESTORE, so it must lose none.
    */
   private excuseUnreplicatedImports(target: Machine, winnerId: string): void {
     const winner = this.sim.machineOf(winnerId);
     if (!winner?.node || this.followed.get(winner) !== target.name || this.promotions.get(winner) === 'plain') return;
     for (const key of this.ledger.keys) {
-      if (this.migrator.moving.get(key.slot)?.to !== target || storedValue(winner.node, key) !== null) continue;
-      const had = storedValue(target.node!, key);
+      if (this.migrator.moving.get(key.slot)?.to !== target) continue;
+      const [had, found] = [storedValue(target.node!, key), storedValue(winner.node, key)];
       for (const write of key.writes)
-        if (counts(write) && isIn(had, write) && !isIn(null, write)) write.excuse = 'lost-in-failover';
+        if (counts(write) && isIn(had, write) && !isIn(found, write)) write.excuse = 'lost-in-failover';
     }
   }
 
@@ -207,7 +208,7 @@ export class DataWatcher implements Watcher {
   private missesMigratedKey(machine: Machine, key: Key): boolean {
     const move = this.migrator.moving.get(key.slot);
     const cluster = machine.node?.membership?.cluster;
-    if (!move?.to.node || cluster?.health.state !== 'ok' || machine === move.to) return false;
+    if (!move?.to.node || cluster === undefined || machine === move.to) return false;
     if (this.followed.get(machine) !== move.source.name || !cluster.slots.isMine(key.slot)) return false;
     return cluster.view.moves.migratingTo(key.slot) === null && storedValue(move.to.node, key) !== null;
   }
@@ -219,8 +220,18 @@ export class DataWatcher implements Watcher {
 
   served(machine: Machine, _node: Node, end: Endpoint, changes: number): void {
     const write = pendingWriteOf(end);
-    if (write?.token === null && this.missesMigratedKey(machine, write.key)) write.excuse ??= 'diverged-migration';
-    if (write === null || changes === 0) return;
+    if (write !== null && changes > 0) this.executed(machine, write);
+  }
+
+  /** A DEL that finds no key changes nothing, so only its reply shows that it ran. */
+  sent(machine: Machine, _to: string, bytes: Uint8Array, end: Endpoint): void {
+    const write = pendingWriteOf(end);
+    if (write?.token !== null || !Buffer.from(bytes).toString().endsWith(':0\r\n')) return;
+    if (this.missesMigratedKey(machine, write.key)) write.excuse ??= 'diverged-migration';
+    this.executed(machine, write);
+  }
+
+  private executed(machine: Machine, write: Write): void {
     if (write.served !== null) return; // the key has been migrated since
     write.served = { machine: machine.name, instance: machine.instanceCount, atMs: this.sim.clock.now };
     const newer = this.newerOwner(machine, write.key.slot);
@@ -239,9 +250,17 @@ export class DataWatcher implements Watcher {
     const isNewer = (other: Machine): boolean => {
       const view = other.node?.membership?.cluster.view;
       if (other === machine || view === undefined || view.me.role !== 'primary') return false;
-      return view.slots.isMine(slot) && view.me.configEpoch > mine;
+      // In the newer profiles, a replica that was promoted in its primary's config epoch wins.
+      const winsTie = other.node!.profile.slotMigration !== null && this.followed.get(other) === machine.name;
+      return view.slots.isMine(slot) && (view.me.configEpoch > mine || (view.me.configEpoch === mine && winsTie));
     };
     return this.sim.machines.find(isNewer) ?? null;
+  }
+
+  /** The other checks skip a write that no node was seen to execute. */
+  acknowledged({ key, token, served }: Write): void {
+    if (served === null)
+      this.sim.violate('43: no acknowledged write is lost', `no node has executed ${key.name} ${token ?? 'removal'}`);
   }
 
   /** Invariant 44: every value that a client reads, from a primary or a replica, was written by a client. */
@@ -423,7 +442,7 @@ export class DataWatcher implements Watcher {
     const map = this.sim.running[0]?.node?.membership?.cluster.view.slots;
     for (const key of this.ledger.keys) {
       const owner = this.sim.machineOf(map?.ownerOf(key.slot) ?? '');
-      if (owner?.node === null || owner === null) continue;
+      if (!owner?.node) return this.sim.violate('43: no acknowledged write is lost', `${key.name} has no owner`);
       const found = storedValue(owner.node, key);
       const isOverdue = key.kind === 'volatile' ? found !== null : tokensOf(found).some(isShortLived);
       if (isOverdue && !(this.hasWrongClock && this.sim.allowances.use('wrong-clock', key)))

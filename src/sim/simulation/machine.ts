@@ -112,6 +112,7 @@ export class Machine implements Site {
       crash: (what) => instance.halt(what),
       exit: (code) => instance.halt(`exit ${code}`),
     };
+    ServerConnection.watchPostponed(this, node);
     const refusal = node.join();
     if (refusal?.at(-1)?.endsWith('No space left on device')) return instance.halt('nodes.conf cannot be written');
     if (refusal !== null) throw new Error(`startup failed: ${refusal.join(' ')}`);

@@ -37,6 +37,17 @@ export class ServerConnection implements Connection {
     return ServerConnection.acceptOn(end, node, (run) => machine.sim.onRequest(machine, node, end, run));
   }
 
+  /** Lets the watchers see the requests that a node runs later, such as after a pause, a script or a slot handoff. */
+  static watchPostponed(machine: Machine, node: Node): void {
+    const { requestHandler } = node;
+    const resume = requestHandler.resume.bind(requestHandler);
+    requestHandler.resume = (client) => {
+      const end = client.link instanceof ServerConnection ? client.link.end_ : null;
+      if (end === null) resume(client);
+      else machine.sim.onRequest(machine, node, end, () => resume(client));
+    };
+  }
+
   /** Like `accept`, for any kind of server. `around` wraps the handling of each chunk of requests. */
   static acceptOn(end: Endpoint, node: AnyServer, around: (run: () => void) => void): EndpointEvents | null {
     const connection = new ServerConnection(node, end);
