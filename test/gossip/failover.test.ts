@@ -182,6 +182,16 @@ test('a manual failover times out after five seconds if the replica lags, and wr
   expect(traceOf(sim)).toContain('7001  RESUME writes');
 });
 
+test('a manual failover succeeds if the stream of the paused primary grows, as at the end of an import', () => {
+  const sim = twoCandidates(8);
+  accept(sim.admin(7005, { name: 'FAILOVER', how: 'agreed' }));
+  expect(sim.runUntil(() => traceOf(sim).includes('Received replication offset for paused'), 1000)).toBe(true);
+  sim.data(7001).writes.push('notice');
+  sim.data(7005).held = false;
+  expect(sim.runUntil(() => sim.cluster(7005).role === 'primary', 1000)).toBe(true);
+  expect(sim.data(7005).writes.at(-1)).toBe('notice');
+});
+
 test('a node that has just been demoted can start a manual failover immediately', () => {
   const sim = sixNodes(9);
   accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));

@@ -69,11 +69,16 @@ export function onOffsetKnown(state: ClusterState, ctx: StepContext): void {
   if (replica) ping(state, replica, ctx);
 }
 
-/** On the replica: records the offset at which the primary paused. */
+/**
+ * On the replica: records the offset of the paused primary. That offset can still grow, because a primary tells its
+ * replicas when an atomic slot migration ends. A replica that has passed the recorded offset takes the next one.
+ */
 export function processPausedOffset(state: ClusterState, sender: Node, messageFlags: number, ctx: StepContext): void {
   const { manualFailover, me } = state;
   if (!manualFailover || manualFailover.agreed || me.role !== 'replica' || me.primaryId !== sender.id) return;
-  if ((messageFlags & MESSAGE_FLAG.paused) === 0 || manualFailover.primaryOffset !== null) return;
+  const { primaryOffset } = manualFailover;
+  const isWanted = primaryOffset === null || Math.min(me.replOffset, sender.replOffset) > primaryOffset;
+  if ((messageFlags & MESSAGE_FLAG.paused) === 0 || !isWanted) return;
   manualFailover.primaryOffset = sender.replOffset;
   ctx.log('warning', `Received replication offset for paused master manual failover: ${sender.replOffset}`);
   ctx.emit({ kind: 'OffsetWanted' }); // our recorded offset may be up to one tick old
