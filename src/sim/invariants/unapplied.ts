@@ -36,7 +36,9 @@ export class SkippedWriteWatcher implements Watcher {
 
   logged(machine: Machine, _level: string, text: string): void {
     if (this.writes.length === 0) return;
-    if (text.startsWith('== CRITICAL == This replica')) this.incomplete.add(machine);
+    // A replica refuses SETSLOT if its view of the other node's role lags. That command changes no data.
+    if (text.startsWith('== CRITICAL == This replica') && !text.endsWith("'cluster|setslot'"))
+      this.incomplete.add(machine);
     else if (text.endsWith('sync: Finished with success')) this.incomplete.delete(machine);
   }
 
