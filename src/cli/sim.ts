@@ -33,7 +33,17 @@ const MAX_JOBS = 1024;
 /** The flags that select another simulation than that of a cluster. */
 const KINDS = ['sentinel', 'copy', 'proxy', 'search', 'durability'] as const;
 /** Taking these from `SIMULATIONS.cluster` would make every subcommand load the simulator. A test compares the two. */
-export const FEATURES = ['durability', 'proxy', 'search', 'scripts', 'expiry', 'users', 'newcomer', 'follower'];
+export const FEATURES = [
+  'durability',
+  'proxy',
+  'search',
+  'scripts',
+  'expiry',
+  'users',
+  'newcomer',
+  'follower',
+  'mixed-migration',
+];
 
 const OPTIONS = {
   nodes: integerOption('--nodes <n>', 'total number of nodes', {

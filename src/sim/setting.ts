@@ -84,12 +84,12 @@ export interface Setting {
   readonly conf: readonly string[];
   /** The kinds of keys that clients create. A repeated kind is more frequent. */
   readonly kinds: readonly KeyKind[];
-  /** True if slots migrate atomically. A run uses one method, because a node refuses to mix them. */
-  readonly isAtomic: boolean;
+  /** How slots migrate. With `mixed`, the operator picks the method for each migration. */
+  readonly migration: 'key-by-key' | 'atomic' | 'mixed';
 }
 
 /** Naming the profile that the seed would draw does not change the run. */
-export function settingFor({ seed, compat: named }: RunOptions): Setting {
+export function settingFor({ seed, compat: named }: RunOptions, features: readonly string[]): Setting {
   const random = new Random(seed, 6);
   const drawn = random.pick(PROFILE_NAMES);
   const compat = named ?? drawn;
@@ -100,7 +100,9 @@ export function settingFor({ seed, compat: named }: RunOptions): Setting {
     conf.push(...MODULE_LINES);
     kinds.push('json', 'json', 'bloom');
   }
-  return { compat, conf, kinds, isAtomic: random.chance(ATOMIC_SHARE) && PROFILES[compat].slotMigration !== null };
+  if (PROFILES[compat].slotMigration === null) return { compat, conf, kinds, migration: 'key-by-key' };
+  const method = random.chance(ATOMIC_SHARE) ? 'atomic' : 'key-by-key';
+  return { compat, conf, kinds, migration: features.includes('mixed-migration') ? 'mixed' : method };
 }
 
 export function drawLines(table: typeof OPTIONAL_DIRECTIVES, random: Random): string[] {

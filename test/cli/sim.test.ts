@@ -102,7 +102,7 @@ describe('sim', () => {
     ['--sentinel --copy',                      '--sentinel and --copy cannot be used together'],
     ['--sentinel --nodes 6',                   '--nodes cannot be used with --sentinel'],
     ['--copy --with users',                    '--with cannot be used with --copy'],
-    ['--with users,lua',                       'unknown feature "lua"; the features are durability, proxy, search, scripts, expiry, users, newcomer, follower'],
+    ['--with users,lua',                       'unknown feature "lua"; the features are durability, proxy, search, scripts, expiry, users, newcomer, follower, mixed-migration'],
     ['--seed 3 --jobs 2',                      '--seed and --jobs cannot be used together'],
     ['--seed 3 --from 1',                      '--seed and --from cannot be used together'],
     ['--seeds 2 --from 4294967295',            'the range of seeds exceeds the maximum seed, 4294967295'],

@@ -8,7 +8,11 @@ const MAX_TRIES = 12;
 export class AtomicMigrator {
   private isFinishing = false;
 
-  constructor(private readonly sim: Simulation) {}
+  /** A migration waits while `isOpen` is true for one of its slots. */
+  constructor(
+    private readonly sim: Simulation,
+    private readonly isOpen: (slot: number) => boolean = () => false,
+  ) {}
 
   get isIdle(): boolean {
     const records = this.sim.running.flatMap(({ node }) => node?.clusterApi?.migrations.records() ?? []);
@@ -29,7 +33,7 @@ export class AtomicMigrator {
   private start(slots: readonly number[], from: Machine, to: Machine): boolean {
     const target = this.primaryOf(to);
     const { node } = target;
-    if (node?.clusterApi == null) return false;
+    if (node?.clusterApi == null || slots.some(this.isOpen)) return false;
     const ranges = slots.flatMap((slot) => [String(slot), String(slot)]);
     const reply =
       node.profile.slotMigration === 'redis'

@@ -6,10 +6,11 @@ import type { ProfileName } from '../../base/profiles.js';
 import { AtomicMigrator } from '../clients/atomic-migrator.js';
 import { SimClient } from '../clients/client.js';
 import { Ledger } from '../clients/ledger.js';
+import { MixedMigrator } from '../clients/mixed-migrator.js';
 import { SlotMigrator } from '../clients/slot-migrator.js';
 import { type Fault, OWNER } from '../faults/fault.js';
 import { FaultInjector } from '../faults/injector.js';
-import { drawMigrationFaults } from '../faults/migration-plan.js';
+import { drawMigrationFaults, drawPlainMigrations } from '../faults/migration-plan.js';
 import { drawFaults, drawUnknownWrites, type FaultContext } from '../faults/plan.js';
 import { watchInvariants } from '../invariants/all.js';
 import type { DataWatcher } from '../invariants/data.js';
@@ -45,7 +46,7 @@ export class AsynchronousCluster implements ClusterPhases {
   private readonly shape: { readonly primaries: number; readonly replicasEach: number };
   private readonly ledger = new Ledger();
   private readonly migrator: SlotMigrator;
-  private readonly operator: SlotMigrator | AtomicMigrator;
+  private readonly operator: SlotMigrator | AtomicMigrator | MixedMigrator;
   private readonly data: DataWatcher;
   private readonly injector: FaultInjector;
   private readonly clients: SimClient[];
@@ -54,14 +55,14 @@ export class AsynchronousCluster implements ClusterPhases {
   constructor(readonly run: Run) {
     const { sim, options } = run;
     this.sim = sim;
-    this.setting = settingFor(options);
+    this.setting = settingFor(options, run.features);
     this.shape = shapeFor(options);
     this.compat = this.setting.compat;
     this.hasModules = this.setting.kinds.includes('json');
     this.conf = [...this.setting.conf];
     this.migrator = new SlotMigrator(sim, this.ledger);
     this.migrator.replacesOtherKeys = true;
-    this.operator = this.setting.isAtomic ? new AtomicMigrator(sim) : this.migrator;
+    this.operator = this.makeOperator();
     this.data = watchInvariants(sim, this.ledger, this.migrator, { nodeTimeoutMs: NODE_TIMEOUT_MS });
     this.clients = Array.from({ length: CLIENTS }, (_, i) => this.makeClient(i));
     this.injector = new FaultInjector(sim);
@@ -102,12 +103,14 @@ export class AsynchronousCluster implements ClusterPhases {
       nodeTimeoutMs: NODE_TIMEOUT_MS,
       hasAof: this.conf.includes('appendonly yes'),
     };
+    const { migration } = this.setting;
     const faults =
       run.options.faults ??
       [
         ...drawFaults(new Random(sim.seed, 2), context),
         ...drawUnknownWrites(new Random(sim.seed, 41), context),
-        ...drawMigrationFaults(new Random(sim.seed, 42), context, this.setting.isAtomic),
+        ...drawMigrationFaults(new Random(sim.seed, 42), context, migration !== 'key-by-key'),
+        ...(migration === 'mixed' ? drawPlainMigrations(new Random(sim.seed, 43), context) : []),
       ].sort((a, b) => a.atMs - b.atMs);
     this.injector.schedule([...run.plan('cluster', faults), ...drawFurther(context)]);
   }
@@ -127,7 +130,7 @@ export class AsynchronousCluster implements ClusterPhases {
     sim.pass(SETTLE_MS);
     this.data.checkAll();
     checkSteadyState(sim, this.ledger);
-    if (this.setting.isAtomic) checkNoLeftovers(sim);
+    if (this.setting.migration !== 'key-by-key') checkNoLeftovers(sim);
     const { acknowledged, replicated, excused } = this.ledger.counts;
     this.writes = { acknowledged, replicated, excused };
     return true;
@@ -152,6 +155,12 @@ export class AsynchronousCluster implements ClusterPhases {
     const hasCaughtUp = (): boolean =>
       streams.every(([{ replicas }, offset]) => replicas.states.every(({ ackedOffset }) => ackedOffset >= offset - 1));
     return this.run.passUntil(hasCaughtUp, FOLLOWER_MS);
+  }
+
+  private makeOperator(): SlotMigrator | AtomicMigrator | MixedMigrator {
+    const { sim, migrator, setting } = this;
+    if (setting.migration === 'mixed') return new MixedMigrator(sim, migrator);
+    return setting.migration === 'atomic' ? new AtomicMigrator(sim) : migrator;
   }
 
   private makeClient(index: number): SimClient {

@@ -33,6 +33,9 @@ const WORKLOADS: readonly WorkloadRow[] = [
   ['newcomer', 0.20, Newcomer],
 ];
 
+/** This feature changes the operator of an asynchronous cluster, and only in a profile with atomic migration. */
+const MIXED_MIGRATION_SHARE = 0.25;
+
 const LABELS = {
   acknowledged: 'writes acknowledged',
   replicated: 'of them on all replicas',
@@ -77,7 +80,7 @@ export function clusterSimulation(
   return {
     chaosMs: chaosMsOf,
     labels: LABELS,
-    features: { durability: 0, ...Object.fromEntries(rows), ...shares },
+    features: { durability: 0, ...Object.fromEntries(rows), 'mixed-migration': MIXED_MIGRATION_SHARE, ...shares },
     play: (run) => play(run, rows),
   };
 }

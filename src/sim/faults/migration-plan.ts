@@ -3,8 +3,9 @@
  * milliseconds, so independent faults would almost never hit one.
  */
 import type { Phase } from '../../slots/atomic/dialect.js';
+import { TAG_SLOTS } from '../clients/ledger.js';
 import type { Random } from '../random.js';
-import type { Fault } from './fault.js';
+import { type Fault, OWNER } from './fault.js';
 import { type FaultContext, usedSlotsOf } from './plan.js';
 
 /** A planned migration. The machines are named by their initial roles. */
@@ -37,6 +38,18 @@ export function drawMigrationFaults(random: Random, context: FaultContext, isAto
   return COMBINATIONS.flatMap(([combine, atomic, other]) =>
     random.chance(isAtomic ? atomic : other) ? combine(random, drawMove(random, context)) : [],
   );
+}
+
+/** Moves the same few slots several times, so that a migration meets what an earlier one has left behind. */
+export function drawPlainMigrations(random: Random, { machines, chaosMs }: FaultContext): Fault[] {
+  const slots = random.shuffle(TAG_SLOTS).slice(0, 3);
+  return Array.from({ length: 3 + random.below(6) }, () => ({
+    kind: 'reshard',
+    atMs: random.below(chaosMs),
+    from: OWNER,
+    to: random.pick(machines),
+    slots: [random.pick(slots)],
+  }));
 }
 
 function drawMove(random: Random, context: FaultContext): Move {

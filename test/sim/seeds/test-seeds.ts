@@ -1,7 +1,10 @@
 /** Defines one test per seed. A failure prints the command that reproduces it. */
 import { expect, test } from 'vitest';
 import { runSimulation } from '../../../src/cli/seeds/simulations.js';
+import type { RunOptions } from '../../../src/sim/seeded/runner.js';
 import { some } from '../../support/tries.js';
+
+type Given = Pick<RunOptions, 'chaosMs' | 'compat'>;
 
 const TIMEOUT_MS = 300_000; // for a heavily loaded machine; a run normally takes one second
 
@@ -12,13 +15,15 @@ export function testSeeds(from: number, to: number): void {
 }
 
 /** Without `features`, the seed draws them. */
-export function testSeed(kind: string, seed: number, features?: string[], chaosMs?: number): void {
+export function testSeed(kind: string, seed: number, features?: string[], given: Given = {}): void {
+  const { chaosMs, compat } = given;
   const flags = { cluster: '', durability: ' --durability quorum' }[kind] ?? ` --${kind}`;
   const options = `${flags} --seed ${seed}${features ? ` --with ${features.join() || 'none'}` : ''}`;
+  const profile = compat ? ` --compat ${compat}` : '';
   test(
-    `sim${options}${chaosMs ? `, with ${chaosMs} ms of faults,` : ''} violates no invariant`,
+    `sim${options}${profile}${chaosMs ? `, with ${chaosMs} ms of faults,` : ''} violates no invariant`,
     async () => {
-      const { violation } = await runSimulation(kind, { seed, features, chaosMs });
+      const { violation } = await runSimulation(kind, { seed, features, ...given });
       expect(violation && `${violation.invariant}: ${violation.message}`).toBeNull();
     },
     TIMEOUT_MS,
