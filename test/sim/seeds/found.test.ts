@@ -43,6 +43,7 @@ testSeed('copy', 1_700_000_657);
 testSeed('copy', 1_700_000_927);
 testSeed('copy', 1_710_000_437);
 testSeed('search', 1_710_000_489, ['search', 'expiry', 'users', 'newcomer']);
+testSeed('cluster', 1_730_000_364, ['search', 'expiry', 'users']);
 testSeed('cluster', 1_340_019_240, ['proxy', 'search']);
 testSeed('proxy', 1_340_019_872, ['proxy', 'scripts', 'expiry']);
 testSeed('cluster', 33, ['mixed-migration'], { compat: 'redis-8' });
