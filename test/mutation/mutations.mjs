@@ -45,6 +45,7 @@ const MUTATIONS = [
   ['tie-of-claims-wins',         'gossip/slot-claims.ts',                 'claimEpoch > slot.owner.configEpoch',            'claimEpoch >= slot.owner.configEpoch', 498],
   ['overtaken-heartbeat',        'gossip/process-heartbeat.ts',                     'header.currentEpoch < member.heardEpoch',          'false', 217],
   ['one-vote-less',              'gossip/failover/election.ts',                    "votes >= quorum) return { next: 'promote'",      "votes >= quorum - 1) return { next: 'promote'", 78],
+  ['nobody-is-promoted',         'gossip/failover/election.ts',                    "votes >= quorum) return { next: 'promote'",      "votes < 0) return { next: 'promote'", 9],
   ['no-data-age-limit',          'gossip/failover/election.ts',                    'ageMs > limitMs ?',                              'ageMs < 0 ?', 647],
   ['rank-ignored',               'gossip/failover/candidate.ts',          'filter(isBetter).length',                        'filter(isBetter).length * 0', 62],
   ['minority-serves',            'gossip/members/coverage.ts',            'c.reachableVoters < quorum',                     'false', 444],
