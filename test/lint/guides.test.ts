@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readManual } from '../../scripts/manual.mjs';
-import { exitCodeOf, matchesOutput, stepsOf } from '../conformance/guides/transcript.mjs';
+import { exitCodeOf, firstMissingLine, matchesOutput, stepsOf } from '../conformance/guides/transcript.mjs';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
@@ -40,11 +40,24 @@ test('a page has files, commands, input and output', () => {
   const steps = stepsOf(page);
   expect(steps).toEqual([
     { file: 'a.mjs', text: 'run();\n' },
-    { command: 'sextet cli -c', input: ['PING'], output: ['PONG', ''] },
-    { command: 'npm test # exits with 1', input: [], output: ['> test', ''] },
+    { command: 'sextet cli -c', input: ['PING'], output: ['PONG'] },
+    { command: 'npm test # exits with 1', input: [], output: ['> test'] },
   ]);
   expect(steps.slice(1).map(({ command }) => exitCodeOf(command))).toEqual([0, 1]);
 });
+
+test('a block that starts with input continues the last command', () => {
+  const [first, second] = ['$ sextet exec -- sh\n> echo a\na', '> echo b\nb'].map(
+    (text) => `\`\`\`console\n${text}\n\`\`\``,
+  );
+  expect(stepsOf(`${first}\n\nText.\n\n${second}`)).toEqual([
+    { command: 'sextet exec -- sh', input: ['echo a', 'echo b'], output: ['a', 'b'] },
+  ]);
+  expect(() => stepsOf(second)).toThrow('no command to continue');
+});
+
+test('a mismatch names the first line that is missing', () =>
+  expect(firstMissingLine(['a', '...', 'c', 'd'], 'a\nb\nd')).toBe('c'));
 
 test.each([
   [['a', 'b'], 'a \n\nb\n', true],

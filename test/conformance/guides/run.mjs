@@ -11,12 +11,12 @@ import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from
 import { basename, delimiter, dirname, join } from 'node:path';
 import { PAGES } from '../../../scripts/include-examples.mjs';
 import { startAnywhere } from '../../../src/tools/ports.js';
-import { expect } from '../../support/checks.mjs';
+import { expect, Unexpected } from '../../support/checks.mjs';
 import { PROJECT, serverCommand } from '../../support/launcher.mjs';
 import { BUS_PORT_OFFSET, isPortFree } from '../../support/ports.mjs';
 import { run, withTempDir } from '../cluster/nodes.mjs';
 import { runSuites } from '../suites.mjs';
-import { exitCodeOf, matchesOutput, stepsOf } from './transcript.mjs';
+import { exitCodeOf, firstMissingLine, matchesOutput, stepsOf } from './transcript.mjs';
 
 const FIRST_PORT = 7000;
 const PORT_COUNT = 100;
@@ -81,13 +81,14 @@ async function runPage(checks, name, steps, parentDir) {
     }
     await checks.check(`${name}: ${command}`, async () => {
       const moved = /\bsextet sim\b/.test(command) ? command : toFree(command); // simulated nodes open no port
-      const typed = moved.replace(/\bsextet cli\b(?! --raw)/, '$& --no-raw'); // as on a terminal
+      const typed = moved.replace(/\bsextet cli\b(?! --raw| --json)/, '$& --no-raw'); // as on a terminal
       const port = /\bsextet up\b/.test(command) && { SEXTET_PORT: String(first) };
       const options = { cwd, env: { ...env, ...port }, limitMs: LIMIT_MS, input: toFree(input.join('\n')) };
       const { code, out } = await run('bash', ['-c', `exec 2>&1; ${typed}`], options);
       const shown = movePorts(out, first, FIRST_PORT);
       expect(code === exitCodeOf(command), `it exited with ${code}:\n${shown}`);
-      expect(matchesOutput(output, shown), `it printed:\n${shown}`);
+      if (matchesOutput(output, shown)) return;
+      throw new Unexpected(`expected ${firstMissingLine(output, shown) ?? 'no more lines'}, but it printed:\n${shown}`);
     });
   }
 }
@@ -100,4 +101,4 @@ const suites = PAGES.flatMap((path) => {
   const suite = (checks) => withTempDir((dir) => runPage(checks, name, steps, dir).finally(() => killLeftovers(dir)));
   return steps.some(({ command }) => command !== undefined) ? [[name, suite]] : [];
 });
-await runSuites('guides', ['redis-cli'], Object.fromEntries(suites));
+await runSuites('guides', ['redis-cli', 'curl'], Object.fromEntries(suites));
