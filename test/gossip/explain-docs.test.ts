@@ -11,7 +11,7 @@ const PREFIX_WIDTH = 16;
 
 test('running the lab scenario linked in EXPLAIN.md produces the CLUSTER EXPLAIN reply shown there', async () => {
   const page = readFileSync('docs/EXPLAIN.md', 'utf8');
-  const link = /^v1\/\S+/m.exec(page)?.[0] ?? 'no link in the page';
+  const link = /v1\/\S+/.exec(page.replaceAll('\\\n', ''))?.[0] ?? 'no link in the page';
   const out = new FakeStream(false);
   expect(await runSim(parseOptions(simCommand, [link], {}), new Terminal(out, new FakeStream(false), {}))).toBe(0);
 
