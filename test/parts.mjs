@@ -48,7 +48,7 @@ export const PARTS = [
   part('slow-unit', 'the simulations that `npm test` leaves out', `${VITEST} --project slow-unit`, {
     ci: [50, '--maxWorkers 1 --shard {1..3}/3'],
   }),
-  part('kept-seeds', 'the seeds that once found a fault', `${VITEST} --project kept-seeds`, { ci: [80, ''] }),
+  part('kept-seeds', 'the seeds that once found a fault', `${VITEST} --project kept-seeds`, { ci: [95, ''] }),
   part('slow-e2e', 'the tools and clusters that `npm test` leaves out', `${VITEST} --project slow-e2e`, {
     ci: [45, '--shard {1..4}/4'],
   }),
@@ -194,7 +194,7 @@ export const PARTS = [
     long: ['--seeds 1500'],
   }),
   part('proxy-diff', 'the commands that the proxy parses or combines, and one server', js('proxy/differential.mjs'), {
-    ci: [8, '--profile redis-7.0 --rounds 1'],
+    ci: [8, '--profile redis-7.0 --rounds 1 --shard {1..8}/8'],
     long: ['', '--server real --seed 2'],
   }),
   part('proxy-redis-py', "redis-py's standalone tests through the proxy (downloads them)", js('proxy/redis-py.mjs'), {
@@ -357,7 +357,7 @@ export const PARTS = [
   part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs'), {
     ci: [70, '--only {npm|pypi}'],
   }),
-  part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), { ci: [60, ''] }),
+  part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), { ci: [50, ''] }),
   part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs', {
     ci: [7, ''],
   }),

@@ -8,8 +8,10 @@
  *    --server real       the nodes are the profile's real server instead of sextet
  *    --rounds 20         the number of passes with malformed commands
  *    --seed 1
+ *    --shard 2/8         tries only that share of the limits
  */
 import { isDeepStrictEqual, parseArgs } from 'node:util';
+import { chosenRows } from '../../mutation/exchange.mjs';
 import { printSummary } from '../../support/checks.mjs';
 import { startServer, stopAll } from '../../support/launcher.mjs';
 import { REFERENCE_OF } from '../../support/programs.mjs';
@@ -25,9 +27,11 @@ const { values: options } = parseArgs({
     server: { type: 'string', default: 'ours' },
     rounds: { type: 'string', default: '20' },
     seed: { type: 'string', default: '1' },
+    shard: { type: 'string', default: '1/1' },
   },
 });
 
+const limits = chosenRows(LIMITS, ['--shard', options.shard]);
 const REPLY_LIMIT_MS = 20_000;
 const CONSTANTS = {
   "''": '',
@@ -65,7 +69,7 @@ function mayBlock(args) {
 
 function atLimits(command) {
   const places = [...command.keys()].filter((at) => /^(-?\d+|\$ID|\$OTHER)$/.test(command[at]));
-  return places.flatMap((at) => LIMITS.map((limit) => command.with(at, limit))).filter((args) => !mayBlock(args));
+  return places.flatMap((at) => limits.map((limit) => command.with(at, limit))).filter((args) => !mayBlock(args));
 }
 
 function malformed(command) {
