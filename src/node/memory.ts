@@ -11,6 +11,7 @@ import type { Engine } from '../keyspace/engine.js';
 import { DIRECTORY_BYTES } from '../keyspace/database.js';
 import { Eviction } from '../keyspace/maintenance/eviction.js';
 import { Expiry } from '../keyspace/maintenance/expiry.js';
+import { BULK_MAX } from '../resp/reader.js';
 import type { Client } from './client.js';
 import type { Clients } from './connections/clients.js';
 import type { Config } from './config/config.js';
@@ -125,7 +126,8 @@ export class Memory {
     engine.usageClock.logFactor = config.lfuLogFactor;
     engine.usageClock.decayMinutes = config.lfuDecayTime;
     this.expiry.effort = config.activeExpireEffort;
-    engine.maxStringBytes = config.protoMaxBulkLen;
+    // An AOF rewrite writes a string as one argument, so a longer one could not be loaded.
+    engine.maxStringBytes = Math.min(config.protoMaxBulkLen, BULK_MAX);
     engine.lazily.userDelete = config.lazyfreeLazyUserDel;
     engine.lazily.serverDelete = config.lazyfreeLazyServerDel;
     engine.nestedScansExpire = config.lazyexpireNestedArbitraryKeys;

@@ -47,7 +47,7 @@ const COUNT_BAD = -2147483647;
  * The maximum length of a bulk string. It is half the maximum buffer size, which leaves space for the rest of the
  * command.
  */
-const BULK_MAX = 0x3fffffff;
+export const BULK_MAX = 0x3fffffff;
 /** Request offsets are 32-bit integers, so a buffer cannot be longer than this, regardless of the configuration. */
 export const PRIVATE_MAX = 0x7fff0000;
 /** The decimal digits of the smallest 64-bit integer, -2^63, without the sign. */

@@ -11,6 +11,7 @@ import { parseInteger } from '../../base/numbers.js';
 import { NONE, STRING_RAW, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
+import { BULK_MAX } from '../../resp/reader.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { int64At } from '../arguments.js';
@@ -112,7 +113,8 @@ function readFieldOffset(request: Request, i: number, width: number, db: Databas
   const skip = isCounted ? 1 : 0;
   const n = parseInteger(request.buf, request.off[i] + skip, request.len[i] - skip);
   const at = isCounted ? n * width : n;
-  return at >= 0 && at / 8 < db.engine.maxStringBytes ? at : null;
+  // As in Redis, a field may end beyond proto-max-bulk-len, but not beyond the longest possible string.
+  return at >= 0 && at / 8 < db.engine.maxStringBytes && (at + width) / 8 <= BULK_MAX ? at : null;
 }
 
 // ── execution ───────────────────────────────────────────────────────────────
