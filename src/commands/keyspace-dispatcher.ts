@@ -11,7 +11,7 @@
  */
 import { ERRORS } from '../base/errors.js';
 import type { Engine } from '../keyspace/engine.js';
-import { HeapFullError, MissingFeatureError, OutOfMemoryError } from '../keyspace/memory/segment-pool.js';
+import { LimitError, MissingFeatureError, OutOfMemoryError } from '../keyspace/memory/segment-pool.js';
 import { FIRST_DECLARED, KEYED } from '../keyspace/read-ahead.js';
 import type { Request } from '../resp/request.js';
 import type { ReplyWriter } from '../resp/writer.js';
@@ -243,7 +243,7 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
       return this.checks.failPrimaryCommand(this.table.commands[id].name, error.message);
     if (hasWritten || !(isFull || (id !== this.execId && isRecoverable(error, this.table.flags[id])))) throw error;
     this.out.dropFrom(mark);
-    if (error instanceof HeapFullError) this.out.error(`OOM ${error.message}`);
+    if (error instanceof LimitError) this.out.error(`OOM ${error.message}`);
     else if (isMissing) this.out.error(`ERR ${error.message}`);
     else this.out.error(isFull ? ERRORS.OUT_OF_MEMORY : ERRORS.INTERNAL_ERROR);
     if (!isFull) session.node.log('warning', `Unexpected ${error instanceof Error ? error.stack : error}`);

@@ -21,8 +21,11 @@ export const SEG_BYTES = 1 << 24;
 /** Thrown when there is not enough memory for a command, before anything has changed. */
 export class OutOfMemoryError extends Error {}
 
-/** The JavaScript heap is too small. The client gets the message. */
-export class HeapFullError extends OutOfMemoryError {}
+/** A limit other than `maxmemory` is reached. The client gets the message. */
+export class LimitError extends OutOfMemoryError {}
+
+/** The JavaScript heap is too small. */
+export class HeapFullError extends LimitError {}
 
 /**
  * The runtime or the installation lacks something, such as WebAssembly SIMD or a file. The client gets the message.

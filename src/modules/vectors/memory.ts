@@ -11,7 +11,7 @@
  * The records count in the arena's `used`, and so in `used_memory`.
  */
 import type { Arena } from '../../keyspace/arena.js';
-import { MissingFeatureError, NO_MEMORY, OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
+import { LimitError, MissingFeatureError, NO_MEMORY, OutOfMemoryError } from '../../keyspace/memory/segment-pool.js';
 import type { Kernel } from './kernels.js';
 import { Workspace } from './workspace.js';
 
@@ -238,7 +238,7 @@ export class Records {
   reserve(count: number): void {
     const needed = count * this.stride;
     if (needed <= this.room) return;
-    if (needed > MAX_ARRAY_BYTES) throw new OutOfMemoryError(TOO_LARGE);
+    if (needed > MAX_ARRAY_BYTES) throw new LimitError(TOO_LARGE);
     // Unused room in whole pages is not resident, but the copies that a moving array leaves behind are.
     const factor = this.room >= MIN_TRIPLED_BYTES && !this.hasOwnSegment ? 3 : 1.25;
     const bytes = Math.min(MAX_ARRAY_BYTES, Math.max(needed, this.room * factor));

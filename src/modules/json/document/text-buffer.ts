@@ -5,7 +5,7 @@
  */
 import { copyBytes, tryBuffer, viewOf, writeLatin1 } from '../../../base/bytes.js';
 import type { Slice } from '../../../base/slice.js';
-import { NO_MEMORY, OutOfMemoryError } from '../../../keyspace/memory/segment-pool.js';
+import { LimitError, NO_MEMORY, OutOfMemoryError } from '../../../keyspace/memory/segment-pool.js';
 
 const BASE_BYTES = 16 * 1024;
 const MAX_BYTES = 2 ** 31 - 1;
@@ -48,7 +48,7 @@ export class TextBuffer {
   }
 
   private grow(needed: number): void {
-    if (needed > MAX_BYTES) throw new OutOfMemoryError('the JSON text would be longer than 2 GiB');
+    if (needed > MAX_BYTES) throw new LimitError('the JSON text would be longer than 2 GiB');
     const larger = tryBuffer(Math.min(MAX_BYTES, Math.max(needed + BASE_BYTES, this.u8.length * 2)));
     if (larger === null) throw new OutOfMemoryError(NO_MEMORY);
     this.u8.copy(larger, 0, 0, this.length);
