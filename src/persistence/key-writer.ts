@@ -35,6 +35,8 @@ export interface KeyWriter {
   take(): Uint8Array;
   /** Like `take`, but without a copy. The bytes are valid until the next write. */
   lend(): Uint8Array;
+  /** Calls `listener` before a value is written that sextet could not read back, also by a later side writer. */
+  onUnloadable?(listener: (reason: string) => void): void;
   /** Creates a writer of the same format, for keys that must wait until a chunked value is complete. */
   createSideWriter(): KeyWriter;
   /** Writes the file header, including the aux fields if the format has them. */

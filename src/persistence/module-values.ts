@@ -20,7 +20,17 @@ import {
   type ModuleSaver,
 } from '../keyspace/types/modules/module-type.js';
 import type { ModuleValues } from '../keyspace/types/modules/module-values.js';
-import { BAD, MODULE_NAME_CHARS, MORE, moduleName, moduleVersion, OK, type RdbInput, RdbString } from './rdb-input.js';
+import {
+  BAD,
+  MAX_STRING,
+  MODULE_NAME_CHARS,
+  MORE,
+  moduleName,
+  moduleVersion,
+  OK,
+  type RdbInput,
+  RdbString,
+} from './rdb-input.js';
 import { LENGTH_64, TYPE } from './rdb-layout.js';
 import { RdbOutput } from './rdb-output.js';
 import { NATIVE_TYPES_SINCE } from './versions/formats.js';
@@ -127,6 +137,8 @@ export class ModuleWriter implements ModuleOutput {
   pieces(pieces: readonly Uint8Array[]): void {
     const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
     if (length <= MAX_COMPRESSED_BYTES) return this.string(Buffer.concat(pieces));
+    // Only the text of a JSON document can be this long.
+    if (length > MAX_STRING) this.out.onUnloadable?.(`a value of ${length} bytes is too large to be loaded again`);
     this.field(FIELD.STRING, () => this.out.length(length));
     for (const piece of pieces)
       for (let at = 0; at < piece.length; at += CHUNK_BYTES)

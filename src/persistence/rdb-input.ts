@@ -28,7 +28,7 @@ const ENCODED = -3;
 
 const TWO_32 = 0x100000000;
 /** The maximum string length. Typed arrays and the arena cannot hold anything longer. */
-const MAX_STRING = 0x7fff0000;
+export const MAX_STRING = 0x7fff0000;
 /** Buffers larger than this are released after use. */
 const MAX_IDLE_BYTES = 1 << 20;
 const INITIAL_BYTES = 1 << 12;

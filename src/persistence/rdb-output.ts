@@ -39,6 +39,8 @@ export class RdbOutput {
   /** False while a client is waiting for the output, because compression makes writing ten times slower. */
   mayCompress = true;
   format: RdbFormat = RDB_FORMATS[10];
+  /** Called before a value is written that sextet could not read back. */
+  onUnloadable: ((reason: string) => void) | null = null;
   private u8 = new Uint8Array(INITIAL_BYTES);
   private view = viewOf(this.u8);
   private end = 0;

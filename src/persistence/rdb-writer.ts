@@ -56,8 +56,14 @@ export class RdbWriter implements KeyWriter {
     return this.out.lend();
   }
 
+  onUnloadable(listener: (reason: string) => void): void {
+    this.out.onUnloadable = listener;
+  }
+
   createSideWriter(): RdbWriter {
-    return new RdbWriter({ ...this.options, checksum: false });
+    const side = new RdbWriter({ ...this.options, checksum: false });
+    side.out.onUnloadable = this.out.onUnloadable;
+    return side;
   }
 
   /** Writes the signature, the version and the aux fields. */

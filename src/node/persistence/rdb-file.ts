@@ -5,7 +5,7 @@
  *
  * A crash at any point leaves either the complete old file or the complete new one.
  */
-import { discardFile, messageOf, writeDurably } from '../../base/host.js';
+import { discardFile, FileError, messageOf, writeDurably } from '../../base/host.js';
 import type { Database } from '../../keyspace/database.js';
 import { eachKeyToSave } from '../../keyspace/scan.js';
 import type { KeyWriter } from '../../persistence/key-writer.js';
@@ -89,7 +89,11 @@ export function saveNow(node: Node): boolean {
   try {
     const fill = (put: (bytes: Uint8Array) => void): void => {
       step = 'rdbSaveRio';
-      writeAll(node, writerFor(node), auxOf(node), put);
+      const writer = writerFor(node);
+      writer.onUnloadable((reason) => {
+        throw new FileError('EFBIG', reason);
+      });
+      writeAll(node, writer, auxOf(node), put);
       step = 'fsync';
     };
     writeDurably(files, temp, fill, replacedBySave(node));

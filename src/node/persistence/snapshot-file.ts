@@ -59,6 +59,8 @@ export class SnapshotFile {
   private changes = 0;
   private timer: Timer | null = null;
   private isFinished = false;
+  /** Why the file must not replace the old one. A client's write can set it, so only the next slice may throw. */
+  private unloadable: FileError | null = null;
   private readonly timeShare: TimeShare;
   private readonly throttle: KeyThrottle;
 
@@ -69,6 +71,7 @@ export class SnapshotFile {
   ) {
     this.timeShare = new TimeShare(node.host, node.dispatcher);
     this.throttle = new KeyThrottle(node.host, () => node.config.rdbKeySaveDelay);
+    options.writer.onUnloadable?.((reason) => (this.unloadable = new FileError('EFBIG', reason)));
     this.out = this.open();
     if (!node.engine.mustSweep) this.begin();
     node.host.endOfIteration(this.run);
@@ -155,6 +158,7 @@ export class SnapshotFile {
       if (out.queuedBytes() > QUEUE_BYTES) return this.scheduleSlice(RETRY_MS);
       const bytes = this.throttle.isEnabled ? 1 : STEP_BYTES;
       const state = snapshot.run(bytes, isOutOfTime);
+      if (this.unloadable !== null) throw this.unloadable;
       if (writer.pendingBytes >= (state === 'done' ? 1 : bytes)) out.write(writer.lend());
       if (state === 'done') return out.finish();
       const aheadMs = this.throttle.aheadMs(snapshot.progress.keys);

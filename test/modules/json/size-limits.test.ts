@@ -1,0 +1,47 @@
+/** Documents whose text exceeds 2 GiB. The sizes are simulated, because such a document needs 8 GB to save. */
+import { afterEach, expect, test, vi } from 'vitest';
+import { JsonType } from '../../../src/modules/json/document/json-type.js';
+import { TextBuffer } from '../../../src/modules/json/document/text-buffer.js';
+import { ServerWithFiles } from '../../node/persistence/server-with-files.js';
+
+afterEach(() => vi.restoreAllMocks());
+
+function serverWithDocument(...conf: string[]): ServerWithFiles {
+  const server = new ServerWithFiles(new Map(), { conf: ['loadmodule rejson.so', ...conf] });
+  server.pass(1);
+  expect(server.cmd('JSON.SET j $ [1]')).toBe('+OK\r\n');
+  return server;
+}
+
+function saveAsTwoGiB(): void {
+  // biome-ignore lint/correctness/useYield: a saver is a generator, and this one needs a single step
+  vi.spyOn(JsonType.prototype, 'save').mockImplementation(function* (_, out) {
+    out.pieces(new Array(2048).fill(new Uint8Array(1 << 20)));
+  });
+}
+
+test('a reply above 2 GiB fails with an error that names the limit', () => {
+  const server = serverWithDocument();
+  vi.spyOn(TextBuffer.prototype, 'byte').mockImplementation(function (this: TextBuffer) {
+    this.reserve(2 ** 31);
+  });
+  expect(server.cmd('JSON.GET j')).toBe('-OOM the JSON text would be longer than 2 GiB\r\n');
+});
+
+test.each([
+  ['SAVE', '-ERR\r\n'],
+  ['BGSAVE', '+Background saving started\r\n'],
+  ['BGREWRITEAOF', '+Background append only file rewriting started\r\n'],
+])('%s fails and keeps the old file if a document is too large to load', (command, reply) => {
+  const conf = command === 'BGREWRITEAOF' ? ['appendonly yes'] : [];
+  const server = serverWithDocument(...conf);
+  server.cmd('SAVE');
+  saveAsTwoGiB();
+  expect(server.cmd(command)).toBe(reply);
+  server.pass(1000);
+  expect(server.log.join('\n')).toContain('a value of 2147483648 bytes is too large to be loaded again');
+  expect([...server.pages.keys()].filter((name) => name.includes('temp-'))).toEqual([]);
+  const next = new ServerWithFiles(server.pages, { conf: ['loadmodule rejson.so', ...conf] });
+  next.pass(1);
+  expect(next.cmd('JSON.GET j')).toBe('$3\r\n[1]\r\n');
+});
