@@ -19,6 +19,8 @@ import type { Watcher, Simulation } from '../simulation/simulation.js';
 const SLACK_MS = 200;
 /** A pong time in a gossip entry is ignored if it is more than this many milliseconds in the future. */
 const CLOCK_TOLERANCE_MS = 500;
+/** The wall time that the cluster core sees may differ from the machine's by this much (`Membership.clocks`). */
+const CLOCK_ROUNDING_MS = 1;
 
 /**
  * Records a node's config epoch (null for a replica) and when the node got it. `byCommand` is true if an admin command
@@ -84,18 +86,24 @@ export class ServingWatcher implements Watcher {
   /**
    * Records contact with the sender and with the nodes in the packet's gossip section. Gossip counts as contact because
    * the receiver may adopt the reported pong times and postpone its own pings.
+   *
+   * If the clocks differ, an adopted time can be in the future, as in Redis' `clusterProcessGossipSection`. A PING from
+   * that node leaves the pong time unchanged, so a later packet must not move the recorded contact back.
    */
   private recordContact(machine: Machine, { sender, body }: Packet): void {
     const lastContact = this.lastContact.get(machine);
     const { instance } = machine;
     if (lastContact === undefined || instance === null) return;
     const { now } = this.sim.clock;
-    lastContact.set(sender.senderId, now);
+    const advance = (id: NodeId, at: number): void => {
+      if (at > (lastContact.get(id) ?? 0)) lastContact.set(id, at);
+    };
+    advance(sender.senderId, now);
     if (body.kind !== 'gossip') return;
     for (const { nodeId, pongReceivedSec, flags } of body.entries) {
       const at = now - (instance.wallMs() - pongReceivedSec * 1000);
-      const isVouched = (flags & (FLAG.suspected | FLAG.failed)) === 0 && at <= now + CLOCK_TOLERANCE_MS;
-      if (isVouched && at > (lastContact.get(nodeId) ?? 0)) lastContact.set(nodeId, at);
+      const isDown = (flags & (FLAG.suspected | FLAG.failed)) !== 0;
+      if (!isDown && at <= now + CLOCK_TOLERANCE_MS + CLOCK_ROUNDING_MS) advance(nodeId, at);
     }
   }
 
