@@ -242,7 +242,7 @@ export class SlotMigrator {
   /** Updates the ledger after `keys` have migrated, so that their writes count as executed by the target. */
   private noteMoved(keys: readonly string[], move: Move): void {
     const { to } = move;
-    const origin = { machine: to.name, instance: to.instanceCount, atMs: this.sim.clock.now };
+    const origin = { machine: to.name, instance: to.instanceCount, atMs: this.sim.clock.now, isImported: true };
     for (const key of this.ledger.keys) {
       if (!keys.includes(key.name)) continue;
       this.excuseLostInRestart(key, move); // must run before the `served` times are overwritten
