@@ -193,7 +193,8 @@ export class SimClient implements Party {
     const { waitFor, followers = 0 } = this.options;
     connection.send(['WAIT', String(waitFor + followers), String(WAIT_MS)], null, (reply) => {
       if (this.request !== request) return;
-      const all = write.served === null ? 0 : this.options.replicasOf(write.served.machine);
+      // If the key has migrated meanwhile, WAIT has counted the replicas of the wrong shard.
+      const all = write.served === null || write.served.isImported ? 0 : this.options.replicasOf(write.served.machine);
       if (typeof reply === 'number') this.options.onWaited(write, reply - followers, sentAtMs);
       if (typeof reply === 'number' && all > 0 && reply - followers >= all) write.isReplicated = true;
       this.scheduleNext();

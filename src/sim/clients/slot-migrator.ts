@@ -136,6 +136,7 @@ export class SlotMigrator {
     if (done) return move.parent === undefined ? this.completed(move) : this.collected(move, move.parent);
     const [args = []] = step.commands;
     if (step.kind === 'move-keys') return this.migrate(attempt, step.keys, args);
+    if (step.kind === 'assign' && move.parent === undefined) this.forgetConfirmations(move);
     this.client.send(step.node === 'source' ? move.from : move.to, [args], (reply) => {
       // The target's ID is unavailable while the target is down. Do not refresh the ID between the SETSLOT NODE
       // commands, so that both nodes get the same command even if the target crashes in between.
@@ -253,6 +254,15 @@ export class SlotMigrator {
         write.isReplicated = false;
       }
     }
+  }
+
+  /**
+   * WAIT on the source says nothing about the target's replicas. `noteMoved` misses the keys that were deleted, and
+   * those whose MIGRATE got no reply.
+   */
+  private forgetConfirmations({ slot, to }: Move): void {
+    const writes = this.ledger.keys.flatMap((key) => (key.slot === slot ? key.writes : []));
+    for (const write of writes) if (write.served?.machine !== to.name) write.isReplicated = false;
   }
 
   /** Schedules a retry of a failed migration. After MAX_REFUSALS failures the slot stays half migrated. */
