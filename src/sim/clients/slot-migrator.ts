@@ -136,6 +136,7 @@ export class SlotMigrator {
     if (done) return move.parent === undefined ? this.completed(move) : this.collected(move, move.parent);
     const [args = []] = step.commands;
     if (step.kind === 'move-keys') return this.migrate(attempt, step.keys, args);
+    if (step.kind === 'assign' && move.parent === undefined) this.forgetConfirmations(move);
     this.client.send(step.node === 'source' ? move.from : move.to, [args], (reply) => {
       // The target's ID is unavailable while the target is down. Do not refresh the ID between the SETSLOT NODE
       // commands, so that both nodes get the same command even if the target crashes in between.
@@ -242,7 +243,7 @@ export class SlotMigrator {
   /** Updates the ledger after `keys` have migrated, so that their writes count as executed by the target. */
   private noteMoved(keys: readonly string[], move: Move): void {
     const { to } = move;
-    const origin = { machine: to.name, instance: to.instanceCount, atMs: this.sim.clock.now };
+    const origin = { machine: to.name, instance: to.instanceCount, atMs: this.sim.clock.now, isImported: true };
     for (const key of this.ledger.keys) {
       if (!keys.includes(key.name)) continue;
       this.excuseLostInRestart(key, move); // must run before the `served` times are overwritten
@@ -253,6 +254,15 @@ export class SlotMigrator {
         write.isReplicated = false;
       }
     }
+  }
+
+  /**
+   * WAIT on the source says nothing about the target's replicas. `noteMoved` misses the keys that were deleted, and
+   * those whose MIGRATE got no reply.
+   */
+  private forgetConfirmations({ slot, to }: Move): void {
+    const writes = this.ledger.keys.flatMap((key) => (key.slot === slot ? key.writes : []));
+    for (const write of writes) if (write.served?.machine !== to.name) write.isReplicated = false;
   }
 
   /** Schedules a retry of a failed migration. After MAX_REFUSALS failures the slot stays half migrated. */
