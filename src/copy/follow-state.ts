@@ -1,6 +1,7 @@
 /** The state from which `copy --follow` resumes, and its file format. It has no password and no data. */
 import type { Address } from '../client/address.js';
 import type { Lineage } from './lineage.js';
+import type { SlotOwners } from './slot-owners.js';
 
 const VERSION = 1;
 
@@ -25,6 +26,8 @@ export interface FollowState {
   /** The source's histories after the last read, and the target's after the last write. */
   read: readonly Lineage[];
   written: readonly Lineage[];
+  /** For each slot, the primary in `read` whose keys the target has. */
+  slotOwners: SlotOwners;
   /** Other nodes of each side, in case the node on the command line is down. */
   sourceNodes: readonly Address[];
   targetNodes: readonly Address[];
@@ -57,6 +60,7 @@ export interface FollowState {
 const OPTIONAL = {
   needsFlush: false,
   ledger: 'missing',
+  slotOwners: [],
   libraries: [],
   definitions: [],
   heldUntil: 0,

@@ -17,6 +17,7 @@
  *   F6  The source never sees an acknowledgement of its exact offset, except while it shuts down.
  *   F7  After a verified cutover, a target that may have new writes is left alone, unless the user accepts their loss.
  *   F8  A cutover is saved before its verdict, and its timers before they start. If it fails, both are undone.
+ *   F9  A slot that has changed its shard stays marked in the state until its keys have been copied again.
  */
 import { AuditSchedule, type AuditScope, describeSilentSource } from './audit.js';
 import { Cutover, type Next } from './cutover.js';
@@ -45,6 +46,7 @@ import {
   type Survey,
   type TakenChanges,
 } from './protocol.js';
+import { markMoves, movedSlotsOf, renumberOwners } from './slot-owners.js';
 
 export interface FollowerSettings {
   /** For a cutover: the time for which the source stays paused after the verification. Otherwise null. */
@@ -60,6 +62,8 @@ const THOROUGH_EVERY_MS = 1000;
 const STREAM_SILENCE_MS = 30_000;
 /** DUMP blocks the source, so after large dumps the follower rests for this multiple of their time. */
 const REST_FACTOR = 4;
+/** An audit of moved slots scans both sides, so it waits for a lull in a resharding, and rests after a long scan. */
+const SLOT_AUDIT = { lullMs: 5000, restFactor: 10 };
 /** A cutover starts once a round is this short, or once this many rounds in a row have not become shorter. */
 const CAUGHT_UP = { roundMs: 1000, roundsWithoutGain: 3 };
 /** After a stop request, the follower tries for this long to reach the source's position. */
@@ -86,6 +90,7 @@ interface Round {
   readonly taken: TakenChanges;
   /** True if the round began after the survey of the goal, and its changes reach that far. */
   readonly reachesGoal: boolean;
+  auditsSlots: boolean;
   applied: Applied | null;
 }
 
@@ -101,6 +106,8 @@ class Session {
   /** While the state has a cutover that awaits its verdict: the value of `heldUntil` before it. Otherwise null. */
   earlierHeldUntil: number | null = null;
   thoroughAt = Number.NEGATIVE_INFINITY;
+  /** The earliest time for an audit of moved slots, unless there is a goal. */
+  slotAuditAt = Number.NEGATIVE_INFINITY;
   /** True while the target's replicas may lack a write. */
   isUnconfirmed = true;
   /** For each stream: the bytes that it had delivered when it last made progress or was level, and that time. */
@@ -225,7 +232,7 @@ export class Follower {
 
   private openFeeds(): readonly Effect[] {
     const { state } = this;
-    const { source, target, sourceNodes, targetNodes } = this.session.survey;
+    const { source, target, sourceNodes, targetNodes, slotOwners } = this.session.survey;
     const targetLoss = targetLossOf(state.written, target);
     const losses = [
       ...(hasKeptAll(state.read, source) ? [] : [SOURCE_LOSS]),
@@ -240,6 +247,7 @@ export class Follower {
     // The lost writes may include deletions of keys that have left the ledger.
     if (!hasKeptAll(state.written, target) && state.ledger === 'complete') state.ledger = 'partial';
     this.session.isFirst = state.read.length === 0 || state.needsFlush;
+    state.slotOwners = markMoves(renumberOwners(state.slotOwners, state.read, source), slotOwners);
     Object.assign(state, { read: source, written: target, sourceNodes, targetNodes });
     return [...losses.map(note), { kind: 'open-feeds', from: source.map((node) => this.checkpointOf(node)) }];
   }
@@ -264,6 +272,7 @@ export class Follower {
       if (!isFirst) effects.push(note('Copying from a new snapshot, because the stream cannot be resumed.'));
       if (hasSnapshot !== null && ++this.unfinishedSyncs === 2) effects.push(note(REPEATED_SYNC));
     }
+    if (hasSnapshot?.includes(false) !== true) state.slotOwners = this.session.survey.slotOwners;
     state.needsPruning ||= state.ledger === 'missing';
     effects.push({ kind: 'save' });
     if (state.ledger === 'missing') effects.push({ kind: 'adopt-keys' });
@@ -277,11 +286,14 @@ export class Follower {
     if (this.stopRequestedAt !== null) session.goal ??= { offsets: null, hadChanges: false };
     const offsets = session.goal?.offsets ?? null;
     const reachesGoal = offsets !== null && taken.checkpoints.every(({ offset }, i) => offset >= (offsets[i] ?? 0));
-    session.round = { startedAt: now, taken, reachesGoal, applied: null };
+    session.round = { startedAt: now, taken, reachesGoal, auditsSlots: false, applied: null };
     if (taken.hasSwap) return this.startOver(interrupt('The source has swapped databases.'));
     const audits = new Set<AuditScope>(session.audits?.take(now, offsets !== null));
     if (taken.hasFlush || state.needsPruning) audits.add('deleted');
-    if (taken.hasChanges || audits.size > 0) return [{ kind: 'apply', audits: [...audits] }];
+    const movedSlots = offsets !== null || now >= session.slotAuditAt ? movedSlotsOf(state.slotOwners) : [];
+    session.round.auditsSlots = movedSlots.length > 0;
+    if (taken.hasChanges || audits.size + movedSlots.length > 0)
+      return [{ kind: 'apply', audits: [...audits], movedSlots }];
     const hasMoved = JSON.stringify(taken.checkpoints) !== JSON.stringify(state.checkpoints);
     const isDue = session.goal !== null || now - session.thoroughAt >= THOROUGH_EVERY_MS;
     return hasMoved || isDue ? [this.survey(now)] : [{ kind: 'sleep', ms: IDLE_MS }];
@@ -292,6 +304,7 @@ export class Follower {
     round.applied = applied;
     session.isUnconfirmed = true;
     if (applied.auditMs > 0) session.audits?.finished(now, applied.auditMs);
+    if (round.auditsSlots) session.slotAuditAt = now + SLOT_AUDIT.restFactor * applied.auditMs;
     if (session.goal !== null) session.goal.hadChanges ||= round.taken.hasChanges || applied.repaired > 0;
     return [...this.reportKeptKeys(applied.keptKeys), this.survey(now)];
   }
@@ -340,10 +353,20 @@ export class Follower {
     if (activity !== null) session.audits?.observe(activity);
     const silent = session.audits?.silentNodeAmong(round.applied?.differing ?? []) ?? null;
     if (silent !== null) return [giveUp(describeSilentSource(silent))];
+    this.noteSlotOwners(survey, now);
     session.survey = survey;
     Object.assign(state, { read: source, written: target, sourceNodes, targetNodes });
     if (session.goal !== null) session.goal.offsets ??= source.map(({ offset }) => offset);
     return session.isUnconfirmed ? [{ kind: 'wait-for-replicas' }] : this.endRound(now);
+  }
+
+  /** An audit counts only for the owners that were known before it, because a slot may have moved again meanwhile. */
+  private noteSlotOwners({ slotOwners }: Survey, now: number): void {
+    const { session, state } = this;
+    const before = session.survey.slotOwners;
+    state.slotOwners = markMoves(this.round.auditsSlots ? before : state.slotOwners, slotOwners);
+    if (String(before) !== String(slotOwners))
+      session.slotAuditAt = Math.max(session.slotAuditAt, now + SLOT_AUDIT.lullMs);
   }
 
   private isCutOff({ offset }: NodeStatus, i: number, now: number): boolean {

@@ -7,6 +7,7 @@ import type { Activity, AuditScope } from './audit.js';
 import type { FenceNode } from './fence.js';
 import type { Checkpoint } from './follow-state.js';
 import type { NodeStatus, TargetLoss } from './lineage.js';
+import type { SlotOwners } from './slot-owners.js';
 
 /** Both sides at one time. Lists are in the order of the primaries, which is fixed during a session. */
 export interface Survey {
@@ -14,6 +15,7 @@ export interface Survey {
   readonly target: readonly NodeStatus[];
   readonly sourceNodes: readonly Address[];
   readonly targetNodes: readonly Address[];
+  readonly slotOwners: SlotOwners;
   /** True if the primaries of either side are no longer those of this session. */
   readonly hasNewPrimaries: boolean;
   /** Only in a thorough survey of a source that is followed by keyspace notifications. */
@@ -93,8 +95,8 @@ export type Effect =
   /** Copies the snapshots that the feeds have begun with, or scans the source. */
   | { readonly kind: 'copy' }
   | { readonly kind: 'take-changes' }
-  /** Applies the taken changes, and then runs the audits. */
-  | { readonly kind: 'apply'; readonly audits: readonly AuditScope[] }
+  /** Applies the taken changes, and then runs the audits. `movedSlots` are copied again. */
+  | { readonly kind: 'apply'; readonly audits: readonly AuditScope[]; readonly movedSlots: readonly number[] }
   /** A thorough survey also asks for the topology and the activity. */
   | { readonly kind: 'survey'; readonly isThorough: boolean }
   | { readonly kind: 'wait-for-replicas' }

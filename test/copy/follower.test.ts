@@ -25,7 +25,7 @@ function play(
   };
   const survey = () => ({
     ...{ source: [world.source], target: [world.target], sourceNodes: [], targetNodes: [] },
-    ...{ hasNewPrimaries: false, activity: null, wallMs: world.now },
+    ...{ slotOwners: [], hasNewPrimaries: false, activity: null, wallMs: world.now },
   });
   const taken = () => ({ checkpoints: [CHECKPOINT], receivedBytes: [0], hasChanges: world.hasChanges });
   const timedLabels = state.definitions.map(({ label }) => label);

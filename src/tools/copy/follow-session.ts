@@ -9,12 +9,14 @@ import { ChangeCollector, Changes, idOf } from './changes.js';
 import { Comparer, type Comparison } from './compare.js';
 import { NotificationFeed, StreamFeed } from './feeds.js';
 import type { Job } from './job.js';
+import { ownsKey } from './key-reader.js';
 import { Mirror, TTL_TOLERANCE_MS } from './mirror.js';
 import type { OwnedKeys } from './owned-keys.js';
 import { nodesToRead } from './replicas.js';
 import { SourceFence } from './source-fence.js';
 import { StatusReader } from './statuses.js';
 import { openReplicaLinks, Transfer } from './transfer.js';
+import type { Entry } from './value.js';
 
 const RECHECK_PAUSE_MS = 20;
 
@@ -72,6 +74,7 @@ export class FollowSession {
       target: targetStatuses,
       sourceNodes: source.nodes,
       targetNodes: target.nodes,
+      slotOwners: source.slotOwners,
       hasNewPrimaries: this.describePrimaries() !== this.primaries || source.hasNewOwner || target.hasNewOwner,
       activity: hasActivity ? await this.readActivity() : null,
       wallMs: source.host.wallMs(),
@@ -109,14 +112,21 @@ export class FollowSession {
     await this.mirror.dropTimedIndexes();
     if (streams.length === 0) await transfer.byScan(source);
     await Promise.all(
-      streams.map(async (feed) => {
-        if (feed.link.hasSnapshot) await transfer.fromSnapshot(feed.link, source);
+      streams.map(async (feed, i) => {
+        if (feed.link.hasSnapshot) await transfer.fromSnapshot(feed.link, source, (entry) => this.admit(i, entry));
         this.watch(feed);
       }),
     );
     await this.mirror.copyRules();
     await this.mirror.copyLibraries(snapshots > 0 ? transfer.snapshotLibraries : null);
     await this.mirror.copyDefinitions(snapshots > 0 ? transfer.auxRecords.splice(0) : null);
+  }
+
+  /** A key of another primary's slot is being imported or left over. The first round reads it as a client would. */
+  private admit(primary: number, { database, key }: Entry): boolean {
+    if (ownsKey(this.source, primary, key)) return true;
+    this.collector.addKey(database, key, false);
+    return false;
   }
 
   private watch(feed: StreamFeed | NotificationFeed): void {
@@ -137,8 +147,8 @@ export class FollowSession {
     };
   }
 
-  apply(audits: readonly AuditScope[]): Promise<Applied> {
-    return this.mirror.apply(this.taken.changes, audits).finally(this.taken.clearPending);
+  apply(audits: readonly AuditScope[], movedSlots: readonly number[]): Promise<Applied> {
+    return this.mirror.apply(this.taken.changes, audits, new Set(movedSlots)).finally(this.taken.clearPending);
   }
 
   acknowledge(offsets: readonly number[], checkpoints: readonly Checkpoint[]): void {

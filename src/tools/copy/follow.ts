@@ -174,7 +174,7 @@ export class FollowRunner {
       case 'take-changes':
         return { kind: 'changes-taken', ...session.takeChanges() };
       case 'apply':
-        return { kind: 'applied', ...(await session.apply(effect.audits)) };
+        return { kind: 'applied', ...(await session.apply(effect.audits, effect.movedSlots)) };
       case 'survey':
         return { kind: 'surveyed', survey: await session.survey(effect.isThorough) };
       case 'wait-for-replicas':

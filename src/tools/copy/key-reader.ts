@@ -25,6 +25,11 @@ export function slotOf(key: Buffer): number {
   return keySlot(key, 0, key.length);
 }
 
+/** `primary` is an index in `deployment.primaries`. */
+export function ownsKey(deployment: Deployment, primary: number, key: Buffer): boolean {
+  return !deployment.isCluster || deployment.ownerOf(slotOf(key)) === deployment.primaries[primary];
+}
+
 /** Yields the keys of a database in batches. As with SCAN, a key may appear twice if the source changes meanwhile. */
 export async function* scanKeys(
   deployment: Deployment,

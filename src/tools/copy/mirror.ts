@@ -85,7 +85,7 @@ export class Mirror {
 
   constructor(private readonly options: MirrorOptions) {}
 
-  async apply(changes: Changes, audits: readonly AuditScope[]): Promise<Applied> {
+  async apply(changes: Changes, audits: readonly AuditScope[], movedSlots: ReadonlySet<number>): Promise<Applied> {
     const { source, job } = this.options;
     this.dumpMs = 0;
     if (changes.hasFlush || changes.hasSlotMove) this.large.clear();
@@ -96,13 +96,14 @@ export class Mirror {
     await this.copyRules();
     const { dumpMs } = this;
     const [startedAt, before] = [source.host.monotonicMs(), job.report.copied + job.report.deleted];
+    if (movedSlots.size > 0) await this.auditSlots(movedSlots);
     const differing = await this.auditValues(audits);
     const keptKeys = audits.includes('deleted') ? await this.prune() : null;
     await this.copyRules();
     if (changes.hasFunctions || audits.includes('functions')) await this.copyLibraries(null, changes.hasFunctions);
     if (changes.definitionCommands.length > 0 || changes.hasFlush || audits.includes('functions') || keptKeys !== null)
       await this.copyDefinitions(null, changes);
-    const auditMs = audits.length > 0 ? source.host.monotonicMs() - startedAt : 0;
+    const auditMs = audits.length + movedSlots.size > 0 ? source.host.monotonicMs() - startedAt : 0;
     return { dumpMs, auditMs, repaired: job.report.copied + job.report.deleted - before, differing, keptKeys };
   }
 
@@ -268,8 +269,20 @@ export class Mirror {
     return [...differing];
   }
 
+  /** Copies the keys of these slots again, and deletes the copy's keys that their present owners lack. */
+  private async auditSlots(slots: ReadonlySet<number>): Promise<void> {
+    const { source, job } = this.options;
+    const isMoved = (key: Buffer): boolean => slots.has(slotOf(key));
+    for (const database of (await countKeys(source, databasesOf(job.selection).source)).keys())
+      for await (const all of job.selection.databaseFor(database) === null ? [] : scanKeys(source, database)) {
+        const keys = all.filter((key) => isMoved(key) && job.selection.hasKey(key));
+        if (keys.length > 0) await this.copyBatch(database, keys, () => false);
+      }
+    await this.prune(isMoved);
+  }
+
   /** Yields the selected keys of the target, divided by whether the source has them. */
-  private async *targetKeys(): AsyncGenerator<{
+  private async *targetKeys(isWanted: (key: Buffer) => boolean = () => true): AsyncGenerator<{
     database: number;
     inTarget: number;
     shared: Buffer[];
@@ -280,7 +293,7 @@ export class Mirror {
       const database = job.selection.sourceOf(inTarget);
       if (database === null || !(await source.hasDatabase(database))) continue;
       for await (const all of scanKeys(target, inTarget)) {
-        const keys = await selectKeys(target, inTarget, all, job.selection);
+        const keys = await selectKeys(target, inTarget, all.filter(isWanted), job.selection);
         const exists = await askEach(source, database, 'EXISTS', keys);
         const [shared, missing] = [keys.filter((_, i) => exists[i] !== 0), keys.filter((_, i) => exists[i] === 0)];
         yield { database, inTarget, shared, missing };
@@ -289,9 +302,9 @@ export class Mirror {
   }
 
   /** Deletes the copy's keys that the source lacks. Returns the number of other such keys, which are kept. */
-  private async prune(): Promise<number> {
+  private async prune(isWanted?: (key: Buffer) => boolean): Promise<number> {
     let kept = 0;
-    for await (const { database, inTarget, missing } of this.targetKeys()) {
+    for await (const { database, inTarget, missing } of this.targetKeys(isWanted)) {
       const own = missing.filter((key) => this.options.owned.has(inTarget, key));
       kept += missing.length - own.length;
       if (own.length > 0) await this.copyBatch(database, own, () => true);

@@ -21,7 +21,7 @@ import {
 import { distinctKeys } from './distinct-keys.js';
 import { type Libraries, librariesOf, NO_LIBRARIES, readLibraries, unionOf, writeLibraries } from './functions.js';
 import { databasesOf, isSelected, type Job, Report } from './job.js';
-import { readKeys, releaseEntries, scanKeys, selectKeys } from './key-reader.js';
+import { ownsKey, readKeys, releaseEntries, scanKeys, selectKeys } from './key-reader.js';
 import { KeyWriter } from './key-writer.js';
 import type { ShardProgress } from './progress.js';
 import { RdbScanner, UnknownEncoding } from './rdb-scanner.js';
@@ -87,12 +87,15 @@ export class Transfer {
   /** Like `fromDeployment`, but a key whose slot moves meanwhile may be missed. */
   async fromPrimaries(source: Deployment): Promise<void> {
     const { job } = this;
+    // A primary may hold keys of another one's slot. Clients can reach those only while the slot is being imported.
+    const isReachable = (primary: number, { key }: Entry): boolean =>
+      source.isMigrating || source.hidesMigrations || ownsKey(source, primary, key);
     const links = job.usesScan
       ? null
       : await openReplicaLinks(await nodesToRead(source, job), job, () => 'snapshot only');
     try {
       if (links === null) await this.byScan(source);
-      else await Promise.all(links.map((link) => this.fromSnapshot(link, source)));
+      else await Promise.all(links.map((link, i) => this.fromSnapshot(link, source, (entry) => isReachable(i, entry))));
     } finally {
       for (const link of links ?? []) link.close();
     }
@@ -104,10 +107,10 @@ export class Transfer {
     await this.copyDefinitions(links === null ? source : null);
   }
 
-  async fromSnapshot(link: ReplicaLink, source: Deployment): Promise<void> {
+  async fromSnapshot(link: ReplicaLink, source: Deployment, isWanted?: (entry: Entry) => boolean): Promise<void> {
     const scanner = new RdbScanner();
     try {
-      await this.writeAll(link.snapshot(scanner), { deployment: source, isSnapshot: true });
+      await this.writeAll(link.snapshot(scanner), { deployment: source, isSnapshot: true }, isWanted);
     } catch (error) {
       if (error instanceof CorruptData) throw new UserError(`The source's snapshot is corrupt: ${error.message}`);
       if (!(error instanceof UnknownEncoding)) throw error;
@@ -159,14 +162,18 @@ export class Transfer {
   }
 
   /** Writes the selected entries, and releases all. */
-  async writeAll(batches: AsyncIterable<{ entries: Entry[] }>, origin = FROM_FILE): Promise<void> {
+  async writeAll(
+    batches: AsyncIterable<{ entries: Entry[] }>,
+    origin = FROM_FILE,
+    isWanted: (entry: Entry) => boolean = () => true,
+  ): Promise<void> {
     const { selection, report } = this.job;
     const inFlight: Promise<void>[] = [];
     try {
       for await (const { entries } of batches) {
         if (entries.length === 0) continue;
         await (await this.begin())?.checkIfDue();
-        const selected = entries.filter((entry) => isSelected(selection, entry));
+        const selected = entries.filter((entry) => isSelected(selection, entry) && isWanted(entry));
         const written = this.writer.write(selected, origin).finally(() => {
           report.read += entries.length;
           releaseEntries(entries);

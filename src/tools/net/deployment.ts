@@ -209,6 +209,15 @@ export class Deployment {
       .join();
   }
 
+  /** The last slot of each range of a cluster's slots, and the index of its owner in `primaries`. */
+  get slotOwners(): [lastSlot: number, owner: number][] {
+    const { owners, primaries } = this;
+    const ranges: [number, number][] = [];
+    for (let slot = 0; this.isCluster && slot < SLOT_COUNT; slot++)
+      if (owners[slot] !== owners[slot + 1]) ranges.push([slot, primaries.indexOf(this.ownerOf(slot))]);
+    return ranges;
+  }
+
   /** Returns the shared link to a node, with a database selected. */
   link(address: Address, database = 0): Promise<Connection> {
     const name = `${formatAddress(address)}/${database}`;

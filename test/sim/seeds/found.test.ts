@@ -49,3 +49,4 @@ testSeed('proxy', 1_340_019_872, ['proxy', 'scripts', 'expiry']);
 testSeed('cluster', 33, ['mixed-migration'], { compat: 'redis-8' });
 testSeed('cluster', 168, ['proxy', 'expiry', 'users', 'mixed-migration'], { compat: 'valkey-9' });
 testSeed('cluster', 178, ['newcomer', 'follower', 'mixed-migration'], { compat: 'valkey-9' });
+testSeed('cluster', 1_731_000_942, ['search', 'follower']);
