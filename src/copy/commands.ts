@@ -18,8 +18,6 @@ export interface RunTraits {
   readonly follows: boolean;
   /** True if changed keys are read again, and false for a single copy and if commands are passed on. */
   readonly mirrors: boolean;
-  /** True if a follower mirrors a cluster, whose moved slots it must scan. */
-  readonly auditsSlots: boolean;
   readonly cutsOver: boolean;
   readonly passesCommands: boolean;
   readonly filtersTypes: boolean;
@@ -51,7 +49,7 @@ const transacts: Need = (run) => replaces(run) || run.passesCommands;
 
 // biome-ignore format: a table
 export const SOURCE_COMMANDS: Readonly<Record<string, CommandUse>> = {
-  SCAN:        { probe: 'SCAN BAD',        isNeeded: (run) => run.scans || run.cutsOver || run.auditsSlots },
+  SCAN:        { probe: 'SCAN BAD',        isNeeded: ({ scans, cutsOver }) => scans || cutsOver },
   DUMP:        { probe: 'DUMP KEY',        isNeeded: dumps },
   PEXPIRETIME: { probe: 'PEXPIRETIME KEY', isNeeded: dumps },
   PTTL:        { probe: 'PTTL KEY',        isNeeded: dumps },

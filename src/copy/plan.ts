@@ -93,7 +93,7 @@ export function decidePlan(request: CopyRequest, facts: Facts): Plan | Refusal {
     typeof source === 'string' ? 'file' : request.usesScan || source.refused.has('PSYNC') ? 'scan' : 'psync';
   const refusal =
     (typeof source === 'string' ? null : refuseSource(request, reads, source, facts)) ??
-    refuseTarget(traitsOf(request, reads, facts), target);
+    refuseTarget(traitsOf(request, reads, target), target);
   if (refusal !== null) return refusal;
   const needsDryRun = request.flushesTarget && !request.passesCommands && target.keys > 0 && isRestricted(target);
   return {
@@ -133,7 +133,7 @@ function refuseSource(request: CopyRequest, reads: Plan['reads'], source: Source
     );
   const stale = source.primaries.find(({ isStale }) => isStale);
   if (stale !== undefined && (follows || reads === 'psync')) return refuse('stale-source', describeStale(stale), true);
-  const missing = refuseCommand('source', source, traitsOf(request, reads, facts));
+  const missing = refuseCommand('source', source, traitsOf(request, reads, facts.target));
   if (missing !== null) return missing;
   if (follows && reads === 'scan' && source.hasEvents === false) return refuse('no-events', NEEDS_EVENTS);
   const fence = decideFence(source.fence);
@@ -159,7 +159,7 @@ function refuseTarget(run: RunTraits, target: TargetFacts): Refusal | null {
   );
 }
 
-function traitsOf(request: CopyRequest, reads: Plan['reads'], { source, target }: Facts): RunTraits {
+function traitsOf(request: CopyRequest, reads: Plan['reads'], target: TargetFacts): RunTraits {
   const { mode, passesCommands } = request;
   const follows = mode !== 'once';
   return {
@@ -167,7 +167,6 @@ function traitsOf(request: CopyRequest, reads: Plan['reads'], { source, target }
     scans: reads === 'scan',
     follows,
     mirrors: follows && !passesCommands,
-    auditsSlots: follows && !passesCommands && typeof source !== 'string' && source.isCluster,
     cutsOver: mode === 'cutover',
     lacksRestore: target.refused.has('RESTORE'),
   };

@@ -5,7 +5,7 @@ import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { keySlot } from '../../slots/key-slot.js';
 import { type Argument, Batch } from '../net/batch.js';
 import type { Deployment } from '../net/deployment.js';
-import { errorOf } from '../net/errors.js';
+import { errorOf, isTransient } from '../net/errors.js';
 import { arrayOf, releaseAll, type SpooledReply } from '../net/reply-decoder.js';
 import type { Selection } from './job.js';
 import type { Progress } from './progress.js';
@@ -28,6 +28,15 @@ export function slotOf(key: Buffer): number {
 /** `primary` is an index in `deployment.primaries`. */
 export function ownsKey(deployment: Deployment, primary: number, key: Buffer): boolean {
   return !deployment.isCluster || deployment.ownerOf(slotOf(key)) === deployment.primaries[primary];
+}
+
+/** A source that is read with PSYNC need not allow SCAN. */
+export async function allowsScan(deployment: Deployment): Promise<boolean> {
+  for (const primary of deployment.primaries) {
+    const reply = await (await deployment.link(primary)).ask('SCAN', '0', 'COUNT', 1);
+    if (reply instanceof ReplyError && !isTransient(reply)) return false;
+  }
+  return true;
 }
 
 /** Yields the keys of a database in batches. As with SCAN, a key may appear twice if the source changes meanwhile. */

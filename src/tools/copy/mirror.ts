@@ -34,7 +34,16 @@ import {
 import { type Libraries, NO_LIBRARIES, readLibraries, unionOf, writeLibraries } from './functions.js';
 import { hasTimer } from './idle-timers.js';
 import { databasesOf, isSelected, type Job } from './job.js';
-import { askEach, KEYS_PER_BATCH, readKeys, releaseEntries, scanKeys, selectKeys, slotOf } from './key-reader.js';
+import {
+  allowsScan,
+  askEach,
+  KEYS_PER_BATCH,
+  readKeys,
+  releaseEntries,
+  scanKeys,
+  selectKeys,
+  slotOf,
+} from './key-reader.js';
 import type { KeyWriter } from './key-writer.js';
 import { LargeKeys, type Replay } from './large-keys.js';
 import type { OwnedKeys } from './owned-keys.js';
@@ -51,6 +60,10 @@ const AUDITED_TYPES = {
   streams: (type: string) => type === 'stream',
   modules: (type: string) => type !== 'stream' && !hasEvents(type),
 };
+
+const MOVED_WITHOUT_SCAN =
+  'Slots of the source have moved, and the source refuses SCAN. If their new owner had keys of them before, those are ' +
+  'not copied. Allow SCAN, or check with "sextet compare".';
 
 export interface MirrorOptions {
   readonly source: Deployment;
@@ -273,12 +286,20 @@ export class Mirror {
   private async auditSlots(slots: ReadonlySet<number>): Promise<void> {
     const { source, job } = this.options;
     const isMoved = (key: Buffer): boolean => slots.has(slotOf(key));
-    for (const database of (await countKeys(source, databasesOf(job.selection).source)).keys())
-      for await (const all of job.selection.databaseFor(database) === null ? [] : scanKeys(source, database)) {
-        const keys = all.filter((key) => isMoved(key) && job.selection.hasKey(key));
+    if (await allowsScan(source)) await this.copyAgain(isMoved);
+    else job.report.noteOnce(MOVED_WITHOUT_SCAN);
+    await this.prune(isMoved);
+  }
+
+  private async copyAgain(isWanted: (key: Buffer) => boolean): Promise<void> {
+    const { source, job } = this.options;
+    for (const database of (await countKeys(source, databasesOf(job.selection).source)).keys()) {
+      if (job.selection.databaseFor(database) === null) continue;
+      for await (const all of scanKeys(source, database)) {
+        const keys = all.filter((key) => isWanted(key) && job.selection.hasKey(key));
         if (keys.length > 0) await this.copyBatch(database, keys, () => false);
       }
-    await this.prune(isMoved);
+    }
   }
 
   /** Yields the selected keys of the target, divided by whether the source has them. */

@@ -41,6 +41,15 @@ test.each([false, true])('keys vanish and return with their slot (usesScan: %s)'
   await expectTarget(world, 'old,old,old,kept');
 });
 
+test('without SCAN at the source, a follower deletes the vanished keys and says what it cannot see', async () => {
+  const { world, assign } = prepare();
+  world.source.onAll('ACL', 'SETUSER', 'copier', '-scan');
+  await startFollower(world);
+  assign(1);
+  await expectTarget(world, ',,old,');
+  expect(world.run.messages.join()).toContain('the source refuses SCAN');
+});
+
 test('a follower that resumes finds the slots that have moved meanwhile', async () => {
   const { world, assign } = prepare();
   await startFollower(world);
