@@ -111,11 +111,10 @@ export class DurableCluster implements ClusterPhases {
 
   *recover(): Steps<boolean> {
     const { sim, observer, recovery, faults } = this;
-    const slots = this.histories.map(({ slot }) => slot);
     faults.heal();
     repeat(sim, this.random, INTERVAL_MS.repair, Number.POSITIVE_INFINITY, () => {
       repairMembership(sim, observer);
-      if (!this.keepsEveryWrite) assignLostSlots(sim, observer, slots);
+      if (!this.keepsEveryWrite) assignLostSlots(sim, observer);
     });
     yield* this.run.passUntil(() => recovery.describeProblem() === null, this.recoveryMs);
     this.awaitRecovery(0);

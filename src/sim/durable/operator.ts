@@ -1,7 +1,8 @@
 /** An operator who keeps the membership in order: forgets lost nodes, introduces new ones, and makes them replicas. */
+import { clearRange, emptyBitmap, rangesIn, SLOT_COUNT, setRange } from '../../slots/slot-set.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation } from '../simulation/simulation.js';
-import { covers, type Observer, stateOf } from './observer.js';
+import { type Observer, stateOf } from './observer.js';
 
 /** Runs a command on a machine, and notes it in the trace. Returns the note. */
 export function operate(machine: Machine, ...args: readonly string[]): string {
@@ -31,10 +32,12 @@ export function repairMembership(sim: Simulation, observer: Observer, spares: re
 }
 
 /** Does what the manual advises after a TAKEOVER on a node that missed the import of a slot. */
-export function assignLostSlots(sim: Simulation, { shards }: Observer, slots: readonly number[]): void {
+export function assignLostSlots(sim: Simulation, { shards }: Observer): void {
   const [first] = shards.sort((a, b) => (a.shard < b.shard ? -1 : 1));
   const primary = sim.machineOf(first?.primary ?? '');
   if (primary === null || shards.some(({ transfers }) => transfers.length > 0)) return;
-  for (const slot of slots)
-    if (!shards.some((record) => covers(record.slots, slot))) operate(primary, 'CLUSTER', 'ADDSLOTS', String(slot));
+  const lost = emptyBitmap();
+  setRange(lost, { from: 0, to: SLOT_COUNT - 1 });
+  for (const range of shards.flatMap(({ slots }) => slots)) clearRange(lost, range);
+  for (const { from, to } of rangesIn(lost)) operate(primary, 'CLUSTER', 'ADDSLOTSRANGE', String(from), String(to));
 }

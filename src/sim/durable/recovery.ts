@@ -1,6 +1,7 @@
 /** Decides whether a cluster has recovered from its faults, and which shards cannot. */
 import type { ShardRecord } from '../../gossip/durable/record.js';
 import { diskError } from '../../node/replication/refusals.js';
+import { SLOT_COUNT } from '../../slots/slot-set.js';
 import { readDirectly } from '../invariants/read-directly.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation } from '../simulation/simulation.js';
@@ -80,6 +81,8 @@ export class Recovery {
     if (cluster.manualFailover) return 'is in a manual failover';
     if (node.clusterApi?.migrations.runningJob !== undefined) return 'still migrates slots';
     for (const id of this.observer.ids.values()) if (cluster.table.get(id)?.health !== 'ok') return `misses ${id}`;
+    const served = shards.reduce((sum, { primary }) => sum + cluster.slots.countOf(primary), 0);
+    if (served < SLOT_COUNT) return `knows no leader for ${SLOT_COUNT - served} slots`;
     for (const { key, slot } of this.histories) {
       const owner = shards.find(({ slots }) => covers(slots, slot));
       if (cluster.slots.ownerOf(slot) !== owner?.primary) return `has the wrong owner for slot ${slot}`;

@@ -51,3 +51,4 @@ testSeed('cluster', 168, ['proxy', 'expiry', 'users', 'mixed-migration'], { comp
 testSeed('cluster', 178, ['newcomer', 'follower', 'mixed-migration'], { compat: 'valkey-9' });
 testSeed('proxy', 1_731_001_220, ['proxy']);
 testSeed('cluster', 1_731_001_146, ['scripts', 'users', 'mixed-migration']);
+testSeed('search', 1_731_001_587, ['durability', 'search']);
