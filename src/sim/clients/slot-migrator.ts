@@ -9,7 +9,8 @@
  * target, even if another migration of it is requested.
  *
  * A target that has failed over can remain a primary, or join another shard, while its promoted replica has the keys
- * that were moved. Like `redis-cli --cluster fix`, the operator collects such keys before it goes on.
+ * that were moved. Like `redis-cli --cluster fix`, the operator collects such keys before it goes on. If
+ * the target has joined the source's shard, that replica becomes the target. Without one, the operator closes the slot.
  */
 import { ReplyError } from '../../resp/reply-reader.js';
 import {
@@ -97,6 +98,12 @@ export class SlotMigrator {
     move.from = owner ?? this.primaryOf(move.from);
     move.to = this.primaryOf(half?.to ?? move.to);
     move.source = half?.source ?? move.from;
+    if (half !== undefined && move.from === move.to) {
+      const hasArrived = half.holders.has(move.from);
+      const successor = hasArrived ? undefined : [...half.holders].find((machine) => hasImport(machine, move.slot));
+      if (successor === undefined) return this.close(move, [half.source, ...half.holders]);
+      move.to = successor;
+    }
     if (move.from === move.to) return this.done(move);
     const shard = this.sim.machines.filter((machine) => this.primaryOf(machine) === move.to);
     move.holders = new Set([...(half?.holders ?? []), ...shard]);
@@ -105,6 +112,24 @@ export class SlotMigrator {
     if (isInDoubt(move, holder)) return this.refused(move);
     if (holder === undefined) this.begin(move, migrateSlots);
     else this.begin({ ...move, from: holder, parent: move }, collectKeys);
+  }
+
+  /**
+   * Ends a migration that has nothing left to move, with CLUSTER SETSLOT STABLE on each primary where the slot is open.
+   * It waits for the participants, since one that is down may have keys. It also waits for a single owner, since a
+   * source that has missed the target's claim would serve the emptied slot again.
+   */
+  private close(move: Move, participants: readonly Machine[]): void {
+    const { running } = this.sim;
+    const owners = running.filter((machine) => owns(machine, move.slot));
+    if (owners.length !== 1 || participants.some(isDown)) return this.refused(move);
+    const open = running.find((machine) => isOpen(machine, move.slot));
+    if (open === undefined) return this.done(move);
+    this.client.send(open, [['CLUSTER', 'SETSLOT', String(move.slot), 'STABLE']], (reply) => {
+      if (!isOk(reply)) return this.refused(move);
+      this.queue.unshift(move);
+      this.next();
+    });
   }
 
   private begin(move: Move, steps: (plan: MigrationPlan) => Migration<string>): void {
@@ -302,8 +327,17 @@ function hasImport({ node }: Machine, slot: number): boolean {
 function isInDoubt({ to, holders }: Move, holder: Machine | undefined): boolean {
   const countOn = ({ node }: Machine) => node?.membership?.cluster.slots.slotsOf(idOf(to)).length;
   if (to.node === null) return false;
-  if (countOn(to) === 0) return [...holders].some(({ node }) => node === null || node.loading.progress !== null);
+  if (countOn(to) === 0) return [...holders].some(isDown);
   return holder !== undefined && countOn(holder) === 0;
+}
+
+function isDown({ node }: Machine): boolean {
+  return node === null || node.loading.progress !== null;
+}
+
+function isOpen({ node }: Machine, slot: number): boolean {
+  const view = node?.membership?.cluster.view;
+  return view?.me.role === 'primary' && view.moves.isMoving(slot);
 }
 
 function isOk(reply: Outcome): boolean {
