@@ -14,7 +14,7 @@ import { Slice } from '../base/slice.js';
 import { Arena } from './arena.js';
 import type { Changes } from './changes.js';
 import { Database, NO_SNAPSHOT } from './database.js';
-import { EMITTED } from './entry.js';
+import { EMITTED, MAX_STRING } from './entry.js';
 import { EVENT, type KeyObserver } from './events.js';
 import { KeyHasher } from './hash.js';
 import type { KeyFeed } from './key-feed.js';
@@ -103,8 +103,8 @@ export class Engine {
   /** Whether SCAN and RANDOMKEY delete expired keys inside a transaction or script. */
   nestedScansExpire = true;
 
-  /** proto-max-bulk-len: the longest string that a command may create. */
-  maxStringBytes = 512 * 1024 * 1024;
+  /** proto-max-bulk-len: the longest string that a client's command may create. */
+  maxClientStringBytes = 512 * 1024 * 1024;
 
   /**
    * The lazyfree-lazy-user-del, lazyfree-lazy-expire and lazyfree-lazy-server-del settings. Each makes one kind of
@@ -234,6 +234,14 @@ export class Engine {
     if (!inExec) this.expiryClock = now + this.expiryLeadMs;
     if (!this.isExpirySuspended && !this.showsExpiredKeys) this.expiredBefore = this.expiryClock;
     this.usageBits = this.usage === 'lru' ? this.usageClock.lruBits(now) : this.usageClock.freshLfuBits(now);
+  }
+
+  /**
+   * The longest string that the current command may create. A command from the primary or the AOF has already succeeded
+   * under another limit, so proto-max-bulk-len does not apply to it (`checkStringLength` in Redis).
+   */
+  get maxStringBytes(): number {
+    return this.isExpirySuspended ? MAX_STRING : this.maxClientStringBytes;
   }
 
   /** Makes expired keys visible, for a client with CLIENT IMPORT-SOURCE. */

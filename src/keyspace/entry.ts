@@ -169,6 +169,8 @@ export const LONG_VALUE = 256;
 
 /** The expire time of a key without a TTL. */
 export const NO_EXPIRY = Number.POSITIVE_INFINITY;
+/** The maximum string length. Typed arrays and the arena cannot hold anything longer. */
+export const MAX_STRING = 0x7fff0000;
 
 /** The null address. */
 export const NONE = 0;

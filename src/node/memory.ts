@@ -126,8 +126,8 @@ export class Memory {
     engine.usageClock.logFactor = config.lfuLogFactor;
     engine.usageClock.decayMinutes = config.lfuDecayTime;
     this.expiry.effort = config.activeExpireEffort;
-    // An AOF rewrite writes a string as one argument, so a longer one could not be loaded.
-    engine.maxStringBytes = Math.min(config.protoMaxBulkLen, BULK_MAX);
+    // A longer string would not fit in one argument of a request, as MIGRATE and slot migration need.
+    engine.maxClientStringBytes = Math.min(config.protoMaxBulkLen, BULK_MAX);
     engine.lazily.userDelete = config.lazyfreeLazyUserDel;
     engine.lazily.serverDelete = config.lazyfreeLazyServerDel;
     engine.nestedScansExpire = config.lazyexpireNestedArbitraryKeys;

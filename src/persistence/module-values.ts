@@ -11,6 +11,7 @@
 import Denque from 'denque';
 import { viewOf } from '../base/bytes.js';
 import type { Slice } from '../base/slice.js';
+import { MAX_STRING } from '../keyspace/entry.js';
 import {
   FIELD,
   type FieldTag,
@@ -20,17 +21,7 @@ import {
   type ModuleSaver,
 } from '../keyspace/types/modules/module-type.js';
 import type { ModuleValues } from '../keyspace/types/modules/module-values.js';
-import {
-  BAD,
-  MAX_STRING,
-  MODULE_NAME_CHARS,
-  MORE,
-  moduleName,
-  moduleVersion,
-  OK,
-  type RdbInput,
-  RdbString,
-} from './rdb-input.js';
+import { BAD, MODULE_NAME_CHARS, MORE, moduleName, moduleVersion, OK, type RdbInput, RdbString } from './rdb-input.js';
 import { LENGTH_64, TYPE } from './rdb-layout.js';
 import { RdbOutput } from './rdb-output.js';
 import { NATIVE_TYPES_SINCE } from './versions/formats.js';

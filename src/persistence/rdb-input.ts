@@ -14,6 +14,7 @@ import { viewOf } from '../base/bytes.js';
 import { Crc64 } from '../base/crc64.js';
 import { LZF_MAX_RATIO, lzfDecompress } from '../base/lzf.js';
 import { Slice } from '../base/slice.js';
+import { MAX_STRING } from '../keyspace/entry.js';
 import { LENGTH_32, LENGTH_64, STRING_ENCODING } from './rdb-layout.js';
 
 export const OK = 0;
@@ -27,8 +28,6 @@ export const BAD = -2;
 const ENCODED = -3;
 
 const TWO_32 = 0x100000000;
-/** The maximum string length. Typed arrays and the arena cannot hold anything longer. */
-export const MAX_STRING = 0x7fff0000;
 /** Buffers larger than this are released after use. */
 const MAX_IDLE_BYTES = 1 << 20;
 const INITIAL_BYTES = 1 << 12;

@@ -39,7 +39,7 @@ function configure({ engine, settings }: CommandRunner, name: string, value: str
   const field = name.replace(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
   if (field in engine.values.limits) Object.assign(engine.values.limits, { [field]: Number(value) });
   else if (name === 'rdbcompression') settings.rdbcompression = value === 'yes';
-  else if (name === 'proto-max-bulk-len') engine.maxStringBytes = Number(value);
+  else if (name === 'proto-max-bulk-len') engine.maxClientStringBytes = Number(value);
   else if (name === 'maxmemory-policy') {
     engine.usage = value.endsWith('lfu') ? 'lfu' : 'lru';
     engine.setClock(engine.now);

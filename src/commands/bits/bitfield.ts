@@ -114,7 +114,8 @@ function readFieldOffset(request: Request, i: number, width: number, db: Databas
   const n = parseInteger(request.buf, request.off[i] + skip, request.len[i] - skip);
   const at = isCounted ? n * width : n;
   // As in Redis, a field may end beyond proto-max-bulk-len, but not beyond the longest possible string.
-  return at >= 0 && at / 8 < db.engine.maxStringBytes && (at + width) / 8 <= BULK_MAX ? at : null;
+  const { maxStringBytes } = db.engine;
+  return at >= 0 && at / 8 < maxStringBytes && (at + width) / 8 <= Math.max(maxStringBytes, BULK_MAX) ? at : null;
 }
 
 // ── execution ───────────────────────────────────────────────────────────────
