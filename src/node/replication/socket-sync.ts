@@ -28,6 +28,8 @@ export class SocketSync extends FullSync {
   private readonly snapshot: Snapshot | null;
   private readonly throttle: KeyThrottle;
   private readonly timeShare: TimeShare;
+  /** Why a replica could not load the snapshot. A client's write can set it, so only the next slice may act on it. */
+  private unloadable: string | null = null;
 
   constructor(node: Node, clients: Set<Client>, filter: RdbFilter, writer: RdbWriter, aux: Aux, done: () => void) {
     super(node, clients, done);
@@ -40,6 +42,7 @@ export class SocketSync extends FullSync {
       'latin1',
     );
     this.writer = writer;
+    writer.onUnloadable((reason) => (this.unloadable = reason));
     this.snapshot = filter.withoutKeys ? null : new Snapshot(engine, this.writer, aux, node.host.process.heap);
     if (this.snapshot === null) this.writer.begin(aux);
     else node.runningModules.saveAux(this.writer);
@@ -94,10 +97,19 @@ export class SocketSync extends FullSync {
       const aheadMs = this.aheadMs();
       if (aheadMs > 0) return this.scheduleSlice(aheadMs);
       const state = this.snapshot?.run(this.stepBytes, isOutOfTime) ?? 'done';
+      if (this.unloadable !== null) return this.fail(this.unloadable);
       this.broadcast(this.writer.take());
       if (state === 'done') return this.allSent();
     } while (!isOutOfTime());
     this.timer = this.timeShare.endSlice(this.run);
+  }
+
+  /** Ends the transfer without the end mark, so that no replica replaces its RDB file with this one. */
+  private fail(reason: string): void {
+    this.node.log('warning', `Background RDB transfer terminated with error: ${reason}`);
+    this.cleanUp();
+    this.finish();
+    this.disconnectReplicas();
   }
 
   private get isCongested(): boolean {
