@@ -12,6 +12,7 @@ import Denque from 'denque';
 import { viewOf } from '../base/bytes.js';
 import type { Slice } from '../base/slice.js';
 import { MAX_STRING } from '../keyspace/entry.js';
+import { OutOfMemoryError } from '../keyspace/memory/segment-pool.js';
 import {
   FIELD,
   type FieldTag,
@@ -72,8 +73,18 @@ export class ModuleWriter implements ModuleOutput {
     else if (this.saver === null) {
       if (this.isTagged) this.out.length(FIELD.END);
       return true;
-    } else if (this.saver.next().done) this.saver = null;
+    } else this.resume(this.saver);
     return false;
+  }
+
+  /** A saver runs out of memory if, for example, the escaped text of one JSON string exceeds 2 GiB. */
+  private resume(saver: ModuleSaver): void {
+    try {
+      if (saver.next().done) this.saver = null;
+    } catch (error) {
+      if (!(error instanceof OutOfMemoryError) || this.out.onUnloadable === null) throw error;
+      this.out.onUnloadable(error.message);
+    }
   }
 
   /** Writes the tag, unless the field has to wait for a later step. Frequent fields use this to avoid a closure. */
@@ -156,6 +167,10 @@ export class ModulePayloads {
   private readonly out = new RdbOutput({ compress: false, checksum: true });
   private readonly writer = new ModuleWriter(this.out);
   private version = PAYLOAD_VERSION;
+
+  constructor(onUnloadable: RdbOutput['onUnloadable']) {
+    this.out.onUnloadable = onUnloadable;
+  }
 
   start(modules: ModuleValues, r: number): void {
     const { native } = modules.infoAt(r);

@@ -89,11 +89,7 @@ export function saveNow(node: Node): boolean {
   try {
     const fill = (put: (bytes: Uint8Array) => void): void => {
       step = 'rdbSaveRio';
-      const writer = writerFor(node);
-      writer.onUnloadable((reason) => {
-        throw new FileError('EFBIG', reason);
-      });
-      writeAll(node, writer, auxOf(node), put);
+      writeAll(node, writerFor(node), auxOf(node), put);
       step = 'fsync';
     };
     writeDurably(files, temp, fill, replacedBySave(node));
@@ -142,6 +138,9 @@ export function writeLibraries({ storage }: Node, writer: KeyWriter): void {
 /** Synchronously writes the libraries and all keys, including expired keys that have not been deleted yet. */
 export function writeAll(node: Node, writer: KeyWriter, aux: Aux, put: (bytes: Uint8Array) => void): void {
   const { engine, config } = node;
+  writer.onUnloadable?.((reason) => {
+    throw new FileError('EFBIG', reason);
+  });
   let keys = 0;
   const entryOf =
     (db: Database) =>

@@ -55,14 +55,14 @@ const NINE = 57;
 const MAX_ANNOTATION = 1023;
 /** Maximum length of a count or length line. A longer number would be out of range anyway. */
 const MAX_NUMBER_LINE = 127;
-/**
- * The maximum length of one argument. The limit is half of MAX_BUFFER, so the rest of the command also fits in the
- * buffer.
- */
-const MAX_BULK = 0x3fffffff;
 const MAX_COUNT = 0x7fffffff;
 /** Maximum buffer size. A request stores the offsets of its arguments as 32-bit integers. */
 const MAX_BUFFER = 0x7fff0000;
+/**
+ * The size of the longest command that is certain to load. The buffer must also hold the rest of the chunk in which the
+ * command ends. One argument may take up the whole command, because an RDB can bring values that no client could send.
+ */
+export const MAX_COMMAND_BYTES = MAX_BUFFER - (1 << 20);
 const INITIAL_BYTES = 1 << 14;
 /** Padding after the data, because hashing a key may read one word past its end. */
 const PADDING = 8;
@@ -208,7 +208,7 @@ export class AofReader {
         const at = this.pos;
         const n = this.readNumber();
         if (n === MORE || n === BAD) return false;
-        if (n < 0 || n > MAX_BULK) {
+        if (n < 0 || n > MAX_BUFFER) {
           this.fail(at, { why: 'wrong-length', stated: n });
           return false;
         }
@@ -250,7 +250,7 @@ export class AofReader {
     this.pos = p + 2;
     this.lineNumber++;
     // A negative number is clamped so that it cannot be mistaken for MORE or BAD. Both callers reject negative numbers.
-    return isNegative ? Math.max(-n, -MAX_BULK) : n;
+    return isNegative ? Math.max(-n, -MAX_BUFFER) : n;
   }
 
   /** Skips an annotation. Returns false if it is incomplete. */

@@ -4,8 +4,9 @@
  *   #TS:1700000000 ▸ FUNCTION LOAD code ▸ … ▸ SELECT 0 ▸ SET k v ▸ RPUSH l … 64 elements ▸ RPUSH l … the rest ▸
  *   PEXPIREAT l 1700000010000 ▸ …
  *
- * The output matches Redis byte for byte for ordered values. Members of large sets, hashes and sorted sets may come in
- * a different order. A SELECT is written at every change of database, because a snapshot emits keys in any order.
+ * The output matches Redis byte for byte for ordered values, except that large elements are spread over more commands.
+ * Members of large sets, hashes and sorted sets may come in a different order. A SELECT is written at every change of
+ * database, because a snapshot emits keys in any order.
  *
  * HOT path. Variables: `e` is the entry address of a key, and `m` is the address of a collection member.
  */
@@ -18,6 +19,7 @@ import { type ChunkedEntry, type KeyWriter, OPEN_ABOVE } from '../key-writer.js'
 import { isHuge } from '../rdb-values.js';
 import type { StreamFormat } from '../streams/stream-format.js';
 import { EntryCommands, MemberCommands, writeExpire } from './entry-commands.js';
+import { SizeCheck } from './size-check.js';
 import { StreamCommands } from './stream-commands.js';
 
 /** Returns the `#TS` annotation, which records when the commands that follow it were written. */
@@ -28,7 +30,8 @@ export function timestampAnnotation(seconds: number): string {
 export class AofWriter implements KeyWriter {
   readonly openAbove: number = OPEN_ABOVE;
   private readonly out = new ReplyWriter();
-  private readonly commands = new EntryCommands(this.out);
+  private readonly sizes = new SizeCheck();
+  private readonly commands = new EntryCommands(this.out, this.sizes);
   private readonly one = new Slice();
   private readonly two = new Slice();
   /** The collection that is being written member by member. */
@@ -53,8 +56,16 @@ export class AofWriter implements KeyWriter {
     return lent;
   }
 
+  onUnloadable(listener: (reason: string) => void): void {
+    this.sizes.onUnloadable = listener;
+    // A ReplyWriter that cannot grow drops its contents.
+    this.out.onOutOfMemory = () => listener('there is not enough memory for a command');
+  }
+
   createSideWriter(): KeyWriter {
-    return new AofWriter(null);
+    const side = new AofWriter(null);
+    if (this.sizes.onUnloadable !== null) side.onUnloadable(this.sizes.onUnloadable);
+    return side;
   }
 
   /** Writes only the timestamp annotation, because an AOF in command format has no aux fields. */
@@ -100,7 +111,7 @@ export class AofWriter implements KeyWriter {
   }
 
   startEntry(db: Database, e: number): ChunkedEntry {
-    const commands = new EntryCommands(this.out);
+    const commands = new EntryCommands(this.out, this.sizes);
     commands.start(db, e);
     commands.copyKey();
     return { writeChunk: (bytes) => commands.step(bytes) };
@@ -108,7 +119,7 @@ export class AofWriter implements KeyWriter {
 
   startMembers(db: Database, e: number): void {
     const key = Slice.of(Buffer.from(db.keyBytes(e)));
-    this.members = new MemberCommands(this.out);
+    this.members = new MemberCommands(this.out, this.sizes);
     this.members.start(db, e, key);
   }
 
@@ -134,7 +145,7 @@ export class AofWriter implements KeyWriter {
     const { out } = this;
     const key = Slice.of(Buffer.from(db.keyBytes(e)));
     const expireAt = db.expireAt(e);
-    return new StreamCommands(out, db.engine.values.streams, key, () => writeExpire(out, key, expireAt));
+    return new StreamCommands(out, this.sizes, db.engine.values.streams, key, () => writeExpire(out, key, expireAt));
   }
 
   append(bytes: Uint8Array): void {

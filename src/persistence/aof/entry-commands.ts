@@ -31,14 +31,19 @@ import { ListCursor } from '../../keyspace/types/list.js';
 import { SetCursor } from '../../keyspace/types/set.js';
 import { ScoreCursor } from '../../keyspace/types/sorted-set.js';
 import type { TypeValues } from '../../keyspace/types/values.js';
-import type { ReplyWriter } from '../../resp/writer.js';
+import { BASE_SIZE, MAX_HEADER_BYTES, ReplyWriter } from '../../resp/writer.js';
 import { ModulePayloads } from '../module-values.js';
 import { StreamWriter } from '../streams/stream-format.js';
+import { SizeCheck } from './size-check.js';
 import { StreamCommands } from './stream-commands.js';
 import type { Profile } from '../../base/profiles.js';
 
 /** AOF_REWRITE_ITEMS_PER_CMD in Redis. A field-value or score-member pair counts as one element. */
 const ELEMENTS_PER_COMMAND = 64;
+/** A command ends early at this size, because 64 large elements together could exceed what the loader accepts. */
+const BATCH_BYTES = BASE_SIZE;
+/** An upper bound for the RESP framing of an element, including a score. */
+const ELEMENT_OVERHEAD_BYTES = 3 * MAX_HEADER_BYTES;
 /** Longer strings are written in chunks of this size. */
 const CHUNK_BYTES = 1 << 18;
 
@@ -128,8 +133,20 @@ export class MemberCommands {
   private expireAt = NO_EXPIRY;
   /** How a field TTL is written, or null if the collection has none. */
   private ttlDialect: Profile['fieldTtlDialect'] | null = null;
+  /** Collects the elements of the next command, whose header needs their number. */
+  private readonly batch: ReplyWriter;
 
-  constructor(private readonly out: ReplyWriter) {}
+  constructor(
+    private readonly out: ReplyWriter,
+    private readonly sizes: SizeCheck,
+  ) {
+    this.batch = new ReplyWriter(out.profile);
+  }
+
+  /** The number of bytes that have not reached the output yet. */
+  get batchBytes(): number {
+    return this.batch.pos;
+  }
 
   /** `key` must stay valid until all elements have been written. */
   start(db: Database, e: number, key: Slice): void {
@@ -141,26 +158,26 @@ export class MemberCommands {
     this.width = add[1];
     this.key = key;
     this.left = values.count(db.kind(e), db.record(e));
-    this.inCommand = 0;
+    this.inCommand = this.batch.pos = 0;
     this.expireAt = db.expireAt(e);
     this.ttlDialect = db.hasFieldTtls(e) ? profile.fieldTtlDialect : null;
   }
 
   element(element: Slice): void {
-    this.open();
-    bulk(this.out, element);
+    bulk(this.open(element.len), element);
     this.close();
   }
 
   field(field: Slice, value: Slice, at: number): void {
     if (this.ttlDialect !== null) return this.fieldWithTtl(field, value, at);
-    this.open();
-    bulk(this.out, field);
-    bulk(this.out, value);
+    const out = this.open(field.len + value.len);
+    bulk(out, field);
+    bulk(out, value);
     this.close();
   }
 
   private fieldWithTtl(field: Slice, value: Slice, at: number): void {
+    this.sizes.command(this.key.len + field.len + value.len);
     const time = at === NO_EXPIRY ? null : BigInt(at).toString();
     if (time !== null && this.ttlDialect === 'valkey')
       this.command('HSETEX', 'PXAT', time, 'FIELDS', '1', field, value);
@@ -181,23 +198,45 @@ export class MemberCommands {
   }
 
   scored(member: Slice, score: number): void {
-    this.open();
-    this.out.double(score);
-    bulk(this.out, member);
+    const out = this.open(member.len);
+    out.double(score);
+    bulk(out, member);
     this.close();
   }
 
-  private open(): void {
-    const { out, inCommand } = this;
-    if (inCommand > 0) return;
-    out.arrayHeader(2 + this.width * Math.min(this.left, ELEMENTS_PER_COMMAND));
+  /** Returns the writer for an element of `bytes` bytes. An element that exceeds a batch gets its own command. */
+  private open(bytes: number): ReplyWriter {
+    const { batch } = this;
+    const needed = bytes + ELEMENT_OVERHEAD_BYTES;
+    if (batch.pos + needed > BATCH_BYTES) this.flush();
+    if (needed > BATCH_BYTES) {
+      this.header(1, bytes);
+      return this.out;
+    }
+    this.inCommand++;
+    return batch;
+  }
+
+  private flush(): void {
+    const { batch } = this;
+    if (this.inCommand === 0) return;
+    this.header(this.inCommand, batch.pos);
+    this.out.rawBytes(batch.buf.subarray(0, batch.pos));
+    this.inCommand = batch.pos = 0;
+  }
+
+  private header(elements: number, bytes: number): void {
+    const { out } = this;
+    this.sizes.command(this.key.len + bytes);
+    out.arrayHeader(2 + this.width * elements);
     out.bulkText(this.name);
     bulk(out, this.key);
   }
 
   private close(): void {
-    if (++this.inCommand === ELEMENTS_PER_COMMAND) this.inCommand = 0;
-    if (--this.left === 0) writeExpire(this.out, this.key, this.expireAt);
+    this.left--;
+    if (this.left === 0 || this.inCommand === ELEMENTS_PER_COMMAND) this.flush();
+    if (this.left === 0) writeExpire(this.out, this.key, this.expireAt);
   }
 }
 
@@ -218,8 +257,11 @@ export class EntryCommands {
   /** The number of bytes of the current string that have been written so far. */
   private written = 0;
 
-  constructor(private readonly out: ReplyWriter) {
-    this.members = new MemberCommands(out);
+  constructor(
+    private readonly out: ReplyWriter,
+    private readonly sizes = new SizeCheck(),
+  ) {
+    this.members = new MemberCommands(out, sizes);
   }
 
   start(db: Database, e: number): void {
@@ -238,12 +280,13 @@ export class EntryCommands {
   /** Writes a stream at once. Snapshots write huge streams incrementally with streams/open-stream.ts instead. */
   writeStream({ streams }: TypeValues, e: number): void {
     const end = (): void => writeExpire(this.out, this.key, this.expireAt);
-    this.stream ??= new StreamWriter(streams, new StreamCommands(this.out, streams, this.key, end));
+    this.stream ??= new StreamWriter(streams, new StreamCommands(this.out, this.sizes, streams, this.key, end));
     this.stream.write(e);
   }
 
   startString(db: Database, e: number): void {
     const { out, text } = this;
+    this.sizes.command(this.key.len + db.valueLength(e));
     out.raw(SET);
     bulk(out, this.key);
     text.set(db.bytes(e), db.view(e), db.valueOffset(e), db.valueLength(e));
@@ -253,7 +296,7 @@ export class EntryCommands {
   /** A module value is recreated by RESTORE. The payload's length comes first, so it is built before it is written. */
   startModule(db: Database, e: number): void {
     const { out } = this;
-    (this.payloads ??= new ModulePayloads()).start(this.values.modules, db.record(e));
+    (this.payloads ??= new ModulePayloads(this.sizes.onUnloadable)).start(this.values.modules, db.record(e));
     out.raw(RESTORE);
     bulk(out, this.key);
     out.bulkInteger(0);
@@ -264,6 +307,7 @@ export class EntryCommands {
     const payload = this.payloads as ModulePayloads;
     if (!payload.isComplete) {
       if (payload.step()) out.raw(`$${payload.length}\r\n`);
+      this.sizes.command(this.key.len + payload.length);
       return true;
     }
     out.rawBytes(payload.pieces.shift() as Uint8Array);
@@ -281,13 +325,16 @@ export class EntryCommands {
 
   /** Writes about `bytes` more bytes. Returns true when the key is complete. */
   step(bytes: number): boolean {
-    const { out } = this;
-    const target = out.mark() + bytes;
-    for (let before = out.mark(); before < target; before = out.mark()) {
+    const target = this.producedBytes + bytes;
+    for (let before = this.producedBytes; before < target; before = this.producedBytes) {
       if (!this.format.next(this)) return true;
-      if (out.mark() === before && Number.isFinite(bytes)) break; // a module type did work without output
+      if (this.producedBytes === before && Number.isFinite(bytes)) break; // a module type did work without output
     }
     return false;
+  }
+
+  private get producedBytes(): number {
+    return this.out.mark() + this.members.batchBytes;
   }
 
   /** Writes a short string at once, or the next chunk of a long one. */

@@ -16,9 +16,10 @@
 import { Slice } from '../../base/slice.js';
 import type { StreamType } from '../../keyspace/types/stream.js';
 import { StreamId } from '../../keyspace/types/stream-id.js';
-import type { ReplyWriter } from '../../resp/writer.js';
+import { MAX_HEADER_BYTES, type ReplyWriter } from '../../resp/writer.js';
 import { ENTRY, NodeReader } from '../streams/node-reader.js';
 import type { StreamFormat } from '../streams/stream-format.js';
+import type { SizeCheck } from './size-check.js';
 import { formatDeliveries } from '../../keyspace/types/stream-pending.js';
 
 export class StreamCommands implements StreamFormat {
@@ -27,6 +28,8 @@ export class StreamCommands implements StreamFormat {
   private readonly name = new Slice();
   private readonly value = new Slice();
   private readonly reader = new NodeReader();
+  /** The size of the current command's strings so far. */
+  private commandBytes = 0;
 
   /**
    * `key` must stay valid until the stream has been written. The `end` callback runs after the stream's last command
@@ -34,6 +37,7 @@ export class StreamCommands implements StreamFormat {
    */
   constructor(
     private readonly out: ReplyWriter,
+    private readonly sizes: SizeCheck,
     private readonly streams: StreamType,
     private readonly key: Slice,
     readonly end: () => void,
@@ -73,7 +77,7 @@ export class StreamCommands implements StreamFormat {
   group(g: number): void {
     const { id, out } = this;
     const { groups } = this.streams;
-    out.arrayHeader(7);
+    this.header(7);
     out.bulkText('XGROUP');
     out.bulkText('CREATE');
     this.bulk(this.key);
@@ -90,7 +94,7 @@ export class StreamCommands implements StreamFormat {
   consumer(g: number, c: number): void {
     const { out } = this;
     if (this.streams.groups.pendingCount(c) > 0) return;
-    out.arrayHeader(5);
+    this.header(5);
     out.bulkText('XGROUP');
     out.bulkText('CREATECONSUMER');
     this.bulk(this.key);
@@ -145,8 +149,13 @@ export class StreamCommands implements StreamFormat {
     }
   }
 
-  private command(argc: number, name: string): void {
+  private header(argc: number): void {
+    this.commandBytes = 0;
     this.out.arrayHeader(argc);
+  }
+
+  private command(argc: number, name: string): void {
+    this.header(argc);
     this.out.bulkText(name);
     this.bulk(this.key);
   }
@@ -161,6 +170,8 @@ export class StreamCommands implements StreamFormat {
   }
 
   private bulk({ u8, view, off, len }: Slice): void {
+    this.commandBytes += len + MAX_HEADER_BYTES;
+    this.sizes.command(this.commandBytes);
     this.out.bulk(u8, view, off, len);
   }
 }

@@ -45,3 +45,26 @@ test.each([
   next.pass(1);
   expect(next.cmd('JSON.GET j')).toBe('$3\r\n[1]\r\n');
 });
+
+test.each(['yes', 'no'])('a rewrite with aof-use-rdb-preamble %s fails if one string has too much text', (preamble) => {
+  const server = serverWithDocument('appendonly yes', `aof-use-rdb-preamble ${preamble}`);
+  vi.spyOn(TextBuffer.prototype, 'byte').mockImplementation(function (this: TextBuffer) {
+    this.reserve(2 ** 31);
+  });
+  server.cmd('BGREWRITEAOF');
+  server.pass(1000);
+  expect(server.log.join('\n')).toContain('the JSON text would be longer than 2 GiB');
+  expect(server.field('aof_last_bgrewrite_status')).toBe('err');
+});
+
+test.each(['yes', 'no'])('a sync with repl-diskless-sync %s fails if a document is too large to load', (diskless) => {
+  const server = serverWithDocument(`repl-diskless-sync ${diskless}`, 'repl-diskless-sync-delay 0');
+  saveAsTwoGiB();
+  const replica = server.connect();
+  replica.cmd('REPLCONF capa eof');
+  replica.cmd('PSYNC ? -1');
+  server.pass(2000);
+  expect(server.log.join('\n')).toContain('a value of 2147483648 bytes is too large to be loaded again');
+  expect(server.field('connected_slaves')).toBe('0');
+  expect(server.field('rdb_bgsave_in_progress')).toBe('0');
+});
