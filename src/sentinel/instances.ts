@@ -82,7 +82,7 @@ export function resetPrimary(state: State, primary: Primary): void {
   primary.isScriptKillSent = false;
   primary.lastElectionAt = NEVER;
   primary.reportedRole = 'master';
-  primary.roleReportedAt = state.now;
+  primary.roleReportedAt = primary.seenAsPrimaryAt = state.now;
 }
 
 /** Makes another server the primary. The former primary is monitored as a replica from now on. */

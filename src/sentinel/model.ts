@@ -116,6 +116,8 @@ export class Primary extends BaseServer {
   objectivelyDownAt: number | null = null;
   /** When a new run ID was seen, until the next PONG. */
   rebootedAt: number | null = null;
+  /** When the server last reported the role of a primary, or when this sentinel began to monitor it as one. */
+  seenAsPrimaryAt = this.roleReportedAt;
   /** This sentinel's latest vote. Only the epoch is saved, so `leader` is null after a restart. */
   vote: Vote = { leader: null, epoch: 0n, isSaved: true };
   failover: Failover | null = null;
@@ -220,6 +222,8 @@ export interface Handover {
   refusal: string;
   /** Why the handover cannot go on, if a reply has shown that. */
   failure: string | null;
+  /** The request that the new primary save its role, or null until it reports that role. */
+  save: { readonly startedAt: number; isAnswered: boolean } | null;
 }
 
 export function instancesOf(primary: Primary): Instance[] {

@@ -15,6 +15,7 @@ export function onInfo(state: State, server: Server, text: string): ServerInfo {
   server.infoText = text;
   server.infoAt = state.now;
   noteRunId(state, server, info.runId);
+  if (server.kind === 'master' && info.role === 'master') server.seenAsPrimaryAt = state.now;
   if (server.kind === 'master') discoverReplicas(state, server, info);
   else if (info.role === 'slave') noteReplication(state, server, info);
   if (info.role !== null && info.role !== server.reportedRole) {

@@ -92,6 +92,26 @@ describe('automatic failover', () => {
     scene.settle();
   });
 
+  test.each([0, 60_000])('replaces a primary that returns after %i ms as a replica of its own replica', (downMs) => {
+    const scene = Scene.started({ sentinels: 1, replicas: 1 });
+    const [primary, replica] = [scene.servers[0]!, scene.servers[1]!];
+    run(scene.sentinels[0]!, 'SENTINEL SET mymaster down-after-milliseconds 1500');
+    run(primary, 'SET k v');
+    scene.sim.pass(100);
+    const heal = scene.isolate(replica);
+    primary.kill('killed');
+    run(replica, 'CLIENT KILL TYPE master');
+    primary.disk.replace(CONFIG_FILE, Buffer.from([...fileOf(primary), 'replicaof 10.0.0.2 6380'].join('\n')));
+    scene.sim.pass(downMs);
+    primary.boot();
+    scene.untilEvent('-role-change');
+    scene.sim.pass(2000);
+    heal();
+    scene.untilEvent('+switch-master');
+    scene.settle();
+    expect(run(replica, 'APPEND k w')).toBe(':2\r\n');
+  });
+
   test('EXPLAIN gives the verdict on each replica', () => {
     const scene = Scene.started({ replicas: 3 });
     run(scene.servers[1]!, 'CONFIG SET replica-priority 0');
@@ -162,6 +182,60 @@ describe('SENTINEL FAILOVER', () => {
       scene.untilEvent('+switch-master');
       expect(scene.logOf(scene.sentinels[0]!).join().includes('is already a replica')).toBe(isStillReplica);
     }
+  });
+
+  test('announces the replica only after it has saved its role, also if the connection to it breaks', () => {
+    const scene = Scene.started({ sentinels: 1, replicas: 1 });
+    const [sentinel, replica] = [scene.sentinels[0]!, scene.servers[1]!];
+    const { clock, watchers } = scene.sim;
+    let file = '';
+    const { runner } = sentinel.server!;
+    const { onStep } = runner;
+    runner.onStep = (event, effects) => {
+      onStep?.(event, effects);
+      if (!effects.some((effect) => effect.kind === 'Send' && effect.args[0] === 'MULTI')) return;
+      runner.onStep = onStep;
+      clock.at(clock.now, () => run(replica, 'CLIENT KILL TYPE normal'));
+    };
+    watchers.push({
+      logged: (_machine, _level, text) => {
+        if (text.startsWith('+promoted-slave')) file = fileOf(replica).join();
+      },
+    });
+    run(sentinel, 'SENTINEL FAILOVER mymaster');
+    scene.untilEvent('+switch-master');
+    expect(file).toContain('port 6380');
+    expect(file).not.toContain('replicaof');
+  });
+
+  test('does not take the role that the replica had before the handover for its promotion', () => {
+    const scene = Scene.started({ sentinels: 1, replicas: 1 });
+    const [sentinel, primary, replica] = [scene.sentinels[0]!, scene.servers[0]!, scene.servers[1]!];
+    run(replica, 'REPLICAOF NO ONE');
+    run(sentinel, 'SENTINEL FAILOVER mymaster');
+    scene.untilEvent('+failover-state-wait-promotion');
+    scene.sim.pass(200);
+    scene.sim.network.cut(sentinel.name, replica.name);
+    scene.sim.pass(100);
+    run(replica, 'REPLICAOF 10.0.0.1 6379');
+    scene.until(() => scene.events().some((name) => /promoted-slave|failover-abort/.test(name)));
+    expect(scene.events()).not.toContain('+promoted-slave');
+    scene.sim.pass(100);
+    expect(run(primary, 'SET k v')).toBe('+OK\r\n');
+  });
+
+  test.each(['refuses', 'does not answer'])('succeeds if the new primary %s the request to save its role', (how) => {
+    const scene = Scene.started({ sentinels: 1, replicas: 1 });
+    const [sentinel, replica] = [scene.sentinels[0]!, scene.servers[1]!];
+    if (how === 'refuses') run(replica, 'ACL SETUSER default -config');
+    else
+      scene.sim.watchers.push({
+        logged: (machine, _level, text) => {
+          if (machine === replica && text.startsWith('CONFIG REWRITE')) scene.sim.network.cut('6380', sentinel.name);
+        },
+      });
+    run(sentinel, 'SENTINEL FAILOVER mymaster');
+    scene.until(() => scene.primaryOf(sentinel) === replica, 4000);
   });
 
   test('sentinels agree again after two failovers with the same epoch', () => {

@@ -21,6 +21,7 @@ import {
   obstacleToHandover,
   pauseLimitOf,
   pollHandover,
+  saveRole,
 } from './handover.js';
 import { reconfigureReplicas } from './reconfiguration.js';
 import { rankReplicas } from './selection.js';
@@ -176,9 +177,13 @@ function selectReplica(state: State, primary: Primary, failover: Failover): void
 function promote(state: State, replica: Replica, failover: Failover): void {
   const { primary } = replica;
   const { handover } = failover;
-  const isPrimary = replica.reportedRole === 'master' && replica.infoAt >= failover.stateChangedAt;
-  if (failover.state === 'wait_promotion' && isPrimary && (handover === null || handover.stage === 'demoted'))
-    return announcePromotion(state, replica, failover);
+  // The replica may be a former primary that was converted only during the handover, so an earlier INFO proves nothing.
+  const since = Math.max(failover.stateChangedAt, handover?.stageAt ?? NEVER);
+  const isPrimary = replica.reportedRole === 'master' && replica.infoAt >= since;
+  if (failover.state === 'wait_promotion' && isPrimary && (handover === null || handover.stage === 'demoted')) {
+    if (handover === null || saveRole(state, replica, handover)) announcePromotion(state, replica, failover);
+    return;
+  }
   const timeoutMs = Math.max(primary.options['failover-timeout'], handover === null ? 0 : pauseLimitOf(primary) * 2);
   if (state.now - failover.stateChangedAt > timeoutMs) {
     const cause = handover?.refusal ? `: the primary replied ${handover.refusal}` : ' within failover-timeout';
@@ -221,8 +226,7 @@ function announcePromotion(state: State, replica: Replica, failover: Failover): 
   crashIfSimulated(state, 'crash-after-promotion');
   state.emit('warning', '+failover-state-reconf-slaves', primary);
   runReconfigScript(state, primary, 'leader', primary.address, replica.address);
-  // After a handover both servers have their roles, but they must still save them and close their clients.
-  if (failover.handover !== null) sendReplicaOf(state, replica, null);
+  // After a handover the former primary has its role, but it must still save it and close its clients.
   if (failover.mode !== 'automatic') sendReplicaOf(state, primary, replica.address);
   failover.handover = null;
   for (const instance of instancesOf(primary)) instance.helloSentAt = NEVER;

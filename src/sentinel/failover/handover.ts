@@ -26,9 +26,11 @@ const POLL_MS = 50;
 const MIN_PAUSE_MS = 2500;
 /** How long the primary gets to connect to the replica. A swap by the sentinel costs the primary a full sync. */
 const SWITCH_MS = 1000;
+/** How long the new primary gets to save its role. It allows for one reconnect, and clients cannot write meanwhile. */
+const SAVE_MS = 2000;
 
 export function newHandover(now: number): Handover {
-  return { stage: 'ready', stageAt: now, polledAt: NEVER, isAccepted: false, refusal: '', failure: null };
+  return { stage: 'ready', stageAt: now, polledAt: NEVER, isAccepted: false, refusal: '', failure: null, save: null };
 }
 
 function enter({ now }: State, handover: Handover, stage: Handover['stage']): void {
@@ -175,6 +177,19 @@ function checkOutcome(state: State, target: Replica, handover: Handover): void {
     if (text !== null && onInfo(state, target, text).role === 'slave')
       handover.failure = describeGivingUp(state, target, handover);
   });
+}
+
+/**
+ * Makes the new primary save its role, which FAILOVER does not. With its old file it would restart as a replica of its
+ * own replica. Returns true once the promotion can be announced. The roles are swapped already, so neither a refusal
+ * nor silence cancels the handover.
+ */
+export function saveRole(state: State, target: Replica, handover: Handover): boolean {
+  handover.save ??= { startedAt: state.now, isAnswered: false };
+  const { save } = handover;
+  if (save.isAnswered) return true;
+  if (!isAwaiting(target, 'EXEC')) sendReplicaOf(state, target, null, () => void (save.isAnswered = true));
+  return state.now - save.startedAt > SAVE_MS;
 }
 
 /** Makes the primary resume its writes. It has all of them, because no client has been told about the replica. */

@@ -25,7 +25,9 @@ export function judgeReplica({ now, periods }: Context, replica: Replica): Repli
   if (priority === 0) return { isEligible: false, why: 'priority-zero' };
   if (info === null) return { isEligible: false, why: 'no-info' };
   // Redis counts from +sdown. TILT mode delays that, after which every replica would seem to have lost its link early.
-  const failedAt = primary.link.lastValidReplyAt + primary.options['down-after-milliseconds'];
+  // So does a primary that returns as a replica: it answers PING, but it takes no writes that a replica could miss.
+  const workedAt = primary.reportedRole === 'slave' ? primary.seenAsPrimaryAt : primary.link.lastValidReplyAt;
+  const failedAt = workedAt + primary.options['down-after-milliseconds'];
   const primaryDownMs = primary.downAt === null ? 0 : now - Math.min(primary.downAt, failedAt);
   const limits = [
     ['silent', now - replica.link.lastValidReplyAt, periods['ping-period'] * 5],

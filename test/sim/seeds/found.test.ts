@@ -52,3 +52,4 @@ testSeed('cluster', 178, ['newcomer', 'follower', 'mixed-migration'], { compat: 
 testSeed('proxy', 1_731_001_220, ['proxy']);
 testSeed('cluster', 1_731_001_146, ['scripts', 'users', 'mixed-migration']);
 testSeed('cluster', 1_731_000_942, ['search', 'follower']);
+testSeed('sentinel', 1_731_001_747);
