@@ -125,3 +125,43 @@ test('a replica that cannot store a full sync backs off', () => {
   expect(logs[1]).toContain('Next full sync in 2 s');
   expect(logs[1].match(/Full resync from/g).length).toBeLessThan(10);
 });
+
+/** A shard whose replica has had a full sync, and cannot write the AOF base file that must follow it. */
+function shardWithFailingRewrite() {
+  const cluster = shard('repl-diskless-load swapdb', 'enable-debug-command yes');
+  const { primary, replica, until, logs } = cluster;
+  const rewrites = () => logs[1].match(/rewrite terminated with error/g)?.length ?? 0;
+  replica.kill('killed');
+  until(() => info(primary, 'in_sync_replicas') === '1');
+  replica.boot();
+  const fault = fail(replica, /^(write|append).*temp-rewriteaof/);
+  until(() => rewrites() > 0);
+  return { ...cluster, fault, rewrites };
+}
+
+test('a replica whose AOF rewrite fails after a full sync is in sync soon after there is space', () => {
+  const { sim, primary, until, fault } = shardWithFailingRewrite();
+  sim.pass(2000);
+  expect(info(primary, 'in_sync_replicas')).toBe('1');
+  fault.mockRestore();
+  until(() => info(primary, 'in_sync_replicas') === '2', 3000);
+});
+
+test('a replica retries the AOF rewrite after a full sync with back-off, at least once a minute', () => {
+  const { sim, primary, until, fault, rewrites } = shardWithFailingRewrite();
+  sim.pass(190_000);
+  expect(rewrites()).toBeLessThan(12);
+  fault.mockRestore();
+  until(() => info(primary, 'in_sync_replicas') === '2', 61_000);
+});
+
+test('a new full sync does not inherit the delay of earlier failed AOF rewrites', () => {
+  const { sim, primary, replica, until, fault, rewrites } = shardWithFailingRewrite();
+  sim.pass(20_000);
+  const before = rewrites();
+  expect(text(primary, 'DEBUG', 'CHANGE-REPL-ID')).toBe('+OK\r\n');
+  replica.command('CLIENT', 'KILL', 'TYPE', 'master');
+  until(() => rewrites() > before, 3000);
+  fault.mockRestore();
+  until(() => info(primary, 'in_sync_replicas') === '2', 3000);
+});

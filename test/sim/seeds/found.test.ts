@@ -53,3 +53,4 @@ testSeed('proxy', 1_731_001_220, ['proxy']);
 testSeed('cluster', 1_731_001_146, ['scripts', 'users', 'mixed-migration']);
 testSeed('cluster', 1_731_000_942, ['search', 'follower']);
 testSeed('search', 1_731_001_587, ['durability', 'search']);
+testSeed('proxy', 1_732_000_070, ['durability', 'proxy', 'search']);

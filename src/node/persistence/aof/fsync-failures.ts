@@ -7,8 +7,7 @@
  *   fsync of file 3 fails ─▶ MISCONF ─▶ a rewrite opens file 4 ─▶ the new base replaces file 3 ─▶ writes allowed
  *                                └───── if it fails: retry after 1, 2, 4 … 60 seconds
  */
-const FIRST_PAUSE_MS = 1000;
-const MAX_PAUSE_MS = 60_000;
+import { Backoff } from './backoff.js';
 
 export class FsyncFailures {
   /** The error message of the first failed fsync, or null. */
@@ -19,8 +18,7 @@ export class FsyncFailures {
   private lastBad = 0;
   /** The number of the oldest file in use. Earlier files have been replaced by a rewrite. */
   private firstInUse = 0;
-  private pauseMs = FIRST_PAUSE_MS;
-  private dueAt = 0;
+  private readonly backoff = new Backoff();
 
   /** Called when a file is opened or closed. Returns the new file number. */
   begin(): number {
@@ -33,8 +31,7 @@ export class FsyncFailures {
     this.lastBad = Math.max(this.lastBad, file);
     if (this.reason !== null) return false;
     this.reason = reason;
-    this.pauseMs = FIRST_PAUSE_MS;
-    this.dueAt = 0;
+    this.backoff.reset();
     return true;
   }
 
@@ -51,12 +48,11 @@ export class FsyncFailures {
 
   /** Returns true if a rewrite should start now to recover from a failed fsync. `now` is monotonic time. */
   isDue(now: number): boolean {
-    return this.reason !== null && now >= this.dueAt;
+    return this.reason !== null && this.backoff.isDue(now);
   }
 
   /** Delays the next rewrite after a failed one, with exponential back-off. */
   backOff(now: number): void {
-    this.dueAt = now + this.pauseMs;
-    this.pauseMs = Math.min(MAX_PAUSE_MS, this.pauseMs * 2);
+    this.backoff.onFailure(now);
   }
 }

@@ -16,6 +16,7 @@ import { lastIncr, tempIncrName, withHistory, withNewBase, withNewIncr } from '.
 import type { Node } from '../../node.js';
 import { type SnapshotFileResult, ABORT_SIGNAL, SnapshotFile } from '../snapshot-file.js';
 import type { Aof } from './aof.js';
+import { Backoff } from './backoff.js';
 import { baseFormat, baseFileOptions } from './base.js';
 import { RewriteLimit } from './rewrite-limit.js';
 
@@ -40,6 +41,8 @@ export class Rewriting {
   /** The total AOF size after the last rewrite (aof_base_size). */
   baseBytes = 0;
   readonly limit: RewriteLimit;
+  /** Replaces `limit` for the first rewrite of a durable node. See `isDelayed`. */
+  private readonly firstBackoff = new Backoff();
   private job: SnapshotFile | null = null;
   private format: 'rdb' | 'aof' = 'rdb';
   private startedAt = 0;
@@ -80,6 +83,17 @@ export class Rewriting {
   }
 
   /**
+   * Returns true if earlier failures delay the scheduled rewrite. Under `durability quorum`, a replica cannot join the
+   * in-sync set before its first rewrite, so Redis' limit would leave the shard a copy short for up to an hour. The
+   * limit is not needed there, because a failed first rewrite leaves no incremental file.
+   */
+  private isDelayed(): boolean {
+    const { aof, node } = this;
+    if (node.durable !== null && aof.state === 'waiting') return !this.firstBackoff.isDue(node.host.monotonicMs());
+    return this.limit.isLimited(this.seconds);
+  }
+
+  /**
    * Cleans up after an aborted snapshot, for at most MAX_SWEEP_MS. Returns false if work remains. The cleanup must
    * finish before the rewrite begins, so that the snapshot starts at the same instant as the new incremental file.
    */
@@ -98,12 +112,14 @@ export class Rewriting {
     if (!this.mustWait && !inExec && this.sweep()) return this.begin() ? 'started' : 'failed';
     this.isScheduled = true;
     this.limit.failures = 0; // a manual rewrite is not rate-limited
+    this.firstBackoff.reset();
     return 'scheduled';
   }
 
   /** Starts or schedules the first rewrite after the AOF is turned on. Returns false on failure. */
   beginFirst(): boolean {
     const { node } = this;
+    this.firstBackoff.reset();
     const isInExec = node.migration.isExecSuspended || (node.requestHandler.currentClient?.inExec ?? false);
     if (this.mustWait && !this.isRunning) return this.schedule('but there is already another background operation');
     if (isInExec) return this.schedule('during a transaction');
@@ -125,7 +141,7 @@ export class Rewriting {
   /** Called ten times a second. */
   tick(): void {
     if (this.autoMustWait) return;
-    if (this.isScheduled && !this.limit.isLimited(this.seconds)) this.begin();
+    if (this.isScheduled && !this.isDelayed()) this.begin();
     else if (this.aof.state === 'on') this.rewriteAfterFsyncFailure();
   }
 
@@ -195,9 +211,11 @@ export class Rewriting {
   }
 
   private failed(): void {
+    const now = this.node.host.monotonicMs();
     this.status = 'err';
     this.limit.failures++;
-    this.aof.log.fsyncFailures.backOff(this.node.host.monotonicMs());
+    this.firstBackoff.onFailure(now);
+    this.aof.log.fsyncFailures.backOff(now);
   }
 
   private written({ path }: Written): void {
