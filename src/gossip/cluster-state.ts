@@ -123,11 +123,8 @@ export class ClusterState {
    * Any node that claims such a slot wins it, and our UPDATE messages omit these slots.
    */
   readonly abandoned = new Set<number>();
-  /**
-   * The source node and completion time of each finished slot import. Used to ignore delayed packets in which the
-   * source still claims the slot.
-   */
-  readonly imported = new Map<number, { readonly sourceId: NodeId; readonly at: Millis }>();
+  /** The source of each recently imported slot, and when it answered a ping afterwards. See recent-imports.ts. */
+  readonly imported = new Map<number, { readonly sourceId: NodeId; answeredAt: Millis | null }>();
   /**
    * Maps a slot that we are importing to the node that claims it with a higher config epoch than the current owner's.
    * The slot counts as covered, although only CLUSTER SETSLOT can change its owner.

@@ -21,6 +21,7 @@ import { sendTo } from './members/links.js';
 import { becomePrimary, becomeReplicaOf } from './members/roles.js';
 import type { Millis, Node, NodeId } from './node-table.js';
 import { NEVER } from './node-table.js';
+import { isJustImported } from './recent-imports.js';
 import type { StepContext } from './step.js';
 
 export type SlotVerdict = 'confirmed' | 'operator-decides' | 'wins' | 'loses';
@@ -29,7 +30,7 @@ export interface SlotInfo {
   owner: { id: NodeId; configEpoch: number } | null;
   abandoned: boolean; // the owner stopped claiming it
   importing: boolean; // we are importing it
-  justImported: boolean; // we imported it from the claimant within the last node timeout
+  justImported: boolean; // we have just imported it from the claimant; see recent-imports.ts
 }
 
 /**
@@ -185,13 +186,6 @@ function closeIfMoved(state: ClusterState, slot: number, owner: Node): void {
   if (me.role === 'primary' && !state.profile.replicatedSetSlot) return; // in Redis, only the operator closes it
   if (moves.migratingTo(slot) === owner.id) moves.migrate(slot, null);
   if (owner.id === me.primaryId) moves.import(slot, null);
-}
-
-/** Returns true if we imported `slot` from `source` within the last node timeout and are not migrating it back. */
-function isJustImported(state: ClusterState, slot: number, source: Node, now: Millis): boolean {
-  const arrival = state.imported.get(slot);
-  if (arrival?.sourceId !== source.id || state.moves.migratingTo(slot) === source.id) return false;
-  return now - arrival.at < state.options.nodeTimeoutMs;
 }
 
 function recordSuccessor(state: ClusterState, slot: number, successor: Node): void {

@@ -15,6 +15,7 @@ import { advanceElection } from '../failover/candidate.js';
 import { packetFrom, sendPongs } from '../heartbeat.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
+import { ageImports } from '../recent-imports.js';
 import type { StepContext } from '../step.js';
 import { sendTo } from './links.js';
 import { countPongAfterStall } from './stall.js';
@@ -132,6 +133,7 @@ export function processFail(state: ClusterState, failedId: NodeId, sender: Node,
 
 /** Handles a PONG to one of our pings. It clears PFAIL, and may clear FAIL. */
 export function processPong(state: ClusterState, node: Node, ctx: StepContext): void {
+  ageImports(state, node, ctx.now);
   node.pongReceivedAt = ctx.now;
   node.pingSentAt = NEVER;
   countPongAfterStall(state, node, ctx);

@@ -14,6 +14,7 @@ import { bumpEpochWithoutConsensus } from '../epochs.js';
 import { sendClaims } from '../heartbeat.js';
 import { becomeReplicaOf } from '../members/roles.js';
 import type { Node, NodeId } from '../node-table.js';
+import { recordImport } from '../recent-imports.js';
 import { logIfEmptied } from '../slot-claims.js';
 import type { StepContext } from '../step.js';
 import {
@@ -178,7 +179,7 @@ export function takeReleasedImports(state: ClusterState, source: Node, ctx: Step
 }
 
 function finishImport(state: ClusterState, slot: number, sourceId: NodeId, ctx: StepContext): void {
-  state.imported.set(slot, { sourceId, at: ctx.now });
+  recordImport(state, slot, sourceId);
   if (bumpEpochWithoutConsensus(state, ctx)) ctx.log('warning', `configEpoch updated after importing slot ${slot}`);
   state.moves.import(slot, null);
   sendClaims(state, ctx);

@@ -224,3 +224,25 @@ test('a migration source with a higher config epoch keeps the slot if it never r
   sim.run(3 * NODE_TIMEOUT);
   for (const port of PRIMARIES) expect(ownerAt(sim, port, 7)).toBe(idOf(7001));
 });
+
+test.each([
+  ['at once', 0],
+  ['after it has answered a ping', 0.8 * NODE_TIMEOUT],
+])('a late claim does not take back an imported slot if the source was cut off %s', (_, reachableMs) => {
+  const sim = threePrimaries(1);
+  accept(sim.admin(7002, { name: 'BUMPEPOCH' }));
+  sim.run(NODE_TIMEOUT);
+  accept(sim.admin(7001, { name: 'BUMPEPOCH' }));
+  startMove(sim, 7, 7001, 7002);
+  assign(sim, 7002, 7, 7002);
+  sim.run(reachableMs);
+  sim.partition([7001, 7003], [7002]);
+  sim.run(3 * NODE_TIMEOUT);
+  sim.heal();
+  sim.run(0.5 * NODE_TIMEOUT);
+  expect(sim.cluster(7002).node(idOf(7001))!.configEpoch).toBeGreaterThan(sim.view(7002).myEpoch);
+  expect(ownerAt(sim, 7002, 7)).toBe(idOf(7002));
+  assign(sim, 7001, 7, 7002);
+  sim.run(3 * NODE_TIMEOUT);
+  for (const port of PRIMARIES) expect(ownerAt(sim, port, 7)).toBe(idOf(7002));
+});

@@ -1,0 +1,40 @@
+/**
+ * The slots that this node has recently imported key by key.
+ *
+ * A heartbeat that the source sent before its CLUSTER SETSLOT NODE still claims the slot, possibly with a config epoch
+ * that we did not know when we chose ours. If that claim won, we would delete the keys, and no node would own the slot.
+ * The source's claims are therefore ignored for one node timeout. A partition or a pause can delay a packet for any
+ * length of time, so that period starts with the source's next PONG, and cannot end while we wait for a PONG.
+ */
+
+import type { ClusterState } from './cluster-state.js';
+import { type Millis, NEVER, type Node, type NodeId } from './node-table.js';
+
+export function recordImport(state: ClusterState, slot: number, sourceId: NodeId): void {
+  state.imported.set(slot, { sourceId, answeredAt: null });
+}
+
+/** Returns true if we have just imported `slot` from `source` and are not migrating it back. */
+export function isJustImported(state: ClusterState, slot: number, source: Node, now: Millis): boolean {
+  const arrival = state.imported.get(slot);
+  if (arrival?.sourceId !== source.id || state.moves.migratingTo(slot) === source.id) return false;
+  return !hasExpired(state, arrival.answeredAt, source, now);
+}
+
+/**
+ * Call for each PONG, before its ping counts as answered. A PONG that was overdue starts the period again, because
+ * packets that were delayed with it may still arrive on the other link.
+ */
+export function ageImports(state: ClusterState, source: Node, now: Millis): void {
+  for (const [slot, arrival] of state.imported) {
+    const { sourceId, answeredAt } = arrival;
+    if (sourceId !== source.id) continue;
+    if (hasExpired(state, answeredAt, source, now)) state.imported.delete(slot);
+    else if (answeredAt === null || now - answeredAt >= state.options.nodeTimeoutMs) arrival.answeredAt = now;
+  }
+}
+
+function hasExpired(state: ClusterState, answeredAt: Millis | null, source: Node, now: Millis): boolean {
+  const reachableUntil = source.pingSentAt === NEVER ? now : source.pingSentAt;
+  return answeredAt !== null && reachableUntil - answeredAt >= state.options.nodeTimeoutMs;
+}
