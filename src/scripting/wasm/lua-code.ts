@@ -75,13 +75,13 @@ const PATCHES: ReadonlyMap<number, (body: Buffer) => Buffer> = new Map([
 ]);
 
 /**
- * The memory section with 256 and with 96 initial pages. Static data and the C stack take 65 pages.
+ * The memory section with 256 and with 88 initial pages. Static data and the C stack take 65 pages.
  *
  * V8 counts untouched pages too, and 160 would start a full garbage collection in a new process, which stalls its
- * clients for 10 ms. With much fewer than 96, ordinary scripts would grow the memory. Growing detaches a buffer, after
+ * clients for 10 ms. With fewer than 88, ordinary scripts would grow the memory. Growing detaches a buffer, after
  * which V8 checks every access to any typed array of the process.
  */
-const MEMORY_SECTIONS = [bytesOf('050701018002808002'), bytesOf('0506010160808002')] as const;
+const MEMORY_SECTIONS = [bytesOf('050701018002808002'), bytesOf('0506010158808002')] as const;
 
 /** Returns a patched copy of the stock Lua binary. */
 export function patchLua(original: Buffer): Buffer {
