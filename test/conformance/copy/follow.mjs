@@ -147,6 +147,18 @@ async function readSide(side) {
   return readAll(client).finally(() => client.disconnect());
 }
 
+/**
+ * A target that has lost a deletion has a key whose writer the follower cannot know. The follower keeps such keys and
+ * reports their number (docs/COPY.md). This deletes them as the user would, but only if that number is right.
+ */
+async function deleteReportedKeys(output, inSource, inTarget) {
+  const reported = [...output.matchAll(/(\d+) keys? of the target may have been deleted/g)].at(-1)?.[1];
+  const kept = Object.keys(inTarget).filter((key) => !(key in inSource));
+  if (kept.length !== Number(reported)) return;
+  const client = target.connect().on('error', () => {});
+  await Promise.all(kept.map((key) => client.del(key))).finally(() => client.disconnect());
+}
+
 await Promise.all([source, target].map(settle));
 await awaitFirstKey();
 let [passed, failed] = [0, 0];
@@ -154,6 +166,7 @@ for (let round = 1; round <= Number(options.rounds) && failed === 0; round++) {
   const [name, fault] = pick(Object.entries(FAULTS));
   const side = pick([source, target]);
   const state = { round, isWriting: true };
+  const printed = follower.output.length;
   const client = source.connect().on('error', () => {});
   const writing = write(client, state);
   await sleep(200 + random() * 300);
@@ -168,7 +181,10 @@ for (let round = 1; round <= Number(options.rounds) && failed === 0; round++) {
   const isEqual = async () => {
     if (follower.child.exitCode !== null) throw new Error('The follower has exited.');
     try {
-      different = differences(await readSide(source), await readSide(target));
+      const sides = [await readSide(source), await readSide(target)];
+      different = differences(...sides);
+      if (name === 'crash of a primary' && side === target)
+        await deleteReportedKeys(follower.output.slice(printed), ...sides);
     } catch (error) {
       console.log(`       round ${round}: reading again after: ${error.message}`);
       return false;
