@@ -20,7 +20,7 @@ export const ALLOWANCES = {
   'wrong-clock':           'keys that outlived their TTL beside a wrong clock',
   'expired-in-pause':      'expired keys that a primary could not delete because its writes were paused',
   'late-fsync':            'writes that `everysec` lost beyond two seconds on a slow, full or paused machine',
-  'torn-on-full-disk':     'nodes.conf files that a power failure tore while the disk had no room for their log',
+  'torn-on-full-disk':     'nodes.conf files that a crash tore while the disk had no room for their log',
   'replica-keeps-data':    'replicas that kept data that their primary had lost',
   'returned-replica':      'replicas that lacked an import because they were marked FAIL until just before its claim',
   'split-shard':           'shards with two primaries that both own slots',

@@ -28,6 +28,8 @@ interface Inode {
   durable: Uint8Array | null;
   /** True if an fsync has failed. Later fsyncs then no longer make the file's data durable. */
   hasHole?: boolean;
+  /** The previous contents, if a crash has interrupted an overwrite after it changed some of them. */
+  beforeTear?: Uint8Array | null;
 }
 
 export class Disk {
@@ -230,9 +232,12 @@ export class DiskFiles implements Files {
     const padded = new Uint8Array(Math.max(before.length, bytes.length)).fill(LINE_END);
     padded.set(before);
     padded.set(bytes.subarray(0, SECTOR * (bytes.length >> 10)));
-    this.disk.replace(path, padded);
+    const inode = this.disk.open(path);
+    inode.bytes = padded;
+    if (Buffer.compare(padded.subarray(0, before.length), before) !== 0) inode.beforeTear = before;
     this.step('overwrite', path);
-    this.disk.replace(path, bytes.slice());
+    inode.bytes = bytes.slice();
+    inode.beforeTear = null;
     return this.appendFileAt(path);
   }
 

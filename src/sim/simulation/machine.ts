@@ -155,7 +155,21 @@ export class Machine implements Site {
     disk.sync(NODES_FILE);
   }
 
+  /** A crash during that overwrite also tears the file in the page cache, with or without a power failure. */
+  private restoreInterruptedOverwrite(): void {
+    const { disk } = this;
+    const file = disk.inode(NODES_FILE);
+    if (!file?.beforeTear) return;
+    const before = file.beforeTear;
+    file.beforeTear = null;
+    const logs = LOG_SUFFIXES.map((suffix) => disk.inode(NODES_FILE + suffix)?.bytes ?? null);
+    if (!disk.lacksSpace || statesInLogs(file.bytes, logs)?.length) return;
+    this.sim.allowances.use('torn-on-full-disk', this);
+    file.bytes = before;
+  }
+
   private crash(reason: string): void {
+    this.restoreInterruptedOverwrite();
     if (!this.crashTakesPower) return this.kill(reason);
     this.crashTakesPower = false;
     this.losePower();
