@@ -2,6 +2,7 @@
 import { afterEach, expect, test, vi } from 'vitest';
 import { JsonType } from '../../../src/modules/json/document/json-type.js';
 import { TextBuffer } from '../../../src/modules/json/document/text-buffer.js';
+import { RdbOutput } from '../../../src/persistence/rdb-output.js';
 import { ServerWithFiles } from '../../node/persistence/server-with-files.js';
 
 afterEach(() => vi.restoreAllMocks());
@@ -14,9 +15,15 @@ function serverWithDocument(...conf: string[]): ServerWithFiles {
 }
 
 function saveAsTwoGiB(): void {
+  const piece = new Uint8Array(1 << 20);
+  // Copying that many bytes would take several seconds per test.
+  const { raw } = RdbOutput.prototype;
+  vi.spyOn(RdbOutput.prototype, 'raw').mockImplementation(function (this: RdbOutput, bytes, ...range) {
+    if (bytes !== piece) raw.call(this, bytes, ...range);
+  });
   // biome-ignore lint/correctness/useYield: a saver is a generator, and this one needs a single step
   vi.spyOn(JsonType.prototype, 'save').mockImplementation(function* (_, out) {
-    out.pieces(new Array(2048).fill(new Uint8Array(1 << 20)));
+    out.pieces(new Array(2048).fill(piece));
   });
 }
 
