@@ -198,14 +198,20 @@ test('CLUSTER FORGET of the migration source ends the import and unassigns the s
   expect(isOk(sim, 7002)).toBe(false);
 });
 
-/** 7002 has just imported slot 7, and then receives a claim for it from 7001 with a higher config epoch. */
-function lateClaim(): GossipSim {
+/** 7002 has imported slot 7 from 7001, whose higher config epoch it does not know yet. */
+function justImported(): GossipSim {
   const sim = threePrimaries(1);
   accept(sim.admin(7002, { name: 'BUMPEPOCH' }));
   sim.run(NODE_TIMEOUT);
   accept(sim.admin(7001, { name: 'BUMPEPOCH' }));
   startMove(sim, 7, 7001, 7002);
   assign(sim, 7002, 7, 7002);
+  return sim;
+}
+
+/** 7002 has just imported slot 7, and then receives a claim for it from 7001 with a higher config epoch. */
+function lateClaim(): GossipSim {
+  const sim = justImported();
   sim.run(0.9 * NODE_TIMEOUT);
   expect(sim.cluster(7002).node(idOf(7001))!.configEpoch).toBeGreaterThan(sim.view(7002).myEpoch);
   return sim;
@@ -229,12 +235,7 @@ test.each([
   ['at once', 0],
   ['after it has answered a ping', 0.8 * NODE_TIMEOUT],
 ])('a late claim does not take back an imported slot if the source was cut off %s', (_, reachableMs) => {
-  const sim = threePrimaries(1);
-  accept(sim.admin(7002, { name: 'BUMPEPOCH' }));
-  sim.run(NODE_TIMEOUT);
-  accept(sim.admin(7001, { name: 'BUMPEPOCH' }));
-  startMove(sim, 7, 7001, 7002);
-  assign(sim, 7002, 7, 7002);
+  const sim = justImported();
   sim.run(reachableMs);
   sim.partition([7001, 7003], [7002]);
   sim.run(3 * NODE_TIMEOUT);
