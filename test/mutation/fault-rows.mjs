@@ -105,7 +105,7 @@ export const FAULTS = [
   ['lfu-never-decays',                'keyspace/maintenance/usage.ts',               '(value & 0xff) - periods',                                      'value & 0xff',                             'commands/keys keyspace/database'],
 
   // ── persistence ───────────────────────────────────────────────────────────
-  ['rewritten-list-is-immortal',     'persistence/aof/entry-commands.ts',      'if (this.left === 0) writeExpire(this.out, this.key, this.expireAt);', '',                                 'persistence/aof'],
+  ['rewritten-list-loses-its-ttl',   'persistence/aof/entry-commands.ts',      'if (this.left === 0) writeExpire(this.out, this.key, this.expireAt);', '',                                 'persistence/aof'],
   ['own-version-refused',            'persistence/versions/rdb-versions.ts',   'if (version <= REDIS.newest)',                                 'if (version < 10)',                        'persistence/dump'],
   ['log-twice-in-a-manifest',        'persistence/aof/manifest.ts',            'part.seq <= manifest.lastIncrSeq',                                'part.seq < manifest.lastIncrSeq',             'persistence/aof/manifest'],
   ['mortals-hint-is-keys',           'persistence/rdb-writer.ts',              'out.length(volatileKeys);',                                         'out.length(keys);',                        'persistence/rdb-writer'],

@@ -248,7 +248,7 @@ async function checkCorruptFiles(seed: number): Promise<void> {
   });
 }
 
-/** Both checkers quote the byte that stands in place of a `$`. Random damage seldom puts these there. */
+/** Both programs print the byte that they find instead of a `$`. Random corruption seldom produces these bytes. */
 async function checkWrongPrefixes(): Promise<void> {
   for (const byte of [0x00, 0x0a, 0x0d, 0x1b, 0x7f, 0x9b, 0xa4, 0xff])
     await withTempDir(async (dir) => {
