@@ -43,7 +43,7 @@ const THRESHOLDS = [
   ['fresh p99.9',              null,    2,     'of the first 10,000 requests, ours / redis'],
   ['fresh cpu',                null,    1.5,   'of the first 10,000 requests, ours / redis'],
   ['first use',                null,    5,     'ms of the slowest common command, 0.3 s after a start without a code cache'],
-  ['first stall',              null,    5,     'ms of the slowest PING while a server without a code cache warms up'],
+  ['first stall',              null,    5,     'ms of the slowest PING just after a start without a code cache'],
   ['visit cpu',                null,    1.2,   'CPU per short connection, ours / redis: 35 us against 29'],
   ['aof',                      1.0,     null,  'share of throughput retained with AOF, ours / redis'],
   ['tls',                      0.9,     null,  'throughput, ours / redis'],

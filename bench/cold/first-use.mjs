@@ -1,7 +1,7 @@
 /**
  * `--parts first-use`: the time of the first use of each common command, 0.3 s after the start of a server that has no
  * code cache. A test suite in a CI job meets exactly this. What a server prepares before that must not stall a client
- * that comes earlier, so another server gets PINGs with pauses that are long enough for the warm-up.
+ * that comes earlier, so another server gets PINGs with pauses in which it is idle.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withTempDir } from '../../test/conformance/cluster/nodes.mjs';
@@ -9,7 +9,7 @@ import { startServer } from '../../test/support/launcher.mjs';
 import { fixed, median, sum } from '../numbers.mjs';
 
 const IDLE_MS = 300;
-/** The pauses differ, so that some PINGs arrive during a step of the warm-up. Together they outlast it. */
+/** The pauses differ, so that some PINGs arrive during any work that a server does when it is idle. */
 const PAUSES_MS = Array.from({ length: 32 }, (_, i) => 11 + ((i * 7) % 16));
 const SCRIPT = "redis.call('SET', KEYS[1], cjson.encode({ n = tonumber(ARGV[1]) })) return redis.call('GET', KEYS[1])";
 const COMMANDS = [

@@ -111,14 +111,15 @@ export class Interpreter {
   /** Must be set before the first script begins. */
   tracer: LineTracer | null = null;
 
-  /** Pops a table that maps global names, such as `redis` and `cjson`, to their libraries. */
   constructor(
     readonly lua: Lua,
     private readonly rng: Rand48,
     private readonly now: () => number,
     private readonly hardLimitMs: number,
     /** The value of `lua-enable-deprecated-api`. */
-    readonly hasDeprecatedApi: boolean,
+    hasDeprecatedApi: boolean,
+    /** Pushes a table that maps global names, such as `redis` and `cjson`, to their libraries. */
+    pushLibraries: (state: number) => void,
   ) {
     const { api, state } = lua;
     this.values = new LuaValues(lua);
@@ -129,7 +130,7 @@ export class Interpreter {
     this.record = api.malloc(DEBUG_RECORD.bytes);
     const error = lua.load(lua.precompiled(SANDBOX_NAME) ?? Buffer.from(SANDBOX, 'latin1'), SANDBOX_NAME);
     if (error !== null) throw new Error(error);
-    api.lua_insert(state, -2);
+    pushLibraries(state);
     for (const native of this.natives()) lua.pushNative(state, native);
     api.lua_pushboolean(state, hasDeprecatedApi ? 1 : 0);
     if (api.lua_pcall(state, 2 + this.natives().length, 5, 0) !== 0) throw new Error(lua.text(state, -1));

@@ -2,7 +2,7 @@
  * Loads the Lua 5.1 WebAssembly module from the build output. When sextet runs from source, the npm package's module is
  * loaded and patched instead.
  *
- * Compilation takes a few milliseconds, so it is deferred until the first script or the warm-up (warm-up.ts).
+ * Compilation takes a few milliseconds, so it is deferred until the first script runs.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';

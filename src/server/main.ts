@@ -36,7 +36,6 @@ import { nodeBackend } from './rest/node-backend.js';
 import { openRestPort } from './rest/rest-port.js';
 import { RealSupervisor } from './supervisor.js';
 import { Tls } from './tls/tls.js';
-import { warmUp } from './warm-up.js';
 
 const AOF_CHECK_MS = 500;
 
@@ -133,13 +132,7 @@ async function start(
     node.server.oomScore.apply();
     onReady(node, host);
   });
-  startBackgroundWork(node);
-}
-
-function startBackgroundWork(node: Node): void {
   reclaimMemory(node);
-  // The processes of a cluster would each pay for it in memory, and compete for the CPU while they meet.
-  if (!node.config.clusterEnabled) warmUp(node);
 }
 
 function announce({ config, access }: Node, log: Log): void {

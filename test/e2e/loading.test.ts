@@ -63,8 +63,6 @@ test('the code of optional features is outside the parts that every server loads
     'sentinel/failover/failover.ts': 'sentinel',
     'proxy/proxy.ts': 'proxy',
     'scripting/sandbox.ts': 'lua',
-    'scripting/libraries/cjson.ts': 'lua-libraries',
-    'scripting/debugger/debugger.ts': 'lua-debugger',
     'server/tls/authorities.ts': 'tls',
     'server/rest/connection.ts': 'http',
     'commands/strings/docs.ts': 'docs',
@@ -125,30 +123,6 @@ test("the package loads although `require` returns a mock of fs, as after jest.m
   const mock = `const { prototype } = require('node:module'), real = prototype.require;
     prototype.require = function (id) { return id === 'node:fs' && this !== module ? {} : real.call(this, id); };`;
   expect((await run(mock + EMBEDDED)).parts).toContain('embedded');
-});
-
-/** Exits once the part has been compiled. */
-const AWAIT_LUA = `setInterval(() => {
-  for (const { compiled } of globalThis[Symbol.for('sextet.bundles')].values()) if (compiled.has('lua')) process.exit();
-}, 20);`;
-
-test.each([
-  ['an embedded server', `require(root + '/lib/sextet.cjs').startServer();`],
-  ['a server process', `${PROGRAM.replace("use('socket')", '{}')};`],
-])('%s prepares Lua while it is idle', async (_, script) => {
-  expect((await run(script + AWAIT_LUA)).parts).toContain('lua');
-});
-
-test('the warm-up does not keep a process alive', async () => {
-  expect((await run(`require(root + '/lib/sextet.cjs').startServer()`)).parts).not.toContain('lua');
-});
-
-test('the warm-up waits while a test spies on fs', async () => {
-  const script = `require(root + '/lib/sextet.cjs').startServer().then(() => {
-    require('node:fs').readFileSync = () => void (process.exitCode = 1);
-    setTimeout(() => {}, 300);
-  })`;
-  expect((await run(script)).parts).not.toContain('lua');
 });
 
 test.each(['statSync', 'writeFileSync'])('a spy on fs.%s sees no call from the cache', async (name) => {

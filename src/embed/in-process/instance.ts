@@ -4,7 +4,6 @@
  * Startup parses the configuration, creates the node, joins the cluster, opens the ports and finally loads the data.
  */
 import type { Server as Listener, Socket } from 'node:net';
-import type { Timer } from '../../base/host.js';
 import { displayText } from '../../base/text.js';
 import { BUILTIN_MODULES } from '../../modules/builtin.js';
 import type { Client } from '../../node/client.js';
@@ -20,7 +19,6 @@ import { type BusHost, openBusPort, openClientPorts } from '../../server/net/ope
 import { nodeBackend } from '../../server/rest/node-backend.js';
 import { openRestPort } from '../../server/rest/rest-port.js';
 import { Tls } from '../../server/tls/tls.js';
-import { warmUp } from '../../server/warm-up.js';
 import { checkNextTick } from '../calls.js';
 import type { Findings } from '../check/findings.js';
 import { Inspector } from '../check/inspector.js';
@@ -62,7 +60,6 @@ export class InProcessInstance implements Instance {
   private readonly memorySockets = new Set<MemorySocket>();
   private readonly adminClients = new Set<DirectClient>();
   private client: DirectClient | null = null;
-  private warmUp: Timer | null = null;
   private readonly leaveClock: () => void;
 
   private constructor(
@@ -123,7 +120,6 @@ export class InProcessInstance implements Instance {
     this.loaded.catch(() => {}); // if `start` throws, nobody awaits the load, and the caller gets that exception
     // Not inside the promise's executor, which would discard an exception that follows the call of `ready`.
     node.start(ready);
-    if (!this.isStopped) this.warmUp = warmUp(node);
   }
 
   private async listen(): Promise<void> {
@@ -247,7 +243,6 @@ export class InProcessInstance implements Instance {
     if (this.isStopped) return;
     this.isStopped = true;
     this.host.stop();
-    this.warmUp?.cancel();
     this.leaveClock();
     for (const listener of this.listeners) listener.close();
     const spared = [...this.controllers].map(({ link }) => link.remote);

@@ -31,20 +31,17 @@ export interface Engine {
   readonly toReply: ToReply;
 }
 
-/** Work that yields between steps of a few milliseconds, so that an idle server can do it without stalling a client. */
-export type Steps<Result> = Generator<void, Result>;
-
 /**
  * Creates an engine and adds the properties that `extend` returns. Returns an error message if Lua cannot be started.
  */
-export function* engineSteps<Parts>(
+export function makeEngine<Parts>(
   node: Node,
   api: ScriptApi,
   kind: 'scripts' | 'functions',
   extend: (engine: Engine) => Parts,
-): Steps<(Engine & Parts) | string> {
+): (Engine & Parts) | string {
   try {
-    const engine = yield* assemble(node, api, kind);
+    const engine = assemble(node, api, kind);
     return { ...engine, ...extend(engine) };
   } catch (error) {
     if (typeof WebAssembly === 'undefined')
@@ -55,38 +52,33 @@ export function* engineSteps<Parts>(
   }
 }
 
-export function runAllSteps<Result>(steps: Steps<Result>): Result {
-  for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
-}
-
-function* assemble(node: Node, api: ScriptApi, kind: 'scripts' | 'functions'): Steps<Engine> {
-  const now = (): number => node.host.monotonicMs();
-  const module = node.host.luaModule();
-  yield;
-  const lua = new Lua(module, LUA_BYTES);
-  const { state } = lua;
-  yield;
-  pushLibraries(lua, state, node.profile);
-  yield;
+function assemble(node: Node, api: ScriptApi, kind: 'scripts' | 'functions'): Engine {
+  const lua = new Lua(node.host.luaModule(), LUA_BYTES);
   const library = new RedisLibrary(lua, api, () => interpreter.suspendIfDue(node.dispatcher.startedMs));
-  library.push(state, kind);
-  lua.api.lua_setfield(state, -2, lua.name('redis'));
-  if (node.profile.luaOs) addOsLibrary(node, lua);
-  yield;
+  const now = (): number => node.host.monotonicMs();
   const { luaEnableDeprecatedApi } = node.config;
-  const interpreter = new Interpreter(lua, node.scripting.random, now, HARD_LIMIT_MS, luaEnableDeprecatedApi);
-  return { lua, interpreter, library, toReply: new ToReply(lua, (text) => node.dispatcher.stats.recordError(text)) };
-}
-
-function addOsLibrary(node: Node, lua: Lua): void {
-  lua.pushNatives(lua.state, {
-    clock(thread) {
-      const { user, system } = node.host.process.cpu();
-      lua.api.lua_pushnumber(thread, user + system);
-      return 1;
+  const interpreter = new Interpreter(
+    lua,
+    node.scripting.random,
+    now,
+    HARD_LIMIT_MS,
+    luaEnableDeprecatedApi,
+    (state) => {
+      pushLibraries(lua, state, node.profile);
+      library.push(state, kind);
+      lua.api.lua_setfield(state, -2, lua.name('redis'));
+      if (!node.profile.luaOs) return;
+      lua.pushNatives(state, {
+        clock(thread) {
+          const { user, system } = node.host.process.cpu();
+          lua.api.lua_pushnumber(thread, user + system);
+          return 1;
+        },
+      });
+      lua.api.lua_setfield(state, -2, lua.name('os'));
     },
-  });
-  lua.api.lua_setfield(lua.state, -2, lua.name('os'));
+  );
+  return { lua, interpreter, library, toReply: new ToReply(lua, (text) => node.dispatcher.stats.recordError(text)) };
 }
 
 /**

@@ -16,7 +16,7 @@ import { Registration, type Registered } from '../../scripting/registration.js';
 import type { Program } from '../../scripting/script-cache.js';
 import type { Node } from '../node.js';
 import type { Calls, RunContext } from './calls.js';
-import { causeOfBreak, type Engine, engineSteps, runAllSteps } from './engine.js';
+import { causeOfBreak, type Engine, makeEngine } from './engine.js';
 import { acceptsKeyLocking } from './key-locks.js';
 import { NodeScriptApi } from './script-api.js';
 
@@ -201,14 +201,13 @@ export class Functions implements LibraryCompiler {
     this.engineOrNone?.lua.collectGarbage(); // frees deleted libraries
     if (this.engineOrNone !== null) return this.engineOrNone;
     const api = new NodeScriptApi(this.node, this.calls, this.context);
-    const steps = engineSteps(this.node, api, 'functions', ({ lua, interpreter, library }) => {
+    const engine = makeEngine(this.node, api, 'functions', ({ lua, interpreter, library }) => {
       const registration = new Registration(lua, this.node.profile);
       interpreter.offerWhileLoading((state) =>
         library.pushForLoading(state, (thread) => registration.register(thread)),
       );
       return { registration };
     });
-    const engine = runAllSteps(steps);
     if (typeof engine !== 'string') this.engineOrNone = engine;
     return engine;
   }

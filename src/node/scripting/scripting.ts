@@ -1,5 +1,5 @@
 /**
- * Runs scripts and functions on this node. The Lua engine is created on first use, unless `prepare` has done it.
+ * Runs scripts and functions on this node. The Lua engine is created on first use.
  *
  *   EVAL ─▶ allowed? ─▶ run ─┬─ finished or failed ─▶ reply
  *                        ▲    └─ time slice used up ─▶ suspended, like an EXEC in MIGRATE (suspended-exec.ts)
@@ -32,11 +32,10 @@ import { Calls, type RunContext } from './calls.js';
 import { type Conditions, CurrentConditions } from './conditions.js';
 import { DebugForks } from './debug-fork.js';
 import { DebugSession, MAX_DEBUG_INPUT_BYTES } from './debug-session.js';
-import { causeOfBreak, type Engine, engineSteps, isWorthReplacing, runAllSteps, type Steps } from './engine.js';
+import { causeOfBreak, type Engine, isWorthReplacing, makeEngine } from './engine.js';
 import { Functions } from './functions.js';
 import { acceptsKeyLocking, KeyLocks } from './key-locks.js';
 import { refusalOf } from './preconditions.js';
-import { prepareEngine } from './prepare-engine.js';
 import { NodeScriptApi } from './script-api.js';
 
 /** A script is suspended after running for this long, so that the node can process cluster bus messages. */
@@ -86,8 +85,6 @@ export class Scripting implements ScriptingApi {
   private readonly calls: Calls;
   readonly functions: Functions;
   private engine: ScriptEngine | null = null;
-  /** An engine from `prepare` that no client has used yet. INFO does not count it, and SCRIPT FLUSH keeps it. */
-  private spare: ScriptEngine | null = null;
   private running: Running | null = null;
   private debugSession: DebugSession | null = null;
   private debugForks: DebugForks | null = null;
@@ -498,33 +495,17 @@ export class Scripting implements ScriptingApi {
   /** Returns the engine for EVAL scripts, creating it on first use. Returns an error message if creation fails. */
   private start(): ScriptEngine | string {
     if (this.engine !== null) return this.engine;
-    const { spare } = this;
-    this.spare = null;
-    const isSpareUsable = spare?.interpreter.hasDeprecatedApi === this.node.config.luaEnableDeprecatedApi;
-    const engine = isSpareUsable ? spare : runAllSteps(this.engineSteps());
+    const engine = makeEngine(
+      this.node,
+      new NodeScriptApi(this.node, this.calls, this.context),
+      'scripts',
+      ({ interpreter }) => ({
+        keys: new ScriptArguments(interpreter, 'KEYS'),
+        argv: new ScriptArguments(interpreter, 'ARGV'),
+      }),
+    );
     if (typeof engine !== 'string') this.engine = engine;
     return engine;
-  }
-
-  /** Creates the engine ahead of the first script, in short steps. Ends early if a script arrives first. */
-  *prepare(): Steps<void> {
-    const steps = prepareEngine(this.node, this.engineSteps());
-    while (this.uses === 0 && this.engine === null) {
-      const step = steps.next();
-      if (step.done) {
-        this.spare = step.value;
-        return;
-      }
-      yield;
-    }
-  }
-
-  private engineSteps(): Steps<ScriptEngine | string> {
-    const api = new NodeScriptApi(this.node, this.calls, this.context);
-    return engineSteps(this.node, api, 'scripts', ({ interpreter }) => ({
-      keys: new ScriptArguments(interpreter, 'KEYS'),
-      argv: new ScriptArguments(interpreter, 'ARGV'),
-    }));
   }
 
   /**

@@ -12,7 +12,6 @@
  *   the minimum integer, as on x86-64.
  * - math.frexp. It returns the exponent 0 for inf and nan, as in Redis.
  * - Speed. The allocator and sprintf get a fast path (lua-fast-paths.ts). cjson gets new functions (lua-json.ts).
- * - The initial memory is smaller.
  * - Loop counters. They let sextet suspend or abort a slow script (lua-loops.ts).
  *
  * The risk: the function indexes, byte patterns and structure offsets in this directory are valid for one exact build.
@@ -74,18 +73,9 @@ const PATCHES: ReadonlyMap<number, (body: Buffer) => Buffer> = new Map([
   [498, (body) => prepend(body, FORMAT_INTEGER)],
 ]);
 
-/**
- * The memory section with 256 and with 88 initial pages. Static data and the C stack take 65 pages.
- *
- * V8 counts untouched pages too, and 160 would start a full garbage collection in a new process, which stalls its
- * clients for 10 ms. With fewer than 88, ordinary scripts would grow the memory. Growing detaches a buffer, after
- * which V8 checks every access to any typed array of the process.
- */
-const MEMORY_SECTIONS = [bytesOf('050701018002808002'), bytesOf('0506010158808002')] as const;
-
 /** Returns a patched copy of the stock Lua binary. */
 export function patchLua(original: Buffer): Buffer {
-  const patched = mapBodies(replaceOnce(original, ...MEMORY_SECTIONS), (body, index) => {
+  const patched = mapBodies(original, (body, index) => {
     const fn = IMPORTED_FUNCTIONS + index;
     return countLoops(PATCHES.get(fn)?.(body) ?? body, fn);
   });

@@ -10,7 +10,6 @@ export interface BundleLoader {
   /** Returns the exports of a part. */
   load(part: string): unknown;
   save(stage: RunStage): void;
-  hasRealFiles(): boolean;
 }
 
 /** Undefined when the sources run unbundled. */
@@ -19,9 +18,4 @@ declare const bundleLoader: BundleLoader | undefined;
 /** Writes the code cache if that is due (loader.ts). After the first call, the exit counts as 'finished' too. */
 export function saveCodeCache(stage: RunStage): void {
   if (typeof bundleLoader !== 'undefined') bundleLoader.save(stage);
-}
-
-/** Returns false while a test spies on `fs` or has replaced the file system. */
-export function hasRealFiles(): boolean {
-  return typeof bundleLoader === 'undefined' || bundleLoader.hasRealFiles();
 }

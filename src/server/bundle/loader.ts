@@ -95,7 +95,6 @@ export class Bundle {
         return loaded.get(part);
       },
       save: (stage) => this.save(stage),
-      hasRealFiles: () => this.hasRealFiles(),
     };
     loader.load('core');
     return module.exports;
