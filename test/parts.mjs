@@ -46,25 +46,25 @@ export const PARTS = [
     ci: [20, 'test/{e2e/cli/recovery|e2e/cli/up|e2e/embed/processes|sim/known}'],
   }),
   part('slow-unit', 'the simulations that `npm test` leaves out', `${VITEST} --project slow-unit`, {
-    ci: [50, '--maxWorkers 1 --shard {1..3}/3'],
+    ci: [33, '--maxWorkers 1 --shard {1..6}/6'],
   }),
-  part('kept-seeds', 'the seeds that once found a fault', `${VITEST} --project kept-seeds`, { ci: [95, ''] }),
+  part('kept-seeds', 'the seeds that once found a fault', `${VITEST} --project kept-seeds`, { ci: [170, ''] }),
   part('slow-e2e', 'the tools and clusters that `npm test` leaves out', `${VITEST} --project slow-e2e`, {
-    ci: [45, '--shard {1..4}/4'],
+    ci: [28, '--shard {1..8}/8'],
   }),
 
   part('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
-    ci: [90, '--beyond-external --shard {1..20}/20'],
+    ci: [40, '--beyond-external --shard {1..40}/40'],
   }),
   part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
-    ci: [35, '--shard {1..24}/24 --jobs 1'],
+    ci: [20, '--shard {1..40}/40 --jobs 1'],
   }),
   part('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
     ci: [25, '--unit {02|19|08|18}'],
     long: ['', '--server alternate'],
   }),
   part('official-external', 'the official suite in external mode', js('run.mjs'), {
-    ci: [28, '--shard {1..10}/10'],
+    ci: [20, '--shard {1..20}/20'],
   }),
   part('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
     ci: [8, '--unit 05'],
@@ -75,7 +75,7 @@ export const PARTS = [
   }),
 
   part('profile-official', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
-    ci: [35, '--profile {valkey-9|redis-8} --shard {1..18}/18'],
+    ci: [25, '--profile {valkey-9|redis-8} --shard {1..30}/30'],
     long: ['valkey-9', 'redis-8'].flatMap((profile) => [
       `--profile ${profile}`,
       `--profile ${profile} --mode spawned --except ${SKIPPED_UNITS}`,
@@ -231,7 +231,7 @@ export const PARTS = [
     long: ['--huge', '--huge --scan'],
   }),
   part('copy-sim', '`sextet copy` in the simulator, against its six guarantees', 'bin/sextet.js sim --copy', {
-    ci: [16, '--from 11 --seeds 15 --jobs 1'],
+    ci: [11, '--from {11|19} --seeds 8 --jobs 1'],
     long: ['--seeds 1000'],
   }),
   part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
@@ -247,7 +247,7 @@ export const PARTS = [
   }),
 
   part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs'), {
-    ci: [28, '--only {passwords,pitfalls|terminals,guide}'],
+    ci: [18, '--only {passwords|pitfalls|terminals|guide}'],
   }),
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs'), {
     ci: [22, '--only {bullmq,redlock,rq|cluster|check-commands,check-jobs}'],
@@ -260,10 +260,10 @@ export const PARTS = [
     long: ['--only tarball,git'],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
-    // Of one file, the titles with one word or all others; and one lesson on one screen.
+    // Of one file, the titles of one pattern; and one lesson on one screen.
     ci: [
-      43,
-      'test/e2e/lab/{page -t link|page -t ^(?!.*link)|exercise -t keyboard|exercise -t ^(?!.*keyboard)}',
+      36,
+      'test/e2e/lab/{page -t link|page -t ^(?!.*link).*the.*the|page -t ^(?!.*link)(?!.*the.*the)|exercise -t keyboard|exercise -t ^(?!.*keyboard)}',
       'test/e2e/lab/layout -t lesson.{1..16}.at.{1366|390}',
     ],
     long: ['test/e2e/lab/ test/e2e/cli/lab'],
@@ -313,7 +313,7 @@ export const PARTS = [
     ci: [16, '--shard {1..3}/3'],
   }),
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs', {
-    ci: [10, 'while-loading claim-before shard-id small-load second-vote nobody'],
+    ci: [12, '{while-loading claim-before|shard-id small-load|second-vote nobody}'],
   }),
   part('mutations-proxy', 'the simulator catches each seeded fault of the proxy', 'test/mutation/proxy-sim.mjs', {
     ci: [6, 'P4-abandoned'],
@@ -357,7 +357,9 @@ export const PARTS = [
   part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs'), {
     ci: [70, '--only {npm|pypi}'],
   }),
-  part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), { ci: [50, ''] }),
+  part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), {
+    ci: [20, '--cases 9 --seed {1..30}'],
+  }),
   part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs', {
     ci: [7, ''],
   }),
