@@ -238,7 +238,8 @@ export class DataWatcher implements Watcher {
     if (newer === null) return;
     write.excuse = 'replaced-primary';
     const what = `${machine.name} accepted it, but ${newer.name} owned its slot`;
-    if (this.promotions.get(newer) === 'plain')
+    // A plain CLUSTER FAILOVER pauses only the replica's own primary.
+    if (this.promotions.get(newer) === 'plain' && this.followed.get(newer) === machine.name)
       this.sim.violate('30: CLUSTER FAILOVER loses no write', `${write.token ?? 'a removal'}: ${what}`);
   }
 
@@ -397,7 +398,8 @@ export class DataWatcher implements Watcher {
       `${write.key.name} ${write.token ?? 'removed'}, served by ${write.served?.machine}`;
     const isAllowed = (write: Write): boolean =>
       this.isForgotten(machine, write) && this.sim.allowances.use('confirmed-forgotten', write);
-    const kept = cause === 'plain' ? atRest.find((write) => !isAllowed(write)) : undefined;
+    const isCovered = (write: Write): boolean => !this.isOnRival(machine, write) && !isAllowed(write);
+    const kept = cause === 'plain' ? atRest.find(isCovered) : undefined;
     if (kept !== undefined) this.sim.violate('30: CLUSTER FAILOVER loses no write', name(kept));
     if (cause !== 'elected') return;
     const since = machine.instance?.startedAt ?? 0;
@@ -406,6 +408,12 @@ export class DataWatcher implements Watcher {
     const late = this.findLaterWrite(machine, lost);
     if (late !== null)
       this.sim.violate('29: only the newest writes are lost', `lost ${name(late.lost)}, but kept ${name(late.kept)}`);
+  }
+
+  /** True if the node that executed the write still claims its slot, and is not the primary that `winner` replaces. */
+  private isOnRival(winner: Machine, { served, key }: Write): boolean {
+    if (served === null || served.machine === winner.name || served.machine === this.followed.get(winner)) return false;
+    return this.sim.machine(served.machine).node?.membership?.cluster.slots.isMine(key.slot) === true;
   }
 
   /**
