@@ -5,6 +5,7 @@
  *
  * The limit also applies to a process that was paused (23).
  */
+import type { ClusterState } from '../../gossip/cluster-state.js';
 import type { Event } from '../../gossip/step.js';
 import type { NodeId } from '../../gossip/node-table.js';
 import type { Packet } from '../../gossip/bus/packet-codec.js';
@@ -30,6 +31,8 @@ interface Claim {
   readonly epoch: number | null;
   readonly sinceMs: number;
   readonly byCommand: boolean;
+  /** When each node first had the epoch in its node table. */
+  readonly seenAt: Map<NodeId, number>;
 }
 
 export class ServingWatcher implements Watcher {
@@ -57,12 +60,24 @@ export class ServingWatcher implements Watcher {
     if (event.kind === 'AdminCommand' && event.command.name === 'SETSLOT') this.lastMoved.set(event.command.slot, now);
     const view = machine.node?.membership?.cluster.view;
     if (view === undefined) return;
+    this.recordOwnClaim(machine, view, event);
+    this.recordSeenClaims(view);
+  }
+
+  private recordOwnClaim(machine: Machine, view: Readonly<ClusterState>, event: Event): void {
     const epoch = view.me.role === 'primary' ? view.me.configEpoch : null;
     const before = this.claims.get(view.me.id);
     if (before?.epoch === epoch) return;
     if (before?.epoch === null && event.kind === 'AdminCommand') this.tookOver.add(machine);
     const hasCollided = before?.byCommand === true && before.epoch !== null; // later epochs were not elected either
-    this.claims.set(view.me.id, { epoch, sinceMs: now, byCommand: event.kind === 'AdminCommand' || hasCollided });
+    const byCommand = event.kind === 'AdminCommand' || hasCollided;
+    this.claims.set(view.me.id, { epoch, sinceMs: this.sim.clock.now, byCommand, seenAt: new Map() });
+  }
+
+  private recordSeenClaims(view: Readonly<ClusterState>): void {
+    for (const [id, { epoch, seenAt }] of this.claims)
+      if (epoch !== null && !seenAt.has(view.me.id) && hasSeen(view, id, epoch))
+        seenAt.set(view.me.id, this.sim.clock.now);
   }
 
   served(machine: Machine, _node: Node, end: Endpoint, changes: number): void {
@@ -159,8 +174,8 @@ export class ServingWatcher implements Watcher {
 
   /**
    * Invariant 24: reports a violation if a node accepts a write more than `windowMs` after another node claimed the
-   * slot with a higher config epoch. An epoch created by an admin command was not approved by a majority, so in that
-   * case the old owner may accept writes until it learns of the epoch.
+   * slot with a higher config epoch. The old owner may accept writes until it learns of the epoch if its majority could
+   * not tell it: an admin command created the epoch without a vote, or that majority has missed the election's result.
    */
   private checkOwner(machine: Machine, slot: number): void {
     const view = machine.node?.membership?.cluster.view;
@@ -174,10 +189,27 @@ export class ServingWatcher implements Watcher {
       const claim = this.claims.get(theirs.me.id);
       const forMs = this.sim.clock.now - Math.max(claim?.sinceMs ?? 0, this.movedAt(slot));
       if (forMs <= this.windowMs) continue;
-      const isUnseen = (view.table.get(theirs.me.id)?.configEpoch ?? 0) < theirs.me.configEpoch;
-      if (claim?.byCommand && isUnseen && this.sim.allowances.use('unseen-epoch', machine)) continue;
+      const isUnseen = !hasSeen(view, theirs.me.id, theirs.me.configEpoch);
+      const mayBeUnseen = claim !== undefined && (claim.byCommand || this.isMissedByMajority(view, claim));
+      if (isUnseen && mayBeUnseen && this.sim.allowances.use('unseen-epoch', machine)) continue;
       const whose = `${other.name} has owned slot ${slot} with a higher epoch for ${Math.round(forMs)} ms`;
       this.sim.violate('24: one writer per slot', `${machine.name} accepted a write, although ${whose}`);
     }
   }
+
+  /**
+   * True if a majority of the voters in `view` had not seen the claim `windowMs` ago. A partition has a majority on
+   * both sides if one side has missed a change of the voters, such as a TAKEOVER. A winner can also be cut off before
+   * its voters learn that it has won.
+   */
+  private isMissedByMajority(view: Readonly<ClusterState>, { seenAt }: Claim): boolean {
+    const { now } = this.sim.clock;
+    const voters = view.voters();
+    const unaware = voters.filter(({ id }) => now - (seenAt.get(id) ?? now) <= this.windowMs);
+    return 2 * unaware.length > voters.length;
+  }
+}
+
+function hasSeen(view: Readonly<ClusterState>, id: NodeId, epoch: number): boolean {
+  return (view.table.get(id)?.configEpoch ?? 0) >= epoch;
 }

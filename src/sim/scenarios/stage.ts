@@ -40,14 +40,14 @@ export class Stage {
   readonly machines: readonly Machine[];
   readonly faults: FaultInjector;
   readonly migrator: SlotMigrator;
+  readonly ledger = new Ledger();
 
   constructor(setting: StageOptions) {
     const sim = new Simulation(setting.seed);
     sim.modules = BUILTIN_MODULES;
     this.sim = sim;
-    const ledger = new Ledger();
-    this.migrator = new SlotMigrator(sim, ledger);
-    watchInvariants(sim, ledger, this.migrator, { nodeTimeoutMs: NODE_TIMEOUT_MS });
+    this.migrator = new SlotMigrator(sim, this.ledger);
+    watchInvariants(sim, this.ledger, this.migrator, { nodeTimeoutMs: NODE_TIMEOUT_MS });
     const shape: ClusterShape = {
       primaries: setting.primaries,
       replicasEach: setting.replicasEach,

@@ -15,7 +15,7 @@ export const ALLOWANCES = {
   'confirmed-forgotten':   'writes confirmed by WAIT or before CLUSTER FAILOVER, whose primary then lost them in a restart',
   'disjoint-voters':       'epochs that two replicas won with different voters',
   'late-tick':             'primaries in a minority that stopped late because of a slow disk or a short pause',
-  'unseen-epoch':          'primaries that kept writing until they heard of an epoch without a vote',
+  'unseen-epoch':          'primaries that kept writing until they heard of an epoch that their majority had missed',
   'takeover-at-start':     'replicas that served right after a restart and TAKEOVER',
   'wrong-clock':           'keys that outlived their TTL beside a wrong clock',
   'expired-in-pause':      'expired keys that a primary could not delete because its writes were paused',

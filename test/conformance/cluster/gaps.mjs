@@ -39,6 +39,8 @@ async function checkProtocolGaps(checks, _kind, slice) {
     for (const server of [{ kind: reference }, { kind: 'ours', config: { compat: profile } }]) {
       const check = (name, play) => checks.check(`${server.kind}: ${name}`, () => withCluster(server, play));
       await check('two replicas win one epoch if one of them has missed a change of the voters', winOneEpochTwice);
+      await check('a replaced primary accepts writes if TAKEOVER gives it a majority', writeBesideTakeover);
+      await check('a replaced primary accepts writes if no voter hears of the winner', writeBesideUnknownWinner);
       // In the newer profiles, sextet's own rule for equal epochs may let the elected replica win.
       if (server.kind === 'ours' && profile !== 'redis-7.0') continue;
       await check('an epoch without a vote takes slots back from an elected replica, with its writes', takeSlotsBack);
@@ -63,6 +65,44 @@ async function winOneEpochTwice([a, b, c], [heirOfA, heirOfB, heirOfC]) {
   await a.call('CLUSTER', 'BUMPEPOCH');
   await waitFor(async () => Number((await clusterInfo(heirOfC.port)).cluster_current_epoch) === first - 1);
   expectSame(await heirOfC.promote('FORCE', a, c), first, 'the epoch of the second winner');
+}
+
+async function writeBesideTakeover([old, b, c], [heir, heirOfB, heirOfC]) {
+  await killAll([old, heirOfB]);
+  await heir.promote('FORCE', b, c);
+  await killAll([heir, b, c, heirOfC]);
+  await Promise.all([old.start(), heirOfB.start()]);
+  await heirOfB.promote('TAKEOVER');
+  await expectLateWrite(old, c);
+}
+
+async function writeBesideUnknownWinner([old, b, c], [heir, ...replicas]) {
+  const voters = [b, c];
+  const signal = (nodes, name) => nodes.map(({ server }) => server.process.kill(name));
+  const hasSent = async ({ port }, type) => (await clusterInfo(port))[`cluster_stats_messages_${type}_sent`] > 0;
+  await killAll([old, ...replicas]);
+  await heir.untilElectable(voters);
+  signal(voters, 'SIGSTOP');
+  await heir.call('CLUSTER', 'FAILOVER', 'FORCE');
+  await waitFor(() => hasSent(heir, 'auth-req'));
+  await heir.call('PING'); // a packet is counted before it is written
+  signal([heir], 'SIGSTOP');
+  signal(voters, 'SIGCONT');
+  for (const voter of voters) await waitFor(() => hasSent(voter, 'auth-ack'));
+  for (const voter of voters) await voter.call('CLUSTER', 'SAVECONFIG');
+  await killAll(voters);
+  signal([heir], 'SIGCONT');
+  await waitFor(async () => (await heir.rowOf(heir)).slots.length > 0);
+  await killAll([heir]);
+  await Promise.all([old, b, c].map((node) => node.start()));
+  await expectLateWrite(old, heir);
+}
+
+/** Writes once `absent` has timed out. Until then, a restarted primary counts every node as reachable. */
+async function expectLateWrite(primary, absent) {
+  await waitFor(async () => String((await primary.rowOf(absent)).flags).includes('fail'));
+  await waitFor(async () => (await clusterInfo(primary.port)).cluster_state === 'ok');
+  expectSame(String(await primary.call('SET', KEY, 'late')), 'OK', 'the reply of the replaced primary');
 }
 
 async function takeSlotsBack([old, b, c], [heir, ...replicas]) {
@@ -132,12 +172,17 @@ class RestartableNode {
     return (await clusterNodes(this.port)).find((row) => row.id === id);
   }
 
-  /** Returns the config epoch that the node has as a primary. A request or a vote is lost if its link is down. */
-  async promote(how, ...voters) {
+  /** A request or a vote is lost if its link is down. */
+  async untilElectable(voters) {
     const isLinked = async (from, to) => (await from.rowOf(to)).link === 'connected';
     for (const voter of voters) await waitFor(async () => (await isLinked(this, voter)) && isLinked(voter, this));
     // Valkey does not vote right after a start.
     for (const { port } of voters) await waitFor(async () => (await clusterInfo(port)).cluster_state === 'ok');
+  }
+
+  /** Returns the config epoch that the node has as a primary. */
+  async promote(how, ...voters) {
+    await this.untilElectable(voters);
     await this.call('CLUSTER', 'FAILOVER', how);
     const describe = () => [this, ...voters].map(({ server }) => server.logTail()).join('\n\n');
     await until(async () => (await this.rowOf(this)).slots.length > 0, { timeoutMs: WAIT_MS, describe });
