@@ -4,7 +4,7 @@
  *
  * A partition is played by running one side at a time. All failovers are manual, so that their order is fixed.
  *
- *   node test/conformance/cluster/gaps.mjs [--cases N --seed S, for N of the profiles]
+ *   node test/conformance/cluster/gaps.mjs [--only GAP] [--cases N --seed S, for N of the profiles]
  */
 import { join } from 'node:path';
 import { expectSame } from '../../support/checks.mjs';
@@ -33,19 +33,16 @@ const RANGES = [
 /** In the first range. */
 const KEY = 'b';
 
-async function checkProtocolGaps(checks, _kind, slice) {
-  for (const [profile, reference] of sliceOf(Object.entries(REFERENCE_OF), slice)) {
-    checks.heading(`gaps of the protocol: ${profile}`);
-    for (const server of [{ kind: reference }, { kind: 'ours', config: { compat: profile } }]) {
-      const check = (name, play) => checks.check(`${server.kind}: ${name}`, () => withCluster(server, play));
-      await check('two replicas win one epoch if one of them has missed a change of the voters', winOneEpochTwice);
-      await check('a replaced primary accepts writes if TAKEOVER gives it a majority', writeBesideTakeover);
-      await check('a replaced primary accepts writes if no voter hears of the winner', writeBesideUnknownWinner);
-      // In the newer profiles, sextet's own rule for equal epochs may let the elected replica win.
-      if (server.kind === 'ours' && profile !== 'redis-7.0') continue;
-      await check('an epoch without a vote takes slots back from an elected replica, with its writes', takeSlotsBack);
+/** Returns a suite that plays one gap. `profiles` are those in which sextet has the gap too. */
+function gap(title, play, profiles = Object.keys(REFERENCE_OF)) {
+  return async (checks, _kind, slice) => {
+    checks.heading(title);
+    for (const [profile, reference] of sliceOf(Object.entries(REFERENCE_OF), slice)) {
+      await checks.check(`${profile}, real`, () => withCluster({ kind: reference }, play));
+      if (!profiles.includes(profile)) continue;
+      await checks.check(`${profile}, ours`, () => withCluster({ kind: 'ours', config: { compat: profile } }, play));
     }
-  }
+  };
 }
 
 async function winOneEpochTwice([a, b, c], [heirOfA, heirOfB, heirOfC]) {
@@ -193,4 +190,10 @@ class RestartableNode {
 const killAll = (nodes) => Promise.all(nodes.map(({ server }) => server?.stop('SIGKILL')));
 const waitFor = (holds) => until(holds, { timeoutMs: WAIT_MS, describe: () => String(holds) });
 
-await runSuites('gaps', ['redis-server', 'redis-cli'], { gaps: checkProtocolGaps });
+await runSuites('gaps', ['redis-server', 'redis-cli'], {
+  voters: gap('two replicas win one epoch if one of them has missed a change of the voters', winOneEpochTwice),
+  takeover: gap('a replaced primary accepts writes if TAKEOVER gives it a majority', writeBesideTakeover),
+  winner: gap('a replaced primary accepts writes if no voter hears of the winner', writeBesideUnknownWinner),
+  // In the newer profiles, sextet's own rule for equal epochs may let the elected replica win.
+  epoch: gap('an epoch without a vote takes slots and writes from an elected replica', takeSlotsBack, ['redis-7.0']),
+});
