@@ -1,8 +1,11 @@
 /**
  * The indexes whose FT.DROPINDEX was acknowledged. A drop is a write on every primary, so it is lost like any other
- * write if each of them restarts from an older file or is replaced. One primary that keeps it is enough.
+ * write if each of them restarts from an older file or is replaced. One primary that keeps it is enough. A durable
+ * cluster can lose a drop in that way only after TAKEOVER.
  */
+import { isDeleted } from '../../modules/search/cluster/versions.js';
 import type { Node } from '../../node/node.js';
+import type { ClusterUnderTest } from '../cluster/workload.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation, Watcher } from '../simulation/simulation.js';
 import { ownsSlots, searchOf } from './invariants.js';
@@ -10,21 +13,23 @@ import { ownsSlots, searchOf } from './invariants.js';
 export class AcknowledgedDrops implements Watcher {
   /** For each index, the primaries that cannot have lost its drop. */
   private readonly keepers = new Map<string, Set<Machine>>();
+  private readonly sim: Simulation;
 
-  constructor(
-    private readonly sim: Simulation,
-    isDurable: boolean,
-  ) {
-    // A durable cluster keeps every acknowledged write.
-    if (!isDurable) sim.watchers.push(this);
+  constructor(private readonly cluster: ClusterUnderTest) {
+    this.sim = cluster.run.sim;
+    this.sim.watchers.push(this);
   }
 
   add(index: string): void {
-    this.keepers.set(index, new Set(this.sim.running.filter(({ node }) => ownsSlots(node))));
+    // A leader that still runs can acknowledge a drop that never reaches the node that has taken over its shard.
+    const hasMissed = (node: Node): boolean =>
+      this.cluster.isDurable && !isDeleted(searchOf(node).cluster.copy.versions.of(`i:${index}`));
+    this.keepers.set(index, new Set(this.sim.running.filter(({ node }) => ownsSlots(node) && !hasMissed(node))));
   }
 
   booted(machine: Machine, { config }: Node): void {
-    if (!config.appendonly || config.appendfsync !== 'always') this.forget(machine);
+    // The faults of a durable cluster include lost files.
+    if (this.cluster.isDurable || !config.appendonly || config.appendfsync !== 'always') this.forget(machine);
   }
 
   ran(machine: Machine): void {
@@ -33,7 +38,8 @@ export class AcknowledgedDrops implements Watcher {
 
   /** The indexes that must not exist. */
   get binding(): string[] {
-    return [...this.keepers].flatMap(([index, keepers]) => (keepers.size > 0 ? index : []));
+    const { keepsEveryWrite } = this.cluster;
+    return [...this.keepers].flatMap(([index, keepers]) => (keepsEveryWrite || keepers.size > 0 ? index : []));
   }
 
   countLosses(): void {

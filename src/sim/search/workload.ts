@@ -34,7 +34,7 @@ export class SearchWorkload implements Workload, Watcher {
   constructor(private readonly cluster: ClusterUnderTest) {
     const sim = (this.sim = cluster.run.sim);
     this.random = new Random(sim.seed, 70);
-    this.drops = new AcknowledgedDrops(sim, cluster.isDurable);
+    this.drops = new AcknowledgedDrops(cluster);
     this.clients = [new SearchClient(sim, 0, this.drops), new SearchClient(sim, 1, this.drops)];
     this.hosts = this.clients.map(({ name }) => name);
     this.temporary = new TemporaryIndex(sim);
