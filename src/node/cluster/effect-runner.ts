@@ -160,9 +160,9 @@ export class EffectRunner {
   }
 
   /** Throws a FileError if the disk is still full. */
-  private retrySave(): void {
+  private retrySave({ isLastTry }: { isLastTry: boolean }): void {
     if (this.unsaved === null) return;
-    const needed = (this.needed = this.file.saveDurably(this.unsaved));
+    const needed = (this.needed = this.file.saveDurably(this.unsaved, isLastTry));
     this.unsaved = null;
     this.host.log.log('notice', 'The cluster state can be saved again.');
     for (const send of this.held) send.state = Math.min(send.state, needed);
@@ -205,7 +205,7 @@ export class EffectRunner {
   /** Fsyncs the pending saves synchronously, blocking the event loop. */
   syncNow(): void {
     this.attempt(() => {
-      this.retrySave();
+      this.retrySave({ isLastTry: true });
       this.file.syncNow();
     });
   }
@@ -247,7 +247,7 @@ export class EffectRunner {
    */
   tick(maxHeldMs: number): void {
     this.attemptWrite(() => {
-      this.retrySave();
+      this.retrySave({ isLastTry: false });
       this.file.tick();
     });
     if (this.unsaved !== null) return;
@@ -257,7 +257,7 @@ export class EffectRunner {
 
   finish(): void {
     this.attempt(() => {
-      this.retrySave();
+      this.retrySave({ isLastTry: true });
       this.file.finish();
     });
   }

@@ -132,7 +132,7 @@ export class Membership {
       close: (id) => this.close(id),
       linkOf: (id) => this.links.get(id)?.link ?? null,
     });
-    this.effectRunner.retriesSaves = () => config.durability === 'quorum' && !file.requiresLog();
+    this.effectRunner.retriesSaves = () => config.durability === 'quorum' && !file.requiresLog(true);
   }
 
   /**
@@ -145,8 +145,10 @@ export class Membership {
     if (locked instanceof FileError) return refuse(`Can't open ${path} in order to acquire a lock: ${locked.message}`);
     if (!locked) return refuse(alreadyUsed(path));
     const file = new NodesFile(host, path);
-    // An exit protects the votes. With weaker persistence it would cost the data, which is the greater risk.
-    file.requiresLog = () => config.durability === 'quorum' && config.appendonly && config.appendfsync === 'always';
+    // The log protects the votes, so a durable node waits for space or exits. Without `appendfsync always`, an exit
+    // would cost the data, which is a greater risk than a torn file.
+    file.requiresLog = (isLastTry) =>
+      config.durability === 'quorum' && (!isLastTry || (config.appendonly && config.appendfsync === 'always'));
     const read = attempt(() => file.read(clusterRulesOf(config.profile).repairsNodesConf));
     if (read instanceof FileError) return refuse(`Loading the cluster node config from ${path}: ${read.message}`);
     if (read !== null && !read.ok) {

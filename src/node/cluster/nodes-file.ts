@@ -33,8 +33,11 @@ export class NodesFile {
   onSynced: () => void = () => {};
   /** Called when the cluster state cannot be persisted. */
   onFailed: (reason: string) => void = () => {};
-  /** Returns true if a save must fail when the log is full. Without the log, a torn overwrite cannot be repaired. */
-  requiresLog: () => boolean = () => false;
+  /**
+   * Returns true if a save must fail when the log is full. Without the log, a torn overwrite cannot be repaired, and
+   * may parse as a mix of two states. `isLastTry` means that the caller cannot wait for disk space.
+   */
+  requiresLog: (isLastTry: boolean) => boolean = () => false;
   private readonly files: Files;
   private readonly dir: string;
   private readonly log: StateLog;
@@ -116,26 +119,25 @@ export class NodesFile {
   }
 
   /** Appends a state to the log, so that it survives a crash of this process. */
-  write(state: SavedCluster): void {
-    this.waiting = null;
+  write(state: SavedCluster, isLastTry = false): void {
+    this.waiting = state; // for the next tick, if this write throws
     const text = Buffer.from(formatNodesConf(state), 'latin1');
     try {
       this.log.add(text);
     } catch (error) {
-      if (!(error instanceof FileError) || this.requiresLog()) throw error;
+      if (!(error instanceof FileError) || this.requiresLog(isLastTry)) throw error;
       this.log.written++;
-      this.waiting = state; // for the next tick, if the following line throws
       this.checkpointNow(text); // the disk is full, but overwriting nodes.conf may still work
-      this.waiting = null;
     }
+    this.waiting = null;
   }
 
   /**
    * Appends a state to the log, requests an fsync, and returns the state's sequence number. The state is durable once
    * `syncedUpTo` reaches that number.
    */
-  saveDurably(state: SavedCluster): number {
-    this.write(state);
+  saveDurably(state: SavedCluster, isLastTry = false): number {
+    this.write(state, isLastTry);
     this.log.sync();
     return this.log.written;
   }
@@ -174,7 +176,7 @@ export class NodesFile {
 
   /** Writes a checkpoint synchronously and removes the log. */
   finish(): void {
-    if (this.waiting !== null) this.write(this.waiting);
+    if (this.waiting !== null) this.write(this.waiting, true);
     const { log } = this;
     log.syncNow();
     if (log.syncedText !== null) this.checkpointNow(log.syncedText);

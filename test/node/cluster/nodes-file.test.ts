@@ -158,6 +158,21 @@ test('on a full disk, NodesFile.write() succeeds only if the state fits into the
   expect(epochOn(disk)).toBe(4);
 });
 
+test('a state that requires the log is written by the first tick after there is space', () => {
+  const disk = emptyDisk();
+  const host = new DiskHost(disk);
+  const file = new NodesFile(host, 'nodes.conf');
+  file.requiresLog = () => true;
+  file.read();
+  file.saveDurably(stateOf(1));
+  host.advance(100);
+  disk.isFull = true;
+  expect(() => file.write(stateOf(2))).toThrow('No space left on device');
+  disk.isFull = false;
+  file.tick();
+  expect(epochOn(disk)).toBe(2);
+});
+
 test('under continuous saves, nodes.conf.log alternates between two files so that its size stays bounded', () => {
   const disk = emptyDisk();
   const host = new DiskHost(disk);

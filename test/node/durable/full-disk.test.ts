@@ -74,11 +74,31 @@ test('a node that cannot log a shard record exits and leaves nodes.conf intact',
   healed();
 });
 
-test('a node without an AOF keeps its data while it can overwrite nodes.conf', () => {
-  const { machines, replica, call, until } = shard('appendonly no');
-  for (const machine of machines) machine.disk.freeBytes = 0;
-  replica.command('CLUSTER', 'FAILOVER');
-  until(() => call(replica, 'GET', 'b') === ONE);
+test.each([['appendonly no'], ['appendfsync everysec']])(
+  'with %s, a node waits for space in its log instead of an overwrite that could tear nodes.conf',
+  (line) => {
+    const { sim, machines, replica, call, until } = shard(line);
+    const files = () => machines.map(({ disk }) => Buffer.from(disk.inode('nodes.conf').bytes).toString());
+    sim.pass(1500);
+    const before = files();
+    for (const { disk } of machines) disk.freeBytes = 0;
+    replica.command('CLUSTER', 'FAILOVER', 'FORCE');
+    sim.pass(3000);
+    expect(files()).toEqual(before);
+    expect(machines.map(({ isRunning }) => isRunning)).toEqual([true, true, true]);
+    for (const { disk } of machines) disk.freeBytes = null;
+    until(() => machines.some((machine) => call(machine, 'GET', 'b') === ONE));
+  },
+);
+
+test('a node without an AOF overwrites nodes.conf if it would otherwise exit and lose its data', () => {
+  const { primary, call } = durableCluster(['appendonly no'], { primaries: 1, replicasEach: 0 });
+  expect(call(primary, 'SET', 'b', '1')).toBe('+OK\r\n');
+  primary.disk.freeBytes = 0;
+  expect(call(primary, 'CLUSTER', 'DELSLOTS', '0')).toBe('+OK\r\n');
+  expect(Buffer.from(primary.disk.inode('nodes.conf').bytes).toString()).toContain('connected 1-16383');
+  expect(call(primary, 'CLUSTER', 'ADDSLOTS', '0')).toBe('+OK\r\n');
+  expect(call(primary, 'GET', 'b')).toBe(ONE);
 });
 
 test.each([['appendonly no'], ['appendfsync everysec']])(
