@@ -58,3 +58,4 @@ testSeed('proxy', 1_732_000_070, ['durability', 'proxy', 'search']);
 testSeed('cluster', 1_732_000_326, ['proxy', 'expiry', 'users', 'mixed-migration']);
 testSeed('proxy', 1_735_000_172, ['durability', 'proxy', 'scripts', 'expiry']);
 testSeed('cluster', 1_124_901_450, ['users']);
+testSeed('durability', 1_124_900_698, ['durability', 'proxy', 'search', 'expiry', 'users', 'follower']);
