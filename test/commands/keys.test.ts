@@ -135,6 +135,10 @@ describe('MOVE and COPY allow only database 0 in cluster mode', () => {
     ['MOVE k x', '-ERR MOVE is not allowed in cluster mode\r\n'],
     ['COPY k b DB 1', '-ERR Copying to another database is not allowed in cluster mode\r\n'],
     ['COPY k b DB 0', ':1\r\n'],
+    ['COPY k b DB 1 DB 0', ':1\r\n'],
+    ['COPY k k REPLACE DB 1 DB 0', '-ERR source and destination objects are the same\r\n'],
+    ['COPY k b DB 0 DB 1', '-ERR Copying to another database is not allowed in cluster mode\r\n'],
+    ['COPY k b DB 99 DB 0', '-ERR DB index is out of range\r\n'],
     ['COPY k b DB 99', '-ERR DB index is out of range\r\n'],
   ])('%s returns the expected reply', (command, reply) => {
     const server = new CommandRunner(1, { isCluster: true, configApi: configuration });

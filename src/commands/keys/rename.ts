@@ -90,8 +90,8 @@ export function copy(request: Request, reply: ReplyWriter, db: Database, session
     else if (request.is(i, 'db') && i + 1 < request.argc) {
       const index = readDatabase(request, ++i, databaseCount(session), reply);
       if (index < 0) return;
-      if (hasOneDatabase(session) && index !== 0) isElsewhere = true;
-      else to = db.engine.database(index);
+      isElsewhere = hasOneDatabase(session) && index !== 0; // only the last DB counts
+      if (!isElsewhere) to = db.engine.database(index);
     } else return reply.error(ERRORS.SYNTAX);
   }
   if (isElsewhere) return reply.error(ERRORS.COPY_IN_CLUSTER);
