@@ -202,3 +202,12 @@ export function unknownCommandError(request: Request, profile: Profile): string 
 function* argumentTexts(request: Request): Generator<string> {
   for (let i = 1; i < request.argc; i++) yield request.text(i);
 }
+
+/** Returns the database arguments of SELECT, MOVE or COPY. COPY may repeat its DB option, and uses the last one. */
+export function databasesNamedBy(name: string, request: Request): number[] {
+  if (name === 'select' || name === 'move') return [integerAt(request, request.argc - 1)];
+  const databases: number[] = [];
+  for (let i = 3; name === 'copy' && i + 1 < request.argc; i++)
+    if (request.is(i, 'db')) databases.push(integerAt(request, ++i));
+  return databases;
+}

@@ -69,6 +69,19 @@ test.each(['redis-7.0', 'redis-8'] as const)('%s: a command that blocks counts o
   expect(take()).toEqual(['1 cross-slot BLPOP a b']);
 });
 
+test.each([
+  ['redis-7.0', 'DB 1 DB 0', {}, 0],
+  ['redis-7.0', 'DB 0 DB 1', {}, 1],
+  ['redis-8', 'DB 1 DB 0', {}, 1],
+  ['valkey-9', 'DB 1 DB 0', {}, 1],
+  ['valkey-9', 'DB 1 DB 0', { 'cluster-databases': 2 }, 0],
+  ['valkey-9', 'DB 1 DB 2', { 'cluster-databases': 2 }, 1],
+] as const)('%s: COPY with %s and %j has %i findings', async (compat, options, config, count) => {
+  const { client, take } = await start({ compat, config });
+  await client.call('COPY', '{a}1', '{a}2', ...options.split(' '));
+  expect(take()).toHaveLength(count);
+});
+
 test('each note is reported once', async () => {
   const { client, take } = await start();
   await client.keys('*');

@@ -2,10 +2,11 @@
  * Decides which commands of a standalone server would go wrong on a cluster of the same profile. It assumes that any
  * two slots may be on different nodes. test/conformance/packages/check-commands.mjs compares it with real clusters.
  */
+import { databasesNamedBy } from '../../commands/arguments.js';
 import type { Transaction } from '../../commands/handler.js';
 import { KeyPositions } from '../../commands/keys.js';
 import type { Client } from '../../node/client.js';
-import { databaseNamedBy, findRoutedArguments, sortPatternsOf } from '../../node/diagnosis/cluster-compatibility.js';
+import { findRoutedArguments, sortPatternsOf } from '../../node/diagnosis/cluster-compatibility.js';
 import type { Node } from '../../node/node.js';
 import type { Request } from '../../resp/request.js';
 import { SCRIPT_FLAG } from '../../scripting/shebang.js';
@@ -53,13 +54,21 @@ export class Inspector {
   }
 
   private inspectArguments(request: Request, keys: readonly Key[]): void {
-    const { config, scripting } = this.node;
+    const { scripting } = this.node;
     const name = this.nameOf(request);
     const isStandaloneScript = ((scripting.declaredBy(request) ?? 0) & SCRIPT_FLAG['no-cluster']) !== 0;
     if (UNSUPPORTED.test(name) || isStandaloneScript) this.report('unsupported', request, keys);
-    if (databaseNamedBy(name, request) >= config.clusterDatabases) this.report('database', request, keys);
+    if (this.namesMissingDatabase(name, request)) this.report('database', request, keys);
     if (name === 'sort' || name === 'sort_ro') this.inspectSort(request);
     if (reachesOneNode(name, request)) this.report('one-node', request, keys);
+  }
+
+  private namesMissingDatabase(name: string, request: Request): boolean {
+    const { profile, clusterDatabases } = this.node.config;
+    const named = databasesNamedBy(name, request);
+    // Redis 7.0 refuses only COPY's last DB. The newer servers check each against the databases of the cluster.
+    const checksOnlyLast = profile.copyChecksDatabases && !profile.clusterDatabases;
+    return (checksOnlyLast ? named.slice(-1) : named).some((database) => database >= clusterDatabases);
   }
 
   private inspectSort(request: Request): void {

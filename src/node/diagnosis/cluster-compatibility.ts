@@ -4,7 +4,7 @@
  * A request counts at most once. The commands inside a transaction or script finish first, so their slots are collected
  * until the request ends.
  */
-import { integerAt } from '../../commands/arguments.js';
+import { databasesNamedBy } from '../../commands/arguments.js';
 import { findKeys, KeyPositions } from '../../commands/keys.js';
 import { KEY_FLAG } from '../../commands/row.js';
 import type { Command } from '../../commands/table.js';
@@ -94,15 +94,7 @@ export function findRoutedArguments(command: Command, request: Request, keys: Ke
 }
 
 function usesOtherDatabase(name: string, request: Request): boolean {
-  return name === 'swapdb' || name === 'move' || databaseNamedBy(name, request) !== 0;
-}
-
-/** Returns the database argument of SELECT, MOVE or COPY, and otherwise 0. */
-export function databaseNamedBy(name: string, request: Request): number {
-  if (name === 'select' || name === 'move') return integerAt(request, request.argc - 1);
-  for (let i = 3; name === 'copy' && i + 1 < request.argc; i++)
-    if (request.is(i, 'db') && integerAt(request, i + 1) !== 0) return integerAt(request, i + 1);
-  return 0;
+  return name === 'swapdb' || name === 'move' || (databasesNamedBy(name, request).at(-1) ?? 0) !== 0;
 }
 
 /** Returns the GET patterns of a SORT, and the BY patterns that name keys. */

@@ -7,6 +7,7 @@
  * That would be slow for a large collection that changes often. For such a key, simple commands are kept and replayed,
  * but only from a known position in one primary's stream. In every case of doubt the key is read again.
  */
+import { databasesNamedBy } from '../../commands/arguments.js';
 import { findKeys, KeyPositions } from '../../commands/keys.js';
 import { CommandTable } from '../../commands/table.js';
 import type { StreamPosition } from '../../copy/follow-state.js';
@@ -147,8 +148,8 @@ export class ChangeCollector {
       if (command.module === 'timeseries' && this.selection.databaseFor(database) !== null)
         for (let i = 0; i < count; i++) changes.addSeries(idOf(database, keyAt(i)));
       if (name === 'move') this.addKey(Number(request.text(2)), keyAt(0), true);
-      for (let i = 3; name === 'copy' && i + 1 < request.argc; i++)
-        if (request.is(i, 'db')) this.addKey(Number(request.text(i + 1)), keyAt(1), true);
+      const destination = name === 'copy' ? databasesNamedBy(name, request).at(-1) : undefined;
+      if (destination !== undefined) this.addKey(destination, keyAt(1), true);
       return;
     }
     changes.bytes += OVERHEAD_BYTES;

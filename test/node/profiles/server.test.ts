@@ -92,6 +92,8 @@ describe('INFO', () => {
     [0, ["EVAL \"redis.call('get', 'a') redis.call('get', 'b')\" 0"]],
     [1, ["EVAL \"#!lua\\nredis.call('get', 'a') redis.call('get', 'b')\" 0"]],
     [1, ['MULTI', 'GET a', 'GET b', 'MGET a b', 'EXEC']],
+    [0, ['COPY {a}1 {a}2 DB 1 DB 0']],
+    [1, ['COPY {a}1 {a}2 DB 0 DB 1']],
     [4, ['MGET a b', 'SORT l BY w*', 'SELECT 1', 'SSUBSCRIBE a b']],
   ])('cluster_incompatible_ops is %d after %j', (count, commands) => {
     const server = serverOf('redis-8', 'cluster-compatibility-sample-ratio 100');
