@@ -322,6 +322,13 @@ test('the logs and reports of the nodes are merged', () => {
   expect(client.pipeline('CONFIG RESETSTAT', 'INFO stats')[1]).toContain('total_connections_received:0');
 });
 
+// A standalone server reports one call of each.
+test('LATENCY HISTOGRAM counts a command once per node that runs it', () => {
+  client.pipeline('CONFIG RESETSTAT', 'STRLEN a', 'DBSIZE');
+  const callsOf = (name: string) => (client.call(`LATENCY HISTOGRAM ${name}`) as unknown[][])[1][1];
+  expect(['strlen', 'dbsize', 'config|resetstat'].map(callsOf)).toEqual([1, 3, 3]);
+});
+
 test('the commands that the proxy computes follow the profile of the nodes', () => {
   const newer = new ProxyStage({ conf: ['compat redis-8'], settings: { 'enable-cross-slot': true } }).connect();
   newer.pipeline('ZADD a 0.1 m', 'ZADD b 5 m 0.1 n');

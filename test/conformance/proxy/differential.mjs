@@ -88,6 +88,7 @@ const shapeOf = (reply) => (Array.isArray(reply) ? [reply[0], ...items(reply).ma
 const pairsOf = (reply) => items(reply).flatMap((name, i, all) => (i % 2 === 0 ? [[name, all[i + 1]]] : []));
 const fieldsOf = (reply, pattern) => [reply[0], ...pairsOf(reply).filter(([name]) => pattern.test(name))];
 const clientsIn = (reply) => [reply[0], (reply.match(/ name=\S*/g) ?? []).sort()];
+const histogramsIn = (reply) => pairsOf(reply).map(([name, it]) => [name, fieldsOf(it, /calls/), it[4][0]]);
 const inAnyOrder = (reply) => (Array.isArray(reply) ? [reply[0], ...items(reply).map(inAnyOrder).sort()] : reply);
 
 /** Removes what differs between any two servers, such as IDs, times and the order of a hash table. */
@@ -110,7 +111,9 @@ const NORMAL_FORMS = [
         .slice(0, 3)
         .map((entry) => entry.map((field) => shapeOf(field)[0])),
   ],
-  [/^latency histogram/, (reply) => pairsOf(reply).map(([name, it]) => [name, fieldsOf(it, /calls/), it[4][0]])],
+  // The nodes count what they run, which includes the proxy's own requests and a call per node for CONFIG RESETSTAT.
+  [/^latency histogram$/, (reply) => histogramsIn(reply).filter(([name]) => name === '$strlen')],
+  [/^latency histogram /, histogramsIn],
   [/^memory stats/, (reply) => fieldsOf(reply, /^\$keys.count$/)],
   [/^info/, (reply) => reply.match(/^db0:keys=\d+,expires=\d+/m)?.[0]],
   [/^function (list|stats)/, inAnyOrder],
