@@ -10,7 +10,7 @@ import { printSummary } from '../../support/checks.mjs';
 import { stopAll } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { startWithModules } from '../modules/real-modules.mjs';
-import { comparable, isUndefined, roundOf } from './rounds.mjs';
+import { comparable, isUndefined, roundOf, withAllScores } from './rounds.mjs';
 
 const RECORDING = new URL('../../golden/modules/search.jsonl', import.meta.url);
 const { values: options } = parseArgs({
@@ -35,6 +35,16 @@ async function play(client, { setup, commands }) {
   return (await client.pipeline(commands)).map((frame, i) => comparable(commands[i], frame));
 }
 
+/** Returns the real module's reply to each command, and whether sextet must give the same one. */
+async function playReal(client, { setup, commands }) {
+  const paired = commands.flatMap((args) => [args, withAllScores(args) ?? ['PING']]);
+  const replies = await play(client, { setup, commands: paired });
+  return commands.map((_, i) => ({
+    reply: replies[2 * i],
+    isDefined: !replies.slice(2 * i, 2 * i + 2).some(isUndefined),
+  }));
+}
+
 function report(seed, { setup }, args, ours, real) {
   const from = Math.max(0, [...real].findIndex((character, i) => character !== ours[i]) - 100);
   const excerpt = (reply) => reply.slice(from, from + 400).replaceAll('"', '');
@@ -49,18 +59,18 @@ async function compare() {
   for (let seed = Number(options.seed); seed < Number(options.seed) + Number(options.rounds); seed++) {
     const round = roundOf(seed, 100);
     const found = await play(ours, round);
-    const expected = await play(real, round).catch((error) => (real.isClosed ? null : Promise.reject(error)));
+    const expected = await playReal(real, round).catch((error) => (real.isClosed ? null : Promise.reject(error)));
     if (expected === null) {
       console.log(`seed ${seed}: the real module crashed`);
       real = await connect('redis8');
       continue;
     }
-    const wrong = found.flatMap((reply, i) => (reply === expected[i] || isUndefined(expected[i]) ? [] : [i]));
-    passed += found.filter((reply, i) => reply === expected[i]).length;
+    const wrong = found.flatMap((reply, i) => (reply !== expected[i].reply && expected[i].isDefined ? [i] : []));
+    passed += found.filter((reply, i) => reply === expected[i].reply).length;
     failed += wrong.length;
     const [shortest] = wrong.sort((a, b) => String(round.commands[a][2]).length - String(round.commands[b][2]).length);
     if (wrong.length > 0 && shown++ < Number(options.show)) {
-      report(seed, round, round.commands[shortest], found[shortest], expected[shortest]);
+      report(seed, round, round.commands[shortest], found[shortest], expected[shortest].reply);
     }
   }
   printSummary(passed, failed);
@@ -72,10 +82,10 @@ async function record() {
   const lines = [];
   for (let seed = 1; seed <= 8; seed++) {
     const round = roundOf(seed, 40);
-    const replies = await play(real, round);
+    const expected = await playReal(real, round);
     lines.push(
       ...round.setup.map((args) => [args]),
-      ...round.commands.map((args, i) => [args, replies[i]]).filter(([, reply]) => !isUndefined(reply)),
+      ...round.commands.flatMap((args, i) => (expected[i].isDefined ? [[args, expected[i].reply]] : [])),
     );
   }
   writeFileSync(RECORDING, lines.map((line) => `${JSON.stringify(line)}\n`).join(''));

@@ -80,6 +80,14 @@ function sortFields(value) {
  */
 export const isUndefined = (reply) => /"[$,]-?nan"|^-Error converting string/.test(reply);
 
+/**
+ * Returns the query for all scores of a search that is ranked by score, or null for any other command. A NaN disturbs
+ * the order even if its document is on another page, or if the search does not ask for scores.
+ */
+export function withAllScores(args) {
+  return args[0] === 'FT.SEARCH' && !args.includes('SORTBY') ? [...args, 'LIMIT', 0, 1000, 'WITHSCORES'] : null;
+}
+
 export function comparable(args, frame) {
   const reply = decodeTagged(frame);
   if (!Array.isArray(reply)) return reply.replace(/(?<=^-Syntax error) .*/, '');

@@ -33,6 +33,17 @@ test('replies equal the recorded ones of the real module', () => {
   }
 });
 
+// The real module gives `empty` the score NaN and ranks it first, so its page is a and b.
+test('a document without text has the score 0 and does not shift the page', () => {
+  const { call } = start('compat valkey-9');
+  call('FT.CREATE i SCHEMA t TEXT n NUMERIC');
+  call('HSET empty n 1');
+  for (const key of ['a', 'b', 'c']) call(`HSET ${key} t runs`);
+  const search = 'FT.SEARCH i (-smith)|runs VERBATIM NOCONTENT SCORER TFIDF DIALECT 3';
+  expect(call(`${search} LIMIT 1 2`)).toEqual([4, 'b', 'c']);
+  expect(call(`${search} LIMIT 3 1 WITHSCORES`)).toEqual([4, 'empty', '0']);
+});
+
 test.each(seeds(200, 6))('after writes and expiry, an index equals a rebuilt one (seed %i)', (seed) => {
   const { node, raw, call } = start('search-tie-order key', 'enable-debug-command yes');
   const generator = new SearchGenerator(seed, 40);
