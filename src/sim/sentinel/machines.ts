@@ -111,6 +111,6 @@ export class SentinelMachine extends ConfiguredMachine {
   override acceptorAt(port: number): Acceptor | null {
     const { server } = this;
     if (server === null || port !== this.port) return null;
-    return (end) => ServerConnection.acceptOn(end, server, (run) => run());
+    return (end) => ServerConnection.accept(end, server);
   }
 }

@@ -115,7 +115,7 @@ export class Machine implements Site {
       crash: (what) => instance.halt(what),
       exit: (code) => instance.halt(`exit ${code}`),
     };
-    ServerConnection.watchPostponed(this, node);
+    ServerConnection.watchCommands(this, node);
     const refusal = node.join();
     if (refusal?.at(-1)?.endsWith('No space left on device')) return instance.halt('nodes.conf cannot be written');
     if (refusal !== null) throw new Error(`startup failed: ${refusal.join(' ')}`);
@@ -261,7 +261,7 @@ export class Machine implements Site {
     if (node === null) return null;
     const { membership } = node;
     if (port === membership?.busPort) return (end) => membership.accept(end);
-    return port === node.config.port ? (end: Endpoint) => ServerConnection.accept(end, this, node) : null;
+    return port === node.config.port ? (end: Endpoint) => ServerConnection.accept(end, node) : null;
   }
 
   /** The server that local connections reach, or null if the process is down. */

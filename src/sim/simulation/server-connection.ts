@@ -32,30 +32,30 @@ export class ServerConnection implements Connection {
     this.local = end_ === null ? '127.0.0.1:6379' : `${end_.localHost}:${end_.localPort}`;
   }
 
-  /** Accepts a network connection. Returns null if the node rejects it. */
-  static accept(end: Endpoint, machine: Machine, node: Node): EndpointEvents | null {
-    return ServerConnection.acceptOn(end, node, (run) => machine.sim.onRequest(machine, node, end, run));
-  }
-
-  /** Lets the watchers see the requests that a node runs later, such as after a pause, a script or a slot handoff. */
-  static watchPostponed(machine: Machine, node: Node): void {
-    const { requestHandler } = node;
-    const resume = requestHandler.resume.bind(requestHandler);
-    requestHandler.resume = (client) => {
+  /**
+   * Lets the watchers see each command that passes the node's checks, also if it was postponed.
+   *
+   * A socket read is too wide a unit. During one, a node may also run a late tick that deletes the keys of a slot,
+   * serve other clients, or reset its count of changes by saving.
+   */
+  static watchCommands(machine: Machine, node: Node): void {
+    const { dispatcher } = node;
+    const call = dispatcher.call.bind(dispatcher);
+    dispatcher.call = (request, client) => {
       const end = client.link instanceof ServerConnection ? client.link.end_ : null;
-      if (end === null) resume(client);
-      else machine.sim.onRequest(machine, node, end, () => resume(client));
+      if (end === null) call(request, client);
+      else machine.sim.onCommand(machine, node, end, () => call(request, client));
     };
   }
 
-  /** Like `accept`, for any kind of server. `around` wraps the handling of each chunk of requests. */
-  static acceptOn(end: Endpoint, node: AnyServer, around: (run: () => void) => void): EndpointEvents | null {
+  /** Accepts a network connection. Returns null if the node rejects it. */
+  static accept(end: Endpoint, node: AnyServer): EndpointEvents | null {
     const connection = new ServerConnection(node, end);
     connection.client = node.accept(connection);
     if (connection.client === null) return null;
     return {
       onUp: () => {},
-      onBytes: (bytes) => around(() => connection.receive(bytes)),
+      onBytes: (bytes) => connection.receive(bytes),
       onEnd: () => connection.client !== null && node.ended(connection.client),
       onDown: () => connection.client !== null && node.gone(connection.client),
     };

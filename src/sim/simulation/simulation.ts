@@ -25,7 +25,7 @@ export interface Watcher {
   stepped?(machine: Machine, event: Event, effects: readonly Effect[]): void;
   /** Called after a node has written bytes to a connection. */
   sent?(machine: Machine, to: string, bytes: Uint8Array, end: Endpoint): void;
-  /** Called after a node has executed requests. `changes` is the number of changes that they made to the keyspace. */
+  /** Called after a node has executed a command. `changes` is the number of changes that it made to the keyspace. */
   served?(machine: Machine, node: Node, end: Endpoint, changes: number): void;
   /** Called after a primary has appended a write command to its replication stream that its replicas cannot apply. */
   replicatedUnknownWrite?(node: Node): void;
@@ -164,7 +164,7 @@ export class Simulation {
     this.violate('0: no node throws', `${machine.name}: ${stack}`);
   }
 
-  onRequest(machine: Machine, node: Node, end: Endpoint, run: () => void): void {
+  onCommand(machine: Machine, node: Node, end: Endpoint, run: () => void): void {
     const before = node.engine.dirty;
     run();
     const changes = node.engine.dirty - before;

@@ -57,3 +57,4 @@ testSeed('sentinel', 1_731_001_747);
 testSeed('proxy', 1_732_000_070, ['durability', 'proxy', 'search']);
 testSeed('cluster', 1_732_000_326, ['proxy', 'expiry', 'users', 'mixed-migration']);
 testSeed('proxy', 1_735_000_172, ['durability', 'proxy', 'scripts', 'expiry']);
+testSeed('search', 1_760_000_001, ['search', 'expiry', 'newcomer']);
