@@ -21,7 +21,10 @@ test('DEBUG SLEEP blocks the process', () => {
   const client = server.connect();
   expect(client.cmd('DEBUG SLEEP 0.25')).toBe('+OK\r\n');
   client.cmd('DEBUG SLEEP -1');
-  expect(blocked).toEqual([250, 0]);
+  // The real servers also read an exponent, and take a word for 0.
+  expect(client.cmd('DEBUG SLEEP 1e3')).toBe('+OK\r\n');
+  expect(client.cmd('DEBUG SLEEP x')).toBe('+OK\r\n');
+  expect(blocked).toEqual([250, 0, 1_000_000, 0]);
 });
 
 test('DEBUG LOG writes a log line', () => {

@@ -110,9 +110,9 @@ function mutate(args, random, pools) {
 }
 
 /**
- * Whether mutations must avoid special values: a number could make a blocking command wait too long, and `*` would give
- * XADD a time-based ID.
+ * Whether mutations must avoid special values: a number could make a blocking command or DEBUG SLEEP wait too long, and
+ * `*` would give XADD a time-based ID.
  */
-function isDelicate([name]) {
-  return name[0] === 'B'.charCodeAt(0) || DELICATE.has(name.toString());
+function isDelicate([name, subcommand]) {
+  return name[0] === 'B'.charCodeAt(0) || DELICATE.has(name.toString()) || `${name} ${subcommand}` === 'DEBUG SLEEP';
 }
