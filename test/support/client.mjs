@@ -71,6 +71,7 @@ export class Client {
     const options = typeof target === 'number' ? { port: target } : target;
     const { path, port = 0, host = '127.0.0.1', timeoutMs = DEFAULT_TIMEOUT_MS } = options;
     const address = path === undefined ? { port, host } : { path };
+    this.port = port;
     this.#timeoutMs = timeoutMs;
     /** @type {net.Socket} */
     this.socket = options.tls === undefined ? net.connect(address) : tls.connect({ ...address, ...options.tls });

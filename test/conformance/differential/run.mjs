@@ -19,12 +19,12 @@
 import { isDeepStrictEqual, parseArgs } from 'node:util';
 import { Client, callOnce } from '../../support/client.mjs';
 import { formCluster } from '../../support/cluster.mjs';
-import { decodeTagged } from '../../support/resp.mjs';
-import { compareWithRedis, CONFIG, LIMITS } from './server-pair.mjs';
+import { compareWithRedis, CONFIG, LIMITS, optionsOf } from './server-pair.mjs';
 import { FAR, LINES, POOLS } from './commands.mjs';
 import { Comparator, probeFor } from './comparator.mjs';
 import { withoutKnownDifferences } from './departures.mjs';
 import { makeRequest, parseLine, Random } from './grammar.mjs';
+import { describeMissingReply, format, MissingReplyError, sendPipeline } from './pipelines.mjs';
 import { PROFILE_LINES } from './profile-commands.mjs';
 import { statsIn } from './replies.mjs';
 import { withSortedResult } from './stored-sets.mjs';
@@ -68,17 +68,10 @@ if (trees.length === 0) throw new Error(`commands.mjs has no line with ${options
 
 const databases = options.cluster ? ['0'] : DATABASES;
 const split = (line) => line.split(' ');
-const encode = (args) => `*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join('')}`;
 
 /** Sends the requests to each client as one pipeline, and returns each client's replies. */
 function sendToAll(clients, requests) {
-  const bytes = Buffer.from(requests.map(encode).join(''), 'latin1');
-  return Promise.all(
-    clients.map(async (client) => {
-      void client.write(bytes);
-      return (await Promise.all(requests.map(() => client.readFrame()))).map(decodeTagged);
-    }),
-  );
+  return Promise.all(clients.map((client) => sendPipeline(client, requests)));
 }
 
 /** Empties the server, and picks its limits and the protocol. */
@@ -181,12 +174,17 @@ async function compareScans(clients, queries, replies) {
   return at < 0 ? null : { args: commands[at].args, theirs: theirs[at], ours: ours[at] };
 }
 
-/** The first request whose replies differ, with both replies, or null. */
-async function findDifference(ports, setup, requests) {
+/** All requests of a case, up to the queries for its keys. */
+function pipelineOf(setup, requests) {
   const maxIntsetEntries = setup.find((args) => args[2] === 'set-max-intset-entries')[3];
   const withFixedOrder = (args) =>
     options.profile === 'redis-7.0' ? [args] : withSortedResult(args, maxIntsetEntries);
-  const all = [...setup, ...requests.flatMap(withPreparation).flatMap(withFixedOrder), ...EPILOGUE];
+  return [...setup, ...requests.flatMap(withPreparation).flatMap(withFixedOrder), ...EPILOGUE];
+}
+
+/** The first request whose replies differ, with both replies, or null. */
+async function findDifference(ports, setup, requests) {
+  const all = pipelineOf(setup, requests);
   const clients = await Promise.all(ports.map((port) => Client.connect(port)));
   // Valkey 9.1 can leave the rest of a long pipeline with blocking commands unprocessed until more input arrives.
   const nudges = options.profile === 'valkey-9' ? setInterval(() => clients[0].socket.write('\r\n'), NUDGE_MS) : null;
@@ -235,10 +233,6 @@ async function shrink(ports, setup, requests, difference) {
   return smallest;
 }
 
-function format(args) {
-  return args.map((arg) => (arg.length > 80 ? `<${arg.length} bytes>` : JSON.stringify(arg))).join(' ');
-}
-
 function report(seed, setup, { requests, difference }) {
   console.log(`\nseed ${seed}, ${format(difference.args)}`);
   const limits = setup.filter(([, action]) => action === 'SET').map((args) => args.slice(2).join(' '));
@@ -281,10 +275,14 @@ function makeCase(seed) {
   return { setup, requests };
 }
 
+async function prepare(server) {
+  if (options.cluster) await formCluster([[server]]);
+  if (server.kind !== 'ours') await callOnce(server.port, 'CONFIG', 'SET', 'hz', HZ);
+}
+
 async function runCases(servers) {
   const ports = servers.map(({ port }) => port);
-  if (options.cluster) await Promise.all(servers.map((server) => formCluster([[server]])));
-  for (const { kind, port } of servers) if (kind !== 'ours') await callOnce(port, 'CONFIG', 'SET', 'hz', HZ);
+  await Promise.all(servers.map(prepare));
   const counts = { passed: 0, failed: 0 };
   const seedsByKind = new Map();
   let started = 0;
@@ -292,8 +290,12 @@ async function runCases(servers) {
     while (started < Number(options.cases)) {
       const seed = Number(options.seed) + started++;
       const { setup, requests } = makeCase(seed);
-      const difference = await findDifference(pair, setup, requests).catch((cause) => {
-        throw new Error(`The case with the seed ${seed} could not be completed`, { cause });
+      const difference = await findDifference(pair, setup, requests).catch(async (cause) => {
+        const message = `The case with the seed ${seed} could not be completed`;
+        if (!(cause instanceof MissingReplyError)) throw new Error(message, { cause });
+        const server = optionsOf(servers.find(({ port }) => port === cause.port).kind, config, options.profile);
+        const reason = await describeMissingReply(cause, pipelineOf(setup, requests), server, prepare);
+        throw new Error(`${message}: ${reason}`, { cause: cause.cause });
       });
       counts[difference === null ? 'passed' : 'failed']++;
       if (difference === null) continue;

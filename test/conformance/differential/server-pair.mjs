@@ -23,15 +23,18 @@ export const LIMITS = {
 /** The configuration of both servers. */
 export const CONFIG = { rdbcompression: 'no', 'enable-debug-command': 'yes' };
 
+/** The options for `startServer`. */
+export function optionsOf(kind, config, profile) {
+  return { kind, config: kind === 'ours' ? { ...config, compat: profile } : config };
+}
+
 /** `compare` receives the servers in pairs, Redis first, and returns the `passed` and `failed` counts. */
 export async function compareWithRedis(config, compare, profile = 'redis-7.0', pairs = 1) {
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopAll().finally(() => process.exit(130)));
   let servers = [];
   try {
-    const startPair = () => [
-      startServer({ kind: REFERENCE_OF[profile], config }),
-      startServer({ kind: 'ours', config: { ...config, compat: profile } }),
-    ];
+    const startPair = () =>
+      [REFERENCE_OF[profile], 'ours'].map((kind) => startServer(optionsOf(kind, config, profile)));
     servers = await Promise.all(Array.from({ length: pairs }, startPair).flat());
     const { passed, failed } = await compare(servers);
     printSummary(passed, failed);
