@@ -89,6 +89,18 @@ export class SlotMigrator {
     if (this.current === null) this.next();
   }
 
+  /**
+   * From now on, ends each import whose owner has been replaced, as CLUSTER EXPLAIN advises for `owner-replaced`. The
+   * importing node otherwise keeps the dead owner in its slot map, as in Redis. The operator need not have opened the
+   * slot: under `redis-7.0`, a primary that starts with keys of another node's slot opens it by itself.
+   */
+  closeReplacedImports(): void {
+    for (const machine of this.sim.running)
+      for (const slot of replacedImports(machine))
+        this.client.send(machine, [['CLUSTER', 'SETSLOT', String(slot), 'STABLE']]);
+    this.sim.clock.after(RETRY_MS, () => this.closeReplacedImports());
+  }
+
   private next(): void {
     const move = this.queue.shift() ?? null;
     this.current = move;
@@ -318,6 +330,17 @@ function hasImport({ node }: Machine, slot: number): boolean {
   const view = node?.membership?.cluster.view;
   if (view?.me.role !== 'primary' || view.slots.isMine(slot)) return false;
   return view.moves.importingFrom(slot) !== null || node!.engine.database(0).keysInSlot(slot) > 0;
+}
+
+/**
+ * Returns the slots that a primary imports although another node has taken them over. Returns none while the cluster
+ * state is not ok, because the node must recover without an operator.
+ */
+function replacedImports({ node }: Machine): number[] {
+  const cluster = node?.membership?.cluster;
+  if (cluster?.view.me.role !== 'primary' || cluster.health.state !== 'ok') return [];
+  const { view } = cluster;
+  return view.moves.imports().flatMap(({ slot }) => (view.successorOf(slot) === null ? [] : [slot]));
 }
 
 /**

@@ -144,7 +144,7 @@ export class AsynchronousCluster implements ClusterPhases {
     checkSteadyState(sim, ledger);
     if (this.shape.replicasEach > 1 && !this.conf.includes('cluster-allow-replica-migration no'))
       orphanOnePrimary(sim, injector);
-    else if (killsPrimaries) killMinorityOfPrimaries(sim, injector, ledger, this.data);
+    else if (killsPrimaries) killMinorityOfPrimaries(sim, injector, ledger, this.data, this.migrator);
     else if (random.chance(EMPTIED_SHARE)) emptyOneShard(sim, ledger, random);
   }
 

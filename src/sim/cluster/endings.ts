@@ -1,5 +1,6 @@
 /** The checks that disturb an asynchronous cluster once more after it has converged, and expect one exact outcome. */
 import type { Ledger } from '../clients/ledger.js';
+import type { SlotMigrator } from '../clients/slot-migrator.js';
 import type { FaultInjector } from '../faults/injector.js';
 import type { DataWatcher } from '../invariants/data.js';
 import type { Random } from '../random.js';
@@ -63,6 +64,7 @@ export function killMinorityOfPrimaries(
   injector: FaultInjector,
   ledger: Ledger,
   data: DataWatcher,
+  operator: SlotMigrator,
 ): void {
   if (sim.violation !== null) return;
   const owners = sim.running.filter(({ node }) => {
@@ -76,6 +78,7 @@ export function killMinorityOfPrimaries(
   sim.trace.note(`final failover check: ${dying.map(({ name }) => name).join(' ')} are killed and stay down`);
   const { excused } = ledger.counts;
   injector.killPermanently(dying);
+  operator.closeReplacedImports();
   expectConvergence(sim, '40: failed primaries are replaced in time', sim.running, dying.length);
   data.checkAll();
   const lost = ledger.counts.excused - excused;
