@@ -334,12 +334,13 @@ function hasImport({ node }: Machine, slot: number): boolean {
 
 /**
  * Returns the slots that a primary imports although another node has taken them over. Returns none while the cluster
- * state is not ok, because the node must recover without an operator.
+ * state is not ok, because the node must recover without an operator. Valkey's imports follow a failover by themselves.
  */
 function replacedImports({ node }: Machine): number[] {
   const cluster = node?.membership?.cluster;
   if (cluster?.view.me.role !== 'primary' || cluster.health.state !== 'ok') return [];
   const { view } = cluster;
+  if (view.profile.replicatedSetSlot) return [];
   return view.moves.imports().flatMap(({ slot }) => (view.successorOf(slot) === null ? [] : [slot]));
 }
 
