@@ -224,8 +224,7 @@ export class Client extends BaseClient implements Session {
   }
 
   watchesTouched(): boolean {
-    if (!this.isWatchDirty) this.node.watchedKeys.expireWatchedKeys(this);
-    return this.isWatchDirty;
+    return this.isWatchDirty || this.node.watchedKeys.hasExpiredKey(this);
   }
 
   commandDone(id: number): void {

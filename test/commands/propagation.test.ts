@@ -271,13 +271,15 @@ describe('propagation of keys that the server deletes', () => {
     expect(lines().some((line) => line.startsWith('DEL k'))).toBe(true);
   });
 
-  test('WATCH on an expired key propagates DEL and does not abort EXEC', () => {
+  test('WATCH on an expired key propagates nothing, and the later DEL does not abort EXEC', () => {
     const { server, client, lines } = started();
     client.cmd('DEBUG SET-ACTIVE-EXPIRE 0');
     client.cmd('SET a v PX 1');
     lines();
     server.advance(20);
     client.cmd('WATCH a');
+    expect(lines()).toEqual([]);
+    client.cmd('GET a');
     expect(lines()).toEqual(['DEL a']);
     client.cmd('MULTI');
     client.cmd('SET b v');

@@ -66,8 +66,6 @@ export class KeyEvents implements KeyObserver {
   }
 
   watch(client: Client, request: Request, i: number): void {
-    // Delete the key now if it has already expired, so that the deletion does not abort the transaction.
-    this.engine.database(client.database).peek(request, i);
     this.watchedKeys.watch(client, client.database, request.text(i));
     this.updateObserver();
   }

@@ -1,9 +1,14 @@
 /**
  * Tracks the clients that WATCH each key. Modifying a watched key makes the next EXEC of those clients fail.
  *
+ * Nothing here deletes an expired key. A key that expires after WATCH counts as modified. A key that had expired before
+ * counts as missing, so its deletion is no change.
+ *
  * The engine reports changes only while it has an observer (`Engine.observer`).
  */
+import { viewOf } from '../../base/bytes.js';
 import type { Engine } from '../../keyspace/engine.js';
+import { NONE } from '../../keyspace/entry.js';
 import { keySlot } from '../../slots/key-slot.js';
 
 /** The client state that WATCH needs. */
@@ -14,15 +19,19 @@ export interface Watcher {
 interface Watch {
   readonly database: number;
   readonly key: string; // latin1
+  /** True while the stored key is one that had already expired at WATCH, or when SWAPDB brought it here. */
+  isStale: boolean;
 }
 
+type KeyState = 'missing' | 'expired' | 'live';
+
 /**
- * The approximate heap overhead per watched key: a `Watch`, a `Set` and a `Map` entry. The key name is not included.
+ * The approximate heap overhead per watched key: a `Watch`, a `Map` and a `Map` entry. The key name is not included.
  */
-const WATCH_HEAP_BYTES = 300;
+const WATCH_HEAP_BYTES = 340;
 
 export class WatchedKeys<W extends Watcher> {
-  private readonly byDatabase = new Map<number, Map<string, Set<W>>>();
+  private readonly byDatabase = new Map<number, Map<string, Map<W, Watch>>>();
   private readonly byWatcher = new Map<W, Watch[]>();
 
   constructor(private readonly engine: Engine) {}
@@ -48,62 +57,82 @@ export class WatchedKeys<W extends Watcher> {
   }
 
   watch(watcher: W, database: number, key: string): void {
-    const keys = getOrCreate(this.byDatabase, database, () => new Map<string, Set<W>>());
-    const watchers = getOrCreate(keys, key, () => new Set<W>());
-    if (watchers.has(watcher)) return;
-    watchers.add(watcher);
-    getOrCreate(this.byWatcher, watcher, () => []).push({ database, key });
+    const keys = getOrCreate(this.byDatabase, database, () => new Map<string, Map<W, Watch>>());
+    const watches = getOrCreate(keys, key, () => new Map<W, Watch>());
+    if (watches.has(watcher)) return;
+    const watch = { database, key, isStale: this.stateOf(database, key) === 'expired' };
+    watches.set(watcher, watch);
+    getOrCreate(this.byWatcher, watcher, () => []).push(watch);
   }
 
   unwatch(watcher: W): void {
     for (const { database, key } of this.byWatcher.get(watcher) ?? []) {
       const keys = this.byDatabase.get(database);
-      const watchers = keys?.get(key);
-      watchers?.delete(watcher);
-      if (watchers?.size === 0) keys?.delete(key);
+      const watches = keys?.get(key);
+      watches?.delete(watcher);
+      if (watches?.size === 0) keys?.delete(key);
       if (keys?.size === 0) this.byDatabase.delete(database);
     }
     this.byWatcher.delete(watcher);
   }
 
-  /** Called when a key is modified or deleted, or expires. */
+  /** Called when a key is modified or deleted, or expires (`touchWatchedKey` in Redis). */
   touched(database: number, bytes: Uint8Array, offset: number, length: number): void {
     const keys = this.byDatabase.get(database);
     if (keys === undefined) return;
     const key = Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1');
-    for (const watcher of keys.get(key) ?? []) watcher.isWatchDirty = true;
-  }
-
-  /**
-   * Called before a database is flushed or swapped with `other`. Each watched key that exists in either database counts
-   * as modified.
-   */
-  replacing(database: number, other: number | null): void {
-    for (const [key, watchers] of this.byDatabase.get(database) ?? []) {
-      if (!this.exists(database, key) && (other === null || !this.exists(other, key))) continue;
-      for (const watcher of watchers) watcher.isWatchDirty = true;
+    const watches = keys.get(key);
+    if (watches === undefined) return;
+    for (const [watcher, watch] of watches) {
+      if (watcher.isWatchDirty) continue;
+      // An expired key may still be stored here, because eviction and the loss of a slot report before they delete.
+      if (watch.isStale) replace(watcher, watch, 'expired', this.stateOf(database, key));
+      else watcher.isWatchDirty = true;
     }
   }
 
-  /** Called before slots are emptied. Each watched key that exists in one of them counts as modified. */
+  /** Called before a database is flushed or swapped with `other` (`touchAllWatchedKeysInDb` in Redis). */
+  replacing(database: number, other: number | null): void {
+    for (const [key, watches] of this.byDatabase.get(database) ?? []) {
+      const before = this.stateOf(database, key);
+      const after = other === null ? 'missing' : this.stateOf(other, key);
+      for (const [watcher, watch] of watches) replace(watcher, watch, before, after);
+    }
+  }
+
+  /** Called before slots are emptied. */
   trimming(isTrimmed: (slot: number) => boolean): void {
     for (const [database, keys] of this.byDatabase)
-      for (const [key, watchers] of keys) {
-        if (!isTrimmed(keySlot(Buffer.from(key, 'latin1'), 0, key.length)) || !this.exists(database, key)) continue;
-        for (const watcher of watchers) watcher.isWatchDirty = true;
+      for (const [key, watches] of keys) {
+        if (!isTrimmed(keySlot(Buffer.from(key, 'latin1'), 0, key.length))) continue;
+        const before = this.stateOf(database, key);
+        for (const [watcher, watch] of watches) replace(watcher, watch, before, 'missing');
       }
   }
 
-  /** Deletes the client's watched keys that have expired, which marks its transaction as dirty. */
-  expireWatchedKeys(watcher: W): void {
-    for (const { database, key } of this.byWatcher.get(watcher) ?? []) this.exists(database, key);
+  /** True if a key has expired since the client watched it, and is still stored (`isWatchedKeyExpired` in Redis). */
+  hasExpiredKey(watcher: W): boolean {
+    for (const { database, key, isStale } of this.byWatcher.get(watcher) ?? [])
+      if (!isStale && this.stateOf(database, key) === 'expired') return true;
+    return false;
   }
 
-  private exists(database: number, key: string): boolean {
+  private stateOf(database: number, key: string): KeyState {
+    const { engine } = this;
+    const db = engine.database(database);
     const bytes = Buffer.from(key, 'latin1');
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-    return this.engine.database(database).peekBytes(bytes, view, 0, bytes.length) !== 0;
+    const e = db.entryOf(bytes, viewOf(bytes), 0, bytes.length);
+    if (e === NONE) return 'missing';
+    // `db.isExpired` is always false during a command from the primary, but the key stays hidden from the watchers.
+    return db.expireAt(e) < engine.expiryClock && !engine.showsExpiredKeys ? 'expired' : 'live';
   }
+}
+
+/** Records that a watched key is replaced. EXEC can still succeed if the client could see neither of the two keys. */
+function replace(watcher: Watcher, watch: Watch, before: KeyState, after: KeyState): void {
+  const wasVisible = before !== 'missing' && !watch.isStale;
+  if (wasVisible || after === 'live') watcher.isWatchDirty = true;
+  watch.isStale = after === 'expired';
 }
 
 function getOrCreate<K, V>(map: Map<K, V>, key: K, make: () => V): V {
