@@ -356,7 +356,7 @@ const UNWATCHED = TRANSACTIONS.filter((line) => !line.includes('WATCH'));
 /** Repeating a list gives it more weight. */
 export const THEMES = {
   transactions: [...TRANSACTIONS, ...TRANSACTIONS, ...WRITES, ...DATABASES],
-  time: [...EXPIRING, ...EXPIRING, ...EXPIRING, ...UNWATCHED, ...WRITES],
+  time: [...EXPIRING, ...EXPIRING, ...EXPIRING, ...TRANSACTIONS, ...WRITES],
   waiting: [...WAITING, ...WAITING, ...SERVING, ...SERVING, ...SERVING, ...WRITES, 'SELECT db', 'SWAPDB db db'],
   moves: [...WAITING, ...WAITING, ...SERVING, ...SERVING, ...DATABASES, ...MOVES],
   replies: [...REPLIES, ...REPLIES, ...WAITING, ...UNWATCHED, ...WRITES],

@@ -50,10 +50,8 @@ const { values: options } = parseArgs({
   },
 });
 
-/**
- * Excluded with `--volatile`: commands that find expired keys in random or table order, and WATCH, which deletes them.
- */
-const UNSTEADY = /^(RANDOMKEY|SCAN|KEYS|WATCH)\b/;
+/** Excluded with `--volatile`: commands that find expired keys in random or table order. */
+const UNSTEADY = /^(RANDOMKEY|SCAN|KEYS)\b/;
 const STEADY_LINES = options.volatile ? LINES.filter((line) => !UNSTEADY.test(line)) : LINES;
 const trees = [
   ...STEADY_LINES,
