@@ -12,3 +12,12 @@ test.each(['DEBUG SLEEP', 'DEBUG SLEEP 0.06', 'BLPOP k 0.01', 'WAIT 0 0', 'XREAD
     expect(requests.filter((request) => request.includes('1e3'))).toEqual([]);
   },
 );
+
+test('a mutation of DEBUG OBJECT does not name a key that may exist', () => {
+  const random = new Random(1);
+  const pools = { odd: () => Buffer.from('z1') };
+  const tree = parseLine('DEBUG OBJECT nosuch');
+  const requests = Array.from({ length: 1000 }, () => makeRequest(tree, random, pools).join(' '));
+  expect(new Set(requests).size).toBeGreaterThan(1);
+  expect(requests.filter((request) => request.includes('z1'))).toEqual([]);
+});

@@ -13,7 +13,7 @@ import { seeded } from '../../golden/seeded.mjs';
 /** One request in this many is mutated. */
 const MUTATION_RATE = 12;
 const MAX_REPEATS = 3;
-const DELICATE = new Set(['WAIT', 'XREAD', 'XREADGROUP', 'XADD']);
+const DELICATE = new Set(['WAIT', 'XREAD', 'XREADGROUP', 'XADD', 'DEBUG SLEEP', 'DEBUG OBJECT']);
 /**
  * Without its count, SPOP would leave a random state, WAITAOF could wait forever, and HEXPIRE could
  * set a relative TTL.
@@ -110,9 +110,9 @@ function mutate(args, random, pools) {
 }
 
 /**
- * Whether mutations must avoid special values: a number could make a blocking command or DEBUG SLEEP wait too long, and
- * `*` would give XADD a time-based ID.
+ * Whether mutations must avoid special values: a number could make a blocking command or DEBUG SLEEP wait too long, `*`
+ * would give XADD a time-based ID, and the name of a key would make DEBUG OBJECT reply with a memory address.
  */
 function isDelicate([name, subcommand]) {
-  return name[0] === 'B'.charCodeAt(0) || DELICATE.has(name.toString()) || `${name} ${subcommand}` === 'DEBUG SLEEP';
+  return name[0] === 'B'.charCodeAt(0) || DELICATE.has(name.toString()) || DELICATE.has(`${name} ${subcommand}`);
 }
