@@ -72,6 +72,7 @@ export interface Node {
   configEpoch: number; // the version of the node's slot claim; the higher epoch wins
   replOffset: number;
   heardEpoch: number; // the highest current epoch the node is known to have reached, to detect stale packets
+  demotionEpoch: number; // its current epoch when we saw it change from primary to replica, or 0
   createdAt: Millis;
   pingSentAt: Millis; // when the oldest unanswered ping was sent, or NEVER
   pongReceivedAt: Millis;
@@ -245,6 +246,7 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     configEpoch: 0,
     replOffset: 0,
     heardEpoch: 0,
+    demotionEpoch: 0,
     pingSentAt: NEVER,
     pongReceivedAt: NEVER,
     heardAt: NEVER,

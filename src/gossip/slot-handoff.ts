@@ -97,10 +97,14 @@ export function mayHoldFencedClaim(state: ClusterState, ctx: StepContext): boole
  *
  * The target keeps its epoch and the imported slots. Its claim may be on the way to the source, which will then delete
  * the keys, so only a higher epoch may take them from the target.
+ *
+ * A node is elected only in an epoch after its demotion. Any other claim is a delayed packet from its time as a
+ * primary, perhaps from just before it yielded to us. If we yielded too, the two nodes would replicate each other.
  */
 export function yieldToPromotedReplica(state: ClusterState, sender: Node, slots: Uint8Array): void {
   const { me } = state;
   if (state.profile.slotMigration === null || sender.role !== 'replica' || sender.primaryId !== me.id) return;
+  if (me.configEpoch <= sender.demotionEpoch) return;
   const contested = state.slots.slotsOf(me.id).filter((slot) => hasSlot(slots, slot));
   for (const slot of contested) state.abandoned.add(slot);
   if (contested.length > 0) state.yieldProbe = beginProbe(state);

@@ -69,6 +69,7 @@ export function onRoleChange(state: ClusterState, sender: Node, primaryId: NodeI
   if (sender.role !== 'replica') {
     state.unassignSlots(sender);
     sender.role = 'replica';
+    sender.demotionEpoch = sender.heardEpoch;
     sender.canBeOrphaned = false;
     state.healthIsStale = true;
     ctx.save('a node became replica');

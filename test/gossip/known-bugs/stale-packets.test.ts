@@ -3,7 +3,8 @@
  * number of the bug.
  */
 
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
+import { PROFILES } from '../../../src/base/profiles.js';
 import type { Packet, Sender } from '../../../src/gossip/bus/packet-codec.js';
 import { FLAG } from '../../../src/gossip/bus/packet-layout.js';
 import { bitmapOf } from '../../../src/slots/slot-set.js';
@@ -78,6 +79,36 @@ test.each(FEW_SEEDS)(
     expectForest(sim);
   },
 );
+
+describe.each(['redis-8', 'valkey-9'] as const)('%s: a replica claims the epoch and slots of its primary', (name) => {
+  const tie = { currentEpoch: 7, configEpoch: 7, slots: bitmapOf(slotsFrom(0, 5460)) };
+
+  function afterFailover(): GossipSim {
+    const sim = sixNodes(1, { profile: PROFILES[name] });
+    accept(sim.admin(7004, { name: 'FAILOVER', how: 'agreed' }));
+    sim.run(4000);
+    expect(sim.cluster(7004).view.me).toMatchObject({ role: 'primary', configEpoch: 7 });
+    return sim;
+  }
+
+  test.each(['PING', 'PONG'] as const)('the primary keeps the slots if the %s predates the demotion', (type) => {
+    const sim = afterFailover();
+    deliver(sim, 7004, heartbeatOf(7001, type, tie));
+    expect(sim.cluster(7004).slots.ownerOf(0)).toBe(idOf(7004));
+    sim.run(3000);
+    expect(agree(sim, SIX)).toBe(true);
+    expectForest(sim);
+  });
+
+  test('the primary yields if the replica was elected after its demotion', () => {
+    const sim = afterFailover();
+    accept(sim.admin(7002, { name: 'BUMPEPOCH' }));
+    sim.run(3000);
+    accept(sim.admin(7004, { name: 'BUMPEPOCH' }));
+    deliver(sim, 7004, heartbeatOf(7001, 'PONG', { ...tie, currentEpoch: 9, configEpoch: 9 }));
+    expect(sim.cluster(7004).view.me.primaryId).toBe(idOf(7001));
+  });
+});
 
 function expectForest(sim: GossipSim): void {
   for (const port of SIX) {

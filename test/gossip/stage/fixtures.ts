@@ -1,6 +1,7 @@
 /** Cluster fixtures and convergence checks for the gossip tests. */
 
 import { expect } from 'vitest';
+import type { ClusterOptions } from '../../../src/gossip/cluster-state.js';
 import type { AdminReply } from '../../../src/gossip/operator/admin-command.js';
 import { tries } from '../../support/tries.js';
 import { idOf } from './lone-node.js';
@@ -28,9 +29,9 @@ export function slotsFrom(from: number, to: number): number[] {
 }
 
 /** Three primaries with one replica each, as `redis-cli --cluster create` sets them up. */
-export function sixNodes(seed: number, options: Partial<GossipSimOptions> = {}): GossipSim {
-  const sim = new GossipSim(seed, { nodeTimeoutMs: NODE_TIMEOUT, ...options });
-  for (const port of SIX) sim.addNode(port);
+export function sixNodes(seed: number, options: Partial<ClusterOptions> = {}): GossipSim {
+  const sim = new GossipSim(seed, { nodeTimeoutMs: NODE_TIMEOUT });
+  for (const port of SIX) sim.addNode(port, options);
   assignSlots(sim);
   numberEpochs(sim, SIX);
   meetInAChain(sim, SIX);
