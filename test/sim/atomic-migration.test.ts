@@ -299,6 +299,29 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     expect(run.finish()).toBe(target);
   });
 
+  test('a promoted replica drops the imported keys of slots that came and went while it was cut off', () => {
+    const run = new Run(profile, 1, 1);
+    const { sim, source, target } = run;
+    const replica = replicaOf(run, target);
+    const owns = ({ node }: Machine) => node!.clusterApi!.slots.isMine(3300);
+    replica.command('CONFIG', 'SET', 'cluster-replica-validity-factor', '0');
+    run.migrate(-1, () => {});
+    while (replica.node!.engine.size === 0) sim.pass(1);
+    run.isolate(replica);
+    expect(sim.passUntil(() => owns(target), 4000)).toBe(true);
+    sim.pass(500);
+    // The target keeps the first slots of the import, so its replica will count the import as completed.
+    const back = ['3100', '3400'];
+    if (profile === 'redis-8') source.command('CLUSTER', 'MIGRATION', 'IMPORT', ...back);
+    else target.command('CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', ...back, 'NODE', source.node!.clusterApi!.myId);
+    expect(sim.passUntil(() => owns(source), 2000)).toBe(true);
+    sim.pass(500);
+    run.stop(target, 'losePower', 2 * FAULT_MS);
+    expect(sim.passUntil(() => !replica.node!.isReplica, 15_000)).toBe(true);
+    expect(replica.node!.engine.size).toBe(0);
+    expect(run.finish()).toBe(source);
+  });
+
   test('the target serves the slots if the source takes a higher epoch before it has answered the claim', () => {
     const run = new Run(profile, 1, 1);
     const { sim, source, target } = run;

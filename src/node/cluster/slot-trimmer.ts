@@ -48,7 +48,8 @@ export class SlotTrimmer implements SlotTrimmerApi {
   }
 
   trim(slots: readonly number[]): void {
-    const { engine } = this.node;
+    const { engine, clusterApi } = this.node;
+    clusterApi?.migrations.onTrim(slots);
     const databases = Array.from({ length: engine.databaseCount }, (_, i) => engine.database(i));
     const sources = databases.filter((db) => db.size > 0 && slots.some((slot) => db.keysInSlot(slot) > 0));
     if (sources.length === 0 || this.debug.method === 'none') return;

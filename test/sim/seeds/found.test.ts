@@ -62,3 +62,4 @@ testSeed('durability', 1_124_900_698, ['durability', 'proxy', 'search', 'expiry'
 testSeed('search', 1_760_000_001, ['search', 'expiry', 'newcomer']);
 testSeed('search', 1_770_001_023, ['search', 'expiry', 'users', 'follower']);
 testSeed('search', 1_780_000_419, ['search', 'users']);
+testSeed('search', 1_780_000_851, ['proxy', 'search', 'newcomer']);

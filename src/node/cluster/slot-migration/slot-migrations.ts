@@ -61,6 +61,11 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
   private runners: JobRunner[] = [];
   private tap: WriteTap | null = null;
   private held: Uint8Array | null = null;
+  /**
+   * On a replica: the slots with keys from an import that has ended, until the bus shows them as our primary's. If the
+   * primary passes them on before that, the cluster core never sees their loss, and `dropLostSlots` misses their keys.
+   */
+  private readonly unconfirmedImports = new Set<number>();
 
   constructor(
     private readonly node: Node,
@@ -243,6 +248,7 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
   }
 
   tick(): void {
+    this.pruneUnconfirmedImports();
     if (this.entries.length === 0) return;
     const { config, host } = this.node;
     const { cluster } = this.membership;
@@ -316,6 +322,8 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     const detail = message === '' ? '.' : `: ${message.replace(/[^ -~]/g, '?')}`;
     const level = outcome === 'failed' ? 'warning' : 'notice';
     this.node.log(level, `Slot migration ${describeJob(entry.spec)} ended as ${entry.state}${detail}`);
+    if (entry.isOnPrimary) for (const slot of slotsOf(entry.spec.ranges)) this.unconfirmedImports.add(slot);
+    this.pruneUnconfirmedImports();
     this.updateHidden();
   }
 
@@ -365,6 +373,18 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     if (entry?.isOnPrimary) this.end(entry, outcome, message);
   }
 
+  /** Called when the keys of these slots are deleted. Keys that arrive later may come from MIGRATE, and must stay. */
+  onTrim(slots: readonly number[]): void {
+    for (const slot of slots) this.unconfirmedImports.delete(slot);
+  }
+
+  private pruneUnconfirmedImports(): void {
+    const { cluster } = this.membership;
+    for (const slot of this.unconfirmedImports)
+      if (cluster.slots.ownerOf(slot) === cluster.shardPrimaryId || !this.node.hasKeysIn(slot))
+        this.unconfirmedImports.delete(slot);
+  }
+
   /** The aux fields that record the running imports in an RDB file, whose keys then include unfinished slots. */
   get aux(): [string, string][] {
     if (this.node.engine.importing === null) return [];
@@ -399,6 +419,12 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
       this.end(entry, 'failed', describeFailure({ why }, 'target'));
       if (isPrimary && this.node.profile.slotMigration !== null) this.notifyReplicas(entry, 'failed');
     }
+    const { slots, moves } = this.membership.cluster;
+    const lost = [...this.unconfirmedImports].filter(
+      (slot) => !slots.isMine(slot) && moves.importingFrom(slot) === null,
+    );
+    this.unconfirmedImports.clear();
+    if (why === 'promoted' && lost.length > 0) this.node.slotsLost(lost);
   }
 
   // ── state that jobs share ─────────────────────────────────────────────────
