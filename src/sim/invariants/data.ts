@@ -358,16 +358,23 @@ export class DataWatcher implements Watcher {
     }
   }
 
+  /**
+   * Returns the writes that a new primary should have and lacks. Of a slot that has left its shard, these are only the
+   * shard's own writes. The later ones are the new owner's, and cannot be looked up while that node is down.
+   */
   private missingAt(machine: Machine): Write[] {
     const { node } = machine;
     const slots = node?.membership?.cluster.view.slots;
     if (node === null || slots === undefined) return [];
     const names = [machine.name, this.followed.get(machine) ?? ''];
-    const isHere = (key: Key): boolean =>
-      slots.isMine(key.slot) || key.writes.some(({ served }) => names.includes(served?.machine ?? '?'));
+    const isOwn = ({ served }: Write): boolean => names.includes(served?.machine ?? '?');
+    const isHere = (key: Key): boolean => slots.isMine(key.slot) || key.writes.some(isOwn);
     return this.ledger.keys.filter(isHere).flatMap((key) => {
       const found = storedValue(node, key);
-      const missing = key.writes.filter((write) => counts(write) && !isIn(found, write));
+      // During a migration, a MIGRATE without a reply may have brought the other shard's writes.
+      const mayHoldAll = slots.isMine(key.slot) || this.migrator.moving.has(key.slot);
+      const expected = mayHoldAll ? key.writes : key.writes.filter(isOwn);
+      const missing = expected.filter((write) => counts(write) && !isIn(found, write));
       const owner = this.sim.machineOf(slots.ownerOf(key.slot) ?? '');
       const isElsewhere = (write: Write): boolean => owner !== machine && this.isWith(owner, key, write);
       return missing.filter((write) => !isElsewhere(write) && !this.isBeingMigrated(key, write, names));
