@@ -50,3 +50,11 @@ test('the operator closes a slot on a source that has missed CLUSTER SETSLOT NOD
   const stage = interruptMigration((each) => each.view('7002').slots.isMine(SLOT));
   expectRepair(stage, '7002');
 });
+
+test('a write whose MIGRATE reply the operator has missed counts as executed by the target', () => {
+  const stage = interruptMigration(({ sim }) => sim.machine('7002').node?.engine.size === 1);
+  const write = stage.ledger.begin(stage.ledger.newKey('b', 'register'), false, 0);
+  Object.assign(write, { token: 'value', served: { machine: '7001', instance: 1, atMs: 0 } });
+  expectRepair(stage, '7002');
+  expect(write.served).toMatchObject({ machine: '7002', isImported: true });
+});

@@ -24,7 +24,7 @@ import { readDirectly } from '../invariants/read-directly.js';
 import type { Machine } from '../simulation/machine.js';
 import { storedValue } from './values.js';
 import type { Simulation } from '../simulation/simulation.js';
-import { isIn, type Key, type Ledger, newestIn } from './ledger.js';
+import { isIn, type Key, type Ledger, newestIn, type WriteOrigin } from './ledger.js';
 import { type Outcome, Requester } from './requester.js';
 
 interface Move {
@@ -173,7 +173,7 @@ export class SlotMigrator {
     if (done) return move.parent === undefined ? this.completed(move) : this.collected(move, move.parent);
     const [args = []] = step.commands;
     if (step.kind === 'move-keys') return this.migrate(attempt, step.keys, args);
-    if (step.kind === 'assign' && move.parent === undefined) this.forgetConfirmations(move);
+    if (step.kind === 'assign' && move.parent === undefined) this.noteRemainingWrites(move);
     this.client.send(step.node === 'source' ? move.from : move.to, [args], (reply) => {
       // The target's ID is unavailable while the target is down. Do not refresh the ID between the SETSLOT NODE
       // commands, so that both nodes get the same command even if the target crashes in between.
@@ -279,8 +279,7 @@ export class SlotMigrator {
 
   /** Updates the ledger after `keys` have migrated, so that their writes count as executed by the target. */
   private noteMoved(keys: readonly string[], move: Move): void {
-    const { to } = move;
-    const origin = { machine: to.name, instance: to.instanceCount, atMs: this.sim.clock.now, isImported: true };
+    const origin = this.importOrigin(move);
     for (const key of this.ledger.keys) {
       if (!keys.includes(key.name)) continue;
       this.excuseLostInRestart(key, move); // must run before the `served` times are overwritten
@@ -294,12 +293,23 @@ export class SlotMigrator {
   }
 
   /**
-   * WAIT on the source says nothing about the target's replicas. `noteMoved` misses the keys that were deleted, and
-   * those whose MIGRATE got no reply.
+   * Updates the ledger for the keys that `noteMoved` misses: those that were deleted or have expired, and those whose
+   * MIGRATE got no reply. WAIT on the source says nothing about the target's replicas, and a failover of the source
+   * cannot lose what the target has.
    */
-  private forgetConfirmations({ slot, to }: Move): void {
+  private noteRemainingWrites(move: Move): void {
+    const { slot, to } = move;
     const writes = this.ledger.keys.flatMap((key) => (key.slot === slot ? key.writes : []));
-    for (const write of writes) if (write.served?.machine !== to.name) write.isReplicated = false;
+    for (const write of writes) {
+      if (write.served?.machine === to.name) continue;
+      write.isReplicated = false;
+      const hasArrived = to.node !== null && isIn(storedValue(to.node, write.key), write);
+      if (write.served !== null && hasArrived) write.served = this.importOrigin(move);
+    }
+  }
+
+  private importOrigin({ to }: Move): WriteOrigin {
+    return { machine: to.name, instance: to.instanceCount, atMs: this.sim.clock.now, isImported: true };
   }
 
   /** Schedules a retry of a failed migration. After MAX_REFUSALS failures the slot stays half migrated. */
