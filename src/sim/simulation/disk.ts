@@ -26,6 +26,8 @@ const LINE_END = 0x0a;
 interface Inode {
   bytes: Uint8Array;
   durable: Uint8Array | null;
+  /** The sequence number of the fsync that stored `durable`. */
+  syncNumber?: number;
   /** True if an fsync has failed. Later fsyncs then no longer make the file's data durable. */
   hasHole?: boolean;
   /** The previous contents, if a crash has interrupted an overwrite after it changed some of them. */
@@ -43,6 +45,7 @@ export class Disk {
   /** The number of I/O steps left until the process crashes, or null if no crash is scheduled. */
   crashIn: number | null = null;
   steps = 0;
+  private syncsBegun = 0;
   private readonly directories = new Set<string>();
   private names = new Map<string, Inode>();
   private durableNames = new Map<string, Inode>();
@@ -96,8 +99,21 @@ export class Disk {
   }
 
   sync(path: string): void {
-    const inode = this.inodeAt(path);
-    inode.durable = inode.bytes.slice();
+    this.beginSync(this.inodeAt(path))();
+  }
+
+  /**
+   * Begins an fsync of the file's current contents, and returns the function that completes it. Overlapping fsyncs can
+   * complete in any order, but a slow one never brings back older contents.
+   */
+  beginSync(inode: Inode): () => void {
+    const { bytes } = inode;
+    const number = ++this.syncsBegun;
+    return () => {
+      if (number < (inode.syncNumber ?? 0)) return;
+      inode.syncNumber = number;
+      inode.durable = bytes;
+    };
   }
 
   truncate(path: string, length: number): void {
@@ -338,7 +354,7 @@ class DiskAppendFile implements AppendFile {
   sync(): void {
     this.tryToSync();
     this.owner.stall(this.disk.syncMs);
-    this.settle(this.inode.bytes);
+    this.settle(this.disk.beginSync(this.inode));
   }
 
   private tryToSync(): void {
@@ -355,25 +371,25 @@ class DiskAppendFile implements AppendFile {
    * is called.
    */
   syncInBackground(done: (error: FileError | null) => void): void {
-    const { bytes } = this.inode;
+    const complete = this.disk.beginSync(this.inode);
     this.owner.after(this.disk.syncMs, () => {
-      done(this.triedToSync(bytes));
+      done(this.triedToSync(complete));
     });
   }
 
-  private triedToSync(bytes: Uint8Array): FileError | null {
+  private triedToSync(complete: () => void): FileError | null {
     try {
       this.tryToSync();
     } catch (error) {
       if (error instanceof FileError) return error;
       throw error;
     }
-    this.settle(bytes);
+    this.settle(complete);
     return null;
   }
 
-  private settle(bytes: Uint8Array): void {
-    if (this.inode.hasHole !== true) this.inode.durable = bytes;
+  private settle(complete: () => void): void {
+    if (this.inode.hasHole !== true) complete();
   }
 
   close(): void {}

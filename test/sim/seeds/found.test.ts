@@ -64,3 +64,4 @@ testSeed('search', 1_770_001_023, ['search', 'expiry', 'users', 'follower']);
 testSeed('search', 1_780_000_419, ['search', 'users']);
 testSeed('search', 1_780_000_851, ['proxy', 'search', 'newcomer']);
 testSeed('search', 1_790_000_135, ['proxy', 'search', 'expiry', 'newcomer', 'mixed-migration']);
+testSeed('search', 1_790_000_473, ['search', 'mixed-migration']);

@@ -82,3 +82,30 @@ test('sync() and rename() fail with ENOENT for a missing file', () => {
   expect(() => files.sync('a')).toThrow('No such file or directory');
   expect(() => files.rename('a', 'b')).toThrow('No such file or directory');
 });
+
+test.each<[string, (files: DiskFiles, finishes: (() => void)[]) => void]>([
+  ['a blocking fsync of a handle', (files) => files.openForAppend('a', 'append').sync()],
+  ['a blocking fsync of the path', (files) => files.sync('a')],
+  [
+    'a faster background fsync',
+    (files, finishes) => {
+      files.openForAppend('a', 'append').syncInBackground(() => {});
+      finishes.pop()?.();
+    },
+  ],
+])('a slow background fsync does not undo %s that began later', (_, syncAgain) => {
+  const disk = new Disk(new Random(1));
+  const finishes: (() => void)[] = [];
+  const files = new DiskFiles(
+    disk,
+    () => {},
+    () => {},
+    (_ms, run) => void finishes.push(run),
+  );
+  files.overwrite('a', bytes('the old text')).syncInBackground(() => {});
+  files.syncDirectory('.');
+  files.overwrite('a', bytes('new'));
+  syncAgain(files, finishes);
+  finishes.pop()?.();
+  expect(Buffer.from(disk.durable('a') ?? []).toString()).toBe('new');
+});
