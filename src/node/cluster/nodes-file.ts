@@ -164,7 +164,9 @@ export class NodesFile {
       this.host.monotonicMs() < this.nextCheckpointAt
     )
       return;
-    if (this.log.synced > this.checkpointed) this.checkpoint();
+    // The next switch erases the other log file. If only that file had the state in nodes.conf, recovery would take
+    // nodes.conf for an edited file and discard the log.
+    if (this.log.synced > this.checkpointed && this.log.isSyncedInCurrentFile) this.checkpoint();
     else this.log.sync();
   }
 

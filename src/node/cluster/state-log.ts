@@ -114,6 +114,11 @@ export class StateLog {
     this.bytes = 0;
   }
 
+  /** False from a switch of files until the first fsync of the new one. */
+  get isSyncedInCurrentFile(): boolean {
+    return this.isOtherFree;
+  }
+
   private get path(): string {
     return this.paths[this.fileIndex] as string;
   }

@@ -190,6 +190,30 @@ test('under continuous saves, nodes.conf.log alternates between two files so tha
   expect(epochOn(disk)).toBe(200);
 });
 
+test('reusing a log file does not erase the only record of the state in nodes.conf', () => {
+  const disk = emptyDisk();
+  const host = new DiskHost(disk);
+  const file = new NodesFile(host, 'nodes.conf');
+  file.requiresLog = () => true;
+  file.read();
+  disk.syncMs = 10;
+  let epoch = 0;
+  const fill = (path: string): void => {
+    while ((host.files.size(path) ?? 0) <= 2 ** 20) file.saveDurably(stateOf(++epoch, 5000));
+  };
+  fill('nodes.conf.log');
+  host.advance(1); // the fsync begins
+  file.write(stateOf(++epoch)); // the first state in nodes.conf.log2
+  host.advance(50);
+  file.tick(); // the last synced state is in nodes.conf.log
+  fill('nodes.conf.log2');
+  file.syncNow();
+  disk.freeBytes = 0;
+  expect(() => file.write(stateOf(epoch + 1))).toThrow('No space left on device'); // after emptying nodes.conf.log
+  disk.freeBytes = null;
+  expect(epochOn(disk)).toBe(epoch);
+});
+
 describe('fsync failures', () => {
   /** Fails the first `times` background fsyncs of `path`. The two log files count as one path. */
   function failing(path: string, times: number) {
