@@ -89,28 +89,44 @@ export class StateLog {
 
   /** Appends a state. Throws a FileError if the disk is full. */
   add(text: Uint8Array): void {
-    if (this.file === null || (this.bytes > MAX_FILE_BYTES && this.isOtherFree)) this.begin();
+    this.addTo(this.file === null || (this.bytes > MAX_FILE_BYTES && this.isOtherFree) ? null : this.file, text);
+  }
+
+  /** Appends a state to `file`, or to the next log file if `file` is null. */
+  private addTo(file: AppendFile | null, text: Uint8Array): void {
     const number = this.written + 1;
-    const before = this.bytes > 0 ? [] : this.inPlace.flatMap((old) => formatRecord({ number: 0, text: old }));
+    const isFirst = file === null || this.bytes === 0;
+    const before = isFirst ? this.inPlace.flatMap((old) => formatRecord({ number: 0, text: old })) : [];
     const record = Buffer.concat([...before, ...formatRecord({ number, text })]);
-    this.append(record);
-    if (this.bytes === 0) this.first = number;
+    if (file === null) this.beginWith(record);
+    else appendWhole(file, record, this.bytes);
+    if (isFirst) this.first = number;
     this.bytes += record.length;
     this.written = number;
     this.text = text;
   }
 
-  /** Opens the first log file, or switches to the other one. Changes nothing if the file cannot be opened. */
-  private begin(): void {
+  /**
+   * Opens the first log file, or switches to the other one. The current file stays in use unless the record is stored,
+   * because an fsync of an empty file would count for the states that only the current one has.
+   */
+  private beginWith(record: Uint8Array): void {
     const fileIndex = this.file === null ? this.fileIndex : 1 - this.fileIndex;
-    const file = this.host.files.openForAppend(this.paths[fileIndex] as string, 'new', this.confPath);
+    const path = this.paths[fileIndex] as string;
+    const file = this.host.files.openForAppend(path, 'new', this.confPath);
+    if (!this.isEntrySynced.has(path)) this.isEntrySynced.set(path, false);
+    try {
+      appendWhole(file, record, 0);
+    } catch (error) {
+      file.close();
+      throw error;
+    }
     if (this.file !== null) {
       this.file.close();
       this.isOtherFree = false;
     }
     this.fileIndex = fileIndex;
     this.file = file;
-    if (!this.isEntrySynced.has(this.path)) this.isEntrySynced.set(this.path, false);
     this.bytes = 0;
   }
 
@@ -121,13 +137,6 @@ export class StateLog {
 
   private get path(): string {
     return this.paths[this.fileIndex] as string;
-  }
-
-  private append(record: Uint8Array): void {
-    const file = this.file as AppendFile;
-    if (file.append(record) === record.length) return;
-    file.truncate(this.bytes);
-    throw new FileError('ENOSPC', 'No space left on device');
   }
 
   /**
@@ -207,8 +216,7 @@ export class StateLog {
     if (text === null || this.synced === this.written) return; // the state reached the disk in the meantime
     if (!this.isOtherFree) return this.events.failed(error);
     try {
-      this.begin();
-      this.add(text);
+      this.addTo(null, text);
       this.sync();
     } catch (second) {
       if (!(second instanceof FileError)) throw second;
@@ -234,4 +242,11 @@ export class StateLog {
     this.isEntrySynced.clear();
     for (const path of this.paths) this.host.files.remove(path);
   }
+}
+
+/** Appends the whole record to a file of `size` bytes, or nothing. */
+function appendWhole(file: AppendFile, record: Uint8Array, size: number): void {
+  if (file.append(record) === record.length) return;
+  file.truncate(size);
+  throw new FileError('ENOSPC', 'No space left on device');
 }

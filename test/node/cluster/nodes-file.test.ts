@@ -214,6 +214,34 @@ test('reusing a log file does not erase the only record of the state in nodes.co
   expect(epochOn(disk)).toBe(epoch);
 });
 
+test('a state that is reported as synced survives, although the disk was full at a switch of log files', () => {
+  for (let seed = 1; seed <= 10; seed++) {
+    const disk = emptyDisk(seed);
+    const host = new DiskHost(disk);
+    const file = new NodesFile(host, 'nodes.conf');
+    file.requiresLog = () => true;
+    file.read();
+    let [epoch, needed] = [0, 0];
+    const fill = (path) => {
+      while ((host.files.size(path) ?? 0) <= 2 ** 20) needed = file.saveDurably(stateOf(++epoch, 5000));
+    };
+    fill('nodes.conf.log');
+    file.write(stateOf(++epoch)); // the first state in nodes.conf.log2
+    file.syncNow();
+    fill('nodes.conf.log2');
+    disk.freeBytes = 0;
+    expect(() => file.write(stateOf(epoch + 1))).toThrow('No space left on device');
+    file.onSynced = () => {
+      throw new Crash(); // before the checkpoint
+    };
+    expect(() => host.advance(50)).toThrow(Crash);
+    expect(file.syncedUpTo).toBe(needed);
+    disk.freeBytes = null;
+    disk.losePower();
+    expect(epochOn(disk)).toBe(epoch);
+  }
+});
+
 describe('fsync failures', () => {
   /** Fails the first `times` background fsyncs of `path`. The two log files count as one path. */
   function failing(path: string, times: number) {
