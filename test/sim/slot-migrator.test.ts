@@ -51,10 +51,24 @@ test('the operator closes a slot on a source that has missed CLUSTER SETSLOT NOD
   expectRepair(stage, '7002');
 });
 
-test('a write whose MIGRATE reply the operator has missed counts as executed by the target', () => {
+test('a write that the ledger has not seen move counts as executed by the target once the slot is assigned', () => {
   const stage = interruptMigration(({ sim }) => sim.machine('7002').node?.engine.size === 1);
   const write = stage.ledger.begin(stage.ledger.newKey('b', 'register'), false, 0);
   Object.assign(write, { token: 'value', served: { machine: '7001', instance: 1, atMs: 0 } });
   expectRepair(stage, '7002');
   expect(write.served).toMatchObject({ machine: '7002', isImported: true });
+});
+
+test('a write counts as executed by the target as soon as MIGRATE deletes its key, even if the reply is lost', () => {
+  const stage = new Stage({ seed: 1, primaries: 3, replicasEach: 1 });
+  const { sim, migrator, ledger } = stage;
+  stage.client('7001', 'SET', 'b', 'value');
+  const write = ledger.begin(ledger.newKey('b', 'register'), false, 0);
+  Object.assign(write, { token: 'value', served: { machine: '7001', instance: 1, atMs: 0 }, isReplicated: true });
+  migrator.move([SLOT], sim.machine('7001'), sim.machine('7002'));
+  while (sim.machine('7002').node?.engine.size === 0) sim.pass(0.05);
+  expect(write.served).toMatchObject({ machine: '7001' });
+  stage.partition([migrator.name], 60_000);
+  stage.until('the source deletes the key', () => sim.machine('7001').node?.engine.size === 0, 1000);
+  expect(write).toMatchObject({ served: { machine: '7002', isImported: true }, isReplicated: false });
 });

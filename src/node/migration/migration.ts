@@ -52,6 +52,8 @@ export class Migration implements MigrationApi {
   private result: MigrateResult | null = null;
   /** True while an EXEC must finish without suspending: MIGRATE fails immediately and a long script runs to its end. */
   mustFinishExec = false;
+  /** Lets the simulator see each key that is deleted because the target has acknowledged it. */
+  onKeyMoved: ((key: Uint8Array) => void) | null = null;
 
   constructor(private readonly node: Node) {
     this.targets = new Targets(node);
@@ -283,6 +285,7 @@ class Transfer implements TargetUser {
     database.removeLazily(e);
     database.wrote(request, i, EVENT.del, 1);
     this.deleted.push(i);
+    this.node.migration.onKeyMoved?.(request.bytes(i));
   }
 
   /** Retries once if an established connection broke before the first RESTORE reply. A timeout is not retried. */

@@ -65,12 +65,15 @@ export class SlotMigrator {
   private readonly queue: Move[] = [];
   private current: Move | null = null;
   private readonly client: Requester;
+  /** The last MIGRATE of each key on each machine. It can run after the operator has stopped waiting for it. */
+  private readonly requested = new Map<string, Move>();
 
   constructor(
     private readonly sim: Simulation,
     private readonly ledger: Ledger,
   ) {
     this.client = new Requester(sim, this.name, '10.0.8.1');
+    sim.watchers.push({ migrated: (machine, name) => this.onMigrated(machine, name) });
   }
 
   get isIdle(): boolean {
@@ -185,13 +188,19 @@ export class SlotMigrator {
 
   private migrate(attempt: Attempt, keys: readonly string[], args: readonly string[]): void {
     const { move } = attempt;
+    for (const name of keys) this.requested.set(`${move.from.name} ${name}`, { ...move });
     this.client.send(move.from, [args], (reply) => {
       if (reply instanceof ReplyError && reply.text.includes('BUSYKEY')) return this.compare(attempt, keys);
       if (!isOk(reply)) return this.refused(move);
-      this.noteMoved(keys, move);
       move.keys += keys.length;
       this.resume(attempt);
     });
+  }
+
+  /** The ledger cannot rely on the reply to MIGRATE, which may be late, lost, or an error after some keys moved. */
+  private onMigrated(machine: Machine, name: string): void {
+    const move = this.requested.get(`${machine.name} ${name}`);
+    if (move !== undefined) this.noteMoved([name], move);
   }
 
   /** Resolves BUSYKEY: compares the keys that exist on both nodes and keeps the newer value of each. */
@@ -201,9 +210,9 @@ export class SlotMigrator {
     if ([...verdicts.values()].includes('unknown')) return this.refused(move);
     for (const name of keys) this.excuseDiscarded(move, name, verdicts.get(name) === 'target');
     const outdated = keys.filter((name) => verdicts.get(name) === 'target');
+    this.noteMoved(outdated, move); // first, because the source may crash after it has persisted a DEL
     for (const name of outdated)
       if (!move.from.commands(['ASKING'], ['DEL', name])?.toString().startsWith(':')) return this.refused(move);
-    this.noteMoved(outdated, move);
     const others = keys.filter((name) => verdicts.get(name) === 'source');
     if (others.length === 0) return this.resume(attempt);
     this.migrate(attempt, others, migrateCommand(plan, others, { replace: true }));
@@ -294,7 +303,7 @@ export class SlotMigrator {
 
   /**
    * Updates the ledger for the keys that `noteMoved` misses: those that were deleted or have expired, and those whose
-   * MIGRATE got no reply. WAIT on the source says nothing about the target's replicas, and a failover of the source
+   * RESTORE got no reply. WAIT on the source says nothing about the target's replicas, and a failover of the source
    * cannot lose what the target has.
    */
   private noteRemainingWrites(move: Move): void {

@@ -27,6 +27,8 @@ export interface Watcher {
   sent?(machine: Machine, to: string, bytes: Uint8Array, end: Endpoint): void;
   /** Called after a node has executed a command. `changes` is the number of changes that it made to the keyspace. */
   served?(machine: Machine, node: Node, end: Endpoint, changes: number): void;
+  /** Called after MIGRATE has deleted a key that its target acknowledged, before the deletion is propagated. */
+  migrated?(machine: Machine, key: string): void;
   /** Called after a primary has appended a write command to its replication stream that its replicas cannot apply. */
   replicatedUnknownWrite?(node: Node): void;
   /** Called when a node writes a line to its log. */
@@ -150,6 +152,9 @@ export class Simulation {
         for (const watcher of this.subscribers.stepped) watcher.stepped?.(machine, event, effects);
       };
     }
+    node.migration.onKeyMoved = (key) => {
+      for (const watcher of this.watchers) watcher.migrated?.(machine, Buffer.from(key).toString());
+    };
     for (const watcher of this.watchers) watcher.booted?.(machine, node);
   }
 
