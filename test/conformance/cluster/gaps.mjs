@@ -45,54 +45,54 @@ function gap(title, play, profiles = Object.keys(REFERENCE_OF)) {
   };
 }
 
-async function winOneEpochTwice([a, b, c], [heirOfA, heirOfB, heirOfC]) {
+async function winOneEpochTwice([a, b, c], [replicaOfA, replicaOfB, replicaOfC]) {
   const [here, there] = [
-    [heirOfA, b, heirOfB],
-    [a, c, heirOfC],
+    [replicaOfA, b, replicaOfB],
+    [a, c, replicaOfC],
   ];
   await killAll(there);
-  await heirOfA.promote('TAKEOVER');
-  await waitFor(async () => (await heirOfB.rowOf(heirOfA)).slots.length > 0);
-  await waitFor(async () => (await b.rowOf(heirOfA)).slots.length > 0);
-  const first = await heirOfB.promote('FORCE', heirOfA, b);
+  await replicaOfA.promote('TAKEOVER');
+  await waitFor(async () => (await replicaOfB.rowOf(replicaOfA)).slots.length > 0);
+  await waitFor(async () => (await b.rowOf(replicaOfA)).slots.length > 0);
+  const first = await replicaOfB.promote('FORCE', replicaOfA, b);
   await killAll(here);
 
   // On this side, `a` still votes. Both sides use up one epoch before their election.
   await Promise.all(there.map((node) => node.start()));
   await a.call('CLUSTER', 'BUMPEPOCH');
-  await waitFor(async () => Number((await clusterInfo(heirOfC.port)).cluster_current_epoch) === first - 1);
-  expectSame(await heirOfC.promote('FORCE', a, c), first, 'the epoch of the second winner');
+  await waitFor(async () => Number((await clusterInfo(replicaOfC.port)).cluster_current_epoch) === first - 1);
+  expectSame(await replicaOfC.promote('FORCE', a, c), first, 'the epoch of the second winner');
 }
 
-async function writeBesideTakeover([old, b, c], [heir, heirOfB, heirOfC]) {
-  await killAll([old, heirOfB]);
-  await heir.promote('FORCE', b, c);
-  await killAll([heir, b, c, heirOfC]);
-  await Promise.all([old.start(), heirOfB.start()]);
-  await heirOfB.promote('TAKEOVER');
+async function writeBesideTakeover([old, b, c], [promoted, replicaOfB, replicaOfC]) {
+  await killAll([old, replicaOfB]);
+  await promoted.promote('FORCE', b, c);
+  await killAll([promoted, b, c, replicaOfC]);
+  await Promise.all([old.start(), replicaOfB.start()]);
+  await replicaOfB.promote('TAKEOVER');
   await expectLateWrite(old, c);
 }
 
-async function writeBesideUnknownWinner([old, b, c], [heir, ...replicas]) {
+async function writeBesideUnknownWinner([old, b, c], [promoted, ...replicas]) {
   const voters = [b, c];
   const signal = (nodes, name) => nodes.map(({ server }) => server.process.kill(name));
   const hasSent = async ({ port }, type) => (await clusterInfo(port))[`cluster_stats_messages_${type}_sent`] > 0;
   await killAll([old, ...replicas]);
-  await heir.untilElectable(voters);
+  await promoted.untilElectable(voters);
   signal(voters, 'SIGSTOP');
-  await heir.call('CLUSTER', 'FAILOVER', 'FORCE');
-  await waitFor(() => hasSent(heir, 'auth-req'));
-  await heir.call('PING'); // a packet is counted before it is written
-  signal([heir], 'SIGSTOP');
+  await promoted.call('CLUSTER', 'FAILOVER', 'FORCE');
+  await waitFor(() => hasSent(promoted, 'auth-req'));
+  await promoted.call('PING'); // a packet is counted before it is written
+  signal([promoted], 'SIGSTOP');
   signal(voters, 'SIGCONT');
   for (const voter of voters) await waitFor(() => hasSent(voter, 'auth-ack'));
   for (const voter of voters) await voter.call('CLUSTER', 'SAVECONFIG');
   await killAll(voters);
-  signal([heir], 'SIGCONT');
-  await waitFor(async () => (await heir.rowOf(heir)).slots.length > 0);
-  await killAll([heir]);
+  signal([promoted], 'SIGCONT');
+  await waitFor(async () => (await promoted.rowOf(promoted)).slots.length > 0);
+  await killAll([promoted]);
   await Promise.all([old, b, c].map((node) => node.start()));
-  await expectLateWrite(old, heir);
+  await expectLateWrite(old, promoted);
 }
 
 /** Writes once `absent` has timed out. Until then, a restarted primary counts every node as reachable. */
@@ -102,12 +102,12 @@ async function expectLateWrite(primary, absent) {
   expectSame(String(await primary.call('SET', KEY, 'late')), 'OK', 'the reply of the replaced primary');
 }
 
-async function takeSlotsBack([old, b, c], [heir, ...replicas]) {
-  const others = [heir, b, c, ...replicas];
+async function takeSlotsBack([old, b, c], [promoted, ...replicas]) {
+  const others = [promoted, b, c, ...replicas];
   await killAll([old]);
-  const epoch = await heir.promote('FORCE', b, c);
-  await waitFor(async () => (await clusterInfo(heir.port)).cluster_state === 'ok');
-  await heir.call('SET', KEY, 'acknowledged');
+  const epoch = await promoted.promote('FORCE', b, c);
+  await waitFor(async () => (await clusterInfo(promoted.port)).cluster_state === 'ok');
+  await promoted.call('SET', KEY, 'acknowledged');
   for (const { server } of others) server.process.kill('SIGSTOP');
   try {
     // An operator who can reach the old primary finishes the migration of a slot to it.
@@ -119,7 +119,7 @@ async function takeSlotsBack([old, b, c], [heir, ...replicas]) {
     for (const { server } of others) server.process.kill('SIGCONT');
   }
   // The smaller ID resolves the collision by taking the next epoch.
-  await waitFor(async () => (await heir.rowOf(heir)).primary === old.id);
+  await waitFor(async () => (await promoted.rowOf(promoted)).primary === old.id);
   await waitFor(async () => (await clusterInfo(old.port)).cluster_state === 'ok');
   expectSame(await old.call('GET', KEY), null, 'the acknowledged write');
 }
