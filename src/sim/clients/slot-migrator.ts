@@ -93,9 +93,11 @@ export class SlotMigrator {
   }
 
   /**
-   * From now on, ends each import whose owner has been replaced, as CLUSTER EXPLAIN advises for `owner-replaced`. The
+   * Periodically ends each import whose owner has been replaced, as CLUSTER EXPLAIN advises for `owner-replaced`. The
    * importing node otherwise keeps the dead owner in its slot map, as in Redis. The operator need not have opened the
    * slot: under `redis-7.0`, a primary that starts with keys of another node's slot opens it by itself.
+   *
+   * Replies are not read: a refused or lost command leaves the import open, so the next round sends it again.
    */
   closeReplacedImports(): void {
     for (const machine of this.sim.running)
