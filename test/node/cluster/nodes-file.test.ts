@@ -56,6 +56,15 @@ function epochOn(disk: Disk): number {
   return read.saved.currentEpoch;
 }
 
+function fileThatRequiresLog(seed = 1) {
+  const disk = emptyDisk(seed);
+  const host = new DiskHost(disk);
+  const file = new NodesFile(host, 'nodes.conf');
+  file.requiresLog = () => true;
+  file.read();
+  return { disk, host, file };
+}
+
 interface SavedEpochs {
   durable: number; // the highest epoch reported as synced
   written: number; // the highest epoch written to a file
@@ -159,11 +168,7 @@ test('on a full disk, NodesFile.write() succeeds only if the state fits into the
 });
 
 test('a state that requires the log is written by the first tick after there is space', () => {
-  const disk = emptyDisk();
-  const host = new DiskHost(disk);
-  const file = new NodesFile(host, 'nodes.conf');
-  file.requiresLog = () => true;
-  file.read();
+  const { disk, host, file } = fileThatRequiresLog();
   file.saveDurably(stateOf(1));
   host.advance(100);
   disk.isFull = true;
@@ -191,11 +196,7 @@ test('under continuous saves, nodes.conf.log alternates between two files so tha
 });
 
 test('reusing a log file does not erase the only record of the state in nodes.conf', () => {
-  const disk = emptyDisk();
-  const host = new DiskHost(disk);
-  const file = new NodesFile(host, 'nodes.conf');
-  file.requiresLog = () => true;
-  file.read();
+  const { disk, host, file } = fileThatRequiresLog();
   disk.syncMs = 10;
   let epoch = 0;
   const fill = (path: string): void => {
@@ -216,11 +217,7 @@ test('reusing a log file does not erase the only record of the state in nodes.co
 
 test('a state that is reported as synced survives, although the disk was full at a switch of log files', () => {
   for (let seed = 1; seed <= 10; seed++) {
-    const disk = emptyDisk(seed);
-    const host = new DiskHost(disk);
-    const file = new NodesFile(host, 'nodes.conf');
-    file.requiresLog = () => true;
-    file.read();
+    const { disk, host, file } = fileThatRequiresLog(seed);
     let [epoch, needed] = [0, 0];
     const fill = (path) => {
       while ((host.files.size(path) ?? 0) <= 2 ** 20) needed = file.saveDurably(stateOf(++epoch, 5000));
