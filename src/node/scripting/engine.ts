@@ -67,18 +67,21 @@ function assemble(node: Node, api: ScriptApi, kind: 'scripts' | 'functions'): En
       pushLibraries(lua, state, node.profile);
       library.push(state, kind);
       lua.api.lua_setfield(state, -2, lua.name('redis'));
-      if (!node.profile.luaOs) return;
-      lua.pushNatives(state, {
-        clock(thread) {
-          const { user, system } = node.host.process.cpu();
-          lua.api.lua_pushnumber(thread, user + system);
-          return 1;
-        },
-      });
-      lua.api.lua_setfield(state, -2, lua.name('os'));
+      if (node.profile.luaOs) addOsLibrary(node, lua, state);
     },
   );
   return { lua, interpreter, library, toReply: new ToReply(lua, (text) => node.dispatcher.stats.recordError(text)) };
+}
+
+function addOsLibrary(node: Node, lua: Lua, state: number): void {
+  lua.pushNatives(state, {
+    clock(thread) {
+      const { user, system } = node.host.process.cpu();
+      lua.api.lua_pushnumber(thread, user + system);
+      return 1;
+    },
+  });
+  lua.api.lua_setfield(state, -2, lua.name('os'));
 }
 
 /**
