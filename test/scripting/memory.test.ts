@@ -32,6 +32,19 @@ function limitLuaMemory(bytes: number): void {
   });
 }
 
+// After a memory has grown once, V8 checks every access to any typed array of the process.
+test.each([
+  ['an argument of 100 KB', "return redis.call('SET', 'k', ARGV[1])", 100_000],
+  ['a reply of 5,000 elements', "return #redis.call('LRANGE', 'list', 0, -1)", 1],
+])("Lua's initial memory is enough for scripts with %s", (_, script, bytes) => {
+  const { prototype } = Reflect.get(WebAssembly, 'Memory') as { prototype: WebAssembly.Memory };
+  const grow = vi.spyOn(prototype, 'grow');
+  const client = new TestNode().connect();
+  client.run('RPUSH', 'list', ...Array.from({ length: 5000 }, (_, i) => String(i).padEnd(40, 'x')));
+  for (let i = 0; i < 20; i++) expect(client.run('EVAL', script, '0', String(i).padEnd(bytes, 'x'))).toMatch(/^[+:]/);
+  expect(grow).not.toHaveBeenCalled();
+});
+
 describe('when Lua runs out of memory', () => {
   function start() {
     limitLuaMemory(24 * MB);
