@@ -161,7 +161,7 @@ function addStreams(request: Request, from: number, keys: KeyPositions): void {
   let i = from + 1;
   for (; i < request.argc && !request.is(i, 'streams'); i++) {
     if (request.is(i, 'group')) i += 2;
-    else if (request.is(i, 'count') || request.is(i, 'block')) i++;
+    else if (request.is(i, 'count') || request.is(i, 'block') || request.is(i, 'claim')) i++;
     else if (!request.is(i, 'noack')) return;
   }
   const remaining = request.argc - i - 1;

@@ -24,6 +24,7 @@ test.each([
   ['GEORADIUS a 0 0 1 m STORE b STORE c',             'a c'],
   ['GEORADIUSBYMEMBER a m 1 m STOREDIST b STORE c',   'a c'],
   ['XREADGROUP COUNT 1 GROUP streams c STREAMS a >',  'a'],
+  ['XREADGROUP GROUP g c CLAIM 10 STREAMS a b > >',   'a b'],
   ['XREAD STREAMS a b 0 0',                           'a b'],
   ['XREAD STREAMS a b 0 0 0',                         ''],
   ['XREAD what STREAMS a b 0 0',                      ''],
@@ -37,6 +38,12 @@ test.each([
   const client = new TestNode().connect();
   client.cmd('ACL SETUSER default resetkeys ~own ~ASC ~STREAMS');
   expect(client.cmd(line)).toMatch(/^-NOPERM/);
+});
+
+test('ACL denies access to the stream of XREADGROUP with CLAIM and a group named STREAMS', () => {
+  const client = new TestNode('compat redis-8').connect();
+  client.cmd('ACL SETUSER default resetkeys ~own ~STREAMS');
+  expect(client.cmd('XREADGROUP CLAIM 0 GROUP streams own STREAMS other >')).toMatch(/^-NOPERM/);
 });
 
 test('SORT counts a keyspace hit or miss for each key it looks up, and one change for each element it stores', () => {
