@@ -58,6 +58,12 @@ test('SORT ALPHA also compares the bytes that follow a NUL byte', () => {
   expect(client.cmd('SORT l ALPHA')).toBe('*3\r\n$1\r\nB\r\n$3\r\na\0a\r\n$3\r\na\0b\r\n');
 });
 
+test.each(["tonumber('1e400')", '5e-324', 'math.exp(1000)'])('SORT succeeds after a script computes %s', (number) => {
+  const client = new TestNode().connect();
+  client.cmd('SADD n 10');
+  expect(client.run('EVAL', `local x = ${number} return redis.call('SORT_RO', 'n')`, '0')).toBe('*1\r\n$2\r\n10\r\n');
+});
+
 test('BITFIELD adds 1 to the dirty counter if all operations fail but the string grows', () => {
   const client = new TestNode().connect();
   for (let i = 0; i < 2; i++) client.cmd('BITFIELD b OVERFLOW FAIL INCRBY u2 0 9 INCRBY u2 0 9');

@@ -239,6 +239,12 @@ const OF_BAGS = ['(SMEMBERS | SINTER | SUNION | SDIFF) set', '(HKEYS | HVALS | H
 export const quoted = (text) =>
   `'${text.replaceAll(/[^ -~]|['\\]/g, (c) => `\\${String(c.charCodeAt(0)).padStart(3, '0')}`)}'`;
 
+/**
+ * Redis' SORT fails if `errno` is still ERANGE from any earlier overflow or underflow, even one in the same script.
+ * Parsing a cursor clears it, and read-only scripts may run SSCAN.
+ */
+const withErrnoCleared = (value) => `(function() redis.pcall('SSCAN', 'none', 0) return ${value} end)()`;
+
 export class ScriptMaker {
   constructor(random) {
     this.random = random;
@@ -274,6 +280,6 @@ export class ScriptMaker {
     const [name, ...args] = makeRequest(random.pick(trees), random, POOLS).map((arg) => arg.toString('latin1'));
     if (trees === COMMANDS && BAGS.test(name)) return this.#command(trees);
     const words = args.map((arg) => (/^-?[1-9]\d{0,18}$/.test(arg) && random.below(2) === 0 ? arg : quoted(arg)));
-    return [quoted(name), ...words].join(', ');
+    return [/^SORT(_RO)?$/i.test(name) ? withErrnoCleared(quoted(name)) : quoted(name), ...words].join(', ');
   }
 }
