@@ -10,7 +10,7 @@ import { MixedMigrator } from '../clients/mixed-migrator.js';
 import { SlotMigrator } from '../clients/slot-migrator.js';
 import { type Fault, OWNER } from '../faults/fault.js';
 import { FaultInjector } from '../faults/injector.js';
-import { drawMigrationFaults, drawPlainMigrations } from '../faults/migration-plan.js';
+import { drawMigrationFaults, drawPlainMigrations, drawStorm } from '../faults/migration-plan.js';
 import { drawFaults, drawUnknownWrites, type FaultContext } from '../faults/plan.js';
 import { watchInvariants } from '../invariants/all.js';
 import type { DataWatcher } from '../invariants/data.js';
@@ -111,6 +111,7 @@ export class AsynchronousCluster implements ClusterPhases {
         ...drawUnknownWrites(new Random(sim.seed, 41), context),
         ...drawMigrationFaults(new Random(sim.seed, 42), context, migration !== 'key-by-key'),
         ...(migration === 'mixed' ? drawPlainMigrations(new Random(sim.seed, 43), context) : []),
+        ...(run.features.includes('storm') ? drawStorm(new Random(sim.seed, 44), context) : []),
       ].sort((a, b) => a.atMs - b.atMs);
     this.injector.schedule([...run.plan('cluster', faults), ...drawFurther(context)]);
   }

@@ -61,7 +61,7 @@ const LABELS = {
 };
 
 /** These features multiply the traffic. Many short runs find more than a few long ones. */
-const BUSY = { features: ['proxy', 'search', 'follower'], chaosMs: 12_000 };
+const BUSY = { features: ['proxy', 'search', 'follower', 'storm'], chaosMs: 12_000 };
 
 function chaosMsOf(features: readonly string[]): number {
   if (features.includes('durability')) return CHAOS_MS;
@@ -80,7 +80,13 @@ export function clusterSimulation(
   return {
     chaosMs: chaosMsOf,
     labels: LABELS,
-    features: { durability: 0, ...Object.fromEntries(rows), 'mixed-migration': MIXED_MIGRATION_SHARE, ...shares },
+    features: {
+      durability: 0,
+      ...Object.fromEntries(rows),
+      'mixed-migration': MIXED_MIGRATION_SHARE,
+      storm: 0,
+      ...shares,
+    },
     play: (run) => play(run, rows),
   };
 }

@@ -6,7 +6,7 @@ import type { Phase } from '../../slots/atomic/dialect.js';
 import { TAG_SLOTS } from '../clients/ledger.js';
 import type { Random } from '../random.js';
 import { type Fault, OWNER } from './fault.js';
-import { type FaultContext, usedSlotsOf } from './plan.js';
+import { drawFaults, type FaultContext, usedSlotsOf } from './plan.js';
 
 /** A planned migration. The machines are named by their initial roles. */
 interface Move {
@@ -50,6 +50,17 @@ export function drawPlainMigrations(random: Random, { machines, chaosMs }: Fault
     to: random.pick(machines),
     slots: [random.pick(slots)],
   }));
+}
+
+/**
+ * Generates a second plan of faults, and two migrations per second. Most rare failures need a migration and two faults
+ * at the same time.
+ */
+export function drawStorm(random: Random, context: FaultContext): Fault[] {
+  // The first plan may already change as many addresses as a cluster tolerates.
+  const faults = drawFaults(random, context).filter(({ kind }) => kind !== 'move' && kind !== 'swap');
+  const rounds = Array.from({ length: context.chaosMs / 3000 }, () => drawPlainMigrations(random, context));
+  return [...faults, ...rounds.flat()];
 }
 
 function drawMove(random: Random, context: FaultContext): Move {
