@@ -98,9 +98,11 @@ export class DurableCluster implements ClusterPhases {
     };
     const every = (meanMs: number, action: () => void): void => repeat(sim, random.fork(), meanMs, chaosMs, action);
     every(INTERVAL_MS.command, () => clients.use(random.pick(histories)));
-    every(INTERVAL_MS.fault, () => faults.strikeAtRandom());
+    const density = this.run.features.includes('storm') ? 2 : 1;
+    every(INTERVAL_MS.fault / density, () => faults.strikeAtRandom());
     every(INTERVAL_MS.repair, () => repairMembership(sim, observer, faults.spares));
-    if (setting.movesSlots) every(INTERVAL_MS.move, () => faults.moveOneOf(histories.map(({ slot }) => slot)));
+    if (setting.movesSlots)
+      every(INTERVAL_MS.move / density, () => faults.moveOneOf(histories.map(({ slot }) => slot)));
     const machines = sim.machines.map(({ name }) => name);
     const primaries = machines.slice(0, setting.primaries);
     const hasAof = this.conf.includes('appendonly yes');
