@@ -52,6 +52,8 @@ export class DataWatcher implements Watcher {
   private readonly manualFailovers = new Map<Machine, 'plain' | 'forced'>();
   private readonly agreed = new Map<Machine, boolean>();
   private readonly promotions = new Map<Machine, PromotionCause>();
+  /** The last time at which each machine replaced a primary. A restart does not change it. */
+  private readonly promotedAt = new Map<string, number>();
   /** Each machine's `ClusterState.data` before the current step. */
   private readonly dataStates = new Map<Machine, string>();
   /**
@@ -275,6 +277,7 @@ export class DataWatcher implements Watcher {
 
   private onPromotion(machine: Machine, cause: PromotionCause): void {
     this.promotions.set(machine, cause);
+    if (cause !== 'restarted') this.promotedAt.set(machine.name, this.sim.clock.now);
     if (cause === 'elected') this.checkWinner(machine);
     const lost = this.missingAt(machine);
     if (lost.length > 0) this.sim.trace.note(`${machine.name} has lost ${lost.length} writes (${cause})`);
@@ -360,14 +363,14 @@ export class DataWatcher implements Watcher {
 
   /**
    * Returns the writes that a new primary should have and lacks. Of a slot that has left its shard, these are only the
-   * shard's own writes. The later ones are the new owner's, and cannot be looked up while that node is down.
+   * shard's own writes. The others are the new owner's, and cannot be looked up while that node is down.
    */
   private missingAt(machine: Machine): Write[] {
     const { node } = machine;
     const slots = node?.membership?.cluster.view.slots;
     if (node === null || slots === undefined) return [];
     const names = [machine.name, this.followed.get(machine) ?? ''];
-    const isOwn = ({ served }: Write): boolean => names.includes(served?.machine ?? '?');
+    const isOwn = (write: Write): boolean => this.isOfShard(write, machine, names);
     const isHere = (key: Key): boolean => slots.isMine(key.slot) || key.writes.some(isOwn);
     return this.ledger.keys.filter(isHere).flatMap((key) => {
       const found = storedValue(node, key);
@@ -379,6 +382,20 @@ export class DataWatcher implements Watcher {
       const isElsewhere = (write: Write): boolean => owner !== machine && this.isWith(owner, key, write);
       return missing.filter((write) => !isElsewhere(write) && !this.isBeingMigrated(key, write, names));
     });
+  }
+
+  /**
+   * True if the write was executed in the shard of `machine`. `shard` holds the names of the new and the old primary.
+   *
+   * A name alone does not show that, because a demoted primary may join another shard, while its writes stay with its
+   * successor. So only a node's writes since its last promotion count, and none if it was promoted after `machine`.
+   * The keys of an open import are the exception: they pass from primary to primary before the shard owns their slot.
+   */
+  private isOfShard({ served, key }: Write, machine: Machine, shard: readonly string[]): boolean {
+    if (served === null || !shard.includes(served.machine)) return false;
+    if (shard.includes(this.migrator.moving.get(key.slot)?.to.name ?? '?')) return true;
+    const since = this.promotedAt.get(served.machine) ?? 0;
+    return served.atMs >= since && since <= (this.promotedAt.get(machine.name) ?? 0);
   }
 
   /** True if `owner` is a primary that has the write, as is the case after the key has migrated to another shard. */
