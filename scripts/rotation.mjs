@@ -1,5 +1,6 @@
 /** Chooses the share of a large suite that CI runs. One number, derived from the commit, determines every choice. */
 import { spawnSync } from 'node:child_process';
+import { TURNS } from '../test/parts.mjs';
 
 const CHOICE = /\{(?:(\d+)\.\.(\d+)|([^{}]*\|[^{}]*))\}/g;
 
@@ -25,11 +26,23 @@ function choose(command, rotation) {
   });
 }
 
+/** The names of the parts that take turns with this part, including its own. */
+export function turnsOf({ name }) {
+  return TURNS.find((names) => names.includes(name)) ?? [name];
+}
+
+export function hasTurn(part, rotation) {
+  const names = turnsOf(part);
+  return names[rotation % names.length] === part.name;
+}
+
 /** Returns the part with each `{a|b}` and `{1..8}` in its slice replaced by one value. */
 export function rotate(part, rotation) {
   if (part.ci === undefined) return part;
+  // A part that runs in every second commit would otherwise always get the same one of two values.
+  const round = Math.floor(rotation / turnsOf(part).length);
   // The first shard of a suite has its longest unit. Without an offset, one commit would get all of those.
   const offset = Buffer.from(part.name).reduce((sum, byte) => sum + byte, 0);
-  const commands = part.ci.commands.map((command) => choose(command, rotation + offset));
+  const commands = part.ci.commands.map((command) => choose(command, round + offset));
   return { ...part, ci: { ...part.ci, commands, rotates: commands.join() !== part.ci.commands.join() } };
 }

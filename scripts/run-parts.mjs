@@ -4,7 +4,7 @@
  *   npm run test:long                   every part at full length, one at a time
  *   npm run test:long -- rdb vitest     the parts with these names; `rdb` also selects `rdb-fuzz` and the like
  *   npm run test:long -- --list         prints the parts and their commands
- *   npm run test:long -- --ci [names]   the slices of `.ci/run`, in parallel lanes
+ *   npm run test:long -- --ci [names]   the slices of `.ci/run`, in parallel lanes; named parts run even out of turn
  *   npm run test:long -- --ci --rotation N   the slices of the run that printed this number
  *
  * A failing part does not stop the others. The output of each part is kept in `build/parts/<name>.txt`.
@@ -15,7 +15,7 @@ import { PARTS } from '../test/parts.mjs';
 import { printSummary } from '../test/support/checks.mjs';
 import { exitWithUsageError, parseCommandLine } from './command-line.mjs';
 import { runParts, selectParts, stopParts } from './part-runner.mjs';
-import { rotate, rotationOf } from './rotation.mjs';
+import { hasTurn, rotate, rotationOf } from './rotation.mjs';
 
 const ROOT = join(import.meta.dirname, '..');
 
@@ -38,16 +38,18 @@ function readOptions() {
     const { values, positionals } = parseCommandLine(import.meta.filename, { options, allowPositionals: true });
     if (values.rotation !== undefined && !(values.ci && /^\d{1,15}$/.test(values.rotation)))
       throw new Error('--rotation needs --ci and a whole number.');
-    return { ...values, selected: selectParts(PARTS, positionals) };
+    return { ...values, selected: selectParts(PARTS, positionals), isNamed: positionals.length > 0 };
   } catch (error) {
     exitWithUsageError(error.message);
   }
 }
 
-const { ci, list, selected, rotation = rotationOf(ROOT) } = readOptions();
-const parts = selected.map((part) => rotate(part, Number(rotation)));
+const { ci, list, selected, isNamed, rotation = rotationOf(ROOT) } = readOptions();
+const waiting = ci && !isNamed ? selected.filter((part) => !hasTurn(part, Number(rotation))) : [];
+const parts = selected.filter((part) => !waiting.includes(part)).map((part) => rotate(part, Number(rotation)));
 const repeatHint = `Rotation ${rotation}. To repeat a part: npm run test:long -- --ci --rotation ${rotation} NAME`;
 if (ci) console.log(repeatHint);
+if (waiting.length > 0) console.log(`Left to other commits: ${waiting.map(({ name }) => name).join(', ')}`);
 if (list) printList(parts, ci);
 else {
   if (ci)

@@ -46,36 +46,36 @@ export const PARTS = [
     ci: [20, 'test/{e2e/cli/recovery|e2e/cli/up|e2e/embed/processes|sim/known}'],
   }),
   part('slow-unit', 'the simulations that `npm test` leaves out', `${VITEST} --project slow-unit`, {
-    ci: [33, '--maxWorkers 1 --shard {1..6}/6'],
+    ci: [45, '--maxWorkers 1 --shard {1..6}/6'],
   }),
-  part('kept-seeds', 'the seeds that once found a fault', `${VITEST} --project kept-seeds`, { ci: [170, ''] }),
+  part('kept-seeds', 'the seeds that once found a fault', `${VITEST} --project kept-seeds`, { ci: [200, ''] }),
   part('slow-e2e', 'the tools and clusters that `npm test` leaves out', `${VITEST} --project slow-e2e`, {
     ci: [28, '--shard {1..8}/8'],
   }),
 
   part('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
-    ci: [40, '--beyond-external --shard {1..40}/40'],
+    ci: [30, '--beyond-external --shard {1..40}/40'],
   }),
   part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
-    ci: [20, '--shard {1..40}/40 --jobs 1'],
+    ci: [15, '--shard {1..40}/40 --jobs 1'],
   }),
   part('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
     ci: [25, '--unit {02|19|08|18}'],
     long: ['', '--server alternate'],
   }),
   part('official-external', 'the official suite in external mode', js('run.mjs'), {
-    ci: [20, '--shard {1..20}/20'],
+    ci: [16, '--shard {1..20}/20'],
   }),
   part('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
     ci: [8, '--unit 05'],
     long: ['', '--sentinel alternate --server alternate', '--server real', '--tls'],
   }),
   part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls'), {
-    ci: [15, '--unit unit/tls,unit/auth --jobs 1'],
+    ci: [11, '--unit unit/tls,unit/auth --jobs 1'],
   }),
 
   part('profile-official', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
-    ci: [25, '--profile {valkey-9|redis-8} --shard {1..30}/30'],
+    ci: [18, '--profile {valkey-9|redis-8} --shard {1..30}/30'],
     long: ['valkey-9', 'redis-8'].flatMap((profile) => [
       `--profile ${profile}`,
       `--profile ${profile} --mode spawned --except ${SKIPPED_UNITS}`,
@@ -141,7 +141,7 @@ export const PARTS = [
   part('aof-disk-full', 'a full tmpfs (needs permission to mount)', js('aof/disk-full.mjs'), { ci: [4, ''] }),
 
   part('replication-pairs', 'sextet and redis-server replicate each other', js('replication/run.mjs'), {
-    ci: [32, '--only {pairs|chains,libraries|errands,moves}'],
+    ci: [26, '--only {pairs|chains,libraries|errands,moves}'],
   }),
   part('replication-stream', 'the replication stream of random commands', js('replication/stream-diff.mjs'), {
     ci: [15, '{--cases 8|--cases 2 --volatile}'],
@@ -174,11 +174,11 @@ export const PARTS = [
     long: ['--keys 20'],
   }),
   part('linearizability', 'Porcupine checks histories of processes under faults (Go)', js('linearizability/run.mjs'), {
-    ci: [28, '--rounds 3 --profile {valkey-9|redis-8}', '--rounds 1 --durability async'],
+    ci: [20, '--rounds 3 --profile {valkey-9|redis-8}', '--rounds 1 --durability async'],
     long: ['--profile redis-7.0', '--profile valkey-9', '--profile redis-8', '--durability async'],
   }),
   part('soak', 'six processes under kills, pauses, partitions and slot migrations (Linux)', js('soak/run.mjs'), {
-    ci: [29, '--rounds 4 --server mixed --seed 7 --profile {redis-7.0|valkey-9|redis-8}'],
+    ci: [35, '--rounds 4 --server mixed --seed 7 --profile {redis-7.0|valkey-9|redis-8}'],
     long: ['redis-7.0', 'valkey-9', 'redis-8'].flatMap((name) => [
       `--profile ${name}`,
       `--profile ${name} --server mixed`,
@@ -190,7 +190,7 @@ export const PARTS = [
     long: ['', '--server real --failovers 10 --threads 2'],
   }),
   part('proxy-sim', 'the proxy in the simulator, with clients that leave', 'bin/sextet.js sim --proxy', {
-    ci: [6, '--seeds 6 --jobs 1'],
+    ci: [12, '--seeds 6 --jobs 1'],
     long: ['--seeds 1500'],
   }),
   part('proxy-diff', 'the commands that the proxy parses or combines, and one server', js('proxy/differential.mjs'), {
@@ -222,7 +222,7 @@ export const PARTS = [
     long: ['', '--only valkey'],
   }),
   part('sentinel-sim', 'Sentinel deployments in the simulator', 'bin/sextet.js sim --sentinel', {
-    ci: [9, '--from 41 --seeds 20 --jobs 1'],
+    ci: [11, '--from 41 --seeds 20 --jobs 1'],
     long: ['--seeds 1000'],
   }),
 
@@ -231,7 +231,7 @@ export const PARTS = [
     long: ['--huge', '--huge --scan'],
   }),
   part('copy-sim', '`sextet copy` in the simulator, against its six guarantees', 'bin/sextet.js sim --copy', {
-    ci: [11, '--from {11|19} --seeds 8 --jobs 1'],
+    ci: [17, '--from {11|19} --seeds 8 --jobs 1'],
     long: ['--seeds 1000'],
   }),
   part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
@@ -250,19 +250,19 @@ export const PARTS = [
     ci: [18, '--only {passwords|pitfalls|terminals|guide}'],
   }),
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs'), {
-    ci: [22, '--only {bullmq,redlock,rq|cluster|check-commands,check-jobs}'],
+    ci: [30, '--only {bullmq,redlock,rq|cluster|check-commands,check-jobs}'],
   }),
   part('explore', 'the verdicts of explore(), beside Redis behind a relay', js('explore/run.mjs'), {
     ci: [10, '--only {ioredis|node-redis|redis-py --cases 1|cluster --cases 1}'],
   }),
   part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
-    ci: [54, '--only slice'],
+    ci: [79, '--only slice'],
     long: ['--only tarball,git'],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST}`, {
     // Of one file, the titles of one pattern; and one lesson on one screen.
     ci: [
-      36,
+      42,
       'test/e2e/lab/{page -t link|page -t ^(?!.*link).*the.*the|page -t ^(?!.*link)(?!.*the.*the)|exercise -t keyboard|exercise -t ^(?!.*keyboard)}',
       'test/e2e/lab/layout -t lesson.{1..16}.at.{1366|390}',
     ],
@@ -288,13 +288,13 @@ export const PARTS = [
     },
   ),
   part('modules-vector-interop', 'vector sets and arrays move to and from Redis 8.8', js('vectors/interop.mjs'), {
-    ci: [8, ''],
+    ci: [14, ''],
   }),
   part('modules-timeseries', 'time series move to and from the real module', js('modules/timeseries.mjs'), {
-    ci: [8, ''],
+    ci: [12, ''],
   }),
   part('modules-suites', "other projects' tests of Redis 8's types (downloads them)", js('modules/suites.mjs'), {
-    ci: [12, '--sources redis-py'],
+    ci: [18, '--sources redis-py'],
   }),
   part('modules-node-redis', "node-redis' JSON and Bloom clients during a failover", js('modules/node-redis.mjs'), {
     ci: [9, ''],
@@ -316,13 +316,13 @@ export const PARTS = [
     ci: [12, '{while-loading claim-before|shard-id small-load|second-vote nobody}'],
   }),
   part('mutations-proxy', 'the simulator catches each seeded fault of the proxy', 'test/mutation/proxy-sim.mjs', {
-    ci: [6, 'P4-abandoned'],
+    ci: [9, 'P4-abandoned'],
   }),
   part('mutations-search', 'the simulator catches each seeded fault of Search', 'test/mutation/search-sim.mjs', {
-    ci: [6, 'F2-cover'],
+    ci: [12, 'F2-cover'],
   }),
   part('mutations-features', 'drawn seeds catch the faults of feature pairs', 'test/mutation/features-sim.mjs', {
-    ci: [8, '--shard {1..9}/9'],
+    ci: [15, '--shard {1..9}/9'],
   }),
   part(
     'mutations-durable',
@@ -333,7 +333,7 @@ export const PARTS = [
     },
   ),
   part('mutations-copy', 'the simulator catches each removed safeguard of `sextet copy`', 'test/mutation/copy.mjs', {
-    ci: [20, '{same-data prunes evictions|not-paused assumed acknowledges}'],
+    ci: [26, '{same-data prunes evictions|not-paused assumed acknowledges}'],
   }),
   part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/allocations.mjs', {
     ci: [5, '--until INCR'],
@@ -342,7 +342,7 @@ export const PARTS = [
     noSlice: 'Wine is too large to install on every run. test/server/windows-files.test.ts imitates the file system.',
   }),
   part('platform-runtimes', 'smoke test on Node 20 to 26, Bun and Deno (downloads them)', 'test/platforms/smoke.mjs', {
-    ci: [18, 'runtimes --quick {node@22.6.0|bun@1.5.0|deno@2.9.6}'],
+    ci: [14, 'runtimes --quick {node@22.6.0|bun@1.5.0|deno@2.9.6}'],
     long: ['runtimes'],
   }),
   part('platform-ioredis', 'sextet/ioredis with ioredis 4, 5 and 6 (downloads them)', 'test/platforms/ioredis.mjs', {
@@ -355,7 +355,7 @@ export const PARTS = [
     ci: [14, '--only {example|plugin|api|recipes|command}'],
   }),
   part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs'), {
-    ci: [70, '--only {npm|pypi}'],
+    ci: [95, '--only {npm|pypi}'],
   }),
   part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), {
     ci: [20, '--cases 9 --seed {1..30}'],
@@ -370,7 +370,7 @@ export const PARTS = [
     ci: [30, '--only {node|django|go|nextjs-dev}'],
   }),
   part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', js('site.mjs'), {
-    ci: [27, ''],
+    ci: [50, ''],
   }),
   part('search', 'random schemas, writes and searches beside RediSearch', js('search/differential.mjs'), {
     ci: [10, '--rounds 100'],
@@ -388,15 +388,15 @@ export const PARTS = [
     long: ['--compat redis-7.0', '--compat valkey-9', '--compat redis-8'],
   }),
   part('durable-sim', '`durability quorum` in a simulated cluster', 'bin/sextet.js sim --durability quorum', {
-    ci: [8, '--seeds 8 --jobs 1'],
+    ci: [10, '--seeds 8 --jobs 1'],
     long: ['--seeds 2000'],
   }),
   part('hunt', 'the simulations and fuzzers in turn, from a fixed seed', '--import tsx scripts/hunt.mjs', {
-    ci: [12, '--only sim,diff-commands --from {1..12}000 --seeds 6 --jobs 1'],
+    ci: [18, '--only sim,diff-commands --from {1..12}000 --seeds 6 --jobs 1'],
     long: ['--from 1000000 --seeds 600'],
   }),
   part('search-sim', 'Search in a simulated cluster', 'bin/sextet.js sim --search', {
-    ci: [8, '--seeds 3 --jobs 1'],
+    ci: [13, '--seeds 3 --jobs 1'],
     long: ['--seeds 300'],
   }),
   part('modules-search-storage', 'search indexes move to and from RediSearch', js('modules/search-storage.mjs'), {
@@ -409,4 +409,17 @@ export const PARTS = [
     ci: [20, '--only search'],
     long: ['--only search'],
   }),
+];
+
+/** The parts of one row check related things, so CI runs one of them per commit. */
+export const TURNS = [
+  ['release', 'runners', 'site'],
+  ['packages', 'examples'],
+  ['search-suites', 'search-frameworks'],
+  ['proxy-redis-py', 'modules-suites'],
+  ['proxy-sim', 'durable-sim', 'search-sim'],
+  ['sentinel-sim', 'copy-sim'],
+  ['mutations-copy', 'mutations-features'],
+  ['mutations-profiles', 'mutations-search'],
+  ['mutations-proxy', 'mutations-durable'],
 ];

@@ -7,9 +7,9 @@ import { pathToFileURL } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { affectedTests } from '../../scripts/affected-tests.mjs';
 import { CI_LANES, runParts, selectParts } from '../../scripts/part-runner.mjs';
-import { rotate, rotationOf } from '../../scripts/rotation.mjs';
+import { hasTurn, rotate, rotationOf, turnsOf } from '../../scripts/rotation.mjs';
 import { shardOf } from '../conformance/unit-queue.mjs';
-import { PARTS } from '../parts.mjs';
+import { PARTS, TURNS } from '../parts.mjs';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 
@@ -79,8 +79,8 @@ describe('the PARTS table of test suites', () => {
   });
 
   test('declares slices that fit into 20 minutes together with the other steps of .ci/run', () => {
-    const slices = PARTS.reduce((sum, { ci }) => sum + (ci?.seconds ?? 0), 0);
-    const seconds = { packages: 60, install: 30, types: 20, lint: 10, test: 180, parts: slices / CI_LANES };
+    const slices = PARTS.reduce((sum, part) => sum + (part.ci?.seconds ?? 0) / turnsOf(part).length, 0);
+    const seconds = { packages: 40, install: 25, types: 10, lint: 10, test: 370, parts: slices / CI_LANES };
     const steps = readFileSync(join(ROOT, '.ci/run'), 'utf8').match(/(?<=^step )\w+/gm);
     expect(steps).toEqual(Object.keys(seconds));
     // The last minute is left for shares that are longer than the mean.
@@ -116,7 +116,9 @@ describe('the rotation', () => {
 
   /** The commands of a part's slice in consecutive rotations, from an arbitrary start. */
   const commandsOver = (part, count: number): string[] =>
-    Array.from({ length: count }, (_, i) => rotate(part, 4711 + i).ci.commands).flat();
+    Array.from({ length: count }, (_, i) => 4711 + i)
+      .filter((rotation) => hasTurn(part, rotation))
+      .flatMap((rotation) => rotate(part, rotation).ci.commands);
 
   /** All commands that a slice stands for. */
   function expand(command: string): string[] {
@@ -126,6 +128,12 @@ describe('the rotation', () => {
     const values = last ? Array.from({ length: Number(last) }, (_, i) => String(i + 1)) : text.split('|');
     return values.flatMap((value) => expand(command.replace(choice, value)));
   }
+
+  test.each(TURNS.map((names) => [names]))('each commit runs one of %j', (names) => {
+    const parts = PARTS.filter(({ name }) => names.includes(name));
+    const running = names.map((_, rotation) => parts.filter((part) => hasTurn(part, rotation)).map(({ name }) => name));
+    expect(running).toEqual(names.map((name) => [name]));
+  });
 
   test('60 consecutive commits run every share of every part', () => {
     for (const part of PARTS.filter(({ ci }) => ci))
