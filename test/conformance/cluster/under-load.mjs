@@ -90,10 +90,10 @@ async function killPrimaries(nodes, goesOn) {
     await adopt(nodes);
     const { pairs } = await rolesOf(nodes);
     if (pairs.length === 0) continue;
-    const [victim, heir] = pairs[(wholeNumber(options.seed) + kills++) % pairs.length];
-    const story = () => diagnostics(nodes, `${victim.name} was killed`, heir);
+    const [victim, successor] = pairs[(wholeNumber(options.seed) + kills++) % pairs.length];
+    const story = () => diagnostics(nodes, `${victim.name} was killed`, successor);
     await victim.kill();
-    await until(async () => ((await slotCounts(heir)).get(heir.id) ?? 0) > 0, {
+    await until(async () => ((await slotCounts(successor)).get(successor.id) ?? 0) > 0, {
       timeoutMs: DEAD_LIMIT_MS,
       describe: story,
     });
@@ -116,7 +116,7 @@ async function rolesOf(nodes) {
   const primaries = nodes.filter((node) => !replicas.includes(node));
   const serving = primaries.filter(({ id }) => (counts.get(id) ?? 0) > 0);
   return {
-    pairs: serving.map((node) => [node, replicaOf(node)]).filter(([, heir]) => heir !== undefined),
+    pairs: serving.map((node) => [node, replicaOf(node)]).filter(([, successor]) => successor !== undefined),
     areInSync: infos.every((info) => info.includes('role:')) && inSync.length === replicas.length,
     alone: serving.filter((node) => replicaOf(node) === undefined),
     idle: primaries.filter((node) => !serving.includes(node)),

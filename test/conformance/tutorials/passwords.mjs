@@ -96,8 +96,8 @@ async function keys(workspace) {
 
 async function highAvailability(checks, workspace) {
   const primary = await workspace.id(7000);
-  const heir = (await workspace.nodes(7001)).find(isReplicaOf(primary));
-  const port = Number(/:(\d+)@/.exec(heir?.address ?? '')?.[1]) - workspace.distance;
+  const successor = (await workspace.nodes(7001)).find(isReplicaOf(primary));
+  const port = Number(/:(\d+)@/.exec(successor?.address ?? '')?.[1]) - workspace.distance;
   const rest = SIX.filter((one) => one !== 7000);
   await checks.check('7 master 7000 is shut down: its slave becomes a master', async () => {
     await workspace.end(7000);
@@ -108,7 +108,7 @@ async function highAvailability(checks, workspace) {
   await checks.check('7 restarted, 7000 is a slave', async () => {
     await restart(workspace, 7000);
     await workspace.answers(7000);
-    await workspace.views(SIX, (rows) => isReplicaOf(heir.id)(rows.find(({ id }) => id === primary)));
+    await workspace.views(SIX, (rows) => isReplicaOf(successor.id)(rows.find(({ id }) => id === primary)));
     await linked(workspace, SIX);
   });
   await checks.check('7 both stopped: cluster_state:fail, and commands are refused', async () => {

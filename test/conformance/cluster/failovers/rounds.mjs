@@ -113,7 +113,7 @@ async function round(shards, writer) {
   const change = await shards.takeOver(writer.slot, isKill);
   const acknowledged = writer.acknowledged.length;
   await until(() => writer.acknowledged.length > acknowledged); // the writer has found the new primary
-  const lost = await writer.missing(change.heirPort, from);
+  const lost = await writer.missing(change.successorPort, from);
   await shards.comeBack(change);
   return { took: change.took, lost };
 }

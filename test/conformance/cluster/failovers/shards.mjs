@@ -127,13 +127,13 @@ export class Shards {
       await until(() => sees(port, slot, old), { describe: () => `${port} sees no new owner or is not ok` });
     const took = performance.now() - begun;
     this.#replacedAt.set(old, performance.now());
-    return { node, heirPort: await sees(others[0].port, slot, old), took };
+    return { node, successorPort: await sees(others[0].port, slot, old), took };
   }
 
-  async comeBack({ node, heirPort }) {
+  async comeBack({ node, successorPort }) {
     if (node.server.hasExited()) await node.start();
-    await until(() => this.#follows(node.port, heirPort), {
-      describe: () => `${node.port} does not replicate ${heirPort}`,
+    await until(() => this.#follows(node.port, successorPort), {
+      describe: () => `${node.port} does not replicate ${successorPort}`,
     });
   }
 }
