@@ -44,6 +44,7 @@ export const FEATURES = [
   'newcomer',
   'follower',
   'mixed-migration',
+  'storm',
 ];
 
 const OPTIONS = {
