@@ -60,6 +60,8 @@ export class SlotMigrator {
   readonly name = 'operator';
   /** Slots whose migration is in progress or was abandoned halfway. */
   readonly moving = new Map<number, Move>();
+  /** The nodes of each slot's last CLUSTER SETSLOT NODE. It can run after the operator has stopped waiting for it. */
+  readonly assignments = new Map<number, { readonly from: Machine; readonly to: Machine }>();
   /** If false, the operator gives up when a key that is not in the ledger has two values. */
   replacesOtherKeys = false;
   private readonly queue: Move[] = [];
@@ -178,7 +180,10 @@ export class SlotMigrator {
     if (done) return move.parent === undefined ? this.completed(move) : this.collected(move, move.parent);
     const [args = []] = step.commands;
     if (step.kind === 'move-keys') return this.migrate(attempt, step.keys, args);
-    if (step.kind === 'assign' && move.parent === undefined) this.noteRemainingWrites(move);
+    if (step.kind === 'assign' && move.parent === undefined) {
+      this.assignments.set(move.slot, { from: move.from, to: move.to });
+      this.noteRemainingWrites(move);
+    }
     this.client.send(step.node === 'source' ? move.from : move.to, [args], (reply) => {
       // The target's ID is unavailable while the target is down. Do not refresh the ID between the SETSLOT NODE
       // commands, so that both nodes get the same command even if the target crashes in between.

@@ -6,6 +6,7 @@ import type { Ledger } from '../clients/ledger.js';
 import type { SlotMigrator } from '../clients/slot-migrator.js';
 import type { Simulation } from '../simulation/simulation.js';
 import { SyncSourceWatcher } from './addresses.js';
+import { BypassedOwnerWatcher } from './bypassed-owners.js';
 import { emptyDatasetIsNotSynced, ElectionDelayWatcher } from './candidates.js';
 import { CoreWatcher, type StepInvariant } from './core-step.js';
 import { DataWatcher } from './data.js';
@@ -73,7 +74,7 @@ export function watchInvariants(
     data,
   );
   sim.watchers.push(new NodeIdWatcher(sim), new LostSlotsWatcher(sim), new PartialResyncWatcher(sim));
-  sim.watchers.push(new SyncSourceWatcher(sim));
+  sim.watchers.push(new SyncSourceWatcher(sim), new BypassedOwnerWatcher(ledger, migrator));
   sim.watchers.push(new SkippedWriteWatcher(sim), new HandoffWatcher(sim, ledger), new SmallLoadWatcher(sim));
   return data;
 }
