@@ -322,6 +322,34 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     expect(run.finish()).toBe(source);
   });
 
+  test('a replica that is promoted before it has synced keeps migrated keys without knowing of their import', () => {
+    const run = new Run(profile, 1, 1);
+    const { sim, source, target } = run;
+    const replica = replicaOf(run, target);
+    replica.kill('a fault');
+    sim.pass(50);
+    target.command('CLUSTER', 'SETSLOT', '3300', 'IMPORTING', source.node!.clusterApi!.myId);
+    sim.pass(50);
+    target.commands(['ASKING'], ['SET', '{b}moved', 'the only copy']);
+    // Valkey sends the open slots after the snapshot.
+    sim.watchers.push({
+      logged: (machine, _level, text) => {
+        if (machine === replica && text.endsWith('Finished with success')) run.isolate(replica);
+      },
+    });
+    replica.boot();
+    expect(sim.passUntil(() => replica.node!.engine.size === 1, 2000)).toBe(true);
+    sim.pass(50);
+    replica.command('SAVE');
+    replica.kill('a fault');
+    replica.boot();
+    sim.pass(200);
+    replica.command('CLUSTER', 'FAILOVER', 'TAKEOVER');
+    expect(replica.node!.isReplica).toBe(false);
+    expect(replica.node!.membership!.cluster.moves.importingFrom(3300)).toBeNull();
+    expect(replica.node!.engine.size).toBe(1);
+  });
+
   test('the target serves the slots if the source takes a higher epoch before it has answered the claim', () => {
     const run = new Run(profile, 1, 1);
     const { sim, source, target } = run;
