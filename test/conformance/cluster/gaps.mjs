@@ -32,8 +32,12 @@ const RANGES = [
 ];
 /** In the first range. */
 const KEY = 'b';
+const SLOT = 3300;
 
-/** Returns a suite that plays one gap. `profiles` are those in which sextet has the gap too. */
+/**
+ * Returns a suite that plays one gap. `profiles` are those in which sextet has the gap too. `play` also gets the name
+ * of the real server, or 'ours'.
+ */
 function gap(title, play, profiles = Object.keys(REFERENCE_OF)) {
   return async (checks, _kind, slice) => {
     checks.heading(title);
@@ -124,6 +128,28 @@ async function takeSlotsBack([old, b, c], [promoted, ...replicas]) {
   expectSame(await old.call('GET', KEY), null, 'the acknowledged write');
 }
 
+async function keepMovedKeys([source, target], [replica], kind) {
+  await waitFor(async () => (await clusterInfo(source.port)).cluster_state === 'ok');
+  await source.call('SET', KEY, 'outdated');
+  await waitFor(async () => Number(await replica.call('DBSIZE')) === 1);
+  await replica.call('SAVE');
+  await target.call('CLUSTER', 'SETSLOT', SLOT, 'IMPORTING', source.id);
+  await source.call('CLUSTER', 'SETSLOT', SLOT, 'MIGRATING', target.id);
+  expectSame(String(await source.call('MIGRATE', '127.0.0.1', target.port, KEY, 0, WAIT_MS)), 'OK', 'MIGRATE');
+  for (const node of [target, source]) await node.call('CLUSTER', 'SETSLOT', SLOT, 'NODE', target.id);
+  await waitFor(async () => (await replica.rowOf(target)).slots.length === 2);
+  await waitFor(async () => Number(await replica.call('DBSIZE')) === 0);
+  await replica.call('CLUSTER', 'SAVECONFIG');
+  await killAll([source, replica]);
+  await replica.start();
+  await replica.promote('TAKEOVER');
+  await waitFor(async () => (await target.rowOf(replica)).slots.length > 0);
+  // Redis 8 hides the keys until the slot is importing.
+  await replica.call('CLUSTER', 'SETSLOT', SLOT, 'IMPORTING', target.id);
+  const kept = kind === REFERENCE_OF['valkey-9'] ? 0 : 1; // only the real Valkey deletes them at a promotion
+  expectSame(Number(await replica.call('CLUSTER', 'COUNTKEYSINSLOT', SLOT)), kept, 'the keys of the moved slot');
+}
+
 /** Runs `play` with three primaries and their replicas. The first primary has the smallest ID. */
 function withCluster(server, play) {
   return withTempDir(async (folder) => {
@@ -143,7 +169,7 @@ function withCluster(server, play) {
       for (const { port } of nodes)
         await waitFor(async () => (await clusterNodes(port)).filter(({ primary }) => primary !== '-').length === 3);
       for (const node of nodes) await node.call('CLUSTER', 'SAVECONFIG');
-      await play(primaries, replicas);
+      await play(primaries, replicas, server.kind);
     } finally {
       await killAll(nodes);
     }
@@ -196,4 +222,5 @@ await runSuites('gaps', ['redis-server', 'redis-cli'], {
   winner: gap('a replaced primary accepts writes if no voter hears of the winner', writeBesideUnknownWinner),
   // In the newer profiles, sextet's own rule for equal epochs may let the elected replica win.
   epoch: gap('an epoch without a vote takes slots and writes from an elected replica', takeSlotsBack, ['redis-7.0']),
+  leftovers: gap("except in Valkey, a replica promoted before it syncs keeps a moved slot's keys", keepMovedKeys),
 });
