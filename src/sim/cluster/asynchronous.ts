@@ -14,7 +14,7 @@ import { drawMigrationFaults, drawPlainMigrations, drawStorm } from '../faults/m
 import { drawFaults, drawUnknownWrites, type FaultContext } from '../faults/plan.js';
 import { watchInvariants } from '../invariants/all.js';
 import type { DataWatcher } from '../invariants/data.js';
-import { checkNoLeftovers } from '../invariants/handoffs.js';
+import { LeftoverWatcher } from '../invariants/leftovers.js';
 import { checkSteadyState } from '../invariants/steady-state.js';
 import { Random } from '../random.js';
 import type { Counts, Run, Steps } from '../seeded/runner.js';
@@ -48,6 +48,7 @@ export class AsynchronousCluster implements ClusterPhases {
   private readonly migrator: SlotMigrator;
   private readonly operator: SlotMigrator | AtomicMigrator | MixedMigrator;
   private readonly data: DataWatcher;
+  private readonly leftovers: LeftoverWatcher;
   private readonly injector: FaultInjector;
   private readonly clients: SimClient[];
   private writes: Counts = {};
@@ -64,6 +65,8 @@ export class AsynchronousCluster implements ClusterPhases {
     this.migrator.replacesOtherKeys = true;
     this.operator = this.makeOperator();
     this.data = watchInvariants(sim, this.ledger, this.migrator, { nodeTimeoutMs: NODE_TIMEOUT_MS });
+    this.leftovers = new LeftoverWatcher(sim);
+    sim.watchers.push(this.leftovers);
     this.clients = Array.from({ length: CLIENTS }, (_, i) => this.makeClient(i));
     this.injector = new FaultInjector(sim);
     this.injector.onReshard = (slots, from, to) => {
@@ -131,7 +134,7 @@ export class AsynchronousCluster implements ClusterPhases {
     sim.pass(SETTLE_MS);
     this.data.checkAll();
     checkSteadyState(sim, this.ledger);
-    if (this.setting.migration !== 'key-by-key') checkNoLeftovers(sim);
+    if (this.setting.migration !== 'key-by-key') this.leftovers.checkAll();
     const { acknowledged, replicated, excused } = this.ledger.counts;
     this.writes = { acknowledged, replicated, excused };
     return true;

@@ -1,9 +1,8 @@
 /**
- * Invariants 45 to 47 and 51, for atomic slot migration. The source deletes its keys when it sees the target's claim.
+ * Invariants 45, 46 and 51, for atomic slot migration. The source deletes its keys when it sees the target's claim.
  *
  * - 45: At the claim, the target has every write to the slots that has not been lost for an allowed reason.
  * - 46: So does each replica of the target that is not marked FAIL.
- * - 47: When all migrations have ended, no node hides a slot, and no primary has keys of another node's slots.
  * - 51: The source yields to the claim. The target takes the source's answer as proof of that, and begins to serve. The
  *   node timeout of a run is too short for a source that ignores the claim to get as far as losing a write.
  */
@@ -11,7 +10,7 @@ import type { Event } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
 import { slotsOf } from '../../slots/atomic/dialect.js';
 import { hasSlot, type SlotRange } from '../../slots/slot-set.js';
-import { isIn, type Key, type Ledger, TAG_SLOTS, type Write } from '../clients/ledger.js';
+import { isIn, type Key, type Ledger, type Write } from '../clients/ledger.js';
 import { storedValue } from '../clients/values.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation, Watcher } from '../simulation/simulation.js';
@@ -117,15 +116,4 @@ function firstMissing(node: Node, key: Key, writes: readonly Write[]): string | 
   return missing === undefined
     ? null
     : `${key.name} ${missing.token ?? 'removed'}, served by ${missing.served?.machine}`;
-}
-
-export function checkNoLeftovers(sim: Simulation): void {
-  const invariant = '47: a migration leaves nothing behind';
-  for (const { name, node } of sim.running) {
-    if (node?.clusterApi == null) continue;
-    const { engine, clusterApi } = node;
-    if (engine.importing !== null) sim.violate(invariant, `${name} still hides the slots of an import`);
-    const foreign = TAG_SLOTS.find((slot) => !clusterApi.slots.isMine(slot) && engine.database(0).keysInSlot(slot) > 0);
-    if (!node.isReplica && foreign !== undefined) sim.violate(invariant, `${name} has keys of slot ${foreign}`);
-  }
 }

@@ -67,3 +67,4 @@ testSeed('search', 1_790_000_135, ['proxy', 'search', 'expiry', 'newcomer', 'mix
 testSeed('search', 1_790_000_473, ['search', 'mixed-migration']);
 testSeed('search', 1_790_000_755, ['search', 'scripts', 'expiry', 'users', 'newcomer', 'mixed-migration']);
 testSeed('search', 614_986_005, ['search', 'scripts', 'newcomer', 'mixed-migration']);
+testSeed('cluster', 176, ['storm']);

@@ -1,0 +1,63 @@
+/**
+ * Invariant 47: when all migrations have ended, no node hides a slot, and no primary has keys of another node's slots.
+ *
+ * A replica that is promoted before it syncs may keep such keys. It cannot tell outdated keys from the only copies that
+ * MIGRATE has brought: Redis does not replicate SETSLOT, and Valkey sends the open slots only after the snapshot.
+ */
+import type { Effect, Event } from '../../gossip/step.js';
+import { keysOfSlot } from '../../keyspace/scan.js';
+import type { Node } from '../../node/node.js';
+import { TAG_SLOTS } from '../clients/ledger.js';
+import type { Machine } from '../simulation/machine.js';
+import type { Simulation, Watcher } from '../simulation/simulation.js';
+import { hasKey } from './read-directly.js';
+
+const INVARIANT = '47: a migration leaves nothing behind';
+const SYNC_ENDED = /sync: Finished with success|^Successful partial resynchronization/;
+
+export class LeftoverWatcher implements Watcher {
+  /** By node ID: the foreign keys that a node had at a promotion before a sync, or got from such a node by syncs. */
+  private readonly excused = new Map<string, string[]>();
+
+  constructor(private readonly sim: Simulation) {}
+
+  stepped({ node }: Machine, _event: Event, effects: readonly Effect[]): void {
+    const isPromoted = effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary');
+    if (isPromoted && node !== null && !node.replication.primaryLink.isSynced) this.excuse(node, foreignKeys(node));
+  }
+
+  logged({ node }: Machine, _level: unknown, text: string): void {
+    const primaryId = node?.membership?.cluster.view.following?.id;
+    if (node === null || primaryId === undefined || !SYNC_ENDED.test(text)) return;
+    const received = this.excusedOn(primaryId).filter((key) => hasKey(node, key));
+    this.excuse(node, received);
+  }
+
+  checkAll(): void {
+    const { sim } = this;
+    for (const { name, node } of sim.running) {
+      if (node?.clusterApi == null) continue;
+      if (node.engine.importing !== null) sim.violate(INVARIANT, `${name} still hides the slots of an import`);
+      if (node.isReplica) continue;
+      for (const key of foreignKeys(node))
+        if (this.excusedOn(node.clusterApi.myId).includes(key)) sim.allowances.use('unsynced-leftovers', key);
+        else sim.violate(INVARIANT, `${name} has ${key}, a key of another node's slot`);
+    }
+  }
+
+  private excusedOn(id: string): readonly string[] {
+    return this.excused.get(id) ?? [];
+  }
+
+  private excuse({ clusterApi }: Node, keys: readonly string[]): void {
+    if (clusterApi !== null)
+      this.excused.set(clusterApi.myId, [...new Set([...this.excusedOn(clusterApi.myId), ...keys])]);
+  }
+}
+
+function foreignKeys({ engine, clusterApi }: Node): string[] {
+  const db = engine.database(0);
+  return TAG_SLOTS.filter((slot) => !clusterApi?.slots.isMine(slot))
+    .flatMap((slot) => [...keysOfSlot(db, slot, Infinity)])
+    .map((entry) => Buffer.from(db.keyBytes(entry)).toString());
+}
