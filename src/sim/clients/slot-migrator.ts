@@ -12,6 +12,7 @@
  * that were moved. Like `redis-cli --cluster fix`, the operator collects such keys before it goes on. If
  * the target has joined the source's shard, that replica becomes the target. Without one, the operator closes the slot.
  */
+import type { Effect } from '../../gossip/step.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import {
   type Migration,
@@ -69,13 +70,18 @@ export class SlotMigrator {
   private readonly client: Requester;
   /** The last MIGRATE of each key on each machine. It can run after the operator has stopped waiting for it. */
   private readonly requested = new Map<string, Move>();
+  /** The slots in `moving` that a promoted replica has taken over since their migration began. */
+  private readonly failedOver = new Set<number>();
 
   constructor(
     private readonly sim: Simulation,
     private readonly ledger: Ledger,
   ) {
     this.client = new Requester(sim, this.name, '10.0.8.1');
-    sim.watchers.push({ migrated: (machine, name) => this.onMigrated(machine, name) });
+    sim.watchers.push({
+      migrated: (machine, name) => this.onMigrated(machine, name),
+      stepped: (machine, _event, effects) => this.noteFailover(machine, effects),
+    });
   }
 
   get isIdle(): boolean {
@@ -86,6 +92,14 @@ export class SlotMigrator {
     for (const slot of slots)
       this.queue.push({ slot, source: from, from, to, holders: new Set(), refusals: 0, keys: 0 });
     if (this.current === null) this.next();
+  }
+
+  /**
+   * True if `machine` is not the primary on which the slot's migration began. A source that was demoted and promoted
+   * again counts as another primary, because it has its successor's data and has forgotten the migration.
+   */
+  isOtherThanSource(machine: Machine, slot: number): boolean {
+    return machine !== this.moving.get(slot)?.source || this.failedOver.has(slot);
   }
 
   /** Restarts unfinished migrations, using the current primaries of the source and target shards. */
@@ -106,6 +120,11 @@ export class SlotMigrator {
       for (const slot of replacedImports(machine))
         this.client.send(machine, [['CLUSTER', 'SETSLOT', String(slot), 'STABLE']]);
     this.sim.clock.after(RETRY_MS, () => this.closeReplacedImports());
+  }
+
+  private noteFailover(machine: Machine, effects: readonly Effect[]): void {
+    if (!effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary')) return;
+    for (const slot of this.moving.keys()) if (owns(machine, slot)) this.failedOver.add(slot);
   }
 
   private next(): void {
@@ -244,8 +263,7 @@ export class SlotMigrator {
    * slot.
    */
   private excuseDiscarded(move: Move, name: string, keepsTarget: boolean): void {
-    const { from, source } = move;
-    const both = from === source ? null : this.valuesOf(move, name);
+    const both = this.isOtherThanSource(move.from, move.slot) ? this.valuesOf(move, name) : null;
     if (both === null) return;
     const [kept, gone] = keepsTarget ? [both.onTarget, both.onSource] : [both.onSource, both.onTarget];
     for (const write of both.key.writes)
@@ -290,6 +308,7 @@ export class SlotMigrator {
 
   private done(move: Move): void {
     this.moving.delete(move.slot);
+    this.failedOver.delete(move.slot);
     this.next();
   }
 

@@ -204,15 +204,17 @@ export class DataWatcher implements Watcher {
   }
 
   /**
-   * True if the key is on the target of a migration, and `machine` has replaced the source without knowing about the
-   * migration. It then executes DEL instead of answering ASK, and the target's copy survives.
+   * True if the key is on the target of a migration, and `machine` has replaced the source. It executes DEL instead of
+   * answering ASK if it has a copy of its own or does not know about the migration, and the target's copy survives.
    */
-  private missesMigratedKey(machine: Machine, key: Key): boolean {
-    const move = this.migrator.moving.get(key.slot);
+  private missesMigratedKey(machine: Machine, key: Key, hadCopy: boolean): boolean {
+    const to = this.migrator.moving.get(key.slot)?.to;
     const cluster = machine.node?.membership?.cluster;
-    if (!move?.to.node || cluster === undefined || machine === move.to) return false;
-    if (this.followed.get(machine) !== move.source.name || !cluster.slots.isMine(key.slot)) return false;
-    return cluster.view.moves.migratingTo(key.slot) === null && storedValue(move.to.node, key) !== null;
+    if (to === undefined || cluster === undefined || machine === to) return false;
+    if (!this.migrator.isOtherThanSource(machine, key.slot) || !cluster.slots.isMine(key.slot)) return false;
+    if (!hadCopy && cluster.view.moves.migratingTo(key.slot) !== null) return false;
+    if (to.node === null) return key.writes.some(({ served }) => served?.machine === to.name);
+    return storedValue(to.node, key) !== null;
   }
 
   private causeOf(machine: Machine, event: Event): PromotionCause {
@@ -222,19 +224,20 @@ export class DataWatcher implements Watcher {
 
   served(machine: Machine, _node: Node, end: Endpoint, changes: number): void {
     const write = pendingWriteOf(end);
-    if (write !== null && changes > 0) this.executed(machine, write);
+    if (write !== null && changes > 0) this.executed(machine, write, true);
   }
 
   /** A DEL that finds no key changes nothing, so only its reply shows that it ran. */
   sent(machine: Machine, _to: string, bytes: Uint8Array, end: Endpoint): void {
     const write = pendingWriteOf(end);
     if (write?.token !== null || !Buffer.from(bytes).toString().endsWith(':0\r\n')) return;
-    if (this.missesMigratedKey(machine, write.key)) write.excuse ??= 'diverged-migration';
-    this.executed(machine, write);
+    this.executed(machine, write, false);
   }
 
-  private executed(machine: Machine, write: Write): void {
+  private executed(machine: Machine, write: Write, hasChanged: boolean): void {
     if (write.served !== null) return; // the key has been migrated since
+    if (write.token === null && this.missesMigratedKey(machine, write.key, hasChanged))
+      write.excuse ??= 'diverged-migration';
     write.served = { machine: machine.name, instance: machine.instanceCount, atMs: this.sim.clock.now };
     const newer = this.newerOwner(machine, write.key.slot);
     if (newer === null) return;
