@@ -322,32 +322,65 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     expect(run.finish()).toBe(source);
   });
 
-  test('a replica that is promoted before it has synced keeps migrated keys without knowing of their import', () => {
-    const run = new Run(profile, 1, 1);
-    const { sim, source, target } = run;
-    const replica = replicaOf(run, target);
-    replica.kill('a fault');
-    sim.pass(50);
-    target.command('CLUSTER', 'SETSLOT', '3300', 'IMPORTING', source.node!.clusterApi!.myId);
-    sim.pass(50);
-    target.commands(['ASKING'], ['SET', '{b}moved', 'the only copy']);
-    // Valkey sends the open slots after the snapshot.
-    sim.watchers.push({
-      logged: (machine, _level, text) => {
-        if (machine === replica && text.endsWith('Finished with success')) run.isolate(replica);
-      },
+  describe('a replica that is promoted before it has synced', () => {
+    const takeOver = (replica: Machine): number => {
+      replica.command('CLUSTER', 'FAILOVER', 'TAKEOVER');
+      expect(replica.node!.isReplica).toBe(false);
+      return replica.node!.engine.size;
+    };
+    const restartAlone = (run: Run, replica: Machine): void => {
+      replica.kill('a fault');
+      run.isolate(replica);
+      replica.boot();
+      run.sim.pass(200);
+      expect(replica.node!.engine.size).toBeGreaterThan(0);
+    };
+    const openSlot = ({ sim, source, target }: Run): void => {
+      // In a transaction, Valkey's SETSLOT does not wait for the replicas.
+      target.commands(['MULTI'], ['CLUSTER', 'SETSLOT', '3300', 'IMPORTING', source.node!.clusterApi!.myId], ['EXEC']);
+      sim.pass(50);
+      target.commands(['ASKING'], ['SET', '{b}moved', 'the only copy']);
+      sim.pass(200);
+    };
+
+    test('drops, under valkey-9, the keys of a slot that has moved on since its last save', () => {
+      const run = new Run(profile, 1, 1);
+      const replica = replicaOf(run, run.source);
+      replica.command('SAVE');
+      run.migrate(-1, () => {});
+      run.sim.pass(2000);
+      restartAlone(run, replica);
+      const kept = profile === 'valkey-9' ? 0 : replica.node!.engine.size;
+      expect(takeOver(replica)).toBe(kept);
     });
-    replica.boot();
-    expect(sim.passUntil(() => replica.node!.engine.size === 1, 2000)).toBe(true);
-    sim.pass(50);
-    replica.command('SAVE');
-    replica.kill('a fault');
-    replica.boot();
-    sim.pass(200);
-    replica.command('CLUSTER', 'FAILOVER', 'TAKEOVER');
-    expect(replica.node!.isReplica).toBe(false);
-    expect(replica.node!.membership!.cluster.moves.importingFrom(3300)).toBeNull();
-    expect(replica.node!.engine.size).toBe(1);
+
+    test('drops, under valkey-9, the keys of its former shard', () => {
+      const run = new Run(profile, 1, 1);
+      const replica = replicaOf(run, run.source);
+      run.isolate(replica);
+      replica.command('CLUSTER', 'REPLICATE', run.target.node!.clusterApi!.myId);
+      run.sim.pass(100);
+      const kept = profile === 'valkey-9' ? 0 : replica.node!.engine.size;
+      expect(takeOver(replica)).toBe(kept);
+    });
+
+    test('keeps the keys of an import key by key across a restart', () => {
+      const run = new Run(profile, 1, 1);
+      const replica = replicaOf(run, run.target);
+      openSlot(run);
+      replica.command('SAVE');
+      restartAlone(run, replica);
+      expect(takeOver(replica)).toBe(1);
+    });
+
+    test('keeps the keys that it has imported key by key as a primary', () => {
+      const run = new Run(profile, 1, 1);
+      const { sim, target } = run;
+      openSlot(run);
+      takeOver(replicaOf(run, target));
+      while (!target.node!.isReplica) sim.pass(1);
+      expect(takeOver(target)).toBe(1);
+    });
   });
 
   test('the target serves the slots if the source takes a higher epoch before it has answered the claim', () => {

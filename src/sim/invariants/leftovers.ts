@@ -1,8 +1,8 @@
 /**
  * Invariant 47: when all migrations have ended, no node hides a slot, and no primary has keys of another node's slots.
  *
- * A replica that is promoted before it syncs may keep such keys. It cannot tell outdated keys from the only copies that
- * MIGRATE has brought: Redis does not replicate SETSLOT, and Valkey sends the open slots only after the snapshot.
+ * Under `redis-8`, a replica that is promoted before it syncs may keep such keys. Redis does not replicate SETSLOT, so
+ * the replica cannot tell outdated keys from the only copies that MIGRATE has brought.
  */
 import type { Effect, Event } from '../../gossip/step.js';
 import { keysOfSlot } from '../../keyspace/scan.js';
@@ -23,7 +23,8 @@ export class LeftoverWatcher implements Watcher {
 
   stepped({ node }: Machine, _event: Event, effects: readonly Effect[]): void {
     const isPromoted = effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary');
-    if (isPromoted && node !== null && !node.replication.primaryLink.isSynced) this.excuse(node, foreignKeys(node));
+    if (!isPromoted || node?.profile.name !== 'redis-8') return;
+    if (!node.replication.primaryLink.isSynced) this.excuse(node, foreignKeys(node));
   }
 
   logged({ node }: Machine, _level: unknown, text: string): void {

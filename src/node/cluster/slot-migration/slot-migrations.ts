@@ -26,6 +26,7 @@ import { VALKEY } from '../../../slots/atomic/valkey.js';
 import { SLOT_COUNT, type SlotRange } from '../../../slots/slot-set.js';
 import type { Client } from '../../client.js';
 import type { Node } from '../../node.js';
+import { populatedSlots } from '../../persistence/loading.js';
 import type { Membership } from '../membership.js';
 import { InternalConnection } from './internal-connection.js';
 import { JobRunner, type RunnerOwner } from './job-runner.js';
@@ -425,6 +426,20 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     );
     this.unconfirmedImports.clear();
     if (why === 'promoted' && lost.length > 0) this.node.slotsLost(lost);
+  }
+
+  /**
+   * Called on a replica that is promoted before it has synced, and so may have missed deletions. Like Valkey, it drops
+   * the keys of other shards' slots. Without a replicated SETSLOT, it could not tell them from those of an open import.
+   */
+  dropOutdatedSlots(): void {
+    const { node } = this;
+    if (!node.profile.replicatedSetSlot || node.durable !== null) return;
+    const { slots, moves, myId } = this.membership.cluster;
+    const outdated = populatedSlots(node).filter(
+      (slot) => (slots.ownerOf(slot) ?? myId) !== myId && moves.importingFrom(slot) === null,
+    );
+    if (outdated.length > 0) node.slotsLost(outdated);
   }
 
   // ── state that jobs share ─────────────────────────────────────────────────
