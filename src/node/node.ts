@@ -375,11 +375,10 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
 
   roleChanged(primary: { ip: string; port: number } | null): void {
     this.migration.abort();
-    const wasSynced = this.replication.primaryLink.isSynced;
     this.replication.roleChanged(primary);
     if (primary !== null) return;
     this.clusterApi?.migrations.abandonFollowedImports('promoted');
-    if (!wasSynced) this.clusterApi?.migrations.dropOutdatedSlots();
+    this.clusterApi?.migrations.dropOutdatedSlots();
   }
 
   primaryVerified(): void {

@@ -322,7 +322,7 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
     expect(run.finish()).toBe(source);
   });
 
-  describe('a replica that is promoted before it has synced', () => {
+  describe('a promoted replica with keys of another shard', () => {
     const takeOver = (replica: Machine): number => {
       replica.command('CLUSTER', 'FAILOVER', 'TAKEOVER');
       expect(replica.node!.isReplica).toBe(false);
@@ -362,6 +362,23 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
       run.sim.pass(100);
       const kept = profile === 'valkey-9' ? 0 : replica.node!.engine.size;
       expect(takeOver(replica)).toBe(kept);
+    });
+
+    test.runIf(profile === 'valkey-9')('drops synced keys if it has missed the claim to their slots', () => {
+      const run = new Run(profile, 1, 1);
+      const { sim, target } = run;
+      const replica = replicaOf(run, target);
+      replica.kill('a fault');
+      sim.pass(3000);
+      run.migrate(-1, () => {});
+      expect(sim.passUntil(() => target.node!.clusterApi!.slots.isMine(3300), 4000)).toBe(true);
+      sim.pass(100);
+      replica.boot();
+      replica.node!.membership!.droppedType = -2; // all bus packets
+      expect(sim.passUntil(() => replica.node!.replication.primaryLink.isSynced, 4000)).toBe(true);
+      expect(replica.node!.engine.size).toBeGreaterThan(0);
+      expect(replica.node!.clusterApi!.slots.ownerOf(3300)).toBe(run.source.node!.clusterApi!.myId);
+      expect(takeOver(replica)).toBe(0);
     });
 
     test('keeps the keys of an import key by key across a restart', () => {

@@ -429,8 +429,9 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
   }
 
   /**
-   * Called on a replica that is promoted before it has synced, and so may have missed deletions. Like Valkey, it drops
-   * the keys of other shards' slots. Without a replicated SETSLOT, it could not tell them from those of an open import.
+   * Called on a promoted replica, which may have missed deletions, or its primary's claim to slots whose keys it has.
+   * Like Valkey, it drops the keys of other shards' slots. Without a replicated SETSLOT, it could not tell them from
+   * those of an open import.
    */
   dropOutdatedSlots(): void {
     const { node } = this;
