@@ -1,8 +1,8 @@
 /**
  * Invariant 47: when all migrations have ended, no node hides a slot, and no primary has keys of another node's slots.
  *
- * Under `redis-8`, a replica that is promoted before it syncs may keep such keys. Redis does not replicate SETSLOT, so
- * the replica cannot tell outdated keys from the only copies that MIGRATE has brought.
+ * Under `redis-8`, a promoted replica may keep such keys, if it has missed their deletion or its primary's claim. Redis
+ * does not replicate SETSLOT, so the replica cannot tell them from the only copies that MIGRATE has brought.
  */
 import type { Effect, Event } from '../../gossip/step.js';
 import { keysOfSlot } from '../../keyspace/scan.js';
@@ -16,15 +16,14 @@ const INVARIANT = '47: a migration leaves nothing behind';
 const SYNC_ENDED = /sync: Finished with success|^Successful partial resynchronization/;
 
 export class LeftoverWatcher implements Watcher {
-  /** By node ID: the foreign keys that a node had at a promotion before a sync, or got from such a node by syncs. */
+  /** By node ID: the foreign keys that a node had at its promotion, or got from such a node by syncs. */
   private readonly excused = new Map<string, string[]>();
 
   constructor(private readonly sim: Simulation) {}
 
   stepped({ node }: Machine, _event: Event, effects: readonly Effect[]): void {
     const isPromoted = effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary');
-    if (!isPromoted || node?.profile.name !== 'redis-8') return;
-    if (!node.replication.primaryLink.isSynced) this.excuse(node, foreignKeys(node));
+    if (isPromoted && node?.profile.name === 'redis-8') this.excuse(node, foreignKeys(node));
   }
 
   logged({ node }: Machine, _level: unknown, text: string): void {
@@ -41,7 +40,7 @@ export class LeftoverWatcher implements Watcher {
       if (node.engine.importing !== null) sim.violate(INVARIANT, `${name} still hides the slots of an import`);
       if (node.isReplica) continue;
       for (const key of foreignKeys(node))
-        if (this.excusedOn(node.clusterApi.myId).includes(key)) sim.allowances.use('unsynced-leftovers', key);
+        if (this.excusedOn(node.clusterApi.myId).includes(key)) sim.allowances.use('promoted-leftovers', key);
         else sim.violate(INVARIANT, `${name} has ${key}, a key of another node's slot`);
     }
   }
