@@ -50,6 +50,16 @@ test.each([
   expect(explain(query)).toBe(explain(meaning));
 });
 
+test.each([
+  ['abs()', 'Invalid number of arguments for fabs'],
+  ['sqrt(1,2)', 'Invalid number of arguments for sqrt'],
+  ['split()', 'Invalid number of arguments for split'],
+  ['timefmt()', "Invalid arguments for function 'time'"],
+  ['upper()', "Invalid arguments for function 'upper'"],
+])('%s fails with the text of the real module', (expression, error) => {
+  expect(shared.call('FT.AGGREGATE hashes * APPLY', expression).message).toBe(error);
+});
+
 describe('limits', () => {
   test.each([
     ['parentheses', '('.repeat(50_000), 'nested more than 256'],

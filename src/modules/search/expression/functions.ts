@@ -57,11 +57,17 @@ export const FUNCTIONS: ReadonlyMap<string, Implementation> = new Map(
     name,
     (args, environment) => {
       if (args.length >= minArgs && args.length <= maxArgs) return implementation(args, environment);
-      if (Object.hasOwn(Math, name)) throw new SearchError(`Invalid number of arguments for ${name}`);
-      throw new SearchError(`Invalid arguments for function '${name === 'timefmt' ? 'time' : name}'`);
+      throw argumentCountError(name);
     },
   ]),
 );
+
+/** RediSearch 2.10 has two texts for this error, and uses the names from its C source for `abs` and `timefmt`. */
+function argumentCountError(name: string): SearchError {
+  if (Object.hasOwn(Math, name) || name === 'split')
+    return new SearchError(`Invalid number of arguments for ${name === 'abs' ? 'fabs' : name}`);
+  return new SearchError(`Invalid arguments for function '${name === 'timefmt' ? 'time' : name}'`);
+}
 
 export function checkArgumentCount(name: string, count: number): void {
   const [, min, max] = ROWS.find((row) => row[0] === name)!;
