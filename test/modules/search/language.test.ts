@@ -60,6 +60,18 @@ test.each([
   expect(shared.call('FT.AGGREGATE hashes * APPLY', expression).message).toBe(error);
 });
 
+test.each([
+  ['"1", "2", "3,4"', '314371.93'],
+  ['"1,2", "3", "4"', '314371.93'],
+  ['"1,2", "3,4", 5', '314371.93'],
+  ['1, 2, "3,4", 5', '314371.93'],
+  ['1, "1,2"', 'nan'],
+  ['1, 2, "a", 4', 'Invalid geo string'],
+])('geodistance(%s) gives %s', (args, result) => {
+  const reply = shared.call('FT.AGGREGATE hashes * LIMIT 0 1 APPLY', `geodistance(${args})`, 'AS', 'x');
+  expect(reply.message ?? reply[1][1]).toBe(result);
+});
+
 describe('limits', () => {
   test.each([
     ['parentheses', '('.repeat(50_000), 'nested more than 256'],

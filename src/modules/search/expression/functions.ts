@@ -199,10 +199,14 @@ function timestamp(args: readonly Value[], environment: Environment): Value {
   return parseTime(text, template);
 }
 
-/** Each of the two points is one string, or a longitude and a latitude. The result is in meters. */
+/**
+ * Each of the two points is one string, or a longitude and a latitude, which can also be strings. As in Redis,
+ * arguments after the second point are ignored. The result is in meters.
+ */
 function geoDistance(args: readonly Value[]): number {
-  const firstLength = args.length === 4 || (args.length === 3 && typeof args[0] === 'number') ? 2 : 1;
-  const meters = exactDistance(positionOf(args.slice(0, firstLength)), positionOf(args.slice(firstLength)));
+  const pointAt = (at: number) => args.slice(at, at + (args.length > 2 && toNumber(args[at]) !== undefined ? 2 : 1));
+  const first = pointAt(0);
+  const meters = exactDistance(positionOf(first), positionOf(pointAt(first.length)));
   return Math.round(meters * 100) / 100;
 }
 
