@@ -21,6 +21,7 @@ const { values: options } = parseArgs({
 const READS = /^JSON\.(M?GET|TYPE|RESP|DEBUG|STRLEN|OBJKEYS|OBJLEN|ARRLEN|ARRINDEX)$/;
 const CONFIG = { 'notify-keyspace-events': 'EA', 'crash-log-enabled': 'no' };
 const END_OF_EVENTS = '__keyevent@0__:end';
+const MARKER = 'a value that the generator never makes';
 const BATCH = 25;
 const MAX_FAILURES = 20;
 
@@ -116,6 +117,24 @@ async function hasOverlappingMatches({ client }, path) {
   return Array.isArray(matches) && typeof removed === 'number' && matches[0].length > Math.max(1, removed);
 }
 
+/** Where the path matches in the document. Each location is a list of names and indexes, joined with commas. */
+async function locationsOf({ client }, document, path) {
+  await client.call('JSON.SET', 'probe', '$', document);
+  await client.tryCall('JSON.SET', 'probe', path, JSON.stringify(MARKER), 'XX');
+  function visit(value, steps) {
+    if (value === MARKER) return [steps.join()];
+    if (value === null || typeof value !== 'object') return [];
+    return Object.entries(value).flatMap(([step, child]) => visit(child, [...steps, step]));
+  }
+  return visit(JSON.parse(await client.call('JSON.GET', 'probe')), []);
+}
+
+/** RedisJSON's `prepare_paths_for_deletion` skips a location that starts with another, as if it were inside it. */
+function keepsLongerNames(locations, ours, real) {
+  const removed = locations.filter((each) => !locations.some((other) => other !== each && each.startsWith(other)));
+  return ours.reply !== real.reply && ours.reply === `:${locations.length}` && real.reply === `:${removed.length}`;
+}
+
 /** The name of the documented difference that explains the results, or null. */
 async function departure(side, args, before, ours, real) {
   const name = args[0].toUpperCase();
@@ -130,10 +149,10 @@ async function departure(side, args, before, ours, real) {
     await side.client.call('JSON.SET', 'probe', '$', document);
     if (await filtersObject(side, path)) return 'a write through a filter on an object';
     if (await hasOverlappingMatches(side, path)) return 'overlapping matches';
+    if (/DEL|FORGET/.test(name) && keepsLongerNames(await locationsOf(side, document, path), ours, real))
+      return 'deleting a and ab, or elements 1 and 10';
   }
   if (name === 'JSON.NUMPOWBY' && isDeepStrictEqual(rounded(ours), rounded(real))) return 'the last digit of a power';
-  if (/DEL|FORGET/.test(name) && Number(String(ours.reply).slice(1)) > 10 && real.reply !== ours.reply)
-    return 'deleting elements 1 and 10';
   return null;
 }
 
