@@ -50,6 +50,28 @@ test.each([
   expect(explain(query)).toBe(explain(meaning));
 });
 
+test.each([
+  ['abs()', 'Invalid number of arguments for fabs'],
+  ['sqrt(1,2)', 'Invalid number of arguments for sqrt'],
+  ['split()', 'Invalid number of arguments for split'],
+  ['timefmt()', "Invalid arguments for function 'time'"],
+  ['upper()', "Invalid arguments for function 'upper'"],
+])('%s fails with the text of the real module', (expression, error) => {
+  expect(shared.call('FT.AGGREGATE hashes * APPLY', expression).message).toBe(error);
+});
+
+test.each([
+  ['"1", "2", "3,4"', '314371.93'],
+  ['"1,2", "3", "4"', '314371.93'],
+  ['"1,2", "3,4", 5', '314371.93'],
+  ['1, 2, "3,4", 5', '314371.93'],
+  ['1, "1,2"', 'nan'],
+  ['1, 2, "a", 4', 'Invalid geo string'],
+])('geodistance(%s) gives %s', (args, result) => {
+  const reply = shared.call('FT.AGGREGATE hashes * LIMIT 0 1 APPLY', `geodistance(${args})`, 'AS', 'x');
+  expect(reply.message ?? reply[1][1]).toBe(result);
+});
+
 describe('limits', () => {
   test.each([
     ['parentheses', '('.repeat(50_000), 'nested more than 256'],

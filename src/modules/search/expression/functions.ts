@@ -57,11 +57,17 @@ export const FUNCTIONS: ReadonlyMap<string, Implementation> = new Map(
     name,
     (args, environment) => {
       if (args.length >= minArgs && args.length <= maxArgs) return implementation(args, environment);
-      if (Object.hasOwn(Math, name)) throw new SearchError(`Invalid number of arguments for ${name}`);
-      throw new SearchError(`Invalid arguments for function '${name === 'timefmt' ? 'time' : name}'`);
+      throw argumentCountError(name);
     },
   ]),
 );
+
+/** RediSearch 2.10 has two texts for this error, and uses the names from its C source for `abs` and `timefmt`. */
+function argumentCountError(name: string): SearchError {
+  if (Object.hasOwn(Math, name) || name === 'split')
+    return new SearchError(`Invalid number of arguments for ${name === 'abs' ? 'fabs' : name}`);
+  return new SearchError(`Invalid arguments for function '${name === 'timefmt' ? 'time' : name}'`);
+}
 
 export function checkArgumentCount(name: string, count: number): void {
   const [, min, max] = ROWS.find((row) => row[0] === name)!;
@@ -193,10 +199,14 @@ function timestamp(args: readonly Value[], environment: Environment): Value {
   return parseTime(text, template);
 }
 
-/** Each of the two points is one string, or a longitude and a latitude. The result is in meters. */
+/**
+ * Each of the two points is one string, or a longitude and a latitude, which can also be strings. As in Redis,
+ * arguments after the second point are ignored. The result is in meters.
+ */
 function geoDistance(args: readonly Value[]): number {
-  const firstLength = args.length === 4 || (args.length === 3 && typeof args[0] === 'number') ? 2 : 1;
-  const meters = exactDistance(positionOf(args.slice(0, firstLength)), positionOf(args.slice(firstLength)));
+  const pointAt = (at: number) => args.slice(at, at + (args.length > 2 && toNumber(args[at]) !== undefined ? 2 : 1));
+  const first = pointAt(0);
+  const meters = exactDistance(positionOf(first), positionOf(pointAt(first.length)));
   return Math.round(meters * 100) / 100;
 }
 
