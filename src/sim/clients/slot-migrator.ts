@@ -39,6 +39,8 @@ interface Move {
   to: Machine;
   /** Every node that was the target or one of its replicas. */
   holders: ReadonlySet<Machine>;
+  /** The keys of every MIGRATE so far. The target may have them, or get them later, whatever the reply was. */
+  sentKeys: Set<string>;
   refusals: number;
   keys: number;
   /** If this move only collects the keys of a holder, the migration that waits for it. */
@@ -90,7 +92,7 @@ export class SlotMigrator {
 
   move(slots: readonly number[], from: Machine, to: Machine): void {
     for (const slot of slots)
-      this.queue.push({ slot, source: from, from, to, holders: new Set(), refusals: 0, keys: 0 });
+      this.queue.push({ slot, source: from, from, to, holders: new Set(), sentKeys: new Set(), refusals: 0, keys: 0 });
     if (this.current === null) this.next();
   }
 
@@ -136,6 +138,7 @@ export class SlotMigrator {
     move.from = owner ?? this.primaryOf(move.from);
     move.to = this.primaryOf(half?.to ?? move.to);
     move.source = half?.source ?? move.from;
+    move.sentKeys = half?.sentKeys ?? new Set();
     if (half !== undefined && move.from === move.to) {
       const hasArrived = half.holders.has(move.from);
       const successor = hasArrived ? undefined : [...half.holders].find((machine) => hasImport(machine, move.slot));
@@ -214,7 +217,10 @@ export class SlotMigrator {
 
   private migrate(attempt: Attempt, keys: readonly string[], args: readonly string[]): void {
     const { move } = attempt;
-    for (const name of keys) this.requested.set(`${move.from.name} ${name}`, { ...move });
+    for (const name of keys) {
+      move.sentKeys.add(name);
+      this.requested.set(`${move.from.name} ${name}`, { ...move });
+    }
     this.client.send(move.from, [args], (reply) => {
       if (reply instanceof ReplyError && reply.text.includes('BUSYKEY')) return this.compare(attempt, keys);
       if (!isOk(reply)) return this.refused(move);
@@ -315,12 +321,13 @@ export class SlotMigrator {
   /** Updates the ledger after `keys` have migrated, so that their writes count as executed by the target. */
   private noteMoved(keys: readonly string[], move: Move): void {
     const origin = this.importOrigin(move);
+    // The target may have executed DEL while a holder or a lagging replica of the source kept the key.
+    const mayUndoRemoval = move.parent !== undefined || this.isOtherThanSource(move.from, move.slot);
     for (const key of this.ledger.keys) {
       if (!keys.includes(key.name)) continue;
       this.excuseLostInRestart(key, move); // must run before the `served` times are overwritten
       for (const write of key.writes) {
-        // The target executed DEL while the key was on a holder that no longer replicated it.
-        if (move.parent && write.token === null && write.served !== null) write.excuse ??= 'diverged-migration';
+        if (mayUndoRemoval && write.token === null && write.served !== null) write.excuse ??= 'diverged-migration';
         if (write.served !== null) write.served = origin;
         write.isReplicated = false;
       }

@@ -204,15 +204,17 @@ export class DataWatcher implements Watcher {
   }
 
   /**
-   * True if the key is on the target of a migration, and `machine` has replaced the source. It executes DEL instead of
-   * answering ASK if it has a copy of its own or does not know about the migration, and the target's copy survives.
+   * True if the slot's owner executes a DEL that the target's copy of the key can outlive, as in Redis. The owner does
+   * not answer ASK if it has a copy too, as after a failed MIGRATE, a restart or a failover, or if it has forgotten the
+   * migration. The target's copy may be yet to come, because a RESTORE can run after its MIGRATE has timed out.
    */
   private missesMigratedKey(machine: Machine, key: Key, hadCopy: boolean): boolean {
-    const to = this.migrator.moving.get(key.slot)?.to;
+    const move = this.migrator.moving.get(key.slot);
     const cluster = machine.node?.membership?.cluster;
-    if (to === undefined || cluster === undefined || machine === to) return false;
-    if (!this.migrator.isOtherThanSource(machine, key.slot) || !cluster.slots.isMine(key.slot)) return false;
+    if (move === undefined || machine === move.to || !cluster?.slots.isMine(key.slot)) return false;
     if (!hadCopy && cluster.view.moves.migratingTo(key.slot) !== null) return false;
+    const { to, sentKeys } = move;
+    if (sentKeys.has(key.name)) return true;
     if (to.node === null) return key.writes.some(({ served }) => served?.machine === to.name);
     return storedValue(to.node, key) !== null;
   }
@@ -383,7 +385,11 @@ export class DataWatcher implements Watcher {
       const missing = expected.filter((write) => counts(write) && !isIn(found, write));
       const owner = this.sim.machineOf(slots.ownerOf(key.slot) ?? '');
       const isElsewhere = (write: Write): boolean => owner !== machine && this.isWith(owner, key, write);
-      return missing.filter((write) => !isElsewhere(write) && !this.isBeingMigrated(key, write, names));
+      // A copy in another shard does not save a write that the ledger places in this one. That copy is a leftover, as
+      // on a lagging replica of a former owner, and nothing accounts for the write when it goes.
+      const isPlacedHere = (write: Write): boolean => isOwn(write) || (owner === machine && !this.isOnTarget(write));
+      const isMigrated = (write: Write): boolean => !isPlacedHere(write) && this.isBeingMigrated(key, write, names);
+      return missing.filter((write) => !isElsewhere(write) && !isMigrated(write));
     });
   }
 
@@ -399,6 +405,12 @@ export class DataWatcher implements Watcher {
     if (shard.includes(this.migrator.moving.get(key.slot)?.to.name ?? '?')) return true;
     const since = this.promotedAt.get(served.machine) ?? 0;
     return served.atMs >= since && since <= (this.promotedAt.get(machine.name) ?? 0);
+  }
+
+  /** True if the ledger places the write in the shard to which its slot is being migrated. */
+  private isOnTarget({ served, key }: Write): boolean {
+    const holders = this.migrator.moving.get(key.slot)?.holders ?? [];
+    return [...holders].some(({ name }) => name === served?.machine);
   }
 
   /** True if `owner` is a primary that has the write, as is the case after the key has migrated to another shard. */

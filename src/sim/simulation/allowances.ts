@@ -9,7 +9,7 @@ export const ALLOWANCES = {
   'lost-in-restart':       'writes that a primary lost in a restart',
   'replaced-primary':      'writes that a primary accepted after it was replaced',
   'epoch-without-vote':    'writes lost to a config epoch that was created without a vote',
-  'diverged-migration':    'writes that a key-by-key migration dropped after its source or target had failed over',
+  'diverged-migration':    'writes that a key-by-key migration dropped after a failover, a restart or a failed MIGRATE',
   'forgotten-grant':       'writes that a restarted source accepted while its grant of the slot was delayed',
   'lost-drop':             'drops of an index that every primary lost in a restart or a failover',
   'confirmed-forgotten':   'writes confirmed by WAIT or before CLUSTER FAILOVER, whose primary then lost them in a restart',
