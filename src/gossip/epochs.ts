@@ -9,6 +9,8 @@
  * smaller ID then takes a new epoch. The node with the greatest ID never does, so all config epochs end up distinct.
  */
 
+import { containsSlots } from '../slots/slot-set.js';
+import type { Sender } from './bus/packet-codec.js';
 import type { ClusterState } from './cluster-state.js';
 import type { Node } from './node-table.js';
 import type { StepContext } from './step.js';
@@ -17,16 +19,28 @@ export function highestEpoch(state: ClusterState): number {
   return state.table.all().reduce((highest, node) => Math.max(highest, node.configEpoch), state.currentEpoch);
 }
 
-/** Raises our current epoch and the sender's config epoch to the values in a packet header. */
-export function adoptEpochs(
-  state: ClusterState,
-  sender: Node,
-  header: { currentEpoch: number; configEpoch: number },
-  ctx: StepContext,
-): void {
+/**
+ * Raises our current epoch and the sender's config epoch to the values in a packet header.
+ *
+ * A config epoch must not be paired with slots that the sender has given up. That claim would beat their new owner's,
+ * and an UPDATE would make the owner drop its keys. The epoch of such a sender waits for its next heartbeat, which also
+ * updates its role and slots.
+ */
+export function adoptEpochs(state: ClusterState, sender: Node, header: Sender, ctx: StepContext): void {
   state.currentEpoch = Math.max(state.currentEpoch, header.currentEpoch);
-  if (header.configEpoch <= sender.configEpoch) return;
-  sender.configEpoch = header.configEpoch;
+  if (header.configEpoch > sender.configEpoch && claimsKnownSlots(state, sender, header))
+    adoptConfigEpoch(state, sender, header.configEpoch, ctx);
+}
+
+/** A replica claims no slots: its header has the slots and the config epoch of its primary. */
+function claimsKnownSlots(state: ClusterState, sender: Node, header: Sender): boolean {
+  if (state.slotCount(sender) === 0) return true;
+  return header.primaryId === '' && containsSlots(header.slots, state.claimsOf(sender));
+}
+
+export function adoptConfigEpoch(state: ClusterState, sender: Node, epoch: number, ctx: StepContext): void {
+  if (epoch <= sender.configEpoch) return;
+  sender.configEpoch = epoch;
   // A config epoch matters only for a node with slots. An fsync for every other node would slow down cluster creation.
   if (state.isVoter(sender)) ctx.saveDurably('a newer config epoch');
   else ctx.save('a newer config epoch');

@@ -11,7 +11,7 @@
 
 import { hasSlot, sameBitmap } from '../slots/slot-set.js';
 import type { ClusterState, LinkRecord } from './cluster-state.js';
-import { adoptEpochs, resolveCollision } from './epochs.js';
+import { adoptConfigEpoch, adoptEpochs, resolveCollision } from './epochs.js';
 import { capabilitiesIn, processExtensions } from './extensions.js';
 import { processPausedOffset } from './failover/manual-failover.js';
 import { replyPong } from './heartbeat.js';
@@ -152,6 +152,7 @@ function processKnownSender(
   ctx: StepContext,
 ): void {
   const { flags, primaryId, configEpoch } = packet.sender;
+  adoptConfigEpoch(state, sender, configEpoch, ctx);
   sender.isReportedPromoted = false;
   sender.noFailover = (flags & FLAG.noFailover) !== 0;
   if (packet.type === 'PING' && link.inbound) updateAddress(state, sender, statedAddress(packet, link), ctx);

@@ -291,3 +291,33 @@ test.each([
   const { verdict } = sim.cluster(7001).view.verdicts.get(idOf(7004));
   expect(verdict).toMatchObject({ granted: false, refusal: { why: 'slot-claim-is-old', slot: 0 } });
 });
+
+const LATER = { currentEpoch: 9, configEpoch: 9 };
+const inOtherShard = replica(7006, { ...LATER, senderId: idOf(7002) });
+const withoutSlot = header(7002, { ...LATER, slots: bitmapOf(slotsFrom(5462, 10922)) });
+const vote = (sender: Sender): Packet => bare('FAILOVER_AUTH_ACK', sender);
+const nodeAt = (sim: GossipSim, port: number) => sim.view(7001).nodes.find(({ id }) => id === idOf(port))!;
+
+// biome-ignore format: a table
+test.each<[string, Packet[]]>([
+  ['an UPDATE from a node that has become a replica', [update(inOtherShard, idOf(7003), 3, slots(7003))]],
+  ['a replica that announces the same slots',         [bare('MFSTART', { ...inOtherShard, slots: slots(7002) })]],
+  ['a vote from a primary that has lost the slot',    [vote(withoutSlot)]],
+  ['an overtaken heartbeat',                          [vote({ ...withoutSlot, currentEpoch: 10 }), ping(withoutSlot)]],
+])("the config epoch of %s does not defend its sender's former slot", (_, packets) => {
+  const sim = sixNodes();
+  give(sim, ...packets);
+  const claim = bitmapOf([5461, ...slotsFrom(10923, 16383)]);
+  const effects = give(sim, ping(header(7003, { currentEpoch: 9, configEpoch: 8, slots: claim })));
+  expect(effects.filter((effect) => effect.kind === 'Send' && effect.packet.type === 'UPDATE')).toEqual([]);
+  expect(nodeAt(sim, 7003).slots).toContainEqual({ from: 5461, to: 5461 });
+});
+
+test.each<[string, Packet]>([
+  ['a vote that claims all known slots', vote(header(7002, LATER))],
+  ['a heartbeat that lacks a slot', ping(withoutSlot)],
+])("%s raises its sender's config epoch", (_, packet) => {
+  const sim = sixNodes();
+  give(sim, packet);
+  expect(nodeAt(sim, 7002).configEpoch).toBe(9);
+});
