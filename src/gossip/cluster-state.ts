@@ -308,6 +308,11 @@ export class ClusterState {
     return this.slots.ownerOf(slot) === null || this.abandoned.has(slot);
   }
 
+  hasAbandonedSlots(node: Node): boolean {
+    for (const slot of this.abandoned) if (this.slots.ownerOf(slot) === node.id) return true;
+    return false;
+  }
+
   /** Returns a node's slot bitmap, excluding the slots that the node no longer claims. */
   claimsOf(node: Node): Uint8Array {
     const claims = this.slots.bitmapOf(node.id).slice();

@@ -38,7 +38,9 @@ function claimsKnownSlots(state: ClusterState, sender: Node, header: Sender): bo
   return header.primaryId === '' && containsSlots(header.slots, state.claimsOf(sender));
 }
 
+/** Call before the claim of this epoch is applied. */
 export function adoptConfigEpoch(state: ClusterState, sender: Node, epoch: number, ctx: StepContext): void {
+  if (!state.hasAbandonedSlots(sender)) sender.fullClaimEpoch = sender.configEpoch;
   if (epoch <= sender.configEpoch) return;
   sender.configEpoch = epoch;
   // A config epoch matters only for a node with slots. An fsync for every other node would slow down cluster creation.

@@ -70,6 +70,7 @@ export interface Node {
   noFailover: boolean; // the node never starts an automatic failover
   canBeOrphaned: boolean; // may receive a migrating replica (Redis' MIGRATE_TO flag)
   configEpoch: number; // the version of the node's slot claim; the higher epoch wins
+  fullClaimEpoch: number; // while the node has abandoned slots: the last config epoch in which it claimed them
   replOffset: number;
   heardEpoch: number; // the highest current epoch the node is known to have reached, to detect stale packets
   demotionEpoch: number; // its current epoch when we saw it change from primary to replica, or 0
@@ -244,6 +245,7 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     noFailover: false,
     canBeOrphaned: false,
     configEpoch: 0,
+    fullClaimEpoch: 0,
     replOffset: 0,
     heardEpoch: 0,
     demotionEpoch: 0,

@@ -16,6 +16,7 @@
 import { countSlots, differingSlots, firstCommonSlot, hasSlot, SLOT_COUNT } from '../slots/slot-set.js';
 import type { Sender } from './bus/packet-codec.js';
 import type { ClusterState } from './cluster-state.js';
+import { adoptConfigEpoch } from './epochs.js';
 import { updatePacket } from './heartbeat.js';
 import { sendTo } from './members/links.js';
 import { becomePrimary, becomeReplicaOf } from './members/roles.js';
@@ -103,6 +104,7 @@ export function inferFailover(state: ClusterState, old: Node, header: Sender, ct
   const slots = state.slots.slotsOf(old.id);
   becomePrimary(state, winner, ctx);
   winner.configEpoch = epoch;
+  winner.fullClaimEpoch = old.fullClaimEpoch;
   for (const slot of slots) {
     state.assignSlot(slot, winner);
     if (!hasSlot(header.slots, slot)) state.abandoned.add(slot);
@@ -318,7 +320,7 @@ export function processUpdate(
   if (!node || node.inHandshake || node.configEpoch >= update.configEpoch) return;
   if (node === state.me) return ctx.log('warning', 'Discarding UPDATE message about myself.');
   if (node.role === 'replica') becomePrimary(state, node, ctx);
-  node.configEpoch = update.configEpoch;
+  adoptConfigEpoch(state, node, update.configEpoch, ctx);
   // A heartbeat that this message has overtaken lacks the node's new slots, and must not mark them as abandoned.
   node.heardEpoch = Math.max(node.heardEpoch, update.configEpoch);
   ctx.saveDurably('a newer config epoch');

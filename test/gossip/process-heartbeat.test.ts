@@ -298,6 +298,15 @@ const withoutSlot = header(7002, { ...LATER, slots: bitmapOf(slotsFrom(5462, 109
 const vote = (sender: Sender): Packet => bare('FAILOVER_AUTH_ACK', sender);
 const nodeAt = (sim: GossipSim, port: number) => sim.view(7001).nodes.find(({ id }) => id === idOf(port))!;
 
+/** Lets 7003 claim slot 5461 of 7002 in config epoch 8. */
+function expectClaimToWin(sim: GossipSim): Effect[] {
+  const claim = bitmapOf([5461, ...slotsFrom(10923, 16383)]);
+  const effects = give(sim, ping(header(7003, { currentEpoch: 9, configEpoch: 8, slots: claim })));
+  expect(effects.filter((effect) => effect.kind === 'Send' && effect.packet.type === 'UPDATE')).toEqual([]);
+  expect(nodeAt(sim, 7003).slots).toContainEqual({ from: 5461, to: 5461 });
+  return effects;
+}
+
 // biome-ignore format: a table
 test.each<[string, Packet[]]>([
   ['an UPDATE from a node that has become a replica', [update(inOtherShard, idOf(7003), 3, slots(7003))]],
@@ -307,10 +316,7 @@ test.each<[string, Packet[]]>([
 ])("the config epoch of %s does not defend its sender's former slot", (_, packets) => {
   const sim = sixNodes();
   give(sim, ...packets);
-  const claim = bitmapOf([5461, ...slotsFrom(10923, 16383)]);
-  const effects = give(sim, ping(header(7003, { currentEpoch: 9, configEpoch: 8, slots: claim })));
-  expect(effects.filter((effect) => effect.kind === 'Send' && effect.packet.type === 'UPDATE')).toEqual([]);
-  expect(nodeAt(sim, 7003).slots).toContainEqual({ from: 5461, to: 5461 });
+  expectClaimToWin(sim);
 });
 
 test.each<[string, Packet]>([
@@ -320,4 +326,23 @@ test.each<[string, Packet]>([
   const sim = sixNodes();
   give(sim, packet);
   expect(nodeAt(sim, 7002).configEpoch).toBe(9);
+});
+
+// biome-ignore format: a table
+test.each<[string, Packet[]]>([
+  ['a heartbeat',    [ping(withoutSlot)]],
+  ['two heartbeats', [ping(withoutSlot), ping({ ...withoutSlot, currentEpoch: 10, configEpoch: 10 })]],
+  ['an UPDATE',      [update(header(7003), idOf(7002), 9, withoutSlot.slots)]],
+])('a slot that was abandoned in %s goes to its new owner after a restart', (_, packets) => {
+  const sim = sixNodes();
+  give(sim, ...packets);
+  sim.restart(7001);
+  expectClaimToWin(sim);
+});
+
+test('nodes.conf has the newest config epoch once an abandoned slot has a new owner', () => {
+  const sim = sixNodes();
+  give(sim, ping(withoutSlot));
+  const save = expectClaimToWin(sim).find((effect) => effect.kind === 'Save');
+  expect(save?.state.nodes.find(({ id }) => id === idOf(7002))?.configEpoch).toBe(9);
 });

@@ -95,7 +95,13 @@ export function viewLinks(state: ClusterState): LinkView[] {
 export function snapshot(state: ClusterState, ctx: StepContext): SavedCluster {
   const known = state.table.all().filter((node) => !node.inHandshake);
   const save = state.profile.shardIds ? savedWithAux : savedNode;
-  return { nodes: known.map((node) => save(state, node, ctx)), ...movesAndEpochs(state) };
+  const nodes = known.map((node) => {
+    const saved = save(state, node, ctx);
+    // The file cannot mark a slot as abandoned. With the newest epoch, it would beat its new owner after a restart.
+    if (node !== state.me && state.hasAbandonedSlots(node)) saved.configEpoch = node.fullClaimEpoch;
+    return saved;
+  });
+  return { nodes, ...movesAndEpochs(state) };
 }
 
 /** Redis 7.2 and later always save the plaintext port in the address, and the TLS port as an aux field. */
