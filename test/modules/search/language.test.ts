@@ -118,6 +118,15 @@ describe('limits', () => {
   });
 });
 
+test.each([
+  ['x y the | z', 'INTERSECT { x y z }'],
+  ['x y the z | w', 'INTERSECT { x y UNION { z w } }'],
+  ['@u:x y the z', 'INTERSECT { @u:INTERSECT { @u:x @u:y } z }'],
+  ['"x y the z"', 'EXACT { x y z }'],
+])('in dialect 1, a stop word ends a run of words outside quotes: %s', (query, plan) => {
+  expect(shared.call('FT.EXPLAIN queries', query, 'VERBATIM', 'DIALECT', '1').trim().replace(/\s+/g, ' ')).toBe(plan);
+});
+
 describe('faults of the real module that are not copied', () => {
   test('an error in a later row fails the aggregation', () => {
     const reply = shared.call('FT.AGGREGATE hashes * SORTBY 1 @o MAX 20 APPLY @o+1');

@@ -184,13 +184,13 @@ class Parser {
     return termNode(removeEscapes(source), isNumber);
   }
 
-  /** In dialect 1, adjacent words are one operand. A stop word in second place ends it, as does a later number. */
+  /** In dialect 1, adjacent words are one operand. Outside quotes, a stop word or a number after two words ends it. */
   private legacyWords(kind: 'intersect' | 'exact'): QueryNode {
     const { lexer } = this;
     const children: QueryNode[] = [];
     do {
       children.push(termNode(removeEscapes(foldCase(lexer.takeTerm())), kind === 'exact'));
-      while (children.length > 1 && lexer.is('stop-word')) lexer.advance();
+      while (kind === 'exact' && children.length > 1 && lexer.is('stop-word')) lexer.advance();
     } while (lexer.is('word') || (lexer.is('number') && (kind === 'exact' || children.length === 1)));
     return children.length === 1 ? children[0] : createNode({ kind, children });
   }
