@@ -31,7 +31,7 @@ export interface ClientOptions {
   readonly waitFor: number;
   /** The number of tools that follow each primary. WAIT counts them, but they cannot be promoted. */
   readonly followers?: number;
-  /** Returns how many replicas a machine has, including failed replicas. */
+  /** Returns how many replicas a machine has, including failed replicas and those that it has not heard of yet. */
   readonly replicasOf: (machine: string) => number;
   readonly onAcknowledged: (write: Write) => void;
   /** Called when WAIT reports that `count` replicas have received the write. */

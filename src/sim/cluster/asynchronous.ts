@@ -23,6 +23,7 @@ import { addMachines, formCluster } from '../simulation/formation.js';
 import type { RunningMachine } from '../simulation/machine.js';
 import type { Simulation } from '../simulation/simulation.js';
 import { emptyOneShard, expectConvergence, killMinorityOfPrimaries, orphanOnePrimary } from './endings.js';
+import { countSuccessors } from './successors.js';
 import { type ClusterPhases, ownersOf } from './workload.js';
 
 const FIRST_PORT = 7001;
@@ -173,10 +174,7 @@ export class AsynchronousCluster implements ClusterPhases {
       kinds: this.setting.kinds,
       waitFor: this.shape.replicasEach,
       followers: this.run.features.includes('follower') ? 1 : 0,
-      replicasOf(name) {
-        const view = sim.machine(name).node?.membership?.cluster.view;
-        return view === undefined ? 0 : view.table.replicasOf(view.me).length;
-      },
+      replicasOf: (name) => countSuccessors(sim, sim.machine(name)),
       onAcknowledged: (write) => data.acknowledged(write),
       onWaited: (write, count, askedAtMs) => data.waited(write, count, askedAtMs),
       onRead: (key, found) => data.read(key, found),
