@@ -6,6 +6,7 @@
  *   a stale primary writes   ──▶ the write is lost; invariant 22 limits this window
  *   the run ends             ──▶ every acknowledged write without an excuse is present, and no value is invented
  */
+import type { ManualFailover } from '../../gossip/cluster-state.js';
 import type { Effect, Event } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
 import {
@@ -50,6 +51,7 @@ interface ConfigEpoch {
 
 export class DataWatcher implements Watcher {
   private readonly manualFailovers = new Map<Machine, 'plain' | 'forced'>();
+  private readonly seenFailovers = new WeakSet<ManualFailover>();
   private readonly agreed = new Map<Machine, boolean>();
   private readonly promotions = new Map<Machine, PromotionCause>();
   /** The last time at which each machine replaced a primary. A restart does not change it. */
@@ -103,8 +105,7 @@ export class DataWatcher implements Watcher {
   stepped(machine: Machine, event: Event, effects: readonly Effect[]): void {
     const view = machine.node?.membership?.cluster.view;
     if (view === undefined) return;
-    if (event.kind === 'AdminCommand' && event.command.name === 'FAILOVER' && event.command.how !== 'takeover')
-      this.manualFailovers.set(machine, event.command.how === 'agreed' ? 'plain' : 'forced');
+    this.noteManualFailover(machine, view.manualFailover, event);
     const isTaken = effects.some((effect) => effect.kind === 'Resync' && effect.verdict.may);
     if (isTaken) this.noteCopy(machine, view.me.primaryId);
     this.noteEpoch(machine, view.me.configEpoch, event, effects);
@@ -129,6 +130,15 @@ export class DataWatcher implements Watcher {
     this.agreed.set(machine, view.manualFailover?.agreed ?? false);
     this.dataStates.set(machine, view.data);
     this.rescues.set(machine, view.rescue !== null);
+  }
+
+  /** Records the kind of a manual failover that has just begun. A refused command leaves an earlier one running. */
+  private noteManualFailover(machine: Machine, failover: ManualFailover | null, event: Event): void {
+    if (failover === null || this.seenFailovers.has(failover)) return;
+    this.seenFailovers.add(failover);
+    const isPlain =
+      event.kind === 'AdminCommand' && event.command.name === 'FAILOVER' && event.command.how === 'agreed';
+    this.manualFailovers.set(machine, isPlain ? 'plain' : 'forced');
   }
 
   private noteCopy(machine: Machine, primaryId: string | null): void {

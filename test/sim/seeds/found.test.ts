@@ -68,3 +68,4 @@ testSeed('search', 1_790_000_473, ['search', 'mixed-migration']);
 testSeed('search', 1_790_000_755, ['search', 'scripts', 'expiry', 'users', 'newcomer', 'mixed-migration']);
 testSeed('search', 614_986_005, ['search', 'scripts', 'newcomer', 'mixed-migration']);
 testSeed('cluster', 176, ['storm']);
+testSeed('cluster', 50_212, ['storm']);
