@@ -37,22 +37,25 @@ export function expectConvergence(
  * primary in time.
  */
 export function orphanOnePrimary(sim: Simulation, injector: FaultInjector): void {
-  const [primary, ...others] = sim.running.filter((machine) => replicasOf(machine).length > 1);
+  const [primary, ...others] = sim.running.filter((machine) => replicasOf(sim, machine).length > 1);
   if (sim.violation !== null || primary === undefined || others.length === 0) return;
-  const dying = replicasOf(primary).flatMap((id) => sim.machineOf(id) ?? []);
+  const dying = replicasOf(sim, primary);
   sim.trace.note(`${dying.map(({ name }) => name).join(' ')} are killed: ${primary.name} has no replica left`);
   injector.killPermanently(dying);
-  const hasAnother = (): boolean => replicasOf(primary).some((id) => sim.machineOf(id)?.isRunning);
+  const hasAnother = (): boolean => replicasOf(sim, primary).length > 0;
   if (!sim.passUntil(hasAnother, ADOPTION_MS))
     sim.violate('39: an orphaned primary gets a replica', `${primary.name} has none`);
 }
 
 /**
- * Returns the IDs of a primary's replicas, as listed in the primary's node table. Returns an empty array for a replica.
+ * Returns the running replicas in a primary's node table, except those that have just migrated away. Returns an empty
+ * array for a replica.
  */
-function replicasOf({ node }: Machine): string[] {
+function replicasOf(sim: Simulation, { node }: Machine): Machine[] {
   const view = node?.membership?.cluster.view;
-  return view?.me.role === 'primary' ? view.table.replicasOf(view.me).map(({ id }) => id) : [];
+  if (view?.me.role !== 'primary') return [];
+  const listed = view.table.replicasOf(view.me).flatMap(({ id }) => sim.machineOf(id) ?? []);
+  return listed.filter((replica) => replica.node?.membership?.cluster.view.me.primaryId === view.me.id);
 }
 
 /**
@@ -72,7 +75,7 @@ export function killMinorityOfPrimaries(
     return view !== undefined && view.me.role === 'primary' && view.slots.countOf(view.me.id) > 0;
   });
   const dying = owners
-    .filter((machine) => replicasOf(machine).length > 0)
+    .filter((machine) => replicasOf(sim, machine).length > 0)
     .slice(0, Math.floor((owners.length - 1) / 2));
   if (dying.length === 0) return;
   sim.trace.note(`final failover check: ${dying.map(({ name }) => name).join(' ')} are killed and stay down`);
