@@ -16,6 +16,7 @@
  */
 
 import type { ClusterState } from '../cluster-state.js';
+import { sendPongs } from '../heartbeat.js';
 import { becomeReplicaOf } from '../members/roles.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
@@ -115,6 +116,9 @@ export function migrateIfNeeded(state: ClusterState, ctx: StepContext): void {
   if (!verdict.go) return;
   ctx.log('warning', `Migrating to orphaned master ${verdict.to}`);
   becomeReplicaOf(state, state.table.get(verdict.to)!, 'none', ctx); // `verdict.to` is always a known node
+  // Each candidate counts from when it saw the orphan, so the next one may be due at any moment. Unless it hears of
+  // this migration first, it leaves too, and may orphan our former primary.
+  if (!state.rules.broadcastsNewPrimary) sendPongs(state, state.table.members(), ctx);
 }
 
 /** Records the time at which each primary became orphaned. */

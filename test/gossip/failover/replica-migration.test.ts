@@ -116,3 +116,10 @@ test('the next replica migrates if the replica with the smallest ID has migratio
   expect(sim.runUntil(() => traceOf(sim).includes('7007  Migrating to orphaned master ‹7002›'), 15_000)).toBe(true);
   expect(traceOf(sim)).not.toContain('7004  Migrating');
 });
+
+test.each(FEW_SEEDS)('seed %i: the other candidates learn of a migration before their next tick', (seed) => {
+  const sim = withOrphan(seed);
+  expect(sim.runUntil(() => primaryOf(sim, 7004, 7004) === idOf(7002), 9000)).toBe(true);
+  sim.run(50);
+  for (const port of [7001, 7002, 7003, 7006, 7007]) expect(primaryOf(sim, port, 7004)).toBe(idOf(7002));
+});
