@@ -34,7 +34,7 @@ export interface WriteOrigin {
   readonly instance: number;
   readonly atMs: number;
   /**
-   * True if `atMs` is the time of a reply to RESTORE or of an atomic migration's claim. The write entered the stream
+   * True if `atMs` is the time of a reply to RESTORE or of a change of the slot's owner. The write entered the stream
    * before that, and a replica that lags may still have it from before the slot left this shard.
    */
   readonly isImported?: boolean;

@@ -114,7 +114,10 @@ export class DataWatcher implements Watcher {
         this.stepDown(machine, effect.primary.id);
         this.excuseUnreplicatedImports(machine, effect.primary.id);
       }
-      if (effect.kind === 'SlotsLost') this.giveBack(machine, effect.slots);
+      if (effect.kind === 'SlotsLost') {
+        this.giveBack(machine, effect.slots);
+        this.placeWithOwner(machine, effect.slots);
+      }
       if (effect.kind === 'RoleChanged') this.topologyChangedAt = this.sim.clock.now;
       if (effect.kind === 'RoleChanged' && effect.role === 'primary')
         this.onPromotion(machine, this.causeOf(machine, event));
@@ -195,6 +198,22 @@ export class DataWatcher implements Watcher {
     const revived = (winner && this.epochs.get(winner)?.earlierSlots) ?? [];
     const keys = this.ledger.keys.filter(({ slot }) => slots.includes(slot) && revived.includes(slot));
     this.stepDown(machine, winnerId, keys);
+  }
+
+  /**
+   * Updates the ledger for the writes of lost slots that the new owner has too, as when the source of a migration
+   * overrules the target's claim. `machine` deletes its copies, so its shard no longer answers for them.
+   */
+  private placeWithOwner(machine: Machine, slots: readonly number[]): void {
+    for (const key of this.ledger.keys) {
+      if (!slots.includes(key.slot) || this.migrator.moving.get(key.slot)?.to === machine) continue;
+      const owner = this.sim.machineOf(machine.node?.membership?.cluster.slots.ownerOf(key.slot) ?? '');
+      if (owner === null) continue;
+      for (const write of key.writes) {
+        if (write.served?.machine !== machine.name || !counts(write) || !this.isWith(owner, key, write)) continue;
+        placeImport(write, owner, this.sim.clock.now);
+      }
+    }
   }
 
   /**
@@ -474,6 +493,8 @@ export class DataWatcher implements Watcher {
     for (const missing of lost) {
       const { served, key } = missing;
       if (served === null || key.kind === 'deleted') continue;
+      // The stream itself deletes an import whose claim was overruled. `placeWithOwner` misses that if a node is down.
+      if (served.isImported && !node.membership?.cluster.slots.isMine(key.slot)) continue;
       for (const other of this.ledger.keys) {
         if (other.kind === 'deleted' || !node.membership?.cluster.view.slots.isMine(other.slot)) continue;
         const found = storedValue(node, other);
@@ -527,6 +548,12 @@ export class DataWatcher implements Watcher {
  */
 export function counts(write: Write): boolean {
   return write.served !== null && write.excuse === null && write.state !== 'refused';
+}
+
+/** From now on, the write depends on the files and replicas of `machine`. */
+export function placeImport(write: Write, machine: Machine, atMs: number): void {
+  write.served = { machine: machine.name, instance: machine.instanceCount, atMs, isImported: true };
+  write.isReplicated = false;
 }
 
 function isImportedBy(event: Event, slot: number): boolean {

@@ -14,7 +14,7 @@ import { isIn, type Key, type Ledger, type Write } from '../clients/ledger.js';
 import { storedValue } from '../clients/values.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation, Watcher } from '../simulation/simulation.js';
-import { counts } from './data.js';
+import { counts, placeImport } from './data.js';
 
 /** A target accepts a grant for this long after it has asked for it. */
 const GRANT_MS = 4000;
@@ -94,11 +94,7 @@ export class HandoffWatcher implements Watcher {
       if (lacking !== null && !(hasJustReturned && sim.allowances.use('returned-replica', replica)))
         sim.violate('46: an import is replicated before its claim', `${replica.name} lacks ${lacking}`);
     }
-    // From now on, the writes depend on the target's files and replicas.
-    for (const write of writes) {
-      write.served = { machine: target.name, instance: target.instanceCount, atMs: sim.clock.now, isImported: true };
-      write.isReplicated = false;
-    }
+    for (const write of writes) placeImport(write, target, sim.clock.now);
   }
 
   /** Leaves out a replica that has restarted or begun a full sync, which it may have done since its acknowledgement. */

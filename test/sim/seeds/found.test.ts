@@ -69,3 +69,4 @@ testSeed('search', 1_790_000_755, ['search', 'scripts', 'expiry', 'users', 'newc
 testSeed('search', 614_986_005, ['search', 'scripts', 'newcomer', 'mixed-migration']);
 testSeed('cluster', 176, ['storm']);
 testSeed('cluster', 50_212, ['storm']);
+testSeed('cluster', 50_371, ['mixed-migration', 'storm']);
