@@ -85,7 +85,7 @@ export interface Replicated {
  * `written`: survives a killed process, but not necessarily a power failure. This is enough when we give up a slot,
  * because the new owner claims the slot with a higher epoch.
  * `durable`: synced before any later packet is sent. Used for votes, epochs and slot claims, which other nodes rely on.
- * `confirmed`: like `durable`, and also synced before the admin command replies, as Redis does for new epochs.
+ * `confirmed`: like `durable`, and also synced before the admin command replies, for changes that the operator acts on.
  */
 export type Durability = 'soon' | 'written' | 'durable' | 'confirmed';
 

@@ -118,7 +118,8 @@ test('a CLUSTER subcommand produces one Reply effect, which follows the Save eff
 // biome-ignore format: a table
 test.each<[string, AdminCommand, Durability]>([
   ['unassigned slots are added',        { name: 'ADDSLOTS', slots: [5] },                                 'durable'],
-  ["another node's slot is taken", setSlot(6000, to.node(one)),            'durable'],
+  ["another node's slot is taken",      setSlot(6000, to.node(one)),                                      'confirmed'],
+  ['taking a slot is repeated',         setSlot(0, to.node(one)),                                         'confirmed'],
   ['a slot is given away',              setSlot(0, to.node(two)),               'written'],
   ['a slot is set to importing',        setSlot(6000, to.importing(two)),       'written'],
   ['a slot is set to migrating',        setSlot(0, to.migrating(two)),          'written'],

@@ -4,9 +4,9 @@
  *   source: SETSLOT s MIGRATING target   …keys move…   SETSLOT s NODE target   releases the slot
  *   target: SETSLOT s IMPORTING source   …keys move…   SETSLOT s NODE target   takes it, bumps its epoch, broadcasts
  *
- * The target's new config epoch makes its claim win on every node. A claim is synced to disk before it is announced.
- * Releasing a slot and the migrating and importing states are written without waiting for the sync: a source that loses
- * them in a power failure is corrected by the target's newer claim.
+ * The target's new config epoch makes its claim win on every node. The target syncs its claim to disk before it replies
+ * or announces it. Releasing a slot and the migrating and importing states are written without waiting for the sync: a
+ * source that loses them in a power failure is corrected by the target's newer claim.
  */
 
 import type { ClusterState } from '../cluster-state.js';
@@ -131,7 +131,9 @@ function assignTo(state: ClusterState, slot: number, node: Node, keysInSlot: num
   if (keysInSlot === 0) state.moves.migrate(slot, null);
   state.assignSlot(slot, node);
   if (wasMine && node !== me) followIfEmpty(state, me, node, ctx);
-  if (node === me && !wasMine) ctx.saveDurably('a slot was assigned to me');
+  // The reply lets the source release the slot. If we then lost our claim, each node would redirect to the other.
+  // A repeated command waits too, because the fsync of the first may be pending.
+  if (node === me) ctx.saveAndConfirm('a slot was assigned to me');
   const sourceId = state.moves.importingFrom(slot);
   if (node === me && sourceId !== null) finishImport(state, slot, sourceId, ctx);
 }

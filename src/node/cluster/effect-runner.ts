@@ -5,7 +5,7 @@
  *    Send ──────────▶ held while an earlier durable Save is not on disk
  *
  * A vote is therefore never sent before it is persisted. Only three things wait for the disk: bus packets, replies to
- * admin commands that Redis sends after its fsync, and client writes on a newly promoted primary.
+ * admin commands with a `confirmed` save, and client writes on a newly promoted primary.
  *
  * A failed save stops the node. With `cluster-config-save-behavior best-effort`, all three proceed without the save.
  * If an exit would cost a durable shard this node's copy, all three wait instead, and the save is retried on each tick.

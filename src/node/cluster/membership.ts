@@ -97,7 +97,7 @@ export class Membership {
   private accepted = 0;
   /** The wall clock minus the monotonic clock. */
   private wallOffsetMs = Number.POSITIVE_INFINITY;
-  /** True if the reply to the last admin command must wait for an fsync, as it does in Redis. */
+  /** True if the reply to the last admin command must wait for an fsync. */
   private mustConfirm = false;
   /** The packet type set by DEBUG DROP-CLUSTER-PACKET-FILTER, -1 for none, or DROP_ALL. */
   droppedType = -1;

@@ -283,9 +283,14 @@ describe('valkey-9', () => {
     // The first import makes `b` broadcast a heartbeat that does not have slot 3300 yet.
     run(b, `CLUSTER SETSLOT 0 IMPORTING ${idOf(a)}`);
     network.advance(10);
-    expect([b.take(), b.run('CLUSTER', 'SETSLOT', '0', 'NODE', idOf(b))]).toEqual([OK, OK]);
-    b.node.membership?.syncNow();
-    for (const node of [b, a]) expect(run(node, `CLUSTER SETSLOT 3300 NODE ${idOf(b)}`)).toBe('+OK');
+    expect(b.take()).toBe(OK);
+    const id = idOf(b);
+    for (const slot of [0, 3300]) {
+      run(b, 'MULTI'); // EXEC syncs at once, so no packet is delivered meanwhile
+      run(b, `CLUSTER SETSLOT ${slot} NODE ${id}`);
+      expect(b.run('EXEC')).toBe(`*1\r\n${OK}`);
+    }
+    expect(run(a, `CLUSTER SETSLOT 3300 NODE ${id}`)).toBe('+OK');
     run(a, `CLUSTER SETSLOT 3300 IMPORTING ${idOf(b)}`);
     network.advance(20_000);
     expect(a.take()).toBe(OK);
