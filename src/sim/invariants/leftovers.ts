@@ -11,6 +11,7 @@ import { TAG_SLOTS } from '../clients/ledger.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation, Watcher } from '../simulation/simulation.js';
 import { hasKey } from './read-directly.js';
+import { keepsOldData } from './steady-state.js';
 
 const INVARIANT = '47: a migration leaves nothing behind';
 const SYNC_ENDED = /sync: Finished with success|^Successful partial resynchronization/;
@@ -35,8 +36,11 @@ export class LeftoverWatcher implements Watcher {
 
   checkAll(): void {
     const { sim } = this;
-    for (const { name, node } of sim.running) {
+    for (const machine of sim.running) {
+      const { name, node } = machine;
       if (node?.clusterApi == null) continue;
+      // Its data may end in the middle of an import, whose keys must stay hidden until a full sync or a promotion.
+      if (keepsOldData(sim, node) && sim.allowances.use('replica-keeps-data', machine)) continue;
       if (node.engine.importing !== null) sim.violate(INVARIANT, `${name} still hides the slots of an import`);
       if (node.isReplica) continue;
       for (const key of foreignKeys(node))
