@@ -3,6 +3,7 @@ import type { Ledger } from '../clients/ledger.js';
 import type { SlotMigrator } from '../clients/slot-migrator.js';
 import type { FaultInjector } from '../faults/injector.js';
 import type { DataWatcher } from '../invariants/data.js';
+import { keepsOldData } from '../invariants/steady-state.js';
 import type { Random } from '../random.js';
 import { NODE_TIMEOUT_MS } from '../setting.js';
 import { agree, clusterViewOf } from '../simulation/formation.js';
@@ -74,8 +75,9 @@ export function killMinorityOfPrimaries(
     const view = node?.membership?.cluster.view;
     return view !== undefined && view.me.role === 'primary' && view.slots.countOf(view.me.id) > 0;
   });
+  const mayBeElected = ({ node }: Machine): boolean => node !== null && !keepsOldData(sim, node);
   const dying = owners
-    .filter((machine) => replicasOf(sim, machine).length > 0)
+    .filter((machine) => replicasOf(sim, machine).some(mayBeElected))
     .slice(0, Math.floor((owners.length - 1) / 2));
   if (dying.length === 0) return;
   sim.trace.note(`final failover check: ${dying.map(({ name }) => name).join(' ')} are killed and stay down`);
