@@ -136,7 +136,7 @@ export function processPong(state: ClusterState, node: Node, ctx: StepContext): 
   ageImports(state, node, ctx.now);
   node.pongReceivedAt = ctx.now;
   node.pingSentAt = NEVER;
-  countPongAfterStall(state, node, ctx);
+  countPongAfterStall(state, node);
   if (node.unanswered > 0) node.unanswered--;
   node.answeredPing = node.pingCount - node.unanswered;
   if (node.health === 'suspected') recover(state, node, ctx);

@@ -11,10 +11,12 @@ import type { ClusterState } from '../cluster-state.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
 import type { StepContext } from '../step.js';
 import { downMessage, type HealthInput, judgeHealth } from './coverage.js';
+import { countVotersHeard, endStallIfConfirmed } from './stall.js';
 
 /** Re-evaluates the cluster state. If the state has changed, logs it and emits StateChanged. */
 export function updateHealth(state: ClusterState, ctx: StepContext): void {
   state.healthIsStale = false;
+  endStallIfConfirmed(state, ctx);
   const input = withShardVoters(state, healthInputOf(state, ctx.now));
   const before = state.health;
   const unproven = state.durable && reasonNotToServe(state.durable);
@@ -65,7 +67,7 @@ function healthInputOf(state: ClusterState, now: Millis): HealthInput {
     reachableVoters: voters.filter((node) => node.health === 'ok').length,
     voters: voters.length,
     nodeTimeoutMs: state.options.nodeTimeoutMs,
-    stall: state.stall && { gapMs: state.stall.gapMs, heard: state.stall.heard.size },
+    stall: state.stall && { gapMs: state.stall.gapMs, heard: countVotersHeard(state, state.stall) },
   };
 }
 

@@ -38,7 +38,6 @@ export function becomeReplicaOf(state: ClusterState, primary: Node, data: 'of-sh
   state.table.setPrimaryOf(me, primary);
   state.election = null;
   state.rescue = null;
-  state.stall = null;
   state.syncedWith = null;
   state.subReplicaAt = NEVER;
   state.data = state.data === 'none' ? 'none' : data;

@@ -14,10 +14,12 @@
  * ours, no election took place. If one has, the node waits for the new configuration as it does after a minority
  * partition. CLUSTER FAILOVER TAKEOVER needs no votes and is not covered.
  *
- * The stall must not count against other nodes, so every pending ping gets a full node timeout again.
+ * The stall must not count against other nodes, so every pending ping gets a full node timeout again. Until then they
+ * only seem reachable. A node therefore tracks its stall in every role: a replica may be promoted in that time, and a
+ * primary without slots may import one.
  */
 
-import type { ClusterState } from '../cluster-state.js';
+import type { ClusterState, Stall } from '../cluster-state.js';
 import { ping } from '../heartbeat.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
@@ -53,16 +55,16 @@ export function detectStall(state: ClusterState, ctx: StepContext): void {
   state.tickedAt = ctx.now;
   for (const node of state.table.others()) if (node.pingSentAt !== NEVER) node.pingSentAt = ctx.now;
   const voters = state.voters();
-  if (!voters.includes(state.me) || voters.length < 2) return;
-  const stalePongs = new Map<NodeId, number>(voters.map(({ id, unanswered }) => [id, unanswered]));
+  if (voters.every((node) => node === state.me)) return;
+  const stalePongs = new Map<NodeId, number>(state.table.all().map(({ id, unanswered }) => [id, unanswered]));
   state.stall = { at: ctx.now, gapMs, epoch: state.currentEpoch, stalePongs, heard: new Set([state.me.id]) };
   state.healthIsStale = true;
   ctx.log('verbose', `This node stalled for ${gapMs} ms. Checking with the other primaries before serving again.`);
   for (const node of voters) if (node !== state.me) ping(state, node, ctx);
 }
 
-/** Counts a PONG towards the majority that a primary needs after a stall. */
-export function countPongAfterStall(state: ClusterState, node: Node, ctx: StepContext): void {
+/** Counts a PONG towards the majority that is needed after a stall. Its sender may become a voter only later. */
+export function countPongAfterStall(state: ClusterState, node: Node): void {
   const { stall } = state;
   if (stall === null) return;
   const old = stall.stalePongs.get(node.id) ?? 0;
@@ -70,10 +72,18 @@ export function countPongAfterStall(state: ClusterState, node: Node, ctx: StepCo
     stall.stalePongs.set(node.id, old - 1);
     return;
   }
-  if (!state.isVoter(node)) return;
   stall.heard.add(node.id);
   state.healthIsStale = true;
-  if (state.voters().filter(({ id }) => stall.heard.has(id)).length < state.quorum()) return;
-  if (state.currentEpoch > stall.epoch) state.inMinorityAt = ctx.now;
+}
+
+export function countVotersHeard(state: ClusterState, { heard }: Stall): number {
+  return state.voters().filter(({ id }) => heard.has(id)).length;
+}
+
+/** Ends the wait once a majority has replied. A change of the voters can complete that majority without a PONG. */
+export function endStallIfConfirmed(state: ClusterState, ctx: StepContext): void {
+  const { stall } = state;
+  if (stall === null || countVotersHeard(state, stall) < state.quorum()) return;
+  if (state.isVoter(state.me) && state.currentEpoch > stall.epoch) state.inMinorityAt = ctx.now;
   state.stall = null;
 }

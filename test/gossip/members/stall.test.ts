@@ -191,3 +191,44 @@ test('the only primary in a cluster accepts writes immediately after a stall', (
   sim.resume(7001);
   expect(isOk(sim, 7001)).toBe(true);
 });
+
+/** Stops a node for longer than a write may follow its last contact, and resumes it in a partition of its own. */
+function resumeAlone(sim: GossipSim, port: number): void {
+  sim.stop(port);
+  sim.partition(
+    [port],
+    SIX.filter((other) => other !== port),
+  );
+  sim.run(NODE_TIMEOUT * 2);
+  sim.resume(port);
+}
+
+test('a replica that gets TAKEOVER after a stall accepts no write until a majority has replied', () => {
+  const sim = sixNodes(1);
+  resumeAlone(sim, 7004);
+  expect(isOk(sim, 7004)).toBe(true);
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'takeover' }));
+  expect(sim.cluster(7004).health).toMatchObject({ why: 'stalled', heard: 1, quorum: 2 });
+  sim.heal();
+  expect(sim.runUntil(() => isOk(sim, 7004), 10_000)).toBe(true);
+});
+
+test('a replica that a majority has answered since its stall serves at once after TAKEOVER', () => {
+  const sim = sixNodes(1);
+  resumeAlone(sim, 7004);
+  sim.heal();
+  sim.run(NODE_TIMEOUT);
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'takeover' }));
+  expect(isOk(sim, 7004)).toBe(true);
+});
+
+test('a primary without slots, which may be importing one, also waits for a majority after a stall', () => {
+  const sim = sixNodes(1);
+  accept(sim.admin(7004, { name: 'RESET', hard: false, holdsKeys: false }));
+  sim.meet(7004, 7001);
+  expect(sim.runUntil(() => isOk(sim, 7004), 10_000)).toBe(true);
+  resumeAlone(sim, 7004);
+  expect(sim.cluster(7004).health).toMatchObject({ why: 'stalled', heard: 0, quorum: 2 });
+  sim.heal();
+  expect(sim.runUntil(() => isOk(sim, 7004), 10_000)).toBe(true);
+});
