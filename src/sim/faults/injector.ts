@@ -150,7 +150,7 @@ export class FaultInjector implements Watcher {
         return;
       case 'full':
         this.fill(machine.disk, fault.room);
-        return this.revertAfter(fault.forMs, () => this.fill(machine.disk, null));
+        return this.revertAfter(fault.forMs, () => this.freeDisk(machine));
       case 'slow-sync':
         machine.disk.syncMs = fault.syncMs;
         machine.disk.slowUntil = this.sim.clock.now + fault.forMs;
@@ -192,6 +192,18 @@ export class FaultInjector implements Watcher {
   private fill(disk: Disk, room: number | null): void {
     disk.isFull = room === 0;
     disk.freeBytes = room;
+  }
+
+  /**
+   * Frees the disk as an operator would. Like Redis, a node retries a failed save only if it has unsaved changes.
+   * Without any, it replies MISCONF, even to the PING of a replica, until it gets BGSAVE.
+   */
+  private freeDisk(machine: Machine): void {
+    this.fill(machine.disk, null);
+    const { instance, node } = machine;
+    if (instance === null || !node?.storage.saving.refusesWrites || node.engine.dirty > 0) return;
+    this.sim.trace.note(`operator: BGSAVE on ${machine.name}`);
+    machine.deliver(instance, () => machine.command('BGSAVE', 'SCHEDULE')); // waits for the end of a pause
   }
 
   private kill(machine: Machine, downMs: number): void {

@@ -70,3 +70,4 @@ testSeed('search', 614_986_005, ['search', 'scripts', 'newcomer', 'mixed-migrati
 testSeed('cluster', 176, ['storm']);
 testSeed('cluster', 50_212, ['storm']);
 testSeed('cluster', 50_371, ['mixed-migration', 'storm']);
+testSeed('cluster', 60_200, ['storm']);
