@@ -93,7 +93,8 @@ describe('when the slot of a shard channel moves to another node', () => {
   test('moving the slot unsubscribes clients on the primary and on its replica', () => {
     const clients = subscribers();
     const target = sim.node(0).text('CLUSTER', 'MYID');
-    for (const i of [0, 2]) sim.node(i).run('CLUSTER', 'SETSLOT', SLOT, 'NODE', target);
+    sim.node(0).run('CLUSTER', 'SETSLOT', SLOT, 'NODE', target); // replies after its fsync
+    expect(sim.node(2).run('CLUSTER', 'SETSLOT', SLOT, 'NODE', target)).toBe('+OK\r\n');
     sim.node(0).run('CLUSTER', 'BUMPEPOCH');
     sim.advance(3000);
     for (const client of clients) {
