@@ -64,15 +64,40 @@ class Side {
 
 const isInvalid = (reply) => /^-(Syntax error|Unknown (symbol|function)|Missing \(or badly)/.test(reply);
 
-/** `agreeWith` repeats the command with one argument edited, to show that the edited part caused the difference. */
-async function departure(args, ours, real, agreeWith) {
+/** Replaces each call that writes a NaN as text, if the two results of the call differ at most in its sign. */
+async function withoutNanTexts(args, run) {
+  const source = args.at(-3);
+  let edited = source;
+  for (const { index } of source.matchAll(/(format|to_str)\(/g)) {
+    let depth = 0;
+    const end = [...source.slice(index).matchAll(/[()]/g)].find(([mark]) => (mark === '(' ? ++depth : --depth) === 0);
+    if (end === undefined) continue;
+    const call = source.slice(index, index + end.index + 1);
+    const [ours, real] = await run(args.with(-3, call));
+    if (/nan/i.test(ours) && isDeepStrictEqual(ours, real)) edited = edited.replace(call, '"nan"');
+  }
+  return edited;
+}
+
+/** The real module's `fast_timegm` takes 2100 for a leap year. */
+const before2101 = (call, name, seconds) => (Number(seconds) < Date.UTC(2101, 0) / 1000 ? call : `${name}(0)`);
+
+/** `run` sends a command to both servers. */
+async function departure(args, ours, real, run) {
+  /** Repeats the command with one argument edited, to show that the edited part caused the difference. */
+  async function agreeWith(at, ...edit) {
+    const edited = args.at(at).replace(...edit);
+    return edited !== args.at(at) && isDeepStrictEqual(...(await run(args.with(at, edited))));
+  }
   if (real === null) return 'the real module crashed';
   if (ours[0] === '-' && real[0] === '-' && (isInvalid(ours) || isInvalid(real))) return OTHER_SYNTAX_ERROR;
   if (args.includes('WITHCURSOR') && ours[2] === ':0' && isDeepStrictEqual(ours[1], real[1]))
     return 'a cursor ends without an empty batch';
   if (args[0] === 'FT.AGGREGATE') {
     if (isInvalid(ours) && /["']/.test(args.at(-3).replace(/"[^"]*"|'[^']*'/g, ''))) return 'an unclosed quote';
-    if (await agreeWith(-3, /(log2?|sqrt)\(-/g, '$1(')) return 'the sign of NaN';
+    const edited = await withoutNanTexts(args, run);
+    if (await agreeWith(-3, args.at(-3), () => edited)) return 'the sign of NaN';
+    if (await agreeWith(-3, /(hour|day|month)\((\d+)\)/g, before2101)) return 'rounding a time after 2100';
     const isHugeRemainder = /\^|exp|log|sqrt|\/|% .* %/.test(args.at(-3)) && (await agreeWith(-3, / % /g, ' + '));
     return isHugeRemainder && 'the remainder of a number that has no 64-bit integer';
   }
@@ -94,13 +119,11 @@ async function main() {
       const args = GENERATORS[name](random).map(String);
       const protocol = i % 4 === 0 ? 3 : 2;
       const run = (command) => Promise.all(sides.map((side) => side.run(command, protocol)));
-      const agreeWith = async (at, ...edit) =>
-        isDeepStrictEqual(...(await run(args.with(at, args.at(at).replace(...edit)))));
       const [ours, real] = await run(args);
       const isEqual = isDeepStrictEqual(ours, real);
       const outcome = isEqual
         ? `equal ${real[0] === '-' ? 'errors' : 'results'}`
-        : await departure(args, ours, real, agreeWith);
+        : await departure(args, ours, real, run);
       counts[outcome || 'different'] = (counts[outcome || 'different'] ?? 0) + 1;
       if (isEqual) agreed.push(JSON.stringify([name, protocol, args, real]));
       if (!outcome) failures.push(`${args.join(' ')}\n  ours ${JSON.stringify(ours)}\n  real ${JSON.stringify(real)}`);

@@ -137,6 +137,15 @@ describe('faults of the real module that are not copied', () => {
     expect(shared.call('FT.EXPLAIN queries the|x|y VERBATIM DIALECT 2')).toBe('UNION {\n  x\n  y\n}\n');
   });
 
+  test.each([
+    ['hour', Date.UTC(2302, 5, 3, 7)],
+    ['day', Date.UTC(2302, 5, 3)],
+    ['month', Date.UTC(2302, 5)],
+  ])('%s rounds down after 2100, which is not a leap year', (name, startAt) => {
+    const call = `${name}(${Date.UTC(2302, 5, 3, 7, 30) / 1000})`;
+    expect(shared.call(`FT.AGGREGATE hashes * LIMIT 0 1 APPLY ${call} AS x`)).toEqual([1, ['x', `${startAt / 1000}`]]);
+  });
+
   test('QUANTILE without a fraction is an error', () => {
     expect(shared.call('FT.AGGREGATE hashes * GROUPBY 0 REDUCE QUANTILE 1 n').message).toContain('Bad arguments');
   });
