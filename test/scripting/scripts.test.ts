@@ -174,7 +174,8 @@ describe('differences from Redis', () => {
 
   test('tonumber("0x") and math.fmod() give the results of the WebAssembly build of Lua', () => {
     expect(ask('EVAL', "return tonumber('0x')", '0')).toBe(':0\r\n');
-    expect(ask('EVAL', 'return math.fmod()', '0')).toContain('bad argument #1');
+    for (const name of ['fmod', 'pow', 'atan2', 'ldexp'])
+      expect(ask('EVAL', `return math.${name}()`, '0')).toContain('bad argument #1');
   });
 
   test('cjson.encode rejects a sparse array of two billion elements without trying to encode it', () => {

@@ -111,12 +111,15 @@ const PLAIN = {
 const NESTED = {
   n: ['$n + $n', '$n - $n', '$n * $n', '$n / $n', '$n % $n', '-$n', '$n ^ 2', '#$s', '#$t', 'math.floor($n)',
       'math.ceil($n)',
-      'math.abs($n)', 'math.max($n, $n)', 'math.min($n, $n, $n)', 'math.fmod($n, $n)', 'math.sqrt($n)', 'tonumber($s)',
+      'math.abs($n)', 'math.max($n, $n)', 'math.min($n, $n, $n)',
+      // Which of two bad arguments fmod and ldexp report is a known difference (docs/DIFFERENCES.md).
+      'math.fmod(($n) * 1, $n)', 'math.sqrt($n)', 'tonumber($s)',
       'tonumber($s, $i)', 'string.byte($s, $i)', 'string.len($s)', "select('#', $v, $v)", 'table.getn($t)',
       'table.maxn($t)',
       'bit.band($n, $n)', 'bit.bor($n, $n)', 'bit.bxor($n, $n)', 'bit.lshift($n, $n)', 'bit.arshift($n, $n)',
       'bit.tobit($n)',
-      'bit.bswap($n)', 'bit.rol($n, $n)', 'bit.bnot($n)', 'math.modf($n)', 'math.ldexp($n, $w)', 'struct.size($s)',
+      'bit.bswap($n)', 'bit.rol($n, $n)', 'bit.bnot($n)', 'math.modf($n)', 'math.ldexp(($n) * 1, $w)',
+      'struct.size($s)',
       '$b and $n or $n', '($f)($v)', '$t[$k]', 'math.frexp($n)', 'redis.REPL_ALL', 'redis.REDIS_VERSION_NUM'],
   s: ['$s .. $s', '$s .. $n', '$n .. $s', 'string.upper($s)', 'string.lower($s)', 'string.reverse($s)',
       'string.sub($s, $i, $i)',
