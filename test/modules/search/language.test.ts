@@ -66,6 +66,9 @@ test.each([
   ['"1,2", "3,4", 5', '314371.93'],
   ['1, 2, "3,4", 5', '314371.93'],
   ['1, "1,2"', 'nan'],
+  ['"12", "1,2"', 'nan'],
+  ['"1,2", "12"', 'nan'],
+  ['"1,2", "-7319 40.7"', '12330497.36'],
   ['1, 2, "a", 4', 'Invalid geo string'],
 ])('geodistance(%s) gives %s', (args, result) => {
   const reply = shared.call('FT.AGGREGATE hashes * LIMIT 0 1 APPLY', `geodistance(${args})`, 'AS', 'x');

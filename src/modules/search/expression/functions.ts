@@ -1,5 +1,5 @@
 /** The functions of expressions. The types of their arguments are checked when they are called, as in Redis. */
-import { exactDistance } from '../../../commands/geo/distance.js';
+import { distance, exactDistance } from '../../../commands/geo/distance.js';
 import type { Position } from '../../../commands/geo/grid.js';
 import { skipUntil } from '../../scanning.js';
 import { SearchError } from '../search-error.js';
@@ -206,12 +206,18 @@ function timestamp(args: readonly Value[], environment: Environment): Value {
 function geoDistance(args: readonly Value[]): number {
   const pointAt = (at: number) => args.slice(at, at + (args.length > 2 && toNumber(args[at]) !== undefined ? 2 : 1));
   const first = pointAt(0);
-  const meters = exactDistance(positionOf(first), positionOf(pointAt(first.length)));
+  const [from, to] = [positionOf(first), positionOf(pointAt(first.length))];
+  // Redis accepts any angle, but the series of `exactDistance` are accurate only for real coordinates.
+  const meters = (isOnEarth(from) && isOnEarth(to) ? exactDistance : distance)(from, to);
   return Math.round(meters * 100) / 100;
 }
 
+const isOnEarth = ({ longitude, latitude }: Position): boolean =>
+  Math.abs(longitude) <= 180 && Math.abs(latitude) <= 90;
+
+/** A single number, also as a string, is a longitude whose latitude is NaN. */
 function positionOf(args: readonly Value[]): Position {
-  const isText = args.length === 1 && typeof args[0] === 'string';
+  const isText = args.length === 1 && typeof args[0] === 'string' && toNumber(args[0]) === undefined;
   const text = isText ? toText(args[0]) : '';
   const at = skipUntil(text, 0, ' ,');
   const parts = !isText ? args : at < text.length ? [text.slice(0, at), text.slice(at + 1)] : [];
