@@ -28,6 +28,8 @@ const { values: options } = parseArgs({
 const GOLDEN = new URL('../../golden/modules/search-language.jsonl', import.meta.url);
 const SHOWN_FAILURES = 12;
 const MALFORMED_COMPARISON = /@\w+ ?(==|!=|[<>]=?)(?!=? ?([+-]?(\d+(\.\d+)?(e\d)?|inf)|\$k) ) *\S*/g;
+const MAY_BE_HUGE_OR_NAN = /\^|exp|log|sqrt|\/|% .* %|(abs|ceil|floor)\([^\d-]/;
+const STOP_WORD = /\b(the|of|a)\b/g;
 const OTHER_SYNTAX_ERROR = 'another text for a syntax error';
 /** The share of commands with that difference is limited, so that it cannot hide a general change of the texts. */
 const MAX_OTHER_SYNTAX_ERRORS = { explain: 0.015, expression: 0.08 };
@@ -98,13 +100,18 @@ async function departure(args, ours, real, run) {
     const edited = await withoutNanTexts(args, run);
     if (await agreeWith(-3, args.at(-3), () => edited)) return 'the sign of NaN';
     if (await agreeWith(-3, /(hour|day|month)\((\d+)\)/g, before2101)) return 'rounding a time after 2100';
-    const isHugeRemainder = /\^|exp|log|sqrt|\/|% .* %/.test(args.at(-3)) && (await agreeWith(-3, / % /g, ' + '));
+    if (ours === '-Invalid geo string' && (await agreeWith(-3, /exists\(@o\)/g, '0'))) return 'exists clears an error';
+    const isHugeRemainder = MAY_BE_HUGE_OR_NAN.test(args.at(-3)) && (await agreeWith(-3, / % /g, ' + '));
     return isHugeRemainder && 'the remainder of a number that has no 64-bit integer';
   }
   if (String(real).includes('INDEXEMPTY') && /\{.*""/.test(args[2])) return 'an empty text after a tag clause';
   if (/^-No such parameter `\w*[^\w`]/.test(real) && /[<>=]\W?\$/.test(args[2])) return 'a malformed comparison';
-  if (/\|.*\|/.test(args[2]) && (await agreeWith(2, /\b(the|of|a)\b/g, 'z'))) return 'a stop word in a union';
-  return (await agreeWith(2, MALFORMED_COMPARISON, '@n:[1 2]')) && 'a malformed comparison';
+  const isLongUnion = /\|.*\|/.test(args[2]);
+  if (isLongUnion && (await agreeWith(2, STOP_WORD, 'z'))) return 'a stop word in a union';
+  const repaired = args[2].replace(MALFORMED_COMPARISON, '@n:[1 2]');
+  if (await agreeWith(2, args[2], () => repaired)) return 'a malformed comparison';
+  const hasBoth = isLongUnion && (await agreeWith(2, args[2], () => repaired.replace(STOP_WORD, 'z')));
+  return hasBoth && 'a malformed comparison and a stop word in a union';
 }
 
 async function main() {

@@ -149,6 +149,11 @@ describe('faults of the real module that are not copied', () => {
     expect(shared.call(`FT.AGGREGATE hashes * LIMIT 0 1 APPLY ${call} AS x`)).toEqual([1, ['x', `${startAt / 1000}`]]);
   });
 
+  test('exists of a missing property keeps an earlier error', () => {
+    const reply = shared.call('FT.AGGREGATE hashes * LOAD 1 none APPLY', 'geodistance("a,2", "1,2") + exists(@none)');
+    expect(reply.message).toBe('Invalid geo string');
+  });
+
   test('QUANTILE without a fraction is an error', () => {
     expect(shared.call('FT.AGGREGATE hashes * GROUPBY 0 REDUCE QUANTILE 1 n').message).toContain('Bad arguments');
   });
