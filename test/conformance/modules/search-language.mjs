@@ -28,6 +28,8 @@ const { values: options } = parseArgs({
 const GOLDEN = new URL('../../golden/modules/search-language.jsonl', import.meta.url);
 const SHOWN_FAILURES = 12;
 const MALFORMED_COMPARISON = /@\w+ ?(==|!=|[<>]=?)(?!=? ?([+-]?(\d+(\.\d+)?(e\d)?|inf)|\$k) ) *\S*/g;
+const MAY_BE_HUGE_OR_NAN = /\^|exp|log|sqrt|\/|% .* %|(abs|ceil|floor)\([^\d-]/;
+const STOP_WORD = /\b(the|of|a)\b/g;
 const OTHER_SYNTAX_ERROR = 'another text for a syntax error';
 /** The share of commands with that difference is limited, so that it cannot hide a general change of the texts. */
 const MAX_OTHER_SYNTAX_ERRORS = { explain: 0.015, expression: 0.08 };
@@ -64,22 +66,52 @@ class Side {
 
 const isInvalid = (reply) => /^-(Syntax error|Unknown (symbol|function)|Missing \(or badly)/.test(reply);
 
-/** `agreeWith` repeats the command with one argument edited, to show that the edited part caused the difference. */
-async function departure(args, ours, real, agreeWith) {
+/** Replaces each call that writes a NaN as text, if the two results of the call differ at most in its sign. */
+async function withoutNanTexts(args, run) {
+  const source = args.at(-3);
+  let edited = source;
+  for (const { index } of source.matchAll(/(format|to_str)\(/g)) {
+    let depth = 0;
+    const end = [...source.slice(index).matchAll(/[()]/g)].find(([mark]) => (mark === '(' ? ++depth : --depth) === 0);
+    if (end === undefined) continue;
+    const call = source.slice(index, index + end.index + 1);
+    const [ours, real] = await run(args.with(-3, call));
+    if (/nan/i.test(ours) && isDeepStrictEqual(ours, real)) edited = edited.replace(call, '"nan"');
+  }
+  return edited;
+}
+
+/** The real module's `fast_timegm` takes 2100 for a leap year. */
+const before2101 = (call, name, seconds) => (Number(seconds) < Date.UTC(2101, 0) / 1000 ? call : `${name}(0)`);
+
+/** `run` sends a command to both servers. */
+async function departure(args, ours, real, run) {
+  /** Repeats the command with one argument edited, to show that the edited part caused the difference. */
+  async function agreeWith(at, ...edit) {
+    const edited = args.at(at).replace(...edit);
+    return edited !== args.at(at) && isDeepStrictEqual(...(await run(args.with(at, edited))));
+  }
   if (real === null) return 'the real module crashed';
   if (ours[0] === '-' && real[0] === '-' && (isInvalid(ours) || isInvalid(real))) return OTHER_SYNTAX_ERROR;
   if (args.includes('WITHCURSOR') && ours[2] === ':0' && isDeepStrictEqual(ours[1], real[1]))
     return 'a cursor ends without an empty batch';
   if (args[0] === 'FT.AGGREGATE') {
     if (isInvalid(ours) && /["']/.test(args.at(-3).replace(/"[^"]*"|'[^']*'/g, ''))) return 'an unclosed quote';
-    if (await agreeWith(-3, /(log2?|sqrt)\(-/g, '$1(')) return 'the sign of NaN';
-    const isHugeRemainder = /\^|exp|log|sqrt|\/|% .* %/.test(args.at(-3)) && (await agreeWith(-3, / % /g, ' + '));
+    const edited = await withoutNanTexts(args, run);
+    if (await agreeWith(-3, args.at(-3), () => edited)) return 'the sign of NaN';
+    if (await agreeWith(-3, /(hour|day|month)\((\d+)\)/g, before2101)) return 'rounding a time after 2100';
+    if (ours === '-Invalid geo string' && (await agreeWith(-3, /exists\(@o\)/g, '0'))) return 'exists clears an error';
+    const isHugeRemainder = MAY_BE_HUGE_OR_NAN.test(args.at(-3)) && (await agreeWith(-3, / % /g, ' + '));
     return isHugeRemainder && 'the remainder of a number that has no 64-bit integer';
   }
   if (String(real).includes('INDEXEMPTY') && /\{.*""/.test(args[2])) return 'an empty text after a tag clause';
   if (/^-No such parameter `\w*[^\w`]/.test(real) && /[<>=]\W?\$/.test(args[2])) return 'a malformed comparison';
-  if (/\|.*\|/.test(args[2]) && (await agreeWith(2, /\b(the|of|a)\b/g, 'z'))) return 'a stop word in a union';
-  return (await agreeWith(2, MALFORMED_COMPARISON, '@n:[1 2]')) && 'a malformed comparison';
+  const isLongUnion = /\|.*\|/.test(args[2]);
+  if (isLongUnion && (await agreeWith(2, STOP_WORD, 'z'))) return 'a stop word in a union';
+  const repaired = args[2].replace(MALFORMED_COMPARISON, '@n:[1 2]');
+  if (await agreeWith(2, args[2], () => repaired)) return 'a malformed comparison';
+  const hasBoth = isLongUnion && (await agreeWith(2, args[2], () => repaired.replace(STOP_WORD, 'z')));
+  return hasBoth && 'a malformed comparison and a stop word in a union';
 }
 
 async function main() {
@@ -94,13 +126,11 @@ async function main() {
       const args = GENERATORS[name](random).map(String);
       const protocol = i % 4 === 0 ? 3 : 2;
       const run = (command) => Promise.all(sides.map((side) => side.run(command, protocol)));
-      const agreeWith = async (at, ...edit) =>
-        isDeepStrictEqual(...(await run(args.with(at, args.at(at).replace(...edit)))));
       const [ours, real] = await run(args);
       const isEqual = isDeepStrictEqual(ours, real);
       const outcome = isEqual
         ? `equal ${real[0] === '-' ? 'errors' : 'results'}`
-        : await departure(args, ours, real, agreeWith);
+        : await departure(args, ours, real, run);
       counts[outcome || 'different'] = (counts[outcome || 'different'] ?? 0) + 1;
       if (isEqual) agreed.push(JSON.stringify([name, protocol, args, real]));
       if (!outcome) failures.push(`${args.join(' ')}\n  ours ${JSON.stringify(ours)}\n  real ${JSON.stringify(real)}`);

@@ -66,6 +66,9 @@ test.each([
   ['"1,2", "3,4", 5', '314371.93'],
   ['1, 2, "3,4", 5', '314371.93'],
   ['1, "1,2"', 'nan'],
+  ['"12", "1,2"', 'nan'],
+  ['"1,2", "12"', 'nan'],
+  ['"1,2", "-7319 40.7"', '12330497.36'],
   ['1, 2, "a", 4', 'Invalid geo string'],
 ])('geodistance(%s) gives %s', (args, result) => {
   const reply = shared.call('FT.AGGREGATE hashes * LIMIT 0 1 APPLY', `geodistance(${args})`, 'AS', 'x');
@@ -135,6 +138,20 @@ describe('faults of the real module that are not copied', () => {
 
   test('a union that starts with a stop word keeps all other words', () => {
     expect(shared.call('FT.EXPLAIN queries the|x|y VERBATIM DIALECT 2')).toBe('UNION {\n  x\n  y\n}\n');
+  });
+
+  test.each([
+    ['hour', Date.UTC(2302, 5, 3, 7)],
+    ['day', Date.UTC(2302, 5, 3)],
+    ['month', Date.UTC(2302, 5)],
+  ])('%s rounds down after 2100, which is not a leap year', (name, startAt) => {
+    const call = `${name}(${Date.UTC(2302, 5, 3, 7, 30) / 1000})`;
+    expect(shared.call(`FT.AGGREGATE hashes * LIMIT 0 1 APPLY ${call} AS x`)).toEqual([1, ['x', `${startAt / 1000}`]]);
+  });
+
+  test('exists of a missing property keeps an earlier error', () => {
+    const reply = shared.call('FT.AGGREGATE hashes * LOAD 1 none APPLY', 'geodistance("a,2", "1,2") + exists(@none)');
+    expect(reply.message).toBe('Invalid geo string');
   });
 
   test('QUANTILE without a fraction is an error', () => {
