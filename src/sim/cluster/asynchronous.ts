@@ -124,7 +124,7 @@ export class AsynchronousCluster implements ClusterPhases {
     const { sim, operator, clients } = this;
     this.injector.heal();
     sim.trace.note('fault injection ends');
-    expectConvergence(sim, '37: the cluster converges', sim.machines, this.shape.primaries);
+    expectConvergence(sim, this.shape.primaries);
     if (this.run.features.includes('follower')) yield* this.awaitFollower();
     operator.finish();
     if (!(yield* this.run.passUntil(() => operator.isIdle, MOVES_MS)))

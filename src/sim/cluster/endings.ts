@@ -16,21 +16,48 @@ import type { Simulation } from '../simulation/simulation.js';
  */
 const ADOPTION_MS = 2.5 * NODE_TIMEOUT_MS + 5000 + 1000;
 const RESYNC_MS = 10_000;
+/** Election delays are random, so further split votes in one run point to a fault. */
+const MAX_SPLIT_VOTES = 2;
 
 /**
  * The running nodes must agree within two node timeouts plus 5 s, plus 2 s for each primary after the first. Agreement
  * alone is not enough, because right after a kill they still agree on the dead owner.
  */
-export function expectConvergence(
-  sim: Simulation,
-  invariant: string,
-  machines: readonly Machine[],
-  primaries: number,
-): void {
+function converges(sim: Simulation, machines: readonly Machine[], primaries: number): boolean {
   const owners = (): string[] => [...(machines[0]?.node?.membership?.cluster.slots.holders ?? [])];
   const hasConverged = (): boolean => agree(machines) && owners().every((id) => sim.machineOf(id) !== null);
-  if (!sim.passUntil(hasConverged, 2 * NODE_TIMEOUT_MS + 5000 + 2000 * (primaries - 1)))
-    sim.violate(invariant, describeViews(machines));
+  return sim.passUntil(hasConverged, 2 * NODE_TIMEOUT_MS + 5000 + 2000 * (primaries - 1));
+}
+
+/** Checks invariant 37 after the faults. */
+export function expectConvergence(sim: Simulation, primaries: number): void {
+  if (!converges(sim, sim.machines, primaries)) sim.violate('37: the cluster converges', describeViews(sim.machines));
+}
+
+/**
+ * Waits for the replacement of dead primaries. As in Redis, candidates that ask in the same epoch can split the votes.
+ * They retry after four node timeouts, when their data may be too old, so the operator lifts that limit.
+ */
+function expectReplacements(sim: Simulation, primaries: number): void {
+  const firstCandidates = new Map<number, Machine>();
+  const contested = new Set<number>();
+  sim.watchers.push({
+    stepped(machine, _event, effects) {
+      for (const effect of effects) {
+        if (effect.kind !== 'Send' || effect.packet.type !== 'FAILOVER_AUTH_REQUEST') continue;
+        const epoch = effect.packet.sender.currentEpoch;
+        if (!firstCandidates.has(epoch)) firstCandidates.set(epoch, machine);
+        else if (firstCandidates.get(epoch) !== machine) contested.add(epoch);
+      }
+    },
+  });
+  for (let splits = 0; !converges(sim, sim.running, primaries) && sim.violation === null; splits++) {
+    if (splits >= Math.min(contested.size, MAX_SPLIT_VOTES))
+      return sim.violate('40: failed primaries are replaced in time', describeViews(sim.running));
+    sim.allowances.use('split-vote', splits);
+    sim.trace.note('operator: the votes were split, so replicas with old data may be elected');
+    for (const machine of sim.running) machine.command('CONFIG', 'SET', 'cluster-replica-validity-factor', '0');
+  }
 }
 
 /**
@@ -84,7 +111,7 @@ export function killMinorityOfPrimaries(
   const { excused } = ledger.counts;
   injector.killPermanently(dying);
   operator.closeReplacedImports();
-  expectConvergence(sim, '40: failed primaries are replaced in time', sim.running, dying.length);
+  expectReplacements(sim, dying.length);
   data.checkAll();
   const lost = ledger.counts.excused - excused;
   if (lost > 0) sim.violate('28: replicated writes survive', `${lost} writes were lost`);
