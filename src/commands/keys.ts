@@ -18,6 +18,7 @@
  * this file, because the command table stores their range.
  */
 import { INT64_MAX } from '../base/numbers.js';
+import type { Profile } from '../base/profiles.js';
 import type { Request } from '../resp/request.js';
 import { KEY_FLAG, type KeySpec } from './row.js';
 import type { Command } from './table.js';
@@ -55,8 +56,10 @@ const READ = KEY_FLAG.RO | KEY_FLAG.ACCESS;
 const CONDITIONS = ['ifeq', 'ifne', 'ifdeq', 'ifdne'];
 const STORED = KEY_FLAG.OW | KEY_FLAG.UPDATE;
 
+type KeyFinder = (request: Request, from: number, keys: KeyPositions, profile: Profile) => void;
+
 /** Commands whose key positions depend on their options, each with the function that finds the keys. */
-const BY_OPTIONS: ReadonlyMap<string, (request: Request, from: number, keys: KeyPositions) => void> = new Map([
+const BY_OPTIONS: ReadonlyMap<string, KeyFinder> = new Map([
   ['xread', addStreams],
   ['xreadgroup', addStreams],
   ['georadius', addRadiusKeys],
@@ -68,7 +71,7 @@ export function findKeys(command: Command, request: Request, keys: KeyPositions)
   const add = BY_OPTIONS.get(command.name);
   if (add === undefined) return findBySpecs(command, request, 0, keys);
   keys.count = 0;
-  add(request, 0, keys);
+  add(request, 0, keys, command.profile);
   return keys.count;
 }
 
@@ -80,7 +83,7 @@ export function findKeysFrom(command: Command, request: Request, from: number, k
   const count = findBySpecs(command, request, from, keys);
   const add = BY_OPTIONS.get(command.name);
   if (add === undefined) return count;
-  add(request, from, keys);
+  add(request, from, keys, command.profile);
   const all = keys.count;
   keys.count = count;
   for (let k = count; k < all; k++) if (!isNamed(keys.at[k], keys.at, count)) keys.push(keys.at[k], keys.flags[k]);
@@ -157,11 +160,12 @@ function addRadiusKeys(request: Request, from: number, keys: KeyPositions): void
 }
 
 /** Adds the keys of XREAD or XREADGROUP. They follow the first STREAMS that is not an argument of another option. */
-function addStreams(request: Request, from: number, keys: KeyPositions): void {
+function addStreams(request: Request, from: number, keys: KeyPositions, profile: Profile): void {
   let i = from + 1;
   for (; i < request.argc && !request.is(i, 'streams'); i++) {
     if (request.is(i, 'group')) i += 2;
-    else if (request.is(i, 'count') || request.is(i, 'block') || request.is(i, 'claim')) i++;
+    else if (request.is(i, 'count') || request.is(i, 'block')) i++;
+    else if (profile.streamExtensions && request.is(i, 'claim')) i++;
     else if (!request.is(i, 'noack')) return;
   }
   const remaining = request.argc - i - 1;

@@ -79,6 +79,8 @@ export interface Command<H = unknown> {
   readonly container: Command | null;
   /** The subcommands that the profile has. */
   readonly subcommands: Command<H>[];
+  /** The profile whose syntax the command has. */
+  readonly profile: Profile;
   /** The profiles that have the command. */
   readonly profiles: readonly ProfileName[];
   readonly module: ModuleName | null;
@@ -360,7 +362,7 @@ export function commandsOf(
   const variants = PARSED.get(groups) ?? new Map<string, readonly Command[]>();
   const known = variants.get(variant);
   if (known !== undefined) return known;
-  const reader = new RowReader(modules, profile.name, new RowChanges(profile.name, groups));
+  const reader = new RowReader(modules, profile, new RowChanges(profile.name, groups));
   for (const group of groups) reader.readGroup(group);
   PARSED.set(groups, variants.set(variant, reader.commands));
   return reader.commands;
@@ -381,7 +383,7 @@ class RowReader {
 
   constructor(
     private readonly modules: readonly ModuleName[],
-    private readonly profile: ProfileName,
+    private readonly profile: Profile,
     private readonly changes: RowChanges,
   ) {}
 
@@ -394,7 +396,7 @@ class RowReader {
       for (i++; i < rows.length && rows[i][0] === row[0]; i++) {
         const more = this.profilesOf(rows[i]);
         if (more.some((profile) => profiles.includes(profile))) throw new Error(`two rows for '${row[0]}'`);
-        if (more.includes(this.profile)) row = rows[i];
+        if (more.includes(this.profile.name)) row = rows[i];
         profiles = PROFILE_NAMES.filter((profile) => profiles.includes(profile) || more.includes(profile));
       }
       this.read(this.changes.applyTo(row), name, profiles);
@@ -442,9 +444,10 @@ class RowReader {
       run: row[5] ?? noHandler,
       container,
       subcommands: [],
+      profile: this.profile,
       profiles,
       module: this.module,
-      isHidden: !profiles.includes(this.profile) || (this.module !== null && !this.modules.includes(this.module)),
+      isHidden: !profiles.includes(this.profile.name) || (this.module !== null && !this.modules.includes(this.module)),
     };
     this.commands.push(command);
     return command;

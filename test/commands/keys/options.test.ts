@@ -7,13 +7,13 @@ import { RequestParser } from '../../../src/resp/reader.js';
 import { TestNode } from '../../support/test-node.js';
 import { ALL } from '../full-table.js';
 
-function routedBy(line: string): string {
+function routedBy(line: string, table = ALL): string {
   const parser = new RequestParser(Buffer.from(`${line}\n`), { protoMaxBulkLen: 100 });
   parser.feed(line.length + 1);
   parser.batch();
   const request = parser.reqs[0]!;
   const keys = new KeyPositions();
-  const count = findKeys(ALL.commands[ALL.find(request)]!, request, keys);
+  const count = findKeys(table.commands[table.find(request)]!, request, keys);
   return Array.from(keys.at.subarray(0, count), (i) => request.text(i)).join(' ');
 }
 
@@ -24,11 +24,20 @@ test.each([
   ['GEORADIUS a 0 0 1 m STORE b STORE c',             'a c'],
   ['GEORADIUSBYMEMBER a m 1 m STOREDIST b STORE c',   'a c'],
   ['XREADGROUP COUNT 1 GROUP streams c STREAMS a >',  'a'],
-  ['XREADGROUP GROUP g c CLAIM 10 STREAMS a b > >',   'a b'],
   ['XREAD STREAMS a b 0 0',                           'a b'],
   ['XREAD STREAMS a b 0 0 0',                         ''],
   ['XREAD what STREAMS a b 0 0',                      ''],
 ])('findKeys() for %s returns the routing keys "%s"', (line, keys) => expect(routedBy(line)).toBe(keys));
+
+// Without keys, a cluster node replies with the syntax error instead of CROSSSLOT, as the real servers do.
+test.each([
+  ['redis-7.0', ''],
+  ['valkey-9', ''],
+  ['redis-8', 'a b'],
+])('under %s, XREADGROUP with CLAIM has the routing keys "%s"', (compat, keys) => {
+  const { table } = new TestNode(`compat ${compat}`).node;
+  expect(routedBy('XREADGROUP GROUP g c CLAIM 10 STREAMS a b > >', table)).toBe(keys);
+});
 
 test.each([
   'GEORADIUS own 0 0 1 m STORE own STORE other',
