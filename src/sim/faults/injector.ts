@@ -10,6 +10,7 @@ import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { describeFault, type Fault } from './fault.js';
 
 const RESTART_MS = 700;
+const SAVE_RETRY_MS = 500;
 /** The least that `loading-process-events-interval-bytes` allows, so that a slow load has several steps. */
 const SLOW_LOAD_STEP_BYTES = 1024;
 const LOAD_STEP_BYTES = 512 * 1024;
@@ -200,10 +201,16 @@ export class FaultInjector implements Watcher {
    */
   private freeDisk(machine: Machine): void {
     this.fill(machine.disk, null);
-    const { instance, node } = machine;
-    if (instance === null || !node?.storage.saving.refusesWrites || node.engine.dirty > 0) return;
+    this.saveAgain(machine);
+  }
+
+  /** Repeats BGSAVE until a save has succeeded, because a node that is paused, loading or busy does not run it. */
+  private saveAgain(machine: Machine): void {
+    const { node } = machine;
+    if (!node?.storage.saving.refusesWrites || node.engine.dirty > 0) return;
     this.sim.trace.note(`operator: BGSAVE on ${machine.name}`);
-    machine.deliver(instance, () => machine.command('BGSAVE', 'SCHEDULE')); // waits for the end of a pause
+    machine.command('BGSAVE', 'SCHEDULE');
+    this.sim.clock.after(SAVE_RETRY_MS, () => this.saveAgain(machine));
   }
 
   private kill(machine: Machine, downMs: number): void {
