@@ -1,4 +1,5 @@
 /** The checks that disturb an asynchronous cluster once more after it has converged, and expect one exact outcome. */
+import type { Effect, Event } from '../../gossip/step.js';
 import type { Ledger } from '../clients/ledger.js';
 import type { SlotMigrator } from '../clients/slot-migrator.js';
 import type { FaultInjector } from '../faults/injector.js';
@@ -8,7 +9,7 @@ import type { Random } from '../random.js';
 import { NODE_TIMEOUT_MS } from '../setting.js';
 import { agree, clusterViewOf } from '../simulation/formation.js';
 import type { Machine } from '../simulation/machine.js';
-import type { Simulation } from '../simulation/simulation.js';
+import type { Simulation, Watcher } from '../simulation/simulation.js';
 
 /**
  * The time allowed for replica migration. It covers failure detection, the 5 s for which a primary must stay orphaned,
@@ -34,25 +35,40 @@ export function expectConvergence(sim: Simulation, primaries: number): void {
   if (!converges(sim, sim.machines, primaries)) sim.violate('37: the cluster converges', describeViews(sim.machines));
 }
 
+/** Records the candidates of each epoch. */
+class Candidates implements Watcher {
+  private readonly byEpoch = new Map<number, Set<Machine>>();
+
+  constructor(private readonly sim: Simulation) {
+    sim.watchers.push(this);
+  }
+
+  stepped(machine: Machine, _event: Event, effects: readonly Effect[]): void {
+    for (const effect of effects) {
+      if (effect.kind !== 'Send' || effect.packet.type !== 'FAILOVER_AUTH_REQUEST') continue;
+      const epoch = effect.packet.sender.currentEpoch;
+      this.byEpoch.set(epoch, (this.byEpoch.get(epoch) ?? new Set()).add(machine));
+    }
+  }
+
+  /** Counts the epochs in which a replica of a shard that is still down had to share the votes with a rival. */
+  countSplitVotes(): number {
+    const isWaiting = ({ node }: Machine): boolean => {
+      const me = node?.membership?.cluster.view.me;
+      return me?.role === 'replica' && this.sim.machineOf(me.primaryId ?? '') === null;
+    };
+    return [...this.byEpoch.values()].filter((rivals) => rivals.size > 1 && [...rivals].some(isWaiting)).length;
+  }
+}
+
 /**
  * Waits for the replacement of dead primaries. As in Redis, candidates that ask in the same epoch can split the votes.
  * They retry after four node timeouts, when their data may be too old, so the operator lifts that limit.
  */
 function expectReplacements(sim: Simulation, primaries: number): void {
-  const firstCandidates = new Map<number, Machine>();
-  const contested = new Set<number>();
-  sim.watchers.push({
-    stepped(machine, _event, effects) {
-      for (const effect of effects) {
-        if (effect.kind !== 'Send' || effect.packet.type !== 'FAILOVER_AUTH_REQUEST') continue;
-        const epoch = effect.packet.sender.currentEpoch;
-        if (!firstCandidates.has(epoch)) firstCandidates.set(epoch, machine);
-        else if (firstCandidates.get(epoch) !== machine) contested.add(epoch);
-      }
-    },
-  });
+  const candidates = new Candidates(sim);
   for (let splits = 0; !converges(sim, sim.running, primaries) && sim.violation === null; splits++) {
-    if (splits >= Math.min(contested.size, MAX_SPLIT_VOTES))
+    if (splits >= Math.min(candidates.countSplitVotes(), MAX_SPLIT_VOTES))
       return sim.violate('40: failed primaries are replaced in time', describeViews(sim.running));
     sim.allowances.use('split-vote', splits);
     sim.trace.note('operator: the votes were split, so replicas with old data may be elected');

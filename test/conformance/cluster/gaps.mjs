@@ -2,7 +2,8 @@
  * The gaps of the cluster protocol for which the simulator has an allowance (docs/SIMULATOR.md). Each check plays the
  * same events on sextet and on the real server of each profile, and expects the same unwelcome outcome.
  *
- * A partition is played by running one side at a time. All failovers are manual, so that their order is fixed.
+ * A partition is played by running one side at a time. Replicas stand for election only when a check tells
+ * them to, so that the order of failovers is fixed.
  *
  *   node test/conformance/cluster/gaps.mjs [--only GAP] [--cases N --seed S, for N of the profiles]
  */
@@ -153,6 +154,27 @@ async function keepMovedKeys([source, target], [replica], profile) {
   expectSame(Number(await replica.call('CLUSTER', 'COUNTKEYSINSLOT', SLOT)), kept, 'the keys of the moved slot');
 }
 
+/** To a candidate, a vote that went to a rival is the same as one that never came. */
+async function retryWithOldData([old, b, c], [candidate]) {
+  const setValidity = (factor) => candidate.call('CONFIG', 'SET', 'cluster-replica-validity-factor', factor);
+  for (const node of [candidate, b, c])
+    await node.call('CONFIG', 'SET', 'cluster-node-timeout', 1000, 'repl-ping-replica-period', 1);
+  await setValidity(0); // so that a slow machine has the first election too
+  await candidate.untilElectable([b, c]);
+  await killAll([old]);
+  await waitFor(async () => (await candidate.rowOf(old)).flags.includes('fail'));
+  await killAll([c]);
+  await candidate.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'no');
+  await waitFor(async () => (await clusterInfo(b.port))['cluster_stats_messages_auth-ack_sent'] > 0);
+  await setValidity(2);
+  await c.start();
+  await waitFor(() => candidate.server.log().includes('for longer than allowed'));
+  await candidate.untilElectable([b, c]);
+  expectSame((await candidate.rowOf(candidate)).primary, old.id, 'the primary of the candidate');
+  await setValidity(0);
+  await waitFor(async () => (await candidate.rowOf(candidate)).slots.length > 0);
+}
+
 /** Runs `play` with three primaries and their replicas. The first primary has the smallest ID. */
 function withCluster(server, play) {
   return withTempDir(async (folder) => {
@@ -225,5 +247,6 @@ await runSuites('gaps', ['redis-server', 'redis-cli'], {
   winner: gap('a replaced primary accepts writes if no voter hears of the winner', writeBesideUnknownWinner),
   // In the newer profiles, sextet's own rule for equal epochs may let the elected replica win.
   epoch: gap('an epoch without a vote takes slots and writes from an elected replica', takeSlotsBack, ['redis-7.0']),
+  retry: gap('a replica that lacks one vote has too old data for its next election', retryWithOldData),
   leftovers: gap("except in Valkey, a replica promoted before it syncs keeps a moved slot's keys", keepMovedKeys),
 });
