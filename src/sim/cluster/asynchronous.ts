@@ -14,6 +14,7 @@ import { drawMigrationFaults, drawPlainMigrations, drawStorm } from '../faults/m
 import { drawFaults, drawUnknownWrites, type FaultContext } from '../faults/plan.js';
 import { watchInvariants } from '../invariants/all.js';
 import type { DataWatcher } from '../invariants/data.js';
+import { checkFinalValues } from '../invariants/final-values.js';
 import { LeftoverWatcher } from '../invariants/leftovers.js';
 import { checkSteadyState } from '../invariants/steady-state.js';
 import { Random } from '../random.js';
@@ -133,7 +134,7 @@ export class AsynchronousCluster implements ClusterPhases {
     if (!sim.passUntil(() => clients.every((client) => client.isIdle), SETTLE_MS))
       sim.violate('37: clients get replies', 'a client is still waiting');
     sim.pass(SETTLE_MS);
-    this.data.checkAll();
+    checkFinalValues(sim, this.ledger);
     checkSteadyState(sim, this.ledger);
     if (this.setting.migration !== 'key-by-key') this.leftovers.checkAll();
     const { acknowledged, replicated, excused } = this.ledger.counts;
@@ -149,7 +150,7 @@ export class AsynchronousCluster implements ClusterPhases {
     checkSteadyState(sim, ledger);
     if (this.shape.replicasEach > 1 && !this.conf.includes('cluster-allow-replica-migration no'))
       orphanOnePrimary(sim, injector);
-    else if (killsPrimaries) killMinorityOfPrimaries(sim, injector, ledger, this.data, this.migrator);
+    else if (killsPrimaries) killMinorityOfPrimaries(sim, injector, ledger, this.migrator);
     else if (random.chance(EMPTIED_SHARE)) emptyOneShard(sim, ledger, random);
   }
 

@@ -3,7 +3,7 @@ import type { Effect, Event } from '../../gossip/step.js';
 import type { Ledger } from '../clients/ledger.js';
 import type { SlotMigrator } from '../clients/slot-migrator.js';
 import type { FaultInjector } from '../faults/injector.js';
-import type { DataWatcher } from '../invariants/data.js';
+import { checkFinalValues } from '../invariants/final-values.js';
 import { keepsOldData } from '../invariants/steady-state.js';
 import type { Random } from '../random.js';
 import { NODE_TIMEOUT_MS } from '../setting.js';
@@ -110,7 +110,6 @@ export function killMinorityOfPrimaries(
   sim: Simulation,
   injector: FaultInjector,
   ledger: Ledger,
-  data: DataWatcher,
   operator: SlotMigrator,
 ): void {
   if (sim.violation !== null) return;
@@ -128,7 +127,7 @@ export function killMinorityOfPrimaries(
   injector.killPermanently(dying);
   operator.closeReplacedImports();
   expectReplacements(sim, dying.length);
-  data.checkAll();
+  checkFinalValues(sim, ledger);
   const lost = ledger.counts.excused - excused;
   if (lost > 0) sim.violate('28: replicated writes survive', `${lost} writes were lost`);
 }

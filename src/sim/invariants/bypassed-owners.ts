@@ -12,7 +12,7 @@ import type { SlotMigrator } from '../clients/slot-migrator.js';
 import { storedValue } from '../clients/values.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher } from '../simulation/simulation.js';
-import { counts } from './data.js';
+import { counts } from './placement.js';
 
 export class BypassedOwnerWatcher implements Watcher {
   /** Each machine's last cluster state, because an owner that is down loses its keys too. */

@@ -1,34 +1,23 @@
 /**
- * Invariants 27 to 33, 43 and 44: no acknowledged write is lost without an allowed reason.
+ * Invariants 27 to 30, 43 and 44: no acknowledged write is lost without an allowed reason.
  *
  *   a replica is promoted    ──▶ writes that it lacks are lost; check that this is allowed
  *   a primary restarts       ──▶ writes that were only in its memory are lost
  *   a stale primary writes   ──▶ the write is lost; invariant 22 limits this window
- *   the run ends             ──▶ every acknowledged write without an excuse is present, and no value is invented
+ *   the run ends             ──▶ final-values.ts looks for every acknowledged write without an excuse
  */
 import type { ManualFailover } from '../../gossip/cluster-state.js';
 import type { Effect, Event } from '../../gossip/step.js';
 import type { Node } from '../../node/node.js';
-import {
-  isIn,
-  isShortLived,
-  type Key,
-  type Ledger,
-  TAG_SLOTS,
-  tokensOf,
-  TTL_MS,
-  whyImpossible,
-  type Write,
-} from '../clients/ledger.js';
+import { isIn, type Key, type Ledger, TAG_SLOTS, tokensOf, whyImpossible, type Write } from '../clients/ledger.js';
 import { pendingWriteOf } from '../clients/connection.js';
 import type { SlotMigrator } from '../clients/slot-migrator.js';
 import type { Endpoint } from '../simulation/endpoint.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Watcher, Simulation } from '../simulation/simulation.js';
 import { storedValue } from '../clients/values.js';
-
-/** The cluster core rounds down both the reported data age and the time since that report, each by up to 1 ms. */
-const CLOCK_MS = 2;
+import { counts, isWith, Placement, placeImport } from './placement.js';
+import { Winners } from './winners.js';
 
 /** How a node became the primary for its slots. */
 export type PromotionCause = 'restarted' | 'elected' | 'plain' | 'forced' | 'takeover';
@@ -54,34 +43,26 @@ export class DataWatcher implements Watcher {
   private readonly seenFailovers = new WeakSet<ManualFailover>();
   private readonly agreed = new Map<Machine, boolean>();
   private readonly promotions = new Map<Machine, PromotionCause>();
-  /** The last time at which each machine replaced a primary. A restart does not change it. */
-  private readonly promotedAt = new Map<string, number>();
-  /** Each machine's `ClusterState.data` before the current step. */
-  private readonly dataStates = new Map<Machine, string>();
-  /**
-   * For each machine, true if the node was already trying to replace a primary that restarted empty before the current
-   * step.
-   */
-  private readonly rescues = new Map<Machine, boolean>();
-  /** The last time at which each machine's current instance was a primary. */
-  private readonly primaryUntil = new Map<Machine, number>();
   private readonly epochs = new Map<Machine, ConfigEpoch>();
   /** For each replica, the primary that provided its last full sync, recorded at the time of the sync. */
   private readonly copies = new Map<Machine, Source>();
-  /** Each replica's current or most recent primary. */
-  private readonly followed = new Map<Machine, string>();
   /**
    * The last time at which any node exited, started or changed its role. A WAIT that was pending at that time is not
    * checked.
    */
   private topologyChangedAt = 0;
+  private readonly placement: Placement;
+  private readonly winners: Winners;
 
   constructor(
     private readonly sim: Simulation,
     private readonly ledger: Ledger,
     private readonly migrator: SlotMigrator,
-    private readonly nodeTimeoutMs: number,
-  ) {}
+    nodeTimeoutMs: number,
+  ) {
+    this.placement = new Placement(sim, ledger, migrator);
+    this.winners = new Winners(sim, ledger, nodeTimeoutMs);
+  }
 
   died(): void {
     this.topologyChangedAt = this.sim.clock.now;
@@ -89,9 +70,7 @@ export class DataWatcher implements Watcher {
 
   booted(machine: Machine): void {
     this.topologyChangedAt = this.sim.clock.now;
-    this.dataStates.delete(machine);
-    this.rescues.delete(machine);
-    this.primaryUntil.delete(machine);
+    this.winners.booted(machine);
     this.manualFailovers.delete(machine);
     this.agreed.delete(machine);
     this.promotions.delete(machine);
@@ -99,7 +78,7 @@ export class DataWatcher implements Watcher {
     // A restart ends the primary's write pause, and a disconnected replica cannot detect that. A manual failover in
     // progress may then lose writes, so treat it as forced.
     for (const replica of this.manualFailovers.keys())
-      if (this.followed.get(replica) === machine.name) this.manualFailovers.set(replica, 'forced');
+      if (this.placement.followed.get(replica) === machine.name) this.manualFailovers.set(replica, 'forced');
   }
 
   stepped(machine: Machine, event: Event, effects: readonly Effect[]): void {
@@ -126,13 +105,12 @@ export class DataWatcher implements Watcher {
     for (const each of event.kind === 'Handoff' ? this.sim.running : [machine])
       if (!this.promotions.has(each) && isServing(each)) this.onPromotion(each, 'restarted');
     if (view.me.role === 'replica') {
-      if (this.promotions.delete(machine)) this.primaryUntil.set(machine, this.sim.clock.now);
+      if (this.promotions.delete(machine)) this.winners.demoted(machine);
       const primary = this.sim.machineOf(view.me.primaryId ?? ''); // null while the primary is down
-      if (primary !== null) this.followed.set(machine, primary.name);
+      if (primary !== null) this.placement.followed.set(machine, primary.name);
     }
     this.agreed.set(machine, view.manualFailover?.agreed ?? false);
-    this.dataStates.set(machine, view.data);
-    this.rescues.set(machine, view.rescue !== null);
+    this.winners.stepped(machine);
   }
 
   /** Records the kind of a manual failover that has just begun. A refused command leaves an earlier one running. */
@@ -210,7 +188,7 @@ export class DataWatcher implements Watcher {
       const owner = this.sim.machineOf(machine.node?.membership?.cluster.slots.ownerOf(key.slot) ?? '');
       if (owner === null) continue;
       for (const write of key.writes) {
-        if (write.served?.machine !== machine.name || !counts(write) || !this.isWith(owner, key, write)) continue;
+        if (write.served?.machine !== machine.name || !counts(write) || !isWith(owner, key, write)) continue;
         placeImport(write, owner, this.sim.clock.now);
       }
     }
@@ -223,7 +201,8 @@ export class DataWatcher implements Watcher {
    */
   private excuseUnreplicatedImports(target: Machine, winnerId: string): void {
     const winner = this.sim.machineOf(winnerId);
-    if (!winner?.node || this.followed.get(winner) !== target.name || this.promotions.get(winner) === 'plain') return;
+    if (!winner?.node || this.placement.followed.get(winner) !== target.name || this.promotions.get(winner) === 'plain')
+      return;
     for (const key of this.ledger.keys) {
       if (this.migrator.moving.get(key.slot)?.to !== target) continue;
       const [had, found] = [storedValue(target.node!, key), storedValue(winner.node, key)];
@@ -275,7 +254,7 @@ export class DataWatcher implements Watcher {
     write.excuse = 'replaced-primary';
     const what = `${machine.name} accepted it, but ${newer.name} owned its slot`;
     // A plain CLUSTER FAILOVER pauses only the replica's own primary.
-    if (this.promotions.get(newer) === 'plain' && this.followed.get(newer) === machine.name)
+    if (this.promotions.get(newer) === 'plain' && this.placement.followed.get(newer) === machine.name)
       this.sim.violate('30: CLUSTER FAILOVER loses no write', `${write.token ?? 'a removal'}: ${what}`);
   }
 
@@ -288,7 +267,7 @@ export class DataWatcher implements Watcher {
       const view = other.node?.membership?.cluster.view;
       if (other === machine || view === undefined || view.me.role !== 'primary') return false;
       // In the newer profiles, a replica that was promoted in its primary's config epoch wins.
-      const winsTie = other.node!.profile.slotMigration !== null && this.followed.get(other) === machine.name;
+      const winsTie = other.node!.profile.slotMigration !== null && this.placement.followed.get(other) === machine.name;
       return view.slots.isMine(slot) && (view.me.configEpoch > mine || (view.me.configEpoch === mine && winsTie));
     };
     return this.sim.machines.find(isNewer) ?? null;
@@ -311,57 +290,13 @@ export class DataWatcher implements Watcher {
 
   private onPromotion(machine: Machine, cause: PromotionCause): void {
     this.promotions.set(machine, cause);
-    if (cause !== 'restarted') this.promotedAt.set(machine.name, this.sim.clock.now);
-    if (cause === 'elected') this.checkWinner(machine);
-    const lost = this.missingAt(machine);
+    if (cause !== 'restarted') this.placement.promotedAt.set(machine.name, this.sim.clock.now);
+    if (cause === 'elected') this.winners.check(machine);
+    const lost = this.placement.missingAt(machine);
     if (lost.length > 0) this.sim.trace.note(`${machine.name} has lost ${lost.length} writes (${cause})`);
     this.checkLosses(machine, cause, lost);
     this.withdrawExcuses(machine);
     for (const write of lost) write.excuse = cause === 'restarted' ? 'lost-in-restart' : 'lost-in-failover';
-  }
-
-  /**
-   * Invariant 31: a replica that never synced does not win an election against a replica that did. Invariant 32: a
-   * replica with stale data does not win an election.
-   */
-  private checkWinner(machine: Machine): void {
-    const { node } = machine;
-    const view = node?.membership?.cluster.view;
-    if (node === null || view === undefined) return;
-    const { replicaValidityFactor, replicaPingPeriodMs } = view.options;
-    const limitMs = replicaPingPeriodMs + this.nodeTimeoutMs * (replicaValidityFactor + 1);
-    const ageMs = Math.min(node.replication.clusterInfo.ageMs, this.ageOfOwnData(machine));
-    if (replicaValidityFactor > 0 && ageMs >= limitMs + CLOCK_MS)
-      this.sim.violate(
-        '32: a stale replica is not elected',
-        `${machine.name} won with data that is ${Math.round(ageMs)} ms old`,
-      );
-    if (this.dataStates.get(machine) !== 'none') return;
-    const better = this.sim.running.find((other) => this.wasSyncedWith(other, machine));
-    if (better !== undefined)
-      this.sim.violate(
-        '31: an unsynced replica is not elected',
-        `${machine.name} won without data, although ${better.name} is synced`,
-      );
-  }
-
-  /**
-   * Returns the milliseconds since the node was last a primary, or since it loaded its files. Returns Infinity unless
-   * the node's primary restarted empty.
-   */
-  private ageOfOwnData(machine: Machine): number {
-    if (this.rescues.get(machine) !== true) return Number.POSITIVE_INFINITY;
-    return this.sim.clock.now - (this.primaryUntil.get(machine) ?? machine.instance?.startedAt ?? 0);
-  }
-
-  private wasSyncedWith(other: Machine, winner: Machine): boolean {
-    const view = other.node?.membership?.cluster.view;
-    if (other === winner || view?.me.role !== 'replica' || other.isPaused) return false;
-    const slots = winner.node?.membership?.cluster.view.slots;
-    const shares = this.ledger.keys.some(
-      (key) => slots?.isMine(key.slot) && view.slots.ownerOf(key.slot) === view.me.primaryId,
-    );
-    return shares && this.dataStates.get(other) === 'synced' && (other.node?.engine.size ?? 0) > 0;
   }
 
   /** Invariant 27: the number of replicas that have the write is at least the number that WAIT reported. */
@@ -395,70 +330,6 @@ export class DataWatcher implements Watcher {
     }
   }
 
-  /**
-   * Returns the writes that a new primary should have and lacks. Of a slot that has left its shard, these are only the
-   * shard's own writes. The others are the new owner's, and cannot be looked up while that node is down.
-   */
-  private missingAt(machine: Machine): Write[] {
-    const { node } = machine;
-    const slots = node?.membership?.cluster.view.slots;
-    if (node === null || slots === undefined) return [];
-    const names = [machine.name, this.followed.get(machine) ?? ''];
-    const isOwn = (write: Write): boolean => this.isOfShard(write, machine, names);
-    const isHere = (key: Key): boolean => slots.isMine(key.slot) || key.writes.some(isOwn);
-    return this.ledger.keys.filter(isHere).flatMap((key) => {
-      const found = storedValue(node, key);
-      // During a migration, a MIGRATE without a reply may have brought the other shard's writes.
-      const mayHoldAll = slots.isMine(key.slot) || this.migrator.moving.has(key.slot);
-      const expected = mayHoldAll ? key.writes : key.writes.filter(isOwn);
-      const missing = expected.filter((write) => counts(write) && !isIn(found, write));
-      const owner = this.sim.machineOf(slots.ownerOf(key.slot) ?? '');
-      const isElsewhere = (write: Write): boolean => owner !== machine && this.isWith(owner, key, write);
-      // A copy in another shard does not save a write that the ledger places in this one. That copy is a leftover, as
-      // on a lagging replica of a former owner, and nothing accounts for the write when it goes.
-      const isPlacedHere = (write: Write): boolean => isOwn(write) || (owner === machine && !this.isOnTarget(write));
-      const isMigrated = (write: Write): boolean => !isPlacedHere(write) && this.isBeingMigrated(key, write, names);
-      return missing.filter((write) => !isElsewhere(write) && !isMigrated(write));
-    });
-  }
-
-  /**
-   * True if the write was executed in the shard of `machine`. `shard` holds the names of the new and the old primary.
-   *
-   * A name alone does not show that, because a demoted primary may join another shard, while its writes stay with its
-   * successor. So only a node's writes since its last promotion count, and none if it was promoted after `machine`.
-   * The keys of an open import are the exception: they pass from primary to primary before the shard owns their slot.
-   */
-  private isOfShard({ served, key }: Write, machine: Machine, shard: readonly string[]): boolean {
-    if (served === null || !shard.includes(served.machine)) return false;
-    if (shard.includes(this.migrator.moving.get(key.slot)?.to.name ?? '?')) return true;
-    const since = this.promotedAt.get(served.machine) ?? 0;
-    return served.atMs >= since && since <= (this.promotedAt.get(machine.name) ?? 0);
-  }
-
-  /** True if the ledger places the write in the shard to which its slot is being migrated. */
-  private isOnTarget({ served, key }: Write): boolean {
-    const holders = this.migrator.moving.get(key.slot)?.holders ?? [];
-    return [...holders].some(({ name }) => name === served?.machine);
-  }
-
-  /** True if `owner` is a primary that has the write, as is the case after the key has migrated to another shard. */
-  private isWith(owner: Machine | null, key: Key, write: Write): boolean {
-    const node = owner?.node ?? null;
-    return node !== null && !node.isReplica && isIn(storedValue(node, key), write);
-  }
-
-  /**
-   * True if the key's slot is being migrated and a node in another shard has the write. `shard` holds the names of the
-   * new and the old primary. Their replicas are ignored, because the next sync overwrites the replicas' data.
-   */
-  private isBeingMigrated(key: Key, write: Write, shard: readonly string[]): boolean {
-    if (!this.migrator.moving.has(key.slot)) return false;
-    const primaryOf = (one: Machine): string => (one.node?.isReplica && this.followed.get(one)) || one.name;
-    const others = this.sim.running.filter((one) => !shard.includes(one.name) && !shard.includes(primaryOf(one)));
-    return others.some(({ node }) => node !== null && isIn(storedValue(node, key), write));
-  }
-
   private checkLosses(machine: Machine, cause: PromotionCause, lost: readonly Write[]): void {
     const atRest = lost.filter(({ key }) => !this.migrator.moving.has(key.slot));
     if (atRest.length === 0) return;
@@ -480,7 +351,8 @@ export class DataWatcher implements Watcher {
 
   /** True if the node that executed the write still claims its slot, and is not the primary that `winner` replaces. */
   private isOnRival(winner: Machine, { served, key }: Write): boolean {
-    if (served === null || served.machine === winner.name || served.machine === this.followed.get(winner)) return false;
+    if (served === null || served.machine === winner.name || served.machine === this.placement.followed.get(winner))
+      return false;
     return this.sim.machine(served.machine).node?.membership?.cluster.slots.isMine(key.slot) === true;
   }
 
@@ -507,53 +379,6 @@ export class DataWatcher implements Watcher {
     }
     return null;
   }
-
-  // ── final checks ──────────────────────────────────────────────────────────
-
-  /** True if a wall clock is off by more than the TTL of a volatile key, which can delay its expiry. */
-  private get hasWrongClock(): boolean {
-    return this.sim.machines.some(({ wallErrorMs }) => Math.abs(wallErrorMs) > TTL_MS);
-  }
-
-  /** Reads every key from the node that owns its slot and checks the value. */
-  checkAll(): void {
-    const map = this.sim.running[0]?.node?.membership?.cluster.view.slots;
-    for (const key of this.ledger.keys) {
-      const owner = this.sim.machineOf(map?.ownerOf(key.slot) ?? '');
-      if (!owner?.node) return this.sim.violate('43: no acknowledged write is lost', `${key.name} has no owner`);
-      const found = storedValue(owner.node, key);
-      const isOverdue = key.kind === 'volatile' ? found !== null : tokensOf(found).some(isShortLived);
-      if (isOverdue && !(this.hasWrongClock && this.sim.allowances.use('wrong-clock', key)))
-        this.sim.violate('33: expired keys do not reappear', `${key.name} at ${owner.name} is still ${found}`);
-      const invented = whyImpossible(found, key);
-      if (invented !== null)
-        this.sim.violate('44: every value was written by a client', `${key.name} at ${owner.name}: ${invented}`);
-      for (const write of key.writes)
-        if (write.state === 'acknowledged' && write.excuse !== null && !isIn(found, write))
-          this.sim.allowances.use(write.excuse, write);
-      const lost = key.writes.find(
-        (write) => write.state === 'acknowledged' && write.excuse === null && !isIn(found, write),
-      );
-      if (lost === undefined) continue;
-      const where = `served by ${lost.served?.machine ?? 'no node'} at ${Math.round(lost.served?.atMs ?? 0)} ms`;
-      const what = `${key.name} (${key.kind}) ${lost.token ?? 'removal'}, ${where}, is not at ${owner.name}: ${found}`;
-      this.sim.violate('43: no acknowledged write is lost', what);
-    }
-  }
-}
-
-/**
- * True if the write must survive: a node executed it, its loss has not been allowed, and it was or may still be
- * acknowledged.
- */
-export function counts(write: Write): boolean {
-  return write.served !== null && write.excuse === null && write.state !== 'refused';
-}
-
-/** From now on, the write depends on the files and replicas of `machine`. */
-export function placeImport(write: Write, machine: Machine, atMs: number): void {
-  write.served = { machine: machine.name, instance: machine.instanceCount, atMs, isImported: true };
-  write.isReplicated = false;
 }
 
 function isImportedBy(event: Event, slot: number): boolean {

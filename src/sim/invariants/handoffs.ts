@@ -14,7 +14,7 @@ import { isIn, type Key, type Ledger, type Write } from '../clients/ledger.js';
 import { storedValue } from '../clients/values.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation, Watcher } from '../simulation/simulation.js';
-import { counts, placeImport } from './data.js';
+import { counts, placeImport } from './placement.js';
 
 /** A target accepts a grant for this long after it has asked for it. */
 const GRANT_MS = 4000;
