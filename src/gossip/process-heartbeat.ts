@@ -189,7 +189,7 @@ function processClaim(state: ClusterState, packet: Heartbeat, sender: Node, ctx:
     if (sender.role === 'primary') applyClaim(state, sender, configEpoch, slots, ctx);
     if (sender.role === 'primary' && state.profile.replicatedSetSlot) takeReleasedImports(state, sender, ctx);
     if (sender.role === 'primary' || correctsReplicaClaims) correctOldClaim(state, sender, configEpoch, slots, ctx);
-  } else confirmClaim(state, sender, slots);
+  } else confirmClaim(state, sender, slots, ctx);
 }
 
 /**

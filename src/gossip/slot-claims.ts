@@ -71,6 +71,7 @@ export function applyClaim(
     return;
   }
   if (state.profile.replicatedSetSlot) followFailover(state, claimant, epoch, ctx);
+  confirmClaim(state, claimant, bitmap, ctx);
   const outcome = redistribute(state, claimant, { epoch, bitmap }, ctx.now);
   if (outcome.won > 0) {
     state.healthIsStale = true;
@@ -144,9 +145,13 @@ function followFailover(state: ClusterState, claimant: Node, epoch: number, ctx:
 }
 
 /** A reordered heartbeat can make a slot look abandoned. Its owner's next claim corrects that. */
-export function confirmClaim(state: ClusterState, claimant: Node, bitmap: Uint8Array): void {
-  for (const slot of state.abandoned)
-    if (hasSlot(bitmap, slot) && state.ownerOf(slot) === claimant) state.abandoned.delete(slot);
+export function confirmClaim(state: ClusterState, claimant: Node, bitmap: Uint8Array, ctx: StepContext): void {
+  for (const slot of state.abandoned) {
+    if (!hasSlot(bitmap, slot) || state.ownerOf(slot) !== claimant) continue;
+    state.abandoned.delete(slot);
+    // nodes.conf has the older epoch, with which stale claims would win after a restart.
+    if (claimant.fullClaimEpoch < claimant.configEpoch) ctx.save('an abandoned slot was claimed again');
+  }
 }
 
 /** Applies a slot claim. Only slots where `bitmap` differs from the claimant's known slots are visited. */
@@ -154,7 +159,6 @@ function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Cl
   const outcome: ClaimOutcome = { won: 0, wonFromShard: 0, lostByMe: [] };
   const shardPrimary = state.table.shardPrimary();
   const judge = state.decisions.judgeClaim ?? judgeClaim;
-  confirmClaim(state, claimant, bitmap);
   for (const slot of state.successors.keys()) if (!hasSlot(bitmap, slot)) dropSuccessor(state, slot, claimant);
   for (const slot of differingSlots(bitmap, state.slots.bitmapOf(claimant.id))) {
     const owner = state.ownerOf(slot);

@@ -346,3 +346,10 @@ test('nodes.conf has the newest config epoch once an abandoned slot has a new ow
   const save = expectClaimToWin(sim).find((effect) => effect.kind === 'Save');
   expect(save?.state.nodes.find(({ id }) => id === idOf(7002))?.configEpoch).toBe(9);
 });
+
+test('nodes.conf has the newest config epoch once the owner claims an abandoned slot again', () => {
+  const sim = sixNodes();
+  give(sim, ping(withoutSlot));
+  const save = give(sim, ping(header(7002, LATER))).find((effect) => effect.kind === 'Save');
+  expect(save?.state.nodes.find(({ id }) => id === idOf(7002))?.configEpoch).toBe(9);
+});
