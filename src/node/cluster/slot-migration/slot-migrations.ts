@@ -7,6 +7,7 @@ import { keySlot } from '../../../slots/key-slot.js';
 import type { Session } from '../../../commands/handler.js';
 import { FLAG } from '../../../commands/row.js';
 import { randomId } from '../../../gossip/cluster-state.js';
+import { reconcile } from '../../../gossip/members/loaded-slots.js';
 import { ImportingSlots } from '../../../keyspace/importing-slots.js';
 import { SLOT_IMPORT_AUX } from '../../../persistence/versions/rdb-versions.js';
 import type { Request } from '../../../resp/request.js';
@@ -65,6 +66,7 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
   /**
    * On a replica: the slots with keys from an import that has ended, until the bus shows them as our primary's. If the
    * primary passes them on before that, the cluster core never sees their loss, and `dropLostSlots` misses their keys.
+   * `dropOutdatedSlots` finds them only in assigned slots, and only under `valkey-9` without `durability quorum`.
    */
   private readonly unconfirmedImports = new Set<number>();
 
@@ -437,10 +439,11 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     const { node } = this;
     if (!node.profile.replicatedSetSlot || node.durable !== null) return;
     const { slots, moves, myId } = this.membership.cluster;
-    const outdated = populatedSlots(node).filter(
-      (slot) => (slots.ownerOf(slot) ?? myId) !== myId && moves.importingFrom(slot) === null,
-    );
-    if (outdated.length > 0) node.slotsLost(outdated);
+    const { import: outdated } = reconcile(populatedSlots(node), myId, {
+      ownerOf: (slot) => slots.ownerOf(slot),
+      importingFrom: (slot) => moves.importingFrom(slot),
+    });
+    if (outdated.length > 0) node.slotsLost(outdated.map(({ slot }) => slot));
   }
 
   // ── state that jobs share ─────────────────────────────────────────────────
