@@ -325,11 +325,16 @@ export class ClusterState {
   }
 
   /**
-   * Returns the replication offset to announce in packet headers. A replica announces 0 until it has synced with its
-   * current primary.
+   * Returns the replication offset to announce in packet headers. A replica without data of its shard announces 0.
+   *
+   * Data from an earlier primary counts only below the offset at which the current one was promoted. Redis and Valkey
+   * count all of it, so writes that the failover has discarded can outrank a replica that is synced.
    */
   announcedOffset(): number {
-    return this.me.role === 'replica' && this.data !== 'synced' ? 0 : this.me.replOffset;
+    const { me, data } = this;
+    if (me.role === 'primary' || data === 'synced') return me.replOffset;
+    const inherited = data === 'of-shard' ? (this.table.primaryOf(me)?.inheritedOffset ?? 0) : 0;
+    return Math.max(0, Math.min(me.replOffset, inherited - 1));
   }
 
   // ── votes and reports ─────────────────────────────────────────────────────

@@ -72,6 +72,7 @@ export interface Node {
   configEpoch: number; // the version of the node's slot claim; the higher epoch wins
   fullClaimEpoch: number; // while the node has abandoned slots: the last config epoch in which it claimed them
   replOffset: number;
+  inheritedOffset: number; // the last offset that it announced as a replica, or less if it has lost data since
   heardEpoch: number; // the highest current epoch the node is known to have reached, to detect stale packets
   demotionEpoch: number; // its current epoch when we saw it change from primary to replica, or 0
   createdAt: Millis;
@@ -247,6 +248,7 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     configEpoch: 0,
     fullClaimEpoch: 0,
     replOffset: 0,
+    inheritedOffset: 0,
     heardEpoch: 0,
     demotionEpoch: 0,
     pingSentAt: NEVER,

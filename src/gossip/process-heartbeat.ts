@@ -70,6 +70,8 @@ export function processHeader(
   sender.heardEpoch = Math.max(sender.heardEpoch, packet.sender.currentEpoch);
   sender.seesPrimaryFailed = (packet.sender.flags & FLAG.primaryFailed) !== 0;
   sender.replOffset = packet.sender.replOffset;
+  if (packet.sender.primaryId !== '' || sender.replOffset < sender.inheritedOffset)
+    sender.inheritedOffset = sender.replOffset;
   adoptEpochs(state, sender, packet.sender, ctx);
   processPausedOffset(state, sender, packet.sender.messageFlags, ctx);
 }

@@ -209,8 +209,8 @@ function siblingReplicas(state: Readonly<ClusterState>): Node[] {
 }
 
 /**
- * Returns this replica's rank: the number of sibling replicas with a higher replication offset. Our own offset is
- * treated as 0 until we have synced. In Valkey, the smaller ID wins if the offsets are equal.
+ * Returns this replica's rank: the number of sibling replicas with a higher replication offset. Our own offset
+ * counts as we announce it. In Valkey, the smaller ID wins if the offsets are equal.
  */
 function rankOf(state: Readonly<ClusterState>): number {
   const offset = state.announcedOffset();
@@ -221,14 +221,16 @@ function rankOf(state: Readonly<ClusterState>): number {
   return state.decisions.replaceRank?.(rank, offset, rivals) ?? rank;
 }
 
-/** Returns true if this replica has data, and all replicas of the shard have marked their primary FAIL. */
+/** Returns true if this replica is synced, and all replicas of the shard have marked their primary FAIL. */
 function areOffsetsFinal(state: Readonly<ClusterState>): boolean {
   const hasFailed = state.table.primaryOf(state.me)?.health === 'failed';
-  return hasFailed && state.announcedOffset() > 0 && siblingReplicas(state).every((node) => node.seesPrimaryFailed);
+  const isSynced = state.data === 'synced' && state.me.replOffset > 0;
+  return hasFailed && isSynced && siblingReplicas(state).every((node) => node.seesPrimaryFailed);
 }
 
 function betterSibling(state: Readonly<ClusterState>, now: Millis): Candidacy['betterSibling'] {
-  const fits = (node: Node): boolean => node.health === 'ok' && !node.noFailover && node.replOffset > 0;
+  const offset = state.announcedOffset();
+  const fits = (node: Node): boolean => node.health === 'ok' && !node.noFailover && node.replOffset > offset;
   const sibling = siblingReplicas(state).find(fits);
   const failedAt = state.rescue?.since ?? state.table.primaryOf(state.me)?.failedAt ?? now;
   return sibling ? { id: sibling.id, offset: sibling.replOffset, failedForMs: now - failedAt } : null;

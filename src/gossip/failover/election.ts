@@ -68,7 +68,7 @@ export interface Candidacy {
   data: DataKind;
   halt: ReplicationHalt | null;
   /**
-   * A healthy sibling replica that announces a non-zero offset, set only if this replica is not synced. `failedForMs`
+   * A healthy sibling replica that announces a higher offset, set only if this replica is not synced. `failedForMs`
    * is the time since our primary failed.
    */
   betterSibling: { id: NodeId; offset: number; failedForMs: Millis } | null;

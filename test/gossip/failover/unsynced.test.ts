@@ -68,6 +68,45 @@ test('a replica with data from the previous primary is promoted if its new prima
   expect(sim.data(other).writes.join('')).toBe('abc');
 });
 
+/** 7004 has replaced 7001. 7005 and 7006 follow it without a sync, and `behind` lacks the last two of five writes. */
+function afterFailover(seed: number, behind: number): GossipSim {
+  const sim = sixNodes(seed);
+  for (const port of [7005, 7006]) follow(sim, port, 7001);
+  for (const key of 'abc') sim.writeKey(7001, key);
+  sim.run(3000);
+  sim.data(behind).held = true;
+  for (const key of 'de') sim.writeKey(7001, key);
+  sim.run(1500);
+  for (const port of [7001, 7005, 7006]) sim.data(port).held = true;
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'force' }));
+  expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 5000)).toBe(true);
+  sim.run(1500);
+  return sim;
+}
+
+function nextWinner(sim: GossipSim): number | undefined {
+  const winner = () => [7001, 7005, 7006].find((port) => sim.cluster(port).role === 'primary');
+  sim.kill(7004);
+  sim.runUntil(() => winner() !== undefined, 15_000);
+  return winner();
+}
+
+test.each([7005, 7006])('replicas with data from the previous primary are ranked by offset: %i is behind', (behind) => {
+  const sim = afterFailover(1, behind);
+  sim.kill(7001);
+  expect(nextWinner(sim)).toBe(behind === 7005 ? 7006 : 7005);
+});
+
+test('writes that the new primary never had do not rank a replica above a synced one', () => {
+  const sim = afterFailover(1, 7005);
+  for (const port of [7001, 7006]) sim.data(port).writes.push(...'xyz');
+  sim.data(7005).held = false;
+  sim.writeKey(7004, 'f');
+  sim.run(1500);
+  expect(sim.data(7006).offset).toBeGreaterThan(sim.data(7005).offset);
+  expect(nextWinner(sim)).toBe(7005);
+});
+
 test('a manual failover waits until the replica has synced', () => {
   const sim = withForeignData(4);
   accept(sim.admin(7005, { name: 'FAILOVER', how: 'agreed' }));
