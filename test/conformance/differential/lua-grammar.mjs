@@ -15,7 +15,7 @@ const DEPTH = 3;
 /** One placeholder in this many gets a value of a random kind. */
 const MUTATION_RATE = 40;
 
-/** The first line of every script. */
+/** The first line of every script. `show` omits the sign of a NaN, which differs once it is parsed (DIFFERENCES.md). */
 const PRELUDE = `
 local out, a, b, c, d = {}, 7, 'word', {1, 'two', {3}}, false
 local function weigh(v, left)
@@ -35,6 +35,7 @@ local function put(t, key, value)
   if weigh(t, 100) < 0 then t[key] = old end
 end
 local function show(v)
+  if v ~= v then return 'nan' end
   if type(v) == 'number' then return string.format('%.17g', v) end
   if type(v) == 'string' then return '"' .. v .. '"' end
   if v == cjson.null then return 'null' end
