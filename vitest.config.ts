@@ -14,7 +14,8 @@ const SLOW_UNIT = [
   'test/sim/{atomic-migration,determinism,loading,shard-failovers}.test.ts',
   'test/{cli/sim,proxy/simulation,commands/server/out-of-memory}.test.ts',
   'test/{sentinel/failover,tools/copy/simulation,lab/scenes,embed/time}.test.ts',
-  'test/node/{cluster/modern,maxmemory,persistence/aof/crash}.test.ts',
+  'test/node/{cluster/modern,maxmemory,persistence/aof/{crash,size-limits}}.test.ts',
+  'test/{tools/copy/restricted-target,modules/search/cluster}.test.ts',
 ];
 /** CI runs all of these on every commit, and only a share of the other slow files. */
 const KEPT_SEEDS = ['test/sim/seeds/found.test.ts'];
@@ -22,7 +23,7 @@ const KEPT_SEEDS = ['test/sim/seeds/found.test.ts'];
 const SLOW_E2E = [
   'test/e2e/cli/{addresses,admin,bind,client,concurrent,copy*,doctor,lab,recovery,rest,sentinel,sim,tls,up}.test.ts',
   'test/e2e/{certificates,proxy,readme,restart,embed/{dev,processes},package/{build,fixtures}}.test.ts',
-  'test/e2e/cli/directories.test.ts',
+  'test/e2e/{cli/{directories,durability,exercise},runtime-features}.test.ts',
   'test/e2e/{caching,streams}/*.test.ts',
 ];
 

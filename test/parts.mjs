@@ -46,11 +46,11 @@ export const PARTS = [
     ci: [20, 'test/{e2e/cli/recovery|e2e/cli/up|e2e/embed/processes|sim/known}'],
   }),
   part('slow-unit', 'the simulations that `npm test` leaves out', `${VITEST} --project slow-unit`, {
-    ci: [45, '--maxWorkers 1 --shard {1..6}/6'],
+    ci: [49, '--maxWorkers 1 --shard {1..6}/6'],
   }),
   part('kept-seeds', 'the seeds that once found a fault', `${VITEST} --project kept-seeds`, { ci: [200, ''] }),
   part('slow-e2e', 'the tools and clusters that `npm test` leaves out', `${VITEST} --project slow-e2e`, {
-    ci: [28, '--shard {1..8}/8'],
+    ci: [33, '--shard {1..8}/8'],
   }),
 
   part('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {

@@ -80,7 +80,7 @@ describe('the PARTS table of test suites', () => {
 
   test('declares slices that fit into 20 minutes together with the other steps of .ci/run', () => {
     const slices = PARTS.reduce((sum, part) => sum + (part.ci?.seconds ?? 0) / turnsOf(part).length, 0);
-    const seconds = { packages: 40, install: 25, types: 10, lint: 10, test: 370, parts: slices / CI_LANES };
+    const seconds = { packages: 40, install: 25, types: 10, lint: 10, test: 340, parts: slices / CI_LANES };
     const steps = readFileSync(join(ROOT, '.ci/run'), 'utf8').match(/(?<=^step )\w+/gm);
     expect(steps).toEqual(Object.keys(seconds));
     // The last minute is left for shares that are longer than the mean.
