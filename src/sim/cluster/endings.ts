@@ -35,29 +35,29 @@ export function expectConvergence(sim: Simulation, primaries: number): void {
   if (!converges(sim, sim.machines, primaries)) sim.violate('37: the cluster converges', describeViews(sim.machines));
 }
 
-/** Records the candidates of each epoch. */
-class Candidates implements Watcher {
-  private readonly byEpoch = new Map<number, Set<Machine>>();
-
-  constructor(private readonly sim: Simulation) {
-    sim.watchers.push(this);
-  }
+/** Records the elections from now on. */
+class Elections implements Watcher {
+  /** The candidates of each epoch, each with the ID of the primary that it wants to replace. */
+  private readonly byEpoch = new Map<number, Map<Machine, string>>();
 
   stepped(machine: Machine, _event: Event, effects: readonly Effect[]): void {
     for (const effect of effects) {
       if (effect.kind !== 'Send' || effect.packet.type !== 'FAILOVER_AUTH_REQUEST') continue;
-      const epoch = effect.packet.sender.currentEpoch;
-      this.byEpoch.set(epoch, (this.byEpoch.get(epoch) ?? new Set()).add(machine));
+      const { currentEpoch, primaryId } = effect.packet.sender;
+      this.byEpoch.set(currentEpoch, (this.byEpoch.get(currentEpoch) ?? new Map()).set(machine, primaryId));
     }
   }
 
-  /** Counts the epochs in which a replica of a shard that is still down had to share the votes with a rival. */
+  /** Counts the epochs that had several candidates and left the shard of one of them without a winner. */
   countSplitVotes(): number {
-    const isWaiting = ({ node }: Machine): boolean => {
-      const me = node?.membership?.cluster.view.me;
-      return me?.role === 'replica' && this.sim.machineOf(me.primaryId ?? '') === null;
-    };
-    return [...this.byEpoch.values()].filter((rivals) => rivals.size > 1 && [...rivals].some(isWaiting)).length;
+    return [...this.byEpoch].filter(([epoch, candidates]) => {
+      const winner = [...candidates.keys()].find(({ node }) => {
+        const me = node?.membership?.cluster.view.me;
+        return me?.role === 'primary' && me.configEpoch === epoch;
+      });
+      const replaced = winner && candidates.get(winner);
+      return candidates.size > 1 && [...candidates.values()].some((primaryId) => primaryId !== replaced);
+    }).length;
   }
 }
 
@@ -66,9 +66,10 @@ class Candidates implements Watcher {
  * They retry after four node timeouts, when their data may be too old, so the operator lifts that limit.
  */
 function expectReplacements(sim: Simulation, primaries: number): void {
-  const candidates = new Candidates(sim);
+  const elections = new Elections();
+  sim.watchers.push(elections);
   for (let splits = 0; !converges(sim, sim.running, primaries) && sim.violation === null; splits++) {
-    if (splits >= Math.min(candidates.countSplitVotes(), MAX_SPLIT_VOTES))
+    if (splits >= Math.min(elections.countSplitVotes(), MAX_SPLIT_VOTES))
       return sim.violate('40: failed primaries are replaced in time', describeViews(sim.running));
     sim.allowances.use('split-vote', splits);
     sim.trace.note('operator: the votes were split, so replicas with old data may be elected');
