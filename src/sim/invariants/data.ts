@@ -201,8 +201,7 @@ export class DataWatcher implements Watcher {
    */
   private excuseUnreplicatedImports(target: Machine, winnerId: string): void {
     const winner = this.sim.machineOf(winnerId);
-    if (!winner?.node || this.placement.followed.get(winner) !== target.name || this.promotions.get(winner) === 'plain')
-      return;
+    if (!winner?.node || this.placement.followed.get(winner) !== target.name || this.hasPaused(winner, target)) return;
     for (const key of this.ledger.keys) {
       if (this.migrator.moving.get(key.slot)?.to !== target) continue;
       const [had, found] = [storedValue(target.node!, key), storedValue(winner.node, key)];
@@ -253,9 +252,19 @@ export class DataWatcher implements Watcher {
     if (newer === null) return;
     write.excuse = 'replaced-primary';
     const what = `${machine.name} accepted it, but ${newer.name} owned its slot`;
-    // A plain CLUSTER FAILOVER pauses only the replica's own primary.
-    if (this.promotions.get(newer) === 'plain' && this.placement.followed.get(newer) === machine.name)
+    if (this.hasPaused(newer, machine))
       this.sim.violate('30: CLUSTER FAILOVER loses no write', `${write.token ?? 'a removal'}: ${what}`);
+  }
+
+  /**
+   * True if `winner` replaced `primary` by a plain CLUSTER FAILOVER whose write pause still applies. The failover
+   * pauses only the replica's own primary, and not after that node has restarted or has been promoted again.
+   */
+  private hasPaused(winner: Machine, primary: Machine): boolean {
+    const { followed, promotedAt } = this.placement;
+    if (this.promotions.get(winner) !== 'plain' || followed.get(winner) !== primary.name) return false;
+    const primarySince = Math.max(promotedAt.get(primary.name) ?? 0, primary.instance?.startedAt ?? 0);
+    return primarySince <= promotedAt.get(winner.name)!;
   }
 
   private newerOwner(machine: Machine, slot: number): Machine | null {

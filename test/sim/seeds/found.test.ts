@@ -73,3 +73,4 @@ testSeed('cluster', 50_371, ['mixed-migration', 'storm']);
 testSeed('cluster', 60_055, ['mixed-migration', 'storm']);
 testSeed('cluster', 60_200, ['storm']);
 testSeed('cluster', 1_850_001_084, ['follower']);
+testSeed('cluster', 70_522, ['storm']);
