@@ -88,13 +88,14 @@ export class ClusterProxy {
     readonly options: ProxyOptions,
   ) {
     const { settings, entryPoints, workers = SINGLE_WORKER } = options;
-    const login = { user: settings['auth-user'], password: settings.auth || (settings['auth-user'] ? '' : null) };
+    const user = settings['auth-user'] || null;
+    const login = { user, password: settings.auth || (user === null ? null : '') };
     this.settings = settings;
     this.workers = workers;
     this.readsFromReplicas = settings['read-from-replicas'];
     this.startedAt = this.nowMs = host.monotonicMs();
     this.ownLogin = login;
-    this.defaultLogin = settings['require-client-auth'] ? { user: '', password: null } : login;
+    this.defaultLogin = settings['require-client-auth'] ? { user: null, password: null } : login;
     this.links = new Links(host, settings, this.defaultLogin, () => this.scheduleFlush());
     const onUpdate = (): void => this.links.closeFailed();
     const isSecure = settings['tls-cluster'];

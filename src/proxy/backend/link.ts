@@ -18,15 +18,15 @@ import type { Failure } from '../routing/retry.js';
 import type { BackendNode } from './cluster-map.js';
 
 export interface Login {
-  /** '' for the default user. */
-  readonly user: string;
+  /** Null for AUTH without a user name, which means the default user. The empty name is another user. */
+  readonly user: string | null;
   /** Null if the connection does not authenticate. */
   readonly password: string | null;
 }
 
 export function authCommand({ user, password }: Login): string[][] {
   if (password === null) return [];
-  return [user === '' ? ['AUTH', password] : ['AUTH', user, password]];
+  return [user === null ? ['AUTH', password] : ['AUTH', user, password]];
 }
 
 /** Waits for one reply. Exactly one of the methods is called. */

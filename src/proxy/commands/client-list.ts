@@ -7,7 +7,7 @@ import type { ClientFilter, ClientTest } from '../workers.js';
 /** The heap for one line of CLIENT LIST, without the client's names. */
 const LINE_BYTES = 2048;
 
-const userOf = ({ login }: ProxyClient): string => login.user || 'default';
+const userOf = ({ login }: ProxyClient): string => login.user ?? 'default';
 const typeOf = ({ subscriptions }: ProxyClient): string => (subscriptions?.isActive === true ? 'pubsub' : 'normal');
 const secondsSince = ({ proxy }: ProxyClient, at: number): number => Math.floor((proxy.nowMs - at) / 1000);
 const hasLetters = (text: string, letters: string): boolean => [...letters].every((letter) => text.includes(letter));

@@ -54,7 +54,7 @@ export function* reset(client: ProxyClient): Task {
 
 export function* auth(client: ProxyClient, args: readonly string[]): Task {
   if (args.length > 3) return SYNTAX_ERROR;
-  const login = args.length === 3 ? { user: args[1], password: args[2] } : { user: '', password: args[1] };
+  const login = args.length === 3 ? { user: args[1], password: args[2] } : { user: null, password: args[1] };
   return (yield* logIn(client, login)) ?? OK;
 }
 

@@ -40,6 +40,6 @@ export function* deleteUsers(client: ProxyClient, command: readonly string[]): T
   if (isError(reply)) return reply;
   const users = command.slice(2);
   yield* askWorkers(client, { kind: 'kill-clients', filter: [{ name: 'user', values: users }, exceptFor(client)] });
-  if (users.includes(client.login.user)) client.closeAfterReplies();
+  if (users.some((user) => user === client.login.user)) client.closeAfterReplies();
   return reply;
 }
