@@ -96,7 +96,6 @@ const NORMAL_FORMS = [
   [/^(keys|sunion|sinter|sdiff|pubsub (shard)?channels)( |$)/, sorted],
   // A cursor that no server has returned selects arbitrary keys.
   [/^scan -?[1-9]/, ([type]) => type],
-  [/^scan /, ([type, cursor, keys]) => [type, cursor, sorted(keys)]],
   [/^role/, shapeOf],
   [/^hello/, (reply) => [reply.length, fieldsOf(reply, /^\$(server|version|proto|mode|role)$/)]],
   [/^client (id|getredir)/, (reply) => reply.replace(/[1-9]\d*/, 'N')],
@@ -125,6 +124,14 @@ function normalFormOf(args, frame) {
   return form === undefined || /^[-+]/.test(frame.toString('latin1', 0, 1)) ? reply : form(reply);
 }
 
+/** Returns all keys of a scan. Where its first call stops depends on the order of a hash table. */
+async function finishScan(client, words, [type, cursor, keys]) {
+  if (cursor === '$0') return [type, sorted(keys)];
+  client.write(encode(...words.with(1, cursor.slice(1))));
+  const [, rest] = await finishScan(client, words, decodeTagged(await client.readFrame()));
+  return [type, sorted([...new Set([...keys, ...items(rest)])])];
+}
+
 /** Two connections to the proxy or to the standalone server. */
 class Side {
   static async open(server, resp) {
@@ -142,10 +149,14 @@ class Side {
   async run([first, ...rest]) {
     const client = this.clients[first.startsWith('2:') ? 1 : 0];
     const args = [first.replace('2:', ''), ...rest.map((arg) => (/^\$(ID|OTHER)$/.test(arg) ? this[arg] : arg))];
-    client.write(encode(...args.map((arg) => (Object.hasOwn(CONSTANTS, arg) ? CONSTANTS[arg] : arg))));
+    const words = args.map((arg) => (Object.hasOwn(CONSTANTS, arg) ? CONSTANTS[arg] : arg));
+    client.write(encode(...words));
     const frame = await client.readFrame().catch((error) => Buffer.from(`-no reply: ${error.message}\r\n`));
     // An error may quote an ID.
     if (frame[0] === 0x2d) return decodeTagged(frame).replace(new RegExp(`'(${this.$ID}|${this.$OTHER})'`, 'g'), 'ID');
+    if (/^scan (?!-?[1-9])/i.test(args.join(' '))) return finishScan(client, words, decodeTagged(frame));
+    // A malformed SET can leave a second key to choose from.
+    if (first === 'RANDOMKEY' && /^\$\d/.test(frame)) return client.call('EXISTS', decodeTagged(frame).slice(1));
     return normalFormOf(args, frame);
   }
 }
