@@ -48,6 +48,8 @@ const MUTATIONS = [
   ['nobody-is-promoted',         'gossip/failover/election.ts',                    "votes >= quorum) return { next: 'promote'",      "votes < 0) return { next: 'promote'", 9],
   ['no-data-age-limit',          'gossip/failover/election.ts',                    'ageMs > limitMs ?',                              'ageMs < 0 ?', 647],
   ['rank-ignored',               'gossip/failover/candidate.ts',          'filter(isBetter).length',                        'filter(isBetter).length * 0', 62],
+  ['manual-offset-not-awaited',  'gossip/failover/manual-failover.ts',    'primaryOffset !== me.replOffset',                'primaryOffset === null', 2959],
+  ['manual-writes-not-paused',   'node/node.ts',                          "this.pause('failover', 'writes', untilMs);",     '', 2340],
   ['minority-serves',            'gossip/members/coverage.ts',            'c.reachableVoters < quorum',                     'false', 444],
   ['sleeper-serves',             'gossip/members/coverage.ts',            "c.role === 'primary' && c.stall",                'false && c.stall', 344],
   ['importing-without-asking',   'slots/redirect.ts',                     '!request.asking',                                'false', 376],
