@@ -51,6 +51,13 @@ export interface ClusterOptions {
   profile?: Profile; // default: redis-7.0
 }
 
+/** The body of an UPDATE message. */
+export interface SlotUpdate {
+  readonly nodeId: NodeId;
+  readonly configEpoch: number;
+  readonly slots: Uint8Array;
+}
+
 export interface LinkRecord {
   readonly id: LinkId;
   readonly inbound: boolean;
@@ -125,6 +132,8 @@ export class ClusterState {
   readonly abandoned = new Set<number>();
   /** The source of each recently imported slot, and when it answered a ping afterwards. See recent-imports.ts. */
   readonly imported = new Map<number, { readonly sourceId: NodeId; answeredAt: Millis | null }>();
+  /** The newest UPDATE about each node that a restarted primary holds back. See recent-imports.ts. */
+  readonly heldUpdates = new Map<NodeId, SlotUpdate>();
   /**
    * Maps a slot that we are importing to the node that claims it with a higher config epoch than the current owner's.
    * The slot counts as covered, although only CLUSTER SETSLOT can change its owner.

@@ -48,7 +48,7 @@ import { type ExplainSubject, explain, explainSubject, type ExplainValue } from 
 import { type ClusterView, type LinkView, snapshot, viewCluster, viewLinks } from './operator/views.js';
 import { describeMalformed, type Packet, type Sender } from './bus/packet-codec.js';
 import { restore } from './members/restore.js';
-import { processUpdate, checkSubReplica } from './slot-claims.js';
+import { processUpdate, checkSubReplica, releaseUpdates } from './slot-claims.js';
 import { adaptLogLine } from './text/log-line.js';
 import { type Clocks, type Effect, type Event, type Replicated, StepContext } from './step.js';
 
@@ -221,7 +221,9 @@ export class Cluster {
       advanceElection(state, ctx);
       migrateIfNeeded(state, ctx);
     }
-    if (state.health.state === 'fail') state.healthIsStale = true; // a startup or rejoin delay may have elapsed
+    if (state.health.state === 'ok') return;
+    releaseUpdates(state, ctx);
+    state.healthIsStale = true; // a startup or rejoin delay may have elapsed
   }
 
   private onLinkUp(id: LinkId, ctx: StepContext): void {

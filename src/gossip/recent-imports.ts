@@ -5,10 +5,18 @@
  * that we did not know when we chose ours. If that claim won, we would delete the keys, and no node would own the slot.
  * The source's claims are therefore ignored for one node timeout. A partition or a pause can delay a packet for any
  * length of time, so that period starts with the source's next PONG, and cannot end while we wait for a PONG.
+ *
+ * A restart loses these records. It also ends the connections with the source's old heartbeats, but a third node can
+ * still pass the old claim on in an UPDATE. A restarted primary therefore holds such a message back, so that the
+ * source's own heartbeat can make it obsolete. The primary serves no requests meanwhile.
  */
 
+import { firstCommonSlot, SLOT_COUNT } from '../slots/slot-set.js';
 import type { ClusterState } from './cluster-state.js';
 import { type Millis, NEVER, type Node, type NodeId } from './node-table.js';
+
+/** Half of a primary's startup delay. In the other half, it can learn of further changes before it serves. */
+export const HOLD_UPDATES_MS = 1000;
 
 export function recordImport(state: ClusterState, slot: number, sourceId: NodeId): void {
   state.imported.set(slot, { sourceId, answeredAt: null });
@@ -37,4 +45,14 @@ export function ageImports(state: ClusterState, source: Node, now: Millis): void
 function hasExpired(state: ClusterState, answeredAt: Millis | null, source: Node, now: Millis): boolean {
   const reachableUntil = source.pingSentAt === NEVER ? now : source.pingSentAt;
   return answeredAt !== null && reachableUntil - answeredAt >= state.options.nodeTimeoutMs;
+}
+
+/** Returns true if a claim that a third node reports for `claimant` may predate an import that we have forgotten. */
+export function mayUndoImport(state: ClusterState, claimant: Node, slots: Uint8Array, now: Millis): boolean {
+  if (!holdsUpdates(state, now) || state.slotCount(claimant) === 0) return false; // a promoted replica is no source
+  return firstCommonSlot(slots, state.slots.bitmapOf(state.me.id), state.abandoned) < SLOT_COUNT;
+}
+
+export function holdsUpdates(state: ClusterState, now: Millis): boolean {
+  return state.health.state === 'fail' && now - (state.startedAt ?? now) < HOLD_UPDATES_MS;
 }

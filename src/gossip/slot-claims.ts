@@ -15,14 +15,14 @@
 
 import { countSlots, differingSlots, firstCommonSlot, hasSlot, SLOT_COUNT } from '../slots/slot-set.js';
 import type { Sender } from './bus/packet-codec.js';
-import type { ClusterState } from './cluster-state.js';
+import type { ClusterState, SlotUpdate } from './cluster-state.js';
 import { adoptConfigEpoch } from './epochs.js';
 import { updatePacket } from './heartbeat.js';
 import { sendTo } from './members/links.js';
 import { becomePrimary, becomeReplicaOf } from './members/roles.js';
 import type { Millis, Node, NodeId } from './node-table.js';
 import { NEVER } from './node-table.js';
-import { isJustImported } from './recent-imports.js';
+import { holdsUpdates, isJustImported, mayUndoImport } from './recent-imports.js';
 import type { StepContext } from './step.js';
 
 export type SlotVerdict = 'confirmed' | 'operator-decides' | 'wins' | 'loses';
@@ -315,18 +315,27 @@ export function correctOldClaim(
  * Handles an UPDATE message. The message is ignored unless it has a higher config epoch than we have recorded for that
  * node.
  */
-export function processUpdate(
-  state: ClusterState,
-  update: { nodeId: NodeId; configEpoch: number; slots: Uint8Array },
-  ctx: StepContext,
-): void {
+export function processUpdate(state: ClusterState, update: SlotUpdate, ctx: StepContext): void {
   const node = state.table.get(update.nodeId);
   if (!node || node.inHandshake || node.configEpoch >= update.configEpoch) return;
   if (node === state.me) return ctx.log('warning', 'Discarding UPDATE message about myself.');
+  if (mayUndoImport(state, node, update.slots, ctx.now)) return holdUpdate(state, update);
   if (node.role === 'replica') becomePrimary(state, node, ctx);
   adoptConfigEpoch(state, node, update.configEpoch, ctx);
   // A heartbeat that this message has overtaken lacks the node's new slots, and must not mark them as abandoned.
   node.heardEpoch = Math.max(node.heardEpoch, update.configEpoch);
   ctx.saveDurably('a newer config epoch');
   applyClaim(state, node, update.configEpoch, update.slots, ctx);
+}
+
+function holdUpdate({ heldUpdates }: ClusterState, { nodeId, configEpoch, slots }: SlotUpdate): void {
+  if (configEpoch > (heldUpdates.get(nodeId)?.configEpoch ?? 0))
+    heldUpdates.set(nodeId, { nodeId, configEpoch, slots: Uint8Array.from(slots) });
+}
+
+/** Processes the held UPDATE messages when they are due. Only those about nodes that stayed silent are still news. */
+export function releaseUpdates(state: ClusterState, ctx: StepContext): void {
+  if (holdsUpdates(state, ctx.now)) return;
+  for (const update of state.heldUpdates.values()) processUpdate(state, update, ctx);
+  state.heldUpdates.clear();
 }

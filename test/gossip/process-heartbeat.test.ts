@@ -353,3 +353,31 @@ test('nodes.conf has the newest config epoch once the owner claims an abandoned 
   const save = give(sim, ping(header(7002, LATER))).find((effect) => effect.kind === 'Save');
   expect(save?.state.nodes.find(({ id }) => id === idOf(7002))?.configEpoch).toBe(9);
 });
+
+/** Restarts 7001, which then hears from 7003 that 7002 claims slot 0. */
+function restartWithUpdate(): GossipSim {
+  const sim = sixNodes();
+  sim.partition([7001], [7002, 7003, 7004, 7005, 7006]);
+  sim.restart(7001);
+  give(sim, update(header(7003), idOf(7002), 9, bitmapOf([0, ...slotsFrom(5461, 10922)])));
+  return sim;
+}
+
+test('a restarted primary keeps a slot if the node that an UPDATE names has released it', () => {
+  const sim = restartWithUpdate();
+  give(sim, ping(header(7002, LATER)));
+  sim.run(2000);
+  expect(sim.cluster(7001).slots.ownerOf(0)).toBe(idOf(7001));
+});
+
+test('a restarted primary applies an UPDATE about a silent node before its startup delay ends', () => {
+  const sim = restartWithUpdate();
+  sim.run(1500);
+  expect(sim.cluster(7001).slots.ownerOf(0)).toBe(idOf(7002));
+});
+
+test('a restarted primary follows its promoted replica as soon as an UPDATE names it', () => {
+  const sim = restartWithUpdate();
+  give(sim, update(header(7003), idOf(7004), 10, slots(7001)));
+  expect(sim.cluster(7001).view.me.primaryId).toBe(idOf(7004));
+});

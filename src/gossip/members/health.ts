@@ -9,6 +9,7 @@ import type { ClusterHealth } from './coverage.js';
 import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
+import { HOLD_UPDATES_MS } from '../recent-imports.js';
 import type { StepContext } from '../step.js';
 import { downMessage, type HealthInput, judgeHealth } from './coverage.js';
 import { countVotersHeard, endStallIfConfirmed } from './stall.js';
@@ -59,7 +60,8 @@ function healthInputOf(state: ClusterState, now: Millis): HealthInput {
   return {
     role: state.me.role,
     before: state.health.state,
-    sinceStartMs: now - (state.startedAt ?? now),
+    // Only a tick releases the held messages, and after a stall another event may come first.
+    sinceStartMs: Math.min(now - (state.startedAt ?? now), state.heldUpdates.size > 0 ? HOLD_UPDATES_MS : Infinity),
     sinceMinorityMs: now - state.inMinorityAt,
     requireFullCoverage: state.options.requireFullCoverage,
     unassignedSlots: SLOT_COUNT - state.slots.assignedCount - claimedBySuccessors(state),

@@ -31,6 +31,7 @@ export function becomeReplicaOf(state: ClusterState, primary: Node, data: 'of-sh
   if (me.role === 'primary') state.dataEpoch = me.configEpoch;
   else if (state.syncedWith !== null) state.dataEpoch = state.table.primaryOf(me)?.configEpoch ?? Infinity;
   state.emptiedEpoch = 0;
+  state.heldUpdates.clear();
   const keepsOpenSlots = state.profile.replicatedSetSlot && data === 'of-shard';
   if (!keepsOpenSlots && (me.role === 'primary' || state.profile.replicatedSetSlot)) state.moves.closeAll();
   if (data === 'none') state.unclaimedImports.clear();
