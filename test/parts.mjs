@@ -313,7 +313,7 @@ export const PARTS = [
     ci: [16, '--shard {1..3}/3'],
   }),
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs', {
-    ci: [12, '{while-loading claim-before|shard-id small-load|second-vote nobody}'],
+    ci: [12, '{while-loading claim-before|shard-id small-load|second-vote nobody|manual-}'],
   }),
   part('mutations-proxy', 'the simulator catches each seeded fault of the proxy', 'test/mutation/proxy-sim.mjs', {
     ci: [9, 'P4-abandoned'],
