@@ -340,6 +340,37 @@ test.each<[string, Packet[]]>([
   expectClaimToWin(sim);
 });
 
+/** Gives 7001 slot 6000 of 7002 in config epoch 7. 7002 has reached epoch 9 unseen, and abandons slot 5461 too. */
+function importBelowSourceEpoch(): GossipSim {
+  const sim = sixNodes();
+  sim.partition([7001], [7002, 7003, 7004, 7005, 7006]);
+  sim.admin(7001, { name: 'SETSLOT', slot: 6000, move: { to: 'importing', nodeId: idOf(7002) } });
+  sim.admin(7001, { name: 'SETSLOT', slot: 6000, move: { to: 'node', nodeId: idOf(7001), keysInSlot: 1 } });
+  give(sim, ping({ ...withoutSlot, slots: bitmapOf([...slotsFrom(5462, 5999), ...slotsFrom(6001, 10922)]) }));
+  return sim;
+}
+
+test('a restarted target ignores an UPDATE with the old claim of a source that has abandoned other slots', () => {
+  const sim = importBelowSourceEpoch();
+  sim.restart(7001);
+  give(sim, update(header(7003), idOf(7002), 9, slots(7002)));
+  sim.run(2000);
+  expect(sim.cluster(7001).slots.ownerOf(6000)).toBe(idOf(7001));
+});
+
+test("a restarted target does not defend an abandoned slot with its source's newest config epoch", () => {
+  const sim = importBelowSourceEpoch();
+  sim.restart(7001);
+  expectClaimToWin(sim);
+});
+
+test('an abandoned slot that is importing keeps its owner in a restart', () => {
+  const sim = importBelowSourceEpoch();
+  sim.admin(7001, { name: 'SETSLOT', slot: 5461, move: { to: 'importing', nodeId: idOf(7002) } });
+  sim.restart(7001);
+  expect(sim.cluster(7001).slots.ownerOf(5461)).toBe(idOf(7002));
+});
+
 test('nodes.conf has the newest config epoch once an abandoned slot has a new owner', () => {
   const sim = sixNodes();
   give(sim, ping(withoutSlot));

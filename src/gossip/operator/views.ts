@@ -6,6 +6,7 @@
 
 import { auxFieldsOf, type NodeDetails } from '../node-details.js';
 import type { SlotMove } from '../../slots/slot-moves.js';
+import { rangesIn, setSlot } from '../../slots/slot-set.js';
 import type { ClusterState } from '../cluster-state.js';
 import type { ClusterHealth } from '../members/coverage.js';
 import type { LinkId, Millis, Node, NodeId, SavedCluster, SavedNode } from '../node-table.js';
@@ -97,11 +98,27 @@ export function snapshot(state: ClusterState, ctx: StepContext): SavedCluster {
   const save = state.profile.shardIds ? savedWithAux : savedNode;
   const nodes = known.map((node) => {
     const saved = save(state, node, ctx);
-    // The file cannot mark a slot as abandoned. With the newest epoch, it would beat its new owner after a restart.
-    if (node !== state.me && state.hasAbandonedSlots(node)) saved.configEpoch = node.fullClaimEpoch;
+    if (node !== state.me && state.hasAbandonedSlots(node)) Object.assign(saved, claimToSave(state, node));
     return saved;
   });
   return { nodes, ...movesAndEpochs(state) };
+}
+
+/**
+ * The file cannot mark a slot as abandoned, and with its owner's newest epoch the slot would beat its new owner after a
+ * restart. The older epoch is usually saved instead, because a primary with leftover keys takes an unassigned slot.
+ *
+ * If only the newest epoch outranks our shard, we may have imported a slot from the node without knowing that epoch.
+ * Forgetting it would let an UPDATE with the node's old claim take the slot away, so the abandoned slots are omitted.
+ */
+function claimToSave(state: ClusterState, node: Node): Partial<SavedNode> {
+  const { fullClaimEpoch, configEpoch } = node;
+  const shardEpoch = state.table.shardPrimary().configEpoch;
+  if (shardEpoch < fullClaimEpoch || shardEpoch >= configEpoch) return { configEpoch: fullClaimEpoch };
+  const claims = state.claimsOf(node);
+  // An import needs its source as the owner; see `takeReleasedImports`.
+  for (const { slot } of state.moves.imports()) if (state.ownerOf(slot) === node) setSlot(claims, slot);
+  return { slots: rangesIn(claims) };
 }
 
 /** Redis 7.2 and later always save the plaintext port in the address, and the TLS port as an aux field. */
