@@ -176,7 +176,9 @@ function common(said: string, dir: string, path: string): string {
   // A NUL byte ends Redis' message.
   const shown = said.replaceAll("got: '\n'", "got: '\\x0a'").replaceAll("got: '\n", "got: '\\x00'\n");
   const known = shown.replaceAll(/got: 00..$/gm, 'got: 00'); // Redis prints stale buffer contents here
-  const counted = path === MANIFEST ? known.replaceAll(/ok_up_to_line=\d+/g, '') : known;
+  // sextet refuses a length of 2 GiB before it reads the string (docs/DIFFERENCES.md).
+  const limited = known.replaceAll(/^0x.*Expected to read (string of )?\d{10,} bytes.*/gm, 'A huge length');
+  const counted = path === MANIFEST ? limited.replaceAll(/ok_up_to_line=\d+/g, '') : limited;
   const lines = counted.replaceAll(dir, 'FOLDER').split('\n').map(printableBytes);
   return lines.filter((line) => !/^(\[|\s|---|$)/.test(line)).join('\n');
 }
@@ -196,7 +198,8 @@ async function compareCheckers(seed: number, dir: string, path: string, options:
   };
   const told = parseOptions(checkAofCommand, [...options, join(dir, path)], {});
   const code = await checkAof(told, new Terminal(out, err, {}), ask);
-  if (!SEXTET_ONLY_ERRORS.some((words) => out.text.includes(words))) {
+  const hasCrashed = theirs.stdout.includes('Out Of Memory allocating');
+  if (!hasCrashed && !SEXTET_ONLY_ERRORS.some((words) => out.text.includes(words))) {
     compare(`seed ${seed}: ${options} exit code`, `${code}`, `${theirs.status}`);
     compare(`seed ${seed}: ${options} words`, common(out.text, dir, path), common(theirs.stdout, theirDir, path));
     for (const name of readdirSync(join(dir, AOF_DIR))) {
