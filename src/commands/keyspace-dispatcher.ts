@@ -21,7 +21,7 @@ import { Dispatcher } from './dispatch.js';
 import type { Handler, Session } from './handler.js';
 import { CACHES_SCRIPT } from './heap-use.js';
 import { Propagation } from './propagation.js';
-import { FLAG } from './row.js';
+import { FLAG, isAdminOnly } from './row.js';
 import type { Command, CommandTable } from './table.js';
 
 /** Replicas and monitors may not run commands with these flags. Redis treats a monitor as a replica. */
@@ -266,20 +266,17 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
   }
 
   /** Propagates a command's changes. EXEC and scripts propagate the commands that they ran, as one unit. */
-  private propagate(request: Request, id: number, session: S, changed: boolean): void {
+  private propagate(request: Request, id: number, session: S, isDirty: boolean): void {
     const { propagation } = this;
+    const flags = this.table.flags[id];
+    // An administrative command can trim slots. The trim propagates itself, and the command must not be replayed.
+    const changed = isDirty && !isAdminOnly(flags);
     this.isPropagating = true;
-    if (changed && (this.table.flags[id] & FLAG.EXTENSION) !== 0) propagation.assertRewritten();
+    if (changed && (flags & FLAG.EXTENSION) !== 0) propagation.assertRewritten();
     if (this.runsOthers[id] === 1) {
       if (!session.inExec) propagation.endUnit(false);
     } else if (session.inExec) propagation.addCommand(request, session.database, changed);
-    else
-      propagation.propagateCommand(
-        request,
-        session.database,
-        changed,
-        (this.table.flags[id] & FLAG.TOUCHES_ARBITRARY_KEYS) !== 0,
-      );
+    else propagation.propagateCommand(request, session.database, changed, (flags & FLAG.TOUCHES_ARBITRARY_KEYS) !== 0);
     this.isPropagating = false;
   }
 

@@ -72,6 +72,11 @@ export const FLAG = {
   QUICK: 1 << 24,
 } as const;
 
+/** True for an administrative command that is not also a write, as CLUSTER FLUSHSLOT is. */
+export function isAdminOnly(flags: number): boolean {
+  return (flags & (FLAG.ADMIN | FLAG.WRITE)) === FLAG.ADMIN;
+}
+
 /** Internal flags that COMMAND INFO does not show. */
 const HIDDEN_FLAGS = FLAG.MAY_REPLICATE | FLAG.PROTECTED | FLAG.TOUCHES_ARBITRARY_KEYS | FLAG.EXTENSION | FLAG.QUICK;
 

@@ -34,11 +34,8 @@ export function inCluster(run: (call: ClusterCall) => void): Handler {
 }
 
 /** Runs an admin command. Replies immediately, or after the result is persisted if the node requires that. */
-export function runAdminCommand({ request, reply, session, cluster, db }: ClusterCall, command: AdminCommand): void {
-  const { dirty } = db.engine;
+export function runAdminCommand({ request, reply, session, cluster }: ClusterCall, command: AdminCommand): void {
   const result = cluster.execute(command);
-  // A promotion trims the keys of an unfinished import. The trim is propagated, but the command must not be replayed.
-  if (db.engine.dirty !== dirty) db.engine.changes?.prevent();
   if (!result.ok || session.fromPrimary || !cluster.defersReply(session)) return writeResult(reply, result);
   session.block(request, { timeoutMs: 0, keys: null, timedOut: (later) => writeResult(later, result) });
 }

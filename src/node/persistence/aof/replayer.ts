@@ -8,10 +8,14 @@
  */
 import { wrongArity } from '../../../base/errors.js';
 import { unknownCommandError } from '../../../commands/arguments.js';
+import { isAdminOnly } from '../../../commands/row.js';
 import type { Request } from '../../../resp/request.js';
 import { Client, NO_CONNECTION } from '../../client.js';
 import type { Node } from '../../node.js';
 import { ApplyGuard } from '../../replication/apply-guard.js';
+
+/** Earlier releases wrote these commands to the AOF if they trimmed a slot. The trim has a record of its own. */
+const STRAY_COMMAND = /^cluster\|(?!syncslots)/;
 
 export class Replayer {
   readonly guard: ApplyGuard;
@@ -39,9 +43,11 @@ export class Replayer {
     request.command = id < 0 ? node.table.find(request) : id; // tells an unknown command from an unknown subcommand
     if (id < 0) return unknownCommandError(request, node.profile);
     const arity = node.table.arity[id] ?? 0;
-    if (arity > 0 ? request.argc !== arity : request.argc < -arity)
-      return wrongArity(node.table.commands[id]?.name ?? '');
-    if (client.transaction !== null && id !== this.execId) client.transaction.queue(request);
+    const { name, flags } = node.table.commands[id]!;
+    if (arity > 0 ? request.argc !== arity : request.argc < -arity) return wrongArity(name);
+    if (isAdminOnly(flags) && STRAY_COMMAND.test(name))
+      node.log('warning', `Skipping the administrative command '${name}' in the append only file.`);
+    else if (client.transaction !== null && id !== this.execId) client.transaction.queue(request);
     else this.replay(request);
     return null;
   }
