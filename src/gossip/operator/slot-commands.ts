@@ -6,7 +6,8 @@
  *
  * The target's new config epoch makes its claim win on every node. The target syncs its claim to disk before it replies
  * or announces it. Releasing a slot and the migrating and importing states are written without waiting for the sync: a
- * source that loses them in a power failure is corrected by the target's newer claim.
+ * source that loses them in a power failure is corrected by the target's newer claim. Under the Redis profiles, the
+ * slot then stays migrating until the operator closes it.
  */
 
 import type { ClusterState } from '../cluster-state.js';

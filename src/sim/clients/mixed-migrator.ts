@@ -43,11 +43,17 @@ export class MixedMigrator {
     });
   }
 
-  /** Keeps trying to close the open slots, because a node refuses that while it takes part in an atomic migration. */
+  /**
+   * Keeps trying to close the open slots, because a node refuses that while it takes part in an atomic migration. A
+   * `redis-8` target in turn retries its import for as long as the source has any open slot.
+   */
   finish(): void {
     this.isFinishing = true;
     this.atomic.finish();
-    if (this.keyByKey.isIdle) this.keyByKey.finish();
+    if (this.keyByKey.isIdle) {
+      if (!this.atomic.isIdle) this.keyByKey.closeStraySlots();
+      this.keyByKey.finish();
+    }
     if (!this.isIdle) this.sim.clock.after(RETRY_MS, () => this.finish());
   }
 

@@ -124,6 +124,19 @@ export class SlotMigrator {
     this.sim.clock.after(RETRY_MS, () => this.closeReplacedImports());
   }
 
+  /**
+   * Closes the slots that are open although no migration of them is in progress, as `redis-cli --cluster fix` does.
+   * Redis does not sync nodes.conf for SETSLOT, so a power failure can reopen a slot after the last reply. A delayed
+   * SETSLOT can too. Replies are not read, so the caller must repeat this.
+   */
+  closeStraySlots(): void {
+    const { running } = this.sim;
+    for (const machine of running)
+      for (const slot of openSlotsOf(machine))
+        if (!this.moving.has(slot) && hasOneOwner(running, slot))
+          this.client.send(machine, [['CLUSTER', 'SETSLOT', String(slot), 'STABLE']]);
+  }
+
   private noteFailover(machine: Machine, effects: readonly Effect[]): void {
     if (!effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary')) return;
     for (const slot of this.moving.keys()) if (owns(machine, slot)) this.failedOver.add(slot);
@@ -162,9 +175,8 @@ export class SlotMigrator {
    */
   private close(move: Move, participants: readonly Machine[]): void {
     const { running } = this.sim;
-    const owners = running.filter((machine) => owns(machine, move.slot));
-    if (owners.length !== 1 || participants.some(isDown)) return this.refused(move);
-    const open = running.find((machine) => isOpen(machine, move.slot));
+    if (!hasOneOwner(running, move.slot) || participants.some(isDown)) return this.refused(move);
+    const open = running.find((machine) => openSlotsOf(machine).includes(move.slot));
     if (open === undefined) return this.done(move);
     this.client.send(open, [['CLUSTER', 'SETSLOT', String(move.slot), 'STABLE']], (reply) => {
       if (!isOk(reply)) return this.refused(move);
@@ -411,9 +423,14 @@ function isDown({ node }: Machine): boolean {
   return node === null || node.loading.progress !== null;
 }
 
-function isOpen({ node }: Machine, slot: number): boolean {
+function openSlotsOf({ node }: Machine): number[] {
   const view = node?.membership?.cluster.view;
-  return view?.me.role === 'primary' && view.moves.isMoving(slot);
+  if (view?.me.role !== 'primary') return [];
+  return [...view.moves.migrations(), ...view.moves.imports()].map(({ slot }) => slot);
+}
+
+function hasOneOwner(machines: readonly Machine[], slot: number): boolean {
+  return machines.filter((machine) => owns(machine, slot)).length === 1;
 }
 
 function isOk(reply: Outcome): boolean {
