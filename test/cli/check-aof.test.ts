@@ -71,6 +71,12 @@ describe('check-aof on a single file', () => {
     ]);
   });
 
+  test('a length above 2 GiB is refused before the string is read', async () => {
+    const { code, lines } = await check({ log: '*1\r\n$3700000005\r\nPING\r\n' });
+    expect(code).toBe(1);
+    expect(lines[1]).toContain('Expected to read string of 3700000005 bytes, which is not in the suitable range');
+  });
+
   test('an empty file passes', async () => {
     const outcome = await check({ log: '' });
     expect(outcome).toMatchObject({ code: 0, lines: ['Start checking Old-Style AOF', 'AOF DIR/log is empty'] });
