@@ -31,7 +31,9 @@ export function sendStatus(state: DurableState, nodes: readonly Node[], ctx: Ste
     stored: record,
     committed: committed ?? NO_POSITION,
   }));
-  send(state, nodes, { kind: 'status', shard: state.shardId, isLeader: state.leadership !== null, progress }, ctx);
+  // A leader that has just stored its successor's record must not appear to lead that term.
+  const isLeader = state.leadership !== null && state.leadership.rounds.term === state.own?.record.term;
+  send(state, nodes, { kind: 'status', shard: state.shardId, isLeader, progress }, ctx);
 }
 
 /** Sends each node those records of the shard that its latest status lacks. */

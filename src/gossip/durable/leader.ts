@@ -75,12 +75,25 @@ function reasonToStepDown(state: DurableState, leadership: Leadership, shard: St
   const term = state.highestTerm(shard);
   if (term > rounds.term) return `term ${term} has begun`;
   if (!lists(shard.record, state.copy)) return 'its data may be incomplete';
+  if (yieldsToRival(state, shard.record)) return 'a takeover has left another leader in this term';
   const isOverdue = (tickCount - writtenAtTick) * TICK_MS > Math.max(options.nodeTimeoutMs, MIN_COMMIT_MS);
   if (!isPending(shard) || !isOverdue) return null;
   const holdsSlots = handoffs.size + state.transfers.length > 0;
   const isSilent = (follower: Follower): boolean => follower.awaitedAfter !== null && !rounds.isResponsive(follower);
   const isStuck = !state.isServing || holdsSlots || [...rounds.followers.values()].some(isSilent);
   return isStuck ? 'a majority of the nodes does not answer' : null;
+}
+
+/**
+ * A takeover leaves two sets of voters, which can elect two leaders in one term. If their records also have the same
+ * version, neither replaces the other. The leader with the larger ID therefore steps down, and may win a later term.
+ */
+function yieldsToRival(state: DurableState, { shard, term }: ShardRecord): boolean {
+  for (const [id, status] of state.peers) {
+    const leadsToo = status.isLeader && status.shard === shard && state.progressOf(id, shard)?.stored.term === term;
+    if (leadsToo && id < state.cluster.me.id) return true;
+  }
+  return false;
 }
 
 /** The voters that have stored the record. Our own fsync has ended before any other node receives it. */

@@ -125,9 +125,9 @@ export class Observer implements Watcher {
     this.written.add(name);
     if (sim.trace.isEnabled) sim.trace.note(`${machine.name} writes ${describeRecord(record)}`);
     const term = `term ${record.term} of ${record.shard}`;
-    if ((this.leaders.get(term) ?? machine.instance) !== machine.instance)
+    if (this.isPromiseKept && (this.leaders.get(term) ?? machine.instance) !== machine.instance)
       sim.violate(INVARIANTS.records, `${machine.name} is the second leader of ${term}`);
-    if (record.voters.length > 1) this.leaders.set(term, machine.instance);
+    if (this.isPromiseKept && record.voters.length > 1) this.leaders.set(term, machine.instance);
     if (base === undefined) return;
     const last = this.committed.get(record.shard) ?? base;
     if (this.isPromiseKept && record.term > last.term && comparePositions(base, last) < 0)

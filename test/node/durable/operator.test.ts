@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { ALWAYS, CONF, durableCluster, idOf, info, text } from './cluster.js';
 
 test('operations that would break the promise are refused with the reason', () => {
@@ -171,4 +171,24 @@ test('an empty node can take over a shard that has lost all its nodes', () => {
   expect(call(added, 'CLUSTER', 'FAILOVER', 'TAKEOVER')).toMatch(/^\+OK/);
   until(() => [added, machines[1]].every((machine) => text(machine, 'CLUSTER', 'INFO').includes('cluster_state:ok')));
   expect(call(added, 'SET', 'b', '1')).toBe('+OK\r\n');
+});
+
+test('two nodes that take over one shard in the same term end with one leader', () => {
+  const { sim, machines, primary, call, until } = durableCluster(['cluster-replica-no-failover yes'], {
+    replicasEach: 2,
+  });
+  const rivals = [machines[3], machines[6]];
+  primary.kill('test');
+  for (const machine of rivals) {
+    const random = vi.spyOn(machine.node.membership.cluster.state, 'random').mockReturnValue(0);
+    expect(text(machine, 'CLUSTER', 'FAILOVER', 'TAKEOVER')).toMatch(/^\+OK/);
+    random.mockRestore();
+  }
+  const [first, second] = rivals.map(({ node }) => node.membership.cluster.view.durable.own.record.term);
+  expect(first).toBe(second);
+  sim.pass(5000);
+  const leaders = rivals.filter(({ node }) => !node.isReplica);
+  expect(leaders).toHaveLength(1);
+  until(() => info(leaders[0], 'in_sync_replicas') === '1');
+  expect(call(leaders[0], 'SET', 'b', '1')).toBe('+OK\r\n');
 });

@@ -76,3 +76,4 @@ testSeed('cluster', 1_850_001_084, ['follower']);
 testSeed('cluster', 70_692, ['storm']);
 testSeed('cluster', 70_522, ['storm']);
 testSeed('cluster', 81_037, ['mixed-migration', 'storm']);
+testSeed('durability', 330_982_654, ['durability', 'expiry']);
