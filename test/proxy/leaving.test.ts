@@ -138,3 +138,17 @@ test('a transaction fails as a whole if no node can confirm its MULTI', () => {
   const aborted = expect.stringMatching(/^-EXECABORT .* CLUSTERDOWN/);
   expect(client.pipeline('MULTI', 'SET a 1', 'EXEC')).toEqual(['OK', 'QUEUED', aborted]);
 });
+
+test('a blocked client that leaves unblocks nobody on a node that has restarted unnoticed', () => {
+  const stage = new ProxyStage();
+  const [client, owner] = [stage.connect(), stage.ownerOf('a')];
+  client.send('BLPOP a 0');
+  stage.sim.pass(50);
+  owner.losePower();
+  owner.boot();
+  client.reset();
+  stage.until(() => stage.proxy.clients.size === 0);
+  const calls = String(owner.command('INFO', 'commandstats'));
+  expect(calls).not.toContain('cmdstat_client|unblock');
+  expect(calls).toContain('cmdstat_client|list');
+});

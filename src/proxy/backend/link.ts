@@ -70,6 +70,8 @@ export class Link {
   isBlocked = false;
   /** The node's CLIENT ID for this link, or '' if it was not asked for. */
   clientId = '';
+  /** This link's address as the node sees it, or '' if it was not asked for. */
+  clientAddress = '';
   isFlushScheduled = false;
   /** For how long replies have been due without a byte arriving. `Links` advances it. */
   silentMs = 0;
