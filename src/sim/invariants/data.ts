@@ -47,8 +47,8 @@ export class DataWatcher implements Watcher {
   /** For each replica, the primary that provided its last full sync, recorded at the time of the sync. */
   private readonly copies = new Map<Machine, Source>();
   /**
-   * The last time at which any node exited, started or changed its role. A WAIT that was pending at that time is not
-   * checked.
+   * The last time at which any node exited, started or changed its role. WAIT is not checked for an earlier write,
+   * because it counts a replica that acknowledged the write and has failed since, as in Redis.
    */
   private topologyChangedAt = 0;
   private readonly placement: Placement;
@@ -310,7 +310,7 @@ export class DataWatcher implements Watcher {
 
   /** Invariant 27: the number of replicas that have the write is at least the number that WAIT reported. */
   waited(write: Write, count: number, askedAtMs: number): void {
-    if (this.topologyChangedAt >= askedAtMs || write.served === null) return;
+    if (write.served === null || this.topologyChangedAt >= write.served.atMs) return;
     // After a migration, the replicas that WAIT counted have deleted the key.
     if (write.served.isImported || write.served.atMs > askedAtMs) return;
     const { machine: server } = write.served;
