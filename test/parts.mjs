@@ -57,7 +57,7 @@ export const PARTS = [
     ci: [30, '--beyond-external --shard {1..40}/40'],
   }),
   part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
-    ci: [15, '--shard {1..40}/40 --jobs 1'],
+    ci: [17, '--shard {1..30}/30 --jobs 1'],
   }),
   part('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
     ci: [25, '--unit {02|19|08|18}'],

@@ -14,7 +14,7 @@ import { join } from 'node:path';
 import { Missing } from '../../scripts/apt.mjs';
 import { printSummary } from '../support/checks.mjs';
 import { PORT_RANGES, reserve } from '../support/ports.mjs';
-import { runWithRetries } from './baseline.mjs';
+import { runWithRetries, unitOf } from './baseline.mjs';
 import { stallServers } from './stalls.mjs';
 
 const DURATIONS = join(import.meta.dirname, 'durations.json');
@@ -71,7 +71,10 @@ async function reserveWorker() {
  * one unit in it.
  */
 export async function runUnits({ suite, units, options, lists, prepare, onResult = () => {} }) {
-  const selected = shardOf(units, options.shard, readDurations()[suite]);
+  // Some units have no test in a mode. A shard that got only such units would fail, because no case ran.
+  const tested = new Set([...lists.baseline.keys()].map(unitOf));
+  const shared = options.shard === '1/1' || options.update ? units : units.filter((unit) => tested.has(unit));
+  const selected = shardOf(shared, options.shard, readDurations()[suite]);
   if (options.shard !== '1/1') console.error(`shard ${options.shard}: --unit ${selected.join(',')}`);
   if (options.stall) stallServers(Number(options.stall));
   const retries = options.stall ? [] : lists.retries;

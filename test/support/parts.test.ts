@@ -8,6 +8,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { affectedTests } from '../../scripts/affected-tests.mjs';
 import { CI_LANES, runParts, selectParts } from '../../scripts/part-runner.mjs';
 import { hasTurn, rotate, rotationOf, turnsOf } from '../../scripts/rotation.mjs';
+import { readList, unitOf } from '../conformance/baseline.mjs';
 import { shardOf } from '../conformance/unit-queue.mjs';
 import { PARTS, TURNS } from '../parts.mjs';
 
@@ -91,6 +92,18 @@ describe('the PARTS table of test suites', () => {
     const shards = commands.flatMap((command) => /--shard[ =](\S+)/.exec(command)?.[1] ?? []);
     expect(shards.length).toBeGreaterThan(0);
     expect(shards.filter((shard) => !/^\{1\.\.(\d+)\}\/\1$/.test(shard))).toEqual([]);
+  });
+
+  test.each([
+    ['official-external', 'passing.txt'],
+    ['official-cluster-mode', 'passing-cluster.txt'],
+    ['official-spawned', 'passing-spawned.txt'],
+    ['profile-official', 'profiles/valkey-9/passing-external.txt'],
+    ['profile-official', 'profiles/redis-8/passing-external.txt'],
+  ])('gives %s no more shards than %s has units, so that none is empty', (name, baseline) => {
+    const [command] = PARTS.find((part) => part.name === name).ci.commands;
+    const units = new Set([...readList(join(ROOT, 'test/conformance', baseline)).keys()].map(unitOf));
+    expect(Number(/--shard \S+\/(\d+)/.exec(command)[1])).toBeLessThanOrEqual(units.size);
   });
 
   test('includes every runner in test/conformance', () => {
