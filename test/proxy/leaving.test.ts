@@ -152,3 +152,32 @@ test('a blocked client that leaves unblocks nobody on a node that has restarted 
   expect(calls).not.toContain('cmdstat_client|unblock');
   expect(calls).toContain('cmdstat_client|list');
 });
+
+describe("if the proxy's own user lacks a permission", () => {
+  function leaveWithout(command: string) {
+    const stage = new ProxyStage();
+    const [client, owner] = [stage.connect(), stage.ownerOf('a')];
+    client.send('BLPOP a 0');
+    stage.sim.pass(50);
+    stage.on(owner, 'ACL', 'SETUSER', 'default', `-${command}`);
+    client.reset();
+    stage.sim.pass(1000);
+    const denials = stage.process.lines.filter((line) => line.includes('NOPERM'));
+    expect(denials).toEqual([expect.stringMatching(/refused the proxy's own user: NOPERM /)]);
+    expect(denials[0]).toContain(`'${command}'`);
+    return { stage, owner };
+  }
+
+  test('for CLIENT LIST, that is logged, and a client that leaves is still unblocked', () => {
+    const { stage, owner } = leaveWithout('client|list');
+    expect(stage.on(owner, 'INFO', 'clients')).toContain('blocked_clients:0');
+  });
+
+  test('for CLIENT UNBLOCK, that is logged once, and the request succeeds when the permission is back', () => {
+    const { stage, owner } = leaveWithout('client|unblock');
+    expect(stage.on(owner, 'INFO', 'clients')).toContain('blocked_clients:1');
+    stage.on(owner, 'ACL', 'SETUSER', 'default', '+client|unblock');
+    stage.sim.pass(200);
+    expect(stage.on(owner, 'INFO', 'clients')).toContain('blocked_clients:0');
+  });
+});

@@ -44,6 +44,8 @@ export class Discovery {
   private isStopped = false;
   /** The latest error reply to CLUSTER NODES. It is logged only once. */
   private refusal = '';
+  /** The NOPERM replies that have been logged. A refused CLIENT UNBLOCK is repeated many times per second. */
+  private readonly denials = new Set<string>();
   private turn = 0;
   private epoch = 0;
   private staleViews = 0;
@@ -119,7 +121,13 @@ export class Discovery {
   ask(address: Address, args: readonly (string | Uint8Array)[], done: (answer: Answer) => void): void {
     if (this.isStopped) return done(new ConnectionError('closed', 'connecting', 'the proxy is stopping'));
     const connection = this.connect(address, 'control');
-    connection.send(args, done);
+    connection.send(args, (answer) => {
+      if (answer instanceof ReplyError && answer.code === 'NOPERM' && !this.denials.has(answer.text)) {
+        this.denials.add(answer.text);
+        this.host.log.log('warning', `${formatEntryPoint(address)} refused the proxy's own user: ${answer.text}`);
+      }
+      done(answer);
+    });
     connection.flush();
   }
 
