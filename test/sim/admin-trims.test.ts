@@ -1,5 +1,6 @@
 /** An administrative command can trim the keys of a slot. The trim reaches the AOF, but the command must not. */
 import { expect, test } from 'vitest';
+import { aof } from '../persistence/aof/files.js';
 import { idOf, run, smallCluster } from './small-cluster.js';
 
 const AOF = ['appendonly yes', 'appendfsync always'];
@@ -32,15 +33,18 @@ test('CLUSTER MIGRATION CANCEL is not propagated when it deletes the keys that h
 });
 
 test('an AOF into which an earlier release wrote such a command loads without running it', () => {
-  const [, target] = smallCluster(0, 'compat redis-8', ...AOF).machines;
+  const { sim, machines } = smallCluster(0, 'compat redis-8', ...AOF);
+  const [, target] = machines;
   run(target, 'SET c 1');
   target.kill('test');
-  const commands = [IMPORT, 'CLUSTER RESET', 'SET c 2'].map((line) => line.split(' '));
-  const encoded = commands.map(
-    (args) => `*${args.length}\r\n${args.map((it) => `$${it.length}\r\n${it}\r\n`).join('')}`,
-  );
-  target.disk.replace(INCREMENT, Buffer.from(aofOf(target) + encoded.join(''), 'latin1'));
+  target.disk.replace(INCREMENT, Buffer.from(aofOf(target) + aof(IMPORT, 'CLUSTER RESET', 'SET c 2'), 'latin1'));
+  const lines: string[] = [];
+  sim.watchers.push({ logged: (_machine, level, text) => lines.push(`${level}: ${text}`) });
   target.boot();
+  expect(lines.filter((line) => line.includes('Skipping'))).toEqual([
+    "warning: Skipping the administrative command 'cluster|migration' in the append only file.",
+    "warning: Skipping the administrative command 'cluster|reset' in the append only file.",
+  ]);
   expect(target.node.clusterApi.migrations.records()).toEqual([]);
   expect(aofOf(target)).toContain('RESET');
   expect(target.node.engine.size).toBe(1);
