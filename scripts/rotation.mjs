@@ -27,7 +27,7 @@ function choose(command, rotation) {
 }
 
 /** The names of the parts that take turns with this part, including its own. */
-export function turnsOf({ name }) {
+function turnsOf({ name }) {
   return TURNS.find((names) => names.includes(name)) ?? [name];
 }
 

@@ -7,7 +7,7 @@ import { pathToFileURL } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { affectedTests } from '../../scripts/affected-tests.mjs';
 import { CI_LANES, runParts, selectParts } from '../../scripts/part-runner.mjs';
-import { hasTurn, rotate, rotationOf, turnsOf } from '../../scripts/rotation.mjs';
+import { hasTurn, rotate, rotationOf } from '../../scripts/rotation.mjs';
 import { readList, unitOf } from '../conformance/baseline.mjs';
 import { shardOf } from '../conformance/unit-queue.mjs';
 import { PARTS, TURNS } from '../parts.mjs';
@@ -80,8 +80,10 @@ describe('the PARTS table of test suites', () => {
   });
 
   test('declares slices that fit into 20 minutes together with the other steps of .ci/run', () => {
-    const slices = PARTS.reduce((sum, part) => sum + (part.ci?.seconds ?? 0) / turnsOf(part).length, 0);
-    const seconds = { packages: 40, install: 25, types: 10, lint: 10, test: 340, parts: slices / CI_LANES };
+    const secondsOf = (rotation: number) =>
+      PARTS.filter((part) => hasTurn(part, rotation)).reduce((sum, part) => sum + (part.ci?.seconds ?? 0), 0);
+    const slices = Math.max(...Array.from({ length: 60 }, (_, rotation) => secondsOf(rotation)));
+    const seconds = { packages: 40, install: 25, types: 10, lint: 10, test: 390, parts: slices / CI_LANES };
     const steps = readFileSync(join(ROOT, '.ci/run'), 'utf8').match(/(?<=^step )\w+/gm);
     expect(steps).toEqual(Object.keys(seconds));
     // The last minute is left for shares that are longer than the mean.
