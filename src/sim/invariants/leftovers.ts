@@ -2,11 +2,13 @@
  * Invariant 47: when all migrations have ended, no node hides a slot, and no primary has keys of another node's slots.
  *
  * Under `redis-8`, a promoted replica may keep such keys, if it has missed their deletion or its primary's claim. Redis
- * does not replicate SETSLOT, so the replica cannot tell them from the only copies that MIGRATE has brought.
+ * does not replicate SETSLOT, so the replica cannot tell them from the only copies that MIGRATE has brought. Under
+ * `valkey-9`, it keeps only those of a slot that it knows as importing. A demoted primary still knows its own imports.
  */
 import type { Effect, Event } from '../../gossip/step.js';
 import { keysOfSlot } from '../../keyspace/scan.js';
 import type { Node } from '../../node/node.js';
+import { slotOfText } from '../../slots/key-slot.js';
 import { TAG_SLOTS } from '../clients/ledger.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation, Watcher } from '../simulation/simulation.js';
@@ -23,8 +25,13 @@ export class LeftoverWatcher implements Watcher {
   constructor(private readonly sim: Simulation) {}
 
   stepped({ node }: Machine, _event: Event, effects: readonly Effect[]): void {
+    if (node?.clusterApi == null) return;
+    const { myId, slots } = node.clusterApi;
+    // Once the node owns a slot, it has to delete the keys when the slot moves on.
+    const foreign = this.excused.get(myId)?.filter((key) => !slots.isMine(slotOfText(key)));
+    if (foreign !== undefined) this.excused.set(myId, foreign);
     const isPromoted = effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary');
-    if (isPromoted && node?.profile.name === 'redis-8') this.excuse(node, foreignKeys(node));
+    if (isPromoted) this.excuse(node, keptAtPromotion(node));
   }
 
   logged({ node }: Machine, _level: unknown, text: string): void {
@@ -57,6 +64,12 @@ export class LeftoverWatcher implements Watcher {
     if (clusterApi !== null)
       this.excused.set(clusterApi.myId, [...new Set([...this.excusedOn(clusterApi.myId), ...keys])]);
   }
+}
+
+function keptAtPromotion(node: Node): string[] {
+  if (node.profile.name === 'redis-8') return foreignKeys(node);
+  const imports = node.membership?.cluster.view.moves.imports() ?? [];
+  return foreignKeys(node).filter((key) => imports.some(({ slot }) => slot === slotOfText(key)));
 }
 
 function foreignKeys({ engine, clusterApi }: Node): string[] {

@@ -24,7 +24,7 @@ export const ALLOWANCES = {
   'torn-on-full-disk':     'nodes.conf files that a crash tore while the disk had no room for their log',
   'replica-keeps-data':    'replicas that kept data that their primary had lost',
   'returned-replica':      'replicas that lacked an import because they were marked FAIL until just before its claim',
-  'promoted-leftovers':    'keys of other shards that a redis-8 replica kept when it was promoted',
+  'promoted-leftovers':    'keys of other shards that a replica kept when it was promoted',
   'split-shard':           'shards with two primaries that both own slots',
   'manual-epoch':          'Sentinel epochs that a manual failover shared with another one',
   'late-abandoned-write':  'abandoned writes that the proxy sent late, behind an unanswered request',
