@@ -152,7 +152,7 @@ export const PARTS = [
     ci: [25, '--only {create,by-hand|mixed|moves|mend}'],
   }),
   part('cluster-gaps', 'gaps of the protocol that real servers share (downloads them)', js('cluster/gaps.mjs'), {
-    ci: [14, '--cases 1 --only {voters|takeover|winner|epoch|retry|leftovers}'],
+    ci: [14, '--cases 1 --only {voters|takeover|winner|epoch|retry|leftovers|imports}'],
   }),
   part('cluster-failovers', 'failovers under writers, accounting for each write', js('cluster/failovers/rounds.mjs'), {
     ci: [8, '--rounds 1'],

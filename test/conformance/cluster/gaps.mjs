@@ -154,6 +154,21 @@ async function keepMovedKeys([source, target], [replica], profile) {
   expectSame(Number(await replica.call('CLUSTER', 'COUNTKEYSINSLOT', SLOT)), kept, 'the keys of the moved slot');
 }
 
+/** The replica cannot know that the keys are only copies. */
+async function keepImportedKeys([source, target], [, replica]) {
+  await waitFor(async () => (await clusterInfo(source.port)).cluster_state === 'ok');
+  await source.call('SET', KEY, 'copied');
+  await target.call('CLUSTER', 'SETSLOT', SLOT, 'IMPORTING', source.id);
+  expectSame(String(await source.call('MIGRATE', '127.0.0.1', target.port, KEY, 0, WAIT_MS, 'COPY')), 'OK', 'MIGRATE');
+  // In Redis 8, DBSIZE does not count the key.
+  await waitFor(async () => String(await replica.call('INFO', 'keyspace')).includes('keys=1,'));
+  await killAll([target]);
+  await replica.promote('TAKEOVER');
+  // Redis 8 hides the keys until the slot is importing.
+  await replica.call('CLUSTER', 'SETSLOT', SLOT, 'IMPORTING', source.id);
+  expectSame(Number(await replica.call('CLUSTER', 'COUNTKEYSINSLOT', SLOT)), 1, 'the keys of the imported slot');
+}
+
 /** To a candidate, a vote that went to a rival is the same as one that never came. */
 async function retryWithOldData([old, b, c], [candidate]) {
   const setValidity = (factor) => candidate.call('CONFIG', 'SET', 'cluster-replica-validity-factor', factor);
@@ -249,4 +264,5 @@ await runSuites('gaps', ['redis-server', 'redis-cli'], {
   epoch: gap('an epoch without a vote takes slots and writes from an elected replica', takeSlotsBack, ['redis-7.0']),
   retry: gap('a replica that lacks one vote has too old data for its next election', retryWithOldData),
   leftovers: gap("except in Valkey, a replica promoted before it syncs keeps a moved slot's keys", keepMovedKeys),
+  imports: gap('in Valkey too, a promoted replica keeps the keys of an open import', keepImportedKeys),
 });
