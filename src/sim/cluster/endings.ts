@@ -73,7 +73,7 @@ function expectReplacements(sim: Simulation, primaries: number): void {
       return sim.violate('40: failed primaries are replaced in time', describeViews(sim.running));
     sim.allowances.use('split-vote', splits);
     sim.trace.note('operator: the votes were split, so replicas with old data may be elected');
-    for (const machine of sim.running) machine.command('CONFIG', 'SET', 'cluster-replica-validity-factor', '0');
+    for (const machine of sim.running) machine.submit(['CONFIG', 'SET', 'cluster-replica-validity-factor', '0']);
   }
 }
 
@@ -145,7 +145,7 @@ export function emptyOneShard(sim: Simulation, ledger: Ledger, random: Random): 
   if (primary === null) return;
   ledger.keys.length = 0;
   replica.kill('kill -9, while its primary is emptied');
-  primary.command('FLUSHALL');
+  primary.submit(['FLUSHALL']);
   const isEmptyCopy = (): boolean => replica.node?.replication.isConnected === true && replica.node.engine.size === 0;
   if (!sim.passUntil(isEmptyCopy, RESYNC_MS))
     sim.violate('50: a replica follows an emptied primary', `${replica.name} does not sync from ${primary.name}`);

@@ -281,8 +281,16 @@ export class Machine implements Site {
 
   /** Runs several commands on one local connection and returns the last reply. */
   commands(...requests: readonly (readonly string[])[]): Buffer | null {
+    return this.isPaused ? null : this.submit(...requests);
+  }
+
+  /**
+   * Like `commands`, for those that must not be lost. A process that is paused, or blocked by an fsync or a fork, runs
+   * them when it continues. The result is then null.
+   */
+  submit(...requests: readonly (readonly string[])[]): Buffer | null {
     const { instance, server } = this;
-    if (instance === null || server === null || this.isPaused) return null;
+    if (instance === null || server === null) return null;
     let reply: Buffer | null = null;
     this.deliver(instance, () => {
       const operator = ServerConnection.console(server);

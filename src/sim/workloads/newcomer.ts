@@ -36,8 +36,8 @@ export class Newcomer implements Workload {
     };
     if (!sim.passUntil(write, RECOVERY_MS)) return sim.violate(INVARIANT, 'its first cluster does not start');
     for (const index of features.includes('search') ? [INDEX, STANDING_INDEX] : []) {
-      machine.command('FT.CREATE', index, 'SCHEMA', 'old', 'TEXT');
-      if (this.random.chance(0.3)) machine.command('FT.DROPINDEX', index);
+      machine.submit(['FT.CREATE', index, 'SCHEMA', 'old', 'TEXT']);
+      if (this.random.chance(0.3)) machine.submit(['FT.DROPINDEX', index]);
     }
     sim.pass(100);
   }
@@ -59,7 +59,7 @@ export class Newcomer implements Workload {
     const how = random.pick(['HARD', 'HARD', 'SOFT']);
     const text = `${machine.name} gets FLUSHALL and CLUSTER RESET ${how}, and joins from another cluster`;
     sim.trace.note(text);
-    machine.command('FLUSHALL');
+    machine.submit(['FLUSHALL']);
     const operator = machine.openConsole();
     if (operator === null) return text; // the node has thrown, which violates invariant 0
     operator.send(['CLUSTER', 'RESET', how]);

@@ -79,3 +79,4 @@ testSeed('cluster', 81_037, ['mixed-migration', 'storm']);
 testSeed('durability', 330_982_654, ['durability', 'expiry']);
 testSeed('proxy', 552_002_024, ['proxy']);
 testSeed('search', 774_000_405, ['search', 'mixed-migration']);
+testSeed('copy', 775_000_067);

@@ -66,3 +66,14 @@ test('a process that is paused before its start is not listed as running until i
   sim.pass(300);
   expect(sim.running).toHaveLength(1);
 });
+
+test('a paused process misses command(), and runs submit() in order when it continues', () => {
+  const { sim, machine } = started();
+  machine.pause(100);
+  machine.submit(['CONFIG', 'SET', 'maxmemory', '1000000']);
+  machine.submit(['CONFIG', 'SET', 'maxmemory', '2000000']);
+  machine.command('CONFIG', 'SET', 'maxmemory', '3000000');
+  expect(machine.node.config.maxmemory).toBe(0);
+  sim.pass(200);
+  expect(machine.node.config.maxmemory).toBe(2_000_000);
+});

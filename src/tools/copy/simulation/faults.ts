@@ -118,7 +118,8 @@ export const SERVER_FAULTS: Readonly<Record<string, Fault>> = {
     const { sim, target, setting } = world;
     if (!setting.targetLines.includes(EVICTING[0])) return false;
     world.evictedAt = sim.clock.now;
-    target.onAll('CONFIG', 'SET', 'maxmemory', '1');
+    // A blocked server is spared, because it would evict later than `evictedAt`.
+    for (const machine of target.running) ask(machine, ['CONFIG', 'SET', 'maxmemory', '1']);
     target.onAll('PING');
     sim.clock.after(5, () => target.onAll('CONFIG', 'SET', 'maxmemory', '1gb'));
     return true;

@@ -148,7 +148,7 @@ async function flushWithDenials(world: World): Promise<void> {
       sim.violate(GUARANTEES.checked, `without ${name}, it has flushed the target and failed: ${run.messages.at(-2)}`);
   }
   allow();
-  for (const primary of target.primaries) ask(primary, ['FLUSHALL'], ['FUNCTION', 'FLUSH']);
+  for (const primary of target.primaries) primary.submit(['FLUSHALL'], ['FUNCTION', 'FLUSH']);
   await driver.pass(100);
 }
 

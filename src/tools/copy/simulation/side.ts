@@ -89,7 +89,7 @@ export class Side {
   }
 
   onAll(...args: string[]): void {
-    for (const machine of this.running) ask(machine, args);
+    for (const machine of this.running) machine.submit(args);
   }
 
   /** Describes each key and library without DUMP, on which the copy itself relies. A Bloom filter has nothing else. */
