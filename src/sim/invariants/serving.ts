@@ -40,7 +40,6 @@ export class ServingWatcher implements Watcher {
   private readonly lastContact = new Map<Machine, Map<NodeId, number>>();
   private readonly claims = new Map<NodeId, Claim>();
   private readonly lastMoved = new Map<number, number>();
-  private readonly slowDisks = new Map<Machine, { atMs: number; syncMs: number }>();
   private readonly tookOver = new Set<Machine>();
 
   constructor(
@@ -55,7 +54,6 @@ export class ServingWatcher implements Watcher {
 
   stepped(machine: Machine, event: Event): void {
     const { now } = this.sim.clock;
-    if (machine.disk.syncMs > 0) this.slowDisks.set(machine, { atMs: now, syncMs: machine.disk.syncMs });
     if (event.kind === 'Received') this.recordContact(machine, event.packet);
     if (event.kind === 'AdminCommand' && event.command.name === 'SETSLOT') this.lastMoved.set(event.command.slot, now);
     const view = machine.node?.membership?.cluster.view;
@@ -141,6 +139,17 @@ export class ServingWatcher implements Watcher {
     );
   }
 
+  /**
+   * A pause, an fsync or a script that is too short to count as a stall can delay the tick that pings and the tick that
+   * times out, each by less than half the node timeout.
+   */
+  private tickDelayMs(machine: Machine): number {
+    const { nodeTimeoutMs } = this;
+    const short = machine.blocksWithin(this.windowMs + nodeTimeoutMs / 2).filter((ms) => ms < nodeTimeoutMs / 2);
+    const blockedMs = short.reduce((sum, ms) => sum + ms, 0);
+    return Math.min(blockedMs, nodeTimeoutMs);
+  }
+
   private checkMajority(machine: Machine): void {
     const view = machine.node?.membership?.cluster.view;
     const lastContact = this.lastContact.get(machine);
@@ -149,15 +158,10 @@ export class ServingWatcher implements Watcher {
     const voters = view.voters();
     const silence = (id: NodeId): number =>
       id === view.me.id ? 0 : now - (lastContact.get(id) ?? Number.NEGATIVE_INFINITY);
-    // A blocking fsync that is too short to count as a stall delays the tick that pings and the tick that times out.
-    const { atMs = 0, syncMs = 0 } = this.slowDisks.get(machine) ?? {};
-    const lateMs = now - atMs < this.windowMs && syncMs < this.nodeTimeoutMs / 2 ? 2 * syncMs : 0;
-    // So does such a pause, for its own length.
-    const isShortPause = machine.hasStalledWithin(this.windowMs) && machine.lastPauseMs < this.nodeTimeoutMs / 2;
     const reachedWithin = (ms: number): number => voters.filter(({ id }) => silence(id) <= ms).length;
     const quorum = Math.floor(voters.length / 2) + 1;
     if (reachedWithin(this.windowMs) >= quorum) return;
-    const reached = reachedWithin(this.windowMs + lateMs + (isShortPause ? machine.lastPauseMs : 0));
+    const reached = reachedWithin(this.windowMs + this.tickDelayMs(machine));
     if (reached >= quorum) return void this.sim.allowances.use('late-tick', machine);
     // A replica has no write delay at startup, as in Redis. After a TAKEOVER, its window counts from its start.
     if (this.tookOver.has(machine) && now - (machine.instance?.startedAt ?? 0) <= this.windowMs)

@@ -15,7 +15,7 @@ export const ALLOWANCES = {
   'confirmed-forgotten':   'writes confirmed by WAIT or before CLUSTER FAILOVER, whose primary then lost them in a restart',
   'disjoint-voters':       'epochs that two replicas won with different voters',
   'split-vote':            'final failovers that were late because candidates split the votes of one epoch',
-  'late-tick':             'primaries in a minority that stopped late because of a slow disk or a short pause',
+  'late-tick':             'primaries in a minority that stopped late because of a slow disk, a script or a short pause',
   'unseen-epoch':          'primaries that kept writing until they heard of an epoch that their majority had missed',
   'takeover-at-start':     'replicas that served right after a restart and TAKEOVER',
   'wrong-clock':           'keys that outlived their TTL beside a wrong clock',

@@ -39,10 +39,11 @@ export class Machine implements Site {
   /** The offset of this machine's wall clock from the simulation's time. */
   wallErrorMs: number;
   instanceCount = 0;
-  lastPauseMs = 0;
   /** The name of the cluster that the machine belongs to. Only scenarios with several clusters change this name. */
   cluster = 'ours';
   private busyUntil = 0;
+  /** The pauses, fsyncs and scripts that have held up the process, oldest first. */
+  private readonly blocks: { endsAt: number; ms: number }[] = [];
   isExecuting = false;
   private readonly queued: (() => void)[] = [];
   /**
@@ -187,7 +188,6 @@ export class Machine implements Site {
 
   /** Suspends the process for `ms` without losing any state, like SIGSTOP. */
   pause(ms: number): void {
-    this.lastPauseMs = ms;
     this.block(ms);
     this.setWake();
   }
@@ -200,6 +200,7 @@ export class Machine implements Site {
   private block(ms: number): void {
     this.busyUntil = Math.max(this.busyUntil, this.sim.clock.now + ms);
     this.stalledUntil = this.busyUntil;
+    this.blocks.push({ endsAt: this.busyUntil, ms });
   }
 
   /** Runs an event in the process. If the process is paused or is handling another event, the event is queued. */
@@ -213,6 +214,11 @@ export class Machine implements Site {
   /** True if the process was paused or blocked within the last `ms` milliseconds. */
   hasStalledWithin(ms: number): boolean {
     return this.sim.clock.now - this.stalledUntil <= ms;
+  }
+
+  /** The lengths of the times for which the process was paused or blocked within the last `ms` milliseconds. */
+  blocksWithin(ms: number): number[] {
+    return this.blocks.filter(({ endsAt }) => this.sim.clock.now - endsAt <= ms).map((block) => block.ms);
   }
 
   private setWake(): void {

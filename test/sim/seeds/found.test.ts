@@ -80,3 +80,4 @@ testSeed('durability', 330_982_654, ['durability', 'expiry']);
 testSeed('proxy', 552_002_024, ['proxy']);
 testSeed('search', 774_000_405, ['search', 'mixed-migration']);
 testSeed('copy', 775_000_067);
+testSeed('search', 776_000_949, ['proxy', 'search', 'scripts', 'mixed-migration']);
