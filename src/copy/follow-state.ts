@@ -19,6 +19,8 @@ export interface Checkpoint extends StreamPosition {
 export interface FollowState {
   /** The source, target and filters. A state is valid only for the same ones. */
   readonly job: string;
+  /** Identifies this copy's connections. Copies on other machines can have the same `job`, from their own loopback. */
+  id: string;
   /** The target has all changes up to these positions. A primary without one is copied from a new snapshot. */
   checkpoints: readonly Checkpoint[];
   /** The target may have keys that the source has deleted without this process seeing it. */
@@ -58,6 +60,7 @@ export interface FollowState {
 
 /** The values of the fields that a file may lack. */
 const OPTIONAL = {
+  id: '',
   needsFlush: false,
   ledger: 'missing',
   slotOwners: [],

@@ -13,6 +13,7 @@ import { ownsKey } from './key-reader.js';
 import { Mirror, TTL_TOLERANCE_MS } from './mirror.js';
 import type { OwnedKeys } from './owned-keys.js';
 import { nodesToRead } from './replicas.js';
+import type { SessionName } from './session-name.js';
 import { SourceFence } from './source-fence.js';
 import { StatusReader } from './statuses.js';
 import { openReplicaLinks, Transfer } from './transfer.js';
@@ -39,6 +40,7 @@ export class FollowSession {
     readonly job: Job,
     state: FollowState,
     owned: OwnedKeys,
+    private readonly name: SessionName,
     dispatch: (event: Event) => Promise<unknown>,
   ) {
     this.transfer = new Transfer(target, {
@@ -51,7 +53,7 @@ export class FollowSession {
     this.mirror = new Mirror({ source, target, job, writer: this.transfer.writer, owned, state, beforeWrite });
     this.collector = new ChangeCollector(job.selection, (id) => this.mirror.large.has(id));
     this.statuses = [new StatusReader(source, ['replication']), new StatusReader(target, ['replication', 'stats'])];
-    this.fence = new SourceFence(source);
+    this.fence = new SourceFence(source, name);
     this.primaries = this.describePrimaries();
     job.report.progress.shards.length = 0;
   }
@@ -87,6 +89,8 @@ export class FollowSession {
 
   async openFeeds(from: readonly (Checkpoint | undefined)[]): Promise<Event> {
     const { source, job, collector } = this;
+    // Nothing has been written yet, and a second follower of this copy has been refused by now.
+    await this.target.prepareLinks((link) => this.name.takeOver(link));
     const links = job.usesScan
       ? null
       : await openReplicaLinks(await nodesToRead(source, job), job, (i) => from[i] ?? 'start');

@@ -20,6 +20,7 @@ import { databasesOf, type Job, withPlan } from './job.js';
 import { scanKeys, selectKeys } from './key-reader.js';
 import { OwnedKeys } from './owned-keys.js';
 import { makePlan } from './preflight.js';
+import { randomId, SessionName } from './session-name.js';
 import { readStatuses } from './statuses.js';
 import { waitForReplicas } from './target-guard.js';
 import { checkBeforeFlush, flush } from './transfer.js';
@@ -68,6 +69,7 @@ export class FollowRunner {
   ) {
     this.host = source.host ?? REAL_HOST;
     this.state = loadState(options) ?? newState(options.description, job.flushesTarget === true);
+    this.state.id ||= randomId(this.host);
     this.earlierProblems = this.state.problems;
     this.machine = new Follower(this.state, options);
   }
@@ -218,7 +220,11 @@ export class FollowRunner {
     this.timers = null;
     try {
       const target = await Deployment.open(this.target, this.state.targetNodes);
-      await stopTimers(target, definitions, job).finally(() => target.close());
+      const name = this.newSessionName();
+      await target
+        .prepareLinks((link) => name.takeOver(link))
+        .then(() => stopTimers(target, definitions, job))
+        .finally(() => target.close());
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
       job.report.note(
@@ -273,8 +279,17 @@ export class FollowRunner {
     }
     this.owned.settleDeletions(false);
     const job = withPlan({ ...this.job, existing: 'replace', flushesTarget: false }, plan);
-    this.session = new FollowSession(source, target, job, state, this.owned, (event) => this.dispatch(event));
+    const name = this.newSessionName();
+    this.session = new FollowSession(source, target, job, state, this.owned, name, (event) => this.dispatch(event));
     return this.session;
+  }
+
+  private newSessionName(): SessionName {
+    const isFirst = this.state.read.length === 0;
+    return new SessionName(this.state.id, this.host, (node, command) => {
+      const risk = 'Commands that an interrupted connection has left in the network may still arrive.';
+      if (!isFirst) this.job.report.noteOnce(`${node} refuses ${command}. ${risk}`);
+    });
   }
 
   private closeDeployments(): void {

@@ -27,6 +27,7 @@ import { hasEventSetting } from './feeds.js';
 import { databasesOf, type Job } from './job.js';
 import { slotOf } from './key-reader.js';
 import { nodesToRead } from './replicas.js';
+import { randomId } from './session-name.js';
 import { readLimits } from './size-limits.js';
 import { isWatched, SourceFence } from './source-fence.js';
 import { readStatuses } from './statuses.js';
@@ -181,7 +182,7 @@ function unusedKeyOf(side: Deployment, node: Address): string {
 }
 
 function randomName({ host }: Deployment): string {
-  return `${INVALID}:${Math.floor(host.random() * 2 ** 52).toString(36)}`;
+  return `${INVALID}:${randomId(host)}`;
 }
 
 /**

@@ -13,6 +13,7 @@ import type { Deployment } from '../net/deployment.js';
 import { errorOf, Interrupted } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
 import { UserError } from '../user-error.js';
+import type { SessionName } from './session-name.js';
 
 /** A node that does not answer CLIENT UNPAUSE in this time recovers at the end of its lease. */
 const UNPAUSE_TIMEOUT_MS = 2000;
@@ -27,7 +28,11 @@ export class SourceFence {
   private readonly connections = new Map<string, { connection: Connection; isRead: boolean }>();
   private isClosed = false;
 
-  constructor(private readonly source: Deployment) {}
+  /** A fence without a name may only inspect. */
+  constructor(
+    private readonly source: Deployment,
+    private readonly sessionName?: SessionName,
+  ) {}
 
   /** Describes the primaries, their replicas, and the replicas of those. */
   async inspect(): Promise<FenceNode[]> {
@@ -63,6 +68,7 @@ export class SourceFence {
       const connection = known ?? (await this.source.connect(address));
       this.connections.set(name, { connection, isRead });
       if (this.isClosed) connection.close();
+      if (known === undefined) await this.sessionName?.takeOver(connection);
       const info = await connection.info('default');
       const { replid, replicaOf } = statusOf(name, info);
       const probe = await connection.ask('CLIENT', 'PAUSE', 'sextet-probe', 'WRITE');
@@ -102,8 +108,15 @@ export class SourceFence {
     const paused = new Set(this.connections.keys());
     const attempts = [...this.connections].map(async ([name, { connection }]) => {
       const open = connection.isLost ? await this.source.connect(connection.address) : connection;
-      await open.call('CLIENT', 'UNPAUSE').finally(() => open.close());
-      paused.delete(name);
+      try {
+        if (open !== connection) await this.sessionName?.giveTo(open);
+        // After the timeout, the pause may be that of the next session.
+        if (this.isClosed) return;
+        await open.call('CLIENT', 'UNPAUSE');
+        paused.delete(name);
+      } finally {
+        open.close();
+      }
     });
     let isSettled = false;
     void Promise.allSettled(attempts).then(() => (isSettled = true));

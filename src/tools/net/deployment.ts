@@ -69,6 +69,7 @@ export class Deployment {
   private readonly views: Deployment[] = [];
   private seed!: Address;
   private pingTimer: Timer | null = null;
+  private prepare: ((link: Connection) => Promise<void>) | null = null;
 
   private constructor(
     readonly location: Location,
@@ -231,11 +232,19 @@ export class Deployment {
     link.onLost = (error) => (this.failure ??= error);
     this.opened.push(link);
     if (this.pingTimer === null) this.pingLater();
+    await this.prepare?.(link);
     if (this.isReadOnly && this.isCluster) await link.ask('READONLY'); // if it fails, reads are redirected
     const selected = database === 0 ? null : await link.ask('SELECT', database);
     if (!(selected instanceof ReplyError)) return link;
     link.close();
     throw errorOf(`${link.name} refused SELECT ${database}`, selected);
+  }
+
+  /** Runs `prepare` on the open links, with one to each primary, and on every later link before its first use. */
+  async prepareLinks(prepare: (link: Connection) => Promise<void>): Promise<void> {
+    await Promise.all(this.primaries.map((primary) => this.link(primary)));
+    this.prepare = prepare;
+    await Promise.all(this.opened.filter(({ isLost }) => !isLost).map(prepare));
   }
 
   private pingLater(): void {
