@@ -1,8 +1,9 @@
 /** Guarantee 2: a follower deletes only what it wrote. Guarantee 5: "Following" means that changes arrive. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { until } from '../../../support/until.mjs';
 import { LIBRARY } from '../data.mjs';
-import { fill, infoField, keysOf } from './scene.mjs';
+import { fill, infoField, keysOf, startRelay } from './scene.mjs';
 
 const EVENTS = { 'notify-keyspace-events': 'EA' };
 const SMALL_BACKLOG = { 'repl-backlog-size': 16_384 };
@@ -113,6 +114,26 @@ export const FOLLOWING = {
     await source.call('CF.ADD', 'cuckoo', 'last');
     await follower.stop();
     assert.equal(await target.call('CF.EXISTS', 'cuckoo', 'last'), 1);
+  },
+
+  /** The relay stands for a network that still has a write of a follower after that process has ended. */
+  async 'delayed-write'(t) {
+    const [source, target] = await t.pair();
+    let deliver = null;
+    const hold = (chunk) => chunk.includes('outdated') && new Promise((resolve) => (deliver = resolve));
+    const relay = { address: String(await startRelay(t, target, hold)) };
+    const first = await t.follow(source, relay);
+    await source.call('SET', 'key', 'outdated');
+    await first.until(() => deliver !== null);
+    first.child.kill('SIGKILL');
+    await first.ended;
+    await source.call('SET', 'key', 'current');
+    const second = await t.follow(source, relay);
+    await second.until(async () => String(await target.call('GET', 'key')) === 'current');
+    await second.stop();
+    deliver();
+    await until(async () => !String(await target.call('CLIENT', 'LIST')).includes('name=sextet-copy-'));
+    assert.equal(String(await target.call('GET', 'key')), 'current');
   },
 
   /** Both would replay each command for a large key. */

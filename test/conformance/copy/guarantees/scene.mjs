@@ -1,6 +1,8 @@
 /** The servers, commands and files of one case. `close` ends all of them. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { stopAll } from '../../../support/launcher.mjs';
@@ -119,6 +121,26 @@ export class Scene {
     await stopAll();
     rmSync(this.dir, { recursive: true, force: true });
   }
+}
+
+/** Relays connections to a server, and awaits `before` with each chunk of a client. Returns the port. */
+export async function startRelay(t, { port }, before) {
+  const relay = createServer(async (client) => {
+    const upstream = connect(port, '127.0.0.1').on('error', () => client.destroy());
+    upstream.pipe(client);
+    try {
+      for await (const chunk of client) {
+        await before(String(chunk));
+        upstream.write(chunk);
+      }
+    } catch {
+      // the command has ended
+    }
+    upstream.destroy();
+  });
+  t.onClose(() => relay.close());
+  await once(relay.listen(0, '127.0.0.1'), 'listening');
+  return relay.address().port;
 }
 
 export async function infoField(server, name) {

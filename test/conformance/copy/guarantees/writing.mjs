@@ -1,37 +1,15 @@
 /** Guarantee 3: exit code 0 means that the data is there. Also the values and commands that a side may refuse. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import { connect, createServer } from 'node:net';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { startProxy } from '../../../support/proxy.mjs';
 import { until } from '../../../support/until.mjs';
 import { differences, LIBRARY, readAll, seed } from '../data.mjs';
 import { startDeployment } from '../deployments.mjs';
-import { fill, keysOf } from './scene.mjs';
+import { fill, keysOf, startRelay } from './scene.mjs';
 
 const SMALL = { maxmemory: '4mb', 'maxmemory-policy': 'allkeys-lru' };
-
-/** Relays connections to a server, and awaits `before` with each chunk of a client. Returns the port. */
-async function startRelay(t, { port }, before) {
-  const relay = createServer(async (client) => {
-    const upstream = connect(port, '127.0.0.1').on('error', () => client.destroy());
-    upstream.pipe(client);
-    try {
-      for await (const chunk of client) {
-        await before(String(chunk));
-        upstream.write(chunk);
-      }
-    } catch {
-      // the command has ended
-    }
-    upstream.destroy();
-  });
-  t.onClose(() => relay.close());
-  await once(relay.listen(0, '127.0.0.1'), 'listening');
-  return relay.address().port;
-}
 
 function ioredis(t, { port }) {
   const client = new Redis({ host: '127.0.0.1', port });
