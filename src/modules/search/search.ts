@@ -55,6 +55,7 @@ export class Search implements ModuleInstance, KeyListener {
   command = NO_COMMAND;
   readonly usage = new Usage();
   private slices = 0;
+  private tickedAt = Number.POSITIVE_INFINITY;
   private readonly prefixes = new PrefixTable<SearchIndex>();
   /** The sum over all indexes, or null if it must be counted again. With `maxmemory`, every command needs it. */
   private arenaBytes: number | null = null;
@@ -151,16 +152,28 @@ export class Search implements ModuleInstance, KeyListener {
     return isOn && engine.mayExpire && !this.shards.isLoading && this.shards.cluster?.health.state !== 'fail';
   }
 
+  /**
+   * For how long this process has not run, if no tick has noted that yet. In a cluster, queries fail on the other nodes
+   * meanwhile, so they do not use the index. A standalone server counts that time as idle, as RediSearch does.
+   */
+  private get stalledMs(): number {
+    const gapMs = this.context.host.monotonicMs() - this.tickedAt;
+    return this.shards.isStall(gapMs) ? gapMs : 0;
+  }
+
   /** How long an index is known to have been unused. */
   idleMs({ usage }: SearchIndex): number {
-    return usage.isTimed && this.seesAllUses ? this.context.wallMs() - usage.lastAt : Number.NEGATIVE_INFINITY;
+    if (!usage.isTimed || !this.seesAllUses) return Number.NEGATIVE_INFINITY;
+    return this.context.wallMs() - usage.lastAt - this.stalledMs;
   }
 
   /** Starts a new idle period for each index after a time in which uses could be missed. */
   private timeIndexes(): void {
-    const { seesAllUses } = this;
+    const { seesAllUses, stalledMs } = this;
+    this.tickedAt = this.context.host.monotonicMs();
     for (const { usage } of this.indexes.values()) {
       if (!usage.isTimed) usage.lastAt = this.context.wallMs();
+      else if (stalledMs > 0) usage.lastAt = Math.min(usage.lastAt + stalledMs, this.context.wallMs());
       usage.isTimed = seesAllUses;
     }
   }

@@ -40,6 +40,8 @@ const ONE_DATABASE = 'ERR This command needs all shards of the cluster, which is
 const UNBLOCKED = 'UNBLOCKED client unblocked before all shards had answered';
 /** Background work leaves a node that does not speak the protocol alone for this long. */
 const QUIET_MS = 60_000;
+/** Three ticks, as in gossip/members/stall.ts. */
+const MIN_STALL_MS = 300;
 
 export class Shards<Q> implements Topology {
   private readonly node: ShardNode;
@@ -65,6 +67,11 @@ export class Shards<Q> implements Topology {
   /** How long one step of a command may block this node. After half the node timeout, it counts as stalled. */
   get maxBlockingMs(): number {
     return this.cluster === null ? Number.POSITIVE_INFINITY : Math.ceil(this.node.config.clusterNodeTimeout / 4);
+  }
+
+  /** Whether this node counts as stalled after such a gap between two ticks. False outside cluster mode. */
+  isStall(gapMs: number): boolean {
+    return this.cluster !== null && gapMs > Math.max(this.node.config.clusterNodeTimeout / 2, MIN_STALL_MS);
   }
 
   /** Whether the module may write outside a command now. */
