@@ -129,7 +129,10 @@ function refuseSource(request: CopyRequest, reads: Plan['reads'], source: Source
     return refuse(
       'same-data',
       `${source.name} and ${facts.target.name} have the same data: they are one server, nodes of one cluster, or a ` +
-        'primary and its replica. A copy would overwrite newer writes.',
+        'primary and its replica. ' +
+        (isDisjoint && !flushesTarget
+          ? 'A cutover would pause the target too.'
+          : 'A copy would overwrite newer writes.'),
     );
   const stale = source.primaries.find(({ isStale }) => isStale);
   if (stale !== undefined && (follows || reads === 'psync')) return refuse('stale-source', describeStale(stale), true);

@@ -109,3 +109,8 @@ test.each([
 ])('if %s, the loss of the target is %s', (_, expected, before, now) => {
   expect(targetLossOf([statusOf('b', before)], [statusOf('b', now)])?.why).toBe(expected);
 });
+
+test('a cutover between two databases of one server is refused because of its pause', () => {
+  const { message } = decide({ sharesChannels: true, request: { mode: 'cutover', isDisjoint: true } });
+  expect(message).toContain('A cutover would pause the target too.');
+});
