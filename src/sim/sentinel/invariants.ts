@@ -1,6 +1,6 @@
 /** The safety properties of Sentinel, checked at every step of every sentinel and across restarts. */
 import { needsElection } from '../../sentinel/failover/failover.js';
-import { currentAddress, type Primary } from '../../sentinel/model.js';
+import { currentAddress, type Failover, type Primary } from '../../sentinel/model.js';
 import type { State } from '../../sentinel/state.js';
 import type { Effect, Event } from '../../sentinel/step.js';
 import type { Simulation } from '../simulation/simulation.js';
@@ -17,6 +17,8 @@ export class SentinelInvariants {
   /** The epochs of manual failovers. These need no election, so another failover may use the same epoch. */
   private readonly manualEpochs = new Set<string>();
   private readonly lastConfigs = new WeakMap<Primary, { configEpoch: bigint; port: number }>();
+  /** The failovers that were waiting for their election after the previous step. */
+  private readonly candidacies = new WeakMap<Primary, Failover>();
 
   constructor(
     private readonly sim: Simulation,
@@ -32,6 +34,9 @@ export class SentinelInvariants {
       this.checkConfig(machine, primary);
     }
     for (const effect of effects) this.checkEffect(machine, state, effect);
+    for (const primary of state.primaries.values())
+      if (primary.failover?.state === 'wait_start') this.candidacies.set(primary, primary.failover);
+      else this.candidacies.delete(primary);
   }
 
   private checkEffect(machine: SentinelMachine, state: State, effect: Effect): void {
@@ -68,9 +73,11 @@ export class SentinelInvariants {
   }
 
   private checkLeader(machine: SentinelMachine, { myId }: State, primary: Primary): void {
-    // The failover may have been aborted in the same step. The leader's last vote is for itself in its epoch.
-    const key = `${primary.name} ${primary.vote.epoch}`;
-    if (primary.failover === null ? this.manualEpochs.has(key) : !needsElection(primary.failover)) return;
+    // The failover may have been aborted in the same step. Only if it also began there, its epoch is that of the last
+    // vote: in TILT mode, a sentinel votes for others while its own failover waits.
+    const failover = primary.failover ?? this.candidacies.get(primary);
+    const key = `${primary.name} ${failover?.epoch ?? primary.vote.epoch}`;
+    if (failover === undefined ? this.manualEpochs.has(key) : !needsElection(failover)) return;
     this.elections++;
     const other = this.leaders.get(key);
     if (other !== undefined)

@@ -81,3 +81,4 @@ testSeed('proxy', 552_002_024, ['proxy']);
 testSeed('search', 774_000_405, ['search', 'mixed-migration']);
 testSeed('copy', 775_000_067);
 testSeed('search', 776_000_949, ['proxy', 'search', 'scripts', 'mixed-migration']);
+testSeed('sentinel', 778_001_791);
