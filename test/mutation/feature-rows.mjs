@@ -5,7 +5,7 @@ export const FEATURE_MUTATIONS = [
   // invariant and name, file, original, replacement, and the first seed to try
   ['A1-script-ends-half-way', 'node/migration/suspended-exec.ts', 'node.scripting.freezeConditions();', '', 80],
   ['F5-promoted-replica-expires', 'modules/search/search.ts',
-    'if (!usage.isTimed) usage.lastAt = this.context.wallMs();', '', 82],
+    'if (!usage.isTimed) usage.lastAt =', 'if (false) usage.lastAt =', 82],
   ['50-emptied-primary-refused', 'gossip/failover/rescue.ts', 'return facts.heldKeys ?? !facts.knowsHistory;',
     'return false;', 129],
   ['F7-drops-outlive-a-reset', 'modules/search/cluster/versions.ts', "this.write('delete-words', words);", '', 1],
