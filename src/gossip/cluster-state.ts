@@ -190,6 +190,8 @@ export class ClusterState {
   primaryCheck: { link: LinkId | null; stalePongs: number } | null = null;
   /** When replication last received data from our primary. */
   replicatedAt: Millis = NEVER;
+  /** True while this replica checks or loads its primary's snapshot. */
+  isLoadingSnapshot = false;
   /** When this node last changed from primary to replica. */
   demotedAt: Millis = NEVER;
   election: Election | null = null;

@@ -236,8 +236,10 @@ export class Cluster {
     ctx.log('debug', `Connecting with Node ${link.node.id} at ${ip}:${busPort}`);
   }
 
-  private onReplicated({ offset, ageMs, synced, keysHeld, halt, emptySlots }: Replicated, ctx: StepContext): void {
+  private onReplicated(facts: Replicated, ctx: StepContext): void {
     const { state } = this;
+    const { offset, ageMs, synced, keysHeld, halt, emptySlots } = facts;
+    state.isLoadingSnapshot = facts.isLoading === true;
     state.me.replOffset = offset;
     // The replication module does not remember a halt across a restart, so the halt is cleared only by a completed sync
     // or a promotion. A restarted replica reports `synced` until it is told to follow its primary again, because the

@@ -59,8 +59,8 @@ export type Event =
   | { kind: 'Publish'; batch: MessageBatch };
 
 /**
- * The replication state. The host sends it before each Tick, once WritesPaused has taken effect, and in response to
- * OffsetWanted.
+ * The replication state. The host sends it before each Tick, once WritesPaused has taken effect, in response to
+ * OffsetWanted, and when a replica begins to load a snapshot.
  *
  * `offset`: what a replica has applied or a primary has sent; 0 without data.
  * `ageMs`: the time since our primary last sent anything; infinite if it never has; 0 on a primary.
@@ -74,6 +74,8 @@ export interface Replicated {
   synced: boolean;
   keysHeld: number;
   halt?: ReplicationHalt;
+  /** True while a replica checks or loads its primary's snapshot. */
+  isLoading?: boolean;
   /** Those of `undeletedSlots` that have no keys, on a replica whose link is up. */
   emptySlots?: readonly number[];
 }

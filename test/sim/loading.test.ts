@@ -104,3 +104,40 @@ test('a primary that is demoted during its load gets the keys back that it has d
   sim.pass(100);
   expect(run(first, 'DBSIZE')).toBe(':3001');
 });
+
+describe('a replica that is loading the snapshot of its primary is promoted only with all keys', () => {
+  function duringSync(...conf: string[]) {
+    const { sim, machines, until } = smallCluster(1, ...SLOW_LOAD, ...conf);
+    const [primary, , , replica] = machines;
+    replica.kill('a fault');
+    repeat(primary, 3000, (i) => `SET {b}${i} v`);
+    sim.pass(100);
+    replica.boot();
+    const keysAsPrimary = (): number => {
+      until(() => !replica.node!.isReplica);
+      return replica.node!.engine.size;
+    };
+    return { primary, replica, until, keysAsPrimary, isSyncing: () => replica.node!.replication.loading !== null };
+  }
+
+  test.each([0, 10])('if the primary fails, with cluster-replica-validity-factor %i', (factor) => {
+    const { primary, until, isSyncing, keysAsPrimary } = duringSync(`cluster-replica-validity-factor ${factor}`);
+    until(isSyncing);
+    primary.kill('a fault');
+    expect(keysAsPrimary()).toBe(3000);
+  });
+
+  test('if the votes for CLUSTER FAILOVER FORCE arrive during the load', () => {
+    const { replica, until, keysAsPrimary } = duringSync('cluster-node-timeout 5000');
+    const { sim } = replica;
+    sim.watchers.push({
+      logged(machine, _level, text) {
+        if (machine === replica && text.startsWith('Full resync from'))
+          replica.submit(['CLUSTER', 'FAILOVER', 'FORCE']);
+      },
+    });
+    for (const { name } of sim.machines) if (name !== '7001') sim.network.delay(name, replica.name, 300);
+    until(() => replica.node!.membership!.cluster.view.election !== null);
+    expect(keysAsPrimary()).toBe(3000);
+  });
+});

@@ -237,7 +237,7 @@ export class Membership {
     this.step({ kind: 'Publish', batch });
   }
 
-  /** Reports the replication state to the core. Called before each tick and as soon as writes are paused. */
+  /** Reports the replication state to the core. Called before each tick, on a write pause and before a load. */
   replicated(facts: Omit<Replicated, 'kind'>): void {
     this.step({ kind: 'Replicated', ...facts });
   }

@@ -48,6 +48,8 @@ export class PrimaryLink {
   private syncId: string | null = null;
   /** Stream bytes received while the RDB is still loading. */
   private pendingStream: Buffer[] = [];
+  /** Why the link went down after the whole RDB had arrived. That is reported once the RDB is loaded. */
+  private pendingDown: string | null = null;
 
   constructor(
     private readonly node: Node,
@@ -141,6 +143,8 @@ export class PrimaryLink {
   };
 
   private down(reason: string): void {
+    // If the primary has failed, this RDB may be the only copy of its keys. Redis ignores the link during a load too.
+    if (this.loader?.isComplete) return void (this.pendingDown = reason);
     const wasLoading = this.loader?.loading != null;
     this.connection = null;
     this.abortSync();
@@ -165,6 +169,7 @@ export class PrimaryLink {
     this.loader?.abort();
     this.loader = null;
     this.pendingStream = [];
+    this.pendingDown = null;
   }
 
   // ── input ─────────────────────────────────────────────────────────────────
@@ -227,6 +232,7 @@ export class PrimaryLink {
     if (outcome.isOnDisk) node.storage.aof.restartWithBase(node.config.dbfilename);
     node.storage.aof.restart();
     for (const bytes of this.pendingStream.splice(0)) this.stream?.feed(bytes);
+    if (this.pendingDown !== null) this.down(this.pendingDown);
   }
 
   private resume(id: string | null): void {

@@ -68,7 +68,7 @@ export class SyncLoader {
   private isAsync = false;
   private isFinished = false;
   private loaderIsDone = false;
-  private isComplete = false;
+  isComplete = false;
   private waiting: Buffer[] = [];
   private keyThrottle: KeyThrottle;
   private readonly reader: BulkReader;
@@ -161,6 +161,7 @@ export class SyncLoader {
     this.keys = new KeyLoad(node, this.mode === 'swap' ? engine.openTempDatabases() : engine, { isPrimary: false });
     node.loading.changed();
     node.loading.wait.begin(this.totalBytes || this.readBytes);
+    node.membership?.replicated(replication.clusterInfo); // a vote may arrive before the next tick
   }
 
   private onBody(bytes: Buffer): void {
