@@ -1,4 +1,4 @@
-/** Checks replication-related commands across server kinds: WAIT, redis-cli --rdb, FAILOVER and masterauth. */
+/** Checks across server kinds: WAIT, redis-cli --rdb, FAILOVER, masterauth, and a primary's death during a load. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expectMatch, expectSame } from '../../support/checks.mjs';
@@ -24,6 +24,24 @@ export async function checkAdminCommands(checks, _kind, slice) {
     } finally {
       await Promise.all([primary.stop(), replica.stop()]);
     }
+    await checks.check('the replica keeps the keys if its primary is killed during the load', () => killInLoad(a, b));
+  }
+}
+
+async function killInLoad(primaryKind, replicaKind) {
+  const slowLoad = { 'key-load-delay': 1000, 'loading-process-events-interval-bytes': 1024 };
+  const [primary, replica] = await Promise.all([Peer.start(primaryKind), Peer.start(replicaKind, slowLoad)]);
+  try {
+    await primary.ask('DEBUG', 'POPULATE', '3000');
+    await replica.follow(primary);
+    await until(async () => (await replica.field('loading')) === '1', { timeoutMs: LIMIT_MS });
+    await primary.server.stop('SIGKILL');
+    const hasEnded = async () =>
+      (await replica.field('loading')) === '0' && (await replica.field('master_link_status')) === 'down';
+    await until(hasEnded, { timeoutMs: 4 * LIMIT_MS });
+    expectSame(await replica.ask('DBSIZE'), '3000', 'DBSIZE');
+  } finally {
+    await Promise.all([primary.stop(), replica.stop()]);
   }
 }
 
