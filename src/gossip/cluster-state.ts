@@ -190,7 +190,7 @@ export class ClusterState {
   primaryCheck: { link: LinkId | null; stalePongs: number } | null = null;
   /** When replication last received data from our primary. */
   replicatedAt: Millis = NEVER;
-  /** True while this replica checks or loads its primary's snapshot. */
+  /** True while this replica loads a snapshot that a promotion should wait for. */
   isLoadingSnapshot = false;
   /** When this node last changed from primary to replica. */
   demotedAt: Millis = NEVER;

@@ -74,7 +74,7 @@ export interface Replicated {
   synced: boolean;
   keysHeld: number;
   halt?: ReplicationHalt;
-  /** True while a replica checks or loads its primary's snapshot. */
+  /** True while a replica loads a snapshot that a promotion should wait for. */
   isLoading?: boolean;
   /** Those of `undeletedSlots` that have no keys, on a replica whose link is up. */
   emptySlots?: readonly number[];

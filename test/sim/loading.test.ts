@@ -141,3 +141,17 @@ describe('a replica that is loading the snapshot of its primary is promoted only
     expect(keysAsPrimary()).toBe(3000);
   });
 });
+
+test('a replica whose swapdb transfer hangs is elected with its old keys', () => {
+  const { sim, machines, until } = smallCluster(1, 'repl-diskless-load swapdb', 'repl-timeout 60');
+  const [primary, , , replica] = machines;
+  repeat(primary, 300, (i) => `SET {b}${i} ${String(Math.sin(i)).repeat(50)}`);
+  sim.pass(100);
+  run(primary, 'CONFIG SET rdb-key-save-delay 10000 rdbcompression no');
+  primary.node!.replication.history.renew();
+  run(primary, 'CLIENT KILL TYPE replica');
+  until(() => replica.node!.replication.loading !== null);
+  primary.pause(100_000);
+  until(() => !replica.node!.isReplica);
+  expect(replica.node!.engine.size).toBe(300);
+});

@@ -469,7 +469,7 @@ export class Replication implements ChangeSink {
       offset: primaryLink.canResume ? history.offset : 0,
       ageMs: since === null ? Number.POSITIVE_INFINITY : now - since,
       synced: primaryLink.isSynced,
-      isLoading: primaryLink.loader?.isComplete === true || primaryLink.loader?.loading != null,
+      isLoading: primaryLink.loader?.mustFinish === true,
       keysHeld,
       emptySlots: undeleted.filter((slot) => !this.node.hasKeysIn(slot)),
       ...(primaryLink.halt === null ? {} : { halt: primaryLink.halt }),

@@ -103,6 +103,14 @@ export class SyncLoader {
     return { startedAt, totalBytes: Math.max(totalBytes, loadedBytes), loadedBytes, isAsync };
   }
 
+  /**
+   * True if a promotion should wait: the whole RDB is here, or the old keys are gone. A `swapdb` transfer may hang
+   * until repl-timeout, by when the old keys would be too old for an election.
+   */
+  get mustFinish(): boolean {
+    return this.isComplete || (this.keys !== null && this.mode !== 'swap');
+  }
+
   /** Aborts the sync because the link is closed or the RDB is no longer needed. */
   abort(): void {
     if (this.isFinished) return;
