@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { unpackProgram } from '../../../scripts/apt.mjs';
 import { Checks } from '../../support/checks.mjs';
 import { callOnce } from '../../support/client.mjs';
@@ -20,6 +21,9 @@ const VOLATILE =
   /mem|alloc|cpu|second|client|command|connection|net_|_processed|offset|latency|backlog_hist|error|slowlog/;
 /** promtool's advice about names. The names are the exporter's, and it gets the same advice. */
 const NAMING_ADVICE = /should (not )?(have|contain)/;
+
+const ATTEMPTS = 10;
+const RETRY_MS = 300;
 
 const TOOLS = join(PROJECT, 'build', 'metrics');
 const PROMTOOL = unpackProgram('promtool', 'prometheus', TOOLS);
@@ -73,6 +77,19 @@ function compare(ownText, exportedText) {
   return `${wanted.length} series, ${stable.length} values equal`;
 }
 
+/** Background work, such as an fsync or a rewrite, can begin or end between two scrapes. A wrong value stays wrong. */
+async function compareAtRest(own, exported) {
+  for (let attempt = 1; ; attempt++) {
+    const exportedText = await exported();
+    try {
+      return compare(await own(), exportedText);
+    } catch (error) {
+      if (attempt === ATTEMPTS) throw error;
+      await sleep(RETRY_MS);
+    }
+  }
+}
+
 async function start(config, args = []) {
   const metricsPort = await freePort();
   const server = await startServer({ config: { ...config, 'metrics-port': metricsPort }, args });
@@ -106,10 +123,10 @@ try {
   );
   await whenStatus(exporterPort, '/health', 200);
   for (const [name, { port, metricsPort }] of Object.entries({ primary, replica, node, sentinel })) {
-    const exported = await (await get(exporterPort, `/scrape?target=127.0.0.1:${port}`)).text();
-    const own = await (await get(metricsPort, '/metrics')).text();
-    await checks.check(`${name}: promtool`, () => validate(own));
-    await checks.check(`${name}: redis_exporter`, () => compare(own, exported));
+    const own = async () => (await get(metricsPort, '/metrics')).text();
+    const exported = async () => (await get(exporterPort, `/scrape?target=127.0.0.1:${port}`)).text();
+    await checks.check(`${name}: promtool`, async () => validate(await own()));
+    await checks.check(`${name}: redis_exporter`, () => compareAtRest(own, exported));
   }
 
   const [proxyPort, proxyMetrics] = [await freePort(), await freePort()];
