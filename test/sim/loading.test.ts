@@ -127,6 +127,18 @@ describe('a replica that is loading the snapshot of its primary is promoted only
     expect(keysAsPrimary()).toBe(3000);
   });
 
+  test('and logs why the election waits', () => {
+    const { primary, replica, until, isSyncing } = duringSync('key-load-delay 10000');
+    const lines: string[] = [];
+    replica.sim.watchers.push({ logged: (machine, _level, text) => void (machine === replica && lines.push(text)) });
+    until(isSyncing);
+    primary.kill('a fault');
+    until(() => lines.some((line) => line.startsWith('Currently unable')));
+    expect(lines.at(-1)).toBe(
+      'Currently unable to failover: Waiting for the snapshot from the primary to finish loading.',
+    );
+  });
+
   test('if the votes for CLUSTER FAILOVER FORCE arrive during the load', () => {
     const { replica, until, keysAsPrimary } = duringSync('cluster-node-timeout 5000');
     const { sim } = replica;

@@ -34,8 +34,6 @@ const LOG_GRACE_MS = 5000; // logging starts this long plus one node timeout aft
  */
 export function advanceElection(state: ClusterState, ctx: StepContext): void {
   if (state.durable !== null) return; // see durable/election.ts
-  // A promotion would abort the load and leave no keys. Redis runs no failover during a load either.
-  if (state.isLoadingSnapshot) return;
   for (;;) {
     const input = candidacy(state, ctx.now);
     if (state.election !== null && input.ahead < state.election.ahead) recordProgress(state, ctx);
@@ -86,6 +84,7 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
     rescue: state.rescue !== null,
     data: state.data,
     halt: state.halt,
+    isLoadingSnapshot: state.isLoadingSnapshot,
     betterSibling: state.data === 'synced' ? null : betterSibling(state, now),
     ahead,
     currentEpoch: state.currentEpoch,

@@ -67,6 +67,7 @@ export interface Candidacy {
   rescue: boolean;
   data: DataKind;
   halt: ReplicationHalt | null;
+  isLoadingSnapshot: boolean;
   /**
    * A healthy sibling replica that announces a higher offset, set only if this replica is not synced. `failedForMs`
    * is the time since our primary failed.
@@ -98,6 +99,7 @@ export type NotPromoted =
   | { why: 'failover-switched-off' }
   | { why: 'primary-has-no-slots' }
   | { why: 'replication-halted'; halt: ReplicationHalt }
+  | { why: 'loading-snapshot' }
   | { why: 'never-synced' }
   | { why: 'data-too-old'; ageMs: Millis; limitMs: Millis }
   | { why: 'fellow-has-data'; nodeId: NodeId; offset: number; leftMs: Millis }
@@ -192,6 +194,8 @@ export function ineligibility(c: Candidacy): NotPromoted | null {
   if (c.primary.health !== 'failed' && !agreed && !c.rescue) return { why: 'primary-is-up' };
   if (c.noFailover && !agreed) return { why: 'failover-switched-off' };
   if (c.primary.slotCount === 0 && !c.electsWithoutSlots) return { why: 'primary-has-no-slots' };
+  // A promotion would abort the load and leave no keys. Redis runs no failover during a load either.
+  if (c.isLoadingSnapshot) return { why: 'loading-snapshot' };
   if (agreed) return null;
   const { dataAgeMs: ageMs, dataAgeLimitMs: limitMs } = c;
   if (c.data === 'none' && limitMs !== Number.POSITIVE_INFINITY) return { why: 'never-synced' };
@@ -217,6 +221,8 @@ export function describeNotPromoted(reason: NotPromoted): string {
       const { command, error, offset } = reason.halt;
       return `replication stopped at offset ${offset}, because '${command}' could not be applied: ${error}`;
     }
+    case 'loading-snapshot':
+      return 'this replica is still loading a snapshot from its primary';
     case 'never-synced':
       return 'this replica has never synced with its primary';
     case 'fellow-has-data':
@@ -252,6 +258,8 @@ export function cantFailoverMessage(reason: NotPromoted): string | null {
       return 'Waiting the delay before I can start a new failover.';
     case 'replication-halted':
       return 'A write from the primary could not be applied. See slave_halted_command in INFO replication.';
+    case 'loading-snapshot':
+      return 'Waiting for the snapshot from the primary to finish loading.';
     case 'election-expired':
       return 'Failover attempt expired.';
     case 'waiting-for-votes':

@@ -80,6 +80,7 @@ const CANDIDACY: Readonly<Record<Reasons['candidacy'], Rule>> = {
   'failover-switched-off': ['ineligibility',    ELECTION,       'Not in the specification: cluster-replica-no-failover disables automatic failover for a replica.'],
   'primary-has-no-slots':  ['ineligibility',    ELECTION,       'A replica replaces its primary only if the primary owns slots.'],
   'replication-halted':    ['ineligibility',    ELECTION,       'Not in the specification: a replica that failed to apply a write cannot start an election.'],
+  'loading-snapshot':      ['ineligibility',    ELECTION,       'Not in the specification: a replica first loads the snapshot that it has received.'],
   'never-synced':          ['ineligibility',    ELECTION,       'A candidate must have reasonably fresh data.'],
   'data-too-old':          ['ineligibility',    ELECTION,       'The replication link must not have been down for too long.'],
   'fellow-has-data':       ['judgeCandidacy',   'replica-rank', 'The most up-to-date replica starts its election first. In sextet, a replica that is out of sync waits longer.'],

@@ -19,6 +19,7 @@ const FRESH: Candidacy = {
   rescue: false,
   data: 'synced',
   halt: null,
+  isLoadingSnapshot: false,
   betterSibling: null,
   ahead: 0,
   currentEpoch: 8,
@@ -83,6 +84,8 @@ test.each<[string, Candidacy, string]>([
   ['short node timeout, 2 s after the delay', but({ ...since(2000, 8, ['a', 'b']), ...SHORT }),     'promote'],
   ['short node timeout, 2.001 s after',      but({ ...since(2001, 8, ['a', 'b']), ...SHORT }),      'election-expired'],
   // a write that could not be applied
+  ['the replica loads a snapshot',           but({ isLoadingSnapshot: true, data: 'none' }),    'loading-snapshot'],
+  ['it loads a snapshot, with FORCE',        but({ isLoadingSnapshot: true, manual: 'agreed' }), 'loading-snapshot'],
   ['the replica failed to apply a write',    but({ halt: HALT }),                               'replication-halted'],
   ['halted, with no data age limit',         but({ halt: HALT, ...ANY_AGE }),                   'replication-halted'],
   ['halted, and the failover is forced',     but({ halt: HALT, manual: 'agreed' }),             'schedule'],
