@@ -19,25 +19,15 @@
  * primary without slots may import one.
  */
 
+import { isStall } from '../../base/stall.js';
 import type { ClusterState, Stall } from '../cluster-state.js';
 import { ping } from '../heartbeat.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import type { StepContext } from '../step.js';
 
-/**
- * A gap between ticks counts as a stall if it exceeds this fraction of the node timeout. Other nodes need a full
- * timeout to flag us PFAIL, so half of it leaves a safe margin.
- */
-const STALL_FACTOR = 1 / 2;
-/**
- * A gap of up to three ticks never counts as a stall, however short the node timeout is. A primary cannot be replaced
- * that quickly, because a replica waits at least 500 ms before its election.
- */
-const MIN_STALL_MS = 300;
-
 function isTickOverdue({ tickedAt, options }: Readonly<ClusterState>, now: Millis): boolean {
-  return tickedAt !== NEVER && now - tickedAt > Math.max(options.nodeTimeoutMs * STALL_FACTOR, MIN_STALL_MS);
+  return tickedAt !== NEVER && isStall(now - tickedAt, options.nodeTimeoutMs);
 }
 
 /** For code that runs between steps: true from the end of a stall until a majority has replied. */

@@ -10,6 +10,7 @@
  *   });
  */
 import type { ByteLink, LinkEvents } from '../../base/host.js';
+import { isStall } from '../../base/stall.js';
 import type { Session } from '../../commands/handler.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -40,8 +41,6 @@ const ONE_DATABASE = 'ERR This command needs all shards of the cluster, which is
 const UNBLOCKED = 'UNBLOCKED client unblocked before all shards had answered';
 /** Background work leaves a node that does not speak the protocol alone for this long. */
 const QUIET_MS = 60_000;
-/** Three ticks, as in gossip/members/stall.ts. */
-const MIN_STALL_MS = 300;
 
 export class Shards<Q> implements Topology {
   private readonly node: ShardNode;
@@ -71,7 +70,7 @@ export class Shards<Q> implements Topology {
 
   /** Whether this node counts as stalled after such a gap between two ticks. False outside cluster mode. */
   isStall(gapMs: number): boolean {
-    return this.cluster !== null && gapMs > Math.max(this.node.config.clusterNodeTimeout / 2, MIN_STALL_MS);
+    return this.cluster !== null && isStall(gapMs, this.node.config.clusterNodeTimeout);
   }
 
   /** Whether the module may write outside a command now. */
