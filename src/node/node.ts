@@ -202,7 +202,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.migration.tick(now);
     this.scripting.tick();
     this.runningModules.tick();
-    this.membership?.replicated(this.replication.clusterInfo);
+    this.offsetWanted();
     this.membership?.tick();
     this.clusterApi?.tick();
     this.blocking.redirect(this.redirector);

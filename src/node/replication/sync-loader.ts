@@ -169,7 +169,7 @@ export class SyncLoader {
     this.keys = new KeyLoad(node, this.mode === 'swap' ? engine.openTempDatabases() : engine, { isPrimary: false });
     node.loading.changed();
     node.loading.wait.begin(this.totalBytes || this.readBytes);
-    node.membership?.replicated(replication.clusterInfo); // a vote may arrive before the next tick
+    node.offsetWanted(); // a vote may arrive before the next tick
   }
 
   private onBody(bytes: Buffer): void {
