@@ -9,12 +9,9 @@ import { ReplyError } from '../../resp/reply-parser.js';
 import type { ClientHost } from '../net/client-host.js';
 import type { Connection } from '../net/connection.js';
 import { errorOf, isTransient } from '../net/errors.js';
+import { randomId } from './random-id.js';
 
 const LISTED_CLIENT = /^id=(\d+) .*? name=(\S*)/gm;
-
-export function randomId(host: ClientHost): string {
-  return Math.floor(host.random() * 2 ** 52).toString(36);
-}
 
 export class SessionName {
   /** The start of the name, which all sessions of one copy share. */
