@@ -22,6 +22,8 @@ import type { Simulation } from './simulation.js';
 
 const CONFIG_PATH = '/redis.conf';
 const NODES_FILE = 'nodes.conf';
+/** Far more than fit into the few node timeouts that an invariant looks back. */
+const KEPT_BLOCKS = 4096;
 
 /** A client connection on the machine itself. */
 export type LocalConsole = Pick<ServerConnection, 'send' | 'takeReplies'> & { readonly isOpen?: boolean };
@@ -42,7 +44,7 @@ export class Machine implements Site {
   /** The name of the cluster that the machine belongs to. Only scenarios with several clusters change this name. */
   cluster = 'ours';
   private busyUntil = 0;
-  /** The pauses, fsyncs and scripts that have held up the process, oldest first. */
+  /** The latest pauses, fsyncs and scripts that have held up the process, oldest first. */
   private readonly blocks: { endsAt: number; ms: number }[] = [];
   isExecuting = false;
   private readonly queued: (() => void)[] = [];
@@ -200,7 +202,7 @@ export class Machine implements Site {
   private block(ms: number): void {
     this.busyUntil = Math.max(this.busyUntil, this.sim.clock.now + ms);
     this.stalledUntil = this.busyUntil;
-    this.blocks.push({ endsAt: this.busyUntil, ms });
+    if (this.blocks.push({ endsAt: this.busyUntil, ms }) > KEPT_BLOCKS) this.blocks.shift();
   }
 
   /** Runs an event in the process. If the process is paused or is handling another event, the event is queued. */
