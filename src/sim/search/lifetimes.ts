@@ -20,6 +20,7 @@ export class TemporaryIndex implements Watcher {
   private readonly client: Requester;
   /** For each slot owner that has the index, its wall clock when it became one. */
   private readonly holders = new Map<Machine, number>();
+  private queriedAt = 0;
   private isOver = false;
 
   constructor(private readonly sim: Simulation) {
@@ -32,7 +33,10 @@ export class TemporaryIndex implements Watcher {
     const { sim, random, client } = this;
     const send = (line: string): void => client.send(random.pick(sim.machines), [line.split(' ')]);
     send(`FT.CREATE ${TEMPORARY} PREFIX 1 session: TEMPORARY ${IDLE_MS / 1000} SCHEMA t TEXT`);
-    repeat(sim, random, QUERY_EVERY_MS, forMs, () => send(`FT.SEARCH ${TEMPORARY} *`));
+    repeat(sim, random, QUERY_EVERY_MS, forMs, () => {
+      this.queriedAt = sim.clock.now;
+      send(`FT.SEARCH ${TEMPORARY} *`);
+    });
   }
 
   stop(): void {
@@ -48,8 +52,10 @@ export class TemporaryIndex implements Watcher {
     if (this.isOver || node === null || instance === null) return;
     if (!ownsSlots(node) || node.loading.progress !== null) return void this.holders.delete(machine);
     const since = this.holders.get(machine);
-    if (searchOf(node).catalog.indexes.has(TEMPORARY))
-      return void this.holders.set(machine, since ?? instance.wallMs());
+    if (searchOf(node).catalog.indexes.has(TEMPORARY)) {
+      if (since === undefined && !this.isBeingDroppedAsUnused) this.holders.set(machine, instance.wallMs());
+      return;
+    }
     if (since === undefined) return;
     // The other nodes will follow this one, however new they are.
     this.isOver = true;
@@ -57,6 +63,12 @@ export class TemporaryIndex implements Watcher {
     // A clock that was set back makes the time negative. The tolerance is for the first event after a promotion.
     if (ms >= 0 && ms < IDLE_MS / 2)
       this.sim.violate(INVARIANTS.temporary, `${machine.name} drops the index after ${ms} ms as a primary`);
+  }
+
+  /** A promotion does not stop such a drop, because other shards may already have deleted their documents. */
+  private get isBeingDroppedAsUnused(): boolean {
+    const { clock, running } = this.sim;
+    return clock.now - this.queriedAt >= IDLE_MS && running.some(({ node }) => searchOf(node).cluster.isExpiring);
   }
 }
 

@@ -82,3 +82,7 @@ testSeed('search', 774_000_405, ['search', 'mixed-migration']);
 testSeed('copy', 775_000_067);
 testSeed('search', 776_000_949, ['proxy', 'search', 'scripts', 'mixed-migration']);
 testSeed('sentinel', 778_001_791);
+testSeed('copy', 775_000_475);
+testSeed('search', 777_001_923, ['durability', 'search', 'users', 'newcomer']);
+testSeed('proxy', 779_002_544, ['proxy', 'users']);
+testSeed('search', 782_000_043, ['durability', 'search', 'mixed-migration']);

@@ -241,6 +241,11 @@ export class SearchCluster {
     }
   }
 
+  /** Whether this node is checking or dropping a TEMPORARY index that has been idle here for its time. */
+  get isExpiring(): boolean {
+    return this.dueAt.expiry === Number.POSITIVE_INFINITY;
+  }
+
   private startIfDue(task: 'pull' | 'expiry', work: (cluster: Asker<Question>) => Asking<void>): void {
     const { shards, context } = this.search;
     if (context.host.monotonicMs() < this.dueAt[task]) return;
