@@ -3,6 +3,8 @@
  *
  *   ip,port,run ID,current epoch,name,primary's ip,primary's port,config epoch
  */
+import { countDownReports } from './down.js';
+import { votesNeeded } from './failover/election.js';
 import {
   addPeer,
   entriesOf,
@@ -57,13 +59,13 @@ export function onHello(state: State, message: string): void {
   if (peer === null) return;
   peer.helloReceivedAt = state.now;
   const isNewer = configEpoch > primary.configEpoch;
-  if (!isNewer && !(configEpoch === primary.configEpoch && primary.reportedRole === 'slave')) return;
+  if (!isNewer && !(configEpoch === primary.configEpoch && isUnusable(primary))) return;
   const address = announcedAddress(state, primaryHost, primaryPort);
   if (address === null) return;
   // A new name may belong to a server that is known by its IP address.
   const isKnown = isSameAddress(primary.address, address) || findReplica(primary, address) !== undefined;
   if (!isKnown && !isLookedUp(state, primaryHost)) afterLookup(state, primaryHost, () => onHello(state, message));
-  else if (isNewer || winsTie(primary, address)) adoptConfig(state, peer, address, configEpoch);
+  else if (isNewer || winsTie(state, primary, address)) adoptConfig(state, peer, address, configEpoch);
 }
 
 function hasRoomFor(state: State, host: string): boolean {
@@ -72,12 +74,27 @@ function hasRoomFor(state: State, host: string): boolean {
   return !needsLookup(state, host) || state.names.size < MAX_NAMES;
 }
 
+function isUnusable(primary: Primary): boolean {
+  return primary.reportedRole === 'slave' || primary.downAt !== null;
+}
+
 /**
  * A manual failover needs no election, so it can use the same epoch as another failover. Real sentinels then disagree
- * until the next failover. Here the config whose server is still a primary wins.
+ * until the next failover, which never comes if neither side has enough votes. Here a sentinel whose server is unusable
+ * takes the other config if that server is a primary. If neither is, the sides meet at the lower address and fail over
+ * from there. A side whose server is down first gets time to find that it has enough votes of its own.
  */
-function winsTie(primary: Primary, address: Address): boolean {
-  return primary.failover === null && findReplica(primary, address)?.info?.role === 'master';
+function winsTie({ now, periods }: State, primary: Primary, address: Address): boolean {
+  const rival = findReplica(primary, address);
+  if (rival === undefined || primary.failover !== null) return false;
+  if (rival.info?.role === 'master' && rival.downAt === null) return true;
+  if (!isLower(rival.address, primary.address)) return false;
+  if (primary.reportedRole === 'slave') return true;
+  return now - (primary.downAt ?? now) > periods['info-period'] && countDownReports(primary) < votesNeeded(primary);
+}
+
+function isLower(a: Address, b: Address): boolean {
+  return a.port === b.port ? a.ip < b.ip : a.port < b.port;
 }
 
 /** Returns the address without waiting for DNS. The IP address of a new name is filled in when its lookup ends. */

@@ -5,6 +5,7 @@ import { DOWN_AFTER_MS } from '../../src/sim/sentinel/deployment.js';
 import { CONFIG_FILE } from '../../src/sim/sentinel/machines.js';
 import { runSimulation } from '../../src/cli/seeds/simulations.js';
 import { handOverUnderWrites } from '../../src/sim/sentinel/run.js';
+import type { Machine } from '../../src/sim/simulation/machine.js';
 import { seeds } from '../support/tries.js';
 import { fileOf, run, Scene } from './support.js';
 
@@ -251,6 +252,42 @@ describe('SENTINEL FAILOVER', () => {
     ]);
     heal();
     scene.settle();
+  });
+
+  describe('two of four sentinels on each side of such a tie, too few for an election, agree again', () => {
+    function tie() {
+      const scene = Scene.started({ sentinels: 4, replicas: 3 });
+      const { sentinels, servers } = scene;
+      const heal = scene.isolate(sentinels[0]!, sentinels[1]!, servers[1]!);
+      scene.sim.pass(DOWN_AFTER_MS + 2000);
+      for (const i of [0, 2]) run(sentinels[i]!, 'SENTINEL FAILOVER mymaster');
+      scene.sim.pass(5000);
+      const [low, , high] = sentinels.map((each) => scene.primaryOf(each)!);
+      expect(sentinels.map((each) => [scene.viewOf(each)?.configEpoch, scene.primaryOf(each)])).toEqual(
+        [low, low, high, high].map((primary) => [1n, primary]),
+      );
+      expect(low!.port).toBeLessThan(high!.port);
+      return { scene, heal, low: low!, high: high! };
+    }
+    const follow = (replica: Machine, primary: Machine) => run(replica, `REPLICAOF ${primary.ip} ${primary.port}`);
+
+    test('if each side has demoted the primary of the other', () => {
+      const { scene, heal, low, high } = tie();
+      follow(low, high);
+      follow(high, low);
+      heal();
+      scene.settle();
+    });
+
+    test.each(['low', 'high', 'low high'])('if the primary with the %s address is gone', (names) => {
+      const { scene, heal, ...primaries } = tie();
+      for (const name of names.split(' ')) primaries[name].kill('a fault');
+      heal();
+      scene.until(() => {
+        const [first, ...others] = scene.sentinels.map((each) => scene.primaryOf(each));
+        return first?.node?.isReplica === false && others.every((other) => other === first);
+      });
+    });
   });
 });
 

@@ -35,6 +35,10 @@ export function majorityOf(primary: Primary): number {
   return Math.floor((primary.peers.length + 1) / 2) + 1;
 }
 
+export function votesNeeded(primary: Primary): number {
+  return Math.max(primary.quorum, majorityOf(primary));
+}
+
 export interface Tally {
   /** `split` means that no candidate can win, whatever the remaining sentinels do. */
   readonly outcome: 'won' | 'open' | 'split';
@@ -60,7 +64,7 @@ export function tally(primary: Primary, myId: string, epoch: bigint): Tally {
   const votes = counts.get(myId) ?? 0;
   counts.delete(myId);
   const rivalVotes = Math.max(0, ...counts.values());
-  const needed = Math.max(primary.quorum, majorityOf(primary));
+  const needed = votesNeeded(primary);
   const isSplit = rivalVotes > 0 && Math.max(votes, rivalVotes) + unknown < needed;
   return { outcome: votes >= needed ? 'won' : isSplit ? 'split' : 'open', votes, rivalVotes, needed };
 }
