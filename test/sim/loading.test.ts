@@ -86,6 +86,17 @@ describe.each(['redis-7.0', 'valkey-9', 'redis-8'])('%s: a slot that is lost dur
   });
 });
 
+test('CLUSTER EXPLAIN answers while the node loads its files', () => {
+  const [first] = smallCluster(0, ...SLOW_LOAD).machines;
+  repeat(first, 3000, (i) => `SET {b}${i} v`);
+  run(first, 'SAVE');
+  first.kill('a fault');
+  first.boot();
+  first.sim.pass(100);
+  for (const subject of ['', ' 3300']) expect(run(first, `CLUSTER EXPLAIN${subject}`)).not.toMatch(/^-/);
+  expect(isLoading(first)).toBe(true);
+});
+
 test('a primary that is demoted during its load gets the keys back that it has dropped as expired', () => {
   const { sim, machines, until } = smallCluster(1, ...SLOW_LOAD);
   const [first, , , replica] = machines;
@@ -127,7 +138,7 @@ describe('a replica that is loading the snapshot of its primary is promoted only
     expect(keysAsPrimary()).toBe(3000);
   });
 
-  test('and logs why the election waits', () => {
+  test('and says in its log and in CLUSTER EXPLAIN why the election waits', () => {
     const { primary, replica, until, isSyncing } = duringSync('key-load-delay 10000');
     const lines: string[] = [];
     replica.sim.watchers.push({ logged: (machine, _level, text) => void (machine === replica && lines.push(text)) });
@@ -137,6 +148,7 @@ describe('a replica that is loading the snapshot of its primary is promoted only
     expect(lines.at(-1)).toBe(
       'Currently unable to failover: Waiting for the snapshot from the primary to finish loading.',
     );
+    expect(run(replica, 'CLUSTER EXPLAIN')).toContain('reason loading-snapshot');
   });
 
   test('if the votes for CLUSTER FAILOVER FORCE arrive during the load', () => {

@@ -33,7 +33,7 @@ export const CLUSTER_ROWS: readonly Row[] = [
   ['cluster|countkeysinslot',       3,    'stale',                          '',  '3.0.0', countKeysInSlot,            'Counts the keys that this node stores in a slot.'],
   ['cluster|delslots',              -3,   'admin stale no_async_loading',   '',  '3.0.0', deleteSlots,                'Marks slots as unassigned, on this node only.'],
   ['cluster|delslotsrange',         -4,   'admin stale no_async_loading',   '',  '7.0.0', deleteSlotsRange,           'Marks slot ranges as unassigned, on this node only.'],
-  ['cluster|explain',               -2,   'stale extension',                '',  '7.0.15', explain,                    'Reports why the cluster is down, a node is failing or a replica is not promoted.'],
+  ['cluster|explain',               -2,   'loading stale extension',        '',  '7.0.15', explain,                    'Reports why the cluster is down, a node is failing or a replica is not promoted.'],
   ['cluster|failover',              -2,   'admin stale no_async_loading',   '',  '3.0.0', failover,                   'Starts a manual failover that promotes this replica.'],
   ['cluster|flushslot',             -3,   'write admin no_async_loading valkey-9 @keyspace', '',  '9.0.0', flushSlot,                  'Deletes all keys of a slot.'],
   ['cluster|flushslots',            2,    'admin stale no_async_loading',   '',  '3.0.0', flushSlots,                 'Unassigns all slots of this node, which must have no keys.'],
