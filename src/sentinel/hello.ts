@@ -4,7 +4,6 @@
  *   ip,port,run ID,current epoch,name,primary's ip,primary's port,config epoch
  */
 import { countDownReports } from './down.js';
-import { votesNeeded } from './failover/election.js';
 import {
   addPeer,
   entriesOf,
@@ -16,7 +15,15 @@ import {
   switchPrimary,
 } from './instances.js';
 import { dropConnections, send } from './links.js';
-import { type Address, currentAddress, type Instance, isSameAddress, type Peer, type Primary } from './model.js';
+import {
+  type Address,
+  currentAddress,
+  type Instance,
+  isSameAddress,
+  type Peer,
+  type Primary,
+  votesNeeded,
+} from './model.js';
 import { addressOf, afterLookup, ipOf, isLookedUp, needsLookup } from './names.js';
 import { isPort, parseEpoch, parseWhole } from './settings.js';
 import type { State } from './state.js';
@@ -88,7 +95,8 @@ function winsTie({ now, periods }: State, primary: Primary, address: Address): b
   const rival = findReplica(primary, address);
   if (rival === undefined || primary.failover !== null) return false;
   if (rival.info?.role === 'master' && rival.downAt === null) return true;
-  if (!isLower(rival.address, primary.address)) return false;
+  // In epoch 0, one side is misconfigured. Joining it could give it the quorum against a healthy primary.
+  if (primary.configEpoch === 0n || !isLower(rival.address, primary.address)) return false;
   if (primary.reportedRole === 'slave') return true;
   return now - (primary.downAt ?? now) > periods['info-period'] && countDownReports(primary) < votesNeeded(primary);
 }

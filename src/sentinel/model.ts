@@ -239,6 +239,14 @@ export function currentAddress({ failover, address }: Primary): Address {
   return failover?.state === 'reconf_slaves' && failover.promoted !== null ? failover.promoted.address : address;
 }
 
+export function majorityOf(primary: Primary): number {
+  return Math.floor((primary.peers.length + 1) / 2) + 1;
+}
+
+export function votesNeeded(primary: Primary): number {
+  return Math.max(primary.quorum, majorityOf(primary));
+}
+
 export function isSameAddress(a: Address, b: Address): boolean {
   return a.port === b.port && ((a.ip !== '' && a.ip === b.ip) || a.host.toLowerCase() === b.host.toLowerCase());
 }

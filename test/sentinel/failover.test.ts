@@ -269,7 +269,7 @@ describe('SENTINEL FAILOVER', () => {
       expect(low!.port).toBeLessThan(high!.port);
       return { scene, heal, low: low!, high: high! };
     }
-    const follow = (replica: Machine, primary: Machine) => run(replica, `REPLICAOF ${primary.ip} ${primary.port}`);
+    const follow = (replica: Machine, primary: Machine) => run(replica, `REPLICAOF ${primary.address} ${primary.port}`);
 
     test('if each side has demoted the primary of the other', () => {
       const { scene, heal, low, high } = tie();
@@ -289,6 +289,26 @@ describe('SENTINEL FAILOVER', () => {
       });
     });
   });
+});
+
+test('a sentinel that loses the primary does not join one that monitors a replica by mistake', () => {
+  const scene = Scene.started();
+  scene.services.onStep = () => {}; // S4 forbids two addresses in one epoch
+  const { sim, sentinels, servers } = scene;
+  const [replica, other, primary] = servers;
+  for (const sentinel of sentinels) run(sentinel, 'SENTINEL REMOVE mymaster');
+  run(primary, 'REPLICAOF NO ONE');
+  for (const each of [replica, other]) run(each, `REPLICAOF ${primary.address} ${primary.port}`);
+  sim.pass(2000);
+  for (const [i, { address, port }] of [replica, primary, primary].entries()) {
+    run(sentinels[i], `SENTINEL MONITOR mymaster ${address} ${port} 2`);
+    run(sentinels[i], `SENTINEL SET mymaster down-after-milliseconds ${DOWN_AFTER_MS} failover-timeout 10000`);
+  }
+  sim.pass(40_000);
+  sim.network.cut(sentinels[1].name, primary.name);
+  sim.pass(60_000);
+  expect(sentinels.slice(1).map((each) => scene.primaryOf(each)?.port)).toEqual([primary.port, primary.port]);
+  expect(primary.node.isReplica).toBe(false);
 });
 
 describe('votes', () => {

@@ -5,7 +5,7 @@
 import type { Reply } from '../../resp/reply-parser.js';
 import { raiseEpoch } from '../instances.js';
 import { isAwaiting, send } from '../links.js';
-import type { Peer, Primary, Vote } from '../model.js';
+import { type Peer, type Primary, type Vote, votesNeeded } from '../model.js';
 import { textOf } from '../monitor.js';
 import type { State } from '../state.js';
 
@@ -29,14 +29,6 @@ export function vote(state: State, primary: Primary, epoch: bigint, candidate: s
     given.isSaved = true;
     state.emitText('warning', '+vote-for-leader', `${given.leader} ${given.epoch}`, primary);
   });
-}
-
-export function majorityOf(primary: Primary): number {
-  return Math.floor((primary.peers.length + 1) / 2) + 1;
-}
-
-export function votesNeeded(primary: Primary): number {
-  return Math.max(primary.quorum, majorityOf(primary));
 }
 
 export interface Tally {

@@ -1,12 +1,12 @@
 /** The table of SENTINEL subcommands, from which the command rows, COMMAND DOCS and SENTINEL HELP are derived. */
 import { ERRORS, wrongArity } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
-import { majorityOf, vote } from '../failover/election.js';
+import { vote } from '../failover/election.js';
 import { startFailover } from '../failover/failover.js';
 import { cancelHandover } from '../failover/handover.js';
 import { rankReplicas } from '../failover/selection.js';
 import { removePeer, removePrimary, resetPrimary } from '../instances.js';
-import { currentAddress, isSameAddress, type Primary } from '../model.js';
+import { currentAddress, isSameAddress, majorityOf, type Primary } from '../model.js';
 import { addressOf, afterLookup } from '../names.js';
 import { parseEpoch, parseWhole } from '../settings.js';
 import type { State } from '../state.js';

@@ -1,9 +1,9 @@
 /** SENTINEL EXPLAIN: why a failover does or does not happen, and the verdict on each replica and sentinel. */
 import { countDownReports, describeLink, healthOf } from '../down.js';
-import { hasAnswered, majorityOf, tally } from '../failover/election.js';
+import { hasAnswered, tally } from '../failover/election.js';
 import { needsElection, nextElectionAt } from '../failover/failover.js';
 import { describeVerdict, judgeReplica, rankReplicas } from '../failover/selection.js';
-import type { Failover, Instance, Peer, Primary } from '../model.js';
+import { type Failover, type Instance, majorityOf, type Peer, type Primary } from '../model.js';
 import { describeRefusals } from '../refusals.js';
 import type { State } from '../state.js';
 
