@@ -48,6 +48,11 @@ interface Entry extends MigrationRecord {
   runner: JobRunner | null;
   /** The monotonic time of the next attempt, or null. */
   retryAt: number | null;
+  /**
+   * On a replica: only the bus has shown that the import ended. A node that continues our replication stream would
+   * hide its keys for good, so a promotion sends the missing notice.
+   */
+  lacksEndNotice?: boolean;
 }
 
 export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
@@ -261,13 +266,16 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
       if (!entry.isActive) continue;
       if (entry.retryAt !== null && entry.retryAt <= host.monotonicMs() && this.mayStartTask) this.retry(entry);
       const isOurs = cluster.slots.ownerOf(entry.spec.ranges[0]!.from) === cluster.shardPrimaryId;
-      if (entry.isOnPrimary && isOurs && !this.node.replication.isConnected) this.end(entry, 'completed', '');
+      if (!entry.isOnPrimary || !isOurs || this.node.replication.isConnected) continue;
+      this.end(entry, 'completed', '');
+      entry.lacksEndNotice = true;
     }
     const limit =
       config.profile.slotMigration === 'redis'
         ? config.clusterSlotMigrationMaxArchivedTasks
         : config.clusterSlotMigrationLogMaxLen;
-    if (this.entries.length > limit) this.entries = this.entries.filter((entry, i) => i < limit || entry.isActive);
+    if (this.entries.length > limit)
+      this.entries = this.entries.filter((entry, i) => i < limit || entry.isActive || entry.lacksEndNotice);
   }
 
   private retry(entry: Entry): void {
@@ -318,7 +326,7 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
   }
 
   private end(entry: Entry, outcome: Outcome, message: string): void {
-    entry.isActive = false;
+    entry.isActive = entry.lacksEndNotice = false;
     entry.state = entry.dialect.statesOf({ phase: outcome }, entry.spec.side).main;
     entry.message = message;
     entry.endedAt = entry.updatedAt = Math.floor(this.node.host.wallMs());
@@ -413,6 +421,11 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
   abandonFollowedImports(why: 'promoted' | 'restarted' | 'resynced'): void {
     const isPrimary = this.membership.cluster.role === 'primary';
     if (why === 'restarted' && !isPrimary) return;
+    const sendsNotices = isPrimary && this.node.profile.slotMigration !== null;
+    for (const entry of this.entries) {
+      if (entry.lacksEndNotice && sendsNotices) this.notifyReplicas(entry, 'completed');
+      entry.lacksEndNotice = false;
+    }
     for (const entry of this.entries.filter((each) => each.isActive && each.isOnPrimary)) {
       if (isPrimary && this.dropForeignKeys(entry.spec.ranges) > 0)
         this.node.log(
@@ -420,7 +433,7 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
           `Detected keys in slots that do not belong to this node. Scheduling trim for slots: ${rangesText(entry.spec.ranges)}`,
         );
       this.end(entry, 'failed', describeFailure({ why }, 'target'));
-      if (isPrimary && this.node.profile.slotMigration !== null) this.notifyReplicas(entry, 'failed');
+      if (sendsNotices) this.notifyReplicas(entry, 'failed');
     }
     const { slots, moves } = this.membership.cluster;
     const lost = [...this.unconfirmedImports].filter(
