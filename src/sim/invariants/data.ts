@@ -314,8 +314,11 @@ export class DataWatcher implements Watcher {
     // After a migration, the replicas that WAIT counted have deleted the key.
     if (write.served.isImported || write.served.atMs > askedAtMs) return;
     const { machine: server } = write.served;
+    const hasWrite = ({ node }: Machine): boolean => node !== null && isIn(storedValue(node, write.key), write);
+    // The replicas also follow a primary that loses the slot and deletes the key. Other invariants judge that loss.
+    if (!hasWrite(this.sim.machine(server))) return;
     const replicas = this.sim.running.filter(({ name }) => name !== server);
-    const having = replicas.filter(({ node }) => node !== null && isIn(storedValue(node, write.key), write)).length;
+    const having = replicas.filter(hasWrite).length;
     const isSyncing = replicas.some(({ node }) => node?.isReplica && node.replication.primaryLink.stream === null);
     if (having < count && !isSyncing)
       this.sim.violate(

@@ -88,3 +88,4 @@ testSeed('proxy', 779_002_544, ['proxy', 'users']);
 testSeed('search', 782_000_043, ['durability', 'search', 'mixed-migration']);
 testSeed('sentinel', 783_003_229);
 testSeed('search', 785_000_271, ['search', 'expiry', 'newcomer', 'mixed-migration']);
+testSeed('search', 786_003_753, ['search', 'users', 'mixed-migration']);
