@@ -72,7 +72,9 @@ export function processHeader(
   sender.replOffset = packet.sender.replOffset;
   if (packet.sender.primaryId !== '' || sender.replOffset < sender.inheritedOffset)
     sender.inheritedOffset = sender.replOffset;
-  adoptEpochs(state, sender, packet.sender, ctx);
+  // The claim is discarded on the link to another node. Its config epoch alone would make us ignore UPDATE messages.
+  if (link.inbound || link.node === sender) adoptEpochs(state, sender, packet.sender, ctx);
+  else state.currentEpoch = Math.max(state.currentEpoch, packet.sender.currentEpoch);
   processPausedOffset(state, sender, packet.sender.messageFlags, ctx);
 }
 

@@ -62,7 +62,9 @@ export class HandoffWatcher implements Watcher {
       else if (event.kind === 'Received' && event.packet.body.kind === 'gossip' && epoch > view.me.configEpoch) {
         const { senderId, primaryId, currentEpoch, configEpoch, slots } = event.packet.sender;
         const isClaim = senderId === id && primaryId === '' && configEpoch === epoch && hasSlot(slots, slot);
-        if (isClaim && currentEpoch === view.table.get(id)?.heardEpoch)
+        // A packet that is stale, or that answers a ping to another node, is not an answer of the target.
+        const target = view.table.get(id);
+        if (isClaim && currentEpoch === target?.heardEpoch && target.configEpoch >= epoch)
           this.sim.violate('51: the source yields to the claim', `${name} keeps slot ${slot} against epoch ${epoch}`);
       }
     }
