@@ -67,7 +67,7 @@ export class AsynchronousCluster implements ClusterPhases {
     this.migrator.replacesOtherKeys = true;
     this.operator = this.makeOperator();
     this.data = watchInvariants(sim, this.ledger, this.migrator, { nodeTimeoutMs: NODE_TIMEOUT_MS });
-    this.leftovers = new LeftoverWatcher(sim);
+    this.leftovers = new LeftoverWatcher(sim, this.ledger);
     sim.watchers.push(this.leftovers);
     this.clients = Array.from({ length: CLIENTS }, (_, i) => this.makeClient(i));
     this.injector = new FaultInjector(sim);

@@ -1,15 +1,16 @@
 /**
  * Invariant 47: when all migrations have ended, no node hides a slot, and no primary has keys of another node's slots.
  *
- * Under `redis-8`, a promoted replica may keep such keys, if it has missed their deletion or its primary's claim. Redis
- * does not replicate SETSLOT, so the replica cannot tell them from the only copies that MIGRATE has brought. Under
+ * In Redis, a promoted replica may keep such keys, if it has missed their deletion or its primary's claim. Redis does
+ * not replicate SETSLOT, so the replica cannot tell them from the only copies that MIGRATE has brought. Under
  * `valkey-9`, it keeps only those of a slot that it knows as importing. A demoted primary still knows its own imports.
  */
 import type { Effect, Event } from '../../gossip/step.js';
 import { keysOfSlot } from '../../keyspace/scan.js';
 import type { Node } from '../../node/node.js';
 import { slotOfText } from '../../slots/key-slot.js';
-import { TAG_SLOTS } from '../clients/ledger.js';
+import { isIn, type Ledger, TAG_SLOTS } from '../clients/ledger.js';
+import { storedValue } from '../clients/values.js';
 import type { Machine } from '../simulation/machine.js';
 import type { Simulation, Watcher } from '../simulation/simulation.js';
 import { hasKey } from './read-directly.js';
@@ -22,14 +23,21 @@ export class LeftoverWatcher implements Watcher {
   /** By node ID: the foreign keys that a node had at its promotion, or got from such a node by syncs. */
   private readonly excused = new Map<string, string[]>();
 
-  constructor(private readonly sim: Simulation) {}
+  constructor(
+    private readonly sim: Simulation,
+    private readonly ledger: Ledger,
+  ) {}
 
-  stepped({ node }: Machine, _event: Event, effects: readonly Effect[]): void {
+  stepped({ name, node }: Machine, _event: Event, effects: readonly Effect[]): void {
     if (node?.clusterApi == null) return;
     const { myId, slots } = node.clusterApi;
     // Once the node owns a slot, it has to delete the keys when the slot moves on.
-    const foreign = this.excused.get(myId)?.filter((key) => !slots.isMine(slotOfText(key)));
-    if (foreign !== undefined) this.excused.set(myId, foreign);
+    const owned = this.excusedOn(myId).filter((key) => slots.isMine(slotOfText(key)));
+    if (owned.length > 0) {
+      const foreign = this.excusedOn(myId).filter((key) => !owned.includes(key));
+      this.excused.set(myId, foreign);
+      this.excuseRevived(name, node, owned);
+    }
     const isPromoted = effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary');
     if (isPromoted) this.excuse(node, keptAtPromotion(node));
   }
@@ -56,6 +64,14 @@ export class LeftoverWatcher implements Watcher {
     }
   }
 
+  /** MIGRATE overwrites the leftover of a key that exists, but not that of a key which the owner has deleted. */
+  private excuseRevived(name: string, node: Node, owned: readonly string[]): void {
+    for (const key of this.ledger.keys.filter((each) => owned.includes(each.name)))
+      for (const write of key.writes)
+        if (write.token === null && write.served?.machine !== name && !isIn(storedValue(node, key), write))
+          write.excuse ??= 'promoted-leftovers';
+  }
+
   private excusedOn(id: string): readonly string[] {
     return this.excused.get(id) ?? [];
   }
@@ -67,7 +83,7 @@ export class LeftoverWatcher implements Watcher {
 }
 
 function keptAtPromotion(node: Node): string[] {
-  if (node.profile.name === 'redis-8') return foreignKeys(node);
+  if (!node.profile.replicatedSetSlot) return foreignKeys(node);
   const imports = node.membership?.cluster.view.moves.imports() ?? [];
   return foreignKeys(node).filter((key) => imports.some(({ slot }) => slot === slotOfText(key)));
 }

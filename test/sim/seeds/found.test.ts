@@ -90,3 +90,4 @@ testSeed('sentinel', 783_003_229);
 testSeed('search', 785_000_271, ['search', 'expiry', 'newcomer', 'mixed-migration']);
 testSeed('search', 786_003_753, ['search', 'users', 'mixed-migration']);
 testSeed('proxy', 787_000_316, ['proxy', 'expiry', 'follower']);
+testSeed('search', 787_000_329, ['search', 'scripts', 'expiry']);
