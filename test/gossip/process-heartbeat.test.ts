@@ -125,6 +125,17 @@ test('a node named in gossip is added directly, and a MEET from an unknown sende
   expect(effects.filter((effect) => effect.kind === 'Send').map(({ packet }) => packet.type)).toEqual(['PONG', 'PONG']);
 });
 
+test('an UPDATE applies a claim that was discarded because it came on the link to another node', () => {
+  const sim = sixNodes(1);
+  const claim = bitmapOf([0, ...slotsFrom(5461, 10922)]);
+  const pong = { ...ping(header(7002, { slots: claim, configEpoch: 9, currentEpoch: 9 })), type: 'PONG' } as Packet;
+  const { link } = sim.cluster(7001).node(idOf(7003));
+  sim.inject(7001, { kind: 'Received', link, packet: pong, byteCount: 2256 });
+  expect(sim.cluster(7001).slots.ownerOf(0)).toBe(idOf(7001));
+  give(sim, update(header(7004), idOf(7002), 9, claim));
+  expect(sim.cluster(7001).slots.ownerOf(0)).toBe(idOf(7002));
+});
+
 test('a PING from an unknown node gets a PONG on the same link', () => {
   const sim = sixNodes(1);
   const [sent] = give(sim, ping(header(7050, { senderId: UNKNOWN_ID }))).filter((effect) => effect.kind === 'Send');
