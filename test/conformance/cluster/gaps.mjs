@@ -152,6 +152,11 @@ async function keepMovedKeys([source, target], [replica], profile) {
   await replica.call('CLUSTER', 'SETSLOT', SLOT, 'IMPORTING', target.id);
   const kept = profile === 'valkey-9' ? 0 : 1;
   expectSame(Number(await replica.call('CLUSTER', 'COUNTKEYSINSLOT', SLOT)), kept, 'the keys of the moved slot');
+  await waitFor(async () => (await clusterInfo(target.port)).cluster_state === 'ok');
+  expectSame(Number(await target.call('DEL', KEY)), 1, 'the deletion by the owner');
+  for (const node of [replica, target]) await node.call('CLUSTER', 'SETSLOT', SLOT, 'NODE', replica.id);
+  await waitFor(async () => (await clusterInfo(replica.port)).cluster_state === 'ok');
+  expectSame(Number(await replica.call('EXISTS', KEY)), kept, 'the deleted key after the slot has come back');
 }
 
 /** The replica cannot know that the keys are only copies. */
