@@ -86,11 +86,18 @@ function* askHeld(ids: readonly string[], question: Question, hold: number): Exc
   const lists = yield* sendAll(ids, () => ({ kind: 'list-keys', slots }));
   if ('why' in lists) return lists;
   const skipped = skippedKeys(slots, lists as readonly Answer<string[][]>[]);
-  return yield* sendAll(ids, (id) => ({
+  const answers = yield* sendAll(ids, (id) => ({
     kind: 'ask',
     question,
     open: { hold, slots, skipped: skipped.get(id)!.flat() },
   }));
+  if ('why' in answers) return answers;
+  // A hold does not stop a claim. The new owner would skip the keys that the former one has listed and then deleted.
+  const moved = answers.find(({ layout }, i) =>
+    slots.some((slot) => owns(layout, slot) !== owns(lists[i].layout, slot)),
+  );
+  if (moved === undefined) return answers;
+  return { why: 'unavailable', node: moved.node, reason: 'its keys moved during the query' };
 }
 
 /**

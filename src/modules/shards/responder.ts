@@ -164,7 +164,8 @@ export class Responder<Q> {
 
   private answer({ body, readable }: Question, open: OpenSlots | null): unknown {
     const { slots } = this.cluster;
-    const shared = new Set(open?.slots);
+    // The keys of an atomic import are copies, which may have arrived after the listing.
+    const shared = new Set(open?.slots.filter((slot) => !this.node.engine.importing?.has(slot)));
     const hasSlot = this.hasForeignKeys() ? (slot: number) => slots.isMine(slot) || shared.has(slot) : null;
     const skipped = new Set(open?.skipped);
     return this.service.answer(body as Q, { hasSlot, readable, skipped, mayRead: keyTest(readable, skipped) });
