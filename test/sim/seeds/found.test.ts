@@ -92,3 +92,4 @@ testSeed('search', 786_003_753, ['search', 'users', 'mixed-migration']);
 testSeed('proxy', 787_000_316, ['proxy', 'expiry', 'follower']);
 testSeed('search', 787_000_329, ['search', 'scripts', 'expiry']);
 testSeed('search', 788_002_767, ['proxy', 'search', 'expiry', 'users', 'mixed-migration']);
+testSeed('copy', 789_000_077);

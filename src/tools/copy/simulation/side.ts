@@ -71,6 +71,8 @@ export class Side {
     if (!servers.every(isReady) || !replicas.every(({ node }) => node?.replication.isConnected)) return false;
     if (this.isDurable && !primaries.every((one) => stateOf(one)?.isServing && stateOf(one)?.inSyncReplicas === 1))
       return false;
+    // A durable leader postpones reads during a manual failover, so `contents` would find no keys on it.
+    if (this.isDurable && primaries.some((one) => stateOf(one)?.cluster.manualFailover?.by)) return false;
     if (this.shape === 'cluster') return agree(servers);
     const named = this.sentinels.map((one) => arrayOf(ask(one, ['SENTINEL', 'GET-MASTER-ADDR-BY-NAME', GROUP]))[1]);
     return primaries.length === 1 && named.every((port) => Number(port) === primaries[0]?.port);
