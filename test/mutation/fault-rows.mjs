@@ -162,8 +162,8 @@ export const FAULTS = [
   // ── Sentinel: detection, elections and selection ──────────────────────────
   ['priority-zero-is-promoted',      'sentinel/failover/selection.ts',         'if (priority === 0)',                                          'if (false)',                               'sentinel/failover'],
   ['sentinel-votes-twice',           'sentinel/failover/election.ts',          'primary.vote.epoch < epoch &&',                                'primary.vote.epoch <= epoch &&',           'sentinel/commands'],
-  ['leader-without-majority',        'sentinel/failover/election.ts',          'Math.max(primary.quorum, majorityOf(primary))',                'primary.quorum',                           'sentinel/failover'],
-  ['leader-without-quorum',          'sentinel/failover/election.ts',          'Math.max(primary.quorum, majorityOf(primary))',                'majorityOf(primary)',                      'sentinel/election'],
+  ['leader-without-majority',        'sentinel/model.ts',                      'Math.max(primary.quorum, majorityOf(primary))',                'primary.quorum',                           'sentinel/failover'],
+  ['leader-without-quorum',          'sentinel/model.ts',                      'Math.max(primary.quorum, majorityOf(primary))',                'majorityOf(primary)',                      'sentinel/election'],
   ['old-votes-are-counted',          'sentinel/failover/election.ts',          ' || votedIn !== epoch',                                        '',                                         'sentinel/election'],
   ['demoted-primary-stays-up',       'sentinel/down.ts',                       "instance.reportedRole === 'slave' &&",                         'false &&',                                 'sentinel/failover'],
 
