@@ -50,7 +50,7 @@ interface Entry extends MigrationRecord {
   retryAt: number | null;
   /**
    * On a replica: only the bus has shown that the import ended. A node that continues our replication stream would
-   * hide its keys for good, so a promotion sends the missing notice.
+   * keep its keys hidden, so a promotion sends the missing notice.
    */
   lacksEndNotice?: boolean;
 }
