@@ -10,7 +10,14 @@
  * back MIGRATE until they have answered. Holds are taken in the order of the node IDs, which rules out a deadlock.
  */
 import { SLOT_COUNT } from '../../slots/slot-set.js';
-import { type Layout, openSlotsOf, type Question, type ShardRequest, type ShardResponse } from './protocol.js';
+import {
+  KEYS_MOVED,
+  type Layout,
+  openSlotsOf,
+  type Question,
+  type ShardRequest,
+  type ShardResponse,
+} from './protocol.js';
 
 export interface Topology {
   /** In the order of their IDs. A primary without slots is asked too, because it may be importing its first one. */
@@ -97,7 +104,7 @@ function* askHeld(ids: readonly string[], question: Question, hold: number): Exc
     slots.some((slot) => owns(layout, slot) !== owns(lists[i].layout, slot)),
   );
   if (moved === undefined) return answers;
-  return { why: 'unavailable', node: moved.node, reason: 'its keys moved during the query' };
+  return { why: 'unavailable', node: moved.node, reason: KEYS_MOVED };
 }
 
 /**

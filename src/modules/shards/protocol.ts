@@ -40,6 +40,8 @@ export type ShardResponse =
   /** `refused` guarantees that the request had no effect. */
   | { readonly kind: 'refused' | 'lost'; readonly reason: string };
 
+export const KEYS_MOVED = 'its keys moved during the query';
+
 export function openSlotsOf({ migrating, importing }: Layout): number[] {
   return [...migrating.map(({ slot }) => slot), ...importing];
 }

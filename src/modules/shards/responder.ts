@@ -10,6 +10,7 @@ import { MAX_MESSAGE_MIB } from './channel.js';
 import { sizeOf } from './codec.js';
 import { Holds } from './holds.js';
 import {
+  KEYS_MOVED,
   type Layout,
   type OpenSlots,
   openSlotsOf,
@@ -152,7 +153,7 @@ export class Responder<Q> {
     const { hold, slots } = request.open;
     const isUnchanged =
       this.holds.isGranted(origin + hold) && openSlotsOf(layout).every((slot) => slots.includes(slot));
-    return isUnchanged ? null : 'its keys moved during the query';
+    return isUnchanged ? null : KEYS_MOVED;
   }
 
   private execute(request: ShardRequest, layout: Layout): unknown {
