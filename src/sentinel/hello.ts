@@ -94,9 +94,10 @@ function isUnusable(primary: Primary): boolean {
 function winsTie({ now, periods }: State, primary: Primary, address: Address): boolean {
   const rival = findReplica(primary, address);
   if (rival === undefined || primary.failover !== null) return false;
-  if (rival.info?.role === 'master' && rival.downAt === null) return true;
   // In epoch 0, one side is misconfigured. Joining it could give it the quorum against a healthy primary.
-  if (primary.configEpoch === 0n || !isLower(rival.address, primary.address)) return false;
+  if (primary.configEpoch === 0n) return false;
+  if (rival.info?.role === 'master' && rival.downAt === null) return true;
+  if (!isLower(rival.address, primary.address)) return false;
   if (primary.reportedRole === 'slave') return true;
   return now - (primary.downAt ?? now) > periods['info-period'] && countDownReports(primary) < votesNeeded(primary);
 }

@@ -311,6 +311,22 @@ test('a sentinel that loses the primary does not join one that monitors a replic
   expect(primary.node.isReplica).toBe(false);
 });
 
+test('a sentinel that loses the primary does not join one that monitors a replica promoted by hand', () => {
+  const scene = Scene.started();
+  scene.services.onStep = () => {}; // S4 forbids two addresses in one epoch
+  const { sim, sentinels, servers } = scene;
+  const [primary, replica] = servers;
+  sim.network.cut(sentinels[1].name, primary.name);
+  scene.untilEvent('+sdown', sentinels[1]);
+  run(replica, 'REPLICAOF NO ONE');
+  run(sentinels[0], 'SENTINEL REMOVE mymaster');
+  run(sentinels[0], `SENTINEL MONITOR mymaster ${replica.address} ${replica.port} 2`);
+  run(sentinels[0], `SENTINEL SET mymaster down-after-milliseconds ${DOWN_AFTER_MS} failover-timeout 10000`);
+  sim.pass(90_000);
+  expect(sentinels.slice(1).map((each) => scene.primaryOf(each)?.port)).toEqual([primary.port, primary.port]);
+  expect(servers.map((each) => each.node.isReplica)).toEqual([false, true, true]);
+});
+
 describe('votes', () => {
   test('survive a power failure', () => {
     const scene = Scene.started();
