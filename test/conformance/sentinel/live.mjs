@@ -1,7 +1,7 @@
 /**
- * Checks sentinels as processes: client libraries, mixed quorums, files in both directions and the handover.
+ * Checks sentinels as processes: client libraries, mixed quorums, files in both directions, the handover and ties.
  *
- *    node test/conformance/sentinel/live.mjs [--only clients,quorum,files,handover,login,valkey]
+ *    node test/conformance/sentinel/live.mjs [--only clients,quorum,files,handover,login,tie,valkey]
  *
  * `valkey` downloads Valkey, so it runs only if it is named.
  */
@@ -23,7 +23,7 @@ import { failOverUnderWrites, NAME, primaryPortOf, startDeployment, untilSwitche
 
 const OURS = ['ours', 'ours', 'ours'];
 const { values: options } = parseArgs({
-  options: { only: { type: 'string', default: 'clients,quorum,files,handover,login' } },
+  options: { only: { type: 'string', default: 'clients,quorum,files,handover,login,tie' } },
 });
 
 const portIn = (info) => Number(/tcp_port:(\d+)/.exec(info)[1]);
@@ -132,6 +132,43 @@ async function outdatedLogin(server) {
   assert.match(String(await callOnce(primary.port, 'INFO')), /role:slave.*master_failover_state:no-failover/s);
 }
 
+/** Starts two sentinels with the same config epoch. One names the primary, and the other, `outdated`, its replica. */
+async function startTie(kind) {
+  const primary = await startServer({ kind: 'real' });
+  const replica = await startServer({ kind: 'real', config: { replicaof: `127.0.0.1 ${primary.port}` } });
+  const startSentinel = (own, other) => {
+    const config = {
+      'sentinel monitor': `${NAME} 127.0.0.1 ${own.port} 2`,
+      'sentinel known-replica': `${NAME} 127.0.0.1 ${other.port}`,
+      'sentinel config-epoch': `${NAME} 1`,
+      'sentinel current-epoch': 1,
+    };
+    return startServer({ kind, config, args: ['--sentinel'] });
+  };
+  const [outdated] = await Promise.all([startSentinel(replica, primary), startSentinel(primary, replica)]);
+  const ask = async (subcommand) => String(await callOnce(outdated.port, 'SENTINEL', subcommand, NAME));
+  return { primary, replica, outdated, ask };
+}
+
+async function tieRemains() {
+  const { replica, outdated, ask } = await startTie('real');
+  await until(async () => /role-reported,slave/.test(await ask('MASTER')));
+  await until(async () => /role-reported,master/.test(await ask('REPLICAS')));
+  // Only a hello that arrives after the sentinel knows both roles shows that it is ignored.
+  const knownAt = performance.now();
+  await until(async () => {
+    const elapsedMs = performance.now() - knownAt;
+    return Number(/last-hello-message,(\d+)/.exec(await ask('SENTINELS'))?.[1]) < elapsedMs;
+  });
+  assert.equal(await primaryPortOf(outdated), replica.port);
+}
+
+async function tieEnds() {
+  const { primary, outdated, ask } = await startTie('ours');
+  await until(async () => (await primaryPortOf(outdated)) === primary.port);
+  assert.match(await ask('MASTER'), /config-epoch,1,/); // a failover would have raised it
+}
+
 const CHECKS = [
   ['clients', 'ioredis, node-redis and redis-py follow a crash and a manual failover', clients],
   ['quorum', "sextet's and Redis' sentinels form a quorum over sextet", () => quorum('ours', 'real')],
@@ -141,6 +178,8 @@ const CHECKS = [
   ['handover', "SENTINEL FAILOVER over Redis, with Redis' sentinels, loses no write", () => handover('real', 'real')],
   ['login', 'SENTINEL FAILOVER replaces sextet with an outdated masterauth', () => outdatedLogin('ours')],
   ['login', 'SENTINEL FAILOVER replaces Redis with an outdated masterauth', () => outdatedLogin('real')],
+  ['tie', "Redis' sentinel keeps a replica when a hello of the same epoch names the primary", tieRemains],
+  ['tie', "sextet's sentinel leaves a replica when a hello of the same epoch names the primary", tieEnds],
   ['valkey', 'SENTINEL FAILOVER replaces Valkey with an outdated masterauth', () => outdatedLogin('valkey')],
   ['valkey', "sextet's and Valkey's sentinels form a quorum over Valkey", () => quorum('valkey', 'valkey')],
   ['valkey', 'SENTINEL FAILOVER over Valkey loses no write', () => handover('valkey', 'valkey')],
