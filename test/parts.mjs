@@ -218,7 +218,7 @@ export const PARTS = [
   }),
 
   part('sentinel-live', 'sentinels with client libraries, Redis and Valkey (downloads it)', js('sentinel/live.mjs'), {
-    ci: [15, '--only handover,login'],
+    ci: [20, '--only handover,login,tie'],
     long: ['', '--only valkey'],
   }),
   part('sentinel-sim', 'Sentinel deployments in the simulator', 'bin/sextet.js sim --sentinel', {
