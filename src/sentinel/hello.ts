@@ -89,17 +89,18 @@ function isUnusable(primary: Primary): boolean {
  * A manual failover needs no election, so it can use the same epoch as another failover. Real sentinels then disagree
  * until the next failover, which never comes if neither side has enough votes. Here a sentinel whose server is unusable
  * takes the other config if that server is a primary. If neither is, the sides meet at the lower address and fail over
- * from there. A side whose server is down first gets time to find that it has enough votes of its own.
+ * from there.
  */
 function winsTie({ now, periods }: State, primary: Primary, address: Address): boolean {
   const rival = findReplica(primary, address);
   if (rival === undefined || primary.failover !== null) return false;
   // In epoch 0, one side is misconfigured. Joining it could give it the quorum against a healthy primary.
   if (primary.configEpoch === 0n) return false;
-  if (rival.info?.role === 'master' && rival.downAt === null) return true;
-  if (!isLower(rival.address, primary.address)) return false;
-  if (primary.reportedRole === 'slave') return true;
-  return now - (primary.downAt ?? now) > periods['info-period'] && countDownReports(primary) < votesNeeded(primary);
+  // A side whose server is down gets time to find that it has enough votes. Its own failover keeps its writes.
+  const lacksVotes =
+    now - (primary.downAt ?? now) > periods['info-period'] && countDownReports(primary) < votesNeeded(primary);
+  if (primary.reportedRole !== 'slave' && !lacksVotes) return false;
+  return (rival.info?.role === 'master' && rival.downAt === null) || isLower(rival.address, primary.address);
 }
 
 function isLower(a: Address, b: Address): boolean {

@@ -254,6 +254,25 @@ describe('SENTINEL FAILOVER', () => {
     scene.settle();
   });
 
+  test('the majority in such a tie replaces its dead primary with a replica that has its writes', () => {
+    const scene = Scene.started({ replicas: 3 });
+    const { sim, sentinels, servers } = scene;
+    servers[0].kill('a fault');
+    const heal = scene.isolate(sentinels[0], servers[1]);
+    sim.pass(5000);
+    run(sentinels[0], 'SENTINEL FAILOVER mymaster');
+    sim.pass(20_000);
+    expect(sentinels.map((each) => scene.viewOf(each)?.configEpoch)).toEqual([1n, 1n, 1n]);
+    const elected = scene.primaryOf(sentinels[1]);
+    expect(elected).not.toBe(scene.primaryOf(sentinels[0]));
+    run(elected, 'SET key value');
+    sim.pass(1000);
+    elected.kill('a fault');
+    heal();
+    sim.pass(70_000);
+    expect(sentinels.map((each) => run(scene.primaryOf(each), 'EXISTS key'))).toEqual(Array(3).fill(':1\r\n'));
+  });
+
   describe('two of four sentinels on each side of such a tie, too few for an election, agree again', () => {
     function tie() {
       const scene = Scene.started({ sentinels: 4, replicas: 3 });
