@@ -12,6 +12,7 @@ import { leaveShard } from './topology.js';
 
 const TAKEOVER_RISK = 'acknowledged writes that this node lacks are lost, and so are those of a leader that still runs';
 const NOT_LEADER = 'only the leader of a shard can change its slots. See CLUSTER EXPLAIN';
+const AWAITS_AOF = 'this node has not rewritten its AOF since its full sync. Try again, or see INFO persistence';
 
 export const refuseBecause = (reason: string): AdminReply => refuse({ why: 'durability', reason });
 
@@ -63,7 +64,7 @@ function addSlots(state: DurableState, slots: readonly number[], ctx: StepContex
   const taken = commonSlots(ranges, recorded).slice(0, 1);
   if (taken.length > 0) return refuseBecause(`a shard record has the slots ${formatRanges(taken)}`);
   const leadership = ensureLeadership(state, ctx);
-  if (leadership === null) return refuseBecause(NOT_LEADER);
+  if (leadership === null) return refuseBecause(state.isServing && state.awaitsAof ? AWAITS_AOF : NOT_LEADER);
   leadership.added = withSlots(leadership.added, ranges);
   return ACCEPTED;
 }
@@ -102,6 +103,7 @@ function takeOver(state: DurableState, ctx: StepContext): AdminReply {
   if (state.isServing && !(own && isPending(own))) return refuse({ why: 'failover-on-primary' });
   if (own === undefined) return refuse({ why: 'failover-primary-unknown' });
   if (state.copy === null) return refuseBecause('this node is loading its data');
+  if (state.awaitsAof) return refuseBecause(AWAITS_AOF);
   stepDown(state, 'it takes over', ctx);
   ctx.log('warning', `Taking over the shard without an election (user request): ${TAKEOVER_RISK}.`);
   const term = state.highestTerm(own) + Math.floor(TAKEOVER_TERMS * (1 + cluster.random()));

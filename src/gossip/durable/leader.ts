@@ -40,6 +40,7 @@ export function ensureLeadership(state: DurableState, ctx: StepContext): Leaders
   const { me, random } = state.cluster;
   if (!state.isServing || state.copy === null) return null;
   if (state.shardId !== null) return state.leadership;
+  if (state.awaitsAof) return null;
   const shard = (state.shardId = randomId(random));
   const empty = { inSync: [], slots: [], slotEpoch: 0, transfers: [] };
   lead(state, { shard, term: 1, version: 0, primary: me.id, voters: [me.id], ...empty }, ctx);

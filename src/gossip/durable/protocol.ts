@@ -23,6 +23,7 @@ import { HANDOFF_MS } from './transfers.js';
 
 export type DurableInput =
   | { readonly what: 'copy'; readonly copy: CopyId } // the data was loaded, or has a new name
+  | { readonly what: 'aof'; readonly isAwaited: boolean }
   | { readonly what: 'primary-link'; readonly isUp: boolean }
   | { readonly what: 'rounds' } // an echo or a closed link may allow a new record
   | { readonly what: 'handoff'; readonly request: HandoffRequest };
@@ -71,6 +72,7 @@ function onRecord(state: DurableState, from: Node, record: ShardRecord, isCommit
 
 export function onDurableInput(state: DurableState, input: DurableInput, ctx: StepContext): void {
   if (input.what === 'copy') state.copy = input.copy;
+  if (input.what === 'aof') state.awaitsAof = input.isAwaited;
   if (input.what === 'primary-link') state.hasPrimaryLink = input.isUp;
   if (input.what === 'handoff') {
     const { job, side, slots } = input.request;

@@ -68,6 +68,11 @@ export class DurableState {
   readonly shards = new Map<ShardId, StoredShard>();
   /** Null until the data is loaded. */
   copy: CopyId | null = null;
+  /**
+   * True after a full sync under `appendfsync always`, until the AOF has been rewritten. A crash would lose the copy
+   * and all writes to it, so this node must not list that copy by a takeover or in a new shard.
+   */
+  awaitsAof = false;
   /** True on a replica whose replication link is up. The node reports it before each CLUSTER command. */
   hasPrimaryLink = false;
   leadership: Leadership | null = null;

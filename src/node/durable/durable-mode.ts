@@ -45,6 +45,7 @@ export class DurableMode {
   private round = '';
   private isEchoScheduled = false;
   private hasEchoed = false;
+  private hasAcceptedFullSync = false;
 
   constructor(
     private readonly node: Node,
@@ -236,6 +237,7 @@ export class DurableMode {
     const { isListed } = this.state;
     if (isListed) this.node.log('notice', 'The full sync must wait until this node has left the in-sync set.');
     else this.renewCopy();
+    this.hasAcceptedFullSync ||= !isListed;
     return !isListed;
   }
 
@@ -266,13 +268,20 @@ export class DurableMode {
   private setCopy(copy: CopyId): void {
     this.file.update(copy);
     this.membership.durable({ what: 'copy', copy });
+    this.reportAof();
   }
 
   /** Call when the AOF has been turned on or off. */
   updateFile(): void {
     if (this.state.copy === null) return;
     this.file.update(this.state.copy);
+    this.reportAof();
     if (!this.hasEchoed) this.onRound(this.round);
+  }
+
+  private reportAof(): void {
+    const isAwaited = this.hasAcceptedFullSync && this.file.isWanted && !this.file.exists;
+    if (isAwaited !== this.state.awaitsAof) this.membership.durable({ what: 'aof', isAwaited });
   }
 
   /** Call before an exit that may leave a hole in the AOF. The next process takes a new copy ID. */

@@ -24,6 +24,8 @@ import { type DurableSetting, drawSetting, NODE_TIMEOUT_MS } from './setting.js'
 /** One key in each quarter of the slots. */
 const KEYS = ['b', 'c', 'd', 'a'];
 const RECOVERY_MS = 30_000;
+/** A replica retries a failed AOF rewrite within a minute. */
+const AOF_RETRY_MS = 70_000;
 /** Less than `repl-timeout`, which would also end the wait for a silent replica. */
 const SERVED_IN_MS = 4500;
 /** The mean time between two actions of each kind. */
@@ -141,7 +143,9 @@ export class DurableCluster implements ClusterPhases {
     for (const { shard } of recovery.stranded) {
       const members = sim.running.filter((machine) => stateOf(machine)?.shardId === shard);
       if (members.length === 0 || sim.violation !== null) continue;
-      this.faults.takeOver(this.random.pick(members));
+      const member = this.random.pick(members);
+      sim.passUntil(() => !stateOf(member)?.awaitsAof, AOF_RETRY_MS);
+      this.faults.takeOver(member);
       if (!sim.passUntil(() => recovery.stranded.every((each) => each.shard !== shard), RECOVERY_MS))
         sim.violate(INVARIANTS.recovers, `TAKEOVER does not recover the shard ${shard}`);
     }

@@ -1,4 +1,4 @@
-import { expect, test, vi } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { ALWAYS, durableCluster, idOf, info, text } from './cluster.js';
 
 const ONE = '$1\r\n1\r\n';
@@ -158,4 +158,40 @@ test('a replica that is promoted before it has followed its primary expires keys
   sim.pass(20_000);
   expect(call(replica, 'DBSIZE')).toBe(':0\r\n');
   expect(info(replica, 'master_replid2')).toBe(oldHistory);
+});
+
+describe('a replica that still rewrites its AOF after a full sync', () => {
+  const REFUSAL = 'this node has not rewritten its AOF since its full sync';
+  const isRewriting = (machine) => text(machine, 'INFO', 'persistence').includes('aof_rewrite_in_progress:1');
+
+  /** Moves the replica of the first shard to the second, which has the key `c`. */
+  function resynced() {
+    const cluster = durableCluster([...ALWAYS, 'compat redis-8']);
+    const { machines, replica, call, until } = cluster;
+    call(machines[1], 'SET', 'c', 'old');
+    text(replica, 'CONFIG', 'SET', 'rdb-key-save-delay', '1000000');
+    until(() => text(replica, 'CLUSTER', 'REPLICATE', idOf(machines[1])) === '+OK\r\n');
+    until(() => info(replica, 'master_link_status') === 'up' && isRewriting(replica));
+    return cluster;
+  }
+
+  test('takes over only once a crash would keep its data', () => {
+    const { machines, replica, call, until } = resynced();
+    for (const machine of [machines[1], machines[4]]) machine.kill('a fault');
+    expect(text(replica, 'CLUSTER', 'FAILOVER', 'TAKEOVER')).toContain(REFUSAL);
+    until(() => !isRewriting(replica));
+    expect(text(replica, 'CLUSTER', 'FAILOVER', 'TAKEOVER')).toMatch(/^\+OK/);
+    until(() => call(replica, 'SET', 'c', 'new') === '+OK\r\n');
+    replica.kill('a fault');
+    replica.boot();
+    until(() => call(replica, 'GET', 'c') === '$3\r\nnew\r\n');
+  });
+
+  test('starts no shard after a reset until the rewrite has ended', () => {
+    const { replica, call, until } = resynced();
+    expect(call(replica, 'CLUSTER', 'RESET')).toBe('+OK\r\n');
+    expect(text(replica, 'CLUSTER', 'ADDSLOTS', '1')).toContain(REFUSAL);
+    until(() => text(replica, 'CLUSTER', 'ADDSLOTS', '1') === '+OK\r\n');
+    expect(isRewriting(replica)).toBe(false);
+  });
 });
