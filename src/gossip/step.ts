@@ -93,7 +93,7 @@ export type Durability = 'soon' | 'written' | 'durable' | 'confirmed';
 
 export type LogLevel = 'debug' | 'verbose' | 'notice' | 'warning';
 
-export type DurableChange = 'stepped-down' | 'copy-discarded' | 'round-wanted';
+export type DurableChange = 'stepped-down' | 'copy-discarded' | 'round-wanted' | 'aof-wanted';
 
 export type Effect =
   | { kind: 'Save'; reasons: readonly string[]; durability: Durability; state: SavedCluster }

@@ -103,7 +103,11 @@ function takeOver(state: DurableState, ctx: StepContext): AdminReply {
   if (state.isServing && !(own && isPending(own))) return refuse({ why: 'failover-on-primary' });
   if (own === undefined) return refuse({ why: 'failover-primary-unknown' });
   if (state.copy === null) return refuseBecause('this node is loading its data');
-  if (state.awaitsAof) return refuseBecause(AWAITS_AOF);
+  if (state.awaitsAof) {
+    // A sync that broke off during the load has left the AOF off, and no other sync may follow.
+    ctx.emit({ kind: 'Durable', change: 'aof-wanted' });
+    return refuseBecause(AWAITS_AOF);
+  }
   stepDown(state, 'it takes over', ctx);
   ctx.log('warning', `Taking over the shard without an election (user request): ${TAKEOVER_RISK}.`);
   const term = state.highestTerm(own) + Math.floor(TAKEOVER_TERMS * (1 + cluster.random()));

@@ -119,6 +119,7 @@ export class DurableMode {
   onChange(change: DurableChange): void {
     if (change === 'round-wanted') this.output.requestRound();
     else if (change === 'copy-discarded') this.renewCopy();
+    else if (change === 'aof-wanted') this.node.storage.aof.restart();
     else {
       // The rest of a suspended script would publish its messages when nothing withholds them any more.
       this.node.migration.finishExec();
@@ -280,7 +281,7 @@ export class DurableMode {
   }
 
   private reportAof(): void {
-    const isAwaited = this.hasAcceptedFullSync && this.file.isWanted && !this.file.exists;
+    const isAwaited = this.hasAcceptedFullSync && !this.hasEchoed && this.file.isWanted && !this.file.exists;
     if (isAwaited !== this.state.awaitsAof) this.membership.durable({ what: 'aof', isAwaited });
   }
 

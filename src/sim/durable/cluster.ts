@@ -144,7 +144,10 @@ export class DurableCluster implements ClusterPhases {
       const members = sim.running.filter((machine) => stateOf(machine)?.shardId === shard);
       if (members.length === 0 || sim.violation !== null) continue;
       const member = this.random.pick(members);
-      sim.passUntil(() => !stateOf(member)?.awaitsAof, AOF_RETRY_MS);
+      if (stateOf(member)?.awaitsAof) {
+        this.faults.takeOver(member); // refused, but it starts the rewrite if the AOF is off
+        sim.passUntil(() => !stateOf(member)?.awaitsAof, AOF_RETRY_MS);
+      }
       this.faults.takeOver(member);
       if (!sim.passUntil(() => recovery.stranded.every((each) => each.shard !== shard), RECOVERY_MS))
         sim.violate(INVARIANTS.recovers, `TAKEOVER does not recover the shard ${shard}`);

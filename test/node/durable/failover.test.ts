@@ -187,6 +187,18 @@ describe('a replica that still rewrites its AOF after a full sync', () => {
     until(() => call(replica, 'GET', 'c') === '$3\r\nnew\r\n');
   });
 
+  test('starts that rewrite for a takeover if the sync broke off during the load', () => {
+    const { sim, machines, replica, call, until } = durableCluster([...ALWAYS, 'repl-diskless-load swapdb']);
+    for (let i = 0; i < 6; i++) call(machines[1], 'SET', `{c}${i}`, 'x'.repeat(70_000));
+    text(machines[1], 'CONFIG', 'SET', 'rdb-key-save-delay', '500000', 'rdbcompression', 'no');
+    until(() => text(replica, 'CLUSTER', 'REPLICATE', idOf(machines[1])) === '+OK\r\n');
+    until(() => text(replica, 'INFO', 'persistence').includes('aof_enabled:0'));
+    for (const machine of [machines[1], machines[4]]) machine.kill('a fault');
+    sim.pass(3000);
+    expect(text(replica, 'CLUSTER', 'FAILOVER', 'TAKEOVER')).toContain(REFUSAL);
+    until(() => text(replica, 'CLUSTER', 'FAILOVER', 'TAKEOVER').startsWith('+OK'));
+  });
+
   test('starts no shard after a reset until the rewrite has ended', () => {
     const { replica, call, until } = resynced();
     expect(call(replica, 'CLUSTER', 'RESET')).toBe('+OK\r\n');
