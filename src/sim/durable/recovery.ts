@@ -65,6 +65,8 @@ export class Recovery {
     const outsider = members.find((machine) => !holders.includes(machine));
     if (outsider !== undefined) return `does not list ${outsider.name}`;
     if (holders.length < record.inSync.length) return 'lists a lost copy';
+    // The source needs no other shard to cancel an offer, but it holds the slots for up to HANDOFF_MS.
+    if (record.transfers.some(({ state }) => state === 'offered')) return 'has an open offer';
     if (!isClusterWhole) return null;
     if (record.transfers.length > 0) return 'has an open handoff';
     const isComplete = [...record.voters].sort().join() === [...observer.ids.values()].sort().join();
