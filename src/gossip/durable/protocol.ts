@@ -26,7 +26,8 @@ export type DurableInput =
   | { readonly what: 'aof'; readonly isAwaited: boolean }
   | { readonly what: 'primary-link'; readonly isUp: boolean }
   | { readonly what: 'rounds' } // an echo or a closed link may allow a new record
-  | { readonly what: 'handoff'; readonly request: HandoffRequest };
+  | { readonly what: 'handoff'; readonly request: HandoffRequest }
+  | { readonly what: 'withdrawal'; readonly job: string }; // the source no longer wants the handoff
 
 const RESEND_TICKS = 2;
 const STATUS_TICKS = 10;
@@ -74,6 +75,7 @@ export function onDurableInput(state: DurableState, input: DurableInput, ctx: St
   if (input.what === 'copy') state.copy = input.copy;
   if (input.what === 'aof') state.awaitsAof = input.isAwaited;
   if (input.what === 'primary-link') state.hasPrimaryLink = input.isUp;
+  if (input.what === 'withdrawal') state.leadership?.handoffs.delete(input.job);
   if (input.what === 'handoff') {
     const { job, side, slots } = input.request;
     const leadership = ensureLeadership(state, ctx);

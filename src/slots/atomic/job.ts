@@ -30,6 +30,8 @@ export const GRANT_WINDOW_MS = 4000;
  * The source waits this long after the grant before it probes. The margin covers clocks that run at different rates.
  */
 const PROBE_AFTER_MS = GRANT_WINDOW_MS + 1000;
+/** Under `durability quorum`, the records can complete a handoff without the link. This is the time that they get. */
+const WITHDRAW_AFTER_MS = 1000;
 /** The interval of acknowledgements and of repeated probes. */
 const REPEAT_MS = 1000;
 /** The target's replicas have this long to acknowledge the last writes. The source holds its clients meanwhile. */
@@ -96,7 +98,7 @@ export type JobEffect =
   | { kind: 'Hold'; commands: 'writes' | 'all' } // for the job's slots, until Finished
   | { kind: 'RequestAcks' } // from this node's replicas
   | { kind: 'ExpectClaim' | 'Claim' | 'Probe' | 'Fence' | 'Relay' } // see gossip/slot-handoff.ts
-  | { kind: 'RequestHandoff' } // from the shard's leader
+  | { kind: 'RequestHandoff' | 'WithdrawHandoff' } // from the shard's leader
   | { kind: 'Finished'; outcome: Outcome };
 
 export class Job {
@@ -118,6 +120,7 @@ export class Job {
   /** On the target: the time of the contact before the latest one. The window of a grant begins then. */
   private previouslyHeardAt: number;
   private isLinkDown = false;
+  private hasWithdrawn = false;
   /** True if the operator cancelled after the grant. That takes effect if the target turns out not to claim. */
   private isCancelWanted = false;
   /** On the source: the last effect of `fenceReplacedTarget`. */
@@ -362,8 +365,12 @@ export class Job {
   }
 
   private resolveGrant(facts: Facts): void {
-    if (facts.handoff !== undefined) return this.awaitRecords(facts);
     const { now, owner, limits } = facts;
+    if (facts.handoff === 'undecided' && this.isLinkDown && now - this.enteredAt >= WITHDRAW_AFTER_MS) {
+      if (!this.hasWithdrawn) this.effects.push({ kind: 'WithdrawHandoff' });
+      this.hasWithdrawn = true;
+    }
+    if (facts.handoff !== undefined) return this.awaitRecords(facts);
     if (owner === 'target') {
       this.effects.push({ kind: 'Relay' });
       return this.finish('completed', null);

@@ -131,6 +131,48 @@ test.each(['valkey-9', 'redis-8'])('a slot moves by atomic migration under %s', 
   until(() => call(machines[4], 'GET', 'b') === ONE);
 });
 
+describe.each(['valkey-9', 'redis-8'])('a source under %s', (profile) => {
+  /** Strikes the target once the source has offered the slot, and sends a GET that the source holds. */
+  function strikeInHandoff(fault) {
+    const { sim, machines, primary, call, send, until } = durableCluster([
+      `compat ${profile}`,
+      'cluster-require-full-coverage no',
+    ]);
+    const target = machines[1];
+    call(primary, 'SET', 'b', '1');
+    sim.pass(2000);
+    const strike = vi.fn(() => fault(target, sim));
+    const hasOffered = () => primary.node.durable.state.transfers.length > 0;
+    sim.watchers.push({ ran: () => strike.mock.calls.length === 0 && hasOffered() && strike() });
+    if (profile === 'redis-8') send(target, ['CLUSTER', 'MIGRATION', 'IMPORT', '3300', '3300']);
+    else send(primary, ['CLUSTER', 'MIGRATESLOTS', 'SLOTSRANGE', '3300', '3300', 'NODE', idOf(target)]);
+    until(() => strike.mock.calls.length > 0);
+    const { read } = send(primary, ['GET', 'b']);
+    expect(read()).toBe('');
+    return { sim, primary, target, read, until };
+  }
+
+  test('cancels a handoff after a second if its target dies', () => {
+    const { read, until } = strikeInHandoff((target) => target.kill('test'));
+    until(() => read() === ONE, 1500);
+  });
+
+  test('cancels a handoff after five seconds if its target falls silent', () => {
+    const { read, until } = strikeInHandoff((target) => target.pause(60_000));
+    until(() => read() === ONE, 5500);
+  });
+
+  test('completes a handoff whose messages are only delayed', () => {
+    const { sim, primary, target, read, until } = strikeInHandoff((target, { network, machines }) =>
+      network.cut(machines[0].name, target.name),
+    );
+    sim.pass(1500);
+    expect(read()).toBe('');
+    sim.network.heal(primary.name, target.name);
+    until(() => read().startsWith('-MOVED'));
+  });
+});
+
 test('a shard with a majority of all nodes serves while the other of two primaries cannot be replaced', () => {
   const { sim, machines, primary, call } = durableCluster(['cluster-require-full-coverage no'], { primaries: 2 });
   for (const machine of [machines[1], machines[3]]) machine.kill('test');

@@ -94,3 +94,4 @@ testSeed('search', 787_000_329, ['search', 'scripts', 'expiry']);
 testSeed('search', 788_002_767, ['proxy', 'search', 'expiry', 'users', 'mixed-migration']);
 testSeed('copy', 789_000_077);
 testSeed('search', 792_000_747, ['durability', 'proxy', 'search']);
+testSeed('durability', 794_002_276, ['durability', 'users', 'newcomer']);

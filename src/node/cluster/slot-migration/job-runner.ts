@@ -333,6 +333,9 @@ export class JobRunner {
         case 'RequestHandoff':
           this.requestHandoff();
           break;
+        case 'WithdrawHandoff':
+          if (this.handoffId !== null) this.membership.durable({ what: 'withdrawal', job: this.handoffId });
+          break;
         case 'Probe':
         case 'Fence':
           this.probe = this.membership.handoff({ step: effect.kind === 'Probe' ? 'probe' : 'fence' });
