@@ -30,7 +30,7 @@ export const GRANT_WINDOW_MS = 4000;
  * The source waits this long after the grant before it probes. The margin covers clocks that run at different rates.
  */
 const PROBE_AFTER_MS = GRANT_WINDOW_MS + 1000;
-/** Under `durability quorum`, the records can complete a handoff without the link. This is the time that they get. */
+/** Under `durability quorum`, records can complete a handoff without the link. They get this long after the grant. */
 const WITHDRAW_AFTER_MS = 1000;
 /** The interval of acknowledgements and of repeated probes. */
 const REPEAT_MS = 1000;
