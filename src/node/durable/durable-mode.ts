@@ -119,7 +119,7 @@ export class DurableMode {
   onChange(change: DurableChange): void {
     if (change === 'round-wanted') this.output.requestRound();
     else if (change === 'copy-discarded') this.renewCopy();
-    else if (change === 'aof-wanted') this.node.storage.aof.restart();
+    else if (change === 'aof-wanted') this.node.storage.aof.tryRestart();
     else {
       // The rest of a suspended script would publish its messages when nothing withholds them any more.
       this.node.migration.finishExec();

@@ -1,4 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
+import { FileError } from '../../../src/base/host.js';
 import { ALWAYS, durableCluster, idOf, info, text } from './cluster.js';
 
 const ONE = '$1\r\n1\r\n';
@@ -229,7 +230,7 @@ describe('a replica that still rewrites its AOF after a full sync', () => {
     until(() => call(replica, 'GET', 'c') === '$3\r\nnew\r\n');
   });
 
-  test('starts that rewrite for a takeover if the sync broke off during the load', () => {
+  test('starts that rewrite for a takeover if the sync broke off during the load, and survives a full disk', () => {
     const { sim, machines, replica, call, until } = durableCluster([...ALWAYS, 'repl-diskless-load swapdb']);
     for (let i = 0; i < 6; i++) call(machines[1], 'SET', `{c}${i}`, 'x'.repeat(70_000));
     text(machines[1], 'CONFIG', 'SET', 'rdb-key-save-delay', '500000', 'rdbcompression', 'no');
@@ -237,7 +238,13 @@ describe('a replica that still rewrites its AOF after a full sync', () => {
     until(() => text(replica, 'INFO', 'persistence').includes('aof_enabled:0'));
     for (const machine of [machines[1], machines[4]]) machine.kill('a fault');
     sim.pass(3000);
+    const fullDisk = vi.spyOn(replica.instance, 'ioStep').mockImplementation((_, path) => {
+      if (/aof/.test(path)) throw new FileError('ENOSPC', 'No space left on device');
+    });
     expect(text(replica, 'CLUSTER', 'FAILOVER', 'TAKEOVER')).toContain(REFUSAL);
+    sim.pass(12_000);
+    expect(sim.running.includes(replica)).toBe(true);
+    fullDisk.mockRestore();
     until(() => text(replica, 'CLUSTER', 'FAILOVER', 'TAKEOVER').startsWith('+OK'));
   });
 

@@ -183,13 +183,19 @@ export class Aof implements AofApi {
    */
   restart(attemptsLeft = MAX_RESTART_ATTEMPTS): void {
     const { node } = this;
-    if (!node.config.appendonly || node.replication.loading !== null || this.state !== 'off' || this.begin()) return;
+    if (this.tryRestart()) return;
     const what = 'Failed enabling the AOF after successful master synchronization!';
     node.log('warning', `${what} Trying it again in one second.`);
     if (attemptsLeft > 1) return void node.host.after(SECOND_MS, () => this.restart(attemptsLeft - 1));
     const why = "this replica instance finished the synchronization with its master, but the AOF can't be turned on.";
     node.log('warning', `FATAL: ${why} Exiting now.`);
     node.machine.exit(1);
+  }
+
+  /** One attempt of `restart`. Returns false if it has failed. */
+  tryRestart(): boolean {
+    const { config, replication } = this.node;
+    return !config.appendonly || replication.loading !== null || this.state !== 'off' || this.begin();
   }
 
   /**
