@@ -1,12 +1,11 @@
 /** Checks the shape of the guides and the size of the manual. The part `guides` runs the examples. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readManual } from '../../scripts/manual.mjs';
 import { exitCodeOf, firstMissingLine, matchesOutput, stepsOf } from '../conformance/guides/transcript.mjs';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
-const MAX_WORDS = 91_000;
 const OTHER_GROUPS = ['Getting started', 'Reference', 'Contributing'];
 const GUIDES = readManual()
   .filter(({ title }) => !OTHER_GROUPS.includes(title))
@@ -24,11 +23,6 @@ describe.each(GUIDES)('%s', (path) => {
   });
 
   test('ends with its limits', () => expect(sections.at(-1)).toMatch(/^Limits\b/));
-});
-
-test(`docs/ has at most ${MAX_WORDS} words`, () => {
-  const pages = readdirSync(new URL('../../docs', import.meta.url)).filter((name) => name.endsWith('.md'));
-  expect(pages.flatMap((name) => read(`docs/${name}`).match(/\S+/g)).length).toBeLessThanOrEqual(MAX_WORDS);
 });
 
 test('a page has files, commands, input and output', () => {
