@@ -4,7 +4,7 @@
  */
 import { realpathSync } from 'node:fs';
 import { stopIfIdle } from '../embed/dev/join.js';
-import type { ClusterDirectory } from '../tools/cluster-directory.js';
+import type { ClusterDirectory } from '../tools/up/cluster-directory.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { stopNodes, isRunning, discoverNodes } from '../tools/running/discovery.js';
 import { counted, UserError } from '../tools/user-error.js';

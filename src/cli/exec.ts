@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import spawn from 'cross-spawn';
-import { isCode } from '../tools/cluster-directory.js';
+import { isCode } from '../tools/up/cluster-directory.js';
 import { reportClusterCheck, validateClusterCheck } from './exec/cluster-check.js';
 import { closeAll, startDeployments } from './exec/deployments.js';
 import { withDevServer } from './exec/development.js';

@@ -2,7 +2,7 @@
 import { findLike, type Like, LIKE_NAMES, resolveLike } from '../embed/like.js';
 import type { LoadableModuleName } from '../base/modules.js';
 import type { ProfileName } from '../base/profiles.js';
-import type { Setting } from '../tools/redis-conf.js';
+import type { Setting } from '../tools/up/redis-conf.js';
 import { configOf, given } from './exec/deployments.js';
 import { type OptionSpec, UsageError } from './subcommand.js';
 import type { Terminal } from './terminal.js';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { formatAddress } from '../client/address.js';
 import { FILES } from '../embed/dev/directory.js';
 import { type Target, withSurvey } from '../tools/admin/survey.js';
-import type { ClusterDirectory } from '../tools/cluster-directory.js';
+import type { ClusterDirectory } from '../tools/up/cluster-directory.js';
 import { inspectionEntryOf } from '../tools/net/entry.js';
 import { UserError } from '../tools/user-error.js';
 import { atMostOneAddress, targetOf } from './admin/target.js';

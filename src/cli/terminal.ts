@@ -5,7 +5,7 @@
  * Output can contain text from servers, clients and files, so all control characters are escaped.
  */
 import { displayText, escapeControls } from '../base/text.js';
-import type { Progress } from '../tools/manager.js';
+import type { Progress } from '../tools/up/manager.js';
 import { padTo, widthOf } from './text-width.js';
 
 /**

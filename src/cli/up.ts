@@ -8,14 +8,14 @@
  */
 import { QUORUM_DIRECTIVES } from '../client/durability.js';
 import { moduleFile } from '../base/modules.js';
-import { startCluster, DEFAULT_SHAPE, type RunningCluster } from '../tools/cluster.js';
-import { ClusterDirectory, DEFAULT_DEV_DIR } from '../tools/cluster-directory.js';
-import { exposureSettings } from '../tools/exposure.js';
-import { type ServerCommand, serverCommand } from '../tools/launch.js';
-import type { Progress } from '../tools/manager.js';
+import { startCluster, DEFAULT_SHAPE, type RunningCluster } from '../tools/up/cluster.js';
+import { ClusterDirectory, DEFAULT_DEV_DIR } from '../tools/up/cluster-directory.js';
+import { exposureSettings } from '../tools/up/exposure.js';
+import { type ServerCommand, serverCommand } from '../tools/up/launch.js';
+import type { Progress } from '../tools/up/manager.js';
 import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
-import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, startAnywhere } from '../tools/ports.js';
-import { inQuotes, NO_MODULES, type Setting } from '../tools/redis-conf.js';
+import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, startAnywhere } from '../tools/up/ports.js';
+import { inQuotes, NO_MODULES, type Setting } from '../tools/up/redis-conf.js';
 import type { DirectoryClaim } from '../tools/running/directory-claim.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseCommandLine, parseOptions } from '../../src/cli/command-line.js';
 import { doctorCommand, runDoctor } from '../../src/cli/doctor.js';
-import { ClusterDirectory } from '../../src/tools/cluster-directory.js';
+import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
 import { closeServers, serve } from '../tools/mock-server.js';
 import { Terminal } from '../../src/cli/terminal.js';
 import { FakeStream } from './fake-stream.js';

@@ -3,7 +3,7 @@ import { chmodSync, chownSync, mkdtempSync, readdirSync, rmSync, statSync, write
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import { ClusterDirectory } from '../../src/tools/cluster-directory.js';
+import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
 import { writeAtomically } from '../../src/tools/copy/files.js';
 import { startServer } from '../support/launcher.mjs';
 

@@ -7,7 +7,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
-import { startAnywhere } from '../../src/tools/ports.js';
+import { startAnywhere } from '../../src/tools/up/ports.js';
 import { readmeCommands } from '../lint/readme-commands.js';
 import { freePort } from '../support/launcher.mjs';
 import { ENVIRONMENT, isWindows, ROOT, RunningProcess } from './cli/cli-runner.js';

@@ -12,9 +12,16 @@ import { Cluster } from 'ioredis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { fieldOf } from '../../src/client/info.js';
 import { Connection } from '../../src/tools/net/connection.js';
-import { type NodeProcess, sendSignal, serverCommand, shutDown, startNode, whenReady } from '../../src/tools/launch.js';
-import { type ManagedNode, verdictOf } from '../../src/tools/manager.js';
-import { LOCALHOST } from '../../src/tools/ports.js';
+import {
+  type NodeProcess,
+  sendSignal,
+  serverCommand,
+  shutDown,
+  startNode,
+  whenReady,
+} from '../../src/tools/up/launch.js';
+import { type ManagedNode, verdictOf } from '../../src/tools/up/manager.js';
+import { LOCALHOST } from '../../src/tools/up/ports.js';
 import type { Topology } from '../../src/tools/topology.js';
 import { until } from '../../src/tools/wait.js';
 import { Random } from '../../src/sim/random.js';

@@ -2,11 +2,11 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { startCluster, type RunningCluster } from '../../src/tools/cluster.js';
-import { ClusterDirectory } from '../../src/tools/cluster-directory.js';
-import { serverCommand } from '../../src/tools/launch.js';
-import { startAnywhere } from '../../src/tools/ports.js';
-import type { Setting } from '../../src/tools/redis-conf.js';
+import { startCluster, type RunningCluster } from '../../src/tools/up/cluster.js';
+import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
+import { serverCommand } from '../../src/tools/up/launch.js';
+import { startAnywhere } from '../../src/tools/up/ports.js';
+import type { Setting } from '../../src/tools/up/redis-conf.js';
 
 export const ROOT = join(import.meta.dirname, '..', '..');
 const QUIET = { step: () => {}, note: () => {} };

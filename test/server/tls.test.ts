@@ -10,7 +10,7 @@ import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 import type { Config, Server } from '../../src/embed/public.js';
 import { isPortInUse } from '../../src/embed/server.js';
 import { startServer } from '../../src/embed/start.js';
-import { choosePorts, portIsFree, startAnywhere, takenOf } from '../../src/tools/ports.js';
+import { choosePorts, portIsFree, startAnywhere, takenOf } from '../../src/tools/up/ports.js';
 import { certify, type Identity, makeAuthority } from '../../src/tools/tls/certificates.js';
 import type { Connection } from '../../src/node/connections/base-client.js';
 import { Arrivals } from '../../src/server/net/arrivals.js';

@@ -6,7 +6,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { ClusterDirectory } from '../../src/tools/cluster-directory.js';
+import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
 import { UserError } from '../../src/tools/user-error.js';
 
 const TWO = {

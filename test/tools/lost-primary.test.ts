@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { ClusterDirectory } from '../../src/tools/cluster-directory.js';
-import { valueIn } from '../../src/tools/redis-conf.js';
+import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
+import { valueIn } from '../../src/tools/up/redis-conf.js';
 
 const descriptionAt = (port: number) => ({
   standalone: true,

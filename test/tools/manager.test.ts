@@ -1,6 +1,6 @@
 /** Tests when `formCluster` considers a cluster ready, using mock nodes with scripted CLUSTER NODES replies. */
 import { expect, test } from 'vitest';
-import { formCluster, type ManagedNode } from '../../src/tools/manager.js';
+import { formCluster, type ManagedNode } from '../../src/tools/up/manager.js';
 
 const A = 'a'.repeat(40);
 const B = 'b'.repeat(40);

@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { describePortOwner } from '../../src/tools/port-owner.js';
-import { choosePorts, portIsFree, rangeStarts, startAnywhere, takenOf } from '../../src/tools/ports.js';
+import { describePortOwner } from '../../src/tools/up/port-owner.js';
+import { choosePorts, portIsFree, rangeStarts, startAnywhere, takenOf } from '../../src/tools/up/ports.js';
 
 const allBut =
   (...taken: number[]) =>

@@ -3,7 +3,7 @@
  * nodes.
  */
 import { describe, expect, test } from 'vitest';
-import { describeRemaining, isDone, type Remaining, remainingSteps } from '../../src/tools/remaining.js';
+import { describeRemaining, isDone, type Remaining, remainingSteps } from '../../src/tools/up/remaining.js';
 import { formatRanges } from '../../src/tools/plan.js';
 import { parseView, type View } from '../../src/tools/topology.js';
 

@@ -11,8 +11,8 @@ import {
   type Target,
   withSurvey,
 } from '../../tools/admin/survey.js';
-import { serverCommand } from '../../tools/launch.js';
-import type { Progress } from '../../tools/manager.js';
+import { serverCommand } from '../../tools/up/launch.js';
+import type { Progress } from '../../tools/up/manager.js';
 import { firstFew, UserError } from '../../tools/user-error.js';
 import { currentShell, formatCommand } from '../cluster/shell-command.js';
 import { NO_COLOR_OPTION } from '../common-options.js';

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import type { OutputFormat } from '../../tools/client/format-reply.js';
-import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../tools/ports.js';
+import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../tools/up/ports.js';
 import { withFile } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { credentialsOf, isAddress, namedServer, CLIENT_OPTIONS } from '../endpoints.js';

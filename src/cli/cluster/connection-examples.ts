@@ -3,7 +3,7 @@
  *
  *    sextet cli -c -p 7000 --tls --cacert sextet-data/tls/ca.crt
  */
-import type { RunningCluster } from '../../tools/cluster.js';
+import type { RunningCluster } from '../../tools/up/cluster.js';
 import { sentinelsOf } from '../../tools/sentinel/local.js';
 import { authorityIn } from '../../tools/tls/local.js';
 import { sentinelExamples } from '../sentinel/examples.js';

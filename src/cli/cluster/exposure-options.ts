@@ -1,7 +1,7 @@
 /** The options of `sextet up` that make the nodes reachable from other machines and containers. */
 import { isIP } from 'node:net';
-import type { RunningCluster } from '../../tools/cluster.js';
-import { isUnprotected } from '../../tools/exposure.js';
+import type { RunningCluster } from '../../tools/up/cluster.js';
+import { isUnprotected } from '../../tools/up/exposure.js';
 import { stringOption, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 

@@ -2,9 +2,9 @@
  * Supervises the cluster while `sextet up` runs in the foreground: reports node exits and failovers, restarts nodes
  * when another `sextet up` requests it, and stops all nodes on exit.
  */
-import type { RunningCluster } from '../../tools/cluster.js';
-import type { Member } from '../../tools/cluster-directory.js';
-import { describeExit, LOG_TAIL_LINES, type NodeProcess } from '../../tools/launch.js';
+import type { RunningCluster } from '../../tools/up/cluster.js';
+import type { Member } from '../../tools/up/cluster-directory.js';
+import { describeExit, LOG_TAIL_LINES, type NodeProcess } from '../../tools/up/launch.js';
 import { type FailoverOutcome, failoverOutcomeOf } from '../../tools/running/failover-outcome.js';
 import { counted } from '../../tools/user-error.js';
 import type { Terminal } from '../terminal.js';

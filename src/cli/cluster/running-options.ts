@@ -3,9 +3,9 @@
  * because other processes may be using them, so an option that they were not started with is an error.
  */
 import { moduleOfPath } from '../../base/modules.js';
-import type { ClusterDescription, ClusterDirectory } from '../../tools/cluster-directory.js';
-import { exposureSettings } from '../../tools/exposure.js';
-import { isSecure, type Setting, valueIn, valuesIn, withSettings } from '../../tools/redis-conf.js';
+import type { ClusterDescription, ClusterDirectory } from '../../tools/up/cluster-directory.js';
+import { exposureSettings } from '../../tools/up/exposure.js';
+import { isSecure, type Setting, valueIn, valuesIn, withSettings } from '../../tools/up/redis-conf.js';
 import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
 import { COMPAT_OPTION } from '../common-options.js';
 import type { UpOptions } from '../up.js';

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Deployment } from '../../embed/environment.js';
 import type * as api from '../../embed/public.js';
-import { inQuotes } from '../../tools/redis-conf.js';
+import { inQuotes } from '../../tools/up/redis-conf.js';
 import { UserError } from '../../tools/user-error.js';
 import { UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';

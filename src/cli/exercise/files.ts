@@ -3,8 +3,8 @@ import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { asFileError } from '../../server/file-error.js';
 import { GROUND_RULES } from '../../sim/exercises/catalogue.js';
 import type { Exercise } from '../../sim/exercises/types.js';
-import { isCode } from '../../tools/cluster-directory.js';
-import { configText } from '../../tools/redis-conf.js';
+import { isCode } from '../../tools/up/cluster-directory.js';
+import { configText } from '../../tools/up/redis-conf.js';
 import { UserError, withFile } from '../../tools/user-error.js';
 
 const MAX_ANSWER_BYTES = 100_000;

@@ -4,7 +4,7 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { describePortOwner } from '../../tools/port-owner.js';
+import { describePortOwner } from '../../tools/up/port-owner.js';
 import { UserError } from '../../tools/user-error.js';
 import { Watch } from '../../tools/watch/watch.js';
 import { readLink } from '../../sim/playback/link.js';

@@ -12,7 +12,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { extname, join, relative, sep } from 'node:path';
-import { LOCALHOST } from '../../tools/ports.js';
+import { LOCALHOST } from '../../tools/up/ports.js';
 
 const INDEX_FILE = 'index.html';
 

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { asFileError } from '../../server/file-error.js';
-import { DEV_LOCK_FILE, isCode, makeDirectory } from '../../tools/cluster-directory.js';
+import { DEV_LOCK_FILE, isCode, makeDirectory } from '../../tools/up/cluster-directory.js';
 import { SextetError } from '../error.js';
 import type { Settings } from './settings.js';
 

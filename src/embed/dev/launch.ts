@@ -4,7 +4,7 @@ import { closeSync, fstatSync, openSync, readFileSync, statSync, truncateSync } 
 import Module from 'node:module';
 import { join } from 'node:path';
 import { asFileError } from '../../server/file-error.js';
-import { LOG_TAIL_LINES } from '../../tools/launch.js';
+import { LOG_TAIL_LINES } from '../../tools/up/launch.js';
 import { SextetError } from '../error.js';
 import { FILES } from './directory.js';
 import { REQUEST_VARIABLE, type StartRequest } from './protocol.js';

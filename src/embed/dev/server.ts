@@ -7,7 +7,7 @@ import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { takeLock } from '../../server/lock/file-lock.js';
 import { couldListen } from '../../server/net/port-probe.js';
-import { createRestEndpoint } from '../../tools/rest-endpoint.js';
+import { createRestEndpoint } from '../../tools/up/rest-endpoint.js';
 import { claimDirectory } from '../../tools/running/directory-claim.js';
 import { acquireLock } from '../../tools/running/named-lock.js';
 import { until } from '../../tools/wait.js';

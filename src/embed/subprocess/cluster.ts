@@ -6,7 +6,7 @@ import type { Timer } from '../../base/host.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { fieldOf, type Fields, parseInfo } from '../../client/info.js';
 import { realInterval, realMonotonicMs } from '../../server/real-timers.js';
-import type { ServerCommand } from '../../tools/launch.js';
+import type { ServerCommand } from '../../tools/up/launch.js';
 import { formatRanges } from '../../tools/plan.js';
 import { parseView, type View } from '../../tools/topology.js';
 import { pause } from '../../tools/wait.js';

@@ -11,7 +11,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { Connection, type Login } from '../../tools/net/connection.js';
-import { type NodeProcess, sendSignal, whenReady } from '../../tools/launch.js';
+import { type NodeProcess, sendSignal, whenReady } from '../../tools/up/launch.js';
 import { within } from '../../tools/wait.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { SextetError } from '../error.js';

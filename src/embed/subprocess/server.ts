@@ -2,9 +2,9 @@
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { ClusterDirectory } from '../../tools/cluster-directory.js';
-import { type ServerCommand, startNode } from '../../tools/launch.js';
-import { passwordIn } from '../../tools/redis-conf.js';
+import { ClusterDirectory } from '../../tools/up/cluster-directory.js';
+import { type ServerCommand, startNode } from '../../tools/up/launch.js';
+import { passwordIn } from '../../tools/up/redis-conf.js';
 import { tlsOf } from '../../tools/tls/secure.js';
 import type { ServerOptions } from '../public.js';
 import { keepAlive, TestServer } from '../server.js';

@@ -1,5 +1,5 @@
 /**
- * The protocol between a launcher (`src/tools/launch.ts`) and its nodes (`launcher.ts`): an environment variable and
+ * The protocol between a launcher (`src/tools/up/launch.ts`) and its nodes (`launcher.ts`): an environment variable and
  * one message on stdin.
  */
 

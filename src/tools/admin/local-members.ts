@@ -1,9 +1,9 @@
 /** Adds a node to the data directory of a running local cluster, or removes one. */
-import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
-import { type ServerCommand, shutDown, stopNode } from '../launch.js';
-import type { Progress } from '../manager.js';
-import { choosePorts, LOCALHOST } from '../ports.js';
-import { newConfig, type Setting, sharedPartOf, valueIn } from '../redis-conf.js';
+import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster-directory.js';
+import { type ServerCommand, shutDown, stopNode } from '../up/launch.js';
+import type { Progress } from '../up/manager.js';
+import { choosePorts, LOCALHOST } from '../up/ports.js';
+import { newConfig, type Setting, sharedPartOf, valueIn } from '../up/redis-conf.js';
 import { discoverNodes } from '../running/discovery.js';
 import { acquireLock } from '../running/named-lock.js';
 import { PortClaims } from '../running/port-claims.js';

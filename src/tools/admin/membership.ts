@@ -4,7 +4,7 @@ import { formatAddress } from '../../client/address.js';
 import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import type { Endpoint } from '../net/access.js';
-import type { Progress } from '../manager.js';
+import type { Progress } from '../up/manager.js';
 import { parseView, type View } from '../topology.js';
 import { UserError } from '../user-error.js';
 import { ask, type CommandTarget, primariesOf, replicasOf, send, waitForAgreement, waitUntil } from './operations.js';

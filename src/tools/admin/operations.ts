@@ -2,7 +2,7 @@
 import { isLoopback } from '../../client/address.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { Connection } from '../net/connection.js';
-import { verdictOf } from '../manager.js';
+import { verdictOf } from '../up/manager.js';
 import { withoutArguments } from '../net/errors.js';
 import { describeDispute } from '../topology.js';
 import { firstFew, UserError } from '../user-error.js';

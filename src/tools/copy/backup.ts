@@ -11,7 +11,7 @@ import { Crc64 } from '../../base/crc64.js';
 import { encodeAuxRecords } from '../../persistence/module-aux.js';
 import { OPCODE } from '../../persistence/rdb-layout.js';
 import { asFileError } from '../../server/file-error.js';
-import { configText } from '../redis-conf.js';
+import { configText } from '../up/redis-conf.js';
 import { UserError, withFile } from '../user-error.js';
 import { countKeys, totalKeys } from '../net/databases.js';
 import { type Deployment, describeLocation } from '../net/deployment.js';

@@ -3,8 +3,8 @@
  * because the OS then closes their stdin pipe (`src/server/start/launcher.ts`).
  */
 import type { Login } from '../net/connection.js';
-import type { ClusterDirectory, Member } from '../cluster-directory.js';
-import { isAlive, type NodeProcess, type ServerCommand, sendSignal, startNode, stopNode } from '../launch.js';
+import type { ClusterDirectory, Member } from '../up/cluster-directory.js';
+import { isAlive, type NodeProcess, type ServerCommand, sendSignal, startNode, stopNode } from '../up/launch.js';
 
 export class ChildNodes {
   private readonly nodes = new Map<string, NodeProcess>();

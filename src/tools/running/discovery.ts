@@ -10,9 +10,9 @@ import { readlinkSync, realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fieldOf } from '../../client/info.js';
 import { Connection, type Login } from '../net/connection.js';
-import type { ClusterDirectory, ClusterDescription, Member } from '../cluster-directory.js';
-import { isAlive, shutDown, stopNode } from '../launch.js';
-import { LOCALHOST } from '../ports.js';
+import type { ClusterDirectory, ClusterDescription, Member } from '../up/cluster-directory.js';
+import { isAlive, shutDown, stopNode } from '../up/launch.js';
+import { LOCALHOST } from '../up/ports.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
 

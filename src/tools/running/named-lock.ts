@@ -13,7 +13,7 @@
 import { createHash } from 'node:crypto';
 import { closeSync, constants, existsSync, openSync, rmSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { isCode } from '../cluster-directory.js';
+import { isCode } from '../up/cluster-directory.js';
 
 export interface NamedLock {
   drop(): void;

@@ -12,8 +12,8 @@ import { basename, dirname } from 'node:path';
 import { fieldOf } from '../../client/info.js';
 import { NODE_VARIABLE } from '../../server/start/launcher-protocol.js';
 import { Connection } from '../net/connection.js';
-import { isAlive, sendSignal } from '../launch.js';
-import { DEFAULT_PORT, LOCALHOST, portsFrom } from '../ports.js';
+import { isAlive, sendSignal } from '../up/launch.js';
+import { DEFAULT_PORT, LOCALHOST, portsFrom } from '../up/ports.js';
 import { until, within } from '../wait.js';
 
 export interface Orphan {

@@ -7,7 +7,7 @@
  */
 import type { Socket } from 'node:net';
 import { type NamedLock, acquireLock, connectToHolder } from './named-lock.js';
-import { portIsFree, takenOf, withBusPorts } from '../ports.js';
+import { portIsFree, takenOf, withBusPorts } from '../up/ports.js';
 import { within } from '../wait.js';
 
 const REPLY_TIMEOUT_MS = 300;

@@ -1,8 +1,8 @@
 /** Starts the stopped nodes of a running cluster, either directly or through the `sextet up` that owns it. */
-import { completeDetached } from '../cluster.js';
-import type { ClusterDirectory } from '../cluster-directory.js';
-import type { ServerCommand } from '../launch.js';
-import type { Progress } from '../manager.js';
+import { completeDetached } from '../up/cluster.js';
+import type { ClusterDirectory } from '../up/cluster-directory.js';
+import type { ServerCommand } from '../up/launch.js';
+import type { Progress } from '../up/manager.js';
 import { UserError } from '../user-error.js';
 import { pause } from '../wait.js';
 import { askLauncher, claimDirectory, type DirectoryClaim, type LauncherResponse } from './directory-claim.js';

@@ -1,11 +1,11 @@
 /** The sentinels of `sextet up --sentinel`: their ports, their configuration files and their readiness. */
 import { randomBytes } from 'node:crypto';
 import { GENERATED_HEADER } from '../../server/start/home.js';
-import type { ClusterDescription, Member } from '../cluster-directory.js';
+import type { ClusterDescription, Member } from '../up/cluster-directory.js';
 import type { Connection } from '../net/connection.js';
-import type { Progress } from '../manager.js';
-import { choosePorts, LOCALHOST, type TakePorts } from '../ports.js';
-import { inQuotes, passwordIn, type Setting, withSettings } from '../redis-conf.js';
+import type { Progress } from '../up/manager.js';
+import { choosePorts, LOCALHOST, type TakePorts } from '../up/ports.js';
+import { inQuotes, passwordIn, type Setting, withSettings } from '../up/redis-conf.js';
 import { UserError } from '../user-error.js';
 import { until } from '../wait.js';
 import { hasFlag, isStrayPrimary, readViews } from './inspect.js';

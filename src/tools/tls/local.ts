@@ -10,7 +10,7 @@ import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import type { Setting } from '../redis-conf.js';
+import type { Setting } from '../up/redis-conf.js';
 import { certify, makeAuthority } from './certificates.js';
 
 const DAYS = 3650;

@@ -6,7 +6,7 @@ import { afterAll, expect, test } from 'vitest';
 import { unmetOptions } from '../../../src/cli/cluster/running-options.js';
 import { parseOptions } from '../../../src/cli/command-line.js';
 import { upCommand } from '../../../src/cli/up.js';
-import { ClusterDirectory } from '../../../src/tools/cluster-directory.js';
+import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
 
 const dir = new ClusterDirectory(mkdtempSync(join(tmpdir(), 'sextet-running-')));
 const members = [1, 2, 3].map((n) => ({ name: `node-${n}`, port: 7000 + n }));

@@ -10,7 +10,7 @@
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { PAGES } from '../../../scripts/include-examples.mjs';
-import { startAnywhere } from '../../../src/tools/ports.js';
+import { startAnywhere } from '../../../src/tools/up/ports.js';
 import { expect, Unexpected } from '../../support/checks.mjs';
 import { PROJECT, serverCommand } from '../../support/launcher.mjs';
 import { BUS_PORT_OFFSET, isPortFree } from '../../support/ports.mjs';

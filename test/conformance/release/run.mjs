@@ -7,7 +7,7 @@
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { startAnywhere } from '../../../src/tools/ports.js';
+import { startAnywhere } from '../../../src/tools/up/ports.js';
 import { expect, expectSame } from '../../support/checks.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';

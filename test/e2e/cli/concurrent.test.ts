@@ -4,7 +4,7 @@
  */
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
-import { startAnywhere } from '../../../src/tools/ports.js';
+import { startAnywhere } from '../../../src/tools/up/ports.js';
 import { some } from '../../support/tries.js';
 import { CliRunner } from './cli-runner.js';
 

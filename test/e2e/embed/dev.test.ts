@@ -7,7 +7,7 @@ import { build } from 'esbuild';
 import { afterAll, describe, expect, test } from 'vitest';
 import { DevClient } from '../../../src/embed/dev/client.js';
 import { stopIfIdle } from '../../../src/embed/dev/join.js';
-import { isAlive } from '../../../src/tools/launch.js';
+import { isAlive } from '../../../src/tools/up/launch.js';
 import { askLauncher } from '../../../src/tools/running/directory-claim.js';
 import { callOnce } from '../../support/client.mjs';
 import { LONG } from '../../support/tries.js';

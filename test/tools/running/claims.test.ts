@@ -8,7 +8,7 @@ import { mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { describePortOwner } from '../../../src/tools/port-owner.js';
+import { describePortOwner } from '../../../src/tools/up/port-owner.js';
 import { askLauncher, claimDirectory } from '../../../src/tools/running/directory-claim.js';
 import { acquireLock, connectToHolder } from '../../../src/tools/running/named-lock.js';
 import { PortClaims } from '../../../src/tools/running/port-claims.js';

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { parse, TomlError } from 'smol-toml';
 import { formatAddress, parseServerAddress } from '../../../client/address.js';
-import { configText } from '../../redis-conf.js';
+import { configText } from '../../up/redis-conf.js';
 import { tlsOf } from '../../tls/secure.js';
 import { UserError, withFile } from '../../user-error.js';
 import type { Location } from '../../net/deployment.js';

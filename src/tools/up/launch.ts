@@ -11,14 +11,14 @@ import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
-import { fieldOf } from '../client/info.js';
-import { DETACHED, LENT, NODE_VARIABLE } from '../server/start/launcher-protocol.js';
-import { Connection, type Login } from './net/connection.js';
+import { fieldOf } from '../../client/info.js';
+import { DETACHED, LENT, NODE_VARIABLE } from '../../server/start/launcher-protocol.js';
+import { Connection, type Login } from '../net/connection.js';
 import { type ClusterDirectory, isCode, type Member } from './cluster-directory.js';
-import { socketErrorOf } from './net/errors.js';
+import { socketErrorOf } from '../net/errors.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
-import { UserError } from './user-error.js';
-import { until, within } from './wait.js';
+import { UserError } from '../user-error.js';
+import { until, within } from '../wait.js';
 
 /** The command that starts a server. The path of redis.conf is appended to `args`. */
 export interface ServerCommand {

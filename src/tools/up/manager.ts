@@ -13,13 +13,13 @@
  *
  * The commands of each stage go to all nodes concurrently.
  */
-import { durabilityProblem, isDurable } from '../client/durability.js';
-import type { NodeLine } from '../client/cluster-nodes.js';
-import { count, fieldOf, type Fields, keyCountsOf, parseInfo } from '../client/info.js';
-import { commonSlots } from '../gossip/durable/record.js';
-import type { Connection } from './net/connection.js';
+import { durabilityProblem, isDurable } from '../../client/durability.js';
+import type { NodeLine } from '../../client/cluster-nodes.js';
+import { count, fieldOf, type Fields, keyCountsOf, parseInfo } from '../../client/info.js';
+import { commonSlots } from '../../gossip/durable/record.js';
+import type { Connection } from '../net/connection.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
-import { formatRanges, primaryCountOf, type Shape } from './plan.js';
+import { formatRanges, primaryCountOf, type Shape } from '../plan.js';
 import {
   describeDispute,
   describeUnservedSlots,
@@ -29,10 +29,10 @@ import {
   type Topology,
   uncoveredSlots,
   type View,
-} from './topology.js';
+} from '../topology.js';
 import { describeRemaining, isDone, isFresh, type Remaining, remainingSteps } from './remaining.js';
-import { counted, firstFew, UserError } from './user-error.js';
-import { until } from './wait.js';
+import { counted, firstFew, UserError } from '../user-error.js';
+import { until } from '../wait.js';
 
 export interface ManagedNode {
   readonly name: string;

@@ -10,7 +10,7 @@
  * The actual state of the nodes takes precedence over the plan. For example, after a failover node-4 may own the slots
  * that were planned for node-1. Nodes are identified by their index in the list.
  */
-import type { NodeLine } from '../client/cluster-nodes.js';
+import type { NodeLine } from '../../client/cluster-nodes.js';
 import {
   countSlots,
   divideSlots,
@@ -19,9 +19,9 @@ import {
   type Shape,
   SLOT_COUNT,
   type SlotRange,
-} from './plan.js';
-import { mergeViews, uncoveredSlots, type View } from './topology.js';
-import { counted } from './user-error.js';
+} from '../plan.js';
+import { mergeViews, uncoveredSlots, type View } from '../topology.js';
+import { counted } from '../user-error.js';
 
 export interface Remaining {
   readonly epochs: readonly { readonly node: number; readonly epoch: number }[];

@@ -6,8 +6,8 @@
  * Ranges are 100 apart, so that the port numbers stay easy to remember.
  */
 import { connect } from 'node:net';
-import { couldListen } from '../server/net/port-probe.js';
-import { UserError } from './user-error.js';
+import { couldListen } from '../../server/net/port-probe.js';
+import { UserError } from '../user-error.js';
 
 export const BUS_OFFSET = 10_000;
 const MAX_PORT = 65_535;

@@ -1,14 +1,14 @@
 /** The parts of `sextet up --standalone` that differ from a cluster: the `replicaof` directives and readiness. */
-import { fieldOf } from '../client/info.js';
-import { replicationTopologyOf } from './admin/replication-topology.js';
+import { fieldOf } from '../../client/info.js';
+import { replicationTopologyOf } from '../admin/replication-topology.js';
 import type { ClusterDescription, ClusterDirectory, Member } from './cluster-directory.js';
 import type { ManagedNode, Progress } from './manager.js';
 import { LOCALHOST } from './ports.js';
 import { type Setting, valueIn } from './redis-conf.js';
-import { serversOf } from './sentinel/local.js';
-import type { Topology } from './topology.js';
-import { UserError } from './user-error.js';
-import { until } from './wait.js';
+import { serversOf } from '../sentinel/local.js';
+import type { Topology } from '../topology.js';
+import { UserError } from '../user-error.js';
+import { until } from '../wait.js';
 
 const POLLING = { everyMs: 15, atMostMs: 60_000 };
 

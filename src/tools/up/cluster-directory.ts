@@ -22,9 +22,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
-import { inheritAccess } from '../server/file-access.js';
-import { asFileError } from '../server/file-error.js';
-import type { Login } from './net/connection.js';
+import { inheritAccess } from '../../server/file-access.js';
+import { asFileError } from '../../server/file-error.js';
+import type { Login } from '../net/connection.js';
 import {
   configText,
   isSecure,
@@ -39,10 +39,10 @@ import {
   withPort,
   withSettings,
 } from './redis-conf.js';
-import { sentinelConfig, serversOf } from './sentinel/local.js';
+import { sentinelConfig, serversOf } from '../sentinel/local.js';
 import { configuredPrimaryOf, replicaofFor } from './standalone.js';
-import { type TlsClientOptions, tlsOf } from './tls/secure.js';
-import { UserError } from './user-error.js';
+import { type TlsClientOptions, tlsOf } from '../tls/secure.js';
+import { UserError } from '../user-error.js';
 
 export interface Member {
   readonly name: string;

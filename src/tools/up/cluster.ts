@@ -5,7 +5,7 @@
  *
  * Other processes find a running cluster through `running/discovery.ts`.
  */
-import type { Login } from './net/connection.js';
+import type { Login } from '../net/connection.js';
 import type { ClusterDirectory, ClusterDescription, Member } from './cluster-directory.js';
 import {
   LOG_TAIL_LINES,
@@ -26,17 +26,17 @@ import {
   type TakePorts,
   takenOf,
 } from './ports.js';
-import { primaryCountOf, type Shape } from './plan.js';
+import { primaryCountOf, type Shape } from '../plan.js';
 import { describePortOwner } from './port-owner.js';
 import { type Setting, withReplicaPassword } from './redis-conf.js';
-import { ChildNodes } from './running/child-nodes.js';
-import { PortClaims } from './running/port-claims.js';
-import { openRunning } from './running/discovery.js';
-import { DEFAULT_REPLICAS, sentinelsOf, serversOf, whenMonitoring, withSentinels } from './sentinel/local.js';
+import { ChildNodes } from '../running/child-nodes.js';
+import { PortClaims } from '../running/port-claims.js';
+import { openRunning } from '../running/discovery.js';
+import { DEFAULT_REPLICAS, sentinelsOf, serversOf, whenMonitoring, withSentinels } from '../sentinel/local.js';
 import { whenReplicating } from './standalone.js';
-import { provideCertificates, WITH_TLS } from './tls/local.js';
-import type { Topology } from './topology.js';
-import { counted, UserError } from './user-error.js';
+import { provideCertificates, WITH_TLS } from '../tls/local.js';
+import type { Topology } from '../topology.js';
+import { counted, UserError } from '../user-error.js';
 
 export interface StartOptions {
   /** The number of nodes. If null, the number in cluster.json is used, or six for a new cluster. */

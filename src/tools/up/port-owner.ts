@@ -10,9 +10,9 @@
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { connect } from 'node:net';
-import { launcherAt } from './running/port-claims.js';
+import { launcherAt } from '../running/port-claims.js';
 import { LOCALHOST } from './ports.js';
-import { within } from './wait.js';
+import { within } from '../wait.js';
 
 const LISTENING = '0A';
 const AIRPLAY_PORTS = [5000, 7000];
