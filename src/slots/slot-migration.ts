@@ -89,10 +89,20 @@ export function* moveKeys<Key extends MigrationArg>(plan: MigrationPlan, slot: n
 export function migrateCommand<Key extends MigrationArg>(
   { target, timeoutMs, auth = [] }: MigrationPlan,
   keys: readonly Key[],
-  { replace = false } = {},
+  { replace = false, database = 0 } = {},
 ): (string | Key)[] {
   const options = [...(replace ? ['REPLACE'] : []), ...auth];
-  return ['MIGRATE', target.host, String(target.port), '', '0', String(timeoutMs), ...options, 'KEYS', ...keys];
+  return [
+    'MIGRATE',
+    target.host,
+    String(target.port),
+    '',
+    String(database),
+    String(timeoutMs),
+    ...options,
+    'KEYS',
+    ...keys,
+  ];
 }
 
 function setSlots({ slots }: MigrationPlan, state: string, nodeId: string): string[][] {

@@ -1,17 +1,68 @@
-/** Adds nodes to a running cluster and removes them, like `redis-cli --cluster add-node` and `del-node`. */
+/** Creates a cluster from running nodes, adds nodes to it and removes them. */
+import { lookup } from 'node:dns/promises';
 import { isDurable, isOutOfSync } from '../../client/durability.js';
 import { formatAddress } from '../../client/address.js';
 import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import type { Endpoint } from '../net/access.js';
 import type { Progress } from '../up/manager.js';
-import { parseView, type View } from '../topology.js';
+import { arrayOf } from '../net/reply-decoder.js';
+import { slotsIn } from '../plan.js';
 import { UserError } from '../user-error.js';
-import { ask, type CommandTarget, primariesOf, replicasOf, send, waitForAgreement, waitUntil } from './operations.js';
+import type { Shard } from './create-plan.js';
+import {
+  ask,
+  type CommandTarget,
+  primariesOf,
+  replicasOf,
+  send,
+  spreadChanges,
+  viewOf,
+  waitForAgreement,
+  waitUntil,
+} from './operations.js';
 import { isReachable, openServer, type ReachableNode, type Survey, type SurveyedNode } from './survey.js';
 
-async function viewOf(node: CommandTarget): Promise<View> {
-  return parseView(String(await send(node, 'CLUSTER', 'NODES')));
+/** Turns empty nodes into a cluster and waits until it serves. The replicas synchronize in the background. */
+export async function createCluster(
+  nodes: readonly ReachableNode[],
+  shards: readonly Shard<ReachableNode>[],
+): Promise<void> {
+  for (const node of nodes) requireSameDurability(nodes, node);
+  // A node that was reset keeps its epoch and refuses a new one. Gossip resolves any collision.
+  await Promise.all(nodes.map((node, i) => ask(node, 'CLUSTER', 'SET-CONFIG-EPOCH', i + 1)));
+  await Promise.all(shards.map(({ primary, slots }) => send(primary, 'CLUSTER', 'ADDSLOTS', ...slotsIn([slots]))));
+  await Promise.all(nodes.slice(1).map((node) => meet(node, nodes[0] as ReachableNode)));
+  await spreadChanges(nodes);
+  await Promise.all(
+    shards.flatMap(({ primary, replicas }) => replicas.map((node) => send(node, 'CLUSTER', 'REPLICATE', primary.id))),
+  );
+  await spreadChanges(nodes, { mustBeUp: true });
+}
+
+/** CLUSTER MEET takes no host name. IPv4 is preferred, because many servers on `localhost` do not listen on ::1. */
+export async function meet(node: CommandTarget, { host, member, line }: ReachableNode): Promise<void> {
+  const found = await lookup(host, { all: true }).catch(() => []);
+  const ip = (found.find(({ family }) => family === 4) ?? found[0])?.address ?? host;
+  await send(node, 'CLUSTER', 'MEET', ip, member.port, line.busPort);
+}
+
+export function requireSameDurability(
+  nodes: readonly SurveyedNode[],
+  node: Pick<SurveyedNode, 'member' | 'info'>,
+): void {
+  const needsQuorum = nodes.some(({ info }) => isDurable(parseInfo(info)));
+  if (needsQuorum === isDurable(parseInfo(node.info))) return;
+  throw new UserError(
+    `${node.member.name} must run ${needsQuorum ? 'with' : 'without'} "durability quorum", as the cluster does`,
+  );
+}
+
+/** Returns the source of each function library, or null if the server refuses FUNCTION LIST. */
+export async function librariesOf(node: CommandTarget): Promise<Buffer[] | null> {
+  const reply = await ask(node, 'FUNCTION', 'LIST', 'WITHCODE');
+  if (reply instanceof ReplyError) return null;
+  return arrayOf(reply).map((library) => arrayOf(library).at(-1) as Buffer);
 }
 
 /** Introduces an empty node to a cluster, as a replica of `primary` or as a primary without slots. */
@@ -28,11 +79,7 @@ export async function joinCluster(
     const { name } = node.member;
     if (fieldOf(node.info, 'cluster_enabled') !== '1')
       throw new UserError(`${name} is not in cluster mode. Start it with "cluster-enabled yes"`);
-    const needsQuorum = survey.nodes.some(({ info }) => isDurable(parseInfo(info)));
-    if (needsQuorum !== isDurable(parseInfo(node.info)))
-      throw new UserError(
-        `${name} must run ${needsQuorum ? 'with' : 'without'} "durability quorum", as the cluster does`,
-      );
+    requireSameDurability(survey.nodes, node);
     const { viewer, lines } = await viewOf(node);
     if (lines.size > 1) throw new UserError(`${name} already belongs to a cluster. Use CLUSTER RESET to remove it`);
     const hasKeys = keyCountsOf(parseInfo(node.info)).size > 0 || Number(await send(node, 'DBSIZE')) > 0;

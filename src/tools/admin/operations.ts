@@ -4,17 +4,19 @@ import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { Connection } from '../net/connection.js';
 import { verdictOf } from '../up/manager.js';
 import { withoutArguments } from '../net/errors.js';
-import { describeDispute } from '../topology.js';
+import { describeDispute, parseView, type View } from '../topology.js';
 import { firstFew, UserError } from '../user-error.js';
 import { pause, until, within } from '../wait.js';
 import { isReachable, type ReachableNode, type Survey, type SurveyedNode } from './survey.js';
 
-/** Longer than the timeout of MIGRATE, so that the server reports a slow target first. */
 const REPLY_TIMEOUT_MS = 90_000;
 const POLLING = { everyMs: 25, atMostMs: 60_000 };
 const MIN_ID_PREFIX = 6;
 
-export type CommandTarget = Pick<ReachableNode, 'member' | 'connection'>;
+export interface CommandTarget extends Pick<ReachableNode, 'member' | 'connection'> {
+  /** For a command with a timeout of its own, such as MIGRATE, so that the server reports a slow target first. */
+  readonly extraWaitMs?: number;
+}
 
 type Args = Parameters<Connection['ask']>;
 
@@ -23,15 +25,16 @@ function nameOf(args: Args): string {
 }
 
 /** Sends a command and returns its reply, which may be an error. Waits while the node loads data from its primary. */
-export async function ask({ member, connection }: CommandTarget, ...args: Args): Promise<Reply> {
-  const deadline = performance.now() + REPLY_TIMEOUT_MS;
+export async function ask({ member, connection, extraWaitMs = 0 }: CommandTarget, ...args: Args): Promise<Reply> {
+  const timeoutMs = REPLY_TIMEOUT_MS + extraWaitMs;
+  const deadline = performance.now() + timeoutMs;
   for (;;) {
     const result = await within(
-      REPLY_TIMEOUT_MS,
+      timeoutMs,
       connection.ask(...args).then((reply) => ({ reply })),
     );
     if (result === null)
-      throw new UserError(`${member.name} did not reply to ${nameOf(args)} within ${REPLY_TIMEOUT_MS / 1000} s`);
+      throw new UserError(`${member.name} did not reply to ${nameOf(args)} within ${timeoutMs / 1000} s`);
     const { reply } = result;
     if (!(reply instanceof ReplyError) || reply.code !== 'LOADING' || performance.now() > deadline) return reply;
     await pause(POLLING.everyMs);
@@ -43,6 +46,14 @@ export async function send(node: CommandTarget, ...args: Args): Promise<Reply> {
   const reply = await ask(node, ...args);
   if (!(reply instanceof ReplyError)) return reply;
   throw new UserError(`${node.member.name} refused ${nameOf(args)}: ${withoutArguments(reply)}`);
+}
+
+export async function viewOf(node: CommandTarget): Promise<View> {
+  return parseView(String(await send(node, 'CLUSTER', 'NODES')));
+}
+
+export async function setSlots(node: CommandTarget, slots: readonly number[], ...state: string[]): Promise<void> {
+  await Promise.all(slots.map((slot) => send(node, 'CLUSTER', 'SETSLOT', slot, ...state)));
 }
 
 /** Finds a node by its name, its port, `host:port`, or the start of its ID. */
@@ -97,5 +108,28 @@ export function waitForAgreement(nodes: readonly CommandTarget[], { mustBeUp = f
   return waitUntil('the nodes to agree', async () => {
     const { topology, open } = await verdictOf(managed);
     return mustBeUp ? open : topology.disputes.map(describeDispute);
+  });
+}
+
+/**
+ * Like `waitForAgreement`, but does not leave the news to gossip, which can take half a node timeout. A node sends a
+ * MEET, which carries its role and slots, to each node that is out of date about it.
+ */
+export function spreadChanges(nodes: readonly ReachableNode[], { mustBeUp = false } = {}): Promise<void> {
+  const managed = nodes.map(({ member, connection }) => ({ ...member, connection }));
+  return waitUntil('the nodes to agree over their cluster bus ports', async () => {
+    const { topology, open } = await verdictOf(managed);
+    const { disputes, handshakes } = topology;
+    const due = disputes.filter(({ what }) => handshakes.length === 0 && ['unknown', 'role', 'slots'].includes(what));
+    const views = due.length > 0 ? await Promise.all(nodes.map(viewOf)) : [];
+    for (const { about, viewer } of due) {
+      // Behind NAT, the address that this program uses may not work between the nodes.
+      const to = views
+        .map(({ lines }) => lines.get(viewer.id))
+        .find((line) => line?.linked && !line.flags.includes('myself'));
+      const from = nodes.find(({ id }) => id === about.id);
+      if (from && to) await ask(from, 'CLUSTER', 'MEET', to.host, to.port, to.busPort);
+    }
+    return [...handshakes.map(describeDispute), ...(mustBeUp ? open : disputes.map(describeDispute))];
   });
 }

@@ -39,9 +39,20 @@ export function planDrain<Owner extends SlotOwner>(leaving: Owner, others: reado
 
 function transfersFor<Owner extends SlotOwner>(shares: ReadonlyMap<Owner, number>): Transfer<Owner>[] {
   const spare = [...shares].map(([from, share]) => ({ from, slots: from.slots.slice(share) }));
+  return distribute(
+    spare,
+    [...shares].map(([to, share]) => [to, share - to.slots.length]),
+  );
+}
+
+/** Meets each need in turn with the first slots in `spare`, and removes them from it. */
+export function distribute<Owner>(
+  spare: readonly { readonly from: Owner; readonly slots: number[] }[],
+  needs: readonly (readonly [to: Owner, count: number])[],
+): Transfer<Owner>[] {
   const transfers: Transfer<Owner>[] = [];
-  for (const [to, share] of shares) {
-    let missing = share - to.slots.length;
+  for (const [to, count] of needs) {
+    let missing = count;
     for (const { from, slots } of spare) {
       const taken = slots.splice(0, Math.max(missing, 0));
       if (taken.length > 0) transfers.push({ from, to, slots: taken });

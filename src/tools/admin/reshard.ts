@@ -1,13 +1,13 @@
 /** Moves slots between the primaries of a running cluster. The slots stay available to clients throughout. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fieldOf } from '../../client/info.js';
-import { migrateSlots } from '../../slots/slot-migration.js';
 import type { Credentials } from '../net/connection.js';
 import { SLOT_COUNT, slotsIn } from '../plan.js';
 import { firstFew, UserError } from '../user-error.js';
 import { moveAtomically } from './atomic-move.js';
-import { primariesOf, send, waitForAgreement } from './operations.js';
+import { primariesOf, send, setSlots, waitForAgreement } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
+import { DEFAULT_MIGRATE, type KeyCounts, type KeyMove, type MigrateOptions, moveKeys } from './slot-keys.js';
 import { isReachable, type ReachableNode, type Survey } from './survey.js';
 
 export interface Primary extends ReachableNode {
@@ -17,7 +17,13 @@ export interface Primary extends ReachableNode {
 export interface ReshardControl {
   /** Stops the work at the next point where no slot is open. */
   readonly signal: AbortSignal;
-  onProgress(movedSlots: number, totalSlots: number): void;
+  /** What the user should do after an interruption. */
+  readonly advice?: string;
+  /** Moves the slots key by key with these options, even if the nodes have atomic migration. */
+  readonly migrate?: MigrateOptions | null;
+  onProgress?(movedSlots: number, totalSlots: number): void;
+  /** Called after each group of slots. An atomic migration reports no keys. */
+  onMoved?(group: Transfer<Primary>, keys: KeyCounts): void;
 }
 
 /** Each step makes both nodes fsync nodes.conf once, so slots move in groups. Clients get ASK for the open group. */
@@ -25,8 +31,6 @@ const SLOTS_AT_ONCE = 64;
 /** An atomic migration cannot be interrupted and shows no progress, so it also moves a limited group. */
 const ATOMIC_SLOTS_AT_ONCE = 512;
 const POLL_INTERVAL_MS = 10;
-const KEYS_AT_ONCE = 100;
-const MIGRATE_TIMEOUT_MS = 60_000;
 
 /** Returns the primaries with their slots. Throws if slots cannot be moved safely in this cluster. */
 export function ownersOf(survey: Survey): Primary[] {
@@ -49,8 +53,7 @@ export function openTransfersOf(owners: readonly Primary[]): Transfer<Primary>[]
       if (!from || !to || !from.slots.includes(slot) || (transfers.get(slot)?.to ?? to) !== to) {
         throw new UserError(
           `Slot ${slot} is open on ${node.member.name}, but its migration cannot be resumed. ` +
-            `Run CLUSTER SETSLOT ${slot} STABLE on its owner. On each other node where it is open, move its keys to the ` +
-            'owner with CLUSTER GETKEYSINSLOT and MIGRATE, and only then run the same command. Keys that stay behind are lost',
+            `Run "sextet cli --cluster fix ${node.host}:${node.member.port}"`,
         );
       }
       transfers.set(slot, { from, to, slots: [slot] });
@@ -63,16 +66,17 @@ export function openTransfersOf(owners: readonly Primary[]): Transfer<Primary>[]
 export async function runTransfers(
   survey: Survey,
   transfers: readonly Transfer<Primary>[],
-  { signal, onProgress }: ReshardControl,
+  { signal, advice = 'Run the command again to continue', migrate = null, onProgress, onMoved }: ReshardControl,
 ): Promise<void> {
   const total = transfers.reduce((sum, { slots }) => sum + slots.length, 0);
   let moved = 0;
   for (const transfer of transfers) {
-    await moveSlots(transfer, survey.credentials, (count) => {
-      moved += count;
-      onProgress(moved, total);
+    await moveSlots(transfer, survey.credentials, migrate, (slots, keys) => {
+      moved += slots.length;
+      onMoved?.({ ...transfer, slots }, keys);
+      onProgress?.(moved, total);
       if (signal.aborted && moved < total)
-        throw new UserError(`Interrupted after ${moved} of ${total} slots. Run the command again to continue`);
+        throw new UserError(`Interrupted after ${moved} of ${total} slots. ${advice}`);
     });
     // The next target must know this target's new epoch. Otherwise it could claim its slots with a lower one.
     await waitForAgreement(survey.nodes.filter(isReachable));
@@ -82,19 +86,12 @@ export async function runTransfers(
 /** Moves slots with their keys. `onMoved` is called after each group of slots, when no slot is open, and may throw. */
 async function moveSlots(
   { from, to, slots }: Transfer<Primary>,
-  { user, password }: Credentials,
-  onMoved: (count: number) => void,
+  credentials: Credentials,
+  migrate: MigrateOptions | null,
+  onMoved: (group: readonly number[], keys: KeyCounts) => void,
 ): Promise<void> {
-  const plan = {
-    sourceId: from.id,
-    targetId: to.id,
-    target: { host: to.line.host || to.host, port: to.line.port },
-    batchSize: KEYS_AT_ONCE,
-    timeoutMs: MIGRATE_TIMEOUT_MS,
-    auth: password === null ? [] : user === null ? ['AUTH', password] : ['AUTH2', user, password],
-  };
   let first = 0;
-  for (; first < slots.length; first += ATOMIC_SLOTS_AT_ONCE) {
+  for (; migrate === null && first < slots.length; first += ATOMIC_SLOTS_AT_ONCE) {
     const group = slots.slice(first, first + ATOMIC_SLOTS_AT_ONCE);
     const result = await moveAtomically({
       slots: group,
@@ -105,25 +102,28 @@ async function moveSlots(
     if (result.kind === 'unavailable') break;
     if (result.kind === 'failed')
       throw new UserError(`Cannot move slots from ${from.member.name} to ${to.member.name}: ${result.reason}`);
-    onMoved(group.length);
+    onMoved(group, new Map());
   }
   for (; first < slots.length; first += SLOTS_AT_ONCE) {
     const group = slots.slice(first, first + SLOTS_AT_ONCE);
-    const migration = migrateSlots<Buffer>({ ...plan, slots: group });
-    for (let next = migration.next(); !next.done; ) {
-      const { kind, node, commands } = next.value;
-      const sending = Promise.all(commands.map((args) => send(node === 'source' ? from : to, ...args)));
-      const [reply] = await sending.catch(async (error) => {
-        // A source that hears from the target that it has lost its last slot becomes a replica and refuses SETSLOT.
-        if (kind === 'assign' && node === 'source' && (await isReplica(from))) return [];
-        throw error;
-      });
-      next = migration.next(Array.isArray(reply) ? reply.filter((key) => Buffer.isBuffer(key)) : undefined);
-    }
-    onMoved(group.length);
+    onMoved(group, await moveKeyByKey({ ...(migrate ?? DEFAULT_MIGRATE), credentials, from, to, slots: group }));
   }
 }
 
-async function isReplica(node: ReachableNode): Promise<boolean> {
+/** Opens the slots, moves their keys and assigns them. slots/slot-migration.ts explains the order. */
+export async function moveKeyByKey(move: KeyMove): Promise<KeyCounts> {
+  const { from, to, slots } = move;
+  await setSlots(to, slots, 'IMPORTING', from.id);
+  await setSlots(from, slots, 'MIGRATING', to.id);
+  const counts = await moveKeys(move);
+  await setSlots(to, slots, 'NODE', to.id);
+  await setSlots(from, slots, 'NODE', to.id).catch(async (error) => {
+    // A source that hears from the target that it has lost its last slot becomes a replica and refuses SETSLOT.
+    if (!(await isReplica(from))) throw error;
+  });
+  return counts;
+}
+
+export async function isReplica(node: ReachableNode): Promise<boolean> {
   return fieldOf(String(await send(node, 'INFO', 'replication')), 'role') === 'slave';
 }

@@ -9,7 +9,7 @@ import { ReplyError } from '../../resp/reply-reader.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster-directory.js';
 import { Connection, type Credentials } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
-import { connect, type Endpoint, REPLY_TIMEOUT_MS, whyLost } from '../net/access.js';
+import { type AccessFailure, connect, type Endpoint, REPLY_TIMEOUT_MS, whyLost } from '../net/access.js';
 import { discover, replicationPeersOf } from '../net/discovery.js';
 import { verdictOf } from '../up/manager.js';
 import { withoutArguments } from '../net/errors.js';
@@ -115,23 +115,33 @@ async function contactMembers({ dir, description }: LocalTarget): Promise<Contac
   );
 }
 
+interface OpenServer {
+  readonly connection: Connection;
+  readonly info: string;
+}
+
 /** Connects to a server. Returns the connection and the INFO output, or a sentence that says what failed. */
-export async function openServer(endpoint: Endpoint): Promise<{ connection: Connection; info: string } | string> {
+export async function openServer(endpoint: Endpoint): Promise<OpenServer | string> {
   const name = formatAddress(endpoint.address);
+  const reached = await reachServer(endpoint);
+  if (reached === null) return `${name} is not responding`;
+  return 'kind' in reached ? `${name} ${describeAccess(reached).join(': ')}` : reached;
+}
+
+/** Like `openServer`, but returns the failure itself, or null if the server is not responding. */
+export async function reachServer(endpoint: Endpoint): Promise<OpenServer | AccessFailure | null> {
   const connection = await within(
     2 * REPLY_TIMEOUT_MS,
     connect(endpoint).catch((error) => whyLost(error, endpoint.address, endpoint.key.tls)),
   );
-  if (connection === null) return `${name} is not responding`;
-  if (!(connection instanceof Connection)) return `${name} ${describeAccess(connection).join(': ')}`;
+  if (!(connection instanceof Connection)) return connection;
   try {
     const reply = await within(REPLY_TIMEOUT_MS, connection.ask('INFO'));
     if (Buffer.isBuffer(reply)) return { connection, info: reply.toString() };
     connection.close();
-    if (!(reply instanceof ReplyError)) return `${name} is not responding`;
-    return `${name} ${describeAccess({ kind: 'refused', text: withoutArguments(reply) }).join(': ')}`;
+    return reply instanceof ReplyError ? { kind: 'refused', text: withoutArguments(reply) } : null;
   } catch (error) {
-    return `${name} ${describeAccess(await whyLost(error, endpoint.address, endpoint.key.tls)).join(': ')}`;
+    return whyLost(error, endpoint.address, endpoint.key.tls);
   }
 }
 
@@ -149,7 +159,9 @@ async function contactPeers(entry: Connection, { address, key }: Endpoint): Prom
   const peers = [...lines.values()].filter(({ id, flags }) => id !== viewer && !flags.includes('handshake'));
   return Promise.all(
     peers.map(async ({ id, host, port }) => {
-      const contact = await contactAddress({ address: resolveLoopback({ host, port }, address), key }, id);
+      // Nodes on this machine may each have a loopback address of their own.
+      const peer = address.host.startsWith('127.') ? { host, port } : resolveLoopback({ host, port }, address);
+      const contact = await contactAddress({ address: peer, key }, id);
       const actualId = await contact.connection?.text('CLUSTER', 'MYID').catch(() => '');
       if (actualId === undefined || actualId === id) return contact;
       contact.connection?.close();

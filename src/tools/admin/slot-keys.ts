@@ -1,0 +1,123 @@
+/** Counts the keys of slots and moves them with MIGRATE, in every database: a Valkey cluster can have several. */
+import { quote } from '../../base/quoting.js';
+import { keyCountsOf, parseInfo } from '../../client/info.js';
+import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { type MigrationPlan, migrateCommand } from '../../slots/slot-migration.js';
+import type { Credentials } from '../net/connection.js';
+import { withoutArguments } from '../net/errors.js';
+import { firstFew, UserError } from '../user-error.js';
+import { ask, type CommandTarget, send } from './operations.js';
+import type { Transfer } from './rebalance-plan.js';
+import type { ReachableNode } from './survey.js';
+
+export interface MigrateOptions {
+  /** The maximum number of keys in one MIGRATE. */
+  readonly batchSize: number;
+  readonly timeoutMs: number;
+  /** Overwrites a key that has another value on the target. */
+  readonly replaces: boolean;
+}
+
+export const DEFAULT_MIGRATE: MigrateOptions = { batchSize: 100, timeoutMs: 60_000, replaces: false };
+
+export interface KeyMove extends Transfer<ReachableNode>, MigrateOptions {
+  readonly credentials: Credentials;
+  /** True if clients already use the target's copy of a key that both nodes have. */
+  readonly isTargetServing?: boolean;
+}
+
+/** The number of keys by slot. A slot without keys has no entry. */
+export type KeyCounts = ReadonlyMap<number, number>;
+
+async function inEachDatabase(node: CommandTarget, work: (database: number) => Promise<void>): Promise<void> {
+  const used = keyCountsOf(parseInfo(String(await send(node, 'INFO', 'keyspace')))).keys();
+  for (const database of new Set([0, ...used])) await inDatabase(node, database, () => work(database));
+}
+
+async function inDatabase<T>(node: CommandTarget, database: number, work: () => Promise<T>): Promise<T> {
+  if (database === 0) return work();
+  await send(node, 'SELECT', database);
+  return work().finally(() => send(node, 'SELECT', 0));
+}
+
+export async function countKeys(node: CommandTarget, slots: readonly number[]): Promise<KeyCounts> {
+  const counts = new Map<number, number>();
+  const count = async (slot: number): Promise<void> => {
+    const keys = Number(await send(node, 'CLUSTER', 'COUNTKEYSINSLOT', slot));
+    if (keys > 0) counts.set(slot, (counts.get(slot) ?? 0) + keys);
+  };
+  await inEachDatabase(node, async () => void (await Promise.all(slots.map(count))));
+  return counts;
+}
+
+/** Moves keys until the source has none in the slots, which must be open on it. */
+export async function moveKeys(move: KeyMove): Promise<KeyCounts> {
+  const counts = new Map<number, number>();
+  await inEachDatabase(move.from, async (database) => {
+    for (const slot of move.slots) {
+      for (;;) {
+        const keys = (await send(move.from, 'CLUSTER', 'GETKEYSINSLOT', slot, move.batchSize)) as Buffer[];
+        if (keys.length === 0) break;
+        await moveBatch(move, database, keys);
+        counts.set(slot, (counts.get(slot) ?? 0) + keys.length);
+      }
+    }
+  });
+  return counts;
+}
+
+function planOf({ from, to, credentials: { user, password }, ...rest }: KeyMove): MigrationPlan {
+  const auth = password === null ? [] : user === null ? ['AUTH', password] : ['AUTH2', user, password];
+  return {
+    ...rest,
+    sourceId: from.id,
+    targetId: to.id,
+    target: { host: to.line.host || to.host, port: to.line.port },
+    auth,
+  };
+}
+
+async function moveBatch(move: KeyMove, database: number, keys: readonly Buffer[]): Promise<void> {
+  const { from, to } = move;
+  const source = { ...from, extraWaitMs: move.timeoutMs };
+  const reply = await ask(source, ...migrateCommand(planOf(move), keys, { database, replace: move.replaces }));
+  if (!(reply instanceof ReplyError)) return;
+  if (!reply.text.includes('BUSYKEY'))
+    throw new UserError(`${from.member.name} refused MIGRATE: ${withoutArguments(reply)}`);
+  // A MIGRATE that has timed out leaves equal copies. Of two different values, either may be the one that counts.
+  const different: Buffer[] = [];
+  for (const key of keys) {
+    const copies = await inDatabase(to, database, () => compareCopies([from, to], key));
+    if (copies === 'different') different.push(key);
+    if (copies !== 'equal') continue;
+    if (move.isTargetServing) await sendAsking(from, 'DEL', key);
+    else await send(source, ...migrateCommand(planOf(move), [key], { database, replace: true }));
+  }
+  if (different.length === 0) return;
+  throw new UserError(
+    `These keys have different values on ${from.member.name} and ${to.member.name}, so their slot stays open:\n` +
+      `${firstFew(different.map(quote))}\nDelete the wrong copies with ASKING and DEL and run "sextet cli --cluster fix", ` +
+      `or run it with --cluster-replace to keep the values of ${from.member.name}`,
+  );
+}
+
+async function compareCopies(nodes: readonly CommandTarget[], key: Buffer): Promise<'single' | 'equal' | 'different'> {
+  const dump = async (node: CommandTarget): Promise<Reply> => {
+    const [, reply] = await Promise.all([send(node, 'ASKING'), ask(node, 'DUMP', key)]);
+    if (!(reply instanceof ReplyError) || reply.code === 'ASK') return reply;
+    throw new UserError(`${node.member.name} refused DUMP: ${withoutArguments(reply)}`);
+  };
+  const [a, b] = await Promise.all(nodes.map(dump));
+  if (!Buffer.isBuffer(a) || !Buffer.isBuffer(b)) return 'single';
+  if (a.equals(b)) return 'equal';
+  // Equal hash tables can be dumped in different orders. The digest ignores the order, but DEBUG is often disabled.
+  const digests = await Promise.all(nodes.map((node) => ask(node, 'DEBUG', 'DIGEST-VALUE', key)));
+  const isHashTable = /^(hash|set)$/.test(String(await sendAsking(nodes[1] as CommandTarget, 'TYPE', key)));
+  return isHashTable && digests.every(Array.isArray) && String(digests[0]) === String(digests[1])
+    ? 'equal'
+    : 'different';
+}
+
+async function sendAsking(node: CommandTarget, name: string, key: Buffer): Promise<Reply> {
+  return (await Promise.all([send(node, 'ASKING'), send(node, name, key)]))[1];
+}
