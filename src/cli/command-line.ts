@@ -80,16 +80,21 @@ function nameOf(flags: string): string {
  */
 function withEndOfOptions(command: Subcommand, args: readonly string[], options: readonly Option[]): string[] {
   const result: string[] = [];
+  const positional: string[] = [];
   for (let i = 0; i < args.length; i++) {
     const word = args[i] ?? '';
-    const arg = word.startsWith('-') ? word : (command.asOption?.(word, result) ?? word);
-    if (arg === '--') return [...result, ...args.slice(i)];
-    if (!arg.startsWith('-')) return [...result, '--', ...args.slice(i)];
+    const arg = (word.startsWith('-') ? command.aliases?.get(word) : command.asOption?.(word, result)) ?? word;
+    if (arg === '--') return [...result, '--', ...positional, ...args.slice(i + 1)];
+    if (!arg.startsWith('-')) {
+      if (!command.mixesArgs?.(result)) return [...result, '--', ...args.slice(i)];
+      positional.push(arg);
+      continue;
+    }
     const option = options.find(({ short, long }) => short === arg || long === arg);
     const name = option?.long ?? arg;
     result.push(option?.required && i + 1 < args.length ? `${name}=${args[++i]}` : name);
   }
-  return result;
+  return positional.length > 0 ? [...result, '--', ...positional] : result;
 }
 
 /**

@@ -7,6 +7,7 @@ import { SEXTET_VERSION } from '../base/version.js';
 import { saveCodeCache } from '../server/bundle/api.js';
 import { describeDenial } from '../server/permissions.js';
 import { UserError } from '../tools/user-error.js';
+import { isClientShim } from './client/program.js';
 import { currentShell, program } from './cluster/shell-command.js';
 import { findSubcommand, parseCommandLine } from './command-line.js';
 import { redactCredentials } from './redact.js';
@@ -59,6 +60,6 @@ async function runIn(terminal: Terminal, args: readonly string[], root: string):
     if (!(error instanceof UsageError)) return 1;
     const helpArgs = findSubcommand(args[0]) ? `${args[0]} --help` : '--help';
     terminal.printError(`Run "${terminal.program} ${helpArgs}" for usage.`);
-    return 2;
+    return args[0] === 'cli' && isClientShim(process.env) ? 1 : 2; // redis-cli has no exit code 2
   }
 }

@@ -23,6 +23,10 @@ export interface Subcommand<Table extends OptionTable = OptionTable> {
   readonly passesThrough?: boolean;
   /** With `passesThrough`, returns the option that a positional argument stands for, or null for the command. */
   asOption?(arg: string, optionsBefore: readonly string[]): string | null;
+  /** With `passesThrough`, returns true if more options may follow a positional argument after all. */
+  mixesArgs?(optionsBefore: readonly string[]): boolean;
+  /** With `passesThrough`, other spellings of options. The help does not list them. */
+  readonly aliases?: ReadonlyMap<string, string>;
   /** Validates the positional arguments while the command line is parsed. Throws a UsageError. */
   checkArgs?(args: readonly string[]): void;
   /** A one-line description, shown in the command list of `sextet --help`. */

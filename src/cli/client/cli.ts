@@ -1,11 +1,13 @@
 /** `sextet cli`: a client with the common options and the output of redis-cli, for users who do not have that. */
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
+import { SEXTET_VERSION } from '../../base/version.js';
 import type { OutputFormat } from '../../tools/client/format-reply.js';
+import { ConnectError } from '../../tools/client/reply-stream.js';
 import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../tools/up/ports.js';
 import { withFile } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
-import { credentialsOf, isAddress, namedServer, CLIENT_OPTIONS } from '../endpoints.js';
+import { credentialsOf, isAddress, namedServer, parseServer, CLIENT_OPTIONS } from '../endpoints.js';
 import { endpointOf, resolveServer } from '../servers.js';
 import {
   flagOption,
@@ -19,9 +21,12 @@ import {
 } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { runPipe, runScan } from './bulk.js';
+import { runClusterCommand } from './cluster/commands.js';
+import { CLUSTER_ALIASES, CLUSTER_OPTIONS } from './cluster/options.js';
 import { CommandRunner, type RunnerOptions } from './command-runner.js';
 import { History } from './history.js';
 import { LineEditor, readPassword } from './line-editor.js';
+import { cannotConnect, type Program, programOf } from './program.js';
 import { runPrompt, runScript } from './repl.js';
 
 const MAX_INTEGER = 2 ** 31 - 1;
@@ -29,7 +34,7 @@ const MAX_INTEGER = 2 ** 31 - 1;
 const MAX_SECONDS = 2_000_000;
 
 /** No address follows these options. The arguments of --eval are keys, and `user:1` looks like an address. */
-const ENDS_ADDRESS = /^--(url|host|port|socket|eval)=/;
+const ENDS_ADDRESS = /^--(url|host|port|socket|eval|cluster)=/;
 
 const OPTIONS = {
   ...CLIENT_OPTIONS,
@@ -73,17 +78,23 @@ const OPTIONS = {
     }),
     30,
   ),
+  version: flagOption('-v, --version', 'show the version'),
+  ...CLUSTER_OPTIONS,
   noColor: NO_COLOR_OPTION,
 };
 
-type CliOptions = ParsedOptions<typeof OPTIONS>;
+type CliOptions = ParsedOptions<typeof OPTIONS> & { readonly program: Program };
 
 export const cliCommand: Subcommand<typeof OPTIONS> = {
   name: 'cli',
   args: '[address] [command [arg...]]',
   passesThrough: true,
-  asOption: (arg, before) =>
-    isAddress(arg) && !before.some((word) => ENDS_ADDRESS.test(word)) ? `--url=${arg}` : null,
+  asOption(arg, before) {
+    if (before.at(-1)?.startsWith('--cluster-weight=') && arg.includes('=')) return `--cluster-weight=${arg}`;
+    return isAddress(arg) && !before.some((word) => ENDS_ADDRESS.test(word)) ? `--url=${arg}` : null;
+  },
+  mixesArgs: (before) => before.some((word) => word.startsWith('--cluster=')),
+  aliases: CLUSTER_ALIASES,
   summary: 'send commands to a server, like redis-cli',
   description:
     'Send a command to a sextet, Redis or Valkey server. Without a command, read commands from stdin, or show a ' +
@@ -95,6 +106,7 @@ export const cliCommand: Subcommand<typeof OPTIONS> = {
     'cli lrange queue 0 -1',
     'cli -u redis://localhost:6379/1 --json hgetall cart',
     'cli -c -p 7000 --scan --pattern user:*',
+    'cli --cluster check 127.0.0.1:7000',
   ],
   run: runCli,
 };
@@ -107,6 +119,7 @@ function numberOf(name: string, text: string, pattern: RegExp): number {
 function checkCombination(options: CliOptions): void {
   const { scan, pipe, args, raw, noRaw, json, csv } = options;
   const hasCommand = args.length > 0 || options.script !== null;
+  const hasClusterOption = [...options[GIVEN]].some((name) => name.startsWith('cluster'));
   // biome-ignore format: a table
   const conflicts: readonly (readonly [boolean, string])[] = [
     [[scan, pipe, hasCommand].filter(Boolean).length > 1,                   'use either --scan, --pipe or a command'],
@@ -115,14 +128,18 @@ function checkCombination(options: CliOptions): void {
     [!scan && (options.pattern ?? options.count) !== null,                  '--pattern and --count need --scan'],
     [!hasCommand && (options.lastArgFromStdin || options.times !== 1),      '-x and -r need a command'],
     [pipe && options.followsRedirects,                                      '--pipe cannot be used with -c'],
+    [options.cluster === null && hasClusterOption,                          'the --cluster-* options need --cluster'],
+    [options.cluster !== null && options.script !== null,                   '--eval cannot be used with --cluster'],
   ];
   for (const [isConflict, message] of conflicts) if (isConflict) throw new UsageError(message);
 }
 
 function withPassAsPassword(options: CliOptions): CliOptions {
+  const isGiven = options[GIVEN].has('pass') || options[GIVEN].has('password');
+  const fromValkeyVariable = options.program.isValkey && !isGiven ? process.env.VALKEYCLI_AUTH : undefined;
   return {
     ...options,
-    password: options.pass ?? options.password,
+    password: fromValkeyVariable || (options.pass ?? options.password),
     [GIVEN]: new Set([...options[GIVEN]].map((name) => (name === 'pass' ? 'password' : name))),
   };
 }
@@ -131,11 +148,12 @@ type Destination = Pick<RunnerOptions, 'address' | 'credentials' | 'database' | 
 
 async function destinationOf(options: CliOptions, terminal: Terminal, root: string): Promise<Destination> {
   const { socket, followsRedirects } = options;
-  const named = namedServer(null, options);
+  const findsServers = !options.program.isShim && options.cluster === null;
+  const named = namedServer(null, options) ?? (findsServers ? null : parseServer(LOCALHOST, options));
   const settings = named?.settings ?? options;
   const database = options.database ?? named?.database ?? 0;
   if (!options.noAuthWarning && (options[GIVEN].has('password') || settings.password !== options.password))
-    terminal.printError('Warning: other users can see a password on the command line. Use REDISCLI_AUTH or --askpass.');
+    terminal.printError(options.program.passwordWarning);
   if (socket !== null) {
     const credentials = credentialsOf(settings);
     if (credentials.tls !== null) throw new UsageError('a Unix socket cannot use TLS');
@@ -182,10 +200,34 @@ async function commandOf({ args, script, lastArgFromStdin }: CliOptions): Promis
   return [Buffer.from('EVAL'), code, ...bytesOf([String(keyCount), ...args.toSpliced(keyCount, 1)]), ...last];
 }
 
-async function runCli(parsed: CliOptions, terminal: Terminal, root: string): Promise<number> {
-  const options = withPassAsPassword(parsed);
+async function runCli(parsed: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
+  const program = programOf(process.env);
+  if (parsed.version) {
+    const { server, version } = program.profile;
+    terminal.print(program.isShim ? `${server}-cli ${version}` : `sextet ${SEXTET_VERSION}`);
+    return 0;
+  }
+  const options = withPassAsPassword({ ...parsed, program });
   checkCombination(options);
-  const runner = new CommandRunner(await runnerOptionsOf(options, terminal, root), terminal);
+  const settings = await runnerOptionsOf(options, terminal, root);
+  if (options.cluster !== null)
+    return runClusterCommand(await commandOf(options), {
+      options,
+      program,
+      terminal,
+      credentials: settings.credentials,
+    });
+  try {
+    return await runMode(options, new CommandRunner(settings, terminal));
+  } catch (error) {
+    if (!program.isShim || !(error instanceof ConnectError)) throw error;
+    terminal.printError(cannotConnect(program, error.server, error.reason));
+    return 1;
+  }
+}
+
+async function runMode(options: CliOptions, runner: CommandRunner): Promise<number> {
+  const { terminal } = runner;
   const { pattern, count } = options;
   try {
     if (options.scan)

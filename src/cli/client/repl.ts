@@ -47,7 +47,7 @@ export async function runScript(runner: CommandRunner, input: AsyncIterable<Buff
   return 0;
 }
 
-async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+export async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const parts: Buffer[] = [];
   for await (const chunk of input) {
     let start = 0;

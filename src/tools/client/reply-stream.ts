@@ -9,6 +9,15 @@ import { createTypedParser, type TypedReply } from './typed-reply.js';
 
 export class ConnectionLostError extends UserError {}
 
+export class ConnectError extends UserError {
+  constructor(
+    readonly server: string,
+    readonly reason: string,
+  ) {
+    super(`Could not connect to ${server}: ${reason}`);
+  }
+}
+
 export class ReplyStream {
   private readonly replies: AsyncGenerator<TypedReply, never>;
 
@@ -24,7 +33,7 @@ export class ReplyStream {
     try {
       return new ReplyStream(await Connection.reach(address, tls), tls !== null);
     } catch (error) {
-      throw new UserError(`Could not connect to ${labelOf(address)}: ${reasonOf(error, address)}`);
+      throw new ConnectError(labelOf(address), reasonOf(error, address));
     }
   }
 

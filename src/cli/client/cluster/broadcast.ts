@@ -1,0 +1,57 @@
+/** `--cluster call` and `set-timeout`. As in redis-cli, a node that fails is reported and the exit code stays 0. */
+import { send } from '../../../tools/admin/operations.js';
+import { ClientSession } from '../../../tools/client/client-session.js';
+import { formatReply } from '../../../tools/client/format-reply.js';
+import { UserError } from '../../../tools/user-error.js';
+import { type Cluster, type Context, Refusal } from './context.js';
+
+const MIN_NODE_TIMEOUT_MS = 100;
+
+export async function call(context: Context, cluster: Cluster, command: readonly Buffer[]): Promise<boolean> {
+  const { options, terminal, credentials } = context;
+  context.print(`>>> Calling ${command.join(' ')}`);
+  for (const { member, line, connection } of cluster.reachable) {
+    if (line.role === 'primary' ? options.clusterOnlyReplicas : options.clusterOnlyPrimaries) continue;
+    const session = new ClientSession(
+      { address: connection.address, credentials, database: 0, resp3: 'no', followsRedirects: false },
+      { onPush: () => {}, onRedirect: () => {}, onWarning: (text) => terminal.printError(text) },
+    );
+    try {
+      const reply = await session.call(command);
+      terminal.writeBytes(Buffer.concat([Buffer.from(`${member.name}: `), formatReply(reply, 'raw')]));
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+      context.print(`${member.name}: Failed!`);
+    } finally {
+      session.disconnect();
+    }
+  }
+  return true;
+}
+
+export async function setNodeTimeout(
+  context: Context,
+  { reachable }: Cluster,
+  [ms]: readonly Buffer[],
+): Promise<boolean> {
+  const timeoutMs = Number.parseInt(String(ms), 10);
+  if (!(timeoutMs >= MIN_NODE_TIMEOUT_MS))
+    throw new Refusal(`The node timeout must be at least ${MIN_NODE_TIMEOUT_MS} milliseconds.`, 'stderr');
+  context.print('>>> Reconfiguring node timeout in every cluster node...');
+  let failures = 0;
+  for (const node of reachable) {
+    try {
+      await send(node, 'CONFIG', 'SET', 'cluster-node-timeout', timeoutMs);
+      await send(node, 'CONFIG', 'REWRITE');
+      context.print(`*** New timeout set for ${node.member.name}`);
+    } catch (error) {
+      if (!(error instanceof UserError)) throw error;
+      context.print(
+        `ERR setting node-timeout for ${node.member.name}: ${error.message.replace(/^\S+ refused CONFIG: /, '')}`,
+      );
+      failures++;
+    }
+  }
+  context.print(`>>> New node timeout set. ${reachable.length - failures} OK, ${failures} ERR.`);
+  return true;
+}

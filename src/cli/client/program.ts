@@ -1,0 +1,41 @@
+/** The program that `sextet cli` stands in for. The scripts of `sextet shims` name it in SEXTET_PROGRAM. */
+import { DEFAULT_PROFILE, PROFILES, type Profile } from '../../base/profiles.js';
+import { LIKE_OPTION } from '../like-option.js';
+
+export interface Program {
+  /** True if the user has typed `redis-cli` or `valkey-cli`, and so expects its defaults and messages. */
+  readonly isShim: boolean;
+  readonly isValkey: boolean;
+  readonly profile: Profile;
+  readonly passwordWarning: string;
+  /** The names of the roles in the lines that scripts match. */
+  readonly words: Readonly<Record<'Primary' | 'primary' | 'primaries' | 'replicas', string>>;
+}
+
+export function isClientShim(env: NodeJS.ProcessEnv): boolean {
+  return env.SEXTET_PROGRAM === 'redis-cli' || env.SEXTET_PROGRAM === 'valkey-cli';
+}
+
+export function programOf(env: NodeJS.ProcessEnv): Program {
+  const isShim = isClientShim(env);
+  const like = isShim && env.SEXTET_LIKE ? LIKE_OPTION.parse([env.SEXTET_LIKE]) : null;
+  const profile = PROFILES[like?.compat ?? (env.SEXTET_PROGRAM === 'valkey-cli' ? 'valkey-9' : DEFAULT_PROFILE.name)];
+  const isValkey = profile.server === 'valkey';
+  return {
+    isShim,
+    isValkey,
+    profile,
+    // Launchers treat any other text on stderr as a failure.
+    passwordWarning: isShim
+      ? "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe."
+      : 'Warning: other users can see a password on the command line. Use REDISCLI_AUTH or --askpass.',
+    words: isValkey
+      ? { Primary: 'Primary', primary: 'primary', primaries: 'primaries', replicas: 'replicas' }
+      : { Primary: 'Master', primary: 'master', primaries: 'masters', replicas: 'slaves' },
+  };
+}
+
+export function cannotConnect({ profile }: Program, server: string, reason: string): string {
+  const text = reason.includes('ECONNREFUSED') ? 'connection refused' : reason;
+  return `Could not connect to ${profile.title} at ${server}: ${text.charAt(0).toUpperCase()}${text.slice(1)}`;
+}

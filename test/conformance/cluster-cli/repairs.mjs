@@ -1,0 +1,139 @@
+/** The states that `fix` repairs. Each concerns a slot of the first of three primaries. */
+import { expectMatch, expectSame } from '../../support/checks.mjs';
+import { untilAgreed } from '../../support/cluster.mjs';
+import { until } from '../../support/until.mjs';
+
+/** Returns operations on an unused slot of `owner`. */
+async function nextSlot(trial, owner) {
+  trial.tag = (trial.tag ?? 0) + 1;
+  const { tag } = trial;
+  const key = (name) => `{${tag}}${name}`;
+  const slot = await owner.call('CLUSTER', 'KEYSLOT', key(''));
+  if (slot > 5460) return nextSlot(trial, owner);
+  const set = (node, ...state) => node.call('CLUSTER', 'SETSLOT', slot, ...state);
+  const asking = (node, ...args) => node.call('ASKING').then(() => node.call(...args));
+  /** Writes one key for each letter. */
+  const put = async (node, letters, value = 'v') => {
+    for (const letter of letters) await asking(node, 'SET', key(letter), value);
+  };
+  const imports = (node, letters = '', value = 'v') =>
+    set(node, 'IMPORTING', owner.id).then(() => put(node, letters, value));
+  return {
+    slot,
+    put,
+    imports,
+    get: (node, letter) => asking(node, 'GET', key(letter)),
+    migrates: (to) => set(owner, 'MIGRATING', to.id),
+    strays: (node, letters) => imports(node, letters).then(() => set(node, 'STABLE')),
+    drop: (node) => node.client.tryCall('CLUSTER', 'DELSLOTS', slot),
+  };
+}
+
+/** Each step is an operation of `nextSlot`, a node and keys. */
+// biome-ignore format: a table
+const STATES = {
+  'migration without moved keys':  'put a xy, imports b, migrates b',
+  'migration of an empty slot':    'imports b, migrates b',
+  'migration with most keys left': 'put a xy, imports b z, migrates b',
+  'migration with most moved':     'put a x, imports b yz, migrates b',
+  'migration with all moved':      'imports b yz, migrates b',
+  'migration with equal copies':   'put a x, imports b xy, migrates b',
+  'only migrating':                'put a x, migrates b',
+  'only importing':                'put a x, imports b',
+  'importing with keys':           'put a wx, imports b y, imports c z',
+  'importing with equal copies':   'put a xy, imports b x',
+  'importing with the most keys':  'put a x, imports b yz',
+  'two importers':                 'put a x, imports b, imports c, migrates c',
+  'another importer':              'put a x, imports b, migrates c',
+  'a target that has restarted':   'put a x, strays b yz, migrates b',
+  'no owner, keys on one node':    'put a xy, drop a',
+  'no owner, keys on two nodes':   'put a x, strays b yz, drop a',
+  'no owner, open':                'imports b yz, drop a',
+};
+
+async function prepare(trial, [a, b, c], steps) {
+  const operations = await nextSlot(trial, a);
+  for (const [name, node, ...args] of steps.split(', ').map((step) => step.split(' ')))
+    await operations[name]({ a, b, c }[node], ...args);
+  return operations;
+}
+
+const YES = { answers: ['yes', 'yes', 'yes'] };
+
+export async function repairs(trial) {
+  const nodes = await trial.cluster(
+    [1, 1, 1],
+    {},
+    { nodeTimeoutMs: 2_000, config: { 'cluster-require-full-coverage': 'no' } },
+  );
+  const [a] = nodes;
+  for (const [name, steps] of Object.entries(STATES)) {
+    trial.record.push(name);
+    await prepare(trial, nodes, steps);
+    await trial.step(`--cluster fix ${a.at}`, {
+      ...YES,
+      only: /^(\[WARNING|\[ERR\] Nodes|>>> Fixing|>>> Covering|The following)/,
+    });
+    await trial.snapshot();
+  }
+  await prepare(trial, nodes, 'drop a');
+  await trial.step(`--cluster fix ${a.at} --cluster-yes`);
+  await trial.step(`--cluster fix ${a.at}`, { ...YES, only: /^The following/ });
+  await untilAgreed(nodes);
+  await prepare(trial, nodes, 'put a xy, strays c z');
+  await trial.step(`--cluster check ${a.at} --cluster-search-multiple-owners`, { only: /^(\[| {4})/ });
+}
+
+/** In these states redis-cli fails or deletes keys, so the expected result is that every key can be read. */
+export async function safety(trial) {
+  const nodes = await trial.cluster([1, 1, 2]);
+  const [a, b, c, replica] = nodes;
+  const fix = async (flags, code, pattern = /All 16384 slots covered/) => {
+    const result = await trial.run(`--cluster fix ${a.at} ${flags}`.trim(), YES);
+    const output = `${result.lines.slice(-8).join('\n')}\n${result.stderr}`;
+    expectSame(result.code, code, output);
+    expectMatch(output, pattern, 'the output');
+  };
+  const expectKeys = async ({ get }, node, letters, value = 'v') => {
+    for (const letter of letters) expectSame(await get(node, letter), value, `the key ${letter}`);
+  };
+
+  const spread = await prepare(trial, nodes, 'put a v, imports b w, imports c xyz, migrates b');
+  const hidden = await prepare(trial, nodes, 'put a x, strays c yz');
+  const dropped = await prepare(trial, nodes, 'put a x, strays b yz, drop a, drop b, drop c');
+  await fix('--cluster-search-multiple-owners', 0);
+  await expectKeys(spread, c, 'vwxyz');
+  await expectKeys(hidden, c, 'xyz');
+  await expectKeys(dropped, b, 'xyz');
+
+  const conflict = await prepare(trial, nodes, 'put a x new, imports b xy old, migrates b');
+  await fix('', 1, /different values/);
+  await expectKeys(conflict, a, 'x', 'new');
+  await expectKeys(conflict, b, 'xy', 'old');
+  await fix('--cluster-replace', 0);
+  await expectKeys(conflict, b, 'x', 'new');
+
+  const force = '--cluster-fix-with-unreachable-masters';
+  await replica.call('CONFIG', 'SET', 'cluster-replica-no-failover', 'yes');
+  await replica.untilSynced(c);
+  await c.call('CONFIG', 'SET', 'requirepass', 'other');
+  await fix(force, 1, /still has a link/);
+  await c.kill();
+  await until(async () => /master,fail /.test(await a.call('CLUSTER', 'NODES')));
+  await fix('', 1, /primaries are unreachable/);
+  await fix(force, 1, /only copy/);
+  await replica.kill();
+  await fix(force, 0);
+  await expectKeys(dropped, b, 'xyz');
+}
+
+/** Only Valkey has several databases in a cluster. */
+export async function databases(trial) {
+  const valkey = { kind: trial.node.kind === 'ours' ? 'ours' : 'valkey', profile: 'valkey-9' };
+  const nodes = await trial.cluster([1, 1], {}, { ...valkey, config: { 'cluster-databases': 4 } });
+  for (const node of nodes) await node.call('SELECT', 3);
+  const { get } = await prepare(trial, nodes, 'put a wx, imports b xyz, migrates b');
+  const { code, stderr } = await trial.run(`--cluster fix ${nodes[0].at}`);
+  expectSame(code, 0, stderr);
+  for (const letter of 'wxyz') expectSame(await get(nodes[1], letter), 'v', `the key ${letter}`);
+}
