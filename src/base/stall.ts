@@ -7,7 +7,8 @@
 const STALL_FACTOR = 1 / 2;
 /**
  * A gap of up to three ticks never counts as a stall, however short the node timeout is. A primary cannot be replaced
- * that quickly, because a replica waits at least 500 ms before its election.
+ * that quickly, because a replica waits at least 500 ms before its election. Under Valkey's rules a replica may not
+ * wait, so this holds only for a node timeout of 300 ms or more.
  */
 const MIN_STALL_MS = 300;
 

@@ -82,6 +82,7 @@ export interface Node {
   failedAt: Millis;
   failedBy: NodeId | null; // sender of the FAIL message; null if we marked the node FAIL ourselves
   votedAt: Millis; // when we last voted for a replica of this primary
+  votedFor: NodeId | null; // that replica
   orphanedAt: Millis; // when this primary became orphaned, or NEVER
   noInboundLinkSince: Millis; // start of the period in which the node replies but has no inbound link
   link: LinkId | null; // outbound; may still be connecting
@@ -257,6 +258,7 @@ export function newNode(id: NodeId, address: BusAddress, createdAt: Millis): Nod
     failedAt: NEVER,
     failedBy: null,
     votedAt: NEVER,
+    votedFor: null,
     orphanedAt: NEVER,
     noInboundLinkSince: NEVER,
     link: null,

@@ -15,11 +15,12 @@ import {
   electionDelay,
   judgeCandidacy,
   type NotPromoted,
+  outranks,
 } from './election.js';
 import { packetFrom, sendPongs } from '../heartbeat.js';
 import { updateHealth } from '../members/health.js';
 import { sendTo } from '../members/links.js';
-import type { Millis, Node } from '../node-table.js';
+import type { Millis, Node, NodeId } from '../node-table.js';
 import { MESSAGE_FLAG } from '../bus/packet-layout.js';
 import type { StepContext } from '../step.js';
 import { endManualFailover } from './manual-failover.js';
@@ -86,6 +87,7 @@ export function candidacy(state: Readonly<ClusterState>, now: Millis): Candidacy
     halt: state.halt,
     isLoadingSnapshot: state.isLoadingSnapshot,
     betterSibling: state.data === 'synced' ? null : betterSibling(state, now),
+    awaitedSibling: rules.scalesElectionDelay && primary !== null ? awaitedSibling(state, primary) : null,
     ahead,
     currentEpoch: state.currentEpoch,
     manual: manualFailover === null ? 'none' : manualFailover.agreed ? 'agreed' : 'wanted',
@@ -227,6 +229,16 @@ function areOffsetsFinal(state: Readonly<ClusterState>): boolean {
   const hasFailed = state.table.primaryOf(state.me)?.health === 'failed';
   const isSynced = state.data === 'synced' && state.me.replOffset > 0;
   return hasFailed && isSynced && siblingReplicas(state).every((node) => node.seesPrimaryFailed);
+}
+
+function awaitedSibling(state: Readonly<ClusterState>, primary: Node): NodeId | null {
+  const me = { id: state.me.id, replOffset: state.announcedOffset() };
+  // The primary was silent for a node timeout before it failed, so an offset from that period is final.
+  const finalAt = primary.failedAt - state.options.nodeTimeoutMs;
+  const mayBeBetter = (node: Node): boolean => outranks(node, me) || node.heardAt < finalAt;
+  return (
+    siblingReplicas(state).find((node) => node.health === 'ok' && !node.noFailover && mayBeBetter(node))?.id ?? null
+  );
 }
 
 function betterSibling(state: Readonly<ClusterState>, now: Millis): Candidacy['betterSibling'] {

@@ -18,10 +18,13 @@
  * Under Valkey's rules, the delays shrink with the node timeout, and the node ID breaks ties between ranks. A replica
  * that knows it is the best skips the delay, and one that has lost its epoch to another primary tries again at once.
  *
+ * The gap between ranks can then be shorter than one fsync on a busy machine. Unlike Valkey, a replica therefore also
+ * waits for a better sibling to win or to be marked as failing, for at most one election timeout.
+ *
  * `judgeCandidacy` only decides. candidate.ts executes the step, and CLUSTER EXPLAIN reports the reason for waiting.
  */
 
-import type { Health, Millis, NodeId, Role } from '../node-table.js';
+import type { Health, Millis, Node, NodeId, Role } from '../node-table.js';
 
 export const ELECTION = {
   settleMs: 500, // lets the FAIL message reach the voters before our request
@@ -40,7 +43,7 @@ export interface Election {
   ahead: number; // failed primaries ahead of ours at the last check
   progressAt: Millis; // when `ahead` last decreased, or another shard's replica requested votes
   epoch: number | null; // null until votes are requested
-  claimEpoch: number; // the config epoch in our vote request
+  claimEpoch: number; // the config epoch in our vote request, or -1 if the request must be repeated
   readonly votes: Set<NodeId>; // a set, so that a repeated ACK is not a second vote
 }
 
@@ -73,6 +76,8 @@ export interface Candidacy {
    * is the time since our primary failed.
    */
   betterSibling: { id: NodeId; offset: number; failedForMs: Millis } | null;
+  /** A healthy sibling that ranks higher, or whose final offset is unknown. Set only under Valkey's rules. */
+  awaitedSibling: NodeId | null;
   /** The number of failed primaries whose replicas hold their elections before ours. */
   ahead: number;
   currentEpoch: number;
@@ -104,6 +109,7 @@ export type NotPromoted =
   | { why: 'data-too-old'; ageMs: Millis; limitMs: Millis }
   | { why: 'fellow-has-data'; nodeId: NodeId; offset: number; leftMs: Millis }
   | { why: 'waiting-for-delay'; leftMs: Millis; rank: number }
+  | { why: 'sibling-goes-first'; nodeId: NodeId; leftMs: Millis }
   | { why: 'others-go-first'; ahead: number; leftMs: Millis }
   | { why: 'waiting-for-votes'; votes: number; quorum: number }
   | { why: 'election-overtaken'; epoch: number; currentEpoch: number; votes: number; quorum: number; retryInMs: Millis }
@@ -142,7 +148,14 @@ export function electionDelay({ manual, isBestRanked, rank, delayScale }: Candid
   return Math.floor((ELECTION.settleMs + jitterMs + rank * ELECTION.perRankMs) * delayScale);
 }
 
-function electionTimes(nodeTimeoutMs: Millis): { timeoutMs: Millis; retryMs: Millis } {
+/** Valkey's order of sibling replicas: by replication offset, then by node ID. */
+export function outranks(one: Ranked, other: Ranked): boolean {
+  return one.replOffset > other.replOffset || (one.replOffset === other.replOffset && one.id < other.id);
+}
+
+type Ranked = Pick<Node, 'id' | 'replOffset'>;
+
+export function electionTimes(nodeTimeoutMs: Millis): { timeoutMs: Millis; retryMs: Millis } {
   const timeoutMs = Math.max(nodeTimeoutMs * ELECTION.timeoutFactor, ELECTION.minTimeoutMs);
   return { timeoutMs, retryMs: timeoutMs * ELECTION.retryFactor };
 }
@@ -156,6 +169,12 @@ function judgeStart(c: Candidacy, { startsAt, rank, progressAt }: Election, now:
   if (c.isBestRanked) return { next: 'ask' };
   if (now < startsAt) return wait({ why: 'waiting-for-delay', leftMs: startsAt - now, rank });
   if (isManual) return { next: 'ask' };
+  if (c.awaitedSibling !== null) {
+    // The sibling may be unable to win, so the wait must end well before our own data is too old.
+    const freshMs = Number.isFinite(c.dataAgeLimitMs) ? Math.floor(c.dataAgeLimitMs / 2) - c.dataAgeMs : Infinity;
+    const leftMs = Math.min(startsAt + electionTimes(c.nodeTimeoutMs).timeoutMs - now, freshMs);
+    if (leftMs > 0) return wait({ why: 'sibling-goes-first', nodeId: c.awaitedSibling, leftMs });
+  }
   const leftMs = Math.max(startsAt, progressAt) + c.ahead * ELECTION.perPrimaryMs - now;
   return c.ahead > 0 && leftMs > 0 ? wait({ why: 'others-go-first', ahead: c.ahead, leftMs }) : { next: 'ask' };
 }
@@ -227,6 +246,8 @@ export function describeNotPromoted(reason: NotPromoted): string {
       return 'this replica has never synced with its primary';
     case 'fellow-has-data':
       return `this replica is not synced; ${reason.nodeId} (offset ${reason.offset}) has priority for ${reason.leftMs} ms`;
+    case 'sibling-goes-first':
+      return `${reason.nodeId} may have more data, and has priority for ${reason.leftMs} ms`;
     case 'others-go-first':
       return `failed primaries ahead in line: ${reason.ahead}; the election starts within ${reason.leftMs} ms`;
     case 'election-overtaken':
@@ -253,6 +274,7 @@ export function cantFailoverMessage(reason: NotPromoted): string | null {
         "Please check the 'cluster-replica-validity-factor' configuration option."
       );
     case 'waiting-for-delay':
+    case 'sibling-goes-first':
     case 'others-go-first':
     case 'fellow-has-data':
       return 'Waiting the delay before I can start a new failover.';

@@ -25,7 +25,10 @@ export interface Ballot {
   /** A slot that the candidate claims but whose owner has a higher config epoch. */
   newerOwner: { slot: number; configEpoch: number } | null;
   nodeTimeoutMs: Millis;
-  /** False in Valkey, whose replicas never have equal ranks and so do not compete. */
+  /**
+   * Valkey never pauses. Under its rules, sextet pauses only for a candidate that ranks below the replica that has our
+   * vote. That replica may be slow to announce its victory, and would be replaced by one with less data.
+   */
   pausesAfterVote: boolean;
 }
 
@@ -47,8 +50,8 @@ const REVOTE_PAUSE = 2;
 
 /**
  * Grants or refuses a vote. If several refusal reasons apply, the first one is returned. Safety depends on the
- * `already-voted` check, because one vote per epoch means at most one winner per epoch. The `voted-recently` check only
- * avoids needless elections.
+ * `already-voted` check, because one vote per epoch means at most one winner per epoch. The `voted-recently` check keeps
+ * a sibling from overruling the winner in the next epoch.
  */
 export function decideVote(ballot: Ballot): VoteVerdict {
   const { voter, candidate, primary, request, newerOwner } = ballot;

@@ -11,6 +11,7 @@ import type { ClusterState } from '../cluster-state.js';
 import { packetFrom, updatePacket } from '../heartbeat.js';
 import { sendTo } from '../members/links.js';
 import { recordProgress } from './candidate.js';
+import { outranks } from './election.js';
 import type { Millis, Node } from '../node-table.js';
 import type { Packet } from '../bus/packet-codec.js';
 import { MESSAGE_FLAG } from '../bus/packet-layout.js';
@@ -24,7 +25,9 @@ export function onVoteRequest(state: ClusterState, candidate: Node, packet: Pack
   state.verdicts.set(candidate.id, { verdict, epoch: packet.sender.currentEpoch, at: ctx.now });
   if (!verdict.granted) return denyVote(state, candidate, verdict.refusal, ctx);
   state.lastVoteEpoch = verdict.epoch;
-  state.table.primaryOf(candidate)!.votedAt = ctx.now; // decideVote refuses if the primary is unknown
+  const primary = state.table.primaryOf(candidate)!; // decideVote refuses if the primary is unknown
+  primary.votedAt = ctx.now;
+  primary.votedFor = candidate.id;
   ctx.saveDurably(`a vote in epoch ${verdict.epoch}`);
   sendTo(state, [candidate], packetFrom(state, 'FAILOVER_AUTH_ACK', { kind: 'empty' }), ctx);
   ctx.log('warning', `Failover auth granted to ${candidate.id} for epoch ${verdict.epoch}`);
@@ -44,14 +47,17 @@ function denyVote(state: ClusterState, candidate: Node, refusal: VoteRefusal, ct
 function ballotFor(state: ClusterState, candidate: Node, { sender: request }: Packet, now: Millis): Ballot {
   const { me, currentEpoch, lastVoteEpoch } = state;
   const primary = state.table.primaryOf(candidate);
+  const forced = (request.messageFlags & MESSAGE_FLAG.forceAck) !== 0;
+  const rival = state.table.get(primary?.votedFor ?? '');
+  const isOutranked = rival?.primaryId === candidate.primaryId && outranks(rival, candidate);
   return {
     voter: { role: me.role, slotCount: state.slotCount(me), currentEpoch, lastVoteEpoch },
     candidate,
     primary: primary && { failed: primary.health === 'failed', votedAgoMs: now - primary.votedAt },
-    request: { ...request, forced: (request.messageFlags & MESSAGE_FLAG.forceAck) !== 0 },
+    request: { ...request, forced },
     newerOwner: newerOwnerOf(state, request.slots, request.configEpoch),
     nodeTimeoutMs: state.options.nodeTimeoutMs,
-    pausesAfterVote: state.rules.pausesAfterVote,
+    pausesAfterVote: state.rules.pausesAfterVote || (isOutranked && !forced),
   };
 }
 

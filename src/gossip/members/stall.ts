@@ -76,4 +76,8 @@ export function endStallIfConfirmed(state: ClusterState, ctx: StepContext): void
   if (stall === null || countVotersHeard(state, stall) < state.quorum()) return;
   if (state.isVoter(state.me) && state.currentEpoch > stall.epoch) state.inMinorityAt = ctx.now;
   state.stall = null;
+  // Voters close the links to a silent node, and votes can get lost with them. If they may vote again, ask again before
+  // a sibling with less data does.
+  const { election, rules } = state;
+  if (!rules.pausesAfterVote && election?.epoch != null && election.startsAt < stall.at) state.election = null;
 }

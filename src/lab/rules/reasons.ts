@@ -87,6 +87,7 @@ const CANDIDACY: Readonly<Record<Reasons['candidacy'], Rule>> = {
   'schedule':              ['scheduleElection', 'replica-rank', 'A replica waits up to one second, plus one second for each sibling replica with a higher offset.'],
   'waiting-for-delay':     ['judgeStart',       'replica-rank', 'The delay lets the FAIL state propagate and lets the most up-to-date replica start first.'],
   'yield':                 ['judgeStart',       'replica-rank', 'Replicas are ranked by replication offset, and a replica with a higher offset starts its election first.'],
+  'sibling-goes-first':    ['judgeStart',       'replica-rank', 'The most up-to-date replica starts its election first. Under valkey-9, the others wait for its result.'],
   'others-go-first':       ['judgeStart',       VOTING,         'A primary votes once per epoch. In sextet, the replicas of different failed primaries therefore take turns.'],
   'ask':                   ['judgeStart',       ELECTION,       'The candidate increments its current epoch and requests a vote from every primary.'],
   'ask-again':             ['judgeVotes',       VOTING,         'Votes are granted only for up-to-date slot claims. In sextet, a candidate can repeat its request in the same attempt.'],

@@ -21,6 +21,7 @@ const FRESH: Candidacy = {
   halt: null,
   isLoadingSnapshot: false,
   betterSibling: null,
+  awaitedSibling: null,
   ahead: 0,
   currentEpoch: 8,
   manual: 'none',
@@ -56,6 +57,7 @@ const primary = (health: Health, slotCount: number, configEpoch = 3) => ({
 const sibling = (failedForMs: number) => ({ id: 'f', offset: 42, failedForMs });
 const JUST_NOW = { election: { ...since(1000).election, progressAt: NOW } };
 const SIBLING = 'fellow-has-data';
+const AWAITS = { awaitedSibling: 'f' };
 const HALT = { command: 'hsetex', error: 'ERR unknown command', offset: 7 };
 const ANY_AGE = { dataAgeMs: 1e9, dataAgeLimitMs: Number.POSITIVE_INFINITY };
 const UP = primary('ok', 5461);
@@ -96,6 +98,11 @@ test.each<[string, Candidacy, string]>([
   ['old data, and a synced sibling',         but({ data: 'of-shard', betterSibling: sibling(0) }), 'fellow-has-data'],
   ['a synced sibling, no data age limit',    but({ ...ANY_AGE, data: 'none', betterSibling: sibling(1) }), SIBLING],
   ['the synced sibling timed out',           but({ data: 'of-shard', betterSibling: sibling(20_000) }), 'schedule'],
+  // a sibling that may have more data
+  ['the sibling has not won yet',            but({ ...since(9999), ...AWAITS }),                'sibling-goes-first'],
+  ['it has had an election timeout',         but({ ...since(10_000), ...AWAITS }),              'ask'],
+  ['our data has half its maximum age',      but({ ...since(0), ...AWAITS, dataAgeMs: 30_000 }), 'ask'],
+  ['the operator has chosen this replica',   but({ ...since(0), ...AWAITS, manual: 'agreed' }), 'ask'],
   // several primaries failed
   ['two other shards fail over first',       but({ ...since(0), ahead: 2 }),                    'others-go-first'],
   ['earlier failovers stalled for 1 s',      but({ ...since(1000), ahead: 2 }),                 'ask'],

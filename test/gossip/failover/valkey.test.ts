@@ -188,3 +188,49 @@ test("a replica's wrong shard ID in nodes.conf is corrected at startup", () => {
   sim.restart(7002);
   expect(new Map(auxOf(7004)).get('shard-id')).toBe(new Map(auxOf(7001)).get('shard-id'));
 });
+
+describe('a slow replica with the most data', () => {
+  /** Kills the primary after a write that only 7005 has. 7005 stalls at the first log line that `isDue` accepts. */
+  function failWithStall(stallMs: number, isDue: (port: number, log: string) => boolean): GossipSim {
+    const sim = start(0);
+    for (const port of ALL) sim.configure(port, { allowReplicaMigration: false });
+    sim.data(7004).held = true;
+    sim.writeKey(7001, 'confirmed');
+    sim.run(200);
+    sim.onStep = (port, effects) => {
+      if (!effects.some((effect) => effect.kind === 'Log' && isDue(port, effect.text))) return;
+      sim.onStep = () => {};
+      sim.stop(7005);
+      sim.later(stallMs, () => sim.resume(7005));
+    };
+    sim.kill(7001);
+    return sim;
+  }
+  const atFail = (_, log) => log.includes('as failing');
+  const atRequest = (port, log) => port === 7005 && log.startsWith('Starting a failover');
+
+  test.each([
+    ['before it learns of the failure', 0.9, atFail],
+    ['after its vote request', 0.9, atRequest],
+    ['after its vote request, until it is marked as failing', 1.9, atRequest],
+  ])('is the only winner if it stalls %s', (_, nodeTimeouts, isDue) => {
+    const sim = failWithStall(nodeTimeouts * NODE_TIMEOUT, isDue);
+    sim.run(5 * NODE_TIMEOUT);
+    expect(traceOf(sim).match(/\d+(?= {2}Failover election won)/g)).toEqual(['7005']);
+    expect(sim.data(7005).writes).toContain('confirmed');
+  });
+
+  test.each([atFail, atRequest])('is passed over if it never returns (%#)', (isDue) => {
+    const sim = failWithStall(100 * NODE_TIMEOUT, isDue);
+    expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 8 * NODE_TIMEOUT)).toBe(true);
+  });
+
+  test('is awaited if its last known offset may be older than the last write', () => {
+    const sim = start(0);
+    const cluster = sim.cluster(7004);
+    const primary = Object.assign(cluster.node(idOf(7001)), { health: 'failed', failedAt: sim.now });
+    expect(candidacy(cluster.view, sim.now).awaitedSibling).toBeNull();
+    primary.failedAt += NODE_TIMEOUT + 1;
+    expect(candidacy(cluster.view, primary.failedAt).awaitedSibling).toBe(idOf(7005));
+  });
+});
