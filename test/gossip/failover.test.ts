@@ -249,3 +249,21 @@ test('CLUSTER FAILOVER is refused on a primary, and on a replica whose primary i
   sim.run(300);
   expect(order(7004)).toEqual({ ok: false, refusal: { why: 'failover-primary-down' } });
 });
+
+test.each(['force', 'agreed'])('a second CLUSTER FAILOVER (%s) keeps the votes that are on their way', (how) => {
+  const sim = sixNodes(1);
+  for (const port of [7002, 7003]) sim.stop(port);
+  accept(sim.admin(7004, { name: 'FAILOVER', how }));
+  sim.run(300);
+  accept(sim.admin(7004, { name: 'FAILOVER', how }));
+  for (const port of [7002, 7003]) sim.resume(port);
+  expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 500)).toBe(true);
+});
+
+test('CLUSTER FAILOVER FORCE asks the voters again that have refused an automatic election', () => {
+  const sim = sixNodes(1);
+  Object.assign(sim.cluster(7004).node(idOf(7001)), { health: 'failed', failedAt: sim.now });
+  expect(sim.runUntil(() => traceOf(sim).includes('its master is up'), 2000)).toBe(true);
+  accept(sim.admin(7004, { name: 'FAILOVER', how: 'force' }));
+  expect(sim.runUntil(() => sim.cluster(7004).role === 'primary', 500)).toBe(true);
+});

@@ -20,6 +20,7 @@ import { sendTo } from '../members/links.js';
 import type { Node } from '../node-table.js';
 import { MESSAGE_FLAG } from '../bus/packet-layout.js';
 import type { StepContext } from '../step.js';
+import { electionTimes } from './election.js';
 
 const MANUAL_FAILOVER = {
   timeoutMs: 5000,
@@ -36,9 +37,7 @@ export function beginManualFailover(
   ctx: StepContext,
 ): void {
   endManualFailover(state, ctx);
-  const epoch = state.election?.epoch ?? null;
-  if (epoch !== null && state.wording.electionReset) ctx.log('warning', state.wording.electionReset(epoch));
-  state.election = null; // an earlier election must not delay this one
+  reuseOrDropElection(state, ctx);
   const endsAt = ctx.now + timeoutOf(state);
   state.manualFailover = { ...INITIAL_STATE, endsAt, agreed: how !== 'agreed' };
   // Only heartbeats announce our role, and we may have just become a replica. A node that still sees us as a primary
@@ -48,6 +47,26 @@ export function beginManualFailover(
   if (how === 'forced') return ctx.log('warning', 'Forced failover user request accepted.');
   ctx.log('warning', 'Manual failover user request accepted.');
   sendTo(state, [primary], packetFrom(state, 'MFSTART', { kind: 'empty' }), ctx);
+}
+
+/**
+ * An earlier election must not delay a manual failover. But a voter that pauses after its vote would refuse a new
+ * election for two node timeouts, so one that can still be won continues, as in Redis.
+ */
+function reuseOrDropElection(state: ClusterState, ctx: StepContext): void {
+  const { election } = state;
+  state.election = null;
+  if (election === null || election.epoch === null) return;
+  const { epoch, startsAt, votes } = election;
+  const ageMs = ctx.now - startsAt;
+  const isOpen =
+    ageMs < electionTimes(state.options.nodeTimeoutMs).timeoutMs &&
+    (ageMs < timeoutOf(state) || votes.size >= state.quorum()) &&
+    state.voters().every(({ configEpoch }) => configEpoch < epoch);
+  if (isOpen && state.rules.pausesAfterVote) {
+    election.claimEpoch = -1; // a voter may have missed the request, or refused one that was not forced
+    state.election = election;
+  } else if (state.wording.electionReset) ctx.log('warning', state.wording.electionReset(epoch));
 }
 
 /** Handles MFSTART on the primary: pauses client writes for the replica that sent it. */
