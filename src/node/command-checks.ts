@@ -209,7 +209,8 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
       'paused',
       this.pauses.size + this.holds.size > 0 || this.isHeld !== null || this.node.loading.wait.isActive,
     );
-    return this.waiting.splice(0);
+    // As in Redis, writers stay postponed while CLIENT PAUSE outlasts a failover. A demoted node would reject them.
+    return cause === 'failover' && this.isPausedFor('command') ? [] : this.waiting.splice(0);
   }
 
   /** Returns the causes of the pauses whose end time has passed. */

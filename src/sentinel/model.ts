@@ -218,6 +218,8 @@ export interface Handover {
   polledAt: number;
   /** True once the primary is known to have started this sentinel's FAILOVER. */
   isAccepted: boolean;
+  /** True from this sentinel's CLIENT PAUSE until its CLIENT UNPAUSE. */
+  hasPaused: boolean;
   /** The primary's last error reply to FAILOVER, or ''. */
   refusal: string;
   /** Why the handover cannot go on, if a reply has shown that. */

@@ -137,6 +137,22 @@ describe('SENTINEL FAILOVER', () => {
     expect(scene.events()).not.toContain('+sdown');
   });
 
+  test.each(['', ' COORDINATED'])('%j disconnects a paused writer instead of answering READONLY', (option) => {
+    const scene = Scene.started();
+    const primary = scene.servers[0]!;
+    const writer = primary.openConsole();
+    const client = [...primary.node!.clients.all.values()].at(-1);
+    run(scene.sentinels[0]!, `SENTINEL FAILOVER mymaster${option}`);
+    for (let ms = 0; ms < 5000 && !client.postponed; ms++) {
+      primary.deliver(primary.instance, () => writer.send(['INCR', 'n']));
+      scene.sim.pass(1);
+    }
+    scene.untilEvent('+switch-master');
+    expect(String(writer.takeReplies())).not.toContain('READONLY');
+    expect([...primary.node!.clients.all.values()].includes(client)).toBe(false);
+    expect(run(primary, 'INCR n')).toMatch(/^-READONLY/);
+  });
+
   test('FORCE does lose writes in the same scenario', () => {
     const scene = Scene.started();
     handOverUnderWrites(scene, new Random(1), 'FORCE');

@@ -65,7 +65,8 @@ describe('a primary that cannot log in to the replica', () => {
     const { scene, primary, sentinel } = withOutdatedLogin({ replicas: 1, sentinels: 1 });
     const { clock, watchers } = scene.sim;
     const replies: string[] = [];
-    const giveUp = () => replies.push(run(primary, 'FAILOVER ABORT'), run(primary, 'SET k v'));
+    const giveUp = () =>
+      replies.push(...['FAILOVER ABORT', 'CLIENT UNPAUSE', 'SET k v'].map((line) => run(primary, line)));
     watchers.push({
       logged: (_machine, _level, text) => text.includes('Promoting the replica') && clock.at(clock.now, giveUp),
     });
@@ -82,7 +83,7 @@ describe('a primary that cannot log in to the replica', () => {
     run(sentinel, FAILOVER);
     scene.until(() => isSwitching(primary));
     run(sentinel, `SENTINEL ${subcommand} mymaster`);
-    scene.until(() => takesWrites(primary), 500);
+    scene.until(() => takesWrites(primary) && primary.node.checks.pause === null, 500);
   });
 
   test('is taken out of its FAILOVER by another sentinel if the leader dies', () => {

@@ -22,6 +22,7 @@ import {
   pauseLimitOf,
   pollHandover,
   saveRole,
+  unpauseClients,
 } from './handover.js';
 import { reconfigureReplicas } from './reconfiguration.js';
 import { rankReplicas } from './selection.js';
@@ -228,6 +229,7 @@ function announcePromotion(state: State, replica: Replica, failover: Failover): 
   runReconfigScript(state, primary, 'leader', primary.address, replica.address);
   // After a handover the former primary has its role, but it must still save it and close its clients.
   if (failover.mode !== 'automatic') sendReplicaOf(state, primary, replica.address);
+  unpauseClients(state, primary, failover.handover);
   failover.handover = null;
   for (const instance of instancesOf(primary)) instance.helloSentAt = NEVER;
 }

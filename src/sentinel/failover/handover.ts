@@ -30,7 +30,16 @@ const SWITCH_MS = 1000;
 const SAVE_MS = 2000;
 
 export function newHandover(now: number): Handover {
-  return { stage: 'ready', stageAt: now, polledAt: NEVER, isAccepted: false, refusal: '', failure: null, save: null };
+  return {
+    stage: 'ready',
+    stageAt: now,
+    polledAt: NEVER,
+    isAccepted: false,
+    hasPaused: false,
+    refusal: '',
+    failure: null,
+    save: null,
+  };
 }
 
 function enter({ now }: State, handover: Handover, stage: Handover['stage']): void {
@@ -136,11 +145,23 @@ function requestHandover(state: State, target: Replica, handover: Handover, info
     }) ?? target.address;
   handover.stage = 'requested';
   handover.stageAt = state.now;
+  // The pause of FAILOVER ends with the swap of roles, and the waiting writes would get READONLY. This one lasts until
+  // the sentinel has closed their connections, upon which clients ask for the new primary.
+  send(state, primary, ['CLIENT', 'PAUSE', `${pauseLimitOf(primary)}`, 'WRITE']);
+  handover.hasPaused = true;
   send(state, primary, ['FAILOVER', 'TO', host, `${port}`, 'TIMEOUT', `${pauseLimitOf(primary)}`], (reply) => {
     handover.refusal = errorOf(reply) ?? '';
     handover.isAccepted = handover.refusal === '';
-    if (!handover.isAccepted) enter(state, handover, 'ready');
+    if (handover.isAccepted) return;
+    enter(state, handover, 'ready');
+    unpauseClients(state, primary, handover);
   });
+}
+
+export function unpauseClients(state: State, primary: Primary, handover: Handover | null): void {
+  if (!handover?.hasPaused) return;
+  handover.hasPaused = false;
+  send(state, primary, ['CLIENT', 'UNPAUSE']);
 }
 
 /**
@@ -194,9 +215,13 @@ export function saveRole(state: State, target: Replica, handover: Handover): boo
 
 /** Makes the primary resume its writes. It has all of them, because no client has been told about the replica. */
 export function cancelHandover(state: State, primary: Primary): void {
-  const { stage = 'ready', isAccepted = false } = primary.failover?.handover ?? {};
-  if (stage === 'ready' || (stage === 'demoted' && !isAccepted)) return;
-  if (stage !== 'demoted') send(state, primary, ['FAILOVER', 'ABORT']);
-  if (stage !== 'requested') sendReplicaOf(state, primary, null);
-  primary.needsInfo = true;
+  const handover = primary.failover?.handover ?? null;
+  if (handover === null) return;
+  const { stage, isAccepted } = handover;
+  if (stage !== 'ready' && (stage !== 'demoted' || isAccepted)) {
+    if (stage !== 'demoted') send(state, primary, ['FAILOVER', 'ABORT']);
+    if (stage !== 'requested') sendReplicaOf(state, primary, null);
+    primary.needsInfo = true;
+  }
+  unpauseClients(state, primary, handover);
 }
