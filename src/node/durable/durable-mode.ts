@@ -7,6 +7,7 @@
  */
 import { serveReplica } from '../replication/peer-errors.js';
 import { viewOf } from '../../base/bytes.js';
+import type { Session } from '../../commands/handler.js';
 import { FLAG } from '../../commands/row.js';
 import { isNodeId } from '../../gossip/bus/malformed.js';
 import { randomId } from '../../gossip/cluster-state.js';
@@ -27,9 +28,13 @@ import { HeldOutput } from './held-output.js';
 const DATA_FLAGS = FLAG.WRITE | FLAG.READONLY | FLAG.MAY_REPLICATE | FLAG.NO_MANDATORY_KEYS;
 /** The commands that show the data although they have none of these flags. */
 const OTHER_DATA_COMMANDS = ['exec', 'function|list', 'function|dump', 'clusterscan', 'cluster|getkeysinslot'];
+const WRITE_FLAGS = FLAG.WRITE | FLAG.MAY_REPLICATE;
+const NO_AOF = "MISCONF The first AOF rewrite has failed, so 'appendfsync always' cannot store a write. See the log";
 const NOT_ON_DISK =
   "WARNING: 'durability quorum' without 'appendonly yes' and 'appendfsync always': a shard stops serving if all of its " +
   'in-sync nodes crash.';
+
+type Hold = (request: Request, session: Session) => boolean;
 
 export class DurableMode {
   readonly output: HeldOutput;
@@ -76,7 +81,16 @@ export class DurableMode {
   }
 
   get refusesSome(): boolean {
-    return !this.state.isServing || this.awaitsSource;
+    return !this.state.isServing || this.awaitsSource || this.lacksAof;
+  }
+
+  /** True on a primary whose writes must survive a crash, until the first AOF rewrite has ended. */
+  private get lacksAof(): boolean {
+    return this.file.isWanted && this.node.storage.aof.state === 'waiting' && !this.node.isReplica;
+  }
+
+  private get hasRewriteFailed(): boolean {
+    return this.node.storage.aof.rewriting.status === 'err';
   }
 
   /** A command without keys would see or delete the keys that a previous leader has imported. */
@@ -99,19 +113,27 @@ export class DurableMode {
     if (this.usesData[id] === 0 || isMessage || (name === 'exec' && (flags & DATA_FLAGS) === 0)) return null;
     if (state.cluster.manualFailover?.by) return null; // the command is postponed
     if (!state.isServing) return 'CLUSTERDOWN This node is not the leader of its shard. See CLUSTER EXPLAIN';
+    if ((flags & WRITE_FLAGS) !== 0 && this.lacksAof && this.hasRewriteFailed) return NO_AOF;
     const mayUseAnySlot = keySpecs.length === 0 || (flags & FLAG.NO_MANDATORY_KEYS) !== 0;
     return mayUseAnySlot && this.awaitsSource ? 'TRYAGAIN The shard waits for the outcome of a slot migration' : null;
   }
 
   private readonly isPostponed = (request: Request): boolean => this.usesData[request.command] === 1;
 
+  private readonly isWrite: Hold = (request, session) =>
+    this.node.checks.wouldRun(WRITE_FLAGS, request, session as Client);
+
   /** Reads are postponed during a manual failover too, so that no output is held when the leader steps down. */
   private updatePostponing(): void {
-    const { checks } = this.node;
-    const isNeeded = this.output.isFull || Boolean(this.state.cluster.manualFailover?.by);
-    if (isNeeded === checks.holds.has(this.isPostponed)) return;
-    if (isNeeded) checks.holds.add(this.isPostponed);
-    else checks.holds.delete(this.isPostponed);
+    this.setHold(this.isPostponed, this.output.isFull || Boolean(this.state.cluster.manualFailover?.by));
+    this.setHold(this.isWrite, this.lacksAof && !this.hasRewriteFailed);
+  }
+
+  private setHold(hold: Hold, isNeeded: boolean): void {
+    const { holds } = this.node.checks;
+    if (isNeeded === holds.has(hold)) return;
+    if (isNeeded) holds.add(hold);
+    else holds.delete(hold);
     this.node.unpause('durability');
   }
 
@@ -277,6 +299,8 @@ export class DurableMode {
     if (this.state.copy === null) return;
     this.file.update(this.state.copy);
     this.reportAof();
+    this.node.writeGuard.update();
+    this.updatePostponing();
     if (!this.hasEchoed) this.onRound(this.round);
   }
 
