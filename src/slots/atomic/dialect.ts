@@ -51,7 +51,7 @@ export type Failure =
   | { why: 'replicas-behind'; waitedMs: number }
   | { why: 'timeout' | 'unexpected-message' | 'unknown-message' | 'flushed' | 'out-of-memory' }
   | { why: 'output-limit' | 'owner-changed' | 'assigned-to-me' | 'demoted' | 'promoted' | 'restarted' | 'resynced' }
-  | { why: 'stalled' | 'in-minority' | 'handoff-undecided' }
+  | { why: 'stalled' | 'in-minority' | 'handoff-undecided' | 'handoff-cancelled' }
   | { why: 'pause-timeout' | 'drain-timeout' | 'grant-timeout' | 'not-claimed' | 'claim-lost' | 'peer-forgotten' }
   | { why: 'user-request' | 'client-pause' | 'shutdown' };
 
@@ -167,6 +167,7 @@ const FAILURE_TEXTS = {
   'drain-timeout': 'Sync buffer drain timeout',
   'grant-timeout': 'Connection lost to source: it was silent for too long before the handoff',
   'handoff-undecided': 'An earlier handoff of these slots is still undecided',
+  'handoff-cancelled': 'The handoff was cancelled before both shards had recorded it',
   stalled: 'The target stalled before the handoff, and may have been replaced',
   'in-minority': 'The target does not reach a majority of the primaries, and may have been replaced',
   'not-claimed': 'Unpaused before migration completed',

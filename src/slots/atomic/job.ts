@@ -361,7 +361,7 @@ export class Job {
     if (handoff !== 'decided') return;
     const isSource = this.spec.side === 'source';
     if (isSource ? owner !== 'source' : owner === 'target') this.finish('completed', null);
-    else this.fail({ why: isSource ? 'not-claimed' : 'claim-lost' });
+    else this.fail({ why: isSource ? 'not-claimed' : 'handoff-cancelled' });
   }
 
   private resolveGrant(facts: Facts): void {

@@ -163,6 +163,20 @@ describe.each(['valkey-9', 'redis-8'])('a source under %s', (profile) => {
     until(() => read() === ONE, 5500);
   });
 
+  test('names the cancellation as the reason on the target', () => {
+    const { sim, target, read, until } = strikeInHandoff((target, { network, machines }) => {
+      for (const other of machines) {
+        other.command('CONFIG', 'SET', 'cluster-node-timeout', '20000');
+        network.cut(target.name, other.name);
+      }
+    });
+    until(() => read() === ONE);
+    for (const other of sim.machines) sim.network.heal(target.name, other.name);
+    const job = () => target.node.clusterApi.migrations.records()[0];
+    until(() => job().message !== '');
+    expect(job().message).toContain('The handoff was cancelled');
+  });
+
   test('completes a handoff whose messages are only delayed', () => {
     const { sim, primary, target, read, until } = strikeInHandoff((target, { network, machines }) =>
       network.cut(machines[0].name, target.name),
