@@ -139,17 +139,16 @@ export class ClusterState {
    * The slot counts as covered, although only CLUSTER SETSLOT can change its owner.
    */
   readonly successors = new Map<number, NodeId>();
-  /** On a replica: when its primary lost each slot to another shard. See `dropLostSlots` in slot-handoff.ts. */
-  readonly lostByShard = new Map<number, Millis>();
-  /** Those of these slots that the replica has not yet seen without keys. */
-  readonly undeletedSlots = new Set<number>();
+  /**
+   * On a replica: when its primary lost each slot to another shard, until the deletion of the slot's keys has been
+   * replicated. See `dropLostSlots` in slot-handoff.ts.
+   */
+  readonly undeletedSlots = new Map<number, Millis>();
   /**
    * On a replica: the imported slots that a replicated SETSLOT NODE has given to its primary, which has not claimed
    * them yet. The primary runs the command last. Until then the source's claim can take them back, without their keys.
    */
   readonly unclaimedImports = new Set<number>();
-  /** When the replication offset last changed. Unlike `replicatedAt`, a timeout of the link does not advance this. */
-  readonly progress = { offset: 0, at: 0 };
   /** The probe that began when this node yielded to its replica. See `endYield` in slot-handoff.ts. */
   yieldProbe: ReadonlyMap<NodeId, number> | null = null;
   readonly links = new Map<LinkId, LinkRecord>();

@@ -251,7 +251,6 @@ export class Cluster {
     if (wasHalted !== (state.halt !== null)) ctx.saveDurably('replication halted or recovered');
     state.replicatedAt = knowsRole ? ctx.now - Math.floor(ageMs) : NEVER; // the core uses integer milliseconds
     for (const slot of emptySlots ?? []) state.undeletedSlots.delete(slot);
-    if (offset !== state.progress.offset) Object.assign(state.progress, { offset, at: ctx.now });
     if (state.me.role === 'replica') {
       if (synced) state.syncedWith = state.me.primaryId;
       if (synced || offset === 0 || state.data === 'none') state.data = synced ? 'synced' : 'none';

@@ -41,7 +41,7 @@ import {
   inferFailover,
   isSupersededBy,
 } from './slot-claims.js';
-import { endYield, mayHoldFencedClaim, yieldToPromotedReplica } from './slot-handoff.js';
+import { confirmDeletions, endYield, mayHoldFencedClaim, yieldToPromotedReplica } from './slot-handoff.js';
 import type { StepContext } from './step.js';
 
 export type Heartbeat = PacketOf<'PING'> | PacketOf<'PONG'> | PacketOf<'MEET'>;
@@ -185,8 +185,10 @@ function processClaim(state: ClusterState, packet: Heartbeat, sender: Node, ctx:
   onRoleChange(state, sender, primaryId, ctx);
   if (infersFailover && sender.id === state.me.primaryId) followGrandPrimary(state, ctx);
 
-  if (sender.id === state.me.primaryId)
+  if (sender.id === state.me.primaryId) {
+    confirmDeletions(state, packet.sender, ctx);
     for (const slot of state.unclaimedImports) if (hasSlot(slots, slot)) state.unclaimedImports.delete(slot);
+  }
 
   const shardPrimary = sender.role === 'primary' ? sender : state.table.primaryOf(sender);
   if (shardPrimary && !sameBitmap(slots, state.slots.bitmapOf(shardPrimary.id))) {

@@ -176,10 +176,8 @@ function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Cl
     outcome.won++;
     if (owner === state.me) outcome.lostByMe.push(slot);
     if (owner === shardPrimary) outcome.wonFromShard++;
-    if (owner === shardPrimary && owner !== state.me && state.profile.slotMigration !== null) {
-      state.lostByShard.set(slot, now);
-      state.undeletedSlots.add(slot);
-    }
+    if (owner === shardPrimary && owner !== state.me && state.profile.slotMigration !== null)
+      state.undeletedSlots.set(slot, now);
     state.assignSlot(slot, claimant);
     if (state.moves.isMoving(slot)) closeIfMoved(state, slot, claimant);
   }

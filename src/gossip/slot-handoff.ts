@@ -7,6 +7,7 @@
  */
 
 import { hasSlot, type SlotRange } from '../slots/slot-set.js';
+import type { Sender } from './bus/packet-codec.js';
 import type { ClusterState } from './cluster-state.js';
 import { bumpEpochWithoutConsensus, highestEpoch, takeNextEpoch } from './epochs.js';
 import { ping, updatePacket } from './heartbeat.js';
@@ -120,8 +121,18 @@ export function endYield(state: ClusterState): void {
     state.yieldProbe = null;
 }
 
-/** A primary propagates the deletion of a lost slot's keys within this time after its replica has seen the loss. */
+/** The offset in a heartbeat is from the sender's last tick, so just after a loss it may predate the deletion. */
 const DELETION_MS = 1000;
+
+/**
+ * Called with a heartbeat of our primary. A replica that has caught up has applied the deletion of the slots that the
+ * primary no longer claims. Any keys in them have come back by MIGRATE, and may be the only copies.
+ */
+export function confirmDeletions(state: ClusterState, { replOffset, slots }: Sender, ctx: StepContext): void {
+  if (state.data !== 'synced' || state.me.replOffset < replOffset) return;
+  for (const [slot, lostAt] of state.undeletedSlots)
+    if (ctx.now - lostAt > DELETION_MS && !hasSlot(slots, slot)) state.undeletedSlots.delete(slot);
+}
 
 /**
  * Called on a promoted replica. If its primary failed right after handing off slots, their keys have not been deleted.
@@ -134,11 +145,9 @@ export function dropLostSlots(state: ClusterState, ctx: StepContext): void {
     if (owner !== null && owner !== state.me) state.moves.import(slot, owner.id);
   }
   state.unclaimedImports.clear();
-  const slots = [...state.lostByShard]
-    .filter(([slot, at]) => at > state.progress.at - DELETION_MS || state.undeletedSlots.has(slot))
-    .map(([slot]) => slot)
-    .filter((slot) => !state.slots.isMine(slot) && state.moves.importingFrom(slot) === null);
-  state.lostByShard.clear();
+  const slots = [...state.undeletedSlots.keys()].filter(
+    (slot) => !state.slots.isMine(slot) && state.moves.importingFrom(slot) === null,
+  );
   state.undeletedSlots.clear();
   if (slots.length > 0) ctx.emit({ kind: 'SlotsLost', slots });
 }

@@ -105,7 +105,7 @@ export type Effect =
   | { kind: 'RoleChanged'; role: 'primary' }
   | { kind: 'RoleChanged'; role: 'replica'; primary: { id: NodeId; ip: string; port: number } }
   | { kind: 'PrimaryVerified' } // at most once, for the latest VerifyPrimary
-  | { kind: 'SlotsLost'; slots: readonly number[] } // we remain a primary; delete the keys in these slots
+  | { kind: 'SlotsLost'; slots: readonly number[]; needsBackup?: true } // we remain a primary; delete their keys
   | { kind: 'KeysOutdated' } // a replica was reset; delete all keys
   | { kind: 'WritesPaused'; untilMs: Millis } // monotonic time; the host responds with Replicated
   | { kind: 'WritesResumed' }

@@ -38,6 +38,7 @@ import type { ClusterHooks } from './cluster/effect-runner.js';
 import { Redirector } from './cluster/redirector.js';
 import { StartupLoader } from './persistence/loading.js';
 import { Storage } from './persistence/storage.js';
+import { saveUnownedKeys } from './persistence/unowned-keys.js';
 import { NodeReplication } from './replication/api.js';
 import { Replication } from './replication/replication.js';
 import { Tracking } from './tracking/tracking.js';
@@ -376,9 +377,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   roleChanged(primary: { ip: string; port: number } | null): void {
     this.migration.abort();
     this.replication.roleChanged(primary);
-    if (primary !== null) return;
-    this.clusterApi?.migrations.abandonFollowedImports('promoted');
-    this.clusterApi?.migrations.dropOutdatedSlots();
+    if (primary === null) this.clusterApi?.migrations.abandonFollowedImports('promoted');
   }
 
   primaryVerified(): void {
@@ -395,6 +394,10 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.migration.finishExec();
     if (this.clusterApi !== null) this.clusterApi.trimmer.trim(slots);
     else for (const slot of slots) this.engine.dropSlot(slot);
+  }
+
+  backUpSlots(slots: readonly number[]): boolean {
+    return saveUnownedKeys(this, slots);
   }
 
   keysOutdated(): void {

@@ -343,42 +343,52 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
       sim.pass(200);
     };
 
-    test('drops, under valkey-9, the keys of a slot that has moved on since its last save', () => {
-      const run = new Run(profile, 1, 1);
-      const replica = replicaOf(run, run.source);
-      replica.command('SAVE');
-      run.migrate(-1, () => {});
-      run.sim.pass(2000);
-      restartAlone(run, replica);
-      const kept = profile === 'valkey-9' ? 0 : replica.node!.engine.size;
-      expect(takeOver(replica)).toBe(kept);
-    });
-
-    test('drops, under valkey-9, the keys of its former shard', () => {
-      const run = new Run(profile, 1, 1);
-      const replica = replicaOf(run, run.source);
-      run.isolate(replica);
-      replica.command('CLUSTER', 'REPLICATE', run.target.node!.clusterApi!.myId);
-      run.sim.pass(100);
-      const kept = profile === 'valkey-9' ? 0 : replica.node!.engine.size;
-      expect(takeOver(replica)).toBe(kept);
-    });
-
-    test.runIf(profile === 'valkey-9')('drops synced keys if it has missed the claim to their slots', () => {
-      const run = new Run(profile, 1, 1);
-      const { sim, target } = run;
-      const replica = replicaOf(run, target);
-      replica.kill('a fault');
-      sim.pass(3000);
-      run.migrate(-1, () => {});
-      expect(sim.passUntil(() => target.node!.clusterApi!.slots.isMine(3300), 4000)).toBe(true);
-      sim.pass(100);
+    test('keeps migrated keys although its primary does not replicate SETSLOT', () => {
+      const run = new Run('redis-7.0', 1, 1);
+      const { sim } = run;
+      const replica = replicaOf(run, run.target);
+      openSlot(run);
+      replica.kill('an upgrade');
+      replica.conf = [...replica.conf, `compat ${profile}`];
       replica.boot();
-      replica.node!.membership!.droppedType = -2; // all bus packets
       expect(sim.passUntil(() => replica.node!.replication.primaryLink.isSynced, 4000)).toBe(true);
-      expect(replica.node!.engine.size).toBeGreaterThan(0);
-      expect(replica.node!.clusterApi!.slots.ownerOf(3300)).toBe(run.source.node!.clusterApi!.myId);
-      expect(takeOver(replica)).toBe(0);
+      expect(replica.node!.profile.name).toBe(profile);
+      expect(takeOver(replica)).toBe(1);
+    });
+
+    test('saves them to a file before a restart deletes them, and keeps them if the disk is full', () => {
+      const run = new Run(profile, 1, 0);
+      const { sim, target } = run;
+      const restart = (): number => {
+        target.command('SHUTDOWN');
+        target.boot();
+        sim.pass(200);
+        return target.node!.engine.size;
+      };
+      openSlot(run);
+      target.command('CLUSTER', 'SETSLOT', '3300', 'STABLE');
+      sim.pass(200);
+      target.disk.freeBytes = 0;
+      expect(restart()).toBe(1);
+      target.disk.freeBytes = null;
+      expect(restart()).toBe(0);
+      const [file] = [...target.disk.paths()].join(' ').match(/unowned-keys-\S+/);
+      target.conf = [...target.conf, 'appendonly no', 'compat redis-7.0', `dbfilename ${file}`];
+      expect(restart()).toBe(1);
+      sim.pass(3000);
+      expect(String(target.commands(['ASKING'], ['GET', '{b}moved']))).toContain('the only copy');
+    });
+
+    test.each([0, 300])('keeps a key that comes back %i ms after its slot has left', (afterMs) => {
+      const run = new Run(profile, 1, 1);
+      const { sim, source, target } = run;
+      run.migrate(-1, () => {});
+      while (source.node!.engine.size > 0) sim.pass(1);
+      sim.pass(afterMs);
+      const open = ['CLUSTER', 'SETSLOT', '3300', 'IMPORTING', target.node!.clusterApi!.myId];
+      source.commands(['MULTI'], open, ['EXEC'], ['ASKING'], ['SET', '{b}moved', 'the only copy']);
+      sim.pass(3000);
+      expect(takeOver(replicaOf(run, source))).toBe(1);
     });
 
     test('keeps the keys of an import key by key across a restart', () => {

@@ -5,8 +5,8 @@
  *   the slot is unassigned              ──▶ assign it to this node
  *   another node owns the slot          ──▶ set it to importing: no key is deleted, and redis-cli reports the slot
  *
- * The profiles with atomic slot migration delete the keys in the last case, as their servers do: such keys are left
- * from an import that a restart interrupted. Replicas skip this check, because their data comes from the primary.
+ * The profiles with atomic slot migration delete the keys in the last case, as their servers do, but save them to a
+ * file first. Replicas skip this check, because their data comes from the primary.
  */
 
 import { bitmapOf, formatRanges, rangesIn } from '../../slots/slot-set.js';
@@ -52,7 +52,7 @@ export function adoptLoadedSlots(state: ClusterState, populatedSlots: readonly n
     const foreign = adoption.import.splice(0).map(({ slot }) => slot);
     const ranges = formatRanges(rangesIn(bitmapOf(foreign)));
     ctx.log('warning', `I have keys for slots that are assigned to another node. Deleting the keys in: ${ranges}`);
-    ctx.emit({ kind: 'SlotsLost', slots: foreign });
+    ctx.emit({ kind: 'SlotsLost', slots: foreign, needsBackup: true });
   }
   for (const { slot, from } of adoption.import) {
     const message = `I have keys for slot ${slot}, but the slot is assigned to another node.`;

@@ -25,6 +25,8 @@ export interface ClusterHooks {
   /** Called when a PONG on the cluster bus confirms that the replication link is connected to the right primary. */
   primaryVerified(): void;
   slotsLost(slots: readonly number[]): void;
+  /** Saves the keys of these slots to a file. Returns false on failure. */
+  backUpSlots(slots: readonly number[]): boolean;
   keysOutdated(): void;
   readonly durable: { onChange(change: DurableChange): void } | null;
   writesPaused(untilMs: number): void;
@@ -119,6 +121,7 @@ export class EffectRunner {
       case 'PrimaryVerified':
         return hooks.primaryVerified();
       case 'SlotsLost':
+        if (effect.needsBackup && !hooks.backUpSlots(effect.slots)) return;
         return hooks.slotsLost(effect.slots);
       case 'KeysOutdated':
         return hooks.keysOutdated();

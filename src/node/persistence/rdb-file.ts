@@ -15,7 +15,7 @@ import { emptyBaseAux, emptySyncAux } from '../replication/empty-snapshot.js';
 import { formatOfDataset, type RdbVersion } from '../../persistence/versions/formats.js';
 
 /** The output is written to the file whenever this many bytes have been buffered. */
-const BUFFER_BYTES = 1024 * 1024;
+export const BUFFER_BYTES = 1024 * 1024;
 const WORKING_DIR = '.';
 
 export type Aux = readonly (readonly [name: string, value: string])[];

@@ -464,7 +464,7 @@ export class Replication implements ChangeSink {
     if (this.primary === null) return { offset: history.offset, ageMs: 0, synced: true, keysHeld };
     const now = this.node.host.monotonicMs();
     const since = primaryLink.stream === null ? primaryLink.downAt : primaryLink.lastIoAt;
-    const undeleted = this.isConnected ? [...(this.node.membership?.cluster.view.undeletedSlots ?? [])] : [];
+    const undeleted = this.isConnected ? [...(this.node.membership?.cluster.view.undeletedSlots.keys() ?? [])] : [];
     return {
       offset: primaryLink.canResume ? history.offset : 0,
       ageMs: since === null ? Number.POSITIVE_INFINITY : now - since,

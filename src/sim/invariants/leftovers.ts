@@ -1,9 +1,8 @@
 /**
  * Invariant 47: when all migrations have ended, no node hides a slot, and no primary has keys of another node's slots.
  *
- * In Redis, a promoted replica may keep such keys, if it has missed their deletion or its primary's claim. Redis does
- * not replicate SETSLOT, so the replica cannot tell them from the only copies that MIGRATE has brought. Under
- * `valkey-9`, it keeps only those of a slot that it knows as importing. A demoted primary still knows its own imports.
+ * A promoted replica may keep such keys, if it has missed their deletion or its primary's claim. It cannot tell them
+ * from the only copies that MIGRATE has brought, because it may not know that its primary was importing their slot.
  */
 import type { Effect, Event } from '../../gossip/step.js';
 import { keysOfSlot } from '../../keyspace/scan.js';
@@ -39,10 +38,11 @@ export class LeftoverWatcher implements Watcher {
       this.excuseRevived(name, node, owned);
     }
     const isPromoted = effects.some((effect) => effect.kind === 'RoleChanged' && effect.role === 'primary');
-    if (isPromoted) this.excuse(node, keptAtPromotion(node));
+    if (isPromoted) this.excuse(node, foreignKeys(node));
   }
 
   logged({ node }: Machine, _level: unknown, text: string): void {
+    if (node !== null && text.startsWith('Keeping these keys')) this.excuse(node, foreignKeys(node)); // the disk is full
     const primaryId = node?.membership?.cluster.view.following?.id;
     if (node === null || primaryId === undefined || !SYNC_ENDED.test(text)) return;
     const received = this.excusedOn(primaryId).filter((key) => hasKey(node, key));
@@ -80,12 +80,6 @@ export class LeftoverWatcher implements Watcher {
     if (clusterApi !== null)
       this.excused.set(clusterApi.myId, [...new Set([...this.excusedOn(clusterApi.myId), ...keys])]);
   }
-}
-
-function keptAtPromotion(node: Node): string[] {
-  if (!node.profile.replicatedSetSlot) return foreignKeys(node);
-  const imports = node.membership?.cluster.view.moves.imports() ?? [];
-  return foreignKeys(node).filter((key) => imports.some(({ slot }) => slot === slotOfText(key)));
 }
 
 function foreignKeys({ engine, clusterApi }: Node): string[] {

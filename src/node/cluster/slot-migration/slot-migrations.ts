@@ -7,7 +7,6 @@ import { keySlot } from '../../../slots/key-slot.js';
 import type { Session } from '../../../commands/handler.js';
 import { FLAG } from '../../../commands/row.js';
 import { randomId } from '../../../gossip/cluster-state.js';
-import { reconcile } from '../../../gossip/members/loaded-slots.js';
 import { ImportingSlots } from '../../../keyspace/importing-slots.js';
 import { SLOT_IMPORT_AUX } from '../../../persistence/versions/rdb-versions.js';
 import type { Request } from '../../../resp/request.js';
@@ -27,7 +26,6 @@ import { VALKEY } from '../../../slots/atomic/valkey.js';
 import { SLOT_COUNT, type SlotRange } from '../../../slots/slot-set.js';
 import type { Client } from '../../client.js';
 import type { Node } from '../../node.js';
-import { populatedSlots } from '../../persistence/loading.js';
 import type { Membership } from '../membership.js';
 import { InternalConnection } from './internal-connection.js';
 import { JobRunner, type RunnerOwner } from './job-runner.js';
@@ -71,7 +69,6 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
   /**
    * On a replica: the slots with keys from an import that has ended, until the bus shows them as our primary's. If the
    * primary passes them on before that, the cluster core never sees their loss, and `dropLostSlots` misses their keys.
-   * `dropOutdatedSlots` finds them only in assigned slots, and only under `valkey-9` without `durability quorum`.
    */
   private readonly unconfirmedImports = new Set<number>();
 
@@ -441,22 +438,6 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     );
     this.unconfirmedImports.clear();
     if (why === 'promoted' && lost.length > 0) this.node.slotsLost(lost);
-  }
-
-  /**
-   * Called on a promoted replica, which may have missed deletions, or its primary's claim to slots whose keys it has.
-   * Like Valkey, it drops the keys of other shards' slots. Without a replicated SETSLOT, it could not tell them from
-   * those of an open import.
-   */
-  dropOutdatedSlots(): void {
-    const { node } = this;
-    if (!node.profile.replicatedSetSlot || node.durable !== null) return;
-    const { slots, moves, myId } = this.membership.cluster;
-    const { import: outdated } = reconcile(populatedSlots(node), myId, {
-      ownerOf: (slot) => slots.ownerOf(slot),
-      importingFrom: (slot) => moves.importingFrom(slot),
-    });
-    if (outdated.length > 0) node.slotsLost(outdated.map(({ slot }) => slot));
   }
 
   // ── state that jobs share ─────────────────────────────────────────────────
