@@ -1,21 +1,28 @@
 /**
  * Runs Redis' cluster test suite (`./runtest-cluster`), which starts, kills and restarts twenty servers.
  *
- *    node test/conformance/instances.mjs [--unit 02,10] [--server ours|real|alternate] [--update] [--show] [--keep]
+ *    node test/conformance/instances.mjs [--profile redis-7.0|redis-8] [--unit 02,10] [--server ours|real|alternate]
+ *      [--update] [--show] [--keep]
  *
  * By default it runs the units on the baseline; `--update` runs all. Each unit gets new servers and a time limit,
  * because a failed test aborts the unit and a lost server would fail all later units. The baselines are
  * `passing-runtest-cluster.txt` and, for a mixed cluster, `…-alternate.txt`. `npm run conformance -- --cluster` calls
  * this runner. baseline.mjs defines what counts as a failure, and unit-queue.mjs has more options.
  */
-import { existsSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { Missing, needPrograms } from '../../scripts/apt.mjs';
+import { Missing } from '../../scripts/apt.mjs';
 import { endRuns, finish, runGroup } from './harness.mjs';
-import { installWrapper, WRAPPERS } from './server-wrapper.mjs';
-import { countNames, describeProblems, grown, readList, readReasons, writeList } from './baseline.mjs';
-import { getSuite, makeInstancesDir } from './suite.mjs';
+import { countNames, describeProblems, grown, readList, reasonFor, writeList } from './baseline.mjs';
+import {
+  DEFAULT_PROFILE,
+  getSuiteOf,
+  makeInstancesDir,
+  profileListPath,
+  readExcuses,
+  selectUnits,
+} from './instance-suites.mjs';
 import { queueOptions, runUnits, summarize } from './unit-queue.mjs';
 import { readInstances } from './unit.mjs';
 
@@ -24,6 +31,7 @@ const LIMIT_MS = 900_000;
 
 const { values: options } = parseArgs({
   options: {
+    profile: { type: 'string', default: DEFAULT_PROFILE },
     unit: { type: 'string', default: '' },
     server: { type: 'string', default: 'ours' },
     ...queueOptions(1),
@@ -37,12 +45,16 @@ const { values: options } = parseArgs({
 const isDrawn = (unit, name) => unit === 'cluster/03-failover-loop' && name.includes('#');
 
 async function runUnit(tests, worker, unit) {
-  const workDir = makeInstancesDir(tests, worker, 'cluster');
-  installWrapper(workDir, options.server);
-  const args = ['tests/cluster/run.tcl', '--single', `${unit}.tcl`, ...(options.keep ? ['--dont-clean'] : [])];
+  const workDir = await makeInstancesDir(options, tests, worker, 'cluster');
+  const args = [
+    'tests/cluster/run.tcl',
+    '--single',
+    `${basename(unit)}.tcl`,
+    ...(options.keep ? ['--dont-clean'] : []),
+  ];
   const hear = options.show ? (chunk) => process.stderr.write(chunk) : undefined;
   const { text, seconds } = await runGroup('tclsh', args, { cwd: workDir, limitMs: LIMIT_MS, hear });
-  return { unit: `cluster/${unit}`, ...readInstances(text), seconds };
+  return { unit, ...readInstances(text), seconds };
 }
 
 for (const signal of ['SIGINT', 'SIGTERM'])
@@ -52,24 +64,23 @@ for (const signal of ['SIGINT', 'SIGTERM'])
   });
 
 async function main() {
-  if (!WRAPPERS.includes(options.server)) throw new Missing(`--server is one of ${WRAPPERS.join(', ')}`);
-  needPrograms('redis-server', 'redis-cli', 'tclsh');
-  const tests = getSuite();
-  const known = readdirSync(join(tests, 'cluster/tests'))
-    .filter((name) => name.endsWith('.tcl'))
-    .map((name) => name.slice(0, -'.tcl'.length))
-    .sort();
-  const path = join(HERE, `passing-runtest-cluster${options.server === 'alternate' ? '-alternate' : ''}.txt`);
-  const list = options.server === 'real' ? new Map() : readList(path);
-  const listed = (unit) => [...list.keys()].some((name) => name.startsWith(`cluster/${unit} :: `));
-  const wanted = (unit) => options.unit.split(',').some((prefix) => unit.startsWith(prefix));
-  const units = known.filter(options.unit !== '' ? wanted : options.update ? () => true : listed);
-  const lists = { baseline: list, retries: readReasons(join(HERE, 'retry.txt')) };
+  const { profile, server } = options;
+  if (profile === 'valkey-9') throw new Missing("Valkey's cluster tests run with profiles/run.mjs --mode cluster");
+  const tests = getSuiteOf(profile, [server]);
+  const name = `passing-runtest-cluster${server === 'alternate' ? '-alternate' : ''}`;
+  const path = profile === DEFAULT_PROFILE ? join(HERE, `${name}.txt`) : profileListPath(profile, name);
+  const list = readList(path);
+  const isListed = (unit) => [...list.keys()].some((key) => key.startsWith(`${unit} :: `));
+  const units = selectUnits(tests, 'cluster', options.unit).filter(
+    (unit) => options.unit !== '' || options.update || isListed(unit),
+  );
+  const lists = { baseline: list, ...readExcuses(profile) };
   const prepare = (worker) => (unit) => runUnit(tests, worker, unit);
-  const results = await runUnits({ suite: 'redis-7.0 cluster', units, options, lists, prepare });
+  const results = await runUnits({ suite: `${profile} runtest-cluster`, units, options, lists, prepare });
   for (const { name, why } of results.flatMap(({ failed }) => failed))
     console.log(`    ${name}\n        ${why.trim().split('\n').slice(-6).join('\n        ')}`);
-  const kept = ({ unit, passed }) => passed.filter((name) => !isDrawn(unit, name));
+  const kept = ({ unit, passed }) =>
+    passed.filter((name) => !isDrawn(unit, name) && !reasonFor(lists.reasons ?? [], `${unit} :: ${name}`));
   const passing = new Map(results.flatMap((result) => [...countNames(result.unit, kept(result))]));
   for (const line of results.flatMap(describeProblems)) console.log(line);
   if (options.update && options.server !== 'real')

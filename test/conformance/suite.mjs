@@ -8,7 +8,7 @@
  * Each `worker-N` is the work directory of one running unit. Parallel units cannot share one, since the harness empties
  * its `tmp` at start and end.
  */
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fetchSource, Missing, needPrograms, pathOf } from '../../scripts/apt.mjs';
 import { PROJECT } from '../support/programs.mjs';
@@ -90,11 +90,14 @@ export function getSuite() {
   return tests;
 }
 
+/** The suites' crash and fuzz sets are neither run nor counted. rdb/fuzz.ts covers damaged payloads. */
+export const isIncluded = (unit) => !/corrupt-dump|fuzzer/.test(unit);
+
 /** The units in the order of the suite. */
 export function unitsOf(tests) {
   const list = /set ::all_tests \{([^}]*)\}/.exec(readFileSync(join(tests, 'test_helper.tcl'), 'utf8'));
   if (!list) throw new Error('test_helper.tcl has no list of units');
-  return list[1].trim().split(/\s+/);
+  return list[1].trim().split(/\s+/).filter(isIncluded);
 }
 
 /** Recreates work directory `number` and returns its path. */
@@ -110,20 +113,6 @@ export function makeWorkDir(tests, number) {
     const path = pathOf(name);
     if (path) symlinkSync(path, join(workDir, 'src', name));
   }
-  return workDir;
-}
-
-/** Recreates the work directory for `./runtest-cluster` or `./runtest-sentinel`, whose ports are set in the harness. */
-export function makeInstancesDir(tests, { number, basePort, portCount }, suite) {
-  const workDir = makeWorkDir(tests, number);
-  for (const name of [suite, 'instances.tcl']) {
-    rmSync(join(workDir, 'tests', name));
-    cpSync(join(tests, name), join(workDir, 'tests', name), { recursive: true });
-  }
-  const harness = join(workDir, 'tests/instances.tcl');
-  replaceOnce(harness, 'redis_base_port 30000', `redis_base_port ${basePort}`);
-  replaceOnce(harness, 'sentinel_base_port 20000', `sentinel_base_port ${basePort + portCount / 2}`);
-  replaceOnce(harness, 'redis_port_count 1024', `redis_port_count ${portCount / 2}`);
   return workDir;
 }
 

@@ -8,7 +8,7 @@ import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symli
 import { dirname, join } from 'node:path';
 import { Missing, needPrograms } from '../../../scripts/apt.mjs';
 import { PROJECT, serverCommand } from '../../support/programs.mjs';
-import { HARNESS_CHANGES } from '../suite.mjs';
+import { HARNESS_CHANGES, isIncluded } from '../suite.mjs';
 
 const ROOT = join(PROJECT, '.suite');
 
@@ -86,7 +86,7 @@ function download({ name, version, distribution, variable }) {
 export function unitsIn(tests, directories) {
   return directories.flatMap((directory) =>
     readdirSync(join(tests, directory))
-      .filter((file) => file.endsWith('.tcl'))
+      .filter((file) => file.endsWith('.tcl') && isIncluded(file))
       .map((file) => `${directory}/${file.slice(0, -'.tcl'.length)}`),
   );
 }
@@ -106,13 +106,13 @@ export async function makeWorkDir(profile, tests, number, isOurs) {
   const [real] = await serverCommand(suite.server);
   for (const tool of ['cli', 'benchmark', 'check-aof', 'check-rdb'])
     symlinkSync(join(dirname(real), `${suite.name}-${tool}`), join(workDir, 'src', `${suite.name}-${tool}`));
+  for (const name of ['bin', 'dist', 'package.json'])
+    cpSync(join(PROJECT, name), join(workDir, 'product', name), { recursive: true });
   const server = join(workDir, 'src', `${suite.name}-server`);
   if (!isOurs) {
     symlinkSync(real, server);
     return { workDir, server };
   }
-  for (const name of ['bin', 'dist', 'package.json'])
-    cpSync(join(PROJECT, name), join(workDir, 'product', name), { recursive: true });
   const program = `'${process.execPath}' '${join(workDir, 'product/bin/sextet-server.js')}'`;
   // The option must follow the file, must not become the value of a last option that a test left without one, and must
   // not take the words of a first directive without dashes as further values.
