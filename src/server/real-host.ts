@@ -3,7 +3,7 @@
  */
 import { randomFillSync } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { arch, freemem, release, totalmem, type } from 'node:os';
+import { arch, release, totalmem, type } from 'node:os';
 import { performance } from 'node:perf_hooks'; // faster than the global, which is a getter
 import { byteString, decodeText } from '../base/text.js';
 import type { Host, LinkEvents, LogSink, OomScores, ProcessInfo, StreamAddress, Timer } from '../base/host.js';
@@ -12,6 +12,7 @@ import { asFileError, attempt } from './file-error.js';
 import { RealFiles } from './files.js';
 import { loadLibrary } from './libraries.js';
 import { addressSpaceCheck } from './memory/address-space.js';
+import { availableMemoryBytes } from './memory/available.js';
 import { heapWatch } from './memory/heap-watch.js';
 import { openLink, openPlaintext, type LinkTarget, type SocketLink } from './net/bus-links.js';
 import { compileLua } from './lua-module.js';
@@ -139,7 +140,7 @@ function processInfo(configFile: string): ProcessInfo {
     canAllocate: addressSpaceCheck(),
     heap: heapWatch(),
     totalMemoryBytes: totalmem,
-    freeMemoryBytes: freemem,
+    freeMemoryBytes: availableMemoryBytes,
     // Node counts the iterations since 20.18 and 22.8. Bun and Deno measure neither value.
     eventLoop: () => ({
       cycles: performance.nodeTiming?.uvMetricsInfo?.loopCount ?? 0,
