@@ -3,28 +3,35 @@
  *
  * Errors are returned as strerror() texts, which the parser includes in its messages.
  */
-import { appendFileSync, readdirSync, readFileSync } from 'node:fs';
+import { appendFileSync, readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { Glob } from '../base/glob.js';
 import { BUILTIN_MODULES } from '../modules/builtin.js';
 import type { ConfigEnv } from '../node/config/env.js';
 import { asFileError } from './file-error.js';
+import { OneTimeInputs } from './start/one-time-inputs.js';
+import type { Startup } from './start/startup.js';
 
-export function realConfigEnv(knowsCommand: (name: string) => boolean): ConfigEnv {
+export function realConfigEnv(
+  knowsCommand: (name: string) => boolean,
+  { inputs, like }: Startup = { inputs: new OneTimeInputs(), like: undefined },
+): ConfigEnv {
   return {
+    like,
     cwd: () => process.cwd(),
     chdir: (dir) => errorOf(() => process.chdir(dir)),
     read(path) {
       try {
-        return { ok: true, bytes: readFileSync(path) };
+        return { ok: true, bytes: inputs.readFile(path) };
       } catch (error) {
         return { ok: false, error: asFileError(error).message };
       }
     },
+    isOneTime: (path) => inputs.has(path),
     matching,
     tryAppend: (path) => errorOf(() => appendFileSync(path, '')),
-    standardInput: () => readFileSync(0),
+    standardInput: () => inputs.readStandardInput(),
     knowsCommand,
     cpuCount: availableParallelism,
     modules: BUILTIN_MODULES,

@@ -1,42 +1,100 @@
 /**
  * Implements `daemonize` and `pidfile`.
  *
- * Node cannot fork, so the server starts a detached copy of itself and exits. An environment variable tells the copy
- * that it is already daemonized.
+ * Node cannot fork, so the server starts a detached copy of itself. That takes long enough for the next command of a
+ * script to find the port closed, so the foreground process waits for the copy:
+ *
+ *    foreground ── stdin: the sources that it cannot read again ──▶ background
+ *               ◀─ IPC: each warning, then "started" ──────────────
  */
 import { spawn } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
+import type { LogLevel } from '../base/host.js';
 import { decodeText } from '../base/text.js';
 import type { Config } from '../node/config/config.js';
 import { asFileError } from './file-error.js';
-import type { Log } from './logger.js';
+import type { Log, LogCopy } from './logger.js';
 import { MAY_SPAWN, SPAWN_DENIED } from './permissions.js';
+import type { OneTimeInputs } from './start/one-time-inputs.js';
 
 const BACKGROUND_VARIABLE = 'SEXTET_IN_BACKGROUND';
 const DEFAULT_PID_FILE = '/var/run/redis.pid';
+/** A small dataset loads within this time, or shows its damage. For a larger one, clients get LOADING. */
+const LOADING_WAIT_MS = 1000;
+const MAX_SHOWN_WARNINGS = 10;
 
-/** Starts a background process if `daemonize` is enabled. Returns true if the current process must now exit. */
-export function daemonize(config: Config): boolean {
-  if (!config.daemonize || isInBackground()) return false;
+type Report = { readonly type: 'warning'; readonly text: string } | { readonly type: 'started' };
+
+export const IS_IN_BACKGROUND: boolean = process.env[BACKGROUND_VARIABLE] === '1';
+
+/** A server that this process starts, for example in a sentinel's script, must not take itself for the copy. */
+export function claimBackground(): void {
+  delete process.env[BACKGROUND_VARIABLE];
+}
+
+/**
+ * Starts a background process if `daemonize` is enabled. Returns true if the current process must not serve. It then
+ * exits by itself, with 1 if the background process could not start.
+ */
+export function daemonize(
+  config: Config,
+  inputs: OneTimeInputs,
+  setSignalReceiver: (receive: (signal: NodeJS.Signals) => void) => void,
+): boolean {
+  if (!config.daemonize || IS_IN_BACKGROUND) return false;
+  process.exitCode = 1;
   if (!MAY_SPAWN) {
     process.stderr.write(`Cannot daemonize: ${SPAWN_DENIED}\n`);
-    process.exitCode = 1;
     return true;
   }
   const [, script = '', ...args] = process.argv;
   const child = spawn(process.execPath, [...process.execArgv, script, ...args], {
     cwd: START_DIR,
     detached: true,
-    stdio: 'ignore',
+    stdio: ['pipe', 'ignore', 'ignore', 'ipc'],
     windowsHide: true,
     env: { ...process.env, [BACKGROUND_VARIABLE]: '1' },
   });
-  child.unref();
+  const warnings: string[] = [];
+  const addError = (error: Error): void => void warnings.push(error.message);
+  setSignalReceiver((signal) => child.kill(signal));
+  child.stdin?.on('error', addError).end(inputs.serialize());
+  child.on('error', addError);
+  child.on('message', (report: Report) => (report.type === 'started' ? process.exit(0) : warnings.push(report.text)));
+  child.on('close', (code, signal) => {
+    const summary = `The server did not start in the background (${signal ?? `exit code ${code}`}).`;
+    process.stderr.write(`${[...warnings.slice(-MAX_SHOWN_WARNINGS), summary].join('\n')}\n`);
+  });
   return true;
 }
 
-function isInBackground(): boolean {
-  return process.env[BACKGROUND_VARIABLE] === '1';
+/** Tells the foreground process how the start goes. Does nothing in a process that is not daemonized. */
+export class StartReport implements LogCopy {
+  private isAwaited = IS_IN_BACKGROUND;
+
+  constructor(log: Log) {
+    if (this.isAwaited) log.copyTo(this);
+  }
+
+  write(level: LogLevel, text: string): void {
+    if (level === 'warning') this.send({ type: 'warning', text });
+  }
+
+  listening(): void {
+    if (this.isAwaited) setTimeout(() => this.ready(), LOADING_WAIT_MS).unref();
+  }
+
+  ready(): void {
+    this.send({ type: 'started' });
+    this.isAwaited = false;
+  }
+
+  private send(report: Report): void {
+    if (!this.isAwaited) return;
+    process.send?.(report, (error: Error | null) => {
+      if (error) this.isAwaited = false; // the foreground process has exited
+    });
+  }
 }
 
 /**
@@ -70,5 +128,5 @@ export function removePidFile(config: Config, log: Log): void {
 }
 
 function pidFileOf(config: Config): string {
-  return decodeText(config.pidfile) || (isInBackground() ? DEFAULT_PID_FILE : '');
+  return decodeText(config.pidfile) || (IS_IN_BACKGROUND ? DEFAULT_PID_FILE : '');
 }

@@ -42,7 +42,7 @@ export interface LogCopy {
 }
 
 export class Log implements LogSink {
-  private copy: LogCopy | null = null;
+  private readonly copies: LogCopy[] = [];
   private level: LogOptions['level'];
   private readonly json: pino.Logger<LogLevel> | null;
   private readonly lines: RedisLines;
@@ -61,12 +61,12 @@ export class Log implements LogSink {
     const text = displayText(message);
     if (this.json !== null) this.json[level](text);
     else this.lines.write(level, this.options.style?.().line === 'json' ? forJson(message) : text);
-    for (const line of text.split('\n')) this.copy?.write(level, line);
+    for (const copy of this.copies) for (const line of text.split('\n')) copy.write(level, line);
   }
 
   /** Also sends all subsequent lines to `copy`. */
   copyTo(copy: LogCopy): void {
-    this.copy = copy;
+    this.copies.push(copy);
   }
 
   setLevel(level: LogOptions['level']): void {

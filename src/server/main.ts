@@ -14,10 +14,11 @@ import { AofWatch } from './aof-watch.js';
 import { logStartup, readyLines, showLogo, warnIfOpen } from './banner.js';
 import { saveCodeCache } from './bundle/api.js';
 import { reportCrashes } from './crash.js';
-import { daemonize, writePidFile } from './daemon.js';
+import { daemonize, StartReport, writePidFile } from './daemon.js';
 import { enterNodeDirectory } from './start/home.js';
 import { followLauncher } from './start/launcher.js';
 import { Restarter } from './start/restart.js';
+import { readStartup, type Startup } from './start/startup.js';
 import { cleanUp, openLog, print, refuseConfig, showTitle } from './start/steps.js';
 import { TempFileCleaner } from './start/temp-files.js';
 import { isSentinelMode, startSentinel } from './sentinel/main.js';
@@ -41,7 +42,7 @@ const AOF_CHECK_MS = 500;
 
 export function main(): void {
   openModuleFiles();
-  void (isSentinelMode(process.argv) ? startSentinel : start)(installSignalHandlers());
+  void (isSentinelMode(process.argv) ? startSentinel : start)(installSignalHandlers(), readStartup());
 }
 
 /**
@@ -50,7 +51,7 @@ export function main(): void {
  */
 export function runServer(onReady: () => void): void {
   openModuleFiles();
-  void start(installSignalHandlers(), new Set(), (node, host) => {
+  void start(installSignalHandlers(), { ...readStartup(), like: undefined }, new Set(), (node, host) => {
     const watch = new AofWatch(node.storage.aof);
     host.files.onAppend = () => {
       if (watch.isIntact()) return;
@@ -66,20 +67,19 @@ export function runServer(onReady: () => void): void {
 /** `locks` has the paths of the files that the process has locked. They stay locked during DEBUG RESTART. */
 async function start(
   setSignalReceiver: ReturnType<typeof installSignalHandlers>,
+  startup: Startup,
   locks = new Set<string>(),
   onReady = (_node: Node, _host: RealHost): void => {},
 ): Promise<void> {
-  const line = parseCommandLine(enterNodeDirectory(process.argv.slice(2)), realConfigEnv(isCommandName));
+  const line = parseCommandLine(enterNodeDirectory(process.argv.slice(2)), realConfigEnv(isCommandName, startup));
   if (!line.ok) return refuseConfig(line.stderr, [...line.notes, line.log]);
-  if (!line.run) {
-    print(process.stdout, line.print);
-    return;
-  }
+  if (!line.run) return print(process.stdout, line.print);
   const { config, notes } = line;
   const supervisor = new RealSupervisor(config.supervised);
-  if (supervisor.kind === 'no' && daemonize(config)) return;
+  if (supervisor.kind === 'no' && daemonize(config, startup.inputs, setSignalReceiver)) return;
   let role = (): string => 'C'; // Redis' role character before initialization
   const log = openLog(config, () => role());
+  const report = new StartReport(log);
   for (const note of notes) log.log('warning', note);
   supervisor.start(log);
   let beforeExit = (): void => {};
@@ -90,7 +90,12 @@ async function start(
   node.fatal = (reason) => die(new Error(decodeText(reason)));
   beforeExit = () => node.storage.aof.finish();
   const listeners: Server[] = [];
-  const restarter = new Restarter(node, host, setSignalReceiver, () => void start(setSignalReceiver, locks, onReady));
+  const restarter = new Restarter(
+    node,
+    host,
+    setSignalReceiver,
+    () => void start(setSignalReceiver, startup, locks, onReady),
+  );
   node.machine = { ...realMachine(die, () => cleanUp(config, log, listeners)), restart: restarter.restart };
   node.supervisor = supervisor;
   setSignalReceiver((signal) => node.server.shutdown.signal(signal));
@@ -117,22 +122,37 @@ async function start(
     note: (text: string, level: LogLevel = 'warning') => log.log(level, text),
     opened: (listener: Server) => void listeners.push(restarter.watch(listener)),
   };
-  if (!(await openClientPorts(node, listenerDeps))) return process.exit(1);
-  if (!(await openBusPort(node, listenerDeps))) return process.exit(1);
-  if (!(await openMetricsPort(config, () => nodeInfo(node), listenerDeps))) return process.exit(1);
-  if (!(await openRestPort(nodeBackend(node), listenerDeps))) return process.exit(1);
+  if (!(await openPorts(node, listenerDeps))) return process.exit(1);
   announce(node, log);
+  report.listening();
+  loadData(node, host, log, () => {
+    supervisor.ready(node.isReplica);
+    node.server.oomScore.apply();
+    report.ready();
+    onReady(node, host);
+  });
+  reclaimMemory(node);
+}
+
+async function openPorts(node: Node, deps: Parameters<typeof openClientPorts>[1]): Promise<boolean> {
+  return (
+    (await openClientPorts(node, deps)) &&
+    (await openBusPort(node, deps)) &&
+    (await openMetricsPort(node.config, () => nodeInfo(node), deps)) &&
+    (await openRestPort(nodeBackend(node), deps))
+  );
+}
+
+function loadData(node: Node, host: RealHost, log: Log, onLoaded: () => void): void {
+  const { config } = node;
   const tempFiles = new TempFileCleaner(config, host.files, (text) => log.log('notice', text));
   tempFiles.scan();
   node.start(() => {
     tempFiles.clean();
     for (const line of readyLines(config)) log.log('notice', line);
     warnIfOpen(config, node.access.requiresAuth, log);
-    supervisor.ready(node.isReplica);
-    node.server.oomScore.apply();
-    onReady(node, host);
+    onLoaded();
   });
-  reclaimMemory(node);
 }
 
 function announce({ config, access }: Node, log: Log): void {

@@ -1,4 +1,4 @@
-/** What the runners of `./runtest-cluster` and `./runtest-sentinel` share: both suites use the harness `instances.tcl`. */
+/** What the runners of `./runtest-cluster` and `./runtest-sentinel` share: both use the harness `instances.tcl`. */
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Missing } from '../../scripts/apt.mjs';
@@ -21,7 +21,7 @@ export function getSuiteOf(profile, kinds) {
   return newer.getSuite(profile);
 }
 
-/** The units of `suite`, which is `cluster` or `sentinel`, whose file starts with one of the comma-separated prefixes. */
+/** The units of the `cluster` or `sentinel` suite whose file starts with one of the comma-separated prefixes. */
 export function selectUnits(tests, suite, prefixes) {
   return readdirSync(join(tests, suite, 'tests'))
     .filter((name) => name.endsWith('.tcl') && prefixes.split(',').some((prefix) => name.startsWith(prefix)))

@@ -32,6 +32,7 @@ const USAGE = `Usage: sextet-server [/path/to/redis.conf] [options] [-]
 Options:
        --<directive> <value>  any directive of redis.conf
        --like <name>          what you run in production, such as redis:8, valkey/valkey:9 or redis/redis-stack
+                              (default: the environment variable SEXTET_LIKE)
        --compat <profile>     the server to behave as: ${PROFILE_NAMES.join(', ')} (default: redis-7.0)
        --modules <names>      built-in modules, separated by commas: ${MODULE_NAMES.join(', ')}, or all
        --loadmodule <file>    switch on a built-in module: ${MODULE_NAMES.map(moduleFile).join(', ')}
@@ -61,19 +62,24 @@ export function parseCommandLine(typed: readonly string[], env: ConfigEnv): Comm
   const argv = typed.map((word) => withPlainDashes(word, config));
   const [first] = argv;
   const options = first === '--compat' || first === '--like' ? argv.slice(2) : argv;
-  if (options[0] === '-v' || options[0] === '--version') return versionOf(argv);
   if (first === '-h' || first === '--help') return { ok: false, stderr: USAGE, log: '', notes: [] };
+  const defaultLike = argv.includes('--like') ? undefined : env.like;
+  if (defaultLike !== undefined && findLike(defaultLike) === null)
+    return refuse(`SEXTET_LIKE must be ${LIKE_NAMES}, got ${quote(byteString(defaultLike))}`);
+  if (options[0] === '-v' || options[0] === '--version') return versionOf(argv, defaultLike);
   const missing = UNSUPPORTED_MODES.find((mode) => argv.includes(mode));
   if (missing !== undefined) return refuse(`sextet-server has no ${missing} mode`);
   const loader = new ConfigLoader(config, env);
-  if (first === undefined) return { ok: true, run: true, config, notes: [] };
-  const file = first.startsWith('-') ? null : absolutePath(first, env.cwd());
+  if (first === undefined && defaultLike === undefined) return { ok: true, run: true, config, notes: [] };
+  const file = first === undefined || first.startsWith('-') ? null : absolutePath(first, env.cwd());
   config.file = file === null ? null : byteString(file);
   const lines = new OptionLines();
   lines.addAll(argv.slice(file === null ? 0 : 1), file === null);
   const shorthands = readShorthands(lines.text);
   if (typeof shorthands === 'string') return refuse(shorthands);
+  if (defaultLike !== undefined) shorthands.like ??= findLike(defaultLike);
   const failure = loader.load(file, lines.standardInput, shorthands.lines.join('\n'), shorthands);
+  if (file !== null && env.isOneTime?.(file)) config.file = null;
   if (failure === null && shorthands.like?.rest && config.restPort !== 0 && config.restToken === '')
     return refuse(`--like ${shorthands.like.name} needs --rest-token <token>, or --rest-port 0 for no REST endpoint`);
   const { notes } = loader;
@@ -85,9 +91,9 @@ function refuse(reason: string): CommandLine {
 }
 
 /** The output of `--version`, for the chosen profile. External tools look for `v=`, `malloc=` and `bits=`. */
-function versionOf(argv: readonly string[]): CommandLine {
+function versionOf(argv: readonly string[], defaultLike: string | null = null): CommandLine {
   const after = (flag: string): string | null => (argv.includes(flag) ? (argv[argv.indexOf(flag) + 1] ?? '') : null);
-  const like = after('--like');
+  const like = after('--like') ?? defaultLike;
   const name = after('--compat') ?? (like === null ? DEFAULT_PROFILE.name : findLike(like)?.compat);
   if (name === undefined) return refuse(`--like must be ${LIKE_NAMES}`);
   if (!isProfileName(name)) return refuse(`--compat must be one of ${PROFILE_NAMES.join(', ')}`);

@@ -16,6 +16,8 @@ export interface ConfigEnv {
   /** Changes the working directory. Returns null on success, or an error message. */
   chdir(cwd: string): string | null;
   read(path: string): FileRead;
+  /** True if `read` has found a pipe or a descriptor at this path, which CONFIG REWRITE must not replace. */
+  isOneTime?(path: string): boolean;
   /** Returns the paths that match a glob pattern, in order. */
   matching(pattern: string): readonly string[];
   /** Checks that a log file can be opened for appending. Returns null on success, or an error message. */
@@ -26,6 +28,8 @@ export interface ConfigEnv {
   cpuCount(): number;
   /** The modules that the program has, whether they are switched on or not. */
   readonly modules: readonly BuiltinModule[];
+  /** The value of SEXTET_LIKE, which is the default of `--like`. */
+  readonly like?: string | undefined;
   /** Set for a sentinel, which accepts `sentinel` lines and has its own commands and default values. */
   readonly sentinel?: {
     readonly groups: readonly CommandGroup<unknown>[];

@@ -11,7 +11,7 @@ import { logStartup, showLogo } from '../banner.js';
 import { saveCodeCache } from '../bundle/api.js';
 import { realConfigEnv } from '../config-env.js';
 import { reportCrashes } from '../crash.js';
-import { daemonize, writePidFile } from '../daemon.js';
+import { daemonize, StartReport, writePidFile } from '../daemon.js';
 import { asFileError } from '../file-error.js';
 import { type installSignalHandlers, realMachine } from '../machine.js';
 import { openMetricsPort } from '../metrics/metrics-port.js';
@@ -20,6 +20,7 @@ import { openClientPorts } from '../net/open-ports.js';
 import { RealHost } from '../real-host.js';
 import { enterNodeDirectory } from '../start/home.js';
 import { followLauncher } from '../start/launcher.js';
+import type { Startup } from '../start/startup.js';
 import { cleanUp, openLog, print, refuseConfig, showTitle } from '../start/steps.js';
 import { RealSupervisor } from '../supervisor.js';
 import { Tls } from '../tls/tls.js';
@@ -30,8 +31,11 @@ export function isSentinelMode([, program = '', ...args]: readonly string[]): bo
   return args.includes('--sentinel') || basename(program).includes('-sentinel');
 }
 
-export async function startSentinel(setSignalReceiver: ReturnType<typeof installSignalHandlers>): Promise<void> {
-  const env = realConfigEnv(() => true);
+export async function startSentinel(
+  setSignalReceiver: ReturnType<typeof installSignalHandlers>,
+  startup: Startup,
+): Promise<void> {
+  const env = realConfigEnv(() => true, startup);
   const line = parseSentinelCommandLine(enterNodeDirectory(process.argv.slice(2)), env);
   if (!line.ok) return refuseConfig(line.stderr, [...line.notes, line.log]);
   if (!line.run) return print(process.stdout, line.print);
@@ -48,7 +52,8 @@ export async function startSentinel(setSignalReceiver: ReturnType<typeof install
   for (const text of refusal ?? []) note(text);
   if (refusal !== null) return process.exit(1);
   const supervisor = new RealSupervisor(config.supervised);
-  if (supervisor.kind === 'no' && daemonize(config)) return;
+  if (supervisor.kind === 'no' && daemonize(config, startup.inputs, setSignalReceiver)) return;
+  const report = new StartReport(log);
   for (const text of notes) note(text);
   supervisor.start(log);
   const die = reportCrashes(log, () => {});
@@ -75,6 +80,7 @@ export async function startSentinel(setSignalReceiver: ReturnType<typeof install
   server.start();
   saveCodeCache('started');
   supervisor.ready(false);
+  report.ready();
 }
 
 /** Returns the log line that explains why the state cannot be saved, or null. */

@@ -9,6 +9,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { textOf } from '../../node/config/file/text.js';
+import { canReadAgain } from './one-time-inputs.js';
 
 export const GENERATED_HEADER = '# Written by "sextet up" when this cluster was made. Changes made here stay.';
 
@@ -23,9 +24,9 @@ export function enterNodeDirectory(argv: readonly string[]): readonly string[] {
   return [basename(file), ...options];
 }
 
-function isGenerated(file: string): boolean {
+export function isGenerated(file: string): boolean {
   try {
-    return textOf(readFileSync(file)).startsWith(GENERATED_HEADER);
+    return canReadAgain(file) && textOf(readFileSync(file)).startsWith(GENERATED_HEADER);
   } catch {
     return false; // the configuration parser reports the error
   }

@@ -8,6 +8,7 @@
 import { fstatSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
+import { IS_IN_BACKGROUND } from '../daemon.js';
 import { DETACHED, LENT, NODE_VARIABLE } from './launcher-protocol.js';
 
 /**
@@ -20,7 +21,7 @@ export function followLauncher(log: (line: string) => void, shutDown: () => void
   const home = process.env[NODE_VARIABLE];
   if (home === undefined) return;
   delete process.env[NODE_VARIABLE]; // child processes must not inherit the variable
-  if (fstatSync(0).isCharacterDevice()) return; // `daemonize` replaced stdin with /dev/null
+  if (IS_IN_BACKGROUND || fstatSync(0).isCharacterDevice()) return; // stdin is not the launcher's pipe
   // On Bun a net.Socket does not read from a descriptor, and on Deno `process.stdin` has no `unref`.
   const line: Socket = process.versions.bun === undefined ? new Socket({ fd: 0 }) : process.stdin;
   let received = '';

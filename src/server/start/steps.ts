@@ -1,5 +1,5 @@
 /** The steps of startup and shutdown that a server and a sentinel share. */
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:net';
 import { decodeText, displayText } from '../../base/text.js';
 import type { Config } from '../../node/config/config.js';
@@ -36,9 +36,17 @@ export function cleanUp(config: Config, log: Log, listeners: readonly Server[]):
   rmSync(decodeText(config.unixsocket), { force: true });
 }
 
-/** Sets the process title that `ps` shows. */
+/** Sets the process title that `ps` shows. A script of `sextet shims` passes its own name. */
 export function showTitle(config: Config, mode?: string): void {
-  if (config.setProcTitle) process.title = displayText(procTitle(config, TITLE, mode));
+  const shim = process.env.SEXTET_PROGRAM;
+  if (config.setProcTitle) process.title = displayText(procTitle(config, shim || TITLE, mode));
+  if (!shim || process.platform !== 'linux') return;
+  try {
+    // Node.js puts the first 15 bytes of the title here, but `killall` and `pgrep -x` need the bare name.
+    writeFileSync('/proc/self/comm', shim);
+  } catch {
+    return; // /proc is not mounted or is read-only, and the name has no effect on the server
+  }
 }
 
 /**
