@@ -17,6 +17,7 @@ import { labCommand } from './lab/lab.js';
 import { proxyCommand } from './proxy/proxy.js';
 import { checkRdbCommand } from './rdb/check-rdb.js';
 import { rdbCommand } from './rdb/rdb.js';
+import { shimsCommand } from './shims.js';
 import { simCommand } from './sim.js';
 import { statusCommand } from './status.js';
 import type { Subcommand } from './subcommand.js';
@@ -29,6 +30,7 @@ export const SUBCOMMANDS: readonly Subcommand[] = [
   downCommand,
   execCommand,
   cliCommand,
+  shimsCommand,
   logsCommand,
   addNodeCommand,
   removeNodeCommand,

@@ -52,7 +52,7 @@ interface PlugAndPlay {
 }
 
 /** Yarn's Plug'n'Play keeps this package in an archive, which Node.js can read only with the project's `.pnp.cjs`. */
-function plugAndPlayFlags(root: string): string[] {
+export function plugAndPlayFlags(root: string): string[] {
   const api = (Module as PlugAndPlay).findPnpApi?.(join(root, 'package.json'));
   return api ? ['--require', api.resolveRequest('pnpapi', null)] : [];
 }
