@@ -2,6 +2,7 @@
 import type { InspectOptions } from 'node:util';
 import { EventEmitter } from 'node:events';
 import type { Timer } from '../base/host.js';
+import { announcementsFor } from '../client/listed-replicas.js';
 import { parseRedirect } from '../client/redirect.js';
 import type { Reply as RawReply } from '../resp/reply-reader.js';
 import { rangeArguments } from '../slots/atomic/dialect.js';
@@ -469,8 +470,22 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   private async untilSettled(intervalMs: number): Promise<void> {
-    if (await this.pollUntil(() => this.isSettled, SETTLE_TIMEOUT_MS, intervalMs)) return;
-    throw await this.timeoutError('The cluster did not settle in time');
+    if (!(await this.pollUntil(() => this.isAgreed, SETTLE_TIMEOUT_MS, intervalMs)))
+      throw await this.timeoutError('The cluster did not settle in time');
+    const isListed = async (): Promise<boolean> => this.isAgreed && !(await this.announceReplicas());
+    if ((await isListed()) || (await this.pollUntil(isListed, SETTLE_TIMEOUT_MS, POLL_INTERVAL_MS))) return;
+    throw await this.timeoutError('The nodes did not list all replicas in CLUSTER SLOTS in time');
+  }
+
+  /** Returns false if clients already see all replicas. If a command fails, the usual heartbeats do its work later. */
+  private async announceReplicas(): Promise<boolean> {
+    const announcements = announcementsFor(this.activeNodes, (from, to) => this.canConnect(from, to));
+    for (const [node, args] of announcements) {
+      const reply = node.withAdminConnection((runner) => runner.execute(args)).catch(() => null);
+      // WAIT ends only when the nodes' clock moves on.
+      if (args[0] !== 'WAIT') await within(REPLICA_TIMEOUT_MS, reply);
+    }
+    return announcements.length > 0;
   }
 
   waitFor(wanted: api.Wanted, options: { readonly withinMs?: number } = {}): Promise<void> {
@@ -502,7 +517,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     return false;
   }
 
-  private get isSettled(): boolean {
+  private get isAgreed(): boolean {
     if (this.isDurable && durabilityProblems(this.activeNodes).length > 0) return false;
     const downIds = this.nodes.filter(({ isActive }) => !isActive).map(({ id }) => id);
     const views = this.activeNodes.map((node) => node.clusterView(downIds));
@@ -511,7 +526,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
   private async timeoutError(what: string): Promise<SextetError> {
     const { cause, details } = await reportOn(this.nodes, (from, to) => this.canConnect(from, to));
-    return new SextetError('TIMEOUT', `${what}${this.isSettled ? '' : `: ${cause}`}\n${details}`);
+    return new SextetError('TIMEOUT', `${what}${this.isAgreed ? '' : `: ${cause}`}\n${details}`);
   }
 
   // ── faults ────────────────────────────────────────────────────────────────

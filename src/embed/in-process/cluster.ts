@@ -74,6 +74,11 @@ export class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
     return parseInfo(this.instance?.node.server.info(['replication']) ?? '');
   }
 
+  get unlistedReplicas(): string[] {
+    const known = this.core?.view.table.all() ?? [];
+    return known.filter(({ role, replOffset }) => role === 'replica' && replOffset === 0).map(({ id }) => id);
+  }
+
   clusterView(downIds: readonly string[]): string | null {
     const { instance, core } = this;
     if (instance === null || core === null) return null;

@@ -272,7 +272,12 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
       if (seen.length < active.length - 1) return 'a sentinel is not connected to all running servers and sentinels';
     }
     const stray = this.replicas.find((each) => each.isActive && (each.primaryPort !== primary.port || !each.isLinked));
-    return stray === undefined ? null : `${stray.address} does not replicate from ${primary.address}`;
+    if (stray !== undefined) return `${stray.address} does not replicate from ${primary.address}`;
+    // Clients that read from replicas skip one whose link is down according to SENTINEL REPLICAS.
+    const isOutdated = views
+      .flatMap(({ replicas }) => [...replicas])
+      .some(({ address, replication }) => !replication?.isLinkUp && active.some(({ port }) => port === address.port));
+    return isOutdated ? 'a sentinel has not seen the link of a replica come up' : null;
   }
 
   private timeoutError(what: string): SextetError {

@@ -5,6 +5,7 @@
 import type { Timer } from '../../base/host.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { fieldOf, type Fields, parseInfo } from '../../client/info.js';
+import { unlistedReplicasIn } from '../../client/listed-replicas.js';
 import { realInterval, realMonotonicMs } from '../../server/real-timers.js';
 import type { ServerCommand } from '../../tools/up/launch.js';
 import { formatRanges } from '../../tools/plan.js';
@@ -19,7 +20,7 @@ import type { ClusterOptions, NodeState, ServerOptions } from '../public.js';
 import { unsupportedError } from './unsupported.js';
 import { ProcessServer } from './server.js';
 
-const POLL_COMMANDS = [['CLUSTER', 'NODES'], ['CLUSTER', 'INFO'], ['INFO']];
+const POLL_COMMANDS = [['CLUSTER', 'NODES'], ['CLUSTER', 'INFO'], ['INFO'], ['CLUSTER', 'SLOTS']];
 
 class ProcessNode extends ProcessServer implements TestClusterNode {
   protected override readonly isClusterNode = true;
@@ -27,6 +28,7 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
   /** True while a poll is in progress. */
   isPolling = false;
   replicationInfo: Fields = new Map();
+  unlistedReplicas: readonly string[] = [];
   private view: View | null = null;
   private serves = false;
   private isReady = false;
@@ -57,6 +59,7 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
     if (replies === null) return; // the node has just exited; the next poll will notice
     const [nodes = '', cluster = '', info = ''] = replies.map(String);
     this.view = parseView(nodes);
+    this.unlistedReplicas = unlistedReplicasIn(this.view.lines, replies.at(-1));
     this.serves = fieldOf(cluster, 'cluster_state') === 'ok';
     this.replicationInfo = parseInfo(info);
     this.isReady = this.serves && this.replicationInfo.get('master_link_status') !== 'down';

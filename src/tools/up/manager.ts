@@ -18,6 +18,7 @@ import type { NodeLine } from '../../client/cluster-nodes.js';
 import { count, fieldOf, type Fields, keyCountsOf, parseInfo } from '../../client/info.js';
 import { commonSlots } from '../../gossip/durable/record.js';
 import type { Connection } from '../net/connection.js';
+import { untilReplicasListed } from './listed-replicas.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
 import { formatRanges, primaryCountOf, type Shape } from '../plan.js';
 import {
@@ -68,7 +69,10 @@ export async function formCluster(nodes: readonly ManagedNode[], shape: Shape, p
     await perform(remaining, nodes, views, progress);
   }
   progress.step('waiting for the nodes to agree');
-  return untilAllAgree(nodes, primaryCountOf(shape), progress);
+  await untilAllAgree(nodes, primaryCountOf(shape), progress);
+  if (!(await untilReplicasListed(nodes)))
+    progress.note('A replica has not synchronized yet, so clients do not see it. See its node.log for the reason.');
+  return untilAllAgree(nodes, primaryCountOf(shape), progress); // the announcements leave handshakes behind
 }
 
 /**

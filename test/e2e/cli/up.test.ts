@@ -48,6 +48,7 @@ async function writeAndReadKeys(port: number, count: number): Promise<void> {
   const cluster = new Cluster([{ host: '127.0.0.1', port }], { clusterRetryStrategy: () => null });
   cluster.on('error', () => {}); // failed commands reject with the same errors
   try {
+    expect((await cluster.cluster('SLOTS')).map(({ length }) => length)).toEqual([4, 4, 4]); // with the replicas
     const keys = Array.from({ length: count }, (_, i) => `key:${i}`);
     expect(await Promise.all(keys.map((key) => cluster.set(key, `value of ${key}`)))).toEqual(Array(count).fill('OK'));
     expect(await Promise.all(keys.map((key) => cluster.get(key)))).toEqual(keys.map((key) => `value of ${key}`));

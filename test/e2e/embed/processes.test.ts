@@ -9,6 +9,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import type * as api from '../../../src/embed/public.js';
 import { isAlive } from '../../../src/tools/up/launch.js';
 import { until } from '../../../src/tools/wait.js';
+import { expectListed } from '../../embed/listed.js';
 import { LONG } from '../../support/tries.js';
 
 const LIBRARY = join(import.meta.dirname, '..', '..', '..', 'lib', 'sextet.cjs');
@@ -142,4 +143,10 @@ test('a subprocess cluster emits a failover event without settle() or waitFor()'
   expect(await emitted).toEqual([from?.id, to?.id]);
   await cluster.waitFor('ok');
   expect([...(await cluster.primaryOf('k').keys())]).toEqual([['k', 'string']]);
+});
+
+test('every node of a new subprocess cluster lists the replica', async () => {
+  const cluster = await startCluster({ isolation, primaries: 1, replicas: 1 });
+  onTestFinished(() => cluster.close());
+  await expectListed(cluster);
 });
