@@ -262,6 +262,11 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     this.replyError(request, session, text, id);
   }
 
+  /** Rejects a request for a reason that the dispatcher does not check itself, with exactly this text. */
+  refuse(request: Request, session: S, text: string): void {
+    this.replyError(request, session, text, request.command);
+  }
+
   /** Replies with an error instead of running the request. */
   protected replyError(_request: Request, session: S, text: string, id: number): void {
     const mark = this.out.mark();

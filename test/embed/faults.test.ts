@@ -73,7 +73,7 @@ test('disturb() makes the next calls of a command fail and does not affect other
   server.disturb('INCR', { error, times: 2 });
   await expect(client.incr('n')).rejects.toThrow(error);
   expect(await client.set('n', 5)).toBe('OK');
-  expect(await client.multi().incr('n').get('n').exec()).toMatchObject([[{ message: error }], [null, '5']]);
+  await expect(client.multi().incr('n').get('n').exec()).rejects.toThrow('EXECABORT');
   expect(await client.incr('n')).toBe(6);
   server.disturb('CONFIG GET', { error: 'ERR no' });
   await expect(client.config('GET', 'port')).rejects.toThrow('ERR no');
@@ -138,4 +138,34 @@ test.each(['pause', 'kill'] as const)('no request of many busy clients runs afte
   const runsBefore = runs;
   for (const _ of sockets) await turn();
   expect(runs).toBe(runsBefore);
+});
+
+test.each(['ERR injected', 'LOADING injected'])('EXEC that fails with %s ends MULTI and WATCH', async (error) => {
+  const server = closeAfterTest(await startServer());
+  server.disturb('EXEC', { error });
+  for (const line of ['WATCH w', 'MULTI', 'SET k v']) await server.command(...line.split(' '));
+  await expect(server.command('EXEC')).rejects.toThrow(error);
+  expect(await server.command('GET', 'k')).toBeNull();
+  for (const line of ['SET w 1', 'MULTI']) await server.command(...line.split(' '));
+  expect(await server.command('EXEC')).toEqual([]);
+});
+
+test('an injected refusal aborts a transaction as a real one does, and another error fails one command', async () => {
+  const server = closeAfterTest(await startServer());
+  const client = connect(server.port);
+  const transact = () =>
+    client
+      .multi()
+      .get('k')
+      .set('k', 'v')
+      .exec()
+      .catch((error) => error);
+  await server.command('CONFIG', 'SET', 'min-replicas-to-write', 1);
+  const real = await transact();
+  await server.command('CONFIG', 'SET', 'min-replicas-to-write', 0);
+  server.disturb('SET', { error: real.previousErrors[0].message, skip: 1 });
+  expect((await transact())[1]).toEqual([null, 'OK']);
+  expect(await transact()).toMatchObject({ message: real.message, previousErrors: real.previousErrors });
+  server.disturb('SET', { error: 'WRONGTYPE injected' });
+  expect(await transact()).toMatchObject([[null, 'v'], [{ message: 'WRONGTYPE injected' }]]);
 });

@@ -4,7 +4,8 @@
  *
  * The command's handler is replaced until its faults are used up. The usual checks before a command therefore still
  * run, and other commands are not slowed down. A lost request or reply is a fault of the network, so it applies when
- * the request arrives, even if a transaction only queues the command.
+ * the request arrives, even if a transaction only queues the command. So does an error with which a server refuses a
+ * command: it makes EXEC abort.
  */
 import { Glob } from '../../base/glob.js';
 import type { Handler } from '../../commands/handler.js';
@@ -25,6 +26,7 @@ interface Fault extends Disturbance {
   /** Null stands for every command that has keys. */
   readonly command: Command | null;
   readonly keyPattern: Glob | null;
+  readonly isRefusal: boolean;
   callsLeft: number;
   skipsLeft: number;
 }
@@ -37,6 +39,12 @@ export type RequestFilter = (node: DisturbedNode, request: Request, client: Clie
  * log in and end the outage.
  */
 const DURING_OUTAGE = /^(sextet\|.*|auth|hello|select|client\|set(name|info))$/;
+
+/** The errors of the checks before a command (Redis: processCommand). All others arise while it runs. */
+const REFUSAL = new RegExp(
+  '^-?(ASK|BUSY|CLUSTERDOWN|CROSSSLOT|LOADING|MASTERDOWN|MISCONF|MOVED|' +
+    'NOAUTH|NOPERM|NOREPLICAS|OOM|READONLY|REDIRECT|TRYAGAIN)\\b',
+);
 
 export class DisturbedNode extends Node {
   declare readonly host: EmbeddedHost;
@@ -75,10 +83,11 @@ export class DisturbedNode extends Node {
   override execute(request: Request, client: Client): void {
     if (
       this.host.context.requestFilter === undefined &&
-      this.drops.length + this.ending.size + this.admitted.size === 0
+      this.faults.length + this.ending.size + this.admitted.size === 0
     )
       return super.execute(request, client);
-    if (!this.admitted.delete(client) && !this.admits(request, client)) return;
+    if (!this.admitted.delete(client) && (!this.admits(request, client) || this.refusesInMulti(request, client)))
+      return;
     super.execute(request, client);
     if (client.postponed) this.admitted.add(client);
   }
@@ -103,6 +112,19 @@ export class DisturbedNode extends Node {
     if (fault.drop === 'reply') this.endAtReply(client, 'discard');
     else this.endBeforeRequest(client);
     return fault.drop === 'reply';
+  }
+
+  /** Replies with an injected refusal instead of queuing the request. */
+  private refusesInMulti(request: Request, client: Client): boolean {
+    if (client.transaction === null || !(client.link instanceof DelayedConnection) || client.fromPrimary) return false;
+    const refusals = this.faults.filter(({ isRefusal }) => isRefusal);
+    if (refusals.length === 0 || !this.isWellFormed(request) || this.redirects(request, client)) return false;
+    const command = this.table.commands[request.command]!;
+    const fault = command.name === 'exec' ? undefined : this.takeFault(refusals, command, request);
+    if (fault?.error === undefined) return false;
+    if (fault.delayMs) client.link.delay(fault.delayMs);
+    this.dispatcher.refuse(request, client, fault.error);
+    return true;
   }
 
   /** True if the request would get a reply that tells a cluster client to try again. */
@@ -164,7 +186,8 @@ export class DisturbedNode extends Node {
       throw new SextetError('INVALID_ARGUMENT', `Cannot disturb '${name}' by key, because the command has no keys`);
     const keyPattern = key === undefined ? null : new Glob(Buffer.from(key));
     const others = this.faults.filter((fault) => fault.command !== command || fault.key !== key);
-    this.setFaults([{ ...disturbance, command, keyPattern, callsLeft: times, skipsLeft: skip }, ...others]);
+    const isRefusal = REFUSAL.test(disturbance.error ?? '');
+    this.setFaults([{ ...disturbance, command, keyPattern, isRefusal, callsLeft: times, skipsLeft: skip }, ...others]);
   }
 
   private commandNamed(name: string): Command {
@@ -197,13 +220,18 @@ export class DisturbedNode extends Node {
 
   /** Commands from scripts, the AOF or the primary have no `DelayedConnection`, so faults do not apply to them. */
   private disturbedHandler(command: Command<Handler>, faults: readonly Fault[]): Handler {
+    const isExec = command.name === 'exec';
+    // `refusesInMulti` has counted the commands of a transaction, and a suspended EXEC was counted when it began.
+    const uncounted = faults.filter(({ isRefusal }) => !isRefusal && !isExec);
     return (request, reply, db, session) => {
-      const { link } = session as Client;
-      const fault = link instanceof DelayedConnection ? this.takeFault(faults, command, request) : undefined;
+      const { link, inExec, transaction } = session as Client;
+      const candidates = inExec || (transaction !== null && !isExec) ? uncounted : faults;
+      const fault = link instanceof DelayedConnection ? this.takeFault(candidates, command, request) : undefined;
       if (fault === undefined) return command.run(request, reply, db, session);
       if (fault.delayMs) linkOf(session as Client).delay(fault.delayMs);
-      if (fault.error === undefined) command.run(request, reply, db, session);
-      else reply.error(fault.error);
+      if (fault.error === undefined) return command.run(request, reply, db, session);
+      reply.error(fault.error);
+      if (isExec) session.discardTransaction();
     };
   }
 
