@@ -79,6 +79,8 @@ async function answer({ id, target, name, args }) {
     return { id, error: 'The server was closed at the end of its test', code: 'NOT_RUNNING' };
   try {
     const member = (target ?? functions)[name];
+    // The pipe is faster than a socket, and kill() or disturb() must follow the commands that Python has sent.
+    if (target && typeof member === 'function') await sextet.flushLoopback();
     return { id, value: encode(typeof member === 'function' ? await member.apply(target, args) : member) };
   } catch (error) {
     return { id, error: error.message, code: error.code ?? 'INTERNAL' };

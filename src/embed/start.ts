@@ -23,6 +23,7 @@ export { expiring, sortedSet, stream } from './data.js';
 
 // For the entry points in lib/.
 export { keepAlive } from './calls.js';
+export { flushLoopback } from './loopback.js';
 export { trackWrites } from './write-tracker.js';
 export { checkInMemoryOptions } from './in-memory.js';
 export { checkSetupOptions } from './options.js';

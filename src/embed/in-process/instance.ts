@@ -23,6 +23,7 @@ import { checkNextTick } from '../calls.js';
 import type { Findings } from '../check/findings.js';
 import { Inspector } from '../check/inspector.js';
 import { SextetError } from '../error.js';
+import { watchLoopback } from '../loopback.js';
 import type { Disturbance } from '../public.js';
 import type { ApiConnection, CommandArgs } from '../connection.js';
 import { controlGroup, type RunControl } from '../control/commands.js';
@@ -60,6 +61,7 @@ export class InProcessInstance implements Instance {
   private readonly memorySockets = new Set<MemorySocket>();
   private readonly adminClients = new Set<DirectClient>();
   private client: DirectClient | null = null;
+  private releaseLoopback = (): void => {};
   private readonly leaveClock: () => void;
 
   private constructor(
@@ -125,6 +127,9 @@ export class InProcessInstance implements Instance {
   private async listen(): Promise<void> {
     const { node } = this;
     await checkNextTick();
+    const loopback = watchLoopback();
+    this.releaseLoopback = loopback.release;
+    await loopback.opened;
     const warnings: string[] = [];
     const note = (text: string): void => {
       warnings.push(text);
@@ -244,6 +249,7 @@ export class InProcessInstance implements Instance {
     this.isStopped = true;
     this.host.stop();
     this.leaveClock();
+    this.releaseLoopback();
     for (const listener of this.listeners) listener.close();
     const spared = [...this.controllers].map(({ link }) => link.remote);
     for (const client of this.controllers) client.closing = true;

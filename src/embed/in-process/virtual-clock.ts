@@ -13,6 +13,7 @@
  */
 import type { Timer } from '../../base/host.js';
 import { realImmediate, realMonotonicMs, realTimeout, realWallMs } from '../../server/real-timers.js';
+import { flushLoopback } from '../loopback.js';
 import type { Clock } from '../public.js';
 
 /**
@@ -224,9 +225,10 @@ export class VirtualClock {
    * or more if they would exceed `maxStepMs`.
    */
   async advance(ms: number, steps = DEFAULT_STEPS): Promise<void> {
-    if (!this.isReal) await roundTrip(); // commands that are already on their way run at the old time
+    await roundTrip(); // commands that are already on their way run at the old time
     const totalMs = this.isReal ? ms + ROUNDING_MARGIN_MS : ms;
     await this.inSteps(totalMs, steps, (stepMs) => this.skip(stepMs), this.idleSkipper(Math.ceil(ms / steps)));
+    await flushLoopback(); // the replies of the last step reach their clients
   }
 
   /** Returns a function that passes up to `sliceMs` on the wall clock only if nothing is left to happen. */
@@ -266,7 +268,8 @@ export class VirtualClock {
       end -= idleMs;
       move(stepMs);
       this.fireUntil(this.monotonicMs());
-      await roundTrip();
+      // A single server has no peer that would miss its packets.
+      await (Number.isFinite(this.maxStepMs) ? roundTrip() : iterate());
       leftMs = this.isReal ? end - this.monotonicMs() : leftMs - stepMs - idleMs;
     }
     this.setAlarm();
@@ -274,6 +277,10 @@ export class VirtualClock {
 }
 
 async function roundTrip(): Promise<void> {
+  await Promise.all([flushLoopback(), iterate()]);
+}
+
+async function iterate(): Promise<void> {
   for (let i = 0; i < ITERATIONS_PER_ROUND_TRIP * IMMEDIATES_PER_POLL; i++) await nextIteration();
 }
 
