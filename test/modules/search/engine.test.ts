@@ -97,7 +97,7 @@ test.each([2, 3] as const)('a sorted list of width %i equals a model, and frees 
   expect(arena.used).toBe(empty);
 });
 
-test.each([1, 2, 3])('fuzzy matching within %i edits equals the definition of the distance', (limit) => {
+test.each([1, 2, 3])('fuzzy matching within %i edits follows the rule of RediSearch', (limit) => {
   const generator = new SearchGenerator(limit);
   const word = () => generator.several(0, 6, () => generator.pick('abé')).join('');
   const isNear = (a: string, b: string, edits: number): boolean => {
@@ -105,11 +105,14 @@ test.each([1, 2, 3])('fuzzy matching within %i edits equals the definition of th
     if (a[0] === b[0]) return isNear(a.slice(1), b.slice(1), edits);
     return [1, 2, 3].some((drop) => isNear(a.slice(drop & 1), b.slice(drop >> 1), edits - 1));
   };
+  const matches = (query: string, term: string): boolean =>
+    isNear(query, term, limit) ||
+    (isNear(query, term.slice(0, -1), limit) && [...query].some((_, i) => isNear(query.slice(0, i), term, limit)));
   for (const query of Array.from({ length: 30 }, word)) {
     const distance = new EditDistance(Buffer.from(query).toString('latin1'), limit);
     const terms = Array.from({ length: 40 }, word).sort();
     const found = terms.filter((term) => distance.isNear(Buffer.from(term), 0, Buffer.byteLength(term)));
-    expect(found, query).toEqual(terms.filter((term) => isNear(query, term, limit)));
+    expect(found, query).toEqual(terms.filter((term) => matches(query, term)));
   }
 });
 
@@ -231,4 +234,12 @@ test.each(['@u:tea', '"tea cup"'])('a document that has only the words of %s doe
   const search = (query) => call('FT.SEARCH i', query, ...'WITHSCORES VERBATIM SCORER BM25STD DIALECT 2'.split(' '));
   expect(search('red').slice(0, 2)).toEqual([1, 'b']);
   for (const operator of '~-') expect(search(`red ${operator}(${clause})`)).toEqual(search('red'));
+});
+
+test.each([
+  ['ox', 'xo', true],
+  ['hello', 'helol', true],
+  ['hello', 'hlelo', false],
+])('as in RediSearch 2.10, one edit from %s reaches %s: %s', (word, term, expected) => {
+  expect(new EditDistance(word, 1).isNear(Buffer.from(term), 0, term.length)).toBe(expected);
 });

@@ -1,6 +1,9 @@
 /**
  * Tests UTF-8 text for its Levenshtein distance from a word, in characters. It reads terms in place and gives up at the
  * limit, which a library that takes two strings cannot do.
+ *
+ * As in RediSearch, text also matches if it does so without its last character and could still be continued to a match.
+ * `xo` is thus near `ox`, because `x` and `xox` are.
  */
 export class EditDistance {
   /** Each element has the bytes of one character. */
@@ -36,13 +39,17 @@ export class EditDistance {
   }
 
   isNear(bytes: Uint8Array, offset: number, length: number): boolean {
-    const { word, rows, limit } = this;
     let count = 0;
     for (let at = offset, end = offset + length; at < end; count++) {
       let character = bytes[at++];
       while (at < end && isContinuation(bytes[at])) character = (character << 8) | bytes[at++];
       if (!this.step(count, character)) return false;
     }
+    return this.matchesAfter(count) || (count > 0 && this.matchesAfter(count - 1));
+  }
+
+  private matchesAfter(count: number): boolean {
+    const { word, rows, limit } = this;
     const missing = word.length - count;
     return missing <= limit && (rows[count * (limit + 1) + limit] & (1 << (missing + limit))) !== 0;
   }
