@@ -26,6 +26,8 @@ const DIFFERENCES = {
   redisVersion:                ['7.0.15',      '7.2.4',        '8.8.0'],
 
   // ── Connections, ACL, scripts and other server commands ──
+  /** The first word of the last line of each HELP, which the tests of clients match. */
+  helpVerb:                    ['Prints',      'Print',        'Print'],
   /** SENTINEL CONFIG takes several parameters, and has `loglevel`. */
   newerSentinelConfig:         [false,         true,           true],
   /** The keyspace events `overwritten` and `type_changed`. */

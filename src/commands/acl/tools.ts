@@ -7,6 +7,7 @@
 import { ERRORS, quoted, wrongSubcommand } from '../../base/errors.js';
 import { readInteger } from '../arguments.js';
 import type { ConnectionHandler } from '../handler.js';
+import { helpHandler } from '../help.js';
 import { categoriesOf } from '../row.js';
 
 export const aclCat: ConnectionHandler = (request, reply, _db, session) => {
@@ -123,10 +124,6 @@ const HELP = [
   '    List all the registered usernames.',
   'WHOAMI',
   '    Return the current connection username.',
-  'HELP',
-  '    Prints this help.',
 ];
 
-export const aclHelp: ConnectionHandler = (_request, reply) => {
-  reply.lines(HELP);
-};
+export const aclHelp = helpHandler(HELP);

@@ -60,8 +60,6 @@ const HELP = [
   '    Output format is an array where each array element is a map containing attributes of a link',
   'EXPLAIN [<node-id>|<slot>]',
   '    Report why the cluster is down, a node is failing or a replica is not promoted. Not in Redis.',
-  'HELP',
-  '    Prints this help.',
 ];
 
 /** The subcommands that only some profiles have. */

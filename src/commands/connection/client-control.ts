@@ -125,8 +125,6 @@ const HELP = [
   '    Report tracking status for the current connection.',
   'NO-EVICT (ON|OFF)',
   '    Protect current client connection from eviction.',
-  'HELP',
-  '    Prints this help.',
 ];
 
 const LATER: readonly HelpRow[] = [
@@ -147,5 +145,5 @@ const FILTERS: Readonly<Record<'maxage' | 'all', readonly HelpRow[]>> = {
 
 export const clientHelp: ConnectionHandler = (_request, reply, _db, { node }) => {
   const { clientFilters } = node.profile;
-  reply.lines(clientFilters === 'basic' ? HELP : helpLines(node.table, HELP, [...LATER, ...FILTERS[clientFilters]]));
+  reply.lines(helpLines(node.table, HELP, clientFilters === 'basic' ? [] : [...LATER, ...FILTERS[clientFilters]]));
 };

@@ -10,6 +10,7 @@ import { KINDS, MODULE, NO_EXPIRY, NONE, SET_TABLE, STRING, STRING_EMBSTR, STRIN
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
+import { helpHandler } from '../help.js';
 
 /** The longest string that Redis stores with the embstr encoding. */
 const EMBSTR_MAX = 44;
@@ -34,8 +35,6 @@ const HELP = [
   'REFCOUNT <key>',
   '    Return the number of references of the value associated with the specified',
   '    <key>.',
-  'HELP',
-  '    Prints this help.',
 ];
 
 /** Like `lookupNoTouch`, but without the keymiss event. */
@@ -46,9 +45,7 @@ function lookupQuietly(request: Request, db: Database): number {
   return e;
 }
 
-export function objectHelp(_request: Request, reply: ReplyWriter): void {
-  reply.lines(HELP);
-}
+export const objectHelp = helpHandler(HELP);
 
 export function objectEncoding(request: Request, reply: ReplyWriter, db: Database): void {
   const e = lookupQuietly(request, db);

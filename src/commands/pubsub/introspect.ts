@@ -8,6 +8,7 @@ import { wrongSubcommand } from '../../base/errors.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { ConnectionHandler, ConnectionSession } from '../handler.js';
+import { helpHandler } from '../help.js';
 import type { TopicKind } from './api.js';
 
 export const pubsubChannels: ConnectionHandler = (request, reply, _db, session) =>
@@ -60,10 +61,6 @@ const HELP = [
   "    Return the currently active shard level channels matching a <pattern> (default: '*').",
   'SHARDNUMSUB [<shardchannel> ...]',
   '    Return the number of subscribers for the specified shard level channel(s)',
-  'HELP',
-  '    Prints this help.',
 ];
 
-export const pubsubHelp: ConnectionHandler = (_request, reply) => {
-  reply.lines(HELP);
-};
+export const pubsubHelp = helpHandler(HELP);

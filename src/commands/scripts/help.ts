@@ -1,6 +1,6 @@
 /** SCRIPT HELP and FUNCTION HELP. The text matches Redis. */
 import type { Handler } from '../handler.js';
-import { helpLines } from '../help.js';
+import { helpHandler, helpLines } from '../help.js';
 
 // biome-ignore format: a table
 const SCRIPT_HELP = [
@@ -19,8 +19,6 @@ const SCRIPT_HELP = [
   '    Kill the currently executing Lua script.',
   'LOAD <script>',
   '    Load a script into the scripts cache without executing it.',
-  'HELP',
-  '    Prints this help.',
 ];
 
 // biome-ignore format: a table
@@ -63,11 +61,9 @@ const FUNCTION_HELP = [
   '    * REPLACE: appends the restored libraries to the existing libraries, On collision, replace the old',
   '      libraries with the new libraries (notice that even on this option there is a chance of failure',
   '      in case of functions name collision with another library).',
-  'HELP',
-  '    Prints this help.',
 ];
 
-export const functionHelp: Handler = (_request, reply) => reply.lines(FUNCTION_HELP);
+export const functionHelp = helpHandler(FUNCTION_HELP);
 
 export const scriptHelp: Handler = (_request, reply, _db, { node }) =>
   reply.lines(helpLines(node.table, SCRIPT_HELP, [['SHOW <sha1>', 'Return the source of a cached script.']]));

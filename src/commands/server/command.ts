@@ -10,6 +10,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { writeDocs, writeInfo, writeKeyFlags } from '../docs.js';
 import type { ConnectionSession } from '../handler.js';
+import { helpHandler } from '../help.js';
 import { findBySpecs, hasKeys, KeyPositions } from '../keys.js';
 import { CATEGORIES, FLAG } from '../row.js';
 import type { Command, CommandTable } from '../table.js';
@@ -160,10 +161,6 @@ const HELP = [
   '    Return the keys from a full Redis command.',
   'GETKEYSANDFLAGS <full-command>',
   '    Return the keys and the access flags from a full Redis command.',
-  'HELP',
-  '    Prints this help.',
 ];
 
-export function commandHelp(_request: Request, reply: ReplyWriter): void {
-  reply.lines(HELP);
-}
+export const commandHelp = helpHandler(HELP);

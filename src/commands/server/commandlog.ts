@@ -4,6 +4,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt } from '../arguments.js';
 import type { Handler, Session } from '../handler.js';
+import { helpHandler } from '../help.js';
 import { type SlowLogApi, writeEntries } from './slowlog.js';
 
 const TYPES = ['slow', 'large-request', 'large-reply'] as const;
@@ -45,10 +46,6 @@ const HELP = [
   '    Return the number of entries.',
   'RESET <type>',
   '    Remove all entries.',
-  'HELP',
-  '    Print this help.',
 ];
 
-export const commandlogHelp: Handler = (_request, reply) => {
-  reply.lines(HELP);
-};
+export const commandlogHelp = helpHandler(HELP);

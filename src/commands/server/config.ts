@@ -5,6 +5,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { textsFrom } from '../arguments.js';
 import type { Session } from '../handler.js';
+import { helpHandler } from '../help.js';
 
 /** The node interface for CONFIG. Errors are complete error replies without the leading dash. */
 export interface ConfigApi {
@@ -56,10 +57,6 @@ const HELP = [
   '    Reset statistics reported by the INFO command.',
   'REWRITE',
   '    Rewrite the configuration file.',
-  'HELP',
-  '    Prints this help.',
 ];
 
-export function configHelp(_request: Request, reply: ReplyWriter): void {
-  reply.lines(HELP);
-}
+export const configHelp = helpHandler(HELP);

@@ -6,6 +6,7 @@ import { bitmapOf, rangesIn, SLOT_COUNT } from '../../slots/slot-set.js';
 import { integerAt } from '../arguments.js';
 import type { ClusterApi } from '../cluster/api.js';
 import type { Handler } from '../handler.js';
+import { helpHandler } from '../help.js';
 
 export interface HotKeyOptions {
   cpu: boolean;
@@ -144,10 +145,6 @@ const HELP = [
   '    Return the results so far.',
   'RESET',
   '    Discard the results of a tracking that has ended.',
-  'HELP',
-  '    Print this help.',
 ];
 
-export const hotkeysHelp: Handler = (_request, reply) => {
-  reply.lines(HELP);
-};
+export const hotkeysHelp = helpHandler(HELP);

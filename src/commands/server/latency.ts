@@ -7,6 +7,7 @@
 import { noLatencySamples } from '../../base/errors.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler } from '../handler.js';
+import { helpHandler } from '../help.js';
 import type { Histogram } from '../statistics/histogram.js';
 import type { Command } from '../table.js';
 
@@ -134,10 +135,6 @@ const HELP = [
   'HISTOGRAM [COMMAND ...]',
   '    Return a cumulative distribution of latencies in the format of a histogram for the specified command names.',
   '    If no commands are specified then all histograms are replied.',
-  'HELP',
-  '    Prints this help.',
 ];
 
-export const latencyHelp: Handler = (_request, reply) => {
-  reply.lines(HELP);
-};
+export const latencyHelp = helpHandler(HELP);

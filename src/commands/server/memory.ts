@@ -11,6 +11,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
+import { helpHandler } from '../help.js';
 
 /** One field in the MEMORY STATS reply. A ratio is sent as a double. */
 export type MemoryStat = readonly [name: string, value: number, form: 'integer' | 'ratio'];
@@ -110,10 +111,6 @@ const HELP = [
   'USAGE <key> [SAMPLES <count>]',
   '    Return memory in bytes used by <key> and its value. Nested values are',
   '    sampled up to <count> times (default: 5, 0 means sample all).',
-  'HELP',
-  '    Prints this help.',
 ];
 
-export const memoryHelp: Handler = (_request, reply) => {
-  reply.lines(HELP);
-};
+export const memoryHelp = helpHandler(HELP);

@@ -3,6 +3,7 @@ import { MODULES, moduleVersionIn } from '../../base/modules.js';
 import { displayText } from '../../base/text.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { ConnectionApi, Handler } from '../handler.js';
+import { helpHandler } from '../help.js';
 
 /** Writes the module list of MODULE LIST and HELLO. */
 export function writeModules(reply: ReplyWriter, { modules, profile }: ConnectionApi): void {
@@ -52,8 +53,6 @@ const HELP = [
   '    Load a module library from <path>, while passing it module configurations and optional arguments.',
   'UNLOAD <name>',
   '    Unload a module.',
-  'HELP',
-  '    Prints this help.',
 ];
 
-export const moduleHelp: Handler = (_request, reply) => reply.lines(HELP);
+export const moduleHelp = helpHandler(HELP);

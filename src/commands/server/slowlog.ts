@@ -7,6 +7,7 @@ import { ERRORS, wrongSubcommand } from '../../base/errors.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt } from '../arguments.js';
 import type { Handler } from '../handler.js';
+import { helpHandler } from '../help.js';
 
 const DEFAULT_COUNT = 10;
 /** SLOWLOG GET -1 returns all entries. */
@@ -73,10 +74,6 @@ const HELP = [
   '    Return the length of the slowlog.',
   'RESET',
   '    Reset the slowlog.',
-  'HELP',
-  '    Prints this help.',
 ];
 
-export const slowlogHelp: Handler = (_request, reply) => {
-  reply.lines(HELP);
-};
+export const slowlogHelp = helpHandler(HELP);

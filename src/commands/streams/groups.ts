@@ -12,6 +12,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
+import { helpHandler } from '../help.js';
 import { readId } from './ids.js';
 import { NamedGroup } from './named-group.js';
 import { UNKNOWN } from './progress.js';
@@ -170,10 +171,6 @@ const HELP = [
   '    Remove the specified group.',
   'SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]',
   '    Set the current group ID and entries_read counter.',
-  'HELP',
-  '    Prints this help.',
 ];
 
-export const xgroupHelp: Handler = (_request, reply) => {
-  reply.lines(HELP);
-};
+export const xgroupHelp = helpHandler(HELP);

@@ -15,6 +15,7 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Handler } from '../handler.js';
+import { helpHandler } from '../help.js';
 import { writeEntries, writeEntry } from './entries.js';
 import { writeId } from './ids.js';
 import { writeDeliveries, writeNameOf } from './named-group.js';
@@ -234,10 +235,6 @@ const HELP = [
   '    Show the stream consumer groups.',
   'STREAM <key> [FULL [COUNT <count>]',
   '    Show information about the stream.',
-  'HELP',
-  '    Prints this help.',
 ];
 
-export const xinfoHelp: Handler = (_request, reply) => {
-  reply.lines(HELP);
-};
+export const xinfoHelp = helpHandler(HELP);

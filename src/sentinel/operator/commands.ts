@@ -82,8 +82,8 @@ export function runCommand(state: State, client: number, [name, ...args]: readon
   row[3]({ state, args, reply: (value) => void state.effects.push({ kind: 'Reply', client, value }) });
 }
 
-function help({ reply }: Call): void {
-  const lines = SUBCOMMANDS.flatMap(([name, , , , syntax, summary]) => {
+function help({ state, reply }: Call): void {
+  const lines = SUBCOMMANDS.filter(([name]) => name !== 'help').flatMap(([name, , , , syntax, summary]) => {
     const usage = syntax
       .replace(/:\w+|\w+=(?=\w+\{)set/g, (match) => (match.startsWith(':') ? '' : 'SET '))
       .replace(/=/g, ' ')
@@ -95,7 +95,8 @@ function help({ reply }: Call): void {
     return [`${name.toUpperCase()} ${usage}`.trim(), `    ${summary}`];
   });
   const head = 'SENTINEL <subcommand> [<arg> [value] [opt] ...]. Subcommands are:';
-  reply([head, ...lines].map((text) => ({ type: 'status', text })));
+  const last = ['HELP', `    ${state.environment.profile.helpVerb} this help.`];
+  reply([head, ...lines, ...last].map((text) => ({ type: 'status', text })));
 }
 
 function primaryAddress({ state, args, reply }: Call): void {

@@ -2,6 +2,8 @@
 import { wrongSubcommand } from '../../../base/errors.js';
 import type { ProfileName } from '../../../base/profiles.js';
 import type { Handler } from '../../handler.js';
+import { helpLines } from '../../help.js';
+import type { CommandTable } from '../../table.js';
 import { debugBusSwitch, debugClusterLink, debugDropPackets, debugInternalSecret, debugSlotMigration } from './bus.js';
 import { debugDigest, debugDigestValue } from './digest.js';
 import { debugHtstats, debugHtstatsKey, debugObject } from './objects.js';
@@ -53,7 +55,7 @@ const ROWS: readonly Row[] = [
   ['disable-cluster-reconnection', 3, 3,   debugBusSwitch('skipsReconnects')],
   ['slotmigration',              4,  4,    debugSlotMigration],
   ['error',                      3,  3,    debugError],
-  ['help',                       2,  2,    (_request, reply, _db, { node }) => reply.lines(helpOf(node.profile.name))],
+  ['help',                       2,  2,    (_request, reply, _db, { node }) => reply.lines(helpOf(node.table))],
   ['htstats',                    3,  3,    debugHtstats],
   ['htstats-key',                3,  3,    debugHtstatsKey],
   ['internal_secret',            2,  2,    debugInternalSecret],
@@ -101,9 +103,10 @@ const PROFILE_ROWS: readonly (readonly [profiles: readonly ProfileName[], row: R
 
 const rowsOf = (profile: ProfileName) => PROFILE_ROWS.filter(([profiles]) => profiles.includes(profile));
 
-function helpOf(profile: ProfileName): string[] {
+function helpOf(table: CommandTable<unknown>): string[] {
+  const profile = table.profile.name;
   const added = rowsOf(profile).flatMap(([, [name], usage, help]) => [`${name.toUpperCase()} ${usage}`, `    ${help}`]);
-  return [...HELP.slice(0, -2), ...added, ...HELP.slice(-2)];
+  return helpLines(table, [...HELP, ...added]);
 }
 
 export const debug: Handler = (request, reply, db, session) => {
@@ -194,6 +197,4 @@ const HELP = [
   '    Drop all packets that match the filtered type. Set to -1 allow all packets.',
   'CLUSTERLINK KILL <to|from|all> <node-id>',
   '    Kills the link based on the direction to/from (both) with the provided node.',
-  'HELP',
-  '    Prints this help.',
 ];
