@@ -87,21 +87,28 @@ const ROWS: readonly Row[] = [
   [VALKEY, 'used_cpu_user_main_thread', activeTimeFields],
 ];
 
-/** Applies the node's profile to the fields of a section. */
+const ROWS_AFTER = new Map<string, Row[]>();
+for (const row of ROWS) ROWS_AFTER.set(row[1], [...(ROWS_AFTER.get(row[1]) ?? []), row]);
+
+/** Applies the node's profile to the fields of a section. Some clients send INFO on every connection. */
 export function withProfile(node: Node, fields: readonly Field[]): readonly Field[] {
-  const rows = ROWS.filter(([profiles]) => profiles.includes(node.profile.name));
-  if (rows.length === 0) return fields;
-  return fields.flatMap((each) => [
-    ...asInValkey(node, each),
-    ...rows.flatMap(([, after, added]) => (after === each[0] ? added(node) : [])),
-  ]);
+  const { name, server } = node.profile;
+  if (name === 'redis-7.0') return fields;
+  const result: Field[] = [];
+  for (const each of fields) {
+    const own = server === 'valkey' ? asInValkey(node, each) : each;
+    if (own !== null) result.push(own);
+    const rows = ROWS_AFTER.get(each[0]);
+    if (rows !== undefined) for (const row of rows) if (row[0].includes(name)) result.push(...row[2](node));
+  }
+  return result;
 }
 
-function asInValkey({ profile, identity }: Node, [name, value]: Field): Field[] {
-  if (profile.server !== 'valkey') return [[name, value]];
-  if (name === 'server_name') return [[name, profile.server]];
-  if (name === 'redis_mode' && identity.server === 'valkey') return [['server_mode', value]];
-  return name === 'atomicvar_api' ? [] : [[name, value]];
+function asInValkey({ profile, identity }: Node, original: Field): Field | null {
+  const name = original[0];
+  if (name === 'server_name') return [name, profile.server];
+  if (name === 'redis_mode' && identity.server === 'valkey') return ['server_mode', original[1]];
+  return name === 'atomicvar_api' ? null : original;
 }
 
 function listenerFields({ config }: Node): Field[] {

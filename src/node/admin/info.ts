@@ -39,6 +39,7 @@ function hotKeyFields({ diagnosis: { hotKeys } }: Node): readonly Field[] {
   ];
 }
 
+const LINE_BREAK = /[\r\n]/g;
 const VALKEY = 'valkey-9';
 const REDIS = 'redis-8';
 
@@ -86,12 +87,13 @@ export function infoText(node: Node, requested: readonly string[]): string {
  * Replaces line breaks with spaces. A path, a host name or an address announced by a replica may contain a line break,
  * and clients would parse the text after it as a new INFO field.
  */
-function oneLine(value: string): string {
-  return value.replace(/[\r\n]/g, ' ');
+function oneLine(value: Field[1]): Field[1] {
+  return typeof value === 'string' ? value.replace(LINE_BREAK, ' ') : value;
 }
 
 function formatFields(fields: readonly Field[]): string {
   let text = '';
-  for (const [name, value] of fields) text += `${name}:${oneLine(String(value))}\r\n`;
+  // INFO rarely runs often enough to be optimized, and until then destructuring creates an iterator for each field.
+  for (let i = 0; i < fields.length; i++) text += `${fields[i]![0]}:${oneLine(fields[i]![1])}\r\n`;
   return text;
 }
