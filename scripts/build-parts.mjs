@@ -35,6 +35,7 @@ const PARTS = {
   administration:     ['commands/server/debug/', 'commands/server/lolwut.ts', 'commands/server/hotkeys.ts',
                        'commands/server/latency.ts', 'commands/acl/', 'node/config/rewrite.ts',
                        'node/diagnosis/latency-doctor.ts'],
+  'newer-commands':   ['node/diagnosis/newer-commands.ts', 'commands/docs-syntax.ts'],
   'json-log':         ['server/logger.ts#jsonLogger'],
   replies:            ['resp/reply-reader.ts#ReplyReader'],
 };

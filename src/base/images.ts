@@ -25,6 +25,19 @@ const TABLE: readonly Row[] = [
   [['upstash'],                 [0, 0], 'redis-8',   ['json'],                    'rest'],
 ];
 
+/** The releases before those of the profiles, for the directive `warn-newer-than`. */
+const RELEASES = {
+  redis: ['2.8', '3.0', '3.2', '4.0', '5.0', '6.0', '6.2', '7.0', '7.2', '7.4', '8.0', '8.2', '8.4', '8.6'],
+  valkey: ['7.2', '8.0', '8.1', '9.0'],
+} as const;
+export const RELEASE_NAMES: readonly string[] = [...new Set([...RELEASES.redis, ...RELEASES.valkey])].sort();
+
+/** Compares major and minor version. A missing number in `than` stands for the newest. */
+export function isNewer(version: string, [major = Infinity, minor = Infinity]: readonly number[]): boolean {
+  const [ownMajor = 0, ownMinor = 0] = version.split('.').map(Number);
+  return (ownMajor - major || ownMinor - minor) > 0;
+}
+
 export const IMAGE_NAMES = [...new Set(TABLE.map(([[name]]) => name))];
 
 export interface Match {
@@ -33,17 +46,22 @@ export interface Match {
   readonly rest: boolean;
   /** False if the profile is another major or minor version, or the image has other builds of the modules. */
   readonly isExact: boolean;
+  /** The image's release, such as `7.4`, if the profile is a later one. */
+  readonly olderRelease: string | null;
 }
 
 /** `version` has up to two numbers. Returns null for an unknown image. */
-export function matchImage(image: string, version: readonly number[]): Match | null {
+export function matchImage(image: string, given: readonly number[]): Match | null {
+  const version = given.length === 0 && STACK.includes(image) ? [7] : given; // Redis 8 has replaced Redis Stack
   const [major = Number.POSITIVE_INFINITY, minor = Number.POSITIVE_INFINITY] = version;
   const row = TABLE.find(([names, since]) => names.includes(image) && (major - since[0] || minor - since[1]) >= 0);
   if (row === undefined) return null;
   const [, , compat, modules, flag] = row;
   const actual = PROFILES[compat].version.split('.').map(Number);
   const isExact = flag !== 'inexact' && version.every((part, i) => part === actual[i]);
-  return { compat, modules, rest: flag === 'rest', isExact };
+  const releases = isNewer(PROFILES[compat].version, version) ? RELEASES[PROFILES[compat].server] : [];
+  const olderRelease = releases.findLast((release) => !isNewer(release, version)) ?? releases[0] ?? null;
+  return { compat, modules, rest: flag === 'rest', isExact, olderRelease };
 }
 
 /** Returns a sentence that names the images with a command. Front ends rewrite `--like NAME` in their own syntax. */

@@ -44,7 +44,8 @@ const EXIT = { notExecutable: 126, notFound: 127, signalBase: 128 };
 
 async function runExec(given: ExecOptions, terminal: Terminal, root: string): Promise<number> {
   const allowsRest = given.standalone || given.cluster || given.proxy || !given.sentinel;
-  const options = { ...applyLike(given, allowsRest, terminal), like: null };
+  const { likeSettings = [], ...applied } = applyLike(given, allowsRest, terminal);
+  const options = { ...applied, like: null, settings: [...likeSettings, ...applied.settings] };
   const [program, ...args] = options.args;
   if (!program) throw new UsageError('expected a command to run, such as "sextet exec -- pytest"');
   validateClusterCheck(options);

@@ -28,15 +28,21 @@ interface Options {
   readonly settings: Setting[];
 }
 
+export interface LikeSettings {
+  /** The directives that `--like` stands for and that have no option. */
+  readonly likeSettings?: readonly Setting[];
+}
+
 /** Fills in the options that `--like` stands for, and reports an inexact match. */
-export function applyLike<O extends Options>(options: O, allowsRest: boolean, terminal: Terminal): O {
+export function applyLike<O extends Options>(options: O, allowsRest: boolean, terminal: Terminal): O & LikeSettings {
   const { like, settings } = options;
   if (like === null) return options;
-  const { compat, modules, note } = resolveLike({
+  const { compat, modules, note, olderRelease } = resolveLike({
     like: like.name,
     ...given({ compat: options.compat, modules: options.modules.length > 0 ? options.modules : null }),
     config: Object.fromEntries(configOf(settings)),
   });
   if (note !== null) terminal.printError(`sextet: ${note}`);
-  return { ...options, compat, modules, rest: options.rest || (like.rest && allowsRest) };
+  const likeSettings: Setting[] = olderRelease === null ? [] : [['warn-newer-than', olderRelease]];
+  return { ...options, compat, modules, likeSettings, rest: options.rest || (like.rest && allowsRest) };
 }

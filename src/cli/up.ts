@@ -15,7 +15,7 @@ import { type ServerCommand, serverCommand } from '../tools/up/launch.js';
 import type { Progress } from '../tools/up/manager.js';
 import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
 import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, startAnywhere } from '../tools/up/ports.js';
-import { inQuotes, NO_MODULES, type Setting } from '../tools/up/redis-conf.js';
+import { inQuotes, NO_MODULES, NO_RELEASE, type Setting } from '../tools/up/redis-conf.js';
 import type { DirectoryClaim } from '../tools/running/directory-claim.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';
@@ -55,7 +55,7 @@ import { catchStopSignals, onParentExit } from './cluster/stop-request.js';
 import { connectionExamples } from './cluster/connection-examples.js';
 import { currentShell, formatCommand } from './cluster/shell-command.js';
 import { clusterTable } from './cluster/cluster-table.js';
-import { applyLike, LIKE_OPTION } from './like-option.js';
+import { applyLike, LIKE_OPTION, type LikeSettings } from './like-option.js';
 import { applyProxyOptions, PROXY_OPTIONS, stopLocalProxy, wantsProxy } from './proxy/local.js';
 import { directoryOf } from './servers.js';
 import { printLocalStatus } from './status.js';
@@ -234,11 +234,12 @@ async function start(
 }
 
 /** Returns the redis.conf directives given by the options. --config overrides those that make the nodes reachable. */
-function settingsOf(options: UpOptions): readonly Setting[] {
+function settingsOf(options: UpOptions & LikeSettings): readonly Setting[] {
   const { password } = options;
   const modules = options.modules.map((module): Setting => ['loadmodule', moduleFile(module)]);
   if (options.like !== null) modules.unshift(NO_MODULES); // the directory may have those of another image
-  const compat: Setting[] = options.compat === null ? [] : [['compat', options.compat]];
+  const compat: Setting[] =
+    options.compat === null ? [] : [['compat', options.compat], NO_RELEASE, ...(options.likeSettings ?? [])];
   const settings = [...exposureSettings(options), ...compat, ...modules, ...options.settings];
   return password === null ? settings : [...settings, ['requirepass', inQuotes(password)]];
 }

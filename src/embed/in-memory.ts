@@ -9,7 +9,7 @@ import { refusedSocket } from './in-process/memory-socket.js';
 import { EmbeddedServer } from './in-process/server.js';
 import { VirtualClock } from './in-process/virtual-clock.js';
 import { reportInexactLike, resolveLike } from './like.js';
-import { COMMON_RULES, checkStartOptions, configLines } from './options.js';
+import { affectsReplies, COMMON_RULES, checkStartOptions, configLines } from './options.js';
 import type { MockServerOptions } from './public-ioredis.js';
 import type { Cluster, Data, Server } from './public.js';
 
@@ -49,7 +49,9 @@ export class InMemoryTarget {
   /** True if the target was started with at least these options. */
   has(options: MockServerOptions): boolean {
     const lines = configLines({ ...this.options, compat: resolveLike(this.options).compat ?? 'redis-7.0' });
-    return configLines(options).every((line) => lines.includes(line));
+    return configLines(options)
+      .filter(affectsReplies)
+      .every((line) => lines.includes(line));
   }
 
   async handle(): Promise<Server | Cluster> {

@@ -1,13 +1,13 @@
 /** Resolves the options `like`, `compat` and `modules` of the APIs and the CLI. They must have been validated. */
 import { type Expansion, expandLike, findLike } from '../node/config/like.js';
 import { expandModules, parseModules } from '../base/modules.js';
-import type { CommonOptions } from './public.js';
+import type { CommonOptions, LogEntry } from './public.js';
 
 export { findLike, type Like, LIKE_NAMES } from '../node/config/like.js';
 
 export function resolveLike({ like, compat, modules: given, config = {} }: CommonOptions): Expansion {
   const modules = typeof given === 'string' ? parseModules(given) : given ? expandModules(given) : null;
-  if (like === undefined) return { compat: compat ?? null, modules: modules ?? [], note: null };
+  if (like === undefined) return { compat: compat ?? null, modules: modules ?? [], note: null, olderRelease: null };
   const hasCompat = (compat ?? config.compat) !== undefined;
   const loadmodule = [config.loadmodule ?? []].flat().map(String);
   const chosen = expandLike(findLike(like)!, { hasCompat, modules, loadmodule });
@@ -21,8 +21,15 @@ export function reportInexactLike(options: CommonOptions, port = 0): void {
   const { note } = resolveLike(options);
   if (note === null) return;
   if (options.onLog) options.onLog({ level: 'warning', message: note, port, role: 'primary' });
-  else if (!emitted.has(note)) {
-    emitted.add(note);
-    process.emitWarning(note, 'SextetWarning');
-  }
+  else warnOnce(note);
+}
+
+/** Emits a log message of `warn-newer-than` as a warning, for a server without `onLog`. */
+export function warnOfNewerCommand({ message }: LogEntry): void {
+  if (message.includes('. It runs here, but would fail on ')) warnOnce(message);
+}
+
+function warnOnce(message: string): void {
+  if (!emitted.has(message)) process.emitWarning(message, 'SextetWarning');
+  emitted.add(message);
 }

@@ -166,10 +166,14 @@ export function checkStartOptions<O extends CommonOptions>(method: string, optio
 export function commonOptionsOf(options: CommonOptions & Pick<ClusterOptions, 'rest'>): CommonOptions {
   // With `like`, each node would open a REST endpoint of its own.
   const inherited = Object.entries(options).filter(([name]) => name in COMMON_RULES && name !== 'like');
-  const { compat, modules } = resolveLike(options);
-  const common = { ...Object.fromEntries(inherited), ...(compat && { compat }), modules };
-  // The proxy has the REST endpoint, but the nodes run its scripts.
-  return restOptionsOf(options) ? { ...common, config: { 'lua-key-locking': true, ...options.config } } : common;
+  const { compat, modules, olderRelease } = resolveLike(options);
+  const config = {
+    ...(olderRelease && { 'warn-newer-than': olderRelease }),
+    // The proxy has the REST endpoint, but the nodes run its scripts.
+    ...(restOptionsOf(options) && { 'lua-key-locking': true }),
+    ...options.config,
+  };
+  return { ...Object.fromEntries(inherited), ...(compat && { compat }), modules, config };
 }
 
 /** The options of a cluster's members. A server that only loads the cluster's `rdb` gets `commonOptionsOf`. */
@@ -190,9 +194,10 @@ function directivesOf(options: CommonOptions): readonly Config[] {
   const password = options.password === undefined ? null : quoted(options.password);
   // Replicas log in with the password, wherever it is set.
   const primaryAuth = password ?? options.config?.requirepass;
-  const { compat, modules } = resolveLike(options);
+  const { compat, modules, olderRelease } = resolveLike(options);
   return [
     compat === null ? {} : { compat },
+    olderRelease === null ? {} : { 'warn-newer-than': olderRelease },
     { loadmodule: modules.map(moduleFile) },
     password === null ? {} : { requirepass: password },
     primaryAuth === undefined ? {} : { masterauth: primaryAuth },
@@ -205,6 +210,11 @@ export function configLines(options: CommonOptions): string[] {
   return directivesOf(options)
     .flatMap((directives) => Object.entries(directives))
     .flatMap(([name, value]) => [value].flat().map((each) => `${name} ${formatValue(each)}`));
+}
+
+/** False for a line that changes no reply. A running server without it can still be shared. */
+export function affectsReplies(line: string): boolean {
+  return !line.startsWith('warn-newer-than ');
 }
 
 /** With certificates, the port accepts only TLS, and replication and the cluster bus use TLS too. */

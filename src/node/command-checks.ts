@@ -57,11 +57,11 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
   isHeld: ((request: Request, client: Client) => boolean) | null = null;
   /** Like `isHeld`, for the queries of modules (modules/shards/holds.ts). */
   readonly holds = new Set<(request: Request, session: Session) => boolean>();
-  private inspector: CommandInspector | null = null;
+  private readonly inspectors: CommandInspector[] = [];
 
   /** Passes every executed command to `inspector`, including those of transactions and scripts. */
   inspectWith(inspector: CommandInspector): void {
-    this.inspector = inspector;
+    this.inspectors.push(inspector);
     this.set('inspected', true);
   }
 
@@ -128,7 +128,7 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     if ((this.alert & ALERT.monitored) !== 0) this.feedMonitors(request, client);
     if ((this.alert & ALERT.tracked) !== 0) this.node.tracking.hasRun(request, client);
     if ((this.alert & ALERT.sampled) !== 0) this.node.compatibility.afterCommand(request, client);
-    this.inspector?.afterCommand(request, client);
+    for (let i = 0; i < this.inspectors.length; i++) this.inspectors[i]!.afterCommand(request, client);
   }
 
   limitTracking(client: Client): void {

@@ -27,6 +27,7 @@ import { watchClusterConfig, NodeCluster } from './cluster/api.js';
 import { NodeConfig } from './config/api.js';
 import { NodeCommandChecks, type PauseCause } from './command-checks.js';
 import { ClusterCompatibility } from './diagnosis/cluster-compatibility.js';
+import { NewerCommands } from './diagnosis/newer-commands.js';
 import { Diagnosis } from './diagnosis/diagnosis.js';
 import { KeyEvents } from './key-events/key-events.js';
 import { Membership } from './cluster/membership.js';
@@ -150,6 +151,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.server = new Administration(this);
     this.diagnosis = new Diagnosis(this);
     this.compatibility = new ClusterCompatibility(this);
+    if (config.warnNewerThan !== 'none') this.checks.inspectWith(new NewerCommands(this, config.warnNewerThan));
     this.memory.usageOf.modules = () => this.runningModules.memoryBytes();
     this.memory.usageOf.busLinks = () => this.membership?.linkBytes ?? 0;
     this.memory.expiryCycle.isPaused = () => this.migration.isExecSuspended || this.loading.progress !== null;

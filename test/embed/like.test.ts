@@ -32,6 +32,13 @@ test.each([
   ['valkey/valkey:8.1-alpine', 'valkey-9', '', false],
   ['redis/redis-stack', 'redis-8', ALL, false],
   ['redis/redis-stack-server:6.2.6-v9', 'redis-7.0', ALL, false],
+  ['123.dkr.ecr.eu-west-1.amazonaws.com/hub_2/library/redis:7-alpine', 'redis-8', '', false],
+  ['localhost:5000/mirror/redis/redis-stack', 'redis-8', ALL, false],
+  ['redis:buster', 'redis-8', ALL, true],
+  ['ghcr.io/valkey-io/valkey:9.1', 'valkey-9', '', true],
+  ['bitnami/redis-cluster:7.0.15-debian-12-r3', 'redis-7.0', '', true],
+  ['docker.io/bitnamilegacy/valkey-sentinel:8.1', 'valkey-9', '', false],
+  ['grokzen/redis-cluster:7.0.10', 'redis-7.0', '', true],
   ['upstash', 'redis-8', 'json', true],
 ])('%s stands for %s with the modules [%s]', (name, ...expected) => {
   const { compat, modules, isExact } = findLike(name);
@@ -108,4 +115,45 @@ test("a server without the REST endpoint refuses Upstash's syntax", async () => 
   const server = await started(startServer({ like: 'redis:8' }));
   await expect(server.command('SCAN', 0, 'WITHTYPE')).rejects.toThrow('syntax error');
   await expect(server.command('COPY', 'a', 'a')).rejects.toThrow('are the same');
+});
+
+async function startWarning(like: string, start = startServer) {
+  const needs: string[] = [];
+  const onLog = ({ message }) => needs.push(...(message.match(/.*(?=\. It runs here)/) ?? []));
+  return { target: await started(start({ like, onLog })), needs };
+}
+
+test.each([
+  ['redis:7-alpine', 'HGETEX h FIELDS 1 f', 'HGETEX needs Redis 8.0'],
+  ['redis:7', 'SET k v EX 10 ifeq old', 'SET IFEQ needs Redis 8.4'],
+  ['redis:7', "EVAL redis.call('DELEX','k') 0", 'DELEX needs Redis 8.4'],
+  ['redis:7', 'XADD s MAXLEN ~ 5 ACKED * f v', 'XADD ACKED needs Redis 8.2'],
+  ['redis:7', 'XTRIM s MAXLEN 5 DELREF', 'XTRIM DELREF needs Redis 8.2'],
+  ['redis:7', 'ZUNION 2 a b WEIGHTS 1 2 AGGREGATE COUNT', 'ZUNION COUNT needs Redis 8.8'],
+  ['redis:7', 'BITOP DIFF a b c', 'BITOP DIFF needs Redis 8.2'],
+  ['redis:7', 'VCARD v', 'VCARD needs Redis 8.0'],
+  ['redis:7', 'SET ifeq ifne;XADD acked * acked 1;BITOP OR one diff;ZUNION 1 count;HTTL h FIELDS 1 f', ''],
+  ['redis:7', 'XGROUP CREATE claim claim 0 MKSTREAM;XREADGROUP GROUP claim claim STREAMS claim >', ''],
+  ['redis:7.2', 'HTTL h FIELDS 1 f', 'HTTL needs Redis 7.4'],
+  ['redis:6', 'EXPIRE k 1 NX', 'EXPIRE NX needs Redis 7.0'],
+  ['redis/redis-stack', 'JSON.GET j;HGETDEL h FIELDS 1 f', 'HGETDEL needs Redis 8.0'],
+  ['valkey/valkey:8', 'SET k v IFEQ a;DELIFEQ k v', 'DELIFEQ needs Valkey 9.0'],
+  ['redis:8', 'SET k v IFEQ a', ''],
+])('like %s runs %s, and reports once: %j', async (like, lines, expected) => {
+  const { target, needs } = await startWarning(like);
+  for (const line of `${lines};FLUSHALL;${lines}`.split(';')) await target.command(...line.split(' '));
+  expect(needs.join()).toBe(expected);
+});
+
+test.each(['redis:6.0', 'redis:7.2', 'valkey:7'])("like %s does not report the API's own commands", async (like) => {
+  const { target, needs } = await startWarning(like, startCluster);
+  await target.command('SET', 'k', 'v', 'EX', 1000);
+  await target.snapshot();
+  await target.keys();
+  await target.clear();
+  await target.restore();
+  await target.moveSlot('k', target.nodes[0]);
+  expect(needs).toEqual([]);
+  await target.command(...(like === 'redis:6.0' ? 'GETDEL h' : 'HTTL h FIELDS 1 f').split(' '));
+  expect(needs).toHaveLength(1);
 });

@@ -1,7 +1,7 @@
 /** Turns the options of development mode into a server's settings, and compares those with a running server's. */
 import { type LoadableModuleName, moduleOfPath } from '../../base/modules.js';
 import { type RestChoices, restLines } from '../../tools/up/rest-endpoint.js';
-import { COMMON_RULES, checkStartOptions, configLines, PORT, REST, restOptionsOf } from '../options.js';
+import { affectsReplies, COMMON_RULES, checkStartOptions, configLines, PORT, REST, restOptionsOf } from '../options.js';
 import { HOST } from '../ports.js';
 import type { DevOptions } from '../public-dev.js';
 import { invalidOption, type Rules, TEXT } from '../validate.js';
@@ -76,7 +76,7 @@ export function missingOptions(wanted: Settings, actual: Settings): string[] {
   const present = allLinesOf(actual);
   const lines = [
     ...(wanted.port === 0 ? [] : [`port ${wanted.port}`]),
-    ...wanted.lines,
+    ...wanted.lines.filter(affectsReplies),
     ...restLines(wanted.rest ?? {}),
   ];
   const directives = lines.filter((line) => !present.includes(line)).map(directiveOf);

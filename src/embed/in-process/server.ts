@@ -6,6 +6,7 @@ import { Findings, type Verdict } from '../check/findings.js';
 import { runControlCommand } from '../control/actions.js';
 import { SextetError } from '../error.js';
 import { filesForMemory } from '../input-files.js';
+import { warnOfNewerCommand } from '../like.js';
 import type { Cluster, SentinelDeployment, ServerOptions } from '../public.js';
 import { TestServer } from '../server.js';
 import { EmbeddedHost, type NodeContext } from './host.js';
@@ -46,7 +47,7 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
     const { context, files, log } = this;
     this.currentHost = new EmbeddedHost(context, files, log);
     this.currentHost.onLog = (level, message) =>
-      this.options.onLog?.({
+      (this.options.onLog ?? warnOfNewerCommand)({
         level,
         message,
         port: this.port,

@@ -7,9 +7,12 @@ import { type ProfileName, PROFILES } from '../../base/profiles.js';
 export const LIKE_NAMES =
   `one of ${IMAGE_NAMES.join(', ')} ` + '(an image may have a tag, as in redis:7, redis:8 or redis:7.4-alpine)';
 
-/** `[REGISTRY/][library/]NAME[:TAG][@DIGEST]`. A registry has a dot or a port in its name. */
-const REFERENCE = /^(?:[\w-]+[.:][\w.:-]+\/)?(?:(?:docker\/)?library\/)?([a-z/-]+)(?::([\w.-]+))?(?:@sha256:\w+)?$/;
-const TAG = /^(?:(\d+)(?:\.(\d+))?(?:\.\d+)?|latest|edge|unstable|alpine[\d.]*|bullseye|bookworm|trixie)(?:-.+)?$/;
+/** `[REGISTRY/][PATH/]NAME[:TAG][@DIGEST]`. A mirror puts any path before the image's own name. */
+const REFERENCE = /^(?:[\w.-]+:\d+\/)?((?:[\w.-]+\/)*[a-z-]+)(?::([\w.-]+))?(?:@sha256:\w+)?$/;
+/** Other builds of a known image. Their tags are the server's version too. */
+const REBUILD = /^(?:bitnami(?:legacy|secure)?|grokzen)\/(redis|valkey)-(?:cluster|sentinel)$/;
+const DEBIAN = 'debian|jessie|stretch|buster|bullseye|bookworm|trixie|forky';
+const TAG = new RegExp(`^(?:v?(\\d+)(?:\\.(\\d+))?(?:\\.\\d+)?|latest|edge|unstable|alpine[\\d.]*|${DEBIAN})(?:-.+)?$`);
 
 export interface Like extends Match {
   readonly name: string;
@@ -17,9 +20,11 @@ export interface Like extends Match {
 
 /** Returns null for an unknown name. */
 export function findLike(name: string): Like | null {
-  const [, image = '', tag = 'latest'] = REFERENCE.exec(name) ?? [];
+  const [, path = '', tag = 'latest'] = REFERENCE.exec(name) ?? [];
   const version = TAG.exec(tag)?.slice(1).filter(Boolean).map(Number);
-  const match = version && matchImage(image, version);
+  const [image = '', owner] = path.split('/').reverse();
+  const names = [`${owner}/${image}`.replace(REBUILD, '$1'), image, `redis/${image}`, `valkey/${image}`];
+  const match = version && names.map((each) => matchImage(each, version)).find(Boolean);
   // A service has no registry and no tags.
   return !match || (match.rest && name !== image) ? null : { ...match, name };
 }
@@ -38,17 +43,19 @@ export interface Expansion {
   readonly modules: LoadableModuleName[];
   /** For an inexact match, the message that says what was chosen. */
   readonly note: string | null;
+  /** The value for `warn-newer-than`, if the profile has commands that the image lacks. */
+  readonly olderRelease: string | null;
 }
 
 export function expandLike(like: Like, explicit: Explicit): Expansion {
   const wanted = explicit.modules ?? like.modules;
   const modules = withoutLoaded(wanted, explicit.loadmodule);
-  if (explicit.hasCompat) return { compat: null, modules, note: null };
+  if (explicit.hasCompat) return { compat: null, modules, note: null, olderRelease: null };
   const { title, version } = PROFILES[like.compat];
   const note =
     `No profile matches ${like.name} exactly. Using ${like.compat} (${title} ${version}) with ` +
     `${wanted.length === 0 ? 'no modules' : `the modules ${wanted.join(', ')}`}.`;
-  return { compat: like.compat, modules, note: like.isExact ? null : note };
+  return { compat: like.compat, modules, note: like.isExact ? null : note, olderRelease: like.olderRelease };
 }
 
 /** A server refuses to load a module twice, and the user's own `loadmodule` line may have arguments. */

@@ -47,6 +47,8 @@ export function expandShorthands(
   const missing = chosen?.modules ?? withoutLoaded(modules ?? [], loadmodule);
   const lines = missing.map((module) => `loadmodule ${moduleFile(module)}`);
   if (chosen?.compat) lines.push(`compat ${chosen.compat}`);
+  if (chosen?.olderRelease && !isSentinel && !isGiven('warn-newer-than'))
+    lines.push(`warn-newer-than ${chosen.olderRelease}`);
   // The endpoint of a cluster is on its proxy.
   const [name, value] = config.clusterEnabled ? ['lua-key-locking', 'yes'] : ['rest-port', REST_PORT];
   if (like?.rest && !isSentinel && !isGiven(name)) lines.push(`${name} ${value}`);

@@ -63,12 +63,14 @@ export function withSettings(config: string, settings: readonly Setting[]): stri
     replaced.has(nameIn(line)) || (replaced.has('requirepass') && isOfDefault(line));
   const kept = config.split('\n').filter((line) => !isReplaced(line));
   while (kept.at(-1) === '') kept.pop();
-  const added = settings.filter((setting) => setting !== NO_MODULES);
+  const added = settings.filter((setting) => setting !== NO_MODULES && setting !== NO_RELEASE);
   return `${kept.join('\n')}\n${added.map(lineOf).join('')}`;
 }
 
 /** Makes `withSettings` remove the previous `loadmodule` lines even if no other setting replaces them. */
 export const NO_MODULES: Setting = ['loadmodule', ''];
+/** The same for the release of an earlier `--like`. */
+export const NO_RELEASE: Setting = ['warn-newer-than', ''];
 
 /** Removes all lines of a directive. */
 export function without(config: string, name: string): string {

@@ -23,9 +23,19 @@ test('up --like replaces the modules of an earlier image, but not on running nod
   await sextet('down');
   expect(await up('redis:7')).toMatch(/^0 .*No profile matches redis:7/s);
   expect(await modules()).toMatch(/^0 (?!.*ReJSON).*vectorset/s);
+  const release = () => sextet('cli --dir sextet-data config get warn-newer-than');
+  expect(await release()).toContain('7.4');
+  await sextet('down');
+  await up('redis:8');
+  expect(await release()).toContain('none');
 });
 
 test('exec reads SEXTET_LIKE', async () => {
   const command = [process.execPath, '-p', 'process.env.KV_REST_API_URL'];
   expect(await sextet('exec --', { SEXTET_LIKE: 'upstash' }, ...command)).toMatch(/^0 http:..127.0.0.1:\d+\n$/);
+});
+
+test('exec runs and reports a command that the image lacks', async () => {
+  const command = [process.execPath, CLI_PATH, 'cli', 'DELEX', 'k'];
+  expect(await sextet('exec --like redis:7-alpine --', {}, ...command)).toMatch(/^0 0\n.*DELEX needs Redis 8.4/s);
 });
