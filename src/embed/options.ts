@@ -65,6 +65,7 @@ export const COMMON_RULES: Rules<CommonOptions> = {
   password:  TEXT,
   tls:       either(BOOLEAN, TLS_FILES),
   control:   BOOLEAN,
+  warmUp:    BOOLEAN,
   onLog:     FUNCTION,
   like:      LIKE,
   compat:    oneOf(...PROFILE_NAMES),
@@ -153,13 +154,21 @@ export function checkStartOptions<O extends CommonOptions>(method: string, optio
   const { isolation, clock = 'real', control } = options;
   if (isolation === 'process' && (clock !== 'real' || control))
     throw invalidOption(`The option '${control ? 'control' : 'clock'}' is not supported with isolation: 'process'`);
-  if (isolation === 'process' && options.onLog !== undefined)
-    throw invalidOption("The option 'onLog' is not supported with isolation: 'process'");
+  if (isolation === 'process' && (options.onLog || options.warmUp))
+    throw invalidOption(
+      `The option '${options.onLog ? 'onLog' : 'warmUp'}' is not supported with isolation: 'process'`,
+    );
   for (const [name, value] of Object.entries(options.config ?? {}))
     if (!DIRECTIVE_VALUE.accepts(value) && !arrayOf(DIRECTIVE_VALUE).accepts(value))
       throw invalidOption(
         `The directive '${name}' must be ${DIRECTIVE_VALUE.expected}, or an array of them, not ${describeValue(value)}`,
       );
+}
+
+/** Applies the default of the fixtures, the global setup and `sextet exec`. */
+export function withWarmUp<O extends CommonOptions>(options: O): O {
+  const { warmUp = options.isolation !== 'process' && process.env.SEXTET_WARM_UP !== '0' } = options;
+  return { ...options, warmUp };
 }
 
 /** The options that a cluster passes on to each of its nodes. */

@@ -184,6 +184,13 @@ export interface CommonOptions {
    */
   readonly compat?: 'redis-7.0' | 'valkey-9' | 'redis-8';
   /**
+   * [Runs common commands and scripts](IN-TESTS.md#warm-up) on a temporary server first, so that their first use in a
+   * test is not slow. The fixtures and the global setup switch it on. Not supported with `isolation: 'process'`.
+   *
+   * @default false
+   */
+  readonly warmUp?: boolean;
+  /**
    * Receives each message that a server, sentinel or proxy logs. Not supported with `isolation: 'process'`.
    *
    * @example

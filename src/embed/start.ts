@@ -10,6 +10,7 @@ import { InMemoryTarget } from './in-memory.js';
 import { EmbeddedCluster } from './in-process/cluster.js';
 import { EmbeddedServer } from './in-process/server.js';
 import { VirtualClock } from './in-process/virtual-clock.js';
+import { warmUp } from './in-process/warm-up.js';
 import { checkClusterOptions, checkServerOptions } from './options.js';
 import type { MockServerOptions } from './public-ioredis.js';
 import type * as api from './public.js';
@@ -26,24 +27,22 @@ export { keepAlive } from './calls.js';
 export { flushLoopback } from './loopback.js';
 export { trackWrites } from './write-tracker.js';
 export { checkInMemoryOptions } from './in-memory.js';
-export { checkSetupOptions } from './options.js';
+export { checkSetupOptions, withWarmUp } from './options.js';
 export { environmentOf } from './environment.js';
 
 export const startServer: typeof api.startServer = (options = {}) =>
   withCallerStack(() => {
     checkServerOptions(options);
-    const context = {
-      realHost: sharedRealHost(),
-      clock: new VirtualClock(undefined, options.clock),
-      reaches: () => true,
-    };
-    return startWithData(new EmbeddedServer(context, options), options);
+    return whenWarm(options, (realHost) => {
+      const context = { realHost, clock: new VirtualClock(undefined, options.clock), reaches: () => true };
+      return startWithData(new EmbeddedServer(context, options), options);
+    });
   });
 
 export const startCluster: typeof api.startCluster = (options = {}) =>
   withCallerStack(() => {
     checkClusterOptions(options);
-    return startWithData(new EmbeddedCluster(sharedRealHost(), options), options);
+    return whenWarm(options, (realHost) => startWithData(new EmbeddedCluster(realHost, options), options));
   });
 
 export function startInMemory(
@@ -57,7 +56,7 @@ export function startInMemory(
 export const startSentinel: typeof api.startSentinel = (options = {}) =>
   withCallerStack(() => {
     checkSentinelOptions(options);
-    return startWithData(new EmbeddedDeployment(sharedRealHost(), options), options);
+    return whenWarm(options, (realHost) => startWithData(new EmbeddedDeployment(realHost, options), options));
   });
 
 export const explore: typeof api.explore = (target, test, options = {}) =>
@@ -66,6 +65,24 @@ export const explore: typeof api.explore = (target, test, options = {}) =>
 /** For the pytest plugin, which runs the function itself. */
 export function exploreStepwise(target: unknown, options: api.ExploreOptions): StepwiseSearch {
   return new StepwiseSearch(target, options);
+}
+
+async function whenWarm<T extends EmbeddedServer | EmbeddedCluster | EmbeddedDeployment>(
+  options: api.CommonOptions,
+  start: (realHost: RealHost) => Promise<T>,
+): Promise<T> {
+  if (!options.warmUp) return start(sharedRealHost());
+  await warmUp(sharedRealHost(), options);
+  const target = await start(sharedRealHost());
+  // Only the code is shared. Each server has its own Lua instance.
+  for (const { instance } of serversOf(target))
+    if (instance?.node.isReplica === false) instance.node.scripting.prepare();
+  return target;
+}
+
+function serversOf(target: EmbeddedServer | EmbeddedCluster | EmbeddedDeployment): readonly EmbeddedServer[] {
+  if ('nodes' in target) return target.nodes;
+  return 'servers' in target ? target.servers : [target];
 }
 
 let realHost: RealHost | null = null;

@@ -2,6 +2,7 @@
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Deployment } from '../../embed/environment.js';
+import { withWarmUp } from '../../embed/options.js';
 import type * as api from '../../embed/public.js';
 import { inQuotes } from '../../tools/up/redis-conf.js';
 import { UserError } from '../../tools/user-error.js';
@@ -25,7 +26,7 @@ export async function startDeployments(options: ExecOptions, terminal: Terminal,
 
   // The server has a bundle of its own, with a code cache.
   const sextet: typeof api = createRequire(join(root, 'package.json'))('./lib/sextet.cjs');
-  const common = commonOptions(options, terminal);
+  const common = withWarmUp(commonOptions(options, terminal));
   const checkCluster = options.checkCluster && { accept: options.checkAccept ?? [] };
   const started: Deployment[] = [];
   try {
@@ -61,6 +62,7 @@ function commonOptions(options: ExecOptions, terminal: Terminal): api.CommonOpti
     ...given({ password, tls, clock, compat, modules, rdb }),
     config: Object.fromEntries(config),
     control: true,
+    ...(options.noWarmUp && { warmUp: false }),
     onLog: logListener(logFile, terminal),
   };
 }

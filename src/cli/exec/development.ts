@@ -15,7 +15,7 @@ export async function withDevServer(
   root: string,
   run: (variables: NodeJS.ProcessEnv) => Promise<number>,
 ): Promise<number> {
-  const { dir, port, password, compat, modules, settings, standalone, rest, args, ...others } = options;
+  const { dir, port, password, compat, modules, settings, standalone, rest, args, noWarmUp, ...others } = options;
   const [unsupported] = Object.entries(others).find(([, value]) => value !== null && value !== false) ?? [];
   if (unsupported !== undefined)
     throw new UsageError(`--${unsupported} is for temporary servers, and cannot be combined with --dir`);

@@ -31,6 +31,7 @@ export const EXEC_OPTIONS = {
   clock: choiceOption('--clock <clock>', 'with manual, only SEXTET ADVANCE moves the time', ['real', 'manual'], {
     defaultText: 'real',
   }),
+  noWarmUp: flagOption('--no-warm-up', 'start sooner; the first use of each command is then slower'),
   like: LIKE_OPTION,
   compat: COMPAT_OPTION,
   durability: DURABILITY_OPTION,

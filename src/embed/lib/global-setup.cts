@@ -19,8 +19,8 @@ const createGlobalSetup: typeof api.createGlobalSetup = (options = {}) => {
     const { server, cluster } = options;
     const control = (cluster ?? server)?.isolation !== 'process';
     running = await (cluster
-      ? sextet.startCluster({ control, ...cluster })
-      : sextet.startServer({ control, ...server }));
+      ? sextet.startCluster(bundle.withWarmUp({ control, ...cluster }))
+      : sextet.startServer(bundle.withWarmUp({ control, ...server })));
     Object.assign(process.env, bundle.environmentOf(running));
     return teardown;
   };

@@ -37,7 +37,7 @@ const { useServer, useCluster, useClient } = hooks.onHooks<[Context]>(
 
 /** Mocha awaits this function before it loads the test files, so they can read the variables as they load. */
 const mochaHooks: typeof api.mochaHooks = async () => {
-  const server = await sextet.startServer({ control: true });
+  const server = await sextet.startServer(bundle.withWarmUp({ control: true }));
   Object.assign(process.env, bundle.environmentOf(server));
   const initial = await server.snapshot();
   let logs = (): string => '';

@@ -88,7 +88,7 @@ function setVariables(variables: Readonly<Record<string, string>>): () => void {
 
 function sharedServer({ data = {}, seed, ...options }: ServerOptions = {}): SharedInstance<Server> {
   return new Shared(
-    () => startServer(options),
+    () => startServer(bundle.withWarmUp(options)),
     async (server) => {
       await revive(server);
       if (!loadsFiles(options)) await server.clear();
@@ -101,7 +101,7 @@ function sharedServer({ data = {}, seed, ...options }: ServerOptions = {}): Shar
 
 function sharedCluster({ data = {}, seed, ...options }: ClusterOptions = {}): SharedInstance<Cluster> {
   return new Shared(
-    () => startCluster(options),
+    () => startCluster(bundle.withWarmUp(options)),
     async (cluster) => {
       for (const node of cluster.nodes) await revive(node);
       cluster.heal();

@@ -119,3 +119,11 @@ test('a nested sextet does not advise the command of the Python wheel that start
   expect(await running.ended).toBe(2);
   expect(running.err).toMatch(/Run "(?!venv).* --help"/);
 });
+
+test.each([
+  ['--standalone', true],
+  ['--no-warm-up', false],
+])('with exec %s, Lua is ready before the first script: %s', async (flag, isReady) => {
+  const { env } = await execWaiting(flag);
+  expect(/used_memory_lua:[1-9]/.test(await call(env.REDIS_URL, 'INFO memory'))).toBe(isReady);
+});
