@@ -120,8 +120,10 @@ export class EmbeddedDeployment implements api.SentinelDeployment {
       await server.start();
     }
     this.certificates = options.tls ? acquireCertificates(options.tls) : null;
+    const { compat } = commonOptionsOf(options);
     for (const { port, id } of layout.sentinels) {
       const lines = [...listenerLines(port, this.certificates?.files ?? null), ...sentinelLines(options, layout, id)];
+      if (compat !== undefined) lines.unshift(`compat ${compat}`);
       this.sentinels.push(new EmbeddedSentinel(this.contextOf(port), port, lines, options.onLog));
     }
     for (const sentinel of this.sentinels) await sentinel.start();
