@@ -3,21 +3,24 @@
 from __future__ import annotations
 
 import contextlib
-from collections.abc import Iterator
-from typing import Any
+from collections.abc import Generator, Iterator
+from typing import TYPE_CHECKING, Any
 
 import pytest
 
 from sextet import Cluster, Server, SextetError
 from sextet.bridge import Bridge
 from sextet.names import python_hints
-from sextet.start import report_cluster_check, start_in
+from sextet.start import report_cluster_check, report_newer_commands, start_in
+
+if TYPE_CHECKING:
+    import redis
 
 pytest_plugins = ["pytest_sextet.async_fixtures"]
 
 BRIDGE = pytest.StashKey[Bridge]()
 SERVER = pytest.StashKey[Server]()
-KINDS = {"server": Server, "cluster": Cluster}
+KINDS: dict[str, type[Any]] = {"server": Server, "cluster": Cluster}
 #: The server and the cluster share one dict of options, and each leaves out those of the other.
 FOREIGN_OPTIONS = {
     "server": {"primaries", "replicas", "proxy", "durability"},
@@ -30,7 +33,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item):
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
     """Adds what the servers have logged during a test to the report of its failure."""
     report = (yield).get_result()
     bridge = item.config.stash.get(BRIDGE, None)
@@ -73,7 +76,7 @@ def _sextet_bridge(pytestconfig: pytest.Config) -> Iterator[Bridge]:
     bridge.close()
 
 
-def _start(bridge: Bridge, kind: str, options: dict[str, Any]):
+def _start(bridge: Bridge, kind: str, options: dict[str, Any]) -> Any:
     __tracebackhide__ = True
     own = {name: value for name, value in options.items() if name not in FOREIGN_OPTIONS[kind]}
     return start_in(bridge, KINDS[kind], own)
@@ -107,7 +110,7 @@ def _sextet_reset(request: pytest.FixtureRequest) -> None:
 
 
 @contextlib.contextmanager
-def _for_test(request: pytest.FixtureRequest, bridge: Bridge, kind: str, options: dict[str, Any]):
+def _for_test(request: pytest.FixtureRequest, bridge: Bridge, kind: str, options: dict[str, Any]) -> Iterator[Any]:
     markers = list(request.node.iter_markers("sextet"))
     if any(marker.args for marker in markers):
         pytest.fail('The sextet marker takes only keyword arguments, such as compat="redis-8"', pytrace=False)
@@ -120,6 +123,7 @@ def _for_test(request: pytest.FixtureRequest, bridge: Bridge, kind: str, options
         shared = request.getfixturevalue(f"sextet_session_{kind}")
         with shared.isolated():
             yield shared
+        report_newer_commands(bridge)
 
 
 @contextlib.contextmanager
@@ -149,7 +153,12 @@ def _environment(monkeypatch: pytest.MonkeyPatch, variables: dict[str, str | Non
 
 
 @pytest.fixture
-def sextet_server(request, _sextet_bridge, sextet_options, monkeypatch) -> Iterator[Server]:
+def sextet_server(
+    request: pytest.FixtureRequest,
+    _sextet_bridge: Bridge,
+    sextet_options: dict[str, Any],
+    monkeypatch: pytest.MonkeyPatch,
+) -> Iterator[Server]:
     """A standalone server that is reset after the test. Sets REDIS_URL."""
     with _for_test(request, _sextet_bridge, "server", sextet_options) as server:
         request.node.stash[SERVER] = server
@@ -160,7 +169,12 @@ def sextet_server(request, _sextet_bridge, sextet_options, monkeypatch) -> Itera
 
 
 @pytest.fixture
-def sextet_cluster(request, _sextet_bridge, sextet_options, monkeypatch) -> Iterator[Cluster]:
+def sextet_cluster(
+    request: pytest.FixtureRequest,
+    _sextet_bridge: Bridge,
+    sextet_options: dict[str, Any],
+    monkeypatch: pytest.MonkeyPatch,
+) -> Iterator[Cluster]:
     """A cluster of three primaries and their replicas that is reset after the test. Sets REDIS_CLUSTER_URL."""
     with _for_test(request, _sextet_bridge, "cluster", sextet_options) as cluster:
         prefixes = ["REDIS_CLUSTER_", "REDIS_PROXY_"]  # the other names are the server's
@@ -172,14 +186,14 @@ def sextet_cluster(request, _sextet_bridge, sextet_options, monkeypatch) -> Iter
 
 
 @pytest.fixture
-def sextet_client(sextet_server: Server):
+def sextet_client(sextet_server: Server) -> Iterator[redis.Redis]:
     """A redis.Redis client of sextet_server."""
     with sextet_server.client() as client:
         yield client
 
 
 @pytest.fixture
-def sextet_cluster_client(sextet_cluster: Cluster):
+def sextet_cluster_client(sextet_cluster: Cluster) -> Iterator[redis.RedisCluster]:
     """A redis.RedisCluster client of sextet_cluster."""
     with sextet_cluster.client() as client:
         yield client

@@ -15,6 +15,8 @@ const MAX_LOG_LINES = 200;
 let log = [];
 /** The advice for commands that another profile or a module has. */
 const hints = new Set();
+/** The warnings about commands that the image of `like` lacks. */
+const newerCommands = [];
 /** The servers, clusters, snapshots and searches that Python refers to. */
 const objects = new Map();
 const refs = new WeakMap();
@@ -23,13 +25,14 @@ let lastRef = 0;
 function onLog({ port, level, message }) {
   if (log.push(`${port} ${level}: ${message}`) > MAX_LOG_LINES) log.shift();
   if (/'(compat|loadmodule) /.test(message)) hints.add(message);
+  if (message.includes('. It runs here, but would fail on ')) newerCommands.push(message);
 }
 
 /** Returns the server or cluster, and the warnings about its options. */
 async function start(starter, options) {
   const warnings = [];
   const started = await starter({
-    ...options,
+    ...sextet.withWarmUp(options),
     onLog(entry) {
       if (entry.message.startsWith('No profile matches ')) warnings.push(entry.message);
       onLog(entry);
@@ -47,6 +50,7 @@ const functions = {
   environmentOf: sextet.environmentOf,
   explore: sextet.exploreStepwise,
   takeLog: () => log.splice(0),
+  takeNewerCommands: () => newerCommands.splice(0),
   hints: () => [...hints],
   async close(object) {
     await object.close?.(); // a node may already have been released with its cluster
@@ -59,6 +63,8 @@ const functions = {
 
 function decode(_key, value) {
   if (value?.$bytes !== undefined) return Buffer.from(value.$bytes, 'hex');
+  if (value?.$dict !== undefined)
+    return value.$dict.some(([key]) => Buffer.isBuffer(key)) ? new Map(value.$dict) : Object.fromEntries(value.$dict);
   if (value?.$set !== undefined) return new Set(value.$set);
   return value?.$ref === undefined ? value : (objects.get(value.$ref) ?? value);
 }
@@ -87,8 +93,19 @@ async function answer({ id, target, name, args }) {
   }
 }
 
+async function onLine(line) {
+  if (line === '') return;
+  let request;
+  try {
+    request = JSON.parse(line, decode);
+  } catch {
+    return; // its sender was killed or interrupted while it wrote
+  }
+  console.log(JSON.stringify(await answer(request)));
+}
+
 // Ctrl-C reaches this process too, but the fixtures still need it for their teardown.
 process.on('SIGINT', () => {});
 createInterface({ input: process.stdin })
-  .on('line', async (line) => console.log(JSON.stringify(await answer(JSON.parse(line, decode)))))
+  .on('line', onLine)
   .on('close', () => process.exit());

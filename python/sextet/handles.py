@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import math
+import os
 from collections.abc import Iterable, Iterator
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any, Literal
 
-from .bridge import MAX_SAFE_INTEGER, Bridge
+from .bridge import MAX_SAFE_INTEGER, Bridge, Ref
 from .errors import SextetError
 
 if TYPE_CHECKING:
@@ -29,9 +31,10 @@ class Handle:
 
     url: str
 
-    def __init__(self, bridge: Bridge, ref: dict[str, str]) -> None:
+    def __init__(self, bridge: Bridge, ref: Ref) -> None:
         self._bridge = bridge
         self._ref = ref
+        self._owner_pid = os.getpid()
         self._cleanup = contextlib.ExitStack()
         self._cleanup.callback(bridge.call, None, "close", ref)
 
@@ -81,7 +84,7 @@ class Handle:
         *,
         error: str | None = None,
         delay: float | timedelta = 0,
-        times: int = 1,
+        times: float = 1,
         key: str | None = None,
         skip: int = 0,
         drop: Literal["request", "reply"] | None = None,
@@ -90,7 +93,15 @@ class Handle:
 
         `drop` closes the connection before or after the command runs. The first `skip` calls are not affected.
         """
-        fault = {"error": error, "delayMs": _milliseconds(delay), "times": times, "key": key, "skip": skip, "drop": drop}
+        times = MAX_SAFE_INTEGER if times == math.inf else times
+        fault = {
+            "error": error,
+            "delayMs": _milliseconds(delay),
+            "times": times,
+            "key": key,
+            "skip": skip,
+            "drop": drop,
+        }
         self._call("disturb", command, {name: value for name, value in fault.items() if value is not None})
 
     def drop_connections(self) -> int:
@@ -100,16 +111,18 @@ class Handle:
     @contextlib.contextmanager
     def isolated(self) -> Iterator[None]:
         """Undoes the block's writes, configuration changes, clock changes and faults at its end."""
-        snapshot = self._call("snapshot")
+        snapshot, pid = self._call("snapshot"), os.getpid()
         try:
             yield
         finally:
-            self._call("restore", snapshot)
-            self._bridge.call(None, "release", snapshot)
+            if os.getpid() == pid:  # a process that was forked inside the block leaves it too
+                self._call("restore", snapshot)
+                self._bridge.call(None, "release", snapshot)
 
     def close(self) -> None:
-        """Stops the servers. A second call does nothing."""
-        self._cleanup.close()
+        """Stops the servers. A second call does nothing, and neither does a call in a forked process."""
+        if os.getpid() == self._owner_pid:
+            self._cleanup.close()
 
 
 class Server(Handle):
@@ -117,7 +130,7 @@ class Server(Handle):
 
     _checks_cluster = False
 
-    def __init__(self, bridge: Bridge, ref: dict[str, str]) -> None:
+    def __init__(self, bridge: Bridge, ref: Ref) -> None:
         super().__init__(bridge, ref)
         self.url = self._call("url")
         self.host: str = self._call("host")
@@ -179,7 +192,7 @@ class Server(Handle):
 class Cluster(Handle):
     """A Redis Cluster. `url` is that of its first node."""
 
-    def __init__(self, bridge: Bridge, ref: dict[str, str]) -> None:
+    def __init__(self, bridge: Bridge, ref: Ref) -> None:
         super().__init__(bridge, ref)
         self.url = self.environment["REDIS_CLUSTER_URL"]
         self.proxy_url: str | None = self.environment.get("REDIS_PROXY_URL")

@@ -7,7 +7,7 @@ from typing import Any
 
 from .errors import SextetError
 
-OPTIONS = {"check_cluster": "checkCluster", "read_only_token": "readOnlyToken"}
+OPTIONS = {"check_cluster": "checkCluster", "read_only_token": "readOnlyToken", "warm_up": "warmUp"}
 UNAVAILABLE_OPTIONS = {
     "isolation": "the servers run in a child process",
     "onLog": "the servers' warnings go to the logger 'sextet', or to pytest's report",

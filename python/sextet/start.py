@@ -52,12 +52,23 @@ def start_in(bridge: Bridge, kind: type[Started], options: dict[str, Any]) -> St
         started = cleanup.enter_context(kind(bridge, ref))
         if isinstance(started, Server):
             started._checks_cluster = options.get("checkCluster", False) is not False  # {} switches it on too
-        for message in messages:
-            if message not in _shown_warnings:  # pytest resets Python's own record for each test
-                warnings.warn(python_hints(message), SextetWarning, stacklevel=4)
-                _shown_warnings.add(message)
+        _warn_once(messages)
+        started._cleanup.callback(report_newer_commands, bridge)
         cleanup.pop_all()
     return started
+
+
+def _warn_once(messages: list[str]) -> None:
+    for message in messages:
+        if message not in _shown_warnings:  # pytest resets Python's own record for each test
+            warnings.warn(python_hints(message), SextetWarning, stacklevel=5)
+            _shown_warnings.add(message)
+
+
+def report_newer_commands(bridge: Bridge) -> None:
+    """Warns of the commands that have run although the image of `like` lacks them."""
+    with contextlib.suppress(SextetError):  # if the process has exited, close() reports it
+        _warn_once(bridge.call(None, "takeNewerCommands"))
 
 
 def _log_hints(bridge: Bridge) -> None:

@@ -23,6 +23,11 @@ type Tagged =
 const ARGUMENTS_PER_COMMAND = 2000;
 const SCORE = rule('a number', (value) => typeof value === 'number' && !Number.isNaN(value));
 const FIELDS = rule('an object or a Map', (value) => isPlainObject(value) || types.isMap(value));
+/** The Python package passes a Map if a key is binary. */
+export const DATA = rule(
+  OBJECT.expected,
+  (value) => OBJECT.accepts(value) || (types.isMap(value) && [...value.keys()].some(Buffer.isBuffer)),
+);
 const TTL = integer(1, Number.MAX_SAFE_INTEGER);
 
 const tagged = (contents: Tagged) => ({ [Symbol.toStringTag]: 'TaggedValue', [TAG]: contents }) as const;
@@ -33,11 +38,12 @@ export const expiring: typeof api.expiring = (value, ttlMs) => tagged({ kind: 'e
 
 /** Returns the commands for all keys. Argument 1 of each is its key. Throws before any key has been written. */
 export function commandsFor(data: api.Data): CommandArgs[] {
-  checkArgument('The data', data, OBJECT);
-  return Object.entries(data).flatMap(([key, value]) => commandsForKey(key, value));
+  checkArgument('The data', data, DATA);
+  const entries = types.isMap(data) ? [...(data as Map<CommandArg, unknown>)] : Object.entries(data);
+  return entries.flatMap(([key, value]) => commandsForKey(key, value));
 }
 
-function commandsForKey(key: string, value: unknown): CommandArgs[] {
+function commandsForKey(key: CommandArg, value: unknown): CommandArgs[] {
   const where = `in data[${describeValue(key)}]`;
   const element = (each: unknown): CommandArg => {
     checkArgument(`An element ${where}`, each, SCALAR);

@@ -9,6 +9,7 @@ import { findLike, LIKE_NAMES } from '../node/config/like.js';
 import { MODULE_NAMES, moduleFile, parseModules } from '../base/modules.js';
 import { PROFILE_NAMES } from '../base/profiles.js';
 import { quote } from '../base/quoting.js';
+import { DATA } from './data.js';
 import { directiveText } from './input-files.js';
 import { resolveLike } from './like.js';
 import type {
@@ -59,7 +60,7 @@ export const REST = either(BOOLEAN, OBJECT);
 export const COMMON_RULES: Rules<CommonOptions> = {
   config:    OBJECT,
   isolation: oneOf('none', 'process'),
-  data:      OBJECT,
+  data:      DATA,
   rdb:       TEXT,
   clock:     either(oneOf('real', 'manual'), CLOCK_FUNCTION),
   password:  TEXT,
