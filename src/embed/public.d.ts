@@ -508,7 +508,8 @@ export interface Cluster {
   /**
    * Advances the clock until all running nodes are in state `ok` and agree on the configuration, and all replicas are
    * connected to their primaries. After a crash, this includes the failover. A paused node counts as down. After 60
-   * seconds on that clock, rejects with the cause and the state of each node.
+   * seconds on that clock, rejects with the cause and the state of each node. In a settled cluster, every node lists
+   * the running replicas in CLUSTER SLOTS.
    *
    * @example
    * const primary = cluster.primaryOf('key');
@@ -796,7 +797,11 @@ export interface ClusterEvents {
 
 /** The fault that `Server.disturb()` injects. */
 export interface Disturbance {
-  /** An error reply to send instead of executing the command, such as `BUSY Redis is busy running a script`. */
+  /**
+   * An error reply to send instead of executing the command, such as `BUSY Redis is busy running a script`. Inside
+   * MULTI, an error with which servers refuse commands (OOM, READONLY, LOADING, MOVED and the like) replaces QUEUED and
+   * makes EXEC abort. Any other error is an element of EXEC's reply. An error of EXEC itself discards the transaction.
+   */
   readonly error?: string;
   /**
    * Delays the reply. The command is still executed immediately, and other clients are not affected.
