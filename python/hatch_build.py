@@ -9,7 +9,7 @@ SERVER = "sextet/server"
 CONTENTS = ["LICENSE", "package.json", "bin", "dist", "lib"]
 
 
-class IncludeServer(BuildHookInterface):
+class IncludeServer(BuildHookInterface):  # type: ignore[type-arg]  # the parameters differ between versions
     def initialize(self, version: str, build_data: dict[str, Any]) -> None:
         if Path(self.root, SERVER).exists():
             return

@@ -354,6 +354,7 @@ export const PARTS = [
   part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
     ci: [14, '--only {example|plugin|api|recipes|command}'],
   }),
+  part('python-lint', 'ruff on all Python files, and mypy on the package', js('pytest/lint.mjs'), { ci: [15, ''] }),
   part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs'), {
     ci: [95, '--only {npm|pypi}'],
   }),

@@ -146,7 +146,7 @@ def _call_in_thread(function: Callable[[], object], seconds: float) -> None:
     def work() -> None:
         try:
             _call(function)
-        except BaseException as error:
+        except BaseException as error:  # noqa: BLE001 (the calling thread raises it)
             raised.append(error)
 
     thread = threading.Thread(target=work, daemon=True)

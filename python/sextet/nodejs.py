@@ -26,9 +26,9 @@ def find_node() -> str:
     for name in [chosen] if chosen else _candidates():
         node = shutil.which(name)
         problem = f"'{name}' was not found" if node is None else _problem_with(node, minimum)
-        if problem is None:
+        if node is not None and problem is None:
             return node
-        problems.append(problem)
+        problems.append(str(problem))
     advice = (
         "Correct or unset SEXTET_NODE."
         if chosen

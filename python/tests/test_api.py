@@ -42,9 +42,12 @@ def test_a_script_needs_no_pytest_and_sees_each_warning_once():
 
 
 def test_check_cluster_fails_the_block():
-    with pytest.raises(AssertionError, match='(?s)cross-slot MGET.*check_cluster={"accept"'):
-        with sextet.start_server(check_cluster=True) as server, server.client() as client:
-            client.mget("a", "b")
+    with (
+        pytest.raises(AssertionError, match='(?s)cross-slot MGET.*check_cluster={"accept"'),
+        sextet.start_server(check_cluster=True) as server,
+        server.client() as client,
+    ):
+        client.mget("a", "b")
 
 
 @pytest.mark.parametrize(

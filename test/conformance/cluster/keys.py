@@ -1,4 +1,5 @@
 """Keys through Debian's python3-redis: keys.py PORT COUNT. Ends with code 0 only if each was read back."""
+
 import sys
 
 import redis

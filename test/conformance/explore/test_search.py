@@ -5,8 +5,9 @@ import os
 from pathlib import Path
 
 import programs
-from pytest_sextet import Server, SextetError, explore
 from redis import Redis
+
+from pytest_sextet import Server, SextetError, explore
 
 
 def test_search(sextet_server: Server, sextet_client: Redis) -> None:

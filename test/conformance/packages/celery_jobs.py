@@ -1,7 +1,7 @@
 """Checks Celery with Redis as broker and result backend. Unacknowledged tasks wait in a sorted set."""
+
 from celery import Celery, chain, chord
 from celery.contrib.testing.worker import start_worker
-
 from job import IS_LOST, URL, WAIT_SECONDS, double, lose_worker, prove
 
 app = Celery("jobs", broker=URL, backend=URL)

@@ -1,9 +1,9 @@
 """Checks django-redis, a Django cache backend whose counters and locks are scripts."""
+
 from concurrent.futures import ThreadPoolExecutor
 
 import django
 from django.conf import settings
-
 from job import URL, prove
 
 settings.configure(CACHES={"default": {"BACKEND": "django_redis.cache.RedisCache", "LOCATION": URL}})

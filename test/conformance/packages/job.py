@@ -5,6 +5,7 @@
 
 The lines are those of test/support/checks.mjs. What is left open is ended with the process group, by the runner.
 """
+
 import os
 import subprocess
 import sys
@@ -26,7 +27,7 @@ def prove(*checks):
         try:
             check()
             print(f"  ok      {check.__doc__} ({time.monotonic() - begun_at:.1f} s)", flush=True)
-        except Exception:
+        except Exception:  # noqa: BLE001 (any error fails the check)
             failed += 1
             print(f"  failed  {check.__doc__}\n{traceback.format_exc()}", flush=True)
     print(f"{len(checks) - failed} passed, {failed} failed", flush=True)

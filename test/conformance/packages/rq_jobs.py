@@ -1,12 +1,12 @@
 """Checks RQ: jobs are hashes, queues are lists, results are streams, and running jobs are in a sorted set."""
+
 import time
 from operator import truediv
 
+from job import IS_LOST, PORT, double, lose_worker, prove
 from redis import Redis
 from rq import Queue, Retry, SimpleWorker
 from rq.registry import StartedJobRegistry
-
-from job import IS_LOST, PORT, double, lose_worker, prove
 
 connection = Redis(port=PORT)
 

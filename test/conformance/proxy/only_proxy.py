@@ -1,4 +1,5 @@
 """A pytest plugin for redis-py.mjs. It skips tests that connect to anything but the proxy, and records all outcomes."""
+
 import json
 import os
 import socket

@@ -1,4 +1,5 @@
 """Writes through redis-py's Sentinel client once per line on stdin, and prints the port of the server that took it."""
+
 import sys
 import time
 

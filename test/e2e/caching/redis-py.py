@@ -1,4 +1,5 @@
 """Prints what redis-py hears of a key that was read and then changed, and of a FLUSHALL: PORT KEY."""
+
 import sys
 
 import redis

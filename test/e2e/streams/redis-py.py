@@ -2,6 +2,7 @@
 
 In the end it waits for two entries that somebody else must add: 2-1, and another one, which it prints.
 """
+
 import sys
 
 from redis.cluster import RedisCluster

@@ -1,4 +1,5 @@
 """A pytest plugin that points the suites at the server in REDIS_URL, and prints the outcome of each test."""
+
 import json
 import os
 import sys

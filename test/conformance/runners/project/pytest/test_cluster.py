@@ -1,4 +1,5 @@
 """Run with: sextet exec --cluster --replicas 1 -- python3 -m pytest test_cluster.py"""
+
 import os
 
 import pytest

@@ -1,9 +1,11 @@
 """Needs the pytest plugin."""
+
 import pytest
-from pytest_sextet import Server, SextetError, explore
 from redis import Redis
 from redis.backoff import NoBackoff
 from redis.retry import Retry
+
+from pytest_sextet import Server, SextetError, explore
 
 
 @pytest.fixture

@@ -1,4 +1,5 @@
 """Run with: sextet exec -- python3 -m pytest test_server.py"""
+
 import os
 
 import pytest
