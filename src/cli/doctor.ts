@@ -9,7 +9,7 @@ import { inspectAll } from '../tools/doctor/inspect.js';
 import { ClusterDirectory, type ClusterDescription } from '../tools/up/cluster-directory.js';
 import { inspectionEntryOf } from '../tools/net/entry.js';
 import { LOCALHOST } from '../tools/up/ports.js';
-import { isRunning, discoverNodes } from '../tools/running/discovery.js';
+import { type DiscoveredNode, isRunning, discoverNodes } from '../tools/running/discovery.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { pause } from '../tools/wait.js';
 import { NO_COLOR_OPTION, PORT_RANGE } from './common-options.js';
@@ -82,7 +82,10 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
   const key = credentialsOf(options);
   const credentials = { ...key, tls: key.tls ?? tls, password: (key.user ?? key.password) ? key.password : password };
   const members = description.members.map(({ port }) => ({ address: { host: LOCALHOST, port }, key: credentials }));
-  if (!(await isDown(clusterDir, description, members))) return examine([...endpoints, ...members], terminal);
+  const nodes = await discoverNodes(clusterDir, description);
+  for (const { connection } of nodes) connection?.close();
+  if (!(await isDown(nodes, members)))
+    return withLocalAdvice(await examine([...endpoints, ...members], terminal), nodes);
   const finding = clusterDownFinding(clusterDir, description);
   if (endpoints.length === 0) return { checked: 0, findings: [finding] };
   const { checked, findings } = await examine(endpoints, terminal);
@@ -93,16 +96,22 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
  * Returns true if no node of the cluster is running. If a server on one of the cluster's ports rejects our credentials,
  * it cannot be identified and is assumed to be a running node.
  */
-async function isDown(
-  clusterDir: ClusterDirectory,
-  description: ClusterDescription,
-  members: readonly Endpoint[],
-): Promise<boolean> {
-  const processes = await discoverNodes(clusterDir, description);
-  for (const { connection } of processes) connection?.close();
-  if (processes.some(isRunning)) return false;
+async function isDown(nodes: readonly DiscoveredNode[], members: readonly Endpoint[]): Promise<boolean> {
+  if (nodes.some(isRunning)) return false;
   const reachable = await inspectAll(members);
   return reachable.every(({ access }) => access.kind === 'open' || access.kind === 'unreachable');
+}
+
+/** The rules know only addresses, so they cannot say how a stopped node of the data directory is started. */
+function withLocalAdvice({ checked, findings }: Diagnosis, nodes: readonly DiscoveredNode[]): Diagnosis {
+  const stopped = nodes.filter((node) => !isRunning(node)).map(({ member }) => `${LOCALHOST}:${member.port}`);
+  const advise = (finding: Finding): Finding => {
+    const addresses = [...finding.at, ...(finding.what.match(/[\d.]+:\d+/g) ?? [])];
+    if (!addresses.some((address) => stopped.includes(address))) return finding;
+    const start = /^(re)?start it( again|, or check for a firewall.*)?/;
+    return { ...finding, remedy: finding.remedy.replace(start, 'run "sextet up" to restart it') };
+  };
+  return { checked, findings: findings.map(advise) };
 }
 
 function clusterDownFinding(clusterDir: ClusterDirectory, { members }: ClusterDescription): Finding {

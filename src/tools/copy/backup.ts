@@ -11,6 +11,7 @@ import { Crc64 } from '../../base/crc64.js';
 import { encodeAuxRecords } from '../../persistence/module-aux.js';
 import { OPCODE } from '../../persistence/rdb-layout.js';
 import { asFileError } from '../../server/file-error.js';
+import { DEV_LOCK_FILE } from '../up/cluster-directory.js';
 import { configText } from '../up/redis-conf.js';
 import { UserError, withFile } from '../user-error.js';
 import { countKeys, totalKeys } from '../net/databases.js';
@@ -187,6 +188,12 @@ export async function verifyBackup(directory: string): Promise<{ paths: string[]
 function readManifest(directory: string): Manifest {
   const path = join(directory, MANIFEST);
   withFile(directory, () => readdirSync(directory));
+  if (!existsSync(path) && [DEV_LOCK_FILE, 'cluster.json'].some((name) => existsSync(join(directory, name)))) {
+    throw new UserError(
+      `${directory} is the directory of ${existsSync(join(directory, DEV_LOCK_FILE)) ? 'a development server' : '"sextet up"'}, not a backup. ` +
+        `While it is running, "sextet backup --dir ${directory} <new directory>" writes one.`,
+    );
+  }
   if (!existsSync(path))
     throw new UserError(`${directory} has no ${MANIFEST}: it is not a backup, or the backup was interrupted.`);
   const text = configText(withFile(path, () => readFileSync(path)));
