@@ -229,7 +229,7 @@ async function start(
     stopRequest.signal,
     `"${formatCommand(currentShell(root), 'up', clusterDir.path)}"`,
   );
-  claim.serve(() => supervisor.restartStopped());
+  claim.serve((note) => supervisor.restartStopped(note));
   return supervisor.run().finally(() => stopLocalProxy(clusterDir));
 }
 

@@ -89,7 +89,7 @@ describe.skipIf(process.platform === 'win32')('mode and owner', () => {
     dir.prepare(cluster, []);
     expect(accessOf(conf)).toBe(`644 ${UID}:${GID}`);
     dir.prepare(cluster, [['requirepass', 'secret']]);
-    expect(filesIn(dir.path).map(accessOf)).toEqual([RESTRICTED, RESTRICTED]);
+    expect(filesIn(dir.path).map(accessOf)).toEqual([RESTRICTED, RESTRICTED, RESTRICTED]);
   });
 
   test('survive the rewrite of a state file of `sextet copy`', async () => {

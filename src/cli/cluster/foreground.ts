@@ -43,11 +43,11 @@ export class ForegroundSupervisor {
   }
 
   /** Restarts the nodes that have exited and returns their names. Concurrent calls run one at a time. */
-  restartStopped(): Promise<readonly string[]> {
+  restartStopped(note: (text: string) => void): Promise<readonly string[]> {
     const done = this.restarting.then(async () => {
       if (this.signal.aborted || this.running().length === 0) await UNTIL_EXIT;
       const known = this.cluster.processes.map(({ member }) => member.name);
-      const restarted = await this.cluster.restartStopped({ step: () => {}, note: () => {} });
+      const restarted = await this.cluster.restartStopped({ step: () => {}, note });
       for (const node of restarted) void this.watch(node);
       const names = restarted.map(({ member }) => member.name);
       const verb = names.every((name) => known.includes(name)) ? 'Restarted' : 'Started';

@@ -45,7 +45,7 @@ export function headlineOf({ dir, state, slotsCovered, isStandalone, sentinels }
 /** `upCommand` is the shell command that restarts the nodes, or null if they are not in a data directory. */
 export function statusText(status: Status, terminal: Terminal, upCommand: string | null): string {
   if (status.state === 'down') {
-    if (upCommand === null) return status.problems.join('\n');
+    if (upCommand === null || status.nodes.some(({ pid }) => pid !== null)) return status.problems.join('\n');
     return `The ${status.isStandalone ? 'server' : 'cluster'} in ${status.dir} is down. Run "${upCommand}" to restart it.`;
   }
   const isHealthy = status.state === 'ok';

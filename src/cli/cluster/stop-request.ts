@@ -2,7 +2,8 @@
  * Detects when a foreground command should stop: on a signal, or when its parent process exits. The parent is watched
  * because a test runner or `npm start` that is killed cannot forward the signal.
  */
-import { readFileSync } from 'node:fs';
+import { processInfo } from '../../tools/running/processes.js';
+import { isAlive } from '../../tools/up/launch.js';
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGBREAK'] as const;
 /**
@@ -34,7 +35,7 @@ export function onParentExit(callback: () => void): void {
   const before = watchedAncestors();
   if (before.length === 0) return; // the parent has already exited, so this process runs in the background
   const timer = setInterval(() => {
-    if (watchedAncestors().join() === before.join()) return;
+    if (process.ppid === before[0] && before.slice(1).every(isAlive)) return;
     clearInterval(timer);
     callback();
   }, PARENT_POLL_MS);
@@ -42,8 +43,7 @@ export function onParentExit(callback: () => void): void {
 }
 
 /**
- * Returns the PIDs of the ancestors whose exit should stop this process. An exit shows as a change in this list,
- * because an orphaned process is reparented.
+ * Returns the PIDs of the ancestors whose exit should stop this process.
  *
  *     test runner ─▶ npm ─▶ sh ─▶ sextet      all three
  *     shell       ─▶ npm ─▶ sh ─▶ sextet      npm and sh, so that `npx sextet up &` outlives its script
@@ -52,8 +52,8 @@ export function onParentExit(callback: () => void): void {
 function watchedAncestors(): number[] {
   const found: number[] = [];
   const depth = process.env.npm_command === undefined ? 1 : DEPTH_UNDER_NPM;
-  for (let pid = process.ppid; pid > INIT_PID && found.length < depth; pid = readProcStat(pid).parent) {
-    if (found.length === DEPTH_UNDER_NPM - 1 && SHELL.test(readProcStat(pid).name)) break;
+  for (let pid = process.ppid; pid > INIT_PID && found.length < depth; pid = processInfo(pid)?.parent ?? 0) {
+    if (found.length === DEPTH_UNDER_NPM - 1 && SHELL.test(processInfo(pid)?.name ?? '')) break;
     found.push(pid);
   }
   return found;
@@ -62,13 +62,3 @@ function watchedAncestors(): number[] {
 const INIT_PID = 1;
 const DEPTH_UNDER_NPM = 3;
 const SHELL = /^(ba|da|z|k|fi|a)?sh$/;
-
-function readProcStat(pid: number): { name: string; parent: number } {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    const end = stat.lastIndexOf(')');
-    return { name: stat.slice(stat.indexOf('(') + 1, end), parent: Number(stat.slice(end + 2).split(' ')[1]) };
-  } catch {
-    return { name: '', parent: 0 }; // without /proc, only the direct parent is watched
-  }
-}

@@ -172,7 +172,7 @@ function readConfig(path: string): ProxyConfig {
 function runningPid(dir: ClusterDirectory): number | null {
   const path = join(dir.path, PID_FILE);
   const pid = existsSync(path) ? Number(withFile(path, () => readFileSync(path, 'utf8'))) : 0;
-  return pid > 0 && isAlive(pid) ? pid : null;
+  return pid > 0 && !dir.isCopy && isAlive(pid) ? pid : null;
 }
 
 /** Stops the proxy of a cluster directory. Returns false if none is running. */

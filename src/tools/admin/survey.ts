@@ -98,7 +98,7 @@ export async function withSurvey<T>(target: Target, work: (survey: Survey) => Pr
 async function contactMembers({ dir, description }: LocalTarget): Promise<Contact[]> {
   const found = await discoverNodes(dir, { ...description, members: serversOf(description) });
   return Promise.all(
-    found.map(async ({ member, pid, connection }) => {
+    found.map(async ({ member, pid, connection, failure }) => {
       const info =
         connection &&
         (await within(
@@ -108,7 +108,11 @@ async function contactMembers({ dir, description }: LocalTarget): Promise<Contac
       if (info === null) connection?.close();
       const state =
         info === null
-          ? { connection: null, info: '', failure: `${member.name} on port ${member.port} is not running` }
+          ? {
+              connection: null,
+              info: '',
+              failure: failure ?? `${member.name} on port ${member.port} is not responding`,
+            }
           : { connection, info, failure: null };
       return { member, pid, host: LOCALHOST, id: dir.nodeIdOf(member), ...state };
     }),

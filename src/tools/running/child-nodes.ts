@@ -4,7 +4,8 @@
  */
 import type { Login } from '../net/connection.js';
 import type { ClusterDirectory, Member } from '../up/cluster-directory.js';
-import { isAlive, type NodeProcess, type ServerCommand, sendSignal, startNode, stopNode } from '../up/launch.js';
+import { isAlive, type NodeProcess, type ServerCommand, sendSignal, startNode } from '../up/launch.js';
+import { stopAndRecord } from '../up/recovery/node-files.js';
 
 export class ChildNodes {
   private readonly nodes = new Map<string, NodeProcess>();
@@ -28,9 +29,10 @@ export class ChildNodes {
     return this.processes.filter(({ pid, exitStatus }) => pid > 0 && exitStatus() === null);
   }
 
-  start(members: readonly Member[]): readonly NodeProcess[] {
+  /** The members in `fromAof` load their AOF, whatever their redis.conf says. */
+  start(members: readonly Member[], fromAof: readonly Member[] = []): readonly NodeProcess[] {
     return members.map((member) => {
-      const node = startNode(this.dir, member, this.server);
+      const node = startNode(this.dir, member, this.server, fromAof.includes(member) ? ['--appendonly', 'yes'] : []);
       this.nodes.set(member.name, node);
       return node;
     });
@@ -48,7 +50,7 @@ export class ChildNodes {
       this.alive.map(async ({ pid, member, ended }) => {
         if (!this.dir.hasDirOf(member))
           sendSignal(pid, 'SIGKILL'); // without its directory, the node cannot save and would ignore SIGTERM
-        else if (!(await stopNode({ pid, port: member.port }, login))) killed.push(member.name);
+        else if (!(await stopAndRecord(this.dir, member, pid, login))) killed.push(member.name);
         await ended;
       }),
     );

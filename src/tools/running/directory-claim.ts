@@ -14,28 +14,33 @@ import type { Socket } from 'node:net';
 import { within } from '../wait.js';
 import { acquireLock, connectToHolder } from './named-lock.js';
 
+/** Returns the names of the restarted nodes. `note` takes the messages for the user who asked. */
+type Restart = (note: (text: string) => void) => Promise<readonly string[]>;
+
 export interface DirectoryClaim {
   /** Sets the handler for requests from other launchers. Requests that arrive earlier are queued. */
-  serve(restartStopped: () => Promise<readonly string[]>): void;
+  serve(restartStopped: Restart): void;
   drop(): void;
 }
 
 /** Claims a data directory. Returns null if another launcher holds it. */
 export async function claimDirectory(path: string): Promise<DirectoryClaim | null> {
-  let serve: (restartStopped: () => Promise<readonly string[]>) => void = () => {};
-  const served = new Promise<() => Promise<readonly string[]>>((resolve) => (serve = resolve));
+  let serve: (restartStopped: Restart) => void = () => {};
+  const served = new Promise<Restart>((resolve) => (serve = resolve));
   const held = await acquireLock(nameOf(path), (caller) => void respond(caller, served));
   return held && { serve, drop: () => held.drop() };
 }
 
-async function respond(caller: Socket, served: Promise<() => Promise<readonly string[]>>): Promise<void> {
+async function respond(caller: Socket, served: Promise<Restart>): Promise<void> {
   send(caller, { pid: process.pid });
   const restartStopped = await served;
+  const notes: string[] = [];
   try {
-    send(caller, { broughtBack: await restartStopped() });
+    send(caller, { broughtBack: await restartStopped((text) => notes.push(text)) });
   } catch (error) {
     send(caller, { trouble: error instanceof Error ? error.message : String(error) });
   }
+  if (notes.length > 0) send(caller, { notes });
   caller.end();
 }
 
@@ -49,6 +54,7 @@ export interface LauncherResponse {
   /** The names of the restarted nodes. Null if the launcher failed or exited before its cluster was up. */
   readonly broughtBack: readonly string[] | null;
   readonly trouble: string | null;
+  readonly notes?: readonly string[];
 }
 
 /**
@@ -101,7 +107,7 @@ function nameOf(path: string): string {
 }
 
 /** Resolves symbolic links in a path, even if the directory does not exist yet. */
-function canonical(path: string): string {
+export function canonical(path: string): string {
   try {
     return realpathSync.native(path);
   } catch {

@@ -3,18 +3,20 @@
  *
  * Pids and ports can be reused, so neither identifies a node. A process belongs to a node if its working directory is
  * the node's directory. A server belongs to a node if it reports the node's id and does not run from another existing
- * directory. The second condition is needed because a copy of the data directory has the same node ids. A standalone
- * server has no node id, so it must run from the node's directory.
+ * directory. The second condition is needed because a copy of the data directory has the same node ids. A server
+ * without a nodes.conf has no known id, so it must run from the node's directory.
  */
-import { readlinkSync, realpathSync } from 'node:fs';
+import { realpathSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { fieldOf } from '../../client/info.js';
 import { Connection, type Login } from '../net/connection.js';
 import type { ClusterDirectory, ClusterDescription, Member } from '../up/cluster-directory.js';
-import { isAlive, shutDown, stopNode } from '../up/launch.js';
+import { describeRefusal, isAlive, refusalIn, shutDown } from '../up/launch.js';
 import { LOCALHOST } from '../up/ports.js';
+import { stopAndRecord } from '../up/recovery/node-files.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
+import { processInfo, worksIn } from './processes.js';
 
 /** The state of a node as seen from another process. */
 export interface DiscoveredNode {
@@ -23,6 +25,8 @@ export interface DiscoveredNode {
   readonly pid: number | null;
   /** An open connection, if the node responded and belongs to this directory. The caller closes it. */
   readonly connection: Connection | null;
+  /** A sentence that says why there is no connection, or null if there is one. */
+  readonly failure: string | null;
 }
 
 /** The timeout for each request, so that a hung node does not block the command. */
@@ -36,23 +40,41 @@ export function isRunning({ pid, connection }: DiscoveredNode): boolean {
 export async function discoverNodes(dir: ClusterDirectory, description: ClusterDescription): Promise<DiscoveredNode[]> {
   const pids = dir.running()?.pids ?? {};
   const login = dir.loginOf(description);
-  return Promise.all(
-    description.members.map(async (member) => {
-      const home = dir.dirOf(member);
-      const seen = await openOwn(dir, member, login);
-      const noted = pids[member.name] ?? 0;
-      const isOurs = isAlive(noted) && (worksIn(noted, home) ?? seen !== null);
-      const byHand = seen && isAlive(seen.pid) && worksIn(seen.pid, home) ? seen.pid : null;
-      return { member, pid: isOurs ? noted : byHand, connection: seen?.connection ?? null };
-    }),
-  );
+  // All replies come first, because ps and lsof block the event loop while the requests' timeouts run.
+  const answers = await Promise.all(description.members.map((member) => openOwn(dir, member, login)));
+  return description.members.map((member, i) => {
+    const [home, answer = null, noted = 0] = [dir.dirOf(member), answers[i], pids[member.name]];
+    if (answer === null || 'refusal' in answer) {
+      const pid = isAlive(noted) && worksIn(noted, home) ? noted : null;
+      const failure =
+        pid === null ? `${member.name} on port ${member.port} is not running` : whySilent(member, pid, answer);
+      return { member, pid, connection: null, failure };
+    }
+    const isOurs = (pid: number) => isAlive(pid) && (worksIn(pid, home) ?? pid === noted);
+    return { member, pid: [noted, answer.pid].find(isOurs) ?? null, connection: answer.connection, failure: null };
+  });
+}
+
+function whySilent(member: Member, pid: number, answer: Refused | null): string {
+  if (answer !== null) return describeRefusal(member, answer.refusal);
+  const state = processInfo(pid)?.state === 'T' ? `suspended. Resume it with "kill -CONT ${pid}"` : 'not responding';
+  return `${member.name} on port ${member.port} is ${state}`;
 }
 
 /** Connects to a running node after verifying its identity. */
 export async function openRunning(dir: ClusterDirectory, member: Member, login: Login | null): Promise<Connection> {
-  const seen = await openOwn(dir, member, login);
-  if (seen !== null) return seen.connection;
-  throw new UserError(`${member.name} should be running on port ${member.port} but is not responding`);
+  const answer = await openOwn(dir, member, login);
+  if (answer !== null && 'connection' in answer) return answer.connection;
+  throw new UserError(whySilent(member, dir.running()?.pids[member.name] ?? 0, answer));
+}
+
+interface Refused {
+  readonly refusal: string;
+}
+
+function asRefused(error: unknown): Refused | null {
+  const refusal = refusalIn(error);
+  return refusal === null ? null : { refusal };
 }
 
 interface Seen {
@@ -61,22 +83,25 @@ interface Seen {
   readonly pid: number;
 }
 
-async function openOwn(dir: ClusterDirectory, member: Member, login: Login | null): Promise<Seen | null> {
+async function openOwn(dir: ClusterDirectory, member: Member, login: Login | null): Promise<Seen | Refused | null> {
   const [id, home] = [dir.nodeIdOf(member), dir.dirOf(member)];
-  if (id === null && !dir.describe()?.standalone) return null;
   const connection = await within(
     REPLY_TIMEOUT_MS,
-    Connection.open({ host: LOCALHOST, port: member.port }, login).catch(() => null),
+    Connection.open({ host: LOCALHOST, port: member.port }, login).catch(asRefused),
   );
-  if (connection === null) return null;
+  if (!(connection instanceof Connection)) return connection;
   const replies = await within(
     REPLY_TIMEOUT_MS,
-    Promise.all([id && connection.text('CLUSTER', 'MYID'), connection.text('INFO', 'server')]).catch(() => null),
+    Promise.all([id && connection.text('CLUSTER', 'MYID'), connection.text('INFO', 'server')]).catch(asRefused),
   );
-  const [reportedId, server = ''] = replies ?? [];
+  if (!Array.isArray(replies)) {
+    connection.close();
+    return replies;
+  }
+  const [reportedId, server] = replies;
   const pid = Number(fieldOf(server, 'process_id'));
   const serverHome = homeOf(fieldOf(server, 'config_file'));
-  const isAtHome = serverHome === null ? id !== null : serverHome === realPathOf(home);
+  const isAtHome = serverHome === null ? id !== null && !dir.isCopy : serverHome === realPathOf(home);
   if (reportedId === id && (isAtHome || worksIn(pid, home))) return { connection, pid };
   connection.close();
   return null;
@@ -85,16 +110,6 @@ async function openOwn(dir: ClusterDirectory, member: Member, login: Login | nul
 /** Returns the directory of a configuration file, or null if there is no such directory. */
 function homeOf(configFile: string): string | null {
   return configFile === '' ? null : realPathOf(dirname(configFile));
-}
-
-/** Returns true if `dir` is the working directory of process `pid`. Returns null on systems other than Linux. */
-export function worksIn(pid: number, dir: string): boolean | null {
-  if (process.platform !== 'linux') return null;
-  try {
-    return readlinkSync(`/proc/${pid}/cwd`) === realpathSync(dir);
-  } catch {
-    return false;
-  }
 }
 
 function realPathOf(path: string): string | null {
@@ -117,7 +132,7 @@ export async function stopNodes(
     nodes.map(async ({ member, pid, connection }) => {
       if (pid === null) return connection && shutDown(connection);
       connection?.close();
-      if (!(await stopNode({ pid, port: member.port }, login))) killed.push(member.name);
+      if (!(await stopAndRecord(dir, member, pid, login))) killed.push(member.name);
     }),
   );
   dir.clearRunning();

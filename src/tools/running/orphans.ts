@@ -2,19 +2,18 @@
  * Finds orphans: nodes whose directory was deleted while they were running. They still use their ports, but no file
  * records their pids.
  *
- * On Linux, /proc identifies an orphan by two signs: `NODE_VARIABLE` in its environment points into the data directory,
- * and its working directory has been deleted. Requiring both excludes nodes whose directory was only moved, and new
- * nodes at the same path. Without /proc, the servers on the default ports are asked for the path of their configuration
- * file.
+ * On Linux, /proc identifies an orphan by two signs: it has `NODE_VARIABLE` in its environment, and its working
+ * directory was in the data directory and has been deleted. That excludes nodes whose directory was only moved, and new
+ * nodes at the same path. Without /proc, lsof shows the same: a server whose working directory is no longer at its
+ * path, and whose output goes to the node.log there.
  */
-import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
-import { fieldOf } from '../../client/info.js';
+import { existsSync, readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 import { NODE_VARIABLE } from '../../server/start/launcher-protocol.js';
-import { Connection } from '../net/connection.js';
 import { isAlive, sendSignal } from '../up/launch.js';
-import { DEFAULT_PORT, LOCALHOST, portsFrom } from '../up/ports.js';
-import { until, within } from '../wait.js';
+import { until } from '../wait.js';
+import { canonical } from './directory-claim.js';
+import { hasProc, openFilesOf, pidsMatching } from './processes.js';
 
 export interface Orphan {
   readonly name: string;
@@ -23,7 +22,7 @@ export interface Orphan {
 
 /** Returns the orphans of a data directory, sorted by name. The path must be absolute. */
 export async function orphansOf(dir: string): Promise<Orphan[]> {
-  const found = existsSync('/proc/self/environ') ? inProc(dir) : await atUsualPorts(dir);
+  const found = (hasProc() ? inProc : inOpenFiles)(canonical(dir));
   return found.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
 }
 
@@ -31,54 +30,38 @@ function inProc(dir: string): Orphan[] {
   return readdirSync('/proc')
     .filter((name) => /^\d+$/.test(name))
     .flatMap((pid) => {
-      const home = homeGivenTo(pid);
-      return home !== null && dirname(home) === dir && hasDeletedCwd(pid)
-        ? [{ name: basename(home), pid: Number(pid) }]
-        : [];
+      const home = isLaunched(pid) ? deletedCwdOf(pid) : null;
+      return home !== null && dirname(home) === dir ? [{ name: basename(home), pid: Number(pid) }] : [];
     });
 }
 
-function homeGivenTo(pid: string): string | null {
+function isLaunched(pid: string): boolean {
   try {
-    const variables = readFileSync(`/proc/${pid}/environ`, 'utf8').split('\0');
-    return variables.find((one) => one.startsWith(`${NODE_VARIABLE}=`))?.slice(NODE_VARIABLE.length + 1) ?? null;
+    return `\0${readFileSync(`/proc/${pid}/environ`, 'utf8')}`.includes(`\0${NODE_VARIABLE}=`);
   } catch {
-    return null; // another user's process, or it has exited
+    return false; // another user's process, or it has exited
   }
 }
 
-/**
- * True if the process's working directory was deleted, which Linux shows by appending " (deleted)" to the target of
- * /proc/<pid>/cwd.
- */
-function hasDeletedCwd(pid: string): boolean {
+/** Linux appends " (deleted)" to the target of /proc/<pid>/cwd. Returns null if the directory still exists. */
+function deletedCwdOf(pid: string): string | null {
   try {
     const dir = readlinkSync(`/proc/${pid}/cwd`);
-    return dir.endsWith(' (deleted)') && !existsSync(dir);
+    return existsSync(dir) ? null : (/^(.*) \(deleted\)$/s.exec(dir)?.[1] ?? null);
   } catch {
-    return false;
+    return null;
   }
 }
 
-const USUAL_COUNT = 6;
-const REPLY_TIMEOUT_MS = 500;
+/** Narrows the search, because lsof is slow on all processes. */
+const SERVER_TITLE = /(sextet|redis|valkey)-(server|sentinel)|redis\.conf/;
 
-async function atUsualPorts(dir: string): Promise<Orphan[]> {
-  const found = await Promise.all(
-    portsFrom(DEFAULT_PORT, USUAL_COUNT).map((port) => within(REPLY_TIMEOUT_MS, askFor(port))),
-  );
-  return found.flatMap((one) => {
-    if (!one || dirname(one.home) !== dir || existsSync(one.home) || !isAlive(one.pid)) return [];
-    return [{ name: basename(one.home), pid: one.pid }];
-  });
-}
-
-async function askFor(port: number): Promise<{ home: string; pid: number } | null> {
-  const connection = await Connection.open({ host: LOCALHOST, port }, null).catch(() => null);
-  const server = await connection?.text('INFO', 'server').catch(() => '');
-  connection?.close();
-  const file = fieldOf(server ?? '', 'config_file');
-  return file === '' ? null : { home: dirname(file), pid: Number(fieldOf(server ?? '', 'process_id')) };
+function inOpenFiles(dir: string): Orphan[] {
+  const inodeAt = (path: string) => String(statSync(path, { bigint: true, throwIfNoEntry: false })?.ino);
+  return (openFilesOf(pidsMatching(SERVER_TITLE), 'cwd') ?? [])
+    .filter(({ path, inode }) => dirname(path) === dir && (!existsSync(path) || (inode && inode !== inodeAt(path))))
+    .filter(({ pid, path }) => openFilesOf([pid], '1')?.[0]?.path === join(path, 'node.log'))
+    .map(({ pid, path }) => ({ name: basename(path), pid }));
 }
 
 /** Kills orphans with SIGKILL. A graceful shutdown would fail, because they have no directory to save their data in. */

@@ -31,6 +31,7 @@ export async function claimOrDelegate(
       const isEmpty = clusterDir.describe() === null;
       const owner =
         isEmpty && attempts < MAX_ATTEMPTS_WHILE_EMPTY ? null : await askLauncher(clusterDir.path, reportWaiting);
+      for (const text of owner?.notes ?? []) progress.note(text);
       if (owner?.trouble) throw new UserError(owner.trouble);
       if (owner?.broughtBack) return owner;
       await pause(RETRY_MS); // the owner has exited, so try to claim the directory again
@@ -63,6 +64,12 @@ export async function restartDetachedNodes(
     return null;
   }
   for (const { connection } of processes) connection?.close();
+  if (description.origin && description.origin.pathHash !== clusterDir.identity.pathHash) {
+    progress.note(
+      `${clusterDir.displayPath} was moved while its nodes were running. Until "sextet down" and "sextet up", ` +
+        'they cannot rewrite their redis.conf, and sentinels cannot fail over.',
+    );
+  }
   const missing = processes.filter((one) => !isRunning(one)).map(({ member }) => member);
   if (missing.length > 0) await completeDetached(clusterDir, description, missing, server, progress);
   return missing.map(({ name }) => name);

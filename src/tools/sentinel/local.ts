@@ -1,7 +1,7 @@
 /** The sentinels of `sextet up --sentinel`: their ports, their configuration files and their readiness. */
 import { randomBytes } from 'node:crypto';
 import { GENERATED_HEADER } from '../../server/start/home.js';
-import type { ClusterDescription, Member } from '../up/cluster-directory.js';
+import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster-directory.js';
 import type { Connection } from '../net/connection.js';
 import type { Progress } from '../up/manager.js';
 import { choosePorts, LOCALHOST, type TakePorts } from '../up/ports.js';
@@ -25,6 +25,19 @@ export function sentinelsOf({ members }: Pick<ClusterDescription, 'members'>): M
 
 export function serversOf({ members }: Pick<ClusterDescription, 'members'>): Member[] {
   return members.filter(({ isSentinel }) => !isSentinel);
+}
+
+/** Returns the primary according to the file of the sentinel that knows of the latest failover. */
+export function monitoredPrimaryOf(
+  description: ClusterDescription,
+  dir: Pick<ClusterDirectory, 'configOf'>,
+): Member | undefined {
+  const numberIn = (config: string, name: string) =>
+    Number(new RegExp(`^sentinel ${name} (\\d+)`, 'm').exec(config)?.[1] ?? 0);
+  const epochOf = (config: string) => numberIn(config, `config-epoch ${PRIMARY_NAME}`);
+  const configs = sentinelsOf(description).flatMap((member) => dir.configOf(member) ?? []);
+  const [latest = ''] = configs.sort((a, b) => epochOf(b) - epochOf(a));
+  return serversOf(description).find(({ port }) => port === numberIn(latest, `monitor ${PRIMARY_NAME} ${LOCALHOST}`));
 }
 
 /** Adds the sentinels to the servers. They follow the last server's port if the user has chosen the ports. */
@@ -90,6 +103,9 @@ function withNewPorts(config: string, previous: ClusterDescription | null, { mem
   });
 }
 
+/** A restarted primary would lose the writes that it accepts while the sentinels are about to replace it. */
+const UNSETTLED = ['disconnected', 's_down', 'failover_in_progress'];
+
 /** Waits until each sentinel is connected to every instance, and a former primary has become a replica. */
 export async function whenMonitoring(
   sentinels: readonly { readonly name: string; readonly connection: Connection }[],
@@ -101,7 +117,11 @@ export async function whenMonitoring(
       const views = await readViews(connection);
       const instances = views.flatMap(({ primary, replicas, sentinels }) => [primary, ...replicas, ...sentinels]);
       const own = instances.filter((each) => members.some(({ port }) => String(port) === each.get('port')));
-      if (own.every((each) => each.get('runid') !== '' && !hasFlag(each, 'disconnected') && !isStrayPrimary(each)))
+      if (
+        own.every(
+          (each) => each.get('runid') !== '' && !UNSETTLED.some((flag) => hasFlag(each, flag)) && !isStrayPrimary(each),
+        )
+      )
         return true;
       progress.step('waiting for the sentinels to connect');
       return null;

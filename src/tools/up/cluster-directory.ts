@@ -4,17 +4,19 @@
  *    sextet-data/
  *      cluster.json     node names, ports and replica count
  *      running.json     pids; exists only while the cluster runs
- *      node-1/          redis.conf, node.log, nodes.conf and the server's data files
+ *      node-1/          redis.conf, node.log, last-run.json, nodes.conf and the server's data files
  *
  * It contains no absolute paths, so it can be moved while the cluster is stopped. Node directories are not named after
  * ports, because a node gets a new port when its old one is in use.
  */
+import { createHash } from 'node:crypto';
 import {
   cpSync,
   existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   renameSync,
   rmdirSync,
   rmSync,
@@ -62,6 +64,13 @@ export interface ClusterDescription {
   readonly standalone?: boolean;
   /** The first port that was asked for. The nodes have later ports if that range was in use. */
   readonly requestedPort?: number;
+  /** The directory in which the nodes were last started. Earlier releases did not write this field. */
+  readonly origin?: DirectoryIdentity;
+}
+
+export interface DirectoryIdentity {
+  readonly inode: string;
+  readonly pathHash: string;
 }
 
 /** Content of running.json. */
@@ -78,6 +87,11 @@ export const DEV_LOCK_FILE = 'sextet-dev.lock';
 
 export const DEFAULT_DEV_DIR = '.sextet';
 
+const OWN_FILES = [
+  ...['node-[0-9]*', 'sentinel-[0-9]*', 'cluster.json', 'running.json', 'rest.env', 'tls'],
+  ...['proxy.conf', 'proxy.log', 'proxy.pid'],
+];
+
 export class ClusterDirectory {
   readonly path: string;
 
@@ -91,6 +105,17 @@ export class ClusterDirectory {
   get displayPath(): string {
     const fromHere = relative(process.cwd(), this.path);
     return fromHere === '' ? '.' : fromHere.startsWith('..') ? this.path : fromHere;
+  }
+
+  get identity(): DirectoryIdentity {
+    const pathHash = createHash('sha256').update(realpathSync.native(this.path)).digest('hex').slice(0, 16);
+    return { inode: String(statSync(this.path, { bigint: true }).ino), pathHash };
+  }
+
+  /** True for a copy that has not run yet. A moved directory keeps its inode, and a remounted one keeps its path. */
+  get isCopy(): boolean {
+    const origin = this.describe()?.origin;
+    return !!origin && origin.inode !== this.identity.inode && origin.pathHash !== this.identity.pathHash;
   }
 
   dirOf(member: Member): string {
@@ -129,7 +154,7 @@ export class ClusterDirectory {
     firstSettings: readonly Setting[] = [],
   ): () => void {
     const previous = this.describe();
-    const survivor = this.survivorOf(description);
+    const survivor = serversOf(description).find((member) => existsSync(this.confOf(member)));
     const primary = configuredPrimaryOf(previous, description, this);
     const template = survivor ? sharedPartOf(this.configOf(survivor) ?? '') : '';
     const survivorPort = Number(valueIn(template, 'metrics-port'));
@@ -146,8 +171,6 @@ export class ClusterDirectory {
       const before = existing ?? (template || newConfig(member.port, [], description.standalone));
       const role = description.standalone ? replicaofFor(member, existing, previous, description, primary) : [];
       const isLost = survivor !== undefined && existing === null;
-      // The replicas would copy an empty primary, so it starts with the data of one of them.
-      const needsData = isLost && description.standalone && role.length === 0 && this.savedAt(member, before) === 0;
       const revert = this.writeConfig(member, before, [
         ...role,
         ...metrics,
@@ -155,33 +178,27 @@ export class ClusterDirectory {
         ...settings,
       ]);
       try {
-        if (isLost)
-          this.copyFiles(survivor, member, [...valuesIn(before, 'aclfile'), ...(needsData ? dataFilesOf(before) : [])]);
+        if (isLost) this.copyFiles(survivor, member, valuesIn(before, 'aclfile'));
       } catch (error) {
         revert(); // otherwise the next start would take the node for complete
         throw new UserError(`Cannot recreate ${member.name} from ${survivor?.name}: ${asFileError(error).message}`);
       }
       return revert;
     });
-    undo.push(this.record(description));
+    undo.push(this.record(description), this.ignoreInGit());
     return () => {
       for (const revert of undo) revert();
     };
   }
 
-  /** The server from which a node without a redis.conf is recreated: the one that has saved its data last. */
-  private survivorOf(description: ClusterDescription): Member | undefined {
-    const survivors = serversOf(description).filter((member) => existsSync(this.confOf(member)));
-    return survivors.sort((a, b) => this.savedAt(b) - this.savedAt(a))[0];
-  }
-
-  /** Returns 0 if the node has no data files. */
-  private savedAt(member: Member, config = this.configOf(member) ?? ''): number {
-    const paths = dataFilesOf(config).map((name) => join(this.dirOf(member), name));
-    const files = paths.flatMap((path) =>
-      isDirectory(path) ? readdirSync(path).map((name) => join(path, name)) : path,
-    );
-    return Math.max(0, ...files.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0));
+  /** Names our files if there are others, because `--dir .` must not hide a project. Returns an undo function. */
+  private ignoreInGit(): () => void {
+    const path = join(this.path, '.gitignore');
+    if (existsSync(path)) return () => {};
+    const isOwn = (name: string) => OWN_FILES.includes(name.replace(/-\d+$/, '-[0-9]*'));
+    const patterns = readdirSync(this.path).every(isOwn) ? ['*'] : OWN_FILES.map((name) => `/${name}`);
+    writeFileSync(path, `${patterns.join('\n')}\n`);
+    return () => rmSync(path, { force: true });
   }
 
   private copyFiles(from: Member, to: Member, names: readonly string[]): void {
@@ -325,10 +342,6 @@ export function makeDirectory(path: string): void {
   }
 }
 
-function dataFilesOf(config: string): string[] {
-  return [valueIn(config, 'dbfilename') ?? 'dump.rdb', valueIn(config, 'appenddirname') ?? 'appendonlydir'];
-}
-
 function isDirectory(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
@@ -364,7 +377,7 @@ function changeFile(path: string, text: string): () => void {
 }
 
 /** Keeps the mode and owner, except that a file with a password is never left open to every user. */
-function replaceFile(path: string, text: string): void {
+export function replaceFile(path: string, text: string): void {
   writeFileSync(`${path}.new`, text, { mode: 0o600 }); // may contain a password
   inheritAccess(`${path}.new`, path, passwordIn(text) === '' && !valueIn(text, 'rest-token') ? 0 : 0o007);
   renameSync(`${path}.new`, path);

@@ -1,7 +1,7 @@
 /**
  * Starts a local cluster of server processes from its data directory.
  *
- *    directory ─▶ ports ─▶ processes ─▶ connections ─▶ formCluster() ─▶ RunningCluster
+ *    directory ─▶ ports ─▶ recovery/ ─▶ processes ─▶ connections ─▶ formCluster() ─▶ RunningCluster
  *
  * Other processes find a running cluster through `running/discovery.ts`.
  */
@@ -16,7 +16,7 @@ import {
   whenReady,
 } from './launch.js';
 import { exposedHosts } from './exposure.js';
-import { formCluster, type ManagedNode, mostCurrentOf, type Progress } from './manager.js';
+import { formCluster, type ManagedNode, type Progress } from './manager.js';
 import {
   choosePorts,
   DEFAULT_PORT,
@@ -29,6 +29,10 @@ import {
 import { primaryCountOf, type Shape } from '../plan.js';
 import { describePortOwner } from './port-owner.js';
 import { type Setting, withReplicaPassword } from './redis-conf.js';
+import { finishAofSwitch, recoverData } from './recovery/data.js';
+import { NodeFiles } from './recovery/node-files.js';
+import { relocateNodes, restoreNodesConfs } from './recovery/nodes-conf.js';
+import { regroupNodes } from './recovery/regroup.js';
 import { ChildNodes } from '../running/child-nodes.js';
 import { PortClaims } from '../running/port-claims.js';
 import { openRunning } from '../running/discovery.js';
@@ -114,7 +118,7 @@ async function tryStartCluster(
   const previous = dir.describe();
   const claims = new PortClaims();
   const children = new ChildNodes(dir, options.server);
-  let undo = () => {};
+  const undo: (() => void)[] = [];
   const stop = async () => {
     const killed = await children.stop(loginOf(dir));
     claims.drop();
@@ -135,16 +139,24 @@ async function tryStartCluster(
     if (options.tls === true) provideCertificates(dir.path, Date.now(), exposedHosts(options.settings));
     const settings = [...(options.tls === true ? WITH_TLS : []), ...withReplicaPassword(options.settings)];
     if (previous) reportLostNodes(dir, previous, progress);
-    undo = dir.prepare(description, settings, options.metricsPort ?? null, options.firstSettings);
+    if (previous && !previous.standalone) {
+      restoreNodesConfs(dir, previous, previous.members, progress);
+      await relocateNodes(dir, previous, description, progress);
+    }
+    description = { ...description, origin: dir.identity };
+    undo.push(dir.prepare(description, settings, options.metricsPort ?? null, options.firstSettings));
+    const fromAof = await recoverData(dir, description, description.members, previous === null, progress);
+    await regroupNodes(dir, description, options.server, fromAof, progress);
     progress.step(`starting ${counted(description.members.length, 'node', 'nodes')}`);
-    const processes = children.start(description.members);
+    undo.push(...recordStarts(dir, description.members, fromAof));
+    const processes = children.start(description.members, fromAof);
     recordRunning(dir, children, false);
-    const forming = connectAndForm(dir, description, processes, [], progress);
+    const forming = connectAndForm(dir, description, processes, [], fromAof, progress);
     const topology = await Promise.race([forming, rejectedBy(signal)]);
     return new FormedCluster(dir, description, children, topology, previous === null, stop);
   } catch (error) {
     await stop();
-    if (error instanceof StartupError) undo();
+    if (error instanceof StartupError) for (const revert of undo.reverse()) revert();
     dir.clearRunning();
     throw error;
   }
@@ -225,13 +237,16 @@ async function restartNodes(
     throw new UserError(`Cannot restart ${name}: port ${taken} is in use by ${await describePortOwner(taken)}`);
   }
   const others = description.members.filter((member) => !missing.includes(member));
-  if (description.standalone && serversOf({ members: missing }).some((member) => dir.configOf(member) === null))
-    await saveMostCurrent(dir, serversOf({ members: others }), dir.loginOf(description));
+  // A node that cannot be asked may have the newest data, so nothing starts without it.
+  for (const member of others) (await openRunning(dir, member, dir.loginOf(description))).close();
   reportLostNodes(dir, description, progress);
+  if (!description.standalone) restoreNodesConfs(dir, description, missing, progress);
   dir.prepare(description, []); // recreates deleted node directories
+  const fromAof = await recoverData(dir, description, missing, false, progress);
   progress.step(`starting ${missing.map(({ name }) => name).join(', ')}`);
-  const processes = children.start(missing);
-  await connectAndForm(dir, description, processes, others, progress);
+  recordStarts(dir, missing, fromAof);
+  const processes = children.start(missing, fromAof);
+  await connectAndForm(dir, description, processes, others, fromAof, progress);
   return processes;
 }
 
@@ -243,15 +258,9 @@ function reportLostNodes(dir: ClusterDirectory, description: ClusterDescription,
     progress.note('The earlier settings are lost, including any password and TLS. Only the options given now apply.');
 }
 
-/** A recreated primary gets the newest data files, and a running replica may have its data only in memory. */
-async function saveMostCurrent(dir: ClusterDirectory, members: readonly Member[], login: Login): Promise<void> {
-  const nodes: ManagedNode[] = [];
-  try {
-    for (const member of members) nodes.push({ ...member, connection: await openRunning(dir, member, login) });
-    await (await mostCurrentOf(nodes))?.connection.call('SAVE');
-  } finally {
-    for (const { connection } of nodes) connection.close();
-  }
+/** Returns an undo function for each node. */
+function recordStarts(dir: ClusterDirectory, members: readonly Member[], fromAof: readonly Member[]): (() => void)[] {
+  return serversOf({ members }).map((member) => new NodeFiles(dir, member).recordStart(fromAof.includes(member)));
 }
 
 function rejectedBy(signal: AbortSignal): Promise<never> {
@@ -324,6 +333,7 @@ async function connectAndForm(
   description: ClusterDescription,
   processes: readonly NodeProcess[],
   others: readonly Member[],
+  fromAof: readonly Member[],
   progress: Progress,
 ): Promise<Topology> {
   const login = dir.loginOf(description);
@@ -335,10 +345,19 @@ async function connectAndForm(
     connected.filter((one) => one.name === name),
   );
   try {
+    for (const node of nodes) if (fromAof.some(({ name }) => name === node.name)) await finishAofSwitch(dir, node);
     const shape = { nodes: description.members.length, replicas: description.replicas };
     const sentinels = connected.filter(({ isSentinel }) => isSentinel);
+    // A sentinel disconnects the clients of a server whose role it changes.
+    const reconnect = async () => {
+      for (const node of connected)
+        if ((await node.connection.ask('PING').catch(() => null)) === null)
+          node.connection = await openRunning(dir, node, login);
+    };
     const forming = description.standalone
-      ? whenMonitoring(sentinels, description, progress).then(() => whenReplicating(nodes, progress))
+      ? whenMonitoring(sentinels, description, progress)
+          .then(reconnect)
+          .then(() => whenReplicating(nodes, progress))
       : formCluster(nodes, shape, progress);
     return await Promise.race([forming, firstExit(processes)]);
   } finally {

@@ -17,6 +17,8 @@ import { Connection, type Login } from '../net/connection.js';
 import { type ClusterDirectory, isCode, type Member } from './cluster-directory.js';
 import { socketErrorOf } from '../net/errors.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
+import { processInfo } from '../running/processes.js';
+import { ReplyError } from '../../resp/reply-parser.js';
 import { UserError } from '../user-error.js';
 import { until, within } from '../wait.js';
 
@@ -58,6 +60,7 @@ const START_POLLING = { everyMs: 10, atMostMs: 20_000 };
 export const LOG_TAIL_LINES = 10;
 /** The time that a node gets to save its data and exit before it is killed. */
 const STOP_TIMEOUT_MS = 10_000;
+const STOP_RETRY_MS = 1_000;
 
 /**
  * Environment variables that tune glibc's malloc.
@@ -80,18 +83,27 @@ export function serverCommand(root: string, environment: NodeJS.ProcessEnv): Ser
   return { program: process.execPath, args: [`${root}/bin/sextet-server.js`] };
 }
 
-export function startNode(dir: ClusterDirectory, member: Member, command: ServerCommand): NodeProcess {
+export function startNode(
+  dir: ClusterDirectory,
+  member: Member,
+  command: ServerCommand,
+  options: readonly string[] = [],
+): NodeProcess {
   const log = dir.logOf(member);
   const home = dir.dirOf(member);
   const output = openSync(log, 'a');
   const logStart = statSync(log).size;
-  const child = spawn(command.program, [...command.args, 'redis.conf', ...(member.isSentinel ? ['--sentinel'] : [])], {
-    cwd: home,
-    env: { ...MALLOC_TUNING, ...process.env, [NODE_VARIABLE]: home },
-    stdio: ['pipe', output, output],
-    detached: true, // on Windows, libuv kills every other child when its parent exits
-    windowsHide: true,
-  });
+  const child = spawn(
+    command.program,
+    [...command.args, 'redis.conf', ...(member.isSentinel ? ['--sentinel'] : options)],
+    {
+      cwd: home,
+      env: { ...MALLOC_TUNING, ...process.env, [NODE_VARIABLE]: home },
+      stdio: ['pipe', output, output],
+      detached: true, // on Windows, libuv kills every other child when its parent exits
+      windowsHide: true,
+    },
+  );
   closeSync(output);
   child.stdin?.on('error', () => {}); // a dead child is reported by the `exit` event
   let exitStatus: ExitStatus | null = null;
@@ -154,20 +166,39 @@ export async function whenReady(node: NodeProcess, login: Login | null): Promise
  * Connects to the node, or returns null if it is not ready. An authentication error may come from an unrelated server
  * on the same port. Our node then fails to bind and exits, so the error is thrown only if the node keeps running.
  */
-async function openIfListening({ ended, member, home }: NodeProcess, login: Login | null): Promise<Connection | null> {
+async function openIfListening(node: NodeProcess, login: Login | null): Promise<Connection | null> {
+  const { member, home } = node;
   try {
     const connection = await Connection.open({ host: LOCALHOST, port: member.port }, login);
     const [reply, server] = await Promise.all([connection.ask('PING'), connection.ask('INFO', 'server')]);
     const isReady = Buffer.isBuffer(reply); // a loading node replies with an error
     if (isReady && runsFrom(home, fieldOf(String(server), 'config_file'))) return connection;
     connection.close();
+    const refused = [reply, server].find((one) => refusalIn(one) !== null);
+    if (refused) throw refused;
     return null;
   } catch (error) {
     const cause = socketErrorOf(error);
     if (isCode(cause, 'ECONNREFUSED') || isCode(cause, 'ECONNRESET')) return null;
-    if ((await within(START_POLLING.atMostMs, ended)) !== null) return null;
-    throw error;
+    const refusal = refusalIn(error);
+    const isListening = () => refusal !== null && node.logTail(Infinity).includes('Running mode=');
+    await until(async () => node.exitStatus() !== null || isListening() || null, START_POLLING);
+    if (node.exitStatus() !== null) return null;
+    throw refusal === null ? error : new StartupError(describeRefusal(member, refusal));
   }
+}
+
+/** Returns the code with which a server has denied access, or null if the reply or error is of another kind. */
+export function refusalIn(result: unknown): string | null {
+  const text = result instanceof ReplyError ? result.text : result instanceof Error ? result.message : '';
+  return /\b(NOAUTH|WRONGPASS|NOPERM)\b/.exec(text)?.[0] ?? null;
+}
+
+export function describeRefusal({ name, port }: Member, code: string): string {
+  return (
+    `${name} on port ${port} denies access to the default user (${code}). sextet manages the nodes as that user, ` +
+    'so it must be on, with all commands and the password in redis.conf. Use --password to protect it'
+  );
 }
 
 function runsFrom(home: string, configFile: string): boolean {
@@ -190,9 +221,12 @@ export interface StopTarget {
  */
 export async function stopNode(target: StopTarget, login: Login | null): Promise<boolean> {
   if (!isAlive(target.pid)) return true;
-  await askToStop(target, login);
-  const gone = await until(async () => !isAlive(target.pid) || null, { everyMs: 10, atMostMs: STOP_TIMEOUT_MS });
-  if (gone) return true;
+  // The request is repeated, because a replica refuses it while it writes the first AOF after a full sync.
+  const askAndWait = async () => {
+    await askToStop(target, login);
+    return until(async () => !isAlive(target.pid) || null, { everyMs: 10, atMostMs: STOP_RETRY_MS });
+  };
+  if (await until(askAndWait, { everyMs: 0, atMostMs: STOP_TIMEOUT_MS })) return true;
   sendSignal(target.pid, 'SIGKILL');
   await until(async () => !isAlive(target.pid) || null, { everyMs: 10, atMostMs: STOP_TIMEOUT_MS });
   return false;
@@ -200,7 +234,10 @@ export async function stopNode(target: StopTarget, login: Login | null): Promise
 
 /** Sends SIGTERM. On Windows, where SIGTERM kills a process immediately, sends SHUTDOWN instead. */
 async function askToStop(target: StopTarget, login: Login | null): Promise<void> {
-  if (process.platform !== 'win32') return sendSignal(target.pid, 'SIGTERM');
+  if (process.platform !== 'win32') {
+    sendSignal(target.pid, 'SIGTERM');
+    return sendSignal(target.pid, 'SIGCONT'); // a suspended node could not save its data
+  }
   const connection = await Connection.open({ host: LOCALHOST, port: target.port }, login).catch(() => null);
   if (connection) await shutDown(connection);
 }
@@ -225,17 +262,10 @@ export function isAlive(pid: number): boolean {
   if (pid <= 0) return false;
   try {
     process.kill(pid, 0);
-    return !isZombie(pid);
+    return processInfo(pid)?.state !== 'Z'; // in a container, pid 1 often does not reap orphans
   } catch (error) {
     return isCode(error, 'EPERM');
   }
-}
-
-/** True if the process has exited but has not been reaped. In a container, pid 1 often does not reap orphans. */
-function isZombie(pid: number): boolean {
-  if (process.platform !== 'linux') return false;
-  const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-  return stat.slice(stat.lastIndexOf(')') + 2).startsWith('Z');
 }
 
 function lastLines(text: string, count: number): string {

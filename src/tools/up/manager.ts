@@ -87,11 +87,16 @@ async function viewsAfterTakeovers(nodes: readonly ManagedNode[], progress: Prog
   // Such a node may be running elsewhere, so nobody may take its slots.
   if (topology.unqueried.some((line) => ownsFreeSlots(line) && !isReplaced(line, nodes)))
     throw new UserError(unknownNodesMessage(topology));
-  for (const { id } of topology.unqueried) {
+  for (const line of topology.unqueried) {
+    const { id } = line;
     const isOrphan = ({ lines, viewer }: View) => lines.get(viewer)?.primaryId === id && ownsFreeSlots(lines.get(id));
     const replica = await mostCurrentOf(nodes.filter((_, i) => isOrphan(views[i]!)));
-    if (replica === undefined) continue;
-    progress.note(`Promoting ${replica.name}, because its primary's data is missing.`);
+    if (replica === undefined) {
+      if (ownsFreeSlots(line))
+        progress.note(`The keys of slots ${formatRanges(line.slots)} are lost: no node has their files.`);
+      continue;
+    }
+    progress.note(`Promoting ${replica.name}, because its primary's data is missing. Writes that it lacks are lost.`);
     const reply = await replica.connection.ask('CLUSTER', 'FAILOVER', 'TAKEOVER');
     // The command also fails if the replica has just won an election.
     if ((await viewsOf([replica])).some(isOrphan)) throw new UserError(`Cannot promote ${replica.name}: ${reply}`);
@@ -100,7 +105,7 @@ async function viewsAfterTakeovers(nodes: readonly ManagedNode[], progress: Prog
 }
 
 /** Returns the replica with the highest offset. A replica that has loaded an AOF has none, so the keys break a tie. */
-export async function mostCurrentOf<N extends ManagedNode>(replicas: readonly N[]): Promise<N | undefined> {
+async function mostCurrentOf<N extends ManagedNode>(replicas: readonly N[]): Promise<N | undefined> {
   const ranked = await Promise.all(
     replicas.map(async (node) => {
       const info = parseInfo(await node.connection.text('INFO', 'replication', 'keyspace'));

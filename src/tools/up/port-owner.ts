@@ -4,17 +4,19 @@
  *    Linux        /proc/net/tcp  port ─▶ socket inode ─▶ /proc/<pid>/fd/*  ─▶ process name
  *    any OS       INFO on that port returns the version and pid of a Redis server
  *    a launcher   reports its pid for ports that it has reserved
- *    macOS        AirPlay uses 5000 and 7000 since macOS 12
+ *    macOS        lsof; AirPlay uses 5000 and 7000 since macOS 12
  *
  * This is best effort. If the process cannot be identified, as with another user's, the description is generic.
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { connect } from 'node:net';
 import { launcherAt } from '../running/port-claims.js';
+import { hasProc, listenerOn } from '../running/processes.js';
 import { LOCALHOST } from './ports.js';
 import { within } from '../wait.js';
 
 const LISTENING = '0A';
+const AIRPLAY_PROCESS = 'ControlCenter';
 const AIRPLAY_PORTS = [5000, 7000];
 /**
  * The timeout for the INFO request. A local Redis server replies well within it, so no reply suggests that the port
@@ -23,12 +25,14 @@ const AIRPLAY_PORTS = [5000, 7000];
 const REPLY_TIMEOUT_MS = 300;
 
 export async function describePortOwner(port: number): Promise<string> {
-  const byProc = process.platform === 'linux' ? processListeningOn(port) : null;
+  const byProc = hasProc() ? processListeningOn(port) : null;
   if (byProc) return byProc;
   const byInfo = await within(REPLY_TIMEOUT_MS, redisListeningOn(port));
   if (byInfo) return byInfo;
   const launcher = await launcherAt(port);
   if (launcher !== null) return launcher;
+  const listener = hasProc() ? null : listenerOn(port);
+  if (listener !== null && listener.name !== AIRPLAY_PROCESS) return `${listener.name} (pid ${listener.pid})`;
   if (process.platform === 'darwin' && AIRPLAY_PORTS.includes(port)) {
     return 'another process, probably the macOS AirPlay Receiver (turn it off in System Settings > General > AirDrop & Handoff)';
   }

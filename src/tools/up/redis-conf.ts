@@ -19,6 +19,7 @@ const LOCAL_CLUSTER: readonly Setting[] = [
   ['cluster-enabled', 'yes'],
   ['cluster-config-file', 'nodes.conf'],
   ['cluster-node-timeout', '5000'],         // as in the Redis tutorial; failover takes about 6 s
+  ['appendonly', 'yes'],                    // as in the Redis tutorial; a killed node keeps its writes
   ['repl-diskless-sync-delay', '0'],        // no need to wait for more replicas
 ];
 

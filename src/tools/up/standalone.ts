@@ -5,7 +5,7 @@ import type { ClusterDescription, ClusterDirectory, Member } from './cluster-dir
 import type { ManagedNode, Progress } from './manager.js';
 import { LOCALHOST } from './ports.js';
 import { type Setting, valueIn } from './redis-conf.js';
-import { serversOf } from '../sentinel/local.js';
+import { monitoredPrimaryOf, serversOf } from '../sentinel/local.js';
 import type { Topology } from '../topology.js';
 import { UserError } from '../user-error.js';
 import { until } from '../wait.js';
@@ -22,14 +22,17 @@ export function configuredPrimaryOf(
   const configs = servers.map((member) => dir.configOf(member));
   const missing = servers.filter((_, i) => configs[i] === null);
   const followed = configs.map((config) => followedBy(config ?? '', previous)?.name);
+  // A primary that was down during a failover still has a file without `replicaof`.
+  const monitored = previous && monitoredPrimaryOf(previous, dir);
   return (
+    servers.find(({ name }) => name === monitored?.name) ??
     servers[configs.findIndex((config) => config !== null && valueIn(config, 'replicaof') === null)] ??
     missing.find(({ name }) => followed.includes(name)) ??
     missing[0]
   );
 }
 
-function followedBy(config: string, description: ClusterDescription | null): Member | undefined {
+export function followedBy(config: string, description: ClusterDescription | null): Member | undefined {
   return description?.members.find(({ port }) => valueIn(config, 'replicaof') === `${LOCALHOST} ${port}`);
 }
 

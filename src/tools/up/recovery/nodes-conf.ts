@@ -1,0 +1,141 @@
+/** Reads and repairs the nodes.conf files of stopped nodes. */
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { type NodeLine, parseClusterNodes } from '../../../client/cluster-nodes.js';
+import { LOG_SUFFIXES, statesInLogs } from '../../../node/cluster/state-record.js';
+import { UserError, withFile } from '../../user-error.js';
+import { type ClusterDescription, type ClusterDirectory, type Member, replaceFile } from '../cluster-directory.js';
+import type { Progress } from '../manager.js';
+import { BUS_OFFSET, portIsFree, takenOf } from '../ports.js';
+import { NodeFiles } from './node-files.js';
+
+export interface SavedView {
+  readonly member: Member;
+  readonly text: string;
+  readonly lines: readonly NodeLine[];
+  readonly self: NodeLine;
+  readonly epoch: number;
+}
+
+function pathsOf(dir: ClusterDirectory, member: Member): [conf: string, ...logs: string[]] {
+  const path = join(dir.dirOf(member), 'nodes.conf');
+  return [path, ...LOG_SUFFIXES.map((suffix) => path + suffix)];
+}
+
+/** Returns the state that the node would load, or '' if it has none. After a crash, the newest one is in the log. */
+export function readNodesConf(dir: ClusterDirectory, member: Member): string {
+  const [conf, ...logs] = pathsOf(dir, member).map((path) =>
+    existsSync(path) ? withFile(path, () => readFileSync(path)) : null,
+  );
+  return conf ? Buffer.from(statesInLogs(conf, logs)?.at(-1)?.text ?? conf).toString() : '';
+}
+
+export function writeNodesConf(dir: ClusterDirectory, member: Member, text: string): void {
+  const [conf, ...logs] = pathsOf(dir, member);
+  withFile(conf, () => replaceFile(conf, text));
+  for (const log of logs) rmSync(log, { force: true });
+}
+
+/** Returns the views of the members that have one, with the latest epoch first. */
+export function savedViews(dir: ClusterDirectory, members: readonly Member[]): SavedView[] {
+  const views = members.flatMap((member) => {
+    const text = readNodesConf(dir, member);
+    const lines = parseClusterNodes(text.replace(/^(vars|quorum) .*/gm, ''));
+    const self = lines.find(({ flags }) => flags.includes('myself'));
+    return self ? [{ member, text, lines, self, epoch: Number(/ currentEpoch (\d+)/.exec(text)?.[1] ?? 0) }] : [];
+  });
+  return views.sort((a, b) => b.epoch - a.epoch);
+}
+
+/**
+ * Rebuilds a missing nodes.conf from another node's. Without it, a node would claim the slots of its keys as a new
+ * primary. A node without data needs no repair: it joins as a new node.
+ */
+export function restoreNodesConfs(
+  dir: ClusterDirectory,
+  { members }: ClusterDescription,
+  stopped: readonly Member[],
+  progress: Progress,
+): void {
+  const views = savedViews(dir, members);
+  for (const member of stopped) {
+    const files = new NodeFiles(dir, member);
+    if (readNodesConf(dir, member) !== '' || !(files.hasAof || files.hasDump)) continue;
+    const isMember = ({ busPort }: NodeLine) => busPort === member.port + BUS_OFFSET;
+    const view = views.find(({ lines }) => lines.some(isMember));
+    const line = view?.lines.find(isMember);
+    if (!view || !line) continue;
+    const missing = `${member.name}/nodes.conf is missing`;
+    if (!dir.isDurable) {
+      writeNodesConf(dir, member, asSeenBy(line.id, view));
+      progress.note(`${missing}. Rebuilt it from that of ${view.member.name}.`);
+    } else if (views.some(({ self }) => (self.primaryId ?? self.id) === (line.primaryId ?? line.id))) {
+      // The file held promises that no other node knows, so its ID must not vote again.
+      progress.note(`${missing}, so it joins as a new node.${files.setAside(files.dumpPath, files.aofPath)}`);
+    } else throw new UserError(`${missing}, and no other node has its keys. ${SALVAGE}`);
+  }
+}
+
+export const SALVAGE =
+  'Restore nodes.conf, or start a cluster in another --dir and load the appendonlydir or dump.rdb of each primary with "sextet copy"';
+
+/** The node may have voted in the current epoch. Open slots and further variables belong to the view's own node. */
+function asSeenBy(id: string, { text, epoch }: SavedView): string {
+  return text
+    .replace(' myself,', ' ')
+    .replace(new RegExp(`^(${id} \\S+) (master|slave)\\S*`, 'm'), '$1 myself,$2')
+    .replace(/ \[\d+-[<>]-\w+\]/g, '')
+    .replace(/^vars .*/m, `vars currentEpoch ${epoch} lastVoteEpoch ${epoch}`);
+}
+
+/**
+ * Writes the new ports into each nodes.conf, and gives the nodes of a copied directory new IDs. Otherwise they would
+ * contact whoever has their former ports, and the original would take them for its own nodes at a new address.
+ */
+export async function relocateNodes(
+  dir: ClusterDirectory,
+  previous: ClusterDescription,
+  { members }: ClusterDescription,
+  progress: Progress,
+): Promise<void> {
+  const views = savedViews(dir, members);
+  const oldPorts = previous.members.map(({ port }) => port);
+  const hasNewPorts = members.some(({ port }, i) => port !== oldPorts[i]);
+  // The directory of an earlier release has no origin. Its original may be what occupies all its ports.
+  const isCopy = previous.origin
+    ? dir.isCopy
+    : hasNewPorts && (await takenOf(oldPorts, portIsFree, false)).length === oldPorts.length;
+  const ids = new Set(views.flatMap(({ lines }) => lines.map(({ id }) => id)));
+  const salt = JSON.stringify(dir.identity);
+
+  const relocate = (line: string, id: string, address: string, flags: string): string => {
+    const oldPort = Number(/@(\d+)/.exec(address)?.[1]) - BUS_OFFSET;
+    const member = views.find(({ self }) => self.id === id)?.member;
+    if (!member) return hasNewPorts && oldPorts.includes(oldPort) ? `${id} :0@0 ${flags},noaddr` : line;
+    if (/^\s*cluster-(announce-bus-)?port\s/im.test(dir.configOf(member) ?? '') || !(oldPort > 0)) return line;
+    const moved = address.replace(new RegExp(`(?<=:|-port=)${oldPort}(?=[@,]|$)`, 'g'), String(member.port));
+    return `${id} ${moved.replace(/@\d+/, `@${member.port + BUS_OFFSET}`)} ${flags}`;
+  };
+  for (const { member, text } of views) {
+    const changed = text
+      .replace(/^([0-9a-f]{40}) (\S+) (\S+)/gm, relocate)
+      .replace(/\b[0-9a-f]{40}\b/g, (id) => (isCopy && ids.has(id) ? renamed(id, salt) : id));
+    if (changed !== text) writeNodesConf(dir, member, changed);
+  }
+  if (isCopy)
+    progress.note(
+      `${dir.displayPath} ${previous.origin ? 'is' : 'may be'} a copy. It starts as an independent cluster with new node IDs.`,
+    );
+}
+
+/** The first half is derived from the second, so that a start after an interrupted one arrives at the same IDs. */
+function renamed(id: string, salt: string): string {
+  const kept = id.slice(id.length / 2);
+  return (
+    createHash('sha256')
+      .update(salt + kept)
+      .digest('hex')
+      .slice(0, kept.length) + kept
+  );
+}

@@ -1,0 +1,105 @@
+/**
+ * Finds the shards of a cluster that has data but has lost every nodes.conf.
+ *
+ * A node without that file claims the slots of its keys, so a primary and its replica would both become primaries. The
+ * nodes are started once in isolation to read these claims. Nodes that share most of their slots were one shard. Its
+ * first node gets the newest copy, and the others start empty, so that they become replicas.
+ */
+import { parseClusterNodes } from '../../../client/cluster-nodes.js';
+import { commonSlots } from '../../../gossip/durable/record.js';
+import { countSlots, type SlotRange } from '../../plan.js';
+import { ChildNodes } from '../../running/child-nodes.js';
+import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
+import { type ServerCommand, StartupError, sendSignal, whenReady } from '../launch.js';
+import type { Progress } from '../manager.js';
+import { type DataCopy, newestOf, storedCopyOf } from './data.js';
+import { NodeFiles } from './node-files.js';
+import { SALVAGE, savedViews, writeNodesConf } from './nodes-conf.js';
+
+interface Claim extends DataCopy {
+  readonly slots: readonly SlotRange[];
+}
+
+const PROBLEM = 'No nodes.conf describes the cluster';
+
+export async function regroupNodes(
+  dir: ClusterDirectory,
+  description: ClusterDescription,
+  server: ServerCommand,
+  fromAof: readonly Member[],
+  progress: Progress,
+): Promise<void> {
+  const { members, standalone } = description;
+  if (standalone || savedViews(dir, members).some(({ lines }) => lines.length > 1)) return;
+  const copies = (await Promise.all(members.map((member) => rankedCopyOf(new NodeFiles(dir, member))))).filter(
+    (copy) => copy !== null,
+  );
+  if (copies.length < 2) return;
+  const unreadable = new StartupError(`${PROBLEM}, and its shards cannot be rebuilt from the keys. ${SALVAGE}`);
+  const claims = await readClaims(dir, description, copies, server, fromAof);
+  if (claims.length === 0) return;
+  if (dir.isDurable) throw unreadable;
+
+  const shards: [Claim, ...Claim[]][] = [];
+  for (const claim of claims) {
+    const common = ({ slots }: Claim) => countSlots(commonSlots(slots, claim.slots));
+    const isSibling = (one: Claim) => 2 * common(one) > Math.min(countSlots(one.slots), countSlots(claim.slots));
+    const [shard, second] = shards.filter((nodes) => nodes.some((one) => common(one) > 0));
+    if (shard === undefined) shards.push([claim]);
+    else if (second === undefined && shard.some(isSibling)) shard.push(claim);
+    else throw unreadable; // slots were moving
+  }
+  progress.note(`${PROBLEM}. Rebuilding it from the keys of the nodes.`);
+  for (const [first, ...others] of shards) {
+    const { files } = newestOf([first, ...others]) ?? first;
+    const { name } = first.files.member;
+    const kind = files.wantsAof || fromAof.includes(files.member) ? 'aofPath' : 'dumpPath';
+    if (files !== first.files)
+      progress.note(
+        `${name} takes the data of ${files.member.name}, which was written last.${first.files.copyFrom(files, kind)}`,
+      );
+    for (const { files: copy } of others)
+      progress.note(
+        `${copy.member.name} has the slots of ${name} and becomes a replica.${copy.setAside(copy.dumpPath, copy.aofPath)}`,
+      );
+  }
+}
+
+/** Prefers the RDB file of a shutdown, whose offset is more exact than the time of an AOF. */
+async function rankedCopyOf(files: NodeFiles): Promise<DataCopy | null> {
+  return files.hasFinalDump ? { files, kind: 'dumpPath', position: await files.dumpPosition() } : storedCopyOf(files);
+}
+
+/** Leaves out the nodes without keys. The nodes are killed afterwards, because a shutdown would rewrite their data. */
+async function readClaims(
+  dir: ClusterDirectory,
+  description: ClusterDescription,
+  copies: readonly DataCopy[],
+  server: ServerCommand,
+  fromAof: readonly Member[],
+): Promise<Claim[]> {
+  const children = new ChildNodes(dir, server);
+  const login = dir.loginOf(description);
+  const nodes = children.start(
+    copies.map(({ files }) => files.member),
+    fromAof,
+  );
+  const claims: Claim[] = [];
+  const started: Member[] = [];
+  try {
+    for (const [i, node] of nodes.entries()) {
+      const connection = await whenReady(node, login);
+      started.push(node.member);
+      const [keys, view] = await Promise.all([connection.call('DBSIZE'), connection.text('CLUSTER', 'NODES')]).finally(
+        () => connection.close(),
+      );
+      if (Number(keys) > 0) claims.push({ ...copies[i]!, slots: parseClusterNodes(view)[0]?.slots ?? [] });
+    }
+    return claims;
+  } finally {
+    for (const { pid, exitStatus } of nodes) if (pid > 0 && exitStatus() === null) sendSignal(pid, 'SIGKILL');
+    await Promise.allSettled(nodes.map(({ ended }) => ended));
+    await children.stop(login);
+    for (const member of started) writeNodesConf(dir, member, '');
+  }
+}
