@@ -138,6 +138,18 @@ export const PARTS = [
     ci: [3, '--rounds 2'],
     long: ['', '--fsync everysec'],
   }),
+  part('up-stories', '`sextet up` after kills, copies, and removed or replaced files', js('up/run.mjs'), {
+    ci: [
+      25,
+      '--story {kill,dump-rdb,git|kill-rdb,copy,user-off|nodes-conf,aof-switch|kill-standalone,dump,copy-quorum|successor,moved}',
+      '--macos --story frozen,orphans,foreground',
+    ],
+    long: ['--story all', '--macos --story all'],
+  }),
+  part('up-random', 'the same in random order, on each shape of `sextet up`', js('up/run.mjs'), {
+    ci: [25, '--rounds 5 --shape {cluster|rdb|primaries|tls|quorum|standalone|replicated|sentinel}'],
+    long: ['', '--seed 2 --macos'],
+  }),
   part('aof-disk-full', 'a full tmpfs (needs permission to mount)', js('aof/disk-full.mjs'), { ci: [4, ''] }),
 
   part('replication-pairs', 'sextet and redis-server replicate each other', js('replication/run.mjs'), {

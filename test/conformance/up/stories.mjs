@@ -1,0 +1,159 @@
+/** Fixed sequences: each is a shape and what happens to it after the first writes. */
+import { spawn, spawnSync } from 'node:child_process';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
+import { until } from '../../support/until.mjs';
+import { isAlive } from './deployment.mjs';
+
+const PAIR = '--nodes 2';
+const NO_AOF = '--config appendonly=no';
+
+async function kills(it) {
+  it.down();
+  await it.up();
+  expect(!/cleanly|lost|AOF/.test(it.output), `a clean restart has a warning:\n${it.output}`);
+  for (const victims of [() => [it.primary], () => it.nodes]) {
+    await it.kill(...victims());
+    it.expected.push(/did not stop cleanly/);
+    await it.up();
+  }
+  await it.kill(it.primary);
+  it.down();
+  await it.up();
+}
+
+async function placedDump(it) {
+  const [keys, path] = [it.keys, it.pathOf(it.primary, 'dump.rdb')];
+  it.down();
+  const dump = readFileSync(path);
+  await it.up();
+  it.down();
+  writeFileSync(path, dump.subarray(0, -20));
+  expectMatch(it.sextet('up', '--detach').text, /Cannot load node-\d\/dump.rdb/, 'a truncated file');
+  for (const node of it.nodes) writeFileSync(it.pathOf(node, 'dump.rdb'), dump);
+  it.keys = keys;
+  it.expected.push(/dump.rdb has changed/, /not loaded, because node-\d is a replica/);
+  await it.up();
+  it.down();
+  await it.up();
+  writeFileSync(path, dump);
+  it.down();
+  it.expected.push(/arrived while node-\d was running/);
+  await it.up();
+}
+
+async function lostNodesConf(it) {
+  for (const victims of [() => it.nodes, () => [it.primary, it.replica]]) {
+    it.down();
+    for (const node of victims()) it.remove(node, 'nodes.conf');
+    it.expected.push(/nodes.conf/);
+    await it.up();
+  }
+}
+
+async function aofSwitch(it) {
+  await it.kill(...it.nodes);
+  it.toggleAof('option');
+  await it.up();
+  it.down();
+  it.toggleAof('editor');
+  await it.up();
+  await it.ask(it.primary, [['CONFIG', 'SET', 'appendonly', 'no']]);
+  await it.write();
+  it.down();
+  await it.up();
+}
+
+async function defaultUserOff(it) {
+  await it.ask(it.primary, [['ACL', 'SETUSER', 'default', 'off']]);
+  expectMatch(it.sextet('status').text, /denies access to the default user/, 'status');
+  it.down();
+  expectMatch(
+    it.sextet('up', '--detach', '--config', 'user=default off').text,
+    /denies access to the default user/,
+    'up',
+  );
+  await it.up();
+}
+
+async function frozen(it) {
+  await it.kill(it.primary);
+  expectMatch(it.sextet('doctor').text, / up --dir \S+" to restart/, 'doctor');
+  it.freeze(it.replica);
+  expectMatch(it.sextet('up', '--detach').text, /is suspended/, 'up');
+  expectMatch(it.down(), /Stopped 1 node\./, 'down');
+  await it.up();
+}
+
+/** Two shells stand for npm and the shell of its script. */
+async function foreground(it) {
+  it.down();
+  const shell = ['-c', '"$@"; true', 'sh'];
+  const up = [process.execPath, it.program, 'up', '--dir', it.dir];
+  const npm = spawn('sh', [...shell, 'sh', ...shell, ...up], { env: { ...process.env, npm_command: 'start' } });
+  let output = '';
+  npm.stdout.on('data', (bytes) => (output += bytes));
+  await until(() => output.includes('stops all nodes'));
+  await it.verify();
+  await it.write();
+  await it.kill(it.primary);
+  it.expected.push(/did not stop cleanly/);
+  await it.up();
+  npm.kill('SIGKILL');
+  await until(() => !it.nodes.some(({ pid }) => isAlive(pid)));
+}
+
+async function lostSuccessor(it) {
+  await it.failOver();
+  it.down();
+  it.remove(it.primary, 'redis.conf');
+  await it.up();
+}
+
+async function movedSentinels(it) {
+  it.move();
+  it.expected.push(/was moved while/);
+  await it.up();
+  it.down();
+  await it.up();
+  await it.failOver();
+  await it.up();
+}
+
+function orphans(it) {
+  it.move();
+  it.freeze(it.primary);
+  rmSync(it.dir, { recursive: true });
+  expectMatch(it.down(), /Stopped 2 nodes whose directory was removed/, 'down');
+}
+
+async function git(it) {
+  const run = (...args) => spawnSync('git', args, { cwd: it.dir, encoding: 'utf8' }).stdout;
+  run('init');
+  expectSame(run('status', '--short'), '', 'untracked files');
+  it.down();
+  rmSync(join(it.dir, '.gitignore'));
+  writeFileSync(join(it.dir, 'app.js'), '');
+  await it.up();
+  expectSame(run('status', '--short'), '?? .gitignore\n?? app.js\n', 'untracked files of a project');
+}
+
+export const STORIES = {
+  kill: [PAIR, kills],
+  'kill-rdb': [`${PAIR} ${NO_AOF}`, kills],
+  'kill-standalone': [`--standalone --replicas 1 ${NO_AOF}`, kills],
+  copy: ['--nodes 3 --replicas 0', (it) => it.copy()],
+  'copy-quorum': ['--nodes 3 --replicas 2 --durability quorum', (it) => it.copy()],
+  dump: [PAIR, placedDump],
+  'dump-rdb': [`--standalone --replicas 1 ${NO_AOF}`, placedDump],
+  'nodes-conf': ['', lostNodesConf],
+  'aof-switch': ['--standalone', aofSwitch],
+  'user-off': ['--standalone', defaultUserOff],
+  frozen: [`${PAIR} ${NO_AOF}`, frozen],
+  orphans: [`${PAIR} --password secret`, orphans],
+  foreground: [`${PAIR} ${NO_AOF}`, foreground],
+  successor: ['--sentinel', lostSuccessor],
+  moved: ['--sentinel', movedSentinels],
+  git: ['--standalone', git],
+};
