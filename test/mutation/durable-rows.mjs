@@ -19,6 +19,8 @@ const NEW_COPY = 'randomId(() => this.node.host.random())';
 export const DURABLE_MUTATIONS = [
   // invariant and name, file, original, replacement, a scenario or the first seed to try, and further edits
   ['D2-only-writes-held', MODE, HOLDS, `${HOLDS} && ${IS_WRITE}`, 1],
+  ['D2-lost-beside-takeover', MODE, HOLDS, `${HOLDS} && this.state.committedRecords.every(({ term }) => term < 100)`,
+    'beside-takeover'],
   ['D1-committed-reads-pass', MODE, HOLDS, `${HOLDS} && (${IS_WRITE} || output.bytes + output.marked.length > 0)`,
     'deposed-reader'],
   ['D1-released-by-offset', 'node/durable/held-output.ts', NEXT_ROUND, ROUND_OF_LAST_WRITE, 'deposed-reader'],

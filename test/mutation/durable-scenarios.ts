@@ -58,6 +58,7 @@ function stage(sim: Simulation, persistence: Persistence = 'always') {
   sim.pass(2500);
   write(p);
   return {
+    observer,
     b,
     c,
     p,
@@ -87,6 +88,13 @@ const SCENARIOS = {
     sim.pass(500);
     write(r);
     read(p);
+  },
+  'beside-takeover'(sim) {
+    const { observer, p, r, bReplica, link, send, write } = stage(sim);
+    observer.takeovers.shards.push(bReplica.node.durable.state.shardId);
+    send(bReplica, 'CLUSTER FAILOVER TAKEOVER');
+    link('cut', r);
+    write(p);
   },
   'isolated-winner'(sim) {
     const { p, r, link, onStep, write } = stage(sim);

@@ -60,6 +60,8 @@ const MUTATIONS = [
   ['deleted-keys-return',        'gossip/failover/rescue.ts',             'input.emptiedEpoch > input.dataEpoch',           'false', 'rightly-empty'],
   ['always-is-not-synced',       'node/persistence/aof/append-log.ts',    'monotonicMs();\n    try {',                       'monotonicMs();\n    if (since < 0) try {', 130],
   ['everysec-is-never',          'node/persistence/aof/append-log.ts',    'this.seconds > this.syncedAt',                   'false', 1100],
+  ['rdb-is-ignored',             'node/persistence/loading.ts',           'totalBytes === null',                            'true', 910028],
+  ['rdb-is-outdated',            'node/persistence/rdb-file.ts',          'files.rename(temp,',                             'if (files.size(node.config.dbfilename) === null) files.rename(temp,', 910028],
   ['manifest-is-not-synced',     'base/host.ts',                          'file.sync();\n  } finally',                      '\n  } finally', 9],
   ['orphan-stays-alone',         'gossip/failover/replica-migration.ts',  '!verdict.go',                                    'true', 8],
   ['export-while-loading',       'node/cluster/slot-migration/slot-migrations.ts', 'loading !== null) return false',        'loading !== null) return true', 818],

@@ -4,6 +4,7 @@
  *   form ──▶ faults under load ──▶ heal and recover ──▶ use every key ──▶ fail one node ──▶ use every key
  */
 import type { ProfileName } from '../../base/profiles.js';
+import { slotOfKey } from '../../proxy/routing/keys.js';
 import { type ClusterPhases, repeat } from '../cluster/workload.js';
 import type { Fault } from '../faults/fault.js';
 import type { FaultContext } from '../faults/plan.js';
@@ -53,7 +54,7 @@ export class DurableCluster implements ClusterPhases {
     this.hasModules = setting.hasModules;
     this.conf = setting.conf;
     this.random = new Random(sim.seed, 80);
-    this.histories = KEYS.map((key) => this.historyOf(key, () => this.keepsEveryWrite));
+    this.histories = KEYS.map((key) => this.historyOf(key, () => !this.observer.takeovers.affectsSlot(slotOfKey(key))));
     this.observer = new Observer(sim, this.histories, setting.persistence);
     this.clients = new Clients(
       sim,
@@ -158,8 +159,10 @@ export class DurableCluster implements ClusterPhases {
   /** TAKEOVER may lose writes. Once the cluster has recovered from it, the promise holds again for new ones. */
   private startNewHistories(): void {
     this.sim.allowances.use('durable-takeover', this);
-    this.histories.splice(0, KEYS.length, ...KEYS.map((key) => this.historyOf(`{${key}}later`, () => true)));
-    this.observer.isPromiseKept = true;
+    const { histories, observer } = this;
+    for (const [i, { key, slot }] of histories.entries())
+      if (observer.takeovers.affectsSlot(slot)) histories[i] = this.historyOf(`{${key}}later`, () => true);
+    observer.hasRecovered = true;
   }
 
   private historyOf(key: string, isChecked: () => boolean): KeyHistory {

@@ -104,11 +104,10 @@ export class DurableFaults {
   }
 
   takeOver(machine: Machine): void {
-    const { observer } = this;
-    const wasKept = observer.isPromiseKept;
+    const { shards } = this.observer.takeovers;
     // The observer sees the new record before the reply arrives.
-    observer.isPromiseKept = false;
-    if (this.operate(machine, 'CLUSTER', 'FAILOVER', 'TAKEOVER').includes(': -')) observer.isPromiseKept = wasKept;
+    shards.push(stateOf(machine)?.shardId ?? '');
+    if (this.operate(machine, 'CLUSTER', 'FAILOVER', 'TAKEOVER').includes(': -')) shards.pop();
     else this.takeovers++;
   }
 

@@ -12,6 +12,7 @@ import type { Simulation, Watcher } from '../simulation/simulation.js';
 import type { KeyHistory } from './history.js';
 import { INVARIANTS } from './invariants.js';
 import type { Persistence } from './setting.js';
+import { Takeovers } from './takeovers.js';
 
 export const HANDOFF_STEPS = ['requested', 'offered', 'received', 'given'] as const;
 export const SHARD_STEPS = ['voted', 'elected', 'listed', 'unlisted', 'voters', 'committed', 'copy'] as const;
@@ -37,8 +38,9 @@ export class Observer implements Watcher {
   /** The copy IDs with which stopped machines must return. */
   readonly savedCopies = new Map<Machine, CopyId>();
   readonly counts = { elections: 0, handoffs: 0 };
-  /** False from a TAKEOVER until the cluster has recovered. Two leaders of one shard can serve meanwhile. */
-  isPromiseKept = true;
+  readonly takeovers = new Takeovers();
+  /** True once the cluster has recovered from its takeovers. Until then, two leaders of such a shard can serve. */
+  hasRecovered = false;
   onStep: (step: ProtocolStep, machine: Machine) => void = () => {};
   private readonly seen = new Map<Machine, Seen>();
   /** The process that has led each term of each shard. */
@@ -100,7 +102,7 @@ export class Observer implements Watcher {
   }
 
   checkCopies({ key, slot, confirmed }: KeyHistory): void {
-    if (!this.isPromiseKept) return;
+    if (!this.hasRecovered && this.takeovers.affectsSlot(slot)) return;
     const [owner, rival] = this.shards.filter(({ slots }) => covers(slots, slot));
     if (rival !== undefined) this.sim.violate(INVARIANTS.records, `two shards own slot ${slot}`);
     for (const { name, node } of owner === undefined ? [] : this.holdersOf(owner)) {
@@ -124,13 +126,15 @@ export class Observer implements Watcher {
     if (record.primary !== this.ids.get(machine) && this.written.has(name)) return; // stored for another leader
     this.written.add(name);
     if (sim.trace.isEnabled) sim.trace.note(`${machine.name} writes ${describeRecord(record)}`);
+    this.takeovers.onRecord(record);
+    const isChecked = this.hasRecovered || !this.takeovers.affectsShard(record.shard);
     const term = `term ${record.term} of ${record.shard}`;
-    if (this.isPromiseKept && (this.leaders.get(term) ?? machine.instance) !== machine.instance)
+    if (isChecked && (this.leaders.get(term) ?? machine.instance) !== machine.instance)
       sim.violate(INVARIANTS.records, `${machine.name} is the second leader of ${term}`);
-    if (this.isPromiseKept && record.voters.length > 1) this.leaders.set(term, machine.instance);
+    if (isChecked && record.voters.length > 1) this.leaders.set(term, machine.instance);
     if (base === undefined) return;
     const last = this.committed.get(record.shard) ?? base;
-    if (this.isPromiseKept && record.term > last.term && comparePositions(base, last) < 0)
+    if (isChecked && record.term > last.term && comparePositions(base, last) < 0)
       sim.violate(INVARIANTS.records, `${machine.name} has won ${term} without ${describeRecord(last)}`);
     this.onStep(stepBetween(base, record), machine);
   }
