@@ -163,6 +163,13 @@ export const PARTS = [
   part('cluster-mixed', 'clusters of sextet and redis-server, managed with redis-cli', js('cluster/run.mjs'), {
     ci: [25, '--only {create,by-hand|mixed|moves|mend}'],
   }),
+  part('cluster-cli', '`sextet cli --cluster` against redis-cli (Linux)', ts('cluster-cli/run.mjs'), {
+    ci: [
+      25,
+      '--only {hosts,layouts|repairs|reports,plans|passwords,tls|safety,databases} --nodes {ours|real} --cases 6',
+    ],
+    long: ['', '--nodes real'],
+  }),
   part('cluster-gaps', 'gaps of the protocol that real servers share (downloads them)', js('cluster/gaps.mjs'), {
     ci: [14, '--cases 1 --only {voters|takeover|winner|epoch|retry|leftovers|imports}'],
   }),

@@ -174,16 +174,18 @@ async function collectStrayKeys(repair: SlotRepair, mover: Mover): Promise<void>
   }
 }
 
-/** A node must not give away its last slot while it has imported keys of another one. */
+/** A node must not give away its last slot while it has keys of another one. */
 async function nextToMove(pending: readonly SlotRepair[]): Promise<SlotRepair> {
   for (const repair of pending) {
     const source = interimOwnerOf(repair);
     if (askTargetOf(repair) === undefined && repair.owner === source) return repair;
-    if (!pending.some((other) => askTargetOf(other) === source) || (await slotCountOf(source)) > 1) return repair;
+    if ((await slotCountOf(source)) > 1) return repair;
+    const otherSlots = slotsIn([{ from: 0, to: SLOT_COUNT - 1 }]).filter((slot) => slot !== repair.slot);
+    if ((await countKeys(source, otherSlots)).size === 0) return repair;
   }
   throw new UserError(
-    `Slots ${pending.map(({ slot }) => slot).join(', ')} are their owners' last, and those nodes would drop the keys ` +
-      'that they have imported. Move another slot to one of them with CLUSTER SETSLOT first',
+    `Slot ${pending[0]?.slot} is its owner's last, and without it that node would drop its keys of other slots. ` +
+      'Pass --cluster-search-multiple-owners to move those keys first, or give the node another slot',
   );
 }
 

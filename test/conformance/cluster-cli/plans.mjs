@@ -62,7 +62,7 @@ export async function plans(trial, { cases, below }) {
 
 export async function reports(trial) {
   const [a, b, c, replica] = await trial.cluster([2, 1, 1]);
-  const [plain] = await trial.start(1);
+  const [plain, second] = await trial.start(2);
   const closed = await freePort();
   await a.call('RPUSH', 'b', 'x', 'y');
   const lines = [
@@ -87,7 +87,7 @@ export async function reports(trial) {
     `--cluster add-node ${plain.at} ${a.at} --cluster-slave --cluster-master-id nobody`,
     `--cluster del-node ${a.at} nobody`,
     `--cluster del-node ${a.at} ${b.id}`,
-    ...(trial.reference === 'valkey' ? [] : [`--cluster create ${plain.at} --cluster-replicas 1`]),
+    ...(trial.reference === 'valkey' ? [] : [`--cluster create ${plain.at} ${second.at} --cluster-replicas 1`]),
   ];
   for (const line of lines) await compare(trial, line);
   for (const line of ['nothing', 'check', 'check 7', 'create 7', `set-timeout ${a.at} 5`, `check ${a.at} --nothing`])

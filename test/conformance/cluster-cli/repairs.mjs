@@ -24,6 +24,7 @@ async function nextSlot(trial, owner) {
     imports,
     get: (node, letter) => asking(node, 'GET', key(letter)),
     migrates: (to) => set(owner, 'MIGRATING', to.id),
+    takes: (node) => set(node, 'NODE', node.id),
     strays: (node, letters) => imports(node, letters).then(() => set(node, 'STABLE')),
     drop: (node) => node.client.tryCall('CLUSTER', 'DELSLOTS', slot),
   };
@@ -69,12 +70,19 @@ export async function repairs(trial) {
   const [a] = nodes;
   for (const [name, steps] of Object.entries(STATES)) {
     trial.record.push(name);
-    await prepare(trial, nodes, steps);
+    const { slot, get } = await prepare(trial, nodes, steps);
     await trial.step(`--cluster fix ${a.at}`, {
       ...YES,
       only: /^(\[WARNING|\[ERR\] Nodes|>>> Fixing|>>> Covering|The following)/,
     });
-    await trial.snapshot();
+    // redis-cli raises the new owner's epoch first, and the old owner deletes its keys if it hears of that in time.
+    await trial.snapshot(nodes, { countsKeys: false });
+    if (trial.tool === 'theirs') continue;
+    const [, , [, port]] = (await a.call('CLUSTER', 'SLOTS')).find(([from, to]) => from <= slot && slot <= to);
+    const owner = nodes.find((node) => node.port === port);
+    for (const letter of (steps.match(/\b[w-z]+\b/g) ?? []).join('')) expectSame(await get(owner, letter), 'v', name);
+    for (const node of nodes)
+      if (node !== owner) expectSame(await node.call('CLUSTER', 'COUNTKEYSINSLOT', slot), 0, name);
   }
   await prepare(trial, nodes, 'drop a');
   await trial.step(`--cluster fix ${a.at} --cluster-yes`);
@@ -99,10 +107,13 @@ export async function safety(trial) {
   };
 
   const spread = await prepare(trial, nodes, 'put a v, imports b w, imports c xyz, migrates b');
+  const taken = await prepare(trial, nodes, 'imports b x, migrates b, takes b');
+  await until(async () => (await a.call('CLUSTER', 'NODES')).includes(` ${taken.slot} `));
   const hidden = await prepare(trial, nodes, 'put a x, strays c yz');
   const dropped = await prepare(trial, nodes, 'put a x, strays b yz, drop a, drop b, drop c');
   await fix('--cluster-search-multiple-owners', 0);
   await expectKeys(spread, c, 'vwxyz');
+  await expectKeys(taken, b, 'x');
   await expectKeys(hidden, c, 'xyz');
   await expectKeys(dropped, b, 'xyz');
 

@@ -88,7 +88,7 @@ export class Trial {
   }
 
   /** Records the role, the slots and the number of keys of each node, once all agree. */
-  async snapshot(nodes = this.nodes) {
+  async snapshot(nodes = this.nodes, { countsKeys = true } = {}) {
     await untilAgreed(nodes, { timeoutMs: 30_000 }).catch((error) => {
       throw new Error(`${this.tool}: ${this.lastFailure}\n${error.message}`);
     });
@@ -96,9 +96,8 @@ export class Trial {
       const [id, , flags, primary, , , , , ...slots] = /^.*myself.*$/m
         .exec(await node.call('CLUSTER', 'NODES'))[0]
         .split(' ');
-      this.record.push(
-        this.neutral(`${id} ${flags} ${primary} ${slots} ${primary === '-' && (await node.call('DBSIZE'))}`),
-      );
+      const keys = countsKeys && primary === '-' ? await node.call('DBSIZE') : '';
+      this.record.push(this.neutral(`${id} ${flags} ${primary} ${slots} ${keys}`));
     }
   }
 

@@ -24,12 +24,12 @@ export async function fix(context: Context, cluster: Cluster): Promise<boolean> 
   if (broken.length === 0) return false;
   requirePrimaries(context, cluster);
   const planned = await planRepairs(cluster, broken);
-  const needsConsent = (repair: SlotRepair): boolean => repair.claimants.length === 0 && !isOpen(repair);
+  const needsConsent = (repair: SlotRepair): boolean =>
+    repair.claimants.length === 0 && (!isOpen(repair) || repair.holders.length === 1);
   const unasked = planned.filter((repair) => !needsConsent(repair));
-  for (const repair of unasked) {
-    context.print(
-      isOpen(repair) ? `>>> Fixing open slot ${repair.slot}` : `>>> Fixing multiple owners for slot ${repair.slot}...`,
-    );
+  for (const repair of planned) {
+    if (isOpen(repair)) context.print(`>>> Fixing open slot ${repair.slot}`);
+    else if (repair.claimants.length > 0) context.print(`>>> Fixing multiple owners for slot ${repair.slot}...`);
   }
   const repairs = [...unasked, ...(await askToCover(context, planned.filter(needsConsent)))];
   if (repairs.length === 0) return false;
