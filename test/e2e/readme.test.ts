@@ -3,7 +3,7 @@
  * what a reader would get.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -30,15 +30,13 @@ onPosix('the README commands (up, cli, status, doctor and down) succeed when run
   const commands = readmeCommands().filter((line) => /^npx sextet (up|cli|status|doctor|down)/.test(line));
   expect(commands).toHaveLength(5);
   for (const command of commands) {
-    const result = spawnSync(command.replace('7000', env.SEXTET_PORT), {
+    const result = spawnSync(command.replace('--dir sextet-data', '--dir "$SEXTET_DIR"'), {
       shell: true,
       cwd: ROOT,
       env,
       encoding: 'utf8',
     });
     expect(result.status, `${command}\n${result.stdout}${result.stderr}`).toBe(0);
-    // `up` takes the next port range if a test in another file is using this one.
-    env.SEXTET_PORT = String(JSON.parse(readFileSync(join(env.SEXTET_DIR, 'cluster.json'), 'utf8')).members[0].port);
   }
 });
 

@@ -45,8 +45,8 @@ test('a lost connection rejects pending and later requests', async () => {
   await expect(connection.ask('PING')).rejects.toThrow('closed');
 });
 
-test('a reply in another protocol is reported as invalid RESP', async () => {
-  const connection = await Connection.open(await serve(() => 'HTTP/1.1 400 Bad Request\r\n\r\n'), null);
+test('a malformed reply is reported as invalid RESP', async () => {
+  const connection = await Connection.open(await serve(() => '$x\r\n'), null);
   await expect(connection.ask('PING')).rejects.toThrow('the reply is not valid RESP');
 });
 

@@ -4,12 +4,14 @@ import { byteString } from '../../base/text.js';
 import { applySetting, defaultSettings, SETTINGS, type SettingName, type Settings } from '../../proxy/settings.js';
 import { loadConfigFile, type ProxyConfig } from '../../server/proxy/config-file.js';
 import { inheritedLaunch, runProxy } from '../../server/proxy/main.js';
+import { WRONG_PORT_ADVICE } from '../../tools/net/errors.js';
 import { UserError } from '../../tools/user-error.js';
 import { catchStopSignals } from '../cluster/stop-request.js';
 import { CONNECTION_OPTIONS, CLIENT_OPTIONS } from '../endpoints.js';
 import { type OptionSpec, type ParsedOptions, type Subcommand, stringOption, UsageError } from '../subcommand.js';
 import { addBackend } from './backend.js';
 
+const OTHER_PROTOCOL = /Protocol error, got "[\w<{]" as reply type byte/g;
 const NAMES = Object.keys(SETTINGS) as SettingName[];
 const SHORT_FLAGS: Partial<Record<SettingName, string>> = { port: '-p, ', auth: '-a, ' };
 
@@ -53,8 +55,9 @@ export const proxyCommand: Subcommand<typeof OPTIONS> = {
   examples: ['proxy 7000', 'proxy --port 6379 --enable-cross-slot 127.0.0.1:7000', 'proxy -c proxy.conf'],
   async run(options, _terminal, root) {
     const exit = await runProxy(inheritedLaunch() ?? (await configOf(options, root)), catchStopSignals().signal);
-    if (typeof exit === 'string') throw new UserError(exit);
-    return exit;
+    if (typeof exit !== 'string') return exit;
+    // The proxy has a client of its own, which knows nothing of `sextet up`.
+    throw new UserError(exit.replaceAll(OTHER_PROTOCOL, `it is not a Redis server: ${WRONG_PORT_ADVICE}`));
   },
 };
 

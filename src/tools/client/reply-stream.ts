@@ -1,8 +1,8 @@
 /** Typed RESP3 replies that are pulled one at a time. The connection is not read faster than they are consumed. */
 import { getSystemErrorMap } from 'node:util';
 import { labelOf, type ServerAddress } from '../net/client-host.js';
-import { CLOSED, Connection } from '../net/connection.js';
-import { socketErrorOf } from '../net/errors.js';
+import { CLOSED, Connection, type ConnectionOptions } from '../net/connection.js';
+import { NotRedisError, socketErrorOf } from '../net/errors.js';
 import type { Tls } from '../tls/secure.js';
 import { UserError } from '../user-error.js';
 import { createTypedParser, type TypedReply } from './typed-reply.js';
@@ -29,9 +29,9 @@ export class ReplyStream {
     this.replies = this.parse();
   }
 
-  static async open(address: ServerAddress, tls: Tls | null): Promise<ReplyStream> {
+  static async open(address: ServerAddress, tls: Tls | null, options: ConnectionOptions = {}): Promise<ReplyStream> {
     try {
-      return new ReplyStream(await Connection.reach(address, tls), tls !== null);
+      return new ReplyStream(await Connection.reach(address, tls, options), tls !== null);
     } catch (error) {
       throw new ConnectError(labelOf(address), reasonOf(error, address));
     }
@@ -69,6 +69,7 @@ export class ReplyStream {
       }
     } catch (error) {
       connection.close();
+      if (error instanceof NotRedisError) throw error;
       // A TLS port closes a plaintext connection without a reply.
       const hint = connection.hasReplied || this.isSecure ? '' : '. If it uses TLS, pass --tls';
       const reason = reasonOf(error, connection.address);

@@ -78,6 +78,7 @@ export const inaccessibleServers: Rule = ({ servers, topology }) =>
 export function describeAccess(access: AccessFailure): readonly [what: string, remedy: string] {
   if (access.kind === 'insecure') return WITHOUT_TLS[access.why];
   if (access.kind === 'unreachable') {
+    if (access.remedy !== undefined) return [access.reason, access.remedy];
     const remedy = 'start it, or check for a firewall or a container-internal address';
     return [`is unreachable (${access.reason})`, remedy];
   }

@@ -5,7 +5,7 @@
 import type { Address } from '../../client/address.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { authArguments, Connection, type Credentials } from './connection.js';
-import { socketErrorOf, withoutArguments } from './errors.js';
+import { NotRedisError, socketErrorOf, withoutArguments } from './errors.js';
 import { type Tls, TlsError, type TlsErrorKind, tlsOf } from '../tls/secure.js';
 import { within } from '../wait.js';
 
@@ -22,8 +22,8 @@ export interface Endpoint {
 /** The result of connecting and authenticating. */
 export type Access =
   | { readonly kind: 'open' }
-  /** The connection failed or the server did not reply. */
-  | { readonly kind: 'unreachable'; readonly reason: string }
+  /** The connection failed or the server did not reply. With `remedy`, another program has the port. */
+  | { readonly kind: 'unreachable'; readonly reason: string; readonly remedy?: string }
   /** The server is reachable, but TLS failed or only one side uses it. */
   | { readonly kind: 'insecure'; readonly why: TlsErrorKind }
   /** The server denied access with this error reply. */
@@ -57,6 +57,7 @@ const SPEAKS_NO_TLS: AccessFailure = { kind: 'insecure', why: 'speaks no TLS' };
 
 function classifyError(failure: unknown): AccessFailure {
   const error = socketErrorOf(failure);
+  if (error instanceof NotRedisError) return { kind: 'unreachable', reason: error.what, remedy: error.remedy };
   if (error instanceof TlsError) return { kind: 'insecure', why: error.kind };
   return { kind: 'unreachable', reason: error instanceof Error ? error.message : String(error) };
 }
@@ -64,6 +65,7 @@ function classifyError(failure: unknown): AccessFailure {
 /** Determines why an established connection was lost. */
 export async function whyLost(error: unknown, address: Address, tls: Tls | null): Promise<AccessFailure> {
   const access = classifyError(error);
+  if (error instanceof NotRedisError) return access;
   return access.kind === 'unreachable' && tls === null && (await usesTls(address)) ? ASKS_FOR_TLS : access;
 }
 

@@ -14,7 +14,7 @@ import { encodeRequest, type Reply, ReplyError } from '../../resp/reply-reader.j
 import { type Tls, TlsError } from '../tls/secure.js';
 import { UserError } from '../user-error.js';
 import { type ClientHost, labelOf, REAL_HOST, type ServerAddress, sleep, type Transport } from './client-host.js';
-import { errorOf, Interrupted } from './errors.js';
+import { errorOf, Interrupted, NotRedisError } from './errors.js';
 import { ReplyDecoder, releaseAll, type SpooledReply } from './reply-decoder.js';
 
 /** The password and TLS settings for a node. Without a user, the default user logs in. */
@@ -32,6 +32,7 @@ export interface ConnectionOptions {
   readonly host?: ClientHost;
   /** The time for which the server may be silent or loading while it owes a reply. Default: no limit. */
   readonly silenceMs?: number;
+  readonly connectTimeoutMs?: number;
 }
 
 /** A string is sent as UTF-8. */
@@ -84,7 +85,11 @@ export class Connection<Where extends ServerAddress = Address> {
   private constructor(
     readonly address: Where,
     private readonly tls: Tls | null,
-    { host = REAL_HOST, silenceMs = Number.POSITIVE_INFINITY }: ConnectionOptions,
+    {
+      host = REAL_HOST,
+      silenceMs = Number.POSITIVE_INFINITY,
+      connectTimeoutMs = CONNECT_TIMEOUT_MS,
+    }: ConnectionOptions,
     onUp: () => void,
   ) {
     this.name = labelOf(address);
@@ -99,7 +104,7 @@ export class Connection<Where extends ServerAddress = Address> {
       onBytes: (bytes) => this.receive(bytes),
       onDown: (error) => this.onDown(error),
     });
-    this.timer = host.after(CONNECT_TIMEOUT_MS, () => this.onDown(new Error('the connection timed out')));
+    this.timer = host.after(connectTimeoutMs, () => this.onDown(new Error('the connection timed out')));
   }
 
   /** Connects without authenticating. Rejects with a `TlsError` if TLS is the cause, and else with `Interrupted`. */
@@ -228,7 +233,9 @@ export class Connection<Where extends ServerAddress = Address> {
 
   private receive(bytes: Buffer): void {
     if (this.lost !== null) return;
+    const foreign = this.hasReplied ? null : NotRedisError.of(this.name, bytes);
     this.hasReplied = true;
+    if (foreign !== null) return this.fail(foreign);
     this.heardAt = this.host.monotonicMs();
     this.onBytes(bytes);
     if (this.unread !== null) {

@@ -29,3 +29,27 @@ export function withoutArguments({ text }: Pick<ReplyError, 'text'>): string {
 export function socketErrorOf(error: unknown): unknown {
   return error instanceof Interrupted && error.cause !== undefined ? error.cause : error;
 }
+
+export const WRONG_PORT_ADVICE =
+  'check the port; "sextet up" takes other ports if its own are in use, and "sextet status" lists them';
+const AIRPLAY_PORTS = [5000, 7000];
+
+/** A program that speaks another protocol has the port. */
+export class NotRedisError extends Interrupted {
+  constructor(
+    name: string,
+    readonly what: string,
+    readonly remedy: string,
+  ) {
+    super(`${name} ${what}: ${remedy}`);
+  }
+
+  /** Judges the first bytes from a server. No RESP reply starts with a letter, a digit, `<` or `{`. */
+  static of(name: string, bytes: Buffer): NotRedisError | null {
+    const [start] = /^[A-Za-z\d<{][ -~]*/.exec(bytes.toString('latin1', 0, 40)) ?? [];
+    if (start === undefined) return null;
+    const port = AIRPLAY_PORTS.find((one) => name.endsWith(`:${one}`));
+    const airPlay = port !== undefined && /^(HTTP|RTSP)/.test(start) ? `; on macOS, AirPlay has port ${port}` : '';
+    return new NotRedisError(name, `is not a Redis server (it replied "${start}"${airPlay})`, WRONG_PORT_ADVICE);
+  }
+}

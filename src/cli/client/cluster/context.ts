@@ -105,7 +105,8 @@ export class Context {
     if (opened === null) throw new Refusal(cannotConnect(this.program, name, 'the server is not responding'), 'stderr');
     if ('kind' in opened) {
       if (opened.kind === 'refused') throw new Refusal(`[ERR] Node ${name} ${opened.text}`);
-      const reason = opened.kind === 'unreachable' ? opened.reason : `it ${describeAccess(opened).join(': ')}`;
+      const reason =
+        opened.kind === 'unreachable' && !opened.remedy ? opened.reason : `it ${describeAccess(opened).join(': ')}`;
       throw new Refusal(cannotConnect(this.program, name, reason), 'stderr');
     }
     this.connections.push(opened.connection);
