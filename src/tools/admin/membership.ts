@@ -6,6 +6,7 @@ import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import type { Endpoint } from '../net/access.js';
 import type { Progress } from '../up/manager.js';
+import { withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
 import { slotsIn } from '../plan.js';
 import { UserError } from '../user-error.js';
@@ -91,8 +92,18 @@ export async function joinCluster(
       await send(node, 'CLUSTER', 'MEET', line.host || host, line.port, line.busPort);
     await waitForAgreement([...others, node]);
     if (primary) await replicate(node, primary, [...others, node], progress);
+    else await copyLibraries(primariesOf(survey)[0], node, progress);
   } finally {
     node.connection.close();
+  }
+}
+
+/** Functions do not move with slots. A library that the node already has is never replaced. */
+async function copyLibraries(from: CommandTarget | undefined, to: CommandTarget, progress: Progress): Promise<void> {
+  for (const code of (from && (await librariesOf(from))) ?? []) {
+    const reply = await ask(to, 'FUNCTION', 'LOAD', code);
+    if (reply instanceof ReplyError)
+      progress.note(`A function library was not copied to ${to.member.name}: ${withoutArguments(reply)}`);
   }
 }
 
