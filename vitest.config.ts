@@ -25,6 +25,7 @@ const SLOW_E2E = [
   'test/e2e/{certificates,proxy,readme,restart,embed/{dev,processes},package/{build,fixtures}}.test.ts',
   'test/e2e/{cli/{directories,durability,exercise},runtime-features}.test.ts',
   'test/e2e/{caching,streams}/*.test.ts',
+  'test/e2e/cli/redis-cli.test.ts',
 ];
 
 /** The limit only ends a test that hangs. It says nothing about speed, because machines differ and may be busy. */

@@ -66,7 +66,8 @@ export function parseOptions<Table extends OptionTable>(
     return given.get(nameOf(flags)) ?? (fromEnv ? [fromEnv] : []);
   };
   const values = Object.entries(command.options).map(([key, spec]) => [key, spec.parse(valuesOf(spec))]);
-  const names = Object.entries(command.options).flatMap(([key, { flags }]) => (given.has(nameOf(flags)) ? key : []));
+  const keys = new Map(Object.entries(command.options).map(([key, { flags }]) => [nameOf(flags), key]));
+  const names = [...given.keys()].flatMap((name) => keys.get(name) ?? []);
   return { ...Object.fromEntries(values), args: parser.args, [GIVEN]: new Set(names), help: given.has('--help') };
 }
 
@@ -90,9 +91,12 @@ function withEndOfOptions(command: Subcommand, args: readonly string[], options:
       positional.push(arg);
       continue;
     }
+    const replacement = command.replacements?.get(arg);
+    if (replacement) throw new UsageError(`${arg} is not available; use ${replacement}`);
     const option = options.find(({ short, long }) => short === arg || long === arg);
     const name = option?.long ?? arg;
-    result.push(option?.required && i + 1 < args.length ? `${name}=${args[++i]}` : name);
+    if (option?.required && i + 1 === args.length) return [...result, name]; // commander reports the missing value
+    result.push(option?.required ? `${name}=${args[++i]}` : name);
   }
   return positional.length > 0 ? [...result, '--', ...positional] : result;
 }

@@ -27,6 +27,8 @@ export interface Subcommand<Table extends OptionTable = OptionTable> {
   mixesArgs?(optionsBefore: readonly string[]): boolean;
   /** With `passesThrough`, other spellings of options. The help does not list them. */
   readonly aliases?: ReadonlyMap<string, string>;
+  /** With `passesThrough`, the options of a similar program that this one lacks, and what to use instead. */
+  readonly replacements?: ReadonlyMap<string, string>;
   /** Validates the positional arguments while the command line is parsed. Throws a UsageError. */
   checkArgs?(args: readonly string[]): void;
   /** A one-line description, shown in the command list of `sextet --help`. */
@@ -41,7 +43,7 @@ export interface Subcommand<Table extends OptionTable = OptionTable> {
 
 export type OptionTable = Readonly<Record<string, OptionSpec<unknown>>>;
 
-/** The key for the names of the options that are on the command line, rather than from a variable or a default. */
+/** The key for the names of the options on the command line, in its order. Variables and defaults do not count. */
 export const GIVEN = Symbol('given');
 
 /** The parsed value of each option in `Table`, plus the positional arguments. */

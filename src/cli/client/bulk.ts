@@ -9,12 +9,13 @@ import { UserError } from '../../tools/user-error.js';
 import { pause } from '../../tools/wait.js';
 import type { CommandRunner } from './command-runner.js';
 
-/** Prints the keys, one per line. In cluster mode, it scans every primary. */
+/** Prints the keys, one per line. */
 export async function runScan(
   { session, options, terminal }: CommandRunner,
-  filters: readonly string[],
+  filters: readonly (string | Buffer)[],
+  coversCluster: boolean,
 ): Promise<number> {
-  for (const address of options.followsRedirects ? await primariesOf(session) : [session.address]) {
+  for (const address of coversCluster ? await primariesOf(session) : [session.address]) {
     session.moveTo(address);
     let cursor = '0';
     do {

@@ -1,89 +1,29 @@
 /** `sextet cli`: a client with the common options and the output of redis-cli, for users who do not have that. */
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
+import { splitArguments } from '../../base/quoting.js';
 import { SEXTET_VERSION } from '../../base/version.js';
 import type { OutputFormat } from '../../tools/client/format-reply.js';
 import { ConnectError } from '../../tools/client/reply-stream.js';
 import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../tools/up/ports.js';
 import { withFile } from '../../tools/user-error.js';
-import { NO_COLOR_OPTION } from '../common-options.js';
-import { credentialsOf, isAddress, namedServer, parseServer, CLIENT_OPTIONS } from '../endpoints.js';
+import { credentialsOf, isAddress, namedServer, parseServer } from '../endpoints.js';
 import { endpointOf, resolveServer } from '../servers.js';
-import {
-  flagOption,
-  GIVEN,
-  integerOption,
-  type ParsedOptions,
-  type Subcommand,
-  stringOption,
-  UsageError,
-  withDefault,
-} from '../subcommand.js';
+import { GIVEN, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import { runPipe, runScan } from './bulk.js';
 import { runClusterCommand } from './cluster/commands.js';
-import { CLUSTER_ALIASES, CLUSTER_OPTIONS } from './cluster/options.js';
+import { CLUSTER_ALIASES } from './cluster/options.js';
 import { CommandRunner, type RunnerOptions } from './command-runner.js';
 import { History } from './history.js';
 import { LineEditor, readPassword } from './line-editor.js';
-import { cannotConnect, type Program, programOf } from './program.js';
+import { type CliOptions, checkCombination, FORMATS, MAX_SECONDS, OPTIONS, REPLACEMENTS } from './options.js';
+import { cannotConnect, programOf } from './program.js';
 import { runPrompt, runScript } from './repl.js';
-
-const MAX_INTEGER = 2 ** 31 - 1;
-/** About the longest delay of a Node.js timer. */
-const MAX_SECONDS = 2_000_000;
+import { runSnapshot } from './snapshot.js';
 
 /** No address follows these options. The arguments of --eval are keys, and `user:1` looks like an address. */
 const ENDS_ADDRESS = /^--(url|host|port|socket|eval|cluster)=/;
-
-const OPTIONS = {
-  ...CLIENT_OPTIONS,
-  host: { ...CLIENT_OPTIONS.host, flags: '-h, --host <host>' },
-  socket: stringOption('-s, --socket <path>', 'Unix socket of the server'),
-  pass: stringOption('-a, --pass <password>', 'the same as --password', {
-    env: 'REDISCLI_AUTH',
-    envDisabledBy: ['--password'],
-  }),
-  askpass: flagOption('--askpass', 'ask for the password'),
-  noAuthWarning: flagOption('--no-auth-warning', 'do not warn about a password on the command line'),
-  database: integerOption('-n, --db <n>', 'database number', { min: 0, max: MAX_INTEGER, defaultText: '0' }),
-  followsRedirects: flagOption('-c, --follow-redirects', 'cluster mode: follow MOVED and ASK, and scan all primaries'),
-  resp2: flagOption('-2, --resp2', 'use RESP2, even with --json'),
-  resp3: flagOption('-3, --resp3', 'use RESP3'),
-  raw: flagOption('--raw', 'print replies unformatted; the default if stdout is not a terminal'),
-  noRaw: flagOption('--no-raw', 'format replies as on a terminal'),
-  json: flagOption('--json', 'print replies as JSON, using RESP3 if possible'),
-  csv: flagOption('--csv', 'print replies as CSV'),
-  failsOnError: flagOption('-e, --exit-on-error', 'exit with 1 after an error reply'),
-  lastArgFromStdin: flagOption('-x, --stdin', 'read the last argument from stdin'),
-  times: {
-    flags: '-r, --repeat <n>',
-    description: 'run the command n times; -1 repeats forever',
-    parse: (values: readonly string[]) => numberOf('--repeat', values.at(-1) ?? '1', /^(-1|\d{1,15})$/),
-  },
-  intervalS: {
-    flags: '-i, --interval <seconds>',
-    description: 'pause between repetitions, and between the SCAN calls of --scan',
-    parse: (values: readonly string[]) => numberOf('--interval', values.at(-1) ?? '0', /^(\d{1,6}|\d{0,6}\.\d+)$/),
-  },
-  script: stringOption('--eval <file>', 'run a Lua script; the arguments are keys, a comma, then other arguments'),
-  scan: flagOption('--scan', 'list the keys with SCAN'),
-  pattern: stringOption('--pattern <pattern>', 'pattern for --scan'),
-  count: integerOption('--count <n>', 'COUNT option for --scan', { min: 1, max: MAX_INTEGER }),
-  pipe: flagOption('--pipe', 'send the commands on stdin without waiting for each reply'),
-  pipeTimeoutS: withDefault(
-    integerOption('--pipe-timeout <seconds>', 'time to wait for a reply at the end of --pipe; 0 waits forever', {
-      min: 0,
-      max: MAX_SECONDS,
-    }),
-    30,
-  ),
-  version: flagOption('-v, --version', 'show the version'),
-  ...CLUSTER_OPTIONS,
-  noColor: NO_COLOR_OPTION,
-};
-
-type CliOptions = ParsedOptions<typeof OPTIONS> & { readonly program: Program };
 
 export const cliCommand: Subcommand<typeof OPTIONS> = {
   name: 'cli',
@@ -95,6 +35,7 @@ export const cliCommand: Subcommand<typeof OPTIONS> = {
   },
   mixesArgs: (before) => before.some((word) => word.startsWith('--cluster=')),
   aliases: CLUSTER_ALIASES,
+  replacements: new Map(REPLACEMENTS.flatMap(([flags, other]) => flags.split(' ').map((flag) => [flag, other]))),
   summary: 'send commands to a server, like redis-cli',
   description:
     'Send a command to a sextet, Redis or Valkey server. Without a command, read commands from stdin, or show a ' +
@@ -110,29 +51,6 @@ export const cliCommand: Subcommand<typeof OPTIONS> = {
   ],
   run: runCli,
 };
-
-function numberOf(name: string, text: string, pattern: RegExp): number {
-  if (pattern.test(text)) return Number(text);
-  throw new UsageError(`${name} cannot be "${text}"`);
-}
-
-function checkCombination(options: CliOptions): void {
-  const { scan, pipe, args, raw, noRaw, json, csv } = options;
-  const hasCommand = args.length > 0 || options.script !== null;
-  const hasClusterOption = [...options[GIVEN]].some((name) => name.startsWith('cluster'));
-  // biome-ignore format: a table
-  const conflicts: readonly (readonly [boolean, string])[] = [
-    [[scan, pipe, hasCommand].filter(Boolean).length > 1,                   'use either --scan, --pipe or a command'],
-    [[raw, noRaw, json, csv].filter(Boolean).length > 1,                    'use only one output format'],
-    [options.resp2 && options.resp3,                                        'use only one of -2 and -3'],
-    [!scan && (options.pattern ?? options.count) !== null,                  '--pattern and --count need --scan'],
-    [!hasCommand && (options.lastArgFromStdin || options.times !== 1),      '-x and -r need a command'],
-    [pipe && options.followsRedirects,                                      '--pipe cannot be used with -c'],
-    [options.cluster === null && hasClusterOption,                          'the --cluster-* options need --cluster'],
-    [options.cluster !== null && options.script !== null,                   '--eval cannot be used with --cluster'],
-  ];
-  for (const [isConflict, message] of conflicts) if (isConflict) throw new UsageError(message);
-}
 
 function withPassAsPassword(options: CliOptions): CliOptions {
   const isGiven = options[GIVEN].has('pass') || options[GIVEN].has('password');
@@ -178,26 +96,36 @@ async function runnerOptionsOf(options: CliOptions, terminal: Terminal, root: st
     credentials: options.askpass
       ? { ...credentials, password: await readPassword(process.stdin, process.stderr) }
       : credentials,
-    resp3: options.resp3 ? 'required' : options.json && !options.resp2 ? 'preferred' : 'no',
+    resp3: options.resp3 ? 'required' : (options.json || options.quotedJson) && !options.resp2 ? 'preferred' : 'no',
     format: formatOf(options, terminal),
+    delimiters: { element: options.elementDelimiter ?? '\n', reply: options.replyDelimiter ?? '\n' },
+    showsPushes: options.pushes?.startsWith('y') ?? null,
+    connection: { connectTimeoutMs: (options.connectTimeoutS || MAX_SECONDS) * 1000 },
     intervalMs: options.intervalS * 1000,
     showsRedirects: options.args.length === 0 && options.script === null,
   };
 }
 
-function formatOf({ raw, noRaw, json, csv }: CliOptions, terminal: Terminal): OutputFormat {
-  if (json || csv) return json ? 'json' : 'csv';
-  return noRaw || (terminal.isTTY && !raw) ? 'terminal' : 'raw';
+function formatOf(options: CliOptions, terminal: Terminal): OutputFormat {
+  return [...options[GIVEN]].flatMap((name) => FORMATS.get(name) ?? []).at(-1) ?? (terminal.isTTY ? 'terminal' : 'raw');
 }
 
-async function commandOf({ args, script, lastArgFromStdin }: CliOptions): Promise<Buffer[]> {
+function unquote(text: string): Buffer {
+  const [bytes, more] = splitArguments(Buffer.from(text)) ?? [];
+  if (bytes === undefined || more) throw new UsageError('Invalid quoted string');
+  return bytes;
+}
+
+async function commandOf({ args, script, lastArgFromStdin, stdinTag, quotedInput }: CliOptions): Promise<Buffer[]> {
+  if (args.length === 0 && script === null) return [];
+  const words = args.map((word) => (quotedInput ? unquote(word) : Buffer.from(word)));
+  if (stdinTag !== null) words[args.indexOf(stdinTag)] = await buffer(process.stdin);
   const last = lastArgFromStdin ? [await buffer(process.stdin)] : [];
-  const bytesOf = (words: readonly string[]) => words.map((word) => Buffer.from(word));
-  if (script === null) return [...bytesOf(args), ...last];
+  if (script === null) return [...words, ...last];
   const keyCount = args.includes(',') ? args.indexOf(',') : args.length;
   const source = withFile(script, () => readFileSync(script));
   const code = source.toString('hex', 0, 3) === 'efbbbf' ? source.subarray(3) : source;
-  return [Buffer.from('EVAL'), code, ...bytesOf([String(keyCount), ...args.toSpliced(keyCount, 1)]), ...last];
+  return [Buffer.from('EVAL'), code, Buffer.from(String(keyCount)), ...words.toSpliced(keyCount, 1), ...last];
 }
 
 async function runCli(parsed: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
@@ -228,13 +156,18 @@ async function runCli(parsed: ParsedOptions<typeof OPTIONS>, terminal: Terminal,
 
 async function runMode(options: CliOptions, runner: CommandRunner): Promise<number> {
   const { terminal } = runner;
-  const { pattern, count } = options;
+  const { quotedPattern, count } = options;
+  const pattern = quotedPattern === null ? options.pattern : unquote(quotedPattern);
+  const filters = [...(pattern === null ? [] : ['MATCH', pattern]), ...(count ? ['COUNT', `${count}`] : [])];
+  const snapshotPath = options.rdb ?? options.functionsRdb;
   try {
-    if (options.scan)
-      return await runScan(runner, [
-        ...(pattern === null ? [] : ['MATCH', pattern]),
-        ...(count ? ['COUNT', `${count}`] : []),
-      ]);
+    // A script for redis-cli scans each node itself.
+    if (options.scan) return await runScan(runner, filters, runner.options.followsRedirects && !options.program.isShim);
+    if (snapshotPath !== null) {
+      if (runner.options.isAnyNode)
+        throw new UsageError('--rdb needs the address of one server; "backup" saves them all');
+      return await runSnapshot(runner, snapshotPath, options.rdb === null);
+    }
     if (options.pipe)
       return await runPipe(runner, process.stdin, options.pipeTimeoutS).finally(() => process.stdin.destroy());
     const command = await commandOf(options);

@@ -2,7 +2,7 @@
 import { fieldOf } from '../../client/info.js';
 import { ClientSession, commandNameOf, type SessionOptions } from '../../tools/client/client-session.js';
 import { CommandDocs } from '../../tools/client/command-docs.js';
-import { formatReply, type OutputFormat } from '../../tools/client/format-reply.js';
+import { type Delimiters, formatReply, type OutputFormat } from '../../tools/client/format-reply.js';
 import { ConnectionLostError } from '../../tools/client/reply-stream.js';
 import { labelOf } from '../../tools/net/client-host.js';
 import { UserError } from '../../tools/user-error.js';
@@ -11,6 +11,9 @@ import type { Terminal } from '../terminal.js';
 
 export interface RunnerOptions extends SessionOptions {
   readonly format: OutputFormat;
+  readonly delimiters?: Delimiters;
+  /** Default: only in the terminal format, because a push in a pipe could be mistaken for the reply. */
+  readonly showsPushes?: boolean | null;
   /** The pause between repetitions of a command. */
   readonly intervalMs: number;
   /** If true, an error reply goes to stderr and ends the repetitions. */
@@ -45,8 +48,8 @@ export class CommandRunner {
   ) {
     this.session = new ClientSession(options, {
       onPush: (push) => {
-        // A push in a pipe could be mistaken for the reply.
-        if (options.format === 'terminal') terminal.writeBytes(formatReply(push, 'terminal'));
+        if (options.showsPushes ?? options.format === 'terminal')
+          terminal.writeBytes(formatReply(push, options.format, [], options.delimiters));
       },
       onRedirect: (slot, to) => {
         if (options.showsRedirects) terminal.print(`-> Redirected to slot [${slot}] located at ${to}`);
@@ -85,7 +88,7 @@ export class CommandRunner {
 
   private async runOnce(name: string, args: readonly Buffer[]): Promise<boolean> {
     const { session, terminal } = this;
-    const { format, failsOnError } = this.options;
+    const { format, failsOnError, delimiters } = this.options;
     const reply = await session.call(args);
     if (reply.type === 'error' && failsOnError) {
       terminal.printError(reply.bytes.toString());
@@ -94,9 +97,10 @@ export class CommandRunner {
     const isStreaming = STREAMING_COMMANDS.includes(name) && reply.type !== 'error' && !session.isInTransaction;
     if (isStreaming && name !== 'monitor' && format === 'terminal')
       terminal.print('Reading messages... (press Ctrl-C to quit)');
-    terminal.writeBytes(formatReply(reply, format, args));
+    terminal.writeBytes(formatReply(reply, format, args, delimiters));
     const stream = await (isStreaming ? session.connect() : null);
-    while (stream && !terminal.isStdoutClosed) terminal.writeBytes(formatReply(await stream.next(), format));
+    while (stream && !terminal.isStdoutClosed)
+      terminal.writeBytes(formatReply(await stream.next(), format, [], delimiters));
     return true;
   }
 

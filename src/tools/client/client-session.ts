@@ -5,7 +5,7 @@
 import { resolveUnknownHost } from '../../client/address.js';
 import { parseRedirect } from '../../client/redirect.js';
 import { labelOf, type ServerAddress } from '../net/client-host.js';
-import { authArguments, type Credentials } from '../net/connection.js';
+import { authArguments, type ConnectionOptions, type Credentials } from '../net/connection.js';
 import { withoutArguments } from '../net/errors.js';
 import { UserError } from '../user-error.js';
 import { ConnectionLostError, ReplyStream } from './reply-stream.js';
@@ -18,6 +18,7 @@ export interface SessionOptions {
   /** `'preferred'` stays with RESP2 if the server refuses HELLO 3. */
   readonly resp3: 'no' | 'preferred' | 'required';
   readonly followsRedirects: boolean;
+  readonly connection?: ConnectionOptions;
 }
 
 export interface SessionListener {
@@ -70,7 +71,7 @@ export class ClientSession {
       this.disconnect();
       throw new ConnectionLostError('The connection was lost, and the transaction with it');
     }
-    const stream = await ReplyStream.open(this.address, this.options.credentials.tls);
+    const stream = await ReplyStream.open(this.address, this.options.credentials.tls, this.options.connection);
     this.current = stream;
     try {
       if (this.login) await this.prepare(stream, 'AUTH', this.login);

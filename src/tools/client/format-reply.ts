@@ -11,7 +11,15 @@
 import { quote } from '../../base/quoting.js';
 import { pairsOf, type TypedReply } from './typed-reply.js';
 
-export type OutputFormat = 'terminal' | 'raw' | 'csv' | 'json';
+export type OutputFormat = 'terminal' | 'raw' | 'csv' | 'json' | 'quoted-json';
+
+/** What the raw format prints between the elements of a reply, and after a reply. */
+export interface Delimiters {
+  readonly element: string;
+  readonly reply: string;
+}
+
+const NEWLINES: Delimiters = { element: '\n', reply: '\n' };
 
 /** The commands whose reply is a text for people, and is printed unchanged in every format. */
 const TEXT_COMMANDS = new Set(
@@ -22,19 +30,28 @@ const TEXT_COMMANDS = new Set(
 );
 
 /** `command` is the request that the reply belongs to, or empty for a message. */
-export function formatReply(reply: TypedReply, format: OutputFormat, command: readonly Buffer[] = []): Buffer {
+export function formatReply(
+  reply: TypedReply,
+  format: OutputFormat,
+  command: readonly Buffer[] = [],
+  delimiters = NEWLINES,
+): Buffer {
   const [name = '', subcommand] = command.slice(0, 2).map((word) => word.toString('latin1', 0, 32).toLowerCase());
   if (TEXT_COMMANDS.has(name) || TEXT_COMMANDS.has(`${name} ${subcommand}`)) return Buffer.from(raw(reply), 'latin1');
+  if (format !== 'raw') return Buffer.from(`${FORMATTERS[format](reply)}\n`, 'latin1');
   // A string can be longer than the longest JavaScript string.
-  if (format === 'raw' && reply.type === 'string') return Buffer.concat([reply.bytes, Buffer.from('\n')]);
-  return Buffer.from(`${FORMATTERS[format](reply)}\n`, 'latin1');
+  const bytes =
+    reply.type === 'string'
+      ? reply.bytes
+      : Buffer.from(raw(reply, Buffer.from(delimiters.element).toString('latin1')), 'latin1');
+  return Buffer.concat([bytes, Buffer.from(delimiters.reply)]);
 }
 
-const FORMATTERS: Record<OutputFormat, (reply: TypedReply) => string> = {
+const FORMATTERS: Record<Exclude<OutputFormat, 'raw'>, (reply: TypedReply) => string> = {
   terminal: (reply) => invalidation(reply) ?? forTerminal(reply, ''),
-  raw,
   csv,
   json,
+  'quoted-json': (reply) => json(escaped(reply)),
 };
 
 function textOf({ bytes }: TypedReply): string {
@@ -74,12 +91,13 @@ function isMultiline({ type, items }: TypedReply): boolean {
   return last !== undefined && ((items?.length ?? 0) > (type === 'map' ? 2 : 1) || isMultiline(last));
 }
 
-function raw(reply: TypedReply): string {
+function raw(reply: TypedReply, delimiter = '\n'): string {
+  const inner = (item: TypedReply): string => raw(item, delimiter);
   if (reply.type === 'map')
     return pairsOf(reply)
-      .map((pair) => pair.map(raw).join(' '))
-      .join('\n');
-  if (reply.items) return reply.items.map(raw).join('\n');
+      .map((pair) => pair.map(inner).join(' '))
+      .join(delimiter);
+  if (reply.items) return reply.items.map(inner).join(delimiter);
   if (reply.type === 'boolean') return `(${textOf(reply)})`;
   return reply.type === 'error' ? `${textOf(reply)}\n` : textOf(reply);
 }
@@ -92,6 +110,14 @@ function csv(reply: TypedReply): string {
   if (reply.items) return reply.items.map(csv).join(',');
   if (reply.type === 'null') return 'NULL';
   return `${reply.type === 'error' ? 'ERROR,' : ''}${isText(reply) ? quote(reply.bytes) : textOf(reply)}`;
+}
+
+/** Replaces each text with its ASCII form, as on a terminal. JSON escapes a quotation mark itself. */
+function escaped(reply: TypedReply): TypedReply {
+  if (reply.items) return { ...reply, items: reply.items.map(escaped) };
+  return isText(reply)
+    ? { ...reply, bytes: Buffer.from(quote(reply.bytes).slice(1, -1).replaceAll('\\"', '"')) }
+    : reply;
 }
 
 function json(reply: TypedReply): string {

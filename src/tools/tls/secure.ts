@@ -4,8 +4,9 @@
  * With --cacert, the host name is not checked, as in redis-cli. Nodes are addressed by IP address, which certificates
  * rarely list. Without --cacert, the well-known public CAs are trusted, so the host name must match the certificate.
  */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { isIP, type Socket } from 'node:net';
+import { join } from 'node:path';
 import {
   connect,
   type ConnectionOptions,
@@ -24,6 +25,10 @@ export interface TlsClientOptions {
   readonly cert: string | null;
   readonly key: string | null;
   readonly insecure: boolean;
+  readonly cacertdir?: string | null;
+  readonly sni?: string | null;
+  readonly tlsCiphers?: string | null;
+  readonly tlsCiphersuites?: string | null;
 }
 
 export interface Tls {
@@ -31,22 +36,38 @@ export interface Tls {
   readonly trusts: 'anybody' | 'named authority' | 'known names';
   /** True if a client certificate is configured. */
   readonly hasCertificate: boolean;
+  /** The name to ask the server for, instead of its host. */
+  readonly sni?: string | null;
 }
 
-export function tlsOf({ cacert, cert, key, insecure }: TlsClientOptions): Tls {
-  const ca = read(cacert);
+export function tlsOf(options: TlsClientOptions): Tls {
+  const { cacert, cacertdir = null, cert, key, insecure, sni = null, tlsCiphers, tlsCiphersuites } = options;
+  const authorities = [cacert, ...certificatesIn(cacertdir)].flatMap((path) => read(path) ?? []);
+  const ca = authorities.length > 0 ? authorities : undefined;
   const files: SecureContextOptions = { ca, cert: read(cert), key: read(key) };
+  // Node.js takes both lists as one, and tells them apart by the prefix TLS_.
+  if (tlsCiphers || tlsCiphersuites)
+    files.ciphers = [tlsCiphersuites, tlsCiphers || 'DEFAULT'].filter(Boolean).join(':');
   try {
-    if (ca !== undefined) parseAuthorities(ca);
+    for (const pem of authorities) parseAuthorities(pem);
     return {
       context: createSecureContext(files),
-      trusts: insecure ? 'anybody' : cacert === null ? 'known names' : 'named authority',
+      trusts: insecure ? 'anybody' : ca === undefined ? 'known names' : 'named authority',
       hasCertificate: cert !== null,
+      sni,
     };
   } catch (error) {
-    const named = [cacert, cert, key].filter((path) => path !== null).join(', ');
+    const named = [cacert, cacertdir, cert, key].filter((path) => path !== null).join(', ');
     throw new UserError(`Cannot load the TLS certificates and key from ${named}: ${reasonOf(error)}`);
   }
+}
+
+/** OpenSSL trusts only the files that are named after a subject's hash. */
+function certificatesIn(dir: string | null): string[] {
+  if (dir === null) return [];
+  const names = withFile(dir, () => readdirSync(dir)).filter((name) => /^[\da-f]{8}\.\d+$/.test(name));
+  if (names.length === 0) throw new UserError(`${dir} has no hashed certificates. Run "openssl rehash" on it`);
+  return names.map((name) => join(dir, name));
 }
 
 function read(path: string | null): Buffer | undefined {
@@ -100,9 +121,9 @@ export function certificateExpiryOf(socket: Socket): number | null {
   return socket instanceof TLSSocket ? Date.parse(socket.getPeerCertificate().valid_to) : null;
 }
 
-export function connectSecurely({ host, port }: Address, { context, trusts }: Tls): Socket {
+export function connectSecurely({ host, port }: Address, { context, trusts, sni }: Tls): Socket {
   const options: ConnectionOptions = { host, port, secureContext: context, rejectUnauthorized: trusts !== 'anybody' };
-  if (isIP(host) === 0) options.servername = host;
+  if (isIP(sni || host) === 0) options.servername = sni || host;
   if (trusts === 'named authority') options.checkServerIdentity = () => undefined;
   return connect(options);
 }

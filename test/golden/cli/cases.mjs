@@ -58,6 +58,12 @@ export const CASES = [
   ['--no-raw --scan --pattern bin*'],
   ['--pipe', '*3\r\n$3\r\nset\r\n$1\r\na\r\n$1\r\nx\r\nincr a\r\nping'],
   [`--no-raw --eval script.lua a b , c`],
+  ['-d , -D ; -r 2 lrange list 0 2'],
+  ['-X tag lpos list tag rank 1', '3'],
+  [String.raw`--quoted-json --quoted-input mget "\xfe" "a"`],
+  [String.raw`--quoted-json --quoted-input echo "\xff\\\n"`],
+  [String.raw`--scan --quoted-pattern "bin\xff"`],
+  ['-3 --show-pushes yes', 'debug protocol push\nping\n'],
 ];
 
 /**

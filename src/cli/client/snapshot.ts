@@ -1,0 +1,62 @@
+/** The `--rdb` and `--functions-rdb` modes of `sextet cli`: fetch a snapshot with SYNC, as a replica would. */
+import { createWriteStream, openSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs';
+import { pipeline } from 'node:stream/promises';
+import type { ServerAddress } from '../../tools/net/client-host.js';
+import type { Connection } from '../../tools/net/connection.js';
+import { UserError } from '../../tools/user-error.js';
+import type { CommandRunner } from './command-runner.js';
+
+export async function runSnapshot(
+  { session, terminal }: CommandRunner,
+  path: string,
+  onlyFunctions: boolean,
+): Promise<number> {
+  // Old servers refuse these two, and send a snapshot all the same.
+  await session.call(['REPLCONF', 'capa', 'eof']);
+  await session.call(['REPLCONF', 'rdb-only', '1']);
+  const filter = onlyFunctions ? await session.call(['REPLCONF', 'rdb-filter-only', 'functions']) : null;
+  if (filter?.type === 'error') throw new UserError(`The server cannot send only its functions: ${filter.bytes}`);
+  const { connection } = await session.connect();
+  connection.send(['SYNC']);
+  await save(snapshotOf(connection), path).catch((error: Error) => {
+    throw 'syscall' in error ? new UserError(`Cannot write ${path}: ${error.message}`) : error;
+  });
+  terminal.printError('Transfer finished with success.');
+  return 0;
+}
+
+/** An earlier backup is replaced only by a complete one. */
+async function save(chunks: AsyncIterable<Buffer>, path: string): Promise<void> {
+  if (path === '-') return pipeline(chunks, process.stdout, { end: false });
+  const existing = statSync(path, { throwIfNoEntry: false });
+  if (existing && !existing.isFile()) return pipeline(chunks, createWriteStream(path));
+  const target = existing ? realpathSync(path) : path;
+  const temporary = `${target}.${process.pid}.tmp`;
+  const fd = openSync(temporary, 'wx', existing?.mode);
+  try {
+    await pipeline(chunks, createWriteStream(temporary, { fd, flush: true }));
+    renameSync(temporary, target);
+  } finally {
+    rmSync(temporary, { force: true });
+  }
+}
+
+/** The snapshot follows `$length`, or follows `$EOF:mark` and ends with the mark. Empty lines may come first. */
+async function* snapshotOf(connection: Connection<ServerAddress>): AsyncGenerator<Buffer> {
+  let bytes = Buffer.alloc(0);
+  let header: RegExpExecArray | null = null;
+  while (header === null) {
+    bytes = Buffer.concat([bytes, await connection.read()]);
+    header = /^\n*(.+)\r\n/.exec(bytes.toString('latin1'));
+  }
+  const [, length, mark = ''] = /^\$(?:(\d+)|EOF:(.+))$/.exec(header[1] ?? '') ?? [];
+  if (length === undefined && mark === '') throw new UserError(`SYNC failed: ${header[1]?.slice(1)}`);
+  bytes = bytes.subarray(header[0].length);
+  for (let left = Number(length ?? Number.POSITIVE_INFINITY); ; ) {
+    const end = Math.min(left, Math.max(bytes.length - mark.length, 0));
+    yield bytes.subarray(0, end);
+    left -= end;
+    if (mark === '' ? left === 0 : bytes.toString('latin1', end) === mark) return;
+    bytes = Buffer.concat([bytes.subarray(end), await connection.read()]);
+  }
+}
