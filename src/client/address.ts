@@ -39,6 +39,11 @@ export function resolveLoopback(named: Address, reporter: Address): Address {
   return isLoopback(named.host) ? { ...named, host: reporter.host } : named;
 }
 
+/** Like `resolveLoopback` for a cluster node. Nodes on this machine may each have a loopback address of their own. */
+export function resolveClusterPeer(named: Address, reporter: Address): Address {
+  return reporter.host.startsWith('127.') && named.host.startsWith('127.') ? named : resolveLoopback(named, reporter);
+}
+
 /** Completes an address without a known endpoint, which stands for the host of the node that has replied. */
 export function resolveUnknownHost(named: Address, askedHost: string): Address {
   return named.host === '' || named.host === '?' ? { host: askedHost, port: named.port } : named;

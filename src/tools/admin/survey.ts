@@ -2,7 +2,7 @@
  * Connects to all nodes of a deployment and reads their state. A deployment is a cluster, or a standalone primary with
  * its replicas. It is found through a data directory of `sextet up` or through the address of any of its nodes.
  */
-import { formatAddress, resolveLoopback } from '../../client/address.js';
+import { formatAddress, resolveClusterPeer } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { fieldOf, hasKeyspaceSection, keyCountsOf, parseInfo } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
@@ -163,9 +163,7 @@ async function contactPeers(entry: Connection, { address, key }: Endpoint): Prom
   const peers = [...lines.values()].filter(({ id, flags }) => id !== viewer && !flags.includes('handshake'));
   return Promise.all(
     peers.map(async ({ id, host, port }) => {
-      // Nodes on this machine may each have a loopback address of their own.
-      const peer = address.host.startsWith('127.') ? { host, port } : resolveLoopback({ host, port }, address);
-      const contact = await contactAddress({ address: peer, key }, id);
+      const contact = await contactAddress({ address: resolveClusterPeer({ host, port }, address), key }, id);
       const actualId = await contact.connection?.text('CLUSTER', 'MYID').catch(() => '');
       if (actualId === undefined || actualId === id) return contact;
       contact.connection?.close();

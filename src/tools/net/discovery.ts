@@ -2,7 +2,7 @@
  * Finds the servers of a deployment from any of them. Unlike a `Deployment`, which needs a working primary for every
  * slot, this also covers replicas and servers that are down.
  */
-import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
+import { type Address, formatAddress, resolveClusterPeer, resolveLoopback } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { type Fields, primaryAddressOf, replicasOf } from '../../client/info.js';
 import type { Endpoint } from './access.js';
@@ -45,7 +45,7 @@ export async function discover<Server>(from: readonly Endpoint[], explorer: Expl
 export function clusterPeersOf(lines: Iterable<NodeLine>, reporter: Address): { line: NodeLine; address: Address }[] {
   return [...lines]
     .filter(({ host, flags }) => host !== '' && !flags.includes('noaddr') && !flags.includes('handshake'))
-    .map((line) => ({ line, address: resolveLoopback({ host: line.host, port: line.port }, reporter) }));
+    .map((line) => ({ line, address: resolveClusterPeer({ host: line.host, port: line.port }, reporter) }));
 }
 
 /** Returns the primary and the replicas that the INFO of `reporter` names, with their addresses from here. */

@@ -4,7 +4,7 @@
  * echoed.
  */
 import { splitArguments } from '../../base/quoting.js';
-import { type Address, formatAddress, resolveLoopback, resolveUnknownHost } from '../../client/address.js';
+import { type Address, formatAddress, resolveClusterPeer, resolveUnknownHost } from '../../client/address.js';
 import { parseRedirect } from '../../client/redirect.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { CliReader } from '../../sim/playback/actions/cli-reader.js';
@@ -76,7 +76,7 @@ const MAX_REDIRECTS = 16;
 function redirection({ text }: ReplyError, sender: Address) {
   const redirect = parseRedirect(text);
   if (redirect === null) return null;
-  const address = resolveLoopback(resolveUnknownHost(redirect.to, sender.host), sender);
+  const address = resolveClusterPeer(resolveUnknownHost(redirect.to, sender.host), sender);
   return { address, slot: redirect.slot, isAsking: redirect.kind === 'ASK' };
 }
 
