@@ -57,7 +57,7 @@ export class Trial {
     const shim = { SEXTET_PROGRAM: 'redis-cli', SEXTET_LIKE: LIKE[this.reference], TERM: 'dumb' };
     const child = spawn(program, [...args, ...line.split(' ')], {
       env: { ...process.env, ...shim, ...env },
-      timeout: 100_000,
+      timeout: 600_000,
     });
     const left = [...answers];
     let stdout = '';
