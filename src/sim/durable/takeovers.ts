@@ -1,5 +1,5 @@
 /**
- * Tracks where TAKEOVER may lose writes: in the shard that was taken over, and in every shard that is connected to it by
+ * Tracks where TAKEOVER may lose writes: in the shard that was taken over, and in every shard connected to it by
  * slot migrations. Earlier migrations count too, because a takeover can revive a record from before them.
  */
 import { type ShardId, type ShardRecord, withSlots } from '../../gossip/durable/record.js';

@@ -42,7 +42,7 @@ export class LeftoverWatcher implements Watcher {
   }
 
   logged({ node }: Machine, _level: unknown, text: string): void {
-    if (node !== null && text.startsWith('Keeping these keys')) this.excuse(node, foreignKeys(node)); // the disk is full
+    if (node !== null && text.startsWith('Keeping these keys')) this.excuse(node, foreignKeys(node)); // a full disk
     const primaryId = node?.membership?.cluster.view.following?.id;
     if (node === null || primaryId === undefined || !SYNC_ENDED.test(text)) return;
     const received = this.excusedOn(primaryId).filter((key) => hasKey(node, key));
