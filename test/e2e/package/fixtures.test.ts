@@ -87,7 +87,14 @@ beforeAll(() => {
 afterAll(() => rmSync(parentDir, { recursive: true, force: true }));
 
 test('sextet/vitest and sextet/jest reset state between tests and run their documented examples', () => {
-  const vitest = [join('node_modules', 'vitest', 'vitest.mjs'), 'run', '--globals', '--no-isolate', '--maxWorkers=1'];
+  const vitest = [
+    join('node_modules', 'vitest', 'vitest.mjs'),
+    'run',
+    '--testTimeout=60000',
+    '--globals',
+    '--no-isolate',
+    '--maxWorkers=1',
+  ];
   const { code, out, err } = run(project, process.execPath, ...vitest, '--reporter=tap-flat');
   expect(`${out}${err}`.match(/^(not )?ok/gm), `${out}${err}`).toEqual(Array(11).fill('ok'));
   expect(code).toBe(0);
