@@ -168,7 +168,7 @@ export const PARTS = [
       25,
       '--only {hosts,layouts|repairs|reports,plans|passwords,tls|safety,databases} --nodes {ours|real} --cases 6',
     ],
-    long: ['', '--nodes real'],
+    long: ['', '--nodes real', '--nodes real --profile valkey-9 --only safety'],
   }),
   part('cluster-gaps', 'gaps of the protocol that real servers share (downloads them)', js('cluster/gaps.mjs'), {
     ci: [14, '--cases 1 --only {voters|takeover|winner|epoch|retry|leftovers|imports}'],

@@ -112,8 +112,10 @@ export async function runRepairs(
     const owner = interimOwnerOf(repair);
     for (const node of othersOf(repair, owner)) {
       if (repair.claimants.includes(node)) await send(node, 'CLUSTER', 'DELSLOTS', repair.slot);
-      if (repair.migrations.has(node)) await setSlots(node, [repair.slot], 'STABLE');
-      await markImporting(node, repair.slot, owner);
+      // Valkey takes a slot that it imports from a node without a claim. Both would then claim it, and one lose keys.
+      const isClaimed = repair.claimants.length > 0;
+      if (!isClaimed || repair.migrations.has(node)) await setSlots(node, [repair.slot], 'STABLE');
+      if (isClaimed) await markImporting(node, repair.slot, owner);
     }
   }
   for (const node of primariesOf(survey)) {
@@ -125,6 +127,8 @@ export async function runRepairs(
       );
   }
   if (coversAll) await spreadChanges(nodes, { mustBeUp: true });
+  for (const repair of repairs.filter(({ claimants }) => claimants.length === 0))
+    for (const node of othersOf(repair, repair.owner)) await markImporting(node, repair.slot, repair.owner);
   const split = repairs.filter((repair) => isOpen(repair) || candidatesOf(repair).length > 1);
   const mover = { ...options, credentials: survey.credentials };
   // A primary that loses its last slot becomes a replica and drops all keys. So misplaced keys move before any slot.

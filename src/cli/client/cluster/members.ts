@@ -43,7 +43,8 @@ export async function create(context: Context, addresses: readonly Address[]): P
   }
   const shards = planShards(nodes, context.options.clusterReplicas);
   if (shards.length < PRIMARIES_FOR_FAILOVER && !(await acceptsFewPrimaries(context, shards.length))) return false;
-  context.print(`>>> Performing hash slots allocation on ${nodes.length} nodes...`);
+  const noun = context.program.isValkey ? 'node(s)' : 'nodes';
+  context.print(`>>> Performing hash slots allocation on ${nodes.length} ${noun}...`);
   printAllocation(context, shards);
   if (affinityCost(shards) > 0) improveAffinity(context, shards);
   for (const node of nodes) context.print(describePlanned(node, shards));
