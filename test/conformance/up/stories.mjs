@@ -1,6 +1,6 @@
 /** Fixed sequences: each is a shape and what happens to it after the first writes. */
 import { spawn, spawnSync } from 'node:child_process';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
@@ -104,6 +104,21 @@ async function foreground(it) {
   await until(() => !it.nodes.some(({ pid }) => isAlive(pid)));
 }
 
+/** The replica that lacks the last writes has the latest files. */
+async function laggingReplica(it) {
+  const { replica } = it;
+  process.kill(replica.pid);
+  await until(() => !isAlive(replica.pid));
+  it.absent = replica.name;
+  await it.settle();
+  await it.write();
+  it.absent = null;
+  it.down();
+  utimesSync(it.pathOf(replica, 'appendonlydir/appendonly.aof.manifest'), new Date(), new Date());
+  it.remove(it.primary, '');
+  await it.up();
+}
+
 async function lostSuccessor(it) {
   await it.failOver();
   it.down();
@@ -155,5 +170,6 @@ export const STORIES = {
   foreground: [`${PAIR} ${NO_AOF}`, foreground],
   successor: ['--sentinel', lostSuccessor],
   moved: ['--sentinel', movedSentinels],
+  lagging: ['--standalone --replicas 2', laggingReplica],
   git: ['--standalone', git],
 };

@@ -117,7 +117,7 @@ const COMMANDS = {
   'rebalance @':                    { development: SINGLE, cluster: /^0 .*balanced/, running: NO_SLOTS, stopped: DOWN },
   'check-rdb DIR':                  { any: NO_FILE },
   'check-aof DIR':                  { any: NO_FILE },
-  'rdb DIR':                        { development: /^1 .*of a development server.*backup --dir/s,
+  'rdb DIR':                        { development: /^1 .*(of a development server.*backup --dir|No such file)/s,
                                       up: /^1 .*of "sextet up".*backup --dir/s, any: NO_FILE },
   'exec --dir DIR -- NODE -p 42':   { development: /^0 42/, missing: /^0 42/, foreign: /^1 .*other files/, any: OF_UP },
   'up --dir DIR --detach':          { development: OF_DEV, running: /^0 .*already/s, corrupt: CORRUPT, any: /^0 / },

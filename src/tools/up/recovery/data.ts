@@ -147,7 +147,7 @@ class DataRecovery {
   /** A running replica has its newest data only in memory. */
   private async copyOf(member: Member): Promise<DataCopy | null> {
     const files = new NodeFiles(this.dir, member);
-    if (this.stopped.includes(member)) return (await files.dumpAuthor()) === 'user' ? null : storedCopyOf(files);
+    if (this.stopped.includes(member)) return (await files.dumpAuthor()) === 'user' ? null : rankedCopyOf(files);
     const connection = await openRunning(this.dir, member, this.dir.loginOf(this.description));
     await save(connection).finally(() => connection.close());
     return { files, kind: 'dumpPath', position: await files.dumpPosition() };
@@ -186,12 +186,17 @@ function lostSince({ position }: DataCopy): string {
 }
 
 /** Returns the more current of a stopped node's AOF and RDB file, or null if it has neither. */
-export async function storedCopyOf(files: NodeFiles): Promise<DataCopy | null> {
+async function storedCopyOf(files: NodeFiles): Promise<DataCopy | null> {
   const dump = async (): Promise<DataCopy> => ({ files, kind: 'dumpPath', position: await files.dumpPosition() });
   if (!files.isAofCurrent) return files.hasDump ? dump() : null;
   const savedAt = files.aofWrittenAt;
   if (!files.wantsAof && (files.hasFinalDump || (await files.dumpPosition()).savedAt > savedAt)) return dump();
   return { files, kind: 'aofPath', position: { id: '', offset: -1, savedAt } };
+}
+
+/** Prefers the RDB file of a shutdown, which has an offset. The latest AOF may be a lagging replica's. */
+export async function rankedCopyOf(files: NodeFiles): Promise<DataCopy | null> {
+  return files.hasFinalDump ? { files, kind: 'dumpPath', position: await files.dumpPosition() } : storedCopyOf(files);
 }
 
 /** Of equal copies, the first is returned. */

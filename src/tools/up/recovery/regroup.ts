@@ -12,7 +12,7 @@ import { ChildNodes } from '../../running/child-nodes.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
 import { type ServerCommand, StartupError, sendSignal, whenReady } from '../launch.js';
 import type { Progress } from '../manager.js';
-import { type DataCopy, newestOf, storedCopyOf } from './data.js';
+import { type DataCopy, newestOf, rankedCopyOf } from './data.js';
 import { NodeFiles } from './node-files.js';
 import { SALVAGE, savedViews, writeNodesConf } from './nodes-conf.js';
 
@@ -63,11 +63,6 @@ export async function regroupNodes(
         `${copy.member.name} has the slots of ${name} and becomes a replica.${copy.setAside(copy.dumpPath, copy.aofPath)}`,
       );
   }
-}
-
-/** Prefers the RDB file of a shutdown, whose offset is more exact than the time of an AOF. */
-async function rankedCopyOf(files: NodeFiles): Promise<DataCopy | null> {
-  return files.hasFinalDump ? { files, kind: 'dumpPath', position: await files.dumpPosition() } : storedCopyOf(files);
 }
 
 /** Leaves out the nodes without keys. The nodes are killed afterwards, because a shutdown would rewrite their data. */
