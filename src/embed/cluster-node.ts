@@ -19,6 +19,8 @@ export type TestClusterNode = TestServer &
     readonly replicationInfo: Fields;
     /** The IDs of the replicas that this node does not offer to clients yet. */
     readonly unlistedReplicas: readonly string[];
+    /** True if this node has an outbound link on the cluster bus to the node with this ID. */
+    hasLinkTo(id: string): boolean;
     /**
      * Returns this node's view of the cluster as a string that is equal on all nodes once they agree. Returns null if
      * the node is not in state `ok`, is disconnected from its primary, or has not yet marked all of `downIds` as FAIL.

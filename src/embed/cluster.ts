@@ -474,7 +474,10 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     if (!(await this.pollUntil(() => this.isAgreed, SETTLE_TIMEOUT_MS, intervalMs)))
       throw await this.timeoutError('The cluster did not settle in time');
     const isListed = async (): Promise<boolean> => this.isAgreed && !(await this.announceReplicas());
-    if ((await isListed()) || (await this.pollUntil(isListed, SETTLE_TIMEOUT_MS, POLL_INTERVAL_MS))) return;
+    if (await isListed()) return;
+    // An announcement displaces the replica's link, and CLUSTER FAILOVER is refused until the next tick restores it.
+    const isDone = async (): Promise<boolean> => (await isListed()) && this.isLinked;
+    if (await this.pollUntil(isDone, SETTLE_TIMEOUT_MS, POLL_INTERVAL_MS)) return;
     throw await this.timeoutError('The nodes did not list all replicas in CLUSTER SLOTS in time');
   }
 
@@ -523,6 +526,13 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     const downIds = this.nodes.filter(({ isActive }) => !isActive).map(({ id }) => id);
     const views = this.activeNodes.map((node) => node.clusterView(downIds));
     return views.length > 0 && views.every((view) => view !== null && view === views[0]);
+  }
+
+  private get isLinked(): boolean {
+    const nodes = this.activeNodes;
+    return nodes.every((from) =>
+      nodes.every((to) => from === to || !this.canConnect(from, to) || from.hasLinkTo(to.id)),
+    );
   }
 
   private async timeoutError(what: string): Promise<SextetError> {

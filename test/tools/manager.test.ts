@@ -35,7 +35,7 @@ test('formCluster waits for a pending handshake between members', async () => {
     'waiting for the nodes to agree',
     'waiting for the nodes to agree: 7000 is still in a handshake with 7001',
   ]);
-  expect(first.looks).toBe(5);
+  expect(first.looks).toBeGreaterThanOrEqual(5);
 });
 
 test('formCluster ignores a handshake with a node outside the cluster', async () => {

@@ -79,6 +79,10 @@ export class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
     return known.filter(({ role, replOffset }) => role === 'replica' && replOffset === 0).map(({ id }) => id);
   }
 
+  hasLinkTo(id: string): boolean {
+    return (this.core?.view.table.get(id)?.link ?? null) !== null;
+  }
+
   clusterView(downIds: readonly string[]): string | null {
     const { instance, core } = this;
     if (instance === null || core === null) return null;

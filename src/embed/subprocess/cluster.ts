@@ -90,6 +90,10 @@ class ProcessNode extends ProcessServer implements TestClusterNode {
     return this.serves ? 'ok' : 'fail';
   }
 
+  hasLinkTo(id: string): boolean {
+    return this.view?.lines.get(id)?.linked ?? false;
+  }
+
   clusterView(downIds: readonly string[]): string | null {
     if (this.view === null || !this.isReady) return null;
     const lines = [...this.view.lines.values()];
