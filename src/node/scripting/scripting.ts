@@ -492,12 +492,12 @@ export class Scripting implements ScriptingApi {
 
   // ── the engine ────────────────────────────────────────────────────────────
 
-  /** Returns the engine for EVAL scripts, creating it on first use. Returns an error message if creation fails. */
   /** Creates the engine ahead of the first script, which reports a failure. */
   prepare(): void {
     this.start();
   }
 
+  /** Returns the engine for EVAL scripts, creating it on first use. Returns an error message if creation fails. */
   private start(): ScriptEngine | string {
     if (this.engine !== null) return this.engine;
     const engine = makeEngine(
