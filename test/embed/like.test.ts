@@ -145,8 +145,8 @@ test.each([
   expect(needs.join()).toBe(expected);
 });
 
-test.each(['redis:6.0', 'redis:7.2', 'valkey:7'])("like %s does not report the API's own commands", async (like) => {
-  const { target, needs } = await startWarning(like, startCluster);
+test.each(['redis:5', 'redis:7.2', 'valkey:7'])("like %s does not report the API's own commands", async (like) => {
+  const { target, needs } = await startWarning(like, (options) => startCluster({ ...options, proxy: true }));
   await target.command('SET', 'k', 'v', 'EX', 1000);
   await target.snapshot();
   await target.keys();
@@ -154,6 +154,6 @@ test.each(['redis:6.0', 'redis:7.2', 'valkey:7'])("like %s does not report the A
   await target.restore();
   await target.moveSlot('k', target.nodes[0]);
   expect(needs).toEqual([]);
-  await target.command(...(like === 'redis:6.0' ? 'GETDEL h' : 'HTTL h FIELDS 1 f').split(' '));
+  await target.command(...(like === 'redis:5' ? 'GETDEL h' : 'HTTL h FIELDS 1 f').split(' '));
   expect(needs).toHaveLength(1);
 });

@@ -22,10 +22,11 @@ const UNDATED: readonly (readonly [profile: ProfileName, command: string, keywor
 ];
 
 /**
- * sextet's tools and snapshots send these and many administrative commands, which must not be blamed on the
- * application. Client libraries ignore a failure of CLIENT SETINFO.
+ * sextet's tools, proxy and API send these and many administrative commands, which must not be blamed on the
+ * application. Clients ignore a failure of CLIENT SETINFO and COMMAND DOCS.
  */
-const EXEMPT = /^(sextet|client\|setinfo|function\|(flush|dump|restore|list)|pexpiretime)/;
+const EXEMPT =
+  /^(sextet|client\|setinfo|command\|docs|function\|(flush|dump|restore|list)|pexpiretime|scan|hello|reset)/;
 
 interface Keyword {
   readonly token: string;
