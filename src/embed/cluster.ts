@@ -26,7 +26,6 @@ import { drain, sharesOf } from './drain.js';
 import { SextetError } from './error.js';
 import { INSPECT, summary } from './inspect.js';
 import { EventPoller } from './event-poller.js';
-import { flushLoopback } from './loopback.js';
 import { moveSlots, startMovingSlots } from './migrate.js';
 import { ADD_NODE_RULES, commonOptionsOf, restOptionsOf, WAIT_RULES } from './options.js';
 import { freePorts } from './ports.js';
@@ -556,7 +555,6 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   failover(given: api.ClusterNode): Promise<void> {
     return apiCall(async () => {
       const replica = this.ownNode(given);
-      await flushLoopback();
       for (let waited = 0; waited === 0 || replica.role === 'replica'; waited += POLL_INTERVAL_MS) {
         if (waited > SETTLE_TIMEOUT_MS) throw await this.timeoutError(`${replica.address} was not promoted in time`);
         if (waited % FAILOVER_RETRY_MS === 0) await replica.write([['CLUSTER', 'FAILOVER']]);
@@ -567,10 +565,9 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   halfMoveSlot(key: Key, to: api.ClusterNode): Promise<void> {
-    return apiCall(async () => {
+    return apiCall(() => {
       if (this.isDurable)
         throw new SextetError('UNSUPPORTED', "With durability: 'quorum', a slot moves in one step. Use moveSlot().");
-      await flushLoopback();
       return startMovingSlots([slotOf(key)], this.primaryOf(key), this.nodeInRole(to, 'primary', 'halfMoveSlot'));
     });
   }
@@ -579,7 +576,6 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     return apiCall(async () => {
       const [source, target] = [this.primaryOf(key), this.nodeInRole(to, 'primary', 'moveSlot')];
       if (source === target) return;
-      await flushLoopback();
       await moveSlots([slotOf(key)], source, target, (ms) => this.elapse(ms));
       await this.settle();
     });

@@ -245,7 +245,6 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     return apiCall(async () => {
       this.reopen();
       this.resume();
-      await flushLoopback();
       if (this.instance !== null) await this.withFreeConnection((runner) => runner.execute(['SAVE']));
       this.kill();
       await this.start();
@@ -342,7 +341,6 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   keys(): Promise<Map<string, KeyType>> {
     return apiCall(async () => {
-      await flushLoopback();
       const keys = new Map<string, KeyType>();
       for (const type of KEY_TYPES) {
         let cursor = '0';
@@ -375,7 +373,6 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   clear(): Promise<void> {
     return apiCall(async () => {
       this.clearDisturbances();
-      await flushLoopback();
       const waiting = [...this.pending];
       await this.write([['FLUSHALL'], ['FUNCTION', 'FLUSH']]);
       if (waiting.some((each) => this.pending.has(each))) this.releaseConnection();
@@ -409,13 +406,12 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   }
 
   dropConnections(): Promise<number> {
-    return apiCall(async () => {
-      await flushLoopback();
-      return this.withFreeConnection(async (runner) => {
+    return apiCall(() =>
+      this.withFreeConnection(async (runner) => {
         const commands = (await applicationClients(runner)).map(({ id }) => ['CLIENT', 'KILL', 'ID', id]);
         return (await executeAll(runner, commands)).filter((count) => count === 1).length;
-      });
-    });
+      }),
+    );
   }
 
   pause(): void {
@@ -433,7 +429,6 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   snapshot(): Promise<Snapshot> {
     return apiCall(async () => {
       this.checkStandalone('snapshot');
-      await flushLoopback();
       const snapshot = await this.capture();
       return this.snapshots.add({ ...snapshot, advancedMs: this.clock.advancedMs }, snapshot.state.keys.length);
     });
@@ -447,7 +442,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
       this.reopen();
       try {
         await this.revive();
-        await flushLoopback();
+        await flushLoopback(); // a write that the previous test did not await must not reach the next one
         await this.finish(await this.apply(saved));
       } catch {
         this.checkNotClosed();

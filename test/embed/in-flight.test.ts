@@ -1,4 +1,4 @@
-/** A control call does not overtake a command that a client has sent, even if the loopback interface has a delay. */
+/** The order of control calls and clients' commands, also if the loopback interface has a delay. */
 import { Socket } from 'node:net';
 import { Redis } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
@@ -38,18 +38,30 @@ test.each(Object.entries(STARTERS))('advance() times out a BLPOP that is on its 
   expect(replies).toEqual([null]);
 });
 
-test.each(['server', 'cluster'])('the other control calls of a %s follow a write that is on its way', async (name) => {
+test.each(['server', 'cluster'])('restore() undoes a write that is on its way to a %s', async (name) => {
   const { target, client } = await withSlowLoopback(STARTERS[name]);
-  const send = (key: string): void => void client.set(key, 'v').catch(() => {});
-  send('saved');
-  expect((await target.snapshot()).keyCount).toBe(1);
-  send('undone');
-  await target.restore();
-  expect(await client.keys('*')).toEqual(['saved']);
-  send('cleared');
-  await target.clear();
+  await target.snapshot();
+  await Promise.all([client.set('k', 'v'), target.restore()]);
   expect(await client.keys('*')).toEqual([]);
-  send('last');
-  await (name === 'server' ? target.restart() : target.dropConnections());
-  expect(await target.command('GET', 'last')).toBe('v');
+});
+
+test.each(['server', 'cluster'])('clear() and keys() of a %s precede the next command', async (name) => {
+  const { target } = await withSlowLoopback(STARTERS[name]);
+  const [, keys] = await Promise.all([target.clear(), target.keys(), target.command('SET', 'k', 'v')]);
+  expect([keys.size, await target.command('GET', 'k')]).toEqual([0, 'v']);
+});
+
+test.each(['dropConnections', 'restart'])("%s() precedes a client's next command", async (method) => {
+  const { target, client } = await withSlowLoopback(STARTERS.server);
+  await Promise.all([target[method](), expect(client.set('k', 'v')).rejects.toThrow()]);
+  expect(await target.command('GET', 'k')).toBeNull();
+});
+
+test("snapshot() precedes a client's next command, and rejects if the server is killed", async () => {
+  const { target, client } = await withSlowLoopback(STARTERS.server);
+  const [{ keyCount }] = await Promise.all([target.snapshot(), client.set('k', 'v')]);
+  expect(keyCount).toBe(0);
+  const interrupted = target.snapshot();
+  target.kill();
+  await expect(interrupted).rejects.toThrow('The server has stopped');
 });

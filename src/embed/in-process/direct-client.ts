@@ -38,6 +38,7 @@ export class DirectClient implements Connection {
    * the server's error reply.
    */
   private refusal = 'The connection was closed';
+  private isServerStopped = false;
   private readonly pending: Denque<PendingRequest> = new Denque();
   private readonly reader = new ReplyReader({
     onReply: (reply) => this.onReply(reply),
@@ -64,13 +65,13 @@ export class DirectClient implements Connection {
 
   /** True if the server rejected or closed the connection. */
   get isGone(): boolean {
-    return this.client === null || this.client.gone;
+    return this.client === null || this.client.gone || this.isServerStopped;
   }
 
   execute(args: CommandArgs): Promise<RawReply> {
     const { client, node } = this;
     return new Promise((resolve, reject) => {
-      if (client === null || client.gone) return reject(new SextetError('CONNECTION_CLOSED', this.refusal));
+      if (client === null || this.isGone) return reject(new SextetError('CONNECTION_CLOSED', this.refusal));
       const bytes = encodeAll([args]);
       this.pending.push({ resolve, reject });
       this.whenActive(() => feed(node, client, bytes));
@@ -81,7 +82,7 @@ export class DirectClient implements Connection {
     const { client, node } = this;
     return new Promise((resolveAll, reject) => {
       if (commands.length === 0) return resolveAll([]);
-      if (client === null || client.gone) return reject(new SextetError('CONNECTION_CLOSED', this.refusal));
+      if (client === null || this.isGone) return reject(new SextetError('CONNECTION_CLOSED', this.refusal));
       const bytes = ENCODED.get(commands) ?? encodeAll(commands);
       ENCODED.set(commands, bytes);
       const replies: RawReply[] = [];
@@ -122,7 +123,14 @@ export class DirectClient implements Connection {
     this.end();
   }
 
-  rejectPending(reason: string): void {
+  /** A stopped node does not drop its clients, and would never answer a later command. */
+  onServerStop(reason: string): void {
+    this.isServerStopped = true;
+    this.refusal = reason;
+    this.rejectPending(reason);
+  }
+
+  private rejectPending(reason: string): void {
     const requests = new Set(this.pending.toArray());
     this.pending.clear();
     for (const { reject } of requests) reject(new SextetError('CONNECTION_CLOSED', reason));

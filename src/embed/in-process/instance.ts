@@ -258,7 +258,7 @@ export class InProcessInstance implements Instance {
     for (const socket of this.memorySockets) socket.destroy();
     const sparedLinks = new Set<unknown>([...this.controllers].map(({ link }) => link));
     for (const client of [this.client, ...this.adminClients])
-      if (!sparedLinks.has(client)) client?.rejectPending('The server has stopped');
+      if (!sparedLinks.has(client)) client?.onServerStop('The server has stopped');
     this.rejectLoad(
       new SextetError(
         'START_FAILED',

@@ -160,7 +160,7 @@ export class EmbeddedSentinel implements SentinelProcess {
     run.server.runner.stop();
     if (!run.isOpening) for (const listener of run.listeners) listener.close();
     for (const socket of run.sockets) socket.destroy();
-    run.client?.rejectPending('The sentinel has stopped');
+    run.client?.onServerStop('The sentinel has stopped');
   }
 
   restart(): Promise<void> {
