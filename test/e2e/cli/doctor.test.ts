@@ -76,3 +76,10 @@ test('doctor exits with 2 for an invalid address and with 1 for a missing direct
   expect((await doctor('127.0.0.1:99999')).code).toBe(2);
   expect((await doctor('no-such-directory')).code).toBe(1);
 });
+
+test('doctor names "sextet up" for a stopped node of the directory', async () => {
+  const node = new Redis(six.ports[5]!, '127.0.0.1', { password: PASSWORD, retryStrategy: () => null });
+  await expect(node.shutdown('NOSAVE')).rejects.toThrow();
+  const report = async () => (await doctor(six.cluster.dir.path)).out;
+  await expect.poll(report, { timeout: 20_000 }).toMatch(/fix: run ".* up --dir .*" to restart it/);
+});
