@@ -5,10 +5,12 @@ import { formatAddress } from '../../client/address.js';
 import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import type { Endpoint } from '../net/access.js';
-import type { Progress } from '../up/manager.js';
+import { untilReplicasListed } from '../up/listed-replicas.js';
+import { type Progress, verdictOf } from '../up/manager.js';
 import { withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
 import { slotsIn } from '../plan.js';
+import { describeDispute } from '../topology.js';
 import { UserError } from '../user-error.js';
 import type { Shard } from './create-plan.js';
 import {
@@ -107,7 +109,7 @@ async function copyLibraries(from: CommandTarget | undefined, to: CommandTarget,
   }
 }
 
-/** Makes a cluster node a replica, and waits until it has synchronized and all `nodes` know its new role. */
+/** Makes a cluster node a replica, and waits until it has synchronized and all `nodes` offer it to clients. */
 export async function replicate(
   node: CommandTarget,
   primary: ReachableNode,
@@ -123,6 +125,11 @@ export async function replicate(
     if (info.get('master_link_status') !== 'up') return [`${node.member.name} has no link to ${primary.member.name}`];
     return isOutOfSync(info, viewer) ? [`${node.member.name} is not in the in-sync set`] : [];
   });
+  if (!(await untilReplicasListed(nodes))) progress.note('Some nodes do not list all replicas in CLUSTER SLOTS yet.');
+  const managed = nodes.map(({ member, connection }) => ({ ...member, connection }));
+  await waitUntil('the nodes to agree', async () =>
+    (await verdictOf(managed)).topology.handshakes.map(describeDispute),
+  );
 }
 
 /** Under `durability quorum`, a shard needs the other nodes to conclude a migration after the slots have moved. */

@@ -1,31 +1,37 @@
-/** Waits until clients can find the replicas of a local cluster. */
+/** Waits until clients can find the replicas of a cluster. */
 import { announcementsFor, unlistedReplicasIn } from '../../client/listed-replicas.js';
 import type { Connection } from '../net/connection.js';
 import { parseView } from '../topology.js';
-import { until } from '../wait.js';
-import { BUS_OFFSET, LOCALHOST } from './ports.js';
+import { until, within } from '../wait.js';
 
 /** The cluster serves all slots in the meantime, so a long synchronization must not delay its user for long. */
 const POLLING = { everyMs: 30, atMostMs: 10_000 };
 
 interface Target {
-  readonly port: number;
   readonly connection: Connection;
 }
 
-/** Returns false if a replica is still missing from a node's CLUSTER SLOTS. */
+/** Returns false if a replica is still missing from a node's CLUSTER SLOTS. It may leave handshakes in progress. */
 export async function untilReplicasListed(nodes: readonly Target[]): Promise<boolean> {
-  const isListed = await until(async () => {
-    const announcements = announcementsFor(await Promise.all(nodes.map(viewerOf)));
+  const announce = async (): Promise<true | null> => {
+    const announcements = announcementsFor(await viewersOf(nodes));
     for (const [{ connection }, args] of announcements) await connection.ask(...args);
     return announcements.length === 0 || null;
-  }, POLLING);
-  return isListed !== null;
+  };
+  return (await until(() => within(POLLING.atMostMs, announce()), POLLING)) !== null;
 }
 
-async function viewerOf({ port, connection }: Target) {
+async function viewersOf(nodes: readonly Target[]) {
+  const views = await Promise.all(nodes.map(readView));
+  return views.flatMap(({ id, lines, unlistedReplicas, connection }) => {
+    // A peer knows the address that works between the nodes. Behind NAT, this program uses another.
+    const seen = views.find((peer) => peer.id !== id && peer.lines.get(id)?.linked)?.lines.get(id);
+    return seen ? [{ ...seen, primaryId: lines.get(id)?.primaryId ?? null, unlistedReplicas, connection }] : [];
+  });
+}
+
+async function readView({ connection }: Target) {
   const { viewer: id, lines } = parseView(await connection.text('CLUSTER', 'NODES'));
   const unlistedReplicas = unlistedReplicasIn(lines, await connection.ask('CLUSTER', 'SLOTS'));
-  const primaryId = lines.get(id)?.primaryId ?? null;
-  return { id, primaryId, host: LOCALHOST, port, busPort: port + BUS_OFFSET, unlistedReplicas, connection };
+  return { id, lines, unlistedReplicas, connection };
 }

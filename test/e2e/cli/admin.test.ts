@@ -20,6 +20,15 @@ async function succeed(command: string, ...args: string[]): Promise<string> {
 const slotCounts = ({ nodes }: Status) =>
   nodes.map(({ slots }) => slots.reduce((sum, [from, to]) => sum + to - from + 1, 0));
 
+test('clients see a replica of an idle primary as soon as add-node returns', { timeout: TIMEOUT_MS }, async () => {
+  await cli.up('--port', '0', '--nodes', '1', '--replicas', '0');
+  const client = new Redis(cli.status().nodes[0]!.port);
+  onTestFinished(() => client.disconnect());
+  await client.config('SET', 'repl-ping-replica-period', 3600);
+  await succeed('add-node', '--replica');
+  expect((await client.cluster('SLOTS'))[0]).toHaveLength(4);
+});
+
 test('a local cluster grows, rebalances, fails over and shrinks without losing keys', {
   timeout: TIMEOUT_MS,
 }, async () => {
