@@ -48,7 +48,8 @@ export const CLI_PARTS = {
            'cli/rdb/rdb.ts#runRdb', 'cli/rdb/check-rdb.ts#runCheckRdb', 'cli/aof/check-aof.ts#AofChecker',
            'cli/copy/copy.ts#runCopy', 'cli/copy/compare.ts#runCompare', 'tools/copy/backup.ts#backUp',
            'tools/copy/copy.ts#restore', 'server/proxy/main.ts#runProxy', 'embed/dev/server.ts#serveDirectory',
-           'embed/subprocess/start.ts#subprocessStarters', 'embed/check/accept-rule.ts#checkCommand'],
+           'embed/subprocess/start.ts#subprocessStarters', 'embed/check/accept-rule.ts#checkCommand',
+           'tools/rdb/rdb-file.ts#RdbFile'],
 };
 
 /** Node's modules that are slow to load and that a plain start does not need. */
