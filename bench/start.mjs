@@ -64,11 +64,12 @@ function timeEmptyProcess() {
 
 /** Sets an environment variable for the child processes that `run` starts. */
 async function withVariable(name, value, run) {
-  const original = process.env;
-  process.env = { ...original, [name]: value };
+  const original = process.env[name];
+  const set = (text) => (text === undefined ? delete process.env[name] : Object.assign(process.env, { [name]: text }));
+  set(value);
   try {
     return await run();
   } finally {
-    process.env = original;
+    set(original);
   }
 }

@@ -3,7 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { chmodSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { callOnce } from '../../support/client.mjs';
 import { freePort, type Server, SEXTET_SERVER, startServer } from '../../support/launcher.mjs';
 
@@ -13,7 +13,6 @@ let dir: string;
 let outputPath: string;
 let server: Server | null = null;
 let stopped: ChildProcess | null = null;
-const before = { ...process.env };
 
 beforeEach(() => {
   dir = mkdtempSync(join(tmpdir(), 'sextet-supervised-'));
@@ -21,11 +20,12 @@ beforeEach(() => {
   const program = join(dir, 'systemd-notify');
   writeFileSync(program, `#!/bin/sh\nprintf '%s\\n' "$@" >> '${outputPath}'\n`);
   chmodSync(program, 0o755);
-  process.env.PATH = `${dir}:${before.PATH}`;
+  vi.stubEnv('PATH', `${dir}:${process.env.PATH}`);
 });
 
 afterEach(async () => {
-  process.env = { ...before };
+  // Since Node.js 24, a child process may not see a replacement of the whole `process.env`.
+  vi.unstubAllEnvs();
   await server?.stop();
   stopped?.kill('SIGKILL');
   server = stopped = null;
@@ -35,7 +35,7 @@ afterEach(async () => {
 const received = (): string[] => (existsSync(outputPath) ? readFileSync(outputPath, 'utf8').split('\n') : []);
 
 onPosix.each(['systemd', 'auto'])('"supervised %s" notifies systemd of readiness and shutdown', async (who) => {
-  process.env.NOTIFY_SOCKET = '@nobody-listens-there';
+  vi.stubEnv('NOTIFY_SOCKET', '@nobody-listens-there');
   server = await startServer({ args: ['--supervised', who, '--daemonize', 'yes'] });
   await expect.poll(received).toContain('READY=1');
   expect(received()).toContain('STATUS=Ready to accept connections');
@@ -45,7 +45,7 @@ onPosix.each(['systemd', 'auto'])('"supervised %s" notifies systemd of readiness
 });
 
 onPosix('with "supervised systemd" but no NOTIFY_SOCKET, the server logs an error and keeps running', async () => {
-  delete process.env.NOTIFY_SOCKET;
+  vi.stubEnv('NOTIFY_SOCKET', undefined);
   server = await startServer({ args: ['--supervised', 'systemd'] });
   expect(server.log()).toContain('systemd supervision error: NOTIFY_SOCKET not found!');
   expect(await callOnce(server.port, 'INFO', 'server')).toContain('process_supervised:no');
@@ -53,15 +53,26 @@ onPosix('with "supervised systemd" but no NOTIFY_SOCKET, the server logs an erro
 });
 
 test.runIf(process.platform === 'linux')('"supervised upstart" suspends the process until SIGCONT', async () => {
-  process.env.UPSTART_JOB = 'sextet';
-  const options = ['--port', String(await freePort()), '--dir', dir, '--save', '', '--supervised', 'upstart'];
+  vi.stubEnv('UPSTART_JOB', 'sextet');
+  const options = [
+    '--port',
+    String(await freePort()),
+    '--bind',
+    '127.0.0.1',
+    '--dir',
+    dir,
+    '--save',
+    '',
+    '--supervised',
+    'upstart',
+  ];
   const child = (stopped = spawn(process.execPath, [SEXTET_SERVER, ...options], {
     stdio: ['ignore', 'pipe', 'inherit'],
   }));
   let log = '';
   child.stdout.on('data', (text: Buffer) => (log += text.toString()));
   const state = (): string => readFileSync(`/proc/${child.pid}/stat`, 'latin1').split(') ')[1]?.[0] ?? '';
-  await expect.poll(state, { timeout: 10_000 }).toBe('T');
+  await expect.poll(state).toBe('T');
   await expect.poll(() => log).toContain('supervised by upstart, will stop to signal readiness.');
   expect(log).not.toContain('Ready to accept connections');
   child.kill('SIGCONT');
