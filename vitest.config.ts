@@ -1,11 +1,15 @@
+import { readFileSync } from 'node:fs';
 import { defineConfig } from 'vitest/config';
 import { fastExports } from './test/support/fast-exports.ts';
 
 /**
  * `unit` runs in this process, mostly on virtual time; `e2e` builds `dist/` and starts real processes. `npm test` runs
- * these two. Their most expensive files are in `slow-unit` and `slow-e2e`, which CI runs as parts.
+ * these two, and `npm run test:rest` their exhaustive files, `rest-unit` and `rest-e2e`. The most expensive files are
+ * in `slow-unit`, `slow-e2e` and `kept-seeds`, of which CI runs a share per commit.
  * `test/support/tries.ts` sets the sizes of randomized tests.
  */
+
+const EXHAUSTIVE = readFileSync(new URL('test/exhaustive.txt', import.meta.url), 'utf8').match(/^test\S+/gm) ?? [];
 
 /** Whole deployments over minutes of virtual time, and tests that fill the memory. */
 const SLOW_UNIT = [
@@ -17,7 +21,6 @@ const SLOW_UNIT = [
   'test/node/{cluster/modern,maxmemory,persistence/aof/{crash,size-limits}}.test.ts',
   'test/{tools/copy/restricted-target,modules/search/cluster}.test.ts',
 ];
-/** CI runs all of these on every commit, and only a share of the other slow files. */
 const KEPT_SEEDS = ['test/sim/seeds/found.test.ts'];
 /** Files that start dozens of processes. */
 const SLOW_E2E = [
@@ -58,8 +61,10 @@ export default defineConfig({
     maxWorkers: '100%', // the default leaves one core idle, which is half of a small machine
     reporters: ['dot'],
     projects: [
-      project('unit', unit, ['test/**/*.test.ts'], ['test/e2e/**', 'test/conformance/**', ...SLOW_UNIT]),
-      project('e2e', e2e, ['test/e2e/**/*.test.ts'], SLOW_E2E),
+      project('unit', unit, ['test/**/*.test.ts'], ['test/e2e/**', 'test/conformance/**', ...SLOW_UNIT, ...EXHAUSTIVE]),
+      project('e2e', e2e, ['test/e2e/**/*.test.ts'], [...SLOW_E2E, ...EXHAUSTIVE]),
+ project('rest-unit', unit, EXHAUSTIVE, ['test/e2e/**']),
+ project('rest-e2e', e2e, EXHAUSTIVE.filter((path) => path.startsWith('test/e2e/'))),
       project('slow-unit', unit, SLOW_UNIT, KEPT_SEEDS),
       project('kept-seeds', unit, KEPT_SEEDS),
       project('slow-e2e', e2e, SLOW_E2E),

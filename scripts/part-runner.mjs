@@ -7,6 +7,7 @@ import { join, relative } from 'node:path';
 
 /** A limit only ends a hang. It allows for a machine three times slower whose cores are shared between the lanes. */
 const ciLimitSeconds = (usualSeconds) => 120 + 6 * usualSeconds;
+const longestOf = (part) => part.longestSeconds ?? part.ci.seconds;
 /** Most parts wait for servers much of the time, but more lanes than cores would starve those with short timeouts. */
 export const CI_LANES = 2;
 const LONG_LIMIT_SECONDS = 4 * 3600;
@@ -105,7 +106,7 @@ function excerptOf(output) {
 async function runPart(part, { ci, cwd, logDirectory, print, limitSeconds }) {
   const logPath = join(logDirectory, `${part.name}.txt`);
   const logFd = openSync(logPath, 'w');
-  const limit = limitSeconds ?? (ci ? ciLimitSeconds(part.ci.seconds) : LONG_LIMIT_SECONDS);
+  const limit = limitSeconds ?? (ci ? ciLimitSeconds(longestOf(part)) : LONG_LIMIT_SECONDS);
   const startedAt = Date.now();
   const result = { passed: 0, failed: 0, reports: [] };
   if (!ci) print(`start  ${part.name.padEnd(25)} output in ${relative(cwd, logPath)}`);
@@ -135,7 +136,7 @@ async function runPart(part, { ci, cwd, logDirectory, print, limitSeconds }) {
 export async function runParts(parts, options) {
   mkdirSync(options.logDirectory, { recursive: true });
   // The longest slices start first, so that the lanes finish together.
-  const waiting = options.ci ? parts.toSorted((a, b) => b.ci.seconds - a.ci.seconds) : [...parts];
+  const waiting = options.ci ? parts.toSorted((a, b) => longestOf(b) - longestOf(a)) : [...parts];
   const results = [];
   const runLane = async () => {
     while (waiting.length > 0) results.push(await runPart(waiting.shift(), options));

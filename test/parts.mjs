@@ -13,6 +13,7 @@
  * @property {string} about
  * @property {string[]} long the full-length commands
  * @property {{ seconds: number, commands: string[] }} [ci] the slice, and its mean duration beside another part
+ * @property {number} [longestSeconds] the duration of the slice's longest share, if that is far above the mean
  * @property {string} [noSlice] the reason why CI does not run the part
  */
 
@@ -30,6 +31,9 @@ function part(name, about, program, { ci, noSlice, long = [''] } = {}) {
   return { ...row, ci: { seconds, commands: commands(program, variants) } };
 }
 
+/** A part that runs an official suite. Its shares differ widely, because a unit cannot be split. */
+const suite = (...args) => ({ ...part(...args), longestSeconds: 300 });
+
 const VITEST = 'node_modules/vitest/vitest.mjs run';
 const js = (path) => `test/conformance/${path}`;
 const ts = (path) => `--import tsx test/conformance/${path}`;
@@ -38,6 +42,7 @@ const ts = (path) => `--import tsx test/conformance/${path}`;
 const SKIPPED_UNITS = ['dual-channel-replication', 'replication-rdbchannel', 'replication-iothreads']
   .map((unit) => `integration/${unit}`)
   .join(',');
+const NEWER_PROFILES = ['--profile valkey-9', '--profile redis-8'];
 
 /** @type {Part[]} */
 export const PARTS = [
@@ -48,39 +53,58 @@ export const PARTS = [
   part('slow-unit', 'the simulations that `npm test` leaves out', `${VITEST} --project slow-unit`, {
     ci: [49, '--maxWorkers 1 --shard {1..6}/6'],
   }),
-  part('kept-seeds', 'the seeds that once found a fault', `${VITEST} --project kept-seeds`, { ci: [240, ''] }),
+  part('kept-seeds', 'the seeds that once found a fault', `${VITEST} --project kept-seeds`, {
+    // By the last digit of the seed.
+    ci: [28, '-t seed.\\d*{0|1|2|3|4|5|6|7|8|9}\\b'],
+  }),
   part('slow-e2e', 'the tools and clusters that `npm test` leaves out', `${VITEST} --project slow-e2e`, {
     ci: [33, '--shard {1..8}/8'],
   }),
 
-  part('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
-    ci: [30, '--beyond-external --shard {1..40}/40'],
+  suite('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
+    ci: [60, '--beyond-external --shard {1..40}/40'],
   }),
   part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
     ci: [17, '--shard {1..30}/30 --jobs 1'],
   }),
-  part('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
-    ci: [25, '--unit {02|19|08|18}'],
+  suite('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
+    ci: [45, '--server {ours|alternate} --shard {1..29}/29'],
     long: ['', '--server alternate'],
   }),
   part('official-external', 'the official suite in external mode', js('run.mjs'), {
     ci: [16, '--shard {1..20}/20'],
   }),
-  part('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
-    ci: [8, '--unit 05'],
+  suite('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
+    ci: [25, '--shard {1..13}/13'],
     long: ['', '--sentinel alternate --server alternate', '--server real', '--tls'],
   }),
   part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls'), {
     ci: [11, '--unit unit/tls,unit/auth --jobs 1'],
   }),
 
-  part('profile-official', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
+  suite('profile-official-external', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
     ci: [18, '--profile {valkey-9|redis-8} --shard {1..30}/30'],
-    long: ['valkey-9', 'redis-8'].flatMap((profile) => [
-      `--profile ${profile}`,
-      `--profile ${profile} --mode spawned --except ${SKIPPED_UNITS}`,
-      `--profile ${profile} --mode cluster --limit 1200`,
-    ]),
+    long: NEWER_PROFILES,
+  }),
+  suite(
+    'profile-official-spawned',
+    'those suites start their own servers',
+    js(`profiles/run.mjs --mode spawned --limit 1800 --except ${SKIPPED_UNITS}`),
+    {
+      ci: [80, '--profile {valkey-9|redis-8} --shard {1..30}/30 --jobs 1'],
+      long: NEWER_PROFILES,
+    },
+  ),
+  suite('profile-official-cluster', 'their cluster units', js('profiles/run.mjs --mode cluster --limit 1200'), {
+    ci: [110, '--profile valkey-9 --shard {1..30}/30 --jobs 1', '--profile redis-8 --shard {1..14}/14'],
+    long: NEWER_PROFILES,
+  }),
+  suite('profile-official-runtest-cluster', "Redis 8's cluster suite", js('instances.mjs --profile redis-8'), {
+    ci: [45, '--shard {1..26}/26'],
+  }),
+  suite('profile-official-sentinel', 'the Sentinel suites of Valkey and Redis 8', js('sentinel/suite.mjs'), {
+    ci: [25, '--profile {valkey-9|redis-8} --shard {1..15}/15'],
+    long: NEWER_PROFILES,
   }),
   part('profile-diff', 'a million random commands against Valkey and Redis 8', js('differential/run.mjs'), {
     ci: [
@@ -268,6 +292,9 @@ export const PARTS = [
   part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs'), {
     ci: [18, '--only {passwords|pitfalls|terminals|guide}'],
   }),
+  part('drop-in', 'launch scripts and tutorials with only the shims of an installed package', js('drop-in/run.mjs'), {
+    ci: [45, '--only script', '--only {wheel|create-cluster|tutorials} --cases 1 --seed {1..5}'],
+  }),
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs'), {
     ci: [30, '--only {bullmq,redlock,rq|cluster|check-commands,check-jobs}'],
   }),
@@ -332,13 +359,13 @@ export const PARTS = [
     ci: [16, '--shard {1..3}/3'],
   }),
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs', {
-    ci: [12, '{while-loading claim-before|shard-id small-load|second-vote nobody|manual-}'],
+    ci: [12, '--shard {1..30}/30'],
   }),
   part('mutations-proxy', 'the simulator catches each seeded fault of the proxy', 'test/mutation/proxy-sim.mjs', {
-    ci: [9, 'P4-abandoned'],
+    ci: [9, '--shard {1..8}/8'],
   }),
   part('mutations-search', 'the simulator catches each seeded fault of Search', 'test/mutation/search-sim.mjs', {
-    ci: [12, 'F2-cover'],
+    ci: [12, '--shard {1..6}/6'],
   }),
   part('mutations-features', 'drawn seeds catch the faults of feature pairs', 'test/mutation/features-sim.mjs', {
     ci: [15, '--shard {1..9}/9'],
@@ -348,14 +375,18 @@ export const PARTS = [
     'the simulator catches each removed rule of `durability quorum`',
     'test/mutation/durable-sim.mjs',
     {
-      ci: [7, 'after-timeout'],
+      ci: [7, '--shard {1..27}/27'],
     },
   ),
   part('mutations-copy', 'the simulator catches each removed safeguard of `sextet copy`', 'test/mutation/copy.mjs', {
-    ci: [26, '{same-data prunes evictions|not-paused assumed acknowledges}'],
+    ci: [18, '--shard {1..10}/10'],
   }),
   part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/allocations.mjs', {
     ci: [5, '--until INCR'],
+  }),
+  part('platform-macos', 'tests with real processes in an imitation of a Mac', 'test/platforms/macos.mjs', {
+    ci: [35, `${VITEST} --project e2e --project rest-e2e --shard {1..6}/6`],
+    long: [`${VITEST} --project unit --project e2e --project rest-e2e`, js('drop-in/run.mjs --only script')],
   }),
   part('platform-wine', 'smoke test with Node for Windows under Wine', 'test/platforms/smoke.mjs wine', {
     noSlice: 'Wine is too large to install on every run. test/server/windows-files.test.ts imitates the file system.',
@@ -445,6 +476,7 @@ export const TURNS = [
   ['vitest', 'slow-e2e'],
   ['official-cluster-mode', 'official-external'],
   ['sentinel-live', 'official-sentinel'],
+  ['profile-official-runtest-cluster', 'profile-official-cluster'],
   ['diff-stories', 'diff-scripts'],
   ['aof-both-ways', 'aof-round-trip'],
   ['cluster-failovers', 'cluster-workers'],

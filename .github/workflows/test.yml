@@ -34,3 +34,4 @@ jobs:
       - run: npm ci
       - run: node test/platforms/checks.mjs
       - run: npm test
+      - run: npm run test:rest

@@ -67,6 +67,12 @@ describe('the test suite runner', () => {
   });
 });
 
+/** The commands of a part's slice in consecutive rotations, from an arbitrary start. */
+const commandsOver = (part, count: number): string[] =>
+  Array.from({ length: count }, (_, i) => 4711 + i)
+    .filter((rotation) => hasTurn(part, rotation))
+    .flatMap((rotation) => rotate(part, rotation).ci.commands);
+
 describe('the PARTS table of test suites', () => {
   const commands = PARTS.flatMap(({ long, ci }) => [...long, ...(ci?.commands ?? [])]);
   const programs = new Set(commands.map((command) => /\S+\.(m?js|ts)/.exec(command)![0]));
@@ -79,15 +85,15 @@ describe('the PARTS table of test suites', () => {
     expect(PARTS.filter(({ ci, noSlice }) => !ci?.commands.length && !noSlice).map(({ name }) => name)).toEqual([]);
   });
 
-  test('declares slices that fit into 20 minutes together with the other steps of .ci/run', () => {
+  test('declares slices that fit into 25 minutes together with the other steps of .ci/run', () => {
     const secondsOf = (rotation: number) =>
       PARTS.filter((part) => hasTurn(part, rotation)).reduce((sum, part) => sum + (part.ci?.seconds ?? 0), 0);
     const slices = Math.max(...Array.from({ length: 60 }, (_, rotation) => secondsOf(rotation)));
-    const seconds = { packages: 40, install: 25, types: 10, lint: 10, test: 390, parts: slices / CI_LANES };
+    const seconds = { packages: 40, install: 25, types: 10, lint: 10, test: 130, rest: 270, parts: slices / CI_LANES };
     const steps = readFileSync(join(ROOT, '.ci/run'), 'utf8').match(/(?<=^step )\w+/gm);
     expect(steps).toEqual(Object.keys(seconds));
     // The last minute is left for shares that are longer than the mean.
-    expect(Object.values(seconds).reduce((a, b) => a + b)).toBeLessThanOrEqual(19 * 60);
+    expect(Object.values(seconds).reduce((a, b) => a + b)).toBeLessThanOrEqual(24 * 60);
   });
 
   test('rotates through all shards of a slice', () => {
@@ -96,16 +102,29 @@ describe('the PARTS table of test suites', () => {
     expect(shards.filter((shard) => !/^\{1\.\.(\d+)\}\/\1$/.test(shard))).toEqual([]);
   });
 
-  test.each([
-    ['official-external', 'passing.txt'],
-    ['official-cluster-mode', 'passing-cluster.txt'],
-    ['official-spawned', 'passing-spawned.txt'],
-    ['profile-official', 'profiles/valkey-9/passing-external.txt'],
-    ['profile-official', 'profiles/redis-8/passing-external.txt'],
-  ])('gives %s no more shards than %s has units, so that none is empty', (name, baseline) => {
-    const [command] = PARTS.find((part) => part.name === name).ci.commands;
-    const units = new Set([...readList(join(ROOT, 'test/conformance', baseline)).keys()].map(unitOf));
-    expect(Number(/--shard \S+\/(\d+)/.exec(command)[1])).toBeLessThanOrEqual(units.size);
+  /** Each baseline, with the part that checks it and the option that selects it there. */
+  const BASELINES = [
+    ['passing.txt', 'official-external', ''],
+    ['passing-cluster.txt', 'official-cluster-mode', ''],
+    ['passing-spawned.txt', 'official-spawned', ''],
+    ['passing-runtest-cluster.txt', 'official-runtest-cluster', '--server ours'],
+    ['passing-runtest-cluster-alternate.txt', 'official-runtest-cluster', '--server alternate'],
+    ['sentinel/passing.txt', 'official-sentinel', ''],
+    ...['valkey-9', 'redis-8'].flatMap((profile) =>
+      readdirSync(join(ROOT, 'test/conformance/profiles', profile))
+        .flatMap((file) => /^passing-(.*)\.txt$/.exec(file)?.[1] ?? [])
+        .map((mode) => [`profiles/${profile}/passing-${mode}.txt`, `profile-official-${mode}`, `--profile ${profile}`]),
+    ),
+  ];
+
+  test.each(BASELINES)('rotates through every unit of %s, with no empty share', (baseline, name, option) => {
+    const units = [...new Set([...readList(join(ROOT, 'test/conformance', baseline)).keys()].map(unitOf))];
+    const part = PARTS.find((each) => each.name === name);
+    const slices = commandsOver(part, 60).filter((command) => command.includes(option));
+    expect(slices.filter((command) => command.includes('--unit'))).toEqual([]);
+    const shares = slices.map((command) => shardOf(units, /--shard (\S+)/.exec(command)[1]));
+    expect(shares).not.toContainEqual([]);
+    expect(new Set(shares.flat())).toEqual(new Set(units));
   });
 
   test('includes every runner in test/conformance', () => {
@@ -122,18 +141,20 @@ describe('the PARTS table of test suites', () => {
   });
 });
 
+test('test/exhaustive.txt names existing files, and leaves another test in each of their directories', () => {
+  const listed = readFileSync(join(ROOT, 'test/exhaustive.txt'), 'utf8').match(/^test\S+/gm);
+  expect(listed.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
+  const keepsTest = (dir) =>
+    readdirSync(join(ROOT, dir)).some((name) => name.endsWith('.test.ts') && !listed.includes(`${dir}/${name}`));
+  expect(listed.map(dirname).filter((dir) => !keepsTest(dir))).toEqual([]);
+});
+
 describe('the rotation', () => {
   test('consecutive numbers select every combination of the choices in a command', () => {
     const part = { name: '', ci: { commands: ['x {a|b c} {1..2}/2 A|B'] } };
     const commands = [0, 1, 2, 3, 4].map((rotation) => rotate(part, rotation).ci.commands[0]);
     expect(commands).toEqual(['x a 1/2 A|B', 'x b c 1/2 A|B', 'x a 2/2 A|B', 'x b c 2/2 A|B', 'x a 1/2 A|B']);
   });
-
-  /** The commands of a part's slice in consecutive rotations, from an arbitrary start. */
-  const commandsOver = (part, count: number): string[] =>
-    Array.from({ length: count }, (_, i) => 4711 + i)
-      .filter((rotation) => hasTurn(part, rotation))
-      .flatMap((rotation) => rotate(part, rotation).ci.commands);
 
   /** All commands that a slice stands for. */
   function expand(command: string): string[] {

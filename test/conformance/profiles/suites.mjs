@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Missing, needPrograms } from '../../../scripts/apt.mjs';
+import { exclusively } from '../../../scripts/exclusive.mjs';
 import { PROJECT, serverCommand } from '../../support/programs.mjs';
 import { HARNESS_CHANGES, isIncluded } from '../suite.mjs';
 
@@ -43,6 +44,11 @@ export function getArchive(suite) {
 /** Returns the test directory of a profile's suite. */
 export function getSuite(profile) {
   needPrograms('tclsh');
+  // Parts run side by side.
+  return exclusively(join(ROOT, profile), () => unpack(profile));
+}
+
+function unpack(profile) {
   const suite = SUITES[profile];
   const directory = `${suite.name}-${suite.version}`;
   const tests = join(ROOT, directory, 'tests');

@@ -5,6 +5,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   rmSync,
   symlinkSync,
   writeFileSync,
@@ -24,7 +25,7 @@ let parentDir = '';
 let installed = '';
 
 beforeAll(() => {
-  parentDir = mkdtempSync(join(tmpdir(), 'sextet-package-'));
+  parentDir = realpathSync(mkdtempSync(join(tmpdir(), 'sextet-package-')));
   installed = join(projectWithSextet(parentDir), 'node_modules', 'sextet');
 });
 
