@@ -1,14 +1,15 @@
 /**
- * `npm run release`: checks the tree, runs the tests and the hunt, and builds the tarball, the wheel, the sdist and the
- * site into build/release, with their checksums. It uploads nothing without --upload.
+ * `npm run release`: checks the tree, runs the tests, the official suites and the hunt, and builds the tarball, the
+ * wheel, the sdist and the site into build/release, with their checksums. It uploads nothing without --upload.
  *
  *   --minutes N        the length of the hunt. Default: 30
- *   --skip STEPS       leaves out some of tests, hunt and site, separated by commas. For rehearsals
+ *   --skip STEPS       leaves out some of tests, suites, hunt and site, separated by commas. For rehearsals.
+ *                      Without the tests, the suites are left out too
  *   --upload npm,pypi  uploads to one or both. A complete build of the same commit is used again
  *   --registry URL     the npm registry. Default: that of npm's configuration
  *   --index URL        the upload address of the Python index. Default: PyPI, or that of twine's configuration
  *
- * A build without tests or hunt is uploaded only to a --registry and an --index on this machine.
+ * A build without tests, suites or hunt is uploaded only to a --registry and an --index on this machine.
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,9 +18,10 @@ import { exitWithUsageError, parseCommandLine } from '../command-line.mjs';
 import * as build from './artifacts.mjs';
 import { newestChange, outdatedFiles, problemWith, readIdentity } from './identity.mjs';
 import { git, ReleaseError, ROOT, run } from './run.mjs';
+import { runOfficialSuites } from './suites.mjs';
 
 const DEFAULT_MINUTES = '30';
-const CHECKS = ['tests', 'hunt'];
+const CHECKS = ['tests', 'suites', 'hunt'];
 const ADDRESS_OPTIONS = { npm: 'registry', pypi: 'index' };
 const LOOPBACK = ['127.0.0.1', 'localhost', '[::1]'];
 
@@ -33,6 +35,7 @@ function readOptions() {
     return items;
   };
   const [skipped, targets] = [list('skip', [...CHECKS, 'site']), list('upload', Object.keys(ADDRESS_OPTIONS))];
+  if (skipped.includes('tests') && !skipped.includes('suites')) skipped.push('suites');
   if (!/^[1-9]\d{0,4}$/.test(values.minutes ?? DEFAULT_MINUTES))
     exitWithUsageError('--minutes must be a whole number from 1 to 99999');
   if (values.minutes !== undefined && skipped.includes('hunt')) exitWithUsageError('--minutes needs the hunt');
@@ -43,7 +46,7 @@ function readOptions() {
       exitWithUsageError(`--${name} must be an HTTP or HTTPS URL`);
     const isLocal = address !== undefined && LOOPBACK.includes(new URL(address).hostname);
     if (targets.includes(target) && !isLocal && skipped.some((step) => CHECKS.includes(step)))
-      exitWithUsageError(`Without the tests or the hunt, --upload ${target} needs a --${name} on this machine`);
+      exitWithUsageError(`Without tests, suites or hunt, --upload ${target} needs a --${name} on this machine`);
   }
   return { ...values, skipped, targets };
 }
@@ -87,8 +90,9 @@ function buildAll(identity, commit, { skipped, minutes = DEFAULT_MINUTES }) {
       run('npm', ['run', 'prepare']);
     },
     tests: () => {
-      for (const script of ['types', 'lint', 'test']) run('npm', ['run', script]);
+      for (const script of ['types', 'lint', 'test', 'test:rest']) run('npm', ['run', script]);
     },
+    suites: runOfficialSuites,
     hunt: () => run('npm', ['run', 'hunt', '--', '--minutes', minutes]),
     tarball: build.buildTarball,
     'wheel and sdist': build.buildPythonPackages,

@@ -8,7 +8,8 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { newestChange, outdatedFiles, problemWith, readIdentity } from '../../scripts/release/identity.mjs';
 import { PROJECT } from '../support/programs.mjs';
 
-const FILES = 'scripts docs package.json package-lock.json README.md CHANGELOG.md python/pyproject.toml src/base';
+const FILES =
+  'scripts test/parts.mjs docs package.json package-lock.json README.md CHANGELOG.md python/pyproject.toml src/base';
 const identity = readIdentity(PROJECT);
 
 /** A repository with the files that a release checks first. It has version 7.0.0, and no published names. */
@@ -88,6 +89,7 @@ describe('a release is refused before it builds', () => {
     ['with unreleased changes', committed('CHANGELOG.md', '## Unreleased\n'), [], 'starts with "Unreleased"'],
     ['if its tag is elsewhere', afterTag, [], 'v7.0.0 names another commit'],
     ['without a name to upload', unchanged, LOCAL, 'has no name on npm'],
+    ['to publish without the suites', unchanged, ['--skip', 'suites', '--upload', 'npm'], 'needs a --registry'],
     ['to publish without a hunt', unchanged, ['--skip', 'hunt', '--upload', 'pypi'], 'needs a --index on this machine'],
     ['with an unused address', unchanged, LOCAL.slice(2), '--registry needs --upload npm'],
   ])('%s', (_, change, options, message) => {

@@ -1,0 +1,36 @@
+# Runs the official suites whole. CI runs only a share of them per commit.
+name: suites
+
+on:
+  schedule:
+    - cron: '47 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  suites:
+    runs-on: ubuntu-latest
+    # The suite of Redis 7.0.15 comes from Debian 12. The harnesses wait for killed servers, which init must reap.
+    container:
+      image: node:20-bookworm
+      options: --init
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        parts: [official, profile-official]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends redis-server redis-tools tcl tcl-tls procps
+      - uses: mamba-org/setup-micromamba@v2
+      - run: npm ci
+      - run: npm run test:long -- ${{ matrix.parts }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.parts }}
+          path: build/parts
