@@ -53,15 +53,20 @@ function masked(reply: string): string {
   return reply.replace(/(last-[a-z-]+|role-reported-time)\r\n\$\d+\r\n\d+/g, '$1').replace(/id\r\n:\d+/, 'id');
 }
 
-const PROFILES: Record<string, { banner: string; identity: string[]; replies: [string, string][] }> = JSON.parse(
-  readFileSync(new URL('../golden/sentinel/profiles.json', import.meta.url), 'utf8'),
-);
+const PROFILES: Record<string, { banner: string; identity: string[]; commands: string; replies: [string, string][] }> =
+  JSON.parse(readFileSync(new URL('../golden/sentinel/profiles.json', import.meta.url), 'utf8'));
 
 describe.each(Object.entries(PROFILES))('compared with the sentinel of %s', (profile, recorded) => {
   test('SENTINEL CONFIG gives the same replies, and saves the log level', () => {
     const { client, file } = start([`compat ${profile}`]);
     for (const [command, reply] of recorded.replies) expect.soft(client.cmd(command), command).toBe(reply);
     expect(file()).toContain('loglevel verbose');
+  });
+
+  test('COMMAND LIST has the same commands', () => {
+    const { client } = start([`compat ${profile}`]);
+    const names = client.cmd('COMMAND LIST').match(/^[a-z].*/gm);
+    expect(names?.sort()).toEqual(recorded.commands.split(' '));
   });
 
   test('INFO and the report on a bad file name the same version', () => {

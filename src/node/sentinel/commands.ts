@@ -5,6 +5,7 @@ import { CONNECTION_ROWS } from '../../commands/connection/rows.js';
 import { CONNECTION_GROUPS } from '../../commands/connection-groups.js';
 import type { DocRow } from '../../commands/docs-syntax.js';
 import type { ConnectionHandler } from '../../commands/handler.js';
+import type { ProfileChange } from '../../commands/profile-rows.js';
 import type { Row } from '../../commands/row.js';
 import { serverDocs } from '../../commands/server/docs.js';
 import { readShutdownOptions } from '../../commands/server/shutdown.js';
@@ -44,6 +45,14 @@ const SERVER_ROWS: readonly Row<SentinelHandler>[] = [
 ];
 
 const SHARED = /^(acl|auth|client|command|hello|ping|publish|p?(un)?subscribe)(\||$)(?!no-touch)/;
+
+/** COMMAND LIST leaves out extensions. Which commands the real sentinel lacks depends on the profile. */
+const PROFILE_CHANGES: readonly ProfileChange[] = [
+  [['valkey-9', 'redis-8'], 'client|setinfo', { flags: '-extension' }],
+  [['valkey-9'], 'sentinel|primary sentinel|primaries', { flags: '-extension' }],
+  [['valkey-9'], 'sentinel|get-primary-addr-by-name sentinel|is-primary-down-by-addr', { flags: '-extension' }],
+  [['valkey-9'], 'client|capa client|import-source', { flags: '+extension' }],
+];
 
 let groups: readonly CommandGroup<SentinelHandler>[] | null = null;
 
@@ -90,7 +99,7 @@ function sentinelGroup(): CommandGroup<SentinelHandler> {
       ([name, , , , syntax]): DocRow => [`sentinel|${name}`, 'O(N) in the number of instances', syntax],
     ),
   ];
-  return { name: 'sentinel', rows: [container, ...rows], docs };
+  return { name: 'sentinel', rows: [container, ...rows], docs, changes: PROFILE_CHANGES };
 }
 
 export function writeValue(reply: ReplyWriter, value: Value): void {

@@ -66,11 +66,14 @@ const write = (lines) => writeFileSync(path, `${[...lines, `port ${port}`, 'bind
 const badFiles = BAD_LINES.map((line) => {
   const lines = [MONITOR, `sentinel ${line}`];
   write(lines);
-  return { lines, stderr: spawnSync('redis-sentinel', [path], { encoding: 'latin1', timeout: 5000 }).stderr };
+  return {
+    lines,
+    stderr: spawnSync('redis-server', [path, '--sentinel'], { encoding: 'latin1', timeout: 5000 }).stderr,
+  };
 });
 
 write(FILE);
-const sentinel = await startServer({ port, command: ['redis-sentinel', path] });
+const sentinel = await startServer({ port, command: ['redis-server', path, '--sentinel'] });
 const client = await sentinel.connect();
 const replies = [];
 for (const command of COMMANDS)
@@ -93,6 +96,7 @@ for (const [profile, kind] of Object.entries({ 'valkey-9': 'valkey', 'redis-8': 
   profiles[profile] = {
     banner: stderr.split('\n')[1],
     identity: identity.filter((line) => !/^gcc/.test(line)),
+    commands: (await connection.call('COMMAND', 'LIST')).sort().join(' '),
     replies: [],
   };
   for (const command of CONFIG_COMMANDS.map((words) => `SENTINEL CONFIG ${words}`))
