@@ -69,6 +69,8 @@ export function readInstances(text) {
     const line = raw.replace(/\u001b\[[0-9;]*m/g, '');
     const began = /^\d\d:\d\d:\d\d> (.*?): ?(.*)$/.exec(line);
     if (began) open = { name: nameOf(line), why: '' };
+    // A failed assertion leaves its unit with an error that has no message, which newer harnesses report as well.
+    if (open === null && failed.length > 0 && line.trim() === 'FAILED: caught an error in the test') continue;
     if (open === null && !/FAILED|Crash report|runtime error/.test(line)) continue;
     if (/(^|[\s.W])OK$/.test(line) && open !== null) {
       passed.push(open.name);

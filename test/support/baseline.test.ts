@@ -74,6 +74,12 @@ test("the cluster suite's output is parsed despite timestamps and interleaved me
   expect(parsed.failed[0]?.why).toContain('ERR no');
 });
 
+test('a failed assertion counts once, and a later error outside of a check still counts', () => {
+  const output = '14:17:45> Is up: FAILED: no\n(Jumping to next unit)\nFAILED: caught an error in the test \n';
+  expect(readInstances(output).failed.map(({ name }) => name)).toEqual(['Is up']);
+  expect(readInstances(`${output}FAILED: caught an error in the test ERR no\n`).failed).toHaveLength(2);
+});
+
 const reason = (name: string) => ({ unit: 'u', name, reason: 'why' });
 const run = (passed: string, failed = '', ending = '', unit = 'u') => ({
   unit,

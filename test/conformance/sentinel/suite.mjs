@@ -97,7 +97,8 @@ async function runUnit(workDir, unit) {
   if (options.tls) args.push('--tls');
   const hear = options.show ? (chunk) => process.stderr.write(chunk) : undefined;
   const { text, seconds } = await runGroup('tclsh', args, { cwd: workDir, limitMs: LIMIT_MS, hear });
-  const { passed, failed } = readInstances(text);
+  // Some names contain the address of the promoted replica.
+  const { passed, failed } = readInstances(text.replace(/(?<=> New (master|primary)) \S+:\d+(?= )/g, ''));
   if (failed.length === 0 && !text.includes('GOOD! No errors.'))
     failed.push({ name: 'outside of a check', why: text.slice(-600) });
   if (failed.length > 0) {
@@ -105,9 +106,7 @@ async function runUnit(workDir, unit) {
     cpSync(tmp, kept, { recursive: true });
     writeFileSync(join(kept, 'output.txt'), text);
   }
-  // Some names contain the address of the promoted replica.
-  const names = passed.map((name) => name.replace(/^(New master|New primary) \S+:\d+ /, '$1 '));
-  return { unit, passed: names, failed, seconds };
+  return { unit, passed, failed, seconds };
 }
 
 async function main() {
