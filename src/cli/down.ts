@@ -7,6 +7,7 @@ import { stopIfIdle } from '../embed/dev/join.js';
 import type { ClusterDirectory } from '../tools/up/cluster-directory.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { stopNodes, isRunning, discoverNodes } from '../tools/running/discovery.js';
+import { describeUnloaded } from '../tools/up/recovery/data.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
 import { stopLocalProxy } from './proxy/local.js';
@@ -52,6 +53,7 @@ async function runDown(options: DownOptions, terminal: Terminal, root: string): 
       ? `No nodes are running in ${clusterDir.displayPath}.`
       : `Stopped ${counted(count, 'node', 'nodes')}. The data is kept in ${clusterDir.displayPath}.`,
   );
+  for (const text of describeUnloaded(clusterDir, description.members)) terminal.printError(text);
   for (const name of killed) terminal.printError(`${name} did not shut down and was killed. See its log for details.`);
   return killed.length === 0 ? 0 : 1;
 }

@@ -48,7 +48,7 @@ function errorOf(action: () => void): string | null {
 }
 
 /** Expands a glob in the last path component. Wildcards in directory names are not supported. */
-function matching(pattern: string): string[] {
+export function matching(pattern: string): string[] {
   const dir = dirname(pattern);
   const glob = new Glob(Buffer.from(basename(pattern)));
   try {

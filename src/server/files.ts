@@ -27,6 +27,7 @@ import { asFileError, attempt, codeOf, isDirFsyncUnsupported } from './file-erro
 import { overwriteInPlace } from './in-place.js';
 import { takeLock } from './lock/file-lock.js';
 import { RealLogFile, WindowsLogFile } from './log-file.js';
+import type { DumpGuard } from './start/dump-guard.js';
 import { systemPath } from './system-path.js';
 
 /** Flags for creating a file. O_NOFOLLOW prevents an attacker from redirecting the write with a symbolic link. */
@@ -41,6 +42,7 @@ const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (co
 export class RealFiles implements Files {
   /** Called after each write to an open file, which is before the replies that depend on it. */
   onAppend = (): void => {};
+  dumpGuard: DumpGuard | null = null;
   private hasWarnedDirFsync = false;
 
   /** The `note` callback logs warnings about file system limitations. `locks` has the locked paths. */
@@ -108,7 +110,10 @@ export class RealFiles implements Files {
 
   rename(from: string, to: string, replaces = to): void {
     attempt(() => inheritAccess(systemPath(from), systemPath(replaces)));
+    const guard = to === this.dumpGuard?.name ? this.dumpGuard : null;
+    attempt(() => guard?.beforeReplace());
     this.unlinking(systemPath(to), (target) => renameSync(systemPath(from), target));
+    guard?.afterReplace();
   }
 
   syncDirectory(path: string): void {

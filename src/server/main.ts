@@ -16,7 +16,7 @@ import { saveCodeCache } from './bundle/api.js';
 import { reportCrashes } from './crash.js';
 import { daemonize, StartReport, writePidFile } from './daemon.js';
 import { enterNodeDirectory } from './start/home.js';
-import { followLauncher } from './start/launcher.js';
+import { followLauncher, protectLaunchedNode } from './start/launcher.js';
 import { Restarter } from './start/restart.js';
 import { readStartup, type Startup } from './start/startup.js';
 import { cleanUp, openLog, print, refuseConfig, showTitle } from './start/steps.js';
@@ -103,6 +103,7 @@ async function start(
     (line) => log.log('warning', line),
     () => process.emit('SIGTERM'),
   );
+  protectLaunchedNode(node, host.files);
   role = () => (node.isReplica ? 'S' : 'M');
   const refusal = node.access.startupErrors ?? startRefusal(config);
   for (const line of refusal ?? []) log.log('warning', line);

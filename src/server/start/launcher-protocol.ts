@@ -1,6 +1,6 @@
 /**
- * The protocol between a launcher (`src/tools/up/launch.ts`) and its nodes (`launcher.ts`): an environment variable and
- * one message on stdin.
+ * The protocol between a launcher (`src/tools/up/launch.ts`) and its nodes (`launcher.ts`): an environment variable,
+ * one message on stdin, and a file name.
  */
 
 /** The environment variable that a launcher sets for each node. Its value is the node's directory. */
@@ -13,3 +13,6 @@ export const DETACHED = 'detached';
  * saving.
  */
 export const LENT = 'lent';
+
+/** An RDB file that was put into the directory of a running node gets this suffix and a number. */
+export const UNLOADED = '.unloaded-';

@@ -8,7 +8,10 @@
 import { fstatSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
 import { dirname } from 'node:path';
+import type { Node } from '../../node/node.js';
 import { IS_IN_BACKGROUND } from '../daemon.js';
+import type { RealFiles } from '../files.js';
+import { DumpGuard } from './dump-guard.js';
 import { DETACHED, LENT, NODE_VARIABLE } from './launcher-protocol.js';
 
 /**
@@ -16,10 +19,23 @@ import { DETACHED, LENT, NODE_VARIABLE } from './launcher-protocol.js';
  * running unnoticed without a launcher.
  */
 const SHUTDOWN_TIMEOUT_MS = 10_000;
+/** A node refuses to shut down while it writes its first AOF, as a replica does after a full sync. */
+const SHUTDOWN_RETRY_MS = 500;
+
+let hasLauncher = false;
+
+/** Adds the protections that `sextet up` promises and Redis lacks. Call it after `followLauncher`. */
+export function protectLaunchedNode(node: Node, files: RealFiles): void {
+  if (!hasLauncher) return;
+  // `up` restarts a killed primary before a failover, so its AOF must have everything that its replicas have.
+  node.storage.aof.log.mayPostpone = false;
+  files.dumpGuard = new DumpGuard(node.config.dbfilename, (line) => node.log('warning', line));
+}
 
 export function followLauncher(log: (line: string) => void, shutDown: () => void): void {
   const home = process.env[NODE_VARIABLE];
   if (home === undefined) return;
+  hasLauncher = true;
   delete process.env[NODE_VARIABLE]; // child processes must not inherit the variable
   if (IS_IN_BACKGROUND || fstatSync(0).isCharacterDevice()) return; // stdin is not the launcher's pipe
   // On Bun a net.Socket does not read from a descriptor, and on Deno `process.stdin` has no `unref`.
@@ -34,6 +50,7 @@ export function followLauncher(log: (line: string) => void, shutDown: () => void
     if (received === LENT) return leave(home);
     log('The "sextet up" process that started this node has exited. Shutting down.');
     shutDown();
+    setInterval(shutDown, SHUTDOWN_RETRY_MS).unref();
     setTimeout(() => process.exit(1), SHUTDOWN_TIMEOUT_MS).unref();
   });
   line.unref();

@@ -20,7 +20,7 @@ import { BUS_OFFSET, LOCALHOST } from './ports.js';
 import { processInfo } from '../running/processes.js';
 import { ReplyError } from '../../resp/reply-parser.js';
 import { UserError } from '../user-error.js';
-import { until, within } from '../wait.js';
+import { pause, until, within } from '../wait.js';
 
 /** The command that starts a server. The path of redis.conf is appended to `args`. */
 export interface ServerCommand {
@@ -56,6 +56,7 @@ export interface NodeProcess {
 
 /** Polling for node startup. The timeout is long because startup can take seconds on an overloaded machine. */
 const START_POLLING = { everyMs: 10, atMostMs: 20_000 };
+const LOADING_POLL_MS = 50;
 /** The number of log lines to show when a node fails. It is enough for a complete configuration error. */
 export const LOG_TAIL_LINES = 10;
 /** The time that a node gets to save its data and exit before it is killed. */
@@ -150,10 +151,16 @@ export class PortInUseError extends StartupError {
  */
 export async function whenReady(node: NodeProcess, login: Login | null): Promise<Connection> {
   const { port, name } = node.member;
-  const connection = await until(async () => {
+  const attempt = async () => {
     if (node.pid === 0 || node.exitStatus()) return (await node.ended) && 'ended';
     return openIfListening(node, login);
-  }, START_POLLING);
+  };
+  let connection = await until(attempt, START_POLLING);
+  // A large AOF can take minutes, so the timeout starts again with each LOADING reply.
+  while (connection === 'loading') {
+    await pause(LOADING_POLL_MS);
+    connection = await until(attempt, START_POLLING);
+  }
   if (connection instanceof Connection) return connection;
   const logTail = `Last log lines:\n${node.logTail(LOG_TAIL_LINES)}`;
   if (connection === null) throw new UserError(`${name} on port ${port} is not responding. ${logTail}`);
@@ -166,7 +173,7 @@ export async function whenReady(node: NodeProcess, login: Login | null): Promise
  * Connects to the node, or returns null if it is not ready. An authentication error may come from an unrelated server
  * on the same port. Our node then fails to bind and exits, so the error is thrown only if the node keeps running.
  */
-async function openIfListening(node: NodeProcess, login: Login | null): Promise<Connection | null> {
+async function openIfListening(node: NodeProcess, login: Login | null): Promise<Connection | 'loading' | null> {
   const { member, home } = node;
   try {
     const connection = await Connection.open({ host: LOCALHOST, port: member.port }, login);
@@ -176,7 +183,7 @@ async function openIfListening(node: NodeProcess, login: Login | null): Promise<
     connection.close();
     const refused = [reply, server].find((one) => refusalIn(one) !== null);
     if (refused) throw refused;
-    return null;
+    return reply instanceof ReplyError && reply.text.startsWith('LOADING') ? 'loading' : null;
   } catch (error) {
     const cause = socketErrorOf(error);
     if (isCode(cause, 'ECONNREFUSED') || isCode(cause, 'ECONNRESET')) return null;

@@ -26,6 +26,7 @@ export class Deployment {
   options = [];
   /** What the next `up` must print. */
   expected = [];
+  env = {};
   output = '';
   nodes = [];
   counter = 0;
@@ -37,7 +38,7 @@ export class Deployment {
   }
 
   sextet(...args) {
-    const options = { encoding: 'utf8', timeout: 180_000 };
+    const options = { encoding: 'utf8', timeout: 180_000, env: { ...process.env, ...this.env } };
     const { status, stdout, stderr } = spawnSync(process.execPath, [this.program, ...args, '--dir', this.dir], options);
     this.log(`sextet ${args.join(' ')}\n${stderr}`);
     return { status, text: stderr + stdout };
@@ -145,9 +146,6 @@ export class Deployment {
       this.nodes.filter(({ isPrimary }) => isPrimary).map((node) => this.ask(node, commands)),
     );
     expectSame(replies.flat().filter((reply) => reply === 'OK').length, keys.length, 'accepted writes');
-    // With `everysec`, a write can wait in memory for a running fsync.
-    for (const node of this.nodes)
-      await until(async () => !/aof_buffer_length:[1-9]/.test(await this.ask(node, [['INFO']])));
     this.keys = await this.settle();
   }
 

@@ -1,6 +1,6 @@
 /** Fixed sequences: each is a shape and what happens to it after the first writes. */
 import { spawn, spawnSync } from 'node:child_process';
-import { readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
@@ -40,6 +40,87 @@ async function placedDump(it) {
   writeFileSync(path, dump);
   it.down();
   it.expected.push(/arrived while node-\d was running/);
+  await it.up();
+}
+
+/** The file dates from the node's own run, so its content does not tell who wrote it. */
+async function dumpWhileRunning(it) {
+  const path = it.pathOf(it.primary, 'dump.rdb');
+  await it.ask(it.primary, [['SAVE']]);
+  const dump = readFileSync(path);
+  await it.write();
+  for (const command of ['SAVE', 'BGSAVE', 'PING']) {
+    writeFileSync(path, dump);
+    await it.ask(it.primary, [[command]]);
+    await until(async () => /rdb_bgsave_in_progress:0/.test(await it.ask(it.primary, [['INFO']])));
+  }
+  expectSame(it.down().match(/arrived while/g)?.length, 3, 'files that down reports');
+  for (const n of [1, 2, 3]) expect(readFileSync(`${path}.unloaded-${n}`).equals(dump), `file ${n} has changed`);
+  await it.up();
+}
+
+async function slowDisk(it) {
+  it.down();
+  it.env = { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --require "${import.meta.dirname}/slow-disk.cjs"` };
+  await it.up();
+  it.env = {};
+  writeFileSync(it.pathOf(it.primary, 'slow'), '');
+  await it.write();
+  await until(() => existsSync(it.pathOf(it.primary, 'syncing')));
+  await it.write();
+  await it.kill(it.primary);
+  await it.up();
+}
+
+/** Loading takes longer than the 20 s in which a node must respond. */
+async function longLoad(it) {
+  await it.ask(it.primary, Array(5000).fill(['SET', 'key:0', 'value']));
+  it.down();
+  it.options.push('--config', 'key-load-delay=5000');
+  await it.up();
+}
+
+async function included(it) {
+  const include = (text) => writeFileSync(join(it.dir, 'common.conf'), `\ufeff${text}\r\n`);
+  it.down();
+  expectMatch(it.sextet('up', '--detach', '--config', 'include=typo.conf').text, /can't open config/, 'a missing file');
+  include('maxmemory 1gb');
+  it.options.push('--config', 'include=../comm*.conf');
+  await it.up();
+  await it.kill(it.primary);
+  await it.up();
+  it.down();
+  include('appendonly yes');
+  writeFileSync(it.pathOf(it.replica, 'appendonly.aof'), '');
+  it.expected.push(/loads node-2\/appendonly.aof/);
+  await it.up();
+}
+
+/** The log still ends with the shutdown of the run before. */
+async function quietLog(it) {
+  it.down();
+  it.options.push('--config', 'loglevel=nothing');
+  it.toggleAof('option');
+  await it.up();
+  await it.kill(it.primary);
+  it.expected.push(/did not stop cleanly/);
+  await it.up();
+}
+
+/** The node refuses the first request to shut down. */
+async function killedLauncher(it) {
+  it.down();
+  const up = spawn(process.execPath, [it.program, 'up', '--dir', it.dir]);
+  let output = '';
+  up.stdout.on('data', (bytes) => (output += bytes));
+  await until(() => output.includes('stops all'));
+  await it.verify();
+  await it.write();
+  await it.ask(it.primary, [['CONFIG', 'SET', 'rdb-key-save-delay', '1000000', 'appendonly', 'yes']]);
+  up.kill('SIGKILL');
+  await until(() => readFileSync(it.pathOf(it.primary, 'node.log'), 'utf8').includes('Writing initial AOF'));
+  await it.ask(it.primary, [['CONFIG', 'SET', 'rdb-key-save-delay', '0', 'appendonly', 'no']]);
+  await until(() => !isAlive(it.primary.pid));
   await it.up();
 }
 
@@ -162,6 +243,12 @@ export const STORIES = {
   'copy-quorum': ['--nodes 3 --replicas 2 --durability quorum', (it) => it.copy()],
   dump: [PAIR, placedDump],
   'dump-rdb': [`--standalone --replicas 1 ${NO_AOF}`, placedDump],
+  'dump-running': ['--standalone', dumpWhileRunning],
+  'slow-disk': [PAIR, slowDisk],
+  'long-load': ['--standalone', longLoad],
+  include: [`--standalone --replicas 1 ${NO_AOF}`, included],
+  'quiet-log': [`--standalone --compat valkey-9 ${NO_AOF}`, quietLog],
+  launcher: [`--standalone ${NO_AOF}`, killedLauncher],
   'nodes-conf': ['', lostNodesConf],
   'aof-switch': ['--standalone', aofSwitch],
   'user-off': ['--standalone', defaultUserOff],

@@ -42,6 +42,8 @@ export class AppendLog {
   delayedSyncs = 0;
   /** The time to block before each write, set by DEBUG AOF-FLUSH-SLEEP. */
   sleepMicros = 0;
+  /** If false, a write does not wait for a running fsync. It may then block, but a killed process loses nothing. */
+  mayPostpone = true;
   readonly fsyncFailures = new FsyncFailures();
   /** The error message of the last write, or null if that write succeeded. */
   private writeError: string | null = null;
@@ -289,7 +291,7 @@ export class AppendLog {
   }
 
   private mustWait(): boolean {
-    if (this.node.config.appendfsync !== 'everysec' || !this.isSyncing) return false;
+    if (this.node.config.appendfsync !== 'everysec' || !this.isSyncing || !this.mayPostpone) return false;
     const now = this.seconds;
     if (this.postponedAt === 0) this.postponedAt = now;
     if (now - this.postponedAt < POSTPONED_SECONDS) return true;

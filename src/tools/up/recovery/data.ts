@@ -55,11 +55,12 @@ export async function recoverData(
   }));
   const crashed = nodes.filter(({ files }) => files.hasCrashed).map(({ files }) => files.member.name);
   if (crashed.length > 0) progress.note(`${crashed.join(', ')} did not stop cleanly.`);
+  for (const text of describeUnloaded(dir, stopped)) progress.note(text);
   const recovery = new DataRecovery(dir, description, stopped, progress);
   const fromAof: Member[] = [];
   // Primaries come first, because they judge the files of their replicas as those were left.
   for (const { files, role } of nodes.sort((a, b) => b.role.replicas.length - a.role.replicas.length)) {
-    if (files.isOpaque) continue;
+    if (files.hasBrokenInclude || loadsLegacyAof(files, progress)) continue;
     if ((await recovery.choose(files, role)) === 'aofPath') {
       if (!files.wantsAof) fromAof.push(files.member);
     } else if (files.wantsAof) {
@@ -69,6 +70,26 @@ export async function recoverData(
     }
   }
   return fromAof;
+}
+
+/** The server converts a single-file AOF itself, unless it has another AOF. */
+function loadsLegacyAof(files: NodeFiles, progress: Progress): boolean {
+  const { legacyAofPath, member } = files;
+  if (legacyAofPath === null) return false;
+  const isLoaded = files.wantsAof && !files.hasAof;
+  const path = files.shown(legacyAofPath);
+  const how = `To load it, set appendonly yes and remove ${files.shown(files.aofPath)}.`;
+  progress.note(isLoaded ? `${member.name} loads ${path}.` : `${path} is not loaded. ${how}`);
+  return isLoaded;
+}
+
+/** Returns a message for each RDB file that was put into the directory of a running node. */
+export function describeUnloaded(dir: ClusterDirectory, members: readonly Member[]): string[] {
+  return serversOf({ members }).flatMap((member) => {
+    const files = new NodeFiles(dir, member);
+    const why = `is not loaded, because it arrived while ${member.name} was running`;
+    return files.unloadedPaths.map((path) => `${files.shown(path)} ${why}. Load it with "sextet copy", or remove it.`);
+  });
 }
 
 /** Turns off the AOF of a node that has loaded it for the last time. */
@@ -106,9 +127,6 @@ class DataRecovery {
     const { progress } = this;
     const { name } = files.member;
     const author = await files.dumpAuthor();
-    const unloaded = files.lastRun?.unloaded;
-    if (unloaded)
-      progress.note(`${unloaded} is not loaded, because it arrived while ${name} was running. ${HOW_TO_LOAD}`);
     if (author === 'user' && (await this.acceptUserDump(files, role))) return 'dumpPath';
     if (role.kind === 'replaced' && !this.isDurable)
       progress.note(`A replica has taken over from ${name}. Writes that had not reached that replica are lost.`);
@@ -117,9 +135,11 @@ class DataRecovery {
     const own = await storedCopyOf(files);
     if (own?.kind === 'aofPath') {
       if (author === 'unknown' && role.kind !== 'replica')
-        progress.note(`${name} loads its AOF and not ${files.shown(files.dumpPath)}. ${HOW_TO_LOAD}`);
+        progress.note(
+          `${name} loads its AOF and not ${files.shown(files.dumpPath)}. If you put that file there, load it with "sextet copy".`,
+        );
       if (isResponsible && files.hasCrashed && valueIn(files.config, 'appendfsync') !== 'always')
-        progress.note(`${name} recovers from its AOF. A slow disk or a power failure can cost the last two seconds.`);
+        progress.note(`${name} recovers from its AOF. After a power failure, the last writes may be missing.`);
       return 'aofPath';
     }
     return isResponsible && !files.hasFinalDump ? this.takeNewest(files, own, role) : 'dumpPath';

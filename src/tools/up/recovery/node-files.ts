@@ -12,6 +12,7 @@ import {
   existsSync,
   mkdirSync,
   openSync,
+  readdirSync,
   readFileSync,
   readSync,
   renameSync,
@@ -29,12 +30,14 @@ import {
   partsToLoad,
   withNewBase,
 } from '../../../persistence/aof/manifest.js';
+import { UNLOADED } from '../../../server/start/launcher-protocol.js';
 import type { Login } from '../../net/connection.js';
 import { RdbFile } from '../../rdb/rdb-file.js';
 import { withFile } from '../../user-error.js';
 import { type ClusterDirectory, type Member, replaceFile } from '../cluster-directory.js';
 import { stopNode } from '../launch.js';
 import { valueIn } from '../redis-conf.js';
+import { withIncludes } from './includes.js';
 
 interface LastRun {
   readonly event: 'start' | 'stop';
@@ -44,8 +47,8 @@ interface LastRun {
   readonly aof: string | null;
   /** True if the node saved the RDB file as it stopped. Its log may be too quiet to show that. */
   readonly hasSaved?: boolean;
-  /** The new name of an RDB file that was put here while the node was running. */
-  readonly unloaded?: string | undefined;
+  /** The size of the log before the run. A quiet run adds nothing, and the log then ends with an earlier shutdown. */
+  readonly logStart?: number | undefined;
 }
 
 /** The point in a replication stream at which an RDB file was saved. The offset is -1 if the file has none. */
@@ -63,6 +66,8 @@ const SAVED = 'DB saved on disk';
 
 export class NodeFiles {
   readonly config: string;
+  /** True if an included file is unreadable. The server refuses to start and gives the reason. */
+  readonly hasBrokenInclude: boolean;
   readonly dumpPath: string;
   readonly aofPath: string;
   private readonly home: string;
@@ -73,7 +78,10 @@ export class NodeFiles {
     private readonly dir: ClusterDirectory,
     readonly member: Member,
   ) {
-    this.config = dir.configOf(member) ?? '';
+    const own = dir.configOf(member) ?? '';
+    const complete = withIncludes(own, dir.dirOf(member));
+    this.config = complete ?? own;
+    this.hasBrokenInclude = complete === null;
     this.home = resolve(dir.dirOf(member), valueIn(this.config, 'dir') ?? '.');
     this.dumpPath = join(this.home, valueIn(this.config, 'dbfilename') || 'dump.rdb');
     this.aofPath = join(this.home, valueIn(this.config, 'appenddirname') || 'appendonlydir');
@@ -85,9 +93,16 @@ export class NodeFiles {
     return valueIn(this.config, 'appendonly')?.toLowerCase() === 'yes';
   }
 
-  /** True if only the server can tell what it will load: redis.conf includes another file, or the AOF is Redis 6's. */
-  get isOpaque(): boolean {
-    return valueIn(this.config, 'include') !== null || existsSync(join(this.home, this.aofName));
+  /** The path of a single-file AOF, as Redis 6 writes it, or null if there is none. */
+  get legacyAofPath(): string | null {
+    const path = join(this.home, this.aofName);
+    return existsSync(path) ? path : null;
+  }
+
+  /** The RDB files that were put here while the node was running. */
+  get unloadedPaths(): string[] {
+    const names = existsSync(this.home) ? withFile(this.home, () => readdirSync(this.home)) : [];
+    return names.map((name) => join(this.home, name)).filter((path) => path.startsWith(this.dumpPath + UNLOADED));
   }
 
   get hasDump(): boolean {
@@ -158,11 +173,11 @@ export class NodeFiles {
     return names.length === 0 ? '' : ` The replaced data is in ${names.join(' and ')}.`;
   }
 
-  rename(path: string): string {
+  rename(path: string, suffix = '.replaced-'): string {
     let number = 1;
-    while (existsSync(`${path}.replaced-${number}`)) number++;
-    withFile(path, () => renameSync(path, `${path}.replaced-${number}`));
-    return this.shown(`${path}.replaced-${number}`);
+    while (existsSync(path + suffix + number)) number++;
+    withFile(path, () => renameSync(path, path + suffix + number));
+    return this.shown(path + suffix + number);
   }
 
   /** Replaces the data with another node's. Returns the sentence of `setAside`. */
@@ -204,7 +219,7 @@ export class NodeFiles {
   /** Returns a function that restores the previous record if the node has failed to start and changed nothing. */
   recordStart(loadsAof: boolean): () => void {
     const before = this.lastRun;
-    this.record({ event: 'start', usesAof: loadsAof || this.wantsAof });
+    this.record({ event: 'start', usesAof: loadsAof || this.wantsAof, logStart: this.logBytes });
     return () => {
       const isUnchanged = before?.dump === this.dumpFingerprint && before.aof === this.aofFingerprint;
       if (isUnchanged && this.lastRun?.event === 'start') this.record(before);
@@ -232,9 +247,20 @@ export class NodeFiles {
     return [path, ...parts.map(({ name }) => join(this.aofPath, name))];
   }
 
+  private get logPath(): string {
+    return resolve(this.home, valueIn(this.config, 'logfile') || this.dir.logOf(this.member));
+  }
+
+  private get logBytes(): number {
+    const stats = statSync(this.logPath, { throwIfNoEntry: false });
+    return stats?.isFile() ? stats.size : 0;
+  }
+
+  /** Returns the last messages of the last run. A log that has shrunk was truncated during that run. */
   private logTail(): string {
-    const path = resolve(this.home, valueIn(this.config, 'logfile') || this.dir.logOf(this.member));
-    return statSync(path, { throwIfNoEntry: false })?.isFile() ? tailOf(path).toString() : '';
+    const [size, start] = [this.logBytes, this.lastRun?.logStart ?? 0];
+    const added = size < start ? size : size - start;
+    return added === 0 ? '' : tailOf(this.logPath).subarray(-added).toString();
   }
 
   /** Returns the messages of the shutdown with which the log ends, or null if it ends otherwise. */
@@ -259,15 +285,18 @@ export async function stopAndRecord(
   return hasStopped;
 }
 
-/** Renames a user's RDB file, which the final save would overwrite. Returns the function that records the stop. */
+/**
+ * Renames a user's RDB file, which a node that does not save would otherwise load at its next start. Returns the
+ * function that records the stop.
+ */
 async function prepareStop(files: NodeFiles): Promise<() => Promise<void>> {
   const isPlaced = files.lastRun?.event === 'start' && (await files.dumpAuthor()) === 'user';
-  const unloaded = isPlaced ? files.rename(files.dumpPath) : undefined;
+  if (isPlaced) files.rename(files.dumpPath, UNLOADED);
   const modifiedAt = () => statSync(files.dumpPath, { throwIfNoEntry: false })?.mtimeMs;
   const before = modifiedAt();
   return async () => {
     const hasSaved = modifiedAt() !== before || files.hasFinalDump;
-    files.record({ event: 'stop', usesAof: files.isAofCurrent, hasSaved, unloaded });
+    files.record({ event: 'stop', usesAof: files.isAofCurrent, hasSaved, logStart: files.lastRun?.logStart });
   };
 }
 
