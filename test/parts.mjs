@@ -165,7 +165,7 @@ export const PARTS = [
   part('up-stories', '`sextet up` after kills, copies, and removed or replaced files', js('up/run.mjs'), {
     ci: [
       25,
-      '--story {kill,dump-rdb,git|kill-rdb,copy,user-off|nodes-conf,aof-switch,lagging|kill-standalone,dump,copy-quorum|successor,moved|dump-running,slow-disk,include,quiet-log,launcher|long-load}',
+      '--story {kill,dump-rdb,git|kill-rdb,copy,user-off|nodes-conf,aof-switch,lagging|kill-standalone,dump,copy-quorum|successor,moved|dump-running,slow-disk,include,quiet-log,launcher|long-load,dump-empty}',
       '--macos --story frozen,orphans,foreground',
     ],
     long: ['--story all', '--macos --story all'],

@@ -59,6 +59,18 @@ async function dumpWhileRunning(it) {
   await it.up();
 }
 
+async function emptyDump(it) {
+  const path = it.pathOf(it.primary, 'dump.rdb');
+  await it.ask(it.primary, [['FLUSHALL'], ['SAVE']]);
+  const dump = readFileSync(path);
+  await it.write();
+  it.down();
+  writeFileSync(path, dump);
+  it.keys = new Map();
+  it.expected.push(/starts without keys, like its primary/);
+  await it.up();
+}
+
 async function slowDisk(it) {
   it.down();
   it.env = { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --require "${import.meta.dirname}/slow-disk.cjs"` };
@@ -243,6 +255,7 @@ export const STORIES = {
   'copy-quorum': ['--nodes 3 --replicas 2 --durability quorum', (it) => it.copy()],
   dump: [PAIR, placedDump],
   'dump-rdb': [`--standalone --replicas 1 ${NO_AOF}`, placedDump],
+  'dump-empty': [PAIR, emptyDump],
   'dump-running': ['--standalone', dumpWhileRunning],
   'slow-disk': [PAIR, slowDisk],
   'long-load': ['--standalone', longLoad],

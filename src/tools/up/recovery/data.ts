@@ -173,7 +173,7 @@ class DataRecovery {
     return { files, kind: 'dumpPath', position: await files.dumpPosition() };
   }
 
-  private async acceptUserDump(files: NodeFiles, { kind, slots }: Role): Promise<boolean> {
+  private async acceptUserDump(files: NodeFiles, { kind, slots, replicas }: Role): Promise<boolean> {
     const [{ name }, path] = [files.member, files.shown(files.dumpPath)];
     if (this.isDurable || kind === 'replica' || kind === 'replaced') {
       const why = this.isDurable ? 'the cluster has quorum durability' : `${name} is a replica`;
@@ -182,9 +182,13 @@ class DataRecovery {
       );
       return false;
     }
-    let foreign = 0;
+    let [keys, foreign] = [0, 0];
     const isOwned = (slot: number) => slots?.some(({ from, to }) => from <= slot && slot <= to) ?? true;
-    const file = new RdbFile(files.dumpPath, { key: ({ slot }) => (foreign += isOwned(slot) ? 0 : 1), note: () => {} });
+    const count = ({ slot }: { slot: number }): void => {
+      keys++;
+      if (!isOwned(slot)) foreign++;
+    };
+    const file = new RdbFile(files.dumpPath, { key: count, note: () => {} });
     while (await file.step());
     const damage = file.damage?.reason ?? (file.isCompressed ? 'it is compressed' : null);
     if (damage !== null) throw new StartupError(`Cannot load ${path}: ${damage}. Replace or remove the file`);
@@ -195,7 +199,17 @@ class DataRecovery {
     }
     this.progress.note(`${path} has changed, so ${name} loads it in place of its earlier data.`);
     if (foreign > 0) this.progress.note(`${outside}, which clients cannot read. ${HOW_TO_LOAD}`);
+    if (keys === 0) this.emptyReplicas(replicas);
     return true;
+  }
+
+  /** A replica with keys refuses to copy a primary that has restarted without any. */
+  private emptyReplicas(replicas: readonly Member[]): void {
+    for (const member of replicas.filter((one) => this.stopped.includes(one))) {
+      const files = new NodeFiles(this.dir, member);
+      const replaced = files.setAside(files.dumpPath, files.aofPath);
+      if (replaced) this.progress.note(`${member.name} starts without keys, like its primary.${replaced}`);
+    }
   }
 }
 

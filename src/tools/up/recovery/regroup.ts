@@ -56,7 +56,7 @@ export async function regroupNodes(
     const kind = files.wantsAof || fromAof.includes(files.member) ? 'aofPath' : 'dumpPath';
     if (files !== first.files)
       progress.note(
-        `${name} takes the data of ${files.member.name}, which was written last.${first.files.copyFrom(files, kind)}`,
+        `${name} takes the data of ${files.member.name}, which was written last. Writes that had not reached that node are lost.${first.files.copyFrom(files, kind)}`,
       );
     for (const { files: copy } of others)
       progress.note(
