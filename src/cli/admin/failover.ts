@@ -1,7 +1,9 @@
 /** `sextet failover`: promotes a replica, in a cluster or between standalone servers. */
-import { failOver, replicaToPromote } from '../../tools/admin/failover.js';
+import { formatAddress } from '../../client/address.js';
+import { failOver, reopenSlots, replicaToPromote } from '../../tools/admin/failover.js';
 import { findNode } from '../../tools/admin/operations.js';
 import { withSurvey } from '../../tools/admin/survey.js';
+import { formatRanges, rangesOf } from '../../tools/plan.js';
 import { PRIMARY_NAME, sentinelsOf } from '../../tools/sentinel/local.js';
 import { nameOf } from '../cluster/cluster-table.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
@@ -44,6 +46,11 @@ async function runFailover(options: ParsedOptions<typeof OPTIONS>, terminal: Ter
       return failOver(survey, replica, mode);
     });
     terminal.print(`${replica.member.name} took over from ${nameOf(replica.line.primaryId, survey.nodes)}.`);
+    const slots = await reopenSlots(survey, replica);
+    if (slots.length === 0) return;
+    const address = formatAddress({ host: replica.host, port: replica.member.port });
+    terminal.print(`It also took over the unfinished migration of these slots: ${formatRanges(rangesOf(slots))}.`);
+    terminal.print(`To gather each slot's keys on one node, run "sextet cli --cluster fix ${address}".`);
   });
   return 0;
 }

@@ -2,9 +2,10 @@
 import { inSyncNodesOf, isDurable } from '../../client/durability.js';
 import { formatAddress, resolveLoopback } from '../../client/address.js';
 import { fieldOf, parseInfo, replicasOf as connectedReplicasOf } from '../../client/info.js';
+import { slotsIn } from '../plan.js';
 import { UserError } from '../user-error.js';
 import { until } from '../wait.js';
-import { replicasOf, send, waitForAgreement, waitUntil } from './operations.js';
+import { primariesOf, replicasOf, send, setSlots, viewOf, waitForAgreement, waitUntil } from './operations.js';
 import { isReachable, type ReachableNode, type Survey, type SurveyedNode } from './survey.js';
 
 /** `force` does not wait for the primary, and `takeover` does not wait for the votes of the other primaries either. */
@@ -40,6 +41,33 @@ export async function failOver(survey: Survey, replica: ReachableNode, mode: Fai
   else await send(replica, 'REPLICAOF', 'NO', 'ONE');
   const shard = nodes.filter((node) => node === primary || node.line.primaryId === replica.line.primaryId);
   await repoint(shard, replica, primary);
+}
+
+/**
+ * Makes a promoted replica take its primary's place in key-by-key migrations, and returns their slots. Only Valkey
+ * replicates CLUSTER SETSLOT, and clients cannot reach the keys that have moved unless the slot is open on both sides.
+ * `survey` is from before the failover. The other side is read again, because a migration may have ended since.
+ */
+export async function reopenSlots(survey: Survey, promoted: ReachableNode): Promise<number[]> {
+  const { primaryId } = promoted.line;
+  const primaries = primariesOf(survey);
+  const former = primaries.find(({ id }) => id === primaryId);
+  const lineOf = async (node: ReachableNode) => (await viewOf(node)).lines.get(node.id) ?? node.line;
+  const reopened: number[] = [];
+  for (const peer of primaries.filter((node) => node !== former && node.line.moves.length > 0)) {
+    const owned = new Set(slotsIn((await lineOf(promoted)).slots));
+    for (const { slot, way, peerId } of (await lineOf(peer)).moves) {
+      if ((peerId !== primaryId && peerId !== promoted.id) || owned.has(slot) !== (way === 'from')) continue;
+      // A node also imports a slot of which it has outdated keys. Clients must not be sent there.
+      const wasOpen = former?.line.moves.some((move) => move.slot === slot && move.peerId === peer.id) ?? true;
+      if (way === 'from' && !wasOpen) continue;
+      const [source, target] = way === 'to' ? [peer, promoted] : [promoted, peer];
+      await setSlots(target, [slot], 'IMPORTING', source.id);
+      await setSlots(source, [slot], 'MIGRATING', target.id);
+      reopened.push(slot);
+    }
+  }
+  return reopened.sort((a, b) => a - b);
 }
 
 /** A replica silently gives up a manual failover after five seconds, so the command is repeated. */

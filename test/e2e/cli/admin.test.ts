@@ -91,6 +91,36 @@ test('standalone servers keep their roles after a failover and a restart on othe
   expect(await succeed('logs', '--lines', '1000')).toMatch(/^node-2 \| .* Ready to accept connections/m);
 });
 
+test.each(['redis-7.0', 'valkey-9'])(
+  'a half-migrated slot stays readable after failovers of both sides under %s',
+  { timeout: TIMEOUT_MS },
+  async (compat) => {
+    cli.dir = cli.newDir(`half-migrated-${compat}`);
+    await cli.up('--port', '0', '--nodes', '2', '--replicas', '0', '--config', `compat=${compat}`);
+    const [source, target] = cli.status().nodes;
+    const [from, to] = [new Redis(source!.port), new Redis(target!.port)];
+    const client = new Cluster([{ host: '127.0.0.1', port: source!.port }]);
+    onTestFinished(() => [from, to, client].forEach((each) => void each.disconnect()));
+    const keys = Array.from({ length: 100 }, (_, i) => `{b}${i}`);
+    const readAll = () => Promise.all(keys.map((key) => client.get(key)));
+    await from.mset(keys.flatMap((key) => [key, key]));
+    await to.call('CLUSTER', 'SETSLOT', 3300, 'IMPORTING', await from.cluster('MYID'));
+    await from.call('CLUSTER', 'SETSLOT', 3300, 'MIGRATING', await to.cluster('MYID'));
+    await from.call('MIGRATE', '127.0.0.1', target!.port, '', 0, 60_000, 'KEYS', ...keys.slice(50));
+
+    let output = '';
+    for (const name of ['node-2', 'node-1']) {
+      await succeed('add-node', '--replica-of', name);
+      output = await succeed('failover', name);
+      expect(await readAll()).toEqual(keys);
+      expect(output).toContain('unfinished migration of these slots: 3300.');
+    }
+    await succeed('cli', ...output.match(/"sextet cli (.*)"/)![1]!.split(' '));
+    expect(await readAll()).toEqual(keys);
+    expect(cli.status().nodes).toContainEqual(expect.objectContaining({ role: 'primary', keys: 100 }));
+  },
+);
+
 const KINDS = LONG && existsSync('/usr/bin/redis-server') ? (['ours', 'real'] as const) : (['ours'] as const);
 
 test.skipIf(!LONG || isWindows).each(KINDS)(
