@@ -1,6 +1,6 @@
 /** Helpers for the operations that change a deployment: finding nodes, sending commands and waiting for the result. */
 import { isLoopback } from '../../client/address.js';
-import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { encodeRequest, type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { Connection } from '../net/connection.js';
 import { verdictOf } from '../up/manager.js';
 import { withoutArguments } from '../net/errors.js';
@@ -46,6 +46,18 @@ export async function send(node: CommandTarget, ...args: Args): Promise<Reply> {
   const reply = await ask(node, ...args);
   if (!(reply instanceof ReplyError)) return reply;
   throw new UserError(`${node.member.name} refused ${nameOf(args)}: ${withoutArguments(reply)}`);
+}
+
+/** Like `send` for thousands of read-only commands, with one write and one timer. */
+export async function sendBatch(node: CommandTarget, commands: readonly string[][]): Promise<Reply[]> {
+  if (commands.length === 0) return [];
+  const bytes = Buffer.concat(commands.map((args) => encodeRequest(args)));
+  const replies = await within(REPLY_TIMEOUT_MS, node.connection.exchange(bytes, commands.length));
+  if (replies === null) throw new UserError(`${node.member.name} did not reply within ${REPLY_TIMEOUT_MS / 1000} s`);
+  // `send` waits out LOADING and reports any other error.
+  for (const [i, args] of commands.entries())
+    if (replies[i] instanceof ReplyError) replies[i] = await send(node, ...args);
+  return replies as Reply[];
 }
 
 export async function viewOf(node: CommandTarget): Promise<View> {

@@ -73,15 +73,8 @@ async function protectOrphans(survey: Survey, states: readonly SlotState<Reachab
   const primaries = primariesOf(survey);
   for (const node of survey.nodes.filter(isReachable)) {
     if (node.line.role === 'primary' || primaries.some(({ id }) => id === node.line.primaryId)) continue;
-    if (
-      (
-        await countKeys(
-          node,
-          states.map(({ slot }) => slot),
-        )
-      ).size === 0
-    )
-      continue;
+    const slots = states.map(({ slot }) => slot);
+    if ((await countKeys(node, slots)).size === 0) continue;
     throw new UserError(
       `The replica ${node.member.name} may have the only copy of its unreachable primary's keys, and a repair would ` +
         'delete them. Promote it with CLUSTER FAILOVER TAKEOVER',

@@ -6,7 +6,7 @@ import { type MigrationPlan, migrateCommand } from '../../slots/slot-migration.j
 import type { Credentials } from '../net/connection.js';
 import { withoutArguments } from '../net/errors.js';
 import { firstFew, UserError } from '../user-error.js';
-import { ask, type CommandTarget, send } from './operations.js';
+import { ask, type CommandTarget, send, sendBatch } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
 import type { ReachableNode } from './survey.js';
 
@@ -42,11 +42,14 @@ async function inDatabase<T>(node: CommandTarget, database: number, work: () => 
 
 export async function countKeys(node: CommandTarget, slots: readonly number[]): Promise<KeyCounts> {
   const counts = new Map<number, number>();
-  const count = async (slot: number): Promise<void> => {
-    const keys = Number(await send(node, 'CLUSTER', 'COUNTKEYSINSLOT', slot));
-    if (keys > 0) counts.set(slot, (counts.get(slot) ?? 0) + keys);
-  };
-  await inEachDatabase(node, async () => void (await Promise.all(slots.map(count))));
+  const commands = slots.map((slot) => ['CLUSTER', 'COUNTKEYSINSLOT', String(slot)]);
+  await inEachDatabase(node, async () => {
+    const replies = await sendBatch(node, commands);
+    for (const [i, slot] of slots.entries()) {
+      const keys = Number(replies[i]);
+      if (keys > 0) counts.set(slot, (counts.get(slot) ?? 0) + keys);
+    }
+  });
   return counts;
 }
 
