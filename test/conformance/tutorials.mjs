@@ -9,7 +9,7 @@
  *
  * Each check is named after its step in the tutorial. A faulty step is first run as written. The table below lists the
  * skipped steps. The tutorials run concurrently, because they mostly wait for node timeouts. `--only guide` selects
- * one, and `--server real` runs them against Redis.
+ * one, and `--server real` runs them against the redis-server on PATH, which may be a shim.
  */
 import { runSideBySide } from './suites.mjs';
 import { stopWorkspaces } from './tutorials/workspace.mjs';

@@ -9,7 +9,7 @@ import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
 import { needPython, throughPython } from '../cluster/keys.mjs';
 import { manageInteractively } from '../cluster/managed.mjs';
-import { withWorkspace, createCluster, isReplicaOf, typed } from './workspace.mjs';
+import { withWorkspace, createCluster, isReplicaOf, killPrimary, typed } from './workspace.mjs';
 
 const SIX = [7000, 7001, 7002, 7003, 7004, 7005];
 const PLACES = ['master/1', 'master/2', 'master/3', 'replica/1', 'replica/2', 'replica/3'];
@@ -78,8 +78,7 @@ async function configuring(checks, workspace, kind) {
 async function start(workspace) {
   for (const place of PLACES) workspace.terminal('redis-server ./redis.conf', `redis-cluster/${place}`);
   await workspace.allAnswer(SIX);
-  for (const place of PLACES)
-    expect(workspace.read(`redis-cluster/${place}/nodes.conf`) !== '', `no nodes.conf in ${place}`);
+  for (const place of PLACES) await until(() => workspace.read(`redis-cluster/${place}/nodes.conf`) !== '');
 }
 
 async function create(workspace) {
@@ -148,13 +147,13 @@ async function questions(checks, workspace) {
     expectSame(await workspace.ask(ALONE, 'set', 'k', 'v'), 'OK', 'set k v');
   });
   await checks.check('How do I monitor it? CLUSTER INFO, CLUSTER NODES, INFO', async () => {
-    expectMatch(await workspace.ask(7000, 'cluster', 'info'), /^cluster_known_nodes:6\r?$/m, 'CLUSTER INFO');
+    expectMatch(await workspace.cli(7000, 'cluster info'), /^cluster_known_nodes:6\r?$/m, 'CLUSTER INFO');
     expectSame((await workspace.nodes(7000)).length, 6, 'lines of CLUSTER NODES');
-    expectMatch(await workspace.ask(7000, 'info'), /^cluster_enabled:1\r?$/m, 'INFO');
+    expectMatch(await workspace.cli(7000, 'info'), /^cluster_enabled:1\r?$/m, 'INFO');
   });
   await checks.check('How do I back it up? SAVE and BGSAVE write a file that redis-check-rdb accepts', async () => {
-    for (const port of [7001, 7002]) expectSame(await workspace.ask(port, 'save'), 'OK', `SAVE at ${port}`);
-    expectSame(await workspace.ask(7002, 'bgsave'), 'Background saving started', 'BGSAVE');
+    for (const port of [7001, 7002]) expectSame(await workspace.cli(port, 'save'), 'OK', `SAVE at ${port}`);
+    expectSame(await workspace.cli(7002, 'bgsave'), 'Background saving started', 'BGSAVE');
     await until(async () => /rdb_bgsave_in_progress:0/.test(await workspace.ask(7002, 'info', 'persistence')), {
       timeoutMs: WAIT_MS,
     });
@@ -162,9 +161,13 @@ async function questions(checks, workspace) {
     const { code, all } = await workspace.type('redis-check-rdb redis-cluster/master/3/dump.rdb');
     expectSame(code, 0, all);
   });
+  let running = SIX;
+  await checks.check('Failover: a replica replaces a primary that is killed', async () => {
+    running = await killPrimary(workspace, SIX);
+  });
   await checks.check('How does it handle partitions? The side without a majority stops taking writes', async () => {
-    await Promise.all([7001, 7002, 7003].map((port) => workspace.end(port, 'SIGKILL')));
-    const left = 7004; // a replica; all three primaries are down
+    const [left, ...others] = running;
+    await Promise.all(others.map((port) => workspace.end(port, 'SIGKILL')));
     await workspace.info([left], /cluster_state:fail/);
     expectMatch(await workspace.ask(left, 'get', 'foo'), /^CLUSTERDOWN /, 'get foo');
   });

@@ -97,7 +97,7 @@ async function keys(workspace) {
 async function highAvailability(checks, workspace) {
   const primary = await workspace.id(7000);
   const successor = (await workspace.nodes(7001)).find(isReplicaOf(primary));
-  const port = Number(/:(\d+)@/.exec(successor?.address ?? '')?.[1]) - workspace.distance;
+  const port = workspace.numberOf(successor);
   const rest = SIX.filter((one) => one !== 7000);
   await checks.check('7 master 7000 is shut down: its slave becomes a master', async () => {
     await workspace.end(7000);
@@ -136,6 +136,6 @@ async function chosenMaster(checks, workspace) {
     expectMatch(all, /\[OK\] New node added correctly\./, 'the output');
     await workspace.views([7000, 7001, 7002, 7003], (rows) => rows.some(isReplicaOf(master)));
     await linked(workspace, [7003]);
-    expect(/slave/.test(await workspace.ask(7001, 'cluster', 'nodes')), 'cluster nodes shows no slave');
+    expect(/slave/.test(await workspace.cli(7001, 'cluster nodes')), 'cluster nodes shows no slave');
   });
 }

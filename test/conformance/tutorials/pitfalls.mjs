@@ -12,7 +12,7 @@ import { PROJECT } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { manageInteractively } from '../cluster/managed.mjs';
 import { run } from '../cluster/nodes.mjs';
-import { withWorkspace, createCluster, typed } from './workspace.mjs';
+import { withWorkspace, createCluster, killPrimary, typed } from './workspace.mjs';
 
 const SIX = [7000, 7001, 7002, 7003, 7004, 7005];
 const WAIT_MS = 60_000;
@@ -35,8 +35,8 @@ export async function checkPitfalls(checks, kind) {
     );
     if (!(await checks.check('redis.conf without the comment: six nodes start', () => start(workspace, SIX)))) return;
     await checks.check('Create cluster CLI: create … -a strongpass', () => createCluster(workspace, SIX));
-    await checks.check('redis-cli -p 7000 cluster info → cluster_state:ok', () =>
-      workspace.info(SIX, /cluster_state:ok/),
+    await checks.check('redis-cli -p 7000 cluster info → cluster_state:ok', async () =>
+      expectMatch(await workspace.cli(7000, 'cluster info'), /cluster_state:ok/, 'the output'),
     );
     await trap(checks, workspace, kind);
     await checks.check('ioredis cluster client: two of the nodes and the password, then set', () =>
@@ -44,6 +44,9 @@ export async function checkPitfalls(checks, kind) {
     );
     await checks.check('Hash tags: user:1:name and user:1:email apart, {user:1}:… together', () => tags(workspace));
     await grow(checks, workspace);
+    await checks.check('the cluster survives the kill of a primary', async () => {
+      await killPrimary(workspace, [...SIX, 7006]);
+    });
   });
 }
 

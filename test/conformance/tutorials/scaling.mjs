@@ -5,7 +5,7 @@
  * Its MEET list has 6381 twice and the unused 6382, and omits 6479 and 6481. The list is first run as written and then
  * completed.
  */
-import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
+import { expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
 import { manageInteractively } from '../cluster/managed.mjs';
 import { withWorkspace, isReplicaOf, typed } from './workspace.mjs';
@@ -51,13 +51,13 @@ async function start(workspace, ports) {
     const { code, all } = await workspace.type(`redis-server redis_${port}_cluster.conf`);
     expectSame(code, 0, all);
     await workspace.answers(port);
-    expect(workspace.read(`node-${port}.conf`).includes('myself'), `no node-${port}.conf`);
+    await until(() => workspace.read(`node-${port}.conf`).includes('myself'));
     expectMatch(workspace.read(`redis-server-${port}.log`), /\* Ready to accept connections$/m, 'its log file');
   }
 }
 
 async function seen(workspace) {
-  const { out } = await workspace.type('ps -aux | grep redis; ps -aux | grep -- -server');
+  const { out } = await workspace.type(`ps -aux | grep ${workspace.kind === 'ours' ? 'sextet' : 'redis'}`);
   for (const port of SIX)
     expectMatch(out, new RegExp(`-server 127\\.0\\.0\\.1:${workspace.port(port)} \\[cluster\\]`), 'ps');
 }
@@ -66,7 +66,7 @@ async function handshake(checks, workspace) {
   await checks.check('1.2 CLUSTER NODES of a lone node: ":6379@16379 myself,master - 0 0 0 connected"', async () => {
     const [port, bus] = [workspace.port(6379), workspace.port(6379) + 10_000];
     const line = new RegExp(`^[0-9a-f]{40} :${port}@${bus} myself,master - 0 0 0 connected$`);
-    expectMatch(await workspace.ask(6379, 'cluster', 'nodes'), line, 'the line');
+    expectMatch(await workspace.cli(6379, 'CLUSTER NODES'), line, 'the line');
   });
   await checks.check(
     '1.2 CLUSTER MEET as listed replies OK, also for a duplicate and an unreachable address',

@@ -5,7 +5,7 @@
  */
 import { expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
-import { withWorkspace, createCluster, isReplicaOf, typed } from './workspace.mjs';
+import { withWorkspace, createCluster, isReplicaOf, killPrimary, typed } from './workspace.mjs';
 
 const SIX = [6001, 6002, 6003, 6004, 6005, 6006];
 const WAIT_MS = 60_000;
@@ -24,7 +24,7 @@ export async function checkTerminals(checks, kind) {
     );
     await checks.check('Creating the cluster: without addresses, redis-cli reports a usage error', async () => {
       expectMatch(
-        (await workspace.type('redis-cli --cluster create --cluster-replicas 1')).all,
+        (await workspace.type('cd 6001/src && ./redis-cli --cluster create --cluster-replicas 1')).all,
         /\[ERR\] Wrong number of arguments/,
         'it',
       );
@@ -37,9 +37,13 @@ export async function checkTerminals(checks, kind) {
       keys(workspace),
     );
     await checks.check('restarted nodes keep their IDs and keys', () => again(workspace, terminals));
+    await checks.check('the cluster survives the kill of a primary', async () => {
+      const rest = await killPrimary(workspace, SIX);
+      terminals.delete(SIX.find((port) => !rest.includes(port)));
+    });
     await checks.check('Ctrl-C in each terminal ends its server with exit code 0', async () => {
       for (const port of SIX) await workspace.end(port, 'SIGINT');
-      expectSame(await Promise.all([...terminals.values()].map(({ ended }) => ended)), Array(6).fill(0), 'exit codes');
+      expectSame(await Promise.all([...terminals.values()].map(({ ended }) => ended)), Array(5).fill(0), 'exit codes');
     });
   });
 }
@@ -53,7 +57,7 @@ async function start(workspace, terminals) {
       'cluster-node-timeout 5000',
       'appendonly yes',
     ]);
-    await workspace.type(`mkdir -p ${port}/src && ln -sf '${workspace.server}' ${port}/src/redis-server`);
+    await workspace.type(`mkdir -p ${port}/src && ln -sf '${workspace.server}' "$(command -v redis-cli)" ${port}/src`);
     open(workspace, terminals, port);
   }
   await workspace.allAnswer(SIX);
@@ -77,7 +81,11 @@ async function roles(workspace) {
 
 async function keys(workspace) {
   const sent = `-> Redirected to slot [12182] located at 127.0.0.1:${workspace.port(6003)}`;
-  expectSame((await typed(workspace, 'redis-cli -c -p 6001', ['set foo bar'])).text, [sent, 'OK'], 'at 6001');
+  expectSame(
+    (await typed(workspace, 'cd 6001 && ./src/redis-cli -c -p 6001', ['set foo bar'])).text,
+    [sent, 'OK'],
+    'at 6001',
+  );
   expectSame((await typed(workspace, 'redis-cli -c -p 6002', ['get foo'])).text, [sent, 'bar'], 'at 6002');
 }
 

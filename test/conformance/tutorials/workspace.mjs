@@ -1,19 +1,20 @@
 /**
  * The environment of a tutorial reader: a directory, a shell, and the programs under the names that tutorials use.
  *
- * Commands run in bash as written. `redis-server` is sextet (or Redis, with `--server real`), and `redis-cli` is the
- * real one. If the tutorial's ports are busy, all are shifted by the same offset in both input and expected output. The
- * only addition to the config files is `bind 127.0.0.1`.
+ * Commands run in bash as written. `redis-server` is sextet (or the one on PATH, with `--server real`), and `redis-cli`
+ * is the one on PATH. If the tutorial's ports are busy, all are shifted by the same offset in both input and expected
+ * output. The only addition to the config files is `bind 127.0.0.1`.
  */
 import { spawn } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join } from 'node:path';
 import { pathOf } from '../../../scripts/apt.mjs';
 import { expectMatch, expectSame } from '../../support/checks.mjs';
+import { Client } from '../../support/client.mjs';
 import { isPortFree, serverCommand } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { manageInteractively } from '../cluster/managed.mjs';
-import { cli, clusterNodes, withTempDir, run } from '../cluster/nodes.mjs';
+import { clusterNodes, withTempDir, run } from '../cluster/nodes.mjs';
 
 const WAIT_MS = 60_000;
 const STEP = 20; // the distance between candidate port ranges
@@ -105,10 +106,23 @@ class Workspace {
     return shown;
   }
 
-  /** Sends one command to one node. */
-  ask(number, ...words) {
-    const login = this.password === '' ? [] : ['-a', this.password, '--no-auth-warning'];
-    return cli(this.port(number), ...login, ...words);
+  /** Runs one of the tutorial's commands with redis-cli, and returns its output. */
+  async cli(number, command) {
+    const login = this.password === '' ? '' : `-a ${this.password}`;
+    return (await this.type(`redis-cli -p ${number} ${login} ${command}`)).out.trimEnd();
+  }
+
+  /** Returns a node's reply or error as text. Polls use this, because a shim would start Node.js for each. */
+  async ask(number, ...words) {
+    const client = new Client(this.port(number));
+    try {
+      if (this.password !== '') await client.call('AUTH', this.password);
+      return String(await client.call(...words)).trimEnd();
+    } catch (error) {
+      return error.message;
+    } finally {
+      client.close();
+    }
   }
 
   nodes(number) {
@@ -118,6 +132,11 @@ class Workspace {
   async node(number, about) {
     const rows = await this.nodes(number);
     return rows.find(({ address }) => address.includes(`:${this.port(about)}@`));
+  }
+
+  /** Maps a row of CLUSTER NODES to the tutorial's port. */
+  numberOf({ address }) {
+    return Number(/:(\d+)@/.exec(address)[1]) - this.distance;
   }
 
   async id(number) {
@@ -201,6 +220,21 @@ export async function createCluster(workspace, ports) {
   expectMatch(all, /\[OK\] All nodes agree about slots configuration\./, 'agreement');
   expectMatch(all, /\[OK\] All 16384 slots covered\./, 'coverage');
   await workspace.info(ports, /cluster_state:ok/);
+}
+
+/** Kills the primary of the key `foo`, and asserts that its replica serves the key. Returns the remaining ports. */
+export async function killPrimary(workspace, ports) {
+  const rows = await workspace.nodes(ports[0]);
+  const owner = rows.find(({ slots }) => slots.some((range) => range.endsWith('-16383')));
+  const [primary, replica] = [owner, rows.find(isReplicaOf(owner.id))].map((row) => workspace.numberOf(row));
+  expectSame(await workspace.ask(primary, 'set', '{foo}last', 'kept'), 'OK', 'the last write');
+  await until(async () => (await workspace.ask(replica, 'keys', '{foo}last')) === '{foo}last');
+  await workspace.end(primary, 'SIGKILL');
+  const rest = ports.filter((port) => port !== primary);
+  await workspace.views(rest, (view) => view.find(({ id }) => id === owner.id).slots.length === 0);
+  await workspace.info(rest, /cluster_state:ok/);
+  expectSame(await workspace.cli(rest[0], '-c getset {foo}last new'), 'kept', 'the key after the failover');
+  return rest;
 }
 
 export const isReplicaOf = (id) => (row) => row?.flags.includes('slave') === true && row.primary === id;
