@@ -190,7 +190,8 @@ export const PARTS = [
   part('cluster-cli', '`sextet cli --cluster` against redis-cli (Linux)', ts('cluster-cli/run.mjs'), {
     ci: [
       25,
-      '--only {hosts,layouts|repairs|reports,plans|passwords,tls|safety,databases} --nodes {ours|real} --cases 6',
+      '--only {hosts|layouts,plans|repairs|reports|passwords,tls|safety|questions,claims,databases} ' +
+        '--nodes {ours|real} --cases 6 --seed {1..3}',
     ],
     long: ['', '--nodes real', '--nodes real --profile valkey-9 --only safety'],
   }),

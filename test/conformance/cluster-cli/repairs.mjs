@@ -1,7 +1,11 @@
 /** The states that `fix` repairs. Each concerns a slot of the first of three primaries. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expectMatch, expectSame } from '../../support/checks.mjs';
 import { untilAgreed } from '../../support/cluster.mjs';
 import { until } from '../../support/until.mjs';
+import { withTempDir } from '../cluster/nodes.mjs';
+import { sliceOf } from '../slice.mjs';
 
 /** Returns operations on an unused slot of `owner`. */
 async function nextSlot(trial, owner) {
@@ -59,16 +63,20 @@ async function prepare(trial, [a, b, c], steps) {
   return operations;
 }
 
+async function expectKeys({ get }, node, letters, value = 'v') {
+  for (const letter of letters) expectSame(await get(node, letter), value, `the key ${letter}`);
+}
+
 const YES = { answers: ['yes', 'yes', 'yes'] };
 
-export async function repairs(trial) {
-  const nodes = await trial.cluster(
-    [1, 1, 1],
-    {},
-    { nodeTimeoutMs: 2_000, config: { 'cluster-require-full-coverage': 'no' } },
-  );
+function threePrimaries(trial, shared) {
+  return trial.cluster([1, 1, 1], {}, { config: { 'cluster-require-full-coverage': 'no' }, ...shared });
+}
+
+export async function repairs(trial, { slice }) {
+  const nodes = await threePrimaries(trial);
   const [a] = nodes;
-  for (const [name, steps] of Object.entries(STATES)) {
+  for (const [name, steps] of sliceOf(Object.entries(STATES), slice)) {
     trial.record.push(name);
     const { slot, get } = await prepare(trial, nodes, steps);
     await trial.step(`--cluster fix ${a.at}`, {
@@ -84,6 +92,12 @@ export async function repairs(trial) {
     for (const node of nodes)
       if (node !== owner) expectSame(await node.call('CLUSTER', 'COUNTKEYSINSLOT', slot), 0, name);
   }
+}
+
+/** --cluster-yes does not answer the questions of `fix`, and only a search finds the keys on a wrong node. */
+export async function questions(trial) {
+  const nodes = await threePrimaries(trial);
+  const [a] = nodes;
   await prepare(trial, nodes, 'drop a');
   await trial.step(`--cluster fix ${a.at} --cluster-yes`);
   await trial.step(`--cluster fix ${a.at}`, { ...YES, only: /^The following/ });
@@ -101,9 +115,6 @@ export async function safety(trial) {
     const output = `${result.lines.slice(-8).join('\n')}\n${result.stderr}`;
     expectSame(result.code, code, output);
     expectMatch(output, pattern, 'the output');
-  };
-  const expectKeys = async ({ get }, node, letters, value = 'v') => {
-    for (const letter of letters) expectSame(await get(node, letter), value, `the key ${letter}`);
   };
 
   const spread = await prepare(trial, nodes, 'put a v, imports b w, imports c xyz, migrates b');
@@ -136,6 +147,34 @@ export async function safety(trial) {
   await replica.kill();
   await fix(force, 0);
   await expectKeys(dropped, b, 'xyz');
+}
+
+/**
+ * Two nodes claim the same slots. Gossip would end that at once, but Redis 7.0 ignores gossip about a slot that it
+ * imports. No command leads to this state, so the node with the lower epoch reads it from nodes.conf.
+ */
+export function claims(trial) {
+  return withTempDir(async (dir) => {
+    const kind = trial.node.kind === 'ours' ? 'ours' : 'real';
+    const [a, b, c] = await threePrimaries(trial, { dir, kind, profile: 'redis-7.0' });
+    const kept = await prepare(trial, [a, b], 'put a xy, imports b z');
+    const lost = await prepare(trial, [a, b], 'put a x, imports b yz');
+    await a.call('CLUSTER', 'BUMPEPOCH');
+    await b.call('SAVE');
+    await b.call('CLUSTER', 'SAVECONFIG');
+    await b.kill();
+    const path = join(b.dir, 'nodes.conf');
+    const withoutOwner = readFileSync(path, 'utf8').replace(' 0-5460', '');
+    writeFileSync(path, withoutOwner.replace(' 5461-', ` ${kept.slot} ${lost.slot} 5461-`));
+    await b.start();
+    await until(async () => (await b.field('cluster', 'cluster_slots_assigned')) === '16384');
+    expectMatch(await b.call('CLUSTER', 'NODES'), new RegExp(`myself.* ${kept.slot} `), 'the second claim');
+    const { code, stderr } = await trial.run(`--cluster fix ${c.at}`);
+    expectSame(code, 0, stderr);
+    await expectKeys(kept, a, 'xyz');
+    await expectKeys(lost, b, 'xyz');
+    await trial.stop();
+  });
 }
 
 /** Only Valkey has several databases in a cluster. */

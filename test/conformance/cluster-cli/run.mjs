@@ -11,12 +11,12 @@ import { REFERENCE_OF } from '../../support/programs.mjs';
 import { randomInts } from '../replication/traffic.mjs';
 import { hosts, passwords, tls } from './changes.mjs';
 import { expectSameLines, layouts, plans, reports } from './plans.mjs';
-import { databases, repairs, safety } from './repairs.mjs';
+import { claims, databases, questions, repairs, safety } from './repairs.mjs';
 import { Trial } from './trial.mjs';
 
 /** These run once for each program. redis-cli always gets real nodes. */
-const PAIRED = { hosts, passwords, tls, repairs };
-const SCENARIOS = { layouts, plans, reports, ...PAIRED, safety, databases };
+const PAIRED = { hosts, passwords, tls, repairs, questions };
+const SCENARIOS = { layouts, plans, reports, ...PAIRED, safety, claims, databases };
 
 const DEFAULTS = { only: Object.keys(SCENARIOS).join(), nodes: 'ours', profile: 'redis-7.0', cases: '40', seed: '1' };
 const { values } = parseCommandLine(import.meta.filename, {
@@ -30,7 +30,7 @@ const kind = { ours: 'ours', real: reference }[values.nodes] ?? exitWithUsageErr
 async function play(scenario, tool) {
   const trial = new Trial(tool, reference, { kind: tool === 'ours' ? kind : reference, profile: values.profile });
   try {
-    await scenario(trial, { cases: Number(values.cases), below: randomInts(Number(values.seed)) });
+    await scenario(trial, { cases: Number(values.cases), below: randomInts(Number(values.seed)), slice: values });
     return trial.record;
   } finally {
     await trial.stop();
