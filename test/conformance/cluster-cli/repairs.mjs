@@ -162,7 +162,7 @@ export function claims(trial) {
     await a.call('CLUSTER', 'BUMPEPOCH');
     await b.call('SAVE');
     await b.call('CLUSTER', 'SAVECONFIG');
-    await b.kill();
+    await b.server.stop('SIGTERM');
     const path = join(b.dir, 'nodes.conf');
     const withoutOwner = readFileSync(path, 'utf8').replace(' 0-5460', '');
     writeFileSync(path, withoutOwner.replace(' 5461-', ` ${kept.slot} ${lost.slot} 5461-`));
