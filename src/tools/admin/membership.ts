@@ -10,7 +10,7 @@ import { type Progress, verdictOf } from '../up/manager.js';
 import { withoutArguments } from '../net/errors.js';
 import { arrayOf } from '../net/reply-decoder.js';
 import { slotsIn } from '../plan.js';
-import { describeDispute } from '../topology.js';
+import { type Dispute, describeDispute } from '../topology.js';
 import { UserError } from '../user-error.js';
 import type { Shard } from './create-plan.js';
 import {
@@ -127,9 +127,12 @@ export async function replicate(
   });
   if (!(await untilReplicasListed(nodes))) progress.note('Some nodes do not list all replicas in CLUSTER SLOTS yet.');
   const managed = nodes.map(({ member, connection }) => ({ ...member, connection }));
-  await waitUntil('the nodes to agree', async () =>
-    (await verdictOf(managed)).topology.handshakes.map(describeDispute),
-  );
+  await waitUntil('the nodes to agree', async () => {
+    const { handshakes, disputes } = (await verdictOf(managed)).topology;
+    // An announcement displaces the replica's link, and CLUSTER FAILOVER is refused until it is back.
+    const isDisplaced = ({ what, about }: Dispute): boolean => what === 'unlinked' && about.id === primary.id;
+    return [...handshakes, ...disputes.filter(isDisplaced)].map(describeDispute);
+  });
 }
 
 /** Under `durability quorum`, a shard needs the other nodes to conclude a migration after the slots have moved. */
