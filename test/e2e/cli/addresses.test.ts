@@ -80,7 +80,18 @@ const COMMANDS = [
   ['restore --replace $SAVED @',         /Copied 1 key/],
   ['lab @',                              /#live=/],
 ];
-const WITHOUT_SERVER = ['up', 'down', 'exec', 'sim', 'exercise', 'check-rdb', 'check-aof', 'rdb', 'completion'];
+const WITHOUT_SERVER = [
+  'up',
+  'down',
+  'exec',
+  'shims',
+  'sim',
+  'exercise',
+  'check-rdb',
+  'check-aof',
+  'rdb',
+  'completion',
+];
 const LOGIN = '--password pw --cacert $CA';
 const URL = 'rediss://:pw@127.0.0.1:$PORT?cacert=$CA';
 const PASSWORDS = {

@@ -32,6 +32,7 @@ test('clients see a replica of an idle primary as soon as add-node returns', { t
 test('a local cluster grows, rebalances, fails over and shrinks without losing keys', {
   timeout: TIMEOUT_MS,
 }, async () => {
+  cli.dir = cli.newDir('growing');
   const foreground = await cli.up('--port', '0', '--nodes', '1', '--replicas', '0', '--password', 'p w');
   const client = new Redis({ port: cli.status().nodes[0]!.port, password: 'p w' });
   onTestFinished(() => client.disconnect());
