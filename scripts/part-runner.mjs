@@ -136,12 +136,14 @@ async function runPart(part, { ci, cwd, logDirectory, print, limitSeconds }) {
 export async function runParts(parts, options) {
   mkdirSync(options.logDirectory, { recursive: true });
   // The longest slices start first, so that the lanes finish together.
-  const waiting = options.ci ? parts.toSorted((a, b) => longestOf(b) - longestOf(a)) : [...parts];
+  const ordered = options.ci ? parts.toSorted((a, b) => longestOf(b) - longestOf(a)) : [...parts];
   const results = [];
-  const runLane = async () => {
+  const runLane = async (waiting) => {
     while (waiting.length > 0) results.push(await runPart(waiting.shift(), options));
   };
-  await Promise.all(Array.from({ length: options.ci ? CI_LANES : 1 }, runLane));
+  const shared = ordered.filter((part) => !part.runsAlone);
+  await Promise.all(Array.from({ length: options.ci ? CI_LANES : 1 }, () => runLane(shared)));
+  await runLane(ordered.filter((part) => part.runsAlone));
   for (const report of results.flatMap(({ reports }) => reports)) options.print(`\n${report}`);
   const sum = (field) => results.reduce((total, result) => total + result[field], 0);
   return { passed: sum('passed'), failed: sum('failed') };

@@ -14,6 +14,7 @@
  * @property {string[]} long the full-length commands
  * @property {{ seconds: number, commands: string[] }} [ci] the slice, and its mean duration beside another part
  * @property {number} [longestSeconds] the duration of the slice's longest share, if that is far above the mean
+ * @property {boolean} [runsAlone] true if the slice must not share the machine with another part
  * @property {string} [noSlice] the reason why CI does not run the part
  */
 
@@ -33,6 +34,8 @@ function part(name, about, program, { ci, noSlice, long = [''] } = {}) {
 
 /** A part that runs an official suite. Its shares differ widely, because a unit cannot be split. */
 const suite = (...args) => ({ ...part(...args), longestSeconds: 300 });
+/** Up to twenty nodes with a node timeout of seconds. Beside another part they would fail over by themselves. */
+const clusterSuite = (...args) => ({ ...suite(...args), runsAlone: true });
 
 const VITEST = 'node_modules/vitest/vitest.mjs run';
 const js = (path) => `test/conformance/${path}`;
@@ -67,7 +70,7 @@ export const PARTS = [
   part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
     ci: [17, '--shard {1..30}/30 --jobs 1'],
   }),
-  suite('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
+  clusterSuite('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
     ci: [45, '--server {ours|alternate} --shard {1..29}/29'],
     long: ['', '--server alternate'],
   }),
@@ -95,11 +98,11 @@ export const PARTS = [
       long: NEWER_PROFILES,
     },
   ),
-  suite('profile-official-cluster', 'their cluster units', js('profiles/run.mjs --mode cluster --limit 1200'), {
-    ci: [110, '--profile valkey-9 --shard {1..30}/30 --jobs 1', '--profile redis-8 --shard {1..14}/14'],
+  clusterSuite('profile-official-cluster', 'their cluster units', js('profiles/run.mjs --mode cluster --limit 1200'), {
+    ci: [80, '--profile valkey-9 --shard {1..30}/30 --jobs 1', '--profile redis-8 --shard {1..14}/14'],
     long: NEWER_PROFILES,
   }),
-  suite('profile-official-runtest-cluster', "Redis 8's cluster suite", js('instances.mjs --profile redis-8'), {
+  clusterSuite('profile-official-runtest-cluster', "Redis 8's cluster suite", js('instances.mjs --profile redis-8'), {
     ci: [45, '--shard {1..26}/26'],
   }),
   suite('profile-official-sentinel', 'the Sentinel suites of Valkey and Redis 8', js('sentinel/suite.mjs'), {
@@ -291,7 +294,7 @@ export const PARTS = [
   }),
 
   part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs'), {
-    ci: [18, '--only {passwords|pitfalls|terminals|guide}'],
+    ci: [28, '--only {passwords|pitfalls|terminals|guide}'],
   }),
   part('drop-in', 'launch scripts and tutorials with only the shims of an installed package', js('drop-in/run.mjs'), {
     ci: [45, '--only script', '--only {wheel|create-cluster|tutorials} --cases 1 --seed {1..5}'],

@@ -87,7 +87,10 @@ describe('the PARTS table of test suites', () => {
 
   test('declares slices that fit into 25 minutes together with the other steps of .ci/run', () => {
     const secondsOf = (rotation: number) =>
-      PARTS.filter((part) => hasTurn(part, rotation)).reduce((sum, part) => sum + (part.ci?.seconds ?? 0), 0);
+      PARTS.filter((part) => hasTurn(part, rotation)).reduce(
+        (sum, part) => sum + (part.ci?.seconds ?? 0) * (part.runsAlone ? CI_LANES : 1),
+        0,
+      );
     const slices = Math.max(...Array.from({ length: 60 }, (_, rotation) => secondsOf(rotation)));
     const seconds = { packages: 40, install: 25, types: 10, lint: 10, test: 130, rest: 270, parts: slices / CI_LANES };
     const steps = readFileSync(join(ROOT, '.ci/run'), 'utf8').match(/(?<=^step )\w+/gm);
