@@ -62,8 +62,11 @@ function withShell(installer, kind, work) {
     try {
       await work(shell, { dir, env });
     } finally {
-      for (const pid of (await shell('cat */redis.pid *.pid || true')).split('\n').filter(Boolean))
+      for (const pid of (await shell('cat */redis.pid *.pid || true')).split('\n').filter(Boolean)) {
+        // `kill` takes 0 and negative numbers for process groups, such as that of the test runner.
+        expectMatch(pid, /^[1-9]\d*$/, 'a pid file');
         await shell(`kill -9 ${pid} || true`);
+      }
     }
   });
 }
@@ -126,7 +129,7 @@ const createCluster = (checks, kind) =>
       expectMatch(await shell('"$SCRIPT" start && "$SCRIPT" create -f'), /\[OK\] All 16384 slots/, 'the output'),
     );
     // The script cannot give each server a pid file of its own.
-    await shell('for log in *.log; do head -1 $log | cut -d: -f1 > $log.pid; done');
+    for (const port of ports) await shell(`head -1 ${port}.log | cut -d: -f1 > ${port}.pid`);
     await checkFailover(checks, shell, ports);
   });
 
