@@ -931,6 +931,25 @@ export class Database {
     return fresh;
   }
 
+  /**
+   * Copies a key's entry to a new block of the same size, frees the old block and returns the new address. Clients
+   * cannot observe the move. `t` is the key's hash table, if the caller knows it.
+   */
+  relocate(e: number, t = this.tableOf(e)): number {
+    const { arena, engine } = this;
+    const size = arena.capacity(e);
+    const fresh = arena.alloc(size);
+    const from = (e & SEG_MASK) << 3;
+    copyBytes(this.bytes(fresh), this.view(fresh), (fresh & SEG_MASK) << 3, this.bytes(e), this.view(e), from, size);
+    engine.tables.replace(t, e, fresh);
+    if (this.lastEntry === e) this.lastEntry = fresh;
+    const kind = this.kind(e);
+    if (kind > STRING_EMBSTR && SEPARATE_BYTES[kind] === 0)
+      engine.snapshot?.recordMoved(this.record(e), this.record(fresh));
+    arena.free(e);
+    return fresh;
+  }
+
   /** Creates a temporary value and lets `fill` populate it. Frees the value if `fill` runs out of memory. */
   buildTemporary(kind: Kind, fill: (temporary: number) => void): number {
     const temporary = this.temporary(kind);

@@ -37,6 +37,7 @@ function runModel(seed: number, steps: number): void {
     (twin) => twin.append(pick(KEYS), text()),
     (twin) => twin.cut(pick(KEYS), pick(LENGTHS)),
     (twin) => twin.remove(pick(KEYS)),
+    (twin) => twin.relocate(pick(KEYS)),
     (twin) => twin.expire(pick(KEYS), expireTime()),
     (twin) => twin.expire(pick(KEYS), NO_EXPIRY),
     (twin) => twin.rename(pick(KEYS), pick(KEYS), twin),

@@ -103,6 +103,15 @@ export class ModelledDatabase {
     value.at = at;
   }
 
+  relocate(key: string): void {
+    const e = this.db.peek(request('RELOCATE', key), 1);
+    if (e === NONE) return;
+    const before = [this.db.meta(e), this.engine.arena.used];
+    const to = this.db.relocate(e);
+    expect(to).not.toBe(e);
+    expect([this.db.meta(to), this.engine.arena.used]).toEqual(before);
+  }
+
   rename(from: string, to: string, target: ModelledDatabase): void {
     const rename = request('RENAME', from, to);
     const e = this.db.find(rename, 1);
