@@ -15,7 +15,8 @@
  * pages. A block above 4 MiB gets its own segment, which may be longer than 16 MiB. There are 2048 segment numbers;
  * once an eighth is in use, only blocks longer than a segment get their own. The first segment is short, because V8
  * counts reserved memory and would collect garbage more often in a nearly empty server. An empty slab releases its
- * pages at once, and an empty segment returns to the pool (memory/segment-pool.ts).
+ * pages at once, adjacent free pages merge (memory/free-runs.ts), and an empty segment returns to the pool
+ * (memory/segment-pool.ts).
  *
  * Allocation fails when the OS refuses memory or no segment number is left. A command must not fail half-way, so one
  * segment is kept in reserve. While there is no reserve, `isShort` is true and commands that allocate are refused
@@ -26,6 +27,7 @@
  * (address >>> 9).
  */
 import { copyBytes } from '../base/bytes.js';
+import { filledFrom, FreeRuns } from './memory/free-runs.js';
 import {
   CLASS_BYTES,
   CLASS_CAP,
@@ -61,13 +63,10 @@ const NO_I32 = new Int32Array(0),
   NO_F64 = new Float64Array(0);
 const NO_VIEW = new DataView(new ArrayBuffer(0));
 
+const segmentOfPage = (page: number): number => page >>> (SEG_SHIFT - PAGE_SHIFT);
+
 function roundUpToPages(bytes: number): number {
   return Math.ceil(bytes / PAGE_BYTES) * PAGE_BYTES;
-}
-
-function filledFrom<T extends Uint8Array | Uint16Array | Int32Array>(old: T, longer: T): T {
-  longer.set(old);
-  return longer;
 }
 
 export class Arena {
@@ -93,8 +92,8 @@ export class Arena {
   segmentLimit = MAX_SEGS;
 
   private inSlab = new Uint8Array(0); // page of a slab -> its index in the slab; first page of a run -> 0
-  private runLen = new Uint16Array(0); // first page of a slab/run/free run -> pages
-  private cls = new Uint8Array(0); // page in use, or first page of a free run -> size class, CLASS_RUN, ...
+  private runLen = new Uint16Array(0); // first page of a slab or run, both ends of a free run -> pages
+  private cls = new Uint8Array(0); // page of a slab, both ends of a run or free run -> size class, CLASS_RUN, ...
   private freeObj = new Int32Array(0); // slab -> first free object (address)
   private inUse = new Uint16Array(0); // slab -> objects in use
   private fresh = new Uint16Array(0); // slab -> objects allocated at least once
@@ -102,7 +101,7 @@ export class Arena {
   private prev = new Int32Array(0);
   private partial = new Int32Array(CLASSES);
   private segFree: number[] = []; // segment -> free pages (-1: large or gone)
-  private segHint: number[] = []; // segment -> no free page before this one
+  private readonly freeRuns = new FreeRuns();
   private unusedSegs: number[] = [];
   readonly pool = new SegmentPool();
   private hasReserve = true; // also true until a reserve is first needed
@@ -181,7 +180,8 @@ export class Arena {
     for (const listener of this.resetListeners.splice(0)) listener();
     for (const { buffer } of this.u8) this.pool.release(buffer);
     this.i32.length = this.u8.length = this.f64.length = this.view.length = 0;
-    this.segFree.length = this.segHint.length = this.unusedSegs.length = 0;
+    this.segFree.length = this.unusedSegs.length = 0;
+    this.freeRuns.clear();
     this.partial.fill(0);
     this.used = this.reserved = this.shortCount = 0;
     if (this.isShort) this.tryRecover();
@@ -248,6 +248,10 @@ export class Arena {
 
   private newSlab(c: number): number {
     const s = this.takePages(CLASS_PAGES[c], c);
+    for (let i = 1; i < CLASS_PAGES[c]; i++) {
+      this.inSlab[s + i] = i;
+      this.cls[s + i] = c;
+    }
     this.freeObj[s] = this.inUse[s] = this.fresh[s] = 0;
     this.link(s, c);
     return s;
@@ -279,54 +283,43 @@ export class Arena {
     return (s << PAGE_SHIFT) | 0;
   }
 
-  /** Allocates `n` contiguous pages from the first free run that is long enough. Adds a segment if there is none. */
+  /** Allocates `n` contiguous pages from the shortest free run that is long enough. Adds a segment if there is none. */
   private takePages(n: number, c: number): number {
-    for (let seg = 0; seg < this.segFree.length; seg++) {
-      if (this.segFree[seg] < n) continue;
-      const stop = (seg + 1) * SEG_PAGES;
-      let firstFree = 0;
-      for (let p = this.segHint[seg]; p < stop; p += this.runLen[p]) {
-        if (this.cls[p] !== CLASS_FREE) continue;
-        while (p + this.runLen[p] < stop && this.cls[p + this.runLen[p]] === CLASS_FREE)
-          this.runLen[p] += this.runLen[p + this.runLen[p]];
-        if (firstFree === 0) firstFree = p;
-        if (this.runLen[p] >= n) {
-          this.segHint[seg] = firstFree === p ? p + n : firstFree;
-          return this.carve(seg, p, n, c);
-        }
-      }
-      if (firstFree !== 0) this.segHint[seg] = firstFree;
-    }
-    this.addSegment();
-    return this.takePages(n, c); // ends, as only the first segments can be too short
-  }
-
-  private carve(seg: number, p: number, n: number, c: number): number {
-    const rest = this.runLen[p] - n;
-    if (rest > 0) {
-      this.runLen[p + n] = rest;
-      this.cls[p + n] = CLASS_FREE;
-    }
+    let p: number;
+    while ((p = this.freeRuns.find(n)) === 0) this.addSegment(); // ends, as only the first segments can be too short
+    const length = this.runLen[p];
+    this.freeRuns.remove(p, length);
+    if (length > n) this.addFreeRun(p + n, length - n);
     this.runLen[p] = n;
-    for (let i = 0; i < n; i++) {
-      this.inSlab[p + i] = i;
-      this.cls[p + i] = c;
-    }
-    this.segFree[seg] -= n;
+    this.inSlab[p] = 0;
+    this.cls[p] = this.cls[p + n - 1] = c;
+    this.segFree[segmentOfPage(p)] -= n;
     if (!this.hasReserve) this.updateShortage();
     return p;
   }
 
+  /** Both ends of a free run are marked, so that the runs on either side can merge with it. */
+  private addFreeRun(p: number, n: number): void {
+    this.cls[p] = this.cls[p + n - 1] = CLASS_FREE;
+    this.runLen[p] = this.runLen[p + n - 1] = n;
+    this.freeRuns.add(p, n);
+  }
+
   private releasePages(p: number): void {
-    const seg = Math.floor(p / SEG_PAGES);
-    this.cls[p] = CLASS_FREE;
-    this.segFree[seg] += this.runLen[p];
-    if (p < this.segHint[seg]) this.segHint[seg] = p;
+    const { cls, runLen } = this;
+    const seg = segmentOfPage(p);
+    const end = p + runLen[p];
+    const before = p % SEG_PAGES !== 0 && cls[p - 1] === CLASS_FREE ? runLen[p - 1] : 0;
+    const after = end % SEG_PAGES !== 0 && cls[end] === CLASS_FREE ? runLen[end] : 0;
+    if (before > 0) this.freeRuns.remove(p - before, before);
+    if (after > 0) this.freeRuns.remove(end, after);
+    this.segFree[seg] += runLen[p];
     if (this.segFree[seg] === SEG_PAGES) this.dropSegment(seg, SEG_BYTES);
+    else this.addFreeRun(p - before, before + runLen[p] + after);
   }
 
   private freeRunOrLarge(p: number, c: number): void {
-    const seg = Math.floor(p / SEG_PAGES);
+    const seg = segmentOfPage(p);
     if (c === CLASS_RUN) {
       this.used -= this.runLen[p] * PAGE_BYTES;
       this.releasePages(p);
@@ -350,9 +343,10 @@ export class Arena {
     const seg = this.newSegment(bytes, isShort ? bytes / PAGE_BYTES + 1 : SEG_PAGES);
     const begin = seg * SEG_PAGES + (isFirst ? 1 : 0);
     const end = seg * SEG_PAGES + bytes / PAGE_BYTES;
-    this.cls[begin] = CLASS_FREE;
-    this.runLen[begin] = this.segFree[seg] = end - begin;
-    this.segHint[seg] = begin;
+    if (isFirst) this.cls[0] = CLASS_RUN;
+    this.segFree[seg] = end - begin;
+    this.freeRuns.allowLength(end - begin);
+    this.addFreeRun(begin, end - begin);
     if (!isShort) return this.refillReserve();
     this.shortCount++;
     this.cls[end] = CLASS_RUN;
@@ -423,8 +417,8 @@ export class Arena {
     const n = pages <= FEW_PAGES ? pages : Math.max(MANY_PAGES, this.cls.length * 2);
     const memory = new ArrayBuffer(20 * n);
     this.freeObj = filledFrom(this.freeObj, new Int32Array(memory, 0, n));
-    this.next = filledFrom(this.next, new Int32Array(memory, 4 * n, n));
-    this.prev = filledFrom(this.prev, new Int32Array(memory, 8 * n, n));
+    this.next = this.freeRuns.next = filledFrom(this.next, new Int32Array(memory, 4 * n, n));
+    this.prev = this.freeRuns.prev = filledFrom(this.prev, new Int32Array(memory, 8 * n, n));
     this.runLen = filledFrom(this.runLen, new Uint16Array(memory, 12 * n, n));
     this.inUse = filledFrom(this.inUse, new Uint16Array(memory, 14 * n, n));
     this.fresh = filledFrom(this.fresh, new Uint16Array(memory, 16 * n, n));

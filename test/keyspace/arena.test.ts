@@ -2,6 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Arena } from '../../src/keyspace/arena.js';
+import { FreeRuns } from '../../src/keyspace/memory/free-runs.js';
 import { OutOfMemoryError } from '../../src/keyspace/memory/segment-pool.js';
 import { tries } from '../support/tries.js';
 
@@ -213,4 +214,62 @@ test('rounding wastes less than 8 bytes of a block up to 256 bytes, and less tha
   }
   expect(worstShort).toBe(7);
   expect(worstShare).toBeLessThan(1 / 8);
+});
+
+describe('free runs of pages', () => {
+  /** Counts the accesses to the arrays of `owner` and of the objects in it, whatever the allocator calls them. */
+  function countAccesses(owner: object, counter: { steps: number }): void {
+    const step = <T>(result: T): T => {
+      counter.steps++;
+      return result;
+    };
+    for (const [name, value] of Object.entries(owner) as [string, unknown][]) {
+      if (typeof value !== 'object' || value === null) continue;
+      if (!Array.isArray(value) && !ArrayBuffer.isView(value)) {
+        countAccesses(value, counter);
+        continue;
+      }
+      const counted = new Proxy(value, {
+        get: (target, key): unknown => step(Reflect.get(target, key)),
+        set: (target, key, item) => step(Reflect.set(target, key, item)),
+      });
+      Reflect.set(owner, name, counted);
+    }
+  }
+
+  test.each([1000, 20_000])('an allocation takes a few steps beside %i holes that are too short', (holes) => {
+    const arena = new Arena();
+    const held = Array.from({ length: 2 * holes }, () => arena.alloc(16 * KIB));
+    for (let i = 0; i < held.length; i += 2) arena.free(held[i]!);
+    arena.alloc(20 * KIB);
+    const counter = { steps: 0 };
+    countAccesses(arena, counter);
+    arena.free(arena.alloc(20 * KIB));
+    expect(counter.steps).toBeLessThan(150);
+  });
+
+  test('a freed run merges with both neighbours', () => {
+    const arena = new Arena();
+    const held = Array.from({ length: 10 }, () => arena.alloc(100 * KIB));
+    for (const i of [3, 5, 4]) arena.free(held[i]!);
+    expect(arena.alloc(300 * KIB)).toBe(held[3]);
+  });
+
+  test('the shortest sufficient run is found, as in a sorted list', () => {
+    const length = fc.oneof(fc.integer({ min: 1, max: 70 }), fc.integer({ min: 1, max: 4096 }));
+    fc.assert(
+      fc.property(fc.array(length, { maxLength: 99 }), fc.array(length), (lengths, requests) => {
+        const runs = Object.assign(new FreeRuns(), { next: new Int32Array(100), prev: new Int32Array(100) });
+        runs.allowLength(4096);
+        for (const [i, pages] of lengths.entries()) runs.add(i + 1, pages);
+        const left = [...lengths];
+        for (const wanted of requests) {
+          const page = runs.find(wanted);
+          expect(left[page - 1] ?? Infinity).toBe(Math.min(...left.filter((pages) => pages >= wanted)));
+          if (page !== 0) runs.remove(page, left.splice(page - 1, 1, 0)[0]!);
+        }
+      }),
+      { numRuns: tries(100) },
+    );
+  });
 });
