@@ -279,6 +279,7 @@ export class Database {
   private canOverwrite(e: number, keyLength: number, n: number, isVolatile: boolean): boolean {
     const flags = this.meta(e) & ~(LAST_USE | EMITTED);
     if ((flags & ~LONG) !== (isVolatile ? STRING | EXTRA : STRING)) return false;
+    if ((flags & LONG) !== 0 && this.engine.snapshot?.isOpenString(e)) return false;
     return (n < LONG_VALUE || (flags & LONG) !== 0) && this.arena.fits(e, keyStart(flags) + keyLength + n);
   }
 
@@ -315,7 +316,7 @@ export class Database {
     const fresh = this.move(e, this.kind(e), this.expireAt(e), capacity);
     this.putLength(fresh, n);
     this.putBytes(fresh, 0, this.bytes(e), this.view(e), this.valueOffset(e), Math.min(before, n));
-    arena.free(e);
+    this.freeMoved(e);
     return fresh;
   }
 
@@ -383,6 +384,12 @@ export class Database {
     this.freeDirectory();
   }
 
+  /** Frees an entry whose value has moved to another entry. */
+  private freeMoved(e: number): void {
+    if (this.engine.snapshot?.isOpenString(e)) this.discard(e, false);
+    else this.arena.free(e);
+  }
+
   /** Frees an unlinked entry and its value. */
   release(e: number): void {
     const kind = this.kind(e);
@@ -397,7 +404,7 @@ export class Database {
     const fresh = this.createWithExpiry(request, k, kind, kind > STRING_EMBSTR ? 0 : this.valueLength(e), at);
     this.inherit(fresh, e, LAST_USE);
     this.moveValue(e, fresh);
-    this.arena.free(e);
+    this.freeMoved(e);
     return fresh;
   }
 
@@ -468,7 +475,7 @@ export class Database {
     const kind = this.kind(e);
     const fresh = this.move(e, kind, at, kind > STRING_EMBSTR ? 0 : this.valueLength(e));
     this.moveValue(e, fresh);
-    this.arena.free(e);
+    this.freeMoved(e);
     return fresh;
   }
 

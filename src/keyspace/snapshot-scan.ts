@@ -45,6 +45,10 @@ export interface SnapshotGuard {
   readonly progress: SnapshotProgress;
   /** Emits a key that is about to be modified, unless it was emitted already. The entry does not move. */
   willChange(db: Database, e: number): void;
+  /** True if the snapshot is still reading this string after `willChange`. */
+  isOpenString(e: number): boolean;
+  /** Called after `willChange`, before the bytes [from, to) of a string of any size are overwritten in place. */
+  willOverwrite(e: number, from: number, to: number): void;
   /** Called when a collection's record (see entry.ts) has moved from address `from` to address `to`. */
   recordMoved(from: number, to: number): void;
   /**

@@ -8,6 +8,7 @@
  *
  * HOT path. Variables: `e` is the entry address of a key.
  */
+import type { Slice } from '../base/slice.js';
 import type { MemberKind } from '../keyspace/entry.js';
 import type { Database } from '../keyspace/database.js';
 import type { TypeValues } from '../keyspace/types/values.js';
@@ -19,6 +20,12 @@ import type { StreamFormat } from './streams/stream-format.js';
  * collection in one step would block clients for too long.
  */
 export const OPEN_ABOVE = 16_384;
+/** So is a value of more bytes than this, however few elements it has. Copying them takes about 2 ms. */
+export const OPEN_ABOVE_BYTES = 4 << 20;
+
+/** Writes the next node of a list: `count` listpack entries. */
+export type ListNodeWriter = (entries: Slice, count: number) => void;
+export type StringPartWriter = (part: Slice, isLast: boolean) => void;
 
 /** A huge value that is being written in chunks. */
 export interface ChunkedEntry {
@@ -27,8 +34,9 @@ export interface ChunkedEntry {
 }
 
 export interface KeyWriter {
-  /** A set, hash or sorted set with more members than this is written member by member. */
+  /** A value with more elements or bytes than this may change while it is written (open-value.ts). */
   readonly openAbove: number;
+  readonly openAboveBytes: number;
   /** The number of bytes that `take` would return. */
   readonly pendingBytes: number;
   /** Returns the bytes written since the last call. The caller owns the buffer. */
@@ -59,6 +67,10 @@ export interface KeyWriter {
   startMembers(db: Database, e: number): void;
   /** Writes one member of the collection started by `startMembers`. */
   member(values: TypeValues, kind: MemberKind, m: number): void;
+  /** Starts a huge list. Each of its present nodes must then be written, in order. */
+  startList(db: Database, e: number): ListNodeWriter;
+  /** Starts a huge string. All its present bytes must then be written, in order. */
+  startString(db: Database, e: number): StringPartWriter;
   /** Starts a huge stream. The caller writes the stream incrementally through the returned `StreamFormat`. */
   startStream(db: Database, e: number): StreamFormat;
   /** Appends complete keys produced by another writer. */

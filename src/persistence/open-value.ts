@@ -22,6 +22,8 @@ import type { ModuleType } from '../keyspace/types/modules/module-type.js';
 import { kindOf } from '../keyspace/types/record.js';
 import type { StreamGuard } from '../keyspace/types/stream-guard.js';
 import type { MemberGuard } from '../keyspace/types/structures/members.js';
+import { OpenList } from './open-list.js';
+import { OpenString } from './open-string.js';
 import type { OpenGroup } from './streams/open-group.js';
 import { OpenStream } from './streams/open-stream.js';
 import type { ChunkedEntry, KeyWriter } from './key-writer.js';
@@ -153,9 +155,9 @@ export class OpenModuleValue {
   }
 }
 
-export type OpenValue = OpenMembers | OpenStream | OpenModuleValue;
+export type OpenValue = OpenMembers | OpenList | OpenString | OpenStream | OpenModuleValue;
 
-/** The large collections and streams that a snapshot is writing incrementally, in output order. */
+/** The large values that a snapshot is writing incrementally, in output order. */
 export class OpenValues implements MemberGuard, StreamGuard {
   private readonly queue: OpenValue[] = [];
   private readonly byRecord = new Map<number, OpenValue>();
@@ -194,8 +196,8 @@ export class OpenValues implements MemberGuard, StreamGuard {
   }
 
   private guard(guard: this | null): void {
-    const { members, streams } = this.engine.values;
-    members.guard = streams.nodes.guard = guard;
+    const { lists, members, streams } = this.engine.values;
+    members.guard = streams.nodes.guard = lists.lists.nodes.guards = guard;
   }
 
   /** Removes the first value, after it has been written or the snapshot has been cancelled. */
@@ -204,7 +206,7 @@ export class OpenValues implements MemberGuard, StreamGuard {
     if (value === undefined) throw new Error('no value is open');
     const { engine } = this;
     this.byRecord.delete(value.record);
-    if (!(value instanceof OpenMembers)) value.close();
+    if ('close' in value) value.close();
     if (this.queue.length === 0) this.reset();
     const { orphan, record } = value;
     if (orphan !== NONE) engine.lazyFree.take(orphan, kindOf(engine.arena, orphan), record);
@@ -237,6 +239,16 @@ export class OpenValues implements MemberGuard, StreamGuard {
     this.byRecord.delete(from);
     this.byRecord.set((value.record = to), value);
     if (value instanceof OpenModuleValue) value.type.frozenMoved?.(from, to);
+  }
+
+  list(r: number): OpenList | null {
+    const value = this.byRecord.get(r);
+    return value instanceof OpenList ? value : null;
+  }
+
+  string(e: number): OpenString | null {
+    const value = this.byRecord.get(e);
+    return value instanceof OpenString ? value : null;
   }
 
   // ── members ─────────────────────────────────────────────────────────────────

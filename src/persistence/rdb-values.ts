@@ -316,23 +316,26 @@ export class ValueWriter {
   }
 
   stepList(): boolean {
-    const { out, one, two, next, values } = this;
+    const { one, next } = this;
     if (next === 0) return true;
-    const { lists } = values.lists;
-    const count = lists.nodes.count(next);
+    const { lists } = this.values.lists;
     lists.entries(next, one);
     this.next = lists.nodes.neighbour(next, RIGHT);
-    if (count === 1 && one.len > values.limits.listPackedThreshold) {
-      readEntry(one.u8, one.view, one.off, two);
+    this.listNode(one, lists.nodes.count(next));
+    return false;
+  }
+
+  listNode(entries: Slice, count: number): void {
+    const { out, two, values } = this;
+    if (count === 1 && entries.len > values.limits.listPackedThreshold) {
+      readEntry(entries.u8, entries.view, entries.off, two);
       if (two.len >= values.limits.listPackedThreshold) {
         out.length(CONTAINER.PLAIN);
-        out.slice(two);
-        return false;
+        return out.slice(two);
       }
     }
     out.length(CONTAINER.PACKED);
-    out.listpack(one, count);
-    return false;
+    out.listpack(entries, count);
   }
 
   stepTable(kind: MemberKind): boolean {

@@ -12,7 +12,14 @@ import { EXTRA, KIND_MASK, KIND_SHIFT, type MemberKind } from '../keyspace/entry
 import type { Database } from '../keyspace/database.js';
 import type { TypeValues } from '../keyspace/types/values.js';
 import { writeLibrary } from './functions/library-encoding.js';
-import { type ChunkedEntry, type KeyWriter, OPEN_ABOVE } from './key-writer.js';
+import {
+  type ChunkedEntry,
+  type KeyWriter,
+  type ListNodeWriter,
+  OPEN_ABOVE,
+  OPEN_ABOVE_BYTES,
+  type StringPartWriter,
+} from './key-writer.js';
 import { OPCODE, TYPE } from './rdb-layout.js';
 import { type OutputOptions, RdbOutput } from './rdb-output.js';
 import { isHuge, LONG_STRING, typeNumber, ValueWriter } from './rdb-values.js';
@@ -35,6 +42,7 @@ export interface RdbWriterOptions extends OutputOptions {
 
 export class RdbWriter implements KeyWriter {
   readonly openAbove: number = OPEN_ABOVE;
+  readonly openAboveBytes: number = OPEN_ABOVE_BYTES;
   private readonly out: RdbOutput;
   private readonly values: ValueWriter;
 
@@ -163,6 +171,18 @@ export class RdbWriter implements KeyWriter {
 
   member(values: TypeValues, kind: MemberKind, m: number): void {
     this.values.member(values, kind, m);
+  }
+
+  startList(db: Database, e: number): ListNodeWriter {
+    this.writeKeyHeader(db, e);
+    this.values.start(db, e);
+    return (entries, count) => this.values.listNode(entries, count);
+  }
+
+  startString(db: Database, e: number): StringPartWriter {
+    this.writeKeyHeader(db, e);
+    this.out.length(db.valueLength(e));
+    return ({ u8, view, off, len }) => this.out.raw(u8, view, off, len);
   }
 
   startStream(db: Database, e: number): StreamFormat {

@@ -5,8 +5,8 @@
  *   a key is about to change ──▶ written first ──▶ writer
  *                                                     ▲
  *      while a huge value is being written: ──▶ side ─┤ appended after that value
- *   a large collection is about to change ──▶ opened ─┘ and written member by member (open-value.ts), or
- *                                                       node by node for a stream (streams/open-stream.ts)
+ *        a large value is about to change ──▶ opened ─┘ and written by member (open-value.ts), by node (open-list.ts,
+ *                                                       streams/open-stream.ts) or by page (open-string.ts)
  *
  * The snapshot contains exactly the keys that exist when it is constructed. As in Redis, that includes expired keys
  * that have not been deleted yet. One bit per key marks it as written (keyspace/snapshot-scan.ts). Keys come in no
@@ -14,15 +14,32 @@
  * by index, so SWAPDB and flushes do not affect it.
  *
  * Compared with fork, this design has two costs. First, a command that changes an unwritten value has to wait until the
- * value is written, except for very large sets, hashes, sorted sets, streams and vector sets. Second, keys that are
- * written ahead of the scan stay in memory until the caller takes the output.
+ * value is written, unless it is large enough to be opened. Second, keys that are written ahead of the scan stay in
+ * memory until the caller takes the output.
  */
 import Denque from 'denque';
 import type { Heap } from '../base/host.js';
 import type { Database } from '../keyspace/database.js';
 import type { Engine } from '../keyspace/engine.js';
-import { hasMembers, type Kind, MODULE, NONE, STREAM } from '../keyspace/entry.js';
+import {
+  hasMembers,
+  type Kind,
+  MODULE,
+  NONE,
+  STREAM,
+  STRING_EMBSTR,
+  TYPE_HASH,
+  TYPE_LIST,
+  TYPE_MODULE,
+  TYPE_SET,
+  TYPE_STREAM,
+  TYPE_STRING,
+  TYPE_ZSET,
+  type ValueType,
+} from '../keyspace/entry.js';
 import type { SnapshotScan, SnapshotGuard, SnapshotProgress } from '../keyspace/snapshot-scan.js';
+import { OpenList } from './open-list.js';
+import { OpenString } from './open-string.js';
 import { bucketsFor, OpenMembers, OpenModuleValue, type OpenValue, OpenValues } from './open-value.js';
 import { OpenStream } from './streams/open-stream.js';
 import type { ChunkedEntry, KeyWriter } from './key-writer.js';
@@ -47,6 +64,19 @@ const PARKED_BYTES = 48 * 1024;
 /** The estimated heap usage in bytes, per consumer group and per consumer, of writing a stream incrementally. */
 const OPEN_GROUP_BYTES = 4096;
 const OPEN_CONSUMER_BYTES = 640;
+
+/** The number of elements or nodes from which the size of a collection is estimated. */
+const SIZE_SAMPLES = 16;
+
+const OPEN_CLASSES: Record<ValueType, new (...args: ConstructorParameters<typeof OpenMembers>) => OpenValue> = {
+  [TYPE_STRING]: OpenString,
+  [TYPE_LIST]: OpenList,
+  [TYPE_SET]: OpenMembers,
+  [TYPE_ZSET]: OpenMembers,
+  [TYPE_HASH]: OpenMembers,
+  [TYPE_STREAM]: OpenStream,
+  [TYPE_MODULE]: OpenModuleValue,
+};
 
 type State = 'running' | 'done' | 'cancelled';
 
@@ -263,10 +293,16 @@ export class Snapshot implements SnapshotGuard {
   private isVeryBig(e: number): boolean {
     const db = this.engine.database(0);
     const kind = db.kind(e);
-    if (kind === STREAM) return this.writer.isHuge(db, e) && this.canOpenStream(e);
+    if (kind <= STRING_EMBSTR) return db.valueLength(e) > this.writer.openAboveBytes;
+    if (kind === STREAM) return (this.writer.isHuge(db, e) || this.hasManyBytes(db, e)) && this.canOpenStream(e);
     if (kind === MODULE)
       return this.engine.values.modules.typeAt(db.record(e)).freeze !== undefined && this.writer.isHuge(db, e);
-    return hasMembers(kind) && this.engine.values.members.count(db.record(e)) > this.writer.openAbove;
+    if (!hasMembers(kind) && db.type(e) !== TYPE_LIST) return false;
+    return this.engine.values.count(kind, db.record(e)) > this.writer.openAbove || this.hasManyBytes(db, e);
+  }
+
+  private hasManyBytes(db: Database, e: number): boolean {
+    return this.engine.values.memory(db.kind(e), db.record(e), SIZE_SAMPLES) > this.writer.openAboveBytes;
   }
 
   /** Whether the heap has room for the stream's groups and consumers. If not, the stream is written in one step. */
@@ -288,8 +324,7 @@ export class Snapshot implements SnapshotGuard {
     db.putMark(e);
     this.keys++;
     writer.selectDatabase(index, keys, volatileKeys);
-    const kind = this.engine.database(0).kind(e);
-    const Open = kind === STREAM ? OpenStream : kind === MODULE ? OpenModuleValue : OpenMembers;
+    const Open = OPEN_CLASSES[db.type(e)];
     this.open.open(new Open(this.engine, this.engine.database(index), e, index, writer));
   }
 
@@ -305,7 +340,15 @@ export class Snapshot implements SnapshotGuard {
   }
 
   keeps(e: number, kind: Kind, record: number): boolean {
-    return (hasMembers(kind) || kind === STREAM || kind === MODULE) && this.open.keeps(e, record);
+    return this.open.keeps(e, kind <= STRING_EMBSTR ? e : record);
+  }
+
+  isOpenString(e: number): boolean {
+    return this.open.string(e) !== null;
+  }
+
+  willOverwrite(e: number, from: number, to: number): void {
+    this.open.string(e)?.changing(from, to);
   }
 
   recordMoved(from: number, to: number): void {

@@ -79,7 +79,14 @@ describe('temporary databases', () => {
     const before = arena.used;
     fill(engine.database(0), 0, 3000);
     const guard = { heldBytes: 0, progress: { keys: 0, keysAtBegin: 0, keysAhead: 0, peakBytes: 0 } };
-    const scan = engine.beginSnapshot({ ...guard, willChange: () => {}, recordMoved: () => {}, keeps: () => false });
+    const scan = engine.beginSnapshot({
+      ...guard,
+      willChange: () => {},
+      recordMoved: () => {},
+      keeps: () => false,
+      isOpenString: () => false,
+      willOverwrite: () => {},
+    });
     engine.flushAll(); // the snapshot still needs these keys
     fill(engine.database(0), 0, 3000);
     engine.flushAll(); // these keys can be freed

@@ -5,7 +5,7 @@
 import type { Engine } from '../../src/keyspace/engine.js';
 import { STRING_EMBSTR } from '../../src/keyspace/entry.js';
 import type { Database } from '../../src/keyspace/database.js';
-import type { ChunkedEntry } from '../../src/persistence/key-writer.js';
+import type { ChunkedEntry, ListNodeWriter } from '../../src/persistence/key-writer.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
 import type { StreamFormat } from '../../src/persistence/streams/stream-format.js';
 import { type Content, keyOf, describeValue } from './content.js';
@@ -69,6 +69,11 @@ export class Recorder extends RdbWriter {
   override startMembers(db: Database, e: number): void {
     this.record(keyOf(db, e), describeValue(db, e));
     super.startMembers(db, e);
+  }
+
+  override startList(db: Database, e: number): ListNodeWriter {
+    this.record(keyOf(db, e), describeValue(db, e));
+    return super.startList(db, e);
   }
 
   override startStream(db: Database, e: number): StreamFormat {

@@ -1,20 +1,19 @@
 /** A snapshot contains the data as it was when the snapshot started, regardless of concurrent writes. */
+import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { FLAG } from '../../src/commands/row.js';
 import { CommandTable } from '../../src/commands/table.js';
 import { randomSlot } from '../../src/keyspace/scan.js';
 import { ALL_GROUPS } from '../../src/modules/builtin.js';
-import { RdbLoader } from '../../src/persistence/rdb-reader.js';
 import { RdbWriter } from '../../src/persistence/rdb-writer.js';
 import { Snapshot } from '../../src/persistence/snapshot.js';
 import { CommandRunner } from '../support/command-runner.js';
 import { aDraw, anyWrite, aTurn, type Draw, ELSEWHERE, isFlush, NEWER_TEMPLATES, TEMPLATES } from './any-write.js';
 import { type Content, contentOf } from './content.js';
 import { Recorder } from './recorder.js';
+import { DATABASES, leakedBytes, loadedFrom } from './snapshots.js';
 import { tries } from '../support/tries.js';
-
-const DATABASES = 3;
 
 function filled(draws: readonly Draw[]): CommandRunner {
   const server = new CommandRunner(DATABASES);
@@ -55,23 +54,6 @@ function restOf(snapshot: Snapshot, recorder: Recorder, bytes: number): Uint8Arr
   const file: Uint8Array[] = [];
   while (snapshot.step(bytes) === 'more') file.push(recorder.take());
   return [...file, recorder.take()];
-}
-
-function loadedFrom(file: readonly Uint8Array[]): Content {
-  const { engine } = new CommandRunner(DATABASES);
-  const loader = new RdbLoader(engine, { checksum: true, now: engine.now, isPrimary: false });
-  const fed = file.map((bytes) => loader.feed(bytes));
-  expect(fed.at(-1)).toEqual({ kind: 'done', rest: 0 });
-  return contentOf(engine);
-}
-
-/** Returns the arena bytes still in use after all keys have been deleted, which indicates a leak. */
-function leakedBytes({ engine }: CommandRunner): number {
-  engine.openTempDatabases(); // keeps the flush from releasing the whole arena
-  engine.flushAll();
-  engine.dropTempDatabases();
-  while (engine.lazyFree.work(() => false));
-  return engine.arena.used;
 }
 
 describe('with random concurrent writes', () => {
@@ -263,7 +245,7 @@ describe('snapshot steps', () => {
 
   test('a huge value is written in chunks, and keys that change in the meantime are written after it', () => {
     const made = server(0);
-    made.run('RPUSH', 'big', ...Array.from({ length: 30_000 }, (_, i) => `element ${i}`));
+    made.run('RPUSH', 'big', ...Array.from({ length: 6 }, () => randomBytes(15_000).toString('hex')));
     made.run('SET', 'small', 'before');
     const { recorder, snapshot } = begun(made);
     while (recorder.begun === 0) snapshot.step(100);

@@ -186,6 +186,7 @@ function readBits(from: number, to: number, e: number, db: Database): number {
 function writeBits(from: number, to: number, e: number, value: number, db: Database): void {
   const bytes = db.bytes(e);
   const offset = db.valueOffset(e);
+  db.engine.snapshot?.willOverwrite(e, Math.floor(from / 8), Math.ceil(to / 8));
   for (let end = to, rest = value; end > from; ) {
     const shift = -end & 7;
     const n = Math.min(8 - shift, end - from);

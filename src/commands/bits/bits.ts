@@ -38,6 +38,7 @@ export function setbit(request: Request, reply: ReplyWriter, db: Database): void
   const bytes = db.bytes(to);
   const before = (bytes[at] & mask) === 0 ? 0 : 1;
   if (grows || before !== bit) {
+    db.engine.snapshot?.willOverwrite(to, byte, byte + 1);
     bytes[at] = bit === 1 ? bytes[at] | mask : bytes[at] & ~mask;
     db.wrote(request, 1, EVENT.setbit, 1);
   }

@@ -47,6 +47,7 @@ export function setrange(request: Request, reply: ReplyWriter, db: Database): vo
     const at = db.valueOffset(to);
     db.bytes(to).fill(0, at + before, at + offset);
   }
+  db.engine.snapshot?.willOverwrite(to, offset, end);
   db.putBytes(to, offset, request.buf, request.view, request.off[3], n);
   db.wrote(request, 1, EVENT.setrange, 1);
   reply.integer(total);

@@ -88,7 +88,9 @@ export class FlushedDatabases {
     this.current = db;
     this.slot = nextSlot(db, this.slot - 1);
     if (this.slot < SLOT_COUNT) {
-      this.entry = db.takeAny(this.slot);
+      const e = db.takeAny(this.slot);
+      // MOVE can bring a value that a snapshot is still writing into a database that the snapshot has finished.
+      if (!this.engine.snapshot?.keeps(e, db.kind(e), db.record(e))) this.entry = e;
       return true;
     }
     this.current = null;

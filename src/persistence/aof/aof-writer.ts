@@ -13,9 +13,17 @@
 import { Slice } from '../../base/slice.js';
 import { HASH_TABLE, HASH_TABLE_TTL, type MemberKind, SET_TABLE, ZSET_TREE } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
+import { readEntry } from '../../keyspace/types/structures/listpack.js';
 import type { TypeValues } from '../../keyspace/types/values.js';
 import { ReplyWriter } from '../../resp/writer.js';
-import { type ChunkedEntry, type KeyWriter, OPEN_ABOVE } from '../key-writer.js';
+import {
+  type ChunkedEntry,
+  type KeyWriter,
+  type ListNodeWriter,
+  OPEN_ABOVE,
+  OPEN_ABOVE_BYTES,
+  type StringPartWriter,
+} from '../key-writer.js';
 import { isHuge } from '../rdb-values.js';
 import type { StreamFormat } from '../streams/stream-format.js';
 import { EntryCommands, MemberCommands, writeExpire } from './entry-commands.js';
@@ -29,6 +37,7 @@ export function timestampAnnotation(seconds: number): string {
 
 export class AofWriter implements KeyWriter {
   readonly openAbove: number = OPEN_ABOVE;
+  readonly openAboveBytes: number = OPEN_ABOVE_BYTES;
   private readonly out = new ReplyWriter();
   private readonly sizes = new SizeCheck();
   private readonly commands = new EntryCommands(this.out, this.sizes);
@@ -139,6 +148,25 @@ export class AofWriter implements KeyWriter {
       default:
         return kind satisfies never;
     }
+  }
+
+  startList(db: Database, e: number): ListNodeWriter {
+    const members = new MemberCommands(this.out, this.sizes);
+    members.start(db, e, Slice.of(Buffer.from(db.keyBytes(e))));
+    return ({ u8, view, off, len }) => {
+      for (let p = off; p < off + len; members.element(this.one)) p = readEntry(u8, view, p, this.one);
+    };
+  }
+
+  startString(db: Database, e: number): StringPartWriter {
+    const { commands, out } = this;
+    commands.start(db, e);
+    commands.copyKey();
+    out.raw(`$${db.valueLength(e)}\r\n`);
+    return ({ u8, off, len }, isLast) => {
+      out.rawBytes(u8.subarray(off, off + len));
+      if (isLast) commands.endString();
+    };
   }
 
   startStream(db: Database, e: number): StreamFormat {

@@ -293,6 +293,12 @@ export class EntryCommands {
     this.written = 0;
   }
 
+  /** Ends a string whose length and bytes the caller has written. */
+  endString(): void {
+    this.out.raw('\r\n');
+    writeExpire(this.out, this.key, this.expireAt);
+  }
+
   /** A module value is recreated by RESTORE. The payload's length comes first, so it is built before it is written. */
   startModule(db: Database, e: number): void {
     const { out } = this;

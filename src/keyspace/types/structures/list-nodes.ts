@@ -45,7 +45,21 @@ const ENTRY_OVERHEAD = 8;
 /** The bytes that Redis assumes are saved by merging two listpacks. */
 const MERGED_OVERHEAD = 11;
 
+/** Hooks that let a snapshot write a large list incrementally while it changes. */
+export interface ListGuard {
+  /** Called before a new node is linked or filled. */
+  nodeAdded(node: number): void;
+  /** Called before the entries of a node change. */
+  nodeChanging(node: number): void;
+  /** Called before the link to the next node changes. */
+  successorChanging(node: number): void;
+  /** Called after a node is unlinked. Returns true if the guard will free the node. */
+  keepsNode(node: number): boolean;
+}
+
 export class ListNodes {
+  /** Finds the guard of a list. Null unless a snapshot has open values. */
+  guards: { list(r: number): ListGuard | null } | null = null;
   /** The byte offset, from the start of the node, of the space that the last `splice` or `open` call reserved. */
   hole = 0;
 
@@ -198,6 +212,7 @@ export class ListNodes {
       const fits = side === LEFT ? p >= NODE_HEADER : end + value.bytes <= w[i + N_CAP];
       if (!this.admits(end - start, w[i + N_COUNT], value)) node = 0;
       else if (fits) {
+        if (this.guards !== null) this.willChange(r, node);
         w[i + side + N_START] = side === LEFT ? p : end + value.bytes; // N_START + RIGHT is N_END
         w[i + N_COUNT]++;
         rw[ri + R_COUNT]++;
@@ -220,6 +235,7 @@ export class ListNodes {
     const rw = this.arena.i32[r >>> SEG_SHIFT];
     const ri = (r & SEG_MASK) << 1;
     const node = rw[ri + side];
+    if (this.guards !== null) this.willChange(r, node);
     const seg = node >>> SEG_SHIFT;
     const w = this.arena.i32[seg];
     const i = (node & SEG_MASK) << 1;
@@ -244,6 +260,7 @@ export class ListNodes {
    * have changed.
    */
   open(r: number, node: number, side: Side, n: number): number {
+    this.willChange(r, node);
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
     if (side === LEFT) {
@@ -274,6 +291,7 @@ export class ListNodes {
     const leftFits = start - grow >= NODE_HEADER;
     const rightFits = end + grow <= w[i + N_CAP];
     if (!leftFits && !rightFits) return this.rebuild(r, node, p, cut, put);
+    this.willChange(r, node);
     if (leftFits && (!rightFits || p - start < end - p - cut)) {
       u8.copyWithin(base + start - grow, base + start, base + p);
       w[i + N_START] = start - grow;
@@ -296,7 +314,7 @@ export class ListNodes {
     const max = this.maxBytes();
     const wanted = Math.max(NODE_MIN, bytes + NODE_HEADER, Math.min(max, (bytes + NODE_HEADER) * 2));
     const side = p === this.start(node) && this.neighbour(node, LEFT) === 0 ? LEFT : RIGHT;
-    const fresh = this.newNode(wanted, side);
+    const fresh = this.newNode(r, wanted, side);
     const w = arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
     const f = arena.i32[fresh >>> SEG_SHIFT];
@@ -314,7 +332,7 @@ export class ListNodes {
     f[k + N_END] = start + bytes;
     this.setLink(r, w[i + N_PREV], N_NEXT, fresh);
     this.setLink(r, w[i + N_NEXT], N_PREV, fresh);
-    arena.free(node);
+    this.release(r, node);
     this.hole = start + left;
     return fresh;
   }
@@ -330,15 +348,40 @@ export class ListNodes {
 
   /** Removes the entries before `p` (LEFT) or from `p` on (RIGHT). `left` is the number of remaining elements. */
   truncate(r: number, node: number, side: Side, p: number, left: number): void {
+    this.willChange(r, node);
     const w = this.arena.i32[node >>> SEG_SHIFT];
     const i = (node & SEG_MASK) << 1;
     w[i + (side === LEFT ? N_START : N_END)] = p;
     this.addCount(r, node, left - w[i + N_COUNT]);
   }
 
+  // ---- snapshots -----------------------------------------------------------
+
+  private willChange(r: number, node: number): void {
+    this.guards?.list(r)?.nodeChanging(node);
+  }
+
+  private release(r: number, node: number): void {
+    if (!this.guards?.list(r)?.keepsNode(node)) this.arena.free(node);
+  }
+
+  /** Gives an unlinked node the entries that it held earlier. */
+  restoreEntries(node: number, entries: Uint8Array, count: number): void {
+    const w = this.arena.i32[node >>> SEG_SHIFT];
+    const i = (node & SEG_MASK) << 1;
+    this.arena.u8[node >>> SEG_SHIFT].set(entries, (i << 2) + NODE_HEADER);
+    w[i + N_START] = NODE_HEADER;
+    w[i + N_END] = NODE_HEADER + entries.length;
+    w[i + N_COUNT] = count;
+  }
+
+  restoreSuccessor(node: number, successor: number): void {
+    this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + N_NEXT] = successor;
+  }
+
   // ---- the linked list -----------------------------------------------------
 
-  private newNode(size: number, side: Side): number {
+  private newNode(r: number, size: number, side: Side): number {
     const node = this.arena.alloc(size);
     const cap = this.arena.capacity(node);
     const w = this.arena.i32[node >>> SEG_SHIFT];
@@ -346,6 +389,7 @@ export class ListNodes {
     w[i + N_COUNT] = 0;
     w[i + N_START] = w[i + N_END] = side === LEFT ? cap : NODE_HEADER;
     w[i + N_CAP] = cap;
+    this.guards?.list(r)?.nodeAdded(node);
     return node;
   }
 
@@ -354,6 +398,7 @@ export class ListNodes {
    * instead.
    */
   private setLink(r: number, neighbour: number, link: number, to: number): void {
+    if (neighbour !== 0 && link === N_NEXT) this.guards?.list(r)?.successorChanging(neighbour);
     if (neighbour !== 0) this.arena.i32[neighbour >>> SEG_SHIFT][((neighbour & SEG_MASK) << 1) + link] = to;
     else this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + (link === N_NEXT ? R_HEAD : R_TAIL)] = to;
   }
@@ -361,7 +406,7 @@ export class ListNodes {
   /** Creates an empty node with space for `n` bytes, and links it next to `node`. `node` is 0 if the list is empty. */
   add(r: number, node: number, side: Side, n: number): number {
     // A list that needs a second node is growing, so later nodes start at full size.
-    const fresh = this.newNode(Math.max(n + NODE_HEADER, node === 0 ? NODE_MIN : this.maxBytes()), side);
+    const fresh = this.newNode(r, Math.max(n + NODE_HEADER, node === 0 ? NODE_MIN : this.maxBytes()), side);
     const w = this.arena.i32[fresh >>> SEG_SHIFT];
     const i = (fresh & SEG_MASK) << 1;
     const next = side === LEFT ? node : node === 0 ? 0 : this.neighbour(node, RIGHT);
@@ -384,7 +429,7 @@ export class ListNodes {
     const ri = (r & SEG_MASK) << 1;
     rw[ri + R_NODES]--;
     rw[ri + R_COUNT] -= w[i + N_COUNT];
-    this.arena.free(node);
+    this.release(r, node);
   }
 
   /**
