@@ -263,3 +263,10 @@ export function isSpace(byte: number): boolean {
 export function extrapolate(sum: number, sampled: number, count: number): number {
   return sampled === 0 ? 0 : Math.round((sum / sampled) * count);
 }
+
+/** Adds `by` to the count of `key`. A key whose count is 0 leaves the map. */
+export function addCount<K>(counts: Map<K, number>, key: K, by: number): void {
+  const count = (counts.get(key) ?? 0) + by;
+  if (count === 0) counts.delete(key);
+  else counts.set(key, count);
+}

@@ -57,6 +57,8 @@ export interface KeyWait {
   take(request: Request, key: number, reply: ReplyWriter, db: Database, e: number): void;
   /** Whether the key has data for this client. Default: true. */
   isReady?(request: Request, key: number, db: Database, e: number): boolean;
+  /** Clients of the same group compete for the same data: if a key is not ready for one, it is ready for none. */
+  readonly group?: string | undefined;
   /** Writes the reply if the key is deleted or changes type. Without this method, the client stays blocked. */
   keyLost?(reply: ReplyWriter, request: Request, db: Database): void;
   /** True if a key can become ready without being changed. `isReady` is then also called on every tick. */

@@ -4,8 +4,7 @@
  *
  *   WAIT 2 1000 ──▶ offset after the client's last command ──▶ two replicas acknowledge it ──▶ reply with the count
  */
-interface Waiter<Client> {
-  readonly client: Client;
+interface Waiter {
   readonly offset: number;
   readonly replicas: number;
 }
@@ -17,14 +16,14 @@ export interface WaitResult<Client> {
 }
 
 export class WaitList<Client> {
-  private waiters: Waiter<Client>[] = [];
+  private readonly waiters = new Map<Client, Waiter>();
 
   get size(): number {
-    return this.waiters.length;
+    return this.waiters.size;
   }
 
   add(client: Client, offset: number, replicas: number): void {
-    this.waiters.push({ client, offset, replicas });
+    this.waiters.set(client, { offset, replicas });
   }
 
   /**
@@ -33,17 +32,17 @@ export class WaitList<Client> {
    */
   satisfied(countAt: (offset: number) => number): WaitResult<Client>[] {
     const done: WaitResult<Client>[] = [];
-    this.waiters = this.waiters.filter(({ client, offset, replicas }) => {
+    for (const [client, { offset, replicas }] of this.waiters) {
       const count = countAt(offset);
-      if (count < replicas) return true;
+      if (count < replicas) continue;
       done.push({ client, replicas: count });
-      return false;
-    });
+      this.waiters.delete(client);
+    }
     return done;
   }
 
   /** Called when the client disconnects or is unblocked. */
   remove(client: Client): void {
-    this.waiters = this.waiters.filter((waiter) => waiter.client !== client);
+    this.waiters.delete(client);
   }
 }

@@ -16,7 +16,7 @@ import { ERRORS, noGroupToRead } from '../../base/errors.js';
 import { NONE, TYPE_STREAM } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import { RIGHT } from '../../keyspace/types/common.js';
-import type { Request } from '../../resp/request.js';
+import { MAX_TEXT_BYTES, type Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Handler } from '../handler.js';
 import { type KeyWait, replyNilArray } from '../blocking.js';
@@ -37,7 +37,11 @@ export const xreadgroup: Handler = (request, reply, db, session) => {
   db.engine.changes?.prevent();
   if (isServed) return;
   if (!options.mayBlock || session.inExec) return reply.nilArray();
-  session.block(request, { timeoutMs: options.timeoutMs, keys: waitFor(options, db), timedOut: replyNilArray });
+  session.block(request, {
+    timeoutMs: options.timeoutMs,
+    keys: waitFor(request, options, db),
+    timedOut: replyNilArray,
+  });
 };
 
 /** Replies with the entries of all streams. Writes nothing and returns false if there are none. */
@@ -211,7 +215,7 @@ function redeliver(group: NamedGroup, options: ReadOptions, reply: ReplyWriter):
 
 // ── blocking ────────────────────────────────────────────────────────────────
 
-function waitFor(options: ReadOptions, { engine }: Database): KeyWait {
+function waitFor(blocked: Request, options: ReadOptions, { engine }: Database): KeyWait {
   const { first, last } = options;
   const reruns = engine.profile.rerunsBlockedReads;
   if (!Number.isFinite(options.count) && !reruns) options.count = BLOCKED_DEFAULT_COUNT;
@@ -224,6 +228,10 @@ function waitFor(options: ReadOptions, { engine }: Database): KeyWait {
     type: TYPE_STREAM,
     first,
     last,
+    group:
+      options.claimMs === null && blocked.len[options.group] <= MAX_TEXT_BYTES
+        ? blocked.text(options.group)
+        : undefined,
     /** A deleted group also unblocks the client, with an error. */
     isReady: (request, key, db, e) => {
       const group = groupIn(request, key, db, e);

@@ -8,7 +8,7 @@
  * HOT path while any client has tracking enabled. Variables: `e` is an entry address, or 0 for none. An address is
  * valid until the next `put` or `remove`.
  */
-import { viewOf } from '../../base/bytes.js';
+import { copyBytes, viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
 import { Arena } from '../arena.js';
 import { NONE, SEG_MASK, SEG_SHIFT } from '../entry.js';
@@ -106,6 +106,13 @@ export class KeyNumbers {
 
   numberAt(i: number): number {
     return this.value.view.getFloat64(this.value.off + i * NUMBER_BYTES);
+  }
+
+  /** Copies the numbers [from, to) of the open entry to index `at` of the buffer returned by `prepare`. */
+  stage(from: number, to: number, at: number): void {
+    const { u8, view, off } = this.value;
+    const bytes = (to - from) * NUMBER_BYTES;
+    copyBytes(this.staged, this.stagedView, at * NUMBER_BYTES, u8, view, off + from * NUMBER_BYTES, bytes);
   }
 
   /** Returns a copy of an entry's key. */

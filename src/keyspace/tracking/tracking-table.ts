@@ -46,9 +46,9 @@ export class TrackingTable {
     }
     if (!keys.canStore(count + 1)) return false;
     const numbers = keys.prepare(count + 1);
-    for (let k = 0; k < low; k++) numbers.setFloat64(k * 8, keys.numberAt(k));
+    keys.stage(0, low, 0);
     numbers.setFloat64(low * 8, id);
-    for (let k = low; k < count; k++) numbers.setFloat64(k * 8 + 8, keys.numberAt(k));
+    keys.stage(low, count, low + 1);
     keys.put(count + 1);
     this.itemCount++;
     return true;

@@ -36,6 +36,8 @@ export interface WaitQueue<W> extends AwaitedKey {
   readonly waiters: LinkedList<W>;
   /** The number of waiters in XREADGROUP, which must be unblocked when the stream is deleted. */
   groupReaders: number;
+  /** The number of waiters per `KeyWait.group`, or null if none has had a group. */
+  groupSizes: Map<string, number> | null;
   /** True while the key is in the ready queue. */
   isReady: boolean;
 }
@@ -77,7 +79,10 @@ export class AwaitedKeys<W> {
     for (const key of keys) {
       let queue: WaitQueue<W> | undefined = awaited.get(key);
       if (queue === undefined) {
-        awaited.set(key, (queue = { database, key, waiters: new LinkedList(), groupReaders: 0, isReady: false }));
+        awaited.set(
+          key,
+          (queue = { database, key, waiters: new LinkedList(), groupReaders: 0, groupSizes: null, isReady: false }),
+        );
         this.keyCount++;
       } else if (queue.waiters.last === waiter) continue; // the request repeats the key
       if (isGroupReader && queue.groupReaders++ === 0) this.unblockingKeyCount++;

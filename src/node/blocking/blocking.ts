@@ -17,6 +17,7 @@
 import { copyOf, latin1Of } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
 import type { Timer } from '../../base/host.js';
+import { addCount } from '../../base/numbers.js';
 import { ALERT } from '../../commands/command-checks.js';
 import type { KeyWait, Wait } from '../../commands/blocking.js';
 import { FLAG } from '../../commands/row.js';
@@ -63,6 +64,8 @@ interface SlotChecker {
 }
 
 export class Blocking {
+  /** The number of blocked clients that have a timeout (`clients_in_timeout_table` in INFO). */
+  timedCount = 0;
   private readonly blocked = new LinkedList<Client>();
   /** The waiters whose keys can become ready with time. */
   private readonly polled = new Set<Waiter>();
@@ -78,13 +81,6 @@ export class Blocking {
 
   private get waiters(): Waiter[] {
     return this.blocked.toArray().map(({ waiter }) => waiter!);
-  }
-
-  /** The number of blocked clients that have a timeout (`clients_in_timeout_table` in INFO). */
-  get timedCount(): number {
-    let count = 0;
-    for (const { wait } of this.waiters) if (wait.timeoutMs > 0) count++;
-    return count;
   }
 
   /** Returns the size in bytes of the client's blocked request. */
@@ -117,8 +113,15 @@ export class Blocking {
     client.blockedMicros = 0;
     this.countCall(waiter, -1);
     client.waiter = waiter;
+    this.countWaiter(waiter, 1);
     if (keys?.dependsOnTime === true) this.polled.add(waiter);
     if (wait.timeoutMs > 0) this.setTimer(waiter, node.host.monotonicMs() + wait.timeoutMs);
+  }
+
+  private countWaiter({ wait, places }: Waiter, change: 1 | -1): void {
+    if (wait.timeoutMs > 0) this.timedCount += change;
+    const group = wait.keys?.group;
+    if (group !== undefined) for (const { queue } of places) addCount((queue.groupSizes ??= new Map()), group, change);
   }
 
   /** Counts a blocked call when it is unblocked instead of when it blocks, if the profile does. */
@@ -144,6 +147,7 @@ export class Blocking {
     const { waiter } = client;
     if (waiter === null) return;
     client.waiter = null;
+    this.countWaiter(waiter, -1);
     this.blocked.remove(waiter.link);
     waiter.timer?.cancel();
     waiter.wait.ended?.();
@@ -186,13 +190,24 @@ export class Blocking {
 
   private serveKey(ready: WaitQueue<Client>): void {
     const { awaited } = this.node.keyEvents;
+    const db = this.node.engine.database(ready.database);
     let type = awaited.typeOf(ready);
+    // One entry serves one consumer of each group. The others are skipped, so that XADD does not pay for them.
+    let drained: Set<string> | undefined;
     ready.waiters.visitWhile(({ waiter }) => {
-      if (waiter?.wait.keys?.type === type) {
-        this.serve(waiter, waiter.wait.keys, ready);
+      if (waiter?.wait.keys?.type !== type) return type !== NO_TYPE;
+      const { keys } = waiter.wait;
+      const { group } = keys;
+      if (group !== undefined && drained?.has(group)) return true;
+      const i = argumentOf(waiter.request, keys, ready.key);
+      if (keys.isReady?.(waiter.request, i, db, db.peek(waiter.request, i)) !== false) {
+        this.serve(waiter, keys, ready.database, i);
         type = awaited.typeOf(ready);
+        return type !== NO_TYPE;
       }
-      return type !== NO_TYPE;
+      if (group === undefined) return true;
+      (drained ??= new Set()).add(group);
+      return !areAllIn(drained, ready);
     });
     if (type !== TYPE_STREAM && ready.groupReaders > 0) this.unblockGroupReaders(ready);
     this.node.engine.changes?.endDeletions(); // the lookup may have deleted an expired key
@@ -209,12 +224,10 @@ export class Blocking {
     }
   }
 
-  private serve(waiter: Waiter, keys: KeyWait, { database, key }: WaitQueue<Client>): void {
+  private serve(waiter: Waiter, keys: KeyWait, database: number, i: number): void {
     const { access, dispatcher, engine, memory } = this.node;
     const { client, request } = waiter;
     const db = engine.database(database);
-    const i = argumentOf(request, keys, key);
-    if (keys.isReady?.(request, i, db, db.peek(request, i)) === false) return;
     // Permissions may have changed while the client was blocked.
     const refusal = client.isUnrestricted ? null : access.check(request, client);
     if (refusal !== null) return this.rejectWoken(waiter, refusal);
@@ -375,6 +388,14 @@ function copyFor(client: Client, request: Request): Request {
   const copy = request.copy();
   if (copy.buf.length <= MAX_REUSED_BYTES) client.blockedRequest = copy;
   return copy;
+}
+
+/** Whether every waiter of a key belongs to one of these groups. */
+function areAllIn(groups: ReadonlySet<string>, { groupSizes, waiters }: WaitQueue<Client>): boolean {
+  if (groups.size !== groupSizes?.size) return false;
+  let count = 0;
+  for (const group of groups) count += groupSizes.get(group) ?? 0;
+  return count === waiters.size;
 }
 
 function keysOf(request: Request, { first, last }: KeyWait): string[] {

@@ -23,15 +23,21 @@ interface Watch {
   isStale: boolean;
 }
 
+interface WatchedKey<W> {
+  watcherCount: number;
+  /** A write drops the watchers whose EXEC will fail, so that later writes do not visit them again. */
+  readonly watches: Map<W, Watch>;
+}
+
 type KeyState = 'missing' | 'expired' | 'live';
 
 /**
  * The approximate heap overhead per watched key: a `Watch`, a `Map` and a `Map` entry. The key name is not included.
  */
-const WATCH_HEAP_BYTES = 340;
+const WATCH_HEAP_BYTES = 380;
 
 export class WatchedKeys<W extends Watcher> {
-  private readonly byDatabase = new Map<number, Map<string, Map<W, Watch>>>();
+  private readonly byDatabase = new Map<number, Map<string, WatchedKey<W>>>();
   private readonly byWatcher = new Map<W, Watch[]>();
 
   constructor(private readonly engine: Engine) {}
@@ -57,20 +63,21 @@ export class WatchedKeys<W extends Watcher> {
   }
 
   watch(watcher: W, database: number, key: string): void {
-    const keys = getOrCreate(this.byDatabase, database, () => new Map<string, Map<W, Watch>>());
-    const watches = getOrCreate(keys, key, () => new Map<W, Watch>());
-    if (watches.has(watcher)) return;
+    const keys = getOrCreate(this.byDatabase, database, () => new Map<string, WatchedKey<W>>());
+    const watched = getOrCreate(keys, key, () => ({ watcherCount: 0, watches: new Map<W, Watch>() }));
+    if (watched.watches.has(watcher)) return;
     const watch = { database, key, isStale: this.stateOf(database, key) === 'expired' };
-    watches.set(watcher, watch);
+    watched.watches.set(watcher, watch);
+    watched.watcherCount++;
     getOrCreate(this.byWatcher, watcher, () => []).push(watch);
   }
 
   unwatch(watcher: W): void {
     for (const { database, key } of this.byWatcher.get(watcher) ?? []) {
       const keys = this.byDatabase.get(database);
-      const watches = keys?.get(key);
-      watches?.delete(watcher);
-      if (watches?.size === 0) keys?.delete(key);
+      const watched = keys?.get(key);
+      watched?.watches.delete(watcher);
+      if (watched !== undefined && --watched.watcherCount === 0) keys?.delete(key);
       if (keys?.size === 0) this.byDatabase.delete(database);
     }
     this.byWatcher.delete(watcher);
@@ -81,19 +88,19 @@ export class WatchedKeys<W extends Watcher> {
     const keys = this.byDatabase.get(database);
     if (keys === undefined) return;
     const key = Buffer.from(bytes.buffer, bytes.byteOffset + offset, length).toString('latin1');
-    const watches = keys.get(key);
+    const watches = keys.get(key)?.watches;
     if (watches === undefined) return;
     for (const [watcher, watch] of watches) {
-      if (watcher.isWatchDirty) continue;
       // An expired key may still be stored here, because eviction and the loss of a slot report before they delete.
       if (watch.isStale) replace(watcher, watch, 'expired', this.stateOf(database, key));
       else watcher.isWatchDirty = true;
+      if (watcher.isWatchDirty) watches.delete(watcher);
     }
   }
 
   /** Called before a database is flushed or swapped with `other` (`touchAllWatchedKeysInDb` in Redis). */
   replacing(database: number, other: number | null): void {
-    for (const [key, watches] of this.byDatabase.get(database) ?? []) {
+    for (const [key, { watches }] of this.byDatabase.get(database) ?? []) {
       const before = this.stateOf(database, key);
       const after = other === null ? 'missing' : this.stateOf(other, key);
       for (const [watcher, watch] of watches) replace(watcher, watch, before, after);
@@ -103,7 +110,7 @@ export class WatchedKeys<W extends Watcher> {
   /** Called before slots are emptied. */
   trimming(isTrimmed: (slot: number) => boolean): void {
     for (const [database, keys] of this.byDatabase)
-      for (const [key, watches] of keys) {
+      for (const [key, { watches }] of keys) {
         if (!isTrimmed(keySlot(Buffer.from(key, 'latin1'), 0, key.length))) continue;
         const before = this.stateOf(database, key);
         for (const [watcher, watch] of watches) replace(watcher, watch, before, 'missing');

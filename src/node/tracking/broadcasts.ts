@@ -4,8 +4,9 @@
  * Keys modified in one event-loop iteration are sent together, in one message per prefix. Prefixes are stored as latin1
  * strings, like channel names. Keys are stored as bytes.
  */
-import { sameBytes } from '../../base/bytes.js';
-import { ChangedKeys } from '../../keyspace/tracking/changed-keys.js';
+import { latin1Of, sameBytes } from '../../base/bytes.js';
+import { addCount } from '../../base/numbers.js';
+import { type ChangedKey, ChangedKeys } from '../../keyspace/tracking/changed-keys.js';
 import type { Client } from '../client.js';
 
 interface Prefix {
@@ -29,9 +30,13 @@ export interface BroadcastHooks {
 const KEY_HEAP_BYTES = 400;
 /** Batches of up to this many keys skip the heap check, because they fit in the heap reserve. */
 const FEW_KEYS = 1024;
+/** Looking up the start of a key allocates a string, and costs about as much as comparing this many prefixes. */
+const COMPARISONS_PER_LOOKUP = 8;
 
 export class Broadcasts {
   private readonly prefixes = new Map<string, Prefix>();
+  /** The number of prefixes of each length. */
+  private readonly lengths = new Map<number, number>();
   private readonly changed: ChangedKeys;
   private isDue = false;
 
@@ -57,6 +62,7 @@ export class Broadcasts {
       if (prefix === undefined) {
         prefix = { bytes: Buffer.from(text, 'latin1'), since: this.changed.changes, clients: new Set() };
         this.prefixes.set(text, prefix);
+        addCount(this.lengths, text.length, 1);
       }
       prefix.clients.add(client);
     }
@@ -66,7 +72,9 @@ export class Broadcasts {
     for (const text of texts) {
       const prefix = this.prefixes.get(text);
       prefix?.clients.delete(client);
-      if (prefix?.clients.size === 0) this.prefixes.delete(text);
+      if (prefix?.clients.size !== 0) continue;
+      this.prefixes.delete(text);
+      addCount(this.lengths, text.length, -1);
     }
     if (this.prefixes.size === 0) this.changed.clear();
   }
@@ -81,9 +89,32 @@ export class Broadcasts {
   }
 
   private matchesPrefix(bytes: Uint8Array, offset: number, length: number): boolean {
+    if (this.prefixes.size > this.lengths.size * COMPARISONS_PER_LOOKUP)
+      return this.prefixesOf(bytes, offset, length).length > 0;
     for (const { bytes: prefix } of this.prefixes.values())
       if (prefix.length <= length && sameBytes(bytes, offset, prefix, 0, prefix.length)) return true;
     return false;
+  }
+
+  private prefixesOf(bytes: Uint8Array, offset: number, length: number): string[] {
+    const found: string[] = [];
+    for (const n of this.lengths.keys()) {
+      if (n > length) continue;
+      const text = latin1Of(bytes, offset, n);
+      if (this.prefixes.has(text)) found.push(text);
+    }
+    return found;
+  }
+
+  private takeChangesByPrefix(): Map<string, ChangedKey[]> {
+    const byPrefix = new Map<string, ChangedKey[]>();
+    for (const change of this.changed.takeAll())
+      for (const text of this.prefixesOf(change.key, 0, change.key.length)) {
+        const changes = byPrefix.get(text);
+        if (changes === undefined) byPrefix.set(text, [change]);
+        else changes.push(change);
+      }
+    return byPrefix;
   }
 
   private readonly send = (): void => {
@@ -93,12 +124,12 @@ export class Broadcasts {
       this.changed.clear();
       return this.hooks.invalidateAll();
     }
-    const changed = this.changed.takeAll();
-    for (const text of [...this.prefixes.keys()].sort()) {
+    const changed = this.takeChangesByPrefix();
+    for (const text of [...changed.keys()].sort()) {
       const prefix = this.prefixes.get(text);
       if (prefix === undefined) continue; // its last client was closed for exceeding the output buffer limit
-      const { bytes, since, clients } = prefix;
-      const matching = changed.filter(({ key, at }) => at >= since && bytes.equals(key.subarray(0, bytes.length)));
+      const { since, clients } = prefix;
+      const matching = changed.get(text)!.filter(({ at }) => at >= since);
       const keys = matching.map(({ key }) => key);
       for (const client of clients) {
         const others = client.tracking?.noLoop === true ? matching.filter(({ by }) => by !== client.id) : null;
