@@ -15,6 +15,7 @@ const EXHAUSTIVE = readFileSync(new URL('test/exhaustive.txt', import.meta.url),
 const SLOW_UNIT = [
   'test/sim/{known,lessons,playback,seeds}/*.test.ts',
   'test/sim/exercises/answers.test.ts',
+  'test/keyspace/expiry-index.test.ts',
   'test/sim/{atomic-migration,determinism,loading,shard-failovers}.test.ts',
   'test/{cli/sim,proxy/simulation,commands/server/out-of-memory}.test.ts',
   'test/{sentinel/failover,tools/copy/simulation,lab/scenes,embed/time}.test.ts',

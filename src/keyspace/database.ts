@@ -3,10 +3,9 @@
  *
  *   directory (arena block)   │ table 0 │ table 1 │ … │ table 16383 │      a hash table per slot, 16 bytes each
  *   groups                    │ keys in slots 0–127 │ 128–255 │ …          lets a scan skip empty ranges
- *   volatileInSlot            │ 0 │ 3 │ …                                  active expiry visits only nonzero slots
+ *   volatileKeys, volatileHashes                                           what has a TTL (expiry-index.ts)
  *
- * The expire time is stored inside the entry, so these counters are the only index to maintain. The directory is
- * allocated at the first write, so an unused database costs nothing.
+ * The directory is allocated at the first write, so an unused database costs nothing.
  *
  * A handler calls `lookup` (reads; counts hits and misses), `lookupNoTouch` (the same, without updating the LRU clock)
  * or `find` (writes) and gets an entry or NONE. `lookupOf` and `findOf` also check the type and reply WRONGTYPE. After
@@ -59,6 +58,7 @@ import {
   WRONG,
 } from './entry.js';
 import { EVENT } from './events.js';
+import { ExpiryIndex } from './expiry-index.js';
 import { TABLE_BYTES } from './slot-table.js';
 import { initRecord, recordOf } from './types/record.js';
 
@@ -69,7 +69,6 @@ const GROUP_COUNT = SLOT_COUNT >> GROUP_SHIFT;
 /** The size in bytes of a database's slot directory, which holds one hash table record per slot. */
 export const DIRECTORY_BYTES = SLOT_COUNT * TABLE_BYTES;
 
-const NO_COUNTS = new Int32Array(0);
 /** The value of `snapshotIndex` for a database that is not part of a running snapshot. */
 export const NO_SNAPSHOT = -1;
 /** The value of `lastArg` after a lookup of a key that was not a request argument. */
@@ -90,14 +89,12 @@ const MAX_PREALLOC = 1 << 20;
 export class Database {
   readonly arena: Arena;
   size = 0;
-  volatileCount = 0;
   /** `avg_ttl` in INFO, estimated from the samples of the active expiry cycle. */
   averageTtlMs = 0;
   readonly groups = new Int32Array(GROUP_COUNT);
-  volatileInSlot: Int32Array = NO_COUNTS;
-  /** The number of hashes that have a field with a TTL, in total and per slot. */
-  volatileHashCount = 0;
-  volatileHashesInSlot: Int32Array = NO_COUNTS;
+  volatileKeys: ExpiryIndex;
+  /** The hashes that have a field with a TTL. */
+  volatileHashes: ExpiryIndex;
   private directory = 0;
 
   /**
@@ -119,6 +116,16 @@ export class Database {
     public index: number,
   ) {
     this.arena = engine.arena;
+    this.volatileKeys = new ExpiryIndex(engine.arena, null);
+    this.volatileHashes = new ExpiryIndex(engine.arena, engine.values.hashes.ttls);
+  }
+
+  get volatileCount(): number {
+    return this.volatileKeys.size;
+  }
+
+  get volatileHashCount(): number {
+    return this.volatileHashes.size;
   }
 
   // ── lookup ────────────────────────────────────────────────────────────────
@@ -198,7 +205,7 @@ export class Database {
     const t = (this.table = this.slotTable(this.slot));
     if (t === NONE) return (this.lastEntry = NONE);
     const e = this.engine.tables.find(t, this.hash, buf, view, off, n);
-    if (e !== NONE && this.volatileCount !== 0 && this.isExpired(e)) {
+    if (e !== NONE && this.volatileKeys.size !== 0 && this.isExpired(e)) {
       if (this.engine.mayExpire) this.expireNow(e, t);
       return (this.lastEntry = NONE);
     }
@@ -265,7 +272,7 @@ export class Database {
       if (this.engine.observer !== null) this.overwrote(request, k, this.type(e), TYPE_STRING);
       if (this.canOverwrite(e, request.len[k], n, at !== NO_EXPIRY)) {
         this.putLength(e, n);
-        if (at !== NO_EXPIRY) this.arena.f64[e >>> SEG_SHIFT][(e & SEG_MASK) + 2] = at;
+        if (at !== NO_EXPIRY) this.changeExpire(e, at);
       } else {
         to = this.move(e, STRING, at, n);
         this.discard(e, this.engine.lazily.serverDelete);
@@ -379,6 +386,8 @@ export class Database {
       if (count === 0) continue;
       tables.each(this.slotTable(slot), (e) => this.release(e));
       tables.drop(this.slotTable(slot));
+      this.volatileKeys.clearSlot(slot);
+      this.volatileHashes.clearSlot(slot);
       this.size -= count;
     }
     this.freeDirectory();
@@ -469,7 +478,7 @@ export class Database {
     this.willChange(e);
     const has = (this.meta(e) & EXTRA) !== 0;
     if (has === (at !== NO_EXPIRY)) {
-      if (has) this.arena.f64[e >>> SEG_SHIFT][(e & SEG_MASK) + 2] = at;
+      if (has) this.changeExpire(e, at);
       return e;
     }
     const kind = this.kind(e);
@@ -477,6 +486,14 @@ export class Database {
     this.moveValue(e, fresh);
     this.freeMoved(e);
     return fresh;
+  }
+
+  /** Changes the expire time of a key that has one. */
+  private changeExpire(e: number, at: number): void {
+    const times = this.arena.f64[e >>> SEG_SHIFT];
+    const isEarlier = at < times[(e & SEG_MASK) + 2];
+    times[(e & SEG_MASK) + 2] = at;
+    if (isEarlier) this.volatileKeys.shortened(this.slotOfTable(this.tableOf(e)), e);
   }
 
   // ── field TTLs ────────────────────────────────────────────────────────────
@@ -501,19 +518,18 @@ export class Database {
     return fresh;
   }
 
-  /** Updates the counts of volatile hashes. Call this after a change that may have added or removed a field TTL. */
+  /** Updates the index of volatile hashes. Call this after a field TTL may have been added, changed or removed. */
   trackFieldTtls(e: number): void {
     if (!canHaveFieldTtls(this.kind(e))) return;
     const isVolatile = this.engine.values.hashes.ttls.earliest(e) !== NO_EXPIRY;
     if (isVolatile !== this.hasFieldTtls(e)) this.toggleFieldTtls(this.tableOf(e), e);
+    else if (isVolatile) this.volatileHashes.shortened(this.slotOfTable(this.tableOf(e)), e);
   }
 
   private toggleFieldTtls(t: number, e: number): void {
-    const by = this.hasFieldTtls(e) ? -1 : 1;
+    if (this.hasFieldTtls(e)) this.volatileHashes.remove(this.slotOfTable(t), e);
+    else this.volatileHashes.add(this.slotOfTable(t), e);
     this.arena.i32[e >>> SEG_SHIFT][((e & SEG_MASK) << 1) + META] ^= FIELD_TTLS;
-    if (this.volatileHashesInSlot === NO_COUNTS) this.volatileHashesInSlot = new Int32Array(SLOT_COUNT);
-    this.volatileHashCount += by;
-    this.volatileHashesInSlot[this.slotOfTable(t)] += by;
   }
 
   // ── propagation and events ────────────────────────────────────────────────
@@ -720,7 +736,7 @@ export class Database {
     this.putMark(e); // the entry may have been allocated before the snapshot started
     this.size++;
     this.groups[this.slotOfTable(t) >> GROUP_SHIFT]++;
-    this.countVolatile(t, e, 1);
+    if ((this.meta(e) & EXTRA) !== 0) this.volatileKeys.add(this.slotOfTable(t), e);
     this.lastEntry = e;
   }
 
@@ -753,7 +769,7 @@ export class Database {
   unlink(e: number, t: number): void {
     this.willChange(e);
     this.engine.feed?.removed(this, e);
-    this.countVolatile(t, e, -1);
+    if ((this.meta(e) & (EXTRA | FIELD_TTLS)) !== 0) this.reindex(t, e, NONE);
     this.engine.tables.remove(t, e);
     this.size--;
     this.groups[this.slotOfTable(t) >> GROUP_SHIFT]--;
@@ -761,13 +777,15 @@ export class Database {
   }
 
   /**
-   * Unlinks and returns an arbitrary entry from a non-empty slot. The volatile key counts are not updated, so use this
-   * only on a flushed database.
+   * Unlinks and returns an arbitrary entry from a non-empty slot. The slot's table and indexes only shrink and can no
+   * longer be searched, so use this only on a flushed database.
    */
   takeAny(slot: number): number {
     const { tables } = this.engine;
     const t = this.slotTable(slot);
     const e = tables.takeLast(t);
+    this.volatileKeys.pop(slot);
+    this.volatileHashes.pop(slot);
     this.size--;
     this.groups[slot >> GROUP_SHIFT]--;
     if (tables.count(t) === 0) tables.drop(t);
@@ -776,9 +794,8 @@ export class Database {
 
   /** Replaces `e` with `fresh` in table `t`. The caller frees `e`. */
   private replace(e: number, fresh: number, t: number): void {
-    this.countVolatile(t, e, -1);
+    if (((this.meta(e) | this.meta(fresh)) & (EXTRA | FIELD_TTLS)) !== 0) this.reindex(t, e, fresh);
     this.engine.tables.replace(t, e, fresh);
-    this.countVolatile(t, fresh, 1);
     if (this.lastEntry === e) this.lastEntry = fresh;
   }
 
@@ -802,12 +819,18 @@ export class Database {
     w[i] = (w[i] & ~EMITTED) | this.mark;
   }
 
-  private countVolatile(t: number, e: number, by: number): void {
-    const meta = this.meta(e);
-    if ((meta & FIELD_TTLS) !== 0) this.toggleFieldTtls(t, e); // only an entry that is leaving has this flag
-    if ((meta & EXTRA) === 0) return;
-    this.volatileCount += by;
-    this.volatileInSlot[this.slotOfTable(t)] += by;
+  /**
+   * Updates the expiry indexes when `fresh`, which may be NONE, takes the place of `e`. A fresh hash has no fields yet,
+   * so `moveValue` indexes it later.
+   */
+  private reindex(t: number, e: number, fresh: number): void {
+    const slot = this.slotOfTable(t);
+    const wasVolatile = (this.meta(e) & EXTRA) !== 0;
+    const isVolatile = fresh !== NONE && (this.meta(fresh) & EXTRA) !== 0;
+    if (wasVolatile && isVolatile) this.volatileKeys.replace(slot, e, fresh);
+    else if (wasVolatile) this.volatileKeys.remove(slot, e);
+    else if (isVolatile) this.volatileKeys.add(slot, fresh);
+    if (this.hasFieldTtls(e)) this.toggleFieldTtls(t, e);
   }
 
   private makeDirectory(): void {
@@ -815,7 +838,6 @@ export class Database {
     this.directory = arena.alloc(DIRECTORY_BYTES);
     const w = (this.directory & SEG_MASK) << 1;
     arena.i32[this.directory >>> SEG_SHIFT].fill(0, w, w + SLOT_COUNT * (TABLE_BYTES >> 2));
-    if (this.volatileInSlot === NO_COUNTS) this.volatileInSlot = new Int32Array(SLOT_COUNT);
     this.table = this.slotTable(this.slot);
   }
 
@@ -832,19 +854,16 @@ export class Database {
 
   /** Resets the database to empty without freeing anything, after the arena has been reset. */
   reset(): void {
-    this.directory = this.size = this.volatileCount = this.volatileHashCount = 0;
-    this.volatileHashesInSlot = NO_COUNTS;
+    this.directory = this.size = 0;
+    this.volatileKeys.reset();
+    this.volatileHashes.reset();
     this.averageTtlMs = 0;
     this.snapshotIndex = NO_SNAPSHOT;
     this.groups.fill(0);
-    this.volatileInSlot.fill(0);
     this.clearLookupCache();
   }
 
-  /**
-   * Moves all keys of a slot to a detached database in constant time. The slot must be empty there. The volatile key
-   * counts of `to` are not updated.
-   */
+  /** Moves all keys of a slot to a detached database in constant time. The slot must be empty there. */
   moveSlotTo(slot: number, to: Database): void {
     if (to.directory === 0) to.makeDirectory();
     this.engine.feed?.slotDropped(this, slot);
@@ -854,12 +873,8 @@ export class Database {
     this.groups[slot >> GROUP_SHIFT] -= count;
     to.size += count;
     to.groups[slot >> GROUP_SHIFT] += count;
-    this.volatileCount -= this.volatileInSlot[slot];
-    this.volatileInSlot[slot] = 0;
-    if (this.volatileHashCount > 0) {
-      this.volatileHashCount -= this.volatileHashesInSlot[slot];
-      this.volatileHashesInSlot[slot] = 0;
-    }
+    this.volatileKeys.moveSlotTo(slot, to.volatileKeys);
+    this.volatileHashes.moveSlotTo(slot, to.volatileHashes);
     this.clearLookupCache();
   }
 
@@ -871,20 +886,17 @@ export class Database {
   }
 
   private contents(): Contents {
-    const { directory, size, volatileCount, averageTtlMs, volatileInSlot, mark, snapshotIndex } = this;
+    const { directory, size, volatileKeys, volatileHashes, averageTtlMs, mark, snapshotIndex } = this;
     const groups = this.groups.slice();
-    const hashes = { volatileHashCount: this.volatileHashCount, volatileHashesInSlot: this.volatileHashesInSlot };
-    return { directory, size, volatileCount, averageTtlMs, volatileInSlot, mark, snapshotIndex, groups, ...hashes };
+    return { directory, size, volatileKeys, volatileHashes, averageTtlMs, mark, snapshotIndex, groups };
   }
 
   private take(contents: Contents): void {
     this.directory = contents.directory;
     this.size = contents.size;
-    this.volatileCount = contents.volatileCount;
+    this.volatileKeys = contents.volatileKeys;
+    this.volatileHashes = contents.volatileHashes;
     this.averageTtlMs = contents.averageTtlMs;
-    this.volatileInSlot = contents.volatileInSlot;
-    this.volatileHashCount = contents.volatileHashCount;
-    this.volatileHashesInSlot = contents.volatileHashesInSlot;
     this.groups.set(contents.groups);
     this.mark = contents.mark;
     this.snapshotIndex = contents.snapshotIndex;
@@ -949,6 +961,8 @@ export class Database {
     const from = (e & SEG_MASK) << 3;
     copyBytes(this.bytes(fresh), this.view(fresh), (fresh & SEG_MASK) << 3, this.bytes(e), this.view(e), from, size);
     engine.tables.replace(t, e, fresh);
+    if ((this.meta(e) & EXTRA) !== 0) this.volatileKeys.replace(this.slotOfTable(t), e, fresh);
+    if (this.hasFieldTtls(e)) this.volatileHashes.replace(this.slotOfTable(t), e, fresh);
     if (this.lastEntry === e) this.lastEntry = fresh;
     const kind = this.kind(e);
     if (kind > STRING_EMBSTR && SEPARATE_BYTES[kind] === 0)
@@ -999,11 +1013,9 @@ export class Database {
 interface Contents {
   readonly directory: number;
   readonly size: number;
-  readonly volatileCount: number;
+  readonly volatileKeys: ExpiryIndex;
+  readonly volatileHashes: ExpiryIndex;
   readonly averageTtlMs: number;
-  readonly volatileInSlot: Int32Array;
-  readonly volatileHashCount: number;
-  readonly volatileHashesInSlot: Int32Array;
   readonly mark: number;
   readonly snapshotIndex: number;
   readonly groups: Int32Array;

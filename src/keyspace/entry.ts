@@ -30,6 +30,8 @@ export const META = 2;
 /** The upper half of this word may hold the first two bytes of the key. */
 export const LENS = 3;
 export const VALUE_LENGTH_MASK = 0xff00;
+/** A volatile key keeps the number of its leaf in the expiry index in the two bytes after `lens`. */
+export const LEAF_NUMBER_OFFSET = 14;
 /** The size of the header when an optional field follows it, and when the key does. */
 export const HEADER_BYTES = 16;
 const SHORT_HEADER_BYTES = 14;

@@ -112,14 +112,22 @@ export function keysOfSlot(db: Database, slot: number, limit: number): NumberLis
 export function randomKey(db: Database): number {
   const { engine } = db;
   for (let tries = 1; visibleSize(db) > 0; tries++) {
-    let slot = randomSlot(db);
-    while (slot === SLOT_COUNT || engine.importing?.has(slot)) slot = nextSlot(db, slot === SLOT_COUNT ? -1 : slot);
-    const t = db.slotTable(slot);
+    const t = db.slotTable(randomVisibleSlot(db));
     const e = engine.tables.random(t, engine.random);
     if (!expireIfNeeded(db, e)) return e;
     if (!engine.mayExpire && tries === RANDOM_TRIES && db.volatileCount === db.size) return e;
   }
   return NONE;
+}
+
+/** Like `randomSlot`, but never picks a slot that is being imported. The database must have a visible key. */
+export function randomVisibleSlot(db: Database): number {
+  const { importing } = db.engine;
+  return importing === null ? randomSlot(db) : importing.randomOtherSlot(db, randomSlot, keysInSlot);
+}
+
+function keysInSlot(db: Database, slot: number): number {
+  return db.keysInSlot(slot);
 }
 
 /** Picks a slot of a non-empty database at random, weighted by its number of keys. */

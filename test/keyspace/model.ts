@@ -166,7 +166,7 @@ export class ModelledDatabase {
     expect(db.size).toBe(size);
     expect(Buffer.compare(bytesOf(db.groups), bytesOf(groups))).toBe(0);
     expect(db.volatileCount).toBe(volatile.reduce((sum, n) => sum + n, 0));
-    if (db.volatileCount > 0) expect(Buffer.compare(bytesOf(db.volatileInSlot), bytesOf(volatile))).toBe(0);
+    expect(volatile.findIndex((count, slot) => count !== db.volatileKeys.countIn(slot))).toBe(-1);
   }
 }
 

@@ -1,11 +1,13 @@
 /**
  * Chooses and evicts keys when `maxmemory` is reached (`performEvictions`).
  *
- *   sample a few keys from a random position ──▶ pool of the 16 best candidates ──▶ evict the best that still exists
+ *   sample a few random keys ──▶ pool of the 16 best candidates ──▶ evict the best that still exists
  *
  * The pool persists between calls, so a few samples per call approximate true LRU, LFU or TTL order. It identifies a
- * key by slot, hash and address. A key whose entry has moved must have been written since, and is skipped. The random
- * policies pick one of the samples at random.
+ * key by slot, hash and address. A key whose entry has moved since is skipped. The random policies take one sample.
+ *
+ * Every key that the policy allows is equally likely to be sampled, whatever its slot. The volatile policies draw from
+ * the expiry index, so they never read a key without a TTL.
  *
  * HOT path (benchmark: --workloads evict), because a full cache evicts on every write. Variables: `t` is a slot's hash
  * table, and `e` is an entry address.
@@ -16,15 +18,12 @@ import type { Engine } from '../engine.js';
 import { EXTRA, HASH, NEXT, NONE, SEG_MASK, SEG_SHIFT } from '../entry.js';
 import { EVENT } from '../events.js';
 import type { Database } from '../database.js';
-import { expireIfNeeded, nextSlot } from '../scan.js';
-import { SampleStarts } from './sample-starts.js';
+import { expireIfNeeded, nextSlot, randomVisibleSlot } from '../scan.js';
+import { isCrowded, SampleStarts } from './sample-starts.js';
 
 const POOL_SIZE = 16;
-/**
- * A slot counts as crowded if it holds more than this fraction of all keys. In a large database, this happens only when
- * many keys share a hash tag.
- */
-const CROWDED_SHARE = 1 / 1024;
+/** A database with fewer keys mostly stays in the CPU's caches, so each sample is drawn separately. */
+const LARGE_DATABASE = 16384;
 
 export type Policy =
   | 'noeviction'
@@ -46,6 +45,19 @@ class Candidate {
   entry = NONE;
 }
 
+function randomVolatileKey(db: Database): number {
+  return db.volatileKeys.select(Math.floor(db.engine.random() * db.volatileCount));
+}
+
+function randomVolatileSlot(db: Database): number {
+  randomVolatileKey(db);
+  return db.volatileKeys.selectedSlot;
+}
+
+function volatileKeysInSlot(db: Database, slot: number): number {
+  return db.volatileKeys.countIn(slot);
+}
+
 export class Eviction {
   private currentPolicy: Policy = 'noeviction';
   /** The number of keys to sample per database (`maxmemory-samples`). */
@@ -58,6 +70,9 @@ export class Eviction {
   private isRandom = false;
   /** Indexed by database. An element is created when the database is first sampled. */
   private readonly starts: SampleStarts[] = [];
+  /** The first bucket that `sampleNeighbours` has not read. */
+  private endSlot = 0;
+  private endBucket = 0;
 
   constructor(private readonly engine: Engine) {}
 
@@ -140,16 +155,53 @@ export class Eviction {
     const { importing } = this.engine;
     const count = this.volatileOnly ? db.volatileCount - (importing?.volatileKeysIn(db) ?? 0) : visibleSize(db);
     if (count === 0) return false;
-    const starts = (this.starts[db.index] ??= new SampleStarts(db));
-    for (let left = Math.min(this.samples, count); left > 0; ) {
-      starts.next(this.samples);
-      const { slot, bucket } = starts;
-      // Keys that share a hash tag may have very similar access times or TTLs. Take only one sample at a time from a
-      // crowded slot, unless every key has to be sampled.
-      const isCrowded = left < count && db.keysInSlot(slot) > db.size * CROWDED_SHARE;
-      left -= this.sampleNeighbours(db, slot, bucket, isCrowded ? 1 : left);
-    }
+    const wanted = this.isRandom ? 1 : this.samples;
+    if (importing === null && count <= wanted) this.sampleEveryKey(db);
+    else if (count === db.size && count >= LARGE_DATABASE && !this.isRandom) this.sampleRuns(db);
+    else
+      for (let left = wanted; left > 0; left--) {
+        if (this.volatileOnly) this.sampleVolatileKey(db);
+        else this.sampleAnyKey(db);
+      }
     return true;
+  }
+
+  private sampleEveryKey(db: Database): void {
+    const { volatileKeys } = db;
+    if (this.volatileOnly)
+      for (let rank = 0; rank < volatileKeys.size; rank++) {
+        const e = volatileKeys.select(rank);
+        this.consider(db, volatileKeys.selectedSlot, e);
+      }
+    else this.sampleNeighbours(db, nextSlot(db, -1), 0, db.size);
+  }
+
+  private sampleAnyKey(db: Database): void {
+    const slot = randomVisibleSlot(db);
+    this.consider(db, slot, this.engine.tables.random(db.slotTable(slot), this.engine.random));
+  }
+
+  private sampleVolatileKey(db: Database): void {
+    const { importing, random } = this.engine;
+    const { volatileKeys } = db;
+    if (importing === null) {
+      const e = randomVolatileKey(db);
+      return this.consider(db, volatileKeys.selectedSlot, e);
+    }
+    const slot = importing.randomOtherSlot(db, randomVolatileSlot, volatileKeysInSlot);
+    this.consider(db, slot, volatileKeys.entryAt(slot, Math.floor(random() * volatileKeys.countIn(slot))));
+  }
+
+  /** Samples runs of neighbouring keys in a large database in which every key may be evicted. */
+  private sampleRuns(db: Database): void {
+    const starts = (this.starts[db.index] ??= new SampleStarts(db));
+    for (let left = this.samples; left > 0; ) {
+      starts.next(this.samples);
+      const { slot, bucket, quota } = starts;
+      const seen = this.sampleNeighbours(db, slot, bucket, isCrowded(db, slot) ? 1 : Math.min(left, quota));
+      starts.continueAt(this.endSlot, this.endBucket, seen);
+      left -= seen;
+    }
   }
 
   /**
@@ -158,7 +210,7 @@ export class Eviction {
    */
   private sampleNeighbours(db: Database, slot: number, bucket: number, enough: number): number {
     for (let seen = 0; ; bucket = 0) {
-      if (!this.volatileOnly || db.volatileInSlot[slot] > 0) seen += this.sampleSlot(db, slot, bucket, enough - seen);
+      seen += this.sampleSlot(db, slot, bucket, enough - seen);
       if (seen >= enough) return seen;
       slot = nextSlot(db, slot);
       if (slot === SLOT_COUNT) slot = nextSlot(db, -1);
@@ -170,19 +222,18 @@ export class Eviction {
    * out. Returns the number of keys sampled.
    */
   private sampleSlot(db: Database, slot: number, first: number, enough: number): number {
-    const { tables, importing } = this.engine;
-    if (importing?.has(slot)) return 0;
+    const { tables } = this.engine;
     const t = db.slotTable(slot);
     const buckets = tables.bucketCount(t);
     let seen = 0;
     let bucket = first;
     for (; bucket < buckets && seen < enough; bucket++)
       for (let e = tables.bucketHead(t, bucket); e !== NONE; e = this.wordOf(e, NEXT)) {
-        if (!this.isEvictable(db, e)) continue;
         this.consider(db, slot, e);
         seen++;
       }
-    this.starts[db.index].continueAt(slot, bucket);
+    this.endSlot = slot;
+    this.endBucket = bucket;
     return seen;
   }
 
@@ -209,7 +260,7 @@ export class Eviction {
   }
 
   private stalenessOf(db: Database, e: number): number {
-    if (this.isRandom) return this.engine.random();
+    if (this.isRandom) return 0;
     if (this.policy === 'volatile-ttl') return -db.expireAt(e);
     const { usageClock, usage, now } = this.engine;
     return usageClock.staleness(usage, db.meta(e) & ~0xff, now);

@@ -1,30 +1,19 @@
 /**
  * Active expiry of hash fields.
  *
- *   each database ─▶ the next slot with volatile hashes ─▶ its next bucket ─▶ a batch of expired fields per hash
+ *   each database ─▶ the hashes that are due (expiry-index.ts) ─▶ a batch of expired fields per hash
  *
- * The scan stays on a bucket until its hashes have no expired fields, and checks the clock after each batch. A hash
- * with a million expired fields is therefore emptied over many short time slices. Each hash keeps its fields sorted by
- * expiry time (types/hash-ttls.ts), so a hash with nothing to expire costs one comparison.
+ * The scan repeats until no hash has expired fields, so a hash with a million of them is emptied over many short time
+ * slices. Each hash keeps its fields sorted by expiry time (types/hash-ttls.ts).
  */
 import { copyOf } from '../../base/bytes.js';
-import { SLOT_COUNT } from '../../slots/slot-set.js';
 import type { Database } from '../database.js';
 import type { Engine } from '../engine.js';
 import { EVENT } from '../events.js';
+import { DueScan } from './due-scan.js';
 
 /** The number of fields that are deleted between two checks of the clock. They share one event. */
 const BATCH = 128;
-/** A cycle leaves a database after this many hashes in a row without expired fields, or after this many buckets. */
-const MAX_IDLE_HASHES = 200;
-const MAX_IDLE_BUCKETS = 4000;
-/** The number of buckets that are visited between two checks of the clock. */
-const BUCKETS_PER_CHECK = 256;
-
-interface ScanPosition {
-  slot: number;
-  cursor: number;
-}
 
 /**
  * Deletes up to `limit` expired fields of a hash, and the key if no field remains. Propagates HDEL and emits `event`.
@@ -70,14 +59,18 @@ function notify(db: Database, e: number, event: number): void {
 }
 
 export class FieldExpiry {
-  private readonly positions = new Map<number, ScanPosition>();
-  private readonly found: number[] = [];
+  /** Indexed by database. An element is created when the database first has a volatile hash. */
+  private readonly scans: DueScan[] = [];
+  /** The number of fields deleted since the last check of the clock. */
+  private deleted = 0;
+  /** True if the scan may have left expired fields behind. */
+  private hasMore = false;
   /** The next database to visit. */
   private next = 0;
 
   constructor(private readonly engine: Engine) {}
 
-  /** Deletes expired fields until few remain. Returns false if `outOfTime` ended the run first. */
+  /** Deletes expired fields. Returns false if `outOfTime` ended the run first. */
   run(outOfTime: () => boolean): boolean {
     const { engine } = this;
     for (let left = engine.databaseCount; left > 0; left--) {
@@ -89,43 +82,28 @@ export class FieldExpiry {
   }
 
   private scan(db: Database, outOfTime: () => boolean): boolean {
-    const { found } = this;
-    const position = this.positions.get(db.index) ?? { slot: 0, cursor: 0 };
-    this.positions.set(db.index, position);
-    const collect = (e: number): void => void (db.hasFieldTtls(e) && found.push(e));
-    let hashes = 0;
-    for (let buckets = 1; buckets <= MAX_IDLE_BUCKETS; buckets++) {
-      if (hashes >= Math.min(db.volatileHashCount, MAX_IDLE_HASHES)) break;
-      for (; db.volatileHashesInSlot[position.slot] === 0; position.cursor = 0)
-        position.slot = (position.slot + 1) % SLOT_COUNT;
-      if (this.engine.importing?.has(position.slot)) {
-        position.slot = (position.slot + 1) % SLOT_COUNT;
-        position.cursor = 0;
-        hashes++;
-        continue;
-      }
-      found.length = 0;
-      const cursor = this.engine.tables.scan(db.slotTable(position.slot), position.cursor, collect);
-      hashes += found.length;
-      const deleted = this.expireFound(db);
-      if (deleted > 0) hashes = buckets = 0;
-      if (deleted < BATCH) {
-        position.cursor = cursor;
-        if (cursor === 0) position.slot = (position.slot + 1) % SLOT_COUNT;
-      }
-      if (buckets % BUCKETS_PER_CHECK === 0 && outOfTime()) return false;
-    }
+    const { engine } = this;
+    const scan = (this.scans[db.index] ??= new DueScan((e, slot) => this.expireBatch(db, e, slot)));
+    const lastExpiredAt = Math.ceil(engine.expiredBefore) - 1;
+    const shouldStop = (): boolean => {
+      engine.activelyExpiredFields += this.deleted;
+      this.deleted = 0;
+      engine.feed?.deliver();
+      engine.changes?.endDeletions();
+      return outOfTime();
+    };
+    do {
+      this.hasMore = false;
+      if (!scan.run(db.volatileHashes, lastExpiredAt, engine.importing, shouldStop)) return false;
+    } while (this.hasMore);
     return true;
   }
 
-  private expireFound(db: Database): number {
-    const { engine } = this;
-    const event = engine.profile.fieldTtlDialect === 'valkey' ? EVENT['hexpired/active'] : EVENT.hexpired;
-    let deleted = 0;
-    for (const e of this.found) if (!db.isExpired(e)) deleted += deleteExpiredFields(db, e, BATCH, event);
-    engine.activelyExpiredFields += deleted;
-    engine.feed?.deliver();
-    engine.changes?.endDeletions();
-    return deleted;
+  private expireBatch(db: Database, e: number, slot: number): void {
+    if (this.deleted >= BATCH) return;
+    if (db.isExpired(e)) return db.expireNow(e, db.slotTable(slot));
+    const event = this.engine.profile.fieldTtlDialect === 'valkey' ? EVENT['hexpired/active'] : EVENT.hexpired;
+    this.deleted += deleteExpiredFields(db, e, BATCH, event);
+    if (this.deleted >= BATCH) this.hasMore = true;
   }
 }

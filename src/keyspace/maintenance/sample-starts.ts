@@ -6,6 +6,7 @@
  *
  * The positions take turns, and each continues where its last sample ended, because that table is still in the CPU's
  * caches. Consecutive samples thus stay independent, which matters when the keys of a hash tag have similar ages.
+ * Every position yields the same number of keys before it is drawn again, so no slot gets more than its share.
  *
  * HOT path (benchmark: --workloads evict).
  */
@@ -14,17 +15,25 @@ import type { Database } from '../database.js';
 import { randomSlot } from '../scan.js';
 
 const DRAWN_AT_ONCE = 16;
-/** The number of samples that follow one draw of a position. */
-const TURNS = 4;
-/** A database with fewer keys mostly stays in the CPU's caches. */
-const PREFETCH_FROM = 16384;
+/** The number of keys that are sampled from one position. */
+const QUOTA = 32;
+/**
+ * A slot counts as crowded if it holds more than this fraction of all keys. In a large database, this happens only when
+ * many keys share a hash tag.
+ */
+const CROWDED_SHARE = 1 / 1024;
+
+/** Keys that share a hash tag may have very similar ages or TTLs, so a crowded slot gives one bucket per turn. */
+export function isCrowded(db: Database, slot: number): boolean {
+  return db.keysInSlot(slot) > db.size * CROWDED_SHARE;
+}
 
 export class SampleStarts {
   private readonly slots = new Int32Array(DRAWN_AT_ONCE);
   private readonly buckets = new Int32Array(DRAWN_AT_ONCE);
+  private readonly quotas = new Int32Array(DRAWN_AT_ONCE);
   /** The index of the current position. The ones before it are unused. */
   private current = 0;
-  private turnsLeft = 0;
 
   constructor(private readonly db: Database) {}
 
@@ -37,32 +46,33 @@ export class SampleStarts {
     return this.buckets[this.current];
   }
 
+  /** The number of keys that the current position has yet to yield. */
+  get quota(): number {
+    return this.quotas[this.current];
+  }
+
   /** Moves to the next position, at which about `samples` keys will be read. The database must not be empty. */
   next(samples: number): void {
     const { db } = this;
-    const isLarge = db.size >= PREFETCH_FROM;
-    if (isLarge && this.current > 0) return void this.current--;
-    if (!isLarge) {
-      this.current = this.turnsLeft = 0;
-      return this.draw(0);
-    }
+    if (this.current > 0) return void this.current--;
     this.current = DRAWN_AT_ONCE - 1;
     for (let k = 0; k < DRAWN_AT_ONCE; k++) {
-      if (this.turnsLeft === 0) this.draw(k);
-      this.addBuckets(k, samples);
+      if (this.quotas[k] <= 0) this.draw(k);
+      this.addBuckets(k, isCrowded(db, this.slots[k]) ? 1 : samples);
     }
-    this.turnsLeft = (this.turnsLeft || TURNS) - 1;
     db.engine.ahead.run();
   }
 
-  /** Moves the current position to the first bucket that its sample has not read. */
-  continueAt(slot: number, bucket: number): void {
+  /** Moves the current position to the first bucket that its sample of `seen` keys has not read. */
+  continueAt(slot: number, bucket: number, seen: number): void {
+    this.quotas[this.current] -= seen;
     this.slots[this.current] = slot;
     this.buckets[this.current] = bucket;
   }
 
   private draw(k: number): void {
     const { db } = this;
+    this.quotas[k] = QUOTA;
     this.slots[k] = randomSlot(db);
     this.buckets[k] = Math.floor(db.engine.random() * db.engine.tables.bucketCount(db.slotTable(this.slots[k])));
   }

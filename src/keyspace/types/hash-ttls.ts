@@ -24,6 +24,8 @@ import { IndexCursor, type OrderedIndex } from './structures/ordered-index.js';
 
 /** The offset of the ordered index in a table's record, in 8-byte units. */
 const INDEX = 2;
+/** In both encodings, the last two bytes of the record belong to the database's index (expiry-index.ts). */
+export const RECORD_LEAF_NUMBER_OFFSET = 30;
 /** The latest expiry time that the encodings of Redis can hold (in the year 10889). Valkey allows later ones. */
 export const MAX_REDIS_EXPIRE_AT = 2 ** 48 - 1;
 /** The largest double that fits in a signed 64-bit integer. */

@@ -12,8 +12,8 @@ import { HEADER_BYTES } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Node } from '../node.js';
 
-/** The number of bytes that an expiry time adds to a keyspace entry. */
-const EXPIRE_BYTES = 8;
+/** The number of bytes that an expiry time adds to a key: 8 in its entry and 5 in the expiry index. */
+const EXPIRE_BYTES = 13;
 
 export interface DatabaseOverhead {
   readonly index: number;

@@ -1,16 +1,20 @@
 /**
  * Expires keys whose TTL was set by a client of a writable replica. Corresponds to Redis' `expireSlaveKeys`.
  *
- * A replica normally waits for a DEL from the primary, but the primary does not know about these keys. Each tick checks
- * a few tracked keys, deletes those that have expired, and stops tracking those that no longer have a TTL.
+ * A replica normally waits for a DEL from the primary, but the primary does not know about these keys. Each tick
+ * deletes the tracked keys that the expiry index reports as due. It also checks a few other tracked keys, and stops
+ * tracking those that no longer have a TTL.
  */
 import type { Engine } from '../../keyspace/engine.js';
 import { EXTRA, NONE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
+import { DueScan } from '../../keyspace/maintenance/due-scan.js';
 import { KeyNumbers } from '../../keyspace/tracking/key-numbers.js';
 
 /** As in Redis, a cycle stops after it finds more than this many keys that have not expired. */
 const MAX_UNEXPIRED = 3;
+/** The primary's expired keys stay due until its DEL arrives, so a tick reads only this many leaves of the index. */
+const MAX_LEAVES = 1000;
 
 /** Events that can give a key a TTL. */
 const SETS_TTL: ReadonlySet<number> = new Set([
@@ -30,6 +34,7 @@ export class ReplicaExpiry {
   private readonly keys = new Map<number, KeyNumbers>();
   /** The scan cursor of each database. */
   private readonly cursors = new Map<number, number>();
+  private readonly dueScans: DueScan[] = [];
   /** Suppresses repeats of the out-of-memory warning. Reset when a key is tracked successfully. */
   private hasWarned = false;
 
@@ -62,6 +67,7 @@ export class ReplicaExpiry {
   /** Scans a batch of tracked keys in each database and deletes the expired ones. */
   expire(): void {
     for (const [database, keys] of this.keys.entries()) {
+      if (keys.count > 0) this.expireDue(database);
       let cursor = this.cursors.get(database) ?? 0;
       let unexpired = 0;
       do {
@@ -75,6 +81,19 @@ export class ReplicaExpiry {
       this.cursors.set(database, cursor);
     }
     this.engine.changes?.endDeletions();
+  }
+
+  private expireDue(database: number): void {
+    const db = this.engine.database(database);
+    const scan = (this.dueScans[database] ??= new DueScan((e, slot) => {
+      const keys = this.keys.get(database)!;
+      const tracked = keys.selectBytes(db.bytes(e), db.keyOffset(e), db.keyLength(e));
+      if (tracked === NONE || !db.isExpired(e)) return;
+      keys.remove(tracked);
+      db.expireNow(e, db.slotTable(slot));
+    }));
+    let leaves = 0;
+    scan.run(db.volatileKeys, this.engine.now, null, () => ++leaves === MAX_LEAVES);
   }
 
   /** Deletes the key if it has expired. Returns true if the key no longer needs tracking. */

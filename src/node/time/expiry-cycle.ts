@@ -3,7 +3,7 @@
  * and serves clients between them.
  *
  *   Redis   │█████████ 25 ms│ clients …                       │ next tick
- *   sextet  │█│ clients │█│ clients │█│ …  until 25 ms are used or few expired keys remain
+ *   sextet  │█│ clients │█│ clients │█│ …  until 25 ms are used or no expired key remains
  *
  * A slice normally lasts 0.5 ms. It is longer after a long event-loop iteration, so that load cannot starve expiry.
  *
