@@ -12,6 +12,8 @@
  *    arrays             speed, memory and stalls beside Redis 8.8
  *    vectors            FLAT and HNSW fields of Search    vector-sets      both on 20,000 × --scale embeddings
  *    durable            `durability quorum`, beside the plain mode and Valkey's WAIT
+ *    hard-cases         expiry, eviction, memory, loading and blocking on old, skewed or huge data, beside Valkey
+ *    shapes             how each cost grows from 100,000 × --scale keys to ten times that, beside Valkey
  * Beside Debian's Redis 7.0.15:
  *    throughput         the default tests                 scripts          EVALSHA
  *    streams            stream commands                   types            bitmaps, HyperLogLog, geo, SORT
@@ -35,7 +37,8 @@
  *    --keys 4000000     for memory and saving --json             prints the results as JSON on the last line
  *    --scale 0.5        multiplies the number of requests
  *    --workloads a,b    these applications    --peers valkey     for applications: valkey, redis8, real (7.0) or none
- *    --baseline DIR     applications also runs the build in this checkout, to compare before and after a change
+ *    --cases a,b        these hard cases      --shapes a,b --operations a,b      these cells of shapes
+ *    --baseline DIR     applications, hard-cases and shapes also run the build in this checkout, for comparison
  *    --command "node x.js {port}"             benchmarks another server instead of sextet
  */
 import { join } from 'node:path';
@@ -63,6 +66,8 @@ import { measureRest } from './rest/rest.mjs';
 import { measureSaving } from './saving.mjs';
 import { SCRIPT_PLAN } from './scripts.mjs';
 import { measureSentinel } from './sentinel.mjs';
+import { HARD_CASES, measureHardCases } from './shapes/hard-cases.mjs';
+import { measureShapes, OPERATIONS, SHAPES } from './shapes/shapes.mjs';
 import { measureResharding } from './resharding.mjs';
 import { measureSlotMigration } from './slot-migration.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
@@ -88,6 +93,9 @@ const { values: options } = parseCommandLine(import.meta.filename, {
     scale: { type: 'string' },
     workloads: { type: 'string', default: Object.keys(WORKLOADS).join(',') },
     peers: { type: 'string', default: Object.keys(PEERS).join(',') },
+    cases: { type: 'string', default: Object.keys(HARD_CASES).join(',') },
+    shapes: { type: 'string', default: Object.keys(SHAPES).join(',') },
+    operations: { type: 'string', default: Object.keys(OPERATIONS).join(',') },
     baseline: { type: 'string' },
   },
 });
@@ -117,6 +125,31 @@ function namesIn(option, known) {
 
 const AS_VALKEY = { compat: 'valkey-9' };
 
+const baselineCommand = () => [process.execPath, join(options.baseline, 'bin/sextet-server.js'), '{conf}'];
+
+/** The functions that start the baseline, this build and Valkey. They take the options of `startServer`. */
+function besideValkey() {
+  const sextet = (command) => (rest) => startServer({ ...rest, command, config: { ...AS_VALKEY, ...rest.config } });
+  return {
+    ...(options.baseline !== undefined && { baseline: sextet(baselineCommand()) }),
+    ours: sextet(options.command?.split(' ')),
+    valkey: (rest) => startServer({ ...rest, kind: 'valkey' }),
+  };
+}
+
+function hardCases(verdicts) {
+  const names = namesIn('cases', Object.keys(HARD_CASES));
+  return measureHardCases({ names, servers: besideValkey(), scale: size.scale }, verdicts);
+}
+
+function shapes(verdicts) {
+  const cells = {
+    shapes: namesIn('shapes', Object.keys(SHAPES)),
+    names: namesIn('operations', Object.keys(OPERATIONS)),
+  };
+  return measureShapes({ ...cells, servers: besideValkey(), scale: size.scale }, verdicts);
+}
+
 /** Runs redis-benchmark's default tests beside one peer. */
 async function defaultTests({ peer, config, depths, bars }, verdicts) {
   const tests = namesIn('only', TESTS);
@@ -134,7 +167,7 @@ async function applications(verdicts) {
     const { compat, ours, baseline } = PEERS[peer];
     const servers = { [ours]: (config) => start('ours', { compat, ...config }) };
     if (options.baseline !== undefined) {
-      const command = [process.execPath, join(options.baseline, 'bin/sextet-server.js'), '{conf}'];
+      const command = baselineCommand();
       servers[baseline] = (config) => startServer({ command, config: { compat, ...config } });
     }
     if (peers.length > 0) servers[peer] = (config) => start(peer, config);
@@ -171,6 +204,8 @@ const measure = {
   vectors: (verdicts) => measureVectorFields({ rounds, scale: size.scale }, verdicts),
   'vector-sets': (verdicts) => measureVectorSets({ rounds, scale: size.scale }, verdicts),
   durable: (verdicts) => measureDurable({ rounds, scale: size.scale }, verdicts),
+  'hard-cases': hardCases,
+  shapes,
   single: () => measureSingle({ rounds, scale: size.scale, start }),
   fresh: (verdicts) => measureFresh({ rounds, start }, verdicts),
   visits: (verdicts) => measureVisits({ rounds, start }, verdicts),

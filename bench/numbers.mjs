@@ -15,3 +15,5 @@ export const sum = (values) => values.reduce((total, value) => total + value, 0)
 export const fixed = (value, digits = 2) => value.toFixed(digits);
 
 export const thousands = (value) => Math.round(value).toLocaleString('en-US');
+
+export const significant = (value) => (value < 100 ? String(Number(value.toPrecision(3))) : thousands(value));

@@ -1,7 +1,7 @@
 /** The tables of docs/PERFORMANCE.md. Each replaces the text between `<!-- table NAME -->` and `<!-- /table -->`. */
 import { PEERS } from '../applications/applications.mjs';
 import { WORKLOADS } from '../applications/workloads.mjs';
-import { fixed, geoMean, median, thousands } from '../numbers.mjs';
+import { fixed, geoMean, median, significant, thousands } from '../numbers.mjs';
 
 export const PAGE = 'docs/PERFORMANCE.md';
 const REGION = /^(<!-- table (\S+) -->)$.*?^(<!-- \/table -->)$/gms;
@@ -19,6 +19,8 @@ export const PUBLISHED = {
   visits: '',
   memory: '--keys 1500000',
   saving: '--keys 2000000 --rounds 3',
+  'hard-cases': '',
+  shapes: '',
   search: '--rounds 3',
   vectors: '--rounds 3',
   modules: '--rounds 3 --scale 0.5 --keys 1000000',
@@ -157,6 +159,26 @@ function saving({ saving: { figures } }) {
   ]);
 }
 
+function hardCases({ 'hard-cases': { figures } }) {
+  return table(
+    ['Case', 'sextet', 'Valkey'],
+    Object.entries(figures).map(([title, { ours, valkey }]) => [title, significant(ours), significant(valkey)]),
+  );
+}
+
+function shapes({ shapes: { figures, bars } }) {
+  const cell = (shape, name) => {
+    const { ours, valkey } = figures[shape][name];
+    const text = `${fixed(ours.growth, 1)} (${fixed(valkey.growth, 1)})`;
+    return bars.find(({ subject }) => subject === `${shape} ${name}`).isMet ? text : `**${text}**`;
+  };
+  const columns = Object.keys(figures);
+  return table(
+    ['Operation', ...columns.map(capitalized)],
+    Object.keys(figures[columns[0]]).map((name) => [name, ...columns.map((shape) => cell(shape, name))]),
+  );
+}
+
 function search({ search: text, vectors }) {
   const rates = barsOf(text, 'search');
   const isWrite = ({ subject }) => subject.startsWith('HSET');
@@ -213,6 +235,8 @@ export const TABLES = {
   memory,
   idle,
   saving,
+  'hard-cases': hardCases,
+  shapes,
   search,
   durability,
   others,

@@ -1,0 +1,169 @@
+/**
+ * Crosses commands and background jobs with four shapes of data, at two sizes, to find costs that grow with the data.
+ *
+ * A cell is the server's CPU time per command, or per key and element for a job. Its growth is the cost at ten times the
+ * size divided by the cost at the usual size. Cache misses make most costs grow, so the threshold is relative to Valkey.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fixed, significant, thousands } from '../numbers.mjs';
+import { evictingSet } from './hard-cases.mjs';
+import { scatter, filler, withSubject } from './subject.mjs';
+
+const USUAL_SIZE = 100_000;
+const CELL_MS = 250;
+const CONFIG = { 'repl-diskless-sync-delay': 0, 'aof-use-rdb-preamble': 'no' };
+
+/** Every shape has strings, and `collections` keys of each other type with `elements` each. */
+const manyKeys = (size) => ({ prefix: '', strings: size, collections: Math.ceil(size / 200), elements: 10 });
+export const SHAPES = {
+  fresh: manyKeys,
+  aged: (size) => ({ ...manyKeys(size), isAged: true }),
+  tag: (size) => ({ ...manyKeys(size), prefix: '{tag}' }),
+  huge: (size) => ({ prefix: '', strings: 1000, collections: 1, elements: Math.ceil(size / 4) }),
+};
+
+const FILL = ['RPUSH @list m#', 'HSET @hash m# value', 'SADD @set m#', 'ZADD @zset # m#', 'XADD @stream #-1 f value'];
+
+/** In a template, `@key` is a string key, `@list` and the like are collections, and `#` is the number of an element. */
+function compile(template, { prefix, strings }) {
+  const words = template.split(' ').map((word, k) => {
+    if (word === '@key') return (i) => `${prefix}key:${scatter(i * 16 + k, strings)}`;
+    if (word[0] === '@') return (_, collection) => `${prefix}${word.slice(1)}:${collection}`;
+    const [before, after] = word.split('#');
+    return after === undefined ? () => word : (_, __, element) => before + element + after;
+  });
+  return (i, collection, element) => words.map((word) => word(i, collection, element));
+}
+
+async function fill(subject, data) {
+  const { prefix, strings, collections, elements } = data;
+  await subject.call('DEBUG', 'POPULATE', strings, `${prefix}key`, 64);
+  for (const commandOf of FILL.map((template) => compile(template, data)))
+    await subject.send(collections * elements, (i) => commandOf(i, i % collections, Math.floor(i / collections)));
+  if (!data.isAged) return;
+  await subject.send(strings * 1.5, (i) => {
+    const key = `key:${scatter(i, strings)}`;
+    if (i % 5 === 0) return ['DEL', key];
+    const value = filler(scatter(-i, i % 64 === 1 ? 4000 : 200));
+    return i % 16 === 1 ? ['SET', key, value, 'EX', 3600] : ['SET', key, value];
+  });
+}
+
+/** One command, or two that undo each other on the same key and element. */
+const commands =
+  (...templates) =>
+  (subject, data) => {
+    const compiled = templates.map((template) => compile(template, data));
+    return subject.microsPerCommand((n) => {
+      const i = Math.floor(n / compiled.length);
+      return compiled[n % compiled.length](i, scatter(i, data.collections), scatter(-i, data.elements));
+    }, CELL_MS);
+  };
+
+const job = (work) => async (subject, data) =>
+  (await subject.microsOf(() => work(subject, data))) / (data.strings + FILL.length * data.collections * data.elements);
+
+async function scanAll(subject, { prefix }) {
+  for (const command of [['SCAN'], ['HSCAN', `${prefix}hash:0`]]) {
+    let cursor = '0';
+    do [cursor] = await subject.call(...command, cursor, 'MATCH', '*none', 'COUNT', 1000);
+    while (cursor !== '0');
+  }
+}
+
+/** Runs a background save, and writes to a collection of each type while it runs. */
+const saving = (command, field) => async (subject, data) => {
+  await subject.call(command);
+  await subject.send(FILL.length, (i) => compile(FILL[i].replace('#-1', '*'), data)(0, 0, 0));
+  await subject.untilInfo('persistence', field, 0);
+};
+
+/** Receives and discards the snapshot, as a replica without a disk would receive it. */
+async function fullSync({ server }) {
+  const replica = await server.connect();
+  await replica.call('REPLCONF', 'capa', 'eof');
+  replica.send('PSYNC', '?', -1);
+  await replica.readUntil('$EOF:');
+  await replica.readUntil(await replica.readBytes(40));
+  replica.close();
+}
+
+/** The cost per key that is removed within a second. A server that removes none is charged for one. */
+async function expiry(subject, { prefix }) {
+  const count = 10_000;
+  await subject.call('CONFIG', 'RESETSTAT');
+  const micros = await subject.microsOf(async () => {
+    await subject.send(count, (i) => ['SET', `${prefix}brief:${i}`, 'value', 'PX', 50]);
+    for (let n = 0; n < 10 && (await subject.info('stats', 'expired_keys')) < count; n++) await sleep(100);
+  });
+  const expired = await subject.info('stats', 'expired_keys');
+  await subject.send(count, (i) => ['DEL', `${prefix}brief:${i}`]);
+  return micros / Math.max(1, expired);
+}
+
+/** In the order in which they run. The later ones change the data, or leave a replication backlog. */
+export const OPERATIONS = {
+  get: commands('GET @key'),
+  mget: commands(`MGET${' @key'.repeat(10)}`),
+  randomkey: commands('RANDOMKEY'),
+  rename: commands('RENAME @hash @renamed', 'RENAME @renamed @hash'),
+  expire: commands('EXPIRE @zset 3600', 'PERSIST @zset'),
+  'push-pop': commands('RPUSH @list m#', 'LPOP @list'),
+  lindex: commands('LINDEX @list #'),
+  'hdel-hset': commands('HDEL @hash m#', 'HSET @hash m# value'),
+  srandmember: commands('SRANDMEMBER @set'),
+  zincrby: commands('ZINCRBY @zset # m#'),
+  zrange: commands('ZRANGE @zset # #'),
+  xrange: commands('XRANGE @stream # + COUNT 1'),
+  'set-20kb': commands(`SET @large ${filler(20_000)}`, 'DEL @large'),
+  scan: job(scanAll),
+  bgsave: job(saving('BGSAVE', 'rdb_bgsave_in_progress')),
+  rewrite: job(saving('BGREWRITEAOF', 'aof_rewrite_in_progress')),
+  'del-set': commands('DEL @key', `SET @key ${filler(64)}`),
+  expiry,
+  eviction: (subject, { prefix }) => evictingSet(subject, 'volatile-lru', prefix, CELL_MS),
+  'full-sync': job(async (subject) => {
+    await fullSync(subject);
+    await subject.untilInfo('persistence', 'rdb_bgsave_in_progress', 0);
+  }),
+  reload: job((subject) => subject.call('DEBUG', 'RELOAD')),
+  flush: job((subject) => subject.call('FLUSHALL', 'SYNC')),
+};
+
+function costsOf(start, data, names) {
+  return withSubject(start, { config: CONFIG }, async (subject) => {
+    await fill(subject, data);
+    const costs = {};
+    for (const [name, measure] of Object.entries(OPERATIONS))
+      if (names.includes(name)) costs[name] = await measure(subject, data);
+    return costs;
+  });
+}
+
+export async function measureShapes({ shapes, names, servers, scale }, verdicts) {
+  const print = (title, cells, verdict = '') =>
+    console.log(`${title.padEnd(12)}${cells.map((cell) => cell.padStart(28)).join('')}  ${verdict}`);
+  const size = Math.ceil(USUAL_SIZE * scale);
+  console.log(`\nShapes: µs of CPU at the sizes ${thousands(size)} and ${thousands(size * 10)}, and the growth`);
+  const results = {};
+  for (const shape of shapes) {
+    print(shape.toUpperCase(), Object.keys(servers));
+    const cells = Object.fromEntries(names.map((name) => [name, {}]));
+    for (const [server, start] of Object.entries(servers)) {
+      const usual = await costsOf(start, SHAPES[shape](size), names);
+      const large = await costsOf(start, SHAPES[shape](size * 10), names);
+      for (const name of names)
+        cells[name][server] = { usual: usual[name], large: large[name], growth: large[name] / usual[name] };
+    }
+    for (const [name, cell] of Object.entries(cells)) {
+      // A growth below 1 only shows that fixed costs are spread over more data.
+      const verdict = verdicts.judge('growth', `${shape} ${name}`, cell.ours.growth / Math.max(1, cell.valkey.growth));
+      const texts = Object.values(cell).map(
+        (it) => `${significant(it.usual)} → ${significant(it.large)} ×${fixed(it.growth, 1)}`,
+      );
+      print(name, texts, verdict === 'short' ? 'GROWS FASTER' : '');
+    }
+    results[shape] = cells;
+  }
+  return results;
+}
