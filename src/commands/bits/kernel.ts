@@ -10,6 +10,8 @@
  *
  * HOT path (benchmarks: BITCOUNT_1M, BITOP_1M).
  */
+import { END, FUNCTION, get, I32, I64, instantiate, named, number, section, set } from '../../base/wasm.js';
+
 export const CHUNK_BYTES = 1 << 14;
 
 /**
@@ -86,14 +88,8 @@ interface Program {
 
 /** Creates the WebAssembly kernel. Returns null without WebAssembly SIMD, or if its memory cannot be reserved. */
 export function wasmKernel(): BitKernel | null {
-  if (typeof WebAssembly === 'undefined') return null;
-  let program: Program;
-  try {
-    program = new WebAssembly.Instance(new WebAssembly.Module(moduleBytes())).exports as unknown as Program;
-  } catch (error) {
-    if (error instanceof RangeError || error instanceof WebAssembly.CompileError) return null;
-    throw error;
-  }
+  const program = instantiate<Program>(moduleBytes());
+  if (program === null) return null;
   const { memory, and, or, xor, ones } = program;
   const end = (length: number): number => (length + STEP_BYTES - 1) & -STEP_BYTES;
   return {
@@ -106,10 +102,6 @@ export function wasmKernel(): BitKernel | null {
   };
 }
 
-const I32 = 0x7f;
-const I64 = 0x7e;
-const FUNCTION = 0x60;
-const END = 0x0b;
 const VECTOR = 0xfd;
 
 /** Assembles the module. `into` is at address 0 and `from` follows it. Each function loops from `end` down to 0. */
@@ -152,14 +144,6 @@ function downToZero(body: readonly number[]): number[] {
   return [0x03, 0x40, ...get(0), 0x41, STEP_BYTES, 0x6b, ...set(0), ...body, ...get(0), 0x0d, 0, END];
 }
 
-function get(local: number): number[] {
-  return [0x20, local];
-}
-
-function set(local: number): number[] {
-  return [0x21, local];
-}
-
 /** Loads the 64-bit word at `end + at`. */
 function load(at: number): number[] {
   return [...get(0), 0x29, 3, ...number(at)];
@@ -171,18 +155,4 @@ function loadVector(at: number): number[] {
 
 function storeVector(at: number): number[] {
   return [VECTOR, 0x0b, 4, ...number(at)];
-}
-
-function section(kind: number, ...items: readonly number[][]): number[] {
-  const content = [...number(items.length), ...items.flat()];
-  return [kind, ...number(content.length), ...content];
-}
-
-function named(name: string, kind: number, index: number): number[] {
-  return [name.length, ...Buffer.from(name), kind, index];
-}
-
-/** Encodes an unsigned LEB128 number. */
-function number(n: number): number[] {
-  return n < 128 ? [n] : [(n & 127) | 128, ...number(n >>> 7)];
 }
