@@ -35,7 +35,7 @@ async function shortTtls(subject, scaled) {
 }
 
 /** Returns the cost of a SET that must evict, where only the keys written here have a TTL. */
-export async function evictingSet(subject, policy, prefix, ms) {
+export async function evictingSet(subject, policy, prefix, patience) {
   const set = (i) => ['SET', `${prefix}cached:${i}`, filler(800), 'EX', 3600];
   await subject.send(10_000, set);
   await subject.call(
@@ -49,17 +49,18 @@ export async function evictingSet(subject, policy, prefix, ms) {
   let next = 10_000;
   await subject.call('CONFIG', 'RESETSTAT');
   while ((await subject.info('stats', 'evicted_keys')) === 0) await subject.send(100, () => set(next++));
-  const micros = await subject.microsPerCommand(() => set(next++), ms);
-  await subject.call('CONFIG', 'SET', 'maxmemory', 0);
+  const micros = await subject.microsPerCommand(() => set(next++), patience);
+  await subject.call('CONFIG', 'SET', 'maxmemory', 0, 'maxmemory-policy', 'noeviction');
   return micros;
 }
 
 async function volatileLru(subject, scaled) {
   await subject.call('DEBUG', 'POPULATE', scaled(500_000), '{tag}', 32);
-  return [await evictingSet(subject, 'volatile-lru', '{tag}', 1500)];
+  return [await evictingSet(subject, 'volatile-lru', '{tag}', 30)];
 }
 
 async function holes(subject, scaled) {
+  await subject.microsPerCommand((i) => (i % 2 === 0 ? ['SET', 'warm', filler(20_000)] : ['DEL', 'warm']), 10);
   await subject.call('DEBUG', 'POPULATE', scaled(250_000), 'key', 1900);
   await subject.send(scaled(250_000), (i) => (scatter(i, 5) === 0 ? ['DEL', `key:${i}`] : null));
   const micros = await subject.microsOf(() => subject.send(scaled(5000), (i) => ['SET', `new:${i}`, filler(20_000)]));
@@ -135,12 +136,13 @@ async function blocking(subject, scaled) {
     return micros / 1000;
   };
   await subject.call('XGROUP', 'CREATE', 'jobs', 'g', '$', 'MKSTREAM');
+  const consumers = clients.slice(0, scaled(3000)); // Valkey's cost is quadratic
   // biome-ignore format: a table
   return [
     await round(clients, () => 'BLPOP q 0',                 () => 'RPUSH q job'),
     await round(clients, (i) => `BLPOP q${i} 600`,          (i) => `RPUSH q${i} job`),
     await round(clients, () => 'XREAD BLOCK 0 STREAMS s $', () => 'XADD s * f v'),
-    await round(clients.slice(0, scaled(3000)), (i) => `XREADGROUP GROUP g c${i} BLOCK 0 STREAMS jobs >`, () => 'XADD jobs * f v'),
+    await round(consumers, (i) => `XREADGROUP GROUP g c${i} BLOCK 0 STREAMS jobs >`, () => 'XADD jobs * f v'),
     await round(clients, () => 'WAIT 1 500'),
   ];
 }

@@ -1,16 +1,16 @@
 /**
  * Crosses commands and background jobs with four shapes of data, at two sizes, to find costs that grow with the data.
  *
- * A cell is the server's CPU time per command, or per key and element for a job. Its growth is the cost at ten times the
- * size divided by the cost at the usual size. Cache misses make most costs grow, so the threshold is relative to Valkey.
+ * A cell is the CPU time per command, or per key and element for a job. Its growth is the cost at ten times the
+ * size divided by the cost at the usual size. Cache misses make most costs grow, so it is compared with Valkey's.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fixed, significant, thousands } from '../numbers.mjs';
 import { evictingSet } from './hard-cases.mjs';
-import { scatter, filler, withSubject } from './subject.mjs';
+import { scatter, filler, startSubject } from './subject.mjs';
 
 const USUAL_SIZE = 100_000;
-const CELL_MS = 250;
+const PATIENCE = 4;
 const CONFIG = { 'repl-diskless-sync-delay': 0, 'aof-use-rdb-preamble': 'no' };
 
 /** Every shape has strings, and `collections` keys of each other type with `elements` each. */
@@ -57,7 +57,7 @@ const commands =
     return subject.microsPerCommand((n) => {
       const i = Math.floor(n / compiled.length);
       return compiled[n % compiled.length](i, scatter(i, data.collections), scatter(-i, data.elements));
-    }, CELL_MS);
+    }, PATIENCE);
   };
 
 const job = (work) => async (subject, data) =>
@@ -101,7 +101,7 @@ async function expiry(subject, { prefix }) {
   return micros / Math.max(1, expired);
 }
 
-/** In the order in which they run. The later ones change the data, or leave a replication backlog. */
+/** In the order in which they run. The later ones change the data. */
 export const OPERATIONS = {
   get: commands('GET @key'),
   mget: commands(`MGET${' @key'.repeat(10)}`),
@@ -121,7 +121,7 @@ export const OPERATIONS = {
   rewrite: job(saving('BGREWRITEAOF', 'aof_rewrite_in_progress')),
   'del-set': commands('DEL @key', `SET @key ${filler(64)}`),
   expiry,
-  eviction: (subject, { prefix }) => evictingSet(subject, 'volatile-lru', prefix, CELL_MS),
+  eviction: (subject, { prefix }) => evictingSet(subject, 'volatile-lru', prefix, PATIENCE),
   'full-sync': job(async (subject) => {
     await fullSync(subject);
     await subject.untilInfo('persistence', 'rdb_bgsave_in_progress', 0);
@@ -130,14 +130,20 @@ export const OPERATIONS = {
   flush: job((subject) => subject.call('FLUSHALL', 'SYNC')),
 };
 
-function costsOf(start, data, names) {
-  return withSubject(start, { config: CONFIG }, async (subject) => {
-    await fill(subject, data);
-    const costs = {};
-    for (const [name, measure] of Object.entries(OPERATIONS))
-      if (names.includes(name)) costs[name] = await measure(subject, data);
-    return costs;
-  });
+async function costsOf(subject, data, names) {
+  await fill(subject, data);
+  const costs = {};
+  for (const [name, measure] of Object.entries(OPERATIONS))
+    if (names.includes(name)) costs[name] = await measure(subject, data);
+  await subject.call('FLUSHALL', 'SYNC');
+  return costs;
+}
+
+/** V8's compiler would inflate the costs at the usual size, and so hide their growth. */
+async function startWarm(start, size, names) {
+  const subject = await startSubject(start, { config: CONFIG });
+  for (const shapeOf of [SHAPES.huge, SHAPES.aged]) await costsOf(subject, shapeOf(size), names);
+  return subject;
 }
 
 export async function measureShapes({ shapes, names, servers, scale }, verdicts) {
@@ -145,13 +151,15 @@ export async function measureShapes({ shapes, names, servers, scale }, verdicts)
     console.log(`${title.padEnd(12)}${cells.map((cell) => cell.padStart(28)).join('')}  ${verdict}`);
   const size = Math.ceil(USUAL_SIZE * scale);
   console.log(`\nShapes: µs of CPU at the sizes ${thousands(size)} and ${thousands(size * 10)}, and the growth`);
+  const subjects = new Map();
+  for (const [server, start] of Object.entries(servers)) subjects.set(server, await startWarm(start, size, names));
   const results = {};
   for (const shape of shapes) {
     print(shape.toUpperCase(), Object.keys(servers));
     const cells = Object.fromEntries(names.map((name) => [name, {}]));
-    for (const [server, start] of Object.entries(servers)) {
-      const usual = await costsOf(start, SHAPES[shape](size), names);
-      const large = await costsOf(start, SHAPES[shape](size * 10), names);
+    for (const [server, subject] of subjects) {
+      const usual = await costsOf(subject, SHAPES[shape](size), names);
+      const large = await costsOf(subject, SHAPES[shape](size * 10), names);
       for (const name of names)
         cells[name][server] = { usual: usual[name], large: large[name], growth: large[name] / usual[name] };
     }
@@ -165,5 +173,6 @@ export async function measureShapes({ shapes, names, servers, scale }, verdicts)
     }
     results[shape] = cells;
   }
+  for (const { server } of subjects.values()) await server.stop();
   return results;
 }

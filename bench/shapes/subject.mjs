@@ -3,8 +3,7 @@ import { residentKiB } from '../../test/support/process-stats.mjs';
 import { until } from '../../test/support/until.mjs';
 
 const BATCH_BYTES = 512 * 1024;
-const MAX_DEPTH = 256;
-const WINDOWS = 5;
+const WINDOW_MICROS = 20_000;
 const FILLER = 'v'.repeat(64 * 1024);
 
 export const filler = (bytes) => FILLER.slice(0, bytes);
@@ -23,14 +22,15 @@ function requestOf(args) {
   return text;
 }
 
-/** Starts a server with `start(options)`, passes it to `measure`, and stops it. */
-export async function withSubject(start, options, measure) {
+/** `start` takes the options of `startServer`. */
+export async function startSubject(start, options) {
   const server = await start({ ...options, config: { 'enable-debug-command': 'yes', ...options.config } });
-  try {
-    return await measure(new Subject(server, await server.connect({ timeoutMs: 0 })));
-  } finally {
-    await server.stop('SIGKILL');
-  }
+  return new Subject(server, await server.connect({ timeoutMs: 0 }));
+}
+
+export async function withSubject(start, options, measure) {
+  const subject = await startSubject(start, options);
+  return measure(subject).finally(() => subject.server.stop('SIGKILL'));
 }
 
 class Subject {
@@ -94,22 +94,17 @@ class Subject {
   }
 
   /**
-   * Sends pipelines for about `ms`. Returns the CPU time per command of the cheapest fifth, which
-   * leaves out V8's compiler. The depth starts low, so that a slow command cannot overrun the time by much.
+   * Returns the CPU time per command in the cheapest window, which leaves out V8's compiler. Ends when `patience`
+   * windows in a row bring no clear gain. Each window sizes the next, so a slow command takes no longer.
    */
-  async microsPerCommand(commandOf, ms) {
-    const costs = [];
-    let [sent, depth] = [0, 2];
-    while (costs.length < WINDOWS) {
-      const [first, endAt] = [sent, performance.now() + ms / WINDOWS];
-      const micros = await this.microsOf(async () => {
-        do {
-          await this.send(depth, () => commandOf(sent++));
-          if (performance.now() < endAt) depth = Math.min(MAX_DEPTH, depth * 2);
-        } while (performance.now() < endAt);
-      });
-      costs.push(micros / (sent - first));
+  async microsPerCommand(commandOf, patience) {
+    let [best, sent, count] = [Number.POSITIVE_INFINITY, 0, 16];
+    for (let left = patience; left > 0; left--) {
+      const cost = (await this.microsOf(() => this.send(count, () => commandOf(sent++)))) / count;
+      if (cost < best * 0.9) left = patience + 1;
+      best = Math.min(best, cost);
+      count = 2 * Math.ceil(Math.min(count * 8, WINDOW_MICROS / cost / 2)); // even, for commands that come in pairs
     }
-    return Math.min(...costs);
+    return best;
   }
 }
