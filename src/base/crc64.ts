@@ -5,14 +5,20 @@
  * JavaScript numbers cannot hold 64 bits, so a CRC is two 32-bit halves: TABLE[2i] is the high half and TABLE[2i + 1]
  * the low half. Eight tables of 256 pairs process eight bytes per step (slicing-by-8).
  *
- * HOT path: every byte of a snapshot is checksummed here when the snapshot is saved or loaded. Throughput is 0.7 GB/s.
+ * HOT path: every byte of a snapshot is checksummed here when the snapshot is saved or loaded.
  */
+import { type CrcKernel, createCrcKernel } from './crc64-kernel.js';
 
 /** The polynomial with its bits in reverse order. */
 const POLYNOMIAL_HI = 0x95ac9329;
 const POLYNOMIAL_LO = 0xac4bc9b5;
 const TABLE_WORDS = 512;
 const STEP = 8;
+/** The kernel takes time to start and reserves address space, so only a long input uses it, and only for long parts. */
+const KERNEL_AFTER_BYTES = 4 << 20;
+const KERNEL_PART_BYTES = 1024;
+
+let kernel: CrcKernel | null | undefined;
 
 /** The lookup tables. The two words at index `k * 512 + 2 * b` hold the CRC of byte `b` followed by `k` zero bytes. */
 const TABLE = makeTable();
@@ -47,13 +53,23 @@ function makeTable(): Int32Array {
 export class Crc64 {
   hi = 0;
   lo = 0;
+  private length = 0;
 
   reset(): void {
-    this.hi = this.lo = 0;
+    this.hi = this.lo = this.length = 0;
   }
 
   /** Adds `n` bytes at `off` to the checksum. `view` must cover the same memory as `u8`. */
   update(u8: Uint8Array, view: DataView, off: number, n: number): void {
+    this.length += n;
+    const isLong = n >= KERNEL_PART_BYTES && this.length > KERNEL_AFTER_BYTES;
+    if (isLong && kernel === undefined) kernel = createCrcKernel(TABLE);
+    const rest = isLong && kernel !== null ? n % STEP : n;
+    if (rest < n) kernel?.(this, u8, off, n - rest);
+    this.updateInHalves(u8, view, off + n - rest, rest);
+  }
+
+  private updateInHalves(u8: Uint8Array, view: DataView, off: number, n: number): void {
     const t = TABLE;
     let { hi, lo } = this;
     let p = off;

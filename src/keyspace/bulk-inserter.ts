@@ -1,7 +1,7 @@
 /**
  * Inserts entries into a database in batches, to speed up loading.
  *
- *   hash all keys ─▶ load all bucket heads, and buckets about to split ─▶ load their first entries ─▶ insert each
+ *   hash all keys ─▶ load all bucket heads, and buckets about to split ─▶ follow their chains ─▶ insert each
  *
  * As in read-ahead.ts, the CPU overlaps the memory loads of one stage, so the insertions hit the cache. This halves the
  * time to load two million keys.
@@ -9,11 +9,14 @@
  * HOT path. Variables: `e` is the address of an entry that is not yet in a table. The inserter owns each entry from
  * `add` until `flush`.
  */
+import { SLOT_COUNT } from '../slots/slot-set.js';
 import type { Engine } from './engine.js';
-import { HASH, NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
+import { NEXT, NONE, SEG_MASK, SEG_SHIFT } from './entry.js';
 import type { Database } from './database.js';
 
 const BATCH = 64;
+/** A table gets at most this many buckets per key in advance, because the keys may be skewed or their number wrong. */
+const MAX_BUCKETS_PER_KEY = 8;
 
 export class BulkInserter {
   /** The entry with a duplicate key that made `flush` fail. It was not inserted and belongs to the caller. */
@@ -26,8 +29,14 @@ export class BulkInserter {
   private readonly slots = new Int32Array(BATCH);
   private readonly at = new Int32Array(BATCH * 2);
   private count = 0;
+  private expectedPerSlot = 0;
 
   constructor(private readonly engine: Engine) {}
+
+  /** Announces the size of the database. Tables then grow early, while a split has few entries to fetch from memory. */
+  expect(keys: number): void {
+    this.expectedPerSlot = Math.floor(keys / SLOT_COUNT);
+  }
 
   /**
    * Queues an entry for insertion and takes ownership of it. Returns false if the previous batch had to be flushed and
@@ -64,31 +73,43 @@ export class BulkInserter {
     const { tables, arena } = this.engine;
     if (db.size === 0) return;
     const { i32 } = arena;
+    for (let i = 0; i < count; i++) at[i] = db.slotTable(slots[i]);
+    this.prefetch(count);
+    for (let i = 0; i < count; i++) {
+      this.growEarly(at[i]);
+      at[i] = tables.bucketAddress(at[i], hashes[i]) || at[i];
+    }
+    this.prefetch(count);
     for (let i = 0; i < count; i++) {
       const t = db.slotTable(slots[i]);
       at[i] = tables.firstOf(t, hashes[i]);
-      at[i + BATCH] = tables.nextSplit(t);
+      at[i + count] = tables.nextSplit(t);
     }
+    let left = 0;
+    for (let i = 0; i < 2 * count; i++) left += +((at[left] = at[i]) !== NONE);
+    while (left > 0) {
+      this.prefetch(left);
+      const chains = left;
+      left = 0;
+      for (let i = 0; i < chains; i++)
+        left += +((at[left] = i32[at[i] >>> SEG_SHIFT][((at[i] & SEG_MASK) << 1) + NEXT]) !== NONE);
+    }
+  }
+
+  /** Loads the first `count` addresses in `at`. A loop this short lets the CPU have many loads in progress. */
+  private prefetch(count: number): void {
+    const { at } = this;
+    const { i32 } = this.engine.arena;
     let sum = 0;
-    for (let depth = 0; depth < 2; depth++) {
-      for (let i = 0; i < count; i++) {
-        const a = at[i];
-        const b = at[i + BATCH];
-        if (a !== NONE) {
-          const w = i32[a >>> SEG_SHIFT];
-          const x = (a & SEG_MASK) << 1;
-          at[i] = w[x + NEXT];
-          sum ^= w[x + HASH];
-        }
-        if (b !== NONE) {
-          const w = i32[b >>> SEG_SHIFT];
-          const x = (b & SEG_MASK) << 1;
-          at[i + BATCH] = w[x + NEXT];
-          sum ^= w[x + HASH];
-        }
-      }
-    }
+    for (let i = 0; i < count; i++) sum ^= i32[at[i] >>> SEG_SHIFT][(at[i] & SEG_MASK) << 1];
     this.sum = sum;
+  }
+
+  private growEarly(t: number): void {
+    const { tables } = this.engine;
+    const keys = tables.count(t);
+    if (keys >= this.expectedPerSlot || keys < tables.bucketCount(t)) return;
+    tables.growTo(t, Math.min(this.expectedPerSlot, keys * MAX_BUCKETS_PER_KEY));
   }
 
   /** Frees the entries that were added but not flushed. */

@@ -201,6 +201,11 @@ export class TableOps {
     tw[ti + T_BUCKETS] = tw[ti + T_N] = tw[ti + T_CAP] = tw[ti + T_COUNT] = 0;
   }
 
+  /** Adds buckets to a table that is not empty until it has `n`. */
+  growTo(t: number, n: number): void {
+    for (let left = n - this.bucketCount(t); left > 0; left--) this.split(t);
+  }
+
   /** Adds one bucket. The entries that now hash to it are moved there from the bucket that is being split. */
   private split(t: number): void {
     const i32 = this.arena.i32;

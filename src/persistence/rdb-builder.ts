@@ -126,6 +126,7 @@ export class ValueBuilder {
     this.key = key;
     this.at = at;
     this.reason = BAD_STRING;
+    if (type === TYPE.STRING) return this.startString(input);
     if (hasMinimum(type) && !this.fieldTtls.readMinimum(input)) return MORE;
     if (isStream(type)) return this.startStream(input);
     if (type === TYPE.MODULE_2) return this.startModule(input);
@@ -135,7 +136,6 @@ export class ValueBuilder {
     if (unreadable !== undefined)
       return this.bad(`Values of type ${typeInFile(type)} (${unreadable}) cannot be loaded.`);
     if (!SINGLE_STRING.has(type)) return this.bad(`${UNKNOWN_TYPE} ${type}`);
-    if (type === TYPE.STRING) return this.startString(input);
     const read = input.text(this.value);
     return read === OK ? this.readEncoded() : read;
   }

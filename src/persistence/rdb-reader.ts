@@ -263,8 +263,9 @@ export class RdbLoader {
       case OPCODE.SELECTDB:
         return this.selectDatabase();
       case OPCODE.RESIZEDB: {
-        const keys = this.checkLength(input.length());
-        return keys === OK ? this.checkLength(input.length()) : keys;
+        const keys = input.length();
+        this.inserter.expect(Math.max(0, keys));
+        return this.checkLength(keys < 0 ? keys : input.length());
       }
       case OPCODE.AUX:
         return this.readAux();

@@ -36,6 +36,12 @@ test('a CRC computed in several chunks matches the bitwise reference implementat
   );
 });
 
+test('the WebAssembly kernel for long inputs gives the same CRC as short updates', () => {
+  const bytes = Buffer.alloc(4_300_003, Uint8Array.from(fc.sample(fc.noBias(fc.nat(255)), 1009)));
+  const shortCuts = Array.from({ length: 4300 }, (_, i) => i * 1000);
+  expect(crcOf(bytes, 5, 4_200_002, 4_200_009, 4_208_201)).toBe(crcOf(bytes, ...shortCuts));
+});
+
 test('Crc64.write() stores the CRC in little-endian order, and isAt() verifies the stored CRC', () => {
   const crc = new Crc64();
   const bytes = Buffer.from('123456789');

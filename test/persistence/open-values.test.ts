@@ -48,8 +48,8 @@ const MODELS = {
     fill: `SET k ${STRING}`,
     changes: [
       'SETRANGE k byte v', 'SETRANGE k 16380 v', 'SETBIT k bit 1', 'BITFIELD k SET i64 bit -1', 'APPEND k v', 'INCR k',
-      'BITFIELD k INCRBY u8 262140 i', 'PFADD k v', `SET other ${'y'.repeat(STRING.length)} KEEPTTL`, 'BITOP NOT other k',
-      'SETRANGE other 200000 v',
+      'BITFIELD k INCRBY u8 262140 i', 'PFADD k v', `SET other ${'y'.repeat(STRING.length)} KEEPTTL`,
+      'BITOP NOT other k', 'SETRANGE other 200000 v',
     ],
   },
 };
