@@ -65,6 +65,13 @@ export function copyBytes(
     return;
   }
   const stop = s + (n & ~3);
+  // V8 repeats its checks of both views in every iteration, so each iteration copies four words.
+  for (; s + 16 <= stop; s += 16, d += 16) {
+    dv.setInt32(d, sv.getInt32(s, true), true);
+    dv.setInt32(d + 4, sv.getInt32(s + 4, true), true);
+    dv.setInt32(d + 8, sv.getInt32(s + 8, true), true);
+    dv.setInt32(d + 12, sv.getInt32(s + 12, true), true);
+  }
   for (; s < stop; s += 4, d += 4) dv.setInt32(d, sv.getInt32(s, true), true);
   for (let k = n & 3; k > 0; k--) dst[d++] = src[s++];
 }

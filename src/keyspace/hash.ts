@@ -78,12 +78,15 @@ export class KeyHasher {
       v0 ^= w;
     }
     let tail = len << 24;
-    for (let i = 0; i < (len & 3); i++) {
-      const b = buf[p + i];
-      tail |= b << (8 * i);
-      crc = ((crc << 8) & 0xffff) ^ CRC[(crc >> 8) ^ b];
-      if (b === OPEN) brace = 1;
-    }
+    // After a brace the CRC is not needed, so the last bytes are read as one word. Two shifts, because 32 means 0.
+    if (brace !== 0) tail |= (view.getInt32(off + len - 4, true) >>> 8) >>> (24 - 8 * (len & 3));
+    else
+      for (let i = 0; i < (len & 3); i++) {
+        const b = buf[p + i];
+        tail |= b << (8 * i);
+        crc = ((crc << 8) & 0xffff) ^ CRC[(crc >> 8) ^ b];
+        if (b === OPEN) brace = 1;
+      }
     v3 ^= tail;
     for (let r = 0; r < 4; r++) {
       if (r === 1) {
