@@ -24,6 +24,7 @@ import { untilPublished, untilReplicated } from './deployments.mjs';
 const KEYS = 1_000_000;
 const KEY = 'key:__rand_int__';
 const TAGGED_KEYS = Array(10).fill('{user}:__rand_int__');
+const SHORT_TAGGED_KEYS = Array(10).fill('{t}__rand_int__');
 const VALUE = 'v'.repeat(32);
 
 /** Adds a job, takes the oldest one and completes it. About a thousand jobs wait in the queue. */
@@ -52,6 +53,13 @@ const filledWith = (requestOf) => (node) =>
   fill(node.port, KEYS, (i) => `${requestOf(String(i).padStart(12, '0'))}\r\n`);
 const strings = filledWith((n) => `SET key:${n} ${VALUE}`);
 const taggedStrings = filledWith((n) => `SET {user}:${n} ${VALUE}`);
+const setShortTagged = atDepth(16, 'MSET', ...SHORT_TAGGED_KEYS.flatMap((key) => [key, VALUE]));
+
+/** A million random writes create 63% of a million keys. */
+async function fillPartly(node) {
+  await callOnce(node.port, 'FLUSHALL', 'SYNC');
+  await setShortTagged(node, KEYS / 10);
+}
 
 function script(source, keys, args) {
   const sha = createHash('sha1').update(source).digest('hex');
@@ -153,6 +161,20 @@ export const WORKLOADS = {
     requests: 150_000,
     prepare: taggedStrings,
     run: atDepth(16, 'MSET', ...TAGGED_KEYS.flatMap((key) => [key, VALUE])),
+  },
+  'mget-partial': {
+    about: 'MGET of ten keys, 63% present',
+    on: 'node',
+    requests: 200_000,
+    prepare: fillPartly,
+    run: atDepth(16, 'MGET', ...SHORT_TAGGED_KEYS),
+  },
+  'mset-partial': {
+    about: 'MSET of ten keys, 63% present at first',
+    on: 'node',
+    requests: 100_000,
+    reset: fillPartly,
+    run: setShortTagged,
   },
   zincrby: {
     about: 'ZINCRBY on a large sorted set',

@@ -61,7 +61,7 @@ function applications({ applications: { figures } }) {
     capitalized(WORKLOADS[name].about),
     ...cellsOf((peer, figure) => figures[name][peer][figure].ratio),
   ];
-  const names = Object.keys(WORKLOADS);
+  const names = Object.keys(WORKLOADS).filter((name) => name in figures); // a run may predate a workload
   const counted = names.filter((name) => !WORKLOADS[name].isOutsideMean);
   const mean = (peer, figure) => geoMean(counted.flatMap((name) => figures[name][peer][figure].ratio ?? []));
   return table(
