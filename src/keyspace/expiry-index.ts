@@ -88,17 +88,31 @@ export class ExpiryIndex {
 
   /** Returns the entry with a rank from 0 to `size - 1`, in slot order, and sets `selectedSlot`. */
   select(rank: number): number {
+    const p = this.locate(rank);
+    return this.entryAt(this.selectedSlot, p);
+  }
+
+  /** Like `select`, but returns the position of the entry in its slot. */
+  locate(rank: number): number {
     const { regionCounts, groupCounts, slotWords } = this;
     let i = 0;
     while (rank >= regionCounts[i]) rank -= regionCounts[i++];
     for (i <<= REGION_SHIFT - GROUP_SHIFT; rank >= groupCounts[i]; i++) rank -= groupCounts[i];
     for (i <<= GROUP_SHIFT; rank >= slotWords[i * 4 + COUNT]; i++) rank -= slotWords[i * 4 + COUNT];
     this.selectedSlot = i;
-    return this.entryAt(i, rank);
+    return rank;
   }
 
   entryAt(slot: number, p: number): number {
     return this.word(this.leafOf(slot, p), p & MASK);
+  }
+
+  /** The address of a slot's last entry (height 0) or of the link to its leaf (1), or NONE. Used for prefetching. */
+  endOf(slot: number, height: number): number {
+    const p = this.countIn(slot) - 1;
+    if (p < height * FANOUT) return NONE;
+    const node = this.nodeOf(slot, p, height * BITS);
+    return height === 0 ? node + ((p & MASK) >> 1) : linkOf(node, BITS, p);
   }
 
   // ── changing entries ──────────────────────────────────────────────────────
@@ -284,6 +298,23 @@ export class ExpiryIndex {
     to.groupBounds[slot >> GROUP_SHIFT] = Number.NEGATIVE_INFINITY;
     to.addCount(slot, count);
     this.addCount(slot, -count);
+  }
+
+  /**
+   * Offers the nodes that start at position `p` of a slot to compaction. Start with 0. Returns the next position, or 0
+   * at the end. The index may change between calls.
+   */
+  relocateNodes(slot: number, p: number, mover: { move(block: number): number }): number {
+    const count = this.countIn(slot);
+    if (p >= count) return 0;
+    if (p === 0) this.slotWords[slot * 4 + CHILD] = mover.move(this.slotWords[slot * 4 + CHILD]);
+    let node = this.slotWords[slot * 4 + CHILD];
+    for (let shift = rootShift(count); shift > 0; shift -= BITS) {
+      const link = linkOf(node, shift, p);
+      if (startsChild(p, shift)) this.setWord(link, CHILD, mover.move(this.word(link, CHILD)));
+      node = this.word(link, CHILD);
+    }
+    return p + FANOUT < count ? p + FANOUT : 0;
   }
 
   clearSlot(slot: number): void {

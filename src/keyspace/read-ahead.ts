@@ -48,6 +48,9 @@ export class ReadAhead {
   /** Addresses that are only loaded: first those of the buckets, later those of the ends of the entries found. */
   private readonly extra = new Int32Array(MAX_LOOKUPS);
   private foundCount = 0;
+  /** The hash tables of the keys that may be created and were not found. */
+  private readonly missing = new Int32Array(MAX_LOOKUPS);
+  private missingCount = 0;
 
   constructor(private readonly engine: Engine) {}
 
@@ -82,6 +85,19 @@ export class ReadAhead {
       }
     }
     this.run();
+    if (this.missingCount > 1 && db.volatileCount * 2 > db.size) this.expiryIndex(db);
+  }
+
+  /** Prefetches the nodes of the expiry index that the new keys will be appended to if they have a TTL. */
+  private expiryIndex(db: Database): void {
+    const { at, missing, missingCount: n } = this;
+    const { volatileKeys } = db;
+    for (let k = 0; k < n; k++) missing[k] = db.slotOfTable(missing[k]);
+    for (let k = 0; k < n; k++) at[k] = volatileKeys.countIn(missing[k]);
+    for (let height = 1; height >= 0; height--) {
+      for (let k = 0; k < n; k++) at[k] = volatileKeys.endOf(missing[k], height);
+      this.load(at, n);
+    }
   }
 
   /**
@@ -162,7 +178,7 @@ export class ReadAhead {
     const { at, hashes, extra } = this;
     const { tables } = this.engine;
     let n = this.count;
-    this.count = this.foundCount = 0;
+    this.count = this.foundCount = this.missingCount = 0;
     this.load(at, n);
     for (let k = 0; k < n; k++) extra[k] = tables.bucketAddress(at[k], hashes[k]);
     this.load(extra, n);
@@ -179,7 +195,7 @@ export class ReadAhead {
    * the first segment. Each iteration loads four addresses, because V8 repeats its checks in every iteration and fewer
    * cache misses would then overlap. Eight are no faster.
    */
-  private load(at: Int32Array, n: number): void {
+  load(at: Int32Array, n: number): void {
     const { i32 } = this.engine.arena;
     let { sum } = this;
     for (let k = n; (k & 3) !== 0; k++) at[k] = NONE;
@@ -218,6 +234,7 @@ export class ReadAhead {
       }
       if (next === NONE) {
         if (t === NONE) continue;
+        this.missing[this.missingCount++] = t;
         next = tables.nextSplit(t);
         t = NONE;
       }

@@ -122,7 +122,7 @@ test.each(seeds(2))('active expiry deletes exactly what has expired in a Map, se
   expect(engine.arena.used).toBe(emptyBytes);
 });
 
-test('a slot with more leaves than leaf numbers finds every entry, takes 5 bytes for each and returns them', () => {
+test('a slot with more leaves than leaf numbers takes 5 bytes per entry, can be moved, and finds every entry', () => {
   const arena = new Arena();
   const index = new ExpiryIndex(arena, null);
   const entries = new Int32Array(1_100_000).map(() => arena.alloc(24));
@@ -133,6 +133,17 @@ test('a slot with more leaves than leaf numbers finds every entry, takes 5 bytes
     index.add(7, e);
   }
   expect((arena.used - before) / entries.length).toBeLessThan(5.1);
+
+  let movedBytes = 0;
+  const move = (block: number): number => {
+    const bytes = arena.capacity(block);
+    movedBytes += bytes;
+    return arena.realloc(block, bytes, bytes);
+  };
+  let position = 0;
+  do position = index.relocateNodes(7, position, { move });
+  while (position !== 0);
+  expect(movedBytes).toBe(arena.used - before);
 
   const early = [2 ** 20 + 40, 500_000, 5].map((p) => entries[p]!);
   for (const e of early) {

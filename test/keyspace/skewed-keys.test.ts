@@ -104,7 +104,7 @@ test.for([
   ['allkeys-lru', 12_000],
   ['allkeys-random', 3000],
   ['volatile-lru', 3000],
-  ['volatile-random', 3000],
+  ['volatile-random', 12_000],
 ] as const)('%s evicts equally from %i keys with one tag and as many without', ([policy, count]) => {
   const server = new CommandRunner(1);
   for (let i = 0; i < count; i++) {

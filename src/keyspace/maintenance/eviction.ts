@@ -20,6 +20,7 @@ import { EVENT } from '../events.js';
 import type { Database } from '../database.js';
 import { expireIfNeeded, nextSlot, randomVisibleSlot } from '../scan.js';
 import { isCrowded, SampleStarts } from './sample-starts.js';
+import { VolatileSamples } from './volatile-samples.js';
 
 const POOL_SIZE = 16;
 /** A database with fewer keys mostly stays in the CPU's caches, so each sample is drawn separately. */
@@ -45,12 +46,8 @@ class Candidate {
   entry = NONE;
 }
 
-function randomVolatileKey(db: Database): number {
-  return db.volatileKeys.select(Math.floor(db.engine.random() * db.volatileCount));
-}
-
 function randomVolatileSlot(db: Database): number {
-  randomVolatileKey(db);
+  db.volatileKeys.locate(Math.floor(db.engine.random() * db.volatileCount));
   return db.volatileKeys.selectedSlot;
 }
 
@@ -70,6 +67,7 @@ export class Eviction {
   private isRandom = false;
   /** Indexed by database. An element is created when the database is first sampled. */
   private readonly starts: SampleStarts[] = [];
+  private readonly volatileSamples: VolatileSamples[] = [];
   /** The first bucket that `sampleNeighbours` has not read. */
   private endSlot = 0;
   private endBucket = 0;
@@ -184,11 +182,12 @@ export class Eviction {
   private sampleVolatileKey(db: Database): void {
     const { importing, random } = this.engine;
     const { volatileKeys } = db;
-    if (importing === null) {
-      const e = randomVolatileKey(db);
-      return this.consider(db, volatileKeys.selectedSlot, e);
+    if (importing === null && volatileKeys.size >= LARGE_DATABASE) {
+      const samples = (this.volatileSamples[db.index] ??= new VolatileSamples(db));
+      const e = samples.next();
+      return this.consider(db, samples.slot, e);
     }
-    const slot = importing.randomOtherSlot(db, randomVolatileSlot, volatileKeysInSlot);
+    const slot = importing?.randomOtherSlot(db, randomVolatileSlot, volatileKeysInSlot) ?? randomVolatileSlot(db);
     this.consider(db, slot, volatileKeys.entryAt(slot, Math.floor(random() * volatileKeys.countIn(slot))));
   }
 
