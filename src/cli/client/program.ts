@@ -1,4 +1,4 @@
-/** The program that `sextet cli` stands in for. The scripts of `sextet shims` name it in SEXTET_PROGRAM. */
+/** The program that `sextet cli` replaces. The scripts of `sextet shims` name it in SEXTET_PROGRAM. */
 import { DEFAULT_PROFILE, PROFILES, type Profile } from '../../base/profiles.js';
 import { LIKE_OPTION } from '../like-option.js';
 

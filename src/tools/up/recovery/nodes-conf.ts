@@ -91,7 +91,7 @@ function asSeenBy(id: string, { text, epoch }: SavedView): string {
 
 /**
  * Writes the new ports into each nodes.conf, and gives the nodes of a copied directory new IDs. Otherwise they would
- * contact whoever has their former ports, and the original would take them for its own nodes at a new address.
+ * contact the servers on their former ports, and the original would take them for its own nodes at a new address.
  */
 export async function relocateNodes(
   dir: ClusterDirectory,
