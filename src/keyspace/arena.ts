@@ -22,6 +22,9 @@
  * segment is kept in reserve. While there is no reserve, `isShort` is true and commands that allocate are refused
  * (node/memory.ts). Call `canAllocate` before allocating more than the reserve; otherwise `OutOfMemoryError` is thrown.
  *
+ * Compaction (compaction/compactor.ts) closes sparse segments. The slabs and free runs of a closed segment are in no
+ * list, so it only loses blocks. The arena reopens closed segments rather than grow much or run out of memory.
+ *
  * HOT path (benchmark: SET). An address is valid until its block is freed or reallocated. A segment's typed array is
  * valid until the next `alloc`. Page metadata is stored in typed arrays indexed by the global page number
  * (address >>> 9).
@@ -58,6 +61,11 @@ const ENOUGH_PAGES = SEG_PAGES / 2;
 const FEW_PAGES = 3 * SEG_PAGES,
   MANY_PAGES = 128 * SEG_PAGES;
 
+/** While segments are closed, the arena may grow by one segment and this share of its size. */
+const GROWTH_WHILE_CLOSED = 1 / 128;
+/** As an address, a word of these bytes is in a segment that does not exist. */
+const POISON = 0xdb;
+
 const NO_I32 = new Int32Array(0),
   NO_U8 = new Uint8Array(0),
   NO_F64 = new Float64Array(0);
@@ -90,6 +98,10 @@ export class Arena {
   readonly resetListeners: (() => void)[] = [];
   /** The maximum number of segments. Tests set a lower limit. */
   segmentLimit = MAX_SEGS;
+  /** The test mode of compaction: every block should move, and its old place is overwritten. */
+  movesEverything = false;
+  /** The closed segments, in the order in which they were closed. */
+  readonly closed: number[] = [];
 
   private inSlab = new Uint8Array(0); // page of a slab -> its index in the slab; first page of a run -> 0
   private runLen = new Uint16Array(0); // first page of a slab or run, both ends of a free run -> pages
@@ -102,6 +114,8 @@ export class Arena {
   private partial = new Int32Array(CLASSES);
   private segFree: number[] = []; // segment -> free pages (-1: large or gone)
   private readonly freeRuns = new FreeRuns();
+  private readonly isClosed: boolean[] = []; // by segment
+  private reopenAt = 0; // the value of `reserved` from which closed segments are reopened
   private unusedSegs: number[] = [];
   readonly pool = new SegmentPool();
   private hasReserve = true; // also true until a reserve is first needed
@@ -136,6 +150,15 @@ export class Arena {
     this.i32[addr >>> SEG_SHIFT][(addr & SEG_MASK) << 1] = this.freeObj[s];
     this.freeObj[s] = addr;
     const left = --this.inUse[s];
+    if (left === 0 || left === CLASS_CAP[c] - 1) this.relist(s, c, left);
+  }
+
+  /** Handles a slab that has become empty, or is no longer full. */
+  private relist(s: number, c: number, left: number): void {
+    if (this.isClosed[segmentOfPage(s)]) {
+      if (left === 0) this.releasePages(s);
+      return;
+    }
     if (left === CLASS_CAP[c] - 1) this.link(s, c);
     // Keep the last slab of a size class. Otherwise alternating `alloc` and `free` calls would create and release a
     // slab each time.
@@ -162,12 +185,16 @@ export class Arena {
   /** Allocates a block of `bytes` bytes, copies the first `keep` bytes from `addr` into it, and frees `addr`. */
   realloc(addr: number, bytes: number, keep: number): number {
     const fresh = this.alloc(bytes);
+    this.copy(addr, fresh, keep);
+    this.free(addr);
+    return fresh;
+  }
+
+  private copy(addr: number, fresh: number, bytes: number): void {
     const { u8, view } = this;
     const to = fresh >>> SEG_SHIFT;
     const from = addr >>> SEG_SHIFT;
-    copyBytes(u8[to], view[to], (fresh & SEG_MASK) << 3, u8[from], view[from], (addr & SEG_MASK) << 3, keep);
-    this.free(addr);
-    return fresh;
+    copyBytes(u8[to], view[to], (fresh & SEG_MASK) << 3, u8[from], view[from], (addr & SEG_MASK) << 3, bytes);
   }
 
   /** The total size of all segments in bytes, including the idle segments in the pool. */
@@ -180,7 +207,7 @@ export class Arena {
     for (const listener of this.resetListeners.splice(0)) listener();
     for (const { buffer } of this.u8) this.pool.release(buffer);
     this.i32.length = this.u8.length = this.f64.length = this.view.length = 0;
-    this.segFree.length = this.unusedSegs.length = 0;
+    this.segFree.length = this.unusedSegs.length = this.closed.length = this.isClosed.length = 0;
     this.freeRuns.clear();
     this.partial.fill(0);
     this.used = this.reserved = this.shortCount = 0;
@@ -244,9 +271,94 @@ export class Arena {
     return bytes >= SEG_BYTES || (bytes >= LARGE_MIN && this.u8.length < this.segmentLimit / 8);
   }
 
+  // ---- compaction --------------------------------------------------------
+
+  /** The segments that compaction can release: all but the short ones and those of large blocks. */
+  sharedSegments(): number[] {
+    return [...this.u8.keys()].filter((seg) => this.isShared(seg));
+  }
+
+  private isShared(seg: number): boolean {
+    return this.segFree[seg] >= 0 && this.u8[seg].length === SEG_BYTES;
+  }
+
+  /** The allocated bytes in a shared segment, or 0 if it has been released. */
+  usedIn(seg: number): number {
+    let bytes = 0;
+    if (!this.isShared(seg)) return 0;
+    this.eachRun(seg, (p, c) => {
+      if (c === CLASS_RUN) bytes += this.runLen[p] * PAGE_BYTES;
+      else if (c !== CLASS_FREE) bytes += this.inUse[p] * CLASS_BYTES[c];
+    });
+    return bytes;
+  }
+
+  /** Stops allocating from a shared segment, unless it has been released. */
+  close(seg: number): void {
+    if (!this.isShared(seg) || this.isClosed[seg]) return;
+    if (this.closed.length === 0) this.reopenAt = this.reserved * (1 + GROWTH_WHILE_CLOSED);
+    this.closed.push(seg);
+    this.isClosed[seg] = true;
+    const emptySlabs: number[] = [];
+    this.eachRun(seg, (p, c) => {
+      if (c === CLASS_FREE) this.freeRuns.remove(p, this.runLen[p]);
+      else if (c !== CLASS_RUN && this.inUse[p] < CLASS_CAP[c]) {
+        this.unlink(p, c);
+        if (this.inUse[p] === 0) emptySlabs.push(p);
+      }
+    });
+    for (const p of emptySlabs) this.releasePages(p);
+  }
+
+  /** Allocates from the segment that was closed last again. Returns false if none is closed. */
+  reopenLast(): boolean {
+    const seg = this.closed.pop();
+    if (seg === undefined) return false;
+    this.isClosed[seg] = false;
+    this.eachRun(seg, (p, c) => {
+      if (c === CLASS_FREE) this.freeRuns.add(p, this.runLen[p]);
+      else if (c !== CLASS_RUN && this.inUse[p] < CLASS_CAP[c]) this.link(p, c);
+    });
+    return true;
+  }
+
+  reopenAll(): void {
+    while (this.reopenLast());
+  }
+
+  /** Reopens one segment if `n` pages would otherwise need a new segment that the arena should not add. */
+  private reopensFor(n: number): boolean {
+    if (this.closed.length === 0 || (this.hasReserve && this.reserved < this.reopenAt)) return false;
+    return this.freeRuns.find(n) === 0 && this.reopenLast();
+  }
+
+  private eachRun(seg: number, visit: (page: number, c: number) => void): void {
+    for (let p = seg * SEG_PAGES; p < (seg + 1) * SEG_PAGES; p += this.runLen[p]) visit(p, this.cls[p]);
+  }
+
+  shouldMove(addr: number): boolean {
+    return this.isClosed[addr >>> SEG_SHIFT] || (this.movesEverything && this.segFree[addr >>> SEG_SHIFT] >= 0);
+  }
+
+  /** Copies a block that should move. The copy has exactly the same capacity, on which some layouts depend. */
+  clone(addr: number): number {
+    const bytes = this.capacity(addr);
+    const fresh = bytes > SMALL_MAX ? this.allocRun(bytes) : this.alloc(bytes);
+    this.copy(addr, fresh, bytes);
+    return fresh;
+  }
+
+  /** Frees the old place of a block that has moved. */
+  freeMoved(addr: number): void {
+    const from = (addr & SEG_MASK) << 3;
+    if (this.movesEverything) this.u8[addr >>> SEG_SHIFT].fill(POISON, from, from + this.capacity(addr));
+    this.free(addr);
+  }
+
   // ---- slabs -------------------------------------------------------------
 
   private newSlab(c: number): number {
+    while (this.reopensFor(CLASS_PAGES[c])) if (this.partial[c] !== 0) return this.partial[c];
     const s = this.takePages(CLASS_PAGES[c], c);
     for (let i = 1; i < CLASS_PAGES[c]; i++) {
       this.inSlab[s + i] = i;
@@ -278,6 +390,7 @@ export class Arena {
 
   private allocRun(bytes: number): number {
     const pages = Math.ceil(bytes / PAGE_BYTES);
+    while (this.reopensFor(pages));
     const s = this.takePages(pages, CLASS_RUN);
     this.used += pages * PAGE_BYTES;
     return (s << PAGE_SHIFT) | 0;
@@ -302,7 +415,7 @@ export class Arena {
   private addFreeRun(p: number, n: number): void {
     this.cls[p] = this.cls[p + n - 1] = CLASS_FREE;
     this.runLen[p] = this.runLen[p + n - 1] = n;
-    this.freeRuns.add(p, n);
+    if (!this.isClosed[segmentOfPage(p)]) this.freeRuns.add(p, n);
   }
 
   private releasePages(p: number): void {
@@ -311,8 +424,8 @@ export class Arena {
     const end = p + runLen[p];
     const before = p % SEG_PAGES !== 0 && cls[p - 1] === CLASS_FREE ? runLen[p - 1] : 0;
     const after = end % SEG_PAGES !== 0 && cls[end] === CLASS_FREE ? runLen[end] : 0;
-    if (before > 0) this.freeRuns.remove(p - before, before);
-    if (after > 0) this.freeRuns.remove(end, after);
+    if (before > 0 && !this.isClosed[seg]) this.freeRuns.remove(p - before, before);
+    if (after > 0 && !this.isClosed[seg]) this.freeRuns.remove(end, after);
     this.segFree[seg] += runLen[p];
     if (this.segFree[seg] === SEG_PAGES) this.dropSegment(seg, SEG_BYTES);
     else this.addFreeRun(p - before, before + runLen[p] + after);
@@ -378,6 +491,7 @@ export class Arena {
     this.u8[seg] = new Uint8Array(memory);
     this.f64[seg] = new Float64Array(memory);
     this.view[seg] = new DataView(memory);
+    this.isClosed[seg] = false;
     this.reserved += bytes;
     if (seg * SEG_PAGES + pages > this.cls.length) this.growPageTables(seg * SEG_PAGES + pages);
     return seg;
@@ -405,6 +519,7 @@ export class Arena {
     this.f64[seg] = NO_F64;
     this.view[seg] = NO_VIEW;
     this.segFree[seg] = -1;
+    if (this.isClosed[seg]) this.closed.splice(this.closed.indexOf(seg), 1);
     this.reserved -= bytes;
     this.unusedSegs.push(seg);
   }

@@ -57,6 +57,7 @@ import {
   type ValueType,
   WRONG,
 } from './entry.js';
+import type { Mover } from './memory/mover.js';
 import { EVENT } from './events.js';
 import { ExpiryIndex } from './expiry-index.js';
 import { TABLE_BYTES } from './slot-table.js';
@@ -841,6 +842,11 @@ export class Database {
     this.table = this.slotTable(this.slot);
   }
 
+  relocateDirectory(mover: Mover): void {
+    this.directory = mover.move(this.directory);
+    this.clearLookupCache();
+  }
+
   private clearLookupCache(): void {
     this.lastEntry = NONE;
     this.lastArg = NO_ARGUMENT;
@@ -967,7 +973,7 @@ export class Database {
     const kind = this.kind(e);
     if (kind > STRING_EMBSTR && SEPARATE_BYTES[kind] === 0)
       engine.snapshot?.recordMoved(this.record(e), this.record(fresh));
-    arena.free(e);
+    arena.freeMoved(e);
     return fresh;
   }
 

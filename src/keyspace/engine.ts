@@ -13,6 +13,7 @@ import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
 import { Slice } from '../base/slice.js';
 import { Arena } from './arena.js';
 import type { Changes } from './changes.js';
+import { Compactor } from './compaction/compactor.js';
 import { Database, NO_SNAPSHOT } from './database.js';
 import { EMITTED, MAX_STRING } from './entry.js';
 import { EVENT, type KeyObserver } from './events.js';
@@ -69,6 +70,7 @@ export class Engine {
   readonly values: TypeValues;
   readonly usageClock = new Usage();
   readonly lazyFree: LazyFree;
+  readonly compactor = new Compactor(this);
 
   /** Scratch slices for command handlers. Their contents are valid only during one command. */
   readonly slices = [new Slice(), new Slice(), new Slice(), new Slice()] as const;
@@ -208,6 +210,7 @@ export class Engine {
       return;
     }
     this.arena.reset();
+    this.compactor.stop();
     this.lazyFree.reset();
     this.values.hashes.shared.lists.reset();
     this.values.streams.nodes.extrasCount = this.values.modules.nativeCount = 0;

@@ -36,6 +36,7 @@ import {
   SEG_MASK,
   SEG_SHIFT,
 } from './entry.js';
+import type { Mover } from './memory/mover.js';
 
 const T_BUCKETS = 0;
 const T_N = 1;
@@ -381,6 +382,10 @@ export class TableOps {
     bw[bi + tw[ti + T_N]] = i32[e >>> SEG_SHIFT][(e & SEG_MASK) << 1];
     tw[ti + T_COUNT]--;
     return e;
+  }
+
+  relocateBuckets(t: number, mover: Mover): void {
+    mover.moveAt(t, T_BUCKETS);
   }
 
   /** Moves the entries of table `t` to the empty table `to`. */

@@ -16,6 +16,7 @@
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { HASH_LISTPACK_TTL, HASH_TABLE_TTL, NO_EXPIRY } from '../entry.js';
+import type { Mover, Position } from '../memory/mover.js';
 import type { TypeLimits } from './limits.js';
 import { kindOf, recordOf, setKind } from './record.js';
 import { type Listpacks, TRIPLES } from './structures/listpack-block.js';
@@ -245,5 +246,16 @@ export class HashTtls {
 
   indexMemory(r: number, samples: number): number {
     return this.indexes.memory(r + INDEX, samples);
+  }
+
+  relocateTable(r: number, mover: Mover, at: Position): boolean {
+    const { indexes, members } = this;
+    const reindex = (m: number, fresh: number): void => {
+      if (members.expireAt(m) !== NO_EXPIRY) indexes.replace(r + INDEX, m, fresh);
+    };
+    return at.inTurn(
+      () => members.relocate(r, mover, at, reindex),
+      () => indexes.relocate(r + INDEX, mover, at),
+    );
   }
 }

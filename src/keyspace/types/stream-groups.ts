@@ -8,17 +8,18 @@
  * (structures/ordered-index.ts) can sort groups and consumers by name. Names are sorted in byte order, as in Redis.
  *
  * HOT path (benchmark: XREADGROUP). Variables: `g`, `c` and `p` are the addresses of a group, a consumer and a pending
- * entry. Each is valid until that object is deleted. `e` is the entry address of the stream's key, valid until the next
- * write.
+ * entry. Each is valid until that object is deleted or compaction moves it. `e` is the entry address of the stream's
+ * key, valid until the next write.
  */
 import { copyBytes } from '../../base/bytes.js';
 import { extrapolate } from '../../base/numbers.js';
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { EXTRA, HEADER_BYTES, LENS, LONG, LONG_BYTES, LONG_KEY, META, SEG_MASK, SEG_SHIFT } from '../entry.js';
+import type { Mover, Position } from '../memory/mover.js';
 import { recordOf } from './record.js';
 import { StreamId } from './stream-id.js';
-import { C_GROUP, G_BY_TIME, G_RELEASED, PENDING, PENDING_BYTES, PendingEntries } from './stream-pending.js';
+import { C_GROUP, G_BY_TIME, G_RELEASED, P_OWNER, PENDING, PENDING_BYTES, PendingEntries } from './stream-pending.js';
 import type { Members } from './structures/members.js';
 import { IndexCursor } from './structures/ordered-index.js';
 import { GROUPS, type StreamNodes } from './structures/stream-nodes.js';
@@ -39,6 +40,11 @@ const CONSUMER_PREFIX = 4;
 export const NEVER_ACTIVE = -1;
 /** The delivery time of the first entry that a group releases. Later ones count up from it. */
 const FIRST_RELEASE = -(2 ** 52);
+/**
+ * All pointers to a group or consumer must change in one step. Compaction leaves one with more pointers than this in
+ * place, and fills its segment with other data.
+ */
+const MAX_REPOINTED = 32_768;
 
 /** Allocates a block that an ordered index sorts by name, with `prefixUnits` zeroed 8-byte units before its header. */
 export function allocateNamed(arena: Arena, name: Slice, prefixUnits: number): number {
@@ -348,5 +354,46 @@ export class StreamGroups extends PendingEntries {
       }
     }
     return extrapolate(sum, seen, indexes.count(r + GROUPS)) + indexes.memory(r + GROUPS, samples);
+  }
+
+  // ---- compaction --------------------------------------------------------------
+
+  relocate(r: number, mover: Mover, at: Position): boolean {
+    return this.indexes.relocate(r + GROUPS, mover, at, (old, inGroup) => {
+      const g = this.relocateGroup(r, old, mover);
+      return inGroup.inTurn(
+        () => this.relocatePending(g, mover, inGroup),
+        () => this.relocateTimeIndex(g, mover, inGroup),
+        () =>
+          this.indexes.relocate(g - CONSUMERS, mover, inGroup, (c, inner) => this.relocateConsumer(g, c, mover, inner)),
+        () => this.releasedOwner(g) === 0 || this.relocateConsumer(g, this.releasedOwner(g), mover, inGroup),
+      );
+    });
+  }
+
+  private relocateGroup(r: number, old: number, mover: Mover): number {
+    if (this.consumerCount(old) > MAX_REPOINTED) return old;
+    const g = this.indexes.relocateBlock(r + GROUPS, old, GROUP_PREFIX, mover);
+    if (g === old) return g;
+    this.repoint(g - CONSUMERS, C_GROUP, g, mover);
+    if (this.releasedOwner(g) !== 0) this.setWord(this.releasedOwner(g), C_GROUP, g);
+    return g;
+  }
+
+  private relocateConsumer(g: number, old: number, mover: Mover, at: Position): boolean {
+    let c = old;
+    if (at.key === null && this.pendingCount(old) <= MAX_REPOINTED) {
+      if (old !== this.releasedOwner(g)) c = this.indexes.relocateBlock(g - CONSUMERS, old, CONSUMER_PREFIX, mover);
+      else this.setWord(g, G_RELEASED, (c = mover.move(old - CONSUMER_PREFIX) + CONSUMER_PREFIX));
+    }
+    if (c !== old) this.repoint(c - PENDING, P_OWNER, c, mover);
+    return this.indexes.relocate(c - PENDING, mover, at);
+  }
+
+  /** Sets one word of every block in index `o`. */
+  private repoint(o: number, word: number, to: number, mover: Mover): void {
+    const { cursor, indexes } = this;
+    for (let m = indexes.first(o, cursor); m !== 0; m = indexes.next(cursor)) this.setWord(m, word, to);
+    mover.budget -= indexes.count(o);
   }
 }

@@ -14,11 +14,12 @@
  * time as their score and the address of the pending entry in their first word.
  *
  * HOT path (benchmark: XREADGROUP). Variables: `g`, `c` and `p` are the addresses of a group, a consumer and a pending
- * entry. Each is valid until that object is deleted.
+ * entry. Each is valid until that object is deleted or compaction moves it.
  */
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { EXTRA, LENS, META, SEG_MASK, SEG_SHIFT } from '../entry.js';
+import type { Mover, Position } from '../memory/mover.js';
 import { StreamId } from './stream-id.js';
 import { type OrderedIndex, IndexCursor } from './structures/ordered-index.js';
 import { ID_BYTES, type StreamNodes } from './structures/stream-nodes.js';
@@ -33,7 +34,7 @@ export const C_GROUP = 0;
 /** A delivery count stops here. Replies and files show it as the largest 64-bit integer, as after XNACK FATAL. */
 export const MAX_DELIVERIES = Number.MAX_SAFE_INTEGER;
 
-const P_OWNER = 0;
+export const P_OWNER = 0;
 const P_DELIVERIES = 1;
 const P_SCORE = 2;
 const P_DELIVERED_AT = 5;
@@ -254,5 +255,31 @@ export class PendingEntries {
     const i = (p & SEG_MASK) << 1;
     w[i + P_DELIVERIES] = n;
     w[i + META] = EXTRA | (Math.floor(n / TWO_32) << DELIVERIES_SHIFT);
+  }
+
+  // ---- compaction --------------------------------------------------------------
+
+  /** Moves the pending entries of a group, and the group's index of them. */
+  protected relocatePending(g: number, mover: Mover, at: Position): boolean {
+    const { indexes } = this;
+    return indexes.relocate(g - PENDING, mover, at, (p) => {
+      if (!mover.wants(p)) return true;
+      const fresh = mover.copy(p);
+      indexes.replace(g - PENDING, p, fresh);
+      if (this.owner(p) !== 0) indexes.replace(this.owner(p) - PENDING, p, fresh);
+      const byTime = this.word(g, G_BY_TIME);
+      if (byTime !== 0) this.setWord(indexes.find(byTime, this.deliveryRank(p), this.idOf(p)), P_OWNER, fresh);
+      mover.release(p);
+      return true;
+    });
+  }
+
+  protected relocateTimeIndex(g: number, mover: Mover, at: Position): boolean {
+    const byTime = mover.moveAt(g, G_BY_TIME);
+    if (byTime === 0) return true;
+    return this.indexes.relocate(byTime, mover, at, (node) => {
+      this.indexes.relocateBlock(byTime, node, 0, mover);
+      return true;
+    });
   }
 }

@@ -14,6 +14,7 @@
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../entry.js';
+import type { Mover, Position } from '../memory/mover.js';
 import { IDMP_DEFAULT, type TypeLimits } from './limits.js';
 import { recordOf } from './record.js';
 import { allocateNamed } from './stream-groups.js';
@@ -240,5 +241,26 @@ export class StreamProducers {
   memory(r: number): number {
     const s = this.word(r, R_STATE);
     return s === 0 ? 0 : STATE_BYTES + (this.indexes.count(s + PRODUCERS) + this.read(s, 'tracked')) * TYPICAL_BYTES;
+  }
+
+  relocate(r: number, mover: Mover, at: Position): boolean {
+    const { indexes } = this;
+    const s = mover.moveAt(r, R_STATE);
+    if (s === 0) return true;
+    return indexes.relocate(s + PRODUCERS, mover, at, (old, inner) => {
+      const p = indexes.relocateBlock(s + PRODUCERS, old, PREFIX, mover);
+      if (inner.key === null) this.relocateRecords(p, mover);
+      return indexes.relocate(p - PREFIX, mover, inner);
+    });
+  }
+
+  /** The records are linked in one direction, so they move in one step. `maxSize` limits their number. */
+  private relocateRecords(p: number, mover: Mover): void {
+    for (let before = p, link = OLDEST; this.word(before, link) !== 0; link = NEXT) {
+      const m = this.indexes.relocateBlock(p - PREFIX, this.word(before, link), PREFIX, mover);
+      this.setWord(before, link, m);
+      if (this.word(m, NEXT) === 0) this.setWord(p, NEWEST, m);
+      before = m;
+    }
   }
 }

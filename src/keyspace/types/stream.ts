@@ -9,6 +9,7 @@
 import type { Arguments, Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../entry.js';
+import type { Mover, Position } from '../memory/mover.js';
 import { type Side, LEFT, RIGHT } from './common.js';
 import type { TypeLimits } from './limits.js';
 import { recordOf } from './record.js';
@@ -345,5 +346,13 @@ export class StreamType {
 
   memory(r: number, samples = Number.POSITIVE_INFINITY): number {
     return this.nodes.memory(r, samples) + this.groups.memory(r, samples) + this.producers.memory(r);
+  }
+
+  relocate(r: number, mover: Mover, at: Position): boolean {
+    return at.inTurn(
+      () => this.nodes.relocate(r, mover, at),
+      () => this.groups.relocate(r, mover, at),
+      () => this.producers.relocate(r, mover, at),
+    );
   }
 }

@@ -24,19 +24,22 @@ import {
   ZSET_LISTPACK,
   ZSET_TREE,
 } from '../entry.js';
+import type { Mover, Position } from '../memory/mover.js';
 import type { KeyHasher } from '../hash.js';
 import type { TableOps } from '../slot-table.js';
 import { HashType } from './hash.js';
 import { TypeLimits } from './limits.js';
 import { ListType } from './list.js';
 import { ModuleValues } from './modules/module-values.js';
+import { attachRecord, kindOf, recordOf } from './record.js';
 import { SetType } from './set.js';
 import { SortedSetType } from './sorted-set.js';
 import { StreamType } from './stream.js';
 import { Intsets } from './structures/intset.js';
+import { ListMover } from './structures/list-mover.js';
 import { Members } from './structures/members.js';
 import { Listpacks } from './structures/listpack-block.js';
-import { ScoreTree } from './structures/score-tree.js';
+import { ScoreTree, TREE } from './structures/score-tree.js';
 import { NameLists } from './structures/name-lists.js';
 import { SharedHashes } from './structures/shared-hashes.js';
 import { HashTtls } from './hash-ttls.js';
@@ -127,6 +130,43 @@ function opsOfKinds(values: TypeValues): Record<Kind, ValueOps> {
   };
 }
 
+type Relocate = (r: number, mover: Mover, at: Position) => boolean;
+
+function relocationOfKinds(values: TypeValues, indexes: OrderedIndex): Record<Kind, Relocate> {
+  const { listMover, hashes, streams, listpacks, intsets, members, tree } = values;
+  const nothing: Relocate = () => true;
+  const list: Relocate = (r, mover) => listMover.relocate(r, mover);
+  const table: Relocate = (r, mover, at) => members.relocate(r, mover, at);
+  const oneBlock =
+    (store: { relocate(r: number, mover: Mover): void }): Relocate =>
+    (r, mover) => {
+      store.relocate(r, mover);
+      return true;
+    };
+  return {
+    [STRING]: nothing,
+    [STRING_RAW]: nothing,
+    [STRING_EMBSTR]: nothing,
+    [LIST]: list,
+    [LIST_LISTPACK]: list,
+    [SET_LISTPACK]: oneBlock(listpacks),
+    [SET_INTSET]: oneBlock(intsets),
+    [SET_TABLE]: table,
+    [HASH_LISTPACK]: oneBlock(hashes.shared),
+    [HASH_TABLE]: table,
+    [HASH_LISTPACK_TTL]: oneBlock(listpacks),
+    [HASH_TABLE_TTL]: (r, mover, at) => hashes.ttls.relocateTable(r, mover, at),
+    [ZSET_LISTPACK]: oneBlock(listpacks),
+    [ZSET_TREE]: (r, mover, at) =>
+      at.inTurn(
+        () => members.relocate(r, mover, at, (m, fresh) => tree.replace(r, m, fresh)),
+        () => indexes.relocate(r + TREE, mover, at),
+      ),
+    [STREAM]: (r, mover, at) => streams.relocate(r, mover, at),
+    [MODULE]: nothing,
+  };
+}
+
 export class TypeValues {
   readonly limits = new TypeLimits();
   readonly listpacks: Listpacks;
@@ -139,7 +179,9 @@ export class TypeValues {
   readonly sortedSets: SortedSetType;
   readonly streams: StreamType;
   readonly modules: ModuleValues;
+  readonly listMover: ListMover;
   private readonly ops: Record<Kind, ValueOps>;
+  private readonly relocation: Record<Kind, Relocate>;
 
   constructor(
     private readonly arena: Arena,
@@ -151,7 +193,9 @@ export class TypeValues {
     this.members = new Members(arena, tables, hasher);
     this.tree = new ScoreTree(arena);
     this.lists = new ListType(arena, this.limits);
-    const ttls = new HashTtls(arena, this.listpacks, this.members, new OrderedIndex(arena, this.tree), this.limits);
+    this.listMover = new ListMover(this.lists.lists.nodes);
+    const indexes = new OrderedIndex(arena, this.tree);
+    const ttls = new HashTtls(arena, this.listpacks, this.members, indexes, this.limits);
     const shared = new SharedHashes(arena, this.listpacks, new NameLists(arena, this.members));
     this.hashes = new HashType(arena, this.listpacks, this.members, this.limits, ttls, shared);
     this.sets = new SetType(arena, this.intsets, this.listpacks, this.members, this.limits);
@@ -159,6 +203,7 @@ export class TypeValues {
     this.streams = new StreamType(arena, this.members, this.tree, this.limits);
     this.modules = new ModuleValues(arena);
     this.ops = opsOfKinds(this);
+    this.relocation = relocationOfKinds(this, indexes);
   }
 
   /** Frees all memory owned by the collection at `r`. */
@@ -194,5 +239,13 @@ export class TypeValues {
   /** The arena bytes that a collection uses in addition to its entry, estimated from `samples` elements. */
   memory(kind: Kind, r: number, samples = Number.POSITIVE_INFINITY): number {
     return SEPARATE_BYTES[kind] + this.ops[kind].memory(r, samples);
+  }
+
+  /** Moves the blocks of the value of entry `e` for compaction. Returns false if the value needs another step. */
+  relocate(e: number, mover: Mover, at: Position): boolean {
+    const { arena } = this;
+    const kind = kindOf(arena, e);
+    if (SEPARATE_BYTES[kind] !== 0) attachRecord(arena, e, kind, mover.move(recordOf(arena, e)));
+    return this.relocation[kind](recordOf(arena, e), mover, at);
   }
 }

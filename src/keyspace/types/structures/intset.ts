@@ -15,6 +15,7 @@
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
+import type { Mover } from '../../memory/mover.js';
 import type { ListpackValue } from './listpack.js';
 
 const BLOCK = 0;
@@ -202,6 +203,10 @@ export class Intsets {
   memory(r: number): number {
     const block = this.block(r);
     return block === 0 ? 0 : this.arena.capacity(block);
+  }
+
+  relocate(r: number, mover: Mover): void {
+    mover.moveAt(r, BLOCK);
   }
 }
 

@@ -19,6 +19,7 @@ import { entryBefore, LISTPACK_FRAME, readEntry, skipEntry, textEntryBytes } fro
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
+import type { Mover } from '../../memory/mover.js';
 import { type Side, LEFT, RIGHT, type ElementSink } from '../common.js';
 import type { TypeLimits } from '../limits.js';
 
@@ -62,6 +63,8 @@ export class ListNodes {
   guards: { list(r: number): ListGuard | null } | null = null;
   /** The byte offset, from the start of the node, of the space that the last `splice` or `open` call reserved. */
   hole = 0;
+  /** The node at which compaction continues (list-mover.ts), or 0. It must always be a linked node. */
+  bookmark = 0;
 
   constructor(
     readonly arena: Arena,
@@ -333,6 +336,7 @@ export class ListNodes {
     this.setLink(r, w[i + N_PREV], N_NEXT, fresh);
     this.setLink(r, w[i + N_NEXT], N_PREV, fresh);
     this.release(r, node);
+    if (node === this.bookmark) this.bookmark = fresh;
     this.hole = start + left;
     return fresh;
   }
@@ -427,6 +431,7 @@ export class ListNodes {
     this.setLink(r, w[i + N_NEXT], N_PREV, w[i + N_PREV]);
     const rw = this.arena.i32[r >>> SEG_SHIFT];
     const ri = (r & SEG_MASK) << 1;
+    if (node === this.bookmark) this.bookmark = w[i + N_NEXT] || w[i + N_PREV];
     rw[ri + R_NODES]--;
     rw[ri + R_COUNT] -= w[i + N_COUNT];
     this.release(r, node);
@@ -474,5 +479,13 @@ export class ListNodes {
   clear(r: number, budget: number): boolean {
     for (; budget > 0 && this.end(r, LEFT) !== 0; budget--) this.drop(r, this.end(r, LEFT));
     return this.end(r, LEFT) === 0;
+  }
+
+  relocate(r: number, node: number, mover: Mover): void {
+    const fresh = mover.move(node);
+    if (fresh === node) return;
+    this.setLink(r, this.neighbour(fresh, LEFT), N_NEXT, fresh);
+    this.setLink(r, this.neighbour(fresh, RIGHT), N_PREV, fresh);
+    if (node === this.bookmark) this.bookmark = fresh;
   }
 }

@@ -20,6 +20,7 @@ import { copyBytes, viewOf } from '../../../base/bytes.js';
 import { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
+import type { Mover } from '../../memory/mover.js';
 import type { ElementSink } from '../common.js';
 import {
   backlenBytes,
@@ -350,5 +351,9 @@ export class Listpacks {
   memory(r: number): number {
     const block = this.block(r);
     return block === 0 ? 0 : this.arena.capacity(block);
+  }
+
+  relocate(r: number, mover: Mover): void {
+    mover.moveAt(r, BLOCK);
   }
 }

@@ -29,6 +29,7 @@ import {
   SEG_SHIFT,
   VALUE_LENGTH_MASK,
 } from '../../entry.js';
+import type { Mover, Position } from '../../memory/mover.js';
 import { IntegerSet } from '../../scratch.js';
 import type { KeyHasher } from '../../hash.js';
 import type { TableOps } from '../../slot-table.js';
@@ -302,6 +303,22 @@ export class Members {
       sum += this.arena.capacity(m);
     }
     return this.arena.capacity(buckets) + extrapolate(sum, seen, this.count(t));
+  }
+
+  /** Moves the buckets and the members. `onMove` updates other pointers to a member, while both copies are readable. */
+  relocate(t: number, mover: Mover, at: Position, onMove?: (m: number, fresh: number) => void): boolean {
+    const { tables } = this;
+    const visit = (m: number): void => {
+      if (!mover.wants(m)) return;
+      const fresh = mover.copy(m);
+      tables.replace(t, m, fresh);
+      onMove?.(m, fresh);
+      mover.release(m);
+    };
+    if (at.cursor === 0) tables.relocateBuckets(t, mover);
+    do at.cursor = tables.scan(t, at.cursor, visit);
+    while (at.cursor !== 0 && --mover.budget > 0);
+    return at.cursor === 0;
   }
 }
 

@@ -9,22 +9,19 @@
  * Each block has the layout of a sorted set member (entry.ts). No two blocks in an index may compare equal.
  *
  * HOT path (benchmarks: XADD, XREADGROUP). Variables: `o` is the address of an index, and `m` is the address of a block
- * in that index.
+ * in that index. ScoreTree reads its root at `r + TREE`, so it gets `o - TREE` as the record.
  */
-import type { Slice } from '../../../base/slice.js';
+import { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
-import { type ScoreTree, TreeCursor } from './score-tree.js';
+import { type Mover, Position } from '../../memory/mover.js';
+import { memberLength, memberStart } from './abbreviations.js';
+import { type ScoreTree, TREE, TreeCursor } from './score-tree.js';
 import { CHILD, COUNT, INNER_SCORES, KEYS, LEAF_SCORES, TreeNodes } from './tree-nodes.js';
 
 const O_BLOCK = 0;
 const O_HEIGHT = 1;
 const O_COUNT = 2;
-/**
- * ScoreTree reads its root pointer at `r + TREE` (in 8-byte units), so the index at address `o` is passed to ScoreTree
- * as `o - TREE`.
- */
-const TREE = 2;
 
 /**
  * The sizes at which an array is converted to a tree, and a tree back to an array. They are far apart so that an index
@@ -244,6 +241,57 @@ export class OrderedIndex {
       arena.i32[block >>> SEG_SHIFT][i++] = m;
     this.tree.clearSome(o - TREE, Number.MAX_SAFE_INTEGER);
     this.setBlock(o, block);
+  }
+
+  // ---- compaction --------------------------------------------------------------
+
+  /** Replaces block `m` with its copy. Cursors stay valid. */
+  replace(o: number, m: number, fresh: number): void {
+    if (this.word(o, O_HEIGHT) > 0) return this.tree.replace(o - TREE, m, fresh);
+    const block = this.word(o, O_BLOCK);
+    const w = this.arena.i32[block >>> SEG_SHIFT];
+    w[w.indexOf(m, (block & SEG_MASK) << 1)] = fresh;
+  }
+
+  /** Moves the indexed block `m`, whose allocation starts `prefixUnits` before it. Returns its address. */
+  relocateBlock(o: number, m: number, prefixUnits: number, mover: Mover): number {
+    if (!mover.wants(m - prefixUnits)) return m;
+    const fresh = mover.copy(m - prefixUnits) + prefixUnits;
+    this.replace(o, m, fresh);
+    mover.release(m - prefixUnits);
+    return fresh;
+  }
+
+  /**
+   * Moves the array or the tree nodes, also those of a sorted set. `visit` may move each indexed block, and returns
+   * false if that block needs another step.
+   */
+  relocate(o: number, mover: Mover, at: Position, visit?: (m: number, inner: Position) => boolean): boolean {
+    const cursor = new IndexCursor();
+    const isTree = this.word(o, O_HEIGHT) > 0;
+    let m = 0;
+    if (!isTree) mover.moveAt(o, O_BLOCK);
+    if (this.word(o, O_BLOCK) !== 0)
+      m = at.key === null ? this.first(o, cursor) : this.seek(o, at.score, at.key, cursor);
+    if (m === 0 || at.key === null || this.compare(m, at.score, at.key) !== 0) at.inner = null;
+    for (let leaf = 0; m !== 0; ) {
+      if (cursor.leaf !== leaf) leaf = cursor.leaf = this.tree.relocatePath(o - TREE, m, mover);
+      if (visit !== undefined && !visit(m, (at.inner ??= new Position())))
+        return this.pauseAt(isTree ? this.word(leaf, KEYS + cursor.at) : this.arrayAt(o, cursor.at), at);
+      m = this.next(cursor);
+      if (m !== 0 && --mover.budget <= 0) return this.pauseAt(m, at);
+    }
+    at.key = null;
+    return true;
+  }
+
+  private pauseAt(m: number, at: Position): false {
+    const w = this.arena.i32[m >>> SEG_SHIFT];
+    const i = (m & SEG_MASK) << 1;
+    const from = memberStart(w, i) << 2;
+    at.key = Slice.of(this.arena.u8[m >>> SEG_SHIFT].slice(from, from + memberLength(w, i)));
+    at.score = this.score(m);
+    return false;
   }
 
   // ---- freeing and measuring ---------------------------------------------------

@@ -15,6 +15,7 @@
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
+import type { Mover } from '../../memory/mover.js';
 import {
   type Bound,
   CHILD,
@@ -30,8 +31,13 @@ import {
   TreeNodes,
 } from './tree-nodes.js';
 
-const R_ROOT = 4;
-const R_HEIGHT = 5;
+/**
+ * The offset of the root and the height in a record, in 8-byte units. It is added before the segment is taken from the
+ * address: for an ordered index at the start of a segment, `r` itself is in the previous segment.
+ */
+export const TREE = 2;
+const ROOT = 0;
+const HEIGHT = 1;
 /**
  * A node that is less than 1/SPARSE full is merged with a sibling if the merged node would be at most three quarters
  * full. The free space prevents an immediate split.
@@ -73,18 +79,16 @@ export class ScoreTree {
   }
 
   private root(r: number): number {
-    return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + R_ROOT];
+    return this.nodes.word(r + TREE, ROOT);
   }
 
   private height(r: number): number {
-    return this.arena.i32[r >>> SEG_SHIFT][((r & SEG_MASK) << 1) + R_HEIGHT];
+    return this.nodes.word(r + TREE, HEIGHT);
   }
 
   private setRoot(r: number, root: number, height: number): void {
-    const w = this.arena.i32[r >>> SEG_SHIFT];
-    const i = (r & SEG_MASK) << 1;
-    w[i + R_ROOT] = root;
-    w[i + R_HEIGHT] = height;
+    this.nodes.setWord(r + TREE, ROOT, root);
+    this.nodes.setWord(r + TREE, HEIGHT, height);
   }
 
   // ---- ranks ---------------------------------------------------------------
@@ -389,6 +393,30 @@ export class ScoreTree {
       root = height = 0;
     }
     this.setRoot(r, root, height);
+  }
+
+  // ---- compaction ------------------------------------------------------------
+
+  /** Replaces member `m` with its copy. */
+  replace(r: number, m: number, fresh: number): void {
+    const { nodes, pathIndex, pathNode } = this;
+    const leaf = this.descend(r, m, this.score(m), 0);
+    nodes.setWord(leaf, KEYS + nodes.indexOfMember(leaf, m), fresh);
+    for (let d = this.height(r) - 2; d >= 0; d--)
+      if (nodes.word(pathNode[d], KEYS + pathIndex[d]) === m) nodes.setWord(pathNode[d], KEYS + pathIndex[d], fresh);
+  }
+
+  /** Moves the nodes from the root to the leaf of member `m`, and returns that leaf. */
+  relocatePath(r: number, m: number, mover: Mover): number {
+    const inner = this.height(r) - 1;
+    this.descend(r, m, this.score(m), 0);
+    let holder = r + TREE;
+    let at = ROOT;
+    for (let d = 0; d < inner; d++) {
+      holder = this.nodes.relocate(holder, at, INNER_SCORES, mover);
+      at = CHILD + this.pathIndex[d];
+    }
+    return this.nodes.relocate(holder, at, LEAF_SCORES, mover);
   }
 
   // ---- whole trees -----------------------------------------------------------

@@ -8,7 +8,7 @@
  * This is a second layout of HASH_LISTPACK, which clients cannot tell from the first. The entry count of the record is
  * that of the ordinary layout plus one, so an odd count marks a shared hash.
  *
- * A hash gets its list when it is loaded, or created with several fields at once. It never changes to another list, so
+ * A hash gets its list when it is loaded, or created with several fields at once. It never changes to other names, so
  * later writes look nothing up. `saved` is the number of bytes by which the block is shorter than the ordinary layout.
  * When deletions have used that up, the hash takes the ordinary layout. HDEL therefore never needs more memory.
  *
@@ -19,6 +19,7 @@ import { copyBytes, sameBytes, viewOf } from '../../../base/bytes.js';
 import { type Arguments, Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { NONE, SEG_MASK, SEG_SHIFT } from '../../entry.js';
+import type { Mover } from '../../memory/mover.js';
 import type { ElementSink } from '../common.js';
 import { appendEntry, emitEntry, type Listpacks, PAIRS } from './listpack-block.js';
 import {
@@ -359,5 +360,13 @@ export class SharedHashes {
   clear(r: number): void {
     if (this.isShared(r)) this.lists.release(this.listOf(r));
     this.listpacks.clear(r);
+  }
+
+  /** Moves a HASH_LISTPACK of either layout. */
+  relocate(r: number, mover: Mover): void {
+    this.listpacks.relocate(r, mover);
+    if (!this.isShared(r)) return;
+    const block = this.listpacks.block(r);
+    this.arena.i32[block >>> SEG_SHIFT][(block & SEG_MASK) << 1] = this.lists.relocate(this.listOf(r), mover);
   }
 }

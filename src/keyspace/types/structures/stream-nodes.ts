@@ -1,5 +1,5 @@
 /**
- * The nodes of a stream. Each is a listpack in exactly Redis' format, plus a header that never moves.
+ * The nodes of a stream. Each is a listpack in exactly Redis' format, plus a header that only compaction moves.
  *
  *   record in the key's entry   │ length f64 │ added f64 │ node index │ tail │ group index │ head │ 3 IDs │ IDMP │
  *
@@ -19,6 +19,7 @@ import { extrapolate } from '../../../base/numbers.js';
 import { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { EXTRA, LENS, META, SEG_MASK, SEG_SHIFT } from '../../entry.js';
+import type { Mover, Position } from '../../memory/mover.js';
 import { type Side, LEFT, RIGHT } from '../common.js';
 import type { StreamGuard } from '../stream-guard.js';
 import { StreamId } from '../stream-id.js';
@@ -414,5 +415,15 @@ export class StreamNodes {
       sum += NODE_BYTES + this.arena.capacity(this.listpack(node));
     }
     return extrapolate(sum, seen, this.nodeCount(r)) + this.indexes.memory(r + NODES, samples);
+  }
+
+  relocate(r: number, mover: Mover, at: Position): boolean {
+    return this.indexes.relocate(r + NODES, mover, at, (old) => {
+      const node = this.indexes.relocateBlock(r + NODES, old, 0, mover);
+      this.setLink(r, this.previous(node), N_NEXT, node);
+      this.setLink(r, this.next(node), N_PREV, node);
+      mover.moveAt(node, N_LISTPACK);
+      return true;
+    });
   }
 }

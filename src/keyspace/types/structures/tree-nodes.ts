@@ -21,6 +21,7 @@ import { extrapolate } from '../../../base/numbers.js';
 import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
+import type { Mover } from '../../memory/mover.js';
 import { ABBREVIATIONS, Abbreviations, memberLength, memberStart, NO_ABBREVIATION } from './abbreviations.js';
 
 /** Offsets of the node fields, in 32-bit words. */
@@ -65,6 +66,10 @@ export class TreeNodes {
 
   word(node: number, at: number): number {
     return this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + at];
+  }
+
+  setWord(node: number, at: number, x: number): void {
+    this.arena.i32[node >>> SEG_SHIFT][((node & SEG_MASK) << 1) + at] = x;
   }
 
   score(node: number, scores: number, at: number): number {
@@ -406,6 +411,18 @@ export class TreeNodes {
       if (prev !== 0) i32[prev >>> SEG_SHIFT][((prev & SEG_MASK) << 1) + NEXT] = next;
     }
     this.arena.free(node);
+  }
+
+  /** Moves the node to which word `at` of `holder` points, and returns its address. */
+  relocate(holder: number, at: number, scores: number, mover: Mover): number {
+    const old = this.word(holder, at);
+    const node = mover.moveAt(holder, at);
+    if (node === old) return node;
+    if (this.isAbbreviated(node)) this.setWord(node, ABBREVIATED, node + scores + 1);
+    if (scores !== LEAF_SCORES) return node;
+    if (this.word(node, NEXT) !== 0) this.setWord(this.word(node, NEXT), PREV, node);
+    if (this.word(node, PREV) !== 0) this.setWord(this.word(node, PREV), NEXT, node);
+    return node;
   }
 
   // ---- whole trees ---------------------------------------------------------------
