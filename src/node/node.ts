@@ -33,6 +33,7 @@ import { KeyEvents } from './key-events/key-events.js';
 import { Membership } from './cluster/membership.js';
 import { NO_MACHINE, NO_SUPERVISOR } from './machine.js';
 import { RunningModules } from './running-modules.js';
+import { Compaction } from './compaction.js';
 import { Memory } from './memory.js';
 import { Migration } from './migration/migration.js';
 import type { ClusterHooks } from './cluster/effect-runner.js';
@@ -73,6 +74,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   readonly runningModules: RunningModules;
   readonly clock: WallClock;
   readonly memory: Memory;
+  readonly compaction: Compaction;
   readonly storage: Storage;
   readonly writeGuard: WriteGuard;
   /** Implements the server commands, such as INFO, ROLE and SHUTDOWN, for the command handlers. */
@@ -131,6 +133,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
       (text) => this.log('warning', text),
     );
     this.memory = new Memory(this.engine, host, config, this.clients);
+    this.compaction = this.createCompaction();
     this.checks = new NodeCommandChecks(this);
     this.askingId = this.table.byName(Buffer.from('asking'))?.id ?? -1;
     this.configApi = new NodeConfig(config, {
@@ -172,6 +175,22 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     return sibling;
   }
 
+  private createCompaction(): Compaction {
+    const isPaused = (): boolean =>
+      this.dispatcher.inCommand ||
+      this.migration.isExecSuspended ||
+      this.loading.progress !== null ||
+      this.replication.loading !== null;
+    const spent = (ms: number): void => this.memory.onCycle?.('active-defrag-cycle', ms);
+    return new Compaction(this.engine, this.host, this.config, isPaused, spent);
+  }
+
+  /** A test mode that finds forgotten addresses: data moves after every command, and its old place is overwritten. */
+  forceCompaction(): void {
+    this.engine.arena.movesEverything = true;
+    this.checks.inspectWith({ afterCommand: () => this.compaction.forceStep() });
+  }
+
   private applyConfig(): void {
     this.memory.applyConfig();
     this.keyEvents.applyConfig(this.config.notifyKeyspaceEvents);
@@ -195,6 +214,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     if (this.migration.isExecSuspended) return this.membership?.tick();
     if (this.loading.progress !== null) return this.server.shutdown.tick();
     this.memory.tick(CRON_MS);
+    this.compaction.tick(CRON_MS);
     if (this.engine.mayExpire) this.blocking.poll(); // not on a replica or while writes are paused
     if (this.memory.expiry.enabled) this.keyEvents.replicaExpiry?.expire();
     this.clientEviction.tick();

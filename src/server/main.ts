@@ -87,6 +87,7 @@ async function start(
   logStartup(config, process.argv.length - 2, log);
   const host = new RealHost(log, config.file ?? '', locks);
   const node = new Node(host, config);
+  if (process.env.SEXTET_FORCE_COMPACTION === '1') node.forceCompaction();
   node.fatal = (reason) => die(new Error(decodeText(reason)));
   beforeExit = () => node.storage.aof.finish();
   const listeners: Server[] = [];

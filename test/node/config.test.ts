@@ -311,7 +311,7 @@ describe('unimplemented features', () => {
       unsupportedWarnings(configOf(file)).map((line) => line.split("'")[1] ?? line);
     expect(names('save ""\n')).toEqual([]);
     expect(names('')).toEqual([]);
-    expect(names('appendonly yes\nsave ""\nio-threads 4\nactivedefrag yes\n')).toEqual(['activedefrag', 'io-threads']);
+    expect(names('appendonly yes\nsave ""\nio-threads 4\nactivedefrag yes\n')).toEqual(['io-threads']);
   });
 
   test('modules that are not built in prevent startup', () => {

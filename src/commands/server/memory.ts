@@ -23,6 +23,8 @@ export interface MemoryApi {
   stats(): MemoryStats;
   /** Returns the MEMORY DOCTOR report. */
   diagnosis(): string;
+  /** Starts a compaction in the background. */
+  compact(): void;
 }
 
 /** The default for SAMPLES, as in Redis. A small sample keeps the command cheap for tools that query every key. */
@@ -91,10 +93,11 @@ export const memoryMallocStats: Handler = (_request, reply) => {
   reply.bulkText('Stats not supported for the current allocator');
 };
 
-/** MEMORY PURGE releases empty arena segments immediately. Otherwise they are returned to the OS after a delay. */
-export const memoryPurge: Handler = (_request, reply, db) => {
+/** MEMORY PURGE releases empty arena segments immediately, and sparse ones in the background. */
+export const memoryPurge: Handler = (_request, reply, db, session) => {
   db.engine.lazyFree.freeDeferred();
   db.engine.arena.purge();
+  session.node.server.memory.compact();
   reply.ok();
 };
 

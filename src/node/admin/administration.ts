@@ -181,6 +181,7 @@ export class Administration implements ServerApi {
     ])
       part.resetStatistics();
     this.node.clusterApi?.slotCounters?.reset();
+    this.node.compaction.resetStatistics();
     this.node.membership?.resetStatistics();
     this.errorsBefore = this.totalErrors;
     this.node.diagnosis.slowStats.clear();

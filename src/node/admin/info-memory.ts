@@ -47,7 +47,7 @@ export function memoryFields(node: Node): readonly Field[] {
     ['mem_cluster_links', report.busLinks],
     ['mem_aof_buffer', report.appendLog],
     ['mem_allocator', 'libc'],
-    ['active_defrag_running', 0],
+    ['active_defrag_running', node.compaction.effort],
     ['lazyfree_pending_objects', engine.lazyFree.pending],
     ['lazyfreed_objects', engine.lazyFree.freed],
   ];

@@ -59,6 +59,10 @@ export class NodeMemory implements MemoryApi {
     ]);
   }
 
+  compact(): void {
+    this.node.compaction.request();
+  }
+
   diagnosis(): string {
     const report = reportMemory(this.node);
     if (report.used < MIN_USED_BYTES) return 'This server holds too little data for a meaningful memory report.\n';
@@ -77,14 +81,14 @@ const SYMPTOMS: readonly Symptom[] = [
   {
     applies: ({ peak, used }) => peak > used * 1.5,
     advice:
-      'Peak memory: usage was once more than 150% of its current value. Arena segments are released only when ' +
-      'they are empty. Partly used segments are filled first by new data.',
+      'Peak memory: usage was once more than 150% of its current value. Compaction returns the unused memory in ' +
+      'the background, unless activedefrag is off.',
   },
   {
     applies: ({ active, allocated }) => active > allocated * 1.1 && active - allocated > TOLERATED_GAP,
     advice:
       'High fragmentation: the arena is over 10% larger than its contents, which is typical after many deletions. ' +
-      'New keys reuse the free space, and a restart releases it.',
+      'New keys reuse the free space, and MEMORY PURGE releases it, except between the values of modules.',
   },
   {
     applies: ({ rss, active }) => rss > active * 1.4 && rss - active > TOLERATED_RSS,

@@ -14,7 +14,6 @@ const isNot = (config: Config, name: string, value: string): boolean =>
 
 // biome-ignore format: a table
 const UNSUPPORTED: readonly Row[] = [
-  ['activedefrag',          (c) => c.activedefrag,               'memory is not defragmented'],
   ['list-compress-depth',   (c) => c.listCompressDepth > 0,      'lists are not compressed'],
   ['io-threads',            (c) => c.ioThreads > 1,              'the server uses one thread'],
   ['server_cpulist',        (c) => c.serverCpulist !== '',       'the process runs on any CPU'],

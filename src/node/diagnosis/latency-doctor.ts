@@ -53,6 +53,7 @@ const ADVICE: ReadonlyMap<string, readonly Advice[]> = new Map([
       () => LARGE_KEYS,
     ],
   ],
+  ['active-defrag-cycle', [() => 'Compaction delayed commands. Lower active-defrag-cycle-max.']],
   ['expire-del', [() => LARGE_KEYS]],
   ['eviction-del', [() => LARGE_KEYS]],
   [

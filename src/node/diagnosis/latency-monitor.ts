@@ -3,6 +3,7 @@
  * worst sample per second, up to 160 samples.
  *
  *   command, fast-command       executing a command
+ *   active-defrag-cycle         one slice of compaction
  *   expire-cycle                one round of active expiry
  *   eviction-cycle              one round of eviction
  *   expire-del, eviction-del    freeing one key

@@ -10,7 +10,7 @@
  * ignored.
  *
  * Segments that the arena has released are certainly garbage. A collection runs as soon as the arena has shrunk to half
- * its size, so a dataset that shrinks steadily causes only a few collections.
+ * its size, so a dataset that shrinks steadily causes only a few collections. One also runs after a compaction.
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
@@ -26,10 +26,12 @@ export function reclaimMemory(node: Node): void {
   let checks = 0; // consecutive checks over the threshold
   let checksNeeded = 2;
   let peakHeld = 0; // the largest size of the arena since it last shrank to half
+  let releaseCount = 0;
   node.host.every(CHECK_INTERVAL_MS, () => {
     const { held } = node.engine.arena;
     peakHeld = Math.max(peakHeld, held);
-    if (peakHeld - held >= Math.max(held, SEG_BYTES)) {
+    if (peakHeld - held >= Math.max(held, SEG_BYTES) || releaseCount !== node.compaction.releaseCount) {
+      releaseCount = node.compaction.releaseCount;
       peakHeld = held;
       return collect();
     }
