@@ -35,6 +35,8 @@ const SLOW_E2E = [
 /** The limit only ends a test that hangs. It says nothing about speed, because machines differ and may be busy. */
 const TIMEOUT_MS = 300_000;
 
+const FORCES_COMPACTION = process.env.SEXTET_FORCE_COMPACTION === '1';
+
 const shared = {
   testTimeout: TIMEOUT_MS,
   hookTimeout: TIMEOUT_MS,
@@ -45,7 +47,7 @@ const shared = {
 
 const unit = {
   ...shared,
-  setupFiles: ['test/support/tries.ts'],
+  setupFiles: ['test/support/tries.ts', ...(FORCES_COMPACTION ? ['test/support/forced-compaction.ts'] : [])],
   pool: 'threads',
   // No module of `src/` keeps state, so files share loaded and JIT-compiled modules. This halves the CPU time.
   isolate: false,

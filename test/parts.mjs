@@ -45,6 +45,7 @@ const ts = (path) => `--import tsx test/conformance/${path}`;
 const SKIPPED_UNITS = ['dual-channel-replication', 'replication-rdbchannel', 'replication-iothreads']
   .map((unit) => `integration/${unit}`)
   .join(',');
+const forced = (program) => `SEXTET_FORCE_COMPACTION=1 ${program}`;
 const NEWER_PROFILES = ['--profile valkey-9', '--profile redis-8'];
 
 /** @type {Part[]} */
@@ -145,6 +146,23 @@ export const PARTS = [
     js('modules/probabilistic.mjs'),
     { ci: [2, '--cases 30'] },
   ),
+
+  part('compaction-models', 'the model tests while all data keeps moving', forced(`${VITEST} --maxWorkers 1`), {
+    ci: [20, 'test/keyspace/{types/s|types/hash types/list keyspace/database keyspace/expiry-index}'],
+    long: ['test/keyspace/types keyspace/database keyspace/expiry-index test/persistence'],
+  }),
+  part('compaction-sim', 'the simulator while all data keeps moving', forced(VITEST), {
+    ci: [20, 'test/sim/seeds/part-{1..4}'],
+    long: ['test/sim/seeds test/sim/atomic-migration'],
+  }),
+  part('compaction-diff', 'random commands while all data keeps moving', forced(js('differential/run.mjs')), {
+    ci: [6, '--cases 30 {--cluster|--profile valkey-9|--profile redis-8}'],
+    long: ['--cluster', ...NEWER_PROFILES].map((args) => `--cases 1000 ${args}`),
+  }),
+  part('compaction-official', 'the official suite while all data keeps moving', forced(js('run.mjs')), {
+    ci: [14, '--unit unit/{type/hash|type/stream-cgroups|type/set|multi|scan}'],
+    long: ['', '--spawned'],
+  }),
 
   part('rdb-round-trip', 'RDB files to redis-server and back', ts('rdb/round-trip.ts'), { ci: [6, '1'] }),
   part('rdb-libraries', 'function libraries in RDB files', ts('rdb/libraries.ts'), { ci: [4, ''] }),
@@ -482,6 +500,7 @@ export const TURNS = [
   ['sentinel-live', 'official-sentinel'],
   ['profile-official-runtest-cluster', 'profile-official-cluster'],
   ['diff-stories', 'diff-scripts'],
+  ['compaction-models', 'compaction-sim'],
   ['aof-both-ways', 'aof-round-trip'],
   ['cluster-failovers', 'cluster-workers'],
   ['soak', 'linearizability'],

@@ -12,7 +12,7 @@ import { setInteger } from '../../src/commands/strings/counters.js';
 import { keySlot } from '../../src/slots/key-slot.js';
 import { seeded } from '../golden/seeded.mjs';
 import { newEngine, request, START, textOf, ModelledDatabase } from './model.js';
-import { LONG, seeds } from '../support/tries.js';
+import { FORCES_COMPACTION, LONG, seeds } from '../support/tries.js';
 
 const LONG_NAME = 'L'.repeat(LONG_KEY);
 const KEYS = [
@@ -45,6 +45,7 @@ function runModel(seed: number, steps: number): void {
     (twin) => twin.copy(pick(KEYS), pick(KEYS), pick(twins)),
   ];
   for (let step = 0; step < steps; step++) {
+    if (FORCES_COMPACTION) engine.compactor.forceStep();
     pick(operations)(pick(twins));
     if (step % 10 === 0) engine.setClock(engine.now + Math.floor(random() * 10));
     if (step % 197 !== 0) continue;

@@ -89,6 +89,7 @@ export class CommandRunner implements KeyObserver {
     reply.pos = reply.from = 0;
     reply.resp = session.resp;
     this.dispatch(request);
+    if (process.env.SEXTET_FORCE_COMPACTION === '1') this.engine.compactor.forceStep();
     return Buffer.from(reply.buf.subarray(0, reply.pos));
   }
 

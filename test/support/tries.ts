@@ -12,6 +12,9 @@ fc.configureGlobal({ seed: Number(process.env.SEXTET_SEED ?? 1) });
 /** True in the full-length run. Use `test.runIf(LONG)` for a test that is slow at any size. */
 export const LONG = Boolean(process.env.SEXTET_LONG);
 
+/** True if data should move after every step of a test. */
+export const FORCES_COMPACTION = process.env.SEXTET_FORCE_COMPACTION === '1';
+
 const DIVISOR = LONG ? 1 : 4;
 
 /** The number of iterations: `full` in the full-length run, otherwise `short` (default: a quarter). */

@@ -5,7 +5,7 @@ import { Slice } from '../../../src/base/slice.js';
 import { HASH_LISTPACK, HASH_TABLE } from '../../../src/keyspace/entry.js';
 import { HashCursor } from '../../../src/keyspace/types/hash.js';
 import { kindOf, recordOf } from '../../../src/keyspace/types/record.js';
-import { freeValue, newEntry, newParts, slice } from './helpers.js';
+import { freeValue, moveIfForced, newEntry, newParts, slice } from './helpers.js';
 import { tries } from '../../support/tries.js';
 
 function fixture(seed = 1) {
@@ -53,6 +53,7 @@ describe.each([
         const model = new Map<string, string>();
         const out = new Slice();
         for (const [op, name, text] of steps) {
+          moveIfForced(w, w.e);
           if (op === 'set') {
             expect(w.hash.set(w.e, slice(name), slice(text))).toBe(!model.has(name));
             model.set(name, text);

@@ -3,6 +3,7 @@ import { viewOf } from '../../../src/base/bytes.js';
 import { type Arguments, Slice } from '../../../src/base/slice.js';
 import { Arena } from '../../../src/keyspace/arena.js';
 import { KeyHasher } from '../../../src/keyspace/hash.js';
+import { Mover, Position } from '../../../src/keyspace/memory/mover.js';
 import { TableOps } from '../../../src/keyspace/slot-table.js';
 import { initRecord, kindOf, recordOf } from '../../../src/keyspace/types/record.js';
 import type { TypeLimits } from '../../../src/keyspace/types/limits.js';
@@ -10,6 +11,7 @@ import { StreamId } from '../../../src/keyspace/types/stream-id.js';
 import { TypeValues } from '../../../src/keyspace/types/values.js';
 import { keyStart, type Kind, KIND_SHIFT, RECORD_BYTES } from '../../../src/keyspace/entry.js';
 import { seeded } from '../../golden/seeded.mjs';
+import { FORCES_COMPACTION } from '../../support/tries.js';
 
 /** Allocates an unlinked entry with a key of `keyLength` bytes and a zeroed record, as Database does. */
 export function newEntry(arena: Arena, kind: number, keyLength = 3): number {
@@ -44,6 +46,15 @@ export function newParts(seed = 1): {
 /** Frees the value of an entry, but not the entry itself. */
 export function freeValue(arena: Arena, values: TypeValues, e: number): void {
   values.free(kindOf(arena, e), recordOf(arena, e));
+}
+
+/** Under SEXTET_FORCE_COMPACTION=1, moves all blocks of a value in short steps and overwrites their old places. */
+export function moveIfForced({ arena, values }: { arena: Arena; values: TypeValues }, e: number): void {
+  if (!FORCES_COMPACTION) return;
+  arena.movesEverything = true;
+  const [mover, position] = [new Mover(arena), new Position()];
+  do mover.budget = 20;
+  while (!values.relocate(e, mover, position));
 }
 
 /** A sink that collects elements as Latin-1 strings. */

@@ -9,7 +9,7 @@ import { LEFT, RIGHT } from '../../../src/keyspace/types/common.js';
 import { ListCursor } from '../../../src/keyspace/types/structures/quicklist.js';
 import { recordOf } from '../../../src/keyspace/types/record.js';
 import type { TypeValues } from '../../../src/keyspace/types/values.js';
-import { Collected, freeValue, newEntry, newParts, slice } from './helpers.js';
+import { Collected, freeValue, moveIfForced, newEntry, newParts, slice } from './helpers.js';
 import { seeded } from '../../golden/seeded.mjs';
 import { seeds } from '../../support/tries.js';
 
@@ -170,6 +170,7 @@ describe.each([-1, -2, -5, 1, 3, 128])('list-max-listpack-size %d', (fill) => {
     const random = seeded(seed * 100 + fill);
     const empty = w.arena.used;
     for (let n = 0; n < 250; n++) {
+      moveIfForced(w, w.e);
       STEPS[Math.floor(random() * STEPS.length)]?.(w, random);
       expect(w.list.length(w.e)).toBe(w.model.length);
       if (n % 20 === 0) {

@@ -5,7 +5,7 @@ import { Slice } from '../../../src/base/slice.js';
 import { SET_INTSET, SET_LISTPACK, SET_TABLE } from '../../../src/keyspace/entry.js';
 import { kindOf, recordOf } from '../../../src/keyspace/types/record.js';
 import { SetCursor } from '../../../src/keyspace/types/set.js';
-import { Collected, freeValue, newEntry, newParts, slice } from './helpers.js';
+import { Collected, freeValue, moveIfForced, newEntry, newParts, slice } from './helpers.js';
 import { tries } from '../../support/tries.js';
 
 function fixture(seed = 1) {
@@ -49,6 +49,7 @@ describe.each([
         w.limits.setMaxIntsetEntries = 60;
         const model = new Set<string>();
         for (const [op, text] of steps) {
+          moveIfForced(w, w.e);
           if (op === 'add') {
             expect(w.set.add(w.e, slice(text))).toBe(!model.has(text));
             model.add(text);

@@ -6,7 +6,7 @@ import { HASH_LISTPACK } from '../../../src/keyspace/entry.js';
 import { kindOf, recordOf } from '../../../src/keyspace/types/record.js';
 import { MIN_USES } from '../../../src/keyspace/types/structures/name-lists.js';
 import { tries } from '../../support/tries.js';
-import { Collected, freeValue, newEntry, newParts, request, slice } from './helpers.js';
+import { Collected, freeValue, moveIfForced, newEntry, newParts, request, slice } from './helpers.js';
 
 type Pair = [string, string];
 
@@ -106,6 +106,7 @@ test.each(['created', 'loaded', 'copied'])('a %s hash with shared names behaves 
       if (pairs.length > 6) expect(w.isShared(e)).toBe(true);
       const model = new Map(pairs);
       for (const [name, text] of changes) {
+        moveIfForced(w.parts, e);
         for (const each of [e, plain]) {
           if (text === null) expect(hashes.delete(each, slice(name))).toBe(model.has(name));
           else expect(hashes.set(each, slice(name), slice(text))).toBe(!model.has(name));

@@ -8,7 +8,7 @@ import { kindOf, recordOf } from '../../../src/keyspace/types/record.js';
 import { ADDED, UPPER_BOUND, LOWER_BOUND, SAME, ScoreCursor, UPDATED } from '../../../src/keyspace/types/sorted-set.js';
 import { ScoreTreeLoader } from '../../../src/keyspace/types/structures/score-tree-loader.js';
 import { TreeNodes } from '../../../src/keyspace/types/structures/tree-nodes.js';
-import { freeValue, newEntry, newParts, slice } from './helpers.js';
+import { freeValue, moveIfForced, newEntry, newParts, slice } from './helpers.js';
 import { seeds, tries } from '../../support/tries.js';
 
 function fixture(seed = 1) {
@@ -88,6 +88,7 @@ describe.each([
         const { zset, e } = w;
         const model = new Map<string, number>();
         for (const { what: op, member: name, score: x } of steps) {
+          moveIfForced(w, w.e);
           const before = model.get(name);
           if (op === 'put') {
             expect(zset.put(e, slice(name), x)).toBe(before === undefined ? ADDED : before === x ? SAME : UPDATED);

@@ -7,7 +7,7 @@ import { recordOf } from '../../../src/keyspace/types/record.js';
 import { PendingCursor } from '../../../src/keyspace/types/stream-groups.js';
 import { StreamId } from '../../../src/keyspace/types/stream-id.js';
 import { tries } from '../../support/tries.js';
-import { freeValue, idOf, newEntry, newParts, numberOf, slice } from './helpers.js';
+import { freeValue, idOf, moveIfForced, newEntry, newParts, numberOf, slice } from './helpers.js';
 
 interface Pending {
   readonly consumer: string;
@@ -154,7 +154,10 @@ test('consumer groups match a Map model after random changes, copying and moving
       const w = fixture();
       const before = w.arena.used;
       const model: Groups = new Map();
-      for (const each of steps) apply(w, model, each);
+      for (const each of steps) {
+        apply(w, model, each);
+        moveIfForced(w, w.e);
+      }
       check(w, model, from);
 
       const { groups, e, arena, values } = w;

@@ -6,7 +6,7 @@ import { STREAM } from '../../../src/keyspace/entry.js';
 import { LEFT, RIGHT } from '../../../src/keyspace/types/common.js';
 import { StreamId } from '../../../src/keyspace/types/stream-id.js';
 import { StreamCursor } from '../../../src/keyspace/types/stream.js';
-import { freeValue, idOf, newEntry, newParts, numberOf, request } from './helpers.js';
+import { freeValue, idOf, moveIfForced, newEntry, newParts, numberOf, request } from './helpers.js';
 import { tries } from '../../support/tries.js';
 
 function fixture(seed = 1) {
@@ -102,6 +102,7 @@ describe.each([
         let model: Entry[] = [];
         let last = 0n;
         for (const each of steps) {
+          moveIfForced(w, w.e);
           const at = Math.floor(each.pick * model.length);
           const id = model[at]?.id ?? 0n;
           if (each.what === 'append' && last + each.gap <= MAX) {
