@@ -59,6 +59,8 @@ export abstract class Dispatcher<S extends ConnectionSession> {
    */
   private errorsCounted = 0;
   private readonly reportedHidden = new Set<number>();
+  /** By command ID: only one client is suspended at a time, in an EXEC, a command, or a command inside an EXEC. */
+  private readonly carriedMs = new Map<number, number>();
 
   constructor(
     protected readonly table: CommandTable<unknown>,
@@ -191,7 +193,7 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     // CLIENT REPLY OFF inside a transaction must not drop the replies that EXEC wrote before it. The same applies to a
     // resumed EXEC, whose queued commands have already dropped their own replies where required.
     const keepsReplies = session.replies === 'on' || (id === this.execId && session.inExec);
-    if (!this.run(request, session, isTimedAlone, mark)) return;
+    if (!this.run(request, session, isTimedAlone, mark)) return this.carryDuration(id, began);
     this.processed++;
     if (out.errorCount !== this.errorsCounted) this.countFailure(id);
     this.afterCommand(request, session);
@@ -205,7 +207,19 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     if (isTimedAlone) this.divideTime(checks.monotonicMs());
     else this.startedMs = checks.monotonicMs();
     this.replyBytes = wrote;
-    this.recordDuration(request, id, session, (this.startedMs - began) * 1000);
+    this.recordDuration(request, id, session, (this.startedMs - began + this.takeCarriedMs(id)) * 1000);
+  }
+
+  /** A suspended command is recorded once, at its end, with the time of all its slices. */
+  private carryDuration(id: number, began: number): void {
+    this.carriedMs.set(id, this.takeCarriedMs(id) + this.checks.monotonicMs() - began);
+  }
+
+  private takeCarriedMs(id: number): number {
+    if (this.carriedMs.size === 0) return 0;
+    const ms = this.carriedMs.get(id) ?? 0;
+    this.carriedMs.delete(id);
+    return ms;
   }
 
   /** Called before a script's command, so that a command that is timed alone is not charged with the script's time. */

@@ -26,8 +26,8 @@ function suspend(server, commands: string[][]) {
 }
 
 /** Two primaries. The first has all slots but one. */
-function twoPrimaries() {
-  const network = new TestNetwork(2, 1);
+function twoPrimaries(...conf: string[]) {
+  const network = new TestNetwork(2, 1, ...conf);
   const [server, other] = network.nodes;
   server.run('CLUSTER', 'ADDSLOTSRANGE', '1', '16383');
   other.run('CLUSTER', 'ADDSLOTS', '0');
@@ -56,6 +56,20 @@ const STEPS: [string, string[][], string][] = [
 ];
 
 describe.each(STEPS)('%s runs to its end', (_, commands, reply) => {
+  test('and all its slices count in the slow log, INFO and CLUSTER SLOT-STATS', () => {
+    const { server } = twoPrimaries('compat valkey-9', 'cluster-slot-stats-enabled yes');
+    expect(suspend(server, commands)()).toBe(reply);
+    const name = commands.at(-1)[0].toLowerCase();
+    const [, micros] = new RegExp(`cmdstat_${name}:calls=1,usec=(\\d+)`).exec(server.run('INFO', 'commandstats'));
+    expect(Number(micros)).toBeGreaterThan(10_000); // The virtual clock advances in the first slice only.
+    expect(server.run('SLOWLOG', 'GET')).toMatch(/EVAL|FCALL/);
+    const stats = () => server.run('CLUSTER', 'SLOT-STATS', 'SLOTSRANGE', SLOT, SLOT).split('network-bytes-in');
+    const [cpu, bytes] = stats();
+    expect(cpu).toContain(`cpu-usec\r\n:${micros}\r\n`);
+    for (const args of [['FLUSHALL'], ['CONFIG', 'RESETSTAT'], ...commands]) server.run(...args);
+    expect(bytes).toBe(stats()[1]);
+  });
+
   test('when the cluster goes down, and the next script is refused', () => {
     const { server, membership } = twoPrimaries();
     const finish = suspend(server, commands);

@@ -27,26 +27,32 @@ export class SlotStats implements SlotCounters {
     return this.node.config.clusterSlotStatsEnabled;
   }
 
-  /** Runs a command that has passed all checks, and charges it to its slot. A blocked command is charged at its end. */
+  /**
+   * Runs a command that has passed all checks, or its next slice, and charges it to its slot. A blocked or suspended
+   * command is charged at its end.
+   */
   measure(request: Request, client: Client): void {
     const { dispatcher, out, blocking, table, scripting } = this.node;
     const id = request.command;
-    const queued = table.commands[id]!.name === 'exec' ? (client.transaction?.queued ?? []) : [];
+    const transaction = client.transaction ?? client.runningTransaction;
+    const queued = table.commands[id]!.name === 'exec' ? (transaction?.queued ?? []) : [];
     let slot = this.slotOf(request);
-    let bytesIn = receivedSize(request) + (queued.length > 0 ? MULTI_BYTES : 0);
+    const isResumed = client.suspension !== null; // the request is then a copy, without its framing
+    let bytesIn = (isResumed ? wireSize(request) : receivedSize(request)) + (queued.length > 0 ? MULTI_BYTES : 0);
     for (const each of queued) {
       if (slot < 0) slot = this.slotOf(each);
       bytesIn += wireSize(each);
     }
     const isScript = (table.flags[id]! & FLAG.NO_MANDATORY_KEYS) !== 0;
     if (slot < 0 && !isScript) return dispatcher.call(request, client);
-    scripting.takeLastSlot();
+    if (!isResumed) scripting.takeLastSlot();
     const mark = out.mark();
     const position = this.streamPosition(client);
     dispatcher.flushTimings();
     const before = Math.round(dispatcher.stats.micros[id]!);
     dispatcher.call(request, client);
     dispatcher.flushTimings();
+    if (client.suspension !== null) return;
     if (slot < 0) slot = scripting.takeLastSlot(); // a script without declared keys gets the slot of its first command
     if (slot < 0) return;
     if (client.waiting && blocking.bytesOf(client) > 0) return void this.blocked.set(client, { slot, id, bytesIn });

@@ -72,7 +72,8 @@ export class SuspendedExec {
     client.waiting = false;
     requestHandler.currentClient = client;
     const { processed } = dispatcher;
-    dispatcher.call(this.request, client);
+    if ((checks.alert & ALERT.slotStats) === 0) dispatcher.call(this.request, client);
+    else checks.callWithSlotStats(this.request, client);
     client.commandCount += Math.max(0, dispatcher.processed - processed);
     if (client.suspension === null) {
       node.scripting.thawConditions();
