@@ -25,7 +25,7 @@ import {
   statedAddress,
   addFromGossip,
 } from './members/handshake.js';
-import { closeLink, attachInboundLink } from './members/links.js';
+import { closeLink, attachInboundLink, findInboundLink } from './members/links.js';
 import { followPrimary, onRoleChange } from './members/roles.js';
 import type { BusAddress, Node } from './node-table.js';
 import { NEVER } from './node-table.js';
@@ -64,6 +64,7 @@ export function processHeader(
   ctx: StepContext,
 ): void {
   attachInboundLink(state, link, sender, ctx);
+  if (state.rules.repeatsMeet && sender.inboundLink === null) findInboundLink(state, sender, ctx);
   if (packet.body.kind === 'gossip') Object.assign(sender, capabilitiesIn(packet.sender));
   if ((packet.sender.messageFlags & MESSAGE_FLAG.readsLight) !== 0) link.readsLight = true;
   sender.heardAt = ctx.now;

@@ -11,7 +11,7 @@
 
 import type { Millis, NodeId, Role } from '../node-table.js';
 
-const COVERAGE = {
+export const COVERAGE = {
   afterStartMs: 2000,
   afterMinorityMinMs: 500, // the rejoin delay is the node timeout, clamped to this range
   afterMinorityMaxMs: 5000,

@@ -47,6 +47,15 @@ export function attachInboundLink(state: ClusterState, link: LinkRecord, sender:
   sender.inboundCreatedAt = ctx.now;
 }
 
+/**
+ * Finds the inbound link on which a node spoke before it was known. Gossip can postpone its next packet on that link
+ * for many node timeouts, and until then it would look like a node that has not connected back.
+ */
+export function findInboundLink(state: ClusterState, node: Node, ctx: StepContext): void {
+  const link = [...state.links.values()].findLast((each) => each.inbound && !each.node && each.senderId === node.id);
+  if (link !== undefined) attachInboundLink(state, link, node, ctx);
+}
+
 export function closeLink(state: ClusterState, id: LinkId | null, ctx: StepContext): void {
   if (id === null) return;
   dropLink(state, id);

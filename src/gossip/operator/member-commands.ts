@@ -5,6 +5,8 @@
  * again. Later versions spread it in their heartbeats (extensions.ts).
  */
 
+import { SLOT_COUNT } from '../../slots/slot-set.js';
+import { COVERAGE } from '../members/coverage.js';
 import { type ClusterState, randomId } from '../cluster-state.js';
 import { bumpEpochWithoutConsensus, takeNextEpoch } from '../epochs.js';
 import { advanceElection, replacePrimary } from '../failover/candidate.js';
@@ -59,8 +61,17 @@ export function replicate(state: ClusterState, nodeId: string, holdsKeys: boolea
   if (state.rules.keepsSamePrimary && me.primaryId === nodeId) return ACCEPTED;
   becomeReplicaOf(state, primary, 'none', ctx);
   const isAnnounced = state.rules.broadcastsNewPrimary; // by becomeReplicaOf
-  if (state.profile.shardIds && !isAnnounced) sendPongs(state, state.table.members(), ctx);
+  if ((state.profile.shardIds || isFormingLate(state, ctx)) && !isAnnounced)
+    sendPongs(state, state.table.members(), ctx);
   return ACCEPTED;
+}
+
+/**
+ * In Redis 7.0, nodes that get their slots after the startup delay wait for the rejoin delay, and heartbeats spread the
+ * roles meanwhile. Ours serve at once, so a client could take an unannounced replica for a primary.
+ */
+function isFormingLate({ slots, startedAt }: ClusterState, { now }: StepContext): boolean {
+  return slots.assignedCount < SLOT_COUNT && now - (startedAt ?? now) > COVERAGE.afterStartMs;
 }
 
 /** Implements CLUSTER REPLICATE NO ONE, which turns a replica into an empty primary in a shard of its own. */

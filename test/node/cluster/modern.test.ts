@@ -56,6 +56,33 @@ function start(profile: string, count: 2 | 4, ...conf: string[]) {
   return { network, a, b, aReplica, bReplica, until, migrate, stateOf, untilMoved };
 }
 
+test.each([3037, 3407, 4221])('a handshake that timed out on one side ends with all links, after %i ms', (ms) => {
+  const conf = ['compat valkey-9', 'enable-debug-command yes', 'cluster-node-timeout 4000'];
+  const network = new TestNetwork(3, 11, ...conf);
+  const [a, b, c] = network.nodes;
+  for (const node of [b, c]) run(node, 'CONFIG SET cluster-ping-interval 100');
+  run(b, `CLUSTER MEET 127.0.0.1 ${c.port}`);
+  network.advance(ms);
+  run(b, 'DEBUG DROP-CLUSTER-PACKET-FILTER 1');
+  run(c, 'DEBUG DROP-CLUSTER-PACKET-FILTER 2');
+  run(a, `CLUSTER MEET 127.0.0.1 ${b.port}`);
+  network.advance(4400);
+  for (const node of [b, c]) run(node, 'DEBUG DROP-CLUSTER-PACKET-FILTER -1');
+  network.advance(5000);
+  expect(network.nodes.map((node) => run(node, 'CLUSTER LINKS').slice(0, 2))).toEqual(['*4', '*4', '*4']);
+});
+
+test.each(Object.keys(PROFILES))('under %s, a forming cluster learns of a new replica at once', (profile) => {
+  const network = new TestNetwork(4, 1, `compat ${profile}`);
+  const [a, ...others] = network.nodes;
+  for (const node of others) run(node, `CLUSTER MEET 127.0.0.1 ${a.port}`);
+  network.advance(5200);
+  run(a, 'CLUSTER ADDSLOTSRANGE 0 16383');
+  run(others[0], `CLUSTER REPLICATE ${idOf(a)}`);
+  network.advance(50);
+  for (const node of network.nodes) expect(run(node, 'CLUSTER NODES')).toContain('slave');
+});
+
 describe('nodes.conf', () => {
   const [ME, OTHER, SHARD] = ['a', 'b', 'c'].map((c) => c.repeat(40));
   const fileOf = (aux: string) =>
