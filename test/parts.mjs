@@ -104,7 +104,7 @@ export const PARTS = [
     long: NEWER_PROFILES,
   }),
   clusterSuite('profile-official-runtest-cluster', "Redis 8's cluster suite", js('instances.mjs --profile redis-8'), {
-    ci: [45, '--shard {1..6}/6'],
+    ci: [45, '--shard {1..26}/26'],
   }),
   suite('profile-official-sentinel', 'the Sentinel suites of Valkey and Redis 8', js('sentinel/suite.mjs'), {
     ci: [25, '--profile {valkey-9|redis-8} --shard {1..15}/15'],
