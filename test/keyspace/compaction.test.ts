@@ -104,6 +104,8 @@ test('one walk moves every allocated byte of every core kind, and keeps the valu
 
   expect([...copies].reduce((sum, block) => sum + arena.capacity(block), 0)).toBe(used);
   expect(arena.used).toBe(used);
+  for (const index of [server.db.volatileKeys, server.db.volatileHashes])
+    expect(copies.has(index.select(0))).toBe(true);
   expect(dumps(server)).toEqual(before);
 });
 
@@ -113,11 +115,13 @@ test.each(seeds(8, 1))('commands between the steps reply as without compaction (
   const [plain, moved] = [filled(), filled()];
   const commands = [...WRITES, ...CHANGES];
   moved.engine.arena.movesEverything = true;
+  let walks = 0;
   for (let i = 0; i < tries(12_000); i++) {
     const args = [commands[below(commands.length)]!, random() < 0.2 ? 'small' : 'large', below(SIZE)] as const;
     expect(run(moved, ...args), args.join(' ')).toBe(run(plain, ...args));
-    moved.engine.compactor.step(1 + below(60));
+    if (moved.engine.compactor.walk.step(1 + below(100))) walks++;
   }
+  expect(walks).toBeGreaterThan(1);
   expect(dumps(moved)).toEqual(dumps(plain));
 });
 

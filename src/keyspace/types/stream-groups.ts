@@ -360,7 +360,7 @@ export class StreamGroups extends PendingEntries {
 
   relocate(r: number, mover: Mover, at: Position): boolean {
     return this.indexes.relocate(r + GROUPS, mover, at, (old, inGroup) => {
-      const g = this.relocateGroup(r, old, mover);
+      const g = inGroup.key === null ? this.relocateGroup(r, old, mover) : old;
       return inGroup.inTurn(
         () => this.relocatePending(g, mover, inGroup),
         () => this.relocateTimeIndex(g, mover, inGroup),
