@@ -19,8 +19,8 @@ const FROZEN_STEPS = 32;
 export class Compaction {
   /** The percentage of the time that the running pass may use, or 0 (`active_defrag_running` in INFO). */
   effort = 0;
-  /** The number of passes that have released memory. */
-  releaseCount = 0;
+  /** Called after a pass has left `bytes` of segments to the garbage collector. */
+  onRelease: (bytes: number) => void = () => {};
   private isRequested = false;
   private isPurging = false;
   private startedAt = 0;
@@ -148,7 +148,7 @@ export class Compaction {
     if (compactor.gainedSegments > 0) {
       this.stuckBytes = this.delayMs = 0;
       arena.purge();
-      this.releaseCount++;
+      this.onRelease(compactor.gainedSegments * SEG_BYTES);
     } else {
       this.stuckBytes = this.wasteAtStart;
       this.delayMs = Math.min(Math.max(MIN_DELAY_MS, this.delayMs * 2), MAX_DELAY_MS);

@@ -284,3 +284,12 @@ describe('a clock function', () => {
     await untilInfo(replica!, 'role:master');
   });
 });
+
+test('MEMORY PURGE returns sparse memory to the process while the clock stands still', async () => {
+  const server = await startTestServer({ clock: 'manual' });
+  await server.command('EVAL', "for i = 1, 1600 do redis.call('SETRANGE', i, 100000, 'x') end", '0');
+  await server.command('EVAL', "for i = 1, 1600 do if i % 50 > 0 then redis.call('DEL', i) end end", '0');
+  const before = process.memoryUsage().arrayBuffers;
+  await server.command('MEMORY', 'PURGE');
+  await expect.poll(() => before - process.memoryUsage().arrayBuffers).toBeGreaterThan(80e6);
+});

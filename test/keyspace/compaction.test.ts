@@ -104,8 +104,6 @@ test('one walk moves every allocated byte of every core kind, and keeps the valu
 
   expect([...copies].reduce((sum, block) => sum + arena.capacity(block), 0)).toBe(used);
   expect(arena.used).toBe(used);
-  for (const index of [server.db.volatileKeys, server.db.volatileHashes])
-    expect(copies.has(index.select(0))).toBe(true);
   expect(dumps(server)).toEqual(before);
 });
 

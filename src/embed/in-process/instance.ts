@@ -14,6 +14,7 @@ import { startRefusal } from '../../node/config/unsupported.js';
 import { inMemoryEnv } from '../../node/config/env.js';
 import type { Reply } from '../../resp/reply-reader.js';
 import { openMetricsPort } from '../../server/metrics/metrics-port.js';
+import { reclaimCompacted } from '../../server/memory/reclaim.js';
 import { nodeInfo } from '../../server/metrics/node-info.js';
 import { type BusHost, openBusPort, openClientPorts } from '../../server/net/open-ports.js';
 import { nodeBackend } from '../../server/rest/node-backend.js';
@@ -84,6 +85,7 @@ export class InProcessInstance implements Instance {
     this.leaveClock = () => void clock.users.delete(timeUser);
     if (!clock.isReal) this.node.engine.expiryLeadMs = 1;
     this.node.memory.expiryCycle.isEager = true;
+    reclaimCompacted(this.node);
     this.node.fatal = (reason) => this.crash(reason);
     this.node.machine = {
       block: (ms) => clock.skip(ms),

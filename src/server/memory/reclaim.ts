@@ -26,12 +26,13 @@ export function reclaimMemory(node: Node): void {
   let checks = 0; // consecutive checks over the threshold
   let checksNeeded = 2;
   let peakHeld = 0; // the largest size of the arena since it last shrank to half
-  let releaseCount = 0;
+  let hasCompacted = false;
+  node.compaction.onRelease = () => void (hasCompacted = true);
   node.host.every(CHECK_INTERVAL_MS, () => {
     const { held } = node.engine.arena;
     peakHeld = Math.max(peakHeld, held);
-    if (peakHeld - held >= Math.max(held, SEG_BYTES) || releaseCount !== node.compaction.releaseCount) {
-      releaseCount = node.compaction.releaseCount;
+    if (peakHeld - held >= Math.max(held, SEG_BYTES) || hasCompacted) {
+      hasCompacted = false;
       peakHeld = held;
       return collect();
     }
@@ -45,6 +46,17 @@ export function reclaimMemory(node: Node): void {
       checksNeeded = Math.min(checksNeeded * 2, MAX_CHECKS);
     }
   });
+}
+
+/** For an in-process server. A collection pauses the user's program, so only large compactions cause one. */
+export function reclaimCompacted(node: Node): void {
+  let garbage = 0;
+  node.compaction.onRelease = (bytes) => {
+    garbage += bytes;
+    if (garbage < WORTH_BYTES) return;
+    garbage = 0;
+    node.host.endOfIteration(collect);
+  };
 }
 
 /**
