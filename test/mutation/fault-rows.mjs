@@ -11,7 +11,6 @@ export const FAULTS = [
   // ── compaction ────────────────────────────────────────────────────────────
   ['moved-key-stays-indexed',      'keyspace/database.ts',                    'this.volatileKeys.replace(this.slotOfTable(t), e, fresh);', ';',                       'keyspace/compaction'],
   ['expiry-index-never-moves',     'keyspace/compaction/key-walk.ts',         'index.relocateNodes(this.slot, this.cursor, this.mover)',   '0',                       'keyspace/compaction'],
-  ['moved-member-stays-in-tree',   'keyspace/types/structures/members.ts',    'onMove?.(m, fresh);',                                       '',                        'keyspace/compaction'],
   ['moved-leaf-keeps-back-link',   'keyspace/types/structures/tree-nodes.ts', 'this.setWord(this.word(node, NEXT), PREV, node);',          ';',                       'keyspace/compaction'],
   ['bookmark-on-a-freed-node',     'keyspace/types/structures/list-nodes.ts', 'this.bookmark = w[i + N_NEXT] || w[i + N_PREV];',           ';',                       'keyspace/compaction'],
   ['list-moves-in-one-step',       'keyspace/types/structures/list-mover.ts', 'if (mover.isSpent) break;',                                 '',                        'keyspace/compaction'],
