@@ -63,6 +63,8 @@ export class WatchedKeys<W extends Watcher> {
   }
 
   watch(watcher: W, database: number, key: string): void {
+    // Its EXEC fails anyway, and `watches` may no longer show that it watches the key.
+    if (watcher.isWatchDirty) return;
     const keys = getOrCreate(this.byDatabase, database, () => new Map<string, WatchedKey<W>>());
     const watched = getOrCreate(keys, key, () => ({ watcherCount: 0, watches: new Map<W, Watch>() }));
     if (watched.watches.has(watcher)) return;

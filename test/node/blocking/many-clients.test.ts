@@ -74,6 +74,17 @@ test('only the first write to a key visits its watchers', () => {
   expect(server.node.watchedKeys.keyCount).toBe(0);
 });
 
+test('repeating WATCH after each write does not accumulate watches', () => {
+  const server = new TestNode();
+  const client = server.connect();
+  for (let i = 0; i < 10; i++) {
+    client.run('WATCH', 'k');
+    client.run('SET', 'k', 'v');
+  }
+  expect([...Reflect.get(server.node.watchedKeys, 'byWatcher').values()].flat()).toHaveLength(1);
+  expect(client.run('MULTI') + client.run('EXEC')).toBe('+OK\r\n*-1\r\n');
+});
+
 test('a tracked read does not decode all other readers of the key', () => {
   const server = new TestNode();
   const readers = crowd(server, () => 'CLIENT TRACKING ON');
