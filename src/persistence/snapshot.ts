@@ -209,6 +209,7 @@ export class Snapshot implements SnapshotGuard {
     const { found, foundCount, database, index } = this.scan;
     while (this.foundLeft > 0 && writer.pendingBytes < bytes) {
       const e = found[foundCount - this.foundLeft--];
+      if (this.isVeryBig(e)) return this.openValue(database, index, e);
       if (writer.isHuge(database, e)) return this.begin(database, index, e);
       this.emit(database, index, e, writer);
     }
@@ -224,7 +225,6 @@ export class Snapshot implements SnapshotGuard {
   }
 
   private begin(db: Database, index: number, e: number): void {
-    if (this.isVeryBig(e)) return this.openValue(db, index, e);
     if (db.kind(e) === STREAM) return this.emit(db, index, e, this.writer);
     this.select(index);
     db.putMark(e);

@@ -1,4 +1,5 @@
 /** A write to a huge value during a snapshot copies only what it touches, and does not reach the file. */
+import { randomBytes } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { AofWriter } from '../../src/persistence/aof/aof-writer.js';
@@ -108,18 +109,30 @@ describe.each(Object.entries(FORMATS))('%s', (_, { create, load }) => {
     expect([load([writer.take()]), leakedBytes(server)]).toEqual([atStart, 0]);
   });
 
+  test.each(['RPUSH k v', 'HSET k i v', 'XADD k i f v'])('a few huge elements of %s take several steps', (fill) => {
+    const server = new CommandRunner(DATABASES);
+    const v = randomBytes(150_000).toString('hex');
+    for (let i = 1; i <= 16; i++) run(server, fill, { i: `${i}`, v });
+    const writer = create();
+    const snapshot = new Snapshot(server.engine, writer, []);
+    while (snapshot.step(4096) === 'more') expect(writer.take().length).toBeLessThan(10 * v.length);
+  });
+
   const LIST_CHANGES = 'RPUSH k x; LPUSH k x; LSET k 50 x; LINSERT k AFTER x y; LREM k 1 y; RPOP k 20; LTRIM k 30 40';
   // biome-ignore format: a table
   test.each([
     ['list of small elements', 200, `RPUSH k${' element'.repeat(200)}`, `RPOP k 30000; ${LIST_CHANGES}`],
     ['list of large elements', 200, 'RPUSH k v',    LIST_CHANGES],
     ['hash of large values',   200, 'HSET k i v',   'HSET k 5 x; HDEL k 6'],
+    ['set',                    200, 'SADD k iv',    'SADD k x; SPOP k'],
+    ['sorted set',             200, 'ZADD k i iv',  'ZADD k 5 x; ZPOPMIN k'],
     ['stream',                 200, 'XADD k i f v', 'XADD k * f x; XDEL k 50; XTRIM k MAXLEN 5'],
     ['string',                 200, 'APPEND k v',   'SETBIT k 9999999 1; SETRANGE k 3000000 x; APPEND k x'],
   ])('writes to a huge %s buffer only the parts that they change', (_, count, fill, changes) => {
+    const v = 'v'.repeat(22_000);
     for (const stepsBefore of [0, 2]) {
       const server = new CommandRunner(DATABASES);
-      for (let i = 1; i <= count; i++) run(server, fill, { i: `${i}`, v: 'v'.repeat(22_000) });
+      for (let i = 1; i <= count; i++) run(server, fill, { i: `${i}`, v, iv: i + v });
       const writer = create();
       const snapshot = new Snapshot(server.engine, writer, []);
       for (let i = 0; i < stepsBefore; i++) snapshot.step(writer.pendingBytes + 100);
