@@ -1,5 +1,5 @@
 /** The cost and the fairness of expiry, eviction and RANDOMKEY do not depend on the slots of the keys. */
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { PROFILES } from '../../src/base/profiles.js';
 import { ImportingSlots } from '../../src/keyspace/importing-slots.js';
 import { Eviction, type Policy } from '../../src/keyspace/maintenance/eviction.js';
@@ -97,6 +97,17 @@ test('the volatile policies read no permanent keys', () => {
   for (const policy of ['volatile-lru', 'volatile-lrm', 'volatile-lfu', 'volatile-ttl', 'volatile-random'] as const)
     expect(stepsOf(server, () => evict(server, policy, 10))).toBeLessThan(1000);
   expect([server.db.size, server.db.volatileCount]).toEqual([20_000, 0]);
+});
+
+test('volatile-lru searches the index less than once per eviction, and evicts old keys', () => {
+  const server = new CommandRunner(1);
+  setKeys(server, '{tag}old', 2000, 'EX', '1000');
+  server.now += 100_000;
+  setKeys(server, '{other}new', 2000, 'EX', '1000');
+  const locate = vi.spyOn(server.db.volatileKeys, 'locate');
+  evict(server, 'volatile-lru', 1000);
+  expect(locate.mock.calls.length).toBeLessThan(1000);
+  expect(server.db.keysInSlot(TAG_SLOT)).toBeLessThan(1010);
 });
 
 test.for([

@@ -25,6 +25,8 @@ import { VolatileSamples } from './volatile-samples.js';
 const POOL_SIZE = 16;
 /** A database with fewer keys mostly stays in the CPU's caches, so each sample is drawn separately. */
 const LARGE_DATABASE = 16384;
+/** With fewer volatile keys, the runs of one batch of samples would overlap too often. */
+const MANY_VOLATILE_KEYS = 2048;
 
 export type Policy =
   | 'noeviction'
@@ -136,7 +138,10 @@ export class Eviction {
 
   private sampleAll(): boolean {
     let any = false;
-    for (let i = 0; i < this.engine.databaseCount; i++) if (this.sample(this.engine.database(i))) any = true;
+    for (let i = 0; i < this.engine.databaseCount; i++) {
+      const db = this.engine.database(i);
+      if (db.size > 0 && this.sample(db)) any = true;
+    }
     return any;
   }
 
@@ -182,7 +187,7 @@ export class Eviction {
   private sampleVolatileKey(db: Database): void {
     const { importing, random } = this.engine;
     const { volatileKeys } = db;
-    if (importing === null && volatileKeys.size >= LARGE_DATABASE) {
+    if (importing === null && volatileKeys.size >= MANY_VOLATILE_KEYS) {
       const samples = (this.volatileSamples[db.index] ??= new VolatileSamples(db));
       const e = samples.next();
       return this.consider(db, samples.slot, e);

@@ -1,10 +1,10 @@
 /**
- * Draws random volatile keys of a large database for eviction, many at a time, so that their cache misses overlap.
+ * Draws random volatile keys for eviction, many at a time, so that their cache misses overlap.
  *
  * Each draw is a short run of the expiry index, whose keys share a leaf. Such keys often have similar ages, so the runs
  * take turns. Only positions are kept, because a key may be deleted before its turn.
  *
- * HOT path (benchmark: SET with EX into a full `volatile-lru` cache).
+ * HOT path (benchmark: --parts hard-cases --cases volatile-lru).
  */
 import type { Database } from '../database.js';
 
