@@ -14,6 +14,7 @@
  *    durable            `durability quorum`, beside the plain mode and Valkey's WAIT
  *    hard-cases         expiry, eviction, memory, loading and blocking on old, skewed or huge data, beside Valkey
  *    shapes             how each cost grows from 100,000 × --scale keys to ten times that, beside Valkey
+ *    multi-key          MGET and MSET of keys of which 63% exist, on Node.js 20 and 24, beside Valkey
  * Beside Debian's Redis 7.0.15:
  *    throughput         the default tests                 scripts          EVALSHA
  *    streams            stream commands                   types            bitmaps, HyperLogLog, geo, SORT
@@ -38,13 +39,14 @@
  *    --scale 0.5        multiplies the number of requests
  *    --workloads a,b    these applications    --peers valkey     for applications: valkey, redis8, real (7.0) or none
  *    --cases a,b        these hard cases      --shapes a,b --operations a,b      these cells of shapes
- *    --baseline DIR     applications, hard-cases and shapes also run the build in this checkout, for comparison
+ *    --baseline DIR     applications, hard-cases, shapes and multi-key also run the build in this checkout
  *    --command "node x.js {port}"             benchmarks another server instead of sextet
  */
 import { join } from 'node:path';
 import { Missing, needPrograms } from '../scripts/apt.mjs';
 import { exitWithUsageError, parseCommandLine } from '../scripts/command-line.mjs';
-import { startServer, stopAll } from '../test/support/launcher.mjs';
+import { nodeOfLine } from '../test/platforms/npm-cache.mjs';
+import { SEXTET_SERVER, startServer, stopAll } from '../test/support/launcher.mjs';
 import { Verdicts } from './thresholds.mjs';
 import { measureApplications, PEERS } from './applications/applications.mjs';
 import { WORKLOADS } from './applications/workloads.mjs';
@@ -125,7 +127,7 @@ function namesIn(option, known) {
 
 const AS_VALKEY = { compat: 'valkey-9' };
 
-const baselineCommand = () => [process.execPath, join(options.baseline, 'bin/sextet-server.js'), '{conf}'];
+const baselineCommand = (node = process.execPath) => [node, join(options.baseline, 'bin/sextet-server.js'), '{conf}'];
 
 /** The functions that start the baseline, this build and Valkey. They take the options of `startServer`. */
 function besideValkey() {
@@ -148,6 +150,23 @@ function shapes(verdicts) {
     names: namesIn('operations', Object.keys(OPERATIONS)),
   };
   return measureShapes({ ...cells, servers: besideValkey(), scale: size.scale }, verdicts);
+}
+
+async function multiKey(verdicts) {
+  const results = {};
+  for (const line of ['20', '24']) {
+    const node = nodeOfLine(line);
+    const sextet = (command) => (config) => startServer({ command, config: { ...AS_VALKEY, ...config } });
+    const servers = {
+      ours: sextet([node, SEXTET_SERVER, '{conf}']),
+      ...(options.baseline !== undefined && { baseline: sextet(baselineCommand(node)) }),
+      valkey: (config) => start('valkey', config),
+    };
+    console.log(`\nNode.js ${line}`);
+    const plan = { names: ['mget-partial', 'mset-partial'], ...AS_VALKEY, servers, rounds, scale: size.scale };
+    results[line] = await measureApplications(plan, verdicts);
+  }
+  return results;
 }
 
 /** Runs redis-benchmark's default tests beside one peer. */
@@ -206,6 +225,7 @@ const measure = {
   durable: (verdicts) => measureDurable({ rounds, scale: size.scale }, verdicts),
   'hard-cases': hardCases,
   shapes,
+  'multi-key': multiKey,
   single: () => measureSingle({ rounds, scale: size.scale, start }),
   fresh: (verdicts) => measureFresh({ rounds, start }, verdicts),
   visits: (verdicts) => measureVisits({ rounds, start }, verdicts),

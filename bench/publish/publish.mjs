@@ -5,16 +5,20 @@
  * build/bench/COMMIT, so a run that was interrupted continues with the next part.
  *
  *    --commit HASH      writes the tables from the kept results of that commit, and measures nothing
+ *    --tables a,b       measures and writes only these tables, such as hard-cases,shapes,multi-key
+ *    --baseline DIR     also measures the build in this checkout where a part can; the page does not show it
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { availableParallelism, cpus } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { parseCommandLine } from '../../scripts/command-line.mjs';
 import { PROJECT } from '../../test/support/programs.mjs';
-import { PAGE, PUBLISHED, writeTables } from './tables.mjs';
+import { PAGE, PUBLISHED, SEPARATE_TABLES, writeSomeTables, writeTables } from './tables.mjs';
 
-const { values: options } = parseCommandLine(import.meta.filename, { options: { commit: { type: 'string' } } });
+const { values: options } = parseCommandLine(import.meta.filename, {
+  options: { commit: { type: 'string' }, tables: { type: 'string' }, baseline: { type: 'string' } },
+});
 const git = (...args) => execFileSync('git', args, { cwd: PROJECT, encoding: 'utf8' }).trim();
 
 function exitWith(message) {
@@ -25,6 +29,7 @@ function exitWith(message) {
 /** Returns the JSON that the benchmark prints last. Its exit code also reports missed targets, which are published. */
 function measure(part) {
   const args = ['bench/bench.mjs', '--json', '--parts', part, ...PUBLISHED[part].split(' ').filter(Boolean)];
+  if (options.baseline !== undefined) args.push('--baseline', resolve(options.baseline));
   console.log(`node ${args.join(' ')}`);
   const env = { ...process.env, NODE_EXTRA_CA_CERTS: undefined }; // see ../start.mjs
   const stdio = ['ignore', 'pipe', 'inherit'];
@@ -37,6 +42,10 @@ function measure(part) {
 }
 
 const describeMachine = () => ({ node: process.versions.node, cores: availableParallelism(), cpu: cpus()[0].model });
+
+const tables = options.tables?.split(',');
+if (tables?.some((name) => !SEPARATE_TABLES.includes(name)))
+  exitWith(`--tables accepts ${SEPARATE_TABLES.join(', ')}.`);
 
 const commit = git('rev-parse', '--short=8', options.commit ?? 'HEAD');
 const dir = join(PROJECT, 'build', 'bench', commit);
@@ -57,7 +66,8 @@ if (options.commit === undefined) {
   mkdirSync(dir, { recursive: true });
 }
 const results = { machine: { commit, ...kept('machine', describeMachine) } };
-for (const part of Object.keys(PUBLISHED)) results[part] = kept(part, () => measure(part));
+for (const part of tables ?? Object.keys(PUBLISHED)) results[part] = kept(part, () => measure(part));
 const path = join(PROJECT, PAGE);
-writeFileSync(path, writeTables(readFileSync(path, 'utf8'), results));
+const page = readFileSync(path, 'utf8');
+writeFileSync(path, tables === undefined ? writeTables(page, results) : writeSomeTables(page, results, tables));
 console.log(`Wrote ${PAGE}. Update the figures in README.md; test/lint/figures.test.ts compares them.`);

@@ -21,6 +21,7 @@ export const PUBLISHED = {
   saving: '--keys 2000000 --rounds 3',
   'hard-cases': '',
   shapes: '',
+  'multi-key': '--rounds 3',
   search: '--rounds 3',
   vectors: '--rounds 3',
   modules: '--rounds 3 --scale 0.5 --keys 1000000',
@@ -28,6 +29,9 @@ export const PUBLISHED = {
   proxy: '--rounds 3 --scale 0.3',
   copy: '--keys 2000000 --rounds 1',
 };
+
+/** The tables that need only the part of the same name. */
+export const SEPARATE_TABLES = ['suites', 'applications', 'memory', 'saving', 'hard-cases', 'shapes', 'multi-key'];
 
 const ms = (value) => (value < 10 ? fixed(value, 1) : thousands(value));
 const capitalized = (text) => text[0].toUpperCase() + text.slice(1);
@@ -46,8 +50,10 @@ function marked(ratio, isLowerBetter = false) {
   return (isLowerBetter ? shown > 1 : shown < 1) ? `**${fixed(ratio)}**` : fixed(ratio);
 }
 
-function method({ machine: { commit, node, cores, cpu } }) {
-  return table(['Commit', `\`${commit}\``], [['Machine', `${cores} cores (${cpu.trim()}), Node.js ${node}`]]);
+const describeMachine = ({ node, cores, cpu }) => `${cores} cores (${cpu.trim()}), Node.js ${node}`;
+
+function method({ machine }) {
+  return table(['Commit', `\`${machine.commit}\``], [['Machine', describeMachine(machine)]]);
 }
 
 function applications({ applications: { figures } }) {
@@ -179,6 +185,18 @@ function shapes({ shapes: { figures, bars } }) {
   );
 }
 
+function multiKey({ 'multi-key': { figures } }) {
+  const lines = Object.keys(figures);
+  const cell = ({ valkey }) => `${marked(valkey.perSecond.ratio)}, ${marked(valkey.perCpuSecond.ratio)}`;
+  return table(
+    ['Workload', ...lines.map((line) => `Node.js ${line}`)],
+    Object.keys(figures[lines[0]]).map((name) => [
+      WORKLOADS[name].about,
+      ...lines.map((line) => cell(figures[line][name])),
+    ]),
+  );
+}
+
 function search({ search: text, vectors }) {
   const rates = barsOf(text, 'search');
   const isWrite = ({ subject }) => subject.startsWith('HSET');
@@ -237,6 +255,7 @@ export const TABLES = {
   saving,
   'hard-cases': hardCases,
   shapes,
+  'multi-key': multiKey,
   search,
   durability,
   others,
@@ -245,6 +264,14 @@ export const TABLES = {
 /** Returns the page with every table replaced. `results` has the output of each part, and `machine`. */
 export function writeTables(page, results) {
   return page.replace(REGION, (_, start, name, end) => [start, TABLES[name](results), end].join('\n\n'));
+}
+
+/** Like `writeTables`, for some tables. Each names its commit and machine, which may differ from those of the page. */
+export function writeSomeTables(page, results, names) {
+  const source = `Measured at \`${results.machine.commit}\` on ${describeMachine(results.machine)}.`;
+  return page.replace(REGION, (region, start, name, end) =>
+    names.includes(name) ? [start, TABLES[name](results), source, end].join('\n\n') : region,
+  );
 }
 
 /** Returns the rows of each table of the page as arrays of cells, with the header first. */

@@ -56,7 +56,7 @@ export async function evictingSet(subject, policy, prefix, patience) {
 
 async function volatileLru(subject, scaled) {
   await subject.call('DEBUG', 'POPULATE', scaled(500_000), '{tag}', 32);
-  return [await evictingSet(subject, 'volatile-lru', '{tag}', 30)];
+  return [await evictingSet(subject, 'volatile-lru', '{tag}', 60)];
 }
 
 async function holes(subject, scaled) {
@@ -182,6 +182,7 @@ export const HARD_CASES = {
   },
   sparse: {
     measure: sparse,
+    isConcurrent: true, // mostly waits, and measures no time
     rows: [['Resident MB 30 s after deleting all but one key in 500 of 1 GB', { limit: 'sparse memory' }]],
   },
   'huge-list': {
@@ -205,16 +206,18 @@ export const HARD_CASES = {
 };
 
 /** Returns the figures of one case for each server. */
-async function measureCase({ prepare, config, measure }, servers, scale) {
+async function measureCase({ prepare, config, measure, isConcurrent }, servers, scale) {
   const scaled = (n) => Math.ceil(n * scale);
   const dir = prepare && mkdtempSync(join(tmpdir(), 'sextet-bench-'));
   try {
     await prepare?.(dir, scaled);
     const options = { dir, config: config?.(scaled), waitForLoad: prepare === undefined };
     const figures = [];
-    for (const [server, start] of Object.entries(servers))
-      figures.push([server, await withSubject(start, options, (subject) => measure(subject, scaled))]);
-    return figures;
+    for (const [server, start] of Object.entries(servers)) {
+      const run = withSubject(start, options, async (subject) => [server, await measure(subject, scaled)]);
+      figures.push(isConcurrent ? run : await run);
+    }
+    return await Promise.all(figures);
   } finally {
     if (dir !== undefined) rmSync(dir, { recursive: true });
   }

@@ -3,7 +3,7 @@ import { residentKiB } from '../../test/support/process-stats.mjs';
 import { until } from '../../test/support/until.mjs';
 
 const BATCH_BYTES = 512 * 1024;
-const WINDOW_MICROS = 20_000;
+const WINDOW_MICROS = 10_000;
 const FILLER = 'v'.repeat(64 * 1024);
 
 export const filler = (bytes) => FILLER.slice(0, bytes);
@@ -54,7 +54,7 @@ class Subject {
   untilInfo(section, field, value) {
     const describe = () => `${field} is not ${value}`;
     return until(async () => (await this.info(section, field)) === value, {
-      intervalMs: 100,
+      intervalMs: 50,
       timeoutMs: 600_000,
       describe,
     });
@@ -101,6 +101,12 @@ class Subject {
     let [best, sent, count] = [Number.POSITIVE_INFINITY, 0, 16];
     for (let left = patience; left > 0; left--) {
       const cost = (await this.microsOf(() => this.send(count, () => commandOf(sent++)))) / count;
+      // The system may report CPU time in ticks that are longer than a window.
+      if (cost <= 0) {
+        count *= 2;
+        left++;
+        continue;
+      }
       if (cost < best * 0.9) left = patience + 1;
       best = Math.min(best, cost);
       count = 2 * Math.ceil(Math.min(count * 8, WINDOW_MICROS / cost / 2)); // even, for commands that come in pairs

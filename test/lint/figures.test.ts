@@ -1,7 +1,7 @@
 /** Compares the figures that the README repeats with the tables that `npm run bench:publish` has written. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { PAGE, readTables, TABLES } from '../../bench/publish/tables.mjs';
+import { PAGE, readTables, TABLES, writeSomeTables } from '../../bench/publish/tables.mjs';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
@@ -53,6 +53,14 @@ function memoryFigures(): string[] {
 test('PERFORMANCE.md has every table, and names the commit', () => {
   expect(Object.keys(tables)).toEqual(Object.keys(TABLES));
   expect(tables.method[0]).toEqual(['Commit', expect.stringMatching(/^`[0-9a-f]{8,}`$/)]);
+});
+
+test('publishing one table names its commit and keeps the others', () => {
+  const machine = { commit: 'abcdef12', node: '20.0.0', cores: 2, cpu: 'CPU' };
+  const figures = { Case: { baseline: 3, ours: 1, valkey: 2 } };
+  const page = writeSomeTables(read(PAGE), { machine, 'hard-cases': { figures } }, ['hard-cases']);
+  expect(readTables(page)).toEqual({ ...tables, 'hard-cases': [tables['hard-cases'][0], ['Case', '1', '2']] });
+  expect(page).toContain('Measured at `abcdef12`');
 });
 
 test.each([...warmFigures(), ...coldFigures(), ...memoryFigures()])('the README says "%s"', (phrase) => {
