@@ -13,7 +13,7 @@
  *    vectors            FLAT and HNSW fields of Search    vector-sets      both on 20,000 × --scale embeddings
  *    durable            `durability quorum`, beside the plain mode and Valkey's WAIT
  *    hard-cases         expiry, eviction, memory, loading and blocking on old, skewed or huge data, beside Valkey
- *    shapes             how each cost grows from 100,000 × --scale keys to ten times that, beside Valkey
+ *    shapes             how each cost grows from 50,000 × --scale keys to ten times that, beside Valkey
  *    multi-key          MGET and MSET of keys of which 63% exist, on Node.js 20 and 24, beside Valkey
  * Beside Debian's Redis 7.0.15:
  *    throughput         the default tests                 scripts          EVALSHA

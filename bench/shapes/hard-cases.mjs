@@ -56,7 +56,7 @@ export async function evictingSet(subject, policy, prefix, patience) {
 
 async function volatileLru(subject, scaled) {
   await subject.call('DEBUG', 'POPULATE', scaled(500_000), '{tag}', 32);
-  return [await evictingSet(subject, 'volatile-lru', '{tag}', 60)];
+  return [await evictingSet(subject, 'volatile-lru', '{tag}', 30)];
 }
 
 async function holes(subject, scaled) {
@@ -123,11 +123,16 @@ async function hugeList(subject, scaled) {
 
 async function blocking(subject, scaled) {
   const clients = [];
-  while (clients.length < scaled(10_000)) clients.push(await subject.server.connect({ timeoutMs: 0 }));
+  while (clients.length < scaled(10_000)) {
+    const length = Math.min(100, scaled(10_000) - clients.length);
+    clients.push(...(await Promise.all(Array.from({ length }, () => subject.server.connect({ timeoutMs: 0 })))));
+    await clients.at(-1).call('PING'); // a full accept queue would delay the next connection by a second
+  }
   const round = async (some, blockOf, wakeOf) => {
     const micros = await subject.microsOf(async () => {
       const replies = some.map((client, i) => client.call(...blockOf(i).split(' ')));
       if (wakeOf !== undefined) {
+        await subject.call('PING'); // INFO visits every client, so it should be needed only once
         await subject.untilInfo('clients', 'blocked_clients', some.length);
         await subject.send(some.length, (i) => wakeOf(i).split(' '));
       }

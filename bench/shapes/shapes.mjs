@@ -10,8 +10,8 @@ import { Verdicts } from '../thresholds.mjs';
 import { evictingSet } from './hard-cases.mjs';
 import { scatter, filler, startSubject } from './subject.mjs';
 
-const USUAL_SIZE = 100_000;
-const PATIENCE = 3;
+const USUAL_SIZE = 50_000;
+const PATIENCE = 4;
 /** A lower cost counts as this one, because a single garbage collection multiplies it. */
 const NOISE_MICROS = 0.2;
 const CONFIG = { 'repl-diskless-sync-delay': 0, 'aof-use-rdb-preamble': 'no' };

@@ -3,7 +3,7 @@ import { residentKiB } from '../../test/support/process-stats.mjs';
 import { until } from '../../test/support/until.mjs';
 
 const BATCH_BYTES = 512 * 1024;
-const WINDOW_MICROS = 10_000;
+const WINDOW_MICROS = 20_000;
 const FILLER = 'v'.repeat(64 * 1024);
 
 export const filler = (bytes) => FILLER.slice(0, bytes);
