@@ -103,6 +103,16 @@ export class ExpiryIndex {
     return rank;
   }
 
+  /** The next slot that has an entry, wrapping around. The index must not be empty. */
+  slotAfter(slot: number): number {
+    const { groupCounts, slotWords } = this;
+    for (;;) {
+      slot = (slot + 1) % SLOT_COUNT;
+      if (groupCounts[slot >> GROUP_SHIFT] === 0) slot |= (1 << GROUP_SHIFT) - 1;
+      else if (slotWords[slot * 4 + COUNT] > 0) return slot;
+    }
+  }
+
   entryAt(slot: number, p: number): number {
     return this.word(this.leafOf(slot, p), p & MASK);
   }

@@ -99,15 +99,16 @@ test('the volatile policies read no permanent keys', () => {
   expect([server.db.size, server.db.volatileCount]).toEqual([20_000, 0]);
 });
 
-test('volatile-lru searches the index less than once per eviction, and evicts old keys', () => {
+test.for(['allkeys-lru', 'volatile-lru'] as const)('%s finds the old keys of a small cache in few draws', (policy) => {
   const server = new CommandRunner(1);
   setKeys(server, '{tag}old', 2000, 'EX', '1000');
   server.now += 100_000;
-  setKeys(server, '{other}new', 2000, 'EX', '1000');
-  const locate = vi.spyOn(server.db.volatileKeys, 'locate');
-  evict(server, 'volatile-lru', 1000);
-  expect(locate.mock.calls.length).toBeLessThan(1000);
-  expect(server.db.keysInSlot(TAG_SLOT)).toBeLessThan(1010);
+  setKeys(server, 'new', 2000, 'EX', '1000');
+  setKeys(server, 'permanent', 1);
+  const draws = [vi.spyOn(server.db.volatileKeys, 'locate'), vi.spyOn(server.engine, 'random')];
+  evict(server, policy, 1000);
+  for (const { mock } of draws) expect(mock.calls.length).toBeLessThan(1000);
+  expect(server.db.keysInSlot(TAG_SLOT)).toBeLessThan(1020);
 });
 
 test.for([

@@ -23,10 +23,8 @@ import { isCrowded, SampleStarts } from './sample-starts.js';
 import { VolatileSamples } from './volatile-samples.js';
 
 const POOL_SIZE = 16;
-/** A database with fewer keys mostly stays in the CPU's caches, so each sample is drawn separately. */
-const LARGE_DATABASE = 16384;
-/** With fewer volatile keys, the runs of one batch of samples would overlap too often. */
-const MANY_VOLATILE_KEYS = 2048;
+/** With fewer keys, the runs of a batch of samples would often overlap, so each sample is drawn separately. */
+const MANY_KEYS = 2048;
 
 export type Policy =
   | 'noeviction'
@@ -160,7 +158,7 @@ export class Eviction {
     if (count === 0) return false;
     const wanted = this.isRandom ? 1 : this.samples;
     if (importing === null && count <= wanted) this.sampleEveryKey(db);
-    else if (count === db.size && count >= LARGE_DATABASE && !this.isRandom) this.sampleRuns(db);
+    else if (count === db.size && count >= MANY_KEYS && !this.isRandom) this.sampleRuns(db);
     else
       for (let left = wanted; left > 0; left--) {
         if (this.volatileOnly) this.sampleVolatileKey(db);
@@ -187,7 +185,7 @@ export class Eviction {
   private sampleVolatileKey(db: Database): void {
     const { importing, random } = this.engine;
     const { volatileKeys } = db;
-    if (importing === null && volatileKeys.size >= MANY_VOLATILE_KEYS) {
+    if (importing === null && volatileKeys.size >= MANY_KEYS) {
       const samples = (this.volatileSamples[db.index] ??= new VolatileSamples(db));
       const e = samples.next();
       return this.consider(db, samples.slot, e);

@@ -37,11 +37,14 @@ export class VolatileSamples {
     const { slots, positions, prefetched } = this;
     const { volatileKeys, engine } = this.db;
     for (let run = 0; run < RUNS; run++) {
-      let rank = Math.floor(engine.random() * volatileKeys.size);
-      let p = volatileKeys.locate(rank);
-      for (let k = run; k < DRAWN_AT_ONCE; k += RUNS, rank++, p++) {
-        if (p === volatileKeys.countIn(volatileKeys.selectedSlot)) p = volatileKeys.locate(rank % volatileKeys.size);
-        slots[k] = volatileKeys.selectedSlot;
+      let p = volatileKeys.locate(Math.floor(engine.random() * volatileKeys.size));
+      let slot = volatileKeys.selectedSlot;
+      for (let k = run; k < DRAWN_AT_ONCE; k += RUNS, p++) {
+        if (p === volatileKeys.countIn(slot)) {
+          slot = volatileKeys.slotAfter(slot);
+          p = 0;
+        }
+        slots[k] = slot;
         positions[k] = p;
       }
     }
