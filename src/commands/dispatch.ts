@@ -59,8 +59,8 @@ export abstract class Dispatcher<S extends ConnectionSession> {
    */
   private errorsCounted = 0;
   private readonly reportedHidden = new Set<number>();
-  /** By command ID: only one client is suspended at a time, in an EXEC, a command, or a command inside an EXEC. */
-  private readonly carriedMs = new Map<number, number>();
+  /** When each suspended command began, by its ID: an EXEC, a command, or both. One client is suspended at a time. */
+  private readonly suspendedSince = new Map<number, number>();
 
   constructor(
     protected readonly table: CommandTable<unknown>,
@@ -193,7 +193,8 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     // CLIENT REPLY OFF inside a transaction must not drop the replies that EXEC wrote before it. The same applies to a
     // resumed EXEC, whose queued commands have already dropped their own replies where required.
     const keepsReplies = session.replies === 'on' || (id === this.execId && session.inExec);
-    if (!this.run(request, session, isTimedAlone, mark)) return this.carryDuration(id, began);
+    if (!this.run(request, session, isTimedAlone, mark))
+      return void this.suspendedSince.set(id, this.takeStart(id, began));
     this.processed++;
     if (out.errorCount !== this.errorsCounted) this.countFailure(id);
     this.afterCommand(request, session);
@@ -207,19 +208,18 @@ export abstract class Dispatcher<S extends ConnectionSession> {
     if (isTimedAlone) this.divideTime(checks.monotonicMs());
     else this.startedMs = checks.monotonicMs();
     this.replyBytes = wrote;
-    this.recordDuration(request, id, session, (this.startedMs - began + this.takeCarriedMs(id)) * 1000);
+    this.recordDuration(request, id, session, (this.startedMs - this.takeStart(id, began)) * 1000);
   }
 
-  /** A suspended command is recorded once, at its end, with the time of all its slices. */
-  private carryDuration(id: number, began: number): void {
-    this.carriedMs.set(id, this.takeCarriedMs(id) + this.checks.monotonicMs() - began);
-  }
-
-  private takeCarriedMs(id: number): number {
-    if (this.carriedMs.size === 0) return 0;
-    const ms = this.carriedMs.get(id) ?? 0;
-    this.carriedMs.delete(id);
-    return ms;
+  /**
+   * Returns when a command's first slice began. A suspended command is recorded once, at its end. The time between its
+   * slices counts, because all other clients wait then too.
+   */
+  private takeStart(id: number, sliceBeganAt: number): number {
+    if (this.suspendedSince.size === 0) return sliceBeganAt;
+    const beganAt = this.suspendedSince.get(id) ?? sliceBeganAt;
+    this.suspendedSince.delete(id);
+    return beganAt;
   }
 
   /** Called before a script's command, so that a command that is timed alone is not charged with the script's time. */

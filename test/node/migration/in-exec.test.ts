@@ -37,6 +37,21 @@ function streamOf(pair: Pair): () => string[] {
   return () => linesOf(Buffer.concat(propagated), 0);
 }
 
+test('the wait for the target counts in INFO commandstats, the slow log and LATENCY', () => {
+  const pair = new Pair();
+  const { network, a } = pair;
+  network.silent.add('10.0.0.9');
+  a.cmd('CONFIG SET latency-monitor-threshold 100');
+  a.cmd('SET a here');
+  exec(a, 'MIGRATE 10.0.0.9 1 a 0 200');
+  pair.pass(1000);
+  exec(a, `${MOVE} missing 0 200`);
+  for (const name of ['migrate', 'exec'])
+    expect(a.cmd('INFO commandstats')).toMatch(new RegExp(`cmdstat_${name}:calls=2,usec=2\\d{5},`));
+  expect(a.cmd('SLOWLOG LEN')).toBe(':1\r\n');
+  expect(a.cmd('LATENCY LATEST')).toContain('command');
+});
+
 describe('MIGRATE inside EXEC gives the expected reply and leaves the expected keys on each server', () => {
   /** Columns: title, initial keys, queued commands, and `reply | keys on the source | keys on the target`. */
   test.each<[string, string, string[], string]>([
