@@ -17,7 +17,7 @@ import { Missing } from '../apt.mjs';
 import { exitWithUsageError, parseCommandLine } from '../command-line.mjs';
 import * as build from './artifacts.mjs';
 import { newestChange, outdatedFiles, problemWith, readIdentity } from './identity.mjs';
-import { git, ReleaseError, ROOT, run } from './run.mjs';
+import { checkClean, git, ReleaseError, ROOT, run } from './run.mjs';
 import { runOfficialSuites } from './suites.mjs';
 
 const DEFAULT_MINUTES = '30';
@@ -49,11 +49,6 @@ function readOptions() {
       exitWithUsageError(`Without tests, suites or hunt, --upload ${target} needs a --${name} on this machine`);
   }
   return { ...values, skipped, targets };
-}
-
-function checkClean() {
-  const changes = git('status', '--porcelain');
-  if (changes !== '') throw new ReleaseError(`the tree has changes. Commit or remove them:\n${changes}`);
 }
 
 /** Returns the commit. */

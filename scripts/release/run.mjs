@@ -17,3 +17,8 @@ export function run(program, args, options = {}) {
 }
 
 export const git = (...args) => run('git', args, { stdio: ['ignore', 'pipe', 'inherit'] });
+
+export function checkClean() {
+  const changes = git('status', '--porcelain');
+  if (changes !== '') throw new ReleaseError(`the tree has changes. Commit or remove them:\n${changes}`);
+}
