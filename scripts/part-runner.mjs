@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
-/** A limit only ends a hang. It allows for a machine three times slower whose cores are shared between the lanes. */
-const ciLimitSeconds = (usualSeconds) => 120 + 6 * usualSeconds;
 const longestOf = (part) => part.longestSeconds ?? part.ci.seconds;
+/** A limit only ends a hang. It allows for a machine three times slower whose cores are shared between the lanes. */
+export const ciLimitSeconds = (part) => 120 + 6 * longestOf(part);
 /** Most parts wait for servers much of the time, but more lanes than cores would starve those with short timeouts. */
 export const CI_LANES = 2;
 const LONG_LIMIT_SECONDS = 4 * 3600;
@@ -106,7 +106,7 @@ function excerptOf(output) {
 async function runPart(part, { ci, cwd, logDirectory, print, limitSeconds }) {
   const logPath = join(logDirectory, `${part.name}.txt`);
   const logFd = openSync(logPath, 'w');
-  const limit = limitSeconds ?? (ci ? ciLimitSeconds(longestOf(part)) : LONG_LIMIT_SECONDS);
+  const limit = limitSeconds ?? (ci ? ciLimitSeconds(part) : LONG_LIMIT_SECONDS);
   const startedAt = Date.now();
   const result = { passed: 0, failed: 0, reports: [] };
   if (!ci) print(`start  ${part.name.padEnd(25)} output in ${relative(cwd, logPath)}`);

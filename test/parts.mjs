@@ -33,7 +33,7 @@ function part(name, about, program, { ci, noSlice, long = [''] } = {}) {
 }
 
 /** A part that runs an official suite. Its shares differ widely, because a unit cannot be split. */
-const suite = (...args) => ({ ...part(...args), longestSeconds: 300 });
+const suite = (...args) => ({ ...part(...args), longestSeconds: 600 });
 /** Up to twenty nodes with a node timeout of seconds. Beside another part they would fail over by themselves. */
 const clusterSuite = (...args) => ({ ...suite(...args), runsAlone: true });
 
@@ -68,14 +68,14 @@ export const PARTS = [
   suite('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
     ci: [60, '--beyond-external --shard {1..40}/40'],
   }),
-  part('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
+  suite('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode'), {
     ci: [17, '--shard {1..30}/30 --jobs 1'],
   }),
   clusterSuite('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
     ci: [45, '--server {ours|alternate} --shard {1..29}/29'],
     long: ['', '--server alternate'],
   }),
-  part('official-external', 'the official suite in external mode', js('run.mjs'), {
+  suite('official-external', 'the official suite in external mode', js('run.mjs'), {
     ci: [16, '--shard {1..20}/20'],
   }),
   suite('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
@@ -93,14 +93,14 @@ export const PARTS = [
   suite(
     'profile-official-spawned',
     'those suites start their own servers',
-    js(`profiles/run.mjs --mode spawned --limit 1800 --except ${SKIPPED_UNITS}`),
+    js(`profiles/run.mjs --mode spawned --except ${SKIPPED_UNITS}`),
     {
       ci: [80, '--profile {valkey-9|redis-8} --shard {1..30}/30 --jobs 1'],
       long: NEWER_PROFILES,
     },
   ),
-  clusterSuite('profile-official-cluster', 'their cluster units', js('profiles/run.mjs --mode cluster --limit 1200'), {
-    ci: [80, '--profile valkey-9 --shard {1..30}/30 --jobs 1', '--profile redis-8 --shard {1..14}/14'],
+  clusterSuite('profile-official-cluster', 'their cluster units', js('profiles/run.mjs --mode cluster --jobs 1'), {
+    ci: [80, '--profile valkey-9 --shard {1..30}/30', '--profile redis-8 --shard {1..14}/14'],
     long: NEWER_PROFILES,
   }),
   clusterSuite('profile-official-runtest-cluster', "Redis 8's cluster suite", js('instances.mjs --profile redis-8'), {

@@ -20,7 +20,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        parts: [official, profile-official]
+        # One job for all newer suites would come close to the time limit.
+        parts:
+          - official
+          - profile-official-external
+          - profile-official-spawned
+          - profile-official-cluster
+          - profile-official-runtest-cluster
+          - profile-official-sentinel
     steps:
       - uses: actions/checkout@v5
         with:

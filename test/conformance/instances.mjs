@@ -27,7 +27,6 @@ import { queueOptions, runUnits, summarize } from './unit-queue.mjs';
 import { readInstances } from './unit.mjs';
 
 const HERE = import.meta.dirname;
-const LIMIT_MS = 900_000;
 
 const { values: options } = parseArgs({
   options: {
@@ -44,7 +43,7 @@ const { values: options } = parseArgs({
 /** Unit 03 kills random nodes, so test names with a node number vary and are kept off the baselines. */
 const isDrawn = (unit, name) => unit === 'cluster/03-failover-loop' && name.includes('#');
 
-async function runUnit(tests, worker, unit) {
+async function runUnit(tests, worker, unit, limitMs) {
   const workDir = await makeInstancesDir(options, tests, worker, 'cluster');
   const args = [
     'tests/cluster/run.tcl',
@@ -53,7 +52,7 @@ async function runUnit(tests, worker, unit) {
     ...(options.keep ? ['--dont-clean'] : []),
   ];
   const hear = options.show ? (chunk) => process.stderr.write(chunk) : undefined;
-  const { text, seconds } = await runGroup('tclsh', args, { cwd: workDir, limitMs: LIMIT_MS, hear });
+  const { text, seconds } = await runGroup('tclsh', args, { cwd: workDir, limitMs, hear });
   return { unit, ...readInstances(text), seconds };
 }
 
@@ -75,7 +74,7 @@ async function main() {
     (unit) => options.unit !== '' || options.update || isListed(unit),
   );
   const lists = { baseline: list, ...readExcuses(profile) };
-  const prepare = (worker) => (unit) => runUnit(tests, worker, unit);
+  const prepare = (worker) => (unit, limitMs) => runUnit(tests, worker, unit, limitMs);
   const results = await runUnits({ suite: `${profile} runtest-cluster`, units, options, lists, prepare });
   for (const { name, why } of results.flatMap(({ failed }) => failed))
     console.log(`    ${name}\n        ${why.trim().split('\n').slice(-6).join('\n        ')}`);

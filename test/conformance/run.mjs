@@ -5,7 +5,6 @@
  * missing without a listed reason; baseline.mjs describes the lists. unit-queue.mjs has more options.
  *
  *    --unit a,b          only these units             --except a,b         all units but these
- *    --limit s            seconds per unit (600)
  *    --update            adds new names to the list   --server real|ours   `real` is Debian's redis-server
  *    --cluster-mode      external mode with one cluster node that serves all slots
  *    --spawned           the suite starts its own servers: replication, restarts, config files, signals
@@ -54,12 +53,7 @@ const CONFIG = {
 };
 const CLUSTER_CONFIG = { 'cluster-enabled': 'yes', 'cluster-config-file': 'nodes.conf' };
 
-/** The slowest units, with a multiple of `--limit`. */
-const SLOW_UNITS = new Map([
-  ['integration/replication', 3],
-  ['integration/replication-psync', 2],
-]);
-const INSTANCES_LIMIT_MS = 2_400_000;
+const INSTANCES_LIMIT_MS = 7_200_000;
 /** The suite does not define this test in TLS mode. */
 const TEST_WITHOUT_TLS = 'integration/redis-cli :: Non-interactive non-TTY CLI: ASK redirect test';
 const MAX_REPORTED = 60;
@@ -72,7 +66,6 @@ const { values: options } = parseCommandLine(import.meta.filename, {
     server: { type: 'string', default: 'ours' },
     command: { type: 'string' },
     ...queueOptions(2),
-    limit: { type: 'string', default: '600' },
     'cluster-mode': { type: 'boolean', default: false },
     spawned: { type: 'boolean', default: false },
     tls: { type: 'boolean', default: false },
@@ -93,7 +86,7 @@ const REAL = join(HERE, `real${mode}.txt`);
 let isOver = false;
 
 /** Runs one unit in a work directory, against a new server. */
-async function runFresh(unit, workDir, worker, skips) {
+async function runFresh(unit, limitMs, workDir, worker, skips) {
   if (isOver)
     return {
       unit,
@@ -104,7 +97,7 @@ async function runFresh(unit, workDir, worker, skips) {
       ending: 'not started because of SIGTERM',
       seconds: 0,
     };
-  if (options.spawned) return runSpawned(unit, workDir, worker, skips);
+  if (options.spawned) return runSpawned(unit, limitMs, workDir, worker, skips);
   const dir = join(workDir, 'server');
   rmSync(dir, { recursive: true, force: true });
   mkdirSync(dir);
@@ -122,7 +115,7 @@ async function runFresh(unit, workDir, worker, skips) {
       unit,
       port: server.port,
       worker,
-      limitMs: Number(options.limit) * 1000,
+      limitMs,
       skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
       flags: options['cluster-mode'] ? ['--cluster-mode'] : [],
     });
@@ -134,13 +127,13 @@ async function runFresh(unit, workDir, worker, skips) {
 }
 
 /** Runs one unit in spawned mode, where the harness starts a server for each block of tests. */
-async function runSpawned(unit, workDir, worker, skips) {
+async function runSpawned(unit, limitMs, workDir, worker, skips) {
   const result = await runUnit({
     workDir,
     unit,
     port: 0,
     worker,
-    limitMs: Number(options.limit) * (SLOW_UNITS.get(unit) ?? 1) * 1000,
+    limitMs,
     skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
     flags: options.tls ? ['--tls'] : [],
   });
@@ -152,7 +145,7 @@ function runAll(units, skips, lists, tests) {
     const workDir = makeWorkDir(tests, worker.number);
     if (options.spawned) installWrapper(workDir, isOurs ? 'ours' : 'real');
     if (options.tls) generateCertificates(workDir, tests);
-    return (unit) => runFresh(unit, workDir, worker, skips);
+    return (unit, limitMs) => runFresh(unit, limitMs, workDir, worker, skips);
   };
   return runUnits({ suite: `redis-7.0 ${options.spawned ? 'spawned' : 'external'}`, units, options, lists, prepare });
 }
@@ -168,7 +161,7 @@ async function runInstances() {
   for (const server of ['ours', 'alternate']) {
     const args = [join(HERE, 'instances.mjs'), '--server', server];
     for (const name of ['update', 'time']) if (options[name]) args.push(`--${name}`);
-    for (const name of ['unit', 'jobs', 'shard', 'times', 'stall'])
+    for (const name of ['unit', 'jobs', 'shard', 'limit', 'times', 'stall'])
       if (options[name]) args.push(`--${name}`, options[name]);
     const result = await runChild(args, INSTANCES_LIMIT_MS);
     passed += result.passed;

@@ -3,6 +3,7 @@
  *
  *    --jobs n       units in parallel
  *    --shard i/n    only the i-th of n groups of units, which take about equally long according to durations.json
+ *    --limit s      seconds per unit. Default: 900 plus three times its duration in durations.json
  *    --times n      runs each unit n times
  *    --stall ms     suspends the servers at random for up to this long, as a busy machine does; disables retries
  *    --time         records the duration of each unit in durations.json
@@ -27,11 +28,15 @@ export const queueOptions = (jobs) => ({
   jobs: { type: 'string', default: String(jobs) },
   shard: { type: 'string', default: '1/1' },
   times: { type: 'string', default: '1' },
+  limit: { type: 'string' },
   stall: { type: 'string' },
   time: { type: 'boolean', default: false },
 });
 
 const readDurations = () => JSON.parse(readFileSync(DURATIONS, 'utf8'));
+
+/** A limit only ends a hang. It allows for a machine three times slower, and for TLS or forced compaction. */
+export const limitSecondsOf = (unit, durations = {}) => 900 + 3 * (durations[unit] ?? DEFAULT_SECONDS);
 
 /** Returns the units of one shard, the longest first, so that parallel jobs finish together. */
 export function shardOf(units, shard, durations = {}) {
@@ -68,13 +73,14 @@ async function reserveWorker() {
  * Returns the results of `runWithRetries` in the order of `units`.
  *
  * `suite` is the key in durations.json. `prepare(worker)` creates a work directory, and returns the function that runs
- * one unit in it.
+ * one unit in it: `(unit, limitMs) => result`.
  */
 export async function runUnits({ suite, units, options, lists, prepare, onResult = () => {} }) {
   // Some units have no test in a mode. A shard that got only such units would fail, because no case ran.
   const tested = new Set([...lists.baseline.keys()].map(unitOf));
   const shared = options.shard === '1/1' || options.update ? units : units.filter((unit) => tested.has(unit));
-  const selected = shardOf(shared, options.shard, readDurations()[suite]);
+  const durations = readDurations()[suite];
+  const selected = shardOf(shared, options.shard, durations);
   if (options.shard !== '1/1') console.error(`shard ${options.shard}: --unit ${selected.join(',')}`);
   if (options.stall) stallServers(Number(options.stall));
   const retries = options.stall ? [] : lists.retries;
@@ -83,7 +89,8 @@ export async function runUnits({ suite, units, options, lists, prepare, onResult
   const work = async () => {
     const run = await prepare(await reserveWorker());
     for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift()) {
-      const result = await runWithRetries({ ...lists, retries }, () => run(unit));
+      const limitMs = Number(options.limit ?? limitSecondsOf(unit, durations)) * 1000;
+      const result = await runWithRetries({ ...lists, retries }, () => run(unit, limitMs));
       const { passed, problems, seconds, retried } = result;
       results.get(unit).push(result);
       console.error(`${result.unit}: ${passed.length} passed, ${problems.length} failed in ${Math.round(seconds)} s`);

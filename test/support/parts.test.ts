@@ -1,15 +1,15 @@
 /** The scripts behind the test tiers: a failing, silent or hanging runner must never count as a pass. */
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { affectedTests } from '../../scripts/affected-tests.mjs';
-import { CI_LANES, runParts, selectParts } from '../../scripts/part-runner.mjs';
+import { CI_LANES, ciLimitSeconds, runParts, selectParts } from '../../scripts/part-runner.mjs';
 import { hasTurn, rotate, rotationOf } from '../../scripts/rotation.mjs';
 import { readList, unitOf } from '../conformance/baseline.mjs';
-import { shardOf } from '../conformance/unit-queue.mjs';
+import { limitSecondsOf, shardOf } from '../conformance/unit-queue.mjs';
 import { PARTS, TURNS } from '../parts.mjs';
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -22,6 +22,11 @@ function directoryWith(files: Record<string, string>): string {
     writeFileSync(join(dir, path), text);
   }
   return dir;
+}
+
+function gitIn(cwd: string) {
+  const config = ['user.name=a', 'user.email=a@example.com', 'commit.gpgsign=false'].flatMap((each) => ['-c', each]);
+  return (...args: string[]) => execFileSync('git', [...config, ...args], { cwd, stdio: 'pipe' });
 }
 
 describe('the test suite runner', () => {
@@ -130,6 +135,26 @@ describe('the PARTS table of test suites', () => {
     expect(new Set(shares.flat())).toEqual(new Set(units));
   });
 
+  test.each(BASELINES)('lets a machine three times slower finish each share of %s', (baseline, name, option) => {
+    const units = [...new Set([...readList(join(ROOT, 'test/conformance', baseline)).keys()].map(unitOf))];
+    const part = PARTS.find((each) => each.name === name);
+    const profile = /--profile (\S+)/.exec(option)?.[1] ?? 'redis-7.0';
+    const mode = name.split('official-')[1].replace('cluster-mode', 'external');
+    const recorded = JSON.parse(readFileSync(join(ROOT, 'test/conformance/durations.json'), 'utf8'));
+    const durations = recorded[`${profile} ${mode}`];
+    const slowSeconds = (share) => share.reduce((sum, unit) => sum + 3 * (durations[unit] ?? 0), 0);
+    for (const command of commandsOver(part, 60).filter((each) => each.includes(option))) {
+      const share = shardOf(units, /--shard (\S+)/.exec(command)[1], durations);
+      expect(slowSeconds(share), command).toBeLessThan(ciLimitSeconds(part));
+    }
+    expect(units.filter((unit) => slowSeconds([unit]) >= limitSecondsOf(unit, durations))).toEqual([]);
+  });
+
+  test('has every official suite in the nightly workflow', () => {
+    const names = readFileSync(join(ROOT, '.github/workflows/suites.yml'), 'utf8').match(/(?<=- )\S*official\S*/g);
+    expect(selectParts(PARTS, names)).toEqual(selectParts(PARTS, ['official', 'profile-official']));
+  });
+
   test('includes every runner in test/conformance', () => {
     // These only measure.
     const exempt = ['replication/measure.mjs', 'replication/stalls.mjs'];
@@ -150,6 +175,32 @@ test('test/exhaustive.txt names existing files, and leaves another test in each 
   const keepsTest = (dir) =>
     readdirSync(join(ROOT, dir)).some((name) => name.endsWith('.test.ts') && !listed.includes(`${dir}/${name}`));
   expect(listed.map(dirname).filter((dir) => !keepsTest(dir))).toEqual([]);
+});
+
+test('a release repeats an official suite until it has passed with the committed files', () => {
+  const scripts = ['scripts/release/suites.mjs', 'scripts/release/run.mjs'];
+  const cwd = directoryWith({
+    ...Object.fromEntries(scripts.map((path) => [path, readFileSync(join(ROOT, path), 'utf8')])),
+    '.gitignore': 'build',
+    'release.mjs': "(await import('./scripts/release/suites.mjs')).runOfficialSuites();",
+    'test/parts.mjs': "export const PARTS = [{ name: 'official-a' }, { name: 'other' }];",
+    'scripts/run-parts.mjs': `console.log('ran', ...process.argv.slice(2));
+      if (process.env.OUTCOME === 'fails') process.exit(1);
+      if (process.env.OUTCOME === 'edited') (await import('node:fs')).writeFileSync('skip.txt', '');`,
+  });
+  const git = gitIn(cwd);
+  for (const args of [['init'], ['add', '.'], ['commit', '--message', 'a']]) git(...args);
+  const release = (OUTCOME: string) => {
+    const { status, stdout } = spawnSync(process.execPath, ['release.mjs'], { cwd, env: { ...process.env, OUTCOME } });
+    rmSync(join(cwd, 'skip.txt'), { force: true });
+    return `${status}: ${stdout}`.trim();
+  };
+  expect(['fails', 'edited', 'passes', 'fails'].map(release)).toEqual([
+    '1: ran official-a',
+    '1: ran official-a',
+    '0: ran official-a',
+    '0: official-a has already passed with these files.',
+  ]);
 });
 
 describe('the rotation', () => {
@@ -188,8 +239,7 @@ describe('the rotation', () => {
 
   test('the number grows by one with each commit, and stays when the commit is amended', () => {
     const dir = directoryWith({});
-    const config = ['user.name=a', 'user.email=a@example.com', 'commit.gpgsign=false'].flatMap((each) => ['-c', each]);
-    const git = (...args: string[]) => execFileSync('git', [...config, ...args], { cwd: dir, stdio: 'pipe' });
+    const git = gitIn(dir);
     const commit = (text: string, ...flags: string[]): number => {
       writeFileSync(join(dir, 'file'), text);
       git('add', 'file');

@@ -7,7 +7,6 @@
  *    --mode spawned      the suite starts its own servers; without unit/cluster
  *    --mode cluster      the units in unit/cluster
  *    --unit a,b          only these units             --except a,b         all units but these
- *    --limit s            seconds per unit (600)
  *    --update            adds new names to the list   --server real|ours
  *    --failures          prints each failure          --json file          also writes the results to a file
  */
@@ -38,7 +37,6 @@ const { values: options } = parseArgs({
     except: { type: 'string' },
     server: { type: 'string', default: 'ours' },
     ...queueOptions(2),
-    limit: { type: 'string', default: '600' },
     update: { type: 'boolean', default: false },
     failures: { type: 'boolean', default: false },
     json: { type: 'string' },
@@ -47,14 +45,14 @@ const { values: options } = parseArgs({
 const isOurs = options.server === 'ours';
 const listPath = (name) => join(import.meta.dirname, options.profile, `${name}.txt`);
 
-async function runOne(unit, { workDir, server: program }, worker, skips) {
+async function runOne(unit, limitMs, { workDir, server: program }, worker, skips) {
   const run = (port) =>
     runUnit({
       workDir,
       unit,
       port,
       worker,
-      limitMs: Number(options.limit) * 1000,
+      limitMs,
       skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
     });
   if (options.mode !== 'external') return { unit, ...(await run(0)) };
@@ -113,7 +111,7 @@ async function main() {
     },
     async prepare(worker) {
       const workDir = await makeWorkDir(options.profile, tests, worker.number, isOurs);
-      return (unit) => runOne(unit, workDir, worker, skips);
+      return (unit, limitMs) => runOne(unit, limitMs, workDir, worker, skips);
     },
     onResult(result) {
       finished.push(result);

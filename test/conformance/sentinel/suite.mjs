@@ -36,8 +36,6 @@ import { replaceOnce } from '../suite.mjs';
 import { queueOptions, runUnits, summarize } from '../unit-queue.mjs';
 import { readInstances } from '../unit.mjs';
 
-const LIMIT_MS = 600_000;
-
 const { values: options } = parseArgs({
   options: {
     profile: { type: 'string', default: DEFAULT_PROFILE },
@@ -89,14 +87,14 @@ async function installSentinelWrapper(workDir) {
   chmodSync(wrapper, 0o755);
 }
 
-async function runUnit(workDir, unit) {
+async function runUnit(workDir, unit, limitMs) {
   const tmp = join(workDir, 'tests/sentinel/tmp');
   rmSync(tmp, { recursive: true, force: true });
   mkdirSync(tmp);
   const args = ['tests/sentinel/run.tcl', '--single', `${basename(unit)}.tcl`, '--dont-clean'];
   if (options.tls) args.push('--tls');
   const hear = options.show ? (chunk) => process.stderr.write(chunk) : undefined;
-  const { text, seconds } = await runGroup('tclsh', args, { cwd: workDir, limitMs: LIMIT_MS, hear });
+  const { text, seconds } = await runGroup('tclsh', args, { cwd: workDir, limitMs, hear });
   // Some names contain the address of the promoted replica.
   const { passed, failed } = readInstances(text.replace(/(?<=> New (master|primary)) \S+:\d+(?= )/g, ''));
   if (failed.length === 0 && !text.includes('GOOD! No errors.'))
@@ -117,7 +115,7 @@ async function main() {
   const lists = { baseline, ...readExcuses(profile) };
   const prepare = async (worker) => {
     const workDir = await prepareWorkDir(tests, worker, await openDeadPort());
-    return (unit) => runUnit(workDir, unit);
+    return (unit, limitMs) => runUnit(workDir, unit, limitMs);
   };
   const results = await runUnits({ suite: `${profile} sentinel`, units, options, lists, prepare });
   for (const line of results.flatMap(describeProblems)) console.log(line);
