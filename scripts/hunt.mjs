@@ -74,7 +74,10 @@ let isInterrupted = false;
 async function runSeed(worker) {
   const seed = from + started.seeds++;
   const kind = kinds[seed % kinds.length];
-  const timer = setTimeout(() => worker.stop(), SEED_LIMIT_MS);
+  const timer = setTimeout(() => {
+    console.log(`Stopping seed ${seed} after ${SEED_LIMIT_MS / 1000} s: it hangs, or the machine is overloaded.`);
+    worker.stop();
+  }, SEED_LIMIT_MS);
   const report = await worker.run({ seed, setting: { kind }, details: 'none' });
   clearTimeout(timer);
   if (isInterrupted) return;
