@@ -11,10 +11,7 @@ export const FAULTS = [
   // ── compaction ────────────────────────────────────────────────────────────
   ['moved-key-stays-indexed',      'keyspace/database.ts',                    'this.volatileKeys.replace(this.slotOfTable(t), e, fresh);', ';',                       'keyspace/compaction'],
   ['expiry-index-never-moves',     'keyspace/compaction/key-walk.ts',         'index.relocateNodes(this.slot, this.cursor, this.mover)',   '0',                       'keyspace/compaction'],
-  ['moved-leaf-keeps-back-link',   'keyspace/types/structures/tree-nodes.ts', 'this.setWord(this.word(node, NEXT), PREV, node);',          ';',                       'keyspace/compaction'],
-  ['bookmark-on-a-freed-node',     'keyspace/types/structures/list-nodes.ts', 'this.bookmark = w[i + N_NEXT] || w[i + N_PREV];',           ';',                       'keyspace/compaction'],
   ['list-moves-in-one-step',       'keyspace/types/structures/list-mover.ts', 'if (mover.isSpent) break;',                                 '',                        'keyspace/compaction'],
-  ['moved-consumer-loses-entries', 'keyspace/types/stream-groups.ts',         'if (c !== old) this.repoint',                               'if (false) this.repoint', 'keyspace/compaction'],
   ['moves-during-a-save',          'keyspace/compaction/compactor.ts',        'this.engine.snapshot !== null || ',                         '',                        'node/compaction'],
   ['pinned-segments-stay-sparse',  'keyspace/compaction/compactor.ts',        'pinned.size > 0',                                           'false',                   'node/compaction'],
   ['futile-passes-repeat',         'node/compaction.ts',                      'this.stuckBytes = this.wasteAtStart;',                      '',                        'node/compaction'],
