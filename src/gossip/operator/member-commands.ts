@@ -70,8 +70,8 @@ export function replicate(state: ClusterState, nodeId: string, holdsKeys: boolea
  * In Redis 7.0, nodes that get their slots after the startup delay wait for the rejoin delay, and heartbeats spread the
  * roles meanwhile. Ours serve at once, so a client could take an unannounced replica for a primary.
  */
-function isFormingLate({ slots, startedAt }: ClusterState, { now }: StepContext): boolean {
-  return slots.assignedCount < SLOT_COUNT && now - (startedAt ?? now) > COVERAGE.afterStartMs;
+function isFormingLate({ slots, me }: ClusterState, { now }: StepContext): boolean {
+  return slots.assignedCount < SLOT_COUNT && now - me.createdAt > COVERAGE.afterStartMs;
 }
 
 /** Implements CLUSTER REPLICATE NO ONE, which turns a replica into an empty primary in a shard of its own. */
