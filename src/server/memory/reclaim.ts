@@ -59,11 +59,26 @@ export function reclaimCompacted(node: Node): void {
   };
 }
 
-/**
- * Runs a full garbage collection. V8 exposes `gc` only to contexts created after --expose-gc is set. The flag disables
- * the code cache for Node's built-in modules, so it is set here instead of at startup.
- */
+type Collector = (() => void) | undefined;
+let collector: Collector;
+
+/** Runs a full garbage collection, if the runtime can. */
 export function collect(): void {
+  collector ??= findCollector();
+  collector?.();
+}
+
+/**
+ * V8 exposes `gc` only to contexts created while --expose-gc is set. The flag is restored, because it disables the code
+ * cache for Node's built-in modules, and would add a global to the contexts and workers of an embedding program.
+ */
+function findCollector(): Collector {
+  const exposed: Collector = runInNewContext('globalThis.gc');
+  if (exposed !== undefined) return exposed;
   setFlagsFromString('--expose-gc');
-  runInNewContext('globalThis.gc?.()');
+  try {
+    return runInNewContext('globalThis.gc');
+  } finally {
+    setFlagsFromString('--no-expose-gc');
+  }
 }
