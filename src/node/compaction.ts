@@ -2,8 +2,9 @@
  * Decides when the arena is compacted (keyspace/compaction/compactor.ts), and gives a pass its share of each tick in
  * short slices. The `active-defrag-*` directives mean what they mean in Redis (`computeDefragCycles`).
  *
- * Some waste cannot be removed, such as that between the blocks of modules. After a pass without gain, the next one
- * waits until the waste has grown, and for a time that doubles with each such pass, unless the waste doubles first.
+ * After a pass without gain, the next one waits for a time that doubles with each such pass, unless the waste doubles
+ * first. Some waste cannot be removed, such as that between the blocks of modules. After a few such passes, the next
+ * one therefore also waits until the waste has grown.
  */
 import type { Host } from '../base/host.js';
 import type { Engine } from '../keyspace/engine.js';
@@ -13,6 +14,8 @@ import type { Config } from './config/config.js';
 const SLEEP_MS = 1;
 const MIN_DELAY_MS = 1000;
 const MAX_DELAY_MS = 300_000;
+/** One pass without gain proves little: it may have missed a renamed key that has blocks in every segment. */
+const ATTEMPTS = 3;
 /** A virtual clock stands still during a slice, which then ends after this many steps. */
 const FROZEN_STEPS = 32;
 
@@ -22,12 +25,14 @@ export class Compaction {
   /** Called after a pass has left `bytes` of segments to the garbage collector. */
   onRelease: (bytes: number) => void = () => {};
   private isRequested = false;
+  private hasStartTimer = false;
   private isPurging = false;
   private startedAt = 0;
   private earlierMs = 0;
   private wasteAtStart = 0;
-  /** The waste that the last pass could not reduce, or 0. */
+  /** The waste that the last passes could not reduce, or 0. */
   private stuckBytes = 0;
+  private passesWithoutGain = 0;
   private delayMs = 0;
   private waitMs = 0;
   private leftMs = 0;
@@ -57,13 +62,14 @@ export class Compaction {
 
   /** Asks for a pass at the highest effort, whatever `activedefrag` and the thresholds say (MEMORY PURGE). */
   request(): void {
-    // A manual clock has no ticks, but its short timers fire.
-    if (!this.isRequested) this.host.after(SLEEP_MS, this.startRequested);
-    this.isRequested = true;
+    // A manual clock has no ticks, but its short timers fire. The timer also continues a pass that had to wait.
+    if (!this.hasStartTimer) this.host.after(SLEEP_MS, this.startRequested);
+    this.isRequested = this.hasStartTimer = true;
   }
 
   private readonly startRequested = (): void => {
-    if (this.isRequested && this.effort === 0) this.tick(SLEEP_MS);
+    this.hasStartTimer = false;
+    if (this.isRequested && this.pausedAt === null) this.tick(SLEEP_MS);
   };
 
   /** Does one step of the test mode (`Node.forceCompaction`). */
@@ -146,11 +152,11 @@ export class Compaction {
   private finish(): void {
     const { arena, compactor } = this.engine;
     if (compactor.gainedSegments > 0) {
-      this.stuckBytes = this.delayMs = 0;
+      this.stuckBytes = this.passesWithoutGain = this.delayMs = 0;
       arena.purge();
       this.onRelease(compactor.gainedSegments * SEG_BYTES);
     } else {
-      this.stuckBytes = this.wasteAtStart;
+      if (++this.passesWithoutGain % ATTEMPTS === 0) this.stuckBytes = this.wasteAtStart;
       this.delayMs = Math.min(Math.max(MIN_DELAY_MS, this.delayMs * 2), MAX_DELAY_MS);
     }
     this.waitMs = this.delayMs;
@@ -160,6 +166,6 @@ export class Compaction {
   private end(): void {
     this.earlierMs = this.duration.total;
     this.effort = this.leftMs = 0;
-    if (this.isRequested) this.host.after(SLEEP_MS, this.startRequested);
+    if (this.isRequested) this.request();
   }
 }

@@ -14,7 +14,7 @@ export const FAULTS = [
   ['list-moves-in-one-step',       'keyspace/types/structures/list-mover.ts', 'if (mover.isSpent) break;',                                 '',                        'keyspace/compaction'],
   ['moves-during-a-save',          'keyspace/compaction/compactor.ts',        'this.engine.snapshot !== null || ',                         '',                        'node/compaction'],
   ['pinned-segments-stay-sparse',  'keyspace/compaction/compactor.ts',        'pinned.size > 0',                                           'false',                   'node/compaction'],
-  ['futile-passes-repeat',         'node/compaction.ts',                      'this.stuckBytes = this.wasteAtStart;',                      '',                        'node/compaction'],
+  ['futile-passes-repeat',         'node/compaction.ts',                      'this.stuckBytes = this.wasteAtStart;',                      ';',                       'node/compaction'],
   ['frozen-clock-has-no-slices',   'node/compaction.ts',                      'steps < FROZEN_STEPS',                                      'true',                    'node/compaction'],
 
   // ── node ──────────────────────────────────────────────────────────────────

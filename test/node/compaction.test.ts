@@ -12,7 +12,7 @@ function sparse(conf: string[] = [], between = (_i: number): string => 'PING') {
   const client = server.connect();
   for (let i = 0; i < KEYS; i++) {
     client.run('SET', `k${i}`, VALUE, 'EX', '100000');
-    if (i % 20 === 0) expect(client.cmd(between(i))).toMatch(/^\+/);
+    if (i % 20 === 0) expect(client.cmd(between(i))).toMatch(/^[+:]/);
   }
   for (let i = 0; i < KEYS; i++) if (i % 20 !== 0) client.cmd(`DEL k${i}`);
   const { arena, compactor } = server.node.engine;
@@ -67,11 +67,32 @@ test.each([2, 10])('active-defrag-cycle-max %i allows that many steps of 1 ms pe
   expect(step).toHaveBeenCalledTimes(3 * percent);
 });
 
-test('segments that module values pin cause one pass, not a loop', () => {
+test('segments that module values pin cause three passes, not a loop', () => {
   const { server, compactor } = sparse(['loadmodule redisbloom.so'], filter);
   const begin = vi.spyOn(compactor, 'begin');
   server.advance(600_000);
-  expect(begin).toHaveBeenCalledTimes(1);
+  expect(begin).toHaveBeenCalledTimes(3);
+});
+
+test('a pass that misses a renamed list is repeated', () => {
+  const push = (): string => `RPUSH {a}list ${VALUE}`;
+  const { server, client, compactor, segments } = sparse(['active-defrag-max-scan-fields 1'], push);
+  const begin = vi.spyOn(compactor, 'begin');
+  const { walk } = compactor;
+  const step = walk.step.bind(walk);
+  let keysBefore = 0;
+  // Halfway through each walk of the first pass, the list goes from a late slot to an early one.
+  vi.spyOn(walk, 'step').mockImplementation((budget) => {
+    const isDone = step(budget);
+    const keys = walk.keyHits + walk.keyMisses;
+    if (isDone) {
+      keysBefore = keys;
+      client.cmd('RENAME {b}list {a}list');
+    } else if (begin.mock.calls.length === 1 && keys - keysBefore === 20) client.cmd('RENAME {a}list {b}list');
+    return isDone;
+  });
+  server.advance(5000);
+  expect([client.cmd('LLEN {a}list'), segments()]).toEqual([':40\r\n', 1]);
 });
 
 test('pinned segments take the data of a fuller one', () => {
@@ -90,6 +111,22 @@ test('nothing moves during a snapshot', () => {
   expect(compactor.mover.hits).toBe(0);
   engine.endSnapshot(scan, false);
   server.advance(1000);
+  expect(segments()).toBe(1);
+});
+
+test.each([
+  ['start', 0],
+  ['continue', 1],
+])('if a pass could not %s during a snapshot, the next MEMORY PURGE needs no cron tick', (_, headStartMs) => {
+  const { server, client, segments } = sparse(['active-defrag-max-scan-fields 1']);
+  const { engine } = server.node;
+  client.cmd('MEMORY PURGE');
+  server.advance(headStartMs);
+  const scan = engine.beginSnapshot({} as never);
+  server.advance(5);
+  engine.endSnapshot(scan, true);
+  client.cmd('MEMORY PURGE');
+  server.advance(50);
   expect(segments()).toBe(1);
 });
 
