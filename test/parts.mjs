@@ -161,7 +161,8 @@ export const PARTS = [
   }),
   part('compaction-official', 'the official suite while all data keeps moving', forced(js('run.mjs')), {
     ci: [14, '--unit unit/{type/hash|type/stream-cgroups|type/set|multi|scan}'],
-    long: ['', '--spawned'],
+    // unit/type/incr asserts that a value keeps its address.
+    long: ['--except unit/type/incr', '--spawned --except unit/type/incr'],
   }),
 
   part('rdb-round-trip', 'RDB files to redis-server and back', ts('rdb/round-trip.ts'), { ci: [6, '1'] }),
