@@ -13,7 +13,7 @@ test('a warm server has a Lua instance, but no keys, scripts or statistics', asy
   const server = await startServer({ warmUp: true });
   onTestFinished(() => server.close());
   const info = await server.command('INFO', 'all');
-  expect(info).not.toMatch(/cmdstat_|errorstat_|db\d|used_memory_lua:0/);
+  expect(info).not.toMatch(/cmdstat_|errorstat_|db\d+:|used_memory_lua:0/);
   expect(info).toMatch(/number_of_cached_scripts:0\r.*total_connections_received:1\r/s);
 });
 

@@ -66,7 +66,7 @@ test('the prompt shows a hint, and the next session recalls the last line that h
       lines.push(await reading);
     }
     editor.close();
-    return { lines, screen: String(output.read()) };
+    return { lines, screen: String(output.read(output.readableLength)) };
   };
   const first = await session('mset a 1\r', 'auth secret\r', '\x03');
   expect(first.lines).toEqual(['mset a 1', 'auth secret', null]);
