@@ -33,7 +33,6 @@ export class Compaction {
   /** The waste that the last passes could not reduce, or 0. */
   private stuckBytes = 0;
   private passesWithoutGain = 0;
-  private delayMs = 0;
   private waitMs = 0;
   private leftMs = 0;
   /** The end time of the last slice if another slice is scheduled, otherwise null. */
@@ -152,14 +151,13 @@ export class Compaction {
   private finish(): void {
     const { arena, compactor } = this.engine;
     if (compactor.gainedSegments > 0) {
-      this.stuckBytes = this.passesWithoutGain = this.delayMs = 0;
+      this.stuckBytes = this.passesWithoutGain = this.waitMs = 0;
       arena.purge();
       this.onRelease(compactor.gainedSegments * SEG_BYTES);
     } else {
       if (++this.passesWithoutGain % ATTEMPTS === 0) this.stuckBytes = this.wasteAtStart;
-      this.delayMs = Math.min(Math.max(MIN_DELAY_MS, this.delayMs * 2), MAX_DELAY_MS);
+      this.waitMs = Math.min(MIN_DELAY_MS * 2 ** (this.passesWithoutGain - 1), MAX_DELAY_MS);
     }
-    this.waitMs = this.delayMs;
     this.end();
   }
 

@@ -31,7 +31,7 @@
  *     MIGRATE, Lua values, embedded `snapshot()`
  *   WATCH, blocked clients, the key feed           names of keys and groups
  *   search indexes, client tracking                names or numbers, in arenas of their own
- *   prefetching, the types' cursors and slices     set anew by each command; a request keeps only hashes
+ *   prefetching, the types' cursors and slices     reset by each command; a request keeps only hashes
  */
 import type { Engine } from '../engine.js';
 import { Mover } from '../memory/mover.js';

@@ -51,7 +51,7 @@ export class KeyWalk {
     this.engine.values.listMover.forget();
   }
 
-  /** Visits about `budget` blocks. Returns true at the end of the last database. The next step then starts anew. */
+  /** Visits about `budget` blocks. Returns true at the end of the last database. The next step then restarts. */
   step(budget: number): boolean {
     const { engine, mover } = this;
     for (mover.budget = budget; !mover.isSpent; ) {
