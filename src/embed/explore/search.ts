@@ -9,13 +9,12 @@
  */
 import { counted } from '../../tools/user-error.js';
 import { pause } from '../../tools/wait.js';
-import { SextetError } from '../error.js';
-import type { ExploreOptions, ExploreSummary, Fault } from '../public.js';
-import { arrayOf, checkOptions, integer, invalidOption, oneOf, type Rules, rule } from '../validate.js';
-import { FAULTS } from './faults.js';
+import type { ExploreOptions, ExploreSummary } from '../public.js';
+import { checkOptions, integer, type Rules } from '../validate.js';
+import { PLAN_RULES, Plan, type PlannedCase } from './plan.js';
 import type { Case, Failure } from './report.js';
 import { firstDifference, listCases, nameOf, searchError, showError, showFailure, withNotes } from './report.js';
-import { type Injector, MAX_COMMANDS, Run } from './run.js';
+import { MAX_COMMANDS, Run } from './run.js';
 import { Target } from './target.js';
 
 /** How a run of the function failed. */
@@ -34,21 +33,14 @@ export interface Driver {
   warn(message: string): void;
 }
 
-interface PlannedCase extends Case {
-  readonly injector: Injector;
-}
-
 interface Result {
   readonly run: Run;
   readonly thrown: Thrown | null;
   readonly isInjected: boolean;
 }
 
-const NAMES = Object.keys(FAULTS) as Fault[];
-const CASE_NAME = new RegExp(`^(${NAMES.join('|')})@[1-9]\\d*$`);
 const RULES: Rules<ExploreOptions> = {
-  faults: arrayOf(oneOf(...NAMES)),
-  only: rule("a case such as 'lost-reply@3'", (value) => typeof value === 'string' && CASE_NAME.test(value)),
+  ...PLAN_RULES,
   timeoutMs: integer(1, 2 ** 31 - 1),
 };
 /** The pauses between attempts to recover. Together they outlast the first reconnection delay of common clients. */
@@ -70,21 +62,19 @@ class Search {
   private difference: string | null = null;
   private firstRunNote: string | null = null;
   private baseline = new Run(null);
-  private readonly only: Case | null = null;
+  private readonly plan: Plan;
 
   constructor(
     private readonly target: Target,
     private readonly driver: Driver,
-    private readonly options: ExploreOptions,
+    options: ExploreOptions,
   ) {
-    const [fault, at] = options.only?.split('@') ?? [];
-    if (fault !== undefined) this.only = { fault: fault as Fault, at: Number(at) };
+    this.plan = new Plan(target, options);
   }
 
   async run(): Promise<ExploreSummary> {
-    const injectors = this.chooseFaults();
     await this.countCommands();
-    const cases = [...injectors].flatMap(([fault, injector]) => this.casesOf(fault, injector));
+    const cases = this.plan.cases(this.baseline);
     for (const [i, planned] of cases.entries()) {
       const result = await this.tryCase(planned);
       const left = cases.length - i - 1;
@@ -100,22 +90,6 @@ class Search {
       break;
     }
     return this.conclude();
-  }
-
-  private chooseFaults(): Map<Fault, Injector> {
-    const { only, options, target } = this;
-    if (options.faults?.length === 0) throw invalidOption("The option 'faults' of explore() must not be empty");
-    if (only !== null && options.faults?.includes(only.fault) === false)
-      throw invalidOption(`The case '${nameOf(only)}' needs '${only.fault}' in the option 'faults' of explore()`);
-    const wanted = only === null ? options.faults : [only.fault];
-    const injectors = new Map<Fault, Injector>();
-    for (const fault of wanted ?? NAMES) {
-      const injector = FAULTS[fault].injectorFor(target.cluster);
-      if (typeof injector !== 'string') injectors.set(fault, injector);
-      else if (wanted !== undefined) throw new SextetError('UNSUPPORTED', `The fault '${fault}' ${injector}`);
-      else if (target.cluster !== null) this.notes.push(`'${fault}' was not tried, because it ${injector}.`);
-    }
-    return injectors;
   }
 
   /** A first run may also initialize the application, so the second one decides the numbers. */
@@ -144,17 +118,6 @@ class Search {
         `The function sent ${run.count} commands, and explore() allows ${MAX_COMMANDS}. Write its data before the call.`,
       );
     return run;
-  }
-
-  private casesOf(fault: Fault, injector: Injector): PlannedCase[] {
-    const { only, baseline } = this;
-    const all = baseline.commands.flatMap((each, i) =>
-      injector.appliesTo(each) ? { fault, at: i + 1, injector } : [],
-    );
-    const cases = all.filter(({ at }) => only === null || at === only.at);
-    if (all.length === 0) this.notes.push(`'${fault}' applies to none of the commands.`);
-    else if (cases.length === 0) this.notes.push(`There is no case ${this.options.only}, only ${listCases(all)}.`);
-    return cases;
   }
 
   private async runOnce(planned: PlannedCase | null): Promise<Result> {
@@ -240,7 +203,7 @@ class Search {
       unfinished.length > 0 &&
         `The function was left running in ${listCases(unfinished)}, which can affect later cases.`,
     ].filter((each) => typeof each === 'string');
-    const notes = [...this.notes, ...warnings];
+    const notes = [...this.plan.notes, ...this.notes, ...warnings];
     const [commands, cases] = [this.baseline.count, injected.length];
     const scope = `${counted(cases, 'case', 'cases')} over ${counted(commands, 'command', 'commands')}`;
     const [first, ...others] = failures;
