@@ -15,6 +15,8 @@ export class DelayedConnection implements Connection {
   /** The reply that `intercept` waits for. */
   private awaited: { earlierBytes: number; readonly onOutput: () => 'send' | 'discard' } | null = null;
   private holds = 0;
+  /** Sees each write before it is sent, and may still `hold` it. */
+  onWrite: ((bytes: Buffer) => void) | null = null;
 
   constructor(
     readonly link: Connection,
@@ -73,6 +75,7 @@ export class DelayedConnection implements Connection {
       awaited.earlierBytes -= bytes.length;
       if (awaited.earlierBytes < 0 && awaited.onOutput() === 'discard') return;
     }
+    this.onWrite?.(bytes);
     const chunk = this.steps.length === 0 ? bytes : Buffer.from(bytes); // copy, because the node reuses its buffer
     this.enqueue(() => this.link.write(chunk));
   }

@@ -34,6 +34,14 @@ interface Fault extends Disturbance {
 /** Sees each request of an application before it runs. Returns false to keep it from running. */
 export type RequestFilter = (node: DisturbedNode, request: Request, client: Client) => boolean;
 
+/** Can delay the input of applications, as a network does. A filter cannot see what follows a postponed request. */
+export interface InputGate {
+  /** Returns true if it has copied the first `length` bytes of the node's read buffer, to pass them on later. */
+  takes(node: DisturbedNode, client: Client, length: number): boolean;
+  /** Returns true if it still has input of the client, and will report the end of the connection after that. */
+  takesEnd(client: Client): boolean;
+}
+
 /**
  * The commands that work during an outage. A test in another language has only the server's port, so it must be able to
  * log in and end the outage.
@@ -72,6 +80,16 @@ export class DisturbedNode extends Node {
   /** A sentinel kills the clients of a server that it reconfigures, but SEXTET SETTLE must still get its reply. */
   override drop(client: Client): void {
     if (!this.controllers.has(client)) super.drop(client);
+  }
+
+  override received(client: Client, length: number): void {
+    const gate = this.host.context.inputGate;
+    if (gate === undefined || !isApplication(client) || !gate.takes(this, client, length))
+      super.received(client, length);
+  }
+
+  override ended(client: Client): void {
+    if (!this.host.context.inputGate?.takesEnd(client)) super.ended(client);
   }
 
   override gone(client: Client): void {

@@ -19,7 +19,7 @@ import { secureRandomBytes } from '../../server/random.js';
 import type { RealHost } from '../../server/real-host.js';
 import { realImmediate } from '../../server/real-timers.js';
 import type { Tls } from '../../server/tls/tls.js';
-import type { RequestFilter } from './disturbed-node.js';
+import type { InputGate, RequestFilter } from './disturbed-node.js';
 import type { VirtualClock } from './virtual-clock.js';
 
 /** The dependencies that a node receives from its server or cluster. */
@@ -30,6 +30,8 @@ export interface NodeContext {
   reaches(port: number): boolean;
   /** Set while `explore` runs. It is here so that it outlasts a restart of the node. */
   requestFilter?: RequestFilter | undefined;
+  /** Set while `explore` orders the actors of `together`. */
+  inputGate?: InputGate | undefined;
 }
 
 const LEVELS: readonly LogLevel[] = ['debug', 'verbose', 'notice', 'warning'];
