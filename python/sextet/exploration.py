@@ -2,24 +2,21 @@
 
 from __future__ import annotations
 
-import inspect
-import signal
+import math
 import sys
-import threading
-import time
 import warnings
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from datetime import timedelta
-from typing import Any, Literal
+from typing import Any, Literal, Union
 
 from .errors import FailedCase, SextetError
 from .handles import Cluster, Server
+from .running import run_once
 
 Fault = Literal["lost-request", "lost-reply", "failover", "lost-write", "migration"]
-MAX_TIMEOUT_SECONDS = 86_400
-#: Repeats the alarm, because the function's cleanup may hang too.
-ALARM_INTERVAL_SECONDS = 1
+MayFail = Union[bool, type[Exception], tuple[type[Exception], ...], Callable[[Exception], object]]
+MAX_SECONDS = 86_400
 
 
 @dataclass(frozen=True)
@@ -30,14 +27,6 @@ class ExploreSummary:
     text: str
 
 
-class _Timeout(BaseException):
-    """Not an Exception, which the application's retry loop would catch."""
-
-    def __init__(self, *, is_running: bool = False) -> None:
-        super().__init__()
-        self.is_running = is_running
-
-
 def explore(
     target: Server | Cluster,
     function: Callable[[], object],
@@ -45,30 +34,48 @@ def explore(
     faults: Iterable[Fault] | None = None,
     only: str | None = None,
     timeout: float | timedelta = 10,
+    may_fail: MayFail = False,
+    check: Callable[[], object] | None = None,
+    accept: Iterable[str] | None = None,
+    budget: float | timedelta | None = None,
 ) -> ExploreSummary:
     """Runs `function` without faults, and then again from the same data for each of its commands and each fault.
 
     Raises a SextetError whose `failures` lists the failing cases. `only` replays one, such as "lost-reply@3". A run
     fails after `timeout` seconds. Use `target.command()` for assertions, because it is neither counted nor disturbed.
+
+    `may_fail` allows exceptions under a fault, but never a failed assertion or a hang. `check` runs undisturbed after
+    each run. `accept` takes the rules that the report offers. No case starts after `budget` seconds.
     """
     __tracebackhide__ = True
     if not isinstance(target, (Server, Cluster)) or not callable(function):
         raise SextetError("explore() needs a server or cluster of sextet, and a function", "INVALID_ARGUMENT")
-    seconds = timeout.total_seconds() if isinstance(timeout, timedelta) else timeout
-    if not isinstance(seconds, (int, float)) or not 0 < seconds <= MAX_TIMEOUT_SECONDS:
-        problem = f"must be above 0 and at most {MAX_TIMEOUT_SECONDS} seconds, not {timeout!r}"
-        raise SextetError(f"The option 'timeout' of explore() {problem}", "INVALID_OPTION")
-    if isinstance(faults, Iterable) and not isinstance(faults, str):
-        faults = list(faults)
-    options = {name: value for name, value in {"faults": faults, "only": only}.items() if value is not None}
+    if check is not None and not callable(check):
+        raise _invalid("check", "a function", check)
+    seconds = _seconds("timeout", timeout)
+    calls = {"function": (function, _predicate(may_fail)), "check": (check or function, _predicate(False))}
+    given = {
+        "faults": _listed(faults),
+        "only": only,
+        "mayFail": bool(may_fail),
+        "accept": _listed(accept),
+        "budgetMs": None if budget is None else math.ceil(_seconds("budget", budget) * 1000),
+    }
+    options = {name: value for name, value in given.items() if value is not None}
 
     bridge = target._bridge
     errors: list[BaseException] = []
-    search = bridge.call(None, "explore", target._ref, options)
+    search = bridge.call(None, "explore", target._ref, options, check is not None)
+
+    def take_step(call: str) -> Any:
+        __tracebackhide__ = True
+        code, allows = calls[call]
+        return bridge.call(search, "next", run_once(code, seconds, allows, errors))
+
     try:
-        outcome = None
-        while (result := bridge.call(search, "next", outcome)) is None:
-            outcome = _run(function, seconds, errors)
+        result = bridge.call(search, "next", None)
+        while "call" in result:
+            result = _at_position(result["position"], take_step, result["call"])
     finally:
         bridge.call(search, "close")
         bridge.call(None, "release", search)
@@ -82,77 +89,43 @@ def explore(
     return ExploreSummary(**result["summary"])
 
 
-def _run(function: Callable[[], object], seconds: float, errors: list[BaseException]) -> dict[str, Any] | None:
-    """Returns None if the function passes. Otherwise adds its exception to `errors`, and describes it."""
+def _at_position(position: str, take_step: Callable[[str], Any], call: str) -> Any:
+    """Names the running case if the test ends during a step."""
     __tracebackhide__ = True
-    pytest = sys.modules.get("pytest")
-    ends_test = (pytest.exit.Exception, pytest.xfail.Exception) if pytest else ()
-    fails_run = (Exception, pytest.fail.Exception) if pytest else Exception
-    has_alarm = hasattr(signal, "setitimer") and threading.current_thread() is threading.main_thread()
+    # faulthandler and the thread method of pytest-timeout end the process, and print only the stack.
+    take_step.__code__ = take_step.__code__.replace(co_name=f"explore() in {position}")
     try:
-        (_call_with_alarm if has_alarm else _call_in_thread)(function, seconds)
-    except _Timeout as hang:
-        message = f"The function did not finish within {seconds:g} s. If it is only slow, raise timeout."
-        errors.append(SextetError(message, "TIMEOUT").with_traceback(hang.__traceback__))
-        return {"index": len(errors) - 1, "message": message, "isRunning": hang.is_running}
-    except ends_test:
+        return take_step(call)
+    except BaseException as error:
+        note = f"sextet: explore() stopped in {position}."
+        if sys.version_info >= (3, 11) and not isinstance(error, SystemExit):
+            error.add_note(note)
+        else:
+            print(note, file=sys.stderr)
         raise
-    except fails_run as error:
-        errors.append(error)
-        return {"index": len(errors) - 1, "message": f"{type(error).__name__}: {error}"}
-    return None
 
 
-def _call(function: Callable[[], object]) -> None:
-    __tracebackhide__ = True
-    result = function()
-    if inspect.isawaitable(result):
-        import asyncio  # pytest loads the plugin in every run, and this import is slow
-
-        asyncio.run(_awaited(result))
+def _invalid(option: str, expected: str, value: object) -> SextetError:
+    return SextetError(f"The option '{option}' of explore() must be {expected}, not {value!r}", "INVALID_OPTION")
 
 
-async def _awaited(result: Awaitable[object]) -> None:
-    await result
+def _seconds(option: str, value: float | timedelta) -> float:
+    seconds = value.total_seconds() if isinstance(value, timedelta) else value
+    if not isinstance(seconds, (int, float)) or not 0 < seconds <= MAX_SECONDS:
+        raise _invalid(option, f"above 0 and at most {MAX_SECONDS} seconds", value)
+    return seconds
 
 
-def _call_with_alarm(function: Callable[[], object], seconds: float) -> None:
-    """Stays in the test's thread, to which database connections are often bound."""
-    __tracebackhide__ = True
-
-    def interrupt(*_: object) -> None:
-        __tracebackhide__ = True
-        raise _Timeout
-
-    began_at = time.monotonic()
-    other_delay, other_interval = signal.setitimer(signal.ITIMER_REAL, 0)  # such as that of pytest-timeout
-    other_handler = signal.signal(signal.SIGALRM, interrupt)
-    try:
-        signal.setitimer(signal.ITIMER_REAL, seconds, ALARM_INTERVAL_SECONDS)
-        _call(function)
-    finally:
-        signal.setitimer(signal.ITIMER_REAL, 0)
-        signal.signal(signal.SIGALRM, other_handler or signal.SIG_DFL)
-        if other_delay > 0:
-            left = other_delay - (time.monotonic() - began_at)
-            signal.setitimer(signal.ITIMER_REAL, max(left, 0.001), other_interval)
+def _listed(value: object) -> object:
+    return list(value) if isinstance(value, Iterable) and not isinstance(value, str) else value
 
 
-def _call_in_thread(function: Callable[[], object], seconds: float) -> None:
-    """Windows and other threads have no alarm, so a function that hangs is left running."""
-    __tracebackhide__ = True
-    raised: list[BaseException] = []
-
-    def work() -> None:
-        try:
-            _call(function)
-        except BaseException as error:  # noqa: BLE001 (the calling thread raises it)
-            raised.append(error)
-
-    thread = threading.Thread(target=work, daemon=True)
-    thread.start()
-    thread.join(seconds)
-    if thread.is_alive():
-        raise _Timeout(is_running=True)
-    if raised:
-        raise raised[0]
+def _predicate(may_fail: Any) -> Callable[[Exception], object]:
+    if isinstance(may_fail, bool):
+        return lambda _: may_fail
+    if callable(may_fail) and not isinstance(may_fail, type):
+        return may_fail
+    classes = tuple(may_fail) if isinstance(may_fail, (tuple, list, set)) else (may_fail,)
+    if not all(isinstance(each, type) and issubclass(each, BaseException) for each in classes):
+        raise _invalid("may_fail", "True, False, exception classes or a predicate", may_fail)
+    return lambda error: isinstance(error, classes)

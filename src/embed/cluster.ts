@@ -74,6 +74,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   private runningProxy: EmbeddedProxy | null = null;
   /** Set by `close`, so that work which is still in progress starts no node. */
   isClosed = false;
+  onClose: (() => void) | null = null;
   private hasWarned = false;
 
   constructor(
@@ -203,6 +204,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
   async close(): Promise<void> {
     this.isClosed = true;
+    this.onClose?.();
     this.runningProxy?.stop();
     this.stopPolling();
     await Promise.all(this.nodes.map((node) => node.close()));

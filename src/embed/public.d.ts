@@ -76,6 +76,17 @@ export interface ExploreOptions {
    * @default 3000
    */
   readonly timeoutMs?: number;
+  /**
+   * Lets the function fail under a fault, with any error or with those that a predicate selects. A failed assertion or
+   * a hang still fails its case.
+   */
+  readonly mayFail?: boolean | ((error: Error) => boolean);
+  /** Runs without faults after each run, even a failed one, and before the reset. If it throws, the case fails. */
+  readonly check?: () => unknown;
+  /** Rules for known failures, such as `'lost-reply INCR visits:* (assertion)'`. The report offers them. */
+  readonly accept?: readonly string[];
+  /** The real time after which no further case starts. Writes then get their faults first. */
+  readonly budgetMs?: number;
 }
 
 /** The result of `explore` when all cases pass. */
@@ -94,7 +105,7 @@ export interface ExploreSummary {
 export interface FailedCase {
   /** The value for the option `only`. */
   readonly case: string;
-  /** What the function threw, or a `SextetError` with the code `TIMEOUT`. */
+  /** What the function or the check threw, or a `SextetError` with the code `TIMEOUT`. */
   readonly error: unknown;
 }
 

@@ -106,6 +106,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   private hasInputFiles = false;
   /** Set by `close`, so that work which is still in progress does not start the server again. */
   isClosed = false;
+  onClose: (() => void) | null = null;
   /** Ends a SEXTET KILL or PAUSE with FOR. Any other change of the server's state cancels it. */
   private recoveryTimer: Timer | null = null;
   readonly snapshots = new Snapshots<NodeSnapshot & AdvancedTime>();
@@ -261,6 +262,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   async close(): Promise<void> {
     this.isClosed = true;
+    this.onClose?.();
     this.kill();
     this.certificates?.release();
     this.certificates = null;

@@ -5,6 +5,7 @@
 import { RealHost } from '../server/real-host.js';
 import { withCallerStack } from './error.js';
 import { exploreFunction } from './explore/function.js';
+import { search } from './explore/search.js';
 import { StepwiseSearch } from './explore/stepwise.js';
 import { InMemoryTarget } from './in-memory.js';
 import { EmbeddedCluster } from './in-process/cluster.js';
@@ -63,9 +64,12 @@ export const explore: typeof api.explore = (target, test, options = {}) =>
   withCallerStack(() => exploreFunction(target, test, options));
 
 /** For the pytest plugin, which runs the function itself. */
-export function exploreStepwise(target: unknown, options: api.ExploreOptions): StepwiseSearch {
-  return new StepwiseSearch(target, options);
+export function exploreStepwise(target: unknown, options: api.ExploreOptions, hasCheck: boolean): StepwiseSearch {
+  return new StepwiseSearch(target, options, hasCheck);
 }
+
+/** For `sextet exec --explore`, which runs a program. */
+export const exploreWithDriver: typeof search = (target, driver, options) => search(target, driver, options);
 
 async function whenWarm<T extends EmbeddedServer | EmbeddedCluster | EmbeddedDeployment>(
   options: api.CommonOptions,

@@ -146,14 +146,15 @@ describe('explore() on a server', () => {
       lost-reply@3: The server ran command 3 (INCR), but the connection closed before the reply arrived.
 
           1  CONFIG SET masterauth (redacted)
-          2  SET "\\x1b[2J\\n" xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx...
+          2  SET "\\x1b[2J\\n" xxxxxxxxxxxxxxxxxxxx...xxxxxxxxxxxxxxxxxxxx#09ecb6
         > 3  INCR n
           4  INCR n
 
       The function then failed:
         n is 2
 
-      To replay this case, pass { only: 'lost-reply@3' }."
+      To replay this case, pass { only: 'lost-reply@3' }.
+      To accept lost-reply@3, pass { accept: ['lost-reply INCR n (error)'] }."
     `);
     expect(error.failures).toEqual([{ case: 'lost-reply@3', error: error.cause }]);
     expect(await failedCases(explore(server, run, { only: 'lost-reply@3' }))).toEqual(['lost-reply@3']);

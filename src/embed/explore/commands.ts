@@ -1,4 +1,5 @@
 /** Which requests `explore` counts, and what it records about them. */
+import { createHash } from 'node:crypto';
 import { needsQuotes, quote } from '../../base/quoting.js';
 import { FLAG } from '../../commands/row.js';
 import type { Client } from '../../node/client.js';
@@ -11,7 +12,12 @@ export interface SeenCommand {
   readonly name: string;
   /** One short line without passwords or control characters. */
   readonly text: string;
+  /** For EXEC, the keys of the queued commands. */
+  readonly keys: readonly Buffer[];
+  /** The first of `keys`. */
   readonly key: Buffer | null;
+  /** For EXEC, the names of the queued commands. */
+  readonly queued: readonly string[];
   readonly mayWrite: boolean;
   readonly mayBlock: boolean;
   /** The port of the node that received it. */
@@ -25,6 +31,8 @@ const SCRIPT_CACHE = /^script\|(load|exists)$/;
 const INTERNAL = /^(replconf|psync|sync|restore-asking|sextet)(\||$)/;
 const MAX_SHOWN_ARGUMENTS = 8;
 const MAX_SHOWN_BYTES = 40;
+const MAX_SHOWN_KEY_BYTES = 100;
+const DIGEST_LENGTH = 6;
 
 function nameOf(node: DisturbedNode, request: Request): string {
   // A client may try a subcommand that the profile lacks, such as CLIENT SETINFO.
@@ -45,29 +53,36 @@ export function lacksScript(node: DisturbedNode, request: Request, client: Clien
 export function recordOf(node: DisturbedNode, request: Request, client: Client): SeenCommand {
   const name = nameOf(node, request);
   const requests = name === 'exec' ? (client.transaction?.queued ?? []) : [request];
-  const [key] = requests.flatMap((each) => node.keysOf(each));
+  const keys = requests.flatMap((each) => node.keysOf(each)).map((key) => Buffer.from(key));
   const runsNow = node.isWellFormed(request) && (name === 'exec' || client.transaction === null);
   return {
     name: name.replace('evalsha', 'eval'),
-    text: showCommand(node, request, name),
-    key: key === undefined ? null : Buffer.from(key),
+    text: showCommand(node, request, name, keys),
+    keys,
+    key: keys[0] ?? null,
+    queued: name === 'exec' ? requests.map((each) => nameOf(node, each).replace('evalsha', 'eval')) : [],
     mayWrite: runsNow && node.checks.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client),
     mayBlock: node.mayBlock(request, client),
     port: node.config.port || node.config.tlsPort,
   };
 }
 
-function showCommand(node: DisturbedNode, request: Request, name: string): string {
+function showCommand(node: DisturbedNode, request: Request, name: string, keys: readonly Buffer[]): string {
   const hidden = hiddenArguments(name, request, (directive) => node.config.isSecret(directive));
   const words = Array.from({ length: Math.min(request.argc, MAX_SHOWN_ARGUMENTS) }, (_, i) => {
-    const word = hidden.includes(i) ? REDACTED : showArgument(request.bytes(i));
+    const bytes = request.bytes(i);
+    const limit = keys.some((key) => key.equals(bytes)) ? MAX_SHOWN_KEY_BYTES : MAX_SHOWN_BYTES;
+    const word = hidden.includes(i) ? REDACTED : showArgument(bytes, limit);
     return i === 0 ? word.toUpperCase() : word;
   });
   if (request.argc > words.length) words.push(`(${request.argc - words.length} more)`);
   return words.join(' ');
 }
 
-function showArgument(bytes: Uint8Array): string {
-  const shown = Buffer.from(bytes.subarray(0, MAX_SHOWN_BYTES));
-  return `${needsQuotes(shown) ? quote(shown) : shown}${shown.length < bytes.length ? '...' : ''}`;
+/** A long argument keeps both ends. The digest distinguishes arguments that differ only in between. */
+function showArgument(bytes: Uint8Array, limit = MAX_SHOWN_BYTES): string {
+  if (bytes.length <= limit) return needsQuotes(bytes) ? quote(bytes) : Buffer.from(bytes).toString();
+  const ends = Buffer.concat([bytes.subarray(0, limit / 2), Buffer.from('...'), bytes.subarray(-limit / 2)]);
+  const digest = createHash('sha256').update(bytes).digest('hex').slice(0, DIGEST_LENGTH);
+  return `${showArgument(ends, ends.length)}#${digest}`;
 }

@@ -2,14 +2,25 @@
 import { within } from '../../tools/wait.js';
 import { keepAlive } from '../calls.js';
 import { SextetError } from '../error.js';
+import type { EmbeddedCluster } from '../in-process/cluster.js';
+import type { EmbeddedServer } from '../in-process/server.js';
 import type { ExploreOptions, ExploreSummary } from '../public.js';
 import { checkArgument, FUNCTION } from '../validate.js';
-import { type Driver, search, type Thrown } from './search.js';
+import { type Call, type Driver, FUNCTION_WORDING, type Thrown, type Wording } from './driver.js';
+import { watchInterruptions } from './interruptions.js';
+import { search } from './search.js';
 
 /** Below the five seconds that Vitest and Jest give a test, so that a hang is reported with its case. */
 const DEFAULT_TIMEOUT_MS = 3000;
 /** How long a function that has timed out gets to end after each reset. */
 const GRACE_MS = 100;
+
+const WORDING: Wording = {
+  ...FUNCTION_WORDING,
+  only: (name) => `{ only: '${name}' }`,
+  accept: (rules) => `{ accept: ['${rules.join("', '")}'] }`,
+  mayFail: '{ mayFail: true }',
+};
 
 export function exploreFunction(
   target: unknown,
@@ -17,33 +28,55 @@ export function exploreFunction(
   options: ExploreOptions,
 ): Promise<ExploreSummary> {
   checkArgument('The second argument of explore()', test, FUNCTION);
+  // `search` validates the target and the options before it uses the driver.
+  const { check, mayFail, timeoutMs = DEFAULT_TIMEOUT_MS } = { ...options };
   const driver: Driver = {
-    async call(run) {
-      const { timeoutMs = DEFAULT_TIMEOUT_MS } = options;
-      const outcome = outcomeOf(test);
-      const endsWithin = async (ms: number): Promise<boolean> =>
-        (await within(
-          ms,
-          outcome.then(() => true),
-        )) !== null;
-      // The time that a failover or migration takes is not the function's.
-      if ((await endsWithin(timeoutMs)) || (await endsWithin(await run.waitedMs()))) return outcome;
-      const message =
-        `The function did not finish within ${timeoutMs} ms. If it is only slow, raise timeoutMs. ` +
-        'A client cannot reconnect while setTimeout is faked.';
-      return { error: new SextetError('TIMEOUT', message), hasEnded: () => endsWithin(Math.min(timeoutMs, GRACE_MS)) };
+    wording: WORDING,
+    async call(run, position) {
+      const thrown = await withTimeout(test, timeoutMs)(run, position);
+      if (thrown?.kind !== 'error') return thrown;
+      const isAllowed = typeof mayFail === 'function' ? await mayFail(thrown.error as Error) : mayFail;
+      return { ...thrown, isAllowed: Boolean(isAllowed) };
     },
-    onlyOption: (name) => `{ only: '${name}' }`,
+    check: check && withTimeout(check, timeoutMs),
+    watch: (...hooks) => watchInterruptions(target as EmbeddedServer | EmbeddedCluster, ...hooks),
     warn: (message) => process.emitWarning(message, 'SextetWarning'),
   };
   return keepAlive(search(target, driver, options));
 }
 
-async function outcomeOf(test: () => unknown): Promise<Thrown | null> {
+function withTimeout(code: () => unknown, timeoutMs: number): Call {
+  return async (run) => {
+    const outcome = thrownBy(code);
+    const ended = outcome.then(() => true);
+    const endsWithin = async (ms: number): Promise<boolean> => (await within(ms, ended)) !== null;
+    // The time that a failover or migration takes is not the function's.
+    if ((await endsWithin(timeoutMs)) || (await endsWithin(await run.waitedMs()))) return outcome;
+    const message =
+      `The function did not finish within ${timeoutMs} ms. If it is only slow, raise timeoutMs. ` +
+      'A client cannot reconnect while setTimeout is faked.';
+    const hasEnded = (): Promise<boolean> => endsWithin(Math.min(timeoutMs, GRACE_MS));
+    return { error: new SextetError('TIMEOUT', message), kind: 'hang', hasEnded };
+  };
+}
+
+async function thrownBy(code: () => unknown): Promise<Thrown | null> {
   try {
-    await test();
+    await code();
     return null;
   } catch (error) {
-    return { error };
+    const frames = String(Object(error).stack).match(/^ +at .*:\d+\)?$/gm);
+    const site = frames?.find((frame) => !/node_modules|\bnode:/.test(frame));
+    return { error, site, kind: isAssertion(error) ? 'assertion' : 'error' };
   }
+}
+
+/** Knows node:assert, Chai, Vitest, Jest and Sinon, also inside an error that wraps theirs. */
+function isAssertion(error: unknown, seen = new Set<unknown>()): boolean {
+  if (typeof error !== 'object' || error === null || seen.has(error)) return false;
+  seen.add(error);
+  const { name, cause, errors } = error as AggregateError;
+  if (/Assert/.test(`${name} ${error.constructor?.name}`) || 'matcherResult' in error) return true;
+  if ('actual' in error && 'expected' in error) return true;
+  return [cause, errors].flat().some((inner) => isAssertion(inner, seen));
 }

@@ -13,11 +13,6 @@ export interface Case {
   readonly at: number;
 }
 
-export interface Failure extends Case {
-  readonly run: Run;
-  readonly error: unknown;
-}
-
 const COMMANDS_AROUND = 4;
 const MAX_LISTED_CASES = 10;
 const MAX_ERROR_LINES = 12;
@@ -28,8 +23,12 @@ export function nameOf({ fault, at }: Case): string {
 }
 
 export function listCases(cases: readonly Case[]): string {
-  const rest = cases.length - MAX_LISTED_CASES;
-  return cases.slice(0, MAX_LISTED_CASES).map(nameOf).join(', ') + (rest > 0 ? ` and ${rest} more` : '');
+  return listNames(cases.map(nameOf));
+}
+
+export function listNames(names: readonly string[]): string {
+  const rest = names.length - MAX_LISTED_CASES;
+  return names.slice(0, MAX_LISTED_CASES).join(', ') + (rest > 0 ? ` and ${rest} more` : '');
 }
 
 export function withNotes(text: string, notes: readonly string[]): string {
@@ -49,30 +48,30 @@ export function firstDifference(earlier: Run, later: Run, count: number): string
 
 /** Returns the start of an error's message as an indented block. */
 export function showError(error: unknown): string {
+  return `  ${errorLines(error).join('\n  ')}`;
+}
+
+export function errorLines(error: unknown): string[] {
   const { message } = Object(error);
   const text = typeof message === 'string' && message !== '' ? message : describeValue(error);
   const lines = stripVTControlCharacters(text).split(/\r?\n/);
   return lines
     .filter((line) => line.trim() !== '')
     .slice(0, MAX_ERROR_LINES)
-    .map((line) => `  ${escapeControls(line.slice(0, MAX_LINE_LENGTH))}`)
-    .join('\n');
+    .map((line) => escapeControls(line.slice(0, MAX_LINE_LENGTH)));
 }
 
-export function showFailure(failure: Failure, isDurable: boolean): string {
-  const { fault, at, run, error } = failure;
+/** Describes a fault, and lists the commands around it. */
+export function traceOf({ fault, at }: Case, run: Run, isDurable: boolean): string {
   const first = Math.max(1, at - COMMANDS_AROUND);
   const last = Math.min(run.commands.length, at + COMMANDS_AROUND);
   const lines = run.commands.slice(first - 1, last).map(({ text }, i) => {
     return `  ${first + i === at ? '>' : ' '} ${String(first + i).padStart(String(last).length)}  ${text}`;
   });
   if (run.count > last) lines.push(`    and ${run.count - last} more`);
-  const command = `command ${at} (${run.commands[at - 1]!.text.split(' ')[0]})`;
-  return [
-    `${nameOf(failure)}: ${FAULTS[fault].describe(command, isDurable)}`,
-    lines.join('\n'),
-    `The function then failed:\n${showError(error)}`,
-  ].join('\n\n');
+  const name = run.commands[at - 1]?.text.split(' ')[0];
+  const command = name === undefined ? 'the first connection' : `command ${at} (${name})`;
+  return [FAULTS[fault].describe(command, isDurable), lines.join('\n')].join('\n\n').trimEnd();
 }
 
 /** `failures` is not enumerable, because runners would print the stack of every case. */

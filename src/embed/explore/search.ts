@@ -7,45 +7,28 @@
  * or have an outdated slot map. To recover, the function runs without faults until it passes, so that no case fails
  * because of an earlier one.
  */
+import { realMonotonicMs } from '../../server/real-timers.js';
 import { counted } from '../../tools/user-error.js';
-import { pause } from '../../tools/wait.js';
+import type { SextetError } from '../error.js';
 import type { ExploreOptions, ExploreSummary } from '../public.js';
-import { checkOptions, integer, type Rules } from '../validate.js';
+import { arrayOf, BOOLEAN, checkOptions, either, FUNCTION, integer, type Rules, TEXT } from '../validate.js';
+import type { Driver, Thrown } from './driver.js';
 import { PLAN_RULES, Plan, type PlannedCase } from './plan.js';
-import type { Case, Failure } from './report.js';
-import { firstDifference, listCases, nameOf, searchError, showError, showFailure, withNotes } from './report.js';
+import type { Case } from './report.js';
+import { firstDifference, listCases, listNames, nameOf, searchError, showError, traceOf, withNotes } from './report.js';
 import { MAX_COMMANDS, Run } from './run.js';
+import { type Result, Runner } from './runner.js';
 import { Target } from './target.js';
-
-/** How a run of the function failed. */
-export interface Thrown {
-  readonly error: unknown;
-  /** Set if the function is still running. Waits a little, and resolves with true if it has ended. */
-  readonly hasEnded?: () => Promise<boolean>;
-}
-
-/** The part of `explore` that depends on the language. */
-export interface Driver {
-  /** Runs the function, and resolves with null if it passes. A rejection ends the search. */
-  call(run: Pick<Run, 'waitedMs'>): Promise<Thrown | null>;
-  /** Returns the source text of the option that replays a case. */
-  onlyOption(name: string): string;
-  warn(message: string): void;
-}
-
-interface Result {
-  readonly run: Run;
-  readonly thrown: Thrown | null;
-  readonly isInjected: boolean;
-}
+import { Verdicts } from './verdicts.js';
 
 const RULES: Rules<ExploreOptions> = {
   ...PLAN_RULES,
   timeoutMs: integer(1, 2 ** 31 - 1),
+  budgetMs: integer(1, 2 ** 31 - 1),
+  mayFail: either(BOOLEAN, FUNCTION),
+  check: FUNCTION,
+  accept: arrayOf(TEXT),
 };
-/** The pauses between attempts to recover. Together they outlast the first reconnection delay of common clients. */
-const RETRY_PAUSES_MS = [0, 10, 50, 100, 250, 600];
-const RESETS_AFTER_HANG = 5;
 
 export async function search(given: unknown, driver: Driver, options: ExploreOptions): Promise<ExploreSummary> {
   const target = new Target(given);
@@ -54,15 +37,15 @@ export async function search(given: unknown, driver: Driver, options: ExploreOpt
 }
 
 class Search {
-  private readonly notes: string[] = [];
-  private readonly failures: Failure[] = [];
-  private readonly injected: Case[] = [];
+  private readonly warnings: string[] = [];
   private readonly missed: Case[] = [];
-  private readonly unfinished: Case[] = [];
   private difference: string | null = null;
   private firstRunNote: string | null = null;
   private baseline = new Run(null);
   private readonly plan: Plan;
+  private readonly runner: Runner;
+  private readonly verdicts: Verdicts;
+  private readonly budgetEndsAt: number;
 
   constructor(
     private readonly target: Target,
@@ -70,26 +53,73 @@ class Search {
     options: ExploreOptions,
   ) {
     this.plan = new Plan(target, options);
+    this.runner = new Runner(target, driver);
+    this.verdicts = new Verdicts(driver.wording, options);
+    this.budgetEndsAt = realMonotonicMs() + (options.budgetMs ?? Infinity);
   }
 
   async run(): Promise<ExploreSummary> {
-    await this.countCommands();
-    const cases = this.plan.cases(this.baseline);
-    for (const [i, planned] of cases.entries()) {
+    const stopWatching = this.driver.watch?.(
+      (reason) => this.interrupt(reason),
+      () => this.target.checkOwned(),
+    );
+    try {
+      await this.countCommands();
+      await this.tryCases(this.chooseCases());
+      return this.conclude();
+    } catch (error) {
+      throw this.runner.interruption ?? error;
+    } finally {
+      stopWatching?.();
+    }
+  }
+
+  private interrupt(reason: string): string {
+    const { runner, verdicts } = this;
+    const heading = `${this.driver.wording.tool} stopped in ${runner.position}, because ${reason}.`;
+    const soFar = `\nUntil then it ran ${counted(verdicts.count, 'case', 'cases')}, and ${verdicts.tally}.`;
+    const error = verdicts.error(heading + (verdicts.count > 0 ? soFar : ''), []);
+    runner.interrupt(error);
+    return error.message;
+  }
+
+  private chooseCases(): PlannedCase[] {
+    const { baseline, driver } = this;
+    const all = this.plan.cases(baseline);
+    const cases = all.filter(({ at }) => driver.selects?.(baseline.commands[at - 1]) ?? true);
+    if (cases.length < all.length)
+      this.warnings.push(
+        `The choice of commands and keys left out ${all.length - cases.length} of ${all.length} cases.`,
+      );
+    if (this.budgetEndsAt === Infinity) return cases;
+    // A budget is spent first where wrong data is most likely: on writes that have run.
+    const rank = ({ fault, at }: Case): number =>
+      baseline.commands[at - 1]?.mayWrite ? Number(fault === 'lost-request') : 2;
+    return cases.sort((a, b) => rank(a) - rank(b));
+  }
+
+  private async tryCases(cases: readonly PlannedCase[]): Promise<void> {
+    const { driver, verdicts } = this;
+    const { tool, subject, ifUnstable } = driver.wording;
+    for (const [done, planned] of cases.entries()) {
+      driver.onCase?.(nameOf(planned), { done, total: cases.length, failed: verdicts.failures.length });
       const result = await this.tryCase(planned);
-      const left = cases.length - i - 1;
+      const left = cases.length - done - 1;
       // The rest of the test needs a current slot map too.
       const needsRecovery = result.run.undo !== null || (result.thrown !== null && left > 0);
       const thrown = needsRecovery ? await this.recover() : null;
-      if (thrown === null || left === 0) continue;
-      const problem =
-        `${counted(left, 'case', 'cases')} did not run, because after ${nameOf(planned)} the function fails even without a fault. ` +
-        `Create its clients and other state inside it, and close them there.\n${showError(thrown.error)}`;
-      if (this.failures.length === 0) throw searchError(`explore() stopped: ${problem}`, [], thrown.error);
-      this.notes.push(problem);
-      break;
+      if (left === 0) return;
+      const skipped = `${counted(left, 'case', 'cases')} did not run, because`;
+      if (thrown !== null) {
+        const problem = `${skipped} after ${nameOf(planned)} the ${subject} fails even without a fault. ${ifUnstable}`;
+        if (verdicts.failures.length === 0) throw errorWith(`${tool} stopped: ${problem}`, thrown);
+        this.warnings.push(`${problem}\n${showError(thrown.error)}`);
+        return;
+      }
+      if (realMonotonicMs() < this.budgetEndsAt) continue;
+      this.warnings.push(`${skipped} the time budget ended: ${listCases(cases.slice(-left))}.`);
+      return;
     }
-    return this.conclude();
   }
 
   /** A first run may also initialize the application, so the second one decides the numbers. */
@@ -101,69 +131,44 @@ class Search {
   }
 
   private async checkedRun(when: string): Promise<Run> {
-    const { run, thrown } = await this.repeatUntil((result) => !result.run.hasRedirects);
-    if (thrown !== null)
-      throw searchError(
-        `The function of explore() fails without a fault${when}:\n${showError(thrown.error)}`,
-        [],
-        thrown.error,
-      );
+    const { tool, subject, ifNoCommand, ifTooLong } = this.driver.wording;
+    const { run, thrown, checkThrown } = await this.repeatUntil((result) => !result.run.hasRedirects);
+    if (thrown !== null) throw errorWith(`The ${subject} of ${tool} fails without a fault${when}:`, thrown);
+    if (checkThrown !== null) throw errorWith(`The check of ${tool} fails without a fault${when}:`, checkThrown);
     if (run.count === 0)
-      throw searchError(
-        `explore() injected no fault, because the function sent no command${when}. Connect its client to this server or ` +
-          'cluster, and wait for the replies. Handshakes and calls of command() do not count.',
-      );
+      throw searchError(`${tool} injected no fault, because the ${subject} sent no command${when}. ${ifNoCommand}`);
     if (run.count > MAX_COMMANDS)
-      throw searchError(
-        `The function sent ${run.count} commands, and explore() allows ${MAX_COMMANDS}. Write its data before the call.`,
-      );
+      throw searchError(`The ${subject} sent ${run.count} commands, and ${tool} allows ${MAX_COMMANDS}. ${ifTooLong}`);
     return run;
   }
 
-  private async runOnce(planned: PlannedCase | null): Promise<Result> {
-    const { target } = this;
-    const run = new Run(planned);
-    let result: Result;
-    target.checkOwned();
-    target.setFilter(run.filter);
-    try {
-      const thrown = await this.driver.call(run).finally(() => run.end());
-      result = { run, thrown, isInjected: run.isInjected };
-    } finally {
-      await target.reset(run.undo).finally(() => target.setFilter(undefined));
-    }
-    if (result.thrown?.hasEnded === undefined) return result;
-    // A reset frees locks and blocked clients, so a function that hung may now go on, write, and block again.
-    for (let i = 0; i < RESETS_AFTER_HANG; i++) {
-      const hasEnded = await result.thrown.hasEnded();
-      await target.reset();
-      if (hasEnded) return result;
-    }
-    if (planned !== null) this.unfinished.push(planned);
-    return result;
-  }
-
   private async tryCase(planned: PlannedCase): Promise<Result> {
-    let result = await this.runOnce(planned);
+    const { tool, subject, ifUnstable } = this.driver.wording;
+    const { fault, at } = planned;
+    const name = nameOf(planned);
+    const runCase = (): Promise<Result> => this.runner.runOnce(new Run(planned), name);
+    let result = await runCase();
     // The previous case may have passed while its client was still disconnected.
     const isDoubtful = !result.isInjected || this.isMisrouted(result.run);
-    if (isDoubtful && (await this.recover()) === null) result = await this.runOnce(planned);
-    const { run, thrown, isInjected } = result;
-    if (!isInjected && thrown !== null && this.failures.length === 0)
-      throw searchError(
-        `The function of explore() passed at first, but later failed without a fault. Create its clients and other ` +
-          `state inside it.\n${showError(thrown.error)}`,
-        [],
-        thrown.error,
+    if (isDoubtful && (await this.recover()) === null) result = await runCase();
+    const { run, isInjected } = result;
+    const thrown = result.thrown ?? result.checkThrown;
+    if (!isInjected && thrown !== null && this.verdicts.failures.length === 0)
+      throw errorWith(
+        `The ${subject} of ${tool} passed at first, but later failed without a fault. ${ifUnstable}`,
+        thrown,
       );
     this.difference ??= this.differenceIn(run, planned);
-    (isInjected ? this.injected : this.missed).push(planned);
-    if (isInjected && thrown !== null) this.failures.push({ ...planned, run, error: thrown.error });
+    if (isInjected) {
+      const trace = traceOf(planned, run, this.target.cluster?.isDurable === true);
+      this.verdicts.add({ name, fault, trace, command: run.commands[at - 1], wentOn: run.count > at }, result);
+    } else this.missed.push(planned);
     return result;
   }
 
   /** Returns the last failure if the function no longer passes. */
   private async recover(): Promise<Thrown | null> {
+    if (this.driver.isIsolated) return null;
     // An application that tolerates errors passes while it is disconnected, but sends fewer commands.
     const isComplete = (run: Run): boolean => run.count >= this.baseline.count || this.difference !== null;
     const last = await this.repeatUntil(
@@ -172,20 +177,12 @@ class Search {
     return last.thrown;
   }
 
-  private isMisrouted(run: Run): boolean {
-    return run.hasRedirects && !this.baseline.hasRedirects;
+  private repeatUntil(isGood: (result: Result) => boolean): Promise<Result> {
+    return this.runner.repeatUntil(() => new Run(null), isGood);
   }
 
-  /** Runs the function without faults a limited number of times, and returns the last result. */
-  private async repeatUntil(isGood: (result: Result) => boolean): Promise<Result> {
-    let result = await this.runOnce(null);
-    for (const ms of RETRY_PAUSES_MS) {
-      const hasTimedOut = result.thrown?.hasEnded !== undefined;
-      if (isGood(result) || hasTimedOut) break;
-      if (ms > 0) await pause(ms).then(() => this.target.reset());
-      result = await this.runOnce(null);
-    }
-    return result;
+  private isMisrouted(run: Run): boolean {
+    return run.hasRedirects && !this.baseline.hasRedirects;
   }
 
   private differenceIn(run: Run, planned: Case): string | null {
@@ -194,33 +191,30 @@ class Search {
   }
 
   private conclude(): ExploreSummary {
-    const { failures, injected, missed, unfinished, driver } = this;
+    const { verdicts, missed, driver } = this;
+    const { tool, subject } = driver.wording;
+    const { unfinished } = this.runner;
     const { lateCommand } = this.baseline;
     const warnings = [
+      ...this.warnings,
       this.difference ?? this.firstRunNote,
-      lateCommand && `${lateCommand.text} arrived after the function had ended, so it got no fault. Await its reply.`,
-      missed.length > 0 && `The function ended before the fault was reached in ${listCases(missed)}.`,
+      lateCommand && `${lateCommand.text} arrived after the ${subject} had ended, so it got no fault. Await its reply.`,
+      missed.length > 0 && `The ${subject} ended before the fault was reached in ${listCases(missed)}.`,
       unfinished.length > 0 &&
-        `The function was left running in ${listCases(unfinished)}, which can affect later cases.`,
+        `The ${subject} was left running in ${listNames(unfinished)}, which can affect later cases.`,
     ].filter((each) => typeof each === 'string');
-    const notes = [...this.plan.notes, ...this.notes, ...warnings];
-    const [commands, cases] = [this.baseline.count, injected.length];
+    const notes = [...this.plan.notes, ...verdicts.notes, ...warnings];
+    const [commands, cases] = [this.baseline.count, verdicts.count];
+    if (cases === 0) throw searchError(withNotes(`${tool} injected no fault.`, notes));
     const scope = `${counted(cases, 'case', 'cases')} over ${counted(commands, 'command', 'commands')}`;
-    const [first, ...others] = failures;
-    if (first !== undefined) {
-      const paragraphs = [
-        `explore() ran ${scope}, and ${failures.length} failed.`,
-        showFailure(first, this.target.cluster?.isDurable === true),
-        `To replay this case, pass ${driver.onlyOption(nameOf(first))}.` +
-          (others.length > 0 ? `\nAlso failed: ${listCases(others)}.` : ''),
-      ];
-      const failed = failures.map((each) => ({ case: nameOf(each), error: each.error }));
-      throw searchError(withNotes(paragraphs.join('\n\n'), notes), failed, first.error);
-    }
-    if (cases === 0) throw searchError(withNotes('explore() injected no fault.', notes));
-    const faults = new Set(injected.map(({ fault }) => fault));
-    const text = withNotes(`explore() ran ${scope}, and all passed (${[...faults].join(', ')}).`, notes);
+    const heading = `${tool} ran ${scope}, and ${verdicts.tally}`;
+    if (verdicts.failures.length > 0) throw verdicts.error(`${heading}.`, notes);
+    const text = withNotes(`${heading} (${[...verdicts.faults].join(', ')}).`, notes);
     if (warnings.length > 0) driver.warn(text);
     return { commands, cases, notes, text };
   }
+}
+
+function errorWith(message: string, { error }: Thrown): SextetError {
+  return searchError(`${message}\n${showError(error)}`, [], error);
 }

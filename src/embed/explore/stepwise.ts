@@ -1,18 +1,31 @@
 /**
  * `explore` for a function in another process. The pytest plugin calls `next` through its bridge:
  *
- *   next(null) ─▶ null: run the function ─▶ next(outcome) ─▶ null: run it again ─▶ … ─▶ the result
+ *   next(null) ─▶ a step: run the function or the check ─▶ next(outcome) ─▶ a step ─▶ … ─▶ the result
  */
 import type { SextetError } from '../error.js';
 import type { ExploreOptions, ExploreSummary } from '../public.js';
-import { type Driver, search, type Thrown } from './search.js';
+import { type Call, type Driver, FUNCTION_WORDING, type Thrown, type Wording } from './driver.js';
+import { search } from './search.js';
 
 /** Stands for a Python exception. It comes back unchanged in `failures` and `cause`. */
-interface RemoteError {
+interface RemoteError extends Pick<Thrown, 'kind' | 'site' | 'isAllowed'> {
   readonly message: string;
   /** Set after a timeout. */
   readonly isRunning?: boolean;
 }
+
+interface Step {
+  readonly call: 'function' | 'check';
+  readonly position: string;
+}
+
+const WORDING: Wording = {
+  ...FUNCTION_WORDING,
+  only: (name) => `only="${name}"`,
+  accept: (rules) => `accept=["${rules.join('", "')}"]`,
+  mayFail: 'may_fail=True',
+};
 
 type Result =
   | { readonly summary: ExploreSummary; readonly warnings: readonly string[] }
@@ -21,38 +34,44 @@ type Result =
 export class StepwiseSearch {
   private result: Promise<Result> | null = null;
   private run: { resolve(thrown: Thrown | null): void; reject(reason: Error): void } | null = null;
-  private onRun: () => void = () => {};
+  private onRun: (step: Step) => void = () => {};
 
   constructor(
     private readonly target: unknown,
     private readonly options: ExploreOptions,
+    private readonly hasCheck: boolean,
   ) {}
 
-  /** Takes the outcome of the previous run. Resolves with null if the function must run again. */
-  next(error: RemoteError | null): Promise<Result | null> {
-    const wantsRun = new Promise<null>((resolve) => (this.onRun = () => resolve(null)));
+  /** Takes the outcome of the previous run. */
+  next(error: RemoteError | null): Promise<Result | Step> {
+    const wantsRun = new Promise<Step>((resolve) => (this.onRun = resolve));
     const hang = error?.isRunning !== undefined && { hasEnded: async () => !error.isRunning };
-    this.run?.resolve(error && { error, ...hang });
+    this.run?.resolve(error && { ...error, error, ...hang });
     this.result ??= this.start();
     return Promise.race([wantsRun, this.result]);
   }
 
   /** Ends a search that the caller has abandoned, and waits for its reset. */
   async close(): Promise<void> {
-    this.onRun = () => this.run?.reject(new Error('explore() was interrupted'));
-    this.onRun();
+    const abandon = (): void => this.run?.reject(new Error('explore() was interrupted'));
+    this.onRun = abandon;
+    abandon();
     await this.result;
   }
 
   private start(): Promise<Result> {
     const warnings: string[] = [];
-    const driver: Driver = {
-      call: () =>
+    const remote =
+      (call: Step['call']): Call =>
+      (_run, position) =>
         new Promise((resolve, reject) => {
           this.run = { resolve, reject };
-          this.onRun();
-        }),
-      onlyOption: (name) => `only="${name}"`,
+          this.onRun({ call, position });
+        });
+    const driver: Driver = {
+      wording: WORDING,
+      call: remote('function'),
+      check: this.hasCheck ? remote('check') : undefined,
       warn: (message) => void warnings.push(message),
     };
     return search(this.target, driver, this.options).then(

@@ -1,0 +1,60 @@
+/** The part of `explore` that depends on the code under test: a JavaScript or Python function, or a program. */
+import type { SeenCommand } from './commands.js';
+import type { Run } from './run.js';
+
+/** How a run failed. */
+export interface Thrown {
+  readonly error: unknown;
+  /** `exit` is the failure of a program, whose exit code does not distinguish an assertion from an error. */
+  readonly kind: 'assertion' | 'error' | 'hang' | 'exit';
+  /** The place in the user's code. It separates assertions with the same message. */
+  readonly site?: string | undefined;
+  /** True if the option `mayFail` covers the error. */
+  readonly isAllowed?: boolean;
+  /** Set if the function is still running. Waits a little, and resolves with true if it has ended. */
+  readonly hasEnded?: () => Promise<boolean>;
+}
+
+export interface Wording {
+  readonly tool: string;
+  readonly subject: 'function' | 'program';
+  /** The source text of options. */
+  only(name: string): string;
+  accept(rules: readonly string[]): string;
+  readonly mayFail: string | null;
+  /** The advice for a run without commands, one with too many, and one that depends on an earlier run. */
+  readonly ifNoCommand: string;
+  readonly ifTooLong: string;
+  readonly ifUnstable: string;
+}
+
+export const FUNCTION_WORDING = {
+  tool: 'explore()',
+  subject: 'function',
+  ifNoCommand:
+    'Connect its client to this server or cluster, and wait for the replies. ' +
+    'Handshakes and calls of command() do not count.',
+  ifTooLong: 'Write its data before the call.',
+  ifUnstable: 'Create its clients and other state inside it, and close them there.',
+} as const;
+
+/** Resolves with null if the code passes. A rejection ends the search. `position` names the run, for messages. */
+export type Call = (run: Pick<Run, 'waitedMs'>, position: string) => Promise<Thrown | null>;
+
+export interface Driver {
+  readonly wording: Wording;
+  readonly call: Call;
+  /** Runs the option `check`. */
+  readonly check?: Call | undefined;
+  /** True if no client outlives a run, so that nothing must recover after a case. */
+  readonly isIsolated?: boolean;
+  /** Limits the commands that get faults. */
+  selects?(command: SeenCommand | undefined): boolean;
+  onCase?(name: string, progress: { done: number; total: number; failed: number }): void;
+  /**
+   * Watches for events that end the search from outside, until the returned function is called. `interrupt` stops the
+   * faults at once, and returns a report that names the running case.
+   */
+  watch?(interrupt: (reason: string) => string, checkOwned: () => void): () => void;
+  warn(message: string): void;
+}

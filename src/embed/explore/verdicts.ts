@@ -1,0 +1,122 @@
+/** Collects the verdicts of a search, applies `mayFail` and `accept`, and writes the report. */
+import { counted } from '../../tools/user-error.js';
+import type { SextetError } from '../error.js';
+import type { ExploreOptions, Fault } from '../public.js';
+import { type AcceptRule, parseRule, ruleFor } from './accept.js';
+import { type Failure, groupByCause, OUTCOMES, outcomeOf, type TriedCase } from './causes.js';
+import type { Wording } from './driver.js';
+import { errorLines, listNames, searchError, showError, withNotes } from './report.js';
+import type { Result } from './runner.js';
+
+/** Further causes get one line each. */
+const MAX_FULL_CAUSES = 5;
+const MAX_CAUSES = 20;
+const MAX_OFFERED_RULES = 2;
+
+export class Verdicts {
+  readonly failures: Failure[] = [];
+  readonly faults = new Set<Fault>();
+  count = 0;
+  private readonly accepted: string[] = [];
+  private readonly allowed: Failure[] = [];
+  private readonly rules: readonly AcceptRule[];
+  private readonly unusedRules: Set<AcceptRule>;
+
+  constructor(
+    private readonly wording: Wording,
+    private readonly options: ExploreOptions,
+  ) {
+    this.rules = (options.accept ?? []).map(parseRule);
+    this.unusedRules = new Set(options.only === undefined ? this.rules : []);
+  }
+
+  /** Records a case whose fault was injected. */
+  add(tried: TriedCase, { thrown, checkThrown }: Pick<Result, 'thrown' | 'checkThrown'>): void {
+    this.count++;
+    this.faults.add(tried.fault);
+    const found: Failure[] = [];
+    if (thrown !== null)
+      (thrown.isAllowed ? this.allowed : found).push({ ...tried, thrown, isFromCheck: false, earlier: null });
+    if (checkThrown !== null) found.push({ ...tried, thrown: checkThrown, isFromCheck: true, earlier: thrown });
+    const worst = groupByCause(found)[0]?.[0];
+    if (worst === undefined) return;
+    const rules = this.rules.filter((rule) => rule.matches(worst));
+    for (const rule of rules) this.unusedRules.delete(rule);
+    if (rules.length > 0) this.accepted.push(tried.name);
+    else this.failures.push(worst);
+  }
+
+  /** Completes "ran 6 cases, and …". */
+  get tally(): string {
+    if (this.failures.length > 0) return `${this.failures.length} failed`;
+    return this.accepted.length > 0 ? 'all passed or were accepted' : 'all passed';
+  }
+
+  /** Says what the options have kept out of the report. */
+  get notes(): string[] {
+    const { accepted } = this;
+    const cases = ({ length }: readonly unknown[]): string => counted(length, 'case', 'cases');
+    const allowed = groupByCause(this.allowed).slice(0, MAX_CAUSES);
+    return [
+      ...allowed.map((group) => `${cases(group)} ended with an allowed error: ${gistOf(group[0]!)}`),
+      ...(accepted.length > 0 ? [`Accepted ${cases(accepted)}: ${listNames(accepted)}.`] : []),
+      ...[...this.unusedRules].map(({ text }) => `No failed case matches the rule '${text}'.`),
+    ];
+  }
+
+  error(heading: string, notes: readonly string[]): SextetError {
+    const causes = groupByCause(this.failures);
+    const brief = causes
+      .slice(MAX_FULL_CAUSES, MAX_CAUSES)
+      .map((group) => `  ${listNames(group.map(({ name }) => name))}: ${gistOf(group[0]!)}`);
+    if (causes.length > MAX_CAUSES) brief.push(`  and ${causes.length - MAX_CAUSES} more`);
+    const paragraphs = [
+      heading,
+      ...causes.slice(0, MAX_FULL_CAUSES).flatMap((group, i) => {
+        const title = `Cause ${i + 1} of ${causes.length}: ${OUTCOMES[outcomeOf(group[0]!)]}`;
+        const size = counted(group.length, 'case', 'cases');
+        return [this.failures.length > 1 && `--- ${title} (${size}) ---`, ...this.showCause(group)];
+      }),
+      brief.length > 0 && `Other causes:\n${brief.join('\n')}`,
+      this.mayFailAdvice(),
+    ];
+    const failed = this.failures.map(({ name, thrown }) => ({ case: name, error: thrown.error }));
+    const text = withNotes(paragraphs.filter(Boolean).join('\n\n'), notes);
+    return searchError(text, failed, causes[0]?.[0]?.thrown.error);
+  }
+
+  private showCause(group: readonly Failure[]): string[] {
+    const { subject, only, accept } = this.wording;
+    const { name, trace, thrown, earlier, isFromCheck } = group[0]!;
+    const others = group.slice(1).map((each) => each.name);
+    const rules = [...new Set(group.map(ruleFor))];
+    const advice = [
+      `To replay this case, pass ${only(name)}.`,
+      others.length > 0 && `Also failed: ${listNames(others)}.`,
+      others.length > 0 && rules.length <= MAX_OFFERED_RULES
+        ? `To accept them, pass ${accept(rules)}.`
+        : `To accept ${name}, pass ${accept(rules.slice(0, 1))}.`,
+    ];
+    return [
+      `${name}: ${trace}`,
+      (earlier === null ? '' : `The ${subject} failed:\n${showError(earlier.error)}\n`) +
+        `The ${isFromCheck ? 'check' : subject} then failed:\n${showError(thrown.error)}`,
+      advice.filter(Boolean).join('\n'),
+    ];
+  }
+
+  private mayFailAdvice(): string | false {
+    const { mayFail } = this.wording;
+    const applies =
+      mayFail !== null && this.failures.some((each) => !each.isFromCheck && outcomeOf(each) === 'connection');
+    return (
+      applies &&
+      !this.options.mayFail &&
+      `If the caller may get a connection error, pass ${mayFail}, and assert on the data in the option 'check'.`
+    );
+  }
+}
+
+function gistOf({ thrown }: Failure): string {
+  return errorLines(thrown.error).slice(0, 2).join(' ');
+}
