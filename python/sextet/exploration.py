@@ -14,7 +14,17 @@ from .errors import FailedCase, SextetError
 from .handles import Cluster, Server
 from .running import run_once
 
-Fault = Literal["lost-request", "lost-reply", "failover", "lost-write", "migration"]
+Fault = Literal[
+    "lost-request",
+    "lost-reply",
+    "failover",
+    "lost-write",
+    "migration",
+    "open-slot",
+    "restart",
+    "dead-primary",
+    "silence",
+]
 MayFail = Union[bool, type[Exception], tuple[type[Exception], ...], Callable[[Exception], object]]
 MAX_SECONDS = 86_400
 
@@ -31,7 +41,7 @@ def explore(
     target: Server | Cluster,
     function: Callable[[], object],
     *,
-    faults: Iterable[Fault] | None = None,
+    faults: Iterable[Fault] | Literal["all"] | None = None,
     only: str | None = None,
     timeout: float | timedelta = 10,
     may_fail: MayFail = False,
@@ -43,6 +53,7 @@ def explore(
 
     Raises a SextetError whose `failures` lists the failing cases. `only` replays one, such as "lost-reply@3". A run
     fails after `timeout` seconds. Use `target.command()` for assertions, because it is neither counted nor disturbed.
+    The verdict depends on whether the client resends commands, so use the application's own, not `sextet_client`.
 
     `may_fail` allows exceptions under a fault, but never a failed assertion or a hang. `check` runs undisturbed after
     each run. `accept` takes the rules that the report offers. No case starts after `budget` seconds.

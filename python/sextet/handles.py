@@ -88,10 +88,12 @@ class Handle:
         key: str | None = None,
         skip: int = 0,
         drop: Literal["request", "reply"] | None = None,
+        silence: bool = False,
     ) -> None:
         """Makes the next calls of a command fail, or reply `delay` seconds late. `key` is a glob-style pattern.
 
         `drop` closes the connection before or after the command runs. The first `skip` calls are not affected.
+        With `silence`, the connection stays open and never answers again.
         """
         times = MAX_SAFE_INTEGER if times == math.inf else times
         fault = {
@@ -101,6 +103,7 @@ class Handle:
             "key": key,
             "skip": skip,
             "drop": drop,
+            "silence": silence,
         }
         self._call("disturb", command, {name: value for name, value in fault.items() if value is not None})
 

@@ -1,5 +1,11 @@
 /** Moves slots between the nodes of an embedded cluster, atomically if their profile can and otherwise key by key. */
-import { type Migration, type MigrationPlan, migrateSlots, openSlots } from '../slots/slot-migration.js';
+import {
+  type Migration,
+  type MigrationPlan,
+  migrateCommand,
+  migrateSlots,
+  openSlots,
+} from '../slots/slot-migration.js';
 import { moveAtomically } from '../tools/admin/atomic-move.js';
 import { SextetError } from './error.js';
 import { bytesOf, type CommandRunner, executeAll, listOf } from './connection.js';
@@ -44,6 +50,14 @@ export function startMovingSlots(slots: readonly number[], from: TestClusterNode
 /** Moves the keys of the slots, and leaves the slots open. `moveKeyByKey` completes the migration. */
 export function moveKeysOnly(slots: readonly number[], from: TestClusterNode, to: TestClusterNode): Promise<void> {
   return run(migrateSlots, slots, from, to, 'assign');
+}
+
+/** Moves one key of an open slot, if the key exists. */
+export function moveOneKey(key: Buffer, from: TestClusterNode, to: TestClusterNode): Promise<void> {
+  function* steps(plan: MigrationPlan): Migration<Buffer> {
+    yield { kind: 'move-keys', node: 'source', keys: [key], commands: [migrateCommand(plan, [key])] };
+  }
+  return run(steps, [], from, to);
 }
 
 function run(

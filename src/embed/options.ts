@@ -108,6 +108,7 @@ const DISTURBANCE_RULES: Rules<Disturbance> = {
   times:     either(integer(1, Number.MAX_SAFE_INTEGER), INFINITY),
   skip:      integer(0, Number.MAX_SAFE_INTEGER),
   drop:      oneOf('request', 'reply'),
+  silence:   BOOLEAN,
   key:       TEXT,
 };
 
@@ -116,6 +117,10 @@ export function checkDisturbance(command: string, disturbance: Disturbance): voi
   checkOptions('disturb', disturbance, DISTURBANCE_RULES);
   if (disturbance.drop !== undefined && disturbance.error !== undefined)
     throw invalidOption("disturb() cannot combine 'drop' with 'error', because the client gets no reply");
+  if (disturbance.silence && (disturbance.error !== undefined || disturbance.delayMs))
+    throw invalidOption(
+      "disturb() cannot combine 'silence' with an error or a delay, because the client gets no reply",
+    );
 }
 
 const DIRECTIVE_VALUE = rule('a string, a number or a boolean', (value) =>

@@ -62,12 +62,20 @@ export type Fault =
   /** A write is acknowledged, and a replica that lacks it takes over. Needs a cluster with replicas. */
   | 'lost-write'
   /** The slot of the command's keys moves, which causes ASK and then MOVED. Needs a cluster with two primaries. */
-  | 'migration';
+  | 'migration'
+  /** The slot stays half migrated for 3 s, which causes ASK and TRYAGAIN. Needs two primaries. Not a default. */
+  | 'open-slot'
+  /** The server is down for 300 ms, keeps its data and forgets its scripts. Not a default. */
+  | 'restart'
+  /** The primary dies and stays down, and a replica takes over seconds later. Needs replicas. Not a default. */
+  | 'dead-primary'
+  /** The connection stays open and never answers, while new connections work. Not a default. */
+  | 'silence';
 
 /** The options of `explore`. */
 export interface ExploreOptions {
-  /** The faults to inject. By default, these are all faults that the server or cluster allows. */
-  readonly faults?: readonly Fault[];
+  /** The [faults](FINDING-BUGS.md#choose-the-faults) to inject. `'all'` selects every fault that applies. */
+  readonly faults?: readonly Fault[] | 'all';
   /** Runs one case, such as `'lost-reply@3'`. Commands count from 1. */
   readonly only?: string;
   /**
@@ -842,6 +850,11 @@ export interface Disturbance {
    * assert.equal(await new Redis(server.url).incr('visits'), 2); // ioredis has sent it again
    */
   readonly drop?: 'request' | 'reply';
+  /**
+   * The connection stays open and never answers again, while other connections work. The command runs only with
+   * `drop: 'reply'`. `clear()` and `restore()` close the connection.
+   */
+  readonly silence?: boolean;
   /**
    * A glob-style pattern, as in KEYS. Only calls with a matching key are affected.
    *

@@ -141,7 +141,7 @@ export const ACTIONS: readonly (readonly [name: string, arity: number, syntax: s
   ['pause',        -2, 'node? FOR=milliseconds:integer?', 'Freezes a server. With FOR, it resumes after that real time.', pause],
   ['resume',       3,  'node',                 'Resumes a paused node.', (a) => a.member().resume()],
   ['drop',         -2, 'NODE=node?',           'Closes the connections of all other clients.', drop],
-  ['disturb',      -3, 'command NODE=node? ERROR=message? DELAY=milliseconds:integer? TIMES=count:integer? KEY=pattern:pattern? SKIP=calls:integer? DROP=request-or-reply?', 'Makes the next calls of a command fail, reply late or lose the connection.', disturb],
+  ['disturb',      -3, 'command NODE=node? ERROR=message? DELAY=milliseconds:integer? TIMES=count:integer? KEY=pattern:pattern? SKIP=calls:integer? DROP=request-or-reply? SILENCE?', 'Makes the next calls of a command fail, reply late or lose the connection.', disturb],
   ['settle',       2,  '',                     'Advances the clock until the cluster or Sentinel group has settled.', (a) => a.network.settle()],
   ['primary',      3,  'keyname',              "Returns the address of a key's primary.", (a) => formatAddress(a.cluster.primaryOf(a.bytes()))],
   ['replicas',     3,  'node',                 "Returns the addresses of a primary's replicas.", (a) => a.cluster.replicasOf(a.node()).map(formatAddress)],
@@ -221,6 +221,7 @@ function disturb(args: Arguments): void {
     else if (args.accepts('TIMES')) disturbance.times = args.integer();
     else if (args.accepts('SKIP')) disturbance.skip = args.integer();
     else if (args.accepts('DROP')) disturbance.drop = args.choice('request', 'reply');
+    else if (args.accepts('SILENCE')) disturbance.silence = true;
     else if (args.accepts('KEY')) disturbance.key = args.text();
     else throw syntaxError();
   }

@@ -15,10 +15,12 @@ import { linkOf } from '../in-process/disturbed-node.js';
 import { moveKeyByKey, moveKeysOnly } from '../migrate.js';
 import type { SeenCommand } from './commands.js';
 import type { Injector, Site } from './run.js';
+import type { Target } from './target.js';
 
-const NO_REPLICAS = 'needs a cluster with replicas';
+export const NO_REPLICAS = 'needs a cluster with replicas';
+export const ONE_PRIMARY = 'needs a cluster with two primaries or more';
 
-export function failover(cluster: EmbeddedCluster | null): Injector | string {
+export function failover({ cluster }: Target): Injector | string {
   if (!cluster?.nodes.some(({ role }) => role === 'replica')) return NO_REPLICAS;
   return {
     appliesTo: (command) => shardOf(cluster, command).replicas.length > 0,
@@ -32,7 +34,7 @@ export function failover(cluster: EmbeddedCluster | null): Injector | string {
   };
 }
 
-export function lostWrite(cluster: EmbeddedCluster | null): Injector | string {
+export function lostWrite({ cluster }: Target): Injector | string {
   if (!cluster?.nodes.some(({ role }) => role === 'replica')) return NO_REPLICAS;
   return {
     // A durable primary would be replaced while a blocking command is still waiting, before it has written anything.
@@ -64,8 +66,8 @@ export function lostWrite(cluster: EmbeddedCluster | null): Injector | string {
   };
 }
 
-export function migration(cluster: EmbeddedCluster | null): Injector | string {
-  if (cluster === null || cluster.primaries.length < 2) return 'needs a cluster with two primaries or more';
+export function migration({ cluster }: Target): Injector | string {
+  if (cluster === null || cluster.primaries.length < 2) return ONE_PRIMARY;
   if (cluster.isDurable && cluster.primaries[0]?.instance?.node.profile.slotMigration === null)
     return "needs compat: 'redis-8' or 'valkey-9' under durability: 'quorum'";
   return {
@@ -88,7 +90,10 @@ export function migration(cluster: EmbeddedCluster | null): Injector | string {
   };
 }
 
-function shardOf(cluster: EmbeddedCluster, { port }: SeenCommand): { primary: EmbeddedNode; replicas: EmbeddedNode[] } {
+export function shardOf(
+  cluster: EmbeddedCluster,
+  { port }: SeenCommand,
+): { primary: EmbeddedNode; replicas: EmbeddedNode[] } {
   const primary = cluster.nodes.find((node) => node.port === port)!;
   return { primary, replicas: cluster.replicasOf(primary).filter(({ isActive }) => isActive) };
 }
@@ -114,13 +119,16 @@ function failPrimary(cluster: EmbeddedCluster, site: Site, replace: () => Promis
   change(cluster, site, releases, async () => {
     for (const client of clients) if (!client.gone) site.node.close(client);
     await replace();
-    const promoted = cluster.nodes.find(({ id }) => id === primary.primaryId)!;
-    site.run.undo = async () => {
-      await promote(cluster, primary, promoted);
-      // A connection that has sent READONLY gets no MOVED for a script, so its client would never notice the change.
-      await promoted.dropConnections();
-    };
+    site.run.undo = () => failBack(cluster, primary);
   });
+}
+
+/** Promotes a former primary, which is now a replica. */
+export async function failBack(cluster: EmbeddedCluster, former: EmbeddedNode): Promise<void> {
+  const promoted = cluster.nodes.find(({ id }) => id === former.primaryId)!;
+  await promote(cluster, former, promoted);
+  // A connection that has sent READONLY gets no MOVED for a script, so its client would never notice the change.
+  await promoted.dropConnections();
 }
 
 /** TAKEOVER needs no votes, which a primary grants to a shard only once in two node timeouts. */
@@ -131,7 +139,7 @@ async function promote(cluster: EmbeddedCluster, replica: EmbeddedNode, primary:
   await cluster.settle();
 }
 
-async function moveSlot(cluster: EmbeddedCluster, key: Buffer, target: EmbeddedNode): Promise<void> {
+export async function moveSlot(cluster: EmbeddedCluster, key: Buffer, target: EmbeddedNode): Promise<void> {
   if (cluster.isDurable) return cluster.moveSlot(key, target);
   await moveKeyByKey([slotOf(key)], cluster.primaryOf(key), target);
   await cluster.settle();

@@ -1,12 +1,15 @@
 /** The faults of `explore`, in the order in which they are tried. */
-import type { EmbeddedCluster } from '../in-process/cluster.js';
 import type { Fault } from '../public.js';
 import { failover, lostWrite, migration } from './cluster-faults.js';
+import { deadPrimary, openSlot, restart } from './lasting-faults.js';
 import type { Injector } from './run.js';
+import type { Target } from './target.js';
 
 interface FaultRow {
-  /** Returns what is missing if the fault is impossible. `cluster` is null for a standalone server. */
-  injectorFor(cluster: EmbeddedCluster | null): Injector | string;
+  /** True if the fault is tried only on request. A new fault must be, so that existing tests keep passing. */
+  readonly isOptIn?: boolean;
+  /** Returns what is missing if the fault is impossible. */
+  injectorFor(target: Target): Injector | string;
   describe(command: string, isDurable: boolean): string;
 }
 
@@ -25,6 +28,17 @@ const LOST_REPLY: Injector = {
     if (!command.mayBlock) node.loseEarlierReplies();
     node.endAtReply(client, 'discard', () => (run.isInjected = true));
     return true;
+  },
+};
+
+const SILENCE: Injector = {
+  appliesTo: () => true,
+  inject({ run, node, client }) {
+    run.isInjected = true;
+    run.onEnd = () => node.closeSilenced(); // the option `check` may use the same client
+    run.undo = async () => {}; // the client still has to recover
+    node.silence(client);
+    return false;
   },
 };
 
@@ -51,5 +65,25 @@ export const FAULTS: Readonly<Record<Fault, FaultRow>> = {
   migration: {
     injectorFor: migration,
     describe: (command) => `The slot of ${command} moved to another primary, so the command was redirected.`,
+  },
+  'open-slot': {
+    isOptIn: true,
+    injectorFor: openSlot,
+    describe: (command) => `The slot of ${command} began to move, and stayed split between two primaries.`,
+  },
+  restart: {
+    isOptIn: true,
+    injectorFor: restart,
+    describe: (command) => `The server restarted just as ${command} arrived. It kept its data and forgot its scripts.`,
+  },
+  'dead-primary': {
+    isOptIn: true,
+    injectorFor: deadPrimary,
+    describe: (command) => `The primary died before it ran ${command}, and stayed down. The failover takes seconds.`,
+  },
+  silence: {
+    isOptIn: true,
+    injectorFor: () => SILENCE,
+    describe: (command) => `The connection of ${command} stayed open and never answered. New connections worked.`,
   },
 };

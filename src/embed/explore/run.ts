@@ -1,6 +1,8 @@
 /** One run of the test's function, as the nodes see it: counts the commands, and starts the fault at one of them. */
 import type { Client } from '../../node/client.js';
+import type { Request } from '../../resp/request.js';
 import { realMonotonicMs } from '../../server/real-timers.js';
+import { within } from '../../tools/wait.js';
 import { type DisturbedNode, postpone, type RequestFilter } from '../in-process/disturbed-node.js';
 import { nextIteration } from '../in-process/virtual-clock.js';
 import { isApplicationCommand, lacksScript, recordOf, type SeenCommand } from './commands.js';
@@ -14,10 +16,14 @@ export interface Site {
   readonly node: DisturbedNode;
   readonly client: Client;
   readonly command: SeenCommand;
+  /** Valid only during the call of `inject`. */
+  readonly request: Request;
 }
 
 export interface Injector {
   appliesTo(command: SeenCommand): boolean;
+  /** True if the fault also has the case 0, at the first request of the first connection that the function opens. */
+  readonly appliesToFirstConnection?: boolean;
   /** Sets `run.isInjected` once the fault has happened. Returns false to keep the request from running now. */
   inject(site: Site): boolean;
 }
@@ -29,11 +35,21 @@ export class Run {
   /** True if a request was redirected before the fault. MULTI and EXEC may then have been counted twice. */
   hasRedirects = false;
   isInjected = false;
-  /** The first command that arrived during the reset, because the function did not wait for it. */
+  hasConnected = false;
+  /** The first command that arrived after the end of the run, because the function did not wait for it. */
   lateCommand: SeenCommand | null = null;
-  /** Reverses the fault's change to the cluster. */
+  /** The real time of the function's end, or of the latest request after that. */
+  lastActiveAt = 0;
+  longestLateGapMs = 0;
+  /** Settles when a fault that takes real time is over. */
+  lastingFault: Promise<void> | null = null;
+  /** Reverses the fault's change to the servers. If it is set, the clients get to recover before the next case. */
   undo: (() => Promise<void>) | null = null;
+  onEnd: () => void = () => {};
   private isOver = false;
+  private onFunctionEnd: () => void = () => {};
+  private readonly functionEnded = new Promise<void>((resolve) => (this.onFunctionEnd = resolve));
+  private site: Site | null = null;
   private changes: Promise<void> = Promise.resolve();
   private pendingChanges = 0;
   private changesMs = 0;
@@ -42,15 +58,26 @@ export class Run {
   /** The client that `resume` is serving, and what to do before its first request, which is already counted. */
   private resumed: { readonly client: Client; before: (() => void) | null } | null = null;
 
-  constructor(private readonly fault: { readonly at: number; readonly injector: Injector } | null) {}
+  constructor(
+    private readonly fault: { readonly at: number; readonly injector: Injector } | null,
+    /** Waits for the commands that the function has left behind. */
+    private readonly untilQuiet: (run: Run) => Promise<void> = async () => {},
+  ) {}
 
   readonly filter: RequestFilter = (node, request, client) => {
+    if (node.newClients.delete(client) && !this.hasConnected && !this.isOver) {
+      this.hasConnected = true;
+      const command = recordOf(node, request, client);
+      if (this.fault?.at === 0) return this.fault.injector.inject({ run: this, node, client, command, request });
+    }
     if (!isApplicationCommand(node, request, client)) {
       this.inHandshake.add(client);
       return true;
     }
     if (this.isOver) {
       this.lateCommand ??= recordOf(node, request, client);
+      this.longestLateGapMs = Math.max(this.longestLateGapMs, realMonotonicMs() - this.lastActiveAt);
+      this.lastActiveAt = realMonotonicMs();
       return true;
     }
     // Whether a handshake shares a packet with a command depends on the previous case, so no fault takes its replies.
@@ -68,8 +95,16 @@ export class Run {
     const command = recordOf(node, request, client);
     this.commands.push(command);
     if (this.count !== this.fault?.at || !this.fault.injector.appliesTo(command)) return true;
-    return this.fault.injector.inject({ run: this, node, client, command });
+    this.site = { run: this, node, client, command, request };
+    return this.fault.injector.inject(this.site);
   };
+
+  /** True if the fault closed a connection, and the function ended without sending the command again. */
+  get hasAbandonedCommand(): boolean {
+    if (!this.site?.client.gone) return false;
+    const { name, key } = this.site.command;
+    return !this.commands.slice(this.fault?.at).some((each) => each.name === name && String(each.key) === String(key));
+  }
 
   /** Keeps the current request waiting until `resume`, or until the changes are done. */
   postpone({ node, client }: Pick<Site, 'node' | 'client'>): false {
@@ -109,14 +144,30 @@ export class Run {
     this.changes.catch(() => {}); // `end` reports it
   }
 
+  changeAndWait(work: () => Promise<void>): Promise<void> {
+    this.change(work);
+    return this.changes;
+  }
+
+  /** Lets the application run for `ms` of real time, or until the function ends. Its time limit grows accordingly. */
+  async elapse(ms: number): Promise<void> {
+    const beganAt = realMonotonicMs();
+    await within(ms, this.functionEnded);
+    this.changesMs += realMonotonicMs() - beganAt;
+  }
+
   /** Waits for the changes in progress, and returns the real time of all changes. */
   async waitedMs(): Promise<number> {
-    do await this.changes;
+    do await Promise.all([this.changes, this.lastingFault]);
     while (this.pendingChanges > 0);
     return this.changesMs;
   }
 
   async end(): Promise<void> {
+    this.onFunctionEnd();
     await this.waitedMs().finally(() => (this.isOver = true));
+    this.onEnd();
+    this.lastActiveAt = realMonotonicMs();
+    await this.untilQuiet(this);
   }
 }

@@ -13,6 +13,7 @@ import type { SextetError } from '../error.js';
 import type { ExploreOptions, ExploreSummary } from '../public.js';
 import { arrayOf, BOOLEAN, checkOptions, either, FUNCTION, integer, type Rules, TEXT } from '../validate.js';
 import type { Driver, Thrown } from './driver.js';
+import { LateWork } from './late-work.js';
 import { PLAN_RULES, Plan, type PlannedCase } from './plan.js';
 import type { Case } from './report.js';
 import { firstDifference, listCases, listNames, nameOf, searchError, showError, traceOf, withNotes } from './report.js';
@@ -42,6 +43,7 @@ class Search {
   private difference: string | null = null;
   private firstRunNote: string | null = null;
   private baseline = new Run(null);
+  private readonly lateWork = new LateWork();
   private readonly plan: Plan;
   private readonly runner: Runner;
   private readonly verdicts: Verdicts;
@@ -126,6 +128,7 @@ class Search {
   private async countCommands(): Promise<void> {
     const first = await this.checkedRun('');
     this.baseline = await this.checkedRun(' in its second run');
+    this.target.pinScripts();
     const change = firstDifference(first, this.baseline, MAX_COMMANDS);
     if (change !== null) this.firstRunNote = `${change} in the second run. The cases follow the second run.`;
   }
@@ -146,7 +149,7 @@ class Search {
     const { tool, subject, ifUnstable } = this.driver.wording;
     const { fault, at } = planned;
     const name = nameOf(planned);
-    const runCase = (): Promise<Result> => this.runner.runOnce(new Run(planned), name);
+    const runCase = (): Promise<Result> => this.runner.runOnce(this.newRun(planned), name);
     let result = await runCase();
     // The previous case may have passed while its client was still disconnected.
     const isDoubtful = !result.isInjected || this.isMisrouted(result.run);
@@ -178,7 +181,11 @@ class Search {
   }
 
   private repeatUntil(isGood: (result: Result) => boolean): Promise<Result> {
-    return this.runner.repeatUntil(() => new Run(null), isGood);
+    return this.runner.repeatUntil(() => this.newRun(null), isGood);
+  }
+
+  private newRun(planned: PlannedCase | null): Run {
+    return new Run(planned, this.driver.isIsolated ? undefined : (run) => this.lateWork.untilQuiet(run));
   }
 
   private isMisrouted(run: Run): boolean {
@@ -209,7 +216,9 @@ class Search {
     const scope = `${counted(cases, 'case', 'cases')} over ${counted(commands, 'command', 'commands')}`;
     const heading = `${tool} ran ${scope}, and ${verdicts.tally}`;
     if (verdicts.failures.length > 0) throw verdicts.error(`${heading}.`, notes);
-    const text = withNotes(`${heading} (${[...verdicts.faults].join(', ')}).`, notes);
+    const { untried } = this.plan;
+    const rest = untried.length > 0 ? `\nNot tried: ${untried.join(', ')}. To include them, set faults to 'all'.` : '';
+    const text = withNotes(`${heading} (${[...verdicts.faults].join(', ')}).${rest}`, notes);
     if (warnings.length > 0) driver.warn(text);
     return { commands, cases, notes, text };
   }

@@ -1,15 +1,17 @@
 /** The server or cluster of a search: shows its requests to each run, and takes it back to its first state. */
-import { executeAll } from '../connection.js';
 import { SextetError } from '../error.js';
 import { EmbeddedCluster } from '../in-process/cluster.js';
 import type { RequestFilter } from '../in-process/disturbed-node.js';
+import type { LastingFault } from '../in-process/lasting-fault.js';
 import { EmbeddedServer } from '../in-process/server.js';
 import type { Snapshot } from '../public.js';
+import { ScriptCaches } from './script-caches.js';
 
 export class Target {
   readonly cluster: EmbeddedCluster | null;
   private readonly whole: EmbeddedServer | EmbeddedCluster;
   private snapshot: Snapshot | undefined;
+  private readonly scripts = new ScriptCaches();
   private isTakenOver = false;
 
   constructor(given: unknown) {
@@ -17,7 +19,7 @@ export class Target {
     this.cluster = this.whole instanceof EmbeddedServer ? null : this.whole;
   }
 
-  private get servers(): readonly EmbeddedServer[] {
+  get servers(): readonly EmbeddedServer[] {
     return this.whole instanceof EmbeddedServer ? [this.whole] : this.whole.nodes;
   }
 
@@ -29,6 +31,7 @@ export class Target {
     snapshots.onRestore = (snapshot) => {
       if (snapshot === this.snapshot) return;
       this.setFilter(undefined);
+      this.setLastingFault(null);
       this.isTakenOver = true;
       snapshots.onRestore = null;
     };
@@ -50,20 +53,32 @@ export class Target {
   }
 
   setFilter(filter: RequestFilter | undefined): void {
-    if (!this.isTakenOver) for (const { context } of this.servers) context.requestFilter = filter;
+    if (this.isTakenOver) return;
+    for (const server of this.servers)
+      server.context.requestFilter =
+        filter &&
+        ((node, request, client) => {
+          this.scripts.observe(server, node, request, client);
+          return filter(node, request, client);
+        });
   }
 
-  /** The scripts stay cached, because a client that outlives a run remembers which ones it has sent. */
+  setLastingFault(fault: LastingFault | null): void {
+    if (!this.isTakenOver) for (const each of [this.whole, ...this.servers]) each.lastingFault = fault;
+  }
+
+  /** Makes every later reset return to the current script caches. */
+  pinScripts(): void {
+    this.scripts.pin(this.servers);
+  }
+
   async reset(undo: (() => Promise<void>) | null = null): Promise<void> {
     this.checkOwned();
-    const scripts = new Map(this.servers.map((server) => [server, server.instance?.scripts ?? []]));
+    const scripts = this.scripts.toKeep(this.servers);
     await undo?.().catch(() => {}); // the function has changed the cluster too, so `restore` restarts the nodes
     this.checkOwned();
     await this.whole.restore(this.snapshot);
-    for (const server of this.servers) {
-      const loads = (scripts.get(server) ?? []).map((code) => ['SCRIPT', 'LOAD', code]);
-      if (loads.length > 0) await server.withAdminConnection((runner) => executeAll(runner, loads));
-    }
+    await this.scripts.load(scripts);
   }
 }
 

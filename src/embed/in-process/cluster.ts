@@ -9,9 +9,20 @@ import type { RealHost } from '../../server/real-host.js';
 import type { SlotRange } from '../../slots/slot-set.js';
 import { TestCluster } from '../cluster.js';
 import { clusterLines, type TestClusterNode } from '../cluster-node.js';
+import type { CommandArgs } from '../connection.js';
 import { nodeOptionsOf } from '../options.js';
-import type { ClusterNode, ClusterOptions, NodeState, ServerOptions } from '../public.js';
+import type {
+  BufferReply,
+  ClusterNode,
+  ClusterOptions,
+  Data,
+  KeyType,
+  NodeState,
+  Reply,
+  ServerOptions,
+} from '../public.js';
 import { checkArgument, rule } from '../validate.js';
+import { type LastingFault, undisturbedBy } from './lasting-fault.js';
 import { EmbeddedServer } from './server.js';
 import { VirtualClock } from './virtual-clock.js';
 
@@ -83,6 +94,10 @@ export class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
     return (this.core?.view.table.get(id)?.link ?? null) !== null;
   }
 
+  hasMarkedFailed(id: string): boolean {
+    return this.core?.view.table.get(id)?.health === 'failed';
+  }
+
   clusterView(downIds: readonly string[]): string | null {
     const { instance, core } = this;
     if (instance === null || core === null) return null;
@@ -94,6 +109,7 @@ export class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
 
 export class EmbeddedCluster extends TestCluster<EmbeddedNode> {
   readonly clock: VirtualClock;
+  lastingFault: LastingFault | null = null;
 
   constructor(
     private readonly realHost: RealHost,
@@ -101,9 +117,34 @@ export class EmbeddedCluster extends TestCluster<EmbeddedNode> {
   ) {
     super(() => realHost.random(), options);
     this.clock = new VirtualClock(
-      Number(options.config?.['cluster-node-timeout'] ?? NODE_TIMEOUT_MS) / STEPS_PER_NODE_TIMEOUT,
+      (this.configuredNodeTimeoutMs ?? NODE_TIMEOUT_MS) / STEPS_PER_NODE_TIMEOUT,
       options.clock,
     );
+  }
+
+  get configuredNodeTimeoutMs(): number | null {
+    const value = this.options.config?.['cluster-node-timeout'];
+    return value === undefined ? null : Number(value);
+  }
+
+  override command(...args: CommandArgs): Promise<Reply> {
+    return undisturbedBy(this.lastingFault, () => super.command(...args));
+  }
+
+  override commandBuffer(...args: CommandArgs): Promise<BufferReply> {
+    return undisturbedBy(this.lastingFault, () => super.commandBuffer(...args));
+  }
+
+  override commandAll(...args: CommandArgs): Promise<Reply[]> {
+    return undisturbedBy(this.lastingFault, () => super.commandAll(...args));
+  }
+
+  override keys(): Promise<Map<string, KeyType>> {
+    return undisturbedBy(this.lastingFault, () => super.keys());
+  }
+
+  override fill(data: Data): Promise<void> {
+    return undisturbedBy(this.lastingFault, () => super.fill(data));
   }
 
   protected override createNode(id: string): EmbeddedNode {

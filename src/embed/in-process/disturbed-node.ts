@@ -1,6 +1,6 @@
 /**
  * A node with fault injection for commands: the next calls of a command fail, their replies are delayed, or the
- * connection closes.
+ * connection closes or goes silent.
  *
  * The command's handler is replaced until its faults are used up. The usual checks before a command therefore still
  * run, and other commands are not slowed down. A lost request or reply is a fault of the network, so it applies when
@@ -65,11 +65,17 @@ export class DisturbedNode extends Node {
   private readonly ending = new Set<Client>();
   /** The clients whose request has passed the faults and was then postponed by a pause. */
   private readonly admitted = new Set<Client>();
+  /** The clients whose requests and replies are discarded. */
+  private readonly silenced = new Set<Client>();
+  /** The clients that connected while a request filter was set. The filter removes those that it has seen. */
+  readonly newClients = new WeakSet<Client>();
   hasOutage = false;
   private readonly keyPositions = new KeyPositions();
 
   override accept(link: Connection): Client | null {
-    return super.accept(new DelayedConnection(link, this.host));
+    const client = super.accept(new DelayedConnection(link, this.host));
+    if (client !== null && this.host.context.requestFilter !== undefined) this.newClients.add(client);
+    return client;
   }
 
   /** Accepts a connection to which no fault applies. */
@@ -95,13 +101,14 @@ export class DisturbedNode extends Node {
   override gone(client: Client): void {
     this.ending.delete(client);
     this.admitted.delete(client);
+    this.silenced.delete(client);
     super.gone(client);
   }
 
   override execute(request: Request, client: Client): void {
     if (
       this.host.context.requestFilter === undefined &&
-      this.faults.length + this.ending.size + this.admitted.size === 0
+      this.faults.length + this.ending.size + this.admitted.size + this.silenced.size === 0
     )
       return super.execute(request, client);
     if (!this.admitted.delete(client) && (!this.admits(request, client) || this.refusesInMulti(request, client)))
@@ -111,6 +118,7 @@ export class DisturbedNode extends Node {
   }
 
   private admits(request: Request, client: Client): boolean {
+    if (this.silenced.has(client)) return false;
     if (this.ending.has(client)) {
       postpone(client);
       return false;
@@ -127,7 +135,8 @@ export class DisturbedNode extends Node {
       this.replyQueue.sendNow(client);
       link.delay(fault.delayMs);
     }
-    if (fault.drop === 'reply') this.endAtReply(client, 'discard');
+    if (fault.silence) this.silence(client);
+    else if (fault.drop === 'reply') this.endAtReply(client, 'discard');
     else this.endBeforeRequest(client);
     return fault.drop === 'reply';
   }
@@ -193,6 +202,19 @@ export class DisturbedNode extends Node {
     if (client.replies !== 'on') end();
   }
 
+  /** Keeps the connection open, but lets nothing pass after the earlier replies, like a firewall that has lost it. */
+  silence(client: Client): void {
+    this.replyQueue.sendNow(client);
+    this.silenced.add(client);
+    linkOf(client).endSilently();
+    linkOf(client).intercept(client.heldBytes, () => 'discard');
+  }
+
+  /** A silent connection cannot resume, because its client would match later replies with the lost requests. */
+  closeSilenced(): void {
+    for (const client of this.silenced) this.drop(client);
+  }
+
   get applications(): Client[] {
     return [...this.clients.all.values()].filter(isApplication);
   }
@@ -205,7 +227,9 @@ export class DisturbedNode extends Node {
     const keyPattern = key === undefined ? null : new Glob(Buffer.from(key));
     const others = this.faults.filter((fault) => fault.command !== command || fault.key !== key);
     const isRefusal = REFUSAL.test(disturbance.error ?? '');
-    this.setFaults([{ ...disturbance, command, keyPattern, isRefusal, callsLeft: times, skipsLeft: skip }, ...others]);
+    const fault = { ...disturbance, command, keyPattern, isRefusal, callsLeft: times, skipsLeft: skip };
+    if (fault.silence) fault.drop ??= 'request';
+    this.setFaults([fault, ...others]);
   }
 
   private commandNamed(name: string): Command {
@@ -222,6 +246,7 @@ export class DisturbedNode extends Node {
   }
 
   clearDisturbances(): void {
+    this.closeSilenced();
     if (this.hasOutage) this.setOutage(false);
     if (this.faults.length > 0) this.setFaults([]);
   }

@@ -3,14 +3,16 @@ import type { Duplex } from 'node:stream';
 import { byteString } from '../../base/text.js';
 import { saveCodeCache } from '../../server/bundle/api.js';
 import { Findings, type Verdict } from '../check/findings.js';
+import type { CommandArgs } from '../connection.js';
 import { runControlCommand } from '../control/actions.js';
 import { SextetError } from '../error.js';
 import { filesForMemory } from '../input-files.js';
 import { warnOfNewerCommand } from '../like.js';
-import type { Cluster, SentinelDeployment, ServerOptions } from '../public.js';
+import type { BufferReply, Cluster, Data, Reply, SentinelDeployment, ServerOptions } from '../public.js';
 import { TestServer } from '../server.js';
 import { EmbeddedHost, type NodeContext } from './host.js';
 import { InProcessInstance } from './instance.js';
+import { type LastingFault, undisturbedBy } from './lasting-fault.js';
 import { MemoryFiles } from './memory-files.js';
 import type { VirtualClock } from './virtual-clock.js';
 
@@ -28,6 +30,7 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
   files = this.emptyFiles();
   /** Null without the option `checkCluster`. */
   readonly findings: Findings | null;
+  lastingFault: LastingFault | null = null;
   private currentHost: EmbeddedHost | null = null;
 
   constructor(
@@ -60,6 +63,18 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
       isOffline: context.isOffline === true,
       control: this.options.control ? (name, args) => runControlCommand(name, args, target) : null,
     });
+  }
+
+  override command(...args: CommandArgs): Promise<Reply> {
+    return undisturbedBy(this.lastingFault, () => super.command(...args));
+  }
+
+  override commandBuffer(...args: CommandArgs): Promise<BufferReply> {
+    return undisturbedBy(this.lastingFault, () => super.commandBuffer(...args));
+  }
+
+  override fill(data: Data): Promise<void> {
+    return undisturbedBy(this.lastingFault, () => super.fill(data));
   }
 
   override async close(): Promise<void> {

@@ -1,0 +1,136 @@
+/**
+ * The faults that take real time, so that the application uses up its retries. Each begins before its command runs.
+ *
+ *   restart        save ▸ stop ┄ refused ┄ start ┄ CLUSTERDOWN, in a cluster ┄
+ *   dead-primary   replicate ▸ stop ┄ refused, and MOVED to the dead node ┄ FAIL ┄ CLUSTERDOWN ┄ promote a replica
+ *   open-slot      open the slot ▸ move one of several keys ┄ ASK and TRYAGAIN ┄ complete the migration
+ *
+ * The application runs during each ┄, and waits during the steps. Once the function has ended, a ┄ takes no time.
+ */
+import { CRON_MS } from '../../node/connections/resp-server.js';
+import { slotOf } from '../cluster.js';
+import type { EmbeddedCluster, EmbeddedNode } from '../in-process/cluster.js';
+import { moveKeyByKey, moveOneKey, startMovingSlots } from '../migrate.js';
+import { failBack, moveSlot, NO_REPLICAS, ONE_PRIMARY, shardOf } from './cluster-faults.js';
+import type { Injector, Site } from './run.js';
+import type { Target } from './target.js';
+
+/** Outlasts the first reconnection attempts of common clients. */
+const RESTART_MS = 300;
+/** A primary refuses keys for this long after its start (Redis: CLUSTER_WRITABLE_DELAY). */
+const WRITABLE_DELAY_MS = 2000;
+/** Stands in for the default node timeout of 15 s. The default retries of ioredis end sooner than either. */
+const DETECTION_MS = 3000;
+/** The least time between FAIL and a replica's request for votes (Redis: clusterHandleSlaveFailover). */
+const ELECTION_MS = 500;
+/** Also outlasts the default retries, as the migration of a slot with many or large keys does. */
+const OPEN_SLOT_MS = 3000;
+
+/** Work on the servers, or a number of milliseconds for which the application runs. */
+type Step = (() => Promise<void>) | number;
+
+export function restart(target: Target): Injector {
+  const { cluster } = target;
+  return {
+    appliesTo: () => true,
+    appliesToFirstConnection: true,
+    inject(site) {
+      const server = target.servers.find(({ context }) => context === site.node.host.context)!;
+      const stop = async (): Promise<void> => {
+        await server.withAdminConnection((runner) => runner.execute(['SAVE']));
+        server.kill();
+      };
+      const steps: Step[] = [stop, RESTART_MS, () => server.start()];
+      if (cluster !== null) steps.push(WRITABLE_DELAY_MS, () => cluster.settle());
+      site.run.undo = async () => {}; // the clients still have to recover
+      return begin(target, site, steps, { stopsNode: true });
+    },
+  };
+}
+
+export function deadPrimary(target: Target): Injector | string {
+  const { cluster } = target;
+  if (!cluster?.nodes.some(({ role }) => role === 'replica')) return NO_REPLICAS;
+  if (cluster.primaries.length < 3) return 'needs a cluster with three primaries or more, to elect a replica';
+  return {
+    appliesTo: (command) => shardOf(cluster, command).replicas.length > 0,
+    inject(site) {
+      const { primary, replicas } = shardOf(cluster, site.command);
+      const stop = async (): Promise<void> => {
+        await cluster.untilReplicated(primary);
+        primary.kill();
+      };
+      const detect = (): Promise<void> => cluster.waitFor(() => replicas[0]!.hasMarkedFailed(primary.id));
+      site.run.undo = async () => {
+        await primary.start();
+        await cluster.settle();
+        await failBack(cluster, primary);
+      };
+      const detectionMs = cluster.configuredNodeTimeoutMs ?? DETECTION_MS;
+      const steps = [stop, detectionMs, detect, ELECTION_MS, () => promoteOne(cluster, replicas)];
+      return begin(target, site, steps, { stopsNode: true });
+    },
+  };
+}
+
+/** An election may have ended already. If not, it can take minutes, because of the votes of the previous case. */
+async function promoteOne(cluster: EmbeddedCluster, replicas: readonly EmbeddedNode[]): Promise<void> {
+  const isElected = (): boolean => replicas.some(({ role }) => role === 'primary');
+  if (cluster.isDurable) await cluster.waitFor(isElected);
+  else if (!isElected())
+    await replicas[0]!.write([['CLUSTER', 'FAILOVER', 'TAKEOVER']]).catch((error) => {
+      if (!isElected()) throw error;
+    });
+  await cluster.settle();
+}
+
+export function openSlot(target: Target): Injector | string {
+  const { cluster } = target;
+  if (cluster === null || cluster.primaries.length < 2) return ONE_PRIMARY;
+  if (cluster.isDurable) return "needs a cluster without durability: 'quorum', under which a slot moves in one step";
+  return {
+    appliesTo: ({ key }) => key !== null,
+    inject(site) {
+      const { run, node, client, request } = site;
+      const key = site.command.key!;
+      const slot = slotOf(key);
+      const from = cluster.primaryOf(key);
+      const to = cluster.primaries.find((each) => each !== from)!;
+      const keys = [request, ...(client.transaction?.queued ?? [])].flatMap((each) => node.keysOf(each));
+      // A single key stays, because only the source refuses a script's access to a key that it lacks.
+      const hasSeveralKeys = keys.some((each) => !key.equals(each));
+      const open = async (): Promise<void> => {
+        await startMovingSlots([slot], from, to);
+        if (hasSeveralKeys) await moveOneKey(key, from, to);
+        run.resume(site);
+      };
+      const complete = async (): Promise<void> => {
+        await moveKeyByKey([slot], from, to);
+        await cluster.settle();
+        await cluster.advance(CRON_MS); // redirects the blocked clients, even on a manual clock
+      };
+      run.undo = () => moveSlot(cluster, key, from);
+      return begin(target, site, [open, OPEN_SLOT_MS, complete], { stopsNode: false });
+    },
+  };
+}
+
+function begin(target: Target, site: Site, steps: readonly Step[], { stopsNode }: { stopsNode: boolean }): false {
+  const { run } = site;
+  const { clock } = site.node.host.context;
+  const perform = async (work: () => Promise<void>): Promise<void> => {
+    target.checkOwned();
+    clock.keepsWallTime = true;
+    await work().finally(() => (clock.keepsWallTime = false));
+  };
+  const performAll = async (): Promise<void> => {
+    for (const step of steps) {
+      if (typeof step === 'number') await run.elapse(step);
+      else await run.changeAndWait(() => perform(step));
+    }
+  };
+  run.isInjected = true;
+  run.lastingFault = performAll().finally(() => target.setLastingFault(null));
+  target.setLastingFault({ stopsNode, ended: run.lastingFault.catch(() => {}) }); // `Run.end` reports an error
+  return run.postpone(site);
+}
