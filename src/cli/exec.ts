@@ -2,15 +2,14 @@
  * `sextet exec`: runs a command with a temporary server or cluster. The servers run in this process with their files in
  * memory, so nothing is left behind even if the process is killed. For `--dir`, see exec/development.ts.
  */
-import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { constants, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import spawn from 'cross-spawn';
-import { isCode } from '../tools/up/cluster-directory.js';
+import { childEnvironment, runChild } from './exec/child.js';
 import { reportClusterCheck, validateClusterCheck } from './exec/cluster-check.js';
 import { closeAll, startDeployments } from './exec/deployments.js';
 import { withDevServer } from './exec/development.js';
+import { exploreProgram, validateExplore } from './exec/explore.js';
 import { EXEC_OPTIONS, type ExecOptions } from './exec/options.js';
 import { execVariables } from './exec/variables.js';
 import { applyLike } from './like-option.js';
@@ -31,6 +30,7 @@ export const execCommand: Subcommand<typeof EXEC_OPTIONS> = {
   examples: [
     'exec -- pytest',
     'exec --check-cluster -- npm test',
+    'exec --explore -- go test -count=1 -run TestPay',
     'exec --cluster --replicas 1 -- go test ./...',
     'exec --like redis:8 -- mvn test',
     'exec --standalone --cluster --sentinel --clock manual -- cargo test',
@@ -39,15 +39,13 @@ export const execCommand: Subcommand<typeof EXEC_OPTIONS> = {
   run: runExec,
 };
 
-/** The exit codes of a POSIX shell. */
-const EXIT = { notExecutable: 126, notFound: 127, signalBase: 128 };
-
 async function runExec(given: ExecOptions, terminal: Terminal, root: string): Promise<number> {
   const allowsRest = given.standalone || given.cluster || given.proxy || !given.sentinel;
   const { likeSettings = [], ...applied } = applyLike(given, allowsRest, terminal);
   const options = { ...applied, like: null, settings: [...likeSettings, ...applied.settings] };
   const [program, ...args] = options.args;
   if (!program) throw new UsageError('expected a command to run, such as "sextet exec -- pytest"');
+  validateExplore(options);
   validateClusterCheck(options);
   if (options.dir !== null)
     return withDevServer(options, terminal, root, (variables) => runChild(program, args, variables, terminal));
@@ -57,35 +55,14 @@ async function runExec(given: ExecOptions, terminal: Terminal, root: string): Pr
   try {
     const caFile = tlsDir && join(tlsDir, 'ca.crt');
     if (tls && caFile) writeFileSync(caFile, tls.ca);
-    const code = await runChild(program, args, execVariables(deployments, options, caFile), terminal);
+    const variables = execVariables(deployments, options, caFile);
+    if (options.explore)
+      return await exploreProgram(deployments[0]!, options, childEnvironment(variables), terminal, root);
+    const code = await runChild(program, args, variables, terminal);
     const checkCode = options.checkCluster ? reportClusterCheck(deployments[0]!, options, terminal) : 0;
     return code || checkCode;
   } finally {
     if (tlsDir) rmSync(tlsDir, { recursive: true, force: true });
     await closeAll(deployments);
-  }
-}
-
-async function runChild(
-  program: string,
-  args: readonly string[],
-  variables: NodeJS.ProcessEnv,
-  terminal: Terminal,
-): Promise<number> {
-  // A terminal sends Ctrl-C to the command as well. A second SIGINT would make a test runner skip its cleanup.
-  const hasTerminal = process.stdin.isTTY || process.stderr.isTTY;
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const)
-    process.on(signal, () => (signal === 'SIGINT' && hasTerminal) || child.kill(signal));
-  // SEXTET_INVOCATION describes this process only. A nested sextet may be another installation.
-  const env = { ...process.env, ...variables, SEXTET_INVOCATION: undefined };
-  // Without the handlers above, a signal right after the spawn would end this process and leave the command running.
-  const child = spawn(program, args, { stdio: 'inherit', env });
-  try {
-    const [code, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals];
-    return code ?? EXIT.signalBase + constants.signals[signal];
-  } catch (error) {
-    const isMissing = isCode(error, 'ENOENT');
-    terminal.printError(`sextet: Cannot run ${program}: ${isMissing ? 'command not found' : (error as Error).message}`);
-    return isMissing ? EXIT.notFound : EXIT.notExecutable;
   }
 }

@@ -63,7 +63,7 @@ function commonOptions(options: ExecOptions, terminal: Terminal): api.CommonOpti
     config: Object.fromEntries(config),
     control: true,
     ...(options.noWarmUp && { warmUp: false }),
-    onLog: logListener(logFile, terminal),
+    onLog: logListener(logFile, terminal, options.explore),
   };
 }
 

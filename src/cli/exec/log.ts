@@ -13,6 +13,7 @@ import type { Terminal } from '../terminal.js';
 type Listener = (entry: LogEntry) => void;
 
 const MAX_WARNINGS = 50;
+const HINT = /'(compat|loadmodule) |It runs here, but would fail on /;
 const ROLE_MARKS = { primary: 'M', replica: 'S', sentinel: 'X', proxy: 'P' } as const;
 
 /** Redis 7.0 logs the normal steps of a start, a sync and a failover as warnings. They would bury the real ones. */
@@ -33,7 +34,12 @@ export function logFileOf(settings: readonly Setting[]): string | null {
   return path === '' ? null : resolve(path);
 }
 
-export function logListener(logFile: string | null, terminal: Pick<Terminal, 'printError'>): Listener {
+/** `onlyHints` leaves out the warnings that injected faults are expected to cause. */
+export function logListener(
+  logFile: string | null,
+  terminal: Pick<Terminal, 'printError'>,
+  onlyHints = false,
+): Listener {
   const write = logFile === null ? null : fileWriter(logFile);
   // The nodes of a cluster log the same warnings, and a restarted server repeats its own.
   const shown = new Set<string>();
@@ -41,7 +47,7 @@ export function logListener(logFile: string | null, terminal: Pick<Terminal, 'pr
     write?.(entry);
     const { level, message } = entry;
     if (level !== 'warning' || shown.has(message) || ROUTINE.some((pattern) => pattern.test(message))) return;
-    if (shown.size > MAX_WARNINGS) return;
+    if (shown.size > MAX_WARNINGS || (onlyHints && !HINT.test(message))) return;
     shown.add(message);
     const last = `Further warnings are not shown. ${logFile ?? '--config logfile=FILE'} gets the whole log.`;
     terminal.printError(`sextet: ${shown.size > MAX_WARNINGS ? last : withFlags(message)}`);

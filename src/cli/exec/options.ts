@@ -9,6 +9,7 @@ import {
 } from '../common-options.js';
 import { LIKE_OPTION } from '../like-option.js';
 import { choiceOption, flagOption, integerOption, type ParsedOptions, stringOption } from '../subcommand.js';
+import { EXPLORE_OPTIONS } from './explore-options.js';
 
 export const EXEC_OPTIONS = {
   standalone: flagOption('--standalone', 'start one server; the default without the next three options'),
@@ -45,6 +46,7 @@ export const EXEC_OPTIONS = {
     parse: (rules: readonly string[]): readonly string[] | null => (rules.length > 0 ? rules : null),
   },
   checkJson: stringOption('--check-json <file>', 'also write the report to this file as JSON'),
+  ...EXPLORE_OPTIONS,
   settings: CONFIG_OPTION,
 };
 
