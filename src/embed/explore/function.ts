@@ -30,25 +30,28 @@ export function exploreFunction(
   checkArgument('The second argument of explore()', test, FUNCTION);
   // `search` validates the target and the options before it uses the driver.
   const { check, mayFail, timeoutMs = DEFAULT_TIMEOUT_MS } = { ...options };
+  // An interrupted search leaves a run behind, whose timer would keep the process alive.
+  let endSearch = (): void => {};
+  const searchEnded = new Promise<void>((resolve) => (endSearch = resolve));
   const driver: Driver = {
     wording: WORDING,
     async call(run, position) {
-      const thrown = await withTimeout(test, timeoutMs)(run, position);
+      const thrown = await withTimeout(test, timeoutMs, searchEnded)(run, position);
       if (thrown?.kind !== 'error') return thrown;
       const isAllowed = typeof mayFail === 'function' ? await mayFail(thrown.error as Error) : mayFail;
       return { ...thrown, isAllowed: Boolean(isAllowed) };
     },
-    check: check && withTimeout(check, timeoutMs),
+    check: check && withTimeout(check, timeoutMs, searchEnded),
     watch: (...hooks) => watchInterruptions(target as EmbeddedServer | EmbeddedCluster, ...hooks),
     warn: (message) => process.emitWarning(message, 'SextetWarning'),
   };
-  return keepAlive(search(target, driver, options));
+  return keepAlive(search(target, driver, options)).finally(endSearch);
 }
 
-function withTimeout(code: () => unknown, timeoutMs: number): Call {
+function withTimeout(code: () => unknown, timeoutMs: number, searchEnded: Promise<void>): Call {
   return async (run) => {
     const outcome = thrownBy(code);
-    const ended = outcome.then(() => true);
+    const ended = Promise.race([outcome, searchEnded]).then(() => true);
     const endsWithin = async (ms: number): Promise<boolean> => (await within(ms, ended)) !== null;
     // The time that a failover or migration takes is not the function's.
     if ((await endsWithin(timeoutMs)) || (await endsWithin(await run.waitedMs()))) return outcome;
