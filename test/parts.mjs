@@ -324,6 +324,9 @@ export const PARTS = [
   part('explore', 'the verdicts of explore(), beside Redis behind a relay', js('explore/run.mjs'), {
     ci: [10, '--only {ioredis|node-redis|redis-py --cases 1|cluster --cases 1}'],
   }),
+  part('leaks', 'the search for leaks, on published packages before and after their fixes', js('leaks/run.mjs'), {
+    ci: [12, '--only {pairs --cases 2|correct --cases 4|rq}'],
+  }),
   part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
     ci: [79, '--only slice'],
     long: ['--only tarball,git'],
@@ -488,7 +491,7 @@ export const PARTS = [
 /** The parts of one row check related things, so CI runs one of them per commit. */
 export const TURNS = [
   ['release', 'runners', 'site'],
-  ['packages', 'examples'],
+  ['packages', 'examples', 'leaks'],
   ['search-suites', 'search-frameworks'],
   ['proxy-redis-py', 'modules-suites'],
   ['proxy-sim', 'durable-sim', 'search-sim'],

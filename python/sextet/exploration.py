@@ -48,6 +48,7 @@ def explore(
     check: Callable[[], object] | None = None,
     accept: Iterable[str] | None = None,
     budget: float | timedelta | None = None,
+    leaks: bool | int = False,
 ) -> ExploreSummary:
     """Runs `function` without faults, and then again from the same data for each of its commands and each fault.
 
@@ -57,6 +58,8 @@ def explore(
 
     `may_fail` allows exceptions under a fault, but never a failed assertion or a hang. `check` runs undisturbed after
     each run. `accept` takes the rules that the report offers. No case starts after `budget` seconds.
+
+    `leaks` repeats the function without a fault or a reset, 30 times or the given number, and reports what grows.
     """
     __tracebackhide__ = True
     if not isinstance(target, (Server, Cluster)) or not callable(function):
@@ -68,6 +71,7 @@ def explore(
     given = {
         "faults": _listed(faults),
         "only": only,
+        "leaks": leaks,
         "mayFail": bool(may_fail),
         "accept": _listed(accept),
         "budgetMs": None if budget is None else math.ceil(_seconds("budget", budget) * 1000),

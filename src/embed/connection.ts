@@ -45,16 +45,18 @@ const CLIENT_QUERIES = [
 ];
 
 /**
- * Returns the ID and flags of the applications' clients. It leaves out replication links, monitors, clients that wait
+ * Returns the applications' entries in CLIENT LIST. It leaves out replication links, monitors, clients that wait
  * for a SEXTET command, and `runner` itself.
  */
-export async function applicationClients(runner: CommandRunner): Promise<{ id: string; flags: string }[]> {
+export async function applicationClients(
+  runner: CommandRunner,
+): Promise<{ id: string; flags: string; line: string }[]> {
   const [ownId, list] = await executeAll(runner, CLIENT_QUERIES);
   return bytesOf(list)
     .split('\n')
     .flatMap((line) => {
       const [, id, flags = ''] = /^id=(\d+) .* flags=(\S+) /.exec(line) ?? [];
       const isInternal = /[SMO]/.test(flags) || (flags.includes('b') && line.includes(' cmd=sextet|'));
-      return id === undefined || id === String(ownId) || isInternal ? [] : [{ id, flags }];
+      return id === undefined || id === String(ownId) || isInternal ? [] : [{ id, flags, line }];
     });
 }

@@ -95,6 +95,11 @@ export interface ExploreOptions {
   readonly accept?: readonly string[];
   /** The real time after which no further case starts. Writes then get their faults first. */
   readonly budgetMs?: number;
+  /**
+   * Looks for leaks instead of injecting faults: repeats the function without a reset, 30 times or the given number (at
+   * least 5), and fails if something keeps growing. Of the other options, it takes `accept` and `timeoutMs`.
+   */
+  readonly leaks?: boolean | number;
 }
 
 /** The result of `explore` when all cases pass. */

@@ -14,6 +14,7 @@ import type { ExploreOptions, ExploreSummary } from '../public.js';
 import { arrayOf, BOOLEAN, checkOptions, either, FUNCTION, integer, type Rules, TEXT } from '../validate.js';
 import type { Driver, Thrown } from './driver.js';
 import { LateWork } from './late-work.js';
+import { LeakSearch } from './leaks/search.js';
 import { PLAN_RULES, Plan, type PlannedCase } from './plan.js';
 import type { Case } from './report.js';
 import { firstDifference, listCases, listNames, nameOf, searchError, showError, traceOf, withNotes } from './report.js';
@@ -29,11 +30,13 @@ const RULES: Rules<ExploreOptions> = {
   mayFail: either(BOOLEAN, FUNCTION),
   check: FUNCTION,
   accept: arrayOf(TEXT),
+  leaks: either(BOOLEAN, integer(5, 100_000)),
 };
 
 export async function search(given: unknown, driver: Driver, options: ExploreOptions): Promise<ExploreSummary> {
   const target = new Target(given);
   checkOptions('explore', options, RULES);
+  if (options.leaks) return target.borrow(() => new LeakSearch(target, driver, options).run());
   return target.borrow(() => new Search(target, driver, options).run());
 }
 

@@ -1,0 +1,141 @@
+/**
+ * The option `leaks` of `explore`: repeats the function without a fault or a reset, and reports what keeps growing.
+ * No reset follows either, because it would unblock the application's workers and delete what the user wants to see.
+ */
+import { quote } from '../../../base/quoting.js';
+import { counted } from '../../../tools/user-error.js';
+import { pause } from '../../../tools/wait.js';
+import { flushLoopback } from '../../loopback.js';
+import type { ExploreOptions, ExploreSummary } from '../../public.js';
+import { describeValue, invalidOption } from '../../validate.js';
+import type { Driver } from '../driver.js';
+import { searchError, showError, withNotes } from '../report.js';
+import { Run } from '../run.js';
+import type { Target } from '../target.js';
+import { type Growth, growthIn, sampledRuns } from './growth.js';
+import { ListenerWatch } from './listeners.js';
+import { RESOURCES, Usage } from './usage.js';
+
+/** The first sample follows run 12: after a pool of ten is full, and after Node.js warns of an eleventh listener. */
+const DEFAULT_RUNS = 30;
+/** The application gets this long for a cleanup that the function does not await. */
+const CLEANUP_PAUSES_MS = [20, 180, 800];
+const MAX_SHOWN_LEAKS = 10;
+const MAX_EXAMPLE_BYTES = 100;
+const OWN_OPTIONS = ['leaks', 'accept', 'timeoutMs'];
+const RULE = new RegExp(`^(${Object.keys(RESOURCES).join('|')}) \\S+$`);
+
+export class LeakSearch {
+  private readonly runs: number;
+  private readonly rules: readonly string[];
+  private readonly samples: Usage[] = [];
+  private commands = 0;
+  private repeatsKeys = false;
+
+  constructor(
+    private readonly target: Target,
+    private readonly driver: Driver,
+    options: ExploreOptions,
+  ) {
+    this.runs = typeof options.leaks === 'number' ? options.leaks : DEFAULT_RUNS;
+    this.rules = options.accept ?? [];
+    const given = Object.entries({ ...options, check: driver.check });
+    const other = given.find(([name, value]) => value !== undefined && value !== false && !OWN_OPTIONS.includes(name));
+    if (other !== undefined)
+      throw invalidOption(`With 'leaks', explore() injects no fault, so '${other[0]}' has no effect. Use two calls.`);
+    const wrong = this.rules.find((rule) => !RULE.test(rule));
+    if (wrong !== undefined)
+      throw invalidOption(`Cannot accept ${describeValue(wrong)}. With 'leaks', a rule looks like 'keys order:*'.`);
+  }
+
+  async run(): Promise<ExploreSummary> {
+    const { samples } = this;
+    const listeners = new ListenerWatch();
+    try {
+      await this.repeat(listeners);
+      for (const ms of CLEANUP_PAUSES_MS) {
+        if (growthIn(samples).every((growth) => this.accepts(growth))) break;
+        await pause(ms);
+        samples[samples.length - 1] = await this.sample(listeners);
+      }
+      return this.conclude(growthIn(samples));
+    } finally {
+      listeners.close();
+    }
+  }
+
+  private async repeat(listeners: ListenerWatch): Promise<void> {
+    const { target, driver } = this;
+    let previousKeys = '';
+    for (let n = 1; n <= this.runs; n++) {
+      const run = new Run(null);
+      target.checkOwned();
+      target.setFilter(run.filter);
+      const thrown = await driver.call(run, `run ${n}`).finally(() => target.setFilter(undefined));
+      if (thrown !== null) {
+        const hint = n === 1 ? '' : ". With 'leaks', each run finds the data of the earlier ones";
+        const message = `The function of explore() failed in run ${n}${hint}:\n${showError(thrown.error)}`;
+        throw searchError(message, [], thrown.error);
+      }
+      const keys = run.commands.flatMap((command) => (command.mayWrite ? command.keys : [])).join(' ');
+      this.repeatsKeys = keys !== '' && keys === previousKeys;
+      previousKeys = keys;
+      this.commands = Math.max(this.commands, run.count);
+      if (sampledRuns(this.runs).includes(n)) this.samples.push(await this.sample(listeners));
+    }
+  }
+
+  private async sample(listeners: ListenerWatch): Promise<Usage> {
+    await flushLoopback();
+    this.target.checkOwned();
+    const usage = new Usage();
+    for (const server of this.target.servers)
+      if (server.isActive) await server.withAdminConnection((runner) => usage.addServer(runner));
+    listeners.addTo(usage);
+    return usage;
+  }
+
+  private accepts(growth: Growth): boolean {
+    return this.rules.includes(ruleFor(growth));
+  }
+
+  private conclude(found: readonly Growth[]): ExploreSummary {
+    const { runs, commands, rules } = this;
+    const leaks = found.filter((growth) => !this.accepts(growth));
+    const notes = rules.map((rule) =>
+      found.some((growth) => ruleFor(growth) === rule)
+        ? `Accepted '${rule}'.`
+        : `No leak matches ${describeValue(rule)}.`,
+    );
+    const heading = `explore() ran the function ${runs} times, and found`;
+    if (leaks.length > 0) {
+      const paragraphs = [
+        `${heading} ${counted(leaks.length, 'leak', 'leaks')}. It counted after runs ${sampledRuns(runs).join(', ')}.`,
+        ...leaks.slice(0, MAX_SHOWN_LEAKS).map((leak) => this.show(leak)),
+        ...(leaks.length > MAX_SHOWN_LEAKS ? [`And ${leaks.length - MAX_SHOWN_LEAKS} more.`] : []),
+        "If the growth ends at a limit, such as the last 100 jobs, set 'leaks' to twice that limit.",
+      ];
+      throw searchError(withNotes(paragraphs.join('\n\n'), notes));
+    }
+    if (commands === 0)
+      throw searchError(`The function of explore() sent no command. ${this.driver.wording.ifNoCommand}`);
+    if (this.repeatsKeys)
+      notes.push('The last two runs named the same keys. A leak shows only if each run uses new IDs.');
+    return { commands, cases: 0, notes, text: withNotes(`${heading} no leak.`, notes) };
+  }
+
+  private show(leak: Growth): string {
+    const { resource, pattern, example, counts } = leak;
+    const { title, advice } = RESOURCES[resource];
+    const name = quote(Buffer.from(example.slice(0, MAX_EXAMPLE_BYTES), 'latin1'));
+    return [
+      `${title} (${resource === 'connections' ? 'last command: ' : ''}${pattern}): ${counts.join(', ')}`,
+      ...(pattern.includes('*') ? [`  Example: ${name}`] : []),
+      `  ${advice} To accept the growth, pass ${this.driver.wording.accept([ruleFor(leak)])}.`,
+    ].join('\n');
+  }
+}
+
+function ruleFor({ resource, pattern }: Growth): string {
+  return `${resource} ${pattern}`;
+}

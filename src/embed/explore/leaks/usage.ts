@@ -1,0 +1,71 @@
+/** Counts what an application can leak. */
+import { keyCountsOf, parseInfo } from '../../../client/info.js';
+import { patternsOf } from '../../check/key-patterns.js';
+import { applicationClients, bytesOf, type CommandRunner, listOf } from '../../connection.js';
+
+export const RESOURCES = {
+  keys: { title: 'Keys without a TTL', advice: 'Delete them, or give them a TTL.' },
+  subscriptions: { title: 'Subscriptions', advice: 'Unsubscribe when the work ends.' },
+  connections: { title: 'Connections', advice: 'Close each client, or share one.' },
+  listeners: { title: 'Event listeners', advice: 'Remove each listener when the work ends.' },
+} as const;
+
+export type Resource = keyof typeof RESOURCES;
+
+export interface Group {
+  readonly resource: Resource;
+  /** A pattern of key, channel or event names. For connections, it is their last command. */
+  readonly pattern: string;
+  /** One of the names, as a byte string. */
+  readonly example: string;
+  count: number;
+}
+
+const SCAN_COUNT = 10_000;
+const NO_TTL = -1;
+
+/** What the application holds at one moment. */
+export class Usage {
+  readonly groups = new Map<string, Group>();
+
+  add(resource: Resource, name: string, count = 1): void {
+    const pattern = patternsOf([{ name, slot: null }])[0]!;
+    const id = `${resource} ${pattern}`;
+    if (!this.groups.has(id)) this.groups.set(id, { resource, pattern, example: name, count: 0 });
+    this.groups.get(id)!.count += count;
+  }
+
+  /** Changes the selected database of `runner`. */
+  async addServer(runner: CommandRunner): Promise<void> {
+    const info = parseInfo(bytesOf(await runner.execute(['INFO', 'replication', 'keyspace'])));
+    if (info.get('role') !== 'slave') for (const index of keyCountsOf(info).keys()) await this.addKeys(runner, index);
+    await this.addChannels(runner, '');
+    await this.addChannels(runner, 'SHARD');
+    for (const { line } of await applicationClients(runner)) {
+      this.add('connections', / cmd=(\w+)/.exec(line)?.[1]?.toUpperCase() ?? '');
+      // No command lists the subscribed patterns.
+      this.add('subscriptions', 'PSUBSCRIBE', Number(/ psub=(\d+)/.exec(line)?.[1] ?? 0));
+    }
+  }
+
+  private async addKeys(runner: CommandRunner, database: number): Promise<void> {
+    await runner.execute(['SELECT', database]);
+    const names = new Set<string>(); // SCAN may repeat a key
+    let cursor = '0';
+    do {
+      const [next, page] = listOf(await runner.execute(['SCAN', cursor, 'COUNT', SCAN_COUNT]));
+      cursor = bytesOf(next);
+      const keys = listOf(page) as readonly Buffer[];
+      const ttls = await Promise.all(keys.map((key) => runner.execute(['PTTL', key])));
+      for (const [i, key] of keys.entries()) if (Number(ttls[i]) === NO_TTL) names.add(bytesOf(key));
+    } while (cursor !== '0');
+    for (const name of names) this.add('keys', name);
+  }
+
+  private async addChannels(runner: CommandRunner, prefix: '' | 'SHARD'): Promise<void> {
+    const channels = listOf(await runner.execute(['PUBSUB', `${prefix}CHANNELS`])) as readonly Buffer[];
+    const counts = listOf(await runner.execute(['PUBSUB', `${prefix}NUMSUB`, ...channels]));
+    for (const [i, channel] of channels.entries())
+      this.add('subscriptions', bytesOf(channel), Number(counts[2 * i + 1]));
+  }
+}

@@ -1,0 +1,94 @@
+/** The option `leaks` of explore(). The part `leaks` tries it on published packages. */
+import { Cluster, Redis } from 'ioredis';
+import { expect, onTestFinished, test } from 'vitest';
+import { explore, startCluster, startServer } from '../../src/embed/start.js';
+
+async function setUp() {
+  const server = await startServer({ data: { settings: 'kept' } });
+  onTestFinished(() => server.close());
+  const connect = (options = {}) => {
+    const client = new Redis(server.url, options).on('error', () => {});
+    onTestFinished(() => client.disconnect());
+    return client;
+  };
+  const client = connect();
+  await client.ping();
+  const report = (step, options = {}) => {
+    let n = 0;
+    return explore(server, () => step(++n), { leaks: true, timeoutMs: 60_000, ...options }).then(
+      ({ text }) => text,
+      ({ code, message }) => `${code}: ${message}`,
+    );
+  };
+  return { server, client, connect, report };
+}
+
+test('keys, subscriptions and connections are reported by pattern, and the data stays', async () => {
+  const { server, connect, report } = await setUp();
+  const text = await report(async (n) => {
+    const client = connect({ db: 3 });
+    await client.set(`cart:${n}\u001b:items`, 1);
+    await client.set(`session:${n}`, 1, 'EX', 600);
+    await client.psubscribe('news.*');
+    await client.subscribe('alerts');
+  });
+  expect(text.match(/^.*(?=: 12, 18, 24, 30$)/gm)).toEqual([
+    'Keys without a TTL (cart:*:items)',
+    'Subscriptions (alerts)',
+    'Subscriptions (PSUBSCRIBE)',
+    'Connections (last command: SUBSCRIBE)',
+  ]);
+  expect(text).toMatch(/^EXPLORE_FAILED: .* found 4 leaks/);
+  expect(text).not.toContain('\u001b');
+  expect(await server.command('INFO', 'keyspace')).toContain('db3:keys=60');
+});
+
+test('a rule accepts only its pattern, and IDs that look like words are counted together', async () => {
+  const { client, report } = await setUp();
+  const step = (n) => client.mset(`order:${n}`, 1, `user:${'a'.repeat(n)}:cart`, 1);
+  const text = await report(step, { leaks: 10, accept: ['keys order:*', 'keys other:*'] });
+  expect(text).toMatch(/found 1 leak\..*\(\*\): 5, 7, 9, 11\n {2}Example: "user:a+:cart"/s);
+  expect(text).toContain("No leak matches 'keys other:*'");
+  await client.flushall();
+  expect(await report(step, { leaks: 10, accept: ['keys order:*', 'keys *'] })).toMatch(/no leak.*Accepted/s);
+});
+
+test('growth that ends at a limit passes with twice as many runs', async () => {
+  const { client, report } = await setUp();
+  expect(await report((n) => client.set(`job:${n % 50}`, 1), { leaks: 100 })).toContain('found no leak');
+});
+
+test('the connections of a fixed pool are no leak', async () => {
+  const { connect, report } = await setUp();
+  const pool = Array.from({ length: 6 }, () => connect());
+  await Promise.all(pool.map((client) => client.ping()));
+  expect(await report((n) => pool[n].get('a'), { leaks: 5 })).toContain('found no leak');
+});
+
+test('a cleanup that the function does not await is no leak', async () => {
+  const { server, client, report } = await setUp();
+  const step = async (n) => {
+    await client.set(`job:${n}`, 1);
+    if (n === 30) setTimeout(() => server.command('FLUSHALL'), 100);
+  };
+  expect(await report(step)).toContain('found no leak');
+});
+
+test('a cluster counts each key once', async () => {
+  const cluster = await startCluster({ replicas: 1 });
+  onTestFinished(() => cluster.close());
+  const client = new Cluster(cluster.addresses);
+  onTestFinished(() => client.disconnect());
+  let n = 0;
+  const search = explore(cluster, () => client.set(`job:${n++}`, 1), { leaks: true, timeoutMs: 60_000 });
+  await expect(search).rejects.toThrow('(job:*): 12, 18, 24, 30');
+});
+
+test('a search that cannot find a leak says why', async () => {
+  const { client, report } = await setUp();
+  expect(await report(() => client.set('job:1', 1))).toContain('only if each run uses new IDs');
+  expect(await report(() => {})).toMatch(/^EXPLORE_FAILED: .* sent no command/);
+  expect(await report(async () => expect(await client.incr('n')).toBe(1))).toMatch(/failed in run 2.*earlier ones/);
+  for (const options of [{ faults: ['lost-reply'] }, { check() {} }, { leaks: 4 }, { accept: ['job:*'] }])
+    expect(await report(() => {}, options)).toMatch(/^INVALID_OPTION/);
+});
