@@ -74,7 +74,7 @@ export const FAULTS: Readonly<Record<Fault, FaultRow>> = {
   restart: {
     isOptIn: true,
     injectorFor: restart,
-    describe: (command) => `The server restarted just as ${command} arrived. It kept its data and forgot its scripts.`,
+    describe: (command) => `The server restarted before ${command}. It kept its data and forgot its scripts.`,
   },
   'dead-primary': {
     isOptIn: true,

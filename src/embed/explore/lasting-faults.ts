@@ -10,9 +10,11 @@
 import { CRON_MS } from '../../node/connections/resp-server.js';
 import { slotOf } from '../cluster.js';
 import type { EmbeddedCluster, EmbeddedNode } from '../in-process/cluster.js';
+import type { DisturbedNode } from '../in-process/disturbed-node.js';
+import type { EmbeddedServer } from '../in-process/server.js';
 import { moveKeyByKey, moveOneKey, startMovingSlots } from '../migrate.js';
 import { failBack, moveSlot, NO_REPLICAS, ONE_PRIMARY, shardOf } from './cluster-faults.js';
-import type { Injector, Site } from './run.js';
+import type { Injector, Run, Site } from './run.js';
 import type { Target } from './target.js';
 
 /** Outlasts the first reconnection attempts of common clients. */
@@ -31,19 +33,28 @@ type Step = (() => Promise<void>) | number;
 
 export function restart(target: Target): Injector {
   const { cluster } = target;
+  const serverOf = (node: DisturbedNode): EmbeddedServer =>
+    target.servers.find(({ context }) => context === node.host.context)!;
+  const restartFor = (downMs: number, run: Run, server: EmbeddedServer): Promise<void> => {
+    const stop = async (): Promise<void> => {
+      await server.withAdminConnection((runner) => runner.execute(['SAVE']));
+      server.kill();
+    };
+    const steps: Step[] = [stop, downMs, () => server.start()];
+    if (cluster !== null) steps.push(WRITABLE_DELAY_MS, () => cluster.settle());
+    run.undo = async () => {}; // the clients still have to recover
+    return perform(target, run, steps, { stopsNode: true });
+  };
   return {
     appliesTo: () => true,
-    appliesToFirstConnection: true,
-    inject(site) {
-      const server = target.servers.find(({ context }) => context === site.node.host.context)!;
-      const stop = async (): Promise<void> => {
-        await server.withAdminConnection((runner) => runner.execute(['SAVE']));
-        server.kill();
-      };
-      const steps: Step[] = [stop, RESTART_MS, () => server.start()];
-      if (cluster !== null) steps.push(WRITABLE_DELAY_MS, () => cluster.settle());
-      site.run.undo = async () => {}; // the clients still have to recover
-      return begin(target, site, steps, { stopsNode: true });
+    inject: (site) => begin(site, restartFor(RESTART_MS, site.run, serverOf(site.node))),
+    injectAtStart(run, { node, afterMs }) {
+      target.checkOwned();
+      const server = serverOf(node);
+      // The node stops only at the end. A function that begins with `command()` would otherwise wait out the fault.
+      server.instance?.refuseClients();
+      // A server cannot see a refused connection, so the time must cover a slow start of the application.
+      run.beginLasting(run.elapse(2 * afterMs + RESTART_MS).then(() => restartFor(0, run, server)));
     },
   };
 }
@@ -68,7 +79,7 @@ export function deadPrimary(target: Target): Injector | string {
       };
       const detectionMs = cluster.configuredNodeTimeoutMs ?? DETECTION_MS;
       const steps = [stop, detectionMs, detect, ELECTION_MS, () => promoteOne(cluster, replicas)];
-      return begin(target, site, steps, { stopsNode: true });
+      return begin(site, perform(target, site.run, steps, { stopsNode: true }));
     },
   };
 }
@@ -110,15 +121,19 @@ export function openSlot(target: Target): Injector | string {
         await cluster.advance(CRON_MS); // redirects the blocked clients, even on a manual clock
       };
       run.undo = () => moveSlot(cluster, key, from);
-      return begin(target, site, [open, OPEN_SLOT_MS, complete], { stopsNode: false });
+      return begin(site, perform(target, run, [open, OPEN_SLOT_MS, complete], { stopsNode: false }));
     },
   };
 }
 
-function begin(target: Target, site: Site, steps: readonly Step[], { stopsNode }: { stopsNode: boolean }): false {
-  const { run } = site;
-  const { clock } = site.node.host.context;
-  const perform = async (work: () => Promise<void>): Promise<void> => {
+function begin(site: Site, fault: Promise<void>): false {
+  site.run.beginLasting(fault);
+  return site.run.postpone(site);
+}
+
+function perform(target: Target, run: Run, steps: Step[], { stopsNode }: { stopsNode: boolean }): Promise<void> {
+  const { clock } = target.servers[0]!.context;
+  const change = async (work: () => Promise<void>): Promise<void> => {
     target.checkOwned();
     clock.keepsWallTime = true;
     await work().finally(() => (clock.keepsWallTime = false));
@@ -126,11 +141,10 @@ function begin(target: Target, site: Site, steps: readonly Step[], { stopsNode }
   const performAll = async (): Promise<void> => {
     for (const step of steps) {
       if (typeof step === 'number') await run.elapse(step);
-      else await run.changeAndWait(() => perform(step));
+      else await run.changeAndWait(() => change(step));
     }
   };
-  run.isInjected = true;
-  run.lastingFault = performAll().finally(() => target.setLastingFault(null));
-  target.setLastingFault({ stopsNode, ended: run.lastingFault.catch(() => {}) }); // `Run.end` reports an error
-  return run.postpone(site);
+  const done = performAll().finally(() => target.setLastingFault(null));
+  target.setLastingFault({ stopsNode, ended: done.catch(() => {}) });
+  return done;
 }

@@ -65,11 +65,7 @@ export class Plan {
     const all = baseline.commands.flatMap((each, i) =>
       injector.appliesTo(each) ? { fault, at: i + 1, injector } : [],
     );
-    if (injector.appliesToFirstConnection) {
-      if (baseline.hasConnected) all.unshift({ fault, at: 0, injector });
-      else if (only === null)
-        this.notes.push(`${fault}@0 was not tried, because the function does not open its own connection.`);
-    }
+    if (injector.injectAtStart !== undefined) all.unshift({ fault, at: 0, injector });
     const cases = all.filter(({ at }) => only === null || at === only.at);
     if (all.length === 0) this.notes.push(`'${fault}' applies to none of the commands.`);
     else if (cases.length === 0) this.notes.push(`There is no case ${nameOf(only!)}, only ${listCases(all)}.`);

@@ -20,10 +20,16 @@ export interface Site {
   readonly request: Request;
 }
 
+/** Where and when the first request of a run arrived, even if it was part of a handshake. */
+export interface FirstRequest {
+  readonly node: DisturbedNode;
+  readonly afterMs: number;
+}
+
 export interface Injector {
   appliesTo(command: SeenCommand): boolean;
-  /** True if the fault also has the case 0, at the first request of the first connection that the function opens. */
-  readonly appliesToFirstConnection?: boolean;
+  /** Injects the case 0, which begins before the function. `firstRequest` comes from a run without faults. */
+  injectAtStart?(run: Run, firstRequest: FirstRequest): void;
   /** Sets `run.isInjected` once the fault has happened. Returns false to keep the request from running now. */
   inject(site: Site): boolean;
 }
@@ -35,20 +41,20 @@ export class Run {
   /** True if a request was redirected before the fault. MULTI and EXEC may then have been counted twice. */
   hasRedirects = false;
   isInjected = false;
-  hasConnected = false;
+  firstRequest: FirstRequest | null = null;
   /** The first command that arrived after the end of the run, because the function did not wait for it. */
   lateCommand: SeenCommand | null = null;
   /** The real time of the function's end, or of the latest request after that. */
   lastActiveAt = 0;
   longestLateGapMs = 0;
-  /** Settles when a fault that takes real time is over. */
-  lastingFault: Promise<void> | null = null;
   /** Reverses the fault's change to the servers. If it is set, the clients get to recover before the next case. */
   undo: (() => Promise<void>) | null = null;
   onEnd: () => void = () => {};
+  private readonly beganAt = realMonotonicMs();
   private isOver = false;
   private onFunctionEnd: () => void = () => {};
   private readonly functionEnded = new Promise<void>((resolve) => (this.onFunctionEnd = resolve));
+  private lastingFault: Promise<void> | null = null;
   private site: Site | null = null;
   private changes: Promise<void> = Promise.resolve();
   private pendingChanges = 0;
@@ -65,11 +71,7 @@ export class Run {
   ) {}
 
   readonly filter: RequestFilter = (node, request, client) => {
-    if (node.newClients.delete(client) && !this.hasConnected && !this.isOver) {
-      this.hasConnected = true;
-      const command = recordOf(node, request, client);
-      if (this.fault?.at === 0) return this.fault.injector.inject({ run: this, node, client, command, request });
-    }
+    this.firstRequest ??= { node, afterMs: realMonotonicMs() - this.beganAt };
     if (!isApplicationCommand(node, request, client)) {
       this.inHandshake.add(client);
       return true;
@@ -142,6 +144,13 @@ export class Run {
         }
       });
     this.changes.catch(() => {}); // `end` reports it
+  }
+
+  /** Takes the promise of a fault that goes on while the application runs. */
+  beginLasting(fault: Promise<void>): void {
+    this.isInjected = true;
+    this.lastingFault = fault;
+    fault.catch(() => {}); // `end` reports it
   }
 
   changeAndWait(work: () => Promise<void>): Promise<void> {

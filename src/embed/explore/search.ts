@@ -188,7 +188,9 @@ class Search {
   }
 
   private newRun(planned: PlannedCase | null): Run {
-    return new Run(planned, this.driver.isIsolated ? undefined : (run) => this.lateWork.untilQuiet(run));
+    const run = new Run(planned, this.driver.isIsolated ? undefined : (run) => this.lateWork.untilQuiet(run));
+    if (planned?.at === 0) planned.injector.injectAtStart?.(run, this.baseline.firstRequest!);
+    return run;
   }
 
   private isMisrouted(run: Run): boolean {

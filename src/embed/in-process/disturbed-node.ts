@@ -67,15 +67,11 @@ export class DisturbedNode extends Node {
   private readonly admitted = new Set<Client>();
   /** The clients whose requests and replies are discarded. */
   private readonly silenced = new Set<Client>();
-  /** The clients that connected while a request filter was set. The filter removes those that it has seen. */
-  readonly newClients = new WeakSet<Client>();
   hasOutage = false;
   private readonly keyPositions = new KeyPositions();
 
   override accept(link: Connection): Client | null {
-    const client = super.accept(new DelayedConnection(link, this.host));
-    if (client !== null && this.host.context.requestFilter !== undefined) this.newClients.add(client);
-    return client;
+    return super.accept(new DelayedConnection(link, this.host));
   }
 
   /** Accepts a connection to which no fault applies. */

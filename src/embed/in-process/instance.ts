@@ -54,6 +54,7 @@ export class InProcessInstance implements Instance {
   readonly recorder: ChangeRecord;
   isStopped = false;
   isPaused = false;
+  isRefusing = false;
   loaded: Promise<void> = Promise.resolve();
   onStop: () => void = () => {};
   private rejectLoad: (reason: Error) => void = () => {};
@@ -222,6 +223,13 @@ export class InProcessInstance implements Instance {
 
   setOutage(hasOutage: boolean): void {
     this.node.setOutage(hasOutage);
+  }
+
+  /** Closes the ports for good, and the connections of applications. The embedded API keeps working. */
+  refuseClients(): void {
+    this.isRefusing = true;
+    for (const listener of this.listeners.splice(0)) listener.close();
+    this.node.setOutage(true); // for the clients that need no new socket
   }
 
   clearDisturbances(): void {

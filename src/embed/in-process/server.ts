@@ -77,6 +77,11 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
     return undisturbedBy(this.lastingFault, () => super.fill(data));
   }
 
+  override revive(): Promise<void> {
+    if (this.instance?.isRefusing) this.kill();
+    return super.revive();
+  }
+
   override async close(): Promise<void> {
     await super.close();
     // Test runners kill their workers, so there may be no exit event.
