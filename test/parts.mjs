@@ -321,6 +321,9 @@ export const PARTS = [
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs'), {
     ci: [30, '--only {bullmq,redlock,rq|cluster|check-commands,check-jobs}'],
   }),
+  part('check-advice', "the cluster check's advice, followed on three real shards", js('packages/check-advice.mjs'), {
+    ci: [15, '--only {ioredis|node-redis|redis-py}'],
+  }),
   part('explore', 'the verdicts of explore(), beside Redis behind a relay', js('explore/run.mjs'), {
     ci: [10, '--only {ioredis|node-redis|redis-py --cases 1|cluster --cases 1}'],
   }),
@@ -491,7 +494,7 @@ export const PARTS = [
 /** The parts of one row check related things, so CI runs one of them per commit. */
 export const TURNS = [
   ['release', 'runners', 'site'],
-  ['packages', 'examples', 'leaks'],
+  ['packages', 'check-advice', 'examples', 'leaks'],
   ['search-suites', 'search-frameworks'],
   ['proxy-redis-py', 'modules-suites'],
   ['proxy-sim', 'durable-sim', 'search-sim'],

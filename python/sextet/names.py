@@ -7,7 +7,13 @@ from typing import Any
 
 from .errors import SextetError
 
-OPTIONS = {"check_cluster": "checkCluster", "read_only_token": "readOnlyToken", "warm_up": "warmUp"}
+OPTIONS = {
+    "accept_file": "acceptFile",
+    "check_cluster": "checkCluster",
+    "read_only_token": "readOnlyToken",
+    "warm_up": "warmUp",
+}
+NESTED = {"check_cluster", "checkCluster", "rest"}
 UNAVAILABLE_OPTIONS = {
     "isolation": "the servers run in a child process",
     "onLog": "the servers' warnings go to the logger 'sextet', or to pytest's report",
@@ -38,7 +44,7 @@ def javascript_options(options: dict[str, Any]) -> dict[str, Any]:
         if name in options:
             raise SextetError(f"There is no option '{name}': {reason}", "INVALID_OPTION")
     return {
-        OPTIONS.get(name, name): javascript_options(value) if name == "rest" and isinstance(value, dict) else value
+        OPTIONS.get(name, name): javascript_options(value) if name in NESTED and isinstance(value, dict) else value
         for name, value in options.items()
         if value is not None
     }

@@ -130,7 +130,8 @@ const DIRECTIVE_VALUE = rule('a string, a number or a boolean', (value) =>
 export function checkServerOptions(options: ServerOptions): void {
   checkStartOptions('startServer', options, SERVER_RULES);
   const { checkCluster, isolation } = options;
-  if (typeof checkCluster === 'object') checkOptions('startServer', checkCluster, { accept: arrayOf(TEXT) });
+  if (typeof checkCluster === 'object')
+    checkOptions('startServer', checkCluster, { accept: arrayOf(TEXT), acceptFile: TEXT });
   if (checkCluster && isolation === 'process')
     throw invalidOption("The option 'checkCluster' is not supported with isolation: 'process'");
 }

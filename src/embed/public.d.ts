@@ -256,12 +256,13 @@ export interface ServerOptions extends CommonOptions {
   readonly rest?: boolean | RestOptions;
   /**
    * Reports the commands of clients that would fail on a cluster. A fixture fails the test that sent them; otherwise
-   * `close()` rejects with the report. `accept` lists known findings, such as `'cross-slot MGET user:*'`. The server's
-   * own methods, including `command()`, are not checked. Not supported with `isolation: 'process'`.
+   * `close()` rejects with the report. `accept` lists known findings, such as `'cross-slot MGET user:*'`, and
+   * `acceptFile` names a file with one such rule per line. The server's own methods, including `command()`, are not
+   * checked. Not supported with `isolation: 'process'`.
    *
    * @default false
    */
-  readonly checkCluster?: boolean | { readonly accept?: readonly string[] };
+  readonly checkCluster?: boolean | { readonly accept?: readonly string[]; readonly acceptFile?: string };
 }
 
 /** The options of `startCluster`, in addition to `CommonOptions`. */

@@ -27,7 +27,10 @@ export async function startDeployments(options: ExecOptions, terminal: Terminal,
   // The server has a bundle of its own, with a code cache.
   const sextet: typeof api = createRequire(join(root, 'package.json'))('./lib/sextet.cjs');
   const common = withWarmUp(commonOptions(options, terminal));
-  const checkCluster = options.checkCluster && { accept: options.checkAccept ?? [] };
+  const checkCluster = options.checkCluster && {
+    accept: options.checkAccept ?? [],
+    ...given({ acceptFile: options.checkAcceptFile }),
+  };
   const started: Deployment[] = [];
   try {
     if (standalone) started.push(await sextet.startServer({ ...common, ...given({ port, rest }), checkCluster }));

@@ -45,6 +45,8 @@ export const EXEC_OPTIONS = {
     description: 'accept known findings, such as "cross-slot MGET"; can be repeated',
     parse: (rules: readonly string[]): readonly string[] | null => (rules.length > 0 ? rules : null),
   },
+  checkAcceptFile: stringOption('--check-accept-file <file>', 'accept the findings in this file, one rule per line'),
+  checkUpdate: flagOption('--check-update', 'add the new findings to that file'),
   checkJson: stringOption('--check-json <file>', 'also write the report to this file as JSON'),
   ...EXPLORE_OPTIONS,
   settings: CONFIG_OPTION,

@@ -1,14 +1,38 @@
-/** A rule that accepts known findings: `kind [command [key pattern…]]`, such as `cross-slot MGET user:*`. */
+/**
+ * A rule that accepts known findings. It has one of two forms:
+ *
+ *   cross-slot MGET user:*                           kind [command [glob…]]: all occurrences that the globs cover
+ *   exactly transaction EXEC(HSET,SADD) all user:*   the one finding with this title; reports offer this form
+ */
 import { Glob } from '../../base/glob.js';
 import { ALL_GROUPS } from '../../modules/builtin.js';
 import { nearest } from '../../node/config/file/nearest.js';
 import { describeValue, invalidOption } from '../validate.js';
+import { exactPatternsOf } from './key-patterns.js';
 import { KINDS, type Occurrence, reportedName } from './kinds.js';
 
-export type AcceptRule = (occurrence: Occurrence) => boolean;
+export const EXACTLY = 'exactly';
+
+export type AcceptRule = (occurrence: Occurrence, exactRule: string) => boolean;
+
+/** The rule has no character that is special between double quotes in a shell, JavaScript or Python. */
+export function exactRuleOf({ kind, command, keys, queued = [], script }: Occurrence): string {
+  const detail = script?.code ? script.name.slice(0, 8) : (script?.name ?? [...queued].sort().join());
+  return [EXACTLY, kind, detail === '' ? command : `${command}(${detail})`, ...exactPatternsOf(keys)].join(' ');
+}
 
 export function parseAcceptRule(text: string): AcceptRule {
-  const [kind = '', command, ...patterns] = text.trim().split(/\s+/);
+  const words = text.trim().split(/\s+/);
+  // Only a title has parentheses, so such a title needs no keyword.
+  if (words[0] !== EXACTLY && !words[1]?.endsWith(')')) return parseGlobRule(text, words);
+  const [kind = '', call = '', ...patterns] = words.slice(words[0] === EXACTLY ? 1 : 0);
+  const command = call.replace(/\([\w.|,-]+\)$/, '');
+  parseGlobRule(text, [kind, command]); // refuses an unknown kind or command
+  const rule = [EXACTLY, kind, reportedName(command) + call.slice(command.length), ...patterns].join(' ');
+  return (_, exactRule) => exactRule === rule;
+}
+
+function parseGlobRule(text: string, [kind = '', command, ...patterns]: readonly string[]): AcceptRule {
   if (!Object.hasOwn(KINDS, kind))
     throw invalidOption(
       `Cannot accept ${describeValue(text)}. A rule looks like 'cross-slot MGET user:*', and starts with one of ` +

@@ -14,7 +14,8 @@ import { ANY_SLOT, keySlot, slotOfPattern } from '../../slots/key-slot.js';
 import { DelayedConnection } from '../in-process/delayed-connection.js';
 import { DirectClient } from '../in-process/direct-client.js';
 import type { Findings } from './findings.js';
-import { type Key, type Kind, reportedName } from './kinds.js';
+import { type Key, type Kind, type Occurrence, reportedName } from './kinds.js';
+import { Pipelines } from './pipelines.js';
 
 const MAX_KEY_BYTES = 1024;
 const UNSUPPORTED = /^(swapdb|replicaof|slaveof|failover)$/;
@@ -32,6 +33,9 @@ export class Inspector {
   private readonly watched = new WeakMap<Client, Map<string, Key>>();
   /** The KEYS of the running script. Reading them for each of its commands would take quadratic time. */
   private declared: { names: Set<string>; first: Key | undefined; spansSlots: boolean } | null = null;
+  /** The keys that the running script has used, if its KEYS span slots. */
+  private readonly usedKeys = new Map<string, Key>();
+  private readonly pipelines = new Pipelines();
 
   constructor(
     private readonly node: Node,
@@ -47,8 +51,9 @@ export class Inspector {
     if (client.isScript) this.inspectScriptKeys(runningRequest!, keys);
     else {
       this.findings.commandCount++;
-      if (spansSlots(keys)) this.report('cross-slot', request, keys);
-      if (!client.inExec) this.followTransaction(request, client, keys);
+      if (spansSlots(keys)) this.report('cross-slot', request, keys, { usedKeys: [...this.usedKeys.values()] });
+      this.usedKeys.clear();
+      if (!client.inExec) this.followPipeline(request, client, this.followTransaction(request, client, keys));
     }
     this.inspectArguments(request, keys);
   }
@@ -61,6 +66,11 @@ export class Inspector {
     if (this.namesMissingDatabase(name, request)) this.report('database', request, keys);
     if (name === 'sort' || name === 'sort_ro') this.inspectSort(request);
     if (reachesOneNode(name, request)) this.report('one-node', request, keys);
+    if (name === 'json.mget') {
+      // JSON.MGET is routed by its first key, and returns null for the keys of other nodes.
+      const usedKeys = argumentsOf(request).slice(0, -1);
+      if (spansSlots(usedKeys)) this.report('one-node', request, keys, { usedKeys });
+    }
   }
 
   private namesMissingDatabase(name: string, request: Request): boolean {
@@ -86,17 +96,28 @@ export class Inspector {
       const keys = this.keysOf(script);
       this.declared = { names: new Set(keys.map(({ name }) => name)), first: keys[0], spansSlots: spansSlots(keys) };
     }
-    if (this.declared.spansSlots) return; // the call itself is reported
     const { names, first } = this.declared;
     for (const key of used) {
-      // A client sends a script without KEYS to any node.
-      if (key.slot !== first?.slot) this.report('script-key', script, first ? [first, key] : [key]);
+      // The call itself is reported if its KEYS span slots. A client sends a script without KEYS to any node.
+      if (this.declared.spansSlots) this.usedKeys.set(key.name, key);
+      else if (key.slot !== first?.slot) this.report('script-key', script, first ? [first, key] : [key]);
       else if (!names.has(key.name)) this.report('undeclared-key', script, [key]);
     }
   }
 
-  private followTransaction(request: Request, client: Client, keys: readonly Key[]): void {
-    if (client.transaction !== null) return void this.transactions.set(client, client.transaction);
+  private followPipeline(request: Request, client: Client, keys: readonly Key[]): void {
+    const key = spansSlots(keys) ? undefined : keys[0]; // such a command is already an error
+    const occurrence = this.pipelines.follow(client, request, reportedName(this.nameOf(request)), key);
+    if (occurrence !== null) this.findings.add(occurrence);
+  }
+
+  /** Returns the keys of the request. Those of EXEC are the watched and the queued keys. */
+  private followTransaction(request: Request, client: Client, keys: readonly Key[]): readonly Key[] {
+    if (client.transaction !== null) {
+      this.transactions.set(client, client.transaction);
+      return keys;
+    }
+    let all = keys;
     const name = this.nameOf(request);
     const transaction = this.transactions.get(client);
     if (name === 'watch') {
@@ -104,16 +125,21 @@ export class Inspector {
       for (const key of keys) watched.set(key.name, key);
       this.watched.set(client, watched);
     } else if (name === 'exec' && transaction !== undefined) {
-      const watched = this.watched.get(client)?.values() ?? [];
-      const all = [...watched, ...transaction.queued.flatMap((queued) => this.keysOf(queued))];
-      if (spansSlots(all)) this.report('transaction', request, all);
+      const watched = [...(this.watched.get(client)?.values() ?? [])];
+      all = [...watched, ...transaction.queued.flatMap((each) => this.keysOf(each))];
+      const names = new Set(transaction.queued.map((each) => reportedName(this.nameOf(each))));
+      const queued = watched.length > 0 ? ['WATCH', ...names] : [...names];
+      if (spansSlots(all)) this.report('transaction', request, all, { queued });
     }
     this.transactions.delete(client);
     if (client.watchCount === 0) this.watched.delete(client);
+    return all;
   }
 
-  private report(kind: Kind, request: Request, keys: readonly Key[]): void {
-    this.findings.add({ kind, command: reportedName(this.nameOf(request)), keys });
+  private report(kind: Kind, request: Request, keys: readonly Key[], details: Partial<Occurrence> = {}): void {
+    const program = this.node.scripting.calledBy(request);
+    const script = typeof program === 'string' ? null : program;
+    this.findings.add({ kind, command: reportedName(this.nameOf(request)), keys, script, ...details });
   }
 
   private nameOf(request: Request): string {
@@ -134,10 +160,12 @@ function isApplication(client: Client | null): boolean {
 }
 
 function reachesOneNode(name: string, request: Request): boolean {
-  const args = (): Key[] => Array.from({ length: request.argc - 1 }, (_, i) => keyAt(request, i + 1));
-  if (name === 'subscribe' || name === 'psubscribe') return args().some((each) => NOTIFICATION_CHANNEL.test(each.name));
-  // JSON.MGET is routed by its first key, and returns null for the keys of other nodes.
-  return name === 'json.mget' ? spansSlots(args().slice(0, -1)) : ONE_NODE.has(name);
+  if (name !== 'subscribe' && name !== 'psubscribe') return ONE_NODE.has(name);
+  return argumentsOf(request).some((each) => NOTIFICATION_CHANNEL.test(each.name));
+}
+
+function argumentsOf(request: Request): Key[] {
+  return Array.from({ length: request.argc - 1 }, (_, i) => keyAt(request, i + 1));
 }
 
 function keyAt({ buf, off, len }: Request, i: number): Key {

@@ -5,6 +5,7 @@
  *
  * A pattern matches its key as a glob. It has no spaces, quotes or control characters, so it fits in an accept rule.
  */
+import { createHash } from 'node:crypto';
 import type { Key } from './kinds.js';
 
 const MAX_PATTERNS = 8;
@@ -19,6 +20,19 @@ export function patternsOf(keys: readonly Key[]): string[] {
   const patterns = new Set<string>();
   for (const { name } of keys) if (patterns.add(patternOf(name)).size > MAX_PATTERNS) return ['*'];
   return [...patterns].sort();
+}
+
+/** Like `patternsOf`, but a long list ends in a digest, so that different lists stay different. */
+export function exactPatternsOf(keys: readonly Key[]): string[] {
+  const patterns = [...new Set(keys.map(({ name }) => patternOf(name)))].sort();
+  if (patterns.length <= MAX_PATTERNS) return patterns;
+  return [...patterns.slice(0, 2), `+${createHash('sha1').update(patterns.join(' ')).digest('hex').slice(0, 8)}`];
+}
+
+/** The key without its identifiers, unless nothing else would remain. */
+export function shapeOf(name: string): string {
+  const shape = Buffer.from(name, 'latin1').toString().split(':').map(generalize).join(':');
+  return /\p{L}/u.test(shape) ? shape : name;
 }
 
 function patternOf(name: string): string {

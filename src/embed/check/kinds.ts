@@ -5,55 +5,51 @@ export const KINDS = {
   'cross-slot': {
     severity: 'error',
     problem: 'The keys of one command are in different slots.',
-    fix: 'Give the keys the same hash tag.',
+    advice: ['tag'],
   },
   transaction: {
     severity: 'error',
     problem: 'The keys that a transaction uses or watches are in different slots.',
-    fix: 'Give the keys the same hash tag, or use a pipeline without MULTI.',
+    advice: ['tag'],
   },
   'script-key': {
     severity: 'error',
     problem: 'A script uses an undeclared key that may be on another node.',
-    fix: 'Pass every key in KEYS, and give them the same hash tag.',
+    advice: ['declare', 'tag'],
   },
   'sort-pattern': {
     severity: 'error',
     problem: 'A cluster refuses this BY or GET pattern.',
-    fix: "Sort in the client. Valkey 9 and Redis 8 also accept a pattern with the key's hash tag.",
+    advice: ['sort-in-client', 'sort-tag'],
   },
   database: {
     severity: 'error',
     problem: 'A cluster does not have this database.',
-    fix: 'Use database 0 with a key prefix. On Valkey 9, you can raise cluster-databases instead.',
+    advice: ['key-prefix', 'cluster-databases'],
   },
   unsupported: {
     severity: 'error',
     problem: 'A cluster refuses SWAPDB, REPLICAOF, FAILOVER and scripts with the no-cluster flag.',
-    fix: 'Remove the call, or send it to a standalone server.',
+    advice: ['standalone'],
   },
   'one-node': {
     severity: 'note',
     problem: 'The command reaches only one node of a cluster.',
-    fix: 'Send it to every primary, unless your cluster client does that.',
+    advice: ['every-primary'],
   },
   'undeclared-key': {
     severity: 'note',
     problem: 'A script uses an undeclared key in its own slot. This can fail while the slot migrates.',
-    fix: 'Pass every key in KEYS.',
+    advice: ['declare'],
   },
-} as const satisfies Record<string, { severity: Severity; problem: string; fix: string }>;
+  pipeline: {
+    severity: 'note',
+    problem: "Commands for different slots arrived together. ioredis' Cluster refuses a pipeline that spans nodes.",
+    advice: ['concurrent'],
+  },
+} as const satisfies Record<string, { severity: Severity; problem: string; advice: readonly string[] }>;
 
 export type Kind = keyof typeof KINDS;
-
-/** Commands that treat each key or channel separately. RENAME or SINTER, for example, cannot be split. */
-const SPLITTABLE = /^(?:MGET|MSET|DEL|UNLINK|EXISTS|TOUCH|S(?:UN)?SUBSCRIBE|JSON\.M[GS]ET|TS\.MADD)$/;
-
-export function fixOf({ kind, command }: Occurrence): string {
-  if (kind === 'cross-slot' && SPLITTABLE.test(command))
-    return 'Give the keys the same hash tag, or send one command per slot.';
-  return KINDS[kind].fix;
-}
 
 /** A key or shard channel. `name` is a byte string, and may be truncated. */
 export interface Key {
@@ -62,12 +58,18 @@ export interface Key {
   readonly slot: number | null;
 }
 
-/** One occurrence of a finding. It has no argument other than keys, so no value can reach a report. */
+/** One occurrence of a finding. It has no argument other than keys and a script, so a report has no values. */
 export interface Occurrence {
   readonly kind: Kind;
   /** Such as `MGET` or `SCRIPT|LOAD`. */
   readonly command: string;
   readonly keys: readonly Key[];
+  /** The distinct commands of a transaction, including WATCH. */
+  readonly queued?: readonly string[];
+  /** A script with its SHA-1 digest as the name, or a function, which has no code of its own. */
+  readonly script?: { readonly name: string; readonly code?: Buffer } | null;
+  /** Keys that do not route the command, such as a script's undeclared keys. They need the same tag. */
+  readonly usedKeys?: readonly Key[];
 }
 
 /** EVALSHA is reported as EVAL, because clients choose between them by the state of the script cache. */

@@ -39,7 +39,8 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
   ) {
     super(() => context.realHost.random(), options);
     const { checkCluster } = options;
-    this.findings = checkCluster ? new Findings(checkCluster === true ? [] : checkCluster.accept) : null;
+    const { accept, acceptFile } = typeof checkCluster === 'object' ? checkCluster : {};
+    this.findings = checkCluster ? new Findings(accept, acceptFile) : null;
   }
 
   protected override get clock(): VirtualClock {

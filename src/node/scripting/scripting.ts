@@ -187,7 +187,8 @@ export class Scripting implements ScriptingApi {
     return (program.flags & UNDECLARED) === 0 ? program.flags : null;
   }
 
-  private calledBy(request: Request): Program | string | null {
+  /** Returns the script or function that a request calls, or the error if its script does not compile. */
+  calledBy(request: Request): Program | string | null {
     switch (this.node.table.commands[request.command]?.name) {
       case 'eval':
       case 'eval_ro':

@@ -1,10 +1,13 @@
-/** One short use of a package at REDIS_URL, for check-jobs.mjs: `node short-job.mjs bullmq PREFIX`. */
+/** One short use of a package at REDIS_URL, for check-jobs.mjs: `node short-job.mjs bullmq PREFIX [cluster]`. */
 import { once } from 'node:events';
 import { requirePackage } from './install.mjs';
 
-const [name, prefix] = process.argv.slice(2);
+const [name, prefix, mode] = process.argv.slice(2);
 const url = process.env.REDIS_URL;
-const connect = () => new (requirePackage('ioredis').Redis)(url, { maxRetriesPerRequest: null });
+const { Cluster, Redis } = requirePackage('ioredis');
+const redisOptions = { maxRetriesPerRequest: null, enableReadyCheck: false };
+const connect = () =>
+  mode === 'cluster' ? new Cluster([url], { redisOptions, enableReadyCheck: false }) : new Redis(url, redisOptions);
 
 const JOBS = {
   async bullmq() {
@@ -13,8 +16,14 @@ const JOBS = {
     await new Queue('mail', options).add('send', {});
     await once(new Worker('mail', async () => {}, options), 'completed');
   },
+  async bull() {
+    const queue = new (requirePackage('bull'))('post', { createClient: connect, prefix });
+    await queue.add({});
+    queue.process(async () => {});
+    await once(queue, 'completed');
+  },
   async 'bee-queue'() {
-    const queue = new (requirePackage('bee-queue'))('mail', { redis: { url }, prefix });
+    const queue = new (requirePackage('bee-queue'))('news', { redis: { url }, prefix });
     await queue.createJob({}).save();
     queue.process(async () => {});
     await once(queue, 'succeeded');

@@ -83,7 +83,7 @@ async function command(checks, dir) {
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, endRuns);
 await runSuites('pytest-plugin', ['python3'], {
   example: (checks) => withTempDir((dir) => example(checks, dir)),
-  plugin: (checks) => withTempDir((dir) => ownTests(checks, dir, ['test_plugin.py'], 22)),
+  plugin: (checks) => withTempDir((dir) => ownTests(checks, dir, ['test_plugin.py', 'test_cluster_check.py'], 23)),
   api: (checks) =>
     withTempDir((dir) => ownTests(checks, dir, ['test_api.py', 'test_bridge.py', 'test_explore.py'], 24)),
   recipes: (checks) => withTempDir((dir) => recipes(checks, dir)),

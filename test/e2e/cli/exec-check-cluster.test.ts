@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
@@ -28,7 +28,21 @@ test('--check-cluster prints its errors, writes them as JSON and exits with 1', 
   });
 });
 
+test('--check-update keeps the lines of the file, and the next run fails only for a new finding', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'sextet-check-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  const file = join(dir, 'known.txt');
+  const options = ['--check-cluster', '--check-accept-file', file];
+  writeFileSync(file, '\ufeff# known\r\none-node', 'utf16le');
+  expect((await exec([...options, '--check-update'], 'MGET 1 2\nKEYS *\n')).code).toBe(1);
+  expect(readFileSync(file, 'utf8')).toBe('# known\r\none-node\r\nexactly cross-slot MGET *\r\n');
+  expect((await exec(options, 'MGET 3 4\n')).code).toBe(0);
+  expect((await exec(options, 'MGET a b\n')).code).toBe(1);
+});
+
 test.each([
+  ['--check-cluster --check-accept-file missing.txt', '', 0, 2, 'missing.txt: the file does not exist'],
+  ['--check-cluster --check-update', '', 0, 2, 'needs --check-accept-file'],
   ['--check-cluster --check-accept cross-slot', 'MGET a b\nKEYS *\n', 0, 0, '1 note in 2 commands (1 accepted)'],
   ['--check-cluster', 'SELECT 1\n', 7, 7, 'error: database SELECT'],
   ['--check-cluster', '', 0, 1, 'Nothing was checked'],
