@@ -330,6 +330,9 @@ export const PARTS = [
   part('leaks', 'the search for leaks, on published packages before and after their fixes', js('leaks/run.mjs'), {
     ci: [12, '--only {pairs --cases 2|correct --cases 4|rq}'],
   }),
+  part('explore-processes', 'exec --explore, and searches that a runner ends', js('explore/processes/run.mjs'), {
+    ci: [20, '--only {node,cluster|python|go|vitest,node-test|jest,mocha|pytest}'],
+  }),
   part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
     ci: [79, '--only slice'],
     long: ['--only tarball,git'],
@@ -516,7 +519,7 @@ export const TURNS = [
   ['copy-matrix', 'copy-memory'],
   ['copy-guarantees', 'copy-follow'],
   ['tutorials', 'guides'],
-  ['explore', 'pytest-plugin'],
+  ['explore', 'explore-processes', 'pytest-plugin'],
   ['modules-timeseries', 'modules-search-storage', 'modules-vector-interop'],
   ['platform-runtimes', 'platform-newest-node'],
   ['platform-ioredis', 'platform-types'],

@@ -66,7 +66,7 @@ export const CONNECTION_LAYER = {
 export const PACKAGE_IMPORTERS: ReadonlyMap<string, string> = new Map([
   ['redis-parser', 'src/resp/reply-reader.ts'],
   ['commander', 'src/cli/command-line.ts'],
-  ['cross-spawn', 'src/cli/exec.ts'],
+  ['cross-spawn', 'src/cli/exec/'],
   ['pino', 'src/server/logger.ts'],
   ['smol-toml', 'src/tools/copy/shake/config.ts'],
   ['re2js', 'src/server/regex-engine.ts'],

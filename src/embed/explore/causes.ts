@@ -45,7 +45,7 @@ const CONNECTION_ERRORS = [
   /Too many Cluster redirections|Failed to refresh slots cache|None of startup nodes/,
 ];
 /** Durations, UUIDs, and long words with a digit: ports, timestamps and IDs. */
-const VARYING = /\d[\d.]* ?[mµn]?s\b|\b[\da-f]{8}-[\da-f-]{27}|\b(?=\w*\d)\w{5,}/g;
+const VARYING = /\d[\d.]* ?[m\u00b5n]?s\b|\b[\da-f]{8}-[\da-f-]{27}|\b(?=\w*\d)\w{5,}/g;
 
 export function isConnectionError(error: unknown): boolean {
   const text = errorLines(error).join('\n');

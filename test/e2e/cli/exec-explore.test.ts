@@ -83,3 +83,14 @@ test.skipIf(process.platform === 'win32').each([
   await once(socket.resume(), 'close');
   expect([await running.ended, running.err]).toEqual([code, expect.stringContaining(text)]);
 });
+
+test.each([
+  ['Jest', 'FAIL a.js\n  ● pays\n\n    Expected: 1\n  > 3 | pay();\nTests: 1 failed', '● pays\n  Expected: 1'],
+  ['Vitest', 'RUN\nAssertionError: no\n ❯ a.js:1:2\nStart at 10:00:00', 'AssertionError: no'],
+  ['pytest', 'E   OSError\n    pay()\nE   assert 0\n1 failed in 0.1s', 'E   assert 0'],
+])('the report shows the failure in the output of %s', async (_, output, excerpt) => {
+  const program = `console.log(${JSON.stringify(output)}); process.exitCode = 1`;
+  expect((await exec('--explore', [process.execPath, '-e', program])).err).toContain(
+    `:\n  ${excerpt}\n  (exit code 1)`,
+  );
+});
