@@ -325,7 +325,11 @@ export const PARTS = [
     ci: [15, '--only {ioredis|node-redis|redis-py}'],
   }),
   part('explore', 'the verdicts of explore(), beside Redis behind a relay', js('explore/run.mjs'), {
-    ci: [10, '--only {ioredis|node-redis|redis-py --cases 1|cluster --cases 1}'],
+    ci: [
+      20,
+      '--only {ioredis|node-redis|redis-py --cases 1|cluster --cases 1}',
+      '--only {lasting|lasting-cluster --cases 1|exec --cases 1|alone --cases 2}',
+    ],
   }),
   part('leaks', 'the search for leaks, on published packages before and after their fixes', js('leaks/run.mjs'), {
     ci: [12, '--only {pairs --cases 2|correct --cases 4|rq}'],
@@ -434,7 +438,7 @@ export const PARTS = [
     ci: [11, '--quick'],
   }),
   part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
-    ci: [14, '--only {example|plugin|api|recipes|command}'],
+    ci: [14, '--only {example|plugin|api|faults|recipes|command}'],
   }),
   part('python-lint', 'ruff on all Python files, and mypy on the package', js('pytest/lint.mjs'), { ci: [15, ''] }),
   part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs'), {

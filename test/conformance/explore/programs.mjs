@@ -76,7 +76,7 @@ const cacheAside = (invalidate) => async (redis) => {
   assert.equal(cached ?? '7', '7');
 };
 
-const bullmq = (options) => async (connection, inspect) => {
+export const bullmq = (options) => async (connection, inspect) => {
   const { Queue } = requirePackage('bullmq');
   const mail = new Queue('mail', { connection, prefix: TAG, skipMetasUpdate: true }).on('error', () => {});
   await mail.add('welcome', {}, options).finally(() => mail.close());

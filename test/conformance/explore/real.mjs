@@ -81,8 +81,7 @@ export function searchCluster(test, names) {
       const shard = { primary, replica, others: [first, third] };
       for (const command of SEED) await primary.call(...command);
       const relay = new Relay({ at, fault: (forward, unsent) => fault(forward, unsent, shard) });
-      const natMap = {};
-      for (const { port } of nodes) natMap[`127.0.0.1:${port}`] = { host: '127.0.0.1', port: await relay.listen(port) };
+      const natMap = await relay.listenToAll(nodes);
       const inspect = (...args) => shard.primary.call(...args);
       return await attempt(relay, test, { port: natMap[`127.0.0.1:${first.port}`].port, natMap, inspect });
     } finally {
@@ -91,18 +90,18 @@ export function searchCluster(test, names) {
   });
 }
 
-async function attempt(relay, test, target) {
+export async function attempt(relay, test, target) {
   const { reason: error } = (await Promise.allSettled([test(target)]))[0];
   relay.close();
   await relay.injection;
   return { commands: relay.commands, error };
 }
 
-async function search(faults, runCase) {
+export async function search(faults, runCase, firstAt = 1) {
   const baseline = await runCase();
   if (baseline.error) throw baseline.error;
   const result = { commands: baseline.commands, cases: 0, failures: [] };
-  for (let at = 1; at <= baseline.commands; at++) {
+  for (let at = firstAt; at <= baseline.commands; at++) {
     const runs = Object.entries(faults).map(async ([name, fault]) => {
       const { commands, error } = await runCase(at, fault);
       expect(commands >= at, `${name}@${at} was not injected: ${error}`);

@@ -2,15 +2,17 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { Client } from '../../support/client.mjs';
+import { freePort } from '../../support/ports.mjs';
 import { decode, splitFrames } from '../../support/resp.mjs';
 
-/** Clients send these on their own, to set up a connection or to find a node. */
-const UNCOUNTED = /^(HELLO|AUTH|CLIENT|INFO|SELECT|PING|CLUSTER|COMMAND|ASKING|READONLY|QUIT)$/i;
+/** Clients send these on their own, to set up a connection, to find a node or to load a script. */
+const UNCOUNTED = /^(HELLO|AUTH|CLIENT|INFO|SELECT|PING|CLUSTER|COMMAND|ASKING|READONLY|QUIT|SCRIPT)$/i;
 
 /**
  * `forward` runs the command on the server. A fault returns the reply for the client, or null to close the connection.
  * `unsent` has the earlier replies of a pipeline, which are delivered unless the fault removes them.
- * @typedef {(forward: () => Promise<Buffer>, unsent: Buffer[]) => Promise<Buffer | null>} Fault
+ * @typedef {{ args: unknown[], port: number, closed: Promise<void> }} Request
+ * @typedef {(forward: () => Promise<Buffer>, unsent: Buffer[], request: Request) => Promise<Buffer | null>} Fault
  */
 
 export class Relay {
@@ -18,7 +20,8 @@ export class Relay {
   commands = 0;
   /** The injection, once it has started. Await it, so that its failure is not taken for the program's. */
   injection = null;
-  #closers = [];
+  /** The listener and the sockets for each server's port. */
+  #routes = new Map();
 
   /** @param {{ at?: number, fault?: Fault }} plan */
   constructor(plan) {
@@ -27,19 +30,37 @@ export class Relay {
 
   /** Returns a new port that leads to `serverPort`. */
   async listen(serverPort) {
-    const listener = createServer({ noDelay: true }, (socket) => this.#serve(socket, new Client(serverPort)));
-    this.#closers.push(() => listener.close());
-    await once(listener.listen(0, '127.0.0.1'), 'listening');
+    const listener = createServer({ noDelay: true }, (socket) => this.#serve(socket, serverPort));
+    this.#routes.set(serverPort, { listener, sockets: [] });
+    await once(listener.listen(await freePort(), '127.0.0.1'), 'listening');
     return listener.address().port;
   }
 
-  close() {
-    for (const close of this.#closers) close();
+  /** Returns a map from each node's address to that of its relay. */
+  async listenToAll(nodes) {
+    const natMap = {};
+    for (const { port } of nodes) natMap[`127.0.0.1:${port}`] = { host: '127.0.0.1', port: await this.listen(port) };
+    return natMap;
   }
 
-  async #serve(socket, upstream) {
-    this.#closers.push(() => socket.destroy());
-    socket.on('error', () => {}).on('close', () => upstream.close());
+  /** Closes a server's relay port and its connections. The result opens the port again. */
+  refuse(serverPort) {
+    const { listener, sockets } = this.#routes.get(serverPort);
+    const port = listener.address()?.port;
+    listener.close();
+    for (const socket of sockets) socket.destroy();
+    return () => once(listener.listen(port, '127.0.0.1'), 'listening');
+  }
+
+  close() {
+    for (const port of this.#routes.keys()) this.refuse(port);
+  }
+
+  async #serve(socket, port) {
+    this.#routes.get(port).sockets.push(socket);
+    const client = new Client(port);
+    const closed = new Promise((resolve) => socket.on('error', () => {}).on('close', resolve));
+    const upstream = { client, port, closed: closed.then(() => client.close()) };
     try {
       for await (const batch of batchesOf(socket)) {
         const unsent = [];
@@ -63,10 +84,10 @@ export class Relay {
     return true;
   }
 
-  #exchange(args, upstream, unsent) {
-    const forward = () => upstream.callRaw(...args);
+  #exchange(args, { client, port, closed }, unsent) {
+    const forward = () => client.callRaw(...args);
     if (UNCOUNTED.test(args[0]) || ++this.commands !== this.plan.at) return forward();
-    this.injection = this.plan.fault(forward, unsent);
+    this.injection = this.plan.fault(forward, unsent, { args, port, closed });
     return this.injection;
   }
 }
