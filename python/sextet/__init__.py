@@ -4,9 +4,11 @@ from .errors import FailedCase, SextetError, SextetWarning
 from .exploration import ExploreSummary, explore
 from .handles import Cluster, Server
 from .start import start_cluster, start_server
+from .together import ExploreContext
 
 __all__ = [
     "Cluster",
+    "ExploreContext",
     "ExploreSummary",
     "FailedCase",
     "Server",

@@ -13,6 +13,7 @@ from typing import Any, Literal, Union
 from .errors import FailedCase, SextetError
 from .handles import Cluster, Server
 from .running import run_once
+from .together import ExploreContext, with_context
 
 Fault = Literal[
     "lost-request",
@@ -24,6 +25,11 @@ Fault = Literal[
     "restart",
     "dead-primary",
     "silence",
+    "race",
+    "late-reply",
+    "expiry",
+    "pause",
+    "crash",
 ]
 MayFail = Union[bool, type[Exception], tuple[type[Exception], ...], Callable[[Exception], object]]
 MAX_SECONDS = 86_400
@@ -39,7 +45,7 @@ class ExploreSummary:
 
 def explore(
     target: Server | Cluster,
-    function: Callable[[], object],
+    function: Callable[[], object] | Callable[[ExploreContext], object],
     *,
     faults: Iterable[Fault] | Literal["all"] | None = None,
     only: str | None = None,
@@ -49,6 +55,7 @@ def explore(
     accept: Iterable[str] | None = None,
     budget: float | timedelta | None = None,
     leaks: bool | int = False,
+    depth: int | None = None,
 ) -> ExploreSummary:
     """Runs `function` without faults, and then again from the same data for each of its commands and each fault.
 
@@ -60,6 +67,9 @@ def explore(
     each run. `accept` takes the rules that the report offers. No case starts after `budget` seconds.
 
     `leaks` repeats the function without a fault or a reset, 30 times or the given number, and reports what grows.
+
+    A function with a required parameter gets an ExploreContext. If it calls `together`, the search changes the order of
+    the actors instead, up to `depth` times in one run.
     """
     __tracebackhide__ = True
     if not isinstance(target, (Server, Cluster)) or not callable(function):
@@ -67,10 +77,12 @@ def explore(
     if check is not None and not callable(check):
         raise _invalid("check", "a function", check)
     seconds = _seconds("timeout", timeout)
+    function = with_context(function, lambda *args: bridge.call(search, *args))
     calls = {"function": (function, _predicate(may_fail)), "check": (check or function, _predicate(False))}
     given = {
         "faults": _listed(faults),
         "only": only,
+        "depth": depth,
         "leaks": leaks,
         "mayFail": bool(may_fail),
         "accept": _listed(accept),

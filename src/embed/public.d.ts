@@ -36,6 +36,7 @@ export function startSentinel(options?: SentinelOptions): Promise<SentinelDeploy
  * Runs `test` twice to count its clients' commands, and then from the same data for each command and each
  * fault. Rejects with a `SextetError` that lists the `failures`. `target.command()` is neither counted
  * nor disturbed, so use it for assertions. Each run ends with a `restore()` of the state before the call.
+ * If `test` calls `together`, the cases change the order of its actors instead.
  *
  * @example
  * const client = new Redis(server.url);
@@ -47,9 +48,22 @@ export function startSentinel(options?: SentinelOptions): Promise<SentinelDeploy
  */
 export function explore(
   target: Server | Cluster,
-  test: () => unknown,
+  test: (context: ExploreContext) => unknown,
   options?: ExploreOptions,
 ): Promise<ExploreSummary>;
+
+/** The argument of the function of `explore`. */
+export interface ExploreContext {
+  /**
+   * Like `Promise.all`, but `explore` starts the actors and chooses the order of their commands. The value of an actor
+   * that crashed is `undefined`.
+   */
+  together<T extends unknown[]>(...actors: { [I in keyof T]: () => T[I] }): Promise<{ [I in keyof T]: Awaited<T[I]> }>;
+  /** Lets the other actors run. Await it where an actor uses state outside Redis. */
+  others(): Promise<void>;
+  /** The indexes of the actors that the fault `crash` has stopped. Each call of `together` updates this array. */
+  readonly crashed: readonly number[];
+}
 
 /** A fault that `explore` injects at a command. */
 export type Fault =
@@ -70,14 +84,30 @@ export type Fault =
   /** The primary dies and stays down, and a replica takes over seconds later. Needs replicas. Not a default. */
   | 'dead-primary'
   /** The connection stays open and never answers, while new connections work. Not a default. */
-  | 'silence';
+  | 'silence'
+  /** Another actor runs first. Needs `together`. */
+  | 'race'
+  /** The command runs, and another actor runs before the reply arrives. Needs `together`. */
+  | 'late-reply'
+  /** The command's key expires just before it. A default with `together`, for TTLs from before that call. */
+  | 'expiry'
+  /** An actor stalls beyond the TTL of a key that it has used, such as its lock. Not a default. */
+  | 'pause'
+  /** An actor dies before the command. Needs `together` or the option `check`. Not a default. */
+  | 'crash';
 
 /** The options of `explore`. */
 export interface ExploreOptions {
   /** The [faults](FINDING-BUGS.md#choose-the-faults) to inject. `'all'` selects every fault that applies. */
   readonly faults?: readonly Fault[] | 'all';
-  /** Runs one case, such as `'lost-reply@3'`. Commands count from 1. */
+  /** Runs one case, such as `'lost-reply@3'` or `'race@1B,race@4A'`. Commands and steps count from 1. */
   readonly only?: string;
+  /**
+   * With `together`, the most changes to a serial order in one run.
+   *
+   * @default 2
+   */
+  readonly depth?: number;
   /**
    * The real time after which one run of the function fails.
    *

@@ -6,6 +6,7 @@ import type { Client } from '../../node/client.js';
 import { hiddenArguments, REDACTED } from '../../node/diagnosis/redaction.js';
 import type { Request } from '../../resp/request.js';
 import type { DisturbedNode } from '../in-process/disturbed-node.js';
+import type { VolatileKey } from './schedule/keys.js';
 
 export interface SeenCommand {
   /** The name by which runs are compared. Arguments may contain random IDs, and EVALSHA stands in for EVAL. */
@@ -22,6 +23,16 @@ export interface SeenCommand {
   readonly mayBlock: boolean;
   /** The port of the node that received it. */
   readonly port: number;
+  openings?: Openings | undefined;
+}
+
+/** What the faults of these names could do just before a command. */
+export interface Openings {
+  /** The first to expire of the command's keys. The set-up cannot be told from the work, so any TTL counts. */
+  readonly expiry: VolatileKey | undefined;
+  /** The first to expire of the keys that the function has named so far. */
+  readonly pause: VolatileKey | undefined;
+  readonly crash: boolean;
 }
 
 /** How often a client sends these depends on its connections and caches, so counting them would shift the numbers. */

@@ -1,6 +1,7 @@
 /** The part of `explore` that depends on the code under test: a JavaScript or Python function, or a program. */
 import type { SeenCommand } from './commands.js';
 import type { Run } from './run.js';
+import type { ScheduleRunner } from './schedule/runner.js';
 
 /** How a run failed. */
 export interface Thrown {
@@ -39,7 +40,7 @@ export const FUNCTION_WORDING = {
 } as const;
 
 /** Resolves with null if the code passes. A rejection ends the search. `position` names the run, for messages. */
-export type Call = (run: Pick<Run, 'waitedMs'>, position: string) => Promise<Thrown | null>;
+export type Call = (run: Pick<Run, 'waitedMs'>, position: string, actors: ScheduleRunner) => Promise<Thrown | null>;
 
 export interface Driver {
   readonly wording: Wording;

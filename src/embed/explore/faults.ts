@@ -3,7 +3,11 @@ import type { Fault } from '../public.js';
 import { failover, lostWrite, migration } from './cluster-faults.js';
 import { deadPrimary, openSlot, restart } from './lasting-faults.js';
 import type { Injector } from './run.js';
+import { CRASH, outlasting } from './schedule/alone.js';
 import type { Target } from './target.js';
+
+/** The faults that also exist without `together`. */
+export type CommandFault = Exclude<Fault, 'race' | 'late-reply'>;
 
 interface FaultRow {
   /** True if the fault is tried only on request. A new fault must be, so that existing tests keep passing. */
@@ -42,7 +46,7 @@ const SILENCE: Injector = {
   },
 };
 
-export const FAULTS: Readonly<Record<Fault, FaultRow>> = {
+export const FAULTS: Readonly<Record<CommandFault, FaultRow>> = {
   'lost-request': {
     injectorFor: () => LOST_REQUEST,
     describe: (command) => `The connection closed before ${command} reached the server.`,
@@ -85,5 +89,20 @@ export const FAULTS: Readonly<Record<Fault, FaultRow>> = {
     isOptIn: true,
     injectorFor: () => SILENCE,
     describe: (command) => `The connection of ${command} stayed open and never answered. New connections worked.`,
+  },
+  expiry: {
+    isOptIn: true,
+    injectorFor: () => outlasting('expiry'),
+    describe: (command) => `A key of ${command} expired just before it.`,
+  },
+  pause: {
+    isOptIn: true,
+    injectorFor: () => outlasting('pause'),
+    describe: (command) => `The caller stalled before ${command}, until the first of its keys had expired.`,
+  },
+  crash: {
+    isOptIn: true,
+    injectorFor: () => CRASH,
+    describe: (command) => `The caller crashed, so ${command} and all later ones never ran.`,
   },
 };

@@ -4,10 +4,11 @@ import { keepAlive } from '../calls.js';
 import { SextetError } from '../error.js';
 import type { EmbeddedCluster } from '../in-process/cluster.js';
 import type { EmbeddedServer } from '../in-process/server.js';
-import type { ExploreOptions, ExploreSummary } from '../public.js';
+import type { ExploreContext, ExploreOptions, ExploreSummary } from '../public.js';
 import { checkArgument, FUNCTION } from '../validate.js';
 import { type Call, type Driver, FUNCTION_WORDING, type Thrown, type Wording } from './driver.js';
 import { watchInterruptions } from './interruptions.js';
+import { callWithContext } from './schedule/context.js';
 import { search } from './search.js';
 
 /** Below the five seconds that Vitest and Jest give a test, so that a hang is reported with its case. */
@@ -24,7 +25,7 @@ const WORDING: Wording = {
 
 export function exploreFunction(
   target: unknown,
-  test: () => unknown,
+  test: (context: ExploreContext) => unknown,
   options: ExploreOptions,
 ): Promise<ExploreSummary> {
   checkArgument('The second argument of explore()', test, FUNCTION);
@@ -35,8 +36,12 @@ export function exploreFunction(
   const searchEnded = new Promise<void>((resolve) => (endSearch = resolve));
   const driver: Driver = {
     wording: WORDING,
-    async call(run, position) {
-      const thrown = await withTimeout(test, timeoutMs, searchEnded)(run, position);
+    async call(run, position, actors) {
+      const thrown = await withTimeout(() => callWithContext(test, actors), timeoutMs, searchEnded)(
+        run,
+        position,
+        actors,
+      );
       if (thrown?.kind !== 'error') return thrown;
       const isAllowed = typeof mayFail === 'function' ? await mayFail(thrown.error as Error) : mayFail;
       return { ...thrown, isAllowed: Boolean(isAllowed) };
@@ -49,12 +54,12 @@ export function exploreFunction(
 }
 
 function withTimeout(code: () => unknown, timeoutMs: number, searchEnded: Promise<void>): Call {
-  return async (run) => {
+  return async (run, _position, actors) => {
     const outcome = thrownBy(code);
     const ended = Promise.race([outcome, searchEnded]).then(() => true);
     const endsWithin = async (ms: number): Promise<boolean> => (await within(ms, ended)) !== null;
-    // The time that a failover or migration takes is not the function's.
-    if ((await endsWithin(timeoutMs)) || (await endsWithin(await run.waitedMs()))) return outcome;
+    // The time that a failover or migration takes, or for which an actor is held, is not the function's.
+    if ((await endsWithin(timeoutMs)) || (await endsWithin((await run.waitedMs()) + actors.delayMs))) return outcome;
     const message =
       `The function did not finish within ${timeoutMs} ms. If it is only slow, raise timeoutMs. ` +
       'A client cannot reconnect while setTimeout is faked.';

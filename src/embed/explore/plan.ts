@@ -1,24 +1,34 @@
 /** Decides which faults a search tries, and at which commands. */
 import { SextetError } from '../error.js';
 import type { ExploreOptions, Fault } from '../public.js';
-import { arrayOf, either, invalidOption, oneOf, type Rules, rule } from '../validate.js';
-import { FAULTS } from './faults.js';
+import { arrayOf, either, integer, invalidOption, oneOf, type Rules, rule } from '../validate.js';
+import { type CommandFault, FAULTS } from './faults.js';
 import { type Case, listCases, nameOf } from './report.js';
 import type { Injector, Run } from './run.js';
+import { isScheduleFault, parseSchedule, type Schedule, type ScheduleFault } from './schedule/changes.js';
 import type { Target } from './target.js';
 
 export interface PlannedCase extends Case {
   readonly injector: Injector;
 }
 
-type PlanOptions = Pick<ExploreOptions, 'faults' | 'only'>;
+type PlanOptions = Pick<ExploreOptions, 'faults' | 'only' | 'depth'>;
 
-const NAMES = Object.keys(FAULTS) as Fault[];
-const CASE_NAME = new RegExp(`^((${NAMES.join('|')})@[1-9]\\d*|restart@0)$`);
+const COMMAND_FAULTS = Object.keys(FAULTS) as CommandFault[];
+const NAMES: readonly Fault[] = [...COMMAND_FAULTS, 'race', 'late-reply'];
+const ACTOR_DEFAULTS: readonly Fault[] = ['race', 'late-reply', 'expiry'];
+const NEEDS_ACTORS = 'needs a function that calls together()';
+const NEEDS_CHECK = 'needs a check that runs after the crash';
+const MAX_DEPTH = 100;
+const CASE_NAME = new RegExp(`^((${COMMAND_FAULTS.join('|')})@[1-9]\\d*|restart@0)$`);
 
 export const PLAN_RULES: Rules<PlanOptions> = {
   faults: either(oneOf('all'), arrayOf(oneOf(...NAMES))),
-  only: rule("a case such as 'lost-reply@3'", (value) => typeof value === 'string' && CASE_NAME.test(value)),
+  only: rule(
+    "a case such as 'lost-reply@3'",
+    (value) => typeof value === 'string' && (CASE_NAME.test(value) || parseSchedule(value) !== null),
+  ),
+  depth: integer(0, MAX_DEPTH),
 };
 
 export class Plan {
@@ -26,41 +36,66 @@ export class Plan {
   readonly notes: string[] = [];
   /** The faults that the target allows, but that the options do not select. Empty for a replay. */
   readonly untried: Fault[] = [];
+  /** The faults for the actors of `together`, and the schedule that `only` names. */
+  readonly scheduleFaults: ScheduleFault[] = [];
+  readonly onlySchedule: Schedule | null;
   private readonly only: Case | null = null;
-  private readonly injectors = new Map<Fault, Injector>();
+  /** The faults that the options name. It is an error if one of them is impossible. */
+  private readonly named: readonly Fault[] | null;
 
-  constructor(target: Target, options: PlanOptions) {
-    const [fault, at] = options.only?.split('@') ?? [];
-    if (fault !== undefined) this.only = { fault: fault as Fault, at: Number(at) };
-    this.chooseFaults(target, options);
-  }
-
-  /** `baseline` is a run without faults. */
-  cases(baseline: Run): PlannedCase[] {
-    return [...this.injectors].flatMap(([fault, injector]) => this.casesOf(fault, injector, baseline));
-  }
-
-  private chooseFaults(target: Target, options: PlanOptions): void {
-    const { only } = this;
-    if (options.faults?.length === 0) throw invalidOption("The option 'faults' of explore() must not be empty");
-    if (only !== null && options.faults !== 'all' && options.faults?.includes(only.fault) === false)
-      throw invalidOption(`The case '${nameOf(only)}' needs '${only.fault}' in the option 'faults' of explore()`);
-    const wanted = only === null ? options.faults : [only.fault];
-    const defaults = NAMES.filter((fault) => !FAULTS[fault].isOptIn);
-    const selected = wanted === 'all' ? NAMES : (wanted ?? defaults);
-    for (const fault of selected) {
-      const injector = FAULTS[fault].injectorFor(target);
-      if (typeof injector !== 'string') this.injectors.set(fault, injector);
-      else if (Array.isArray(wanted)) throw new SextetError('UNSUPPORTED', `The fault '${fault}' ${injector}`);
-      else if (target.cluster !== null) this.notes.push(`'${fault}' was not tried, because it ${injector}.`);
+  constructor(
+    private readonly target: Target,
+    private readonly options: PlanOptions,
+  ) {
+    const { faults, only } = options;
+    const [fault, at] = only?.split('@') ?? [];
+    if (CASE_NAME.test(only ?? '')) this.only = { fault: fault as CommandFault, at: Number(at) };
+    this.onlySchedule = parseSchedule(only ?? '');
+    const listed = faults === 'all' ? undefined : faults;
+    this.named = (this.onlySchedule ?? (this.only && [this.only]))?.map((each) => each.fault) ?? listed ?? null;
+    if (listed?.length === 0) throw invalidOption("The option 'faults' of explore() must not be empty");
+    for (const each of this.named ?? []) {
+      if (listed?.includes(each) === false)
+        throw invalidOption(`The case '${only}' needs '${each}' in the option 'faults' of explore()`);
+      const injector = isScheduleFault(each) ? null : FAULTS[each].injectorFor(target);
+      if (typeof injector === 'string') throw unsupported(each, injector);
     }
-    const others = only === null ? NAMES.filter((fault) => !this.injectors.has(fault)) : [];
-    this.untried.push(...others.filter((fault) => typeof FAULTS[fault].injectorFor(target) !== 'string'));
-    if (wanted === 'all' && target.cluster === null)
-      this.notes.push(`These faults were not tried, because they need a cluster: ${others.join(', ')}.`);
   }
 
-  private casesOf(fault: Fault, injector: Injector, baseline: Run): PlannedCase[] {
+  /** Returns the cases at single commands. `baseline` is a run without faults. */
+  cases(baseline: Run, shape: { readonly hasActors: boolean; readonly hasCheck: boolean }): PlannedCase[] {
+    const { named, options, target } = this;
+    const defaults = shape.hasActors ? ACTOR_DEFAULTS : COMMAND_FAULTS.filter((fault) => !FAULTS[fault].isOptIn);
+    const selected = named ?? (options.faults === 'all' ? NAMES : defaults);
+    if (!shape.hasActors) this.checkWithoutActors();
+    const cases: PlannedCase[] = [];
+    const needCluster: Fault[] = [];
+    for (const fault of new Set([...selected, ...(options.only === undefined ? NAMES : [])])) {
+      const isSelected = selected.includes(fault);
+      if (shape.hasActors && isScheduleFault(fault)) (isSelected ? this.scheduleFaults : this.untried).push(fault);
+      if (fault === 'race' || fault === 'late-reply' || (shape.hasActors && isScheduleFault(fault))) continue;
+      const injector = fault === 'crash' && !shape.hasCheck ? NEEDS_CHECK : FAULTS[fault].injectorFor(target);
+      if (typeof injector !== 'string') {
+        if (isSelected) cases.push(...this.casesOf(fault, injector, baseline));
+        else if (!isScheduleFault(fault) || baseline.commands.some(injector.appliesTo)) this.untried.push(fault);
+      } else if (named?.includes(fault)) throw unsupported(fault, injector);
+      else if (target.cluster === null && fault !== 'crash') needCluster.push(fault);
+      else if (isSelected) this.notes.push(`'${fault}' was not tried, because it ${injector}.`);
+    }
+    if (selected === NAMES && needCluster.length > 0)
+      this.notes.push(`These faults were not tried, because they need a cluster: ${needCluster.join(', ')}.`);
+    return cases;
+  }
+
+  private checkWithoutActors(): void {
+    const { depth, only } = this.options;
+    const fault = this.named?.find((each) => !Object.hasOwn(FAULTS, each));
+    if (fault !== undefined) throw unsupported(fault, NEEDS_ACTORS);
+    if (only !== undefined && this.only === null) throw invalidOption(`The case '${only}' ${NEEDS_ACTORS}`);
+    if (depth !== undefined) throw invalidOption(`The option 'depth' of explore() ${NEEDS_ACTORS}`);
+  }
+
+  private casesOf(fault: CommandFault, injector: Injector, baseline: Run): PlannedCase[] {
     const { only } = this;
     const all = baseline.commands.flatMap((each, i) =>
       injector.appliesTo(each) ? { fault, at: i + 1, injector } : [],
@@ -71,4 +106,8 @@ export class Plan {
     else if (cases.length === 0) this.notes.push(`There is no case ${nameOf(only!)}, only ${listCases(all)}.`);
     return cases;
   }
+}
+
+function unsupported(fault: Fault, need: string): SextetError {
+  return new SextetError('UNSUPPORTED', `The fault '${fault}' ${need}`);
 }

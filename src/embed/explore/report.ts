@@ -2,13 +2,13 @@
 import { stripVTControlCharacters } from 'node:util';
 import { escapeControls } from '../../base/text.js';
 import { SextetError } from '../error.js';
-import type { FailedCase, Fault } from '../public.js';
+import type { FailedCase } from '../public.js';
 import { describeValue } from '../validate.js';
-import { FAULTS } from './faults.js';
+import { type CommandFault, FAULTS } from './faults.js';
 import type { Run } from './run.js';
 
 export interface Case {
-  readonly fault: Fault;
+  readonly fault: CommandFault;
   /** The number of the command, from 1. */
   readonly at: number;
 }

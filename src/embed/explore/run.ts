@@ -6,6 +6,7 @@ import { within } from '../../tools/wait.js';
 import { type DisturbedNode, postpone, type RequestFilter } from '../in-process/disturbed-node.js';
 import { nextIteration } from '../in-process/virtual-clock.js';
 import { isApplicationCommand, lacksScript, recordOf, type SeenCommand } from './commands.js';
+import { OpeningFinder } from './schedule/openings.js';
 
 /** The work of a search grows with the square of this number. */
 export const MAX_COMMANDS = 1000;
@@ -51,6 +52,9 @@ export class Run {
   undo: (() => Promise<void>) | null = null;
   onEnd: () => void = () => {};
   private readonly beganAt = realMonotonicMs();
+  /** Set once the function counts as crashed. Takes all of its further commands. */
+  afterCrash: ((node: DisturbedNode, client: Client) => false) | null = null;
+  private readonly openings = new OpeningFinder();
   private isOver = false;
   private onFunctionEnd: () => void = () => {};
   private readonly functionEnded = new Promise<void>((resolve) => (this.onFunctionEnd = resolve));
@@ -76,6 +80,7 @@ export class Run {
       this.inHandshake.add(client);
       return true;
     }
+    if (this.afterCrash !== null) return this.afterCrash(node, client);
     if (this.isOver) {
       this.lateCommand ??= recordOf(node, request, client);
       this.longestLateGapMs = Math.max(this.longestLateGapMs, realMonotonicMs() - this.lastActiveAt);
@@ -95,6 +100,7 @@ export class Run {
     this.hasRedirects ||= isRedirected && (this.fault === null || this.count < this.fault.at);
     if (isRedirected || lacksScript(node, request, client) || ++this.count > MAX_COMMANDS) return true;
     const command = recordOf(node, request, client);
+    command.openings = this.openings.before(command, node, client);
     this.commands.push(command);
     if (this.count !== this.fault?.at || !this.fault.injector.appliesTo(command)) return true;
     this.site = { run: this, node, client, command, request };

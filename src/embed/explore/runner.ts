@@ -4,10 +4,13 @@ import { flushLoopback } from '../loopback.js';
 import { isConnectionError } from './causes.js';
 import type { Driver, Thrown } from './driver.js';
 import type { Run } from './run.js';
+import type { Schedule } from './schedule/changes.js';
+import { ScheduleRunner } from './schedule/runner.js';
 import type { Target } from './target.js';
 
 export interface Result {
   readonly run: Run;
+  readonly actors: ScheduleRunner;
   /** The failure of the function, even if `mayFail` allows it. */
   readonly thrown: Thrown | null;
   readonly checkThrown: Thrown | null;
@@ -33,20 +36,24 @@ export class Runner {
   ) {}
 
   /** `name` is that of the case, or null for a run without a fault. */
-  async runOnce(run: Run, name: string | null): Promise<Result> {
+  async runOnce(run: Run, name: string | null, schedule?: Schedule): Promise<Result> {
     const { target, driver } = this;
     this.lastCase = name ?? this.lastCase;
     this.position = name ?? `a run without a fault${this.lastCase === null ? '' : ` after ${this.lastCase}`}`;
+    const actors = new ScheduleRunner(target.servers, schedule);
     let result: Result;
     target.checkOwned();
     target.setFilter(run.filter);
     try {
-      const thrown = await this.unlessInterrupted(() => driver.call(run, this.position)).finally(() => run.end());
-      result = { run, thrown, isInjected: run.isInjected, checkThrown: await this.check(run) };
+      const thrown = await this.unlessInterrupted(() => driver.call(run, this.position, actors)).finally(() =>
+        actors.functionEnded().then(() => run.end()),
+      );
+      result = { run, actors, thrown, isInjected: run.isInjected, checkThrown: await this.check(run, actors) };
     } finally {
+      await actors.end();
       await target.reset(run.undo).finally(() => target.setFilter(undefined));
     }
-    const hasEnded = result.thrown?.hasEnded ?? result.checkThrown?.hasEnded;
+    const hasEnded = actors.alsoEnded(result.thrown?.hasEnded ?? result.checkThrown?.hasEnded);
     if (hasEnded !== undefined && !(await this.resetUntil(hasEnded)) && name !== null) this.unfinished.push(name);
     return result;
   }
@@ -78,7 +85,7 @@ export class Runner {
   }
 
   /** A check may use the application's client, which may still be reconnecting. */
-  private async check(run: Run): Promise<Thrown | null> {
+  private async check(run: Run, actors: ScheduleRunner): Promise<Thrown | null> {
     const { check } = this.driver;
     if (check === undefined) return null;
     // A command that the function did not await must count as late, and the check must see its effect.
@@ -87,7 +94,7 @@ export class Runner {
     let thrown: Thrown | null = null;
     for (const ms of RETRY_PAUSES_MS) {
       if (ms > 0) await pause(ms);
-      thrown = await this.unlessInterrupted(() => check(run, this.position));
+      thrown = await this.unlessInterrupted(() => check(run, this.position, actors));
       if (thrown?.kind !== 'error' || !isConnectionError(thrown.error)) break;
     }
     return thrown;

@@ -20,6 +20,8 @@ import type { Case } from './report.js';
 import { firstDifference, listCases, listNames, nameOf, searchError, showError, traceOf, withNotes } from './report.js';
 import { MAX_COMMANDS, Run } from './run.js';
 import { type Result, Runner } from './runner.js';
+import { scheduleName } from './schedule/changes.js';
+import { hasFailed, ScheduleSearch } from './schedule/search.js';
 import { Target } from './target.js';
 import { Verdicts } from './verdicts.js';
 
@@ -51,16 +53,24 @@ class Search {
   private readonly runner: Runner;
   private readonly verdicts: Verdicts;
   private readonly budgetEndsAt: number;
+  private readonly schedules: ScheduleSearch;
 
   constructor(
     private readonly target: Target,
     private readonly driver: Driver,
-    options: ExploreOptions,
+    private readonly options: ExploreOptions,
   ) {
     this.plan = new Plan(target, options);
     this.runner = new Runner(target, driver);
     this.verdicts = new Verdicts(driver.wording, options);
     this.budgetEndsAt = realMonotonicMs() + (options.budgetMs ?? Infinity);
+    this.schedules = new ScheduleSearch({
+      verdicts: this.verdicts,
+      depth: options.depth,
+      budgetEndsAt: this.budgetEndsAt,
+      run: (schedule) => this.runner.runOnce(this.newRun(null), scheduleName(schedule), schedule),
+      recovers: async () => (await this.recover()) === null,
+    });
   }
 
   async run(): Promise<ExploreSummary> {
@@ -69,8 +79,10 @@ class Search {
       () => this.target.checkOwned(),
     );
     try {
-      await this.countCommands();
-      await this.tryCases(this.chooseCases());
+      const [first, second] = await this.countCommands();
+      const cases = this.chooseCases(second.actors.actorCount > 0);
+      await this.trySchedules(first, second);
+      await this.tryCases(cases);
       return this.conclude();
     } catch (error) {
       throw this.runner.interruption ?? error;
@@ -88,9 +100,17 @@ class Search {
     return error.message;
   }
 
-  private chooseCases(): PlannedCase[] {
+  private async trySchedules(first: Result, second: Result): Promise<void> {
+    const { scheduleFaults, onlySchedule } = this.plan;
+    if (scheduleFaults.length === 0) return;
+    if (onlySchedule !== null) return this.schedules.replay(onlySchedule);
+    await this.schedules.search(scheduleFaults, first, second);
+    if (this.options.faults !== undefined) this.schedules.noteUnused(scheduleFaults);
+  }
+
+  private chooseCases(hasActors: boolean): PlannedCase[] {
     const { baseline, driver } = this;
-    const all = this.plan.cases(baseline);
+    const all = this.plan.cases(baseline, { hasActors, hasCheck: driver.check !== undefined });
     const cases = all.filter(({ at }) => driver.selects?.(baseline.commands[at - 1]) ?? true);
     if (cases.length < all.length)
       this.warnings.push(
@@ -128,24 +148,34 @@ class Search {
   }
 
   /** A first run may also initialize the application, so the second one decides the numbers. */
-  private async countCommands(): Promise<void> {
+  private async countCommands(): Promise<[Result, Result]> {
     const first = await this.checkedRun('');
-    this.baseline = await this.checkedRun(' in its second run');
+    const second = await this.checkedRun(' in its second run');
+    this.baseline = second.run;
     this.target.pinScripts();
-    const change = firstDifference(first, this.baseline, MAX_COMMANDS);
+    const change = firstDifference(first.run, this.baseline, MAX_COMMANDS);
     if (change !== null) this.firstRunNote = `${change} in the second run. The cases follow the second run.`;
+    return [first, second];
   }
 
-  private async checkedRun(when: string): Promise<Run> {
+  private async checkedRun(when: string): Promise<Result> {
     const { tool, subject, ifNoCommand, ifTooLong } = this.driver.wording;
-    const { run, thrown, checkThrown } = await this.repeatUntil((result) => !result.run.hasRedirects);
+    const result = await this.repeatUntil(({ run }) => !run.hasRedirects);
+    const { run, actors, thrown, checkThrown } = result;
+    // Actors that sleep, block or call `others` overlap in the default order too, so this may be a race.
+    if (hasFailed(result) && !actors.scheduler.isSerial) this.schedules.judge(result);
+    if (this.verdicts.failures.length > 0)
+      throw this.verdicts.error(`${tool} failed in the first order that it tried.`, this.schedules.notes);
     if (thrown !== null) throw errorWith(`The ${subject} of ${tool} fails without a fault${when}:`, thrown);
     if (checkThrown !== null) throw errorWith(`The check of ${tool} fails without a fault${when}:`, checkThrown);
+    if (actors.isAbandoned) throw searchError(`The ${subject} of ${tool} ended before its actors. Await together().`);
+    if (actors.actorCount > 0 && actors.commandCount === 0)
+      throw searchError(`${tool} injected no fault, because each actor sent no command${when}. ${ifNoCommand}`);
     if (run.count === 0)
       throw searchError(`${tool} injected no fault, because the ${subject} sent no command${when}. ${ifNoCommand}`);
     if (run.count > MAX_COMMANDS)
       throw searchError(`The ${subject} sent ${run.count} commands, and ${tool} allows ${MAX_COMMANDS}. ${ifTooLong}`);
-    return run;
+    return result;
   }
 
   private async tryCase(planned: PlannedCase): Promise<Result> {
@@ -167,7 +197,8 @@ class Search {
     this.difference ??= this.differenceIn(run, planned);
     if (isInjected) {
       const trace = traceOf(planned, run, this.target.cluster?.isDurable === true);
-      this.verdicts.add({ name, fault, trace, command: run.commands[at - 1], wentOn: run.count > at }, result);
+      const judged = run.afterCrash === null ? result : { ...result, thrown: null };
+      this.verdicts.add({ name, fault, trace, command: run.commands[at - 1], wentOn: run.count > at }, judged);
     } else this.missed.push(planned);
     return result;
   }
@@ -215,16 +246,17 @@ class Search {
       unfinished.length > 0 &&
         `The ${subject} was left running in ${listNames(unfinished)}, which can affect later cases.`,
     ].filter((each) => typeof each === 'string');
-    const notes = [...this.plan.notes, ...verdicts.notes, ...warnings];
+    const notes = [...this.plan.notes, ...this.schedules.notes, ...verdicts.notes, ...warnings];
     const [commands, cases] = [this.baseline.count, verdicts.count];
     if (cases === 0) throw searchError(withNotes(`${tool} injected no fault.`, notes));
     const scope = `${counted(cases, 'case', 'cases')} over ${counted(commands, 'command', 'commands')}`;
     const heading = `${tool} ran ${scope}, and ${verdicts.tally}`;
-    if (verdicts.failures.length > 0) throw verdicts.error(`${heading}.`, notes);
+    const extent = this.schedules.extent && `\n${this.schedules.extent}`;
+    if (verdicts.failures.length > 0) throw verdicts.error(`${heading}.${extent}`, notes);
     const { untried } = this.plan;
     const rest = untried.length > 0 ? `\nNot tried: ${untried.join(', ')}. To include them, set faults to 'all'.` : '';
-    const text = withNotes(`${heading} (${[...verdicts.faults].join(', ')}).${rest}`, notes);
-    if (warnings.length > 0) driver.warn(text);
+    const text = withNotes(`${heading} (${[...verdicts.faults].join(', ')}).${extent}${rest}`, notes);
+    if (warnings.length > 0 || !this.schedules.isComplete) driver.warn(text);
     return { commands, cases, notes, text };
   }
 }

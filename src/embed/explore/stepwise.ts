@@ -6,6 +6,8 @@
 import type { SextetError } from '../error.js';
 import type { ExploreOptions, ExploreSummary } from '../public.js';
 import { type Call, type Driver, FUNCTION_WORDING, type Thrown, type Wording } from './driver.js';
+import { scheduleRemote } from './schedule/remote.js';
+import type { ScheduleRunner } from './schedule/runner.js';
 import { search } from './search.js';
 
 /** Stands for a Python exception. It comes back unchanged in `failures` and `cause`. */
@@ -34,6 +36,7 @@ type Result =
 export class StepwiseSearch {
   private result: Promise<Result> | null = null;
   private run: { resolve(thrown: Thrown | null): void; reject(reason: Error): void } | null = null;
+  private actors: ScheduleRunner | null = null;
   private onRun: (step: Step) => void = () => {};
 
   constructor(
@@ -51,6 +54,14 @@ export class StepwiseSearch {
     return Promise.race([wantsRun, this.result]);
   }
 
+  together(count: number, port: number): Promise<void> {
+    return scheduleRemote(this.actors!, count, port);
+  }
+
+  refuseRequests(refuses: boolean): void {
+    this.actors!.refusesRequests = refuses;
+  }
+
   /** Ends a search that the caller has abandoned, and waits for its reset. */
   async close(): Promise<void> {
     const abandon = (): void => this.run?.reject(new Error('explore() was interrupted'));
@@ -63,8 +74,9 @@ export class StepwiseSearch {
     const warnings: string[] = [];
     const remote =
       (call: Step['call']): Call =>
-      (_run, position) =>
+      (_run, position, actors) =>
         new Promise((resolve, reject) => {
+          this.actors = actors;
           this.run = { resolve, reject };
           this.onRun({ call, position });
         });

@@ -57,7 +57,7 @@ export class EmbeddedHost implements Host {
   readonly log: { log(level: LogLevel, text: string): void };
   tls: Tls | null = null;
   onLog: (level: LogLevel, message: string) => void = () => {};
-  private isStopped = false;
+  isStopped = false;
   private isPaused = false;
   /**
    * The callbacks deferred during a pause, in order. A repeating timer is queued only once, no matter how often it

@@ -11,6 +11,7 @@ import { describeValue, invalidOption } from '../../validate.js';
 import type { Driver } from '../driver.js';
 import { searchError, showError, withNotes } from '../report.js';
 import { Run } from '../run.js';
+import { ScheduleRunner } from '../schedule/runner.js';
 import type { Target } from '../target.js';
 import { type Growth, growthIn, sampledRuns } from './growth.js';
 import { ListenerWatch } from './listeners.js';
@@ -71,7 +72,11 @@ export class LeakSearch {
       const run = new Run(null);
       target.checkOwned();
       target.setFilter(run.filter);
-      const thrown = await driver.call(run, `run ${n}`).finally(() => target.setFilter(undefined));
+      const actors = new ScheduleRunner(target.servers);
+      const thrown = await driver
+        .call(run, `run ${n}`, actors)
+        .finally(() => actors.end())
+        .finally(() => target.setFilter(undefined));
       if (thrown !== null) {
         const hint = n === 1 ? '' : ". With 'leaks', each run finds the data of the earlier ones";
         const message = `The function of explore() failed in run ${n}${hint}:\n${showError(thrown.error)}`;

@@ -1,0 +1,59 @@
+/** What the scheduler knows about one actor. */
+
+/** Something that the scheduler holds back. Letting it happen is a step. */
+export type Task =
+  | { readonly kind: 'start' }
+  | { readonly kind: 'resume'; readonly call: number }
+  | { readonly kind: 'deliver'; readonly connection: number }
+  | { readonly kind: 'run'; readonly connection: number; readonly signature: string; readonly isPipelined: boolean };
+
+/** An actor polls if it repeats a command that changed nothing and got the same reply this many times. */
+const FUTILE_REPEATS = 2;
+/** Some loops write, or read a TTL that shrinks. They give way after this many repeats in one turn. */
+const REPEATS_PER_TURN = 8;
+
+export class Actor {
+  /**
+   * `running`: the scheduler waits for its next request. `held`: it has sent one, or has not started. `asleep`: it has
+   * been silent for a long time. `blocked`: its last command waits in the server.
+   */
+  state: 'running' | 'held' | 'asleep' | 'blocked' = 'held';
+  outcome: 'returned' | 'threw' | null = null;
+  hasCrashed = false;
+  /** True if the other actors go first, until this one has taken its next step. */
+  givesWay = false;
+  readonly tasks: Task[] = [];
+  readonly connections = new Set<number>();
+  private readonly history = new Map<string, { reply: string; futile: number; inTurn: number }>();
+
+  constructor(readonly id: number) {}
+
+  get hasStarted(): boolean {
+    return this.tasks[0]?.kind !== 'start';
+  }
+
+  get isAlive(): boolean {
+    return this.outcome === null && !this.hasCrashed;
+  }
+
+  get isPolling(): boolean {
+    const [task] = this.tasks;
+    const seen = task?.kind === 'run' && !task.isPipelined ? this.history.get(task.signature) : undefined;
+    return seen !== undefined && (seen.futile >= FUTILE_REPEATS || seen.inTurn >= REPEATS_PER_TURN);
+  }
+
+  add(task: Task): void {
+    this.tasks.push(task);
+    this.state = 'held';
+  }
+
+  noteReply(signature: string, reply: string, hasWritten: boolean): void {
+    const seen = this.history.get(signature);
+    const earlier = seen?.reply === reply ? seen.futile : 0;
+    this.history.set(signature, { reply, futile: hasWritten ? 0 : earlier + 1, inTurn: (seen?.inTurn ?? 0) + 1 });
+  }
+
+  beginTurn(): void {
+    for (const seen of this.history.values()) seen.inTurn = 0;
+  }
+}

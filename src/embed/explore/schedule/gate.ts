@@ -1,0 +1,255 @@
+/**
+ * Holds the requests of the application in front of the nodes, and their output behind them.
+ *
+ *   socket ─▶ queue of parcels ─run─▶ request filter ─▶ node ─▶ held output ─deliver─▶ socket
+ *
+ * A parcel is one command, together with the requests before it that are not steps: handshakes, MULTI and the commands
+ * that MULTI queues. To the node, all of this looks like a slow network.
+ */
+import { latin1Of } from '../../../base/bytes.js';
+import type { Client } from '../../../node/client.js';
+import { COMMAND, PROTOCOL_ERROR, RequestParser } from '../../../resp/reader.js';
+import { encodeRequest } from '../../../resp/reply-reader.js';
+import type { Request } from '../../../resp/request.js';
+import { feed } from '../../in-process/direct-client.js';
+import { type DisturbedNode, type InputGate, linkOf } from '../../in-process/disturbed-node.js';
+import { isApplicationCommand, lacksScript, recordOf, type SeenCommand } from '../commands.js';
+import type { KeyRef } from './keys.js';
+import { showOutput } from './output.js';
+import type { Event } from './scheduler.js';
+
+export const CRASHED = 'ERR explore() has made this caller crash';
+const PARSER_BYTES = 1024;
+
+export interface Command extends SeenCommand {
+  readonly refs: readonly KeyRef[];
+}
+
+interface Parcel {
+  readonly requests: Buffer[];
+  /** One command, or those of a transaction. Empty if the parcel passes as soon as it is the first. */
+  readonly commands: readonly Command[];
+}
+
+export class Gate implements InputGate {
+  private readonly byClient = new Map<Client, GatedConnection>();
+  private readonly byId = new Map<number, GatedConnection>();
+  private lastId = 0;
+
+  /** `report` is called with null for traffic that is not a step. */
+  constructor(private readonly report: (event: Event | null) => void) {}
+
+  takes(node: DisturbedNode, client: Client, length: number): boolean {
+    let connection = this.byClient.get(client);
+    if (connection?.isFeeding || client.gone || client.migration !== null || client.peerChannel !== null) return false;
+    if (connection === undefined) {
+      if (client.parser?.idle === false) return false; // the node has the start of this request
+      connection = new GatedConnection(++this.lastId, node, client, this.report);
+      this.byClient.set(client, connection);
+      this.byId.set(connection.id, connection);
+    }
+    connection.receive(length);
+    return true;
+  }
+
+  takesEnd(client: Client): boolean {
+    return this.byClient.get(client)?.deferEnd() === true;
+  }
+
+  connection(id: number): GatedConnection {
+    return this.byId.get(id)!;
+  }
+
+  /** Reports the commands that have completed late, and the connections that have closed. */
+  poll(): void {
+    for (const [client, connection] of this.byClient) if (!connection.poll()) this.byClient.delete(client);
+  }
+
+  /** Lets everything pass that is still held. */
+  open(): void {
+    for (const connection of this.byClient.values()) connection.open();
+    this.byClient.clear();
+  }
+}
+
+class GatedConnection {
+  isFeeding = false;
+  private readonly parser: RequestParser;
+  private readonly queue: Parcel[] = [];
+  /** The commands since MULTI. */
+  private transaction: Command[] | null;
+  /** Set from `run` until the reply, with the node's count of changes before the command. */
+  private running: { readonly dirty: number } | null = null;
+  private isBlocked = false;
+  private hasEnded = false;
+  private output: Buffer[] = [];
+  private releaseOutput: (() => void) | null = null;
+
+  constructor(
+    readonly id: number,
+    private readonly node: DisturbedNode,
+    private readonly client: Client,
+    private readonly report: (event: Event | null) => void,
+  ) {
+    this.parser = new RequestParser(Buffer.alloc(PARSER_BYTES), node.config);
+    this.transaction = client.transaction && [];
+    linkOf(client).onWrite = (bytes) => this.onWrite(bytes);
+  }
+
+  get nextCommands(): readonly Command[] {
+    return this.queue[0]?.commands ?? [];
+  }
+
+  get heldCount(): number {
+    return this.queue.length;
+  }
+
+  receive(length: number): void {
+    const { node, parser, queue } = this;
+    const countBefore = queue.length;
+    let requests: Buffer[] = [];
+    let last: Command | null = null;
+    if (!parser.append(node.requestHandler.readBuffer, length)) return node.drop(this.client);
+    do {
+      const count = parser.batch();
+      for (const request of parser.reqs.slice(0, count)) {
+        request.command = node.table.find(request);
+        requests.push(encodeRequest(Array.from({ length: request.argc }, (_, i) => request.bytes(i))));
+        last = this.describe(request);
+        const commands = this.stepOf(request, last);
+        if (commands === null) continue;
+        this.hold({ requests, commands }, request.argc > 1 ? latin1Of(request.bytes(1), 0, request.len[1]!) : '');
+        requests = [];
+      }
+    } while (parser.status === COMMAND);
+    if (parser.status === PROTOCOL_ERROR) requests.push(this.takeUnparsed());
+    // The scheduler must know that the sender of a PING or QUIT waits for the requests of another actor.
+    if (last !== null && countBefore > 0 && queue.length === countBefore) this.hold({ requests, commands: [last] }, '');
+    else if (requests.length > 0) queue.push({ requests, commands: [] });
+    this.pump();
+    this.report(null);
+  }
+
+  private describe(request: Request): Command {
+    const { node, client } = this;
+    const seen = recordOf(node, request, client);
+    const refs = node.keysOf(request).map((key) => ({ node, database: client.database, name: Buffer.from(key) }));
+    return { ...seen, refs };
+  }
+
+  /** Returns the commands that run with this request, or null if it is not a step. */
+  private stepOf(request: Request, command: Command): Command[] | null {
+    const { node, client, transaction } = this;
+    if (command.name === 'multi') this.transaction ??= [];
+    else if (['exec', 'discard', 'reset'].includes(command.name)) this.transaction = null;
+    this.transaction?.push(command);
+    if (this.transaction !== null || ['discard', 'unwatch'].includes(command.name)) return null;
+    if (!isApplicationCommand(node, request, client)) return null;
+    if (transaction !== null) return [...transaction, command];
+    const isRetried = node.redirects(request, client) || lacksScript(node, request, client);
+    return isRetried && this.queue.length === 0 ? null : [command];
+  }
+
+  private hold(parcel: Parcel, firstArgument: string): void {
+    const signature = [firstArgument, ...parcel.commands.map(({ name, key }) => `${name} ${key}`)].join();
+    this.queue.push(parcel);
+    this.report({ kind: 'request', connection: this.id, signature });
+  }
+
+  private takeUnparsed(): Buffer {
+    const { buffered, pendingBytes } = this.parser;
+    const rest = Buffer.from(buffered.subarray(buffered.length - pendingBytes));
+    this.parser.reset();
+    return rest;
+  }
+
+  run(holdsReply: boolean): void {
+    if (holdsReply) this.holdOutput();
+    this.output = [];
+    this.running = { dirty: this.node.engine.dirty };
+    this.feed(this.queue.shift()!.requests);
+    this.poll();
+  }
+
+  refuse(): void {
+    const { node, client } = this;
+    this.feed(this.queue.shift()!.requests.slice(0, -1));
+    client.discardTransaction();
+    node.replyToBlocked(client, (reply) => reply.error(CRASHED));
+    this.pump();
+  }
+
+  /** Sends the held output, and returns it as a short text. */
+  deliver(): string {
+    const text = showOutput(this.output.splice(0));
+    this.releaseOutput?.();
+    this.releaseOutput = null;
+    return text;
+  }
+
+  deferEnd(): boolean {
+    this.hasEnded = this.queue.length > 0 && !this.isBlocked;
+    return this.hasEnded;
+  }
+
+  /** Returns false once the connection has closed. */
+  poll(): boolean {
+    const { client, running, id: connection } = this;
+    if (running !== null && !client.waiting && client.heldBytes === 0) {
+      this.node.replyQueue.sendAll();
+      this.running = null;
+      const hasWritten = this.node.engine.dirty !== running.dirty;
+      this.report({ kind: 'replied', connection, reply: showOutput(this.output), hasWritten });
+    } else if (running !== null && client.waiter !== null) {
+      this.deliver();
+      this.running = null;
+      this.isBlocked = true;
+      this.report({ kind: 'blocked', connection });
+    }
+    this.pump();
+    if (!client.gone && !this.node.host.isStopped) return true;
+    this.deliver();
+    this.report({ kind: 'closed', connection });
+    return false;
+  }
+
+  open(): void {
+    linkOf(this.client).onWrite = null;
+    this.deliver();
+    this.running = null;
+    this.feed([...this.queue.splice(0).flatMap(({ requests }) => requests), this.takeUnparsed()]);
+    this.pump();
+  }
+
+  private pump(): void {
+    if (this.running !== null) return;
+    while (this.queue[0]?.commands.length === 0) this.feed(this.queue.shift()!.requests);
+    if (this.hasEnded && (this.queue.length === 0 || this.isBlocked)) this.node.ended(this.client);
+  }
+
+  private feed(requests: Buffer[]): void {
+    if (this.node.host.isStopped) return;
+    this.isFeeding = true;
+    try {
+      feed(this.node, this.client, Buffer.concat(requests));
+      this.node.replyQueue.sendAll();
+    } finally {
+      this.isFeeding = false;
+    }
+  }
+
+  private holdOutput(): void {
+    this.releaseOutput ??= linkOf(this.client).hold();
+  }
+
+  /** Output that another actor has caused is held, because it would make two actors run at once. */
+  private onWrite(bytes: Buffer): void {
+    const { client } = this;
+    if (this.running !== null) return void this.output.push(Buffer.from(bytes));
+    if (this.isFeeding || client.waiter !== null || !(this.isBlocked || client.isSubscribed)) return;
+    this.isBlocked = false;
+    this.output.push(Buffer.from(bytes));
+    this.holdOutput();
+    this.report({ kind: 'output', connection: this.id });
+  }
+}

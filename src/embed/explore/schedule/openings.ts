@@ -1,0 +1,21 @@
+/** Finds the commands to which the faults of alone.ts apply. */
+import type { Client } from '../../../node/client.js';
+import type { DisturbedNode } from '../../in-process/disturbed-node.js';
+import type { Openings, SeenCommand } from '../commands.js';
+import { idOf, type KeyRef, volatileOf } from './keys.js';
+
+/** Bounds the work for each command. */
+const MAX_TRACKED_KEYS = 16;
+
+export class OpeningFinder {
+  private tracked: KeyRef[] = [];
+
+  before(command: SeenCommand, node: DisturbedNode, client: Client): Openings | undefined {
+    if (client.transaction !== null && command.name !== 'exec') return undefined;
+    const keys = command.keys.map((name) => ({ node, database: client.database, name }));
+    const used = volatileOf(new Map([...this.tracked, ...keys].map((key) => [idOf(key), key])).values());
+    this.tracked = [...used.slice(0, MAX_TRACKED_KEYS), ...keys];
+    // A pipeline leaves the process as a whole.
+    return { expiry: volatileOf(keys)[0], pause: used[0], crash: !node.requestHandler.hasRunCommands };
+  }
+}

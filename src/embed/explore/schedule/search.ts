@@ -1,0 +1,140 @@
+/**
+ * The search over the schedules of a function that calls `together`. Each passing run offers changes at its later
+ * steps, and schedules with fewer changes run first. The first failure is therefore among the simplest.
+ */
+import { realMonotonicMs } from '../../../server/real-timers.js';
+import { counted } from '../../../tools/user-error.js';
+import { listNames } from '../report.js';
+import type { Result } from '../runner.js';
+import type { Verdicts } from '../verdicts.js';
+import { Frontier, type Schedule, type ScheduleFault, scheduleName } from './changes.js';
+import { Hints } from './hints.js';
+
+const DEFAULT_DEPTH = 2;
+/** The budget of a search without a time budget. Unlike a time, it gives the same verdict on every machine. */
+const MAX_CASES = 1000;
+/** The search goes on for this many cases of the same length after a failure, to find other causes. */
+const CASES_AFTER_FAILURE = 20;
+/** The application's timers can shift the steps of a replay. */
+const REPLAY_ATTEMPTS = 3;
+
+interface Parts {
+  run(schedule: Schedule): Promise<Result>;
+  readonly verdicts: Verdicts;
+  readonly depth: number | undefined;
+  readonly budgetEndsAt: number;
+  /** Resolves with true if the function still passes in the default order. */
+  recovers(): Promise<boolean>;
+}
+
+export class ScheduleSearch {
+  /** A sentence that says how far the search got. */
+  extent = '';
+  isComplete = true;
+  private readonly remarks: string[] = [];
+  private readonly missed: string[] = [];
+  private sharesConnection = false;
+
+  constructor(private readonly parts: Parts) {}
+
+  get notes(): string[] {
+    const { missed } = this;
+    return [
+      ...this.remarks,
+      missed.length > 0 &&
+        `${counted(missed.length, 'case', 'cases')} never happened, because an actor stayed asleep or the steps ` +
+          `differed: ${listNames(missed)}.`,
+      this.sharesConnection &&
+        'Actors share a connection, which limits their orders, and WATCH does not protect one from another. ' +
+          'If they stand for separate processes, give each its own client.',
+    ].filter((each) => typeof each === 'string');
+  }
+
+  async replay(schedule: Schedule): Promise<void> {
+    let result = await this.run(schedule);
+    for (let i = 1; i < REPLAY_ATTEMPTS && !result.actors.isApplied && !hasFailed(result); i++)
+      result = await this.run(schedule);
+    this.judge(result);
+  }
+
+  /** `first` and `baseline` are runs in the default order. */
+  async search(faults: readonly ScheduleFault[], first: Result, baseline: Result): Promise<void> {
+    const { verdicts, depth = DEFAULT_DEPTH, budgetEndsAt } = this.parts;
+    const frontier = new Frontier(faults, depth);
+    const hints = new Hints(first.actors.endState, baseline.actors.endState);
+    frontier.extend([], baseline.actors.offers);
+    if (faults.includes('race')) this.judge(baseline);
+    let count = verdicts.count;
+    for (let schedule = frontier.take(); schedule !== null; schedule = frontier.take()) {
+      const result = await this.run(schedule);
+      this.judge(result);
+      if (verdicts.failures.length > 0) return this.findOtherCauses(frontier, result);
+      if (result.actors.isApplied && !hasFailed(result)) {
+        frontier.extend(schedule, result.actors.offers);
+        hints.add(schedule, result.actors.endState);
+      }
+      if (budgetEndsAt === Infinity ? ++count >= MAX_CASES : realMonotonicMs() >= budgetEndsAt) break;
+    }
+    this.isComplete = frontier.size === 0;
+    const budget = budgetEndsAt === Infinity ? `budget of ${MAX_CASES} cases` : 'time budget';
+    this.extent = this.isComplete
+      ? `The search was complete at depth ${depth}.`
+      : `The ${budget} ended the search at depth ${depth}, with at least ${counted(frontier.size, 'case', 'cases')} ` +
+        'left. Lower the depth, or set a longer time budget.';
+    this.remarks.push(...hints.notes(faults.includes('race') && !frontier.hasSerialOrder));
+  }
+
+  /** Names the faults that the options list, but that had no case. */
+  noteUnused(faults: readonly ScheduleFault[]): void {
+    if (!this.isComplete || this.parts.verdicts.failures.length > 0) return;
+    for (const fault of faults)
+      if (!this.parts.verdicts.faults.has(fault)) this.remarks.push(`'${fault}' applies to none of the steps.`);
+  }
+
+  /** Records a run. One that failed counts even if a change never happened, because Redis allows its order too. */
+  judge(result: Result): void {
+    const { trace, scheduler, schedule, actorCount, isApplied } = result.actors;
+    this.sharesConnection ||= scheduler.sharesConnection;
+    if (!isApplied && !hasFailed(result)) return void this.missed.push(scheduleName(schedule));
+    const changes = schedule.filter((change) => scheduler.applied.has(change));
+    const main = changes.find(({ fault }) => fault !== 'race') ?? changes.find(({ at }) => at > 1) ?? changes[0];
+    const story = changes.map((change) => trace.describe(change)).join(' ') || 'The actors ran in their default order.';
+    this.parts.verdicts.add(
+      {
+        name: scheduleName(schedule),
+        fault: main?.fault ?? 'race',
+        command: main && trace.commandAt(main),
+        wentOn: true,
+        trace: hasFailed(result) ? `${story}\n\n${trace.draw(actorCount, changes)}` : story,
+      },
+      result,
+    );
+  }
+
+  private run(schedule: Schedule): Promise<Result> {
+    return this.parts.run(schedule);
+  }
+
+  private async findOtherCauses(frontier: Frontier, failed: Result): Promise<void> {
+    const { schedule } = failed.actors;
+    this.extent = 'The search stopped at the failure with the fewest changes.';
+    if (failed.thrown?.kind === 'hang') return; // each further one would take the whole timeout
+    if (!(await this.parts.recovers()))
+      return void this.remarks.push(
+        `After ${scheduleName(schedule)} the function fails in the default order too. Create its state inside it.`,
+      );
+    if (!hasFailed(await this.run(schedule)))
+      this.remarks.push(`${scheduleName(schedule)} passed when it ran again. It depends on timers or random numbers.`);
+    for (let i = 0; i < CASES_AFTER_FAILURE && realMonotonicMs() < this.parts.budgetEndsAt; i++) {
+      const next = frontier.take();
+      if (next?.length !== schedule.length) return;
+      const result = await this.run(next);
+      this.judge(result);
+      if (result.thrown?.kind === 'hang') return;
+    }
+  }
+}
+
+export function hasFailed({ thrown, checkThrown }: Result): boolean {
+  return thrown !== null || checkThrown !== null;
+}
