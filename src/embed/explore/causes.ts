@@ -11,6 +11,8 @@ export interface TriedCase {
   readonly fault: Fault;
   /** The command that got the fault. Accept rules refer to it. */
   readonly command: SeenCommand | undefined;
+  /** Each change of a schedule. A known race stays known when other changes precede it. */
+  readonly changes?: readonly Pick<TriedCase, 'fault' | 'command'>[];
   /** True if the application sent a command after the fault. */
   readonly wentOn: boolean;
   /** What happened. The report prints it after the name. */

@@ -163,9 +163,11 @@ class Search {
     const result = await this.repeatUntil(({ run }) => !run.hasRedirects);
     const { run, actors, thrown, checkThrown } = result;
     // Actors that sleep, block or call `others` overlap in the default order too, so this may be a race.
-    if (hasFailed(result) && !actors.scheduler.isSerial) this.schedules.judge(result);
+    const isRace = hasFailed(result) && !actors.scheduler.isSerial && !thrown?.isAllowed;
+    if (isRace) this.schedules.judge(result);
     if (this.verdicts.failures.length > 0)
       throw this.verdicts.error(`${tool} failed in the first order that it tried.`, this.schedules.notes);
+    if (isRace) return result; // a rule has accepted it
     if (thrown !== null) throw errorWith(`The ${subject} of ${tool} fails without a fault${when}:`, thrown);
     if (checkThrown !== null) throw errorWith(`The check of ${tool} fails without a fault${when}:`, checkThrown);
     if (actors.isAbandoned) throw searchError(`The ${subject} of ${tool} ended before its actors. Await together().`);

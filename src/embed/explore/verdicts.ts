@@ -40,7 +40,9 @@ export class Verdicts {
     if (checkThrown !== null) found.push({ ...tried, thrown: checkThrown, isFromCheck: true, earlier: thrown });
     const worst = groupByCause(found)[0]?.[0];
     if (worst === undefined) return;
-    const rules = this.rules.filter((rule) => rule.matches(worst));
+    const rules = this.rules.filter((rule) =>
+      [worst, ...(worst.changes ?? [])].some((change) => rule.matches({ ...worst, ...change })),
+    );
     for (const rule of rules) this.unusedRules.delete(rule);
     if (rules.length > 0) this.accepted.push(tried.name);
     else this.failures.push(worst);

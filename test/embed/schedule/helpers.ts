@@ -52,7 +52,7 @@ export const SENDERS = {
       .on('error', () => {})
       .connect();
     onTestFinished(() => client.destroy());
-    return (...args) => client.sendCommand(args[1], false, args);
+    return (...args) => client.sendCommand(args[args[0] === 'EVAL' ? 3 : 1], false, args);
   },
   async pool(target: api.Server | api.Cluster): Promise<Send> {
     const pool = createClientPool({ url: (target as api.Server).url }, { minimum: 3 });

@@ -249,6 +249,8 @@ export class ScheduleRunner {
         outlast(key);
         return trace.pause(effect.actor, key.name);
       }
+      default:
+        effect satisfies never;
     }
   }
 

@@ -33,6 +33,7 @@ export class ScheduleSearch {
   isComplete = true;
   private readonly remarks: string[] = [];
   private readonly missed: string[] = [];
+  private hasJudgedDefault = false;
   private sharesConnection = false;
 
   constructor(private readonly parts: Parts) {}
@@ -96,14 +97,17 @@ export class ScheduleSearch {
     const { trace, scheduler, schedule, actorCount, isApplied } = result.actors;
     this.sharesConnection ||= scheduler.sharesConnection;
     if (!isApplied && !hasFailed(result)) return void this.missed.push(scheduleName(schedule));
+    if (schedule.length === 0 && this.hasJudgedDefault) return;
+    this.hasJudgedDefault ||= schedule.length === 0;
     const changes = schedule.filter((change) => scheduler.applied.has(change));
-    const main = changes.find(({ fault }) => fault !== 'race') ?? changes.find(({ at }) => at > 1) ?? changes[0];
+    const main = changes.find(({ fault }) => fault !== 'race') ?? changes.at(-1);
     const story = changes.map((change) => trace.describe(change)).join(' ') || 'The actors ran in their default order.';
     this.parts.verdicts.add(
       {
         name: scheduleName(schedule),
         fault: main?.fault ?? 'race',
         command: main && trace.commandAt(main),
+        changes: changes.map((change) => ({ fault: change.fault, command: trace.commandAt(change) })),
         wentOn: true,
         trace: hasFailed(result) ? `${story}\n\n${trace.draw(actorCount, changes)}` : story,
       },
