@@ -28,6 +28,7 @@ const WORDING: Wording = {
   only: (name) => `--explore-only ${name}`,
   accept: (rules) => rules.map((rule) => `--explore-accept "${rule}"`).join(' '),
   mayFail: null,
+  allFaults: 'pass --explore-faults all',
   ifNoCommand: 'Make it connect to REDIS_URL, or use --port. Turn off cached test results, as with go test -count=1.',
   ifTooLong: 'Run fewer tests at a time.',
   ifUnstable: 'Only the server is reset between runs, not files or other databases.',

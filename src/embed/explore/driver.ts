@@ -23,6 +23,7 @@ export interface Wording {
   only(name: string): string;
   accept(rules: readonly string[]): string;
   readonly mayFail: string | null;
+  readonly allFaults: string;
   /** The advice for a run without commands, one with too many, and one that depends on an earlier run. */
   readonly ifNoCommand: string;
   readonly ifTooLong: string;
@@ -32,6 +33,7 @@ export interface Wording {
 export const FUNCTION_WORDING = {
   tool: 'explore()',
   subject: 'function',
+  allFaults: "set faults to 'all'",
   ifNoCommand:
     'Connect its client to this server or cluster, and wait for the replies. ' +
     'Handshakes and calls of command() do not count.',

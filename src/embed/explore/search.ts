@@ -237,7 +237,7 @@ class Search {
 
   private conclude(): ExploreSummary {
     const { verdicts, missed, driver } = this;
-    const { tool, subject } = driver.wording;
+    const { tool, subject, allFaults } = driver.wording;
     const { unfinished } = this.runner;
     const { lateCommand } = this.baseline;
     const warnings = [
@@ -256,7 +256,7 @@ class Search {
     const extent = this.schedules.extent && `\n${this.schedules.extent}`;
     if (verdicts.failures.length > 0) throw verdicts.error(`${heading}.${extent}`, notes);
     const { untried } = this.plan;
-    const rest = untried.length > 0 ? `\nNot tried: ${untried.join(', ')}. To include them, set faults to 'all'.` : '';
+    const rest = untried.length > 0 ? `\nNot tried: ${untried.join(', ')}. To include them, ${allFaults}.` : '';
     const text = withNotes(`${heading} (${[...verdicts.faults].join(', ')}).${extent}${rest}`, notes);
     if (warnings.length > 0 || !this.schedules.isComplete) driver.warn(text);
     return { commands, cases, notes, text };
