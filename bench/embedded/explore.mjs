@@ -1,4 +1,4 @@
-/** Measures `explore` over ten commands with all faults, on a server and on six nodes, through ioredis. */
+/** Measures `explore` over ten commands through ioredis: faults on a server and on six nodes, and two actors. */
 import assert from 'node:assert/strict';
 import { Cluster, Redis } from 'ioredis';
 import { fixed, median } from '../numbers.mjs';
@@ -6,26 +6,35 @@ import { fixed, median } from '../numbers.mjs';
 const COMMANDS = 10;
 
 /** Survives every fault, including a lost write. The keys are spread over the shards. */
-async function fillCache(client) {
-  for (let i = 0; i < COMMANDS; i++) assert.equal(await client.set(`page:${i}`, 'html'), 'OK');
+async function fillCache(client, count = COMMANDS) {
+  for (let i = 0; i < count; i++) assert.equal(await client.set(`page:${i}`, 'html'), 'OK');
 }
 
-async function timeSearch(explore, target, client) {
+/** Two actors with five commands each, in all orders up to the default depth. */
+function racing(clients) {
+  const fill = (client) => () => fillCache(client, COMMANDS / clients.length);
+  return ({ together }) => together(...clients.map(fill));
+}
+
+async function timeSearch(explore, target, ...clients) {
   try {
-    await client.on('error', () => {}).ping();
+    for (const client of clients) await client.on('error', () => {}).ping();
     const startedAt = performance.now();
-    const { commands, cases } = await explore(target, () => fillCache(client));
+    const { commands, cases } = await explore(
+      target,
+      clients.length > 1 ? racing(clients) : () => fillCache(clients[0]),
+    );
     assert.equal(commands, COMMANDS);
     return { ms: performance.now() - startedAt, cases };
   } finally {
-    client.disconnect();
+    for (const client of clients) client.disconnect();
     await target.close();
   }
 }
 
 export async function measureExplore({ rounds }, verdicts) {
   const { explore, startCluster, startServer } = await import('../../lib/sextet.cjs');
-  const runs = { server: [], 'server, immediate reconnect': [], cluster: [] };
+  const runs = { server: [], 'server, immediate reconnect': [], cluster: [], 'two actors': [] };
   for (let round = 0; round < rounds; round++) {
     const server = await startServer();
     runs.server.push(await timeSearch(explore, server, new Redis(server.url)));
@@ -35,6 +44,8 @@ export async function measureExplore({ rounds }, verdicts) {
     runs['server, immediate reconnect'].push(await timeSearch(explore, second, eager));
     const cluster = await startCluster({ replicas: 1 });
     runs.cluster.push(await timeSearch(explore, cluster, new Cluster(cluster.addresses)));
+    const third = await startServer();
+    runs['two actors'].push(await timeSearch(explore, third, new Redis(third.url), new Redis(third.url)));
   }
   console.log(`\nexplore() over ${COMMANDS} commands, median of ${rounds}`);
   const medians = {};
