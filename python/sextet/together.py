@@ -33,6 +33,8 @@ class ExploreContext:
         #: The indexes of the actors of the latest together() that the fault "crash" has stopped.
         self.crashed: list[int] = []
         self._ask = ask
+        # An async test may pass a synchronous function, which cannot use the test's loop.
+        self._blocked_loop = _running_loop()
         self._groups: list[_Actors] = []
 
     def together(self, *actors: Callable[[], object]) -> Any:
@@ -45,7 +47,7 @@ class ExploreContext:
             problem = "together() starts the actors itself, so pass functions: together(buy, lambda: buy(2))"
             raise SextetError(problem, "INVALID_ARGUMENT")
         loop = _running_loop()
-        if loop is not None:
+        if loop is not None and loop is not self._blocked_loop:
             return self._in_tasks(actors, loop)
         finished = threading.Event()
         group = self._begin(actors, None, finished.set)

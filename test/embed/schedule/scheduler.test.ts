@@ -123,12 +123,22 @@ test('an actor that polls gives way', () => {
   expect(next(replied(1), request(1))).toEqual(STARTS_B);
 });
 
+test('reading several missing fields is not polling', () => {
+  const next = begin();
+  next(request(1));
+  for (const query of ['HGET k a', 'HGET k b', 'HGET k c'])
+    expect(next({ kind: 'replied', connection: 1, query, reply: '(nil)', hasWritten: false }, request(1))).toEqual(
+      runs(1),
+    );
+});
+
 test('a blocked actor gives way, and the clock moves once no actor can run', () => {
   const next = begin();
   next(request(1));
   expect(next({ kind: 'blocked', connection: 1 })).toEqual(STARTS_B);
   next(ended(1));
-  expect(next(QUIET_MS)).toMatchObject([{ kind: 'advance', ifFrozen: false }]);
+  expect(next(QUIET_MS)).toEqual([{ kind: 'advance', ms: QUIET_MS, ifFrozen: true }]);
+  expect(next(1000)).toMatchObject([{ kind: 'advance', ifFrozen: false }]);
   expect(next({ kind: 'output', connection: 1 })).toEqual([{ kind: 'deliver', connection: 1 }]);
 });
 

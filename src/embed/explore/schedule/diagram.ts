@@ -63,7 +63,8 @@ export class Trace {
   /** Returns the command that a change concerns. For a race, that is the one after which an actor was interrupted. */
   commandAt({ fault, at }: Change): Command | undefined {
     const isAfter = fault === 'race' || fault === 'pause';
-    return this.rows.findLast((row) => row.commands?.length && row.at! <= at - Number(isAfter))?.commands?.at(-1);
+    const rows = this.rows.filter(({ commands }) => commands?.length);
+    return (rows.findLast((row) => row.at! <= at - Number(isAfter)) ?? rows[0])?.commands?.at(-1);
   }
 
   describe({ fault, at, to }: Change): string {

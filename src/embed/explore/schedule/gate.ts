@@ -79,7 +79,7 @@ class GatedConnection {
   /** The commands since MULTI. */
   private transaction: Command[] | null;
   /** Set from `run` until the reply, with the node's count of changes before the command. */
-  private running: { readonly dirty: number } | null = null;
+  private running: { readonly dirty: number; readonly query: string } | null = null;
   private isBlocked = false;
   private hasEnded = false;
   private output: Buffer[] = [];
@@ -166,7 +166,10 @@ class GatedConnection {
   run(holdsReply: boolean): void {
     if (holdsReply) this.holdOutput();
     this.output = [];
-    this.running = { dirty: this.node.engine.dirty };
+    const query = this.nextCommands
+      .map(({ name, text, mayWrite }) => (mayWrite || /^(eval|fcall)/.test(name) ? '' : text))
+      .join();
+    this.running = { dirty: this.node.engine.dirty, query };
     this.feed(this.queue.shift()!.requests);
     this.poll();
   }
@@ -199,7 +202,7 @@ class GatedConnection {
       this.node.replyQueue.sendAll();
       this.running = null;
       const hasWritten = this.node.engine.dirty !== running.dirty;
-      this.report({ kind: 'replied', connection, reply: showOutput(this.output), hasWritten });
+      this.report({ kind: 'replied', connection, query: running.query, reply: showOutput(this.output), hasWritten });
     } else if (running !== null && client.waiter !== null) {
       this.deliver();
       this.running = null;

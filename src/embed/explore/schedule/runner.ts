@@ -27,7 +27,11 @@ export interface Actors {
 /** A node does not announce that a postponed command has run, or that it has closed a connection. */
 const POLL_MS = 10;
 /** Ends the wait for a quiet moment, which an application with constant traffic never has. */
-const MAX_DRAINS = 20;
+const MAX_ITERATIONS = 60;
+/** A client reads its reply, node-redis writes in the next iteration, and the node reads in the one after that. */
+const QUIET_ITERATIONS = 3;
+/** See loopback.ts. A round trip for each step would be a large part of a search's time. */
+const DELIVERS_AT_ONCE = process.platform === 'linux' && process.versions.deno === undefined;
 /** An actor that wants a processor for longer than this may be spinning until another one runs. */
 const MAX_BUSY_MS = 1000;
 /** How long an actor that is still running gets to end after each reset. */
@@ -168,12 +172,12 @@ export class ScheduleRunner {
 
   /** Waits until the clients have read their replies, and the nodes have read what the clients sent in response. */
   private async drain(): Promise<void> {
-    for (let i = 0; i === 0 || (this.hasNews && i < MAX_DRAINS); i++) {
+    for (let i = 0, quiet = 0; quiet < QUIET_ITERATIONS && i < MAX_ITERATIONS; i++) {
       this.hasNews = false;
-      await this.call?.actors.probe?.();
-      await flushLoopback();
-      await nextIteration();
+      if (quiet === 0) await this.call?.actors.probe?.();
+      await (DELIVERS_AT_ONCE ? nextIteration() : flushLoopback().then(nextIteration));
       this.gate.poll();
+      quiet = this.hasNews ? 0 : quiet + 1;
     }
   }
 

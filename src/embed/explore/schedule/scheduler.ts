@@ -16,7 +16,14 @@ export type Event =
   | { readonly kind: 'others'; readonly call: number }
   /** Requests with equal signatures count as repeats. */
   | { readonly kind: 'request'; readonly connection: number; readonly signature: string }
-  | { readonly kind: 'replied'; readonly connection: number; readonly reply: string; readonly hasWritten: boolean }
+  /** `query` is the whole text of a read. A write may have a new token in each attempt. */
+  | {
+      readonly kind: 'replied';
+      readonly connection: number;
+      readonly query?: string;
+      readonly reply: string;
+      readonly hasWritten: boolean;
+    }
   /** `output` is held until `deliver`. It is a message, or the reply to a command that was blocked. */
   | { readonly kind: 'blocked' | 'output' | 'closed'; readonly connection: number }
   /** Everything that was on its way has arrived. Steps are taken only now, so that no order depends on speed. */
@@ -63,6 +70,8 @@ const WAKE_MS = 450;
 const REACTION_MS = 20;
 /** How long the others get to end after an actor has thrown. They may be waiting for that actor. */
 const AFTER_ERROR_MS = 1000;
+/** A worker that is not an actor gets this long to end a blocked command, before the clock jumps to its timeout. */
+const PATIENCE_MS = 1000;
 const FIRST_JUMP_MS = 1000;
 const MAX_JUMP_MS = 60_000;
 
@@ -84,6 +93,7 @@ export class Scheduler {
   private inFlight: { readonly connection: number; readonly signature: string; readonly isLate: boolean } | null = null;
   private at = 1;
   private steppedAt = 0;
+  private advancedAt = 0;
   private hasJustStepped = false;
   private failedAt: number | null = null;
   private jumpMs = FIRST_JUMP_MS;
@@ -115,7 +125,7 @@ export class Scheduler {
         this.onRequest(event.connection, event.signature, now);
         break;
       case 'replied':
-        this.onReply(event.reply, event.hasWritten);
+        this.onReply(`${event.query} ${event.reply}`, event.hasWritten);
         this.steppedAt = now;
         break;
       case 'blocked':
@@ -277,13 +287,14 @@ export class Scheduler {
 
   /** No actor is ready. Lets blocked commands time out, and hurries if no actor can end the wait. */
   private passTime(now: number): Effect[] {
-    const leftMs = QUIET_MS - (now - this.steppedAt);
+    const leftMs = QUIET_MS - (now - Math.max(this.steppedAt, this.advancedAt));
     if (leftMs > 0) return this.wait(leftMs);
     const alive = this.group.filter(({ isAlive }) => isAlive);
     const blocked = alive.filter(({ state }) => state === 'blocked');
     if (blocked.length === 0) return this.wait(QUIET_MS);
-    this.steppedAt = now;
-    if (blocked.length < alive.length) return [{ kind: 'advance', ms: QUIET_MS, ifFrozen: true }];
+    this.advancedAt = now;
+    if (blocked.length < alive.length || now - this.steppedAt < PATIENCE_MS)
+      return [{ kind: 'advance', ms: QUIET_MS, ifFrozen: true }];
     const ms = this.jumpMs;
     this.jumpMs = Math.min(2 * ms, MAX_JUMP_MS);
     return [{ kind: 'advance', ms, ifFrozen: false }];

@@ -107,7 +107,9 @@ export class ScheduleSearch {
         name: scheduleName(schedule),
         fault: main?.fault ?? 'race',
         command: main && trace.commandAt(main),
-        changes: changes.map((change) => ({ fault: change.fault, command: trace.commandAt(change) })),
+        changes: changes
+          .filter(({ at }) => at > 1)
+          .map((change) => ({ fault: change.fault, command: trace.commandAt(change) })),
         wentOn: true,
         trace: hasFailed(result) ? `${story}\n\n${trace.draw(actorCount, changes)}` : story,
       },
