@@ -438,7 +438,7 @@ export const PARTS = [
     ci: [11, '--quick'],
   }),
   part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
-    ci: [14, '--only {example|plugin|api|faults|recipes|command}'],
+    ci: [14, '--only {example|plugin|api|faults|together|recipes|command}'],
   }),
   part('python-lint', 'ruff on all Python files, and mypy on the package', js('pytest/lint.mjs'), { ci: [15, ''] }),
   part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs'), {

@@ -7,12 +7,25 @@ import { ROOT } from './cli/cli-runner.js';
 
 const PAGE = readFileSync(join(ROOT, 'docs/FINDING-BUGS.md'), 'utf8');
 const BLOCKS = [...PAGE.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, text]) => text);
-const [program, transcript, replay, fix, success] = BLOCKS;
+const [shop, shopTranscript, shopFix, shopSuccess, sleeper, program, transcript, replay, fix, success] = BLOCKS;
 const [, failure] = transcript.split(/^\.\.\.\n/m);
 
 function run(input: string) {
   return spawnSync(process.execPath, ['--input-type=module'], { cwd: ROOT, input, encoding: 'utf8', timeout: 60_000 });
 }
+
+test('the shop sells its last item twice, until it is fixed', () => {
+  const [, diagram] = shopTranscript.split(/^\.\.\.\n/m);
+  expect(run(shop)).toMatchObject({ status: 1, stderr: expect.stringContaining(diagram) });
+  const fixed = shop.replace(/^async function buy\(.*?^}\n/ms, shopFix);
+  expect(run(fixed)).toMatchObject({ status: 0, stdout: shopSuccess, stderr: '' });
+});
+
+test('a sleep hides the broken lock, and others() exposes it', () => {
+  const missed = shop.replace(/^async function sellsOnce\(.*?^}\n/ms, sleeper);
+  expect(run(missed).status).toBe(0);
+  expect(run(missed.replace(/await new Promise.*/, 'await others();')).stderr).toContain("{ only: 'race@3B' }");
+});
 
 test('the program fails with the report on the page', () => {
   expect(run(program)).toMatchObject({ status: 1, stderr: expect.stringContaining(failure) });

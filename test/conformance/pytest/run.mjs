@@ -87,6 +87,7 @@ await runSuites('pytest-plugin', ['python3'], {
   api: (checks) =>
     withTempDir((dir) => ownTests(checks, dir, ['test_api.py', 'test_bridge.py', 'test_explore.py'], 24)),
   faults: (checks) => withTempDir((dir) => ownTests(checks, dir, ['test_explore_faults.py'], 4)),
+  together: (checks) => withTempDir((dir) => ownTests(checks, dir, ['test_together.py'], 14)),
   recipes: (checks) => withTempDir((dir) => recipes(checks, dir)),
   command: (checks) => withTempDir((dir) => command(checks, dir)),
 });
