@@ -1,5 +1,6 @@
 /** The causes, tags, rules and notes in the report of the cluster check. */
 import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -146,4 +147,23 @@ test.each([
   [Buffer.from('cross-slot MGET é', 'latin1'), /Save the file as UTF-8/],
 ])('the faulty file %# is refused', async (content, message) => {
   await expect(startServer({ checkCluster: { acceptFile: fileWith(content) } })).rejects.toThrow(message);
+});
+
+test.each(['q:at:{"id":1}', 'q:at-[{"a":{"b":2}}]:7', 'q:{}'])('the tag goes in front of the JSON in %s', (key) => {
+  const { causes } = reportOf([exec(`q:delayed:7 ${key}`, 'SADD'), on('q:queues q:queue:mail')]);
+  expect(causes).toHaveLength(1);
+  expect(causes[0]!.fix).toContain(`"{q}:delayed:7", ${JSON.stringify(`{q}${key.slice(1)}`)}`);
+});
+
+test('an EVALSHA that gets NOSCRIPT and its retry are one finding', async () => {
+  const code = '-- Moves a job\nreturn 1';
+  const digest = createHash('sha1').update(code).digest('hex');
+  const text = await textOf((redis) => redis.evalsha(digest, 2, 'a', 'b').catch(() => redis.eval(code, 2, 'a', 'b')));
+  expect(text).toMatch(/1 error .*EVAL\(\w{8}\) a b \(2 times\).*Moves a job/s);
+});
+
+test('the report names every command that reaches only one node', () => {
+  const commands = ['FLUSHDB', 'FLUSHALL', 'DBSIZE', 'KEYS', 'SCRIPT|LOAD', 'SCAN'];
+  const text = formatReport(reportOf(commands.map((command) => ({ kind: 'one-node', command, keys: [] }))));
+  for (const command of commands) expect(text).toContain(`one-node ${command} `);
 });

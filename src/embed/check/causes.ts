@@ -23,14 +23,13 @@ export function entryOf(occurrence: Occurrence, rule: string, group: KeyGroup | 
   const pair = [keys[0], [...keys, ...usedKeys].find(({ slot }) => slot !== keys[0]!.slot)].filter(
     (key) => key !== undefined,
   );
-  const summary = script?.code && summarizeScript(script.code);
   const finding = {
     id: [kind, command, ...patterns].join(' '),
     rule,
     kind,
     command,
     queued,
-    script: script ? { name: script.name, summary: summary ? shown(summary) : null } : null,
+    script: script ? { name: script.name, summary: summaryOf(script.code) } : null,
     patterns,
     count: 0,
     example: pair.map(({ name, slot }) => ({ key: shown(name), slot })),
@@ -38,6 +37,11 @@ export function entryOf(occurrence: Occurrence, rule: string, group: KeyGroup | 
     advice: adviceFor(occurrence),
   };
   return { finding, pair, group };
+}
+
+export function summaryOf(code: Buffer | undefined): string | null {
+  const summary = code && summarizeScript(code);
+  return summary ? shown(summary) : null;
 }
 
 /** The cause with the most findings comes first, and within a cause the most frequent finding. */

@@ -2,7 +2,7 @@
 import { readAcceptFile } from './accept-file.js';
 import { type AcceptRule, exactRuleOf, parseAcceptRule } from './accept-rule.js';
 import { adviceFor } from './advice.js';
-import { causesOf, type Entry, entryOf, findingOf } from './causes.js';
+import { causesOf, type Entry, entryOf, findingOf, summaryOf } from './causes.js';
 import { KeyGroup, KeyGroups } from './hash-tag.js';
 import { type Kind, KINDS, type Occurrence } from './kinds.js';
 import { type Summary, formatReport, type Report, rulesOf, totalCount } from './report.js';
@@ -45,6 +45,7 @@ export class Findings {
     }
     const { finding, group } = entries.get(rule)!;
     finding.count++;
+    if (finding.script) finding.script.summary ??= summaryOf(occurrence.script?.code); // the first call may get NOSCRIPT
     if (group !== null)
       this.keyGroups.connect(
         group,

@@ -32,6 +32,16 @@ const BY_POSITION = [1, 2, 3, -1].map(
 );
 const SCHEMES = [...BY_PREFIX, ...BY_IDENTIFIER, ...BY_POSITION];
 
+/**
+ * The segments that a tag may enclose. Resque and many caches put JSON in their keys. Its braces are a hash tag only by
+ * accident, and a tag in front of them takes precedence.
+ */
+function segmentsBeforeJson(name: string): string[] {
+  const start = name.search(/\{["}]/);
+  const segments = (start < 0 ? name : name.slice(0, start)).split(':');
+  return start < 0 || /[{}]/.test(segments.at(-1)!) ? segments : segments.slice(0, -1);
+}
+
 export interface HashTag {
   /** Equal for groups that place the braces in the same way. */
   readonly schemeId: number;
@@ -65,9 +75,9 @@ export class KeyGroup {
   /** Keeps the schemes that put all these keys in one slot. */
   narrow(names: readonly string[]): void {
     const { root } = this;
-    const keys = names.map((name) => name.split(':'));
+    const keys = names.map(segmentsBeforeJson);
     root.sample = keys[0] ?? root.sample;
-    root.hasBraces ||= names.some((name) => /[{}]/.test(name));
+    root.hasBraces ||= keys.some((key) => /[{}]/.test(key.join()));
     root.schemes = root.schemes.filter((scheme) => {
       const tagOf = (key: readonly string[]): string => key.slice(...scheme(key)).join(':');
       const tag = tagOf(root.sample);
@@ -75,7 +85,7 @@ export class KeyGroup {
     });
   }
 
-  /** Returns null if a key has braces, which could take precedence over the new tag. */
+  /** Returns null if a key has braces outside JSON, which could take precedence over the new tag. */
   suggestTag(): HashTag | null {
     const { schemes, hasBraces, sample } = this.root;
     if (hasBraces) return null;
@@ -88,7 +98,7 @@ export class KeyGroup {
       hasIdentifier: sample.slice(...best(sample)).some(isIdentifierBytes),
       apply(name) {
         const key = name.split(':');
-        const [start, end] = best(key);
+        const [start, end] = best(segmentsBeforeJson(name));
         return [...key.slice(0, start), `{${key.slice(start, end).join(':')}}`, ...key.slice(end)].join(':');
       },
     };

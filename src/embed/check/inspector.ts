@@ -138,8 +138,14 @@ export class Inspector {
 
   private report(kind: Kind, request: Request, keys: readonly Key[], details: Partial<Occurrence> = {}): void {
     const program = this.node.scripting.calledBy(request);
-    const script = typeof program === 'string' ? null : program;
+    const script = typeof program === 'string' ? null : (program ?? this.uncachedScriptOf(request));
     this.findings.add({ kind, command: reportedName(this.nameOf(request)), keys, script, ...details });
+  }
+
+  /** An EVALSHA that gets NOSCRIPT is the same finding as its retry, so that rules do not depend on the script cache. */
+  private uncachedScriptOf(request: Request): { name: string; code: Buffer } | null {
+    const name = this.nameOf(request).startsWith('evalsha') ? request.text(1).toLowerCase() : '';
+    return /^[\da-f]{40}$/.test(name) ? { name, code: Buffer.alloc(0) } : null;
   }
 
   private nameOf(request: Request): string {

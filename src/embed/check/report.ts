@@ -24,7 +24,7 @@ export interface Finding extends Summary {
   /** The rule that accepts only this finding. */
   readonly rule: string;
   readonly queued: readonly string[];
-  readonly script: { readonly name: string; readonly summary: string | null } | null;
+  readonly script: { readonly name: string; summary: string | null } | null;
   readonly advice: readonly Advice[];
 }
 
@@ -95,9 +95,11 @@ function formatOthers(findings: readonly Finding[]): string[] {
   const calls = findings.map(({ rule }) => rule.split(' ', 3).join());
   const distinct = findings.filter((_, i) => calls.indexOf(calls[i]!) === i);
   const others = [...new Set([...distinct, ...findings])].slice(1);
+  // Each of these commands needs its own change, so the cleanup of the tests must not hide the application's SCAN.
+  const limit = Math.max(MAX_SHOWN_OTHERS, findings[0]!.kind === 'one-node' ? distinct.length - 1 : 0);
   return [
-    `${others.length} more with this cause${others.length > MAX_SHOWN_OTHERS ? ', such as' : ''}:`,
-    ...others.slice(0, MAX_SHOWN_OTHERS).map((each) => `  ${titleOf(each)} ${each.script?.summary ?? ''}`.trimEnd()),
+    `${others.length} more with this cause${others.length > limit ? ', such as' : ''}:`,
+    ...others.slice(0, limit).map((each) => `  ${titleOf(each)} ${each.script?.summary ?? ''}`.trimEnd()),
   ];
 }
 
