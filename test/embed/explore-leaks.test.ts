@@ -47,10 +47,10 @@ test('a rule accepts only its pattern, and IDs that look like words are counted 
   const { client, report } = await setUp();
   const step = (n) => client.mset(`order:${n}`, 1, `user:${'a'.repeat(n)}:cart`, 1);
   const text = await report(step, { leaks: 10, accept: ['keys order:*', 'keys other:*'] });
-  expect(text).toMatch(/found 1 leak\..*\(\*\): 5, 7, 9, 11\n {2}Example: "user:a+:cart"/s);
+  expect(text).toMatch(/found 1 leak\..*\(user:\*:\*\): 4, 6, 8, 10\n {2}Example: "user:a+:cart"/s);
   expect(text).toContain("No leak matches 'keys other:*'");
   await client.flushall();
-  expect(await report(step, { leaks: 10, accept: ['keys order:*', 'keys *'] })).toMatch(/no leak.*Accepted/s);
+  expect(await report(step, { leaks: 10, accept: ['keys order:*', 'keys user:*:*'] })).toMatch(/no leak.*Accepted/s);
 });
 
 test('growth that ends at a limit passes with twice as many runs', async () => {
@@ -91,4 +91,21 @@ test('a search that cannot find a leak says why', async () => {
   expect(await report(async () => expect(await client.incr('n')).toBe(1))).toMatch(/failed in run 2.*earlier ones/);
   for (const options of [{ faults: ['lost-reply'] }, { check() {} }, { leaks: 4 }, { accept: ['job:*'] }])
     expect(await report(() => {}, options)).toMatch(/^INVALID_OPTION/);
+});
+
+test('keys that are one word each are counted together', async () => {
+  const { client, report } = await setUp();
+  expect(await report((n) => client.set('a'.repeat(n), 1), { leaks: 10 })).toMatch(/\(\*\): 5, 7, 9, 11\n.*"a+"/);
+});
+
+test('a growing collection is a leak, unless it is trimmed, expires or is a stream', async () => {
+  const { client, report } = await setUp();
+  const step = async (n) => {
+    await client.multi().hset('hash', n, 1).rpush('list', n).sadd('set', n).zadd('zset', n, n).exec();
+    await client.multi().lpush('recent', n).ltrim('recent', 0, 9).sadd('today', n).expire('today', 600).exec();
+    await client.multi().xadd('events', '*', 'n', n).hset(`order:${n}`, 'total', 1).exec();
+  };
+  const text = await report(step, { accept: ['keys order:*', 'elements zset'] });
+  expect(text).toMatch(/found 3 leaks.*Accepted 'elements zset'/s);
+  for (const key of ['hash', 'list', 'set']) expect(text).toContain(`of keys without a TTL (${key}): 12, 18, 24, 30`);
 });

@@ -13,28 +13,47 @@ export function sampledRuns(runs: number): number[] {
 /** Returns the groups whose count rose from each sample to the next. */
 export function growthIn(samples: readonly Usage[]): Growth[] {
   return (Object.keys(RESOURCES) as Resource[]).flatMap((resource) => {
-    const byPattern = new Map<string, Growth & { counts: number[] }>();
-    for (const [i, { groups }] of samples.entries())
-      for (const { count, ...group } of groups.values()) {
-        if (group.resource !== resource) continue;
-        if (!byPattern.has(group.pattern)) byPattern.set(group.pattern, { ...group, counts: samples.map(() => 0) });
-        byPattern.get(group.pattern)!.counts[i] = count;
-      }
-    const all = [...byPattern.values()];
-    const sumOf = (groups: Growth[]): number[] => samples.map((_, i) => groups.reduce((n, g) => n + g.counts[i]!, 0));
+    const all = seriesOf(resource, samples);
     // The connections of a fixed pool move between groups as they are used.
-    if (resource === 'connections' && !rises(sumOf(all))) return [];
-    const growing = all.filter(({ counts }) => rises(counts)).sort((a, b) => gainOf(b) - gainOf(a));
-    // IDs that look like words give each name its own pattern, so only their sum grows.
-    const others = all.filter(({ counts }) => !rises(counts));
-    const counts = sumOf(others);
-    if (!rises(counts)) return growing;
-    const { example } = others.findLast((each) => gainOf(each) > 0)!;
-    return [...growing, { resource, pattern: '*', example, counts }];
+    if (resource === 'connections' && !mergeBy(all, () => '*').some(rises)) return [];
+    const growing = all.filter(rises);
+    if (resource !== 'elements') {
+      // IDs that look like words give each name its own pattern, so only their sum grows.
+      let others = all;
+      for (const widen of [(pattern: string) => pattern.replace(/:[^:]*/g, ':*'), () => '*']) {
+        const steady = others.filter((each) => !rises(each));
+        others = mergeBy(steady, widen);
+        growing.push(...others.filter(rises));
+      }
+    }
+    return mergeBy(growing, (pattern) => pattern).sort((a, b) => gainOf(b) - gainOf(a));
   });
 }
 
-function rises(counts: readonly number[]): boolean {
+function seriesOf(resource: Resource, samples: readonly Usage[]): Growth[] {
+  const byId = new Map<string, Growth & { counts: number[] }>();
+  for (const [i, { groups }] of samples.entries())
+    for (const [id, { count, ...group }] of groups) {
+      if (group.resource !== resource) continue;
+      if (!byId.has(id)) byId.set(id, { ...group, counts: samples.map(() => 0) });
+      byId.get(id)!.counts[i] = count;
+    }
+  return [...byId.values()];
+}
+
+/** Adds up the groups that get the same new pattern. The example comes from a group that grew. */
+function mergeBy(groups: readonly Growth[], newPattern: (pattern: string) => string): Growth[] {
+  const merged = new Map<string, Growth>();
+  for (const group of groups) {
+    const pattern = newPattern(group.pattern);
+    const known = merged.get(pattern);
+    const counts = group.counts.map((count, i) => count + (known?.counts[i] ?? 0));
+    merged.set(pattern, { ...(known === undefined || gainOf(group) > 0 ? group : known), pattern, counts });
+  }
+  return [...merged.values()];
+}
+
+function rises({ counts }: Growth): boolean {
   return counts.every((count, i) => i === 0 || count > counts[i - 1]!);
 }
 

@@ -5,6 +5,7 @@ import { applicationClients, bytesOf, type CommandRunner, listOf } from '../../c
 
 export const RESOURCES = {
   keys: { title: 'Keys without a TTL', advice: 'Delete them, or give them a TTL.' },
+  elements: { title: 'Elements of keys without a TTL', advice: 'Remove each element when the work ends.' },
   subscriptions: { title: 'Subscriptions', advice: 'Unsubscribe when the work ends.' },
   connections: { title: 'Connections', advice: 'Close each client, or share one.' },
   listeners: { title: 'Event listeners', advice: 'Remove each listener when the work ends.' },
@@ -23,14 +24,17 @@ export interface Group {
 
 const SCAN_COUNT = 10_000;
 const NO_TTL = -1;
+/** Streams are left out, because libraries keep event logs in them and trim only after thousands of entries. */
+const LENGTH_COMMANDS: Readonly<Record<string, string>> = { hash: 'HLEN', list: 'LLEN', set: 'SCARD', zset: 'ZCARD' };
 
 /** What the application holds at one moment. */
 export class Usage {
   readonly groups = new Map<string, Group>();
 
-  add(resource: Resource, name: string, count = 1): void {
+  add(resource: Resource, name: string, count = 1, database = 0): void {
     const pattern = patternsOf([{ name, slot: null }])[0]!;
-    const id = `${resource} ${pattern}`;
+    // Elements are counted per key. Otherwise each leaked hash would be reported twice.
+    const id = resource === 'elements' ? `${resource} ${database} ${name}` : `${resource} ${pattern}`;
     if (!this.groups.has(id)) this.groups.set(id, { resource, pattern, example: name, count: 0 });
     this.groups.get(id)!.count += count;
   }
@@ -55,11 +59,17 @@ export class Usage {
     do {
       const [next, page] = listOf(await runner.execute(['SCAN', cursor, 'COUNT', SCAN_COUNT]));
       cursor = bytesOf(next);
-      const keys = listOf(page) as readonly Buffer[];
-      const ttls = await Promise.all(keys.map((key) => runner.execute(['PTTL', key])));
-      for (const [i, key] of keys.entries()) if (Number(ttls[i]) === NO_TTL) names.add(bytesOf(key));
+      const keys = (listOf(page) as readonly Buffer[]).filter((key) => !names.has(bytesOf(key)));
+      for (const key of keys) names.add(bytesOf(key));
+      await Promise.all(keys.map((key) => this.addKey(runner, database, key)));
     } while (cursor !== '0');
-    for (const name of names) this.add('keys', name);
+  }
+
+  private async addKey(runner: CommandRunner, database: number, key: Buffer): Promise<void> {
+    if (Number(await runner.execute(['PTTL', key])) !== NO_TTL) return;
+    this.add('keys', bytesOf(key));
+    const command = LENGTH_COMMANDS[bytesOf(await runner.execute(['TYPE', key]))];
+    if (command) this.add('elements', bytesOf(key), Number(await runner.execute([command, key])), database);
   }
 
   private async addChannels(runner: CommandRunner, prefix: '' | 'SHARD'): Promise<void> {
