@@ -45,7 +45,7 @@ export class Findings {
     }
     const { finding, group } = entries.get(rule)!;
     finding.count++;
-    if (finding.script) finding.script.summary ??= summaryOf(occurrence.script?.code); // the first call may get NOSCRIPT
+    if (finding.script) finding.script.summary ??= summaryOf(occurrence.script?.code); // unknown after NOSCRIPT
     if (group !== null)
       this.keyGroups.connect(
         group,

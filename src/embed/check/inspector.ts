@@ -142,7 +142,7 @@ export class Inspector {
     this.findings.add({ kind, command: reportedName(this.nameOf(request)), keys, script, ...details });
   }
 
-  /** An EVALSHA that gets NOSCRIPT is the same finding as its retry, so that rules do not depend on the script cache. */
+  /** An EVALSHA that gets NOSCRIPT is the same finding as its retry, so rules do not depend on the script cache. */
   private uncachedScriptOf(request: Request): { name: string; code: Buffer } | null {
     const name = this.nameOf(request).startsWith('evalsha') ? request.text(1).toLowerCase() : '';
     return /^[\da-f]{40}$/.test(name) ? { name, code: Buffer.alloc(0) } : null;
