@@ -16,6 +16,8 @@ interface Row {
 }
 
 const WORDS = { start: 'starts', resume: 'continues after others()', deliver: 'receives' };
+/** A script or its SHA-1 would fill the column and hide the keys, so only a short digest stays. */
+const LONG_SCRIPT = /^(EVAL\w*) (?:"(?:\\.|[^"\\])*"(#\w+)|([\da-f]{6})[\da-f]{34})/;
 const WIDTH = 108;
 const MIN_COLUMN_WIDTH = 24;
 const MAX_TRANSACTION_LINES = 8;
@@ -29,7 +31,8 @@ export class Trace {
   private pausedText = '';
 
   step({ at, actor, task }: Step, commands: readonly Command[]): void {
-    const lines = task.kind === 'run' ? commands.map(({ text }) => text) : [WORDS[task.kind]];
+    const lines =
+      task.kind === 'run' ? commands.map(({ text }) => text.replace(LONG_SCRIPT, '$1 $2$3')) : [WORDS[task.kind]];
     const extra = lines.length - MAX_TRANSACTION_LINES;
     if (extra > 1) lines.splice(MAX_TRANSACTION_LINES - 1, extra, `(${extra} more)`);
     this.lastStep = { at, actor, lines, commands };
