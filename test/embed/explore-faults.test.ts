@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster, Redis, type RedisOptions } from 'ioredis';
+import { createCluster } from 'redis';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import type * as api from '../../src/embed/public.js';
 import { explore, startCluster, startServer } from '../../src/embed/start.js';
@@ -138,6 +139,31 @@ describe('one case does not affect another', () => {
       await client.evalsha(DIGEST, 1, 'k'),
     ];
     expect(await failedCases(explore(cluster, run, { faults: ['failover'] }))).toEqual(['failover@2', 'failover@3']);
+  });
+
+  test('a node keeps a script that ioredis remembers having sent to it', async () => {
+    const { cluster, client } = await withCluster({}, 16);
+    client.defineCommand('read', { numberOfKeys: 1, lua: SCRIPT });
+    const run = async () => {
+      await client.get('k');
+      await client.get('k');
+      expect(await client.pipeline([['read', 'k']]).exec()).toEqual([[null, null]]);
+    };
+    expect(await failedCases(explore(cluster, run, { faults: ['migration'] }))).toEqual([]);
+  });
+
+  test('a migration closes no connection of a client that remembers no script', async () => {
+    const { cluster } = await withCluster({}, 16);
+    const onError = vi.fn();
+    const client = await createCluster({ rootNodes: cluster.rootNodes })
+      .on('error', onError)
+      .on('node-error', onError)
+      .connect();
+    cleanups.push(() => client.destroy());
+    const send = () => client.eval(SCRIPT, { keys: ['k'] });
+    for (const run of [send, () => client.evalSha(DIGEST, { keys: ['k'] }).catch(send)])
+      await explore(cluster, () => client.get('k').then(run), { faults: ['migration'] });
+    expect(onError).not.toHaveBeenCalled();
   });
 
   test('a write from a timer is named, and does not reach the next run', async () => {
