@@ -32,6 +32,7 @@ import {
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { howToBuild } from '../bin/run-bundle.js';
+import { requireAscii } from './build-ascii.mjs';
 import { compileLib } from './build-lib.mjs';
 import { buildModules } from './build-modules.mjs';
 import { licencesOf } from './licences.mjs';
@@ -103,7 +104,7 @@ async function buildProgram(esbuild, plugins, name) {
   const options = { ...OPTIONS, plugins, entryPoints: [PROGRAMS[name]] };
   const { outputFiles, metafile } = await esbuild.build(options);
   const parts = splitIntoParts(outputFiles[0].text, name === 'cli' ? CLI_PARTS : undefined);
-  const text = joinParts(parts);
+  const text = requireAscii(name, joinParts(parts));
   writeAtomically(join(DIST, `${name}.cjs`), (tempPath) => writeFileSync(tempPath, text));
   const [size, ms] = [Math.round(text.length / 1024), Math.round(performance.now() - startedAt)];
   console.log(`build: dist/${name}.cjs ${size} KB, ${ms} ms`);
@@ -138,7 +139,7 @@ async function buildAll(esbuild) {
     writeAtomically(join(DIST, name), (tempPath) => copyFileSync(join(ROOT, path), tempPath));
   const modules = await buildModules(esbuild, OPTIONS);
   for (const [name, text] of modules.files)
-    writeAtomically(join(DIST, 'modules', `${name}.cjs`), (tempPath) => writeFileSync(tempPath, text));
+    writeAtomically(join(DIST, 'modules', `${name}.cjs`), (path) => writeFileSync(path, requireAscii(name, text)));
   const inputs = [...Object.values(LIBRARIES), ...modules.inputs];
   for (const name of Object.keys(PROGRAMS)) inputs.push(...(await buildProgram(esbuild, [modules.plugin], name)));
   writeAtomically(join(DIST, 'index.d.cts'), (tempPath) => copyFileSync(join(ROOT, 'src/embed/public.d.ts'), tempPath));

@@ -1,13 +1,13 @@
-/** The loader reads bundles as Latin-1. esbuild escapes other characters in strings, but not in regular expressions. */
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { transformSync } from 'esbuild';
 import { expect, test } from 'vitest';
+import { requireAscii } from '../../../scripts/build-ascii.mjs';
 
-const DIST = join(import.meta.dirname, '..', '..', '..', 'dist');
+const build = (source: string): string => requireAscii('cli', transformSync(source, { charset: 'ascii' }).code);
 
-test('the code of the bundles is ASCII', () => {
-  const bundles = readdirSync(DIST, { recursive: true }).filter((name) => /(?<!re2js)\.cjs$/.test(name));
-  expect(bundles).toContain('server.cjs');
-  const lines = bundles.flatMap((name) => readFileSync(join(DIST, name), 'latin1').split('\n'));
-  expect(lines.filter((line) => /[\x80-\xff]/.test(line) && !/^\s*(\/\/|\/?\*)/.test(line))).toEqual([]);
+test.each(['use(/µs/)', 'use(String.raw`µs`)'])('the build refuses %s, which Latin-1 would change', (source) => {
+  expect(() => build(source)).toThrow(source);
+});
+
+test('the build accepts any character in strings and comments', () => {
+  expect(build('use({\n// µs\nunit: "µs" })')).toContain('\\xB5s');
 });
