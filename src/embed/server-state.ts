@@ -264,6 +264,7 @@ export async function restoreState(
   state: ServerState,
   scope: RestoreScope,
   recorder?: KeyRecorder,
+  staysBlocked?: (clientId: number) => boolean,
 ): Promise<CommandArgs[]> {
   // The runner of a server without a recorder is logged in as the default user.
   const users = recorder === undefined ? withFullAccess(state.users) : state.users;
@@ -275,9 +276,10 @@ export async function restoreState(
     readSwitches(runner, state),
     state.timedKeys.length === 0 ? 0 : readTime(runner),
   ]);
+  const toUnblock = clients.filter(({ id, flags }) => flags.includes('b') && !staysBlocked?.(Number(id)));
   const settingsRestored = executeAll(runner, [
     ['CLIENT', 'UNPAUSE'],
-    ...clients.filter(({ flags }) => flags.includes('b')).map(({ id }) => ['CLIENT', 'UNBLOCK', id]),
+    ...toUnblock.map(({ id }) => ['CLIENT', 'UNBLOCK', id]),
     ...configCommands(current, lifted),
     ...userCommands(current, lifted),
     ...switchCommands(switches, state.switches),

@@ -107,6 +107,8 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   /** Set by `close`, so that work which is still in progress does not start the server again. */
   isClosed = false;
   onClose: (() => void) | null = null;
+  /** Selects the clients that a restore leaves blocked. */
+  staysBlocked: ((clientId: number) => boolean) | undefined;
   /** Ends a SEXTET KILL or PAUSE with FOR. Any other change of the server's state cancels it. */
   private recoveryTimer: Timer | null = null;
   readonly snapshots = new Snapshots<NodeSnapshot & AdvancedTime>();
@@ -495,7 +497,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
       const isSame = cached?.length === scripts.length && cached.every((code, i) => scripts[i]?.equals(code));
       if (!isSame || scripts.some((code) => LUA_SETTING.test(code.toString('latin1'))))
         await executeAll(runner, [['SCRIPT', 'FLUSH'], ...scripts.map((code) => ['SCRIPT', 'LOAD', code])]);
-      return restoreState(runner, state, scope, this.running.recorder);
+      return restoreState(runner, state, scope, this.running.recorder, this.staysBlocked);
     });
     this.writeFile(rdbFileName(this.options), rdbFile);
     return limits;

@@ -4,8 +4,11 @@ import { EmbeddedCluster } from '../in-process/cluster.js';
 import type { RequestFilter } from '../in-process/disturbed-node.js';
 import type { LastingFault } from '../in-process/lasting-fault.js';
 import { EmbeddedServer } from '../in-process/server.js';
+import { nextIteration } from '../in-process/virtual-clock.js';
+import { flushLoopback } from '../loopback.js';
 import type { Snapshot } from '../public.js';
 import { ScriptCaches } from './script-caches.js';
+import { Workers } from './workers.js';
 
 export class Target {
   readonly cluster: EmbeddedCluster | null;
@@ -32,6 +35,7 @@ export class Target {
       if (snapshot === this.snapshot) return;
       this.setFilter(undefined);
       this.setLastingFault(null);
+      this.spare(undefined);
       this.isTakenOver = true;
       snapshots.onRestore = null;
     };
@@ -39,10 +43,19 @@ export class Target {
       const { latest } = snapshots;
       this.snapshot = await this.whole.snapshot();
       snapshots.latest = latest;
+      // A worker that was started just before the search may not have sent its pop yet.
+      await nextIteration().then(flushLoopback);
+      this.spare(new Workers(this.servers));
       return await use();
     } finally {
+      this.spare(undefined);
       if (!this.isTakenOver) snapshots.onRestore = null;
     }
+  }
+
+  private spare(workers: Workers | undefined): void {
+    if (this.isTakenOver) return;
+    for (const server of this.servers) server.staysBlocked = workers && ((id) => workers.has(server, id));
   }
 
   /** A runner abandons a test at its timeout. The search must not disturb the next test, or restart a closed server. */
