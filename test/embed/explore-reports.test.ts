@@ -167,3 +167,51 @@ test('a restore() during a case names it and the failures so far, and frees the 
   expect(await explore(server, () => client.get('a'))).toMatchObject({ cases: 2 });
   expect(process.listenerCount('exit')).toBe(listeners);
 });
+
+test("a failed assertion does not hide the check's", async () => {
+  const { server, client, errorOf } = await setUp();
+  const add = async () => {
+    assert(await client.setnx('k', 1), 'not added');
+    await client.expire('k', 500);
+  };
+  const check = async () => assert((await server.command('TTL', 'k')) !== -1, 'no TTL');
+  expect((await errorOf(add, { check })).message).toMatch(/not added\nThe check then failed:\n {2}no TTL/);
+});
+
+test('mayFail does not cover a client that stays broken after the last case', async () => {
+  const { client, errorOf } = await setUp({ retryStrategy: () => null });
+  const { message } = await errorOf(() => client.get('k'), { mayFail: true, only: 'lost-reply@1' });
+  expect(message).toContain('After lost-reply@1 the function fails even without a fault');
+});
+
+test('a hang on a silent connection is a cause of its own, with its remedy', async () => {
+  const { client, errorOf } = await setUp();
+  const options: api.ExploreOptions = { faults: ['lost-reply', 'silence'], timeoutMs: 1000 };
+  const { message } = await errorOf(() => client.blpop('jobs', 0), options);
+  expect(message).toMatch(/Cause 2 of 2: a hang.*socketTimeout.*'silence \(hang\)'/s);
+});
+
+test('a worker that waits without a timeout gets no null from a reset, but does from a later restore()', async () => {
+  const { server, client } = await setUp();
+  vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  await server.snapshot();
+  const worker = client.duplicate().on('error', () => {});
+  onTestFinished(() => worker.disconnect());
+  await worker.connect();
+  const work = async () => {
+    while (await worker.brpoplpush('waiting', 'active', 0)) await worker.set('done', 1);
+  };
+  const stopped = work();
+  const { text } = await explore(
+    server,
+    async () => {
+      await client.lpush('waiting', 'job');
+      await expect.poll(() => server.command('GET', 'done'), { interval: 5, timeout: 2500 }).toBe('1');
+    },
+    { faults: ['lost-request'] },
+  );
+  expect(text).toContain('all passed');
+  await expect.poll(() => server.command('CLIENT', 'LIST')).toContain('flags=b');
+  await server.restore();
+  await stopped;
+});

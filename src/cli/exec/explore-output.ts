@@ -2,16 +2,17 @@
 import { stripVTControlCharacters } from 'node:util';
 
 const MAX_LINES = 8;
-/** The first line of a failure. The first pattern with a match applies. A pattern in a bundle must be ASCII. */
+/** The first line of a failure. The first pattern with a match applies. */
 const STARTS = [
   /^\s*--- FAIL: |^panic: /, // Go
   /^\s*\u25cf (?!Console)/, // Jest
   /^ +error: /, // TAP
+  /^ +(Difference( \(.*\))?|Value is not \S+):$|^ +message: '/, // AVA
   /^\s*[\w.]*Assertion\w*Error\b/,
   /^\s*[\w.:]*(Error|Exception)( \[\w+\])?:|panicked at /,
 ];
 /** A stack, a listing of source code, or the runner's summary. */
-const END = /^\s*(at |\u276f |>? *\d+ ?\||(code|stack): |FAIL\b|goroutine \d|[-=\u23af]{10})/;
+const END = /^\s*(at |[\u276f\u203a] |>? *\d+ ?\||(code|stack): |FAIL\b|goroutine \d|[-=\u23af]{10})/;
 /** Go's logger starts each line with the time, which would give each case a cause of its own. */
 const TIMESTAMP = /\d{4}[/-]\d\d[/-]\d\d[ T]\d\d:\d\d:\d\d([.,]\d+)?Z? ?/g;
 

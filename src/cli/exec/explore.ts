@@ -21,6 +21,8 @@ import type { ExecOptions } from './options.js';
 const BASELINE_TIMEOUT_SECONDS = 600;
 /** A case gets time for the client's timeouts and retries, and for a machine that has become busy. */
 const CASE_TIMEOUT = { seconds: 10, baselines: 5 };
+/** If options bound the number of cases, the commands of a run cost only memory. */
+const MAX_COMMANDS_IF_BOUNDED = 100_000;
 
 const WORDING: Wording = {
   tool: 'sextet exec --explore',
@@ -30,7 +32,9 @@ const WORDING: Wording = {
   mayFail: null,
   allFaults: 'pass --explore-faults all',
   ifNoCommand: 'Make it connect to REDIS_URL, or use --port. Turn off cached test results, as with go test -count=1.',
-  ifTooLong: 'Run fewer tests at a time.',
+  ifTooLong:
+    'Run fewer tests. ' +
+    `With --explore-match, --explore-commands or --explore-budget, the limit is ${MAX_COMMANDS_IF_BOUNDED}.`,
   ifUnstable: 'Only the server is reset between runs, not files or other databases.',
 };
 
@@ -109,6 +113,11 @@ class ProgramDriver implements Driver {
     const message = [...excerptOf(program.output), ending].join('\n');
     return { error: { message }, kind: exit === null ? 'hang' : 'exit' };
   };
+
+  get maxCommands(): number | undefined {
+    const { exploreMatch, exploreCommands, exploreBudget, exploreOnly } = this.options;
+    return (exploreMatch ?? exploreCommands ?? exploreBudget ?? exploreOnly) ? MAX_COMMANDS_IF_BOUNDED : undefined;
+  }
 
   private defaultTimeoutSeconds(): number {
     if (!this.isInCase) return BASELINE_TIMEOUT_SECONDS;

@@ -13,7 +13,7 @@ export interface TriedCase {
   readonly command: SeenCommand | undefined;
   /** Each change of a schedule. A known race stays known when other changes precede it. */
   readonly changes?: readonly Pick<TriedCase, 'fault' | 'command'>[];
-  /** True if the application sent a command after the fault. */
+  /** True if the application continued its work after the fault. */
   readonly wentOn: boolean;
   /** What happened. The report prints it after the name. */
   readonly trace: string;
@@ -48,10 +48,23 @@ const CONNECTION_ERRORS = [
 ];
 /** Durations, UUIDs, and long words with a digit: ports, timestamps and IDs. */
 const VARYING = /\d[\d.]* ?[m\u00b5n]?s\b|\b[\da-f]{8}-[\da-f-]{27}|\b(?=\w*\d)\w{5,}/g;
+/** What the teardown of a test sends, whether or not the test has failed. */
+const CLEANUP = /^(keys|scan|del|unlink|flushdb|flushall|script\|flush|[ps]?unsubscribe)$/;
+const PRINTED_ASSERTION = /Assertion|^E +assert |^expect\(/m;
+/** These change the data without failing the command, so a program cannot stop at them. */
+const DATA_FAULTS: readonly Fault[] = ['lost-write', 'expiry', 'pause'];
 
 export function isConnectionError(error: unknown): boolean {
   const text = errorLines(error).join('\n');
   return CONNECTION_ERRORS.some((pattern) => pattern.test(text));
+}
+
+/** `later` has the commands after the fault. In doubt a run went on, because users accept all runs that stopped. */
+export function hasGoneOn(fault: Fault, later: readonly SeenCommand[], thrown: Thrown | null): boolean {
+  if (thrown?.kind !== 'exit') return later.length > 0;
+  if (PRINTED_ASSERTION.test(errorLines(thrown.error).join('\n'))) return true;
+  if (isConnectionError(thrown.error)) return later.some(({ name }) => !CLEANUP.test(name));
+  return later.length > 0 || DATA_FAULTS.includes(fault);
 }
 
 export function outcomeOf({ thrown: { kind, error }, isFromCheck, wentOn }: Failure): Outcome {
@@ -69,6 +82,8 @@ function causeOf(failure: Failure): string {
   const lines = errorLines(error);
   if (isClientError && outcome !== 'went-on')
     return `${outcome} ${CONNECTION_ERRORS.map((pattern) => pattern.exec(lines.join('\n'))?.[0])}`;
+  // All hangs have the same message, but a silent connection has its own remedy.
+  if (outcome === 'hang' && failure.fault === 'silence') return 'silence';
   return [outcome, isClientError ? '' : site, lines.join('\n').replace(VARYING, '#')].join('\n');
 }
 
@@ -88,7 +103,7 @@ function compare(a: Failure, b: Failure): number {
   return (
     by((failure) => Object.keys(OUTCOMES).indexOf(outcomeOf(failure))) ||
     by(({ thrown }) => isConnectionError(thrown.error)) ||
-    by(({ earlier }) => earlier !== null) ||
+    by(({ earlier }) => earlier !== null && earlier.kind !== 'assertion') ||
     by(({ wentOn }) => !wentOn)
   );
 }

@@ -51,6 +51,8 @@ export interface Driver {
   readonly check?: Call | undefined;
   /** True if no client outlives a run, so that nothing must recover after a case. */
   readonly isIsolated?: boolean;
+  /** Replaces the usual limit on the commands of a run. */
+  readonly maxCommands?: number | undefined;
   /** Limits the commands that get faults. */
   selects?(command: SeenCommand | undefined): boolean;
   onCase?(name: string, progress: { done: number; total: number; failed: number }): void;
@@ -58,6 +60,6 @@ export interface Driver {
    * Watches for events that end the search from outside, until the returned function is called. `interrupt` stops the
    * faults at once, and returns a report that names the running case.
    */
-  watch?(interrupt: (reason: string) => string, checkOwned: () => void): () => void;
+  watch?(interrupt: (reason: string) => string, checkOwned: () => void, position: () => string): () => void;
   warn(message: string): void;
 }

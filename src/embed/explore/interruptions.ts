@@ -15,6 +15,7 @@ export function watchInterruptions(
   whole: EmbeddedServer | EmbeddedCluster,
   interrupt: (reason: string) => string,
   checkOwned: () => void,
+  position: () => string,
 ): () => void {
   let isWatching = true;
   const report = (reason: string): void => {
@@ -23,8 +24,15 @@ export function watchInterruptions(
     print(`\nsextet: ${interrupt(reason)}\n\n`);
   };
   const onExit = (): void => report('the process exited');
-  const onUncaught = (error: unknown): void =>
-    report(`of an uncaught error (${errorLines(error)[0]}). A client needs a listener for its 'error' event`);
+  const named = new Set<string>();
+  const onUncaught = (error: unknown): void => {
+    const text = `an uncaught error (${errorLines(error)[0]}). A client needs a listener for its 'error' event`;
+    // A handler decides whether the error is fatal. That of a test runner fails the test, whose fixture then takes over.
+    const isHandled = process.listenerCount('uncaughtException') > 0 || process.hasUncaughtExceptionCaptureCallback();
+    if (!isHandled) report(`of ${text}`);
+    else if (!named.has(text)) print(`\nsextet: In ${position()}, explore() saw ${text}.\n\n`);
+    named.add(text);
+  };
   const onTakeover = (method: string): void =>
     report(`${method}() was called. If the test has timed out, give it more time, or set budgetMs`);
   const stop = (): void => {

@@ -19,6 +19,7 @@ const NAMES: readonly Fault[] = [...COMMAND_FAULTS, 'race', 'late-reply'];
 const ACTOR_DEFAULTS: readonly Fault[] = ['race', 'late-reply', 'expiry'];
 const NEEDS_ACTORS = 'needs a function that calls together()';
 const NEEDS_CHECK = 'needs a check that runs after the crash';
+const NEEDS_FUNCTION = 'needs the function explore() of JavaScript or Python';
 const MAX_DEPTH = 100;
 const CASE_NAME = new RegExp(`^((${COMMAND_FAULTS.join('|')})@[1-9]\\d*|restart@0)$`);
 
@@ -63,18 +64,19 @@ export class Plan {
   }
 
   /** Returns the cases at single commands. `baseline` is a run without faults. */
-  cases(baseline: Run, shape: { readonly hasActors: boolean; readonly hasCheck: boolean }): PlannedCase[] {
+  cases(baseline: Run, shape: Readonly<Record<'hasActors' | 'hasCheck' | 'isProgram', boolean>>): PlannedCase[] {
     const { named, options, target } = this;
     const defaults = shape.hasActors ? ACTOR_DEFAULTS : COMMAND_FAULTS.filter((fault) => !FAULTS[fault].isOptIn);
     const selected = named ?? (options.faults === 'all' ? NAMES : defaults);
     if (!shape.hasActors) this.checkWithoutActors();
     const cases: PlannedCase[] = [];
     const needCluster: Fault[] = [];
+    const needsCheck = shape.isProgram ? NEEDS_FUNCTION : NEEDS_CHECK;
     for (const fault of new Set([...selected, ...(options.only === undefined ? NAMES : [])])) {
       const isSelected = selected.includes(fault);
       if (shape.hasActors && isScheduleFault(fault)) (isSelected ? this.scheduleFaults : this.untried).push(fault);
       if (fault === 'race' || fault === 'late-reply' || (shape.hasActors && isScheduleFault(fault))) continue;
-      const injector = fault === 'crash' && !shape.hasCheck ? NEEDS_CHECK : FAULTS[fault].injectorFor(target);
+      const injector = fault === 'crash' && !shape.hasCheck ? needsCheck : FAULTS[fault].injectorFor(target);
       if (typeof injector !== 'string') {
         if (isSelected) cases.push(...this.casesOf(fault, injector, baseline));
         else if (!isScheduleFault(fault) || baseline.commands.some(injector.appliesTo)) this.untried.push(fault);

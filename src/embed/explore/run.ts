@@ -36,7 +36,7 @@ export interface Injector {
 }
 
 export class Run {
-  /** The first `MAX_COMMANDS` commands. */
+  /** The first `maxCommands` commands. */
   readonly commands: SeenCommand[] = [];
   count = 0;
   /** True if a request was redirected before the fault. MULTI and EXEC may then have been counted twice. */
@@ -72,6 +72,7 @@ export class Run {
     private readonly fault: { readonly at: number; readonly injector: Injector } | null,
     /** Waits for the commands that the function has left behind. */
     private readonly untilQuiet: (run: Run) => Promise<void> = async () => {},
+    private readonly maxCommands = MAX_COMMANDS,
   ) {}
 
   readonly filter: RequestFilter = (node, request, client) => {
@@ -98,7 +99,7 @@ export class Run {
     if (this.pendingChanges > 0 && resumed === null) return this.postpone({ node, client });
     const isRedirected = node.redirects(request, client);
     this.hasRedirects ||= isRedirected && (this.fault === null || this.count < this.fault.at);
-    if (isRedirected || lacksScript(node, request, client) || ++this.count > MAX_COMMANDS) return true;
+    if (isRedirected || lacksScript(node, request, client) || ++this.count > this.maxCommands) return true;
     const command = recordOf(node, request, client);
     command.openings = this.openings.before(command, node, client);
     this.commands.push(command);

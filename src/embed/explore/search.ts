@@ -12,6 +12,7 @@ import { counted } from '../../tools/user-error.js';
 import type { SextetError } from '../error.js';
 import type { ExploreOptions, ExploreSummary } from '../public.js';
 import { arrayOf, BOOLEAN, checkOptions, either, FUNCTION, integer, type Rules, TEXT } from '../validate.js';
+import { hasGoneOn } from './causes.js';
 import type { Driver, Thrown } from './driver.js';
 import { LateWork } from './late-work.js';
 import { LeakSearch } from './leaks/search.js';
@@ -77,6 +78,7 @@ class Search {
     const stopWatching = this.driver.watch?.(
       (reason) => this.interrupt(reason),
       () => this.target.checkOwned(),
+      () => this.runner.position,
     );
     try {
       const [first, second] = await this.countCommands();
@@ -110,7 +112,8 @@ class Search {
 
   private chooseCases(hasActors: boolean): PlannedCase[] {
     const { baseline, driver } = this;
-    const all = this.plan.cases(baseline, { hasActors, hasCheck: driver.check !== undefined });
+    const isProgram = driver.wording.subject === 'program';
+    const all = this.plan.cases(baseline, { hasActors, isProgram, hasCheck: driver.check !== undefined });
     const cases = all.filter(({ at }) => driver.selects?.(baseline.commands[at - 1]) ?? true);
     if (cases.length < all.length)
       this.warnings.push(
@@ -130,18 +133,21 @@ class Search {
       driver.onCase?.(nameOf(planned), { done, total: cases.length, failed: verdicts.failures.length });
       const result = await this.tryCase(planned);
       const left = cases.length - done - 1;
+      // `mayFail` allows an error during the fault, but not a client that stays broken.
+      const mustRecover = left > 0 || result.thrown?.isAllowed === true;
       // The rest of the test needs a current slot map too.
-      const needsRecovery = result.run.undo !== null || (result.thrown !== null && left > 0);
+      const needsRecovery = result.run.undo !== null || (result.thrown !== null && mustRecover);
       const thrown = needsRecovery ? await this.recover() : null;
-      if (left === 0) return;
       const skipped = `${counted(left, 'case', 'cases')} did not run, because`;
-      if (thrown !== null) {
-        const problem = `${skipped} after ${nameOf(planned)} the ${subject} fails even without a fault. ${ifUnstable}`;
+      if (thrown !== null && mustRecover) {
+        const problem =
+          `${left > 0 ? `${skipped} after` : 'After'} ${nameOf(planned)} the ${subject} fails even without a fault. ` +
+          `Either the application does not recover, or the ${subject} depends on earlier runs. ${ifUnstable}`;
         if (verdicts.failures.length === 0) throw errorWith(`${tool} stopped: ${problem}`, thrown);
         this.warnings.push(`${problem}\n${showError(thrown.error)}`);
         return;
       }
-      if (realMonotonicMs() < this.budgetEndsAt) continue;
+      if (left === 0 || realMonotonicMs() < this.budgetEndsAt) continue;
       this.warnings.push(`${skipped} the time budget ended: ${listCases(cases.slice(-left))}.`);
       return;
     }
@@ -153,7 +159,7 @@ class Search {
     const second = await this.checkedRun(' in its second run');
     this.baseline = second.run;
     this.target.pinScripts();
-    const change = firstDifference(first.run, this.baseline, MAX_COMMANDS);
+    const change = firstDifference(first.run, this.baseline, Math.max(first.run.count, second.run.count));
     if (change !== null) this.firstRunNote = `${change} in the second run. The cases follow the second run.`;
     return [first, second];
   }
@@ -175,8 +181,9 @@ class Search {
       throw searchError(`${tool} injected no fault, because each actor sent no command${when}. ${ifNoCommand}`);
     if (run.count === 0)
       throw searchError(`${tool} injected no fault, because the ${subject} sent no command${when}. ${ifNoCommand}`);
-    if (run.count > MAX_COMMANDS)
-      throw searchError(`The ${subject} sent ${run.count} commands, and ${tool} allows ${MAX_COMMANDS}. ${ifTooLong}`);
+    const { maxCommands = MAX_COMMANDS } = this.driver;
+    if (run.count > maxCommands)
+      throw searchError(`The ${subject} sent ${run.count} commands, and ${tool} allows ${maxCommands}. ${ifTooLong}`);
     return result;
   }
 
@@ -200,7 +207,8 @@ class Search {
     if (isInjected) {
       const trace = traceOf(planned, run, this.target.cluster?.isDurable === true);
       const judged = run.afterCrash === null ? result : { ...result, thrown: null };
-      this.verdicts.add({ name, fault, trace, command: run.commands[at - 1], wentOn: run.count > at }, judged);
+      const wentOn = hasGoneOn(fault, run.commands.slice(at), thrown);
+      this.verdicts.add({ name, fault, trace, command: run.commands[at - 1], wentOn }, judged);
     } else this.missed.push(planned);
     return result;
   }
@@ -221,7 +229,8 @@ class Search {
   }
 
   private newRun(planned: PlannedCase | null): Run {
-    const run = new Run(planned, this.driver.isIsolated ? undefined : (run) => this.lateWork.untilQuiet(run));
+    const { isIsolated, maxCommands } = this.driver;
+    const run = new Run(planned, isIsolated ? undefined : (run) => this.lateWork.untilQuiet(run), maxCommands);
     if (planned?.at === 0) planned.injector.injectAtStart?.(run, this.baseline.firstRequest!);
     return run;
   }
@@ -240,10 +249,11 @@ class Search {
     const { tool, subject, allFaults } = driver.wording;
     const { unfinished } = this.runner;
     const { lateCommand } = this.baseline;
+    const ifLate = lateCommand?.mayBlock ? `To include it, start its worker in the ${subject}.` : 'Await its reply.';
     const warnings = [
       ...this.warnings,
       this.difference ?? this.firstRunNote,
-      lateCommand && `${lateCommand.text} arrived after the ${subject} had ended, so it got no fault. Await its reply.`,
+      lateCommand && `${lateCommand.text} arrived after the ${subject} had ended, so it got no fault. ${ifLate}`,
       missed.length > 0 && `The ${subject} ended before the fault was reached in ${listCases(missed)}.`,
       unfinished.length > 0 &&
         `The ${subject} was left running in ${listNames(unfinished)}, which can affect later cases.`,

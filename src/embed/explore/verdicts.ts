@@ -12,6 +12,9 @@ import type { Result } from './runner.js';
 const MAX_FULL_CAUSES = 5;
 const MAX_CAUSES = 20;
 const MAX_OFFERED_RULES = 2;
+const IF_SILENT =
+  'The client needs a timeout below that limit, such as socketTimeout in ioredis or socket_timeout in redis-py.\n' +
+  'If it may wait forever, pass';
 
 export class Verdicts {
   readonly failures: Failure[] = [];
@@ -37,7 +40,8 @@ export class Verdicts {
     const found: Failure[] = [];
     if (thrown !== null)
       (thrown.isAllowed ? this.allowed : found).push({ ...tried, thrown, isFromCheck: false, earlier: null });
-    if (checkThrown !== null) found.push({ ...tried, thrown: checkThrown, isFromCheck: true, earlier: thrown });
+    // The check's failure wins a tie, because the report shows it together with the function's.
+    if (checkThrown !== null) found.unshift({ ...tried, thrown: checkThrown, isFromCheck: true, earlier: thrown });
     const worst = groupByCause(found)[0]?.[0];
     if (worst === undefined) return;
     const rules = this.rules.filter((rule) =>
@@ -81,6 +85,8 @@ export class Verdicts {
       }),
       brief.length > 0 && `Other causes:\n${brief.join('\n')}`,
       this.mayFailAdvice(),
+      this.failures.some((each) => outcomeOf(each) === 'stopped') &&
+        `If the program may stop at a fault, pass ${this.wording.accept(['* (stopped)'])}.`,
     ];
     const failed = this.failures.map(({ name, thrown }) => ({ case: name, error: thrown.error }));
     const text = withNotes(paragraphs.filter(Boolean).join('\n\n'), notes);
@@ -89,10 +95,11 @@ export class Verdicts {
 
   private showCause(group: readonly Failure[]): string[] {
     const { subject, only, accept } = this.wording;
-    const { name, trace, thrown, earlier, isFromCheck } = group[0]!;
+    const { name, fault, trace, thrown, earlier, isFromCheck } = group[0]!;
     const others = group.slice(1).map((each) => each.name);
     const rules = [...new Set(group.map(ruleFor))];
     const advice = [
+      fault === 'silence' && thrown.kind === 'hang' && `${IF_SILENT} ${accept(['silence (hang)'])}.`,
       `To replay this case, pass ${only(name)}.`,
       others.length > 0 && `Also failed: ${listNames(others)}.`,
       others.length > 0 && rules.length <= MAX_OFFERED_RULES

@@ -44,6 +44,7 @@ test.each([
   ['--explore --explore-accept "* (stopped)"', 1, /and 1 failed.*Accepted 2 cases/s],
   ['--explore --explore-faults lost', 2, /--explore-faults must be/],
   ['--explore --explore-faults failover', 2, /needs a cluster with replicas/],
+  ['--explore --explore-faults crash', 2, /needs the function explore\(\)/],
   ['--explore --check-cluster', 2, /cannot be combined with --check-cluster/],
   ['--explore-budget 5', 2, /--explore-budget needs --explore/],
 ])('exec %s exits with %d', async (options, code, pattern) => {
@@ -87,10 +88,35 @@ test.skipIf(process.platform === 'win32').each([
 test.each([
   ['Jest', 'FAIL a.js\n  ● pays\n\n    Expected: 1\n  > 3 | pay();\nTests: 1 failed', '● pays\n  Expected: 1'],
   ['Vitest', 'RUN\nAssertionError: no\n ❯ a.js:1:2\nStart at 10:00:00', 'AssertionError: no'],
+  ['AVA', "  AbortError {\n    code: 1,\n    message: 'lost',\n  › a (a.js:1:2)\n  1 test failed", "message: 'lost',"],
   ['pytest', 'E   OSError\n    pay()\nE   assert 0\n1 failed in 0.1s', 'E   assert 0'],
 ])('the report shows the failure in the output of %s', async (_, output, excerpt) => {
   const program = `console.log(${JSON.stringify(output)}); process.exitCode = 1`;
   expect((await exec('--explore', [process.execPath, '-e', program])).err).toContain(
     `:\n  ${excerpt}\n  (exit code 1)`,
   );
+});
+
+test.each([
+  ['read ECONNRESET', 'FLUSHDB', 'stopped'],
+  ['read ECONNRESET', 'INCR n', 'went-on'],
+  ['charged 60', 'FLUSHDB', 'went-on'],
+  ['AssertionError: the price is 0', 'PING', 'went-on'],
+])('a program that prints "%s" and sends %s has the outcome %s', async (output, last, outcome) => {
+  const program = `${SEND} send('GET k').then((reply) => {
+    if (!reply) console.log('${output}');
+    process.exitCode = reply ? 0 : 1;
+    return send('${last}');
+  })`;
+  const { err } = await exec('--explore --explore-only lost-reply@1', [process.execPath, '-e', program]);
+  expect(err).toContain(`GET k (${outcome})`);
+});
+
+test.each([
+  ['', /sent 1501 commands.*--explore-match/],
+  ['--explore-match n', /ran 2 cases over 1501 commands/],
+  ['--explore-only lost-reply@1501', /ran 1 case over/],
+])('a long program needs an option that bounds the cases: %s', async (option, pattern) => {
+  const program = `${SEND} send('GET k\\n'.repeat(1500) + 'INCR n')`;
+  expect((await exec(`--explore ${option}`, [process.execPath, '-e', program])).err).toMatch(pattern);
 });

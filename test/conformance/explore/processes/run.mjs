@@ -94,6 +94,7 @@ const endings = (runner) => async (checks, dir) => {
       const exitCode = runner === 'mocha' && ENDING === 'uncaught' ? 2 : 1;
       const text = await run(dir, NODE, RUNNERS[runner].split(' '), { exitCode, variables });
       expectText(text, /explore\(\) stopped in lost-reply@1/);
+      if (ENDING === 'uncaught') expectText(text, /Socket closed unexpectedly/);
       if (ENDING !== 'exit') expectText(text, /\b1 pass(ed|ing)|pass 1\b/);
     });
 };
