@@ -215,3 +215,24 @@ test('a worker that waits without a timeout gets no null from a reset, but does 
   await server.restore();
   await stopped;
 });
+
+test('the fault of a pop that is still blocked at the end of a case does not hit a later job', async () => {
+  const { server, client } = await setUp();
+  vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
+  const isBlocked = () => expect.poll(() => server.command('CLIENT', 'LIST'), { interval: 5 }).toContain('flags=b');
+  let job = client.blpop('q', 0);
+  const serve = async () => {
+    await server.command('LPUSH', 'q', 'job');
+    await job;
+    await client.set('done', 1);
+    job = client.blpop('q', 0);
+    await isBlocked();
+  };
+  await isBlocked();
+  const onClose = vi.fn();
+  client.on('close', onClose);
+  await expect(explore(server, serve, { only: 'lost-reply@2' })).rejects.toThrow('before the fault was reached');
+  expect(onClose).not.toHaveBeenCalled();
+  await server.command('LPUSH', 'q', 'last');
+  expect(await job).toEqual(['q', 'last']);
+});

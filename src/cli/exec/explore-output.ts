@@ -7,7 +7,7 @@ const STARTS = [
   /^\s*--- FAIL: |^panic: /, // Go
   /^\s*\u25cf (?!Console)/, // Jest
   /^ +error: /, // TAP
-  /^ +(Difference( \(.*\))?|Value is not \S+):$|^ +message: '/, // AVA
+  /^ +(Difference( \(.*\))?|Value is not \S+):$|^ +(code: 'UNCERTAIN_STATE'|message: ')/, // AVA
   /^\s*[\w.]*Assertion\w*Error\b/,
   /^\s*[\w.:]*(Error|Exception)( \[\w+\])?:|panicked at /,
 ];

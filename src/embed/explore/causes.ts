@@ -44,13 +44,13 @@ const CONNECTION_ERRORS = [
   /\b(ECONN[A-Z]+|EPIPE|ETIMEDOUT|EOF|CLUSTERDOWN|TRYAGAIN)\b|Connection(Reset|Refused)?(Error|Exception)/,
   /\b(connection|socket|client) (is |was )?(close|lost|reset|refused|offline|timeout)|broken pipe|fetch failed/i,
   /max retries per request|Stream isn't writeable|Command timed out|Timeout reading from|i\/o timeout/,
-  /Too many Cluster redirections|Failed to refresh slots cache|None of startup nodes/,
+  /Too many Cluster redirections|Failed to refresh slots cache|None of startup nodes|UNCERTAIN_STATE/,
 ];
 /** Durations, UUIDs, and long words with a digit: ports, timestamps and IDs. */
 const VARYING = /\d[\d.]* ?[m\u00b5n]?s\b|\b[\da-f]{8}-[\da-f-]{27}|\b(?=\w*\d)\w{5,}/g;
 /** What the teardown of a test sends, whether or not the test has failed. */
 const CLEANUP = /^(keys|scan|del|unlink|flushdb|flushall|script\|flush|[ps]?unsubscribe)$/;
-const PRINTED_ASSERTION = /Assertion|^E +assert |^expect\(/m;
+const PRINTED_ASSERTION = /Assertion|^E +assert |^expect\(|^Difference\b/m;
 /** These change the data without failing the command, so a program cannot stop at them. */
 const DATA_FAULTS: readonly Fault[] = ['lost-write', 'expiry', 'pause'];
 

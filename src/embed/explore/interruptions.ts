@@ -27,7 +27,7 @@ export function watchInterruptions(
   const named = new Set<string>();
   const onUncaught = (error: unknown): void => {
     const text = `an uncaught error (${errorLines(error)[0]}). A client needs a listener for its 'error' event`;
-    // A handler decides whether the error is fatal. That of a test runner fails the test, whose fixture then takes over.
+    // A handler decides whether the error is fatal. A test runner's fails the test, whose fixture then takes over.
     const isHandled = process.listenerCount('uncaughtException') > 0 || process.hasUncaughtExceptionCaptureCallback();
     if (!isHandled) report(`of ${text}`);
     else if (!named.has(text)) print(`\nsextet: In ${position()}, explore() saw ${text}.\n\n`);

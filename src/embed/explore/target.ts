@@ -55,7 +55,7 @@ export class Target {
 
   private spare(workers: Workers | undefined): void {
     if (this.isTakenOver) return;
-    for (const server of this.servers) server.staysBlocked = workers && ((id) => workers.has(server, id));
+    for (const server of this.servers) server.staysBlocked = workers && ((id) => workers.spare(server, id));
   }
 
   /** A runner abandons a test at its timeout. The search must not disturb the next test, or restart a closed server. */

@@ -19,9 +19,12 @@ export class Workers {
     this.pops = new Set(clients.flatMap((client) => endlessPopOf(client) ?? []));
   }
 
-  has(server: EmbeddedServer, clientId: number): boolean {
+  /** Returns true for a worker, and cancels a fault that still waits for its reply, which would hit the next case. */
+  spare(server: EmbeddedServer, clientId: number): boolean {
     const client = server.instance?.node.clients.all.get(clientId);
-    return client !== undefined && this.pops.has(endlessPopOf(client) ?? '');
+    if (client === undefined || !this.pops.has(endlessPopOf(client) ?? '')) return false;
+    server.instance!.node.cancelEnd(client);
+    return true;
   }
 }
 

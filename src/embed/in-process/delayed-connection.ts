@@ -43,6 +43,10 @@ export class DelayedConnection implements Connection {
     this.awaited = { earlierBytes, onOutput };
   }
 
+  stopIntercepting(): void {
+    this.awaited = null;
+  }
+
   /** Makes the end of the connection look like a network failure. A REST client would otherwise get a response. */
   endSilently(): void {
     if ('reportsClose' in this.link) this.link.reportsClose = false;

@@ -198,6 +198,11 @@ export class DisturbedNode extends Node {
     if (client.replies !== 'on') end();
   }
 
+  /** Cancels `endAtReply` for a client that is still blocked. */
+  cancelEnd(client: Client): void {
+    if (this.ending.delete(client)) linkOf(client).stopIntercepting();
+  }
+
   /** Keeps the connection open, but lets nothing pass after the earlier replies, like a firewall that has lost it. */
   silence(client: Client): void {
     this.replyQueue.sendNow(client);
