@@ -43,6 +43,10 @@ export function parseSchedule(name: string): Schedule | null {
   });
 }
 
+export function onlyReorders(schedule: Schedule): boolean {
+  return schedule.every(({ fault }) => fault === 'race' || fault === 'late-reply');
+}
+
 export function depthOf(schedule: Schedule): number {
   return schedule.filter(({ isSerial }) => !isSerial).length;
 }

@@ -5,7 +5,7 @@
 import { escapeControls } from '../../../base/text.js';
 import { executeAll } from '../../connection.js';
 import type { EmbeddedServer } from '../../in-process/server.js';
-import { type Schedule, scheduleName } from './changes.js';
+import { onlyReorders, type Schedule, scheduleName } from './changes.js';
 import { find, type KeyRef } from './keys.js';
 import { showValue } from './output.js';
 
@@ -91,9 +91,7 @@ export class Hints {
   }
 
   private unusualEnd(): string[] {
-    const races = this.cases.filter(({ schedule }) =>
-      schedule.every(({ fault }) => fault === 'race' || fault === 'late-reply'),
-    );
+    const races = this.cases.filter(({ schedule }) => onlyReorders(schedule));
     for (const [aspect, show] of Object.entries(ASPECTS)) {
       if (show(this.first) !== show(this.second)) continue;
       const usual = new Set(this.serial.map(show));

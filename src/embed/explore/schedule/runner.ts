@@ -224,9 +224,9 @@ export class ScheduleRunner {
       case 'resume':
         return this.resumes[effect.call]!();
       case 'run': {
-        const commands = gate.connection(effect.connection).nextCommands;
-        gate.connection(effect.connection).run(effect.holdsReply);
-        return void (step && ttls.noteUse(step.actor, commands));
+        const connection = gate.connection(effect.connection);
+        const run = (): void => connection.run(effect.holdsReply);
+        return step === null ? run() : ttls.observe(step.actor, connection.nextCommands, run);
       }
       case 'deliver':
         return trace.reply(gate.connection(effect.connection).deliver());
@@ -236,7 +236,7 @@ export class ScheduleRunner {
         this.crashed.push(effect.actor);
         return trace.crash();
       case 'expire': {
-        const [key] = ttls.oldOf(keysOf(gate.connection(effect.connection).nextCommands));
+        const key = ttls.expirableOf(keysOf(gate.connection(effect.connection).nextCommands));
         if (key === undefined) return void (this.lacksKey = true);
         ttls.expireUpTo(key);
         return trace.expiry(key.name);
@@ -264,7 +264,7 @@ export class ScheduleRunner {
 
   private record(step: Step): void {
     const commands = this.commandsOf(step.task);
-    const canExpire = this.ttls.oldOf(keysOf(commands)).length > 0;
+    const canExpire = this.ttls.expirableOf(keysOf(commands)) !== undefined;
     const canPause = this.ttls.leaseOf(step.actor, keysOf(commands)) !== undefined;
     this.offers.push(
       ...step.offers.filter(({ fault }) => (fault === 'expiry' ? canExpire : fault !== 'pause' || canPause)),

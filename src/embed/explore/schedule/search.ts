@@ -7,7 +7,7 @@ import { counted } from '../../../tools/user-error.js';
 import { listNames } from '../report.js';
 import type { Result } from '../runner.js';
 import type { Verdicts } from '../verdicts.js';
-import { Frontier, type Schedule, type ScheduleFault, scheduleName } from './changes.js';
+import { Frontier, onlyReorders, type Schedule, type ScheduleFault, scheduleName } from './changes.js';
 import { Hints } from './hints.js';
 
 const DEFAULT_DEPTH = 2;
@@ -35,6 +35,7 @@ export class ScheduleSearch {
   private readonly missed: string[] = [];
   private hasJudgedDefault = false;
   private sharesConnection = false;
+  private hasOverruledMayFail = false;
 
   constructor(private readonly parts: Parts) {}
 
@@ -45,6 +46,8 @@ export class ScheduleSearch {
       missed.length > 0 &&
         `${counted(missed.length, 'case', 'cases')} never happened, because an actor stayed asleep or the steps ` +
           `differed: ${listNames(missed)}.`,
+      this.hasOverruledMayFail &&
+        'An error is not allowed when only the order has changed. If it is expected, catch it in the actor.',
       this.sharesConnection &&
         'Actors share a connection, which limits their orders, and WATCH does not protect one from another. ' +
           'If they stand for separate processes, give each its own client.',
@@ -102,6 +105,9 @@ export class ScheduleSearch {
     const changes = schedule.filter((change) => scheduler.applied.has(change));
     const main = changes.find(({ fault }) => fault !== 'race') ?? changes.at(-1);
     const story = changes.map((change) => trace.describe(change)).join(' ') || 'The actors ran in their default order.';
+    const { thrown } = result;
+    const isUnjustified = thrown?.isAllowed === true && onlyReorders(changes);
+    this.hasOverruledMayFail ||= isUnjustified;
     this.parts.verdicts.add(
       {
         name: scheduleName(schedule),
@@ -113,7 +119,7 @@ export class ScheduleSearch {
         wentOn: true,
         trace: hasFailed(result) ? `${story}\n\n${trace.draw(actorCount, changes)}` : story,
       },
-      result,
+      isUnjustified ? { ...result, thrown: { ...thrown, isAllowed: false } } : result,
     );
   }
 

@@ -1,18 +1,28 @@
-/** Chooses the keys for the faults `expiry` and `pause` in one run. */
+/**
+ * Chooses the keys for the faults `expiry` and `pause` in one run.
+ *
+ * `expiry` leaves the clock alone, and stands for a run whose steps happened later. A step can be delayed only while
+ * the keys that it has found still exist, and that limits how long the TTLs set until then can last.
+ */
 import type { DisturbedNode } from '../../in-process/disturbed-node.js';
 import type { Command } from './gate.js';
 import { allVolatileKeys, expire, idOf, type KeyRef, type VolatileKey, volatileOf } from './keys.js';
 
 /** On a clock that stands still, a TTL that one of these has renewed looks unchanged. */
-const RENEWS_TTL = /^(p?expire|p?setex|getex|set(?!.* (nx|keepttl)( |$))) /i;
+const RENEWS_TTL = /^(p?expire(?!.* nx$)|p?setex|getex|set(?!.* (nx|keepttl)( |$))) /i;
+const IGNORES_OLD_VALUE = /^(p?setex|set(?!.* (nx|xx|get|keepttl)( |$))) /i;
+const READS_TTL = /^(p?ttl|rename|renamenx|copy) /i;
 
 export class Ttls {
   /** The keys that still have the TTL that they had before the actors started. Any part of it may have been left. */
   private old = new Map<string, VolatileKey>();
+  /** The keys with a TTL from an actor, and how much later it could have been set. */
+  private readonly fresh = new Map<string, VolatileKey & { maxDelayMs: number }>();
   private readonly usedBy: Map<string, KeyRef>[] = [];
 
   begin(primaries: readonly DisturbedNode[]): void {
     this.old = new Map(primaries.flatMap(allVolatileKeys).map((key) => [idOf(key), key]));
+    this.fresh.clear();
     const clock = primaries[0]?.host.context.clock;
     // A renewal must give another expiry time, however soon it follows the set-up.
     if (this.old.size > 0 && clock?.isReal) clock.advancedMs += 1;
@@ -22,18 +32,29 @@ export class Ttls {
     return [...new Map(this.usedBy.flatMap((keys) => [...keys])).values()];
   }
 
-  /** Call it after an actor's commands have run. */
-  noteUse(actor: number, commands: readonly Command[]): void {
+  /** Calls `run`, which runs the commands of an actor's step. */
+  observe(actor: number, commands: readonly Command[], run: () => void): void {
+    const maxDelayMs = commands.reduce((ms, command) => Math.min(ms, this.maxDelayOf(command)), Infinity);
+    for (const key of this.fresh.values()) key.maxDelayMs = Math.min(key.maxDelayMs, maxDelayMs);
+    run();
     const used = (this.usedBy[actor] ??= new Map());
     for (const { text, refs } of commands)
-      for (const key of refs) {
-        used.set(idOf(key), key);
-        if (RENEWS_TTL.test(text) || this.oldOf([key]).length === 0) this.old.delete(idOf(key));
+      for (const ref of refs) {
+        const id = idOf(ref);
+        const [key] = volatileOf([ref]);
+        used.set(id, ref);
+        if (key?.expireAt === (this.old.get(id) ?? this.fresh.get(id))?.expireAt && !RENEWS_TTL.test(text)) continue;
+        this.old.delete(id);
+        if (key === undefined) this.fresh.delete(id);
+        else this.fresh.set(id, { ...key, maxDelayMs });
       }
   }
 
-  oldOf(keys: Iterable<KeyRef>): VolatileKey[] {
-    return volatileOf(keys).filter((key) => this.isOld(key));
+  /** Returns the first of the keys to expire, if its TTL is old and every new TTL can outlast it. */
+  expirableOf(keys: readonly KeyRef[]): VolatileKey | undefined {
+    const [first] = this.oldOf(keys);
+    if (first === undefined) return undefined;
+    return [...this.fresh.values()].every((key) => key.expireAt + key.maxDelayMs >= first.expireAt) ? first : undefined;
   }
 
   /**
@@ -48,6 +69,19 @@ export class Ttls {
   leaseOf(actor: number, nextKeys: readonly KeyRef[]): VolatileKey | undefined {
     const keys = volatileOf([...(this.usedBy[actor]?.values() ?? []), ...nextKeys]);
     return keys.find((key) => !this.isOld(key)) ?? keys[0];
+  }
+
+  /** Returns how much later a command could run with the same result. */
+  private maxDelayOf({ text, refs }: Command): number {
+    if (IGNORES_OLD_VALUE.test(text)) return Infinity;
+    return volatileOf(refs).reduce((ms, key) => {
+      const leftMs = READS_TTL.test(text) ? 0 : key.expireAt - key.node.engine.now;
+      return Math.min(ms, leftMs + (this.fresh.get(idOf(key))?.maxDelayMs ?? 0));
+    }, Infinity);
+  }
+
+  private oldOf(keys: Iterable<KeyRef>): VolatileKey[] {
+    return volatileOf(keys).filter((key) => this.isOld(key));
   }
 
   private isOld(key: VolatileKey): boolean {
