@@ -133,8 +133,8 @@ class GatedConnection {
   private describe(request: Request): Command {
     const { node, client } = this;
     const seen = recordOf(node, request, client);
-    const refs = node.keysOf(request).map((key) => ({ node, database: client.database, name: Buffer.from(key) }));
-    return { ...seen, refs };
+    const keys = seen.name === 'exec' ? [] : seen.keys; // the queued commands have their own
+    return Object.assign(seen, { refs: keys.map((name) => ({ node, database: client.database, name })) });
   }
 
   /** Returns the commands that run with this request, or null if it is not a step. */

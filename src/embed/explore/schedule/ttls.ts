@@ -73,7 +73,7 @@ export class Ttls {
 
   /** Returns how much later a command could run with the same result. */
   private maxDelayOf({ text, refs }: Command): number {
-    if (IGNORES_OLD_VALUE.test(text)) return Infinity;
+    if (this.old.size === 0 || IGNORES_OLD_VALUE.test(text)) return Infinity;
     return volatileOf(refs).reduce((ms, key) => {
       const leftMs = READS_TTL.test(text) ? 0 : key.expireAt - key.node.engine.now;
       return Math.min(ms, leftMs + (this.fresh.get(idOf(key))?.maxDelayMs ?? 0));
