@@ -58,7 +58,7 @@ export interface ExploreContext {
    * Like `Promise.all`, but `explore` starts the actors and chooses the order of their commands. The value of an actor
    * that crashed is `undefined`.
    */
-  together<T extends unknown[]>(...actors: { [I in keyof T]: () => T[I] | PromiseLike<T[I]> }): Promise<T>;
+  together<T extends (() => unknown)[]>(...actors: T): Promise<{ [I in keyof T]: Awaited<ReturnType<T[I]>> }>;
   /** Lets the other actors run. Await it where an actor uses state outside Redis. */
   others(): Promise<void>;
   /** The indexes of the actors that the fault `crash` has stopped. Each call of `together` updates this array. */

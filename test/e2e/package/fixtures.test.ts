@@ -225,6 +225,13 @@ const TYPES = `
   // @ts-expect-error: there is no such profile
   new Required.default({ compat: 'redis-1' });
 
+  void (async ({ together }: import('sextet').ExploreContext) => {
+    const pair: [number, string] = await together(async () => 1, () => 'a');
+    const [count] = await together(async () => 1);
+    const counts = await together(...pair.map(() => async () => count + 1));
+    counts.map((each) => each + 1);
+  });
+
   testWith({ cluster: { replicas: 1 } })('a test', async ({ cluster }) => cluster.failover(useCluster().nodes[0]!));
   testWith({ client: async ({ url }) => new URL(url) })('a client', ({ client }) => void client.hostname);
   // @ts-expect-error: there is no such fixture
