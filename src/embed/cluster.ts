@@ -605,6 +605,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
       this.isClosed = false;
       this.stopPolling();
       this.heal();
+      if (this.snapshots.untilAbandonedRunEnds !== null) await this.snapshots.untilAbandonedRunEnds();
       // An error means that the test has made a node unusable, which a new start repairs too.
       if (await this.restoreInPlace(saved).catch(() => false)) return;
       this.checkNotClosed();

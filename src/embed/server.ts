@@ -446,6 +446,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
       this.reopen();
       try {
         await this.revive();
+        await this.snapshots.untilAbandonedRunEnds?.();
         await flushLoopback(); // a write that the previous test did not await must not reach the next one
         await this.finish(await this.apply(saved));
       } catch {

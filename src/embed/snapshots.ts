@@ -7,6 +7,8 @@ export class Snapshots<State> {
   latest: Snapshot | null = null;
   /** Called when a restore begins. */
   onRestore: ((snapshot: Snapshot | null) => void) | null = null;
+  /** Set by an interrupted `explore`. Waits for its function, whose writes must not outlive the restore. */
+  untilAbandonedRunEnds: (() => Promise<void>) | null = null;
 
   add(state: State, keyCount: number): Snapshot {
     this.latest = Object.freeze({ keyCount });

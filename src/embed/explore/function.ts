@@ -15,6 +15,8 @@ import { search } from './search.js';
 const DEFAULT_TIMEOUT_MS = 3000;
 /** How long a function that has timed out gets to end after each reset. */
 const GRACE_MS = 100;
+/** How long the next restore waits for the function of an interrupted search. */
+const ABANDONED_RUN_MS = 1000;
 
 const WORDING: Wording = {
   ...FUNCTION_WORDING,
@@ -34,20 +36,29 @@ export function exploreFunction(
   // An interrupted search leaves a run behind, whose timer would keep the process alive.
   let endSearch = (): void => {};
   const searchEnded = new Promise<void>((resolve) => (endSearch = resolve));
+  let untilRunEnds = async (): Promise<unknown> => null;
   const driver: Driver = {
     wording: WORDING,
     async call(run, position, actors) {
-      const thrown = await withTimeout(() => callWithContext(test, actors), timeoutMs, searchEnded)(
-        run,
-        position,
-        actors,
-      );
+      const running = (async () => callWithContext(test, actors))();
+      untilRunEnds = () => running.catch(() => {}).then(() => actors.alsoEnded()?.());
+      const thrown = await withTimeout(() => running, timeoutMs, searchEnded)(run, position, actors);
       if (thrown?.kind !== 'error') return thrown;
       const isAllowed = typeof mayFail === 'function' ? await mayFail(thrown.error as Error) : mayFail;
       return { ...thrown, isAllowed: Boolean(isAllowed) };
     },
     check: check && withTimeout(check, timeoutMs, searchEnded),
-    watch: (...hooks) => watchInterruptions(target as EmbeddedServer | EmbeddedCluster, ...hooks),
+    watch(interrupt, ...hooks) {
+      const whole = target as EmbeddedServer | EmbeddedCluster;
+      const abandon = (reason: string): string => {
+        whole.snapshots.untilAbandonedRunEnds = async () => {
+          whole.snapshots.untilAbandonedRunEnds = null;
+          await within(ABANDONED_RUN_MS, untilRunEnds());
+        };
+        return interrupt(reason);
+      };
+      return watchInterruptions(whole, abandon, ...hooks);
+    },
     warn: (message) => process.emitWarning(message, 'SextetWarning'),
   };
   return keepAlive(search(target, driver, options)).finally(endSearch);
