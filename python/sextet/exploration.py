@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import math
 import sys
 import warnings
@@ -13,7 +14,7 @@ from typing import Any, Literal, Union
 from .errors import FailedCase, SextetError
 from .handles import Cluster, Server
 from .running import run_once
-from .together import ExploreContext, with_context
+from .together import ExploreContext, running_loop, with_context
 
 Fault = Literal[
     "lost-request",
@@ -76,6 +77,12 @@ def explore(
         raise SextetError("explore() needs a server or cluster of sextet, and a function", "INVALID_ARGUMENT")
     if check is not None and not callable(check):
         raise _invalid("check", "a function", check)
+    if running_loop() is not None and any(map(inspect.iscoroutinefunction, (function, check))):
+        raise SextetError(
+            "explore() gives an async function a new event loop for each run. Call it from a synchronous test, "
+            "and create the clients inside the function.",
+            "UNSUPPORTED",
+        )
     seconds = _seconds("timeout", timeout)
     function = with_context(function, lambda *args: bridge.call(search, *args))
     calls = {"function": (function, _predicate(may_fail)), "check": (check or function, _predicate(False))}
@@ -97,7 +104,7 @@ def explore(
     def take_step(call: str) -> Any:
         __tracebackhide__ = True
         code, allows = calls[call]
-        return bridge.call(search, "next", run_once(code, seconds, allows, errors))
+        return bridge.call(search, "next", run_once(code, seconds, result["faultMs"] / 1000, allows, errors))
 
     try:
         result = bridge.call(search, "next", None)

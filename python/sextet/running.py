@@ -33,7 +33,11 @@ class _Interrupted(BaseException):
 
 
 def run_once(
-    function: Callable[[], object], seconds: float, allows: Callable[[Exception], object], errors: list[BaseException]
+    function: Callable[[], object],
+    seconds: float,
+    fault_seconds: float,
+    allows: Callable[[Exception], object],
+    errors: list[BaseException],
 ) -> dict[str, Any] | None:
     """Returns None if the function passes. Otherwise adds its exception to `errors`, and describes it."""
     __tracebackhide__ = True
@@ -42,7 +46,7 @@ def run_once(
     fails_run = (Exception, pytest.fail.Exception) if pytest else Exception
     has_alarm = hasattr(signal, "setitimer") and threading.current_thread() is threading.main_thread()
     try:
-        (_call_with_alarm if has_alarm else _call_in_thread)(function, seconds)
+        (_call_with_alarm if has_alarm else _call_in_thread)(function, seconds + fault_seconds)
     except _Timeout as hang:
         message = f"The function did not finish within {seconds:g} s. If it is only slow, raise timeout."
         errors.append(SextetError(message, "TIMEOUT").with_traceback(hang.__traceback__))

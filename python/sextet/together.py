@@ -11,7 +11,7 @@ import reprlib
 import socket
 import sys
 import threading
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -34,8 +34,9 @@ class ExploreContext:
         self.crashed: list[int] = []
         self._ask = ask
         # An async test may pass a synchronous function, which cannot use the test's loop.
-        self._blocked_loop = _running_loop()
+        self._blocked_loop = running_loop()
         self._groups: list[_Actors] = []
+        self._coroutines: list[Coroutine[Any, Any, list[Any]]] = []
 
     def together(self, *actors: Callable[[], object]) -> Any:
         """Runs the actors in the order that explore() chooses, and returns their values or raises the first exception.
@@ -46,9 +47,10 @@ class ExploreContext:
         if not all(map(callable, actors)):
             problem = "together() starts the actors itself, so pass functions: together(buy, lambda: buy(2))"
             raise SextetError(problem, "INVALID_ARGUMENT")
-        loop = _running_loop()
+        loop = running_loop()
         if loop is not None and loop is not self._blocked_loop:
-            return self._in_tasks(actors, loop)
+            self._coroutines.append(self._in_tasks(actors, loop))
+            return self._coroutines[-1]
         finished = threading.Event()
         group = self._begin(actors, None, finished.set)
         finished.wait()
@@ -56,7 +58,7 @@ class ExploreContext:
 
     def others(self) -> Any:
         """Lets the other actors run, where this one uses state outside Redis. In an event loop, await the result."""
-        loop = _running_loop()
+        loop = running_loop()
         if loop is not None:
             future, resolve = _future_of(loop)
             self._give_way(resolve)
@@ -107,6 +109,15 @@ class ExploreContext:
                 self._ask("refuseRequests", True)
                 await asyncio.wait(left, timeout=CANCEL_SECONDS)
                 self._ask("refuseRequests", False)
+            self._check_awaited()
+
+    def _check_awaited(self) -> None:
+        __tracebackhide__ = True
+        forgotten = [each for each in self._coroutines if inspect.getcoroutinestate(each) == inspect.CORO_CREATED]
+        for each in forgotten:
+            each.close()
+        if forgotten:
+            raise SextetError("The actors never started. Await together() in an async function.", "INVALID_ARGUMENT")
 
 
 def with_context(function: Callable[..., object], ask: Callable[..., Any]) -> Callable[[], object]:
@@ -244,7 +255,7 @@ def _wants_processor(thread: threading.Thread) -> bool:
     return state.startswith((b"R", b"D"))
 
 
-def _running_loop() -> asyncio.AbstractEventLoop | None:
+def running_loop() -> asyncio.AbstractEventLoop | None:
     """Does not import asyncio, which is slow."""
     try:
         loop: asyncio.AbstractEventLoop = sys.modules["asyncio"].get_running_loop()

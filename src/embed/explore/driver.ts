@@ -42,7 +42,11 @@ export const FUNCTION_WORDING = {
 } as const;
 
 /** Resolves with null if the code passes. A rejection ends the search. `position` names the run, for messages. */
-export type Call = (run: Pick<Run, 'waitedMs'>, position: string, actors: ScheduleRunner) => Promise<Thrown | null>;
+export type Call = (
+  run: Pick<Run, 'waitedMs' | 'faultMs'>,
+  position: string,
+  actors: ScheduleRunner,
+) => Promise<Thrown | null>;
 
 export interface Driver {
   readonly wording: Wording;

@@ -46,6 +46,7 @@ export function restart(target: Target): Injector {
     return perform(target, run, steps, { stopsNode: true });
   };
   return {
+    lastsMs: RESTART_MS + (cluster === null ? 0 : WRITABLE_DELAY_MS),
     appliesTo: () => true,
     inject: (site) => begin(site, restartFor(RESTART_MS, site.run, serverOf(site.node))),
     injectAtStart(run, { node, afterMs }) {
@@ -54,7 +55,9 @@ export function restart(target: Target): Injector {
       // The node stops only at the end. A function that begins with `command()` would otherwise wait out the fault.
       server.instance?.refuseClients();
       // A server cannot see a refused connection, so the time must cover a slow start of the application.
-      run.beginLasting(run.elapse(2 * afterMs + RESTART_MS).then(() => restartFor(0, run, server)));
+      run.refusesMs = 2 * afterMs + RESTART_MS;
+      run.faultMs += 2 * afterMs;
+      run.beginLasting(run.elapse(run.refusesMs).then(() => restartFor(0, run, server)));
     },
   };
 }
@@ -63,7 +66,9 @@ export function deadPrimary(target: Target): Injector | string {
   const { cluster } = target;
   if (!cluster?.nodes.some(({ role }) => role === 'replica')) return NO_REPLICAS;
   if (cluster.primaries.length < 3) return 'needs a cluster with three primaries or more, to elect a replica';
+  const detectionMs = cluster.configuredNodeTimeoutMs ?? DETECTION_MS;
   return {
+    lastsMs: detectionMs + ELECTION_MS,
     appliesTo: (command) => shardOf(cluster, command).replicas.length > 0,
     inject(site) {
       const { primary, replicas } = shardOf(cluster, site.command);
@@ -77,7 +82,6 @@ export function deadPrimary(target: Target): Injector | string {
         await cluster.settle();
         await failBack(cluster, primary);
       };
-      const detectionMs = cluster.configuredNodeTimeoutMs ?? DETECTION_MS;
       const steps = [stop, detectionMs, detect, ELECTION_MS, () => promoteOne(cluster, replicas)];
       return begin(site, perform(target, site.run, steps, { stopsNode: true }));
     },
@@ -100,6 +104,7 @@ export function openSlot(target: Target): Injector | string {
   if (cluster === null || cluster.primaries.length < 2) return ONE_PRIMARY;
   if (cluster.isDurable) return "needs a cluster without durability: 'quorum', under which a slot moves in one step";
   return {
+    lastsMs: OPEN_SLOT_MS,
     appliesTo: ({ key }) => key !== null,
     inject(site) {
       const { run, node, client, request } = site;

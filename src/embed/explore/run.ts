@@ -28,6 +28,8 @@ export interface FirstRequest {
 }
 
 export interface Injector {
+  /** The real time for which the fault goes on while the application runs. */
+  readonly lastsMs?: number;
   appliesTo(command: SeenCommand): boolean;
   /** Injects the case 0, which begins before the function. `firstRequest` comes from a run without faults. */
   injectAtStart?(run: Run, firstRequest: FirstRequest): void;
@@ -42,6 +44,10 @@ export class Run {
   /** True if a request was redirected before the fault. MULTI and EXEC may then have been counted twice. */
   hasRedirects = false;
   isInjected = false;
+  /** The planned duration of the fault. */
+  faultMs: number;
+  /** How long the port stays closed from the start of the run. */
+  refusesMs = 0;
   firstRequest: FirstRequest | null = null;
   /** The first command that arrived after the end of the run, because the function did not wait for it. */
   lateCommand: SeenCommand | null = null;
@@ -73,7 +79,9 @@ export class Run {
     /** Waits for the commands that the function has left behind. */
     private readonly untilQuiet: (run: Run) => Promise<void> = async () => {},
     private readonly maxCommands = MAX_COMMANDS,
-  ) {}
+  ) {
+    this.faultMs = fault?.injector.lastsMs ?? 0;
+  }
 
   readonly filter: RequestFilter = (node, request, client) => {
     this.firstRequest ??= { node, afterMs: realMonotonicMs() - this.beganAt };

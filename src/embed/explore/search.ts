@@ -45,6 +45,7 @@ export async function search(given: unknown, driver: Driver, options: ExploreOpt
 
 class Search {
   private readonly warnings: string[] = [];
+  private readonly notes: string[] = [];
   private readonly missed: Case[] = [];
   private difference: string | null = null;
   private firstRunNote: string | null = null;
@@ -168,6 +169,10 @@ class Search {
     const { tool, subject, ifNoCommand, ifTooLong } = this.driver.wording;
     const result = await this.repeatUntil(({ run }) => !run.hasRedirects);
     const { run, actors, thrown, checkThrown } = result;
+    if (actors.isAbandoned && (thrown === null || (thrown.kind !== 'hang' && actors.scheduler.isSerial))) {
+      const problem = `The ${subject} of ${tool} ended before its actors. Await together().`;
+      throw thrown === null ? searchError(problem) : errorWith(problem, thrown);
+    }
     // Actors that sleep, block or call `others` overlap in the default order too, so this may be a race.
     const isRace = hasFailed(result) && !actors.scheduler.isSerial && !thrown?.isAllowed;
     if (isRace) this.schedules.judge(result);
@@ -176,7 +181,6 @@ class Search {
     if (isRace) return result; // a rule has accepted it
     if (thrown !== null) throw errorWith(`The ${subject} of ${tool} fails without a fault${when}:`, thrown);
     if (checkThrown !== null) throw errorWith(`The check of ${tool} fails without a fault${when}:`, checkThrown);
-    if (actors.isAbandoned) throw searchError(`The ${subject} of ${tool} ended before its actors. Await together().`);
     if (actors.actorCount > 0 && actors.commandCount === 0)
       throw searchError(`${tool} injected no fault, because each actor sent no command${when}. ${ifNoCommand}`);
     if (run.count === 0)
@@ -209,6 +213,7 @@ class Search {
       const judged = run.afterCrash === null ? result : { ...result, thrown: null };
       const wentOn = hasGoneOn(fault, run.commands.slice(at), thrown);
       this.verdicts.add({ name, fault, trace, command: run.commands[at - 1], wentOn }, judged);
+      if (at === 0 && thrown === null) this.notes.push(...lateStartNotes(name, run));
     } else this.missed.push(planned);
     return result;
   }
@@ -258,7 +263,7 @@ class Search {
       unfinished.length > 0 &&
         `The ${subject} was left running in ${listNames(unfinished)}, which can affect later cases.`,
     ].filter((each) => typeof each === 'string');
-    const notes = [...this.plan.notes, ...this.schedules.notes, ...verdicts.notes, ...warnings];
+    const notes = [...this.plan.notes, ...this.notes, ...this.schedules.notes, ...verdicts.notes, ...warnings];
     const [commands, cases] = [this.baseline.count, verdicts.count];
     if (cases === 0) throw searchError(withNotes(`${tool} injected no fault.`, notes));
     const scope = `${counted(cases, 'case', 'cases')} over ${counted(commands, 'command', 'commands')}`;
@@ -271,6 +276,16 @@ class Search {
     if (warnings.length > 0 || !this.schedules.isComplete) driver.warn(text);
     return { commands, cases, notes, text };
   }
+}
+
+/** A server cannot see a refused connection, so a client that has retried looks like one that has started late. */
+function lateStartNotes(name: string, { refusesMs, firstRequest }: Run): string[] {
+  if (firstRequest === null || firstRequest.afterMs < refusesMs) return [];
+  return [
+    `${name} refused connections for ${Math.round(refusesMs)} ms, and the first request arrived after ` +
+      `${Math.round(firstRequest.afterMs)} ms. The case shows a retry only if the client tried to connect before the ` +
+      'port reopened.',
+  ];
 }
 
 function errorWith(message: string, { error }: Thrown): SextetError {

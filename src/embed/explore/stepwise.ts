@@ -20,6 +20,8 @@ interface RemoteError extends Pick<Thrown, 'kind' | 'site' | 'isAllowed'> {
 interface Step {
   readonly call: 'function' | 'check';
   readonly position: string;
+  /** Extends the time limit. An alarm cannot ask for the actual time, because it may interrupt a call of the bridge. */
+  readonly faultMs: number;
 }
 
 const WORDING: Wording = {
@@ -74,11 +76,11 @@ export class StepwiseSearch {
     const warnings: string[] = [];
     const remote =
       (call: Step['call']): Call =>
-      (_run, position, actors) =>
+      ({ faultMs }, position, actors) =>
         new Promise((resolve, reject) => {
           this.actors = actors;
           this.run = { resolve, reject };
-          this.onRun({ call, position });
+          this.onRun({ call, position, faultMs: call === 'function' ? faultMs : 0 });
         });
     const driver: Driver = {
       wording: WORDING,

@@ -12,6 +12,7 @@ import type { Result } from './runner.js';
 const MAX_FULL_CAUSES = 5;
 const MAX_CAUSES = 20;
 const MAX_OFFERED_RULES = 2;
+const IF_CRASHED = "If an assertion needs the work of every actor, consult 'crashed' in the function's argument.";
 const IF_SILENT =
   'The client needs a timeout below that limit, such as socketTimeout in ioredis or socket_timeout in redis-py.\n' +
   'If it may wait forever, pass';
@@ -100,6 +101,7 @@ export class Verdicts {
     const rules = [...new Set(group.map(ruleFor))];
     const advice = [
       fault === 'silence' && thrown.kind === 'hang' && `${IF_SILENT} ${accept(['silence (hang)'])}.`,
+      fault === 'crash' && !isFromCheck && IF_CRASHED,
       `To replay this case, pass ${only(name)}.`,
       others.length > 0 && `Also failed: ${listNames(others)}.`,
       others.length > 0 && rules.length <= MAX_OFFERED_RULES

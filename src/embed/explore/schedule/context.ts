@@ -15,6 +15,8 @@ function contextOf(runner: ScheduleRunner): ExploreContext {
   const crashed: number[] = [];
 
   async function together(...functions: (() => unknown)[]): Promise<unknown[]> {
+    if (Array.isArray(functions[0]))
+      throw new SextetError('INVALID_ARGUMENT', 'together() takes one function per argument: together(...actors)');
     if (!functions.every((each) => typeof each === 'function'))
       throw new SextetError(
         'INVALID_ARGUMENT',
