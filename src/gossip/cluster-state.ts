@@ -141,7 +141,7 @@ export class ClusterState {
   readonly successors = new Map<number, NodeId>();
   /**
    * On a replica: when its primary lost each slot to another shard, until the deletion of the slot's keys has been
-   * replicated. See `dropLostSlots` in slot-handoff.ts.
+   * replicated. See lost-slots.ts.
    */
   readonly undeletedSlots = new Map<number, Millis>();
   /**

@@ -48,7 +48,8 @@ import { type ExplainSubject, explain, explainSubject, type ExplainValue } from 
 import { type ClusterView, type LinkView, snapshot, viewCluster, viewLinks } from './operator/views.js';
 import { describeMalformed, type Packet, type Sender } from './bus/packet-codec.js';
 import { restore } from './members/restore.js';
-import { processUpdate, checkSubReplica, releaseUpdates } from './slot-claims.js';
+import { checkSubReplica } from './members/sub-replica.js';
+import { processUpdate, releaseUpdates } from './slot-claims.js';
 import { adaptLogLine } from './text/log-line.js';
 import { type Clocks, type Effect, type Event, type Replicated, StepContext } from './step.js';
 

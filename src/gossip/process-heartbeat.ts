@@ -14,7 +14,9 @@ import type { ClusterState, LinkRecord } from './cluster-state.js';
 import { adoptConfigEpoch, adoptEpochs, resolveCollision } from './epochs.js';
 import { capabilitiesIn, processExtensions } from './extensions.js';
 import { processPausedOffset } from './failover/manual-failover.js';
+import { followIfSuperseded, inferFailover, isSupersededBy } from './failover/shard-failover.js';
 import { replyPong } from './heartbeat.js';
+import { confirmDeletions } from './lost-slots.js';
 import { completePrimaryCheck, learnMyAddress, loseAddress } from './members/addresses.js';
 import { processPong, processFailureReport } from './members/failure.js';
 import {
@@ -27,21 +29,14 @@ import {
 } from './members/handshake.js';
 import { closeLink, attachInboundLink, findInboundLink } from './members/links.js';
 import { followPrimary, onRoleChange } from './members/roles.js';
+import { followGrandPrimary } from './members/sub-replica.js';
 import type { BusAddress, Node } from './node-table.js';
 import { NEVER } from './node-table.js';
 import type { GossipEntry, Packet, PacketOf, Sender } from './bus/packet-codec.js';
 import { FLAG, MESSAGE_FLAG } from './bus/packet-layout.js';
 import { takeReleasedImports } from './operator/slot-commands.js';
-import {
-  applyClaim,
-  confirmClaim,
-  correctOldClaim,
-  followGrandPrimary,
-  followIfSuperseded,
-  inferFailover,
-  isSupersededBy,
-} from './slot-claims.js';
-import { confirmDeletions, endYield, mayHoldFencedClaim, yieldToPromotedReplica } from './slot-handoff.js';
+import { applyClaim, confirmClaim, correctOldClaim } from './slot-claims.js';
+import { endYield, mayHoldFencedClaim, yieldToPromotedReplica } from './slot-handoff.js';
 import type { StepContext } from './step.js';
 
 export type Heartbeat = PacketOf<'PING'> | PacketOf<'PONG'> | PacketOf<'MEET'>;

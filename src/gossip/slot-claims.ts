@@ -14,14 +14,14 @@
  */
 
 import { countSlots, differingSlots, firstCommonSlot, hasSlot, SLOT_COUNT } from '../slots/slot-set.js';
-import type { Sender } from './bus/packet-codec.js';
 import type { ClusterState, SlotUpdate } from './cluster-state.js';
 import { adoptConfigEpoch } from './epochs.js';
+import { followFailover, isRivalInShard } from './failover/shard-failover.js';
 import { updatePacket } from './heartbeat.js';
 import { sendTo } from './members/links.js';
-import { becomePrimary, becomeReplicaOf } from './members/roles.js';
+import { becomePrimary, followWinner } from './members/roles.js';
+import { leaveSubReplica } from './members/sub-replica.js';
 import type { Millis, Node, NodeId } from './node-table.js';
-import { NEVER } from './node-table.js';
 import { holdsUpdates, isJustImported, mayUndoImport } from './recent-imports.js';
 import type { StepContext } from './step.js';
 
@@ -81,7 +81,7 @@ export function applyClaim(
     else ctx.save('slots changed their owner');
   }
   if (isReplaced(state, claimant, outcome, bitmap)) {
-    follow(state, claimant, ctx);
+    followWinner(state, claimant, ctx);
   } else if (!leaveSubReplica(state, ctx) && outcome.lostByMe.length > 0) {
     logIfEmptied(state, claimant, ctx);
     ctx.emit({ kind: 'SlotsLost', slots: outcome.lostByMe });
@@ -91,57 +91,6 @@ export function applyClaim(
 export function logIfEmptied(state: ClusterState, owner: Node, ctx: StepContext): void {
   if (state.wording.lastSlotMigrated && state.me.role === 'primary' && state.slotCount(state.me) === 0)
     ctx.log('notice', state.wording.lastSlotMigrated(owner.id));
-}
-
-/**
- * Handles a primary that announces itself as a replica of one of its own replicas. That replica has replaced it, so it
- * gets the slots now. Otherwise they would be unassigned, and the cluster down, until the winner's own packet arrives.
- */
-export function inferFailover(state: ClusterState, old: Node, header: Sender, ctx: StepContext): void {
-  const winner = state.table.get(header.primaryId);
-  const epoch = header.configEpoch;
-  if (old.role !== 'primary' || winner === null || winner === state.me || winner.primaryId !== old.id) return;
-  if (epoch < Math.max(winner.configEpoch, old.configEpoch)) return; // the packet predates an earlier failover
-  const slots = state.slots.slotsOf(old.id);
-  becomePrimary(state, winner, ctx);
-  winner.configEpoch = epoch;
-  winner.fullClaimEpoch = old.fullClaimEpoch;
-  for (const slot of slots) {
-    state.assignSlot(slot, winner);
-    if (!hasSlot(header.slots, slot)) state.abandoned.add(slot);
-  }
-  ctx.saveDurably('a newer config epoch');
-  const loss = `node ${old.id} lost ${slots.length} slot(s) and failed over to node ${winner.id}`;
-  ctx.log('notice', `A failover occurred in shard ${state.shardIdOf(winner)}; ${loss} with a config epoch of ${epoch}`);
-  redirectOpenSlots(state, old, winner, ctx);
-}
-
-function redirectOpenSlots(state: ClusterState, old: Node, winner: Node, ctx: StepContext): void {
-  const imports = state.moves.imports().filter((move) => move.with === old.id);
-  const migrations = state.moves.migrations().filter((move) => move.with === old.id);
-  state.moves.rename(old.id, winner.id);
-  const to = `to node ${winner.id} in shard ${state.shardIdOf(winner)}.`;
-  for (const { slot } of imports)
-    ctx.log('verbose', `Failover occurred in migration source. Update importing source for slot ${slot} ${to}`);
-  for (const { slot } of migrations)
-    ctx.log('verbose', `Failover occurred in migration target. Slot ${slot} is now being migrated ${to}`);
-  const logTotal = (side: string, mode: string, { length }: readonly unknown[]): void => {
-    const change = `Update ${mode} ${side} of ${length} slot(s) ${to}`;
-    if (length > 0) ctx.log('notice', `A failover occurred in migration ${side}. ${change}`);
-  };
-  logTotal('source', 'importing', imports);
-  logTotal('target', 'migrating', migrations);
-}
-
-/** Points our open slots at the replica that has replaced the node on their other side. */
-function followFailover(state: ClusterState, claimant: Node, epoch: number, ctx: StepContext): void {
-  const replaced = claimant.formerPrimaryId === null ? null : state.table.get(claimant.formerPrimaryId);
-  if (replaced === null || state.moves.isEmpty || epoch <= replaced.configEpoch) return;
-  if (state.shardIdOf(replaced) !== state.shardIdOf(claimant)) return;
-  const imports = state.moves.imports().filter((move) => move.with === replaced.id);
-  for (const { slot } of imports) if (state.ownerOf(slot) === replaced) state.assignSlot(slot, claimant);
-  redirectOpenSlots(state, replaced, claimant, ctx);
-  ctx.save('the other side of an open slot failed over');
 }
 
 /** A reordered heartbeat can make a slot look abandoned. Its owner's next claim corrects that. */
@@ -215,72 +164,6 @@ function isReplaced(state: ClusterState, claimant: Node, { wonFromShard }: Claim
   if (state.options.allowReplicaMigration || isRivalInShard(state, claimant)) return true;
   const hasShardIds = state.profile.shardFailovers && claimant.shardId !== '' && shardPrimary.shardId !== '';
   return !hasShardIds && countSlots(claims) === wonFromShard;
-}
-
-/** Returns true if the profile identifies failovers by shard ID, and the node is a second primary in our shard. */
-function isRivalInShard(state: ClusterState, node: Node): boolean {
-  if (!state.profile.shardFailovers || node.role !== 'primary' || node === state.table.shardPrimary()) return false;
-  return state.shardIdOf(node) === state.shardIdOf(state.me);
-}
-
-/** Returns true if our shard's primary has no slots, and the node has replaced it. Slots decide a tie of epochs. */
-export function isSupersededBy(state: ClusterState, node: Node): boolean {
-  const shardPrimary = state.table.shardPrimary();
-  if (!isRivalInShard(state, node) || state.slotCount(shardPrimary) > 0) return false;
-  return (node.configEpoch - shardPrimary.configEpoch || state.slotCount(node)) > 0;
-}
-
-/**
- * Handles the failovers that no claim reveals: the shard has no slots, its last slots have gone to another shard, or
- * the winner's claim has arrived before its shard ID.
- */
-export function followIfSuperseded(state: ClusterState, node: Node, ctx: StepContext): void {
-  if (isSupersededBy(state, node)) follow(state, node, ctx);
-}
-
-function follow(state: ClusterState, winner: Node, ctx: StepContext): void {
-  ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${winner.id}`);
-  becomeReplicaOf(state, winner, winner.formerPrimaryId === state.table.shardPrimary().id ? 'of-shard' : 'none', ctx);
-}
-
-/**
- * If our primary has itself become a replica, makes this node replicate our primary's new primary. No slot changes
- * owner in that case, so no other rule would reconfigure this node. Returns true if this node was reconfigured.
- */
-function leaveSubReplica(state: ClusterState, ctx: StepContext): boolean {
-  const primary = state.table.primaryOf(state.me);
-  const grandPrimary = primary && state.table.primaryOf(primary);
-  if (!grandPrimary || grandPrimary === state.me) return false; // a replication cycle is left to the operator
-  const { text, isVerbatim } = state.wording.subReplica(grandPrimary.id, primary.id);
-  if (isVerbatim) ctx.logVerbatim('warning', text);
-  else ctx.log('warning', text);
-  const changesShard = state.rules.subReplicaChecksShard && grandPrimary.formerPrimaryId !== primary.id;
-  becomeReplicaOf(state, grandPrimary, changesShard ? 'none' : 'of-shard', ctx);
-  return true;
-}
-
-/** Like `checkSubReplica`, but without its delay, which `inferFailover` makes unnecessary. */
-export function followGrandPrimary(state: ClusterState, ctx: StepContext): void {
-  const primary = state.table.primaryOf(state.me);
-  if (primary !== null && state.table.primaryOf(primary)?.role === 'primary') leaveSubReplica(state, ctx);
-}
-
-/**
- * How long a replica waits before leaving a primary that CLUSTER REPLICATE turned into a replica. No slots change owner
- * in that case, so only this timer triggers the reconfiguration.
- */
-const SUB_REPLICA_FOR_MS = 1000;
-
-/**
- * Checks on each tick whether our primary is itself a replica. The one-second delay lets a newly promoted replica of
- * our shard announce itself first.
- */
-export function checkSubReplica(state: ClusterState, ctx: StepContext): void {
-  const primary = state.table.primaryOf(state.me);
-  const grandPrimary = primary && state.table.primaryOf(primary);
-  if (grandPrimary?.role !== 'primary') state.subReplicaAt = NEVER;
-  else if (state.subReplicaAt === NEVER) state.subReplicaAt = ctx.now;
-  else if (ctx.now - state.subReplicaAt >= SUB_REPLICA_FOR_MS) leaveSubReplica(state, ctx);
 }
 
 /**

@@ -7,7 +7,6 @@
  */
 
 import { hasSlot, type SlotRange } from '../slots/slot-set.js';
-import type { Sender } from './bus/packet-codec.js';
 import type { ClusterState } from './cluster-state.js';
 import { bumpEpochWithoutConsensus, highestEpoch, takeNextEpoch } from './epochs.js';
 import { ping, updatePacket } from './heartbeat.js';
@@ -119,37 +118,6 @@ export function endYield(state: ClusterState): void {
     state.voters().every((node) => node === me || node.health === 'failed' || hasAnswered(state, yieldProbe, node.id))
   )
     state.yieldProbe = null;
-}
-
-/** The offset in a heartbeat is from the sender's last tick, so just after a loss it may predate the deletion. */
-const DELETION_MS = 1000;
-
-/**
- * Called with a heartbeat of our primary. A replica that has caught up has applied the deletion of the slots that the
- * primary no longer claims. Any keys in them have come back by MIGRATE, and may be the only copies.
- */
-export function confirmDeletions(state: ClusterState, { replOffset, slots }: Sender, ctx: StepContext): void {
-  if (state.data !== 'synced' || state.me.replOffset < replOffset) return;
-  for (const [slot, lostAt] of state.undeletedSlots)
-    if (ctx.now - lostAt > DELETION_MS && !hasSlot(slots, slot)) state.undeletedSlots.delete(slot);
-}
-
-/**
- * Called on a promoted replica. If its primary failed right after handing off slots, their keys have not been deleted.
- * The same holds if this node lagged or was loading a snapshot. Keys that have come back since belong to an import.
- * So do those of an import that the primary never claimed, which is opened again.
- */
-export function dropLostSlots(state: ClusterState, ctx: StepContext): void {
-  for (const slot of state.unclaimedImports) {
-    const owner = state.ownerOf(slot);
-    if (owner !== null && owner !== state.me) state.moves.import(slot, owner.id);
-  }
-  state.unclaimedImports.clear();
-  const slots = [...state.undeletedSlots.keys()].filter(
-    (slot) => !state.slots.isMine(slot) && state.moves.importingFrom(slot) === null,
-  );
-  state.undeletedSlots.clear();
-  if (slots.length > 0) ctx.emit({ kind: 'SlotsLost', slots });
 }
 
 /** Call before the step that sends the probe. */

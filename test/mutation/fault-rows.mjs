@@ -90,7 +90,7 @@ export const FAULTS = [
   ['claims-before-its-replicas',     'node/cluster/slot-migration/job-runner.ts', 'if (ids.length === 0)',                                         'if (true)',                                'sim/atomic-migration'],
   ['claims-before-the-last-writes',  'slots/atomic/job.ts',                    'offset: Math.max(1, facts.replOffset)',                         'offset: this.awaited.offset || facts.replOffset', 'sim/atomic-migration'],
   ['tool-counts-as-replica',         'node/cluster/slot-migration/job-runner.ts', ' && listeningPort !== 0',                                   '',                                         'sim/atomic-migration'],
-  ['successor-by-slots-only',        'gossip/slot-claims.ts',                  'if (!state.profile.shardFailovers || node',                     'if (true || node',                         'sim/shard-failovers'],
+  ['successor-by-slots-only',        'gossip/failover/shard-failover.ts',      'if (!state.profile.shardFailovers || node',                     'if (true || node',                         'sim/shard-failovers'],
   ['backup-in-a-replica-format',     'replication/primary.ts',                 'this.isPrePsync || (this.rdbOnly && this.version === 0)',       'false',                                    'node/replication/formats'],
   ['foreign-file-becomes-dump',      'persistence/versions/formats.ts',        'version === profile.rdbVersion || version <= profile.replicaRdbVersion', 'true',                                     'node/replication/formats'],
 

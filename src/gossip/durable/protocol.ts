@@ -6,7 +6,7 @@
  * The data path follows PacificA, and the records follow MongoDB's logless reconfiguration. Timeouts only start
  * elections and changes of a record; no rule that protects a write reads a clock.
  */
-import { checkSubReplica } from '../slot-claims.js';
+import { checkSubReplica } from '../members/sub-replica.js';
 import type { Packet } from '../bus/packet-codec.js';
 import { MESSAGE_FLAG } from '../bus/packet-layout.js';
 import type { LinkRecord } from '../cluster-state.js';

@@ -6,7 +6,7 @@
  * takes over the slots, persists the new configuration and announces it with a PONG.
  */
 
-import { dropLostSlots } from '../slot-handoff.js';
+import { dropLostSlots } from '../lost-slots.js';
 import type { ClusterState } from '../cluster-state.js';
 import {
   type Candidacy,

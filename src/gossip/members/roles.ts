@@ -79,3 +79,9 @@ export function onRoleChange(state: ClusterState, sender: Node, primaryId: NodeI
   state.table.setPrimaryOf(sender, primary);
   ctx.save('a replica changed its primary');
 }
+
+/** Makes this node a replica of the node that has replaced our shard's primary. */
+export function followWinner(state: ClusterState, winner: Node, ctx: StepContext): void {
+  ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${winner.id}`);
+  becomeReplicaOf(state, winner, winner.formerPrimaryId === state.table.shardPrimary().id ? 'of-shard' : 'none', ctx);
+}
