@@ -147,6 +147,7 @@ export class ClusterState {
   /**
    * On a replica: the imported slots that a replicated SETSLOT NODE has given to its primary, which has not claimed
    * them yet. The primary runs the command last. Until then the source's claim can take them back, without their keys.
+   * See lost-slots.ts.
    */
   readonly unclaimedImports = new Set<number>();
   /** The probe that began when this node yielded to its replica. See `endYield` in slot-handoff.ts. */

@@ -48,6 +48,7 @@ import { type ExplainSubject, explain, explainSubject, type ExplainValue } from 
 import { type ClusterView, type LinkView, snapshot, viewCluster, viewLinks } from './operator/views.js';
 import { describeMalformed, type Packet, type Sender } from './bus/packet-codec.js';
 import { restore } from './members/restore.js';
+import { forgetLosses } from './lost-slots.js';
 import { checkSubReplica } from './members/sub-replica.js';
 import { processUpdate, releaseUpdates } from './slot-claims.js';
 import { adaptLogLine } from './text/log-line.js';
@@ -251,7 +252,7 @@ export class Cluster {
     state.halt = halt ?? (hasRecovered ? null : state.halt);
     if (wasHalted !== (state.halt !== null)) ctx.saveDurably('replication halted or recovered');
     state.replicatedAt = knowsRole ? ctx.now - Math.floor(ageMs) : NEVER; // the core uses integer milliseconds
-    for (const slot of emptySlots ?? []) state.undeletedSlots.delete(slot);
+    forgetLosses(state, emptySlots ?? []);
     if (state.me.role === 'replica') {
       if (synced) state.syncedWith = state.me.primaryId;
       if (synced || offset === 0 || state.data === 'none') state.data = synced ? 'synced' : 'none';

@@ -7,6 +7,9 @@
  * An election creates a config epoch with the agreement of a majority, so that epoch is unique. Finishing a slot
  * migration and CLUSTER FAILOVER TAKEOVER create one without agreement, so two primaries can collide. The node with the
  * smaller ID then takes a new epoch. The node with the greatest ID never does, so all config epochs end up distinct.
+ *
+ * All of that is Redis' protocol. Redis 7.0 lacks two rules that keep a node's new epoch apart from slots that it has
+ * given up: `claimsKnownSlots` delays the epoch, and `fullClaimEpoch` keeps the older one for nodes.conf.
  */
 
 import { containsSlots } from '../slots/slot-set.js';

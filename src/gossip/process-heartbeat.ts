@@ -5,18 +5,26 @@
  *   the sender    its address, hostname, role, slots and epochs, all first-hand
  *   other nodes   that they exist, their health and their addresses; never their slots or epochs
  *
- * A packet with our own node ID can only update our own address. Two nodes share two links, so packets can arrive out
- * of order. A stale packet only shows that its sender is alive.
+ * A packet with our own node ID can only update our own address.
+ *
+ * This follows Redis' `clusterProcessPacket`. Redis 7.0 lacks the following rules, which a first reading can skip:
+ *
+ *   - Two nodes share two links, so packets can arrive out of order. A stale one only shows that its sender is alive.
+ *   - The packet that completes a handshake is processed whole. Redis waits for the next one.
+ *   - A replica confirms its primary's identity before it syncs (`completePrimaryCheck`).
+ *   - The calls into slot-handoff.ts and lost-slots.ts protect slot migrations in the newer profiles.
+ *   - failover/shard-failover.ts and `takeReleasedImports` are Valkey's, and rules.ts lists its other differences.
+ *   - `state.durable` is null unless sextet's `durability quorum` is set.
  */
 
-import { hasSlot, sameBitmap } from '../slots/slot-set.js';
+import { sameBitmap } from '../slots/slot-set.js';
 import type { ClusterState, LinkRecord } from './cluster-state.js';
 import { adoptConfigEpoch, adoptEpochs, resolveCollision } from './epochs.js';
 import { capabilitiesIn, processExtensions } from './extensions.js';
 import { processPausedOffset } from './failover/manual-failover.js';
 import { followIfSuperseded, inferFailover, isSupersededBy } from './failover/shard-failover.js';
 import { replyPong } from './heartbeat.js';
-import { confirmDeletions } from './lost-slots.js';
+import { confirmDeletions, confirmImports } from './lost-slots.js';
 import { completePrimaryCheck, learnMyAddress, loseAddress } from './members/addresses.js';
 import { processPong, processFailureReport } from './members/failure.js';
 import {
@@ -183,7 +191,7 @@ function processClaim(state: ClusterState, packet: Heartbeat, sender: Node, ctx:
 
   if (sender.id === state.me.primaryId) {
     confirmDeletions(state, packet.sender, ctx);
-    for (const slot of state.unclaimedImports) if (hasSlot(slots, slot)) state.unclaimedImports.delete(slot);
+    confirmImports(state, slots);
   }
 
   const shardPrimary = sender.role === 'primary' ? sender : state.table.primaryOf(sender);

@@ -1,5 +1,5 @@
 /**
- * The slots that this node has recently imported key by key.
+ * The slots that this node has recently imported key by key. Redis 7.0 has none of these rules.
  *
  * A heartbeat that the source sent before its CLUSTER SETSLOT NODE still claims the slot, possibly with a config epoch
  * that we did not know when we chose ours. If that claim won, we would delete the keys, and no node would own the slot.
@@ -9,10 +9,15 @@
  * A restart loses these records. It also ends the connections with the source's old heartbeats, but a third node can
  * still pass the old claim on in an UPDATE. A restarted primary therefore holds such a message back, so that the
  * source's own heartbeat can make it obsolete. The primary serves no requests meanwhile.
+ *
+ * Only this file changes these fields of the state:
+ *
+ *   imported      set when an import ends; cleared when its period ends, or when the slot is handed off atomically
+ *   heldUpdates   set in the first second after a restart; cleared when they are processed, or by a demotion
  */
 
-import { firstCommonSlot, SLOT_COUNT } from '../slots/slot-set.js';
-import type { ClusterState } from './cluster-state.js';
+import { firstCommonSlot, SLOT_COUNT, type SlotRange } from '../slots/slot-set.js';
+import type { ClusterState, SlotUpdate } from './cluster-state.js';
 import { type Millis, NEVER, type Node, type NodeId } from './node-table.js';
 
 /** Half of a primary's startup delay. In the other half, it can learn of further changes before it serves. */
@@ -20,6 +25,14 @@ export const HOLD_UPDATES_MS = 1000;
 
 export function recordImport(state: ClusterState, slot: number, sourceId: NodeId): void {
   state.imported.set(slot, { sourceId, answeredAt: null });
+}
+
+/**
+ * After an import key by key, the former owner's claims count as delayed packets for a node timeout. If that node is
+ * now the target, its claim is new. A source that ignored it would serve the slots again beside the target.
+ */
+export function forgetImports(state: ClusterState, ranges: readonly SlotRange[]): void {
+  for (const { from, to } of ranges) for (let slot = from; slot <= to; slot++) state.imported.delete(slot);
 }
 
 /** Returns true if we have just imported `slot` from `source` and are not migrating it back. */
@@ -55,4 +68,13 @@ export function mayUndoImport(state: ClusterState, claimant: Node, slots: Uint8A
 
 export function holdsUpdates(state: ClusterState, now: Millis): boolean {
   return state.health.state === 'fail' && now - (state.startedAt ?? now) < HOLD_UPDATES_MS;
+}
+
+export function holdUpdate({ heldUpdates }: ClusterState, { nodeId, configEpoch, slots }: SlotUpdate): void {
+  if (configEpoch > (heldUpdates.get(nodeId)?.configEpoch ?? 0))
+    heldUpdates.set(nodeId, { nodeId, configEpoch, slots: Uint8Array.from(slots) });
+}
+
+export function forgetHeldUpdates(state: ClusterState): void {
+  state.heldUpdates.clear();
 }

@@ -1,16 +1,26 @@
 /**
- * Resolves the slot claims in heartbeats and UPDATE messages (Redis' `clusterUpdateSlotsConfigWith`).
+ * Resolves the slot claims in heartbeats and UPDATE messages. These are the rules of Redis 7.0
+ * (`clusterUpdateSlotsConfigWith`):
  *
  *   claimed, and already owned by the claimant     →  confirmed
+ *   claimed while we are importing it              →  the operator decides
  *   claimed, and unassigned                        →  the claim wins
  *   claimed, and no longer claimed by its owner    →  the claim wins
- *   claimed while we are importing it              →  the operator decides; a newer claim is recorded as a successor
- *   claimed by the node we just imported it from   →  the claim loses, because it may predate CLUSTER SETSLOT
  *   claimed with a higher config epoch             →  the claim wins
  *   owned by the claimant, but no longer claimed   →  stays assigned until another node claims it
  *
  * A primary that loses its last slot has been replaced, and becomes a replica of the winner. So do its replicas. A
  * primary that loses only some slots deletes their keys.
+ *
+ * Redis 7.0 lacks the following rules, which a first reading can skip:
+ *
+ *   - During an import, a claim wins a slot that nobody else claims. Otherwise a newer claimant is recorded as the
+ *     successor. Either keeps the slot covered when the source fails over.
+ *   - A claim loses if we have just imported the slot from the claimant, and a restarted primary holds some UPDATE
+ *     messages back (recent-imports.ts).
+ *   - A replica remembers the slots that its primary has lost (lost-slots.ts).
+ *   - The newer profiles recognize a failover by shard ID (failover/shard-failover.ts), and close an open slot that has
+ *     reached its target (`closeIfMoved`).
  */
 
 import { countSlots, differingSlots, firstCommonSlot, hasSlot, SLOT_COUNT } from '../slots/slot-set.js';
@@ -18,11 +28,12 @@ import type { ClusterState, SlotUpdate } from './cluster-state.js';
 import { adoptConfigEpoch } from './epochs.js';
 import { followFailover, isRivalInShard } from './failover/shard-failover.js';
 import { updatePacket } from './heartbeat.js';
+import { recordLoss } from './lost-slots.js';
 import { sendTo } from './members/links.js';
 import { becomePrimary, followWinner } from './members/roles.js';
 import { leaveSubReplica } from './members/sub-replica.js';
 import type { Millis, Node, NodeId } from './node-table.js';
-import { holdsUpdates, isJustImported, mayUndoImport } from './recent-imports.js';
+import { forgetHeldUpdates, holdsUpdates, holdUpdate, isJustImported, mayUndoImport } from './recent-imports.js';
 import type { StepContext } from './step.js';
 
 export type SlotVerdict = 'confirmed' | 'operator-decides' | 'wins' | 'loses';
@@ -125,8 +136,7 @@ function redistribute(state: ClusterState, claimant: Node, { epoch, bitmap }: Cl
     outcome.won++;
     if (owner === state.me) outcome.lostByMe.push(slot);
     if (owner === shardPrimary) outcome.wonFromShard++;
-    if (owner === shardPrimary && owner !== state.me && state.profile.slotMigration !== null)
-      state.undeletedSlots.set(slot, now);
+    if (owner === shardPrimary && owner !== state.me) recordLoss(state, slot, now);
     state.assignSlot(slot, claimant);
     if (state.moves.isMoving(slot)) closeIfMoved(state, slot, claimant);
   }
@@ -209,14 +219,9 @@ export function processUpdate(state: ClusterState, update: SlotUpdate, ctx: Step
   applyClaim(state, node, update.configEpoch, update.slots, ctx);
 }
 
-function holdUpdate({ heldUpdates }: ClusterState, { nodeId, configEpoch, slots }: SlotUpdate): void {
-  if (configEpoch > (heldUpdates.get(nodeId)?.configEpoch ?? 0))
-    heldUpdates.set(nodeId, { nodeId, configEpoch, slots: Uint8Array.from(slots) });
-}
-
 /** Processes the held UPDATE messages when they are due. Only those about nodes that stayed silent are still news. */
 export function releaseUpdates(state: ClusterState, ctx: StepContext): void {
   if (holdsUpdates(state, ctx.now)) return;
   for (const update of state.heldUpdates.values()) processUpdate(state, update, ctx);
-  state.heldUpdates.clear();
+  forgetHeldUpdates(state);
 }

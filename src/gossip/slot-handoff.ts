@@ -12,6 +12,7 @@ import { bumpEpochWithoutConsensus, highestEpoch, takeNextEpoch } from './epochs
 import { ping, updatePacket } from './heartbeat.js';
 import { sendTo } from './members/links.js';
 import type { Node, NodeId } from './node-table.js';
+import { forgetImports } from './recent-imports.js';
 import type { StepContext } from './step.js';
 
 export type Handoff =
@@ -45,14 +46,6 @@ export function runHandoff(state: ClusterState, handoff: Handoff, ctx: StepConte
     ctx.saveDurably('the claim of a failed target was fenced');
   }
   for (const node of state.table.members()) ping(state, node, ctx);
-}
-
-/**
- * After an import key by key, the former owner's claims count as delayed packets for a node timeout. If that node is
- * now the target, its claim is new. A source that ignored it would serve the slots again beside the target.
- */
-function forgetImports(state: ClusterState, ranges: readonly SlotRange[]): void {
-  for (const { from, to } of ranges) for (let slot = from; slot <= to; slot++) state.imported.delete(slot);
 }
 
 /**

@@ -11,7 +11,7 @@ export const FEATURE_MUTATIONS = [
   ['F7-drops-outlive-a-reset', 'modules/search/cluster/versions.ts', "this.write('delete-words', words);", '', 1],
   ['F6-answer-not-withheld', 'modules/shards/responder.ts', "durable === null || response.kind === 'refused'",
     "durable === null || response.kind !== 'lost'", 121],
-  ['51-returned-slot-has-two-owners', 'gossip/slot-handoff.ts', 'state.imported.delete(slot);', '{}', 4],
+  ['51-returned-slot-has-two-owners', 'gossip/recent-imports.ts', '+) state.imported.delete(slot);', '+) {}', 4],
 
   ['E1-eviction-not-replicated', 'keyspace/maintenance/eviction.ts', 'db.propagateDeletion(e, lazily);', '', 2],
   ['U1-script-has-all-keys', 'node/scripting/calls.ts', 'denied = context.caller.isUnrestricted', 'denied = true', 7],

@@ -7,8 +7,10 @@
 import type { ClusterState } from '../cluster-state.js';
 import { endManualFailover } from '../failover/manual-failover.js';
 import { sendPongs } from '../heartbeat.js';
+import { forgetUnclaimedImports } from '../lost-slots.js';
 import type { Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
+import { forgetHeldUpdates } from '../recent-imports.js';
 import type { StepContext } from '../step.js';
 
 /** Records that a node is now a primary. */
@@ -31,10 +33,10 @@ export function becomeReplicaOf(state: ClusterState, primary: Node, data: 'of-sh
   if (me.role === 'primary') state.dataEpoch = me.configEpoch;
   else if (state.syncedWith !== null) state.dataEpoch = state.table.primaryOf(me)?.configEpoch ?? Infinity;
   state.emptiedEpoch = 0;
-  state.heldUpdates.clear();
+  forgetHeldUpdates(state);
   const keepsOpenSlots = state.profile.replicatedSetSlot && data === 'of-shard';
   if (!keepsOpenSlots && (me.role === 'primary' || state.profile.replicatedSetSlot)) state.moves.closeAll();
-  if (data === 'none') state.unclaimedImports.clear();
+  if (data === 'none') forgetUnclaimedImports(state);
   if (me.role === 'primary') state.demotedAt = ctx.now;
   state.table.setPrimaryOf(me, primary);
   state.election = null;

@@ -15,6 +15,7 @@ import { bumpEpochWithoutConsensus } from '../epochs.js';
 import { sendClaims } from '../heartbeat.js';
 import { becomeReplicaOf } from '../members/roles.js';
 import type { Node, NodeId } from '../node-table.js';
+import { forgetUnclaimedImports, recordUnclaimedImport } from '../lost-slots.js';
 import { recordImport } from '../recent-imports.js';
 import { logIfEmptied } from '../slot-claims.js';
 import type { StepContext } from '../step.js';
@@ -88,7 +89,7 @@ export function setSlot(
   if (refusal) return refuse(refusal);
   if (how === 'dry-run') return ACCEPTED;
   const before = slotState(state, slot);
-  if (move.to !== 'node') state.unclaimedImports.delete(slot);
+  if (move.to !== 'node') forgetUnclaimedImports(state, slot);
   if (move.to === 'stable') state.moves.close(slot);
   else if (move.to === 'migrating') state.moves.migrate(slot, move.nodeId);
   else if (move.to === 'importing') beginImport(state, slot, state.table.get(move.nodeId)!);
@@ -143,8 +144,8 @@ function assignOnReplica(state: ClusterState, slot: number, node: Node, ctx: Ste
   const primary = state.table.shardPrimary();
   const wasOurs = state.slots.ownerOf(slot) === primary.id;
   state.moves.migrate(slot, null);
-  if (node !== primary) state.unclaimedImports.delete(slot);
-  else if (!wasOurs && state.moves.importingFrom(slot) !== null) state.unclaimedImports.add(slot);
+  if (node !== primary) forgetUnclaimedImports(state, slot);
+  else if (!wasOurs && state.moves.importingFrom(slot) !== null) recordUnclaimedImport(state, slot);
   if (node === primary) state.moves.import(slot, null);
   state.assignSlot(slot, node);
   if (wasOurs && node !== primary) followIfEmpty(state, primary, node, ctx);
