@@ -34,29 +34,29 @@ async function shortTtls(subject, scaled) {
   return [refused, (100 * timely) / Math.max(1, batches * batch - refused)];
 }
 
-/** Returns the cost of a SET that must evict, where only the keys written here have a TTL. */
-export async function evictingSet(subject, policy, prefix, patience) {
+/** Fills the memory with keys that have a TTL, and returns a function that builds a SET which must evict one. */
+export async function evictingSets(subject, prefix) {
   const set = (i) => ['SET', `${prefix}cached:${i}`, filler(800), 'EX', 3600];
   await subject.send(10_000, set);
   await subject.call(
     'CONFIG',
     'SET',
     'maxmemory-policy',
-    policy,
+    'volatile-lru',
     'maxmemory',
     await subject.info('memory', 'used_memory'),
   );
   let next = 10_000;
   await subject.call('CONFIG', 'RESETSTAT');
   while ((await subject.info('stats', 'evicted_keys')) === 0) await subject.send(100, () => set(next++));
-  const micros = await subject.microsPerCommand(() => set(next++), patience);
-  await subject.call('CONFIG', 'SET', 'maxmemory', 0, 'maxmemory-policy', 'noeviction');
-  return micros;
+  return () => set(next++);
 }
 
 async function volatileLru(subject, scaled) {
   await subject.call('DEBUG', 'POPULATE', scaled(500_000), '{tag}', 32);
-  return [await evictingSet(subject, 'volatile-lru', '{tag}', 30)];
+  const set = await evictingSets(subject, '{tag}');
+  // The mean of all requests, because the cheapest window would hide the evictions that find no candidate.
+  return [(await subject.microsOf(() => subject.send(scaled(100_000), set))) / scaled(100_000)];
 }
 
 async function holes(subject, scaled) {

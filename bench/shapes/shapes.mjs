@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fixed, significant, thousands } from '../numbers.mjs';
 import { Verdicts } from '../thresholds.mjs';
-import { evictingSet } from './hard-cases.mjs';
+import { evictingSets } from './hard-cases.mjs';
 import { scatter, filler, startSubject } from './subject.mjs';
 
 const USUAL_SIZE = 50_000;
@@ -124,7 +124,11 @@ export const OPERATIONS = {
   rewrite: job(saving('BGREWRITEAOF', 'aof_rewrite_in_progress')),
   'del-set': commands('DEL @key', `SET @key ${filler(64)}`),
   expiry,
-  eviction: (subject, { prefix }) => evictingSet(subject, 'volatile-lru', prefix, PATIENCE),
+  async eviction(subject, { prefix }) {
+    const micros = await subject.microsPerCommand(await evictingSets(subject, prefix), PATIENCE);
+    await subject.call('CONFIG', 'SET', 'maxmemory', 0, 'maxmemory-policy', 'noeviction');
+    return micros;
+  },
   'full-sync': job(async (subject) => {
     await fullSync(subject);
     await subject.untilInfo('persistence', 'rdb_bgsave_in_progress', 0);
