@@ -47,6 +47,19 @@ export class Actor {
     this.state = 'held';
   }
 
+  /** True if both have used one connection, other than `except`. */
+  sharesWith(other: Actor, except?: number): boolean {
+    return [...this.connections].some((id) => id !== except && other.connections.has(id));
+  }
+
+  /** Gives the requests on a connection to the actor that has really sent them. */
+  handOver(connection: number, sender: Actor): void {
+    this.connections.delete(connection);
+    for (const task of this.tasks.splice(0))
+      if (task.kind === 'run' && task.connection === connection) sender.add({ ...task, isPipelined: true });
+      else this.tasks.push(task);
+  }
+
   noteReply(signature: string, reply: string, hasWritten: boolean): void {
     const seen = this.history.get(signature);
     const earlier = seen?.reply === reply ? seen.futile : 0;

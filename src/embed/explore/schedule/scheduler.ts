@@ -91,6 +91,8 @@ export class Scheduler {
   /** The actor that a change has chosen, or that waits for others that are ahead on its connection. */
   private wanted: { readonly actor: Actor; readonly change?: Change } | null = null;
   private inFlight: { readonly connection: number; readonly signature: string; readonly isLate: boolean } | null = null;
+  /** The connections that the current actor seems to have joined since `idle`, with the actor that waits on each. */
+  private readonly joined = new Map<number, Actor>();
   private at = 1;
   private steppedAt = 0;
   private advancedAt = 0;
@@ -105,6 +107,7 @@ export class Scheduler {
   step(event: Event, now: number): Effect[] {
     switch (event.kind) {
       case 'idle':
+        this.correctSenders();
         return this.onIdle(now);
       case 'output':
         return this.onOutput(event.connection);
@@ -157,11 +160,33 @@ export class Scheduler {
 
   private onRequest(connection: number, signature: string, now: number): void {
     const actor = this.senderOn(connection, now);
-    const { senders } = this.connection(connection);
-    this.sharesConnection ||= actor.isAlive && !this.isClosing && senders.some((it) => it !== actor && it.isAlive);
+    const { senders, receiver } = this.connection(connection);
+    const other = [receiver, ...senders].find((it) => it !== actor && it?.isAlive);
+    if (other && !this.isClosing && !this.joined.has(connection)) {
+      if (actor === this.current && !actor.sharesWith(other)) this.joined.set(connection, other);
+      else this.sharesConnection ||= actor.isAlive;
+    }
     actor.add({ kind: 'run', connection, signature, isPipelined: senders.includes(actor) });
     actor.connections.add(connection);
     senders.push(actor);
+  }
+
+  /**
+   * A timer of a held actor can fire just as the current one reacts to its step. If the current actor has gone on with
+   * a connection of its own, then the request on the other actor's connection came from such a timer.
+   */
+  private correctSenders(): void {
+    const { current, joined } = this;
+    const isOwn = (id: number): boolean => !joined.has(id);
+    for (const [id, owner] of joined) {
+      const hasGoneOn = !current.isAlive || current.tasks.some((it) => it.kind !== 'run' || isOwn(it.connection));
+      if (hasGoneOn && [...current.connections].some(isOwn) && !current.sharesWith(owner, id)) {
+        const { senders } = this.connection(id);
+        senders.splice(0, senders.length, ...senders.map((it) => (it === current ? owner : it)));
+        current.handOver(id, owner);
+      } else this.sharesConnection ||= current.isAlive;
+    }
+    joined.clear();
   }
 
   private senderOn(connection: number, now: number): Actor {
@@ -175,7 +200,8 @@ export class Scheduler {
     if (sleepers.length > 0) return sleepers.find((it) => it === user) ?? sleepers[0]!;
     if (current.connections.has(connection)) return current;
     // A timer of another actor has fired, for example to extend a lock.
-    if (senders.length > 0 && now - this.steppedAt > REACTION_MS) return senders[0]!;
+    const [waiting] = senders;
+    if (waiting && now - this.steppedAt > REACTION_MS && !current.sharesWith(waiting)) return waiting;
     return this.awakeActor();
   }
 
