@@ -35,6 +35,30 @@ test.each([
   expect(hasOutlived).toBe(isPossible);
 });
 
+test('the diagram names the other keys that expire', async () => {
+  const server = await newServer();
+  const client = ioredis(server);
+  await client.multi().set('short', 1, 'EX', 100).set('long', 1, 'EX', 1000).exec();
+  const read = async () => expect(await client.get('long')).toBe('1');
+  const { message } = await errorOf(explore(server, ({ together }) => together(read), PATIENT));
+  expect(message).toContain('-- long expires, along with [short] --');
+});
+
+test.each([
+  [0, ['expiry@3']],
+  [1, ['expiry@2', 'expiry@3']],
+])('equal TTLs that were set %i ms apart differ in %j', async (ms, cases) => {
+  const server = await newServer({ clock: 'manual' });
+  const client = ioredis(server);
+  async function run({ together }: ExploreContext): Promise<void> {
+    await client.set('a', 1, 'EX', 60);
+    await server.advance(ms);
+    await client.set('b', 1, 'EX', 60);
+    await together(async () => expect(await client.get('a')).toBe(await client.get('b')));
+  }
+  expect((await errorOf(explore(server, run, PATIENT))).failures?.map((each) => each.case)).toEqual(cases);
+});
+
 test('mayFail covers an error after an expiry, but not one that a race has caused', async () => {
   const server = await newServer();
   const [reader, writer] = [ioredis(server), ioredis(server)];

@@ -49,8 +49,9 @@ export class Trace {
     this.lastStep = null;
   }
 
-  expiry(key: Buffer): void {
-    this.rows.push({ at: null, actor: null, lines: [`-- ${showValue(key)} expires --`] });
+  expiry(key: Buffer, others: Buffer[] = []): void {
+    const rest = others.length > 0 ? `, along with ${showValue(others)}` : '';
+    this.rows.push({ at: null, actor: null, lines: [`-- ${showValue(key)} expires${rest} --`] });
   }
 
   pause(actor: number, key: Buffer): void {

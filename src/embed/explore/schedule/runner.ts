@@ -238,8 +238,7 @@ export class ScheduleRunner {
       case 'expire': {
         const key = ttls.expirableOf(keysOf(gate.connection(effect.connection).nextCommands));
         if (key === undefined) return void (this.lacksKey = true);
-        ttls.expireUpTo(key);
-        return trace.expiry(key.name);
+        return trace.expiry(key.name, ttls.expireUpTo(key));
       }
       case 'outwait': {
         const [key] = volatileOf(keysOf(gate.connection(effect.connection).nextCommands));

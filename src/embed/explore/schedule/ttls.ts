@@ -59,10 +59,13 @@ export class Ttls {
 
   /**
    * Expires an old key, and those that expire no later, as if the actors had started in its last moment. Moving the
-   * clock would also end the locks that the actors have taken since, which is what `pause` is for.
+   * clock would also end the locks that the actors have taken since, which is what `pause` is for. Returns the names
+   * of the other keys.
    */
-  expireUpTo(last: VolatileKey): void {
-    for (const key of this.oldOf(this.old.values())) if (key.expireAt <= last.expireAt) expire(key);
+  expireUpTo(last: VolatileKey): Buffer[] {
+    const keys = this.oldOf(this.old.values()).filter(({ expireAt }) => expireAt <= last.expireAt);
+    for (const key of keys) expire(key);
+    return keys.filter((key) => idOf(key) !== idOf(last)).map(({ name }) => name);
   }
 
   /** Returns the key that a pause outlasts. One with a new TTL, such as a lock, takes precedence. */
