@@ -334,6 +334,9 @@ export const PARTS = [
   part('leaks', 'the search for leaks, on published packages before and after their fixes', js('leaks/run.mjs'), {
     ci: [12, '--only {pairs --cases 2|correct --cases 4|rq}'],
   }),
+  part('races', '`together` on packages before and after their fixes, and on correct programs', js('races/run.mjs'), {
+    ci: [20, '--only pairs,correct --cases 1 --seed {1..11}'],
+  }),
   part('explore-processes', 'exec --explore, and searches that a runner ends', js('explore/processes/run.mjs'), {
     ci: [20, '--only {node,cluster|python|go|vitest,node-test|jest,mocha|pytest}'],
   }),
@@ -501,7 +504,7 @@ export const PARTS = [
 /** The parts of one row check related things, so CI runs one of them per commit. */
 export const TURNS = [
   ['release', 'runners', 'site'],
-  ['packages', 'check-advice', 'examples', 'leaks'],
+  ['packages', 'check-advice', 'examples', 'leaks', 'races'],
   ['search-suites', 'search-frameworks'],
   ['proxy-redis-py', 'modules-suites'],
   ['proxy-sim', 'durable-sim', 'search-sim'],
