@@ -1,23 +1,44 @@
 /**
- * Builds LICENSES.txt for the third-party code in `dist/`: the bundled packages, Lua and its runtime. The licence texts
- * are read from the installed packages, so they match what was built.
+ * Builds LICENSES.txt for the third-party material in `dist/`: the bundled packages, the code inside their WebAssembly
+ * binaries, and the interface text of Redis and Valkey. A package's licence is read from the installed package, so it
+ * matches what was built.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
-/** The components of `lua51.wasm`. All are MIT-licensed, but the package does not include their licence texts. */
-export const IN_LUA = [
-  { name: 'Lua', version: '5.1', title: 'Lua 5.1', copyright: '1994-2012 Lua.org, PUC-Rio.' },
-  { name: 'musl', title: 'musl, the C library of Lua', copyright: '2005-2020 Rich Felker, et al.' },
-  {
-    name: 'Emscripten',
-    title: 'Emscripten, the compiler of Lua',
-    copyright: '2010-2014 Emscripten authors, see AUTHORS file.',
-  },
-];
-export const LUA_PACKAGE = 'wasmoon-lua5.1';
+const LUA_PACKAGE = 'wasmoon-lua5.1';
 
-const HEADER = `sextet includes third-party software under the following licences:
+const mit = (name, role, copyright) => ({ name, role, license: 'MIT', copyright });
+/** `file` is the project's own licence file, unchanged, in notices/. */
+const notice = (name, role, license, file) => ({ name, role, license, file });
+
+/**
+ * The code inside the binary of each package, whose licences the package does not include. A Rust binary names its
+ * crates in its panic messages, and a test compares them with this table.
+ */
+export const IN_BINARY = {
+  [LUA_PACKAGE]: [
+    { ...mit('Lua', 'version 5.1', '1994-2012 Lua.org, PUC-Rio.'), version: '5.1' },
+    mit('musl', 'the C library of Lua', '2005-2020 Rich Felker, et al.'),
+    mit('Emscripten', 'the compiler of Lua', '2010-2014 Emscripten authors, see AUTHORS file.'),
+  ],
+  'multilingual-stemmer': [
+    notice('Snowball', 'the algorithms in snowball.wasm', 'BSD-3-Clause', 'snowball.txt'),
+    mit('rust-stemmers', 'the base of snowball.wasm', '2017 Jakob Demler'),
+    mit('wasm-bindgen', 'the bindings in snowball.wasm', '2014 Alex Crichton'),
+    mit('dlmalloc', 'the allocator in snowball.wasm', '2014 Alex Crichton'),
+    mit('Rust', 'the standard library in snowball.wasm', 'The Rust Project Developers'),
+    notice('Unicode', "the character tables of Rust's standard library", 'Unicode-3.0', 'unicode.txt'),
+  ],
+};
+
+const INTERFACE_ROLE = 'error replies, field names and other text that programs match';
+const INTERFACE_TEXT = [
+  notice('Redis 7.0', INTERFACE_ROLE, 'BSD-3-Clause', 'redis.txt'),
+  notice('Valkey', INTERFACE_ROLE, 'BSD-3-Clause', 'valkey.txt'),
+];
+
+const HEADER = `sextet includes third-party software and text under the following licences:
 `;
 
 const PACKAGE = /^.*node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/;
@@ -35,19 +56,18 @@ export function bundledPackages(inputs, root) {
 }
 
 export function licencesOf(inputs, root) {
-  const packages = bundledPackages(inputs, root).map(({ name, version, dir }) => [
-    `${name} ${version}`,
-    licenceTextIn(dir),
-  ]);
-  const terms = mitTerms(root);
-  const inLua = IN_LUA.map(({ title, copyright }) => [title, `Copyright (C) ${copyright}\n\n${terms}`]);
-  // The stemmers' package contains Snowball's code without its licence.
-  if (inputs.some((path) => path.includes('multilingual-stemmer')))
-    packages.push(['Snowball', readFileSync(join(import.meta.dirname, 'snowball-licence.txt'), 'utf8')]);
-  return [
-    HEADER,
-    ...[...packages, ...inLua].map(([name, text]) => `${'='.repeat(80)}\n${name}\n\n${text.trim()}\n`),
-  ].join('\n');
+  const packages = bundledPackages(inputs, root);
+  const others = [...packages.flatMap(({ name }) => IN_BINARY[name] ?? []), ...INTERFACE_TEXT];
+  const sections = [
+    ...packages.map(({ name, version, dir }) => [`${name} ${version}`, licenceTextIn(dir)]),
+    ...others.map((row) => [`${row.name}: ${row.role}`, noticeOf(row, root)]),
+  ];
+  return [HEADER, ...sections.map(([title, text]) => `${'='.repeat(80)}\n${title}\n\n${text.trim()}\n`)].join('\n');
+}
+
+function noticeOf({ file, copyright }, root) {
+  if (file !== undefined) return readFileSync(join(import.meta.dirname, 'notices', file), 'utf8');
+  return `Copyright (C) ${copyright}\n\n${mitTerms(root)}`;
 }
 
 function licenceTextIn(dir) {

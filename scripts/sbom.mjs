@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { bundledPackages, IN_LUA, LUA_PACKAGE } from './licences.mjs';
+import { bundledPackages, IN_BINARY } from './licences.mjs';
 
 function componentOf({ name, version, license }) {
   const purl = `pkg:npm/${name.replace('@', '%40')}@${version}`;
@@ -13,15 +13,14 @@ function componentOf({ name, version, license }) {
 
 /** `inputs` are the paths of the bundled files, and `root` is the project directory. */
 export function sbomOf(inputs, root) {
-  const inLua = IN_LUA.map(({ name, version }) => ({
-    type: 'library',
-    name,
-    version,
-    licenses: [{ expression: 'MIT' }],
-  }));
   const components = bundledPackages(inputs, root).map((manifest) => ({
     ...componentOf(manifest),
-    ...(manifest.name === LUA_PACKAGE && { components: inLua }),
+    components: IN_BINARY[manifest.name]?.map(({ name, version, license }) => ({
+      type: 'library',
+      name,
+      version,
+      licenses: [{ expression: license }],
+    })),
   }));
   // No package URL: the name `sextet` in the npm registry belongs to another project.
   const { name, version, licenses } = componentOf(JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')));

@@ -55,6 +55,10 @@ export default {
       collapsed: false,
       items: pages.map(({ title, path }) => ({ text: title, link: `/${pageName(path)}` })),
     })),
-    footer: { message: 'MIT license. Redis is a trademark of Redis Ltd.; sextet is an independent project.' },
+    footer: {
+      message:
+        'MIT license, with <a href="./lab/LICENSES.txt" target="_self">third-party notices</a>. ' +
+        'Redis is a trademark of Redis Ltd.; sextet is an independent project.',
+    },
   },
 };
