@@ -21,6 +21,7 @@ import { FUZZERS, SEEDS_PER_BATCH } from '../test/fuzzers.mjs';
 import { printSummary } from '../test/support/checks.mjs';
 import { exitWithUsageError, parseCommandLine } from './command-line.mjs';
 import { runParts, stopParts } from './part-runner.mjs';
+import { findMissing } from './release/prerequisites.mjs';
 
 const ROOT = join(import.meta.dirname, '..');
 /** Some fuzzers keep their seed in 31 bits. */
@@ -63,6 +64,12 @@ function readOptions() {
 }
 
 const { kinds, fuzzers, minutes, seeds, from, jobs } = readOptions();
+// A single fuzzer needs only some of the tools, and reports those itself.
+const missing = fuzzers.length === Object.keys(FUZZERS).length ? findMissing(['hunt']) : [];
+if (missing.length > 0) {
+  console.error(['hunt: this machine lacks:', ...missing, 'The simulations run anywhere: --only sim'].join('\n'));
+  process.exit(1);
+}
 const endAt = Date.now() + minutes * 60_000;
 const totals = new Map([...kinds, 'all'].map((kind) => [kind, new Totals()]));
 const workers = Array.from({ length: jobs }, () => new SeedWorker(ROOT));

@@ -19,8 +19,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends redis-server redis-tools python3-pip python3-venv
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: ./.github/actions/tools
       - run: npm ci
       - run: npm run hunt -- --minutes 60
       - if: failure()

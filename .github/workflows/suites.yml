@@ -5,6 +5,7 @@ on:
   schedule:
     - cron: '47 2 * * *'
   workflow_dispatch:
+  workflow_call:
 
 permissions:
   contents: read
@@ -20,9 +21,14 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # One job for all newer suites would come close to the time limit.
+        # One job for all suites would exceed the time limit.
         parts:
-          - official
+          - official-spawned
+          - official-cluster-mode
+          - official-runtest-cluster
+          - official-external
+          - official-sentinel
+          - official-tls
           - profile-official-external
           - profile-official-spawned
           - profile-official-cluster
@@ -32,12 +38,11 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: apt-get update -qq && apt-get install -y -qq --no-install-recommends redis-server redis-tools tcl tcl-tls procps
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: ./.github/actions/tools
       - run: npm ci
-      - run: npm run test:long -- ${{ matrix.parts }}
+      - run: npm run release:suites -- ${{ matrix.parts }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: ${{ matrix.parts }}
-          path: build/parts
+          name: ${{ matrix.parts }}-${{ github.run_attempt }}
+          path: build/suites

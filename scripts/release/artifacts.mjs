@@ -43,7 +43,21 @@ export function buildPythonPackages() {
 
 export function buildSite({ version }) {
   run('npm', ['run', 'site']);
-  run('tar', ['-czf', join(OUT, `sextet-site-${version}.tar.gz`), '-C', 'build', 'site']);
+  // These settings leave out the owner's login name, and the extended attributes that macOS would add.
+  const [flags, env] = [['--numeric-owner', '--format=ustar'], { ...process.env, COPYFILE_DISABLE: '1' }];
+  run('tar', ['-czf', join(OUT, `sextet-site-${version}.tar.gz`), ...flags, '-C', 'build', 'site'], { env });
+}
+
+/** npm publishes the tarball's path as `_resolved` and `_from`, so it gets a copy. TMPDIR can name the owner too. */
+export function publishTarball(flags) {
+  const dir = mkdtempSync(join(existsSync('/tmp') ? '/tmp' : tmpdir(), 'package-'));
+  try {
+    const copy = join(dir, 'package.tgz');
+    cpSync(pathsOf(/\.tgz$/)[0], copy);
+    run('npm', ['publish', copy, '--access', 'public', '--loglevel', 'warn', ...flags]);
+  } finally {
+    rmSync(dir, { recursive: true, force: true });
+  }
 }
 
 function artifacts() {

@@ -1,7 +1,9 @@
 /**
- * `npm run release`: checks the tree, runs the tests, the official suites and the hunt, and builds the tarball, the
- * wheel, the sdist and the site into build/release, with their checksums. It uploads nothing without --upload.
+ * `npm run release`: checks the tools and the tree, runs the tests, the official suites and the hunt, and builds the
+ * tarball, the wheel, the sdist and the site into build/release. It uploads nothing without --upload.
  *
+ *   --check            only checks that a release with the other options can start
+ *   --jobs N           units of the official suites in parallel; see `npm run release:suites -- --help`
  *   --minutes N        the length of the hunt. Default: 30
  *   --skip STEPS       leaves out some of tests, suites, hunt and site, separated by commas. For rehearsals.
  *                      Without the tests, the suites are left out too
@@ -17,17 +19,28 @@ import { Missing } from '../apt.mjs';
 import { exitWithUsageError, parseCommandLine } from '../command-line.mjs';
 import * as build from './artifacts.mjs';
 import { newestChange, outdatedFiles, problemWith, readIdentity } from './identity.mjs';
-import { checkClean, git, ReleaseError, ROOT, run } from './run.mjs';
-import { runOfficialSuites } from './suites.mjs';
+import { findMissing } from './prerequisites.mjs';
+import { checkClean, checkJobs, git, ReleaseError, ROOT, run } from './run.mjs';
 
 const DEFAULT_MINUTES = '30';
 const CHECKS = ['tests', 'suites', 'hunt'];
 const ADDRESS_OPTIONS = { npm: 'registry', pypi: 'index' };
 const LOOPBACK = ['127.0.0.1', 'localhost', '[::1]'];
+const ALTERNATIVES = `To release from any machine, start the workflow: gh workflow run release.yml -f publish=true
+To rehearse without Linux and the real servers: npm run release -- --skip suites,hunt
+"A release" in docs/CONTRIBUTING.md describes both.`;
 
 function readOptions() {
   const text = { type: 'string' };
-  const options = { minutes: text, skip: text, upload: text, registry: text, index: text };
+  const options = {
+    check: { type: 'boolean' },
+    jobs: text,
+    minutes: text,
+    skip: text,
+    upload: text,
+    registry: text,
+    index: text,
+  };
   const { values } = parseCommandLine(import.meta.filename, { options });
   const list = (name, known) => {
     const items = [...new Set(values[name]?.split(','))];
@@ -39,6 +52,8 @@ function readOptions() {
   if (!/^[1-9]\d{0,4}$/.test(values.minutes ?? DEFAULT_MINUTES))
     exitWithUsageError('--minutes must be a whole number from 1 to 99999');
   if (values.minutes !== undefined && skipped.includes('hunt')) exitWithUsageError('--minutes needs the hunt');
+  checkJobs(values.jobs);
+  if (values.jobs !== undefined && skipped.includes('suites')) exitWithUsageError('--jobs needs the suites');
   for (const [target, name] of Object.entries(ADDRESS_OPTIONS)) {
     const address = values[name];
     if (address !== undefined && !targets.includes(target)) exitWithUsageError(`--${name} needs --upload ${target}`);
@@ -74,11 +89,8 @@ function checkTree(identity, targets) {
   return commit;
 }
 
-function buildAll(identity, commit, { skipped, minutes = DEFAULT_MINUTES }) {
-  // Files that an earlier build has left must not be packed.
-  for (const dir of [build.OUT, join(ROOT, 'dist'), join(ROOT, 'lib')]) rmSync(dir, { recursive: true, force: true });
-  mkdirSync(build.OUT, { recursive: true });
-  const steps = {
+function stepsOf({ jobs, minutes = DEFAULT_MINUTES }) {
+  return {
     // The options keep `ignore-scripts` in an .npmrc and NODE_ENV=production from changing what is built.
     install: () => {
       run('npm', ['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund']);
@@ -87,17 +99,24 @@ function buildAll(identity, commit, { skipped, minutes = DEFAULT_MINUTES }) {
     tests: () => {
       for (const script of ['types', 'lint', 'test', 'test:rest']) run('npm', ['run', script]);
     },
-    suites: runOfficialSuites,
+    suites: () => run(process.execPath, ['scripts/release/suites.mjs', ...(jobs ? ['--jobs', jobs] : [])]),
     hunt: () => run('npm', ['run', 'hunt', '--', '--minutes', minutes]),
     tarball: build.buildTarball,
     'wheel and sdist': build.buildPythonPackages,
     site: build.buildSite,
   };
-  for (const [name, step] of Object.entries(steps)) {
+}
+
+function buildAll(identity, commit, options) {
+  const { skipped, minutes = DEFAULT_MINUTES } = options;
+  // Files that an earlier build has left must not be packed.
+  for (const dir of [build.OUT, join(ROOT, 'dist'), join(ROOT, 'lib')]) rmSync(dir, { recursive: true, force: true });
+  mkdirSync(build.OUT, { recursive: true });
+  for (const [name, step] of Object.entries(stepsOf(options))) {
     console.log(`\n== ${name}${skipped.includes(name) ? ': skipped' : ''}`);
     if (!skipped.includes(name)) step(identity);
+    checkClean();
   }
-  checkClean();
   if (git('rev-parse', 'HEAD') !== commit) throw new ReleaseError('another commit was checked out during the build.');
   build.finishBuild({ commit, skipped, minutes });
 }
@@ -107,7 +126,7 @@ const UPLOADS = {
     // A registry that npm's configuration names for the scope would win over --registry.
     const scopes = ['', ...(npm.startsWith('@') ? [`${npm.split('/')[0]}:`] : [])];
     const flags = registry === undefined ? [] : scopes.map((scope) => `--${scope}registry=${registry}`);
-    run('npm', ['publish', ...build.pathsOf(/\.tgz$/), '--access', 'public', '--loglevel', 'warn', ...flags]);
+    build.publishTarball(flags);
   },
   pypi(_, { index }) {
     const flags = index === undefined ? [] : ['--repository-url', index];
@@ -153,11 +172,30 @@ function canReuseBuild(commit, { skipped, minutes }) {
   throw new ReleaseError(`these files in build/release differ from the build: ${changed.join(', ')}. ${advice}`);
 }
 
+/** Reports all missing tools together with a problem of the tree, so that the owner can fix them in one go. */
+function checkAll(identity, options) {
+  const { skipped, targets } = options;
+  const problems = [];
+  let [commit, isBuilt] = [null, false];
+  try {
+    commit = checkTree(identity, targets);
+    isBuilt = targets.length > 0 && canReuseBuild(commit, options);
+  } catch (error) {
+    if (!(error instanceof ReleaseError)) throw error;
+    problems.push(error.message);
+  }
+  const steps = isBuilt ? [] : Object.keys(stepsOf(options)).filter((step) => !skipped.includes(step));
+  const missing = findMissing([...steps, ...targets]);
+  if (missing.length > 0) problems.unshift(['this machine lacks:', ...missing, ALTERNATIVES].join('\n'));
+  if (problems.length > 0) throw new ReleaseError(problems.join('\n\nAlso, '));
+  return { commit, isBuilt };
+}
+
 function release(options) {
   const { skipped, targets } = options;
   const identity = readIdentity(ROOT);
-  const commit = checkTree(identity, targets);
-  const isBuilt = targets.length > 0 && canReuseBuild(commit, options);
+  const { commit, isBuilt } = checkAll(identity, options);
+  if (options.check) return console.log(`The tools and the tree are ready for sextet ${identity.version}.`);
   if (isBuilt) console.log('Using the files in build/release, which are from this commit and unchanged.');
   else buildAll(identity, commit, options);
   upload(identity, options);

@@ -1,6 +1,7 @@
 /** Runs the programs of a release in the project's directory. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { exitWithUsageError } from '../command-line.mjs';
 
 export const ROOT = join(import.meta.dirname, '../..');
 
@@ -17,6 +18,11 @@ export function run(program, args, options = {}) {
 }
 
 export const git = (...args) => run('git', args, { stdio: ['ignore', 'pipe', 'inherit'] });
+
+/** A machine has ports for twelve jobs of the official suites. */
+export function checkJobs(jobs = '1') {
+  if (!/^([1-9]|1[0-2])$/.test(jobs)) exitWithUsageError('--jobs must be a whole number from 1 to 12');
+}
 
 export function checkClean() {
   const changes = git('status', '--porcelain');

@@ -56,6 +56,8 @@ const CLUSTER_CONFIG = { 'cluster-enabled': 'yes', 'cluster-config-file': 'nodes
 const INSTANCES_LIMIT_MS = 7_200_000;
 /** The suite does not define this test in TLS mode. */
 const TEST_WITHOUT_TLS = 'integration/redis-cli :: Non-interactive non-TTY CLI: ASK redirect test';
+/** This unit is tagged tls:skip. */
+const UNIT_WITHOUT_TLS = 'unit/cluster';
 const MAX_REPORTED = 60;
 
 const { values: options } = parseCommandLine(import.meta.filename, {
@@ -160,7 +162,7 @@ async function runInstances() {
   let [passed, failed] = [0, 0];
   for (const server of ['ours', 'alternate']) {
     const args = [join(HERE, 'instances.mjs'), '--server', server];
-    for (const name of ['update', 'time']) if (options[name]) args.push(`--${name}`);
+    for (const name of ['update', 'time', 'resume']) if (options[name]) args.push(`--${name}`);
     for (const name of ['unit', 'jobs', 'shard', 'limit', 'times', 'stall'])
       if (options[name]) args.push(`--${name}`, options[name]);
     const result = await runChild(args, INSTANCES_LIMIT_MS);
@@ -183,9 +185,10 @@ async function main() {
       );
   const reasons = [...readReasons(join(HERE, 'missing.txt')), ...skips];
   if (options.tls) for (const list of [baseline, reference]) list.delete(TEST_WITHOUT_TLS);
+  if (options.tls) for (const key of baseline.keys()) if (unitOf(key) === UNIT_WITHOUT_TLS) baseline.delete(key);
   const retries = readReasons(join(HERE, 'retry.txt'));
   const units = selectUnits(unitsOf(tests), baseline);
-  const results = await runAll(units, skips, { baseline, reference, reasons, retries }, tests);
+  const results = await runAll(units, skips, { baseline, reference, reasons, retries, skips }, tests);
 
   if (options.json) console.log(JSON.stringify(results));
   else printTable(results, reference);
@@ -204,8 +207,7 @@ function selectUnits(known, baseline) {
   const except = options.except?.split(',') ?? [];
   const unknown = [...only, ...except].filter((unit) => !known.includes(unit));
   if (unknown.length > 0) throw new Missing(`the suite has no unit ${unknown.join(', ')}`);
-  // unit/cluster is tagged tls:skip.
-  const units = only.filter((unit) => !except.includes(unit) && !(options.tls && unit === 'unit/cluster'));
+  const units = only.filter((unit) => !except.includes(unit) && !(options.tls && unit === UNIT_WITHOUT_TLS));
   if (!options['beyond-external']) return units;
   if (!options.spawned) throw new Missing('--beyond-external needs --spawned');
   const external = readList(join(HERE, 'passing.txt'));

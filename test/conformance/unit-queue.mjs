@@ -7,6 +7,7 @@
  *    --times n      runs each unit n times
  *    --stall ms     suspends the servers at random for up to this long, as a busy machine does; disables retries
  *    --time         records the duration of each unit in durations.json
+ *    --resume       remembers each pass, and does not repeat it (passes.mjs)
  *
  * Each job is a worker with its own number and ports, so any runners can run at the same time.
  */
@@ -16,6 +17,7 @@ import { Missing } from '../../scripts/apt.mjs';
 import { printSummary } from '../support/checks.mjs';
 import { PORT_RANGES, reserve } from '../support/ports.mjs';
 import { runWithRetries, unitOf } from './baseline.mjs';
+import { openPasses } from './passes.mjs';
 import { stallServers } from './stalls.mjs';
 
 const DURATIONS = join(import.meta.dirname, 'durations.json');
@@ -31,6 +33,7 @@ export const queueOptions = (jobs) => ({
   limit: { type: 'string' },
   stall: { type: 'string' },
   time: { type: 'boolean', default: false },
+  resume: { type: 'boolean', default: false },
 });
 
 const readDurations = () => JSON.parse(readFileSync(DURATIONS, 'utf8'));
@@ -69,6 +72,27 @@ async function reserveWorker() {
   throw new Missing(`a machine has ports for ${workers} jobs of the official suites. Use fewer --jobs`);
 }
 
+function checkSelection(units, tested, options) {
+  if (!/^[1-9]\d*$/.test(options.jobs)) throw new Missing('--jobs must be a whole number above 0');
+  if (!options.resume) return;
+  if (options.times !== '1' || options.update || options.time || options.command)
+    throw new Missing('--resume cannot be combined with --times, --update, --time or --command');
+  const absent = [...tested].filter((unit) => !units.includes(unit));
+  if (absent.length > 0 && !options.unit)
+    throw new Missing(`these units are on the baseline, but would not run: ${absent.join(', ')}`);
+}
+
+/** A server that does not start fails its unit, and the other units still run. */
+async function attempt(run, unit, limitMs) {
+  try {
+    return await run(unit, limitMs);
+  } catch (error) {
+    if (error instanceof Missing) throw error;
+    console.error(error);
+    return { unit, passed: [], failed: [], skipped: [], ignored: [], ending: String(error), seconds: 0 };
+  }
+}
+
 /**
  * Returns the results of `runWithRetries` in the order of `units`.
  *
@@ -78,25 +102,37 @@ async function reserveWorker() {
 export async function runUnits({ suite, units, options, lists, prepare, onResult = () => {} }) {
   // Some units have no test in a mode. A shard that got only such units would fail, because no case ran.
   const tested = new Set([...lists.baseline.keys()].map(unitOf));
+  checkSelection(units, tested, options);
   const shared = options.shard === '1/1' || options.update ? units : units.filter((unit) => tested.has(unit));
   const durations = readDurations()[suite];
   const selected = shardOf(shared, options.shard, durations);
   if (options.shard !== '1/1') console.error(`shard ${options.shard}: --unit ${selected.join(',')}`);
   if (options.stall) stallServers(Number(options.stall));
   const retries = options.stall ? [] : lists.retries;
-  const waiting = Array.from({ length: Number(options.times) }, () => selected).flat();
   const results = new Map(units.map((unit) => [unit, []]));
+  const report = (result, when) => {
+    const { unit, passed, problems } = result;
+    results.get(unit).push(result);
+    const first = problems.length > 0 ? `\n    first: ${problems[0].key}` : '';
+    console.error(`${unit}: ${passed.length} passed, ${problems.length} failed in ${when}${first}`);
+    onResult(result);
+  };
+  const passes = options.resume ? openPasses(options, lists) : null;
+  const waiting = [];
+  for (const unit of Array.from({ length: Number(options.times) }, () => selected).flat()) {
+    const earlier = passes?.find(unit);
+    if (earlier) report(earlier, 'an earlier run');
+    else waiting.push(unit);
+  }
   const work = async () => {
     const run = await prepare(await reserveWorker());
     for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift()) {
       const limitMs = Number(options.limit ?? limitSecondsOf(unit, durations)) * 1000;
-      const result = await runWithRetries({ ...lists, retries }, () => run(unit, limitMs));
-      const { passed, problems, seconds, retried } = result;
-      results.get(unit).push(result);
-      console.error(`${result.unit}: ${passed.length} passed, ${problems.length} failed in ${Math.round(seconds)} s`);
-      if (problems.length > 0) console.error(`    first: ${problems[0].key}`);
+      const result = await runWithRetries({ ...lists, retries }, () => attempt(run, unit, limitMs));
+      const { problems, seconds, retried } = result;
+      if (problems.length === 0) passes?.add(result);
       if (options.time) recordDuration(suite, unit, seconds / (retried.length + 1));
-      onResult(result);
+      report(result, `${Math.round(seconds)} s`);
     }
   };
   await Promise.all(Array.from({ length: Math.min(Number(options.jobs), waiting.length) }, work));

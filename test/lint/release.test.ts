@@ -1,15 +1,25 @@
 /** Checks the version, the published names and the refusals of a release. The part `release` rehearses a whole one. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import { pathOf } from '../../scripts/apt.mjs';
 import { newestChange, outdatedFiles, problemWith, readIdentity } from '../../scripts/release/identity.mjs';
 import { PROJECT } from '../support/programs.mjs';
 
-const FILES =
-  'scripts test/parts.mjs docs package.json package-lock.json README.md CHANGELOG.md python/pyproject.toml src/base';
+const FILES = 'scripts docs package.json package-lock.json README.md CHANGELOG.md python/pyproject.toml src/base';
 const identity = readIdentity(PROJECT);
 
 /** A repository with the files that a release checks first. It has version 7.0.0, and no published names. */
@@ -91,6 +101,7 @@ describe('a release is refused before it builds', () => {
     ['without a name to upload', unchanged, LOCAL, 'has no name on npm'],
     ['to publish without the suites', unchanged, ['--skip', 'suites', '--upload', 'npm'], 'needs a --registry'],
     ['to publish without a hunt', unchanged, ['--skip', 'hunt', '--upload', 'pypi'], 'needs a --index on this machine'],
+    ['with too many jobs', unchanged, ['--jobs', '13'], 'from 1 to 12'],
     ['with an unused address', unchanged, LOCAL.slice(2), '--registry needs --upload npm'],
   ])('%s', (_, change, options, message) => {
     const repo = repository();
@@ -99,6 +110,37 @@ describe('a release is refused before it builds', () => {
     expect(stderr).toContain(message);
     expect(status).not.toBe(0);
     expect(existsSync(join(repo.dir, 'build'))).toBe(false);
+  });
+});
+
+describe.skipIf(process.platform === 'win32')('the check of the tools', () => {
+  /** Runs a release on a simulated platform, whose PATH has only git, npm, tar and a Python of this version. */
+  function releaseOn(platform, python, ...args) {
+    const { dir, write } = repository();
+    const PATH = join(dir, '.git/bin');
+    mkdirSync(PATH);
+    for (const name of ['git', 'npm', 'tar']) symlinkSync(pathOf(name), join(PATH, name));
+    for (const name of ['python3', 'apt-get'])
+      writeFileSync(join(PATH, name), `#!/bin/sh\necho ${python}\n`, { mode: 0o755 });
+    write('.git/os.cjs', `Object.defineProperty(process, 'platform', { value: '${platform}' });`);
+    const command = ['-r', './.git/os.cjs', 'scripts/release/release.mjs', ...args];
+    const result = spawnSync(process.execPath, command, { cwd: dir, env: { PATH }, encoding: 'utf8' });
+    expect(existsSync(join(dir, 'build'))).toBe(false);
+    return result;
+  }
+
+  test('lists everything that is missing, with its remedy', () => {
+    const { status, stderr } = releaseOn('linux', '3.9.6');
+    expect(stderr).toMatch(/Python 3.*install redis-server.*micromamba.*install tcl-tls/s);
+    expect(status).toBe(1);
+  });
+
+  test('points the owner of a Mac to the workflow, and to a rehearsal that it accepts', () => {
+    const { stderr } = releaseOn('darwin', '3.9.6');
+    expect(stderr).toMatch(/Debian 12.*x86-64.*brew install python.*gh workflow run release.yml/s);
+    expect(stderr).not.toContain('micromamba');
+    const rehearsal = /npm run release -- (.*)/.exec(stderr)[1].split(' ');
+    expect(releaseOn('darwin', '3.13.0', '--check', ...rehearsal)).toMatchObject({ status: 0, stderr: '' });
   });
 });
 

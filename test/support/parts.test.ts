@@ -1,5 +1,5 @@
 /** The scripts behind the test tiers: a failing, silent or hanging runner must never count as a pass. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -175,32 +175,6 @@ test('test/exhaustive.txt names existing files, and leaves another test in each 
   const keepsTest = (dir) =>
     readdirSync(join(ROOT, dir)).some((name) => name.endsWith('.test.ts') && !listed.includes(`${dir}/${name}`));
   expect(listed.map(dirname).filter((dir) => !keepsTest(dir))).toEqual([]);
-});
-
-test('a release repeats an official suite until it has passed with the committed files', () => {
-  const scripts = ['scripts/release/suites.mjs', 'scripts/release/run.mjs'];
-  const cwd = directoryWith({
-    ...Object.fromEntries(scripts.map((path) => [path, readFileSync(join(ROOT, path), 'utf8')])),
-    '.gitignore': 'build',
-    'release.mjs': "(await import('./scripts/release/suites.mjs')).runOfficialSuites();",
-    'test/parts.mjs': "export const PARTS = [{ name: 'official-a' }, { name: 'other' }];",
-    'scripts/run-parts.mjs': `console.log('ran', ...process.argv.slice(2));
-      if (process.env.OUTCOME === 'fails') process.exit(1);
-      if (process.env.OUTCOME === 'edited') (await import('node:fs')).writeFileSync('skip.txt', '');`,
-  });
-  const git = gitIn(cwd);
-  for (const args of [['init'], ['add', '.'], ['commit', '--message', 'a']]) git(...args);
-  const release = (OUTCOME: string) => {
-    const { status, stdout } = spawnSync(process.execPath, ['release.mjs'], { cwd, env: { ...process.env, OUTCOME } });
-    rmSync(join(cwd, 'skip.txt'), { force: true });
-    return `${status}: ${stdout}`.trim();
-  };
-  expect(['fails', 'edited', 'passes', 'fails'].map(release)).toEqual([
-    '1: ran official-a',
-    '1: ran official-a',
-    '0: ran official-a',
-    '0: official-a has already passed with these files.',
-  ]);
 });
 
 describe('the rotation', () => {

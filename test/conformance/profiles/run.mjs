@@ -106,6 +106,7 @@ async function main() {
       baseline: readList(path),
       reference,
       reasons,
+      skips,
       retries: [],
       onlyReference: true,
     },

@@ -2,8 +2,8 @@
  * Rehearses a release: `node --import tsx test/conformance/release/run.mjs`.
  *
  * A copy of the project gets other names and a new version, and is uploaded to registries on loopback. Empty projects
- * then install it with the lines of its own manual, and run the manual's examples. `--only npm` or `--only pypi`
- * selects one of the two packages.
+ * then install it with the lines of its own manual, and run the manual's examples. `--only` selects `npm`, `pypi` or
+ * `site`.
  */
 import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,6 +14,7 @@ import { withTempDir } from '../cluster/nodes.mjs';
 import { endRuns } from '../harness.mjs';
 import { expectPassed, fetchPinned, pinnedWheels, run } from '../installed.mjs';
 import { runSuites } from '../suites.mjs';
+import { checkPackages, checkSite, checkUpload } from './archives.mjs';
 import { withRegistries } from './registries.mjs';
 
 const [VERSION, NPM_NAME, PYPI_NAME] = ['9.8.7', '@acme/redis-for-tests', 'acme-redis-for-tests'];
@@ -59,6 +60,8 @@ function withRelease(checks, target, use) {
         const text = await release(`--upload ${target} ${address}`);
         expect(text.includes('Using the files in build/release') && (await isListed()), text);
       });
+      await checkPackages(checks, copy);
+      if (target === 'npm') await checkUpload(checks, copy, join(dir, 'npm-storage', NPM_NAME));
       await use({ dir, index, variables, read: (page) => readFileSync(join(copy, page), 'utf8') });
     }),
   );
@@ -144,8 +147,15 @@ async function installFromIndex(checks, { dir, index, read }) {
   });
 }
 
+async function releaseSite(checks, dir) {
+  const copy = await prepareCopy(dir);
+  await shell(copy, 'npm run -s release -- --skip tests,hunt');
+  await checkSite(checks, copy);
+}
+
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, endRuns);
 await runSuites('release', ['python3', 'git'], {
   npm: (checks) => withRelease(checks, 'npm', (release) => installFromNpm(checks, release)),
   pypi: (checks) => withRelease(checks, 'pypi', (release) => installFromIndex(checks, release)),
+  site: (checks) => withTempDir((dir) => releaseSite(checks, dir)),
 });
