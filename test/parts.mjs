@@ -445,7 +445,7 @@ export const PARTS = [
   }),
   part('python-lint', 'ruff on all Python files, and mypy on the package', js('pytest/lint.mjs'), { ci: [15, ''] }),
   part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs'), {
-    ci: [95, '--only {npm|pypi}'],
+    ci: [95, '--only {npm|pypi|site}'],
   }),
   part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), {
     ci: [20, '--cases 9 --seed {1..30}'],
