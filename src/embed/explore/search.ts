@@ -174,7 +174,7 @@ class Search {
       throw thrown === null ? searchError(problem) : errorWith(problem, thrown);
     }
     // Actors that sleep, block or call `others` overlap in the default order too, so this may be a race.
-    const isRace = hasFailed(result) && !actors.scheduler.isSerial && !thrown?.isAllowed;
+    const isRace = hasFailed(result) && !actors.scheduler.isSerial;
     if (isRace) this.schedules.judge(result);
     if (this.verdicts.failures.length > 0)
       throw this.verdicts.error(`${tool} failed in the first order that it tried.`, this.schedules.notes);
