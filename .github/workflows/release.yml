@@ -83,11 +83,13 @@ jobs:
       - uses: actions/download-artifact@v4
         with:
           name: release
+      - id: registry
+        run: echo "url=$(npm config get registry)" >> "$GITHUB_OUTPUT"
       # Trusted publishing needs npm 11.5.1, which Node 20 does not include.
       - uses: actions/setup-node@v5
         with:
           node-version: '24'
-          registry-url: https://registry.npmjs.org
+          registry-url: ${{ steps.registry.outputs.url }}
       - run: sha256sum --check SHA256SUMS
       - run: npm publish ./*.tgz --access public --provenance
         env:
