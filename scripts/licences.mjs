@@ -49,8 +49,12 @@ const PACKAGE = /^.*node_modules\/(?:@[^/]+\/)?[^/]+(?=\/)/;
  * @param root the project directory
  */
 export function bundledPackages(inputs, root) {
+  return packagesOf([...inputs, `node_modules/${LUA_PACKAGE}/`], root);
+}
+
+function packagesOf(inputs, root) {
   const dirs = inputs.map((input) => PACKAGE.exec(input)?.[0]).filter((dir) => dir !== undefined);
-  return [...new Set([...dirs, `node_modules/${LUA_PACKAGE}`])]
+  return [...new Set(dirs)]
     .sort()
     .map((dir) => ({ ...JSON.parse(readFileSync(join(root, dir, 'package.json'), 'utf8')), dir: join(root, dir) }));
 }
@@ -58,10 +62,22 @@ export function bundledPackages(inputs, root) {
 export function licencesOf(inputs, root) {
   const packages = bundledPackages(inputs, root);
   const others = [...packages.flatMap(({ name }) => IN_BINARY[name] ?? []), ...INTERFACE_TEXT];
-  const sections = [
-    ...packages.map(({ name, version, dir }) => [`${name} ${version}`, licenceTextIn(dir)]),
+  return format([
+    ...packages.map(sectionOf),
     ...others.map((row) => [`${row.name}: ${row.role}`, noticeOf(row, root)]),
-  ];
+  ]);
+}
+
+/** For a bundle that has no server in it. */
+export function packageLicencesOf(inputs, root) {
+  return format(packagesOf(inputs, root).map(sectionOf));
+}
+
+function sectionOf({ name, version, dir }) {
+  return [`${name} ${version}`, licenceTextIn(dir)];
+}
+
+function format(sections) {
   return [HEADER, ...sections.map(([title, text]) => `${'='.repeat(80)}\n${title}\n\n${text.trim()}\n`)].join('\n');
 }
 

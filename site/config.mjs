@@ -1,6 +1,7 @@
 /** The VitePress configuration. The navigation comes from docs/README.md. */
 import { readManual, slugify } from '../scripts/manual.mjs';
 import { readIdentity } from '../scripts/release/identity.mjs';
+import { notices } from './notices.mjs';
 import { pageName, ROOT } from './pages.mjs';
 import { PLACEHOLDER } from './relocate.mjs';
 
@@ -37,7 +38,11 @@ export default {
         `<code v-pre>${markdown.utils.escapeHtml(tokens[i].content)}</code>`;
     },
   },
-  vite: { esbuild: { tsconfigRaw: '{}' }, build: { chunkSizeWarningLimit: 2000, reportCompressedSize: false } },
+  vite: {
+    plugins: [notices],
+    esbuild: { tsconfigRaw: '{}' },
+    build: { chunkSizeWarningLimit: 2000, reportCompressedSize: false },
+  },
   themeConfig: {
     logo: '/logo.svg',
     search: { provider: 'local', options: { miniSearch } },
@@ -57,7 +62,8 @@ export default {
     })),
     footer: {
       message:
-        'MIT license, with <a href="./lab/LICENSES.txt" target="_self">third-party notices</a>. ' +
+        'MIT license, with third-party notices for <a href="./LICENSES.txt" target="_self">this site</a> and ' +
+        '<a href="./lab/LICENSES.txt" target="_self">the lab</a>. ' +
         'Redis is a trademark of Redis Ltd.; sextet is an independent project.',
     },
   },

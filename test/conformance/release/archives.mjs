@@ -79,6 +79,7 @@ export function checkSite(checks, project) {
     const site = join(await unpack(project, /^sextet-site/), 'site');
     expectTexts(join(site, 'index.html'), ['href="./lab/LICENSES.txt"']);
     expectTexts(join(site, 'lab/LICENSES.txt'), INTERFACE);
+    expectTexts(join(site, 'LICENSES.txt'), ['\nvitepress ', '\n@vue/runtime-core ', '\nminisearch ']);
     const listing = await run(project, 'tar', ['-tvf', fileIn(join(project, 'build/release'), /^sextet-site/)]);
     expect(/^\S+ \d+\/\d+ /.test(listing), listing.split('\n')[0]);
   });
