@@ -13,9 +13,7 @@ import { REAL_SUBCOMMANDS } from './absent-commands.js';
 import type { CommandCatalog } from './command-catalog.js';
 import { hasWhitespace, lowerCase, RULE_ERRORS, type RuleError } from './rule-error.js';
 
-const MISUSE =
-  'Deprecation warning: Allowing a first arg of an otherwise blocked command is a misuse of ACL and may get disabled ' +
-  'in the future';
+const MISUSE = 'An ACL rule allows a command only for one first argument. Redis has deprecated such rules';
 
 export class AllowedCommands {
   /** True after `+@all`, until any command is denied. */

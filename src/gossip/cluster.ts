@@ -202,8 +202,8 @@ export class Cluster {
     const isMisfiled = (node: Node): boolean => node.shardId !== '' && node.shardId !== state.shardIdOf(node);
     if (state.rules.repairsNodesConf && state.table.all().some(isMisfiled))
       ctx.saveDurably("a replica's shard ID differed from its primary's");
-    if (!this.isNew) return ctx.log('notice', `Node configuration loaded, I'm ${this.myId}`);
-    ctx.log('notice', `No cluster configuration found, I'm ${this.myId}`);
+    if (!this.isNew) return ctx.log('notice', `Restored the cluster state of node ${this.myId}`);
+    ctx.log('notice', `Starting as a new cluster node with ID ${this.myId}`);
     ctx.saveDurably('new node');
   }
 
@@ -235,7 +235,7 @@ export class Cluster {
     const { ip, busPort } = link.node.address;
     sendFirstPacket(this.state, link.node, ctx);
     if (this.state.durable !== null) sendStatus(this.state.durable, [link.node], ctx);
-    ctx.log('debug', `Connecting with Node ${link.node.id} at ${ip}:${busPort}`);
+    ctx.log('debug', `Opened a bus link to ${link.node.id} at ${ip}:${busPort}`);
   }
 
   private onReplicated(facts: Replicated, ctx: StepContext): void {
@@ -340,7 +340,8 @@ export class Cluster {
     } else if (sender) {
       this.onMessage(packet, sender, ctx);
     } else if (packet.type === 'FAIL') {
-      const message = `Ignoring FAIL message from unknown node ${packet.sender.senderId} about ${packet.body.nodeId}`;
+      const message =
+        `${packet.sender.senderId} is not a member, ` + `so its FAIL about ${packet.body.nodeId} does not count`;
       ctx.log('notice', message);
     }
   }

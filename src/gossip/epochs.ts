@@ -85,6 +85,6 @@ export function resolveCollision(state: ClusterState, sender: Node, ctx: StepCon
   state.currentEpoch++;
   state.me.configEpoch = state.currentEpoch;
   ctx.saveDurably('a config epoch collision');
-  const message = `WARNING: configEpoch collision with node ${sender.id}. configEpoch set to ${state.me.configEpoch}`;
+  const message = `Node ${sender.id} has the same config epoch, so this node moves to ${state.me.configEpoch}`;
   ctx.log('verbose', message);
 }

@@ -118,7 +118,7 @@ class ConfReader {
       else if (name.toLowerCase() === 'lastvoteepoch') this.saved.lastVoteEpoch = value;
       else if (name === EMPTIED_EPOCH) this.saved.emptiedEpoch = value;
       else if (name === HALTED_OFFSET) this.saved.haltedOffset = value;
-      else this.warnings.push(`Skipping unknown cluster config variable '${name}'`);
+      else this.warnings.push(`Ignoring '${name}' in the vars line of nodes.conf`);
     }
     return null;
   }

@@ -210,7 +210,7 @@ function updateAddress(state: ClusterState, node: Node, address: BusAddress, ctx
   const same = sameAddress(node.address, address) && node.address.plainPort === address.plainPort;
   if (same || address.ip === '' || node === state.me) return;
   moveTo(state, node, address, ctx);
-  ctx.log('warning', `Address updated for node ${node.id}, now ${address.ip}:${address.port}`);
+  ctx.log('warning', `Node ${node.id} has moved to ${address.ip}:${address.port}`);
   ctx.save('a node changed its address');
 }
 

@@ -78,7 +78,7 @@ export function applyClaim(
   ctx: StepContext,
 ): void {
   if (claimant === state.me) {
-    ctx.log('warning', 'Discarding UPDATE message about myself.');
+    ctx.log('warning', 'Ignoring an UPDATE that describes this node.');
     return;
   }
   if (state.profile.replicatedSetSlot) followFailover(state, claimant, epoch, ctx);
@@ -209,7 +209,7 @@ export function correctOldClaim(
 export function processUpdate(state: ClusterState, update: SlotUpdate, ctx: StepContext): void {
   const node = state.table.get(update.nodeId);
   if (!node || node.inHandshake || node.configEpoch >= update.configEpoch) return;
-  if (node === state.me) return ctx.log('warning', 'Discarding UPDATE message about myself.');
+  if (node === state.me) return ctx.log('warning', 'Ignoring an UPDATE that describes this node.');
   if (mayUndoImport(state, node, update.slots, ctx.now)) return holdUpdate(state, update);
   if (node.role === 'replica') becomePrimary(state, node, ctx);
   adoptConfigEpoch(state, node, update.configEpoch, ctx);

@@ -164,9 +164,8 @@ export class Memory {
     if (maxmemory > 0 && used > maxmemory)
       this.host.log.log(
         'warning',
-        `WARNING: the new maxmemory value set via CONFIG SET (${maxmemory}) is smaller than the current memory usage ` +
-          `(${used}). This will result in key eviction and/or the inability to accept new write ` +
-          'commands depending on the maxmemory-policy.',
+        `maxmemory is now ${maxmemory} bytes, but ${used} are in use. Until the data fits, ` +
+          'maxmemory-policy evicts keys or refuses writes.',
       );
     this.evictSoon();
     return null;

@@ -25,8 +25,7 @@ export function moduleRefusal(
     if (module === null) reason = `only ${MODULE_NAMES.map(moduleFile).join(', ')} are built in`;
     else if (directives.slice(0, i).some(([earlier = '']) => moduleOfPath(earlier) === module))
       reason = `the ${module} module is already loaded`;
-    if (reason !== null)
-      return [`Module ${path} failed to load: ${reason}`, `Can't load module from ${path}: server aborting`];
+    if (reason !== null) return [`Module ${path} failed to load: ${reason}`, `Can't start without the module ${path}`];
   }
   return null;
 }

@@ -53,7 +53,7 @@ export type FeedResult =
  * cluster mode, where Redis crashes instead, an explanation is appended.
  */
 export function describeDatabase(index: number, databaseCount: number): string {
-  const message = `FATAL: Data file was created with a Redis server configured to handle more than ${databaseCount} databases`;
+  const message = `Error: the snapshot uses a database beyond the ${databaseCount} configured. Raise 'databases'`;
   if (databaseCount > 1) return `${message}. Exiting`;
   const why = `It has keys in database ${index}, and a cluster node has only database 0 by default`;
   const raise = `set cluster-databases to at least ${index + 1} in the configuration file`;

@@ -222,7 +222,7 @@ export class RdbLoader {
     if (this.options.checksum && !this.checksumMissing && !crc.isAt(view, p)) {
       const got = view.getBigUint64(p, true).toString(16);
       const expected = BigInt(`0x${crc}`).toString(16);
-      return this.bad(`Wrong RDB checksum expected: (${expected}) but got (${got}). Aborting now.`);
+      return this.bad(`Wrong RDB checksum: the content gives ${expected}, and the file states ${got}.`);
     }
     input.p += CHECKSUM_BYTES;
     this.stage = STAGE.DONE;

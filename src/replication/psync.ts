@@ -57,29 +57,29 @@ export function describePsync(
   name: string,
 ): LogLine[] {
   const { id, offset } = request;
-  const refused = 'Partial resynchronization not accepted:';
+  const refused = 'A full sync is needed:';
   if (verdict.partial) {
     const bytes = backlog === null ? 0 : backlog.end - verdict.from;
-    const sending = `Sending ${bytes} bytes of backlog starting from offset ${offset}.`;
-    return notice(`Partial resynchronization request from ${name} accepted. ${sending}`);
+    const sending = `It missed ${bytes} bytes, from offset ${offset}.`;
+    return notice(`Replica ${name} resumes from the backlog. ${sending}`);
   }
   switch (verdict.why) {
     case 'requested':
-      return notice(`Full resync requested by replica ${name}`);
+      return notice(`Replica ${name} has no history to resume`);
     case 'id-mismatch': {
       const both = `'${history.id}' and '${history.secondId}'`;
-      return notice(`${refused} Replication ID mismatch (Replica asked for '${id}', my replication IDs are ${both})`);
+      return notice(`${refused} the replica follows history '${id}', and this server knows only ${both}`);
     }
     case 'diverged':
-      return notice(`${refused} Requested offset for second ID was ${offset}, but I can reply up to ${verdict.at}`);
+      return notice(`${refused} the replica wants offset ${offset}, but the histories diverged at ${verdict.at}`);
     default:
       return lackOfBacklog(offset > history.offset, offset, name);
   }
 }
 
 function lackOfBacklog(isAhead: boolean, offset: number, name: string): LogLine[] {
-  const line = `Unable to partial resync with replica ${name} for lack of backlog (Replica request was: ${offset}).`;
-  const ahead = `Warning: replica ${name} tried to PSYNC with an offset that is greater than the master replication offset.`;
+  const line = `Unable to partial resync with replica ${name} for lack of backlog at offset ${offset}.`;
+  const ahead = `Replica ${name} claims more of the stream than this server has written.`;
   return isAhead ? [...notice(line), { level: 'warning', text: ahead }] : notice(line);
 }
 

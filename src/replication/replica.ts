@@ -188,7 +188,7 @@ export class Follower {
     if (this.state !== 'connecting') return;
     this.lastIoAt = now;
     this.state = 'ping';
-    this.log('notice', 'Non blocking connect for SYNC fired the event.');
+    this.log('notice', 'Connected to the primary; starting the handshake.');
     this.send(['PING']);
   }
 
@@ -202,8 +202,8 @@ export class Follower {
   /** Handles the reply to PING. An authentication error is acceptable here, because AUTH is sent next. */
   private onPingReply(line: string): void {
     const mayContinue = line.startsWith('+') || AUTH_REQUIRED_REPLIES.some((start) => line.startsWith(start));
-    if (!mayContinue) return this.failHandshake(`Error reply to PING from master: '${line}'`, line);
-    this.log('notice', 'Master replied to PING, replication can continue...');
+    if (!mayContinue) return this.failHandshake(`The primary refused PING: '${line}'`, line);
+    this.log('notice', 'The primary answered PING.');
     const info = this.info();
     if (line.startsWith('-NOAUTH') && info.password === '') {
       this.recordError("NOAUTH: the primary asks for a password, and 'masterauth' is not set");
@@ -237,7 +237,7 @@ export class Follower {
     const what = this.pendingReplies.shift();
     if (what === 'MYID') return this.onNodeIdReply(line);
     if (line.startsWith('-') && what === 'AUTH') return this.failHandshake(`Unable to AUTH to MASTER: ${line}`, line);
-    if (line.startsWith('-')) this.log('notice', `(Non critical) Master does not understand REPLCONF ${what}: ${line}`);
+    if (line.startsWith('-')) this.log('notice', `Continuing although the primary refused REPLCONF ${what}: ${line}`);
     if (this.pendingReplies.length === 0) this.sendPsync();
   }
 
@@ -261,11 +261,11 @@ export class Follower {
     const { resume } = this.info();
     this.state = 'psync';
     if (resume === null) {
-      this.log('notice', 'Partial resynchronization not possible (no cached master)');
+      this.log('notice', 'Asking for a full sync, with no history to resume');
       return this.send(['PSYNC', '?', '-1']);
     }
     const next = String(resume.offset + 1);
-    this.log('notice', `Trying a partial resynchronization (request ${resume.id}:${next}).`);
+    this.log('notice', `Asking to resume the stream at ${resume.id}:${next}.`);
     this.send(['PSYNC', resume.id, next, ...(this.isFailover ? ['FAILOVER'] : [])]);
   }
 
@@ -275,12 +275,11 @@ export class Follower {
     const isFailover = this.endFailover(false);
     this.recordError(withoutDash(line));
     if (line.startsWith('-NOMASTERLINK') || line.startsWith('-LOADING')) {
-      this.log('notice', `Master is currently unable to PSYNC but should be in the future: ${line}`);
+      this.log('notice', `The primary is not ready to sync yet: ${line}`);
       return this.retryOnNextTick();
     }
-    if (line.startsWith('-ERR'))
-      this.log('notice', `Master does not support PSYNC or is in error state (reply: ${line})`);
-    else this.log('warning', `Unexpected reply to PSYNC from master: ${line}`);
+    if (line.startsWith('-ERR')) this.log('notice', `The primary refused PSYNC: ${line}`);
+    else this.log('warning', `Cannot interpret the answer to PSYNC: ${line}`);
     if (isFailover) return this.retryOnNextTick();
     this.log('notice', 'Retrying with SYNC...');
     this.send(['SYNC']);
@@ -295,7 +294,7 @@ export class Follower {
     this.endFailover(true);
     const isValid = id.length === ID_DIGITS && digits !== '' && Number.isSafeInteger(offset) && offset >= 0;
     if (isValid) this.log('notice', `Full resync from master: ${id}:${offset}`);
-    else this.log('warning', 'Master replied with wrong +FULLRESYNC syntax.');
+    else this.log('warning', 'The +FULLRESYNC line lacks a valid replication ID.');
     this.state = 'transfer';
     this.lastIoAt = now;
     this.emit({ kind: 'Transfer', id: isValid ? id : null, offset: isValid ? offset : 0 });
@@ -310,7 +309,7 @@ export class Follower {
     this.lastError = '';
     this.lastIoAt = now;
     this.emit({ kind: 'Resume', id: id.length === ID_DIGITS ? id : null });
-    this.log('notice', 'MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.');
+    this.log('notice', 'The replication stream continues without a full sync.');
   }
 
   private endFailover(accepted: boolean): boolean {
@@ -349,7 +348,7 @@ export class Follower {
 
   private retry(failures: number, now: number): void {
     if (failures <= IMMEDIATE_RETRIES) {
-      this.log('notice', `Reconnecting to MASTER ${this.host}:${this.port} after failure`);
+      this.log('notice', `Reconnecting to MASTER ${this.host}:${this.port} (retry)`);
       return this.connect(now);
     }
     const delayMs = Math.min(FIRST_BACKOFF_MS * 2 ** (failures - IMMEDIATE_RETRIES - 1), MAX_BACKOFF_MS);
@@ -373,12 +372,15 @@ export class Follower {
       case 'connect':
         return;
       case 'connecting':
-        this.log('warning', `Error condition on socket for SYNC: ${reason}`);
+        this.log('warning', `Cannot connect to the primary: ${reason}`);
         this.recordError(reason);
         this.state = 'connect';
         return;
       case 'transfer':
-        this.log('warning', `I/O error trying to sync with MASTER: ${reason === '' ? 'connection lost' : reason}`);
+        this.log(
+          'warning',
+          `The link to the primary broke during the full sync: ${reason === '' ? 'connection lost' : reason}`,
+        );
         this.recordError('the connection was lost during the full sync; see the log of the primary');
         if (++this.lostTransfers > IMMEDIATE_RETRIES) this.announcesVersion = true;
         // Do not back off after an interrupted diskless load. Redis' test 'diskless loading short read' interrupts 100
@@ -387,8 +389,8 @@ export class Follower {
       case 'connected':
         return this.reconnect(now);
       default:
-        if (reason !== '') this.log('warning', `Failed to read response from the server: ${reason}`);
-        this.log('warning', 'Master did not respond to command during SYNC handshake');
+        if (reason !== '') this.log('warning', `Reading from the primary failed: ${reason}`);
+        this.log('warning', 'The link to the primary closed during the handshake');
         this.endFailover(false);
         this.state = 'connect';
     }
@@ -405,7 +407,7 @@ export class Follower {
     this.attempts.current = 0;
     this.log('warning', 'Connection with master lost.');
     this.emit({ kind: 'Lost' });
-    if (this.info().resume !== null) this.log('notice', 'Caching the disconnected master state.');
+    if (this.info().resume !== null) this.log('notice', 'Keeping the replication offset for the next connection.');
   }
 
   private tick(now: number): void {
@@ -417,12 +419,12 @@ export class Follower {
     if (this.state === 'none' || now - this.lastIoAt <= this.info().timeoutMs) return;
     this.emit({ kind: 'Close' });
     if (this.state === 'connected') {
-      this.log('warning', 'MASTER timeout: no data nor PING received...');
+      this.log('warning', 'MASTER timeout: the link was silent for longer than repl-timeout.');
       return this.reconnect(now);
     }
     this.log('warning', this.state === 'transfer' ? TRANSFER_TIMEOUT : 'Timeout connecting to the MASTER...');
     this.recordError('timed out waiting for the primary');
-    this.log('notice', `Reconnecting to MASTER ${this.host}:${this.port} after failure`);
+    this.log('notice', `Reconnecting to MASTER ${this.host}:${this.port} (retry)`);
     this.connect(now);
   }
 
@@ -459,8 +461,7 @@ const HALTED =
   'failover until a full sync succeeds.';
 
 const TRANSFER_TIMEOUT =
-  'Timeout receiving bulk data from MASTER... If the problem persists try to set the ' +
-  "'repl-timeout' parameter in redis.conf to a larger value.";
+  "The primary's snapshot stalled for longer than repl-timeout. Raise it if the primary or the network is slow.";
 
 function withoutDash(line: string): string {
   return line.startsWith('-') ? line.slice(1) : line;

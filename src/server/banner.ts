@@ -21,7 +21,7 @@ export function logStartup({ profile }: Config, argumentCount: number, log: Log)
 }
 
 function noFile(): string {
-  return `Warning: no config file specified, using the default config. In order to specify a config file use ${TITLE} /path/to/redis.conf`;
+  return `Starting without a config file. To use one, pass its path as the first argument of ${TITLE}.`;
 }
 
 /** Logs the logo or, if it is disabled, a one-line summary. */

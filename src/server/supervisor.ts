@@ -22,9 +22,7 @@ const PROGRAM = 'systemd-notify';
  * wait for systemd to process it.
  */
 const AFTERWARDS = 'barrier';
-const TIMEOUTS =
-  'Supervised by systemd. Please make sure you set appropriate values for TimeoutStartSec and TimeoutStopSec in your ' +
-  'service unit.';
+const TIMEOUTS = 'Reporting to systemd. TimeoutStartSec must cover loading the data, and TimeoutStopSec saving it.';
 const NEEDS_ACCESS = `This server notifies systemd through ${PROGRAM}, so its service unit needs NotifyAccess=all.`;
 
 export class RealSupervisor implements Supervisor {
@@ -46,7 +44,7 @@ export class RealSupervisor implements Supervisor {
     if (this.wanted === 'auto' && this.kind !== 'no') log.log('verbose', `${found} supervision detected.`);
     if (this.problem !== '') log.log('warning', this.problem);
     if (this.kind === 'upstart') {
-      log.log('notice', 'supervised by upstart, will stop to signal readiness.');
+      log.log('notice', 'Reporting readiness to upstart with SIGSTOP.');
       process.kill(process.pid, 'SIGSTOP');
       delete process.env.UPSTART_JOB;
     }
@@ -57,20 +55,20 @@ export class RealSupervisor implements Supervisor {
   }
 
   ready(isReplica: boolean): void {
-    const status = isReplica ? ' in read-only mode. Waiting for MASTER <-> REPLICA sync' : '';
+    const status = isReplica ? '; read-only until the sync with the primary ends' : '';
     this.notify(`STATUS=Ready to accept connections${status}`, 'READY=1');
   }
 
   notify(...args: string[]): void {
     if (this.kind !== 'systemd') return;
-    if (!MAY_SPAWN) return this.log?.log('warning', `systemd supervision error: ${SPAWN_DENIED}`);
+    if (!MAY_SPAWN) return this.log?.log('warning', `Cannot report to systemd: ${SPAWN_DENIED}`);
     const child = spawn(PROGRAM, args, { stdio: ['ignore', 'ignore', 'pipe'] });
     let stderrText = '';
     child.stderr.on('data', (text: Buffer) => (stderrText += text.toString()));
     child.on('error', (error) => (stderrText = error.message));
     child.on('close', (code) => {
       if (code === 0 || stderrText.includes(AFTERWARDS)) return;
-      this.log?.log('warning', `systemd supervision error: ${byteString(stderrText.trim())}`);
+      this.log?.log('warning', `Cannot report to systemd: ${byteString(stderrText.trim())}`);
     });
   }
 }
@@ -84,8 +82,8 @@ function problemWith(kind: Kind): string {
   const { UPSTART_JOB: job, NOTIFY_SOCKET: socket } = process.env;
   if (kind === 'upstart' && process.platform === 'win32')
     return 'upstart supervision needs SIGSTOP, which Windows lacks';
-  if (kind === 'upstart' && job === undefined) return 'upstart supervision requested, but UPSTART_JOB not found!';
+  if (kind === 'upstart' && job === undefined) return 'Cannot report to upstart: UPSTART_JOB is not set.';
   if (kind !== 'systemd') return '';
-  if (socket === undefined) return 'systemd supervision error: NOTIFY_SOCKET not found!';
-  return socket.startsWith('/') && !existsSync(socket) ? 'systemd supervision error: sd_notify: -2' : '';
+  if (socket === undefined) return 'Cannot report to systemd: NOTIFY_SOCKET is not set.';
+  return socket.startsWith('/') && !existsSync(socket) ? 'Cannot report to systemd: NOTIFY_SOCKET does not exist.' : '';
 }

@@ -108,7 +108,7 @@ test('each rule that allows a specific first argument (+command|arg) logs a depr
   const server = new TestNode('user al +select|0');
   server.connect().cmd('ACL SETUSER joe +get +config|get +SET|Key (+select|1)');
   expect(
-    server.log.filter((line) => line.includes('Deprecation')).map((line) => line.replace(/^.*future /, '')),
+    server.log.filter((line) => line.includes('has deprecated')).map((line) => line.replace(/^.*such rules /, '')),
   ).toEqual(['(offender: +select|0)', '(offender: +SET|Key)', '(offender: +select|1)']);
 });
 

@@ -74,7 +74,7 @@ describe('check-aof on a single file', () => {
   test('a length above 2 GiB is refused before the string is read', async () => {
     const { code, lines } = await check({ log: '*1\r\n$3700000005\r\nPING\r\n' });
     expect(code).toBe(1);
-    expect(lines[1]).toContain('Expected to read string of 3700000005 bytes, which is not in the suitable range');
+    expect(lines[1]).toContain('Expected to read string of 3700000005 bytes: no argument can have that length');
   });
 
   test('an empty file passes', async () => {
@@ -89,7 +89,7 @@ describe('check-aof on a single file', () => {
       'Start checking Old-Style AOF',
       'AOF DIR/log format error',
       'AOF analyzed: filename=DIR/log, size=6, ok_up_to=0, ok_up_to_line=1, diff=6',
-      'AOF DIR/log is not valid. Use the --fix option to try fixing it.',
+      'AOF DIR/log is not valid. --fix cuts it after the last complete command.',
     ]);
   });
 
@@ -112,7 +112,7 @@ describe('check-aof on a single file', () => {
     expect(outcome.lines).toContain('AOF DIR/log is valid');
     const broken = await check({ log: Buffer.concat([rdb.subarray(0, 12), Buffer.from(VALID)]) });
     expect(broken.code).toBe(1);
-    expect(broken.lines).toContain('RDB preamble of AOF file is not sane, aborting.');
+    expect(broken.lines).toContain('The file starts with a damaged RDB snapshot, which cannot be repaired.');
   });
 
   test('data appended during the check is ignored', () => {
@@ -164,7 +164,7 @@ describe('check-aof --fix', () => {
       'Start checking Old-Style AOF',
       '0x              64: Expected to read 5 bytes, got 0 bytes',
       'AOF analyzed: filename=DIR/log, size=100, ok_up_to=50, ok_up_to_line=25, diff=50',
-      'This will shrink the AOF DIR/log from 100 bytes, with 50 bytes, to 50 bytes',
+      'Repairing DIR/log (100 bytes) deletes its last 50 bytes and keeps 50',
       'Continue? [y/N]: Successfully truncated AOF DIR/log',
     ]);
   });
@@ -261,7 +261,7 @@ describe('check-aof on a multi-part AOF manifest', () => {
 test('check-aof reports a missing EXEC for a truncated command only if the command is inside a transaction', async () => {
   const outcome = await check({ log: `${VALID}${aof('MULTI')}*3\r\n` });
   const at = (VALID.length + aof('MULTI').length + 4).toString(16).padStart(16);
-  expect(messages(outcome)).toContain(`0x${at}: Reached EOF before reading EXEC for MULTI`);
+  expect(messages(outcome)).toContain(`0x${at}: The file ends inside a transaction`);
   expect((await check({ log: `${VALID}*3\r\n` })).lines.join()).not.toContain('EXEC');
 });
 
@@ -274,7 +274,7 @@ describe('check-aof --truncate-to-timestamp', () => {
     ['keeps a file with only older commands', 300, 0, TIMESTAMPED.length, 'AOF DIR/log is valid'],
     ['truncates at the first later timestamp', 199, 0, second,         'Successfully truncated AOF DIR/log to timestamp 199'],
     ['keeps commands at the exact timestamp', 200, 0, third,          'Successfully truncated AOF DIR/log to timestamp 200'],
-    ['fails if every command is later', 99,  1, TIMESTAMPED.length, 'AOF DIR/log has nothing before timestamp 99, aborting...'],
+    ['fails if every command is later', 99,  1, TIMESTAMPED.length, 'Nothing would be left of DIR/log: its first timestamp is after 99.'],
   ])('%s', async (_, seconds, code, bytes, message) => {
     const outcome = await check({ log: TIMESTAMPED }, until(seconds));
     expect(outcome.code).toBe(code);
@@ -301,7 +301,7 @@ describe('check-aof --truncate-to-timestamp', () => {
   });
 });
 
-const RANGE = 'which is not in the suitable range';
+const RANGE = 'no argument can have that length';
 
 // biome-ignore format: a table
 test.each<[AofErrorReason, string | null]>([
@@ -309,12 +309,12 @@ test.each<[AofErrorReason, string | null]>([
   [{ why: 'no-line-end', found: [0xff, 0x0a] }, 'Expected \\r\\n, got: ffffffff0a'],
   [{ why: 'wrong-prefix', found: 0x50 }, "Expected prefix '$', got: 'P'"],
   [{ why: 'wrong-prefix', found: 0x1b }, "Expected prefix '$', got: '\\x1b'"],
-  [{ why: 'wrong-length', stated: -1 }, `Expected to read string of -1 bytes, ${RANGE}`],
-  [{ why: 'wrong-length', stated: 1e30 }, `Expected to read string of 9223372036854775807 bytes, ${RANGE}`],
+  [{ why: 'wrong-length', stated: -1 }, `Expected to read string of -1 bytes: ${RANGE}`],
+  [{ why: 'wrong-length', stated: 1e30 }, `Expected to read string of 9223372036854775807 bytes: ${RANGE}`],
   [{ why: 'wrong-count', stated: 0 }, 'Expected an argument count of at least 1, got 0'],
   [{ why: 'nested-multi' }, 'Unexpected MULTI in AOF /log'],
   [{ why: 'stray-exec' }, 'Unexpected EXEC in AOF /log'],
-  [{ why: 'truncated', missing: 'exec' }, 'Reached EOF before reading EXEC for MULTI'],
+  [{ why: 'truncated', missing: 'exec' }, 'The file ends inside a transaction'],
   [{ why: 'truncated', missing: 'annotation' }, 'Reached EOF before the end of an annotation'],
   [{ why: 'truncated', missing: 'bytes', expected: 6, got: 2 }, 'Expected to read 6 bytes, got 2 bytes'],
   [{ why: 'truncated', missing: 'line', found: [13, 0] }, 'Expected \\r\\n, got: 0d00'],

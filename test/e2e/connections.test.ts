@@ -125,7 +125,7 @@ describe('clients that misbehave', () => {
     const client = connect();
     void client.write('GET / HTTP/1.1\r\nHost: localhost\r\n\r\n');
     expect((await client.readToEnd()).toString()).toBe('');
-    expect(server.log()).toContain('# Possible SECURITY ATTACK detected.');
+    expect(server.log()).toContain('# Closed a connection that sent an HTTP request');
   });
 });
 
@@ -149,7 +149,7 @@ describe('listeners and client limits', () => {
     const all = Array.from({ length: 12 }, () => connect({ port: small.port }));
     const received = await Promise.all(all.map(async (client) => String(await client.callRaw('PING')).charAt(0)));
     expect(received.sort()).toEqual([...Array(8).fill('+'), ...Array(4).fill('-')]);
-    expect(small.log()).toContain('# Current maximum open files is 40. maxclients has been reduced to 8 to compensate');
+    expect(small.log()).toContain('# The process may open 40 files. maxclients is now 8.');
     for (const client of all) client.close();
     const last = await until(async () => {
       const client = connect({ port: small.port });

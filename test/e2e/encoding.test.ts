@@ -42,7 +42,7 @@ test('files are created with the configured names, and files named by earlier re
     expect(readdirSync(join(dir, 'журнал'))).toContain('鍵.aof.manifest');
     expect(readFileSync(join(dir, 'redis.conf'), 'utf8')).toContain('dbfilename "cl\\xc3\\xa9.rdb"');
     expect(String(await client.callRaw('INFO', 'server'))).toContain(`config_file:${join(dir, 'redis.conf')}`);
-    await until(() => server.log().includes('Creating AOF incr file 鍵.aof.1.incr.aof'));
+    await until(() => server.log().includes('Creating 鍵.aof.1.incr.aof'));
     const myId = await client.call('CLUSTER', 'MYID');
     await client.call('SHUTDOWN').catch(() => {});
     await until(() => server.hasExited());

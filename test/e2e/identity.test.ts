@@ -67,14 +67,14 @@ async function kill(child: ChildProcess): Promise<void> {
 
 test('a second process cannot use a locked nodes.conf, and a killed node restarts with the same id', async () => {
   const first = await start();
-  expect(first.log).toContain('No cluster configuration found');
+  expect(first.log).toContain('Starting as a new cluster node');
   const second = await start();
   expect(second.code).toBe(1);
-  expect(second.log).toContain('Sorry, the cluster configuration file nodes.conf is already used');
+  expect(second.log).toContain('Another running node has locked nodes.conf');
   await kill(first.child);
   const again = await start();
   expect(again.code).toBeNull();
-  expect(again.log).toContain('Node configuration loaded');
+  expect(again.log).toContain('Restored the cluster state');
   expect(idIn(again.log)).toBe(idIn(first.log));
   await kill(again.child);
 });
@@ -82,21 +82,21 @@ test('a second process cannot use a locked nodes.conf, and a killed node restart
 test.runIf(hasRedis)('redis-server and sextet respect each other’s lock and can use the same nodes.conf', async () => {
   const ours = await start();
   const refused = spawnSync(REDIS, asRedis(await freePort()), { encoding: 'latin1' });
-  expect(refused.stdout).toContain('is already used by a different Redis Cluster node');
+  expect(refused.stdout).toContain('Another running node has locked');
   await kill(ours.child);
   const theirs = spawn(REDIS, asRedis(port), { stdio: ['ignore', 'pipe', 'inherit'] });
   running.add(theirs);
   let log = '';
   for await (const bytes of theirs.stdout) if ((log += String(bytes)).includes(READY)) break;
   expect(idIn(log)).toBe(idIn(ours.log));
-  expect((await start()).log).toContain('is already used by a different Redis Cluster node');
+  expect((await start()).log).toContain('Another running node has locked');
   await kill(theirs);
 });
 
 test('startup fails if the directory of cluster-config-file does not exist', async () => {
   const { code, log } = await start('--cluster-config-file', 'none/nodes.conf');
   expect(code).toBe(1);
-  expect(log).toContain("Can't open none/nodes.conf in order to acquire a lock: No such file or directory");
+  expect(log).toContain("Can't lock none/nodes.conf: No such file or directory");
 });
 
 test('a corrupt nodes.conf aborts startup and is not modified', async () => {
@@ -105,6 +105,6 @@ test('a corrupt nodes.conf aborts startup and is not modified', async () => {
   writeFileSync(path, damaged);
   const { code, log } = await start();
   expect(code).toBe(1);
-  expect(log).toContain('Unrecoverable error: corrupted cluster config file.');
+  expect(log).toContain("Can't start with a corrupted cluster config file.");
   expect(readFileSync(path, 'latin1')).toBe(damaged);
 });

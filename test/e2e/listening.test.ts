@@ -56,9 +56,7 @@ describe('bind', () => {
     const outcome = await listenTo([`-${NOT_OURS}`, '127.0.0.1'], port);
     expect(placesOf(outcome)).toEqual(['127.0.0.1']);
     const reason = 'bind: Cannot assign requested address';
-    expect(outcome.notes).toEqual([
-      `Warning: Could not create server TCP listening socket ${NOT_OURS}:${port}: ${reason}`,
-    ]);
+    expect(outcome.notes).toEqual([`Can't listen on ${NOT_OURS}:${port}: ${reason}`]);
   });
 
   test('an unavailable address without a "-" prefix causes an error and closes the other listeners', async () => {
@@ -74,7 +72,7 @@ describe('bind', () => {
     const { listening, notes } = await listenTo(['-127.0.0.1'], port);
     expect(listening.ok).toBe(false);
     const reason = 'bind: Address already in use';
-    expect(notes).toEqual([`Warning: Could not create server TCP listening socket 127.0.0.1:${port}: ${reason}`]);
+    expect(notes).toEqual([`Can't listen on 127.0.0.1:${port}: ${reason}`]);
   });
 });
 
@@ -133,7 +131,7 @@ describe.skipIf(process.platform === 'win32')('listening on a Unix socket', () =
       expect((await listenToPath(pathOf(107), 0o700)).ok).toBe(true);
       expect(await listenToPath(pathOf(108), 0o700)).toEqual({
         ok: false,
-        line: 'Failed opening Unix socket: unix socket path too long (108), must be under 108',
+        line: 'Failed opening Unix socket: the path has 108 bytes, and the system allows fewer than 108',
       });
     },
   );

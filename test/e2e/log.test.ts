@@ -118,15 +118,11 @@ test.each([
     ['/nowhere/redis.conf'],
     /^\d+:C .* # Fatal error, can't open config file '\/nowhere\/redis\.conf': No such file or directory\n$/,
   ],
-  [
-    'a module',
-    ['--port', '0', '--loadmodule', '/m.so'],
-    /\n\d+:M .* # Can't load module from \/m\.so: server aborting\n$/,
-  ],
+  ['a module', ['--port', '0', '--loadmodule', '/m.so'], /\n\d+:M .* # Can't start without the module \/m\.so\n$/],
   [
     'an unreadable ACL file',
     ['--port', '0', '--aclfile', '/nonexistent/u.acl'],
-    /:M .* # Aborting Redis startup because of ACL errors: Error/,
+    /:M .* # The server does not start with errors in its ACL file: Error/,
   ],
 ])('the server logs an error and exits when started with %s', (_, options, line) => {
   const { status, stdout, stderr } = spawnSync(process.execPath, [BIN, ...options], { encoding: 'utf8' });

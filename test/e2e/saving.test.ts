@@ -82,7 +82,7 @@ test.runIf(isLinux)('BGSAVE fails if its child process is killed', async () => {
   await until(async () => (await send(one.port, 'INFO persistence')).includes('rdb_last_bgsave_status:err'));
   expect(children()).toBe('');
   expect(readdirSync(dir)).toEqual(['dump.rdb']);
-  expect(one.log()).toContain('Background saving terminated by signal 9');
+  expect(one.log()).toContain('Background saving terminated (signal 9)');
 });
 
 test.runIf(isLinux)('the BGSAVE child exits when the server is killed', async () => {
@@ -128,7 +128,7 @@ test.runIf(isLinux)('two SIGINTs during SAVE are handled only after the save com
     }
     expect(one.log()).not.toContain('SIGINT');
     expect(await ended).toBe(1);
-    expect(one.log()).toMatch(/DB saved on disk\n.*Received SIGINT scheduling.*\n.*You insist\.\.\. exiting now\.\n$/);
+    expect(one.log()).toMatch(/DB saved on disk\n.*Received SIGINT scheduling.*\n.*A second signal ends .*\n$/);
     expect(readdirSync(one.dir).sort()).toEqual(['dump.rdb', 'redis.conf']);
     client.close();
   } finally {

@@ -12,12 +12,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { realModulePath } from '../conformance/modules/real-modules.mjs';
 import { withServer } from '../support/launcher.mjs';
 import { REFERENCE_OF } from '../support/programs.mjs';
+import { maskHelp } from '../support/prose.mjs';
 
 const DIR = new URL('replies/', import.meta.url);
 
 /** Splits the reply at CRLF, and escapes backslashes and unprintable bytes as \xNN. */
 function printReply(bytes) {
-  const lines = bytes.toString('latin1').split('\r\n').slice(0, -1);
+  const lines = maskHelp(bytes.toString('latin1')).split('\r\n').slice(0, -1);
   const odd = /[^\x20-\x5b\x5d-\x7e]/g;
   return lines.map((line) => `  ${line.replace(odd, (c) => `\\x${c.charCodeAt(0).toString(16).padStart(2, '0')}`)}`);
 }

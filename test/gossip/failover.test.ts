@@ -157,7 +157,7 @@ test('a replica whose data is too old is not promoted', () => {
   sim.kill(7001);
   sim.run(20_000);
   expect(sim.cluster(7004).role).toBe('replica');
-  expect(traceOf(sim)).toContain('Currently unable to failover: Disconnected from master for longer than allowed.');
+  expect(traceOf(sim)).toContain('Currently unable to failover: The link to the primary has been down');
 });
 
 test('trace 9: a manual failover of a healthy primary loses no writes', async () => {
@@ -185,7 +185,7 @@ test('a manual failover times out after five seconds if the replica lags, and wr
 test('a manual failover succeeds if the stream of the paused primary grows, as at the end of an import', () => {
   const sim = twoCandidates(8);
   accept(sim.admin(7005, { name: 'FAILOVER', how: 'agreed' }));
-  expect(sim.runUntil(() => traceOf(sim).includes('Received replication offset for paused'), 1000)).toBe(true);
+  expect(sim.runUntil(() => traceOf(sim).includes('the primary has paused at offset'), 1000)).toBe(true);
   sim.data(7001).writes.push('notice');
   sim.data(7005).held = false;
   expect(sim.runUntil(() => sim.cluster(7005).role === 'primary', 1000)).toBe(true);
@@ -207,8 +207,8 @@ test('a node that has just been demoted can start a manual failover immediately'
 });
 
 test.each([
-  ['forced', 'Forced failover user request accepted.'],
-  ['takeover', 'Taking over the master (user request).'],
+  ['forced', 'CLUSTER FAILOVER FORCE: starting an election without the primary.'],
+  ['takeover', 'CLUSTER FAILOVER TAKEOVER: becoming the primary without votes.'],
 ] as const)('CLUSTER FAILOVER in %s mode succeeds while the primary is down', (how, words) => {
   const sim = sixNodes(9);
   sim.kill(7001);

@@ -37,13 +37,12 @@ test.each(SEEDS)(
     sim.kill(7003);
     expect(sim.runUntil(() => others.every((port) => healthOf(sim, port, 7003) === 'failed'), 4000)).toBe(true);
     expect([...seen]).toEqual(['ok', 'suspected', 'failed']);
-    expect(traceOf(sim)).toContain('Marking node ‹7003› as failing (quorum reached).');
+    expect(traceOf(sim)).toContain('Node ‹7003› goes from PFAIL to FAIL (quorum reached).');
     expect(others.some((port) => isOk(sim, port))).toBe(false);
 
     sim.restart(7003);
     expect(sim.runUntil(() => agree(sim, PRIMARIES), 10_000)).toBe(true);
-    const cleared =
-      'Clear FAIL state for node ‹7003›: is reachable again and nobody is serving its slots after some time.';
+    const cleared = 'Node ‹7003› is no longer FAIL: it answers again, and no replica has taken its slots.';
     expect(traceOf(sim)).toContain(cleared);
   },
 );
@@ -63,7 +62,7 @@ test.each(SEEDS)('seed %i: an outage shorter than the node timeout does not caus
   sim.run(NODE_TIMEOUT * 0.9);
   sim.plug(7003, true);
   sim.run(4000);
-  expect(traceOf(sim)).not.toContain('as failing');
+  expect(traceOf(sim)).not.toContain(' to FAIL (');
   expect(agree(sim, PRIMARIES)).toBe(true);
 });
 
@@ -81,5 +80,5 @@ test('links that break repeatedly do not cause FAIL', () => {
   const sim = threePrimaries(3, { linkBreakRate: 0 });
   sim.linkBreakRate = 0.03;
   sim.run(60_000);
-  expect(traceOf(sim)).not.toContain('as failing');
+  expect(traceOf(sim)).not.toContain(' to FAIL (');
 });

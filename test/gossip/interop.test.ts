@@ -142,7 +142,7 @@ test('a PFAIL gossip entry adds a failure report, and a FAIL message marks the n
   const node = standIn(23402);
   node.receive('ping-with-suspect');
   expect(node.reportsAbout(ID[23401])).toBe(1);
-  expect(logged(node.receive('fail'))).toContain(`FAIL message received from ${ID[23400]} about ${ID[23401]}`);
+  expect(logged(node.receive('fail'))).toContain(`Node ${ID[23400]} announces that ${ID[23401]} has failed`);
   expect(node.node(ID[23401])?.health).toBe('failed');
 });
 
@@ -180,7 +180,7 @@ test('the replica of a paused primary requests votes once it has caught up', () 
   const clocks = { nowMs: 100_000, wallMs: 1_700_000_000_000 };
   node.cluster.step({ kind: 'AdminCommand', command: { name: 'FAILOVER', how: 'agreed' } }, clocks);
   const heard = logged(node.receive('ping-while-paused'));
-  expect(heard).toContain('Received replication offset for paused master manual failover: 14');
+  expect(heard).toContain('Manual failover: the primary has paused at offset 14');
   const caughtUp = node.cluster.step({ kind: 'Replicated', offset: 14, ageMs: 0, synced: true, keysHeld: 1 }, clocks);
   expect(sent(caughtUp).map(({ type }) => type)).toContain('FAILOVER_AUTH_REQUEST');
 });

@@ -118,7 +118,7 @@ test('CLUSTER RESET forgets all nodes, and HARD also resets the node ID and the 
   const reborn = sim.view(7005);
   expect(reborn).toMatchObject({ currentEpoch: 0, lastVoteEpoch: 0, nodes: [{ role: 'primary', configEpoch: 0 }] });
   expect(reborn.myId).not.toBe(idOf(7005));
-  expect(traceOf(sim)).toContain(`Node hard reset, now I'm ${reborn.myId}`);
+  expect(traceOf(sim)).toContain(`After the hard reset, the ID of this node is ${reborn.myId}`);
 
   const refused = sim.admin(7001, { name: 'RESET', hard: true, holdsKeys: true });
   expect(refused).toEqual({ ok: false, refusal: { why: 'reset-with-keys' } });

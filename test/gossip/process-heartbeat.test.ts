@@ -146,7 +146,7 @@ test('a FAIL message from an unknown node is logged and ignored', () => {
   const sim = sixNodes(1);
   const sender = header(7050, { senderId: UNKNOWN_ID });
   const effects = give(sim, { type: 'FAIL', sender, body: { kind: 'fail', nodeId: idOf(7002) } });
-  const text = `Ignoring FAIL message from unknown node ${UNKNOWN_ID} about ${idOf(7002)}`;
+  const text = `${UNKNOWN_ID} is not a member, so its FAIL about ${idOf(7002)} does not count`;
   expect(effects).toEqual([{ kind: 'Log', level: 'notice', text }]);
 });
 
@@ -205,7 +205,7 @@ test('granted and denied votes are logged with the same messages as in Redis', (
   ]);
   const forced = asks(replica(7005, { currentEpoch: 7, messageFlags: MESSAGE_FLAG.forceAck }));
   expect(texts(forced, forced)).toEqual([
-    `Failover auth granted to ${idOf(7005)} for epoch 7`,
+    `Failover auth granted: ${idOf(7005)} gets the vote of epoch 7`,
     `Failover auth denied to ${idOf(7005)}: already voted for epoch 7`,
   ]);
 });
@@ -216,7 +216,9 @@ test('a link over the send buffer limit is closed, counted and reopened', () => 
   const effects = sim.inject(7001, { kind: 'LinkCongested', link: link!.link, queuedBytes: 5_000_000 });
   expect(effects).toMatchObject([
     {
-      text: `Freeing cluster link(to node ${link!.nodeId}, used memory: 5000000) due to exceeding send buffer memory limit.`,
+      text:
+        `Closing a bus link (to node ${link!.nodeId}, ` +
+        '5000000 bytes unsent) that exceeds cluster-link-sendbuf-limit.',
     },
     { kind: 'CloseLink', link: link!.link },
   ]);

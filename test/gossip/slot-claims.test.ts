@@ -89,7 +89,7 @@ test('a primary that loses its last slot becomes a replica of the new owner', ()
   accept(sim.admin(7002, { name: 'SETSLOT', slot: 10923, move: { to: 'importing', nodeId: idOf(7003) } }));
   accept(sim.admin(7002, { name: 'SETSLOT', slot: 10923, move: { to: 'node', nodeId: idOf(7002), keysInSlot: 0 } }));
   sim.run(2000);
-  expect(traceOf(sim)).toContain('Configuration change detected. Reconfiguring myself as a replica of ‹7002›');
+  expect(traceOf(sim)).toContain('Becoming a replica of ‹7002›, which took the last slot');
   expect(sim.cluster(7003).role).toBe('replica');
 });
 

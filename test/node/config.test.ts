@@ -143,7 +143,7 @@ describe('CONFIG SET hooks and checks', () => {
       error:
         "ERR CONFIG SET failed (possibly related to argument 'port') - " +
         'Unable to listen on this port. Check server logs.',
-      log: ['Failed applying new configuration. Possibly related to new port setting. Restoring previous settings.'],
+      log: ['CONFIG SET failed. The value of port could not take effect. Its changes are undone.'],
     });
     expect([config.maxmemory, config.port, ...seen]).toEqual([0, 6379, 9, 0]);
   });
@@ -197,7 +197,7 @@ describe('startup', () => {
     ['-v', ['-v'], 'Redis server v=7.0.15'],
     ['-v before a profile', ['-v', '--compat', 'redis-8'], 'Redis server v=8.8.0'],
     ['-v after a profile', ['--compat', 'valkey-9', '-v'], 'Valkey server v=9.1.0'],
-    ['--help', ['--help'], 'Usage: sextet-server [/path/to/redis.conf] [options] [-]'],
+    ['--help', ['--help'], 'Usage: sextet-server [CONFIG-FILE] [options] [-]'],
     ['--help, which lists the profiles', ['--help'], '--compat <profile>     the server to behave as: redis-7.0, '],
     ['-h', ['-h'], 'Usage: sextet-server'],
     ['--test-memory', ['--test-memory', '5'], 'has no --test-memory mode'],
@@ -318,7 +318,7 @@ describe('unimplemented features', () => {
     expect(startRefusal(configOf(''))).toBe(null);
     expect(startRefusal(configOf('loadmodule /m.so\n'))).toEqual([
       expect.stringMatching(/^Module .m.so failed to load: only rejson.so, redisbloom.so, .* are built in$/),
-      "Can't load module from /m.so: server aborting",
+      "Can't start without the module /m.so",
     ]);
     expect(startRefusal(configOf('a.b c\n'))?.[0]).toContain('Module Configuration detected');
   });

@@ -249,7 +249,7 @@ describe('client-query-buffer-limit', () => {
     for (let i = 0; i < 20 && client.open; i++) client.send(Buffer.alloc(60_000, 'e'));
     expect(client.open).toBe(false);
     expect(logged(server, 'warning')[0]).toMatch(
-      /^Closing client that reached max query buffer length: id=1 .* \(qbuf initial bytes: "\\"\\x01e{62}"\)$/,
+      /^Disconnecting .* client-query-buffer-limit: id=1 .* \(the input starts with "\\"\\x01e{62}"\)$/,
     );
   });
 
@@ -318,10 +318,7 @@ describe('connection logging', () => {
       server.connect().send(inline('POST / HTTP/1.1\r\nHost: x'));
       return logged(server, 'warning');
     };
-    const line =
-      'Possible SECURITY ATTACK detected. It looks like somebody is sending POST or Host: commands to Redis. This is ' +
-      'likely due to an attacker attempting to use Cross Protocol Scripting to compromise your Redis instance. ' +
-      'Connection aborted.';
+    const line = expect.stringContaining('Closed a connection that sent an HTTP request');
     expect([attack(), attack()]).toEqual([[line], []]);
     server.advance(61_000);
     expect(attack()).toEqual([line]);
@@ -338,7 +335,7 @@ describe('connection logging', () => {
     expect(lines[1]).toMatch(
       /^Protocol error \(expected \$ but got something else\) from client: id=1 addr=127.0.0.1:/,
     );
-    expect(lines[1]).toMatch(/ resp=2 .*\. Query buffer during protocol error: '!x\.\.\.'$/);
+    expect(lines[1]).toMatch(/ resp=2 .*\. Unparsed input: '!x\.\.\.'$/);
     expect(lines[2]).toBe('Accepted ::1:5001');
     expect(lines[3]).toMatch(/^Client closed connection id=2 addr=\[::1\]:5001 .*/);
   });
@@ -346,10 +343,8 @@ describe('connection logging', () => {
   test('a long invalid request is logged with its first and last bytes', () => {
     const server = new TestNode('loglevel verbose');
     server.connect().send(inline(`*1\r\n!${'a'.repeat(100)}${'b'.repeat(100)}`));
-    const sample = logged(server, 'verbose')[1]?.split('. Query')[1];
-    expect(sample).toBe(
-      ` buffer during protocol error: '!${'a'.repeat(63)}' (... more 75 bytes ...) '${'b'.repeat(62)}..'`,
-    );
+    const sample = logged(server, 'verbose')[1]?.split('. Unparsed')[1];
+    expect(sample).toBe(` input: '!${'a'.repeat(63)}' (... more 75 bytes ...) '${'b'.repeat(62)}..'`);
   });
 });
 

@@ -129,7 +129,7 @@ describe('when the kernel rejects the score', () => {
     one.floor = ORIGIN;
     expect(runInline(one, `${VALUES} "-1000 -1000 -1000"`, `${ON} yes`)).toBe(OK + failed('oom-score-adj'));
     expect(runInline(one, 'CONFIG GET oom-score-adj')).toContain('\r\nno\r\n');
-    expect(one.server.log).toContain('warning: Unable to write oom_score_adj: Permission denied');
+    expect(one.server.log).toContain('warning: The OOM score of this process was not changed: Permission denied');
     expect(own(one)).toBe(ORIGIN);
   });
 
@@ -146,7 +146,7 @@ describe('when the kernel rejects the score', () => {
     const one = scored();
     one.canRead = false;
     expect(runInline(one, `${ON} yes`)).toBe(failed('oom-score-adj'));
-    expect(one.server.log).toContain('warning: Unable to read oom_score_adj: No such file or directory');
+    expect(one.server.log).toContain('warning: The OOM score of this process is unreadable: No such file or directory');
     expect(own(one)).toBe(ORIGIN);
   });
 

@@ -67,8 +67,8 @@ describe('SHUTDOWN', () => {
     expect(ends).toEqual([]);
     expect(server.log).toEqual([
       ASKED,
-      'notice: Saving the final RDB snapshot before exiting.',
-      'warning: Write error saving DB on disk(fsync): No space left on device',
+      'notice: Saving the final RDB snapshot.',
+      "warning: Can't save the snapshot (fsync): No space left on device",
       "warning: Error trying to save the DB, can't exit.",
       'warning: Errors trying to shut down the server. Check the logs for more information.',
     ]);
@@ -78,7 +78,7 @@ describe('SHUTDOWN', () => {
     const { server, ends } = unsavable();
     expect(server.connect().cmd('SHUTDOWN FORCE')).toBe('');
     expect(ends).toEqual(['cleanUp', 0]);
-    expect(server.log).toContain('warning: Error trying to save the DB. Exit anyway.');
+    expect(server.log).toContain('warning: The final save failed, but the shutdown is forced.');
   });
 });
 
@@ -111,7 +111,7 @@ describe('shutdown by signal', () => {
     server.node.server.shutdown.signal('SIGINT');
     server.node.server.shutdown.signal('SIGINT');
     expect(ends).toEqual([1]);
-    expect(server.log.at(-1)).toBe('warning: You insist... exiting now.');
+    expect(server.log.at(-1)).toBe('warning: A second signal ends the process without a clean shutdown.');
   });
 
   test('shutdown-on-sigterm controls whether the data is saved', () => {
@@ -129,7 +129,7 @@ describe('shutdown by signal', () => {
 });
 
 describe('shutdown while a replica loads data from its primary', () => {
-  const SCHEDULED = 'Received shutdown signal during loading, scheduling shutdown.';
+  const SCHEDULED = 'A shutdown signal interrupts the loading.';
 
   /** Returns a replica that has loaded some of the keys. */
   function loading(): { replica: PeerNode; ends: number[]; pass(ms: number): void } {

@@ -144,7 +144,7 @@ function moment(ms: number): number[] {
 
 describe('the loader rejects', () => {
   const cases: [string, Buffer, string][] = [
-    ['a file with a wrong signature', Buffer.from('RUBIS0010'), 'Wrong signature trying to load DB from file'],
+    ['a file with a wrong signature', Buffer.from('RUBIS0010'), 'Wrong signature: this is not an RDB file'],
     ['a newer RDB version', Buffer.from('REDIS0099'), "Can't handle RDB format version 99"],
     ['a version with a flipped bit', Buffer.from('REDIS001\xb0', 'latin1'), "Can't handle RDB format version 1"],
     ['a non-numeric version', Buffer.from('REDISabcd'), "Can't handle RDB format version 0"],
@@ -155,7 +155,7 @@ describe('the loader rejects', () => {
     [
       'too many databases',
       handMade([254, 16]),
-      'FATAL: Data file was created with a Redis server configured to handle more than 16 databases. Exiting',
+      "Error: the snapshot uses a database beyond the 16 configured. Raise 'databases'. Exiting",
     ],
     [
       'module aux data with an unknown tag',
@@ -176,7 +176,7 @@ describe('the loader rejects', () => {
       handMade([33, 0x40, 200, 10, ...'a'.repeat(199)].map(codeOf)),
       `(key '\\n${'a'.repeat(127)}' in`,
     ],
-    ['a wrong checksum', Buffer.from('REDIS0010\xff12345678', 'latin1'), 'Wrong RDB checksum expected: ('],
+    ['a wrong checksum', Buffer.from('REDIS0010\xff12345678', 'latin1'), 'Wrong RDB checksum: the content gives '],
   ];
 
   test.each(cases)('%s', (_, file, reason) => {

@@ -173,7 +173,7 @@ const CHECKS = {
     const options = { dir, config: { 'cluster-enabled': 'yes' } };
     const owner = await startServer(options);
     const id = await callOnce(owner.port, 'CLUSTER', 'MYID');
-    await assert.rejects(startServer(options), /already used by a different/);
+    await assert.rejects(startServer(options), /Another running node has locked/);
     await owner.stop('SIGKILL');
     assert.equal(await callOnce((await startServer(options)).port, 'CLUSTER', 'MYID'), id);
   },

@@ -55,37 +55,28 @@ describe('describePsync()', () => {
   test.each<[PsyncRequest, string[]]>([
     [
       { id: OURS, offset: 801 },
-      [
-        'notice: Partial resynchronization request from 10.0.0.9:7001 accepted. ' +
-          'Sending 200 bytes of backlog starting from offset 801.',
-      ],
+      ['notice: Replica 10.0.0.9:7001 resumes from the backlog. ' + 'It missed 200 bytes, from offset 801.'],
     ],
     [
       { id: STRANGE, offset: 801 },
       [
-        'notice: Partial resynchronization not accepted: Replication ID mismatch ' +
-          `(Replica asked for '${STRANGE}', my replication IDs are '${OURS}' and '${FORMER}')`,
+        'notice: A full sync is needed: the replica follows history ' +
+          `'${STRANGE}', and this server knows only '${OURS}' and '${FORMER}'`,
       ],
     ],
     [
       { id: FORMER, offset: 777 },
-      [
-        'notice: Partial resynchronization not accepted: ' +
-          'Requested offset for second ID was 777, but I can reply up to 501',
-      ],
+      ['notice: A full sync is needed: the replica wants offset 777, but the histories diverged at 501'],
     ],
-    [{ id: '?', offset: -1 }, ['notice: Full resync requested by replica 10.0.0.9:7001']],
+    [{ id: '?', offset: -1 }, ['notice: Replica 10.0.0.9:7001 has no history to resume']],
     [
       { id: OURS, offset: 5000 },
       [
-        'notice: Unable to partial resync with replica 10.0.0.9:7001 for lack of backlog (Replica request was: 5000).',
-        'warning: Warning: replica 10.0.0.9:7001 tried to PSYNC with an offset that is greater than the master ' +
-          'replication offset.',
+        'notice: Unable to partial resync with replica 10.0.0.9:7001 for lack of backlog at offset 5000.',
+        'warning: Replica 10.0.0.9:7001 claims more of the stream than this server has written.',
       ],
     ],
-  ])("returns Redis' log lines for the request %o", (request, expected) =>
-    expect(words(request, KEPT)).toEqual(expected),
-  );
+  ])('returns the log lines for the request %o', (request, expected) => expect(words(request, KEPT)).toEqual(expected));
 });
 
 test('a full sync clears the secondary replication ID', () => {

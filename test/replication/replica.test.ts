@@ -106,14 +106,10 @@ describe('a replica that starts a full sync', () => {
       'Connecting to MASTER 10.0.0.1:7000',
       'MASTER <-> REPLICA sync started',
     ]);
-    expect(scenario.log({ kind: 'Up' })).toEqual(['Non blocking connect for SYNC fired the event.']);
-    expect(scenario.log({ kind: 'Reply', line: '+PONG' })).toEqual([
-      'Master replied to PING, replication can continue...',
-    ]);
+    expect(scenario.log({ kind: 'Up' })).toEqual(['Connected to the primary; starting the handshake.']);
+    expect(scenario.log({ kind: 'Reply', line: '+PONG' })).toEqual(['The primary answered PING.']);
     scenario.receive('+OK');
-    expect(scenario.log({ kind: 'Reply', line: '+OK' })).toEqual([
-      'Partial resynchronization not possible (no cached master)',
-    ]);
+    expect(scenario.log({ kind: 'Reply', line: '+OK' })).toEqual(['Asking for a full sync, with no history to resume']);
     expect(scenario.log({ kind: 'Reply', line: `+FULLRESYNC ${ID} 0` })).toEqual([`Full resync from master: ${ID}:0`]);
   });
 });
@@ -164,7 +160,7 @@ describe('error replies in the handshake', () => {
     scenario.follow();
     scenario.on({ kind: 'Up' });
     expect(scenario.receive('-ERR max number of clients reached')).toEqual([
-      "! Error reply to PING from master: '-ERR max number of clients reached'",
+      "! The primary refused PING: '-ERR max number of clients reached'",
       'close',
     ]);
     expect(scenario.follower.state).toBe('connect');
@@ -227,7 +223,7 @@ describe('a lost connection to the primary', () => {
     const scenario = new Scenario();
     scenario.follow();
     expect(scenario.on({ kind: 'Down', reason: 'Connection refused' })).toEqual([
-      '! Error condition on socket for SYNC: Connection refused',
+      '! Cannot connect to the primary: Connection refused',
     ]);
     expect(scenario.on({ kind: 'Tick' })).toEqual(['connect 10.0.0.1:7000']);
   });
@@ -237,7 +233,7 @@ describe('a lost connection to the primary', () => {
     scenario.follow();
     scenario.on({ kind: 'Up' });
     expect(scenario.on({ kind: 'Down', reason: '' })).toEqual([
-      '! Master did not respond to command during SYNC handshake',
+      '! The link to the primary closed during the handshake',
     ]);
     expect(scenario.follower.state).toBe('connect');
   });
@@ -246,7 +242,7 @@ describe('a lost connection to the primary', () => {
     const scenario = new Scenario().reachPsync();
     scenario.receive(`+FULLRESYNC ${ID} 0`);
     expect(scenario.on({ kind: 'Down', reason: '' })).toEqual([
-      '! I/O error trying to sync with MASTER: connection lost',
+      '! The link to the primary broke during the full sync: connection lost',
       'connect 10.0.0.1:7000',
     ]);
   });
@@ -279,7 +275,7 @@ describe('repl-timeout', () => {
   test('aborts the sync if the primary is silent during the RDB transfer', () => {
     const scenario = new Scenario().reachPsync();
     scenario.receive(`+FULLRESYNC ${ID} 0`);
-    expect(silent(scenario)[1]).toMatch(/^! Timeout receiving bulk data from MASTER\.\.\./);
+    expect(silent(scenario)[1]).toMatch(/^! The primary's snapshot stalled/);
   });
 
   test('closes the link and reconnects if the primary is silent after the sync', () => {
@@ -287,7 +283,7 @@ describe('repl-timeout', () => {
     scenario.receive('+CONTINUE');
     expect(silent(scenario)).toEqual([
       'close',
-      '! MASTER timeout: no data nor PING received...',
+      '! MASTER timeout: the link was silent for longer than repl-timeout.',
       '! Connection with master lost.',
       'lost',
       'connect 10.0.0.1:7000',

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { requestsOf, SESSIONS } from '../golden/debugger/sessions.mjs';
 import { TestNode } from '../support/test-node.js';
+import { maskDebuggerAdvice } from '../support/prose.mjs';
 
 const RECORDED = readFileSync(new URL('../golden/debugger/sessions.txt', import.meta.url), 'latin1');
 
@@ -43,7 +44,7 @@ test.each(['YES', 'SYNC'])('sessions in the mode %s equal those of Redis', (mode
     expect(client.open, name).toBe(false);
     return [`# ${name}`, ...replies.slice(6), ''];
   });
-  expect(lines.join('\n')).toBe(RECORDED);
+  expect(maskDebuggerAdvice(lines.join('\n'))).toBe(RECORDED);
 });
 
 describe('SCRIPT DEBUG YES', () => {

@@ -378,7 +378,7 @@ describe('votes', () => {
     sentinel.disk.isFull = true;
     expect(run(sentinel, `${VOTE} 5 ${A}`)).toBe('*3\r\n:0\r\n$1\r\n*\r\n:0\r\n');
     expect(scene.logOf(sentinel)).toContain(
-      'WARNING: Sentinel was not able to save the new configuration on disk!!!: No space left on device',
+      'The state is only in memory, because writing the config file failed: No space left on device',
     );
     expect(scene.explain()).toContain('obstacle: this sentinel cannot vote');
     expect(run(sentinel, 'SENTINEL FAILOVER mymaster')).toMatch(/^-ERR Failed to save config file/);

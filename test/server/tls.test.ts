@@ -187,10 +187,10 @@ test.each([
 test.each([
   ['tls-cert-file', '/nowhere', 'Failed to load certificate: /nowhere: No such file or directory'],
   ['tls-key-file', 'new.key', 'key values mismatch'],
-  ['tls-ca-cert-file', 'node.key', 'Failed to configure CA certificate(s) file/directory: no certificate or crl found'],
-  ['tls-ca-cert-file', 'half.crt', 'Failed to configure CA certificate(s) file/directory: bad end line'],
+  ['tls-ca-cert-file', 'node.key', "Can't load the trusted CAs: no certificate or crl found"],
+  ['tls-ca-cert-file', 'half.crt', "Can't load the trusted CAs: bad end line"],
   ['tls-key-file', 'ed25519.key', 'ed25519.key: key values mismatch'],
-  ['tls-ca-cert-file', 'joined.crt', 'Failed to configure CA certificate(s) file/directory: bad end line'],
+  ['tls-ca-cert-file', 'joined.crt', "Can't load the trusted CAs: bad end line"],
   ['tls-ca-cert-file', 'gone.crt', 'gone.crt)'],
   ['tls-ciphers', 'TLS_AES_128_GCM_SHA256', 'Failed to configure ciphers: TLS_AES_128_GCM_SHA256'],
   ['tls-ciphers', 'DEFAULT:@SECLEVEL=5', 'node.crt: ee key too small'],
@@ -199,7 +199,7 @@ test.each([
   ['tls-protocols', 'TLSv1', 'OpenSSL 3 needs @SECLEVEL=0'],
   ['tls-ciphers', 'NONE', 'Failed to configure ciphers: NONE'],
   ['tls-ciphersuites', 'TLS_NONE', 'Failed to configure ciphersuites: TLS_NONE'],
-  ['tls-protocols', 'SSLv3', 'Invalid tls-protocols specified'],
+  ['tls-protocols', 'SSLv3', 'tls-protocols names an unknown version'],
   ['tls-dh-params-file', '/nowhere', 'Failed to load /nowhere: No such file or directory'],
   ['tls-dh-params-file', 'ca.crt', 'ca.crt: failed to read DH params.'],
   ['tls-dh-params-file', 'short.pem', 'short.pem: dh key too small'],
@@ -273,7 +273,7 @@ test('a TLS connection that exceeds maxclients is closed before its handshake', 
 
 test.each([
   [{ 'tls-cert-file': '' }, 'No tls-cert-file configured!'],
-  [{ 'tls-ca-cert-file': '' }, 'Either tls-ca-cert-file or tls-ca-cert-dir must be specified'],
+  [{ 'tls-ca-cert-file': '' }, 'tls-auth-clients, tls-cluster and tls-replication verify peers'],
 ])('the server does not start with %j', async (config, reason) => {
   await expect(start(config)).rejects.toThrow(reason);
 });
@@ -301,7 +301,7 @@ test('a failed CONFIG SET tls-port or bind logs the reason and keeps the listene
   const other = createPlainServer().listen(0, '127.0.0.1');
   await once(other, 'listening');
   const taken = (other.address() as AddressInfo).port;
-  const opening = 'Could not create server TCP listening socket';
+  const opening = "Can't listen on";
   await expect(server.command('CONFIG', 'SET', 'tls-port', taken)).rejects.toThrow('Unable to listen on this port');
   expect(server.log.join('\n')).toContain(`${opening} 127.0.0.1:${taken}: bind: Address already in use`);
   await expect(server.command('CONFIG', 'SET', 'bind', '192.0.2.1')).rejects.toThrow('Failed to bind');

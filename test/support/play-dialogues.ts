@@ -6,6 +6,7 @@
 import { describe, expect, test } from 'vitest';
 import { type Dialogue, type DialogueStep, readDialogues } from './dialogue-file.js';
 import { TestNode, type TestConnection } from './test-node.js';
+import { maskHelp } from './prose.mjs';
 
 export function playDialogues(group: string): void {
   describe(`multi-client output matches Redis: ${group}`, () => {
@@ -57,7 +58,7 @@ function compare(step: DialogueStep, clients: Map<string, TestConnection>): void
   const output = new Map<string, string>();
   for (const [clientName, client] of clients) {
     const text = client.take() + (client.open ? '' : '(closed)\r\n');
-    if (text !== '') output.set(clientName, text);
+    if (text !== '') output.set(clientName, maskHelp(text));
     if (!client.open) clients.delete(clientName);
   }
   expect(Object.fromEntries(output), `line ${step.line}: ${step.text}`).toEqual(Object.fromEntries(step.output));

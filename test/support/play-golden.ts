@@ -7,6 +7,7 @@ import { describe, expect, test } from 'vitest';
 import { type Reply, ReplyReader } from '../../src/resp/reply-reader.js';
 import { CommandRunner } from './command-runner.js';
 import { type Comparison, type GoldenCase, type GoldenStep, readGolden } from './golden-file.js';
+import { maskHelp } from './prose.mjs';
 
 export function playGolden(group: string): void {
   describe(`replies match Redis: ${group}`, () => {
@@ -49,7 +50,7 @@ function configure({ engine, settings }: CommandRunner, name: string, value: str
 /** Normalizes a reply for comparison: a string, or the sorted elements if the order does not matter. */
 export function normalizeReply(bytes: Buffer, compare: Comparison): string | string[] {
   const text = bytes.toString('latin1');
-  if (compare === 'exact' || !'*~%'.includes(text.charAt(0))) return text;
+  if (compare === 'exact' || !'*~%'.includes(text.charAt(0))) return maskHelp(text);
   const elements = elementsOf(bytes);
   const step = compare === 'bag' ? 1 : 2;
   const bag: string[] = [];

@@ -9,7 +9,7 @@ import { printableBytes } from '../key-text.js';
 /** C's LONG_MAX, which `strtol` returns on overflow. */
 const LONG_MAX = 0x7fff_ffff_ffff_ffffn;
 
-const NO_EXEC = 'Reached EOF before reading EXEC for MULTI';
+const NO_EXEC = 'The file ends inside a transaction';
 
 export interface AofFileInfo {
   readonly name: string;
@@ -40,7 +40,7 @@ function messageFor(
     case 'no-line-end':
       return lineEndMessage(corruption.found);
     case 'wrong-length':
-      return `Expected to read string of ${integer(corruption.stated)} bytes, which is not in the suitable range`;
+      return `Expected to read string of ${integer(corruption.stated)} bytes: no argument can have that length`;
     case 'wrong-count':
       return `Expected an argument count of at least 1, got ${integer(corruption.stated)}`;
     case 'nested-multi':

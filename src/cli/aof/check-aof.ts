@@ -159,7 +159,8 @@ class AofChecker {
     if (form === 'rdb') {
       const rdb = await checkRdbFile(part.path, this.terminal);
       if (rdb === null) return 'failed';
-      if (rdb.damage !== null) return this.failed('RDB preamble of AOF file is not sane, aborting.');
+      if (rdb.damage !== null)
+        return this.failed('The file starts with a damaged RDB snapshot, which cannot be repaired.');
       this.print('RDB preamble is OK, proceeding with AOF tail...');
       offset = rdb.endsAt;
     }
@@ -192,15 +193,12 @@ class AofChecker {
   private truncateToTimestamp({ path, isLast }: Part, { at, why }: TruncationPoint): CheckResult {
     const until = this.until ?? 0;
     if (why === 'unreadable') return this.failed('Invalid timestamp annotation');
-    if (at === 0) return this.failed(`AOF ${path} has nothing before timestamp ${until}, aborting...`);
+    if (at === 0) return this.failed(`Nothing would be left of ${path}: its first timestamp is after ${until}.`);
     if (!isLast) {
       this.print(
         `Failed to truncate AOF ${path} to timestamp ${until} to offset ${at} because it is not the last file.`,
       );
-      return this.failed(
-        'If you insist, please delete all files after this file according to the manifest file and delete the ' +
-          'corresponding records in manifest file manually. Then re-run redis-check-aof.',
-      );
+      return this.failed('To cut the AOF there, remove the later files and their lines in the manifest first.');
     }
     this.truncate(path, at);
     return 'truncated-to-timestamp';
@@ -212,7 +210,7 @@ class AofChecker {
     if (message !== null) this.print(message);
     const lost = bytes - validUpTo;
     if (lost === 0 && this.until !== null) {
-      this.print(`Truncate nothing in AOF ${part.name} to timestamp ${this.until}`);
+      this.print(`No record of ${part.name} is newer than ${this.until}`);
       return 'valid';
     }
     const summary = `size=${bytes}, ok_up_to=${validUpTo}, ok_up_to_line=${lineNumber}, diff=${lost}`;
@@ -222,13 +220,13 @@ class AofChecker {
     // Refuse to repair a file in another format, because --fix would truncate it to zero bytes.
     if (other !== null) return this.failed(`${other} It cannot be repaired.`);
     if (this.shouldFix) return this.fix(part, bytes, validUpTo);
-    return this.failed(`AOF ${part.name} is not valid. Use the --fix option to try fixing it.`);
+    return this.failed(`AOF ${part.name} is not valid. --fix cuts it after the last complete command.`);
   }
 
   private async fix({ name, path, isLast }: Part, bytes: number, soundUpTo: number): Promise<CheckResult> {
     if (!isLast) return this.failed(`Failed to truncate AOF ${name} because it is not the last file`);
     const lost = bytes - soundUpTo;
-    this.print(`This will shrink the AOF ${name} from ${bytes} bytes, with ${lost} bytes, to ${soundUpTo} bytes`);
+    this.print(`Repairing ${name} (${bytes} bytes) deletes its last ${lost} bytes and keeps ${soundUpTo}`);
     const answer = await this.prompt('Continue? [y/N]: ');
     if (!/^y/i.test(answer)) return this.failed('Aborting...');
     this.truncate(path, soundUpTo);

@@ -18,14 +18,14 @@ const ROLE_MARKS = { primary: 'M', replica: 'S', sentinel: 'X', proxy: 'P' } as 
 
 /** Redis 7.0 logs the normal steps of a start, a sync and a failover as warnings. They would bury the real ones. */
 const ROUTINE = [
-  /^(Server initialized|Sentinel ID is|CONFIG REWRITE executed|User requested shutdown|DB reloaded)|ready to exit/,
+  /^(Server initialized|Sentinel ID is|CONFIG REWRITE saved|User requested shutdown|DB reloaded)|ready to exit/,
   /^[+-][a-z-]+ /, // Sentinel's events
-  /^(Cluster state changed|Configuration change detected|IP address for this node|(New )?configEpoch set)/,
-  /^(Start of election|Starting a failover|Replica rank|Failover (auth granted|election won)|Next failover delay)/,
+  /^(Cluster state changed|Becoming a replica of|Peers reach this node|(New )?configEpoch set)/,
+  /^(Start of election|Starting a failover|Replica rank|Failover (auth granted|election won)|The next failover)/,
   /^(Currently unable to failover: Waiting|\w{40} voted for )/,
-  /^(Manual failover (user request|requested)|Received replication offset|All master replication stream)/,
-  /^(Connection with (master|replica).* lost|Setting secondary replication ID|Master replication ID changed)/,
-  /^(Diskless rdb transfer, done|Background RDB transfer terminated with success)/,
+  /^Manual failover(:| requested)/,
+  /^(Connection with (master|replica).* lost|Replicas can resume history|The primary continues under)/,
+  /^(Diskless rdb transfer, done|The snapshot has been sent)/,
 ];
 
 /** Returns the absolute path of the `logfile` directive, or null. */

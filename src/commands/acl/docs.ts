@@ -1,17 +1,17 @@
 /** COMMAND DOCS data for the commands in rows.ts, built on first use. See docs-syntax.ts for the notation. */
 import type { DocRow } from '../docs-syntax.js';
 
-const BY_USERS = 'O(N). Where N is the number of configured users.';
+const BY_USERS = 'O(N) for the N rules of all users';
 
 export const aclDocs = (): readonly DocRow[] => [
-  ['acl', 'Depends on subcommand.', ''],
-  ['acl|cat', 'O(1) since the categories and commands are a fixed set.', 'categoryname?'],
-  ['acl|deluser', 'O(1) amortized time considering the typical user.', 'username*'],
-  ['acl|dryrun', 'O(1).', 'username command arg?*'],
+  ['acl', 'See each subcommand.', ''],
+  ['acl|cat', 'O(N) for N known commands', 'categoryname?'],
+  ['acl|deluser', 'O(N) per user for N clients', 'username*'],
+  ['acl|dryrun', 'O(N*P) for N arguments and P patterns', 'username command arg?*'],
   ['acl|genpass', 'O(1)', 'bits:integer?'],
   [
     'acl|getuser',
-    'O(N). Where N is the number of password, command and pattern rules that the user has.',
+    'O(N) for N rules',
     'username',
     {
       history: [
@@ -22,12 +22,12 @@ export const aclDocs = (): readonly DocRow[] => [
   ],
   ['acl|help', 'O(1)', ''],
   ['acl|list', BY_USERS, ''],
-  ['acl|load', BY_USERS, ''],
-  ['acl|log', 'O(N) with N being the number of entries shown.', 'operation(count:integer | RESET)?'],
+  ['acl|load', 'O(N+C) for N rules and C clients', ''],
+  ['acl|log', 'O(N) for N results', 'operation(count:integer | RESET)?'],
   ['acl|save', BY_USERS, ''],
   [
     'acl|setuser',
-    'O(N). Where N is the number of rules provided.',
+    'O(N) for N rules',
     'username rule?*',
     {
       history: [
@@ -36,6 +36,6 @@ export const aclDocs = (): readonly DocRow[] => [
       ],
     },
   ],
-  ['acl|users', BY_USERS, ''],
+  ['acl|users', 'O(N log N) for N users', ''],
   ['acl|whoami', 'O(1)', ''],
 ];

@@ -8,7 +8,7 @@ import { aclDelUser, aclDryRun, aclGetUser, aclList, aclSetUser, aclUsers, aclWh
 export const ACL_ROWS: readonly Row<ConnectionHandler>[] = [
   // name         arity flags and categories             keys since    handler      summary
   ['acl',         -2,   '',                              '', '6.0.0',  null,        'Groups the subcommands that manage users and permissions.'],
-  ['acl|cat',     -2,   'noscript loading stale',        '', '6.0.0',  aclCat,      'Lists the ACL categories, or the commands in one category.'],
+  ['acl|cat',     -2,   'noscript loading stale',        '', '6.0.0',  aclCat,      'Names the command categories, or the members of one.'],
   ['acl|deluser', -3,   'admin noscript loading stale',  '', '6.0.0',  aclDelUser,  'Deletes users and closes their connections.'],
   ['acl|dryrun',  -4,   'admin noscript loading stale',  '', '7.0.0',  aclDryRun,   'Checks whether a user may run a command, without running it.'],
   ['acl|genpass', -2,   'noscript loading stale',        '', '6.0.0',  aclGenPass,  'Generates a random password.'],

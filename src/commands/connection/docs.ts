@@ -4,11 +4,11 @@ import type { DocRow } from '../docs-syntax.js';
 export const connectionDocs = (): readonly DocRow[] => [
   [
     'auth',
-    'O(N) where N is the number of passwords defined for the user',
+    "O(N) for the user's N passwords",
     'username?@6.0.0 password',
     { history: [['6.0.0', 'Accepts a user name.']] },
   ],
-  ['client', 'Depends on subcommand.', ''],
+  ['client', 'See each subcommand.', ''],
   ['client|caching', 'O(1)', 'mode(YES | NO)'],
   ['client|capa', 'O(1)', 'capability*'],
   ['client|import-source', 'O(1)', 'enabled(ON | OFF)'],
@@ -19,7 +19,7 @@ export const connectionDocs = (): readonly DocRow[] => [
   ['client|info', 'O(1)', '', { tips: 'nondeterministic_output' }],
   [
     'client|kill',
-    'O(N) where N is the number of client connections',
+    'O(N) for N clients',
     'filter(ip:port<2.8.12 | new-format(ID=client-id:integer?@2.8.12 | TYPE=normal_master_slave_pubsub(NORMAL | MASTER@3.2.0 | SLAVE | REPLICA@5.0.0 | PUBSUB)?@2.8.12 | USER=username? | ADDR=ip:port? | LADDR=ip:port?@6.2.0 | SKIPME=yes/no?)*)',
     {
       history: [
@@ -33,7 +33,7 @@ export const connectionDocs = (): readonly DocRow[] => [
   ],
   [
     'client|list',
-    'O(N) where N is the number of client connections',
+    'O(N) for N clients',
     'TYPE=normal_master_replica_pubsub(NORMAL | MASTER | REPLICA | PUBSUB)?@5.0.0 ID=id{client-id:integer*}?@6.2.0',
     {
       history: [
@@ -60,16 +60,12 @@ export const connectionDocs = (): readonly DocRow[] => [
   ['client|setname', 'O(1)', 'connection-name'],
   [
     'client|tracking',
-    'O(1). Some options may introduce additional complexity.',
+    'O(1), plus comparing the prefixes with each other',
     'status(ON | OFF) REDIRECT=client-id:integer? PREFIX=prefix?*+ BCAST? OPTIN? OPTOUT? NOLOOP?',
   ],
   ['client|trackinginfo', 'O(1)', ''],
-  [
-    'client|unblock',
-    'O(log N) where N is the number of client connections',
-    'client-id:integer timeout_error(TIMEOUT | ERROR)?',
-  ],
-  ['client|unpause', 'O(N) Where N is the number of paused clients', ''],
+  ['client|unblock', 'O(N) at most, for N clients', 'client-id:integer timeout_error(TIMEOUT | ERROR)?'],
+  ['client|unpause', 'O(N) at most, for N clients', ''],
   ['echo', 'O(1)', 'message'],
   [
     'hello',

@@ -10,10 +10,8 @@ const STORE = 'STORE=key#1? STOREDIST=key#2?';
 const CENTRE = 'from(FROMMEMBER=member | FROMLONLAT=longitude_latitude{longitude:double latitude:double})';
 const SHAPE = `by(circle{BYRADIUS=radius:double ${UNIT}} | box{BYBOX=width:double height:double ${UNIT}})`;
 
-const RADIUS_COST =
-  'O(N+log(M)) where N is the number of elements inside the bounding box of the circular area delimited by center and radius and M is the number of items inside the index.';
-const SEARCH_COST =
-  'O(N+log(M)) where N is the number of elements in the grid-aligned bounding box area around the shape provided as the filter and M is the number of items inside the shape';
+const RADIUS_COST = 'O(log N + C) for N members, C of them in nearby geohash cells; O(K log K) to sort or store K';
+const SEARCH_COST = 'O(log N + C) for N members, C of them in nearby geohash cells; O(K log K) to sort or store K';
 
 const ANY = ['6.2.0', 'Adds the ANY option.'] as const;
 const CAPITALS = ['7.0.0', 'Accepts units in upper case.'] as const;
@@ -21,31 +19,27 @@ const CAPITALS = ['7.0.0', 'Accepts units in upper case.'] as const;
 export const geoDocs = (): readonly DocRow[] => [
   [
     'geoadd',
-    'O(log(N)) for each item added, where N is the number of elements in the sorted set.',
+    'O(log N) per member, in a set of N',
     'key#0 condition(NX | XX)?@6.2.0 CH!change?@6.2.0 longitude_latitude_member{longitude:double latitude:double member}*',
     { history: [['6.2.0', 'Adds the CH, NX and XX options.']] },
   ],
-  ['geodist', 'O(log(N))', `key#0 member1 member2 ${UNIT}?`],
-  [
-    'geohash',
-    'O(log(N)) for each member requested, where N is the number of elements in the sorted set.',
-    'key#0 member*',
-  ],
-  ['geopos', 'O(N) where N is the number of members requested.', 'key#0 member*'],
+  ['geodist', 'O(1)', `key#0 member1 member2 ${UNIT}?`],
+  ['geohash', 'O(K) for K given members', 'key#0 member*'],
+  ['geopos', 'O(K) for K given members', 'key#0 member*'],
   [
     'georadius',
     RADIUS_COST,
     `key#0 longitude:double latitude:double radius:double ${UNIT} ${WITH} ${OLD_COUNT} ${ORDER} ${STORE}`,
     {
       history: [ANY, CAPITALS],
-      deprecated: ['6.2.0', '`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` argument'],
+      deprecated: ['6.2.0', '`GEOSEARCH[STORE] ... BYRADIUS`'],
     },
   ],
   [
     'georadius_ro',
     RADIUS_COST,
     `key#0 longitude:double latitude:double radius:double ${UNIT} ${WITH} ${OLD_COUNT} ${ORDER}`,
-    { history: [ANY], deprecated: ['6.2.0', '`GEOSEARCH` with the `BYRADIUS` argument'] },
+    { history: [ANY], deprecated: ['6.2.0', '`GEOSEARCH ... BYRADIUS`'] },
   ],
   [
     'georadiusbymember',
@@ -53,14 +47,14 @@ export const geoDocs = (): readonly DocRow[] => [
     `key#0 member radius:double ${UNIT} ${WITH} ${COUNT} ${ORDER} ${STORE}`,
     {
       history: [CAPITALS],
-      deprecated: ['6.2.0', '`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` and `FROMMEMBER` arguments'],
+      deprecated: ['6.2.0', '`GEOSEARCH[STORE] ... FROMMEMBER ... BYRADIUS`'],
     },
   ],
   [
     'georadiusbymember_ro',
     RADIUS_COST,
     `key#0 member radius:double ${UNIT} ${WITH} ${COUNT} ${ORDER}`,
-    { deprecated: ['6.2.0', '`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments'] },
+    { deprecated: ['6.2.0', '`GEOSEARCH ... FROMMEMBER ... BYRADIUS`'] },
   ],
   ['geosearch', SEARCH_COST, `key#0 ${CENTRE} ${SHAPE} ${ORDER} ${COUNT} ${WITH}`, { history: [CAPITALS] }],
   [

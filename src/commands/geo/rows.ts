@@ -14,7 +14,7 @@ import {
 export const GEO_ROWS: readonly Row[] = [
   // name                  arity flags and categories  keys                                                        since     handler                    summary
   ['geoadd',               -5,   'write denyoom @geo', 'RW update @1',                                             '3.2.0',  geoadd,                    'Adds members with their positions, or updates existing ones.'],
-  ['geodist',              -4,   'readonly @geo',      'RO access @1',                                             '3.2.0',  geodist,                   'Computes the distance between two members.'],
+  ['geodist',              -4,   'readonly @geo',      'RO access @1',                                             '3.2.0',  geodist,                   'Measures how far apart two members are.'],
   ['geohash',              -2,   'readonly @geo',      'RO access @1',                                             '3.2.0',  geohash,                   'Returns the positions of members as standard geohash strings.'],
   ['geopos',               -2,   'readonly @geo',      'RO access @1',                                             '3.2.0',  geopos,                    'Returns the longitudes and latitudes of members.'],
   ['georadius',            -6,   'write denyoom @geo', 'RO access @1; OW update @STORE>6; OW update @STOREDIST>6', '3.2.0',  georadius,                 'Finds the members within a circle around a position, and may store them.'],

@@ -2,16 +2,16 @@
 import type { DocRow } from '../docs-syntax.js';
 
 export const hyperloglogDocs = (): readonly DocRow[] => [
-  ['pfadd', 'O(1) to add every element.', 'key#0 element?*'],
+  ['pfadd', 'O(K) for K given elements', 'key#0 element?*'],
   [
     'pfcount',
-    'O(1) with a very small average constant time when called with a single key. O(N) with N being the number of keys, and much bigger constant times, when called with multiple keys.',
+    'O(K) for K keys of 16,384 registers; the count of a single key is cached',
     'key#0*',
     {
-      keyNote: 'RW because it may change the internal representation of the key, and propagate to replicas',
+      keyNote: 'Caching the count writes to the value',
     },
   ],
-  ['pfdebug', 'N/A', 'subcommand key#0', { system: true }],
-  ['pfmerge', 'O(N) to merge N HyperLogLogs, but with high constant times.', 'destkey#0 sourcekey#1*'],
-  ['pfselftest', 'N/A', '', { system: true }],
+  ['pfdebug', 'O(N) for N registers', 'subcommand key#0', { system: true }],
+  ['pfmerge', 'O(K) for K keys of 16,384 registers', 'destkey#0 sourcekey#1*'],
+  ['pfselftest', 'A fixed, large amount of work', '', { system: true }],
 ];

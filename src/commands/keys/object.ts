@@ -24,17 +24,13 @@ const SHARED_COUNT = 0x7fffffff;
 const HELP = [
   'OBJECT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'ENCODING <key>',
-  '    Return the kind of internal representation used in order to store the value',
-  '    associated with a <key>.',
+  "    Name the value's encoding, such as listpack or hashtable.",
   'FREQ <key>',
-  '    Return the access frequency index of the <key>. The returned integer is',
-  '    proportional to the logarithm of the recent access frequency of the key.',
+  '    Show the LFU counter, from 0 to 255. Needs an LFU maxmemory-policy.',
   'IDLETIME <key>',
-  '    Return the idle time of the <key>, that is the approximated number of',
-  '    seconds elapsed since the last access to the key.',
+  '    Show how many seconds ago the key was used. Fails under an LFU maxmemory-policy.',
   'REFCOUNT <key>',
-  '    Return the number of references of the value associated with the specified',
-  '    <key>.',
+  '    Reply 1, except for the small integers that Redis would share between keys.',
 ];
 
 /** Like `lookupNoTouch`, but without the keymiss event. */

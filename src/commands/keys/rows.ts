@@ -35,7 +35,7 @@ export const KEY_ROWS: readonly Row[] = [
   ['rename',          3,    'write @keyspace',                           'RW access delete @1; OW update @2', '1.0.0', rename,         'Renames a key, replacing any key with the new name.'],
   ['renamenx',        3,    'write fast @keyspace',                      'RW access delete @1; OW insert @2', '1.0.0', renamenx,       'Renames a key unless the new name exists.'],
   ['restore',         -4,   'write denyoom @keyspace @dangerous',        'OW update @1',                      '2.6.0', restore,        'Creates a key from a DUMP payload.'],
-  ['scan',            -2,   'readonly touches_arbitrary_keys @keyspace', '',                                  '2.8.0', scan,           'Iterates incrementally over the keys in the database.'],
+  ['scan',            -2,   'readonly touches_arbitrary_keys @keyspace', '',                                  '2.8.0', scan,           'Returns the next batch of key names, and a cursor to continue from.'],
   ['sort',            -2,   'write denyoom @set @sortedset @list @dangerous', 'RO access @1; RO access @?; OW update @?', '1.0.0', sort, 'Sorts the elements of a list, set or sorted set, and may store them.'],
   ['sort_ro',         -2,   'readonly @set @sortedset @list @dangerous', 'RO access @1; RO access @?', '7.0.0', sortReadOnly, 'Sorts the elements of a list, set or sorted set.'],
   ['touch',           -2,   'readonly fast @keyspace',                   'RO @1..-1',                         '3.2.1', touch,          'Updates the access time of keys and counts those that exist.'],

@@ -51,16 +51,15 @@ function countSubscribers(kind: TopicKind, request: Request, reply: ReplyWriter,
 const HELP = [
   'PUBSUB <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'CHANNELS [<pattern>]',
-  "    Return the currently active channels matching a <pattern> (default: '*').",
+  '    Name the channels that have a subscriber. A glob pattern narrows the list.',
   'NUMPAT',
-  '    Return number of subscriptions to patterns.',
+  '    Count the distinct patterns of PSUBSCRIBE.',
   'NUMSUB [<channel> ...]',
-  '    Return the number of subscribers for the specified channels, excluding',
-  '    pattern subscriptions(default: no channels).',
+  '    Pair each channel with its count of SUBSCRIBE clients.',
   'SHARDCHANNELS [<pattern>]',
-  "    Return the currently active shard level channels matching a <pattern> (default: '*').",
+  '    CHANNELS for the channels of SSUBSCRIBE.',
   'SHARDNUMSUB [<shardchannel> ...]',
-  '    Return the number of subscribers for the specified shard level channel(s)',
+  '    NUMSUB for the channels of SSUBSCRIBE.',
 ];
 
 export const pubsubHelp = helpHandler(HELP);

@@ -36,7 +36,7 @@ function takeOver(request: Request, reply: ReplyWriter, session: Session): boole
   const { node } = session;
   const api = node.replicationApi;
   const id = request.text(1);
-  node.log('warning', `Failover request received for replid ${id}.`);
+  node.log('warning', `The primary hands its role to this replica (replication ID ${id}).`);
   if (api.primary === null) {
     reply.error(ERRORS.PSYNC_FAILOVER_PRIMARY);
     return false;

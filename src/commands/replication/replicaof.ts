@@ -20,8 +20,8 @@ export const replicaOf: Handler = (request, reply, _db, session) => {
   const host = request.text(1);
   const { primary } = api;
   if (primary !== null && primary.host.toLowerCase() === host.toLowerCase() && primary.port === port) {
-    const line = 'REPLICAOF would result into synchronization with the master we are already connected with.';
-    node.log('notice', `${line} No operation performed.`);
+    const line = 'This server already replicates that primary.';
+    node.log('notice', `${line} REPLICAOF changes nothing.`);
     return reply.simple('OK Already connected to specified master');
   }
   api.replicaOf(host, port, session);

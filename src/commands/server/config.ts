@@ -50,13 +50,13 @@ export function configResetStat(_request: Request, reply: ReplyWriter, _db: Data
 const HELP = [
   'CONFIG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'GET <pattern>',
-  '    Return parameters matching the glob-like <pattern> and their values.',
+  '    Show each directive whose name fits the glob, with its value.',
   'SET <directive> <value>',
-  '    Set the configuration <directive> to <value>.',
+  '    Change directives while the server runs. If one is refused, none changes.',
   'RESETSTAT',
-  '    Reset statistics reported by the INFO command.',
+  '    Set the counters of INFO to zero.',
   'REWRITE',
-  '    Rewrite the configuration file.',
+  '    Store the current settings in the file that the server started with.',
 ];
 
 export const configHelp = helpHandler(HELP);

@@ -3,33 +3,28 @@ import type { DocRow } from '../docs-syntax.js';
 import { RESTORE_COMPLEXITY, RESTORE_HISTORY, RESTORE_SYNTAX } from '../keys/docs.js';
 
 export const serverDocs = (): readonly DocRow[] => [
-  ['command', 'O(N) where N is the total number of Redis commands', '', { tips: 'nondeterministic_output_order' }],
+  ['command', 'O(N) for N known commands', '', { tips: 'nondeterministic_output_order' }],
   ['command|count', 'O(1)', ''],
-  [
-    'command|docs',
-    'O(N) where N is the number of commands to look up',
-    'command-name?*',
-    { tips: 'nondeterministic_output_order' },
-  ],
-  ['command|getkeys', 'O(N) where N is the number of arguments to the command', ''],
-  ['command|getkeysandflags', 'O(N) where N is the number of arguments to the command', ''],
+  ['command|docs', 'O(K) for K commands', 'command-name?*', { tips: 'nondeterministic_output_order' }],
+  ['command|getkeys', 'O(K) for K arguments', ''],
+  ['command|getkeysandflags', 'O(K) for K arguments', ''],
   ['command|help', 'O(1)', ''],
   [
     'command|info',
-    'O(N) where N is the number of commands to look up',
+    'O(K) for K commands',
     'command-name?*',
     { history: [['7.0.0', 'Describes all commands if no name is given.']], tips: 'nondeterministic_output_order' },
   ],
   [
     'command|list',
-    'O(N) where N is the total number of Redis commands',
+    'O(N) for N known commands',
     'FILTERBY=filterby(MODULE=module-name | ACLCAT=category | PATTERN=pattern:pattern)?',
     { tips: 'nondeterministic_output_order' },
   ],
-  ['config', 'Depends on subcommand.', ''],
+  ['config', 'See each subcommand.', ''],
   [
     'config|get',
-    'O(N) when N is the number of configuration parameters provided',
+    'O(N) per pattern for N directives',
     'parameter{parameter}*',
     { history: [['7.0.0', 'Accepts multiple patterns.']] },
   ],
@@ -38,7 +33,7 @@ export const serverDocs = (): readonly DocRow[] => [
   ['config|rewrite', 'O(1)', ''],
   [
     'config|set',
-    'O(N) when N is the number of configuration parameters provided',
+    'O(K) for K directives, plus their effects',
     'parameter_value{parameter value}*',
     {
       history: [['7.0.0', 'Accepts multiple directives.']],
@@ -46,10 +41,10 @@ export const serverDocs = (): readonly DocRow[] => [
     },
   ],
   ['dbsize', 'O(1)', '', { tips: 'request_policy:all_shards response_policy:agg_sum' }],
-  ['debug', 'Depends on subcommand.', '', { system: true }],
+  ['debug', 'See each subcommand.', '', { system: true }],
   [
     'flushall',
-    'O(N) where N is the total number of keys in all databases',
+    'O(N) for N keys and elements; ASYNC frees them later',
     'async(ASYNC@4.0.0 | SYNC@6.2.0)?',
     {
       history: [
@@ -61,7 +56,7 @@ export const serverDocs = (): readonly DocRow[] => [
   ],
   [
     'flushdb',
-    'O(N) where N is the number of keys in the selected database',
+    'O(N) for N keys and elements; ASYNC frees them later',
     'async(ASYNC@4.0.0 | SYNC@6.2.0)?',
     {
       history: [
@@ -82,9 +77,9 @@ export const serverDocs = (): readonly DocRow[] => [
   ],
   ['bgrewriteaof', 'O(1)', ''],
   ['bgsave', 'O(1)', 'SCHEDULE?@3.2.2', { history: [['3.2.2', 'Adds the SCHEDULE option.']] }],
-  ['save', 'O(N) where N is the total number of keys in all databases', ''],
+  ['save', 'O(N) for N bytes of data', ''],
   ['lastsave', 'O(1)', '', { tips: 'nondeterministic_output' }],
-  ['latency', 'Depends on subcommand.', ''],
+  ['latency', 'See each subcommand.', ''],
   ['latency|doctor', 'O(1)', '', { tips: 'nondeterministic_output request_policy:all_nodes response_policy:special' }],
   [
     'latency|graph',
@@ -95,7 +90,7 @@ export const serverDocs = (): readonly DocRow[] => [
   ['latency|help', 'O(1)', ''],
   [
     'latency|histogram',
-    'O(N) where N is the number of commands with latency information being retrieved.',
+    'O(K) for K commands',
     'command?*',
     { tips: 'nondeterministic_output request_policy:all_nodes response_policy:special' },
   ],
@@ -108,26 +103,26 @@ export const serverDocs = (): readonly DocRow[] => [
   ['latency|latest', 'O(1)', '', { tips: 'nondeterministic_output request_policy:all_nodes response_policy:special' }],
   ['latency|reset', 'O(1)', 'event?*', { tips: 'request_policy:all_nodes response_policy:all_succeeded' }],
   ['lolwut', '', 'VERSION=version:integer?'],
-  ['memory', 'Depends on subcommand.', ''],
+  ['memory', 'See each subcommand.', ''],
   ['memory|doctor', 'O(1)', '', { tips: 'nondeterministic_output request_policy:all_shards response_policy:special' }],
   ['memory|help', 'O(1)', ''],
   [
     'memory|malloc-stats',
-    'Depends on how much memory is allocated, could be slow',
+    'O(1)',
     '',
     { tips: 'nondeterministic_output request_policy:all_shards response_policy:special' },
   ],
   [
     'memory|purge',
-    'Depends on how much memory is allocated, could be slow',
+    'Grows with the size of the arena',
     '',
     { tips: 'request_policy:all_shards response_policy:all_succeeded' },
   ],
   ['memory|stats', 'O(1)', '', { tips: 'nondeterministic_output request_policy:all_shards response_policy:special' }],
-  ['memory|usage', 'O(N) where N is the number of samples.', 'key#0 SAMPLES=count:integer?'],
-  ['module', 'Depends on subcommand.', ''],
+  ['memory|usage', 'O(K) for K sampled elements', 'key#0 SAMPLES=count:integer?'],
+  ['module', 'See each subcommand.', ''],
   ['module|help', 'O(1)', ''],
-  ['module|list', 'O(N) where N is the number of loaded modules.', '', { tips: 'nondeterministic_output_order' }],
+  ['module|list', 'O(N) for N modules', '', { tips: 'nondeterministic_output_order' }],
   ['module|load', 'O(1)', 'path arg?*'],
   ['module|loadex', 'O(1)', 'path CONFIG=configs{name value}?*+ ARGS=args{arg}?*'],
   ['module|unload', 'O(1)', 'name'],
@@ -136,14 +131,14 @@ export const serverDocs = (): readonly DocRow[] => [
   ['role', 'O(1)', ''],
   [
     'shutdown',
-    'O(N) when saving, where N is the total number of keys in all databases when saving data, otherwise O(1)',
+    'The cost of SAVE, if it saves',
     'nosave_save(NOSAVE | SAVE)? NOW?@7.0.0 FORCE?@7.0.0 ABORT?@7.0.0',
     { history: [['7.0.0', 'Adds the NOW, FORCE and ABORT options.']] },
   ],
-  ['commandlog', 'Depends on subcommand.', ''],
+  ['commandlog', 'See each subcommand.', ''],
   [
     'commandlog|get',
-    'O(N) where N is the number of entries returned',
+    'O(N) for N results',
     'count:integer type',
     { tips: 'request_policy:all_nodes nondeterministic_output' },
   ],
@@ -156,14 +151,14 @@ export const serverDocs = (): readonly DocRow[] => [
   ],
   [
     'commandlog|reset',
-    'O(N) where N is the number of entries',
+    'O(N) at most, for N entries',
     'type',
     { tips: 'request_policy:all_nodes response_policy:all_succeeded' },
   ],
-  ['hotkeys', 'Depends on subcommand.', ''],
+  ['hotkeys', 'See each subcommand.', ''],
   [
     'hotkeys|get',
-    'O(K) where K is the number of tracked keys',
+    'O(K log K) for K tracked keys',
     '',
     { tips: 'nondeterministic_output request_policy:special response_policy:special' },
   ],
@@ -177,10 +172,10 @@ export const serverDocs = (): readonly DocRow[] => [
     { tips: 'request_policy:special' },
   ],
   ['hotkeys|stop', 'O(1)', '', { tips: 'request_policy:special' }],
-  ['slowlog', 'Depends on subcommand.', ''],
+  ['slowlog', 'See each subcommand.', ''],
   [
     'slowlog|get',
-    'O(N) where N is the number of entries returned',
+    'O(N) for N results',
     'count:integer?',
     {
       history: [['4.0.0', "Reports the client's address and name."]],
@@ -191,14 +186,10 @@ export const serverDocs = (): readonly DocRow[] => [
   ['slowlog|len', 'O(1)', '', { tips: 'request_policy:all_nodes response_policy:agg_sum nondeterministic_output' }],
   [
     'slowlog|reset',
-    'O(N) where N is the number of entries in the slowlog',
+    'O(N) at most, for N entries',
     '',
     { tips: 'request_policy:all_nodes response_policy:all_succeeded' },
   ],
-  [
-    'swapdb',
-    'O(N) where N is the count of clients watching or blocking on keys from both databases.',
-    'index1:integer index2:integer',
-  ],
+  ['swapdb', 'O(N) for N watched keys and keys with blocked clients', 'index1:integer index2:integer'],
   ['time', 'O(1)', '', { tips: 'nondeterministic_output' }],
 ];

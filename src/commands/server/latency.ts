@@ -122,19 +122,17 @@ function writeHistogram(reply: ReplyWriter, name: string, histogram: Histogram):
 const HELP = [
   'LATENCY <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'DOCTOR',
-  '    Return a human readable latency analysis report.',
+  '    Summarize the recorded spikes and suggest remedies.',
   'GRAPH <event>',
-  '    Return an ASCII latency graph for the <event> class.',
+  "    Draw an event's spikes as a text chart.",
   'HISTORY <event>',
-  '    Return time-latency samples for the <event> class.',
+  "    List an event's spikes as pairs of Unix time and milliseconds.",
   'LATEST',
-  '    Return the latest latency samples for all events.',
+  '    Show the last and the longest spike of each event.',
   'RESET [<event> ...]',
-  '    Reset latency data of one or more <event> classes.',
-  '    (default: reset all data for all event classes)',
+  '    Forget the spikes of these events, or of every event.',
   'HISTOGRAM [COMMAND ...]',
-  '    Return a cumulative distribution of latencies in the format of a histogram for the specified command names.',
-  '    If no commands are specified then all histograms are replied.',
+  '    Count the calls that took up to 1, 2, 4... microseconds. Default: every command that has run.',
 ];
 
 export const latencyHelp = helpHandler(HELP);

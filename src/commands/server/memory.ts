@@ -90,7 +90,7 @@ export const memoryDoctor: Handler = (_request, reply, _db, session) => {
 };
 
 export const memoryMallocStats: Handler = (_request, reply) => {
-  reply.bulkText('Stats not supported for the current allocator');
+  reply.bulkText('sextet keeps its keys in an arena. See MEMORY STATS.');
 };
 
 /** MEMORY PURGE releases empty arena segments immediately, and sparse ones in the background. */
@@ -104,16 +104,15 @@ export const memoryPurge: Handler = (_request, reply, db, session) => {
 const HELP = [
   'MEMORY <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'DOCTOR',
-  '    Return memory problems reports.',
+  '    Look for wasted memory and suggest remedies.',
   'MALLOC-STATS',
-  '    Return internal statistics report from the memory allocator.',
+  '    Accepted for compatibility. STATS has the figures.',
   'PURGE',
-  '    Attempt to purge dirty pages for reclamation by the allocator.',
+  '    Release empty arena segments now, and compact sparse ones in the background.',
   'STATS',
-  '    Return information about the memory usage of the server.',
+  '    Break the used memory down into data, buffers and other overhead.',
   'USAGE <key> [SAMPLES <count>]',
-  '    Return memory in bytes used by <key> and its value. Nested values are',
-  '    sampled up to <count> times (default: 5, 0 means sample all).',
+  "    Estimate a key's bytes from <count> of its elements, normally 5. SAMPLES 0 is exact.",
 ];
 
 export const memoryHelp = helpHandler(HELP);

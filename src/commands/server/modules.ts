@@ -46,13 +46,13 @@ export const moduleUnload: Handler = (request, reply, _db, { node }) => {
 const HELP = [
   'MODULE <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'LIST',
-  '    Return a list of loaded modules.',
+  '    Show the modules that are switched on.',
   'LOAD <path> [<arg> ...]',
-  '    Load a module library from <path>, passing to it any optional arguments.',
+  '    Switch on the built-in module with that file name. Native code is never loaded.',
   'LOADEX <path> [[CONFIG NAME VALUE] [CONFIG NAME VALUE]] [ARGS ...]',
-  '    Load a module library from <path>, while passing it module configurations and optional arguments.',
+  "    LOAD, with values for the module's directives.",
   'UNLOAD <name>',
-  '    Unload a module.',
+  '    Fails for a built-in module, which stays on until the server exits.',
 ];
 
 export const moduleHelp = helpHandler(HELP);

@@ -66,14 +66,12 @@ export const slowlogReset: Handler = (_request, reply, _db, session) => {
 const HELP = [
   'SLOWLOG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'GET [<count>]',
-  '    Return top <count> entries from the slowlog (default: 10, -1 mean all).',
-  '    Entries are made of:',
-  '    id, timestamp, time in microseconds, arguments array, client IP and port,',
-  '    client name',
+  '    Show the newest slow commands: 10, or <count>, or all for -1.',
+  '    Each has a number, when it ran, its microseconds, its arguments and who sent it.',
   'LEN',
-  '    Return the length of the slowlog.',
+  '    Count the stored commands.',
   'RESET',
-  '    Reset the slowlog.',
+  '    Forget the stored commands.',
 ];
 
 export const slowlogHelp = helpHandler(HELP);

@@ -50,7 +50,7 @@ export const SORTED_SET_ROWS: readonly Row[] = [
   ['zrevrangebylex',   -4, 'readonly @sortedset',                     'RO access @1',                       '2.8.9', zrevrangebylex,   'Returns the members between two lexicographical bounds, in reverse order.'],
   ['zrevrangebyscore', -4, 'readonly @sortedset',                     'RO access @1',                       '2.2.0', zrevrangebyscore, 'Returns the members with scores between two bounds, highest first.'],
   ['zrevrank',         3,  'readonly fast @sortedset',                'RO access @1 member@2',              '2.0.0', zrevrank,         "Returns a member's rank, counted from the highest score."],
-  ['zscan',            -3, 'readonly @sortedset',                     'RO access @1',                       '2.8.0', zscan,            'Iterates incrementally over the members and scores of a sorted set.'],
+  ['zscan',            -3, 'readonly @sortedset',                     'RO access @1',                       '2.8.0', zscan,            'Returns the next batch of members with their scores, and a cursor.'],
   ['zscore',           3,  'readonly fast @sortedset',                'RO access @1 member@2',              '1.2.0', zscore,           "Returns a member's score."],
   ['zunion',           -3, 'readonly @sortedset',                     'RO access @1:numkeys',               '6.2.0', zunion,           'Returns the members of all sorted sets, with aggregated scores.'],
   ['zunionstore',      -4, 'write denyoom @sortedset',                'OW update @1; RO access @2:numkeys', '2.0.0', zunionstore,      'Stores the members of all sorted sets, with aggregated scores.'],

@@ -158,19 +158,19 @@ function lastIdOf(db: Database, e: number, out: StreamId): void {
 const HELP = [
   'XGROUP <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'CREATE <key> <groupname> <id|$> [option]',
-  '    Create a new consumer group. Options are:',
+  '    Add a group that reads the entries after <id>. $ stands for the last entry.',
   '    * MKSTREAM',
-  '      Create the empty stream if it does not exist.',
+  '      Accept a missing key, which becomes a stream.',
   '    * ENTRIESREAD entries_read',
-  "      Set the group's entries_read counter (internal use).",
+  '      How many entries count as read when the lag is computed.',
   'CREATECONSUMER <key> <groupname> <consumer>',
-  '    Create a new consumer in the specified group.',
+  '    Add a consumer before its first read.',
   'DELCONSUMER <key> <groupname> <consumer>',
-  '    Remove the specified consumer.',
+  '    Drop a consumer and its pending entries, and count those.',
   'DESTROY <key> <groupname>',
-  '    Remove the specified group.',
+  '    Drop a group with its consumers and pending entries.',
   'SETID <key> <groupname> <id|$> [ENTRIESREAD entries_read]',
-  '    Set the current group ID and entries_read counter.',
+  '    Make the group continue after <id>.',
 ];
 
 export const xgroupHelp = helpHandler(HELP);

@@ -230,11 +230,11 @@ function writeProgress(reply: ReplyWriter, db: Database, e: number, g: number): 
 const HELP = [
   'XINFO <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
   'CONSUMERS <key> <groupname>',
-  '    Show consumers of <groupname>.',
+  '    List each consumer with its pending count and idle time.',
   'GROUPS <key>',
-  '    Show the stream consumer groups.',
+  '    List each group with its position, pending count and lag.',
   'STREAM <key> [FULL [COUNT <count>]',
-  '    Show information about the stream.',
+  '    Show the length, IDs and both ends. FULL lists entries, groups and consumers.',
 ];
 
 export const xinfoHelp = helpHandler(HELP);

@@ -5,11 +5,7 @@ const TIMES =
   'EX=seconds:integer | PX=milliseconds:integer | EXAT=unix-time-seconds:unix-time | PXAT=unix-time-milliseconds:unix-time';
 
 export const stringDocs = (): readonly DocRow[] => [
-  [
-    'append',
-    'O(1). The amortized time complexity is O(1) assuming the appended value is small and the already present value is of any size, since the dynamic string library used by Redis will double the free space available on every reallocation.',
-    'key#0 value',
-  ],
+  ['append', 'O(K) for K new bytes, plus a copy if the string outgrows its block', 'key#0 value'],
   ['decr', 'O(1)', 'key#0'],
   ['decrby', 'O(1)', 'key#0 decrement:integer'],
   [
@@ -18,7 +14,7 @@ export const stringDocs = (): readonly DocRow[] => [
     'key#0 condition(IFEQ=ifeq-value | IFNE=ifne-value | IFDEQ=ifdeq-digest:integer | IFDNE=ifdne-digest:integer)?',
   ],
   ['delifeq', 'O(1)', 'key#0 value'],
-  ['digest', 'O(N) where N is the length of the string', 'key#0'],
+  ['digest', 'O(N) for N bytes', 'key#0'],
   [
     'increx',
     'O(1)',
@@ -26,7 +22,7 @@ export const stringDocs = (): readonly DocRow[] => [
   ],
   [
     'msetex',
-    'O(N) where N is the number of keys to set.',
+    'O(K) for K keys',
     `numkeys:integer data{key#0 value}* condition(NX | XX)? expiration(${TIMES} | KEEPTTL)?`,
     { tips: 'request_policy:multi_shard response_policy:all_succeeded' },
   ],
@@ -36,32 +32,24 @@ export const stringDocs = (): readonly DocRow[] => [
     'getex',
     'O(1)',
     'key#0 expiration(EX=seconds:integer | PX=milliseconds:integer | EXAT=unix-time-seconds:unix-time | PXAT=unix-time-milliseconds:unix-time | PERSIST)?',
-    { keyNote: 'RW and UPDATE because it changes the TTL' },
+    { keyNote: 'Setting an expiry time is a write' },
   ],
-  [
-    'getrange',
-    'O(N) where N is the length of the returned string. The complexity is ultimately determined by the returned length, but because creating a substring from an existing string is very cheap, it can be considered O(1) for small strings.',
-    'key#0 start:integer end:integer',
-  ],
-  ['getset', 'O(1)', 'key#0 value', { deprecated: ['6.2.0', '`SET` with the `!GET` argument'] }],
+  ['getrange', 'O(K) for K bytes returned', 'key#0 start:integer end:integer'],
+  ['getset', 'O(1)', 'key#0 value', { deprecated: ['6.2.0', '`SET ... GET`'] }],
   ['incr', 'O(1)', 'key#0'],
   ['incrby', 'O(1)', 'key#0 increment:integer'],
   ['incrbyfloat', 'O(1)', 'key#0 increment:double'],
-  [
-    'lcs',
-    'O(N*M) where N and M are the lengths of s1 and s2, respectively',
-    'key1#0 key2#0 LEN? IDX? MINMATCHLEN=len:integer? WITHMATCHLEN?',
-  ],
-  ['mget', 'O(N) where N is the number of keys to retrieve.', 'key#0*', { tips: 'request_policy:multi_shard' }],
+  ['lcs', 'O(A*B) for strings of A and B bytes', 'key1#0 key2#0 LEN? IDX? MINMATCHLEN=len:integer? WITHMATCHLEN?'],
+  ['mget', 'O(K) for K keys', 'key#0*', { tips: 'request_policy:multi_shard' }],
   [
     'mset',
-    'O(N) where N is the number of keys to set.',
+    'O(K) for K keys',
     'key_value{key#0 value}*',
     { tips: 'request_policy:multi_shard response_policy:all_succeeded' },
   ],
   [
     'msetnx',
-    'O(N) where N is the number of keys to set.',
+    'O(K) for K keys',
     'key_value{key#0 value}*',
     { tips: 'request_policy:multi_shard response_policy:agg_min' },
   ],
@@ -77,21 +65,12 @@ export const stringDocs = (): readonly DocRow[] => [
         ['6.2.0', 'Adds the GET, EXAT and PXAT options.'],
         ['7.0.0', 'NX and GET can be combined.'],
       ],
-      keyNote: 'RW and ACCESS due to the optional `GET` argument',
+      keyNote: 'With GET, the old value is read',
     },
   ],
   ['setex', 'O(1)', 'key#0 seconds:integer value'],
   ['setnx', 'O(1)', 'key#0 value'],
-  [
-    'setrange',
-    'O(1), not counting the time taken to copy the new string in place. Usually, this string is very small so the amortized complexity is O(1). Otherwise, complexity is O(M) with M being the length of the value argument.',
-    'key#0 offset:integer value',
-  ],
+  ['setrange', 'O(K) for K new bytes, plus a copy if the string outgrows its block', 'key#0 offset:integer value'],
   ['strlen', 'O(1)', 'key#0'],
-  [
-    'substr',
-    'O(N) where N is the length of the returned string. The complexity is ultimately determined by the returned length, but because creating a substring from an existing string is very cheap, it can be considered O(1) for small strings.',
-    'key#0 start:integer end:integer',
-    { deprecated: ['2.0.0', '`GETRANGE`'] },
-  ],
+  ['substr', 'O(K) for K bytes returned', 'key#0 start:integer end:integer', { deprecated: ['2.0.0', '`GETRANGE`'] }],
 ];

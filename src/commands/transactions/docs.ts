@@ -2,9 +2,9 @@
 import type { DocRow } from '../docs-syntax.js';
 
 export const transactionDocs = (): readonly DocRow[] => [
-  ['discard', 'O(N), when N is the number of queued commands', ''],
-  ['exec', 'Depends on commands in the transaction', ''],
+  ['discard', 'O(N) for N queued commands and watched keys', ''],
+  ['exec', 'The sum of the queued commands', ''],
   ['multi', 'O(1)', ''],
-  ['unwatch', 'O(1)', ''],
-  ['watch', 'O(1) for every key.', 'key#0*'],
+  ['unwatch', 'O(N) for N watched keys', ''],
+  ['watch', 'O(K) for K keys', 'key#0*'],
 ];

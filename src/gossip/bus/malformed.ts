@@ -27,22 +27,19 @@ export function describeMalformed(malformed: Malformed): string {
   const name = MESSAGES.find(([type]) => type === malformed.type)![2];
   switch (malformed.why) {
     case 'wrong-length':
-      return `Received invalid ${name} packet of length ${malformed.stated} but expected length ${malformed.expected}`;
+      return `Malformed ${name} packet: it has ${malformed.stated} bytes, and its content needs ${malformed.expected}`;
     case 'entries-outside':
-      return (
-        `Received invalid ${name} packet with gossip count ${malformed.count} ` +
-        `that exceeds total packet length (${malformed.stated})`
-      );
+      return `Malformed ${name} packet: ${malformed.count} gossip entries do not fit in its ${malformed.stated} bytes`;
     case 'extension-outside':
-      return `Received invalid ${name} packet with extension data that exceeds total packet length (${malformed.stated})`;
+      return `Malformed ${name} packet: the extensions do not fit in its ${malformed.stated} bytes`;
     case 'extension-length':
-      return `Received a ${name} packet without proper padding (${malformed.length} bytes)`;
+      return `Malformed ${name} packet: an extension has ${malformed.length} bytes, not a multiple of 8`;
     case 'extension-unterminated':
-      return `Received ${name} packet with missing null terminator in extension type ${malformed.extension}`;
+      return `Malformed ${name} packet: the text in extension ${malformed.extension} does not end with NUL`;
     case 'number-too-large':
-      return `Received invalid ${name} packet with ${malformed.field} above 2^53`;
+      return `Malformed ${name} packet: ${malformed.field} above 2^53`;
     case 'bad-text':
-      return `Received invalid ${name} packet with an unusable ${malformed.field}`;
+      return `Malformed ${name} packet: unusable ${malformed.field}`;
   }
 }
 
@@ -52,7 +49,7 @@ function describeForeignPacket(malformed: ForeignPacket): string {
   switch (malformed.why) {
     case 'too-short':
     case 'wrong-signature':
-      return 'Bad message length or signature received from Cluster bus.';
+      return 'A peer sent bytes that do not start a cluster bus packet.';
     case 'wrong-version':
       return `Received packet of protocol version ${malformed.version}`;
     case 'unknown-type':

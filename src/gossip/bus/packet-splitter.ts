@@ -147,6 +147,6 @@ export class PacketSplitter {
 }
 
 export function describeBroken(broken: BrokenStream): string {
-  if (broken.why !== 'length-above-limit') return 'Bad message length or signature received from Cluster bus.';
+  if (broken.why !== 'length-above-limit') return 'A peer sent bytes that do not start a cluster bus packet.';
   return `Bad message length received from Cluster bus: ${broken.stated} bytes, where ${broken.limit} are allowed.`;
 }

@@ -50,7 +50,7 @@ export function followRecords(state: DurableState, ctx: StepContext): void {
   const changesRole = primary !== null && (me.role === 'primary' ? me.id : me.primaryId) !== primary.id;
   if (changesRole && primary === me) promote(state, ctx);
   else if (changesRole) {
-    ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${primary.id}`);
+    ctx.log('warning', `Becoming a replica of ${primary.id}, which leads this shard now`);
     becomePrimary(cluster, primary, ctx);
     becomeReplicaOf(cluster, primary, 'of-shard', ctx);
   }
@@ -63,7 +63,7 @@ function promote({ cluster }: DurableState, ctx: StepContext): void {
   cluster.following = null;
   cluster.data = 'synced';
   cluster.me.configEpoch = cluster.currentEpoch = highestEpoch(cluster) + 1; // for tools that compare views
-  ctx.log('warning', "Failover election won: I'm the new master.");
+  ctx.log('warning', 'Failover election won: this node is now the primary.');
   ctx.emit({ kind: 'RoleChanged', role: 'primary' });
   endManualFailover(cluster, ctx);
 }

@@ -137,7 +137,7 @@ function scheduleElection(state: ClusterState, input: Candidacy, ctx: StepContex
 function updateRank(state: ClusterState, rank: number, delayMs: Millis, ctx: StepContext): void {
   state.election!.startsAt += delayMs;
   state.election!.rank = rank;
-  ctx.log('warning', `Replica rank updated to #${rank}, added ${delayMs} milliseconds of delay.`);
+  ctx.log('warning', `Replica rank fell to #${rank}, so the election starts ${delayMs} ms later.`);
 }
 
 /**
@@ -149,7 +149,7 @@ function startElection(state: ClusterState, input: Candidacy, ctx: StepContext):
   state.election!.epoch = state.currentEpoch;
   state.election!.startsAt = ctx.now;
   ctx.saveDurably(`a candidacy in epoch ${state.currentEpoch}`);
-  ctx.log('warning', `Starting a failover election for epoch ${state.currentEpoch}.`);
+  ctx.log('warning', `Starting a failover: asking for votes in epoch ${state.currentEpoch}.`);
   requestVotes(state, input, ctx);
 }
 
@@ -178,10 +178,10 @@ export function onVote(state: ClusterState, voter: Node, epochOfVoter: number, c
  */
 function promoteByVotes(state: ClusterState, epoch: number, ctx: StepContext): void {
   state.lastVoteEpoch = Math.max(state.lastVoteEpoch, epoch);
-  ctx.log('warning', "Failover election won: I'm the new master.");
+  ctx.log('warning', 'Failover election won: this node is now the primary.');
   if (state.me.configEpoch < epoch) {
     state.me.configEpoch = epoch;
-    ctx.log('warning', `configEpoch set to ${epoch} after successful failover`);
+    ctx.log('warning', `configEpoch set to ${epoch}, the epoch of the election`);
   }
   replacePrimary(state, ctx);
 }

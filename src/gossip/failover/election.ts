@@ -269,15 +269,12 @@ export function cantFailoverMessage(reason: NotPromoted): string | null {
   switch (reason.why) {
     case 'never-synced':
     case 'data-too-old':
-      return (
-        'Disconnected from master for longer than allowed. ' +
-        "Please check the 'cluster-replica-validity-factor' configuration option."
-      );
+      return 'The link to the primary has been down for longer than allowed by cluster-replica-validity-factor.';
     case 'waiting-for-delay':
     case 'sibling-goes-first':
     case 'others-go-first':
     case 'fellow-has-data':
-      return 'Waiting the delay before I can start a new failover.';
+      return "Waiting for this replica's turn to ask for votes.";
     case 'replication-halted':
       return 'A write from the primary could not be applied. See slave_halted_command in INFO replication.';
     case 'loading-snapshot':
@@ -286,7 +283,7 @@ export function cantFailoverMessage(reason: NotPromoted): string | null {
       return 'Failover attempt expired.';
     case 'waiting-for-votes':
     case 'election-overtaken':
-      return 'Waiting for votes, but majority still not reached.';
+      return 'Waiting for more primaries to vote.';
     default:
       return null;
   }

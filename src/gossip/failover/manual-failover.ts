@@ -44,8 +44,8 @@ export function beginManualFailover(
   // would ignore MFSTART and refuse its vote.
   for (const node of new Set([primary, ...state.voters()])) ping(state, node, ctx);
   if (how === 'handed-over') return ctx.log('warning', 'Forced failover primary request accepted.');
-  if (how === 'forced') return ctx.log('warning', 'Forced failover user request accepted.');
-  ctx.log('warning', 'Manual failover user request accepted.');
+  if (how === 'forced') return ctx.log('warning', 'CLUSTER FAILOVER FORCE: starting an election without the primary.');
+  ctx.log('warning', 'Manual failover: asking the primary to pause writes.');
   sendTo(state, [primary], packetFrom(state, 'MFSTART', { kind: 'empty' }), ctx);
 }
 
@@ -99,7 +99,7 @@ export function processPausedOffset(state: ClusterState, sender: Node, messageFl
   const isWanted = primaryOffset === null || Math.min(me.replOffset, sender.replOffset) > primaryOffset;
   if ((messageFlags & MESSAGE_FLAG.paused) === 0 || !isWanted) return;
   manualFailover.primaryOffset = sender.replOffset;
-  ctx.log('warning', `Received replication offset for paused master manual failover: ${sender.replOffset}`);
+  ctx.log('warning', `Manual failover: the primary has paused at offset ${sender.replOffset}`);
   ctx.emit({ kind: 'OffsetWanted' }); // our recorded offset may be up to one tick old
 }
 
@@ -111,7 +111,7 @@ export function agreeIfCaughtUp(state: ClusterState, ctx: StepContext): void {
   const isAhead = state.durable !== null && me.replOffset > (manualFailover.primaryOffset ?? Infinity);
   if ((manualFailover.primaryOffset !== me.replOffset && !isAhead) || state.data !== 'synced') return;
   manualFailover.agreed = true;
-  ctx.log('warning', 'All master replication stream processed, manual failover can start.');
+  ctx.log('warning', 'Manual failover: this replica has caught up, so the election begins.');
 }
 
 /**

@@ -95,7 +95,7 @@ export function describeRefusal(refusal: VoteRefusal): string {
     case 'primary-is-up':
       return 'its master is up';
     case 'voted-recently':
-      return `can't vote about this master before ${refusal.waitMs} milliseconds`;
+      return `a recent vote for the same shard blocks another for ${refusal.waitMs} ms`;
     case 'slot-claim-is-old':
       return `slot ${refusal.slot} epoch (${refusal.ownerEpoch}) > reqEpoch (${refusal.requestEpoch})`;
     case 'exercise-rule':

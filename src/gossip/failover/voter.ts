@@ -30,7 +30,7 @@ export function onVoteRequest(state: ClusterState, candidate: Node, packet: Pack
   primary.votedFor = candidate.id;
   ctx.saveDurably(`a vote in epoch ${verdict.epoch}`);
   sendTo(state, [candidate], packetFrom(state, 'FAILOVER_AUTH_ACK', { kind: 'empty' }), ctx);
-  ctx.log('warning', `Failover auth granted to ${candidate.id} for epoch ${verdict.epoch}`);
+  ctx.log('warning', `Failover auth granted: ${candidate.id} gets the vote of epoch ${verdict.epoch}`);
 }
 
 /**

@@ -18,7 +18,7 @@ import { closeLink } from './links.js';
 /** Clears a node's address and flags it `noaddr`, because another node replied at that address. */
 export function loseAddress(state: ClusterState, node: Node, ctx: StepContext): void {
   const age = Math.floor(ctx.now - node.createdAt);
-  ctx.log('notice', `PONG contains mismatching sender ID. About node ${node.id} added ${age} ms ago`);
+  ctx.log('notice', `PONG contains mismatching sender ID: expected ${node.id}, known for ${age} ms`);
   node.noAddress = true;
   node.address = { ip: '', port: 0, busPort: 0, plainPort: 0 };
   closeLink(state, node.link, ctx);
@@ -36,7 +36,7 @@ export function learnMyAddress(state: ClusterState, packet: Packet, link: LinkRe
   const hasMoved = link.node !== null && ![...state.links.values()].some(({ localIp }) => localIp === me.address.ip);
   if (packet.type !== 'MEET' && me.address.ip !== '' && !hasMoved) return;
   me.address = { ...me.address, ip: link.localIp };
-  ctx.log('warning', `IP address for this node updated to ${link.localIp}`);
+  ctx.log('warning', `Peers reach this node at ${link.localIp}`);
   ctx.save('my address was learned');
 }
 

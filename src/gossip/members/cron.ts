@@ -64,7 +64,7 @@ function retryMeet(state: ClusterState, node: Node, handshakeLimitMs: number, ct
   else if (node.noInboundLinkSince === NEVER) node.noInboundLinkSince = ctx.now;
   if (node.noInboundLinkSince === NEVER || ctx.now - node.noInboundLinkSince <= handshakeLimitMs) return;
   node.noInboundLinkSince = ctx.now;
-  ctx.log('notice', `Sending MEET packet to node ${node.id} because there is no inbound link for it`);
+  ctx.log('notice', `Node ${node.id} has not connected back, so it gets another MEET`);
   meet(state, node, ctx);
 }
 

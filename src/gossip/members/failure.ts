@@ -69,7 +69,7 @@ function failIfQuorum(state: ClusterState, node: Node, ctx: StepContext): void {
   const agreeing = state.failReportCount(node, ctx.now) + (mayReport(state, state.me) ? 1 : 0);
   const isAgreed = state.decisions.isFailureAgreed?.(agreeing) ?? agreeing >= state.quorum();
   if (!isAgreed) return;
-  ctx.log('notice', `Marking node ${node.id} as failing (quorum reached).`);
+  ctx.log('notice', `Node ${node.id} goes from PFAIL to FAIL (quorum reached).`);
   announceFail(state, node, ctx);
 }
 
@@ -81,7 +81,7 @@ function failIfQuorum(state: ClusterState, node: Node, ctx: StepContext): void {
 export function failIfLost(state: ClusterState, node: Node, ctx: StepContext): void {
   if (node.pingSentAt === NEVER) node.pingSentAt = ctx.now; // no ping can be sent, but the timer starts
   if (node.health === 'failed' || silenceOf(node, ctx.now) <= state.options.nodeTimeoutMs) return;
-  ctx.log('notice', `Marking node ${node.id} as failing (another node has its address).`);
+  ctx.log('notice', `Node ${node.id} goes to FAIL (another node has its address).`);
   announceFail(state, node, ctx);
 }
 
@@ -119,14 +119,14 @@ export function processFailureReport(
     if (isNew) ctx.log('verbose', `Node ${sender.id} reported node ${about.id} as not reachable.`);
     failIfQuorum(state, about, ctx);
   } else if (about.failReports.delete(sender.id)) {
-    ctx.log('verbose', `Node ${sender.id} reported node ${about.id} is back online.`);
+    ctx.log('verbose', `Failure report from ${sender.id} about ${about.id} withdrawn.`);
   }
 }
 
 export function processFail(state: ClusterState, failedId: NodeId, sender: Node, ctx: StepContext): void {
   const node = state.table.get(failedId);
   if (!node || node === state.me || node.inHandshake || node.health === 'failed') return;
-  ctx.log('notice', `FAIL message received from ${sender.id} about ${node.id}`);
+  ctx.log('notice', `Node ${sender.id} announces that ${node.id} has failed`);
   markFailed(state, node, sender.id, ctx);
   runIfOurPrimary(state, node, ctx);
 }
@@ -146,11 +146,11 @@ export function processPong(state: ClusterState, node: Node, ctx: StepContext): 
 function recoverFromFail(state: ClusterState, node: Node, ctx: StepContext): void {
   const who = node.role === 'replica' ? 'replica' : 'master without slots';
   if (node.role === 'replica' || state.slotCount(node) === 0) {
-    ctx.log('notice', `Clear FAIL state for node ${node.id}: ${who} is reachable again.`);
+    ctx.log('notice', `Node ${node.id} is no longer FAIL: the ${who} answers again.`);
     recover(state, node, ctx);
   } else if (ctx.now - node.failedAt > state.options.nodeTimeoutMs * FAIL_UNDO_AFTER) {
-    const message = 'is reachable again and nobody is serving its slots after some time.';
-    ctx.log('notice', `Clear FAIL state for node ${node.id}: ${message}`);
+    const message = 'it answers again, and no replica has taken its slots.';
+    ctx.log('notice', `Node ${node.id} is no longer FAIL: ${message}`);
     recover(state, node, ctx);
   }
 }

@@ -47,12 +47,12 @@ export function acceptMeet(state: ClusterState, packet: Packet, link: LinkRecord
 export function completeHandshake(state: ClusterState, node: Node, packet: Packet, ctx: StepContext): boolean {
   const { senderId, flags } = packet.sender;
   if (state.table.get(senderId)) {
-    ctx.log('verbose', `Handshake: we already know node ${senderId}, updating the address if needed.`);
+    ctx.log('verbose', `The handshake reached ${senderId}, which is already a member.`);
     return false;
   }
-  ctx.log('debug', `Renaming node ${node.id} into ${senderId}`);
+  ctx.log('debug', `The node with the temporary ID ${node.id} is ${senderId}`);
   state.table.rename(node, senderId);
-  ctx.log('debug', `Handshake with node ${node.id} completed.`);
+  ctx.log('debug', `Node ${node.id} is now a member.`);
   node.inHandshake = false;
   if (state.rules.repeatsMeet) node.repeatsMeet = true; // its side of the handshake may have timed out
   node.role = roleOf(flags);

@@ -38,7 +38,7 @@ export function attachInboundLink(state: ClusterState, link: LinkRecord, sender:
   if (!link.inbound || link.node === sender) return;
   if (link.node?.inboundLink === link.id) link.node.inboundLink = null;
   if (sender.inboundLink !== null) {
-    ctx.log('debug', `Replacing inbound link ${sender.inboundLink} from node ${sender.id} with ${link.id}`);
+    ctx.log('debug', `Node ${sender.id} reconnected: link ${link.id} takes over from link ${sender.inboundLink}`);
     closeLink(state, sender.inboundLink, ctx);
   }
   link.node = sender;
@@ -78,9 +78,9 @@ export function onLinkDown(state: ClusterState, id: LinkId, reason: string, ctx:
   dropLink(state, id);
   if (link.inbound || node === null) return;
   if (node.pingSentAt === NEVER) node.pingSentAt = ctx.now;
-  if (link.up) return ctx.log('debug', `I/O error reading from node link: ${reason}`);
+  if (link.up) return ctx.log('debug', `A bus link broke: ${reason}`);
   const { ip, busPort } = node.address;
-  ctx.log('verbose', `Connection with Node ${node.id} at ${ip}:${busPort} failed: ${reason}`);
+  ctx.log('verbose', `Cannot open a bus link to ${node.id} at ${ip}:${busPort}: ${reason}`);
 }
 
 /** Closes a link whose send buffer is over the limit. An outbound link is reopened on the next tick. */
@@ -88,8 +88,8 @@ export function onLinkCongested(state: ClusterState, id: LinkId, queuedBytes: nu
   const link = state.links.get(id);
   if (!link) return;
   const direction = link.inbound ? 'from' : 'to';
-  const peer = `${direction} node ${link.node?.id ?? ''}, used memory: ${queuedBytes}`;
-  ctx.log('warning', `Freeing cluster link(${peer}) due to exceeding send buffer memory limit.`);
+  const peer = `${direction} node ${link.node?.id ?? ''}, ${queuedBytes} bytes unsent`;
+  ctx.log('warning', `Closing a bus link (${peer}) that exceeds cluster-link-sendbuf-limit.`);
   state.linksOverLimit++;
   closeLink(state, id, ctx);
 }

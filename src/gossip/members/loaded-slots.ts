@@ -44,7 +44,7 @@ export function adoptLoadedSlots(state: ClusterState, populatedSlots: readonly n
     importingFrom: (slot) => moves.importingFrom(slot),
   });
   for (const slot of adoption.take) {
-    ctx.log('warning', `I have keys for unassigned slot ${slot}. Taking responsibility for it.`);
+    ctx.log('warning', `Claiming slot ${slot}: it has no owner, and the loaded data has keys in it.`);
     state.assignSlot(slot, me);
   }
   const deletes = state.profile.slotMigration !== null;
@@ -55,8 +55,8 @@ export function adoptLoadedSlots(state: ClusterState, populatedSlots: readonly n
     ctx.emit({ kind: 'SlotsLost', slots: foreign, needsBackup: true });
   }
   for (const { slot, from } of adoption.import) {
-    const message = `I have keys for slot ${slot}, but the slot is assigned to another node.`;
-    ctx.log('warning', `${message} Setting it to importing state.`);
+    const message = `The loaded data has keys in slot ${slot}, which another node owns.`;
+    ctx.log('warning', `${message} The slot is marked as importing.`);
     moves.import(slot, from);
   }
   if (adoption.take.length + adoption.import.length === 0) return;

@@ -84,6 +84,6 @@ export function onRoleChange(state: ClusterState, sender: Node, primaryId: NodeI
 
 /** Makes this node a replica of the node that has replaced our shard's primary. */
 export function followWinner(state: ClusterState, winner: Node, ctx: StepContext): void {
-  ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${winner.id}`);
+  ctx.log('warning', `Becoming a replica of ${winner.id}, which took the last slot`);
   becomeReplicaOf(state, winner, winner.formerPrimaryId === state.table.shardPrimary().id ? 'of-shard' : 'none', ctx);
 }

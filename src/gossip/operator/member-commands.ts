@@ -95,7 +95,7 @@ export function setConfigEpoch(state: ClusterState, epoch: number, ctx: StepCont
   state.me.configEpoch = epoch;
   state.currentEpoch = Math.max(state.currentEpoch, epoch);
   state.healthIsStale = true;
-  ctx.log('warning', `configEpoch set to ${epoch} via CLUSTER SET-CONFIG-EPOCH`);
+  ctx.log('warning', `configEpoch set to ${epoch} by an operator`);
   ctx.saveDurably('my config epoch was set');
   return ACCEPTED;
 }
@@ -142,12 +142,12 @@ function resetIdentity(state: ClusterState, ctx: StepContext): void {
   state.currentEpoch = 0;
   state.lastVoteEpoch = 0;
   state.me.configEpoch = 0;
-  ctx.log('warning', 'configEpoch set to 0 via CLUSTER RESET HARD');
+  ctx.log('warning', 'configEpoch set to 0 by a hard reset');
   const id = randomId(state.random);
   state.slots.rename(state.me.id, id);
   state.table.rename(state.me, id);
   state.startNewShard();
-  ctx.log('notice', `Node hard reset, now I'm ${id}`);
+  ctx.log('notice', `After the hard reset, the ID of this node is ${id}`);
 }
 
 export function failover(state: ClusterState, how: CommandNamed<'FAILOVER'>['how'], ctx: StepContext): AdminReply {
@@ -158,7 +158,7 @@ export function failover(state: ClusterState, how: CommandNamed<'FAILOVER'>['how
   const unreachable = primary.health === 'failed' || primary.link === null;
   if (how === 'agreed' && unreachable) return refuse({ why: 'failover-primary-down' });
   if (how === 'takeover') {
-    ctx.log('warning', 'Taking over the master (user request).');
+    ctx.log('warning', 'CLUSTER FAILOVER TAKEOVER: becoming the primary without votes.');
     // Redis keeps a config epoch that is already the highest. The other nodes have recorded that epoch, so a primary
     // that we cannot reach would ignore every UPDATE about us and go on accepting writes.
     takeNextEpoch(state, ctx);

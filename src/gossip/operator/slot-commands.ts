@@ -155,7 +155,7 @@ function assignOnReplica(state: ClusterState, slot: number, node: Node, ctx: Ste
 function followIfEmpty(state: ClusterState, shardPrimary: Node, owner: Node, ctx: StepContext): void {
   if (state.slotCount(shardPrimary) > 0) return;
   if (!state.options.allowReplicaMigration) return logIfEmptied(state, owner, ctx);
-  ctx.log('warning', `Configuration change detected. Reconfiguring myself as a replica of ${owner.id}`);
+  ctx.log('warning', `Becoming a replica of ${owner.id}, which took the last slot`);
   becomeReplicaOf(state, owner, 'none', ctx);
 }
 
@@ -176,7 +176,7 @@ export function takeReleasedImports(state: ClusterState, source: Node, ctx: Step
   for (const slot of [...state.abandoned]) {
     if (state.moves.importingFrom(slot) !== source.id || state.ownerOf(slot) !== source) continue;
     if (state.successors.has(slot)) continue; // a third node has the slot and its keys
-    ctx.log('notice', `Slot ${slot} is no longer being imported from node ${source.id}, which has released it.`);
+    ctx.log('notice', `The import of slot ${slot} ends, because node ${source.id} has released it.`);
     assignTo(state, slot, state.me, 0, ctx);
     state.healthIsStale = true;
   }
@@ -184,7 +184,8 @@ export function takeReleasedImports(state: ClusterState, source: Node, ctx: Step
 
 function finishImport(state: ClusterState, slot: number, sourceId: NodeId, ctx: StepContext): void {
   recordImport(state, slot, sourceId);
-  if (bumpEpochWithoutConsensus(state, ctx)) ctx.log('warning', `configEpoch updated after importing slot ${slot}`);
+  if (bumpEpochWithoutConsensus(state, ctx))
+    ctx.log('warning', `Raised the config epoch, so that the claim to imported slot ${slot} wins`);
   state.moves.import(slot, null);
   sendClaims(state, ctx);
 }

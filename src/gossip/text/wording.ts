@@ -35,7 +35,7 @@ const WORDINGS: Readonly<Record<Profile['clusterDialect'], Wording>> = {
       text: `${SUB_REPLICA} ${grandPrimary} from ${primary}`,
       isVerbatim: true,
     }),
-    lastSlotMigrated: (owner) => `My last slot was migrated to node ${owner}. I am now an empty primary.`,
+    lastSlotMigrated: (owner) => `Node ${owner} took the last slot. I am now an empty primary.`,
     dirtySlot: (slot) => `Deleting keys in dirty slot ${slot}`,
     clusterDown: (reason) => `Cluster is currently down: ${reason}`,
     ping: (node) => `Sending ping packet to node ${node} on outbound link`,

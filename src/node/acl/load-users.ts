@@ -39,16 +39,20 @@ function fromDirectives(config: AclConfig, aclContext: AclContext): LoadedUsers 
       // A later acl-pubsub-default can invalidate a rule.
       const error = user.apply(rule, { ...aclContext, isFromFile: true });
       if (error === null) continue;
-      return failed(aclContext, `Error loading ACL rule '${rule}' for the user named '${name}': ${error}`, LOAD_FAILED);
+      return failed(
+        aclContext,
+        `Error in the configured user '${name}': rule '${rule}' is invalid: ${error}`,
+        LOAD_FAILED,
+      );
     }
     users.push(user);
-    if (!user.enabled) startupLog.push(['notice', `The user '${name}' is disabled ${NO_ON}`]);
+    if (!user.enabled) startupLog.push(['notice', `Nobody can log in as '${name}' ${NO_ON}`]);
   }
   return finishLoading(config, new Users(aclContext, users), startupLog);
 }
 
-const LOAD_FAILED = 'Critical error while loading ACLs. Exiting.';
-const NO_ON = "(there is no 'on' modifier in the user description). Make sure this is not a configuration error.";
+const LOAD_FAILED = 'The server does not start with an error in its users.';
+const NO_ON = "until the rule 'on' is added to that user.";
 
 // ── loading ─────────────────────────────────────────────────────────────────
 
@@ -56,14 +60,14 @@ export function loadUsers(config: AclConfig, files: Pick<Files, 'read'>, aclCont
   if (config.aclfile === '') return fromDirectives(config, aclContext);
   if (config.users.length > 0) return failed(aclContext, USERS_TWICE);
   const users = readUsers(config, files, aclContext);
-  if (typeof users === 'string') return failed(aclContext, `Aborting Redis startup because of ACL errors: ${users}`);
+  if (typeof users === 'string')
+    return failed(aclContext, `The server does not start with errors in its ACL file: ${users}`);
   return finishLoading(config, users, []);
 }
 
 const USERS_TWICE =
-  'Configuring Redis with users defined in redis.conf and at the same setting an ACL file path is invalid. ' +
-  'This setup is very likely to lead to configuration errors and security holes, please define either an ACL ' +
-  'file or declare users directly in your redis.conf, but not both.';
+  "Configuration error: there are 'user' lines and an 'aclfile', but users can have only one source. " +
+  "Move the lines into that file, or remove 'aclfile'.";
 
 function failed(aclContext: AclContext, ...startupErrors: string[]): LoadedUsers {
   return { users: new Users(aclContext, [new User(DEFAULT, aclContext)]), startupErrors, startupLog: [] };

@@ -133,7 +133,7 @@ export class UserList implements AclApi {
     const text = Buffer.from(access.users.text(), 'latin1');
     const error = replaceFile(host.files, path, `${path}.tmp-${host.process.pid}`, text);
     if (error === null) return null;
-    this.node.log('warning', `Writing ACL file for ACL SAVE: ${error}`);
+    this.node.log('warning', `ACL SAVE could not write the file: ${error}`);
     return NOT_SAVED;
   }
 

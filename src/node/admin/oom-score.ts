@@ -68,7 +68,7 @@ export class OomScore {
     try {
       return host.oomScores?.read(host.process.pid) ?? null;
     } catch (error) {
-      this.node.log('warning', `Unable to read oom_score_adj: ${messageOf(error)}`);
+      this.node.log('warning', `The OOM score of this process is unreadable: ${messageOf(error)}`);
       return null;
     }
   }
@@ -78,7 +78,7 @@ export class OomScore {
       this.node.host.oomScores?.write(pid, score);
       return true;
     } catch (error) {
-      this.node.log('warning', `Unable to write oom_score_adj: ${messageOf(error)}`);
+      this.node.log('warning', `The OOM score of this process was not changed: ${messageOf(error)}`);
       return false;
     }
   }

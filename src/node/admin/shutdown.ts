@@ -24,7 +24,7 @@ const RECEIVED: Readonly<Record<ShutdownSignal, string>> = {
   SIGTERM: 'Received SIGTERM scheduling shutdown...',
 };
 
-const RECEIVED_LOADING = 'Received shutdown signal during loading, scheduling shutdown.';
+const RECEIVED_LOADING = 'A shutdown signal interrupts the loading.';
 
 export class Shutdown implements ShutdownApi {
   private wanted: ShutdownSignal | null = null;
@@ -38,7 +38,7 @@ export class Shutdown implements ShutdownApi {
   signal(signal: ShutdownSignal): void {
     const { node } = this;
     if (this.wanted !== null && signal === 'SIGINT') {
-      node.log('warning', 'You insist... exiting now.');
+      node.log('warning', 'A second signal ends the process without a clean shutdown.');
       node.machine.exit(1);
       return;
     }
@@ -89,7 +89,7 @@ export class Shutdown implements ShutdownApi {
     this.waiting = { options, deadline: node.host.monotonicMs() + shutdownTimeout * SECOND_MS };
     node.replication.sendGetAck();
     node.pause('shutdown', 'writes', Number.POSITIVE_INFINITY);
-    node.log('notice', 'Waiting for replicas before shutting down.');
+    node.log('notice', 'The shutdown pauses writes until the replicas catch up.');
     return 'waits';
   }
 
@@ -146,10 +146,13 @@ export class Shutdown implements ShutdownApi {
     node.replication.scheduler.abortForShutdown();
     if (!aof.rewriting.isRunning) return true;
     if (aof.state === 'waiting') {
-      node.log('warning', force ? 'Writing initial AOF. Exit anyway.' : "Writing initial AOF, can't exit.");
+      node.log(
+        'warning',
+        force ? 'The forced shutdown leaves the first AOF unfinished.' : "Writing initial AOF, can't exit.",
+      );
       if (!force) return this.refuse();
     }
-    node.log('warning', 'There is a child rewriting the AOF. Killing it!');
+    node.log('warning', 'The shutdown cancels the running AOF rewrite.');
     aof.rewriting.cancel();
     return true;
   }
@@ -157,7 +160,7 @@ export class Shutdown implements ShutdownApi {
   private isSafe({ safe, force }: ShutdownOptions): boolean {
     const cluster = this.node.membership?.cluster;
     if (!safe || cluster?.role !== 'primary' || cluster.slots.countOf(cluster.shardPrimaryId) === 0) return true;
-    const risk = 'This is a voting primary. Shutting down may cause the cluster to go down.';
+    const risk = 'This node is a voting primary, and its slots are unavailable without it.';
     this.node.log('warning', `${risk} ${force ? 'Exit anyway.' : "Can't exit."}`);
     return force || this.refuse();
   }
@@ -176,7 +179,7 @@ export class Shutdown implements ShutdownApi {
     if (!best) return node.log('notice', 'Unable to find a replica to perform the auto failover on shutdown.');
     node.dispatcher.propagation.command('CLUSTER', 'FAILOVER', 'FORCE', 'REPLICAID', best.nodeId);
     node.replyQueue.prepare();
-    node.log('notice', `Perform auto failover to replica ${best.nodeId} on shutdown.`);
+    node.log('notice', `Asking replica ${best.nodeId} to take over before the shutdown.`);
   }
 
   private refuse(): false {
@@ -192,7 +195,7 @@ export class Shutdown implements ShutdownApi {
       if (replicaState === null || replicaState.ackedOffset === history.offset) continue;
       lagging++;
       const lag = replicaState.stage === 'online' ? lagSeconds(replicaState, this.node.host.monotonicMs()) : 0;
-      const behind = `reported offset ${history.offset - replicaState.ackedOffset} behind master, lag=${lag}`;
+      const behind = `misses ${history.offset - replicaState.ackedOffset} bytes of the stream, lag=${lag}`;
       this.node.log('warning', `Lagging replica ${replicas.nameOf(client)} ${behind}, state=${stateOf(replicaState)}.`);
     }
     if (replicas.size > 0) {
@@ -214,7 +217,7 @@ export class Shutdown implements ShutdownApi {
   private mayExitUnsaved({ force }: ShutdownOptions): boolean {
     const { node } = this;
     if (force) {
-      node.log('warning', 'Error trying to save the DB. Exit anyway.');
+      node.log('warning', 'The final save failed, but the shutdown is forced.');
       return true;
     }
     node.log('warning', "Error trying to save the DB, can't exit.");

@@ -142,7 +142,7 @@ export class Membership {
   static open(host: Host, config: Config, hooks: ClusterHooks): OpenResult {
     const path = config.clusterConfigFile;
     const locked = attempt(() => host.files.lock(path));
-    if (locked instanceof FileError) return refuse(`Can't open ${path} in order to acquire a lock: ${locked.message}`);
+    if (locked instanceof FileError) return refuse(`Can't lock ${path}: ${locked.message}`);
     if (!locked) return refuse(alreadyUsed(path));
     const file = new NodesFile(host, path);
     // The log protects the votes, so a durable node waits for space or exits. Without `appendfsync always`, an exit
@@ -150,10 +150,10 @@ export class Membership {
     file.requiresLog = (isLastTry) =>
       config.durability === 'quorum' && (!isLastTry || (config.appendonly && config.appendfsync === 'always'));
     const read = attempt(() => file.read(clusterRulesOf(config.profile).repairsNodesConf));
-    if (read instanceof FileError) return refuse(`Loading the cluster node config from ${path}: ${read.message}`);
+    if (read instanceof FileError) return refuse(`Can't read the cluster state in ${path}: ${read.message}`);
     if (read !== null && !read.ok) {
       const where = `${path}, line ${read.line}: ${describeConfFault(read.fault)}`;
-      return refuse('Unrecoverable error: corrupted cluster config file.', where);
+      return refuse("Can't start with a corrupted cluster config file.", where);
     }
     const conflict = read && savedModeConflict(config, read.saved);
     if (conflict) return refuse(conflict);
@@ -357,7 +357,7 @@ export class Membership {
       const packet = packets[next++]!;
       const dropsAll = this.droppedType === DROP_ALL && clusterRulesOf(this.config.profile).busSwitches;
       if (dropsAll || (typeNumberOf(packet) & ~LIGHT_BIT) === this.droppedType) {
-        this.host.log.log('warning', 'Dropping packet that matches debug drop filter');
+        this.host.log.log('warning', 'DEBUG DROP-CLUSTER-PACKET-FILTER discarded a packet');
         this.countDiscarded(packet);
         if (this.switches.closesOnDrop) return peer.link.close();
         continue;
@@ -442,10 +442,7 @@ function refuse(...log: string[]): OpenResult {
 }
 
 function alreadyUsed(path: string): string {
-  return (
-    `Sorry, the cluster configuration file ${path} is already used by a different Redis Cluster node. ` +
-    'Please make sure that different nodes use different cluster configuration files.'
-  );
+  return `Another running node has locked ${path}. Give each node its own dir or cluster-config-file.`;
 }
 
 /**

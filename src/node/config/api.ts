@@ -41,7 +41,7 @@ export class NodeConfig implements ConfigApi {
     const options = { users: this.deps.users(), force: what === 'all' };
     const wrong = rewriteConfigFile(this.deps.files, this.config, options);
     if (wrong === null) {
-      this.deps.log('warning', 'CONFIG REWRITE executed with success.');
+      this.deps.log('warning', 'CONFIG REWRITE saved the file.');
       return null;
     }
     this.deps.log('warning', `CONFIG REWRITE failed: ${wrong}`);

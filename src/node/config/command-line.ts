@@ -24,12 +24,13 @@ export type CommandLine =
   | { ok: true; run: false; print: string }
   | (LoadFailure & { notes: readonly string[] });
 
-const USAGE = `Usage: sextet-server [/path/to/redis.conf] [options] [-]
-       sextet-server - (read config from stdin)
-       sextet-server -v or --version
-       sextet-server -h or --help
+const USAGE = `Usage: sextet-server [CONFIG-FILE] [options] [-]
+
+Options override the file. A single dash adds the directives on standard input.
 
 Options:
+       -h, --help             show this text
+       -v, --version          show the version
        --<directive> <value>  any directive of redis.conf
        --like <name>          what you run in production, such as redis:8, valkey/valkey:9 or redis/redis-stack
                               (default: the environment variable SEXTET_LIKE)
@@ -38,17 +39,11 @@ Options:
        --loadmodule <file>    switch on a built-in module: ${MODULE_NAMES.map(moduleFile).join(', ')}
 
 Examples:
-       sextet-server (run the server with default conf)
-       echo 'maxmemory 128mb' | sextet-server -
-       sextet-server /etc/redis/6379.conf
-       sextet-server --port 7777
-       sextet-server --port 7777 --replicaof 127.0.0.1 8888
-       sextet-server /etc/myredis.conf --loglevel verbose -
-       sextet-server /etc/myredis.conf --loglevel verbose
+       sextet-server --port 7001 --cluster-enabled yes --appendonly yes
+       sextet-server ./redis.conf --like redis:8
+       cat base.conf secrets.conf | sextet-server -
 
-Sentinel mode:
-       sextet-sentinel /etc/sentinel.conf
-       sextet-server /etc/sentinel.conf --sentinel
+To run a sentinel, add --sentinel or use sextet-sentinel. It needs a config file.
 `;
 
 /** Modes of redis-server that sextet does not support. */

@@ -287,7 +287,7 @@ export class Config extends Fields {
     this.restore(pairs, before);
     for (const act of acts.keys()) {
       const wrong = this.hooks.get(act)?.() ?? null;
-      if (wrong !== null) log.push(`Failed applying restored failed CONFIG SET command: ${wrong}`);
+      if (wrong !== null) log.push(`CONFIG SET could not undo its changes: ${wrong}`);
     }
     return refusal;
   }
@@ -296,8 +296,8 @@ export class Config extends Fields {
     for (const [act, { name }] of acts) {
       const wrong = this.hooks.get(act)?.() ?? null;
       if (wrong === null) continue;
-      const whose = `Possibly related to new ${name} setting.`;
-      log.push(`Failed applying new configuration. ${whose} Restoring previous settings.`);
+      const whose = `The value of ${name} could not take effect.`;
+      log.push(`CONFIG SET failed. ${whose} Its changes are undone.`);
       return failed(name, wrong, log);
     }
     return null;

@@ -216,8 +216,7 @@ export class OomScores extends Special<readonly number[]> {
     const changed = this.text() !== before;
     if (replica >= primary && child >= replica) return taken(changed);
     const note =
-      'The oom-score-adj-values configuration may not work for non-privileged processes! ' +
-      'Please consult the documentation.';
+      'oom-score-adj-values is not in ascending order. Lowering a score needs privileges, so it can fail later.';
     return { ok: true, changed, note };
   }
 

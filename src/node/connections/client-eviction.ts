@@ -192,7 +192,7 @@ export class ClientEviction<C extends BaseClient> {
     }
     if (this.total < this.limit || served !== null || this.hasWarned) return;
     this.hasWarned = true;
-    this.owner.log('warning', 'Over client maxmemory after evicting all evictable clients');
+    this.owner.log('warning', 'Clients still exceed maxmemory-clients, but none of those left may be evicted');
   }
 
   private evict(client: C): void {

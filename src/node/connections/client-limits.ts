@@ -29,9 +29,8 @@ const MIN_FREE_SHARE = 0.05;
 const ATTACK_LOGGED_EVERY_MS = 60_000;
 
 const ATTACK =
-  'Possible SECURITY ATTACK detected. It looks like somebody is sending POST or Host: commands to Redis. This is ' +
-  'likely due to an attacker attempting to use Cross Protocol Scripting to compromise your Redis instance. ' +
-  'Connection aborted.';
+  'Closed a connection that sent an HTTP request (POST or Host:). ' +
+  'A web page may be trying to run commands on this port, which would be a SECURITY ATTACK.';
 
 /** Maps a protocol error to the text that Redis logs for it, where the two differ. */
 const LOGGED_AS: ReadonlyMap<string, string> = new Map([
@@ -67,7 +66,7 @@ export class ClientLimits<C extends BaseClient> {
     const reason = parser.error.startsWith('expected')
       ? 'expected $ but got something else'
       : (LOGGED_AS.get(parser.error) ?? parser.error);
-    const title = node.config.profile.valkeyRequests ? 'Query buffer' : 'Query buffer during protocol error';
+    const title = node.config.profile.valkeyRequests ? 'Query buffer' : 'Unparsed input';
     const sample = `${title}: ${node.config.hideUserDataFromLog ? REDACTED : sampleOf(parser)}`;
     node.log('verbose', `Protocol error (${reason}) from client: ${this.lineOf(client)}. ${sample}`);
   }
@@ -78,8 +77,8 @@ export class ClientLimits<C extends BaseClient> {
   queryBufferExceeded(client: C, parser: RequestParser): void {
     this.disconnections.query++;
     const bytes = this.node.config.hideUserDataFromLog ? REDACTED : quote(parser.unparsed(SAMPLE_BYTES));
-    const line = `Closing client that reached max query buffer length: ${this.lineOf(client)}`;
-    this.node.log('warning', `${line} (qbuf initial bytes: ${bytes})`);
+    const line = `Disconnecting a client whose input exceeds client-query-buffer-limit: ${this.lineOf(client)}`;
+    this.node.log('warning', `${line} (the input starts with ${bytes})`);
     this.node.drop(client);
   }
 

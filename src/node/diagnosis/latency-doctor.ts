@@ -96,8 +96,8 @@ function describe({ name, samples, worstMs }: LatencyEvent, nowSeconds: number):
   const average = Math.floor(sum(samples, ({ ms }) => ms) / count);
   const deviation = Math.floor(sum(samples, ({ ms }) => Math.abs(average - ms)) / count);
   const period = (Math.max(1, nowSeconds - (samples[0]?.at ?? nowSeconds)) / count).toFixed(2);
-  const spikes = `${count} latency spikes (average ${average}ms, mean deviation ${deviation}ms, period ${period} sec)`;
-  return `${name}: ${spikes}. Worst all time event ${worstMs}ms.`;
+  const spikes = `${count} spikes of ${average} ms on average (+/- ${deviation} ms), one every ${period} s`;
+  return `${name}: ${spikes}. The longest ever took ${worstMs} ms.`;
 }
 
 function sum(samples: readonly LatencySample[], of: (sample: LatencySample) => number): number {

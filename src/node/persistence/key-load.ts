@@ -92,7 +92,7 @@ export class KeyLoad {
     if (memory !== undefined) {
       node.storage.saving.loaded({ usedMemBytes: Number(memory) || 0 });
       const megabytes = (Number(memory) / MEGABYTE).toFixed(2);
-      node.log('notice', `RDB memory usage when created ${megabytes} Mb`);
+      node.log('notice', `The server that wrote the snapshot used ${megabytes} MB`);
     }
     if (aux.get('aof-base') === '1') node.log('notice', 'RDB is base AOF');
   }
@@ -101,7 +101,7 @@ export class KeyLoad {
   private skipped(key: Uint8Array): void {
     if (this.loader.emptyKeysSkipped > MAX_LOGGED_KEYS) return;
     const name = this.node.config.hideUserDataFromLog ? REDACTED : Buffer.from(key).toString('latin1');
-    this.node.log('warning', `rdbLoadObject skipping empty key: ${name}`);
+    this.node.log('warning', `The load continues, skipping empty key: ${name}`);
   }
 
   private done(): void {
@@ -109,7 +109,7 @@ export class KeyLoad {
     this.logAux();
     const { checksumMissing, keysLoaded, keysExpired, emptyKeysSkipped } = loader;
     if (checksumMissing && this.isChecked) {
-      node.log('warning', 'RDB file was saved with checksum disabled: no check performed.');
+      node.log('warning', 'The snapshot has no checksum, so damage may go unnoticed.');
     }
     if (loader.skippedModules.size > 0) node.log('warning', describeSkippedModules(loader.skippedModules));
     node.storage.saving.loaded({ keysLoaded, keysExpired });

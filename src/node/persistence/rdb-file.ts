@@ -117,11 +117,11 @@ export function moveIntoPlace(node: Node, temp: string): boolean {
 /** Logs a failed step and deletes the temp file. */
 export function reportSaveError(node: Node, temp: string, step: Step, reason: string): false {
   const { dir, dbfilename } = node.config;
-  const place = `(in server root dir ${dir})`;
-  if (step === 'open') node.log('warning', `Failed opening the temp RDB file ${temp} ${place} for saving: ${reason}`);
+  const place = `(dir is ${dir})`;
+  if (step === 'open') node.log('warning', `Can't create the snapshot file ${temp} ${place}: ${reason}`);
   else if (step === 'rename')
-    node.log('warning', `Error moving temp DB file ${temp} on the final destination ${dbfilename} ${place}: ${reason}`);
-  else node.log('warning', `Write error saving DB on disk(${step}): ${reason}`);
+    node.log('warning', `Can't rename the snapshot file ${temp} to ${dbfilename} ${place}: ${reason}`);
+  else node.log('warning', `Can't save the snapshot (${step}): ${reason}`);
   discard(node, temp);
   return false;
 }

@@ -207,7 +207,7 @@ export class Saving implements SavingApi {
   notSaved(end: SnapshotFileResult): void {
     const { node } = this;
     if (end.kind === 'killed') {
-      node.log('warning', `Background saving terminated by signal ${end.signal}`);
+      node.log('warning', `Background saving terminated (signal ${end.signal})`);
       if (end.signal === ABORT_SIGNAL) return;
     } else {
       if (end.kind === 'failed')
@@ -227,18 +227,18 @@ export class Saving implements SavingApi {
   abandon(): void {
     if (this.job === null) return;
     this.killJob();
-    this.node.log('warning', `Background saving terminated by signal ${ABORT_SIGNAL}`);
+    this.node.log('warning', `Background saving terminated (signal ${ABORT_SIGNAL})`);
     this.snapshotEnded();
   }
 
   cancel(): 'running' | 'scheduled' | null {
     if (this.job !== null) {
-      this.node.log('notice', 'Background saving will be aborted due to user request');
+      this.node.log('notice', 'BGSAVE CANCEL stops the running save');
       this.abandon();
       return 'running';
     }
     if (!this.isScheduled) return null;
-    this.node.log('notice', 'Scheduled background saving will be cancelled due to user request');
+    this.node.log('notice', 'BGSAVE CANCEL drops the scheduled save');
     this.isScheduled = false;
     return 'scheduled';
   }
@@ -251,9 +251,8 @@ export class Saving implements SavingApi {
   /** Aborts a background save because a full sync is about to replace the dataset. */
   abandonForSync(): void {
     if (this.job === null) return;
-    const what =
-      'Replica is about to load the RDB file received from the master, but there is a pending RDB child running.';
-    const then = `Killing process ${this.job.pid} and removing its temp file to avoid any race`;
+    const what = 'A full sync replaces the data that is being saved.';
+    const then = `Canceling save ${this.job.pid}, so that it cannot overwrite the newer file`;
     this.node.log('notice', `${what} ${then}`);
     this.abandon();
   }
@@ -266,14 +265,14 @@ export class Saving implements SavingApi {
   /** Aborts a background save at shutdown. */
   abandonForShutdown(): void {
     if (this.job === null) return;
-    this.node.log('warning', 'There is a child saving an .rdb. Killing it!');
+    this.node.log('warning', 'Canceling the running snapshot.');
     this.killJob();
     this.snapshotEnded();
   }
 
   /** Saves at shutdown. Returns false on failure. */
   saveForShutdown(): boolean {
-    this.node.log('notice', 'Saving the final RDB snapshot before exiting.');
+    this.node.log('notice', 'Saving the final RDB snapshot.');
     return this.saveBlocking();
   }
 

@@ -27,13 +27,13 @@ export class NodeReplication implements ReplicationApi {
   }
 
   changeReplicationId(): void {
-    this.node.log('notice', 'Changing replication IDs after receiving DEBUG change-repl-id');
+    this.node.log('notice', 'DEBUG CHANGE-REPL-ID starts a new replication history');
     this.replication.history.renew();
   }
 
   replicaOf(host: string, port: number, by: Session): void {
     this.replication.follow(host, port, false);
-    this.node.log('notice', `REPLICAOF ${host}:${port} enabled (user request from '${this.describeClient(by)}')`);
+    this.node.log('notice', `Now a replica of ${host}:${port}, as asked by '${this.describeClient(by)}'`);
   }
 
   becomePrimary(by: Session): boolean {

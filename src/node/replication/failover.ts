@@ -60,7 +60,7 @@ export class Failover {
     }
     const target = this.findSynced();
     if (target === null) return;
-    node.log('notice', `Failover target ${formatAddress(target)} is synced, failing over.`);
+    node.log('notice', `${formatAddress(target)} has every write, and is asked to become the primary.`);
     this.demote(target);
   }
 

@@ -227,7 +227,7 @@ export class PrimaryLink {
     this.openStream(link, outcome.database);
     this.step({ kind: 'Synced' });
     node.replication.log('notice', SYNC_FINISHED);
-    node.supervisor.notify(`STATUS=${SYNC_FINISHED}. Ready to accept connections in read-write mode.`);
+    node.supervisor.notify(`STATUS=${SYNC_FINISHED}. Ready to accept connections`);
     if (outcome.wantsAck) this.sendAck();
     if (outcome.isOnDisk) node.storage.aof.restartWithBase(node.config.dbfilename);
     node.storage.aof.restart();
@@ -296,7 +296,8 @@ export class PrimaryLink {
 
   /** Discards the state needed for a partial resync (Redis: replicationDiscardCachedMaster). */
   discardResumeState(): void {
-    if (this.canResume) this.node.replication.log('notice', 'Discarding previously cached master state.');
+    if (this.canResume)
+      this.node.replication.log('notice', 'Forgetting the position in the previous replication stream.');
     this.canResume = false;
   }
 

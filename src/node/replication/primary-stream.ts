@@ -29,8 +29,7 @@ const EMPTY = Buffer.alloc(0);
  * corrupt.
  */
 const INLINE_PROTOCOL_WARNING =
-  'WARNING: Receiving inline protocol from master, master stream corruption? Closing the master connection and ' +
-  'discarding the cached master.';
+  'Got inline protocol from master, so the position in the stream is lost. Reconnecting for a full sync.';
 
 /** Callbacks for applied commands and for errors in the replication stream. */
 export interface StreamListener {
@@ -155,7 +154,8 @@ export class PrimaryStream {
   private checkDiskError({ command }: Request): void {
     const { node } = this;
     if (((node.table.commands[command]?.flags ?? 0) & FLAG.WRITE) === 0) return;
-    if (!node.config.replicaIgnoreDiskWriteErrors) return node.fatal('Replica was unable to write command to disk.');
+    if (!node.config.replicaIgnoreDiskWriteErrors)
+      return node.fatal('The disk has failed, and replica-ignore-disk-write-errors is off.');
     node.replication.warnAboutDiskError();
   }
 

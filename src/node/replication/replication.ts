@@ -30,9 +30,7 @@ const ID_DIGITS = 40;
 const SECOND_MS = 1000;
 const FAILOVER_TICK_MS = 100;
 const DISK_WARNING_INTERVAL_MS = 10_000;
-const SYNTHESIZED =
-  'Before turning into a replica, using my own master parameters to synthesize a cached master: ' +
-  'I may be able to synchronize with the new master with just a partial transfer.';
+const SYNTHESIZED = 'Keeping the replication ID and offset, in case the new primary can continue from them.';
 const NEW_TERMS: Record<string, string> = { master: 'primary', Master: 'Primary', MASTER: 'PRIMARY', slave: 'replica' };
 const OLD_TERM = /(?<=^| )(?:master|slave)\b/gi;
 
@@ -178,7 +176,7 @@ export class Replication implements ChangeSink {
     const now = this.node.host.monotonicMs();
     if (now - this.diskWarningAt <= DISK_WARNING_INTERVAL_MS) return;
     this.diskWarningAt = now;
-    this.node.log('warning', 'Replica is applying a command even though it is unable to write to disk.');
+    this.node.log('warning', "Applying the primary's writes in memory only, because the disk has failed.");
   }
 
   /** Creates the backlog when the first replica requests a sync. */
@@ -187,7 +185,7 @@ export class Replication implements ChangeSink {
     this.history.renew();
     this.createBacklog();
     const { id, secondId } = this.history;
-    this.node.log('notice', `Replication backlog created, my new replication IDs are '${id}' and '${secondId}'`);
+    this.node.log('notice', `Started a backlog with replication ID ${id} (previous ID ${secondId})`);
   }
 
   private createBacklog(): void {
@@ -275,8 +273,8 @@ export class Replication implements ChangeSink {
     const { history, node } = this;
     history.branch();
     const { id, secondId, secondOffset } = history;
-    const past = `Setting secondary replication ID to ${secondId}, valid up to offset: ${secondOffset}`;
-    node.log('warning', `${past}. New replication ID is ${id}`);
+    const past = `Replicas can resume history ${secondId} until offset ${secondOffset}`;
+    node.log('warning', `${past}. Later writes belong to ${id}`);
   }
 
   /** Updates the components that depend on the role. */
@@ -324,7 +322,7 @@ export class Replication implements ChangeSink {
    */
   continueHistory(id: string | null): void {
     if (id !== null && this.history.continueAs(id)) {
-      this.log('warning', `Master replication ID changed to ${id}`);
+      this.log('warning', `The primary continues under replication ID ${id}`);
       this.replicas.disconnectAll();
     }
     if (this.backlog === null) this.createBacklog();
@@ -454,7 +452,7 @@ export class Replication implements ChangeSink {
     if (now - this.replicas.noneSince <= seconds * 1000) return;
     this.history.renew();
     this.dropBacklog();
-    this.node.log('notice', `Replication backlog freed after ${seconds} seconds without connected replicas.`);
+    this.node.log('notice', `Dropped the backlog: no replica has needed it for ${seconds} s (repl-backlog-ttl).`);
   }
 
   /** The replication state that the cluster core needs. */

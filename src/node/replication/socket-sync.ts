@@ -106,7 +106,7 @@ export class SocketSync extends FullSync {
 
   /** Ends the transfer without the end mark, so that no replica replaces its RDB file with this one. */
   private fail(reason: string): void {
-    this.node.log('warning', `Background RDB transfer terminated with error: ${reason}`);
+    this.node.log('warning', `Sending the snapshot failed: ${reason}`);
     this.cleanUp();
     this.finish();
     this.disconnectReplicas();
@@ -130,7 +130,7 @@ export class SocketSync extends FullSync {
     const { node, clients } = this;
     this.broadcast(this.mark);
     node.log('warning', `Diskless rdb transfer, done reading from pipe, ${clients.size} replicas still up.`);
-    node.log('notice', 'Background RDB transfer terminated with success');
+    node.log('notice', 'The snapshot has been sent');
     for (const client of [...clients]) {
       const name = node.replication.replicas.nameOf(client);
       const feed = node.replication.scheduler.stateOf(client);
@@ -140,8 +140,7 @@ export class SocketSync extends FullSync {
       else
         node.replication.log(
           'notice',
-          `Streamed RDB transfer with replica ${name} succeeded (socket). ` +
-            'Waiting for REPLCONF ACK from slave to enable streaming',
+          `Replica ${name} was sent the whole snapshot. New writes follow after its first REPLCONF ACK`,
         );
     }
     this.finish();

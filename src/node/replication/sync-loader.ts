@@ -127,8 +127,8 @@ export class SyncLoader {
     this.totalBytes = size ?? 0;
     this.mode = this.chooseMode();
     const to = this.mode === 'disk' ? 'to disk' : 'to parser';
-    const what = size === null ? 'streamed RDB from master with EOF' : `${size} bytes from master`;
-    this.log('notice', `MASTER <-> REPLICA sync: receiving ${what} ${to}`);
+    const what = size === null ? 'a snapshot of unknown size' : `a snapshot of ${size} bytes`;
+    this.log('notice', `Full sync: reading ${what} ${to}`);
     if (this.mode === 'disk') this.openTempFile();
     else this.startLoading();
   }
@@ -141,7 +141,7 @@ export class SyncLoader {
     try {
       this.tempFile = new TempRdbFile(this.node.host, replacedBySave(this.node));
     } catch (error) {
-      this.fail(`Opening the temp file needed for MASTER <-> REPLICA synchronization: ${messageOf(error)}`);
+      this.fail(`Can't create a file for the primary's snapshot: ${messageOf(error)}`);
     }
   }
 
@@ -160,7 +160,7 @@ export class SyncLoader {
     if (this.mode === 'swap') this.isAsync = replication.history.id === this.from.id;
     else {
       replication.beginNewHistory();
-      this.log('notice', 'MASTER <-> REPLICA sync: Flushing old data');
+      this.log('notice', 'Full sync: deleting the current keys');
       node.storage.emptyAll();
     }
     this.log('notice', 'MASTER <-> REPLICA sync: Loading DB in memory');
@@ -177,7 +177,7 @@ export class SyncLoader {
     if (this.isFinished) return;
     this.node.loading.wait.endIfLarge(this.readBytes);
     if (this.keys !== null) return this.loadThrottled(bytes);
-    this.tryFile('Write error or short write writing to', (tempFile) => tempFile.add(bytes));
+    this.tryFile("Can't write", (tempFile) => tempFile.add(bytes));
   }
 
   /** Runs `work` on the temp file. On an error, fails the sync and returns null. */
@@ -185,7 +185,7 @@ export class SyncLoader {
     try {
       return this.tempFile === null ? null : work(this.tempFile);
     } catch (error) {
-      this.fail(`${what} the DB dump file needed for MASTER <-> REPLICA synchronization: ${messageOf(error)}`);
+      this.fail(`${what} the file with the primary's snapshot: ${messageOf(error)}`);
       return null;
     }
   }
@@ -219,14 +219,14 @@ export class SyncLoader {
   private load(bytes: Uint8Array): void {
     const { keys } = this;
     if (keys === null || this.isFinished) return;
-    if (this.loaderIsDone) return this.fail('Replication stream EOF marker is broken');
+    if (this.loaderIsDone) return this.fail('The snapshot does not end with its announced delimiter');
     const progress = keys.tryFeed(bytes);
     this.loadedBytes += bytes.length;
     this.node.replication.primaryLink.step({ kind: 'Received' }); // avoid a timeout while reading is paused
     if (progress.kind === 'broken') this.failLoading(progress.reason);
     else if (progress.kind === 'done') {
       this.loaderIsDone = true;
-      if (progress.rest > 0) this.fail('Replication stream EOF marker is broken');
+      if (progress.rest > 0) this.fail('The snapshot does not end with its announced delimiter');
     }
   }
 
@@ -239,17 +239,12 @@ export class SyncLoader {
       return;
     }
     this.throttle.pause(); // the replication stream must wait until the RDB is loaded
-    this.tryFile('Write error or short write writing to', (tempFile) =>
-      tempFile.finish((error) => this.onFileSynced(error)),
-    );
+    this.tryFile("Can't write", (tempFile) => tempFile.finish((error) => this.onFileSynced(error)));
   }
 
   private onFileSynced(error: FileError | null): void {
     if (this.isFinished) return;
-    if (error !== null)
-      return this.fail(
-        `Failed trying to sync the temp DB to disk in MASTER <-> REPLICA synchronization: ${error.message}`,
-      );
+    if (error !== null) return this.fail(`Can't fsync the primary's snapshot: ${error.message}`);
     const { engine, config, dumps } = this.node;
     if (engine.size === 0) return this.loadFile();
     const checksum = config.rdbchecksum && !dumps.skipsChecksum;
@@ -281,7 +276,9 @@ export class SyncLoader {
       const fed = feedDryRun(dryRun, chunk);
       if (fed.kind === 'broken') return this.failLoading(fed.reason);
       if (fed.kind === 'done')
-        return at - fed.rest < this.readBytes ? this.fail('Replication stream EOF marker is broken') : this.loadFile();
+        return at - fed.rest < this.readBytes
+          ? this.fail('The snapshot does not end with its announced delimiter')
+          : this.loadFile();
     } while (host.monotonicMs() < deadline);
     host.endOfIteration(() => this.checkSlice(dryRun, at));
   }
@@ -340,11 +337,11 @@ export class SyncLoader {
     if (this.mode === 'swap') {
       if (!this.mayReplace(keys.loader.keysLoaded, keys.loader.aux)) return;
       node.replication.beginNewHistory();
-      this.log('notice', 'MASTER <-> REPLICA sync: Swapping active DB with loaded DB');
+      this.log('notice', 'Full sync: the loaded keys replace the current ones');
       node.migration.finishExec();
       node.engine.swapInTempDatabases();
       for (const record of keys.pendingAux) node.runningModules.loadAux(record);
-      this.log('notice', 'MASTER <-> REPLICA sync: Discarding old DB in background');
+      this.log('notice', 'Full sync: freeing the replaced keys');
     }
     const error = node.storage.libraries.adopt(keys.loader.libraries);
     if (error !== null) return this.failLibraries(error);
@@ -387,7 +384,7 @@ export class SyncLoader {
       this.tempFile = null;
       return true;
     } catch (error) {
-      const what = `Failed trying to rename the temp DB into ${config.dbfilename} in MASTER <-> REPLICA synchronization`;
+      const what = `Failed trying to rename the temp DB into ${config.dbfilename}`;
       this.log('warning', `${what}: ${messageOf(error)}`);
       node.engine.dirty++; // the next save point tries again
       return false;
@@ -419,9 +416,9 @@ export class SyncLoader {
   }
 
   private refused(line: string): void {
-    if (line.startsWith('-')) return this.fail(`MASTER aborted replication with an error: ${line.slice(1)}`);
-    const question = 'are you sure the host and port are right?';
-    this.fail(`Bad protocol from MASTER, the first byte is not '$' (we received '${line}'), ${question}`);
+    if (line.startsWith('-')) return this.fail(`The primary sent an error instead of its snapshot: ${line.slice(1)}`);
+    const question = 'Check that replicaof names a Redis server.';
+    this.fail(`Expected the length of a snapshot from the primary, but got '${line}'. ${question}`);
   }
 
   private failLoading(reason: string): void {
@@ -444,7 +441,7 @@ export class SyncLoader {
     const { engine, storage } = this.node;
     if (this.mode !== 'swap') return storage.emptyAll();
     engine.dropTempDatabases();
-    this.log('notice', 'MASTER <-> REPLICA sync: Discarding temporary DB in background');
+    this.log('notice', 'Full sync: freeing the partly loaded keys');
   }
 
   private cleanUp(): void {

@@ -21,7 +21,7 @@ import {
   versionForReplica,
 } from '../../persistence/versions/formats.js';
 
-const CANNOT_ATTACH = "Can't attach the replica to the current BGSAVE.";
+const CANNOT_ATTACH = 'The running snapshot does not suit this replica.';
 
 export class SyncScheduler {
   /** The INFO counters sync_full, sync_partial_ok and sync_partial_err. */
@@ -102,7 +102,8 @@ export class SyncScheduler {
     node.replication.openBacklog();
     if (this.sync !== null) this.joinOrWait(client, feed, this.sync);
     else if (node.storage.saving.isBusy) this.log('notice', this.delayMessage);
-    else if (this.startIfDue() === 'delayed') this.log('notice', 'Delay next BGSAVE for diskless SYNC');
+    else if (this.startIfDue() === 'delayed')
+      this.log('notice', 'The full sync waits repl-diskless-sync-delay for more replicas');
   }
 
   private joinOrWait(client: Client, feed: ReplicaState, sync: FullSync): void {
@@ -111,7 +112,7 @@ export class SyncScheduler {
     const isReadable = this.versionFor(client, 'disk') === this.syncVersion && (this.isSyncNative || !feed.isBackup);
     if (wantsAll && isReadable && sync.join(client)) {
       this.attach(client, feed);
-      return this.log('notice', 'Waiting for end of BGSAVE for SYNC');
+      return this.log('notice', 'The replica shares the snapshot that is being saved');
     }
     const why = sync instanceof FileSync ? CANNOT_ATTACH : 'Current BGSAVE has socket target.';
     this.log('notice', `${why} Waiting for next BGSAVE for SYNC`);
@@ -120,7 +121,7 @@ export class SyncScheduler {
   /** The log line for a replica that has to wait for a BGSAVE or an AOF rewrite. */
   private get delayMessage(): string {
     if (this.node.storage.saving.isSaving) return `${CANNOT_ATTACH} Waiting for next BGSAVE for SYNC`;
-    return 'No BGSAVE in progress, but another BG operation is active. BGSAVE for replication delayed';
+    return 'The full sync starts after the running background job';
   }
 
   /** Starts a full sync for the waiting replicas if one is due. */
@@ -223,7 +224,7 @@ export class SyncScheduler {
     if (feed.rdbOnly) return this.closeRdbOnly(client);
     feed.stage = 'online';
     feed.ackedAt = this.node.host.monotonicMs();
-    this.log('notice', `Synchronization with replica ${replication.replicas.nameOf(client)} succeeded`);
+    this.log('notice', `Replica ${replication.replicas.nameOf(client)} has finished its full sync`);
     this.node.clusterApi?.setSlot.sendOpenSlots();
     if (this.node.config.profile.pingsEmptyStream && replication.history.offset === 0) replication.pingReplicas();
     replication.replicas.wake();
@@ -233,7 +234,7 @@ export class SyncScheduler {
   closeRdbOnly(client: Client): void {
     const { replicas } = this.node.replication;
     const name = replicas.nameOf(client);
-    this.log('notice', `RDB transfer completed, rdb only replica (${name}) should be disconnected asap`);
+    this.log('notice', `Replica ${name} wanted only the snapshot, and has it now`);
     replicas.remove(client);
     client.link.end();
   }
@@ -255,7 +256,7 @@ export class SyncScheduler {
 
   /** Aborts all full syncs at shutdown. */
   abortForShutdown(): void {
-    if (this.isSavingToFile) this.log('warning', 'There is a child saving an .rdb. Killing it!');
+    if (this.isSavingToFile) this.log('warning', 'Canceling the running snapshot.');
     this.abortAll();
   }
 

@@ -454,8 +454,8 @@ export class Scripting implements ScriptingApi {
     running.isBusy = true;
     this.node.log(
       'warning',
-      `Slow script detected: still in execution after ${Math.round(ranMs)} milliseconds. You can try killing the script ` +
-        `using the ${killCommandOf(running)} command. Script name is: ${running.call.program.name}.`,
+      `Slow script detected: ${running.call.program.name} has run for ${Math.round(ranMs)} ms. ` +
+        `Other clients get BUSY until it ends or ${killCommandOf(running)} stops it.`,
     );
     this.node.writeGuard.update();
   }

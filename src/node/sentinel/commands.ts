@@ -94,10 +94,8 @@ function sentinelGroup(): CommandGroup<SentinelHandler> {
     'Groups the Sentinel subcommands.',
   ];
   const docs = (): DocRow[] => [
-    ['sentinel', 'Depends on subcommand.', ''],
-    ...SUBCOMMANDS.map(
-      ([name, , , , syntax]): DocRow => [`sentinel|${name}`, 'O(N) in the number of instances', syntax],
-    ),
+    ['sentinel', 'See each subcommand.', ''],
+    ...SUBCOMMANDS.map(([name, , , , syntax]): DocRow => [`sentinel|${name}`, 'O(N) for N instances', syntax]),
   ];
   return { name: 'sentinel', rows: [container, ...rows], docs, changes: PROFILE_CHANGES };
 }

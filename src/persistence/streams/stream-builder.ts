@@ -114,7 +114,7 @@ export class StreamBuilder {
     if (this.consumers === NOT_READ) return this.readConsumerCount(input);
     if (this.consumers > 0) return this.readConsumer(input);
     if (this.released !== 0) return this.readReleased(input);
-    if (this.orphans > 0) return this.bad('Stream CG PEL entry without consumer');
+    if (this.orphans > 0) return this.bad('A pending entry belongs to no consumer');
     if (this.groups > 0) return this.readGroup(input);
     if (this.producers === null || this.producers.isDone) return OK;
     const r = this.producers.readPart(input);
@@ -132,7 +132,7 @@ export class StreamBuilder {
     const { id, node, text } = this;
     const named = input.text(text);
     if (named !== OK) return named;
-    if (text.len !== ID_BYTES) return this.bad('Stream node key entry is not the size of a stream ID');
+    if (text.len !== ID_BYTES) return this.bad('A stream node has an ID that is not 16 bytes long');
     id.read(text.view, text.off);
     const read = input.text(node);
     if (read !== OK) return read;
@@ -184,7 +184,7 @@ export class StreamBuilder {
     } else deletedId.min();
     const groups = r === OK ? input.length() : r;
     if (groups < 0) return groups;
-    if (stated > 0 && length === 0) return this.bad('Stream length inconsistent with rax entries');
+    if (stated > 0 && length === 0) return this.bad('The length of a stream contradicts its nodes');
     if (type !== TYPE.STREAM_LISTPACKS) firstId.setFrom(id);
     this.trackOrder(lastId);
     streams.setLength(e, length);
@@ -214,7 +214,7 @@ export class StreamBuilder {
     const pending = input.length();
     if (pending < 0) return pending;
     this.g = streams.groups.create(e, text, id, entriesRead);
-    if (this.g === 0) return this.bad(`Duplicated consumer group name ${text}`);
+    if (this.g === 0) return this.bad(`A stream has two groups named ${text}`);
     this.groups--;
     this.pending = this.orphans = pending;
     this.consumers = NOT_READ;
@@ -241,7 +241,7 @@ export class StreamBuilder {
     const counted = input.length64();
     if (counted !== OK) return counted;
     const deliveries = input.high * TWO_32 + input.low;
-    if (groups.findPending(g, id) !== 0) return this.bad('Duplicated global PEL entry loading stream consumer group');
+    if (groups.findPending(g, id) !== 0) return this.bad('A consumer group lists a pending entry twice');
     const p = groups.assign(g, 0, id);
     groups.setDeliveredAt(p, deliveredAt);
     groups.setDeliveries(p, deliveries);
@@ -303,8 +303,8 @@ export class StreamBuilder {
     id.read(input.view, input.p);
     input.p += ID_BYTES;
     const p = groups.findPending(g, id);
-    if (p === 0) return this.bad('Consumer entry not found in group global PEL');
-    if (groups.owner(p) === this.c) return this.bad('Duplicated consumer PEL entry loading a stream consumer group');
+    if (p === 0) return this.bad('A consumer has a pending entry that its group lacks');
+    if (groups.owner(p) === this.c) return this.bad('Duplicated consumer PEL entry in a stream');
     if (groups.owner(p) !== 0) return this.bad('Stream consumer PEL entry already has a consumer assigned');
     groups.assign(g, c, id);
     this.orphans--;

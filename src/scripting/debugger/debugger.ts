@@ -225,7 +225,7 @@ export class Debugger implements LineTracer, ScriptObserver {
 
   private printLocals(frame: Frame): void {
     const names = this.frames.localsOf(frame);
-    if (names.length === 0) this.output.add('No local variables in the current context.');
+    if (names.length === 0) this.output.add('No local variable is in scope.');
     for (const index of names.keys()) this.popValue(`<value> ${this.frames.pushLocal(frame, index)} = `);
   }
 

@@ -29,7 +29,7 @@ export class Listing {
 
   listBreakpoints(): void {
     const { size } = this.breakpoints;
-    this.output.add(size === 0 ? "No breakpoints set. Use 'b <line>' to add one." : `${size} breakpoints set:`);
+    this.output.add(size === 0 ? "No breakpoints yet. 'b <line>' sets one." : `${size} breakpoints set:`);
     for (const line of this.breakpoints) this.output.add(this.format(line));
   }
 

@@ -32,7 +32,7 @@ export class DebuggerOutput {
   addTrimmed(line: string): void {
     if (this.maxLength === 0 || line.length <= this.maxLength) return this.add(line);
     this.add(`${line.slice(0, this.maxLength)} ...`);
-    if (!this.hasHinted) this.add("<hint> The above reply was trimmed. Use 'maxlen 0' to disable trimming.");
+    if (!this.hasHinted) this.add("<hint> Long values are cut. 'maxlen 0' shows them whole.");
     this.hasHinted = true;
   }
 

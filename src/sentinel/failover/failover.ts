@@ -41,7 +41,7 @@ export function startFailoverIfNeeded(state: State, primary: Primary): void {
   if (waitMs <= 0) return startFailover(state, primary, 'automatic');
   if (primary.loggedElectionAt === primary.lastElectionAt) return;
   primary.loggedElectionAt = primary.lastElectionAt;
-  state.log('warning', `Next failover delay: I will not start a failover before ${ctime(state.wallMs + waitMs)}`);
+  state.log('warning', `The next failover attempt waits until ${ctime(state.wallMs + waitMs)}`);
 }
 
 /** Formats a time like C's ctime, such as `Sat Nov  7 07:50:06 2026`. */
@@ -236,6 +236,6 @@ function announcePromotion(state: State, replica: Replica, failover: Failover): 
 
 function crashIfSimulated(state: State, point: 'crash-after-election' | 'crash-after-promotion'): void {
   if (!state.simulatedFailures.has(point)) return;
-  state.log('warning', 'Sentinel CRASH because of SENTINEL simulate-failure');
+  state.log('warning', 'Exiting, as SENTINEL SIMULATE-FAILURE asked');
   state.effects.push({ kind: 'Exit', code: SIMULATED_CRASH });
 }

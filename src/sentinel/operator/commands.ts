@@ -53,7 +53,7 @@ export const SUBCOMMANDS: readonly SubcommandRow[] = [
   ['debug',                    -2, '7.0.0',  debugCommand,             'data{parameter value}?*', 'Lists or sets the internal periods, in milliseconds.'],
   ['explain',                  3,  '',       explainCommand,           'master-name', 'Says why a failover does or does not happen, with the verdict on each replica.'],
   ['failover',                 -3, '2.8.4',  withPrimary(failover),    'master-name mode(COORDINATED | FORCE)?', 'Promotes a replica. If the primary is reachable, no acknowledged write is lost.'],
-  ['flushconfig',              2,  '2.8.4',  saveAndReply,             '', 'Rewrites the configuration file with the current state.'],
+  ['flushconfig',              2,  '2.8.4',  saveAndReply,             '', 'Saves what this sentinel knows to its config file.'],
   ['get-master-addr-by-name',  3,  '2.8.4',  primaryAddress,           'master-name', 'Returns the host and port of a primary.'],
   ['get-primary-addr-by-name', 3,  '',       primaryAddress,           'primary-name', 'An alias of GET-MASTER-ADDR-BY-NAME.'],
   ['help',                     2,  '6.2.0',  help,                     '', 'Prints this help.'],
@@ -137,7 +137,7 @@ function failover(call: Call, primary: Primary): void {
     return reply(errorReply(wrongArity('sentinel|failover')));
   if (primary.failover !== null) return reply(errorReply('INPROG Failover already in progress'));
   if (rankReplicas(state, primary).length === 0) return reply(errorReply('NOGOODSLAVE No suitable replica to promote'));
-  state.log('warning', `Executing user requested FAILOVER of '${primary.name}'`);
+  state.log('warning', `SENTINEL FAILOVER starts a failover of '${primary.name}'`);
   startFailover(state, primary, option === 'force' ? 'forced' : (option ?? 'manual'));
   saveAndReply(call);
 }

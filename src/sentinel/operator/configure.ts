@@ -102,8 +102,8 @@ export function debugCommand({ state: { periods }, args, reply }: Call): void {
 }
 
 const SIMULATED_FAILURES = {
-  'crash-after-election': 'being successfully elected as failover leader',
-  'crash-after-promotion': 'promoting the selected replica to master',
+  'crash-after-election': 'it wins an election',
+  'crash-after-promotion': 'it promotes a replica',
 };
 
 export function simulateFailureCommand({ state, args, reply }: Call): void {
@@ -112,7 +112,7 @@ export function simulateFailureCommand({ state, args, reply }: Call): void {
     if (name === 'help') return reply(Object.keys(SIMULATED_FAILURES));
     if (!isKeyOf(SIMULATED_FAILURES, name)) return reply(errorReply('ERR Unknown failure simulation specified'));
     state.simulatedFailures.add(name);
-    state.log('warning', `Failure simulation: this Sentinel will crash after ${SIMULATED_FAILURES[name]}`);
+    state.log('warning', `SIMULATE-FAILURE: the process will exit once ${SIMULATED_FAILURES[name]}`);
   }
   reply(OK);
 }

@@ -158,7 +158,7 @@ export async function listenOnPath(config: Config, server: Server, note: (line: 
   const length = Buffer.byteLength(path);
   const maxLength = process.platform === 'linux' ? 108 : 104;
   if (length >= maxLength && process.platform !== 'win32') {
-    const reason = `unix socket path too long (${length}), must be under ${maxLength}`;
+    const reason = `the path has ${length} bytes, and the system allows fewer than ${maxLength}`;
     return { ok: false, line: `Failed opening Unix socket: ${reason}` };
   }
   removeOld(path);
@@ -227,7 +227,7 @@ type ListenError = Pick<NodeJS.ErrnoException, 'code' | 'syscall' | 'message'>;
 /** Formats the log line for a `bind` address that could not be opened. */
 function notListening(written: string, port: number, error: ListenError): string {
   const address = written.startsWith('-') ? written.slice(1) : written;
-  return `Warning: Could not create server TCP listening socket ${address}:${port}: ${describeError(error)}`;
+  return `Can't listen on ${address}:${port}: ${describeError(error)}`;
 }
 
 function describeError(error: ListenError): string {

@@ -24,8 +24,8 @@ export function fitOpenFiles(config: Config, log: Note): boolean {
   if (limit === null) return true;
   const wanted = config.maxclients + RESERVED;
   if (limit <= RESERVED) {
-    const advice = `Please increase your open file limit to at least ${wanted}. Exiting.`;
-    log('warning', `Your current 'ulimit -n' of ${limit} is not enough for the server to start. ${advice}`);
+    const advice = `Run 'ulimit -n ${wanted}' first.`;
+    log('warning', `Can't start with a limit of ${limit} open files. ${advice}`);
     return false;
   }
   if (limit < wanted) lower(config, limit, log);
@@ -40,11 +40,11 @@ function lower(config: Config, limit: number, log: Note): void {
   const { maxclients } = config;
   const files = maxclients + RESERVED;
   config.change(['maxclients', String(limit - RESERVED)], { isLocal: true, isLoading: false });
-  log('warning', `You requested maxclients of ${maxclients} requiring at least ${files} max file descriptors.`);
-  log('warning', `Server can't set maximum open files to ${files} because of OS error: Operation not permitted.`);
-  const advice = "If you need higher maxclients increase 'ulimit -n'.";
-  const lowered = `maxclients has been reduced to ${config.maxclients} to compensate for low ulimit.`;
-  log('warning', `Current maximum open files is ${limit}. ${lowered} ${advice}`);
+  log('warning', `maxclients ${maxclients} needs ${files} open files.`);
+  log('warning', `Node.js cannot raise the hard limit to ${files}.`);
+  const advice = "Raise 'ulimit -Hn' to allow more.";
+  const lowered = `maxclients is now ${config.maxclients}.`;
+  log('warning', `The process may open ${limit} files. ${lowered} ${advice}`);
 }
 
 /** Returns the soft limit on open files, or null if it cannot be read. */

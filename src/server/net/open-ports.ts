@@ -20,8 +20,7 @@ import { type Tls, TlsAcceptor } from '../tls/tls.js';
 import { admit, createServer, createTlsServer } from './sockets.js';
 
 const PORT_TOO_HIGH =
-  'Redis port number too high. Cluster communication port is 10,000 port numbers higher than your Redis port. ' +
-  'Your Redis port number must be 55535 or less.';
+  "Can't use port + 10000 for the cluster bus, because it exceeds 65535. Set cluster-port, or pick a port up to 55535.";
 
 /**
  * The TLS handshake timeout. It is long enough for a slow network, and ensures that connections that never start a
@@ -67,7 +66,7 @@ export async function openClientPorts<Client>(node: ClientAcceptor<Client>, deps
     admits: (inProgress) => node.clients.allowsHandshake(inProgress),
     timeoutMs: HANDSHAKE_MS,
     onSecure: (socket) => admit(socket, context),
-    failed: (reason) => note(`Error accepting a client connection: ${reason}`),
+    failed: (reason) => note(`Refused a client connection: ${reason}`),
   });
   const ports = new ClientPorts(
     config,
@@ -89,7 +88,7 @@ export async function openClientPorts<Client>(node: ClientAcceptor<Client>, deps
   );
   if (!(await ports.open())) return false;
   if (config.unixsocket === '') {
-    if (ports.count === 0) note('Configured to not listen anywhere, exiting.');
+    if (ports.count === 0) note('The server would not listen at all. Set port, tls-port or unixsocket.');
     return ports.count > 0;
   }
   const atPath = plaintextListener({ ...context, unixPath: config.unixsocket }, deps);
@@ -132,7 +131,7 @@ export async function openBusPort({ config, membership }: BusHost, deps: Listene
     admits: (inProgress) => inProgress < config.maxclients,
     timeoutMs: HANDSHAKE_MS,
     onSecure: enter,
-    failed: (reason) => deps.note(`Error accepting cluster node connection: ${reason}`, 'verbose'),
+    failed: (reason) => deps.note(`Refused a cluster bus connection: ${reason}`, 'verbose'),
   });
   const take = (socket: Socket): void => (config.tlsCluster ? acceptor.accept(socket) : enter(socket));
   const make = (): Server => made(createBusServer(take), deps);

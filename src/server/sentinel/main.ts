@@ -85,11 +85,12 @@ export async function startSentinel(
 
 /** Returns the log line that explains why the state cannot be saved, or null. */
 function checkFile({ file }: Config): [string] | null {
-  if (file === null) return ['Sentinel needs config file on disk to save state. Exiting...'];
+  if (file === null)
+    return ["A sentinel can't start without a config file, where it stores its votes. Pass the path of one."];
   try {
     accessSync(decodeText(file), constants.W_OK);
     return null;
   } catch (error) {
-    return [`Sentinel config file ${file} is not writable: ${asFileError(error).message}. Exiting...`];
+    return [`A sentinel can't start unless it may write to ${file}: ${asFileError(error).message}`];
   }
 }

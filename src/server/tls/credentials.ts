@@ -37,10 +37,9 @@ interface Identity {
 }
 
 const NO_AUTHORITY =
-  'Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster, tls-replication or tls-auth-clients ' +
-  'are enabled!';
-const NO_PROTOCOL =
-  "Invalid tls-protocols specified. Use a combination of 'TLSv1', 'TLSv1.1', 'TLSv1.2' and 'TLSv1.3'.";
+  'tls-auth-clients, tls-cluster and tls-replication verify peers, which needs a CA. ' +
+  'Set tls-ca-cert-file or tls-ca-cert-dir.';
+const NO_PROTOCOL = 'tls-protocols names an unknown version. The versions are TLSv1 and TLSv1.1 to TLSv1.3.';
 
 /** The protocol versions, oldest first, each with the option that disables it. */
 const PROTOCOLS = [
@@ -170,8 +169,7 @@ function checkCipherFits(config: Config, server: Identity & SecureContextOptions
 
 function authoritiesOf(config: Config, warn: Warn): Buffer[] {
   const { tlsCaCertFile: file, tlsCaCertDir: directory } = config;
-  const failure = (path: string) => (reason: string) =>
-    `Failed to configure CA certificate(s) file/directory: ${reason} (${path})`;
+  const failure = (path: string) => (reason: string) => `Can't load the trusted CAs: ${reason} (${path})`;
   const found = file === '' ? [] : [orRefuse(failure(file), () => readAuthorities(file, warn))];
   if (directory === '') return found;
   // A directory prepared by `openssl rehash` often contains dangling links to removed certificates, so unreadable
@@ -221,7 +219,7 @@ function forServer(config: Config, makeContext: MakeContext): SecureContextOptio
   const automatic = process.versions.bun === undefined ? 'auto' : undefined;
   const dhparam = tlsDhParamsFile === '' ? automatic : readDhParameters(tlsDhParamsFile);
   const parameters = tried(
-    (reason) => `Failed to load DH params file: ${tlsDhParamsFile}: ${reason}`,
+    (reason) => `Can't use tls-dh-params-file ${tlsDhParamsFile}: ${reason}`,
     makeContext,
     () => (dhparam === undefined ? {} : { dhparam }),
   );
@@ -245,7 +243,7 @@ function readDhParameters(file: string): Buffer {
   const [, base64] = DH_PARAMETERS.exec(found.toString('latin1')) ?? [];
   if (base64 === undefined) throw new TlsConfigError(`${file}: failed to read DH params.`);
   if (isShort(Buffer.from(base64, 'base64')))
-    throw new TlsConfigError(`Failed to load DH params file: ${file}: dh key too small`);
+    throw new TlsConfigError(`Can't use tls-dh-params-file ${file}: dh key too small`);
   return found;
 }
 

@@ -82,7 +82,7 @@ export class Tls {
   /** Loads the credentials at startup if TLS is enabled. On failure, logs the reason and returns false. */
   begin(): boolean {
     if (!this.isWanted || this.configure()) return true;
-    this.note('Failed to configure TLS. Check logs for more info.');
+    this.note("Can't start with these TLS settings.");
     return false;
   }
 

@@ -1,7 +1,7 @@
 /**
  * A run's trace, and a checksum of its events.
  *
- *      12.345  7004  Starting a failover election for epoch 7.            a log line
+ *      12.345  7004  Starting a failover: asking for votes in epoch 7.    a log line
  *      12.345  7004  FAILOVER_AUTH_REQUEST epoch 7 → 7001 7002            a bus packet (heartbeats are omitted)
  *      12.000   ·    7001 is killed and stays down for 6.0 s              a note from the simulator
  *

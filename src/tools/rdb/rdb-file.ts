@@ -157,7 +157,7 @@ export class RdbFile {
     if (hasChecksum)
       listener.note(
         offset,
-        checksumMissing ? 'RDB file was saved with checksum disabled: no check performed.' : 'Checksum OK',
+        checksumMissing ? 'The snapshot has no checksum, so damage may go unnoticed.' : 'Checksum OK',
       );
     // fstat cannot give the size of piped or decompressed data, so in those cases only the rest of this chunk is
     // counted.

@@ -168,7 +168,7 @@ describe('LATENCY DOCTOR', () => {
     slow(300, 'KEYS *');
     const text = doctor(client);
     expect(text).toContain(
-      '1. command: 2 latency spikes (average 200ms, mean deviation 100ms, period 1.00 sec). Worst all time event 300ms.\n',
+      '1. command: 2 spikes of 200 ms on average (+/- 100 ms), one every 1.00 s. The longest ever took 300 ms.\n',
     );
     expect(text.match(/- Large values/g)).toHaveLength(1);
     expect(text).toContain('- Run SLOWLOG GET to see the slow commands.');

@@ -180,7 +180,18 @@ function common(said: string, dir: string, path: string): string {
   const limited = known.replaceAll(/^0x.*Expected to read (string of )?\d{10,} bytes.*/gm, 'A huge length');
   const counted = path === MANIFEST ? limited.replaceAll(/ok_up_to_line=\d+/g, '') : limited;
   const lines = counted.replaceAll(dir, 'FOLDER').split('\n').map(printableBytes);
-  return lines.filter((line) => !/^(\[|\s|---|$)/.test(line)).join('\n');
+  return lines
+    .filter((line) => !/^(\[|\s|---|$)/.test(line))
+    .map(shapeOf)
+    .join('\n');
+}
+
+/** Scripts and the official suites read the verdicts. Other lines have our own wording, so only their numbers count. */
+function shapeOf(line: string): string {
+  const verdict = /^(Start|Successfully|Failed|AOF analyzed|0x.*(got|Unexpected)).*|.* (is|are) (not )?valid/.exec(
+    line,
+  );
+  return verdict?.[0] ?? String(line.match(/^0x *\w+|\d+/g));
 }
 
 /** Corruption that redis-check-aof misses, although redis-server refuses to load such a file. */

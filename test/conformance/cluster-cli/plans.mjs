@@ -2,6 +2,7 @@
 import { expect, expectSame } from '../../support/checks.mjs';
 import { moveSlot, untilAgreed } from '../../support/cluster.mjs';
 import { freePort } from '../../support/launcher.mjs';
+import { shapeOf } from './trial.mjs';
 
 export function expectSameLines(ours, theirs, what) {
   const at = [...theirs, undefined].findIndex((line, i) => line !== ours[i]);
@@ -13,7 +14,7 @@ function runBoth(trial, line, options) {
 }
 
 async function compare(trial, line, { ownWords = false, ...options } = {}) {
-  const view = ({ code, lines, stderr }) => [...lines, ownWords ? stderr === '' : stderr, code];
+  const view = ({ code, lines, stderr }) => [...lines.map(shapeOf), ownWords ? stderr === '' : shapeOf(stderr), code];
   const [ours, theirs] = (await runBoth(trial, line, options)).map(view);
   expectSameLines(ours, theirs, trial.neutral(line));
 }
@@ -35,7 +36,10 @@ export async function layouts(trial, { cases, below }) {
     const line = `--cluster create ${addresses.join(' ')} --cluster-replicas ${replicas}`;
     const [ours, theirs] = await runBoth(trial, line);
     const isRandom = theirs.lines.some((one) => one.includes('Trying to optimize'));
-    const view = ({ code, lines }) => [...lines.filter((one) => !(isRandom && one.includes('replicates'))), code];
+    const view = ({ code, lines }) => [
+      ...lines.map(shapeOf).filter((one) => !(isRandom && one.includes('replicates'))),
+      code,
+    ];
     expectSameLines(view(ours), view(theirs), line);
     expect(besidePrimary(ours.lines) <= besidePrimary(theirs.lines), `more replicas beside their primaries: ${line}`);
   }

@@ -14,8 +14,13 @@ const OWN_WORDS = [
   /^ {2}(Type '|End the list).*/,
   /^\*\*\* (Redis Cluster requires|This is not possible|A cluster needs|WARNING: ).*/,
   /^>>> Send FUNCTION .*/,
-  /(?<=is not empty\.|already contains functions).*/,
+  /(?<=is not empty[.!]|already contains functions).*/,
 ];
+
+/** Progress lines and notices have our own wording. Their marker, nodes and numbers must still agree. */
+export function shapeOf(line) {
+  return /^(>>>|\*\*\*) /.test(line) ? line.match(/^\S+|<[^>]*>|\d+(\.\d+)*/g).join(' ') : line;
+}
 
 export class Trial {
   nodes = [];
@@ -83,7 +88,11 @@ export class Trial {
     const { code, lines, stderr } = await this.run(line, options);
     const shown = only ? lines.filter((one) => only.test(one)) : [...lines, stderr];
     const questions = lines.filter((one) => /\? /.test(one));
-    this.record.push(`${this.neutral(line)}: exit ${code}`, ...questions, ...shown.sort());
+    this.record.push(
+      `${this.neutral(line)}: exit ${code}`,
+      ...questions,
+      ...shown.flatMap((text) => text.split('\n').map(shapeOf)).sort(),
+    );
     if (code !== 0) this.lastFailure = `${lines.slice(-4).join('\n')}\n${stderr}`;
   }
 

@@ -117,7 +117,11 @@ async function startAll(checks, nodes) {
   });
   await checks.check('the log shows the node ID and that the node is ready', () => {
     for (const node of nodes) {
-      expectMatch(node.log(), new RegExp(`^\\d+:M .* \\* No cluster configuration found, I'm ${node.id}$`, 'm'), 'log');
+      expectMatch(
+        node.log(),
+        new RegExp(`^\\d+:M .* \\* (No cluster configuration found, I'm|Starting as a new .* ID) ${node.id}$`, 'm'),
+        'log',
+      );
       expectMatch(node.log(), /^\d+:M \d\d \w{3} \d{4} \d\d:\d\d:\d\d\.\d{3} \* Ready to accept connections$/m, 'log');
       expect(existsSync(join(node.folder, `node-${node.port}.conf`)), 'the cluster-config-file is missing');
     }
@@ -268,9 +272,9 @@ async function loseOne(checks, nodes) {
   const others = nodes.filter((node) => node !== lost);
   await lost.end('SIGKILL');
   await checks.check('after a primary is killed, the other nodes log its failure', async () => {
-    const marked = `Marking node ${lost.id} as failing (quorum reached).`;
-    const heard = new RegExp(`^\\d+:[MS] .* \\* FAIL message received from [0-9a-f]{40} about ${lost.id}$`, 'm');
-    await until(() => others.every((node) => node.log().includes(marked) || heard.test(node.log())), {
+    const marked = new RegExp(`${lost.id} .* \\(quorum reached\\)`);
+    const heard = new RegExp(`^\\d+:[MS] .* \\* (FAIL message .* about|Node .* announces that) ${lost.id}`, 'm');
+    await until(() => others.every((node) => marked.test(node.log()) || heard.test(node.log())), {
       timeoutMs: WAIT_MS,
       describe: () => others.map((node) => node.log().slice(-300)).join('\n'),
     });

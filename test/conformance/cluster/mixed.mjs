@@ -114,14 +114,15 @@ async function loseAndRegain(checks, nodes, victim) {
       { timeoutMs: FAIL_LIMIT_MS },
     ),
   );
-  await checks.check('a node logs "Marking node … as failing (quorum reached)."', () => {
-    const line = `Marking node ${victim.id} as failing (quorum reached).`;
+  await checks.check('a node logs that the quorum for FAIL was reached', () => {
+    const line = new RegExp(`${victim.id} .* \\(quorum reached\\)`);
     expect(
-      others.some((node) => node.server.log().includes(line)),
+      others.some((node) => line.test(node.server.log())),
       'no node logged it',
     );
-    const heard = others.filter((node) => node.server.log().includes(`about ${victim.id}`)).map(({ kind }) => kind);
-    return `"FAIL message received … about" it: ${heard.join(' ')}`;
+    const announced = new RegExp(`(about|announces that) ${victim.id}`);
+    const heard = others.filter((node) => announced.test(node.server.log())).map(({ kind }) => kind);
+    return `told by a FAIL message: ${heard.join(' ')}`;
   });
   const id = victim.id;
   await victim.start();

@@ -3,6 +3,7 @@
  * allow them. Each allowance applies only if the requests of a case can cause the difference. `text` is those requests
  * joined by spaces, which includes the source of scripts.
  */
+import { isDescription } from '../../support/prose.mjs';
 
 const REMOVES_ENTRIES = /\b(XDEL|XDELEX|XACKDEL|XTRIM|MINID)\b|\bXADD\b.*\bMAXLEN\b/is;
 const SETS_COUNTER = /\b(LASTID|ENTRIESREAD)\b/i;
@@ -30,10 +31,12 @@ export function wokeWithoutEntries(text, theirs, ours) {
   return /\bBLOCK\b/i.test(text) && REMOVES_ENTRIES.test(text) && isPrefix && hasNoEntries(theirs[ours.length]);
 }
 
-/** Whether two replies differ in a way that docs/PROFILES.md lists for the profile. */
+/** Whether two replies differ only in the wording of HELP, or as docs/PROFILES.md lists for the profile. */
 export function isProfileDeparture(profile, args, theirs, ours) {
-  if (profile === 'redis-7.0' || !Array.isArray(theirs) || !Array.isArray(ours)) return false;
+  if (!Array.isArray(theirs) || !Array.isArray(ours)) return false;
   const [name, subcommand] = args.slice(0, 2).map((arg) => arg.toUpperCase());
+  const syntaxOf = (help) => String(help.filter((line) => !isDescription(line)));
+  if (profile === 'redis-7.0') return subcommand === 'HELP' && syntaxOf(theirs) === syntaxOf(ours);
   if (subcommand === 'HELP') return String(theirs[1]).toUpperCase().startsWith(`+${name} <SUBCOMMAND>`);
   return name === 'ACL' && subcommand === 'CAT' && String(theirs.filter((part) => part !== '$array')) === String(ours);
 }

@@ -53,7 +53,7 @@ const GRAMMAR = [
   [3, 'JSON.ARRINDEX key path value (index)? (index)?'],
   [2, `JSON.ARRPOP key ${FORMAT} (path)? (index)?`],
   [2, 'JSON.ARRTRIM key path index index'],
-  [1, 'JSON.DEBUG (MEMORY key (path)? | HELP)'],
+  [1, 'JSON.DEBUG MEMORY key (path)?'],
 ].flatMap(([weight, line]) => Array(weight).fill(parseLine(line)));
 
 export class JsonGenerator {

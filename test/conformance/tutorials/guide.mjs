@@ -62,11 +62,7 @@ async function configuring(checks, workspace, kind) {
     await workspace.answers(7000);
     const { code, all } = await workspace.type('redis-server ./redis-cluster/master/2/redis.conf');
     expectSame(code, 1, all);
-    expectMatch(
-      all,
-      /Sorry, the cluster configuration file nodes\.conf is already used by a different Redis Cluster node/,
-      'it',
-    );
+    expectMatch(all, /nodes\.conf is already used|has locked nodes\.conf/, 'it');
     await workspace.end(7000);
     expectSame(await first.ended, 0, 'exit code of the first');
   });

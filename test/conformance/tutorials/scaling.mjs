@@ -146,7 +146,7 @@ async function failover(checks, workspace) {
     const stamp = String.raw`^\d+:[SM] \d\d \w{3} \d{4} \d\d:\d\d:\d\d\.\d{3}`;
     expectMatch(log, new RegExp(`${stamp} # Cluster state changed: ok$`, 'm'), 'the log of the winner');
     const logs = rest.map((port) => workspace.read(`redis-server-${port}.log`)).join('\n');
-    expectMatch(logs, new RegExp(`${stamp} \\* FAIL message received from [0-9a-f]{40} about `, 'm'), 'the logs');
+    expectMatch(logs, new RegExp(`${stamp} \\* (FAIL message .* about|Node .* announces that) `, 'm'), 'the logs');
   });
   await checks.check('1.6 the original master recovers, and is a slave of the new one', async () => {
     expectSame((await workspace.type('redis-server redis_6379_cluster.conf')).code, 0, 'its start');

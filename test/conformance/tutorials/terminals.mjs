@@ -69,7 +69,11 @@ function open(workspace, terminals, port) {
 
 function introduced(terminals) {
   for (const { text } of terminals.values()) {
-    expectMatch(text, /^\d+:M .* \* No cluster configuration found, I'm [0-9a-f]{40}$/m, 'its terminal');
+    expectMatch(
+      text,
+      /^\d+:M .* \* (No cluster configuration found, I'm|Starting as a new .* ID) [0-9a-f]{40}$/m,
+      'its terminal',
+    );
     expectMatch(text, /^\d+:M .* \* Ready to accept connections$/m, 'its terminal');
   }
 }

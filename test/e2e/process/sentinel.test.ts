@@ -19,10 +19,7 @@ function runWith(text: string | null, mode = 0o644) {
 
 test('a sentinel does not start without a file', () => {
   const { status, stdout } = runWith(null);
-  expect([status, stdout]).toEqual([
-    1,
-    expect.stringMatching(/:X .* Sentinel needs config file on disk to save state/),
-  ]);
+  expect([status, stdout]).toEqual([1, expect.stringMatching(/:X .* A sentinel can't start without a config file/)]);
 });
 
 test('a bad file is refused with its line and the reason, also with daemonize', () => {
@@ -34,7 +31,7 @@ test('a bad file is refused with its line and the reason, also with daemonize', 
 // Root may write to every file.
 test.skipIf(process.getuid?.() === 0)('a file that is not writable is reported as Redis reports it', () => {
   const { status, stdout } = runWith('port 0\n', 0o444);
-  expect([status, stdout]).toEqual([1, expect.stringMatching(/Sentinel config file .* is not writable: .*\. Exiting/)]);
+  expect([status, stdout]).toEqual([1, expect.stringMatching(/can't start unless it may write to .*: \w/)]);
 });
 
 test.skipIf(process.platform === 'win32')(

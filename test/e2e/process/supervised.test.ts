@@ -47,7 +47,7 @@ onPosix.each(['systemd', 'auto'])('"supervised %s" notifies systemd of readiness
 onPosix('with "supervised systemd" but no NOTIFY_SOCKET, the server logs an error and keeps running', async () => {
   vi.stubEnv('NOTIFY_SOCKET', undefined);
   server = await startServer({ args: ['--supervised', 'systemd'] });
-  expect(server.log()).toContain('systemd supervision error: NOTIFY_SOCKET not found!');
+  expect(server.log()).toContain('Cannot report to systemd: NOTIFY_SOCKET is not set.');
   expect(await callOnce(server.port, 'INFO', 'server')).toContain('process_supervised:no');
   expect(received()).toEqual([]);
 });
@@ -73,7 +73,7 @@ test.runIf(process.platform === 'linux')('"supervised upstart" suspends the proc
   child.stdout.on('data', (text: Buffer) => (log += text.toString()));
   const state = (): string => readFileSync(`/proc/${child.pid}/stat`, 'latin1').split(') ')[1]?.[0] ?? '';
   await expect.poll(state).toBe('T');
-  await expect.poll(() => log).toContain('supervised by upstart, will stop to signal readiness.');
+  await expect.poll(() => log).toContain('Reporting readiness to upstart with SIGSTOP.');
   expect(log).not.toContain('Ready to accept connections');
   child.kill('SIGCONT');
   await expect.poll(() => log, { timeout: 10_000 }).toContain('Ready to accept connections');

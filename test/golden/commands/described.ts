@@ -1,6 +1,6 @@
 /**
- * Formats COMMAND INFO and COMMAND DOCS replies as golden lines. Subcommands have their own lines, and the wording of
- * summaries and history entries is replaced by `?`.
+ * Formats COMMAND INFO and COMMAND DOCS replies as golden lines. Subcommands have their own lines, and all text for
+ * people is replaced by `?`.
  */
 import { FLAG } from '../../../src/commands/row.js';
 import { type RawReply, printRawReply } from '../../commands/raw-reply.js';
@@ -12,9 +12,15 @@ export const SORTED = ALL.visible
   .sort((a, b) => (a.name.replace('|', '\x01') < b.name.replace('|', '\x01') ? -1 : 1));
 
 const MASKED: RawReply = { head: '$?', text: '?', parts: [] };
+const PROSE_FIELDS = ['summary', 'complexity', 'replaced_by'];
 
 export function infoLine(info: RawReply): string {
-  return printRawReply({ ...info, parts: info.parts.slice(0, 9) });
+  return printRawReply(maskNotes({ ...info, parts: info.parts.slice(0, 9) }));
+}
+
+function maskNotes(reply: RawReply): RawReply {
+  const parts = reply.parts.map((part, i) => (reply.parts[i - 1]?.text === 'notes' ? MASKED : maskNotes(part)));
+  return { ...reply, parts };
 }
 
 export function docsLine(name: string, docs: RawReply): string {
@@ -23,7 +29,10 @@ export function docsLine(name: string, docs: RawReply): string {
     const [field, value] = docs.parts.slice(i, i + 2);
     if (field === undefined || value === undefined) throw new Error('A field has no value');
     if (field.text === 'subcommands') continue;
-    parts.push(field, field.text === 'summary' ? MASKED : field.text === 'history' ? maskHistory(value) : value);
+    parts.push(
+      field,
+      PROSE_FIELDS.includes(field.text ?? '') ? MASKED : field.text === 'history' ? maskHistory(value) : value,
+    );
   }
   return `$${name.length} ${name} ${printRawReply({ ...docs, parts })}`;
 }

@@ -9,6 +9,7 @@ import { connect } from 'node:net';
 import { startServer } from '../../support/launcher.mjs';
 import { until } from '../../support/until.mjs';
 import { requestsOf, SESSIONS } from './sessions.mjs';
+import { maskDebuggerAdvice } from '../../support/prose.mjs';
 
 /** Sends one request at a time, because the debugger discards input that follows a command. */
 async function play(port, requests) {
@@ -33,7 +34,7 @@ async function record(kind) {
   for (const name of Object.keys(SESSIONS))
     lines.push(`# ${name}`, ...(await play(server.port, requestsOf(name, 'SYNC'))).slice(6), '');
   await server.stop();
-  return lines.join('\n');
+  return maskDebuggerAdvice(lines.join('\n'));
 }
 
 const text = await record('real');

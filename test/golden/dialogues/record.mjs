@@ -11,6 +11,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { withServer } from '../../support/launcher.mjs';
+import { maskHelp } from '../../support/prose.mjs';
 
 const DIR = new URL('./', import.meta.url);
 const QUIET_MS = 60;
@@ -29,7 +30,9 @@ class Clients {
   async #socketOf(name) {
     const known = this.#sockets.get(name);
     if (known !== undefined) return known;
-    const socket = connect(this.port, '127.0.0.1').on('data', (bytes) => this.#hear(name, bytes.toString('latin1')));
+    const socket = connect(this.port, '127.0.0.1').on('data', (bytes) =>
+      this.#hear(name, maskHelp(bytes.toString('latin1'))),
+    );
     socket.on('close', () => this.#hear(name, '(closed)\r\n'));
     this.#sockets.set(name, socket);
     await once(socket, 'connect');

@@ -208,10 +208,10 @@ test("describeMalformed() returns Redis' log message for errors that Redis also 
     return result.ok ? 'read' : describeMalformed(result.malformed);
   };
   expect(described((p) => p.fill(255, 14, 16))).toBe(
-    'Received invalid ping packet with gossip count 65535 that exceeds total packet length (2672)',
+    'Malformed ping packet: 65535 gossip entries do not fit in its 2672 bytes',
   );
   expect(described((p) => p.fill(2, 15, 16))).toBe(
-    'Received invalid ping packet of length 2672 but expected length 2464',
+    'Malformed ping packet: it has 2672 bytes, and its content needs 2464',
   );
   expect(described((p) => p.fill(77, 13, 14))).toBe('Received unknown packet type: 77');
 });

@@ -91,7 +91,7 @@ describe('PacketSplitter stream validation', () => {
     const splitter = new PacketSplitter();
     expect(split(splitter, Buffer.concat([STREAM, Buffer.from('garbage!')]), [5000])).toEqual(PACKETS);
     expect(splitter.broken).toEqual({ why: 'wrong-signature' });
-    expect(describeBroken(splitter.broken!)).toBe('Bad message length or signature received from Cluster bus.');
+    expect(describeBroken(splitter.broken!)).toBe('A peer sent bytes that do not start a cluster bus packet.');
   });
 });
 

@@ -24,7 +24,7 @@ test.each(FEW_SEEDS)(
     const isServed = () => wins() >= dying.length && living.every((port) => isOk(sim, port));
     expect(sim.runUntil(isServed, 120_000), `${wins()} of ${dying.length} won`).toBe(true);
     const tookMs = sim.clocks().nowMs - before;
-    const elections = traceOf(sim).match(/Starting a failover election/g)?.length ?? 0;
+    const elections = traceOf(sim).match(/Starting a failover/g)?.length ?? 0;
     expect(wins()).toBe(dying.length);
     if (process.env.SHARDS) console.log({ seed, tookMs, elections, dying: dying.length });
     expect(elections).toBeLessThanOrEqual(dying.length + 1);

@@ -67,7 +67,7 @@ test.each(FEW_SEEDS)('seed %i: a primary that restarts empty does not wipe its r
   sim.run(500);
   expect(sim.data(7004).writes.join('')).toBe('abc');
   expect(sim.data(7001).writes.join('')).toBe('abc'); // the old primary has the data again
-  expect(traceOf(sim)).not.toContain('Marking node');
+  expect(traceOf(sim)).not.toContain(' to FAIL (');
 });
 
 test.each(FEW_SEEDS)(

@@ -34,7 +34,7 @@ function lose7002(seed: number): Times {
       if (effect.kind !== 'Log') continue;
       const delay = /^Start of election delayed for (\d+) /.exec(effect.text);
       if (delay !== null) Object.assign(times, { scheduledAt: now, delayMs: Number(delay[1]) });
-      if (effect.text.startsWith('Marking node')) times.failedAt ||= now;
+      if (effect.text.includes(' to FAIL (')) times.failedAt ||= now;
       if (effect.text.startsWith('Starting a failover')) times.askedAt = now;
     }
   };

@@ -35,7 +35,7 @@ test('a replica that never synced is not promoted, even if it is the only one', 
   sim.run(15_000);
   expect(sim.cluster(7005).role).toBe('replica');
   expect(sim.cluster(7005).explain(sim.clocks()).join()).toContain('has never synced with its primary');
-  expect(traceOf(sim)).toContain('Currently unable to failover: Disconnected from master for longer than allowed.');
+  expect(traceOf(sim)).toContain('Currently unable to failover: The link to the primary has been down');
 });
 
 test('with cluster-replica-validity-factor 0, an unsynced replica is promoted if no synced replica is left', () => {

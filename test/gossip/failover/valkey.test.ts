@@ -60,7 +60,7 @@ describe.each(FEW_SEEDS)('seed %i', (seed) => {
     untilPrimary(sim, 7004, SURVIVORS);
     expect(traceOf(sim)).toMatch(/7005 {2}Start of election .*rank #1/);
     expect(traceOf(sim)).toMatch(/7004 .*best ranked replica/);
-    expect(traceOf(sim).match(/Starting a failover election/g)).toHaveLength(1);
+    expect(traceOf(sim).match(/Starting a failover/g)).toHaveLength(1);
     expect(traceOf(sim)).toContain('Cluster is currently down: At least one hash slot is not served');
   });
 
@@ -206,7 +206,7 @@ describe('a slow replica with the most data', () => {
     sim.kill(7001);
     return sim;
   }
-  const atFail = (_, log) => log.includes('as failing');
+  const atFail = (_, log) => log.includes(' to FAIL (');
   const atRequest = (port, log) => port === 7005 && log.startsWith('Starting a failover');
 
   test.each([

@@ -54,7 +54,7 @@ test.each<[VoteRefusal, string]>([
   [{ why: 'candidate-is-primary' },                                           'it is a master node'],
   [{ why: 'primary-unknown' },                                                "I don't know its master"],
   [{ why: 'primary-is-up' },                                                  'its master is up'],
-  [{ why: 'voted-recently', waitMs: 312 },        "can't vote about this master before 312 milliseconds"],
+  [{ why: 'voted-recently', waitMs: 312 },        "a recent vote for the same shard blocks another for 312 ms"],
   [{ why: 'slot-claim-is-old', slot: 42, ownerEpoch: 5, requestEpoch: 3 },    'slot 42 epoch (5) > reqEpoch (3)'],
 ])("describeRefusal(%o) returns Redis' log text", (refusal, words) => {
   expect(describeRefusal(refusal)).toBe(words);

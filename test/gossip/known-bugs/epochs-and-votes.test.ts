@@ -28,7 +28,7 @@ test.each(FEW_SEEDS)(
     sim.kill(7002);
     const both = () => sim.cluster(7004).role === 'primary' && sim.cluster(7005).role === 'primary';
     expect(sim.runUntil(both, NODE_TIMEOUT * 1.5 + 4000)).toBe(true);
-    const epochs = [...traceOf(sim).matchAll(/Starting a failover election for epoch (\d+)/g)].map(
+    const epochs = [...traceOf(sim).matchAll(/Starting a failover: asking for votes in epoch (\d+)/g)].map(
       ([, epoch]) => epoch,
     );
     expect(new Set(epochs).size).toBe(epochs.length);

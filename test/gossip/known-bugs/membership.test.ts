@@ -133,7 +133,7 @@ test.each(FEW_SEEDS)(
     expect(sim.runUntil(() => knows(sim, 7001, 7), 3000)).toBe(true);
     accept(sim.admin(7009, { name: 'RESET', hard: false, holdsKeys: false })); // as if its handshake had timed out
     expect(sim.runUntil(() => knows(sim, 7009, 7), 15_000)).toBe(true);
-    expect(traceOf(sim)).toContain('7001  Sending MEET packet to node ‹7009› because there is no inbound link for it');
+    expect(traceOf(sim)).toContain('7001  Node ‹7009› has not connected back, so it gets another MEET');
   },
 );
 

@@ -43,7 +43,7 @@ test.each(FEW_SEEDS)(
     }
     sim.run(3000);
     expect(agree(sim, SIX)).toBe(true);
-    expect(traceOf(sim)).not.toMatch(/Reconfiguring|sub-replica|ROLE/);
+    expect(traceOf(sim)).not.toMatch(/Becoming a replica|sub-replica|ROLE/);
   },
 );
 

@@ -32,9 +32,9 @@ test('at startup, a primary claims or imports the slots of its loaded keys, with
   expect(effects[0]).toMatchObject({ kind: 'Save', durability: 'durable' });
   expect(sim.cluster(7001).slots.ownerOf(100)).toBe(idOf(7001));
   expect(sim.cluster(7001).moves.importingFrom(16000)).toBe(idOf(7003));
-  expect(traceOf(sim)).toContain('I have keys for unassigned slot 100. Taking responsibility for it.');
+  expect(traceOf(sim)).toContain('Claiming slot 100: it has no owner, and the loaded data has keys in it.');
   expect(traceOf(sim)).toContain(
-    'I have keys for slot 16000, but the slot is assigned to another node. Setting it to importing state.',
+    'The loaded data has keys in slot 16000, which another node owns. The slot is marked as importing.',
   );
 });
 

@@ -53,7 +53,7 @@ test.each(FEW_SEEDS)(
     expect(times[0]).toBeGreaterThanOrEqual(1);
     expect(times[0]).toBeLessThan(200);
     sim.run(3000);
-    expect(traceOf(sim)).not.toContain('Marking node');
+    expect(traceOf(sim)).not.toContain(' to FAIL (');
   },
 );
 

@@ -81,7 +81,7 @@ describe('nodes.conf syntax that Redis 7.0 reads but does not write', () => {
 
   test('an unknown variable is skipped with a warning', () => {
     const read = parseNodesConf(bytes(`${ME}\n${VARS} future 7\n`));
-    expect(read).toMatchObject({ ok: true, warnings: ["Skipping unknown cluster config variable 'future'"] });
+    expect(read).toMatchObject({ ok: true, warnings: ["Ignoring 'future' in the vars line of nodes.conf"] });
   });
 });
 

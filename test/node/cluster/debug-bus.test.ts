@@ -26,7 +26,7 @@ test('DROP-CLUSTER-PACKET-FILTER drops PINGs until it is set to -1', () => {
   const heard = lastPong(a.text('CLUSTER', 'NODES'));
   sim.advance(6000);
   expect(lastPong(a.text('CLUSTER', 'NODES'))).toBe(heard);
-  expect(b.log.some((line) => line.includes('Dropping packet that matches debug drop filter'))).toBe(true);
+  expect(b.log.some((line) => line.includes('DEBUG DROP-CLUSTER-PACKET-FILTER discarded a packet'))).toBe(true);
   expect(b.run('DEBUG', 'DROP-CLUSTER-PACKET-FILTER', '-1')).toBe('+OK\r\n');
   sim.advance(6000);
   expect(lastPong(a.text('CLUSTER', 'NODES'))).toBeGreaterThan(heard);

@@ -418,7 +418,7 @@ test.each(['read', 'overwrite'])(
       throw new FileError('EIO', 'Input/output error');
     };
     Object.assign(files, { [step]: fail });
-    expect(server.node.join()).toEqual(['Loading the cluster node config from nodes.conf: Input/output error']);
+    expect(server.node.join()).toEqual(["Can't read the cluster state in nodes.conf: Input/output error"]);
   },
 );
 

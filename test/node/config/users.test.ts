@@ -93,7 +93,7 @@ describe('the default user', () => {
   test('the startup log warns if a user is disabled or if no client can authenticate', () => {
     const notes = (...lines: string[]) => new TestNode(...lines).node.access.startupLog.map(([, text]) => text);
     expect(notes('user alice on >pw ~* &* +@all', 'user bob')).toEqual([
-      expect.stringContaining("The user 'bob' is disabled"),
+      expect.stringContaining("Nobody can log in as 'bob'"),
     ]);
     expect(notes('user alice on', 'user default on')).toEqual([expect.stringContaining('no client can authenticate')]);
     expect(notes('user alice on nopass', 'user default on')).toEqual([]);
@@ -147,14 +147,14 @@ describe('startup fails', () => {
 
   test('on a rule that a later acl-pubsub-default makes invalid', () => {
     expect(refusalOf('user a &x\nacl-pubsub-default allchannels\n')).toMatch(
-      /^Error loading ACL rule '&x' for the user named 'a': Adding a pattern .*\nCritical error while loading/,
+      /^Error in the configured user 'a': rule '&x' is invalid: Adding a pattern .*\nThe server does not start/,
     );
     expect(refusalOf('user a on +get|x +xadd +acl|list (~a +eval) -@stream')).toBe('none');
   });
 });
 
 describe('aclfile', () => {
-  const ABORTED = 'Aborting Redis startup because of ACL errors: ';
+  const ABORTED = 'The server does not start with errors in its ACL file: ';
   const END = ' WARNING: ACL errors detected, no change to the previously active ACL rules was performed';
 
   // biome-ignore format: a table
@@ -166,7 +166,7 @@ describe('aclfile', () => {
   ])('startup fails on %s', (_, file, error) => expect(refusalOf('aclfile /u.acl\n', file)).toBe(ABORTED + error));
 
   test('cannot be combined with user directives', () => {
-    expect(refusalOf('aclfile /u.acl\nuser a on\n', '')).toMatch(/^Configuring Redis with users defined in redis.conf/);
+    expect(refusalOf('aclfile /u.acl\nuser a on\n', '')).toMatch(/^Configuration error: there are 'user' lines/);
   });
 
   function withFile(file: string, ...lines: string[]): TestNode {

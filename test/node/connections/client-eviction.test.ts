@@ -101,7 +101,7 @@ describe('maxmemory-clients exemptions and eviction order', () => {
     hold(client, 2 * MB);
     expect(client.open).toBe(true);
     server.advance(1000);
-    const complaint = 'warning: Over client maxmemory after evicting all evictable clients';
+    const complaint = 'warning: Clients still exceed maxmemory-clients, but none of those left may be evicted';
     expect(server.log.filter((line) => line === complaint)).toHaveLength(1);
   });
 

@@ -33,7 +33,7 @@ test.each([
   sim.pass(1500);
   expect(write.read()).toBe(reply);
   for (const i of indexes) {
-    expect(logs[i]).toMatch(/Short write|No space left/);
+    expect(logs[i]).toMatch(/The AOF took only|No space left/);
     machines[i].disk.freeBytes = null;
   }
   for (const machine of machines) machine.losePower();
@@ -150,7 +150,7 @@ test('a replica that cannot store a full sync backs off', () => {
 function shardWithFailingRewrite() {
   const cluster = shard('repl-diskless-load swapdb', 'enable-debug-command yes');
   const { primary, replica, until, logs } = cluster;
-  const rewrites = () => logs[1].match(/rewrite terminated with error/g)?.length ?? 0;
+  const rewrites = () => logs[1].match(/The AOF rewrite failed/g)?.length ?? 0;
   replica.kill('killed');
   until(() => info(primary, 'in_sync_replicas') === '1');
   replica.boot();

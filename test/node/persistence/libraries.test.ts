@@ -132,7 +132,7 @@ describe('FUNCTION commands in an AOF', () => {
 
   test('a FUNCTION LOAD in a truncated transaction is discarded', () => {
     const server = loaded(load('a'), ['MULTI'], load('b'));
-    expect(server.log.join('\n')).toContain('Revert incomplete MULTI/EXEC transaction');
+    expect(server.log.join('\n')).toContain('ends inside a transaction');
     expect(kept(server)).toEqual(['a']);
   });
 

@@ -29,7 +29,7 @@ describe('SAVE', () => {
     next.pass(1);
     expect(next.isReady).toBe(true);
     expect(next.cmd('DEBUG DIGEST')).toBe(digest);
-    expect(next.log.filter((line) => !line.includes('RDB memory usage'))).toEqual([
+    expect(next.log.filter((line) => !line.includes('wrote the snapshot used'))).toEqual([
       'notice: Loading RDB produced by version 7.0.15',
       'notice: RDB age 0 seconds',
       'notice: Done loading RDB, keys loaded: 6, keys expired: 0.',
@@ -53,14 +53,11 @@ describe('SAVE', () => {
   });
 
   test.each([
-    [`open ${TEMP}`, `Failed opening the temp RDB file ${TEMP} (in server root dir /) for saving: No space left`],
-    [`append ${TEMP}`, 'Write error saving DB on disk(rdbSaveRio): No space left'],
-    [`sync ${TEMP}`, 'Write error saving DB on disk(fsync): No space left'],
-    [
-      `rename ${TEMP}`,
-      `Error moving temp DB file ${TEMP} on the final destination dump.rdb (in server root dir /): No`,
-    ],
-    ['sync folder .', 'Write error saving DB on disk(fsyncFileDir): No space left'],
+    [`open ${TEMP}`, `Can't create the snapshot file ${TEMP} (dir is /): No space left`],
+    [`append ${TEMP}`, "Can't save the snapshot (rdbSaveRio): No space left"],
+    [`sync ${TEMP}`, "Can't save the snapshot (fsync): No space left"],
+    [`rename ${TEMP}`, `Can't rename the snapshot file ${TEMP} to dump.rdb (dir is /): No`],
+    ['sync folder .', "Can't save the snapshot (fsyncFileDir): No space left"],
   ])('logs the reason when the file operation "%s" fails', (step, line) => {
     const error = new FileError('ENOSPC', 'No space left on device');
     const server = new ServerWithFiles(NOTHING, { fails: (each) => each === step, error });
@@ -132,7 +129,7 @@ describe('BGSAVE', () => {
     const server = new ServerWithFiles(NOTHING, { fails: (each) => each === step, error });
     server.cmd('SET k v');
     server.cmd('BGSAVE');
-    expect(loggedBy(server)).toContain(`Write error saving DB on disk(${name}): Input/output error`);
+    expect(loggedBy(server)).toContain(`Can't save the snapshot (${name}): Input/output error`);
     expect(server.field('rdb_last_bgsave_status')).toBe('err');
     expect(server.pages.has(TEMP)).toBe(false);
   });
@@ -243,7 +240,7 @@ test('SHUTDOWN aborts a running BGSAVE and logs it once', () => {
   expect(server.exits).toEqual([0]);
   expect(server.log.slice(before)).toEqual([
     'warning: User requested shutdown...',
-    'warning: There is a child saving an .rdb. Killing it!',
+    'warning: Canceling the running snapshot.',
     'warning: Redis is now ready to exit, bye bye...',
   ]);
 });
@@ -342,7 +339,7 @@ describe('loading the RDB file at startup', () => {
     const server = new ServerWithFiles(maker.pages, { conf: [`rdbchecksum ${rdbchecksum}`] });
     server.pass(1);
     expect(server.cmd('GET a')).toBe('$1\r\n1\r\n');
-    const line = 'warning: RDB file was saved with checksum disabled: no check performed.';
+    const line = 'warning: The snapshot has no checksum, so damage may go unnoticed.';
     expect(server.log.includes(line)).toBe(isTold);
   });
 

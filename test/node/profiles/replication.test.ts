@@ -53,7 +53,7 @@ test.each([
   const { disk, host } = serverWithAof();
   host.files.write(INCR, Buffer.from(written(line)));
   const { log, exits } = serverWithAof([VALKEY], disk);
-  expect(log).toContain(`warning: Error reading the append only file appendonly.aof.1.incr.aof, error: ${error}`);
+  expect(log).toContain(`warning: Can't replay appendonly.aof.1.incr.aof: ${error}`);
   expect(exits).toEqual([1]);
 });
 

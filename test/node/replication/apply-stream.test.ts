@@ -172,10 +172,10 @@ describe('a corrupt replication stream', () => {
     all.advance(1);
     expect(replica.run('GET', 'torn')).toBe('$-1\r\n');
     expect(field(replica, 'slave_repl_offset')).toBe('1'); // Redis reports 1 when there is no cached master
-    expect(replica.log.filter((line) => line.includes('Receiving inline protocol from master'))).toHaveLength(
+    expect(replica.log.filter((line) => line.includes('Got inline protocol from master'))).toHaveLength(
       text.startsWith('*') ? 0 : 1,
     );
-    expect(replica.log.filter((line) => line.includes('Caching the disconnected master state'))).toEqual([]);
+    expect(replica.log.filter((line) => line.includes('Keeping the replication offset'))).toEqual([]);
     all.advance(1500);
     expectSame(primary, replica);
     expect(field(primary, 'sync_full')).toBe('2');
@@ -210,7 +210,7 @@ test.each([1, 7, 1000, 30_000])(
 
 describe('a replica with a disk error', () => {
   test.each([
-    ['no', ['Replica was unable to write command to disk.'], 0],
+    ['no', ['The disk has failed, and replica-ignore-disk-write-errors is off.'], 0],
     ['yes', [], 1],
   ])(
     'exits on a write from the primary unless configured to continue: replica-ignore-disk-write-errors %s',
@@ -224,7 +224,7 @@ describe('a replica with a disk error', () => {
       primary.run('SET', 'after', 'v');
       all.advance(10);
       expect(fatal).toEqual(ends);
-      expect(replica.log.filter((line) => line.includes('even though it is unable to write'))).toHaveLength(lines);
+      expect(replica.log.filter((line) => line.includes('in memory only'))).toHaveLength(lines);
       expect(replica.run('GET', 'after')).toBe('$1\r\nv\r\n');
       expect(replica.log.filter((line) => line.includes('CRITICAL'))).toEqual([]);
     },

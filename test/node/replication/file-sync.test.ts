@@ -180,17 +180,15 @@ describe('a disk error on the replica', () => {
     return { openForAppend: (path, how) => Object.assign(openForAppend.call(files, path, how), parts) };
   };
   const syncFails: AppendFile['syncInBackground'] = (done) => done(new FileError('EIO', 'Input/output error'));
-  const IN = 'in MASTER <-> REPLICA synchronization';
-  const FOR = 'needed for MASTER <-> REPLICA synchronization';
-  const ON = `the DB dump file ${FOR}`;
+  const SNAPSHOT = "the primary's snapshot";
 
   // biome-ignore format: a table
   test.each<[string, string, (files: Files) => Partial<Files>]>([
-    ['opened',  `Opening the temp file ${FOR}`,                () => ({ openForAppend: broken })],
-    ['written', `Write error or short write writing to ${ON}`, (files) => logThat(files, { append: broken })],
-    ['synced',  `Failed trying to sync the temp DB to disk ${IN}`,
+    ['opened',  `Can't create a file for ${SNAPSHOT}`,                () => ({ openForAppend: broken })],
+    ['written', `Can't write the file with ${SNAPSHOT}`, (files) => logThat(files, { append: broken })],
+    ['synced',  `Can't fsync ${SNAPSHOT}`,
       (files) => logThat(files, { syncInBackground: syncFails })],
-    ['read',    `Read error on ${ON}`,                         () => ({ readPart: broken })],
+    ['read',    `Read error on the file with ${SNAPSHOT}`,                         () => ({ readPart: broken })],
   ])('if the temp file cannot be %s, the error is reported and the sync is retried', (_, text, failing) => {
     const all = standaloneNodes(2, ...DISK);
     const [primary, replica] = all.nodes as [PeerNode, PeerNode];
@@ -217,7 +215,7 @@ describe('a disk error on the replica', () => {
     replica.host.files.rename = broken;
     follow(replica, primary);
     all.advance(30);
-    const text = `Failed trying to rename the temp DB into dump.rdb ${IN}`;
+    const text = `Failed trying to rename the temp DB into dump.rdb`;
     expect(replica.log).toContain(`warning: ${text}: Input/output error`);
     expectSame(primary, replica);
     expect(filesOf(replica)).toEqual([]);

@@ -28,7 +28,7 @@ describe('REPLCONF', () => {
     expect(text).toContain('#!lua name=mine');
     server.advance(20);
     expect(client.open).toBe(false);
-    expect(server.log.join('\n')).toMatch(/rdb only replica \(.*\) should be disconnected asap/);
+    expect(server.log.join('\n')).toMatch(/Replica .* wanted only the snapshot/);
   });
 
   test('a replica cannot attach to an rdb-only snapshot, because the writes after it are not retained', () => {

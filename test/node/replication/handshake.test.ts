@@ -26,7 +26,7 @@ test('a replica reconnects and syncs again if the transfer completes but the RDB
   const failed = 'warning: Failed trying to load the MASTER synchronization DB from disk: premature end of file';
   expect(host.lines).toContain(failed);
   expect(host.lines.slice(host.lines.indexOf(failed) + 1)).toContain(
-    'notice: Reconnecting to MASTER 10.0.0.1:6379 after failure',
+    'notice: Reconnecting to MASTER 10.0.0.1:6379 (retry)',
   );
   expect(node.replication.isConnected).toBe(false);
   host.sent = '';
@@ -40,7 +40,7 @@ test.each(['abc 5', `${ID} five`, ''])(
     const { host, node } = connectedReplica();
     host.receive(HANDSHAKE);
     host.receive(`+FULLRESYNC ${words}\r\n`);
-    expect(host.lines).toContain('warning: Master replied with wrong +FULLRESYNC syntax.');
+    expect(host.lines).toContain('warning: The +FULLRESYNC line lacks a valid replication ID.');
     host.events?.onBytes(Buffer.from(`$18\r\nREDIS0010\xff${'\0'.repeat(8)}`, 'latin1'));
     host.advance(100);
     expect(node.replication.isConnected).toBe(true);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { expectSame, primaryWithReplicas, field, pair } from '../../support/replication.js';
 import type { PeerNode } from '../../support/test-network.js';
 
-const FREED = 'notice: Replication backlog freed after 3 seconds without connected replicas.';
+const FREED = 'notice: Dropped the backlog: no replica has needed it for 3 s (repl-backlog-ttl).';
 
 test('repl-backlog-ttl frees the backlog and changes the replication ID after the last replica disconnects', () => {
   const { all, primary, replica } = pair('repl-backlog-ttl 3');

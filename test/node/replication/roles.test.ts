@@ -24,9 +24,9 @@ describe('after REPLICAOF NO ONE on a replica', () => {
     const lines = fresh.log.slice(fresh.log.findIndex((line) => line.includes('Connection with master lost.')));
     expect(lines.slice(0, 5).map((line) => line.replace(/'id=.*/, '').replaceAll(/[0-9a-f]{40}/g, 'ID'))).toEqual([
       'warning: Connection with master lost.',
-      'notice: Caching the disconnected master state.',
-      'notice: Discarding previously cached master state.',
-      `warning: Setting secondary replication ID to ID, valid up to offset: ${offset + 1}. New replication ID is ID`,
+      'notice: Keeping the replication offset for the next connection.',
+      'notice: Forgetting the position in the previous replication stream.',
+      `warning: Replicas can resume history ID until offset ${offset + 1}. Later writes belong to ID`,
       'notice: MASTER MODE enabled (user request from ',
     ]);
     const lost = 'warning: Connection with replica 127.0.0.1:7001 lost.';
@@ -155,7 +155,7 @@ describe('a replica', () => {
     expect(field(replica, 'master_link_status')).toBe('up');
     primary.isUp = false;
     all.advance(6000);
-    expect(replica.log.join('\n')).toContain('MASTER timeout: no data nor PING received...');
+    expect(replica.log.join('\n')).toContain('MASTER timeout: the link was silent for longer than repl-timeout.');
   });
 
   test('hides an expired key until the primary deletes it', () => {
@@ -340,7 +340,7 @@ describe('SHUTDOWN', () => {
     all.advance(11_000);
     expect(ends[0]).toBe(0);
     const log = primary.log.join('\n');
-    expect(log).toMatch(/Lagging replica 127\.0\.0\.1:7001 reported offset \d+ behind master, lag=\d+, state=online\./);
+    expect(log).toMatch(/Lagging replica 127\.0\.0\.1:7001 misses \d+ bytes of the stream, lag=\d+, state=online\./);
     expect(log).toContain('0 of 1 replicas are in sync when shutting down.');
   });
 

@@ -186,7 +186,7 @@ describe('the RDB file of a disk-based sync', () => {
     expectSame(primary, other);
     expect(other.run('GET', 'in between')).toBe('$1\r\nx\r\n');
     expect(primary.log.filter((line) => line.includes('Starting BGSAVE for SYNC'))).toHaveLength(1);
-    expect(primary.log.join('\n')).toContain('Waiting for end of BGSAVE for SYNC');
+    expect(primary.log.join('\n')).toContain('The replica shares the snapshot that is being saved');
   });
 
   test.each([
@@ -215,7 +215,9 @@ describe('the RDB file of a disk-based sync', () => {
     primary.run('BGSAVE');
     follow(replica, primary);
     all.advance(20);
-    expect(primary.log.join('\n')).toContain("Can't attach the replica to the current BGSAVE. Waiting for next BGSAVE");
+    expect(primary.log.join('\n')).toContain(
+      'The running snapshot does not suit this replica. Waiting for next BGSAVE',
+    );
     all.advance(3000);
     expectSame(primary, replica);
   });
@@ -231,7 +233,7 @@ describe('the RDB file of a disk-based sync', () => {
     all.advance(100);
     expectSame(primary, replica);
     expect(field(replica, 'rdb_bgsave_in_progress')).toBe('0');
-    expect(replica.log.join('\n')).toContain('there is a pending RDB child running. Killing process');
+    expect(replica.log.join('\n')).toContain('the data that is being saved. Canceling save');
     expect(filesOf(replica)).toEqual(['dump.rdb']);
   });
 });
@@ -288,7 +290,7 @@ describe('after the replication link breaks', () => {
     expectSame(primary, replica);
     const log = replica.log.join('\n');
     expect(log).toContain('Successful partial resynchronization with master.');
-    expect(log).toContain('MASTER <-> REPLICA sync: Master accepted a Partial Resynchronization.');
+    expect(log).toContain('The replication stream continues without a full sync.');
   });
 
   test('the replica does not apply any part of a transaction twice', () => {

@@ -59,7 +59,7 @@ const LISTPACK = 'Stream listpack integrity check failed.';
 
 describe('loading fails for a stream with', () => {
   test.each<[string, Buffer, string]>([
-    ['a two-byte node ID', stream([[2, 1, 1, 0]], INFO), 'Stream node key entry is not the size of a stream ID'],
+    ['a two-byte node ID', stream([[2, 1, 1, 0]], INFO), 'A stream node has an ID that is not 16 bytes long'],
     ['an invalid listpack', stream([[16, ...id(1), 3, 1, 2, 3]], INFO), LISTPACK],
     ['an empty listpack', stream([node(1, listpack())], INFO), LISTPACK],
     ['too high an entry count', stream([node(1, listpack(...master(3), ...entry(0), ...entry(4)))], INFO), LISTPACK],
@@ -68,12 +68,12 @@ describe('loading fails for a stream with', () => {
     ['an unknown flag', stream([node(1, listpack(...master(1), ...entry(0, 6)))], INFO), LISTPACK],
     ['a non-numeric entry ID', stream([node(1, listpack(...master(1), SAME, 'x', 0, 'v', 4))], INFO), LISTPACK],
     ['a duplicate node', stream([TWO, TWO], INFO), LISTPACK],
-    ['a non-zero length but no entries', stream([], INFO), 'Stream length inconsistent with rax entries'],
-    ['a duplicate group', stream([TWO], INFO, group('g', []), group('g', [])), 'Duplicated consumer group name g'],
+    ['a non-zero length but no entries', stream([], INFO), 'The length of a stream contradicts its nodes'],
+    ['a duplicate group', stream([TWO], INFO, group('g', []), group('g', [])), 'A stream has two groups named g'],
     [
       'a duplicate pending entry',
       stream([TWO], INFO, group('g', [1, 1])),
-      'Duplicated global PEL entry loading stream consumer group',
+      'A consumer group lists a pending entry twice',
     ],
     [
       'a duplicate consumer',
@@ -83,12 +83,12 @@ describe('loading fails for a stream with', () => {
     [
       'a pending entry without a consumer',
       stream([TWO], INFO, group('g', [1], consumer('c'))),
-      'Stream CG PEL entry without consumer',
+      'A pending entry belongs to no consumer',
     ],
     [
       'a consumer entry that is not pending',
       stream([TWO], INFO, group('g', [1], consumer('c', 5))),
-      'Consumer entry not found in group global PEL',
+      'A consumer has a pending entry that its group lacks',
     ],
     [
       'a pending entry with two consumers',

@@ -37,13 +37,13 @@ export async function setNodeTimeout(
   const timeoutMs = Number.parseInt(String(ms), 10);
   if (!(timeoutMs >= MIN_NODE_TIMEOUT_MS))
     throw new Refusal(`The node timeout must be at least ${MIN_NODE_TIMEOUT_MS} milliseconds.`, 'stderr');
-  context.print('>>> Reconfiguring node timeout in every cluster node...');
+  context.print('>>> Setting and saving cluster-node-timeout');
   let failures = 0;
   for (const node of reachable) {
     try {
       await send(node, 'CONFIG', 'SET', 'cluster-node-timeout', timeoutMs);
       await send(node, 'CONFIG', 'REWRITE');
-      context.print(`*** New timeout set for ${node.member.name}`);
+      context.print(`*** Saved on ${node.member.name}`);
     } catch (error) {
       if (!(error instanceof UserError)) throw error;
       context.print(
@@ -52,6 +52,6 @@ export async function setNodeTimeout(
       failures++;
     }
   }
-  context.print(`>>> New node timeout set. ${reachable.length - failures} OK, ${failures} ERR.`);
+  context.print(`>>> Nodes that have the new timeout: ${reachable.length - failures}. Failures: ${failures}.`);
   return true;
 }

@@ -86,7 +86,7 @@ function checkCoverage(context: Context, { reachable }: Cluster): boolean {
 }
 
 async function checkOwners(context: Context, cluster: Cluster): Promise<boolean> {
-  context.print('>>> Check for multiple slot owners...');
+  context.print(">>> Looking for keys outside their slot's owner");
   const shared = (await findBrokenSlots(cluster, true)).filter((state) => candidatesOf(state).length > 1);
   for (const state of shared) {
     const owners = cluster.reachable.filter((node) => candidatesOf(state).includes(node));

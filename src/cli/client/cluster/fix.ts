@@ -29,7 +29,7 @@ export async function fix(context: Context, cluster: Cluster): Promise<boolean> 
   const unasked = planned.filter((repair) => !needsConsent(repair));
   for (const repair of planned) {
     if (isOpen(repair)) context.print(`>>> Fixing open slot ${repair.slot}`);
-    else if (repair.claimants.length > 0) context.print(`>>> Fixing multiple owners for slot ${repair.slot}...`);
+    else if (repair.claimants.length > 0) context.print(`>>> Fixing slot ${repair.slot}, which is on several nodes`);
   }
   const repairs = [...unasked, ...(await askToCover(context, planned.filter(needsConsent)))];
   if (repairs.length === 0) return false;

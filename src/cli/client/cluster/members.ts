@@ -44,14 +44,14 @@ export async function create(context: Context, addresses: readonly Address[]): P
   const shards = planShards(nodes, context.options.clusterReplicas);
   if (shards.length < PRIMARIES_FOR_FAILOVER && !(await acceptsFewPrimaries(context, shards.length))) return false;
   const noun = context.program.isValkey ? 'node(s)' : 'nodes';
-  context.print(`>>> Performing hash slots allocation on ${nodes.length} ${noun}...`);
+  context.print(`>>> Dividing the slots for ${nodes.length} ${noun}`);
   printAllocation(context, shards);
   if (affinityCost(shards) > 0) improveAffinity(context, shards);
   for (const node of nodes) context.print(describePlanned(node, shards));
   if (!context.assumesYes && !(await context.confirm('Can I set the above configuration?'))) return true;
-  context.print('>>> Nodes configuration updated');
-  context.print('>>> Assign a different config epoch to each node');
-  context.print('>>> Sending CLUSTER MEET messages to join the cluster');
+  context.print('>>> The primaries have their slots');
+  context.print('>>> Numbering the config epochs');
+  context.print('>>> Introducing the nodes with CLUSTER MEET');
   context.print('Waiting for the cluster to join\n');
   await createCluster(nodes, shards);
   return context.withCluster(addresses[0] as Address, (cluster) => printCheck(context, cluster));
@@ -67,7 +67,7 @@ async function acceptsFewPrimaries(context: Context, count: number): Promise<boo
     );
   const { clusterReplicas } = context.options;
   throw new Refusal(
-    '*** ERROR: Invalid configuration for cluster creation.\n' +
+    '*** ERROR: Too few nodes.\n' +
       `*** A cluster needs ${PRIMARIES_FOR_FAILOVER} primaries, and --cluster-replicas ${clusterReplicas} leaves ${count}.\n` +
       `*** At least ${PRIMARIES_FOR_FAILOVER * (clusterReplicas + 1)} nodes are required.`,
   );
@@ -89,7 +89,7 @@ function printAllocation(context: Context, shards: readonly Shard<ReachableNode>
 
 function improveAffinity(context: Context, shards: readonly Shard<ReachableNode>[]): void {
   const { primary, replicas } = context.program.words;
-  context.print(`>>> Trying to optimize ${replicas} allocation for anti-affinity`);
+  context.print(`>>> Looking for ${replicas} to swap, so that each shard spans several hosts`);
   separateReplicas(shards);
   const cost = affinityCost(shards);
   if (cost === 0) context.print('[OK] Perfect anti-affinity obtained!');
@@ -114,12 +114,12 @@ export function addNode(context: Context, address: Address, entry: Address): Pro
     const nodes = [...cluster.reachable, node];
     requireSameDurability(cluster.nodes, node);
     if (primary === null) await copyFunctions(context, cluster.entry, node);
-    context.print(`>>> Send CLUSTER MEET to node ${node.member.name} to make it join the cluster.`);
+    context.print(`>>> Introducing ${node.member.name} with CLUSTER MEET`);
     await meet(node, cluster.entry);
     if (primary !== null) {
       context.print('Waiting for the cluster to join\n');
       await spreadChanges(nodes);
-      context.print(`>>> Configure node as replica of ${primary.member.name}.`);
+      context.print(`>>> Making it replicate ${primary.member.name}`);
       await send(node, 'CLUSTER', 'REPLICATE', primary.id);
     }
     await spreadChanges(nodes);
@@ -145,7 +145,7 @@ function choosePrimary(context: Context, cluster: Cluster): ReachableNode | null
 }
 
 async function copyFunctions(context: Context, from: ReachableNode, to: ReachableNode): Promise<void> {
-  context.print('>>> Getting functions from cluster');
+  context.print('>>> Copying the function libraries');
   const libraries = await librariesOf(from);
   if (libraries === null)
     return context.print(`*** No functions are copied, because ${from.member.name} refuses FUNCTION LIST.`);
@@ -163,10 +163,10 @@ export function deleteNode(context: Context, entry: Address, nodeId: string): Pr
     );
     if (node === undefined) throw new Refusal(`[ERR] No such node ID ${nodeId}`);
     if (node.line?.role === 'primary' && (node.line.slots.length > 0 || node.usage?.keys))
-      throw new Refusal(`[ERR] Node ${node.member.name} is not empty! Reshard data away and try again.`);
-    context.print('>>> Sending CLUSTER FORGET messages to the cluster...');
+      throw new Refusal(`[ERR] Node ${node.member.name} is not empty! Move its slots with --cluster reshard first.`);
+    context.print('>>> Making the other nodes forget it');
     await leaveCluster(cluster, node, { step: () => {}, note: (text) => context.print(`>>> ${text}`) });
-    if (node.line !== null) context.print('>>> Sending CLUSTER RESET SOFT to the deleted node.');
+    if (node.line !== null) context.print('>>> Sending CLUSTER RESET SOFT, so that it forgets them too');
     return true;
   });
 }

@@ -12,14 +12,14 @@ import { migrateOptionsOf } from './options.js';
 export async function reshard(context: Context, cluster: Cluster): Promise<boolean> {
   const { options } = context;
   if (!(await printCheck(context, cluster)))
-    throw new Refusal('*** Please fix your cluster problems before resharding', 'stderr');
+    throw new Refusal('*** No slot was moved, because the check failed. Run --cluster fix first.', 'stderr');
   const owners = ownersOf(cluster);
   const count = options.clusterSlots || (await askForCount(context));
   let targetId = options.clusterTo;
   while (targetId === null) targetId = (await context.ask('What is the receiving node ID?')) || null;
   const target = primaryWithId(context, owners, targetId);
   const sources = await sourcesOf(context, owners, target);
-  if (sources.length === 0) throw new Refusal('*** No source nodes given, operation aborted.', 'stderr');
+  if (sources.length === 0) throw new Refusal('*** No slot was moved, because the list of sources is empty.', 'stderr');
   const transfers = planReshard(sources, target, count);
   const describe = (node: Primary): string => describeNode(node, replicasOf(cluster, node).length, '    ');
   context.print(`\nReady to move ${count} slots.\n  Source nodes:\n${sources.map(describe).join('\n')}`);
@@ -53,7 +53,7 @@ async function askForCount(context: Context): Promise<number> {
 function primaryWithId({ program }: Context, owners: readonly Primary[], wanted: string): Primary {
   const found = owners.find(({ id }) => id === wanted.toLowerCase());
   if (found) return found;
-  throw new Refusal(`*** The specified node (${wanted}) is not known or not a ${program.words.primary}, please retry.`);
+  throw new Refusal(`*** ${wanted} is not the ID of a ${program.words.primary} in this cluster.`);
 }
 
 async function sourcesOf(context: Context, owners: readonly Primary[], target: Primary): Promise<Primary[]> {
@@ -78,17 +78,17 @@ export async function rebalance(context: Context, cluster: Cluster): Promise<boo
   const threshold = numberOf('--cluster-threshold', options.clusterThreshold.replace(/%$/, ''));
   const given = new Map(options.clusterWeights.map((text) => parseWeight(context, cluster, text)));
   if (!(await printCheck(context, cluster, { listsNodes: false })))
-    throw new Refusal('*** Please fix your cluster problems before rebalancing');
+    throw new Refusal('*** No slot was moved, because the check failed. Run --cluster fix first.');
   const owners = ownersOf(cluster).filter(({ slots }) => options.clusterUsesEmpty || slots.length > 0);
   const weights = new Map(owners.map((owner) => [owner, given.get(owner.id) ?? 1]));
   const total = [...weights.values()].reduce((sum, weight) => sum + weight, 0);
   if (total === 0) throw new Refusal('*** At least one primary needs a weight above 0.');
   const balances = balancesOf(weights, threshold);
   if (balances === null) {
-    context.print(`*** No rebalancing needed! All nodes are within the ${threshold.toFixed(2)}% threshold.`);
+    context.print(`*** No rebalancing needed: no node is more than ${threshold.toFixed(2)}% from its share.`);
     return true;
   }
-  context.print(`>>> Rebalancing across ${owners.length} nodes. Total weight = ${total.toFixed(2)}`);
+  context.print(`>>> Sharing the slots among ${owners.length} nodes, whose weights add up to ${total.toFixed(2)}`);
   if (options.verbose)
     for (const { owner, surplus } of balances) context.print(`${owner.member.name} balance is ${surplus} slots`);
   const transfers = planBalances(balances);

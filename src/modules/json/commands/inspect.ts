@@ -25,7 +25,10 @@ export interface Inspection {
   readonly only?: { readonly type: number; readonly error: (path: Path, found: string) => string };
 }
 
-const DEBUG_HELP = ['MEMORY <key> [path] - reports memory usage', 'HELP                - this message'];
+const DEBUG_HELP = [
+  'MEMORY <key> [path] - counts the bytes of each match',
+  'HELP                - lists the subcommands',
+];
 
 const nil: Fallback = (reply) => reply.nil();
 const noPath: Fallback = (reply, path) => reply.error(JSON_ERRORS.noPath(path.normalized));

@@ -69,7 +69,7 @@ export class AofDirectory {
       bytes = node.host.files.read(path);
     } catch (error) {
       const why = messageOf(error);
-      node.log('warning', `Fatal error: can't open the AOF manifest file ${path} for reading: ${why}`);
+      node.log('warning', `Can't read the AOF manifest ${path}: ${why}`);
       return false;
     }
     if (bytes === null) return true;
@@ -91,7 +91,7 @@ export class AofDirectory {
       why = messageOf(error);
     }
     node.diagnosis.events.addSample('aof-fstat', node.host.monotonicMs() - since);
-    if (size === null) node.log('warning', `Unable to obtain the AOF file ${name} length. stat: ${why}`);
+    if (size === null) node.log('warning', `Can't find out how large ${name} is: ${why}`);
     return size;
   }
 
@@ -119,7 +119,7 @@ export class AofDirectory {
       files.syncDirectory(WORKING_DIR);
       return true;
     } catch (error) {
-      node.log('warning', `Can't open or create append-only dir ${appenddirname}: ${messageOf(error)}`);
+      node.log('warning', `Can't use ${appenddirname} as appenddirname: ${messageOf(error)}`);
       return false;
     }
   }
@@ -155,17 +155,17 @@ export class AofDirectory {
     const { files } = node.host;
     const name = manifestName(filename);
     const temp = tempManifestName(filename);
-    let describeError = (why: string): string => `Can't open the AOF manifest file ${temp}: ${why}`;
+    let describeError = (why: string): string => `Can't create the new manifest ${temp}: ${why}`;
     try {
       writeDurably(files, this.pathOf(temp), (put) => {
-        describeError = (why) => `Error trying to write the temporary AOF manifest file ${temp}: ${why}`;
+        describeError = (why) => `Can't write the new manifest ${temp}: ${why}`;
         put(formatManifest(manifest));
-        describeError = (why) => `Fail to fsync the temp AOF file ${temp}: ${why}.`;
+        describeError = (why) => `Can't fsync the new manifest ${temp}: ${why}.`;
       });
-      describeError = (why) => `Error trying to rename the temporary AOF manifest file ${temp} into ${name}: ${why}`;
+      describeError = (why) => `Can't rename the new manifest ${temp} to ${name}: ${why}`;
       files.rename(this.pathOf(temp), this.pathOf(name));
       this.persisted = null;
-      describeError = (why) => `Fail to fsync AOF directory ${this.pathOf(name)}: ${why}.`;
+      describeError = (why) => `Can't fsync the directory of ${this.pathOf(name)}: ${why}.`;
       files.syncDirectory(node.config.appenddirname);
     } catch (error) {
       node.log('warning', describeError(messageOf(error)));
@@ -180,7 +180,7 @@ export class AofDirectory {
     try {
       return this.node.host.files.openForAppend(this.pathOf(name), how, this.incrPath);
     } catch (error) {
-      this.node.log('warning', `Can't open the append-only file ${name}: ${messageOf(error)}`);
+      this.node.log('warning', `Can't append to ${name}: ${messageOf(error)}`);
       return null;
     }
   }
@@ -205,7 +205,7 @@ export class AofDirectory {
     const { manifest, node } = this;
     if (node.config.aofDisableAutoGc || manifest.history.length === 0 || !this.resolveDoubt()) return;
     for (const { name } of manifest.history) {
-      node.log('notice', `Removing the history file ${name} in the background`);
+      node.log('notice', `Deleting ${name}, which a newer base file replaces`);
       this.remove(this.pathOf(name));
     }
     this.manifest = withoutHistory(manifest);

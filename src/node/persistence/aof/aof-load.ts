@@ -44,10 +44,10 @@ function upgrade(node: Node, { directory }: Aof): boolean {
   const error = directory.rename(name, directory.pathOf(name));
   const dir = config.appenddirname;
   if (error !== null) {
-    node.log('warning', `Error trying to move the old AOF file ${name} into dir ${dir}: ${error}`);
+    node.log('warning', `Can't move the single-file AOF ${name} to ${dir}: ${error}`);
     return false;
   }
-  node.log('notice', `Successfully migrated an old-style AOF file (${name}) into the AOF directory (${dir}).`);
+  node.log('notice', `Moved the single-file AOF ${name} to ${dir}, where it is now the base file.`);
   return true;
 }
 

@@ -93,7 +93,7 @@ export class Aof implements AofApi {
     const bytes = directory.sizeOf(name);
     if (bytes === null) return false; // a failed write or fsync truncates the file to this size
     this.openLog(file, bytes);
-    node.log('notice', `${last === null ? 'Creating' : 'Opening'} AOF incr file ${name} on server start`);
+    node.log('notice', `${last === null ? 'Creating' : 'Opening'} ${name} for new writes`);
     return true;
   }
 
@@ -134,18 +134,18 @@ export class Aof implements AofApi {
     try {
       writeDurably(files, temp, (put) => writeAll(node, options.writer, options.aux(), put));
     } catch (error) {
-      node.log('warning', `Write error writing append only file on disk: ${messageOf(error)}`);
+      node.log('warning', `Can't write the first base file of the AOF: ${messageOf(error)}`);
       directory.remove(temp);
       return false;
     }
     const error = directory.rename(temp, directory.pathOf(name));
     if (error !== null) {
-      node.log('warning', `Error moving temp append only file on the final destination: ${error}`);
+      node.log('warning', `Can't rename the first base file of the AOF: ${error}`);
       directory.remove(temp);
       return false;
     }
     directory.manifest = manifest; // persisted later, together with the incremental file
-    node.log('notice', `Creating AOF base file ${name} on server start`);
+    node.log('notice', `Started a new AOF with the base file ${name}`);
     return true;
   }
 
@@ -157,8 +157,8 @@ export class Aof implements AofApi {
     this.state = 'waiting';
     if (!rewriting.beginFirst()) {
       this.state = 'off';
-      const what = "Redis needs to enable the AOF but can't trigger a background AOF rewrite operation.";
-      node.log('warning', `${what} Check the above logs for more info about the error.`);
+      const what = 'The AOF stays off, because its first rewrite did not start.';
+      node.log('warning', `${what} The previous line has the cause.`);
       return false;
     }
     this.log.clearErrors();
@@ -184,10 +184,10 @@ export class Aof implements AofApi {
   restart(attemptsLeft = MAX_RESTART_ATTEMPTS): void {
     const { node } = this;
     if (this.tryRestart()) return;
-    const what = 'Failed enabling the AOF after successful master synchronization!';
-    node.log('warning', `${what} Trying it again in one second.`);
+    const what = 'The AOF did not restart after the full sync.';
+    node.log('warning', `${what} The next attempt is in 1 s.`);
     if (attemptsLeft > 1) return void node.host.after(SECOND_MS, () => this.restart(attemptsLeft - 1));
-    const why = "this replica instance finished the synchronization with its master, but the AOF can't be turned on.";
+    const why = 'every attempt to restart the AOF after the full sync has failed.';
     node.log('warning', `FATAL: ${why} Exiting now.`);
     node.machine.exit(1);
   }
@@ -212,7 +212,7 @@ export class Aof implements AofApi {
     const manifest = withNewIncr(onNewBase, directory.filename, this.manifestOffset);
     const base = manifest.base?.name ?? '';
     const error = directory.rename(path, directory.pathOf(base), directory.basePath);
-    if (error !== null) return node.log('warning', `Error trying to rename ${path} into ${base}: ${error}`);
+    if (error !== null) return node.log('warning', `Can't rename ${path} to ${base}: ${error}`);
     const file = directory.open(lastIncr(manifest)?.name ?? '', 'new');
     if (file === null || !directory.adoptNewBase(manifest)) {
       file?.close();
@@ -254,7 +254,7 @@ export class Aof implements AofApi {
       file.close();
       return false;
     }
-    node.log('notice', `Creating AOF incr file ${name} on background rewrite`);
+    node.log('notice', `Writes during the AOF rewrite go to ${name}`);
     this.openLog(file, 0);
     return true;
   }
@@ -294,7 +294,7 @@ export class Aof implements AofApi {
   reload(): 'loaded' | 'failed' | 'busy' {
     if (this.node.replication.loading !== null) return 'busy';
     const isLoaded = this.loadNow();
-    if (isLoaded) this.node.log('warning', 'Append Only File loaded by DEBUG LOADAOF');
+    if (isLoaded) this.node.log('warning', 'DEBUG LOADAOF has replayed the AOF');
     else this.node.machine.exit(1);
     return isLoaded ? 'loaded' : 'failed';
   }
@@ -316,10 +316,10 @@ export class Aof implements AofApi {
   /** Flushes and fsyncs the AOF at shutdown, on a best-effort basis. */
   finish(): void {
     if (!this.log.isOpen) return;
-    this.node.log('notice', 'Calling fsync() on the AOF file.');
+    this.node.log('notice', 'Syncing the AOF to disk.');
     this.log.flushNow();
     const error = this.log.syncNow();
-    if (error !== null) this.node.log('warning', `Fail to fsync the AOF file: ${error}.`);
+    if (error !== null) this.node.log('warning', `Can't fsync the AOF: ${error}.`);
     else this.recordEndOffset();
   }
 

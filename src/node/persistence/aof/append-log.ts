@@ -31,8 +31,8 @@ const POSTPONED_SECONDS = 2;
 const SECONDS_BETWEEN_ERRORS = 30;
 const NO_SPACE = 'No space left on device';
 const SLOW =
-  'Asynchronous AOF fsync is taking too long (disk is busy?). Writing the AOF buffer without waiting for fsync to ' +
-  'complete, this may slow down Redis.';
+  'The disk is slow: the previous fsync of the AOF is still running. New commands are written anyway, ' +
+  'which can block the server.';
 
 export class AppendLog {
   /** `fileBytes` is the size of the current file. `totalBytes` is the size of all AOF files (INFO aof_current_size). */
@@ -193,8 +193,8 @@ export class AppendLog {
     const { node } = this;
     this.syncedAt = this.seconds;
     if (this.fsyncFailures.reason !== null)
-      node.log('warning', 'AOF reopen, just ignore the AOF fsync error in bio job');
-    if (this.writeError !== null) node.log('warning', 'AOF reopen, just ignore the last error.');
+      node.log('warning', 'The earlier fsync failure does not apply to the new AOF.');
+    if (this.writeError !== null) node.log('warning', 'The earlier write failure does not apply to the new AOF.');
     this.writeError = null;
     this.onNewBase();
   }
@@ -318,7 +318,7 @@ export class AppendLog {
     this.postponedAt = 0;
     if (written < buffered) return this.failed(file, written, error);
     if (this.writeError !== null) {
-      node.log('warning', 'AOF write error looks solved, Redis can write again.');
+      node.log('warning', 'The AOF is writable again, so write commands are accepted.');
       this.setWriteError(null);
     }
     this.consume(buffered);
@@ -347,13 +347,13 @@ export class AppendLog {
       if (shouldLog) node.log('warning', text);
     };
     let kept = 0;
-    if (written === 0) warn(`Error writing to the AOF file: ${error}`);
+    if (written === 0) warn(`Can't write to the AOF: ${error}`);
     else {
-      warn(`Short write while writing to the AOF file: (nwritten=${written}, expected=${this.buffered})`);
+      warn(`The AOF took only ${written} of ${this.buffered} bytes`);
       kept = this.undoShortWrite(file, warn) ? 0 : written;
     }
     if (node.config.appendfsync === 'always') {
-      node.log('warning', "Can't recover from AOF write error when the AOF fsync policy is 'always'. Exiting...");
+      node.log('warning', "Exiting: 'appendfsync always' forbids replying to writes that are not in the AOF.");
       return node.machine.exit(1);
     }
     this.setWriteError(written === 0 ? error : NO_SPACE);
@@ -366,8 +366,8 @@ export class AppendLog {
       return true;
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
-      const risk = 'Redis may refuse to load the AOF the next time it starts.';
-      warn(`Could not remove short write from the append-only file.  ${risk}  ftruncate: ${error.message}`);
+      const risk = 'The next start may need aof-load-truncated or sextet check-aof --fix.';
+      warn(`The AOF ends in part of a command. ${risk} Cutting it off failed: ${error.message}`);
       return false;
     }
   }
@@ -417,7 +417,7 @@ export class AppendLog {
    */
   private exitAfterFailedFsync(file: AppendFile, newBytes: number, reason: string): void {
     const { node } = this;
-    const what = "Can't persist AOF for fsync error when the AOF fsync policy is 'always'";
+    const what = "An fsync that 'appendfsync always' requires has failed";
     node.log('warning', `${what}: ${reason}. Exiting...`);
     try {
       file.truncate(this.fileBytes - newBytes);
@@ -453,7 +453,7 @@ export class AppendLog {
   private syncEnded(number: number, error: FileError | null): void {
     const { node, fsyncFailures } = this;
     if (error === null || !fsyncFailures.record(number, error.message)) return;
-    node.log('warning', `Fail to fsync the AOF file: ${error.message}`);
+    node.log('warning', `Can't fsync the AOF: ${error.message}`);
     node.writeGuard.update();
   }
 

@@ -27,7 +27,7 @@ const ZEROS_BYTES = 4096;
 /** The number of commands that are replayed between two clock checks. */
 const BATCH_SIZE = 256;
 const CORRUPT_TAIL = 'aof-load-corrupt-tail-max-size';
-const NOT_LAST = 'Fatal error: the truncated file is not the last file';
+const NOT_LAST = "Can't load the AOF: later files follow the incomplete one";
 
 export type FileStep = 'more' | 'done' | 'failed';
 
@@ -92,7 +92,7 @@ export class FileLoad {
       const maxBytes = Math.min(Math.max(bytes, HEAD_BYTES), end - this.readBytes);
       chunk = node.host.files.readPart(file.path, this.readBytes, maxBytes);
     } catch (error) {
-      return this.log(`Fatal error: can't open the append log file ${file.name} for reading: ${messageOf(error)}`);
+      return this.log(`Can't read ${file.name} to replay it: ${messageOf(error)}`);
     }
     if (this.readBytes === 0 && chunk.length > 0) this.begin(chunk);
     this.readBytes += chunk.length;
@@ -106,7 +106,9 @@ export class FileLoad {
       this.reader = new AofReader(0);
       return;
     }
-    const what = this.isOldStyle ? 'Reading RDB preamble from AOF file...' : 'Reading RDB base file on AOF loading...';
+    const what = this.isOldStyle
+      ? 'The AOF starts with an RDB snapshot.'
+      : 'The base file of the AOF is an RDB snapshot.';
     node.log('notice', what);
     // Keep expired keys, because later commands in the AOF may refer to them.
     this.rdb = new KeyLoad(node, node.engine, { isPrimary: false });
@@ -128,7 +130,7 @@ export class FileLoad {
     const error = rdb === null ? null : this.node.storage.libraries.join(rdb.loader.libraries, 'append');
     if (error !== null) return this.rdbFailed(`Failed loading library, ${error}`);
     this.node.replication.noteKeys(rdb !== null && saysHeldKeys(rdb.loader.aux));
-    if (this.isOldStyle) this.node.log('notice', 'Reading the remaining AOF tail...');
+    if (this.isOldStyle) this.node.log('notice', 'Replaying the commands after the snapshot.');
     this.beginTail(chunk.subarray(chunk.length - fed.rest));
     return 'more';
   }
@@ -176,7 +178,7 @@ export class FileLoad {
   private describeBadCommand(name: string, error: string): string {
     const where = `reading the append only file ${this.file.name}`;
     if (!this.node.profile.aofLogsCommandError) return `Unknown command '${name}' ${where}`;
-    return `Error ${where}, error: ${error.slice('ERR '.length)}`;
+    return `Can't replay ${this.file.name}: ${error.slice('ERR '.length)}`;
   }
 
   private unapplied({ command, error }: UnappliedWrite): 'failed' {
@@ -194,7 +196,8 @@ export class FileLoad {
       return step === 'done' && !file.isLast ? this.log(NOT_LAST) : step;
     }
     if (this.diagnosis !== null) this.log(this.diagnosis);
-    const advice = 'make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>';
+    const advice =
+      "'sextet check-aof --fix MANIFEST' deletes everything from the damage onward, so copy the directory first";
     const directive = node.config.find(CORRUPT_TAIL);
     const isOffered = directive !== undefined && node.config.has(directive);
     const alternative = isOffered ? `, or set ${CORRUPT_TAIL} to ${corruptBytes}` : '';
@@ -209,7 +212,7 @@ export class FileLoad {
     const error = reader?.end() ?? null;
     if (error === null) return this.endsAt < this.fileBytes ? this.handleTruncation(reader?.validUpTo ?? 0) : 'done';
     if (error.why !== 'truncated') return this.badFormat();
-    if (error.missing === 'exec') this.log(`Revert incomplete MULTI/EXEC transaction in AOF file ${file.name}`);
+    if (error.missing === 'exec') this.log(`${file.name} ends inside a transaction, which is not applied`);
     return this.handleTruncation(reader?.validBeforeMulti ?? 0);
   }
 
@@ -217,12 +220,11 @@ export class FileLoad {
     const { node, file } = this;
     const { name } = file;
     if (!node.config.aofLoadTruncated) {
-      const first = '1) Make a backup of your AOF file, then use ./redis-check-aof --fix <filename.manifest>. ';
-      const second =
-        "2) Alternatively you can set the 'aof-load-truncated' configuration option to yes and restart the server.";
-      return this.log(`Unexpected end of file reading the append only file ${name}. You can: ${first}${second}`);
+      const first = "To drop the incomplete command, start with 'aof-load-truncated yes', ";
+      const second = "or copy the directory and run 'sextet check-aof --fix MANIFEST'.";
+      return this.log(`Unexpected end of file reading the append only file ${name}. ${first}${second}`);
     }
-    this.log(`!!! Warning: short read while loading the AOF file ${name}!!!`);
+    this.log(`The end of ${name} is incomplete.`);
     if (!file.isLast) return this.log(NOT_LAST);
     return this.truncate(validUpTo, 'aof-load-truncated');
   }
@@ -230,11 +232,11 @@ export class FileLoad {
   private truncate(validUpTo: number, directive: string): FileStep {
     const { node, file } = this;
     const { name } = file;
-    this.log(`!!! Truncating the AOF ${name} at offset ${validUpTo} !!!`);
+    this.log(`Cutting ${name} to its first ${validUpTo} bytes.`);
     try {
       node.host.files.truncate(file.path, validUpTo);
     } catch (error) {
-      return this.log(`Error truncating the AOF file ${name}: ${messageOf(error)}`);
+      return this.log(`Can't cut off the end of ${name}: ${messageOf(error)}`);
     }
     this.log(`AOF ${name} loaded anyway because ${directive} is enabled`);
     return 'done';

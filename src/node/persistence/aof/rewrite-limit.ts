@@ -30,8 +30,8 @@ export class RewriteLimit {
     }
     this.minutes = Math.min(MAX_MINUTES, Math.max(1, this.minutes * 2));
     this.until = now + this.minutes * 60;
-    const what = 'Background AOF rewrite has repeatedly failed and triggered the limit';
-    this.log(`${what}, will retry in ${this.minutes} minutes`);
+    const what = 'Several failed AOF rewrites in a row triggered the limit';
+    this.log(`${what}: automatic rewrites pause for ${this.minutes} min`);
     return true;
   }
 }

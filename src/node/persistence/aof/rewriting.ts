@@ -121,14 +121,14 @@ export class Rewriting {
     const { node } = this;
     this.firstBackoff.reset();
     const isInExec = node.migration.isExecSuspended || (node.requestHandler.currentClient?.inExec ?? false);
-    if (this.mustWait && !this.isRunning) return this.schedule('but there is already another background operation');
+    if (this.mustWait && !this.isRunning) return this.schedule('while a snapshot is running');
     if (isInExec) return this.schedule('during a transaction');
     if (this.isRunning) {
-      const what = 'AOF was enabled but there is already an AOF rewriting in background.';
-      node.log('warning', `${what} Stopping background AOF and starting a rewrite now.`);
+      const what = 'AOF was enabled during a rewrite, which lacks the latest writes.';
+      node.log('warning', `${what} It starts again.`);
       this.cancel();
     }
-    return this.sweep() ? this.begin() : this.schedule('but there is already another background operation');
+    return this.sweep() ? this.begin() : this.schedule('while a snapshot is running');
   }
 
   private schedule(why: string): true {
@@ -151,7 +151,7 @@ export class Rewriting {
     const { fsyncFailures } = aof.log;
     const now = node.host.monotonicMs();
     if (!fsyncFailures.isDue(now)) return;
-    node.log('notice', 'Starting automatic rewriting of AOF after a failed fsync');
+    node.log('notice', 'Rewriting the AOF, because an fsync failed');
     if (!this.begin()) fsyncFailures.backOff(now);
   }
 
@@ -164,7 +164,7 @@ export class Rewriting {
     if (totalBytes <= autoAofRewriteMinSize) return;
     const growth = Math.floor((totalBytes * 100) / (this.baseBytes || 1)) - 100;
     if (growth < autoAofRewritePercentage || this.limit.isLimited(this.seconds)) return;
-    node.log('notice', `Starting automatic rewriting of AOF on ${growth}% growth`);
+    node.log('notice', `Rewriting the AOF, which has grown by ${growth}%`);
     this.begin();
   }
 
@@ -202,11 +202,11 @@ export class Rewriting {
   private notWritten(end: Exclude<SnapshotFileResult, Written>): void {
     const { node } = this;
     if (end.kind === 'failed') {
-      const opening = 'Opening the temp file for AOF rewrite in rewriteAppendOnlyFile()';
-      const what = end.step === 'open' ? opening : 'Write error writing append only file on disk';
+      const opening = "Can't create the file for the AOF rewrite";
+      const what = end.step === 'open' ? opening : "Can't write the rewritten AOF";
       node.log('warning', `${what}: ${end.reason}`);
-      node.log('warning', 'Background AOF rewrite terminated with error');
-    } else node.log('warning', `Background AOF rewrite terminated by signal ${end.signal}`);
+      node.log('warning', 'The AOF rewrite failed');
+    } else node.log('warning', `Signal ${end.signal} ended the AOF rewrite`);
     if (end.kind !== 'killed' || end.signal !== ABORT_SIGNAL) this.failed();
   }
 
@@ -221,8 +221,8 @@ export class Rewriting {
   private written({ path }: Written): void {
     const { aof, node } = this;
     const { directory } = aof;
-    node.log('notice', `Successfully created the temporary AOF base file ${path}`);
-    node.log('notice', 'Background AOF rewrite terminated with success');
+    node.log('notice', `Wrote the new base file to ${path}`);
+    node.log('notice', 'The snapshot for the AOF rewrite is complete');
     if (!this.installFiles(path)) {
       directory.remove(path);
       return this.failed();
@@ -231,7 +231,7 @@ export class Rewriting {
     directory.removeHistory();
     this.status = 'ok';
     this.limit.failures = 0;
-    node.log('notice', 'Background AOF rewrite finished successfully');
+    node.log('notice', 'The rewritten AOF is in use');
   }
 
   /** Renames the temporary files and persists the new manifest. Returns false on failure. */
@@ -261,8 +261,8 @@ export class Rewriting {
     const to = aof.directory.pathOf(name);
     const error = aof.directory.rename(from, to);
     const file = `the temporary AOF ${what} file ${from.slice(from.lastIndexOf('/') + 1)}`;
-    if (error === null) node.log('notice', `Successfully renamed ${file} into ${name}`);
-    else node.log('warning', `Error trying to rename ${file} into ${to}: ${error}`);
+    if (error === null) node.log('notice', `Renamed ${file} to ${name}`);
+    else node.log('warning', `Can't rename ${file} to ${to}: ${error}`);
     return error === null;
   }
 

@@ -124,8 +124,8 @@ describe('appendfsync always', () => {
     server.cmd('SET k v');
     expect(server.exits).toEqual([1]);
     expect(server.log.slice(-2)).toEqual([
-      'warning: Error writing to the AOF file: No space left on device',
-      "warning: Can't recover from AOF write error when the AOF fsync policy is 'always'. Exiting...",
+      "warning: Can't write to the AOF: No space left on device",
+      "warning: Exiting: 'appendfsync always' forbids replying to writes that are not in the AOF.",
     ]);
   });
 });
@@ -163,9 +163,7 @@ describe('appendfsync everysec', () => {
     server.pass(1200);
     expect(textOf(server.disk, INCR)).toContain('second');
     expect(server.field('aof_delayed_fsync')).toBe('1');
-    expect(server.log.at(-1)).toMatch(
-      /^notice: Asynchronous AOF fsync is taking too long \(disk is busy\?\)\. Writing/,
-    );
+    expect(server.log.at(-1)).toMatch(/^notice: The disk is slow: the previous fsync/);
     server.pass(10_000);
     expect(server.field('aof_pending_bio_fsync')).toBe('0');
   });
@@ -192,9 +190,7 @@ describe('when the disk is full', () => {
     server.disk.freeBytes = 10;
     expect(server.cmd('SET k 2')).toBe('+OK\r\n'); // as in Redis, this write succeeds and later ones fail
     expect(textOf(server.disk, INCR)).toBe(before);
-    expect(server.log.at(-1)).toBe(
-      `warning: Short write while writing to the AOF file: (nwritten=10, expected=${written('SET k 2').length})`,
-    );
+    expect(server.log.at(-1)).toBe(`warning: The AOF took only 10 of ${written('SET k 2').length} bytes`);
     expect(server.cmd('SET k 3')).toBe(MISCONF);
     expect(server.cmd('PING')).toBe(MISCONF);
     expect(server.cmd('GET k')).toBe('$1\r\n2\r\n');
@@ -203,7 +199,7 @@ describe('when the disk is full', () => {
     expect(server.cmd('SET k 3')).toBe(MISCONF);
     server.disk.freeBytes = null;
     server.pass(1100);
-    expect(server.log.at(-1)).toBe('warning: AOF write error looks solved, Redis can write again.');
+    expect(server.log.at(-1)).toBe('warning: The AOF is writable again, so write commands are accepted.');
     expect(server.cmd('SET k 3')).toBe('+OK\r\n');
     expect(server.field('aof_last_write_status')).toBe('ok');
     expect(textOf(server.disk, INCR)).toBe(before + written('SET k 2') + written('SET k 3'));
@@ -221,8 +217,8 @@ describe('when the disk is full', () => {
     server.cmd('SET k 2');
     expect(textOf(server.disk, INCR)).toBe(SELECT + written('SET k 1') + written('SET k 2').slice(0, 10));
     expect(server.log.at(-1)).toBe(
-      'warning: Could not remove short write from the append-only file.  Redis may refuse to load the AOF the next ' +
-        'time it starts.  ftruncate: Operation not permitted',
+      'warning: The AOF ends in part of a command. The next start may need aof-load-truncated or ' +
+        'sextet check-aof --fix. Cutting it off failed: Operation not permitted',
     );
     expect(server.cmd('SET k 3')).toBe(MISCONF);
     server.disk.freeBytes = null;
@@ -236,7 +232,7 @@ describe('when the disk is full', () => {
     server.disk.isFull = true;
     server.cmd('SET k 1');
     server.pass(29_000);
-    const told = (): number => server.log.filter((line) => line.includes('Error writing to the AOF file')).length;
+    const told = (): number => server.log.filter((line) => line.includes("Can't write to the AOF")).length;
     expect(told()).toBe(1);
     server.pass(3000);
     expect(told()).toBe(2);

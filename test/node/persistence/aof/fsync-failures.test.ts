@@ -7,7 +7,7 @@ import { ServerWithFiles } from '../server-with-files.js';
 import { INCR, MANIFEST, serverWithAof, textOf, written } from './aof-server.js';
 
 const MISCONF = '-MISCONF Errors writing to the AOF file: Input/output error\r\n';
-const FAILED = 'warning: Fail to fsync the AOF file: Input/output error';
+const FAILED = "warning: Can't fsync the AOF: Input/output error";
 
 /** Creates a server whose disk fails the next `faults` operations whose names start with `only`. */
 function serverOn(...conf: readonly string[]) {
@@ -28,7 +28,7 @@ test('with appendfsync always, a failed fsync makes the process exit', () => {
   server.cmd('SET k 1');
   expect(server.exits).toEqual([1]);
   expect(server.log.at(-1)).toBe(
-    "warning: Can't persist AOF for fsync error when the AOF fsync policy is 'always': Input/output error. Exiting...",
+    "warning: An fsync that 'appendfsync always' requires has failed: Input/output error. Exiting...",
   );
 });
 
@@ -70,9 +70,9 @@ describe('with appendfsync everysec, a failed fsync', () => {
     disk.faults = Number.POSITIVE_INFINITY;
     const tries: number[] = [];
     for (let second = 0; second < 250; second++) {
-      const before = count(server, 'Starting automatic rewriting');
+      const before = count(server, 'Rewriting the AOF,');
       server.pass(1000);
-      if (count(server, 'Starting automatic rewriting') > before) tries.push(second);
+      if (count(server, 'Rewriting the AOF,') > before) tries.push(second);
     }
     expect(tries).toEqual([0, 1, 3, 7, 15, 31, 63, 123, 183, 243]);
     expect(count(server, FAILED)).toBe(1);
@@ -122,7 +122,7 @@ describe('with appendfsync everysec, a failed fsync', () => {
     server.pass(5000);
     expect(server.field('aof_rewrites')).toBe('0');
     server.cmd('CONFIG SET appendonly yes');
-    expect(server.log).toContain('warning: AOF reopen, just ignore the AOF fsync error in bio job');
+    expect(server.log).toContain('warning: The earlier fsync failure does not apply to the new AOF.');
     expect(server.cmd('SET k 2')).toBe('+OK\r\n');
     server.pass(5000);
     expect(states(server)).toEqual(['ok', 'ok', '0']);

@@ -32,8 +32,8 @@ test('the first start creates a base file, an incremental file and a manifest', 
     'file appendonly.aof.1.base.rdb seq 1 type b\nfile appendonly.aof.1.incr.aof seq 1 type i\n',
   );
   expect(server.log).toEqual([
-    'notice: Creating AOF base file appendonly.aof.1.base.rdb on server start',
-    'notice: Creating AOF incr file appendonly.aof.1.incr.aof on server start',
+    'notice: Started a new AOF with the base file appendonly.aof.1.base.rdb',
+    'notice: Creating appendonly.aof.1.incr.aof for new writes',
   ]);
   expect(server.field('aof_enabled')).toBe('1');
 });
@@ -53,8 +53,8 @@ test('a restart restores the data with its TTLs and omits expired keys', () => {
   expect(next.cmd('EXISTS soon')).toBe(':0\r\n');
   expect(next.log.slice(-3)).toEqual([
     expect.stringMatching(/^notice: DB loaded from incr file appendonly\.aof\.1\.incr\.aof: 0\.\d{3} seconds$/),
-    expect.stringMatching(/^notice: DB loaded from append only file: 0\.\d{3} seconds$/),
-    'notice: Opening AOF incr file appendonly.aof.1.incr.aof on server start',
+    expect.stringMatching(/^notice: DB loaded from the AOF: 0\.\d{3} seconds$/),
+    'notice: Opening appendonly.aof.1.incr.aof for new writes',
   ]);
 });
 
@@ -85,7 +85,7 @@ describe('a truncated last AOF file', () => {
     expect(server.cmd('DBSIZE')).toBe(`:${keys}\r\n`);
     expect(textOf(server.disk, INCR)).toBe(SET_AB);
     expect(warnings(server)).toContain(
-      `warning: !!! Truncating the AOF appendonly.aof.1.incr.aof at offset ${SET_AB.length} !!!`,
+      `warning: Cutting appendonly.aof.1.incr.aof to its first ${SET_AB.length} bytes.`,
     );
     server.cmd('SET d 4');
     expect(textOf(server.disk, INCR)).toBe(SET_AB + written('SELECT 0') + written('SET d 4'));
@@ -125,7 +125,7 @@ describe('startup fails and leaves the AOF files unchanged if the server finds',
     [
       'text that is not a command',
       { [INCR]: `${SET_AB}hello\r\n` },
-      'Bad file format reading the append only file appendonly.aof.1.incr.aof: make a',
+      "Bad file format reading the append only file appendonly.aof.1.incr.aof: 'sextet check-aof",
     ],
     [
       'an unknown command',
@@ -148,12 +148,12 @@ describe('startup fails and leaves the AOF files unchanged if the server finds',
     [
       'a truncated first file',
       { [MANIFEST]: TWO_INCRS, [INCR]: first, [SECOND]: SET_AB },
-      'Fatal error: the truncated file is not the last file',
+      "Can't load the AOF: later files follow the incomplete one",
     ],
     [
       'that a file in the manifest is missing',
       { [MANIFEST]: TWO_INCRS, [INCR]: SET_AB },
-      'Unable to obtain the AOF file appendonly.aof.2.incr.aof length. stat: No such file or directory',
+      "Can't find out how large appendonly.aof.2.incr.aof is: No such file or directory",
     ],
     ['an empty manifest', { [MANIFEST]: '' }, 'Found an empty AOF manifest'],
     ['a malformed manifest', { [MANIFEST]: 'nonsense\n' }, 'Invalid AOF manifest file format'],
@@ -176,7 +176,7 @@ describe('a single-file AOF from before Redis 7.0', () => {
     expect(server.cmd('DBSIZE')).toBe(':2\r\n');
     expect(disk.paths().sort()).toEqual(['appendonlydir/appendonly.aof', INCR, MANIFEST]);
     expect(server.log[0]).toBe(
-      'notice: Successfully migrated an old-style AOF file (appendonly.aof) into the AOF directory (appendonlydir).',
+      'notice: Moved the single-file AOF appendonly.aof to appendonlydir, where it is now the base file.',
     );
     const next = serverWithAof([], disk);
     expect(next.cmd('DBSIZE')).toBe(':2\r\n');
@@ -189,8 +189,8 @@ describe('a single-file AOF from before Redis 7.0', () => {
     const disk = diskWith({ 'appendonly.aof': textOf(server.disk, 'dump.rdb') + SET_AB });
     const next = serverWithAof([], disk);
     expect(next.cmd('DBSIZE')).toBe(':3\r\n');
-    expect(next.log).toContain('notice: Reading RDB preamble from AOF file...');
-    expect(next.log).toContain('notice: Reading the remaining AOF tail...');
+    expect(next.log).toContain('notice: The AOF starts with an RDB snapshot.');
+    expect(next.log).toContain('notice: Replaying the commands after the snapshot.');
   });
 
   test.each<[string, string, number]>([

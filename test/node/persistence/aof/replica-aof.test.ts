@@ -81,8 +81,7 @@ test('a scheduled rewrite waits until a full sync has finished loading', () => {
 });
 
 describe('if the AOF cannot be restarted after a full sync', () => {
-  const TRIED =
-    'warning: Failed enabling the AOF after successful master synchronization! Trying it again in one second.';
+  const TRIED = 'warning: The AOF did not restart after the full sync. The next attempt is in 1 s.';
 
   /** A replica that has just synced and cannot open AOF files. */
   function stuck() {
@@ -111,8 +110,7 @@ describe('if the AOF cannot be restarted after a full sync', () => {
     all.advance(1000);
     expect([tries(), exits]).toEqual([10, [1]]);
     expect(replica.log.at(-1)).toBe(
-      'warning: FATAL: this replica instance finished the synchronization with its master, ' +
-        "but the AOF can't be turned on. Exiting now.",
+      'warning: FATAL: every attempt to restart the AOF ' + 'after the full sync has failed. Exiting now.',
     );
   });
 

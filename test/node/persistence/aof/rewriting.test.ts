@@ -43,12 +43,12 @@ describe('BGREWRITEAOF', () => {
       expect(textOf(server.disk, `${AOF_DIR}appendonly.aof.2.base.${form}`).startsWith('REDIS')).toBe(form === 'rdb');
       const temp = 'temp-rewriteaof-bg-4711.aof';
       expect(server.log.slice(-6)).toEqual([
-        `notice: Successfully created the temporary AOF base file ${temp}`,
-        'notice: Background AOF rewrite terminated with success',
-        `notice: Successfully renamed the temporary AOF base file ${temp} into appendonly.aof.2.base.${form}`,
-        'notice: Removing the history file appendonly.aof.1.incr.aof in the background',
-        `notice: Removing the history file appendonly.aof.1.base.${form} in the background`,
-        'notice: Background AOF rewrite finished successfully',
+        `notice: Wrote the new base file to ${temp}`,
+        'notice: The snapshot for the AOF rewrite is complete',
+        `notice: Renamed the temporary AOF base file ${temp} to appendonly.aof.2.base.${form}`,
+        'notice: Deleting appendonly.aof.1.incr.aof, which a newer base file replaces',
+        `notice: Deleting appendonly.aof.1.base.${form}, which a newer base file replaces`,
+        'notice: The rewritten AOF is in use',
       ]);
       expectSameAfterStart(server);
     },
@@ -119,7 +119,7 @@ describe('an automatic AOF rewrite', () => {
     for (let i = 0; i < 20; i++) server.cmd('INCR n');
     server.pass(300);
     expect(server.field('aof_rewrites')).toBe('1');
-    expect(server.log.some((line) => /Starting automatic rewriting of AOF on \d+% growth/.test(line))).toBe(true);
+    expect(server.log.some((line) => /Rewriting the AOF, which has grown by \d+%/.test(line))).toBe(true);
     expect(server.field('aof_base_size')).toBe(server.field('aof_current_size'));
     server.pass(1000);
     expect(server.field('aof_rewrites')).toBe('1');
@@ -186,8 +186,8 @@ describe('CONFIG SET appendonly', () => {
 
   test.each<[string, readonly string[], string]>([
     ['in a transaction', ['MULTI', 'CONFIG SET appendonly yes', 'EXEC'], 'during a transaction'],
-    ['during a BGSAVE', ['BGSAVE', 'CONFIG SET appendonly yes'], 'but there is already another background operation'],
-    ['during a rewrite', ['BGREWRITEAOF', 'CONFIG SET appendonly yes'], 'but there is already an AOF rewriting in'],
+    ['during a BGSAVE', ['BGSAVE', 'CONFIG SET appendonly yes'], 'while a snapshot is running'],
+    ['during a rewrite', ['BGREWRITEAOF', 'CONFIG SET appendonly yes'], 'during a rewrite, which lacks'],
   ])('enabling the AOF %s starts the first rewrite as soon as possible', (_, lines, why) => {
     const server = serverWithAof(['appendonly no', 'rdb-key-save-delay 20000', 'appendfsync no']);
     for (const key of ['a', 'b', 'c']) server.cmd(`SET ${key} 1`);
@@ -307,7 +307,7 @@ describe('an AOF rewrite that fails', () => {
     }
     expect(waits).toEqual([1, 2, 4, 8, 16, 32, 60, 60]);
     expect(lines[0]).toBe(
-      'Background AOF rewrite has repeatedly failed and triggered the limit, will retry in 1 minutes',
+      'Several failed AOF rewrites in a row triggered the limit: automatic rewrites pause for 1 min',
     );
     limit.failures = 0;
     expect(limit.isLimited(0)).toBe(false);
@@ -326,7 +326,7 @@ describe('SHUTDOWN', () => {
     server.cmd('SHUTDOWN NOSAVE');
     expect(server.exits).toEqual([0]);
     expect(Buffer.from(server.disk.durable(INCR) ?? []).toString()).toContain('later');
-    expect(server.log).toContain('notice: Calling fsync() on the AOF file.');
+    expect(server.log).toContain('notice: Syncing the AOF to disk.');
   });
 
   test('is rejected while the initial AOF is being written, unless FORCE is given', () => {
