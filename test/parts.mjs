@@ -447,6 +447,9 @@ export const PARTS = [
   part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs'), {
     ci: [95, '--only {npm|pypi|site}'],
   }),
+  part('words', 'only listed text equals that of the real programs (Linux x86-64)', js('words/run.mjs'), {
+    ci: [12, ''],
+  }),
   part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), {
     ci: [20, '--cases 9 --seed {1..30}'],
   }),
