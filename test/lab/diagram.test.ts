@@ -46,7 +46,7 @@ describe('a failover', () => {
 
   test('logs a transition of several nodes once', () => {
     const stops = merged(marks)
-      .map(sentenceOf)
+      .map((mark) => sentenceOf(mark))
       .filter((text) => text.includes('serving:'));
     expect(stops).toEqual([expect.stringMatching(/^7002, 7003, 7004, 7005, 7006 stop serving: /)]);
   });

@@ -58,7 +58,7 @@ function Entry({ lab, mark }: { lab: Lab; mark: Mark }): JSX.Element {
       onClick={() => lab.player.seek(mark.atMs)}
     >
       <time>{timeText(mark.atMs)}</time>
-      <span>{sentenceOf(mark)}</span>
+      <span>{sentenceOf(mark, lab.scenario.exercise)}</span>
     </button>
   );
 }

@@ -3,7 +3,7 @@
  * name. Actions need no prefix, because their text already contains the name.
  */
 import type { Mark, MarkKind } from '../../../sim/playback/types.js';
-import { VISITOR } from '../stage/clients.js';
+import { VISITOR, visitorTitle } from '../stage/clients.js';
 
 /** The kinds of marks that are always shown. Log lines are optional. */
 export const SHOWN_KINDS: readonly MarkKind[] = ['deed', 'refusal', 'turn', 'loss', 'typed', 'answer', 'decision'];
@@ -11,8 +11,8 @@ export const SHOWN_KINDS: readonly MarkKind[] = ['deed', 'refusal', 'turn', 'los
 /** The maximum length of a reply in the event log. The node's console shows longer replies in full. */
 const MAX_REPLY_LENGTH = 80;
 
-export function sentenceOf({ kind, who, text }: Mark): string {
-  const sender = who === VISITOR ? 'redis-cli' : who;
+export function sentenceOf({ kind, who, text }: Mark, exercise?: string): string {
+  const sender = who === VISITOR ? visitorTitle(exercise) : who;
   if (kind === 'typed') return `${sender}> ${text}`;
   if (kind === 'decision') return `◆ ${sender}: ${text}`;
   if (kind === 'answer') return `${sender}: ${shortened(text)}`;

@@ -25,6 +25,15 @@ export function overlap(a: Box, b: Box, margin = 0): boolean {
   );
 }
 
+/** Returns true if the line from `a` to `b` passes through a box. */
+export function isCrossedBy(box: Box, a: Point, b: Point): boolean {
+  const [width, height] = [Math.abs(b.x - a.x), Math.abs(b.y - a.y)];
+  // The distance of the centre from the line, and the box's reach in that direction, both times the line's length.
+  const offset = Math.abs((b.x - a.x) * (box.y - a.y) - (b.y - a.y) * (box.x - a.x));
+  const reach = (width * box.height + height * box.width) / 2;
+  return offset < reach && overlap(box, boxAt(between(a, b, 0.5), width, height));
+}
+
 export function isInside({ width, height }: Layout, box: Box): boolean {
   return (
     Math.abs(box.x - width / 2) <= (width - box.width) / 2 && Math.abs(box.y - height / 2) <= (height - box.height) / 2

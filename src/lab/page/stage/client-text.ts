@@ -20,7 +20,7 @@ const WRAP_FACTOR = 1.25;
 
 export function cardLinesOf(client: Client): CardLine[] {
   const { name, earlier, request, acknowledged, refused, lost, members } = client;
-  const lines: CardLine[] = [{ text: TITLES[name] ?? name, look: 'title' }];
+  const lines: CardLine[] = [{ text: client.title ?? TITLES[name] ?? name, look: 'title' }];
   // A card on a phone has four lines, so a loss takes the place of a single client's counters.
   if (members || (lost === 0 && (isBackground(name) || acknowledged + refused > 0)))
     lines.push({ text: `${acknowledged} written${refused > 0 ? `, ${refused} refused` : ''}`, look: 'muted' });

@@ -4,6 +4,8 @@ import type { ClientSnapshot, Mark, NodeSnapshot } from '../../../sim/playback/t
 import { exchangesIn, marksAfter } from '../marks.js';
 
 export interface Client extends ClientSnapshot {
+  /** Replaces the usual heading of the card. */
+  readonly title?: string | undefined;
   /** False for a node's console, which only shows a redirection, and for a client that has given up. */
   readonly followsRedirections: boolean;
   /** True if the request was answered before the current scene of a lesson began. */
@@ -28,16 +30,27 @@ const LOSS_SHOWN_MS = 8000;
 const MAX_LOSSES_SHOWN = 4;
 const MAX_KEY_LABEL = 24;
 
+/** Two exercises put the student's function into the client, which then does not behave as redis-cli does. */
+export function visitorTitle(exercise?: string): string {
+  return exercise === 'slot' || exercise === 'client' ? 'your client' : 'redis-cli';
+}
+
 export function isBackground(name: string): boolean {
   return name.startsWith('client');
 }
 
 /** `sinceMs` is the start of the lesson's scene. */
-export function clientsOf(snapshots: readonly ClientSnapshot[], marks: readonly Mark[], sinceMs = 0): Client[] {
+export function clientsOf(
+  snapshots: readonly ClientSnapshot[],
+  marks: readonly Mark[],
+  sinceMs = 0,
+  exercise?: string,
+): Client[] {
   const exchanges = exchangesIn(marks);
   const isOld = (exchanges.at(-1)?.atMs ?? sinceMs) < sinceMs;
-  const clients = snapshots.map((client) => ({
+  const clients: Client[] = snapshots.map((client) => ({
     ...client,
+    title: client.name === VISITOR ? visitorTitle(exercise) : undefined,
     followsRedirections: !client.hasGivenUp,
     isStale: isOld && client.name === VISITOR,
   }));

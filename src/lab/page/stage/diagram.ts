@@ -39,6 +39,7 @@ export interface Subject {
   readonly order: readonly string[];
   readonly focus: readonly string[];
   readonly selectedNode?: string | undefined;
+  readonly exercise?: string | undefined;
   /** During a lesson: the time at which its scene or question began, and the scene. */
   readonly lesson?: { readonly sinceMs: number; readonly scene: Scene | undefined } | undefined;
 }
@@ -151,9 +152,11 @@ function pinsFor(
   return isSmall && lost.length > 0 ? lost : [...lost, ...pins.filter(({ isLost }) => isLost)];
 }
 
-function cardsOf({ picture, marks, lesson }: Subject, size: Size): Client[] {
+function cardsOf({ picture, marks, lesson, exercise }: Subject, size: Size): Client[] {
   const isMigrating = picture.nodes.some(({ openSlots = [] }) => openSlots.length > 0);
-  const all = clientsOf(picture.clients, marks, lesson?.sinceMs).filter(({ name }) => name !== OPERATOR || isMigrating);
+  const all = clientsOf(picture.clients, marks, lesson?.sinceMs, exercise).filter(
+    ({ name }) => name !== OPERATOR || isMigrating,
+  );
   const background = all.filter(({ name }) => isBackground(name));
   if (background.length <= (lesson || isNarrow(size) ? 1 : MAX_CLIENT_CARDS)) return all;
   return [summed(background), ...all.filter((client) => !background.includes(client))];

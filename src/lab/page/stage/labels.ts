@@ -1,7 +1,7 @@
 /** Lists the labels that a drawing needs, the most important first, and the arrows that they should leave visible. */
 import type { NodeSnapshot } from '../../../sim/playback/types.js';
 import type { Badge } from './badges.js';
-import { boxAt, type MeasureText } from './boxes.js';
+import { type Box, boxAt, isCrossedBy, type MeasureText } from './boxes.js';
 import type { Drawing } from './diagram.js';
 import { between, distance, fontSizeOf, onOval, type Point, SLOTS } from './layout.js';
 import type { SizedBadge, Wanted } from './placement.js';
@@ -28,6 +28,15 @@ export function annotations(drawing: Drawing, measure: MeasureText): Wanted[] {
     spots,
     isOptional,
   });
+  const cuts = cutLabels(drawing).map(([text, spots]) => {
+    const label = onLine({ text, tone: 'muted' }, spots);
+    if (!text.startsWith('cut')) return { ...label, mayCoverWall: true };
+    // Where links cross, the label could be read as that of an intact link.
+    const ranked = spots
+      .map((spot) => ({ spot, count: intactLinksUnder(drawing, boxAt(spot, label.width, label.height)) }))
+      .sort((a, b) => a.count - b.count);
+    return { ...label, spots: ranked.map(({ spot }) => spot), mayCoverWall: true };
+  });
   const keys = pins.map(({ slot, label, isLost }) => {
     const owner = arcs.find(({ first, last }) => first <= slot && slot <= last)?.owners[0];
     // A long name would cover the arrows of a narrow diagram. The client's card shows it.
@@ -41,7 +50,7 @@ export function annotations(drawing: Drawing, measure: MeasureText): Wanted[] {
     ...nodes.flatMap(({ badges, box }) =>
       badges.map((badge) => ({ ...sized(badge), anchor: box, brief: sized(badge, true) })),
     ),
-    ...cutLabels(drawing).map(([text, spots]) => ({ ...onLine({ text, tone: 'muted' }, spots), mayCoverWall: true })),
+    ...cuts,
     ...keys.filter(({ badge }) => badge.tone === 'failure'),
     ...routes.flatMap(({ kind, label, points }) =>
       label === undefined
@@ -70,6 +79,14 @@ function cutLabels({ layout, walls, picture: { ways } }: Drawing): [text: string
       labels.push([isBothWays ? 'cut' : 'cut one way', SHARES.map((share) => between(a, b, share))]);
   }
   return labels;
+}
+
+function intactLinksUnder({ layout, picture: { ways } }: Drawing, box: Box): number {
+  let count = 0;
+  for (const [from, a] of layout.nodes)
+    for (const [to, b] of layout.nodes)
+      if (from < to && isCrossedBy(box, a, b) && !isCut(ways, from, to) && !isCut(ways, to, from)) count++;
+  return count;
 }
 
 function mean(numbers: readonly number[]): number {

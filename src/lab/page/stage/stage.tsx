@@ -64,6 +64,7 @@ function subjectOf(lab: Lab): Subject {
     order: lab.order,
     focus: narrationOf(lab).focus,
     selectedNode: lab.selectedNode?.name,
+    exercise: lab.scenario.exercise,
     lesson: lesson && { sinceMs: progress.startedAtMs, scene: lesson.scenes[progress.scene] },
   };
 }
