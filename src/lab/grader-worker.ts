@@ -3,12 +3,20 @@
  * scripts/build-lab.mjs bundles it as one file, because its Content-Security-Policy allows no downloads.
  */
 import { grade } from '../sim/exercises/grade.js';
-import type { Attempt, Report } from './grader.js';
+import type { Attempt, WorkerMessage } from './grader.js';
+import { locateSyntaxError } from './syntax-error.js';
 
 addEventListener('message', ({ data: { name, source, startWith }, ports: [port] }: MessageEvent<Attempt>) => {
-  const report = (message: Report): void => port!.postMessage(message);
+  const report = (message: WorkerMessage): void => port!.postMessage(message);
   try {
-    report(grade(name, source, { startWith, onProgress: (progress) => report({ outcome: 'running', ...progress }) }));
+    report(
+      grade(name, source, {
+        startWith,
+        onProgress: (progress) => report({ outcome: 'running', ...progress }),
+        onStudentCode: report,
+        locateSyntaxError,
+      }),
+    );
   } catch (error) {
     report({ outcome: 'aborted', message: `The grader failed. This is a bug in sextet: ${error}`, situations: [] });
   }

@@ -19,11 +19,17 @@ export type Report =
   | (Progress & { readonly outcome: 'running' })
   | (Progress & { readonly outcome: 'aborted'; readonly message: string });
 
-/** The longest normal silence is about a second, while a cluster forms. A phone can take several times as long. */
-const MAX_SILENCE_MS = 10_000;
+/** A boolean says whether the student's code is running. */
+export type WorkerMessage = Report | boolean;
+
+/** The limit for one call of the student's code. */
+const MAX_CALL_MS = 10_000;
+/** The simulation is silent while a cluster forms: for about a second, but far longer on a slow device. */
+const MAX_SILENCE_MS = 120_000;
 const MAX_SOURCE_LENGTH = 100_000;
 
-const ENDLESS = `Your code did not return within ${MAX_SILENCE_MS / 1000} seconds. Look for an endless loop.`;
+const ENDLESS = `Your code did not return within ${MAX_CALL_MS / 1000} seconds. Look for an endless loop.`;
+const STALLED = 'The simulation stopped making progress outside your code. Close other tabs, and run again.';
 const TOO_LONG = `Your code is longer than the limit of ${MAX_SOURCE_LENGTH} characters.`;
 const NOT_LOADED =
   'Cannot load the grader. Check that the lab’s server is reachable, and run again or reload the page.';
@@ -49,7 +55,8 @@ export class Grader {
     this.running = { port, onReport };
     this.situations = [];
     onReport({ outcome: 'running', situations: [] });
-    port.onmessage = ({ data }: MessageEvent<Report>) => this.receive(data);
+    port.onmessage = ({ data }: MessageEvent<WorkerMessage>) =>
+      typeof data === 'boolean' ? this.restartWatchdog(data) : this.receive(data);
     if (attempt.source.length > MAX_SOURCE_LENGTH) this.abort(TOO_LONG);
     else this.load().postMessage(attempt, [port2]);
   }
@@ -61,12 +68,16 @@ export class Grader {
   private receive(report: Report): void {
     if (report.outcome !== 'running') return this.finish(report);
     this.worker!.onerror = null; // the script has loaded, so a later error comes from a callback of the student
-    // The first report starts the watchdog. A slow download is therefore never taken for an endless loop.
-    clearTimeout(this.watchdog);
-    this.watchdog = setTimeout(() => this.abort(ENDLESS), MAX_SILENCE_MS);
+    this.restartWatchdog(false);
     if (report.situations.every(({ status }, at) => status === this.situations[at]?.status)) return;
     this.situations = report.situations;
     this.running?.onReport(report);
+  }
+
+  private restartWatchdog(isInStudentCode: boolean): void {
+    const [message, limitMs] = isInStudentCode ? [ENDLESS, MAX_CALL_MS] : [STALLED, MAX_SILENCE_MS];
+    clearTimeout(this.watchdog);
+    this.watchdog = setTimeout(() => this.abort(message), limitMs);
   }
 
   private abort(message: string): void {

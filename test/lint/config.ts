@@ -52,7 +52,8 @@ export const LAYERS: ReadonlyMap<string, Layer> = new Map([
 export const RESTRICTED_IMPORTS: readonly { readonly from: string; readonly mayImport: RegExp }[] = [
   {
     from: 'src/lab/page/',
-    mayImport: /^src\/(lab\/|sim\/(lessons\/|exercises\/(catalogue|types)\.js$|playback\/(types|link|routing)\.js$))/,
+    mayImport:
+      /^src\/(lab\/|sim\/(lessons\/|exercises\/(catalogue|link|types)\.js$|playback\/(types|link|routing)\.js$))/,
   },
 ];
 

@@ -1,6 +1,7 @@
 /** `sextet exercise`: the lab's exercises as files, for a course. */
 import { EXERCISES, findExercise } from '../../sim/exercises/catalogue.js';
 import { EXERCISE_NAMES, type Exercise, type Verdict } from '../../sim/exercises/types.js';
+import { LESSONS } from '../../sim/lessons/table.js';
 import { UserError } from '../../tools/user-error.js';
 import { shellQuote } from '../cluster/shell-command.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
@@ -44,7 +45,7 @@ async function runExercise(options: ParsedOptions<typeof OPTIONS>, terminal: Ter
   const print = (value: object, text: string): void =>
     terminal.print(options.json ? JSON.stringify(value, null, 2) : text);
   if (action === 'list') {
-    const rows = EXERCISES.map((each) => [each.name, each.title, each.lesson]);
+    const rows = EXERCISES.map((each) => [each.name, each.title, describeLesson(each)]);
     print(EXERCISES, terminal.table(['name', 'task', 'after the lesson'], rows));
     return 0;
   }
@@ -58,6 +59,11 @@ async function runExercise(options: ParsedOptions<typeof OPTIONS>, terminal: Ter
   const verdict = await gradeFile(exercise, file, terminal, root);
   print({ exercise: name, file, ...verdict }, describeVerdict(verdict, terminal));
   return verdict.outcome === 'passed' ? 0 : 1;
+}
+
+function describeLesson({ lesson }: Exercise): string {
+  const at = LESSONS.findIndex(({ name }) => name === lesson);
+  return `${at + 1}. ${LESSONS[at]!.title}`;
 }
 
 /** An unreadable file is a verdict too, so that a teacher's script gets JSON for every student. */

@@ -6,15 +6,23 @@ import { spawn } from 'node:child_process';
 import { Console } from 'node:console';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
+import { Script } from 'node:vm';
 import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads';
+import type { LocatedError } from '../../sim/exercises/compile.js';
 import { grade } from '../../sim/exercises/grade.js';
 import type { ExerciseName, Progress, Verdict } from '../../sim/exercises/types.js';
 
-/** The grader reports every 100 simulated ms. CPU time decides, so that a busy machine does not fail a right answer. */
+/**
+ * `cpuMs` limits one call of the student's code, in CPU time so that a busy machine does not fail a right answer.
+ * `wallMs` also limits the simulation, which reports every 100 simulated ms.
+ */
 const SILENCE = { cpuMs: 10_000, wallMs: 120_000 };
 const WATCH_EVERY_MS = 100;
 const HEAP_MB = 512;
 const MAX_OUTPUT_LENGTH = 20_000;
+
+const ENDLESS = 'Your code did not return. Look for an endless loop.';
+const STALLED = 'The simulation stopped making progress outside your code. Grade the file again.';
 
 /** An answer that got no verdict from the grader. */
 export interface Aborted extends Progress {
@@ -38,6 +46,8 @@ interface Task {
 type Job = Task & { readonly silence: typeof SILENCE };
 type AbortReason = Pick<Aborted, 'kind' | 'message'>;
 type Message = string | Progress | Verdict | AbortReason;
+/** A boolean says whether the student's code is running. */
+type ThreadMessage = Message | boolean;
 
 function entryCode(root: string): string {
   return `require(${JSON.stringify(join(root, 'bin', 'run-bundle.js'))}).loadBundle('cli').serveGrading()`;
@@ -50,7 +60,7 @@ export function serveGrading(): void {
 }
 
 function gradeOnThread(): void {
-  const post = (message: Message): void => parentPort?.postMessage(message);
+  const post = (message: ThreadMessage): void => parentPort?.postMessage(message);
   let left = MAX_OUTPUT_LENGTH;
   // A worker's own stdout needs its event loop, which does not run during grading.
   const output = new Writable({
@@ -62,7 +72,18 @@ function gradeOnThread(): void {
     },
   });
   globalThis.console = new Console(output);
-  post(grade(workerData.name, workerData.source, { onProgress: post }));
+  post(grade(workerData.name, workerData.source, { onProgress: post, onStudentCode: post, locateSyntaxError }));
+}
+
+function locateSyntaxError(script: string): LocatedError | null {
+  try {
+    new Script(script, { filename: 'answer' });
+    return null;
+  } catch (error) {
+    const { message, stack = '' } = error as Error;
+    const line = /^answer:(\d+)/.exec(stack)?.[1];
+    return line === undefined ? null : { message, line: Number(line) };
+  }
 }
 
 /** Runs in the child process. Relays the thread's messages, and reports a thread that ends or falls silent. */
@@ -74,9 +95,11 @@ function superviseThread(job: Job): void {
     resourceLimits: { maxOldGenerationSizeMb: HEAP_MB },
   });
   let last: { cpu: NodeJS.CpuUsage; at: number } | null = null;
-  thread.on('message', (message: Message) => {
+  let isInStudentCode = false;
+  thread.on('message', (message: ThreadMessage) => {
     if (typeof message !== 'string') last = { cpu: process.cpuUsage(), at: performance.now() };
-    post(message);
+    if (typeof message === 'boolean') isInStudentCode = message;
+    else post(message);
   });
   // Node.js delivers a pending verdict before `exit`, but not always before `error`.
   let reason = 'Your code called process.exit().';
@@ -85,8 +108,8 @@ function superviseThread(job: Job): void {
   setInterval(() => {
     if (last === null) return;
     const { cpuMs, wallMs } = job.silence;
-    if (process.cpuUsage(last.cpu).user / 1000 > cpuMs || performance.now() - last.at > wallMs)
-      post({ kind: 'timeout', message: 'Your code did not return. Look for an endless loop.' });
+    if ((isInStudentCode && process.cpuUsage(last.cpu).user / 1000 > cpuMs) || performance.now() - last.at > wallMs)
+      post({ kind: 'timeout', message: isInStudentCode ? ENDLESS : STALLED });
   }, WATCH_EVERY_MS);
 }
 

@@ -1,7 +1,8 @@
 /**
- * Keeps the URL fragment in sync with the run. The fragment is updated while playback is paused, and a link pasted into
- * the address bar is opened.
+ * Keeps the URL fragment in sync with the run, or with the exercise whose editor is open. The fragment is updated while
+ * playback is paused, and a link pasted into the address bar is opened.
  */
+import { exerciseLinkOf, readExerciseLink } from '../../sim/exercises/link.js';
 import { linkOf, readLink } from '../../sim/playback/link.js';
 import { DEFAULT_SCENARIO, type Lab } from './lab.js';
 
@@ -13,7 +14,8 @@ export function followAddress(lab: Lab): void {
   const write = (): void => {
     timer = 0;
     if (lab.player.isPlaying || lab.player.isSeeking) return;
-    const written = `#${linkOf(lab.scenario, Math.floor(lab.player.atMs))}`;
+    const session = lab.window === 'exercise' ? lab.session : null;
+    const written = `#${session ? exerciseLinkOf(session.exercise) : linkOf(lab.scenario, Math.floor(lab.player.atMs))}`;
     if (written !== location.hash) history.replaceState(null, '', written);
   };
   // Use the URL from the event, because `write` may already have replaced `location.hash`.
@@ -26,8 +28,13 @@ export function followAddress(lab: Lab): void {
 }
 
 async function openAddress(lab: Lab, hash: string): Promise<void> {
+  if (lab.window === 'exercise') lab.show(null);
   if (hash.length < 2) return lab.open(DEFAULT_SCENARIO).then(() => lab.autoplay());
-  const link = readLink(hash);
+  const link = readExerciseLink(hash) ?? readLink(hash);
+  if ('exercise' in link) {
+    lab.openExercise(link.exercise);
+    return lab.open(DEFAULT_SCENARIO);
+  }
   if (!('wrong' in link)) await lab.open(link.scenario, link.atMs);
   const wrong = 'wrong' in link ? link.wrong : lab.problem && `Cannot start the run of this link: ${lab.problem}`;
   if (wrong === null) return;

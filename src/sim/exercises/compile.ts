@@ -8,18 +8,29 @@ import type { CodeError, ExerciseName } from './types.js';
 
 export type StudentFunction = (inputs: object) => unknown;
 
+export interface LocatedError {
+  readonly message: string;
+  readonly line: number;
+}
+
+/** Parses a script without running it. The language has no standard way to get the line of a syntax error. */
+export type SyntaxErrorLocator = (script: string) => LocatedError | null;
+
 const EXPORT_KEYWORDS = /^([ \t]*)export[ \t]+(?:default[ \t]+|(?=function|const|let|var|async|\{))/gm;
 /** `new Function` puts this many lines before the body. */
 const HEADER_LINES = 2;
 
 /** The source must define the exercise's function by name. It may define helpers too, and exports are ignored. */
-export function compile(name: ExerciseName, source: string): StudentFunction | CodeError {
+export function compile(name: ExerciseName, source: string, locate?: SyntaxErrorLocator): StudentFunction | CodeError {
   const { functionName } = findExercise(name)!;
   const body = `'use strict'; ${source.replace(/^\ufeff?(#!.*)?/, '').replace(EXPORT_KEYWORDS, '$1')}`;
   try {
     new Function(body); // parsed alone, so that a message cannot mention the code that is appended below
   } catch (error) {
-    return { kind: 'syntax', message: `Your code is not valid JavaScript: ${describeSyntaxError(error)}.` };
+    return {
+      kind: 'syntax',
+      message: `Your code is not valid JavaScript: ${describeSyntaxError(error, body, locate)}.`,
+    };
   }
   try {
     const load = new Function('module', `${body}\n; return typeof ${functionName} === 'function' && ${functionName};`);
@@ -31,10 +42,11 @@ export function compile(name: ExerciseName, source: string): StudentFunction | C
   }
 }
 
-function describeSyntaxError(error: unknown): string {
-  const message = printable((error as Error).message);
-  // After an unclosed bracket, the engine complains about the end of its own wrapper.
-  return /token '[)}]'|function literal/.test(message) ? `${message}. Check that all brackets are paired` : message;
+function describeSyntaxError(error: unknown, body: string, locate?: SyntaxErrorLocator): string {
+  const located = locate?.(body.trimEnd());
+  const text = located ? `${printable(located.message)} on line ${located.line}` : printable((error as Error).message);
+  // After an unclosed bracket, the engine complains about the end of the text or of its own wrapper.
+  return /token '[)}]'|function literal|end of input/.test(text) ? `${text}. Check that all brackets are paired` : text;
 }
 
 /** Describes an exception of compiled code, with its line in the source if the engine reports one. */

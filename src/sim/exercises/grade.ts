@@ -5,7 +5,7 @@
 import { linkOf } from '../playback/link.js';
 import type { RecordedAnswer } from '../playback/types.js';
 import { ANSWER_TYPES, type AnswerType } from './answer-types.js';
-import { compile, describeThrown, type StudentFunction } from './compile.js';
+import { compile, describeThrown, type StudentFunction, type SyntaxErrorLocator } from './compile.js';
 import { literal } from './literal.js';
 import { SITUATIONS } from './situations/table.js';
 import { SOLUTIONS } from './solutions.js';
@@ -25,23 +25,30 @@ import type {
 export interface GradeOptions {
   /** The title of the situation to run first, usually the one that failed last time. */
   readonly startWith?: string | undefined;
-  /** Called before each situation and every 100 simulated milliseconds. A long silence means an endless loop. */
+  /** Called before each situation and every 100 simulated milliseconds. */
   readonly onProgress?: (progress: Progress) => void;
+  /** Called when the student's code starts and stops running, so that a time limit can leave out the simulation. */
+  readonly onStudentCode?: (isRunning: boolean) => void;
+  /** Without it, the message for a syntax error has no line. */
+  readonly locateSyntaxError?: SyntaxErrorLocator;
 }
 
 /** Stops at the first situation that fails. */
-export function grade(name: ExerciseName, source: string, { startWith, onProgress }: GradeOptions = {}): Verdict {
+export function grade(name: ExerciseName, source: string, options: GradeOptions = {}): Verdict {
+  const { startWith, onProgress, onStudentCode, locateSyntaxError } = options;
   const order = [...SITUATIONS[name]].sort((a, b) => Number(b.title === startWith) - Number(a.title === startWith));
   const resultsAt = (current: number, status: SituationResult['status']): SituationResult[] =>
     order.map(({ title }, i) => ({ title, status: i < current ? 'passed' : i === current ? status : 'not-run' }));
 
   onProgress?.({ situations: resultsAt(0, 'not-run') });
-  const rule = compile(name, source);
+  onStudentCode?.(true);
+  const rule = compile(name, source, locateSyntaxError);
+  onStudentCode?.(false);
   if (typeof rule !== 'function') return { outcome: 'error', ...rule, situations: resultsAt(0, 'not-run') };
   const differences = new Map<number, Difference>();
   for (const [i, situation] of order.entries()) {
     const progress = { situations: resultsAt(i, 'running') };
-    const failure = runSituation(situation, { name, rule, differences }, () => onProgress?.(progress));
+    const failure = runSituation(situation, { name, rule, differences, onStudentCode }, () => onProgress?.(progress));
     if (failure !== null) return { ...failure, situations: resultsAt(i, 'failed') };
   }
   const situations = resultsAt(order.length, 'passed');
@@ -53,13 +60,14 @@ interface Submission {
   readonly rule: StudentFunction;
   /** Collects the differences of all situations, by question. */
   readonly differences: Map<number, Difference>;
+  readonly onStudentCode: GradeOptions['onStudentCode'];
 }
 
 type Failure = Omit<Failed, 'situations'> | Omit<Errored, 'situations'>;
 
 function runSituation(
   situation: Situation,
-  { name, rule, differences }: Submission,
+  { name, rule, differences, onStudentCode }: Submission,
   onTick: () => void,
 ): Failure | null {
   const type: AnswerType<unknown> = ANSWER_TYPES[name];
@@ -67,7 +75,9 @@ function runSituation(
   const errors: CodeError[] = [];
   // An exception here would crash the node that asks. The node gets sextet's answer, and the next tick ends the run.
   const answerer: Answerer = (question, inputs, ours) => {
+    onStudentCode?.(true);
     const answer = call(rule, inputs, type);
+    onStudentCode?.(false);
     if (typeof answer !== 'number') {
       errors.push(answer);
       return ours;

@@ -5,6 +5,8 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { gradeInWorker } from '../../../src/cli/exercise/worker.js';
 import { SOLUTIONS } from '../../../src/sim/exercises/solutions.js';
+import { delayFormation } from '../../sim/exercises/answers.js';
+import { SYNTAX_ERRORS } from '../../sim/exercises/syntax-errors.js';
 import { CLI_PATH, ENVIRONMENT, ROOT } from './cli-runner.js';
 
 const cwd = mkdtempSync(join(tmpdir(), 'sextet-exercise-'));
@@ -59,4 +61,25 @@ test('an endless loop is ended, even if it prints', async () => {
   const listener = { onProgress() {}, onOutput: (text) => output.push(text) };
   expect(await gradeInWorker(task, listener, { cpuMs: 500, wallMs: 60_000 })).toMatchObject({ kind: 'timeout' });
   expect(output).toEqual([expect.any(String), expect.stringContaining('further output is omitted')]);
+});
+
+test.each([
+  ['is not counted against the answer', 3000, { cpuMs: 500, wallMs: 120_000 }, { outcome: 'passed' }],
+  ['has its own deadline', 600_000, { cpuMs: 500, wallMs: 2000 }, { message: expect.stringContaining('outside your') }],
+])('time in the simulation %s', async (_, ms, limits, verdict) => {
+  const task = { name: 'slot', source: delayFormation(ms) + SOLUTIONS.slot.source, root: ROOT };
+  expect(await gradeInWorker(task, { onProgress() {}, onOutput() {} }, limits)).toMatchObject(verdict);
+});
+
+test.each(SYNTAX_ERRORS)('the syntax error in %j gets its line', (source, message) => {
+  expect(grade(source)).toMatchObject({ status: 1, kind: 'syntax', message: expect.stringContaining(message) });
+});
+
+test("list prints a lesson's number and title, and its name in JSON", () => {
+  expect(sextet('exercise', 'list').stdout).toMatch(/failure .* 4\. PFAIL and FAIL/);
+  expect(JSON.parse(sextet('exercise', 'list', '--json').stdout)[1].lesson).toBe('suspicion');
+});
+
+test('sextet lab names the exercises when a link has an unknown one', () => {
+  expect(sextet('lab', 'exercise=voting')).toMatchObject({ status: 2, stderr: expect.stringContaining('vote,') });
 });

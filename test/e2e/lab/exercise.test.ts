@@ -2,7 +2,10 @@
 import type { Locator, Page } from 'playwright-core';
 import { preview } from 'vite';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { EXERCISES } from '../../../src/sim/exercises/catalogue.js';
 import { SOLUTIONS } from '../../../src/sim/exercises/solutions.js';
+import { delayFormation } from '../../sim/exercises/answers.js';
+import { SYNTAX_ERRORS } from '../../sim/exercises/syntax-errors.js';
 import { button, expectSameUnderNode, inBrowser, moment, node, press } from './gestures.js';
 
 const THREE = '#v1/seed=1/primaries=3';
@@ -76,7 +79,9 @@ inBrowser('exercises', (lab) => {
     expect(await page.locator('.solution').textContent()).toBe(SOLUTIONS.vote.source);
     expect(await page.getByRole('link').getAttribute('href')).toBe(SOLUTIONS.vote.specification.url);
 
-    // The address is now a link to the failing run.
+    await page.waitForURL(/#exercise=vote$/);
+    await press(page, 'Escape');
+    await page.waitForURL(/answers=/);
     await page.reload();
     await button(page, 'Open the exercise').waitFor();
     expect(graders(page)).toBe(0);
@@ -105,6 +110,7 @@ inBrowser('exercises', (lab) => {
       [' '.repeat(100_001), 'longer than the limit'],
       ['postMessage(null);\nthrow new Error("<b>bold</b>");', '<b>bold</b>" on line 2'],
       ['function keySlot() {}', 'returned undefined'],
+      ...SYNTAX_ERRORS,
       ['function keySlot() {', 'not valid JavaScript'],
     ] as const) {
       await submit(page, source);
@@ -114,6 +120,35 @@ inBrowser('exercises', (lab) => {
     await button(page, 'Exercise').click();
     expect(await editor(page).inputValue()).toBe('function keySlot() {\n  k');
   });
+
+  test('a link opens the editor of its exercise, with the saved answer', async () => {
+    const page = await lab().open(`${lab().address}#exercise=vote`);
+    await editor(page).fill('// mine');
+    await page.reload();
+    for (const { name, title, starter } of EXERCISES) {
+      await page.goto(`${lab().address}#exercise=${name}`);
+      await page.getByRole('dialog', { name: title }).waitFor();
+      expect(await editor(page).inputValue()).toBe(name === 'vote' ? '// mine' : starter);
+    }
+    await page.goto(`${lab().address}#exercise=voting`);
+    expect(await page.getByRole('alert').innerText()).toContain('the exercises are slot, failure');
+    expect(await page.getByRole('dialog').count()).toBe(0);
+  }, 300_000);
+
+  test('a right answer passes although forming the cluster takes 15 seconds', async () => {
+    const page = await lab().open(`${lab().address}#exercise=slot`);
+    await submit(page, delayFormation(15_000) + SOLUTIONS.slot.source);
+    expect(await verdict(page)).toMatch(/^Passed/);
+    expect(lab().errors.splice(0)).toEqual(['log: delayed']);
+  }, 300_000);
+
+  test("a replay does not call the student's client redis-cli", async () => {
+    const page = await lab().open(`${lab().address}#exercise=client`);
+    for (const name of ['Run', 'Play the run', 'Go to the harm']) await button(page, name).click();
+    await page.locator('.client').getByText('your client').waitFor();
+    await page.locator('.journal').getByText('◆ your client').first().waitFor();
+    expect(await page.locator('.room').innerText()).not.toContain('redis-cli');
+  }, 300_000);
 
   test.each([
     ['shown in an ordinary run', '', true],

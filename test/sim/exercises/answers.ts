@@ -139,3 +139,14 @@ export const ANSWERS: Readonly<Record<ExerciseName, Answers>> = {
     ],
   },
 };
+
+/** Returns code that delays the simulation once while the cluster forms, as a slow device does. It logs "delayed". */
+export const delayFormation = (ms: number): string => `
+  const { set } = Map.prototype;
+  Map.prototype.set = function (...args) {
+    Map.prototype.set = set;
+    for (const endAt = Date.now() + ${ms}; Date.now() < endAt; );
+    console.log('delayed');
+    return this.set(...args);
+  };
+`;
