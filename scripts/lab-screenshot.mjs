@@ -1,5 +1,5 @@
 /**
- * Generates docs/lab.png, the README's screenshot of the lab during an election.
+ * Generates the README's screenshots: docs/lab.png of an election, and docs/exercise.png of a wrong answer's replay.
  *
  *   npm run build && npm run build:lab && node scripts/lab-screenshot.mjs [path of Chromium]
  *
@@ -12,6 +12,7 @@ import { chromium } from 'playwright-core';
 
 const ROOT = join(import.meta.dirname, '..');
 const LINK = 'v1/seed=1/primaries=3/replicasEach=1/clients=2/slotSplit=redis-cli/lesson=election/atMs=5010';
+const WRONG_ANSWER = 'const hasFailed = ({ reports, primaries }) => reports >= primaries / 2;';
 
 async function readUrl(stdout) {
   for await (const line of createInterface({ input: stdout })) {
@@ -21,7 +22,7 @@ async function readUrl(stdout) {
   throw new Error('sextet lab exited without printing its URL.');
 }
 
-async function takeScreenshot(url) {
+async function takeScreenshots(url) {
   const executablePath = process.argv[2] ?? '/usr/bin/chromium';
   const browser = await chromium.launch({ executablePath, args: ['--no-sandbox'] });
   try {
@@ -31,6 +32,14 @@ async function takeScreenshot(url) {
     await page.locator('.node').first().waitFor();
     await page.getByText('of 2 votes').waitFor();
     await page.screenshot({ path: join(ROOT, 'docs', 'lab.png') });
+
+    await page.setViewportSize({ width: 1280, height: 760 });
+    await page.goto(new URL('#exercise=failure', url).href);
+    await page.getByRole('textbox', { name: 'Your code' }).fill(WRONG_ANSWER);
+    for (const name of ['Run', 'Play the run', 'Go to the harm'])
+      await page.getByRole('button', { name, exact: true }).click();
+    await page.waitForURL(/answers=.*atMs=[1-9]/);
+    await page.screenshot({ path: join(ROOT, 'docs', 'exercise.png') });
   } finally {
     await browser.close();
   }
@@ -41,8 +50,8 @@ const lab = spawn(process.execPath, [join(ROOT, 'bin', 'sextet.js'), 'lab', '--n
   stdio: ['ignore', 'pipe', 'inherit'],
 });
 try {
-  await takeScreenshot(await readUrl(lab.stdout));
-  console.log('Wrote docs/lab.png');
+  await takeScreenshots(await readUrl(lab.stdout));
+  console.log('Wrote docs/lab.png and docs/exercise.png');
 } finally {
   lab.kill();
 }

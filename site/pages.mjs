@@ -10,6 +10,9 @@ const README_NAMES = { 'README.md': 'overview', [INDEX]: 'manual' };
 /** Matches code as well as link targets, so that what looks like a link inside code is left alone. */
 const CODE_OR_LINK = /^ *```[\s\S]*?^ *```|`[^`]+`|\]\((?![a-z]+:)([^)\s#]+)(#[^)\s]*)?\)/gm;
 
+/** A link to the page that `sextet lab` serves. */
+const LAB_LINK = /\[([^\]]+)\]\(http:\/\/127\.0\.0\.1:8379\/(#[^)\s]*)\)/g;
+
 /** Returns the name of a page on the site, such as `in-tests` for docs/IN-TESTS.md. */
 export const pageName = (path) =>
   README_NAMES[path] ?? posix.basename(path.replace('/README.md', ''), '.md').toLowerCase();
@@ -32,6 +35,8 @@ export function copyPages(dir) {
       .replace(CODE_OR_LINK, (match, link, hash = '') =>
         link ? `](./${publish(posix.join(posix.dirname(path), link))}${hash})` : match,
       )
+      // The site has its own lab. A target keeps VitePress' router from handling the link.
+      .replace(LAB_LINK, '<a href="./lab/$2" target="_self">$1</a>')
       // A packaged page can only name a contributors' page. The site has them all, so it links to them.
       .replace(/(?<!\[)`(\w+\/[\w-]+\.md)`/g, (code, name) =>
         pages.includes(name) ? `[${code}](./${publish(name)})` : code,

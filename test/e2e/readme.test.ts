@@ -3,7 +3,7 @@
  * what a reader would get.
  */
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
@@ -40,14 +40,30 @@ onPosix('the README commands (up, cli, status, doctor and down) succeed when run
   }
 });
 
-onPosix('npm start runs a cluster until Ctrl-C', async () => {
+/** Removes what differs between runs: the time, IDs, pids, the first port and the widths of the columns. */
+function normalized(output: string): string {
+  const firstPort = Number(/-p (\d+)/.exec(output)?.[1]);
+  return output
+    .slice(output.indexOf('The cluster is ready'))
+    .replace(/took [\d.]+ m?s/, 'took TIME')
+    .replace(/[\da-f]{8} +\d+$/gm, 'ID PID')
+    .replace(/(?<=\.1:|-p |port: )\d+/g, (port) => `PORT+${Number(port) - firstPort}`)
+    .replace(/ +/g, ' ')
+    .trim();
+}
+
+onPosix('npm start prints what the README shows, and runs a cluster until Ctrl-C', async () => {
   expect(readmeCommands()).toContain('npm start');
-  const start = new RunningProcess('npm', ['start'], { cwd: ROOT, env, detached: true });
-  await start.waitForOutput('stops all nodes');
+  const fresh = { ...env, SEXTET_DIR: join(tempDir, 'fresh') };
+  const start = new RunningProcess('npm', ['start'], { cwd: ROOT, env: fresh, detached: true });
+  await start.waitForOutput('stops all nodes.');
+  const printed = start.out.replace(/\S+\/fresh\b/, 'sextet-data');
   process.kill(-start.child.pid!, 'SIGINT'); // a terminal signals the whole foreground process group
   await start.ended; // npm dies from the signal, so it has no exit code to check
   expect(start.err).toContain('Stopping 6 nodes');
-  const status = spawnSync('npx', ['sextet', 'status'], { cwd: ROOT, env, encoding: 'utf8' });
+  const [, shown = ''] = /```text\n(.*?)```/s.exec(readFileSync(join(ROOT, 'README.md'), 'utf8'))!;
+  expect(normalized(printed)).toBe(normalized(shown));
+  const status = spawnSync('npx', ['sextet', 'status'], { cwd: ROOT, env: fresh, encoding: 'utf8' });
   expect(status.stdout).toContain('is down. Run "npx sextet up');
 });
 

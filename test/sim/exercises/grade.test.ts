@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { assert, describe, expect, it } from 'vitest';
 import { ANSWER_TYPES } from '../../../src/sim/exercises/answer-types.js';
 import { EXERCISES } from '../../../src/sim/exercises/catalogue.js';
@@ -14,6 +15,13 @@ describe('the catalogue', () => {
     const inCourse = LESSONS.flatMap(({ name }) => EXERCISES.filter(({ lesson }) => lesson === name));
     expect(inCourse).toEqual(EXERCISES);
     expect(inCourse.map(({ name }) => name)).toEqual(EXERCISE_NAMES);
+  });
+
+  it.each(EXERCISES)('has a link to $name in TEACHING.md', ({ name, title, lesson }) => {
+    const at = LESSONS.findIndex((one) => one.name === lesson);
+    expect(readFileSync(new URL('../../../docs/TEACHING.md', import.meta.url), 'utf8')).toContain(
+      `[${title}](http://127.0.0.1:8379/#exercise=${name}) | ${at + 1}. ${LESSONS[at]!.title} |`,
+    );
   });
 
   it.each(EXERCISE_NAMES)('has distinct titles for the situations of %s', (name) => {
