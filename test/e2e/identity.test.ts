@@ -82,7 +82,7 @@ test('a second process cannot use a locked nodes.conf, and a killed node restart
 test.runIf(hasRedis)('redis-server and sextet respect each other’s lock and can use the same nodes.conf', async () => {
   const ours = await start();
   const refused = spawnSync(REDIS, asRedis(await freePort()), { encoding: 'latin1' });
-  expect(refused.stdout).toContain('Another running node has locked');
+  expect(refused.stdout).toContain('is already used by a different');
   await kill(ours.child);
   const theirs = spawn(REDIS, asRedis(port), { stdio: ['ignore', 'pipe', 'inherit'] });
   running.add(theirs);
