@@ -58,7 +58,7 @@ function start(...more: readonly string[]): Promise<Started> {
   });
 }
 
-const idIn = (log: string): string | undefined => /I'm ([0-9a-f]{40})/.exec(log)?.[1];
+const idIn = (log: string): string | undefined => /(?:I'm|with ID|state of node) ([0-9a-f]{40})/.exec(log)?.[1];
 
 async function kill(child: ChildProcess): Promise<void> {
   child.kill('SIGKILL');
