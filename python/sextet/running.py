@@ -13,18 +13,24 @@ from types import FrameType
 from typing import Any
 
 from .errors import SextetError
+from .together import is_in_task_actor
 
 #: Repeats the alarm, because the function's cleanup may hang too.
 ALARM_INTERVAL_SECONDS = 1
 #: Another alarm must not go off while its exception would still count as the function's.
 MIN_OTHER_DELAY_SECONDS = 0.05
+BLOCKED_LOOP_ADVICE = (
+    "An actor was blocking the event loop, as a synchronous client does. "
+    "Use redis.asyncio, or call together() in a function that is not async, where each actor gets a thread."
+)
 
 
 class _Timeout(BaseException):
     """Not an Exception, which the application's retry loop would catch."""
 
-    def __init__(self, *, is_running: bool = False) -> None:
+    def __init__(self, *, blocks_loop: bool, is_running: bool = False) -> None:
         super().__init__()
+        self.blocks_loop = blocks_loop
         self.is_running = is_running
 
 
@@ -49,6 +55,8 @@ def run_once(
         (_call_with_alarm if has_alarm else _call_in_thread)(function, seconds + fault_seconds)
     except _Timeout as hang:
         message = f"The function did not finish within {seconds:g} s. If it is only slow, raise timeout."
+        if hang.blocks_loop:
+            message += f"\n{BLOCKED_LOOP_ADVICE}"
         errors.append(SextetError(message, "TIMEOUT").with_traceback(hang.__traceback__))
         return {"index": len(errors) - 1, "message": message, "kind": "hang", "isRunning": hang.is_running}
     except _Interrupted as interrupted:
@@ -94,13 +102,15 @@ def _call_with_alarm(function: Callable[[], object], seconds: float) -> None:
     """Stays in the test's thread, to which database connections are often bound."""
     __tracebackhide__ = True
     began_at = time.monotonic()
+    blocks_loop = False
     other_delay, other_interval = signal.setitimer(signal.ITIMER_REAL, 0)  # such as that of pytest-timeout
 
     def interrupt(number: int, frame: FrameType | None) -> None:
         __tracebackhide__ = True
-        nonlocal other_delay
+        nonlocal other_delay, blocks_loop
         if not (is_other_first and other_delay and callable(other_handler)):
-            raise _Timeout
+            blocks_loop = blocks_loop or is_in_task_actor(frame)
+            raise _Timeout(blocks_loop=blocks_loop)
         left, other_delay = seconds - other_delay, 0
         try:
             other_handler(number, frame)
@@ -136,6 +146,6 @@ def _call_in_thread(function: Callable[[], object], seconds: float) -> None:
     thread.start()
     thread.join(seconds)
     if thread.is_alive():
-        raise _Timeout(is_running=True)
+        raise _Timeout(blocks_loop=is_in_task_actor(sys._current_frames().get(thread.ident or 0)), is_running=True)
     if raised:
         raise raised[0]

@@ -13,9 +13,11 @@ import sys
 import threading
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from pathlib import Path
+from types import FrameType
 from typing import TYPE_CHECKING, Any
 
 from .errors import SextetError
+from .pools import taking_turns
 
 if TYPE_CHECKING:
     import asyncio
@@ -52,8 +54,9 @@ class ExploreContext:
             self._coroutines.append(self._in_tasks(actors, loop))
             return self._coroutines[-1]
         finished = threading.Event()
-        group = self._begin(actors, None, finished.set)
-        finished.wait()
+        with taking_turns(len(actors), self._current_actor, self.others, is_async=False):
+            group = self._begin(actors, None, finished.set)
+            finished.wait()
         return group.results(self.crashed)
 
     def others(self) -> Any:
@@ -68,6 +71,9 @@ class ExploreContext:
         resumed.wait()
         return None
 
+    def _current_actor(self) -> object:
+        return self._groups[-1].current() if self._groups else None
+
     def _give_way(self, resume: Callable[[], None]) -> None:
         if self._groups and not self._groups[-1].is_done:
             self._groups[-1].give_way(resume)
@@ -77,8 +83,9 @@ class ExploreContext:
     async def _in_tasks(self, actors: Sequence[Callable[[], object]], loop: asyncio.AbstractEventLoop) -> list[Any]:
         __tracebackhide__ = True
         future, resolve = _future_of(loop)
-        group = self._begin(actors, loop, resolve)
-        await future
+        with taking_turns(len(actors), self._current_actor, self.others, is_async=True):
+            group = self._begin(actors, loop, resolve)
+            await future
         return group.results(self.crashed)
 
     def _begin(
@@ -183,6 +190,11 @@ class _Actors:
         for wake in [self._finish, *self._resumes.values()]:
             wake()
 
+    def current(self) -> object:
+        """Returns the caller's thread or task if that is one of the actors, and otherwise None."""
+        caller = threading.current_thread() if running_loop() is None else sys.modules["asyncio"].current_task()
+        return caller if caller in self._threads or caller in self.tasks else None
+
     def give_way(self, resume: Callable[[], None]) -> None:
         call = next(self._calls)
         self._resumes[call] = resume
@@ -244,6 +256,13 @@ class _Actors:
     def _probe(self, iterations: int) -> None:
         if self._loop is None or iterations == 0 or not _call_soon(self._loop, lambda: self._probe(iterations - 1)):
             self._send("probed", any(map(_wants_processor, self._threads)))
+
+
+def is_in_task_actor(frame: FrameType | None) -> bool:
+    """A task that awaits is on no stack, so one that is found there at a timeout is blocking its event loop."""
+    while frame is not None and frame.f_code is not _Actors._run_task.__code__:
+        frame = frame.f_back
+    return frame is not None
 
 
 def _wants_processor(thread: threading.Thread) -> bool:
