@@ -1,11 +1,11 @@
 /** Which requests `explore` counts, and what it records about them. */
 import { createHash } from 'node:crypto';
-import { needsQuotes, quote } from '../../base/quoting.js';
 import { FLAG } from '../../commands/row.js';
 import type { Client } from '../../node/client.js';
 import { hiddenArguments, REDACTED } from '../../node/diagnosis/redaction.js';
 import type { Request } from '../../resp/request.js';
 import type { DisturbedNode } from '../in-process/disturbed-node.js';
+import { characterStart, showBytes } from './bytes.js';
 import type { VolatileKey } from './schedule/keys.js';
 
 export interface SeenCommand {
@@ -32,6 +32,8 @@ export interface Openings {
   readonly expiry: VolatileKey | undefined;
   /** The first to expire of the keys that the function has named so far. */
   readonly pause: VolatileKey | undefined;
+  /** The first to expire of the keys to which this run has given a TTL that only a long stall outlasts. */
+  readonly longLived: VolatileKey | undefined;
   readonly crash: boolean;
 }
 
@@ -92,8 +94,9 @@ function showCommand(node: DisturbedNode, request: Request, name: string, keys: 
 
 /** A long argument keeps both ends. The digest distinguishes arguments that differ only in between. */
 function showArgument(bytes: Uint8Array, limit = MAX_SHOWN_BYTES): string {
-  if (bytes.length <= limit) return needsQuotes(bytes) ? quote(bytes) : Buffer.from(bytes).toString();
-  const ends = Buffer.concat([bytes.subarray(0, limit / 2), Buffer.from('...'), bytes.subarray(-limit / 2)]);
+  if (bytes.length <= limit) return showBytes(bytes);
+  const head = bytes.subarray(0, characterStart(bytes, limit / 2));
+  const tail = bytes.subarray(characterStart(bytes, bytes.length - limit / 2));
   const digest = createHash('sha256').update(bytes).digest('hex').slice(0, DIGEST_LENGTH);
-  return `${showArgument(ends, ends.length)}#${digest}`;
+  return `${showBytes(Buffer.concat([head, Buffer.from('...'), tail]))}#${digest}`;
 }

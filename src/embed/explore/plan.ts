@@ -3,7 +3,7 @@ import { SextetError } from '../error.js';
 import type { ExploreOptions, Fault } from '../public.js';
 import { arrayOf, either, integer, invalidOption, oneOf, type Rules, rule } from '../validate.js';
 import { type CommandFault, FAULTS } from './faults.js';
-import { type Case, listCases, nameOf } from './report.js';
+import { type Case, listCases, longStallNote, nameOf } from './report.js';
 import type { Injector, Run } from './run.js';
 import { isScheduleFault, parseSchedule, type Schedule, type ScheduleFault } from './schedule/changes.js';
 import type { Target } from './target.js';
@@ -106,7 +106,10 @@ export class Plan {
     const cases = all.filter(({ at }) => only === null || at === only.at);
     if (all.length === 0) this.notes.push(`'${fault}' applies to none of the commands.`);
     else if (cases.length === 0) this.notes.push(`There is no case ${nameOf(only!)}, only ${listCases(all)}.`);
-    return cases;
+    if (this.named !== null) return cases;
+    const leftOut = cases.filter(({ at }) => injector.needsLongStall?.(baseline.commands[at - 1]!));
+    if (leftOut.length > 0) this.notes.push(longStallNote(fault, leftOut.map(nameOf)));
+    return cases.filter((each) => !leftOut.includes(each));
   }
 }
 

@@ -6,6 +6,7 @@ import type { FailedCase } from '../public.js';
 import { describeValue } from '../validate.js';
 import { type CommandFault, FAULTS } from './faults.js';
 import type { Run } from './run.js';
+import { MAX_STALL_MS } from './schedule/keys.js';
 
 export interface Case {
   readonly fault: CommandFault;
@@ -29,6 +30,13 @@ export function listCases(cases: readonly Case[]): string {
 export function listNames(names: readonly string[]): string {
   const rest = names.length - MAX_LISTED_CASES;
   return names.slice(0, MAX_LISTED_CASES).join(', ') + (rest > 0 ? ` and ${rest} more` : '');
+}
+
+export function longStallNote(fault: CommandFault, names: readonly string[]): string {
+  return (
+    `Left out ${listNames(names)}: the caller would have to stall for more than ${MAX_STALL_MS / 1000} s after this ` +
+    `run has set the TTL. To include such cases, name the fault '${fault}'.`
+  );
 }
 
 export function withNotes(text: string, notes: readonly string[]): string {

@@ -31,6 +31,8 @@ export interface Injector {
   /** The real time for which the fault goes on while the application runs. */
   readonly lastsMs?: number;
   appliesTo(command: SeenCommand): boolean;
+  /** True if the case would outlast a long TTL that the run itself has set. */
+  needsLongStall?(command: SeenCommand): boolean;
   /** Injects the case 0, which begins before the function. `firstRequest` comes from a run without faults. */
   injectAtStart?(run: Run, firstRequest: FirstRequest): void;
   /** Sets `run.isInjected` once the fault has happened. Returns false to keep the request from running now. */

@@ -69,6 +69,7 @@ class Search {
     this.schedules = new ScheduleSearch({
       verdicts: this.verdicts,
       depth: options.depth,
+      skipsLongStalls: options.faults === 'all',
       budgetEndsAt: this.budgetEndsAt,
       run: (schedule) => this.runner.runOnce(this.newRun(null), scheduleName(schedule), schedule),
       recovers: async () => (await this.recover()) === null,
@@ -161,7 +162,10 @@ class Search {
     this.baseline = second.run;
     this.target.pinScripts();
     const change = firstDifference(first.run, this.baseline, Math.max(first.run.count, second.run.count));
-    if (change !== null) this.firstRunNote = `${change} in the second run. The cases follow the second run.`;
+    const note = change && `${change} in the second run. The cases follow the second run.`;
+    // Libraries send some commands only once. If the steps of actors keep changing, their search is incomplete.
+    if (note !== null && second.actors.actorCount > 0 && first.run.count > second.run.count) this.notes.push(note);
+    else this.firstRunNote = note;
     return [first, second];
   }
 
@@ -273,7 +277,7 @@ class Search {
     const { untried } = this.plan;
     const rest = untried.length > 0 ? `\nNot tried: ${untried.join(', ')}. To include them, ${allFaults}.` : '';
     const text = withNotes(`${heading} (${[...verdicts.faults].join(', ')}).${extent}${rest}`, notes);
-    if (warnings.length > 0 || !this.schedules.isComplete) driver.warn(text);
+    if (warnings.length > 0 || this.schedules.isOverBudget) driver.warn(text);
     return { commands, cases, notes, text };
   }
 }

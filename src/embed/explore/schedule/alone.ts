@@ -8,6 +8,7 @@ import { outlast } from './keys.js';
 export function outlasting(fault: 'expiry' | 'pause'): Injector {
   return {
     appliesTo: ({ openings }) => openings?.[fault] !== undefined,
+    needsLongStall: ({ openings }) => openings![fault]!.expireAt >= (openings!.longLived?.expireAt ?? Infinity),
     inject({ run, node, command }) {
       run.isInjected = true;
       outlast(command.openings![fault]!);

@@ -11,6 +11,8 @@ export interface Change {
   readonly to?: number;
   /** True if the change only chooses among the serial orders, so that it does not count toward the depth. */
   readonly isSerial?: boolean;
+  /** True for a pause that outlasts a long TTL from an actor. */
+  readonly isLongStall?: boolean;
 }
 
 export type Schedule = readonly Change[];

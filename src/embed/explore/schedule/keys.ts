@@ -15,6 +15,13 @@ export interface VolatileKey extends KeyRef {
   readonly expireAt: number;
 }
 
+/** Garbage collection, swapping or a network timeout can stall a process for about this long. */
+export const MAX_STALL_MS = 60_000;
+
+export function isLongLived({ node, expireAt }: VolatileKey): boolean {
+  return expireAt - node.engine.now > MAX_STALL_MS;
+}
+
 export function idOf({ database, name }: KeyRef): string {
   return `${database}:${name.toString('latin1')}`;
 }

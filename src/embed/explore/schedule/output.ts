@@ -1,7 +1,7 @@
 /** Shows a reply or message in a few words. */
-import { needsQuotes, quote } from '../../../base/quoting.js';
 import { escapeControls } from '../../../base/text.js';
 import { type Reply, ReplyError, ReplyParser } from '../../../resp/reply-parser.js';
+import { characterStart, showBytes } from '../bytes.js';
 
 const MAX_SHOWN_BYTES = 40;
 const MAX_SHOWN_ITEMS = 6;
@@ -22,6 +22,6 @@ export function showValue(value: Reply): string {
   if (Array.isArray(value))
     return `[${value.slice(0, MAX_SHOWN_ITEMS).map(showValue).join(', ')}${value.length > MAX_SHOWN_ITEMS ? ', ...' : ''}]`;
   if (!Buffer.isBuffer(value)) return String(value);
-  const shown = value.subarray(0, MAX_SHOWN_BYTES);
-  return `${needsQuotes(shown) ? quote(shown) : shown}${shown.length < value.length ? '...' : ''}`;
+  const shown = value.subarray(0, characterStart(value, MAX_SHOWN_BYTES));
+  return `${showBytes(shown)}${shown.length < value.length ? '...' : ''}`;
 }

@@ -264,10 +264,12 @@ export class ScheduleRunner {
   private record(step: Step): void {
     const commands = this.commandsOf(step.task);
     const canExpire = this.ttls.expirableOf(keysOf(commands)) !== undefined;
-    const canPause = this.ttls.leaseOf(step.actor, keysOf(commands)) !== undefined;
-    this.offers.push(
-      ...step.offers.filter(({ fault }) => (fault === 'expiry' ? canExpire : fault !== 'pause' || canPause)),
-    );
+    const lease = this.ttls.leaseOf(step.actor, keysOf(commands));
+    for (const offer of step.offers) {
+      if (offer.fault === 'expiry' && !canExpire) continue;
+      if (offer.fault !== 'pause') this.offers.push(offer);
+      else if (lease !== undefined) this.offers.push({ ...offer, isLongStall: this.ttls.needsLongStall(lease) });
+    }
     this.trace.step(step, commands);
     this.step = step;
     this.commandCount += commands.length;

@@ -4,7 +4,7 @@
  */
 import { realMonotonicMs } from '../../../server/real-timers.js';
 import { counted } from '../../../tools/user-error.js';
-import { listNames } from '../report.js';
+import { listNames, longStallNote } from '../report.js';
 import type { Result } from '../runner.js';
 import type { Verdicts } from '../verdicts.js';
 import { Frontier, onlyReorders, type Schedule, type ScheduleFault, scheduleName } from './changes.js';
@@ -22,6 +22,7 @@ interface Parts {
   run(schedule: Schedule): Promise<Result>;
   readonly verdicts: Verdicts;
   readonly depth: number | undefined;
+  readonly skipsLongStalls: boolean;
   readonly budgetEndsAt: number;
   /** Resolves with true if the function still passes in the default order. */
   recovers(): Promise<boolean>;
@@ -30,9 +31,11 @@ interface Parts {
 export class ScheduleSearch {
   /** A sentence that says how far the search got. */
   extent = '';
-  isComplete = true;
+  /** Only this warns. Correct programs have cases that never happen, such as a subscriber's turn before any message. */
+  isOverBudget = false;
   private readonly remarks: string[] = [];
   private readonly missed: string[] = [];
+  private readonly longStalls: string[] = [];
   private hasJudgedDefault = false;
   private sharesConnection = false;
   private hasOverruledMayFail = false;
@@ -45,7 +48,10 @@ export class ScheduleSearch {
       ...this.remarks,
       missed.length > 0 &&
         `${counted(missed.length, 'case', 'cases')} never happened, because an actor stayed asleep or the steps ` +
-          `differed: ${listNames(missed)}.`,
+          `differed: ${listNames(missed)}. If actors wait for each other in a pool or an auto-pipeline, give each ` +
+          'its own client. If they sleep, use short, constant delays. This is expected if an actor waits for a ' +
+          'message, a mutex or a shared promise.',
+      this.longStalls.length > 0 && longStallNote('pause', this.longStalls),
       this.hasOverruledMayFail &&
         'An error is not allowed when only the order has changed. If it is expected, catch it in the actor.',
       this.sharesConnection &&
@@ -69,7 +75,7 @@ export class ScheduleSearch {
     frontier.extend([], baseline.actors.offers);
     if (faults.includes('race')) this.judge(baseline);
     let count = verdicts.count;
-    for (let schedule = frontier.take(); schedule !== null; schedule = frontier.take()) {
+    for (let schedule = this.next(frontier); schedule !== null; schedule = this.next(frontier)) {
       const result = await this.run(schedule);
       this.judge(result);
       if (verdicts.failures.length > 0) return this.findOtherCauses(frontier, result);
@@ -79,20 +85,36 @@ export class ScheduleSearch {
       }
       if (budgetEndsAt === Infinity ? ++count >= MAX_CASES : realMonotonicMs() >= budgetEndsAt) break;
     }
-    this.isComplete = frontier.size === 0;
-    const budget = budgetEndsAt === Infinity ? `budget of ${MAX_CASES} cases` : 'time budget';
-    this.extent = this.isComplete
-      ? `The search was complete at depth ${depth}.`
-      : `The ${budget} ended the search at depth ${depth}, with at least ${counted(frontier.size, 'case', 'cases')} ` +
-        'left. Lower the depth, or set a longer time budget.';
+    this.isOverBudget = frontier.size > 0;
+    this.extent = this.describeExtent(depth, frontier.size);
     this.remarks.push(...hints.notes(faults.includes('race') && !frontier.hasSerialOrder));
+  }
+
+  private next(frontier: Frontier): Schedule | null {
+    for (;;) {
+      const schedule = frontier.take();
+      if (!this.parts.skipsLongStalls || !schedule?.at(-1)?.isLongStall) return schedule;
+      this.longStalls.push(scheduleName(schedule));
+    }
+  }
+
+  private describeExtent(depth: number, left: number): string {
+    if (left === 0 && this.missed.length === 0) return `The search was complete at depth ${depth}.`;
+    const missed = counted(this.missed.length, 'case', 'cases');
+    if (left === 0) return `The search was incomplete at depth ${depth}: it could not produce ${missed}.`;
+    const budget = this.parts.budgetEndsAt === Infinity ? `budget of ${MAX_CASES} cases` : 'time budget';
+    return (
+      `The ${budget} ended the search at depth ${depth}, with at least ${counted(left, 'case', 'cases')} left. ` +
+      'Lower the depth, or set a longer time budget.'
+    );
   }
 
   /** Names the faults that the options list, but that had no case. */
   noteUnused(faults: readonly ScheduleFault[]): void {
-    if (!this.isComplete || this.parts.verdicts.failures.length > 0) return;
+    if (this.isOverBudget || this.parts.verdicts.failures.length > 0) return;
     for (const fault of faults)
-      if (!this.parts.verdicts.faults.has(fault)) this.remarks.push(`'${fault}' applies to none of the steps.`);
+      if (!this.parts.verdicts.faults.has(fault) && (fault !== 'pause' || this.longStalls.length === 0))
+        this.remarks.push(`'${fault}' applies to none of the steps.`);
   }
 
   /** Records a run. One that failed counts even if a change never happened, because Redis allows its order too. */
@@ -138,7 +160,7 @@ export class ScheduleSearch {
     if (!hasFailed(await this.run(schedule)))
       this.remarks.push(`${scheduleName(schedule)} passed when it ran again. It depends on timers or random numbers.`);
     for (let i = 0; i < CASES_AFTER_FAILURE && realMonotonicMs() < this.parts.budgetEndsAt; i++) {
-      const next = frontier.take();
+      const next = this.next(frontier);
       if (next?.length !== schedule.length) return;
       const result = await this.run(next);
       this.judge(result);

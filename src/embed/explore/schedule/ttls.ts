@@ -6,7 +6,7 @@
  */
 import type { DisturbedNode } from '../../in-process/disturbed-node.js';
 import type { Command } from './gate.js';
-import { allVolatileKeys, expire, idOf, type KeyRef, type VolatileKey, volatileOf } from './keys.js';
+import { allVolatileKeys, expire, idOf, isLongLived, type KeyRef, type VolatileKey, volatileOf } from './keys.js';
 
 /** On a clock that stands still, a TTL that one of these has renewed looks unchanged. */
 const RENEWS_TTL = /^(p?expire(?!.* nx$)|p?setex|getex|set(?!.* (nx|keepttl)( |$))) /i;
@@ -72,6 +72,10 @@ export class Ttls {
   leaseOf(actor: number, nextKeys: readonly KeyRef[]): VolatileKey | undefined {
     const keys = volatileOf([...(this.usedBy[actor]?.values() ?? []), ...nextKeys]);
     return keys.find((key) => !this.isOld(key)) ?? keys[0];
+  }
+
+  needsLongStall(lease: VolatileKey): boolean {
+    return !this.isOld(lease) && isLongLived(lease);
   }
 
   /** Returns how much later a command could run with the same result. */
