@@ -88,7 +88,8 @@ await runSuites('pytest-plugin', ['python3'], {
     withTempDir((dir) => ownTests(checks, dir, ['test_api.py', 'test_bridge.py', 'test_explore.py'], 24)),
   faults: (checks) =>
     withTempDir((dir) => ownTests(checks, dir, ['test_explore_faults.py', 'test_explore_usage.py'], 7)),
-  together: (checks) => withTempDir((dir) => ownTests(checks, dir, ['test_together.py'], 14)),
+  together: (checks) =>
+    withTempDir((dir) => ownTests(checks, dir, ['test_together.py', 'test_together_waiting.py'], 17)),
   recipes: (checks) => withTempDir((dir) => recipes(checks, dir)),
   command: (checks) => withTempDir((dir) => command(checks, dir)),
 });
