@@ -47,7 +47,7 @@ test('a rule accepts only its pattern, and IDs that look like words are counted 
   const { client, report } = await setUp();
   const step = (n) => client.mset(`order:${n}`, 1, `user:${'a'.repeat(n)}:cart`, 1);
   const text = await report(step, { leaks: 10, accept: ['keys order:*', 'keys other:*'] });
-  expect(text).toMatch(/found 1 leak\..*\(user:\*:\*\): 4, 6, 8, 10\n {2}Example: "user:a+:cart"/s);
+  expect(text).toMatch(/found 1 leak\..*\(user:\*:\*\): 4, 6, 8, 10\n {2}Example: user:a+:cart/s);
   expect(text).toContain("No leak matches 'keys other:*'");
   await client.flushall();
   expect(await report(step, { leaks: 10, accept: ['keys order:*', 'keys user:*:*'] })).toMatch(/no leak.*Accepted/s);
@@ -95,7 +95,7 @@ test('a search that cannot find a leak says why', async () => {
 
 test('keys that are one word each are counted together', async () => {
   const { client, report } = await setUp();
-  expect(await report((n) => client.set('a'.repeat(n), 1), { leaks: 10 })).toMatch(/\(\*\): 5, 7, 9, 11\n.*"a+"/);
+  expect(await report((n) => client.set('a'.repeat(n), 1), { leaks: 10 })).toMatch(/\(\*\): 5, 7, 9, 11\n.*: a+\n/);
 });
 
 test('a growing collection is a leak, unless it is trimmed, expires or is a stream', async () => {

@@ -2,12 +2,12 @@
  * The option `leaks` of `explore`: repeats the function without a fault or a reset, and reports what keeps growing.
  * No reset follows either, because it would unblock the application's workers and delete what the user wants to see.
  */
-import { quote } from '../../../base/quoting.js';
 import { counted } from '../../../tools/user-error.js';
 import { pause } from '../../../tools/wait.js';
 import { flushLoopback } from '../../loopback.js';
 import type { ExploreOptions, ExploreSummary } from '../../public.js';
 import { describeValue, invalidOption } from '../../validate.js';
+import { characterStart, showBytes } from '../bytes.js';
 import type { Driver } from '../driver.js';
 import { searchError, showError, withNotes } from '../report.js';
 import { Run } from '../run.js';
@@ -132,7 +132,8 @@ export class LeakSearch {
   private show(leak: Growth): string {
     const { resource, pattern, example, counts } = leak;
     const { title, advice } = RESOURCES[resource];
-    const name = quote(Buffer.from(example.slice(0, MAX_EXAMPLE_BYTES), 'latin1'));
+    const bytes = Buffer.from(example, 'latin1');
+    const name = showBytes(bytes.subarray(0, characterStart(bytes, MAX_EXAMPLE_BYTES)));
     return [
       `${title} (${resource === 'connections' ? 'last command: ' : ''}${pattern}): ${counts.join(', ')}`,
       ...(pattern.includes('*') ? [`  Example: ${name}`] : []),
