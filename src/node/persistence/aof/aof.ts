@@ -316,7 +316,7 @@ export class Aof implements AofApi {
   /** Flushes and fsyncs the AOF at shutdown, on a best-effort basis. */
   finish(): void {
     if (!this.log.isOpen) return;
-    this.node.log('notice', 'Syncing the AOF to disk.');
+    this.node.log('notice', 'Syncing the AOF to disk.'); // tells `sextet up` that the AOF was in use
     this.log.flushNow();
     const error = this.log.syncNow();
     if (error !== null) this.node.log('warning', `Can't fsync the AOF: ${error}.`);

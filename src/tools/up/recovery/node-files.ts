@@ -63,6 +63,8 @@ const TAIL_BYTES = 16_384;
 /** An RDB file records its time in whole seconds. */
 const SECOND_MS = 1000;
 const SAVED = 'DB saved on disk';
+/** The second form is in the logs of Redis, and of sextet up to 0.2.0. */
+const AOF_SYNCED = /Syncing the AOF|fsync\(\) on the AOF/;
 
 export class NodeFiles {
   readonly config: string;
@@ -124,7 +126,7 @@ export class NodeFiles {
     const { lastRun } = this;
     if (lastRun?.event === 'stop' && lastRun.aof !== this.aofFingerprint) return true; // restored, or run by hand
     const log = this.shutdownLog() ?? '';
-    if (this.hasDump && log.includes(SAVED) && !log.includes('fsync() on the AOF')) return false;
+    if (this.hasDump && log.includes(SAVED) && !AOF_SYNCED.test(log)) return false;
     return lastRun === null ? this.wantsAof : lastRun.usesAof || lastRun.aof !== this.aofFingerprint;
   }
 
