@@ -10,6 +10,7 @@
  * This follows Redis' `clusterProcessPacket`. Redis 7.0 lacks the following rules, which a first reading can skip:
  *
  *   - Two nodes share two links, so packets can arrive out of order. A stale one only shows that its sender is alive.
+ *   - The gossip in a MEET from an unknown node adds nodes. Redis adds them only once it knows the sender.
  *   - The packet that completes a handshake is processed whole. Redis waits for the next one.
  *   - A replica confirms its primary's identity before it syncs (`completePrimaryCheck`).
  *   - The calls into slot-handoff.ts and lost-slots.ts protect slot migrations in the newer profiles.

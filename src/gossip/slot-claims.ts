@@ -10,7 +10,7 @@
  *   owned by the claimant, but no longer claimed   →  stays assigned until another node claims it
  *
  * A primary that loses its last slot has been replaced, and becomes a replica of the winner. So do its replicas. A
- * primary that loses only some slots deletes their keys.
+ * primary that loses only some slots deletes their keys. `isReplaced` has the exception for disabled replica migration.
  *
  * Redis 7.0 lacks the following rules, which a first reading can skip:
  *
@@ -19,7 +19,7 @@
  *   - A claim loses if we have just imported the slot from the claimant, and a restarted primary holds some UPDATE
  *     messages back (recent-imports.ts).
  *   - A replica remembers the slots that its primary has lost (lost-slots.ts).
- *   - The newer profiles recognize a failover by shard ID (failover/shard-failover.ts), and close an open slot that has
+ *   - `valkey-9` recognizes a failover by shard ID (failover/shard-failover.ts), and closes an open slot that has
  *     reached its target (`closeIfMoved`).
  */
 
