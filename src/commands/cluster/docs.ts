@@ -49,7 +49,7 @@ export const clusterDocs = (): readonly DocRow[] => [
   ],
   ['cluster|failover', 'O(1)', 'options(FORCE | TAKEOVER)?'],
   ['cluster|flushslots', 'O(N) for N slots', ''],
-  ['cluster|forget', 'O(1)', 'node-id'],
+  ['cluster|forget', 'O(N+S) at most, for N nodes and S slots', 'node-id'],
   ['cluster|getkeysinslot', 'O(K) for K results', 'slot:integer count:integer', { tips: 'nondeterministic_output' }],
   ['cluster|help', 'O(1)', ''],
   ['cluster|info', 'O(N+S) at most, for N nodes and S slots', '', { tips: 'nondeterministic_output' }],

@@ -37,7 +37,7 @@ export const KEY_ROWS: readonly Row[] = [
   ['restore',         -4,   'write denyoom @keyspace @dangerous',        'OW update @1',                      '2.6.0', restore,        'Creates a key from a DUMP payload.'],
   ['scan',            -2,   'readonly touches_arbitrary_keys @keyspace', '',                                  '2.8.0', scan,           'Returns the next batch of key names, and a cursor to continue from.'],
   ['sort',            -2,   'write denyoom @set @sortedset @list @dangerous', 'RO access @1; RO access @?; OW update @?', '1.0.0', sort, 'Sorts the elements of a list, set or sorted set, and may store them.'],
-  ['sort_ro',         -2,   'readonly @set @sortedset @list @dangerous', 'RO access @1; RO access @?', '7.0.0', sortReadOnly, 'Sorts the elements of a list, set or sorted set.'],
+  ['sort_ro',         -2,   'readonly @set @sortedset @list @dangerous', 'RO access @1; RO access @?', '7.0.0', sortReadOnly, 'Runs SORT without STORE, so replicas accept it.'],
   ['touch',           -2,   'readonly fast @keyspace',                   'RO @1..-1',                         '3.2.1', touch,          'Updates the access time of keys and counts those that exist.'],
   ['ttl',             2,    'readonly fast @keyspace',                   'RO access @1',                      '1.0.0', ttl,            "Returns a key's remaining TTL in seconds."],
   ['type',            2,    'readonly fast @keyspace',                   'RO @1',                             '1.0.0', type,           'Returns the data type of a key.'],

@@ -41,7 +41,7 @@ export const STREAM_ROWS: readonly Row[] = [
   ['xgroup|setid',          -5, 'write @stream',              'RW update @2',               '5.0.0', xgroupSetid,          "Moves a group's last delivered ID."],
   ['xinfo',                 -2, '',                           '',                           '5.0.0', null,                 'Groups the subcommands that inspect streams and consumer groups.'],
   ['xinfo|consumers',       4,  'readonly @stream',           'RO access @2',               '5.0.0', xinfoConsumers,       'Lists the consumers of a group.'],
-  ['xinfo|groups',          3,  'readonly @stream',           'RO access @2',               '5.0.0', xinfoGroups,          'Lists the consumer groups of a stream.'],
+  ['xinfo|groups',          3,  'readonly @stream',           'RO access @2',               '5.0.0', xinfoGroups,          'Shows the position, lag and pending count of each group.'],
   ['xinfo|help',            2,  'loading stale @stream',      '',                           '5.0.0', xinfoHelp,            'Lists the XINFO subcommands.'],
   ['xinfo|stream',          -3, 'readonly @stream',           'RO access @2',               '5.0.0', xinfoStream,          'Describes a stream. FULL adds its entries, groups and pending entries.'],
   ['xlen',                  2,  'readonly fast @stream',      'RO @1',                      '5.0.0', xlen,                 'Counts the entries of a stream.'],

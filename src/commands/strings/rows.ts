@@ -38,7 +38,7 @@ export const STRING_ROWS: readonly Row[] = [
 
   ['delex',       -2,   'write fast redis-8 @string',             'RW delete variable_flags @1', '8.4.0', delex,   'Deletes a key if its value or digest meets a condition.'],
   ['delifeq',     3,    'write fast valkey-9 @string',            'RM delete @1',                '9.0.0', delifeq, 'Deletes a string if it has a given value.'],
-  ['digest',      2,    'readonly fast redis-8 @string',          'RO access @1',                '8.4.0', digest,  'Returns the XXH3 hash of a string.'],
+  ['digest',      2,    'readonly fast redis-8 @string',          'RO access @1',                '8.4.0', digest,  'Computes the XXH3 checksum that IFDEQ and IFDNE compare.'],
   ['increx',      -2,   'write denyoom fast redis-8 @string',     'RW access update @1',         '8.8.0', increx,  'Increments a number within bounds and sets its TTL.'],
   ['msetex',      -4,   'write denyoom valkey-9 redis-8 @string', 'OW update @1..+0/2:numkeys',      '8.4.0', msetex,  'Sets several keys atomically, with one TTL.'],
 ];

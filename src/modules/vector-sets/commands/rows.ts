@@ -25,7 +25,7 @@ export const VECTOR_SET_ROWS: readonly Row[] = [
   ['vlinks',      -3, FAST_READ,          RO,         '8.0.0', vlinks,      'Lists the graph neighbors of an element.'],
   ['vrandmember', -2, READ,               RO,         '8.0.0', vrandmember, 'Returns random elements of a vector set.'],
   ['vrange',      -4, READ,               RO,         '8.4.0', vrange,      'Lists the elements between two names.'],
-  ['vrem',         3, WRITE,              RW,         '8.0.0', vrem,        'Removes an element from a vector set.'],
+  ['vrem',         3, WRITE,              RW,         '8.0.0', vrem,        'Deletes one vector with its attributes.'],
   ['vsetattr',     4, `fast ${WRITE}`,    RW_ELEMENT, '8.0.0', vsetattr,    'Sets the attributes of an element.'],
   ['vsim',        -4, READ,               RO,         '8.0.0', vsim,        'Finds the most similar elements.'],
 ];
