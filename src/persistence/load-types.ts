@@ -49,12 +49,12 @@ export type FeedResult =
   | { readonly kind: 'broken'; readonly reason: string };
 
 /**
- * Returns the error for a file that uses more databases than are configured. The message is the same as in Redis. In
- * cluster mode, where Redis crashes instead, an explanation is appended.
+ * Returns the error for a file that uses more databases than are configured. In cluster mode, where Redis crashes
+ * instead, the directive `databases` has no effect, so the advice differs.
  */
 export function describeDatabase(index: number, databaseCount: number): string {
-  const message = `Error: the snapshot uses a database beyond the ${databaseCount} configured. Raise 'databases'`;
-  if (databaseCount > 1) return `${message}. Exiting`;
+  const message = `Error: the snapshot uses a database beyond the ${databaseCount} configured`;
+  if (databaseCount > 1) return `${message}. Raise 'databases'. Exiting`;
   const why = `It has keys in database ${index}, and a cluster node has only database 0 by default`;
   const raise = `set cluster-databases to at least ${index + 1} in the configuration file`;
   return `${message}. ${why}: ${raise}, or MOVE the keys on a server without cluster mode and save again. Exiting`;

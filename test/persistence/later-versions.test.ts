@@ -96,7 +96,7 @@ test('loading a key outside database 0 in cluster mode fails with an error that 
   const target = { databaseCount: 1, database: () => engine.database(0) };
   const loader = new RdbLoader(target, { checksum: true, isPrimary: true, now: NOW });
   const reason = expect.stringMatching(
-    /^FATAL: .* more than 1 databases\. It has keys in database 3, and a cluster .* cluster-databases to at least 4/,
+    /^Error: .* the 1 configured\. It has keys in database 3, and a cluster .* cluster-databases to at least 4/,
   );
   expect(loader.feed(handMade([254, 3], [0, 1, 97, 1, 120]))).toEqual({ kind: 'broken', reason });
 });
