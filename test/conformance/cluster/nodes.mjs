@@ -1,6 +1,7 @@
 /** Runs programs, and queries cluster nodes with redis-cli. */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { until } from '../../support/until.mjs';
@@ -14,7 +15,8 @@ export async function withTempDir(run) {
   try {
     return await run(folder);
   } finally {
-    rmSync(folder, { recursive: true, force: true, maxRetries: 10 }); // an exiting server may still write
+    // An exiting server may still write. Unlike `rmSync`, `rm` lists the directory again when it retries.
+    await rm(folder, { recursive: true, force: true, maxRetries: 10 });
   }
 }
 

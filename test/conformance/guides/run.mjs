@@ -84,7 +84,10 @@ async function runPage(checks, name, steps, parentDir) {
       const typed = moved.replace(/\bsextet cli\b(?! --raw| --json)/, '$& --no-raw'); // as on a terminal
       const port = /\bsextet up\b/.test(command) && { SEXTET_PORT: String(first) };
       const options = { cwd, env: { ...env, ...port }, limitMs: LIMIT_MS, input: toFree(input.join('\n')) };
-      const { code, out } = await run('bash', ['-c', `exec 2>&1; ${typed}`], options);
+      // A reader stays in one shell. Without its PATH, a page that installs the shims would test the real Redis.
+      const script = `exec 2>&1; trap 'printf %s "$PATH" > "$GUIDE_DIR/path"' EXIT; ${typed}`;
+      const { code, out } = await run('bash', ['-c', script], options);
+      if (code === 0) env.PATH = readFileSync(join(parentDir, 'path'), 'utf8');
       const shown = movePorts(out, first, FIRST_PORT);
       expect(code === exitCodeOf(command), `it exited with ${code}:\n${shown}`);
       if (matchesOutput(output, shown)) return;
