@@ -213,8 +213,8 @@ export function formatNodesConf(saved: SavedCluster): string {
 }
 
 /**
- * Describes what is wrong with nodes.conf. The text is logged after Redis' message "Unrecoverable error: corrupted
- * cluster config file.", which gives no details.
+ * Describes what is wrong with nodes.conf. The text is logged after the line that reports a corrupted
+ * file, which gives no details.
  */
 export function describeConfFault(fault: ConfFault): string {
   switch (fault.why) {

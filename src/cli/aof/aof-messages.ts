@@ -1,5 +1,5 @@
 /**
- * Formats AOF corruption errors, using the messages of redis-check-aof where it has one.
+ * Formats AOF corruption errors, with the phrases of redis-check-aof that the official suites look for.
  *
  *   0x              1f: Expected \r\n, got: 6162          the offset, then the error
  */

@@ -1,4 +1,4 @@
-/** CLUSTER HELP. The text matches Redis, with sextet's extensions at the end. */
+/** CLUSTER HELP. The syntax lines match Redis, with sextet's extensions at the end. */
 import { helpLines } from '../help.js';
 import { inCluster } from './in-cluster.js';
 

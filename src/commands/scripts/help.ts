@@ -1,4 +1,4 @@
-/** SCRIPT HELP and FUNCTION HELP. The text matches Redis. */
+/** SCRIPT HELP and FUNCTION HELP. The syntax lines match Redis. */
 import type { Handler } from '../handler.js';
 import { helpHandler, helpLines } from '../help.js';
 

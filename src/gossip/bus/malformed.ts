@@ -21,7 +21,7 @@ export type Malformed =
   | { why: 'number-too-large'; type: MessageName; field: string }
   | { why: 'bad-text'; type: MessageName; field: string };
 
-/** Returns the log message. It uses Redis' wording where Redis has one, because operators search logs for it. */
+/** Returns the log message. */
 export function describeMalformed(malformed: Malformed): string {
   if (!('type' in malformed) || malformed.why === 'unknown-type') return describeForeignPacket(malformed);
   const name = MESSAGES.find(([type]) => type === malformed.type)![2];

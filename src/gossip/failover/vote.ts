@@ -9,7 +9,7 @@
  *       │                                            │ refused: no reply
  *
  * A refusal is never sent, so the candidate only sees silence. The refusal is returned as a value, which the caller
- * logs in Redis' wording and keeps for CLUSTER EXPLAIN.
+ * logs and keeps for CLUSTER EXPLAIN.
  *
  * The decision is pure: the Ballot has all of its inputs.
  */

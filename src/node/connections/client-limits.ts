@@ -4,7 +4,7 @@
  * After a protocol error, the error reply is sent before the connection is closed. A client that exceeds a buffer limit
  * or sends HTTP is closed immediately, and its pending output is discarded.
  *
- * The log messages match Redis. Verbose messages are formatted only if the log level includes them.
+ * Verbose messages are formatted only if the log level includes them.
  */
 import { quote } from '../../base/quoting.js';
 import { REDACTED } from '../../base/text.js';

@@ -108,7 +108,7 @@ export class Replication implements ChangeSink {
     this.unexpectedErrors++;
   }
 
-  /** Logs a line of Redis in the terms of the profile. */
+  /** Logs a line in the terms of the profile. */
   log(level: LogLevel, text: string): void {
     const { node } = this;
     node.log(level, node.profile.logsSayPrimary ? text.replace(OLD_TERM, (word) => NEW_TERMS[word] ?? word) : text);
