@@ -1,7 +1,7 @@
 /**
  * `npm run bench:publish`: runs the published parts of the benchmark, and rewrites the tables of docs/PERFORMANCE.md.
  *
- * It takes about 40 minutes, and needs an idle machine and a tree without changes. The result of each part is kept in
+ * It takes about 50 minutes, and needs an idle machine and a tree without changes. The result of each part is kept in
  * build/bench/COMMIT, so a run that was interrupted continues with the next part.
  *
  *    --commit HASH      writes the tables from the kept results of that commit, and measures nothing

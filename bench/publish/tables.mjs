@@ -14,6 +14,7 @@ export const PUBLISHED = {
   fresh: '',
   start: '',
   embedded: '',
+  explore: '--rounds 3',
   cluster: '',
   throughput: '--p 1,16 --rounds 3 --scale 0.15',
   visits: '',
@@ -30,7 +31,7 @@ export const PUBLISHED = {
   copy: '--keys 2000000 --rounds 1',
 };
 
-/** The tables that need only the part of the same name. */
+/** The tables that need only the part of the same name. `applications` includes `applications/cpu` and its like. */
 export const SEPARATE_TABLES = ['suites', 'applications', 'memory', 'saving', 'hard-cases', 'shapes', 'multi-key'];
 
 const ms = (value) => (value < 10 ? fixed(value, 1) : thousands(value));
@@ -56,28 +57,23 @@ function method({ machine }) {
   return table(['Commit', `\`${machine.commit}\``], [['Machine', describeMachine(machine)]]);
 }
 
-function applications({ applications: { figures } }) {
-  const cellsOf = (ratioOf) =>
-    Object.keys(PEERS).map((peer) => {
-      const tail = ratioOf(peer, 'tailMs');
-      const rates = ['perSecond', 'perCpuSecond'].map((figure) => marked(ratioOf(peer, figure)));
-      return [...rates, ...(tail ? [marked(tail, true)] : [])].join(', ');
-    });
-  const rowOf = (name) => [
-    capitalized(WORKLOADS[name].about),
-    ...cellsOf((peer, figure) => figures[name][peer][figure].ratio),
-  ];
-  const names = Object.keys(WORKLOADS).filter((name) => name in figures); // a run may predate a workload
-  const counted = names.filter((name) => !WORKLOADS[name].isOutsideMean);
-  const mean = (peer, figure) => geoMean(counted.flatMap((name) => figures[name][peer][figure].ratio ?? []));
-  return table(
-    ['Workload', '`valkey-9` / Valkey 9.1', '`redis-8` / Redis 8.8', 'default / Redis 7.0'],
-    [
-      ...counted.map(rowOf),
-      ['Geometric mean', ...cellsOf(mean)],
-      ...names.filter((name) => !counted.includes(name)).map(rowOf),
-    ],
-  );
+/** Returns a function that builds the table of one measure. */
+function applicationsBy(figure) {
+  return ({ applications: { figures } }) => {
+    const cell = (ratio) => (ratio ? marked(ratio, figure === 'tailMs') : 'not measured');
+    const rowOf = (title, ratioOf) => [title, ...Object.keys(PEERS).map((peer) => cell(ratioOf(peer)))];
+    const workload = (name) => rowOf(capitalized(WORKLOADS[name].about), (peer) => figures[name][peer][figure].ratio);
+    const names = Object.keys(WORKLOADS).filter((name) => name in figures); // a run may predate a workload
+    const counted = names.filter((name) => !WORKLOADS[name].isOutsideMean);
+    return table(
+      ['Workload', '`valkey-9` / Valkey 9.1', '`redis-8` / Redis 8.8', 'default / Redis 7.0'],
+      [
+        ...counted.map(workload),
+        rowOf('Geometric mean', (peer) => geoMean(counted.flatMap((name) => figures[name][peer][figure].ratio ?? []))),
+        ...names.filter((name) => !counted.includes(name)).map(workload),
+      ],
+    );
+  };
 }
 
 function suites({ suites: { figures } }) {
@@ -97,21 +93,32 @@ function cold(results) {
     (part) => results[part].figures,
   );
   const { sextet, 'ioredis-mock': mock, 'redis-memory-server': spawned } = embedded.others;
-  const beside = (figure) => `ioredis-mock ${ms(mock[figure])}, redis-memory-server ${ms(spawned[figure])}`;
-  const pair = (cached, uncached) => `${ms(cached)} (${ms(uncached)})`;
-  const slowest = ({ slowest: name, slowestMs }) => `${ms(slowestMs)}, ${name}`;
-  // biome-ignore format: a table
-  return table(['Operation', 'sextet', 'Others'], [
-    ['`sextet-server` until its first PONG',              pair(start.ours, start.uncached), `Redis ${ms(start.real)}, an empty Node.js process ${ms(start.empty)}`],
-    ['The first SET in a test, with loading the modules', pair(sextet.first, sextet.uncached), beside('first')],
-    ['A second server',                                   ms(sextet.further), beside('further')],
-    ['Resetting 1,000 keys after ten changes',            ms(sextet.reset), beside('reset')],
-    ['`startCluster({ replicas: 1 })` in a new process',  pair(embedded.firstSix, embedded.uncachedSix), ''],
-    ['`npm start` until six nodes are ready',             ms(cluster.upMs), ''],
-    [`The first use of ${first.commands} commands, 0.3 s after the start`, `(${ms(first.ours.totalMs)})`, `Redis ${ms(first.real.totalMs)}`],
-    ['The slowest of them',                               `(${slowest(first.ours)})`, `Redis ${slowest(first.real)}`],
-    ['CPU for the first 10,000 SETs',                     ms(fresh.cpu.ours * 10), `Redis ${ms(fresh.cpu.real * 10)}`],
-  ]);
+  const rows = [
+    ['Start of `sextet-server`, until its first PONG', start.uncached, start.ours, start.real],
+    ['The first SET in a test, with loading the modules', sextet.uncached, sextet.first, spawned.first, mock.first],
+    ['A second server in that test', null, sextet.further, spawned.further, mock.further],
+    ['Resetting 1,000 keys after ten changes', null, sextet.reset, spawned.reset, mock.reset],
+    ['`startCluster({ replicas: 1 })` in a new process', embedded.uncachedSix, embedded.firstSix],
+    ['`npm start`, until six nodes are ready', null, cluster.upMs],
+    [
+      `The first use of ${first.commands} commands, 0.3 s after the start`,
+      first.ours.totalMs,
+      null,
+      first.real.totalMs,
+    ],
+    [
+      `The slowest of those commands (in sextet, ${first.ours.slowest})`,
+      first.ours.slowestMs,
+      null,
+      first.real.slowestMs,
+    ],
+    ['CPU for the first 10,000 SETs', null, fresh.cpu.ours * 10, fresh.cpu.real * 10],
+  ];
+  const columns = ['sextet, no code cache', 'sextet', 'Redis', 'ioredis-mock'];
+  return table(
+    ['Operation', ...columns],
+    rows.map(([title, ...times]) => [title, ...columns.map((_, i) => (times[i] ? ms(times[i]) : ''))]),
+  );
 }
 
 function defaults({ throughput, visits }) {
@@ -129,7 +136,7 @@ function defaults({ throughput, visits }) {
 function memory({ memory: { figures } }) {
   const withTtl = (what) => figures.cluster.find((shape) => shape.what === `${what}, with a TTL`);
   return table(
-    ['Data', 'Bytes per key', 'Beside Valkey', 'With a TTL'],
+    ['Data', 'Bytes per key', 'sextet / Valkey', 'sextet / Valkey, with a TTL'],
     figures.cluster
       .filter(({ what }) => withTtl(what))
       .map(({ what, bytes, ratio }) => [
@@ -145,6 +152,7 @@ function idle({ start, cluster: { figures } }) {
     ['Idle process', 'Resident MB', 'Share of a core'],
     [
       ['Server', fixed(start.figures.idleMb, 0), ''],
+      ['Cluster node, after 5 s', fixed(figures.early, 0), ''],
       ['Cluster node, after 25 s', fixed(Math.max(...figures.memory), 0), `${fixed(Math.max(...figures.idle), 1)}%`],
     ],
   );
@@ -173,27 +181,30 @@ function hardCases({ 'hard-cases': { figures } }) {
 }
 
 function shapes({ shapes: { figures, bars } }) {
-  const cell = (shape, name) => {
+  const cells = (shape, name) => {
     const { ours, valkey } = figures[shape][name];
-    const text = `${fixed(ours.growth, 1)} (${fixed(valkey.growth, 1)})`;
-    return bars.find(({ subject }) => subject === `${shape} ${name}`).isMet ? text : `**${text}**`;
+    const text = fixed(ours.growth, 1);
+    const { isMet } = bars.find(({ subject }) => subject === `${shape} ${name}`);
+    return [isMet ? text : `**${text}**`, fixed(valkey.growth, 1)];
   };
   const columns = Object.keys(figures);
   return table(
-    ['Operation', ...columns.map(capitalized)],
-    Object.keys(figures[columns[0]]).map((name) => [name, ...columns.map((shape) => cell(shape, name))]),
+    ['Operation', ...columns.map(capitalized).flatMap((shape) => [`${shape}, sextet`, `${shape}, Valkey`])],
+    Object.keys(figures[columns[0]]).map((name) => [name, ...columns.flatMap((shape) => cells(shape, name))]),
   );
 }
 
 function multiKey({ 'multi-key': { figures } }) {
-  const lines = Object.keys(figures);
-  const cell = ({ valkey }) => `${marked(valkey.perSecond.ratio)}, ${marked(valkey.perCpuSecond.ratio)}`;
   return table(
-    ['Workload', ...lines.map((line) => `Node.js ${line}`)],
-    Object.keys(figures[lines[0]]).map((name) => [
-      WORKLOADS[name].about,
-      ...lines.map((line) => cell(figures[line][name])),
-    ]),
+    ['Workload', 'Node.js', 'Throughput', 'Requests per CPU second'],
+    Object.entries(figures).flatMap(([line, workloads]) =>
+      Object.entries(workloads).map(([name, { valkey }]) => [
+        WORKLOADS[name].about,
+        line,
+        marked(valkey.perSecond.ratio),
+        marked(valkey.perCpuSecond.ratio),
+      ]),
+    ),
   );
 }
 
@@ -201,21 +212,26 @@ function search({ search: text, vectors }) {
   const rates = barsOf(text, 'search');
   const isWrite = ({ subject }) => subject.startsWith('HSET');
   const queries = rates.filter((bar) => !isWrite(bar)).sort((a, b) => a.value - b.value);
-  const named = ({ subject, value }) => `${fixed(value)} (${subject})`;
-  const middle = fixed(median(queries.map(({ value }) => value)));
-  const spread = `${named(queries[0])} to ${named(queries.at(-1))}, median ${middle}`;
-  const cost = (name) => fixed(vectors.figures[name].ours / vectors.figures[name].real);
-  const values = (bars) => bars.map(({ value }) => fixed(value)).join(', ');
-  // biome-ignore format: a table
-  return table(['Measurement', 'Result'], [
-    ['Rate of indexing new and changed documents',    values(rates.filter(isWrite))],
-    [`Rate of ${queries.length} kinds of query`,      spread],
-    ['`used_memory` and growth of resident memory',   values(barsOf(text, 'search memory'))],
-    ['Rate of FLAT queries',                          values(barsOf(vectors, 'vector command'))],
-    ['Rate of HNSW queries at the recall of EF 10, 50 and 200', values(barsOf(vectors, 'graph search'))],
-    ['Time to build a FLAT and an HNSW index',        ['FLAT', 'HNSW'].map((kind) => cost(`${kind} build, µs per vector`)).join(', ')],
-    ['Memory for vectors',                            range(barsOf(vectors, 'memory of a type').map(({ value }) => value))],
-  ]);
+  const titled = (bars, titles) => titles.map((title, i) => [title, fixed(bars[i].value)]);
+  const buildTime = (kind) => {
+    const { ours, real } = vectors.figures[`${kind} build, µs per vector`];
+    return [`Time to build the ${kind} index`, fixed(ours / real)];
+  };
+  const recalls = [10, 50, 200].map((ef) => `Rate of HNSW queries at the recall that RediSearch has with EF ${ef}`);
+  return table(
+    ['Measurement', 'sextet / RediSearch'],
+    [
+      ...titled(rates.filter(isWrite), ['Rate of indexing new documents', 'Rate of indexing changed documents']),
+      [`Median rate of ${queries.length} kinds of query`, fixed(median(queries.map(({ value }) => value)))],
+      [`Lowest of those rates (${queries[0].subject})`, fixed(queries[0].value)],
+      [`Highest of those rates (${queries.at(-1).subject})`, fixed(queries.at(-1).value)],
+      ...titled(barsOf(text, 'search memory'), ['`used_memory`', 'Growth of resident memory']),
+      ...titled(barsOf(vectors, 'vector command'), ['Rate of FLAT queries']),
+      ...titled(barsOf(vectors, 'graph search'), recalls),
+      ...['FLAT', 'HNSW'].map(buildTime),
+      ['Memory for vectors', range(barsOf(vectors, 'memory of a type').map(({ value }) => value))],
+    ],
+  );
 }
 
 function durability({ durable: { figures } }) {
@@ -232,23 +248,45 @@ function others({ modules, proxy, copy: { figures: copy } }) {
   const rates = (prefix) => modules.figures['P=16'].filter(({ test }) => test.startsWith(prefix)).map((it) => it.ratio);
   const proxied = (depth) =>
     barsOf(proxy, 'proxy').flatMap(({ subject, value }) => (subject.endsWith(depth) ? value : []));
-  const addedUs = (name) => fixed(proxy.figures.latency.find((each) => each.name === name).addedUs, 0);
-  // biome-ignore format: a table
-  return table(['Measurement', 'Result'], [
-    ['JSON commands at depth 16 / RedisJSON',         range(rates('JSON'))],
-    ['Bloom filters at depth 16 / RedisBloom',        range(rates('BF'))],
-    ['Resident memory of a JSON document / RedisJSON', range(modules.figures.memory.map(({ ratio }) => ratio))],
-    ['Throughput of the proxy / nutcracker',          `${range(proxied('P=1'))} at depth 1, ${range(proxied('P=16'))} at depth 16`],
-    ['Latency that the proxy adds for one client',    `${addedUs('sextet')} µs (nutcracker: ${addedUs('nutcracker')})`],
-    ["Time of `sextet copy` / a replica's full sync", `${fixed(copy.copySeconds / copy.syncSeconds)}, in ${fixed(copy.peakMB, 0)} MB`],
-  ]);
+  const addedUs = (name) => proxy.figures.latency.find((each) => each.name === name).addedUs;
+  return table(
+    ['Measurement', 'Compared with', 'Ratio'],
+    [
+      ['Throughput of JSON commands at depth 16', 'RedisJSON', range(rates('JSON'))],
+      ['Throughput of Bloom filters at depth 16', 'RedisBloom', range(rates('BF'))],
+      ['Resident memory of a JSON document', 'RedisJSON', range(modules.figures.memory.map(({ ratio }) => ratio))],
+      ['Throughput of the proxy at depth 1', 'nutcracker', range(proxied('P=1'))],
+      ['Throughput of the proxy at depth 16', 'nutcracker', range(proxied('P=16'))],
+      ['Latency that the proxy adds for one client', 'nutcracker', fixed(addedUs('sextet') / addedUs('nutcracker'))],
+      [
+        `Time of \`sextet copy\`, which uses ${fixed(copy.peakMB, 0)} MB`,
+        "a replica's full sync",
+        fixed(copy.copySeconds / copy.syncSeconds),
+      ],
+    ],
+  );
+}
+
+function explore({ explore: { figures } }) {
+  return table(
+    ['Search', 'Milliseconds'],
+    [
+      ['The default faults for ten commands, on a server', ms(figures.server)],
+      ['The same with a client that reconnects at once', ms(figures['server, immediate reconnect'])],
+      ['The default faults for ten commands, on six nodes', ms(figures.cluster)],
+      ['The orders of two actors with five commands each', ms(figures['two actors'])],
+    ],
+  );
 }
 
 export const TABLES = {
   method,
   suites,
   cold,
-  applications,
+  explore,
+  applications: applicationsBy('perSecond'),
+  'applications/cpu': applicationsBy('perCpuSecond'),
+  'applications/latency': applicationsBy('tailMs'),
   defaults,
   memory,
   idle,
@@ -270,7 +308,7 @@ export function writeTables(page, results) {
 export function writeSomeTables(page, results, names) {
   const source = `Measured at \`${results.machine.commit}\` on ${describeMachine(results.machine)}.`;
   return page.replace(REGION, (region, start, name, end) =>
-    names.includes(name) ? [start, TABLES[name](results), source, end].join('\n\n') : region,
+    names.includes(name.split('/')[0]) ? [start, TABLES[name](results), source, end].join('\n\n') : region,
   );
 }
 

@@ -26,16 +26,16 @@ function warmFigures(): string[] {
   const lowest = Math.min(...counted.flatMap(([, ...cells]) => cells.map((cell) => numbersIn(cell)[0])));
   return [
     `On ${counted.length} application workloads`,
-    `${redis7} times the throughput of Redis 7.0, ${redis8} of Redis 8.8 and ${valkey} of Valkey 9.1`,
-    `The slowest has ${lowest.toFixed(2)}`,
+    `${redis7} times that of Redis 7.0, ${redis8} times that of Redis 8.8 and ${valkey} times that of Valkey 9.1`,
+    `reaches ${lowest.toFixed(2)} of the real server's throughput`,
   ];
 }
 
 function coldFigures(): string[] {
   const suites = tables.suites.slice(1).map(([, uncached, , real]) => numbersIn(uncached)[0] / numbersIn(real)[0]);
-  const [[ours], [real]] = rowOf('cold', 'CPU for the first 10,000');
-  const [[firstCached, first], [mock]] = rowOf('cold', 'The first SET');
-  const [[cached, uncached]] = rowOf('cold', '`startCluster');
+  const [, [ours], [real]] = rowOf('cold', 'CPU for the first 10,000');
+  const [[first], [firstCached], , [mock]] = rowOf('cold', 'The first SET');
+  const [[uncached], [cached]] = rowOf('cold', '`startCluster');
   return [
     `${Math.min(...suites).toFixed(1)} to ${Math.max(...suites).toFixed(1)} times as long as with Redis`,
     `${(ours / real).toFixed(1)} times Redis' CPU`,
@@ -46,13 +46,19 @@ function coldFigures(): string[] {
 }
 
 function memoryFigures(): string[] {
-  const [server, node] = ['Server', 'Cluster node, after'].map((title) => rowOf('idle', title)[0][0]);
-  return [`An idle server uses about ${server} MB and a cluster node ${node} MB`];
+  const [server, node] = ['Server', 'Cluster node, after 5'].map((title) => rowOf('idle', title)[0][0]);
+  return [`An idle server uses about ${server} MB and a new cluster node ${node} MB`];
 }
 
 test('PERFORMANCE.md has every table, and names the commit', () => {
   expect(Object.keys(tables)).toEqual(Object.keys(TABLES));
   expect(tables.method[0]).toEqual(['Commit', expect.stringMatching(/^`[0-9a-f]{8,}`$/)]);
+});
+
+test('a cell has one figure or one range', () => {
+  const { method: _, ...measured } = tables;
+  const cells = Object.values(measured).flatMap((rows) => rows.slice(1).flatMap((row) => row.slice(1)));
+  expect(cells.filter((cell) => /\d/.test(cell) && !/^\**[\d,.]+( to [\d.]+|%)?\**$/.test(cell))).toEqual([]);
 });
 
 test('publishing one table names its commit and keeps the others', () => {
