@@ -147,7 +147,8 @@ async function exec(checks, _, slice) {
       ];
       const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 120_000 });
       const output = stdout + stderr;
-      const failed = new Set(output.slice(output.search(/ ran \d+ case/)).match(/[a-z-]+@\d+/g));
+      const report = output.slice(output.search(/ ran \d+ case/)).replace(/^Note: .*/gm, '');
+      const failed = new Set(report.match(/[a-z-]+@\d+/g));
       const real = await searchLasting(testOf(program, connect), fault, start);
       expectSame([...failed].sort().join(), real.failures.map((each) => each.case).join(), output);
       expectSame(status === 0, program.isRight, output);
