@@ -81,7 +81,7 @@ export type Fault =
   | 'open-slot'
   /** The server is down for 300 ms, keeps its data and forgets its scripts. Not a default. */
   | 'restart'
-  /** The primary dies and stays down, and a replica takes over seconds later. Needs replicas. Not a default. */
+  /** The primary crashes and stays down, and a replica takes over seconds later. Needs replicas. Not a default. */
   | 'dead-primary'
   /** The connection stays open and never answers, while new connections work. Not a default. */
   | 'silence'
@@ -93,7 +93,7 @@ export type Fault =
   | 'expiry'
   /** An actor stalls beyond the TTL of a key that it has used, such as its lock. Not a default. */
   | 'pause'
-  /** An actor dies before the command. Needs `together` or the option `check`. Not a default. */
+  /** An actor crashes before the command. Needs `together` or the option `check`. Not a default. */
   | 'crash';
 
 /** The options of `explore`. */

@@ -10,7 +10,6 @@ const STORE = 'STORE=key#1? STOREDIST=key#2?';
 const CENTRE = 'from(FROMMEMBER=member | FROMLONLAT=longitude_latitude{longitude:double latitude:double})';
 const SHAPE = `by(circle{BYRADIUS=radius:double ${UNIT}} | box{BYBOX=width:double height:double ${UNIT}})`;
 
-const RADIUS_COST = 'O(log N + C) for N members, C of them in nearby geohash cells; O(K log K) to sort or store K';
 const SEARCH_COST = 'O(log N + C) for N members, C of them in nearby geohash cells; O(K log K) to sort or store K';
 
 const ANY = ['6.2.0', 'Adds the ANY option.'] as const;
@@ -28,7 +27,7 @@ export const geoDocs = (): readonly DocRow[] => [
   ['geopos', 'O(K) for K given members', 'key#0 member*'],
   [
     'georadius',
-    RADIUS_COST,
+    SEARCH_COST,
     `key#0 longitude:double latitude:double radius:double ${UNIT} ${WITH} ${OLD_COUNT} ${ORDER} ${STORE}`,
     {
       history: [ANY, CAPITALS],
@@ -37,13 +36,13 @@ export const geoDocs = (): readonly DocRow[] => [
   ],
   [
     'georadius_ro',
-    RADIUS_COST,
+    SEARCH_COST,
     `key#0 longitude:double latitude:double radius:double ${UNIT} ${WITH} ${OLD_COUNT} ${ORDER}`,
     { history: [ANY], deprecated: ['6.2.0', '`GEOSEARCH ... BYRADIUS`'] },
   ],
   [
     'georadiusbymember',
-    RADIUS_COST,
+    SEARCH_COST,
     `key#0 member radius:double ${UNIT} ${WITH} ${COUNT} ${ORDER} ${STORE}`,
     {
       history: [CAPITALS],
@@ -52,7 +51,7 @@ export const geoDocs = (): readonly DocRow[] => [
   ],
   [
     'georadiusbymember_ro',
-    RADIUS_COST,
+    SEARCH_COST,
     `key#0 member radius:double ${UNIT} ${WITH} ${COUNT} ${ORDER}`,
     { deprecated: ['6.2.0', '`GEOSEARCH ... FROMMEMBER ... BYRADIUS`'] },
   ],

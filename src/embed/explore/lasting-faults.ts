@@ -21,7 +21,7 @@ import type { Target } from './target.js';
 const RESTART_MS = 300;
 /** A primary refuses keys for this long after its start (Redis: CLUSTER_WRITABLE_DELAY). */
 const WRITABLE_DELAY_MS = 2000;
-/** Stands in for the default node timeout of 15 s. The default retries of ioredis end sooner than either. */
+/** Replaces the default node timeout of 15 s. The default retries of ioredis end sooner than either. */
 const DETECTION_MS = 3000;
 /** The least time between FAIL and a replica's request for votes (Redis: clusterHandleSlaveFailover). */
 const ELECTION_MS = 500;

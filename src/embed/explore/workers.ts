@@ -1,6 +1,6 @@
 /**
  * Recognizes the workers that outlive a search, so that a reset leaves them blocked. A pop with the timeout 0 never
- * returns null on a real server, and bee-queue's worker stops for good when it does.
+ * returns null on a real server, and bee-queue's worker stops permanently when it does.
  *
  * A worker is known by the pop in which it waited before the search, because a fault gives it a new connection. The
  * keys of that pop are absent from the snapshot, so a reset cannot serve it. Stream readers are not spared, because

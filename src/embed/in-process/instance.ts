@@ -225,7 +225,7 @@ export class InProcessInstance implements Instance {
     this.node.setOutage(hasOutage);
   }
 
-  /** Closes the ports for good, and the connections of applications. The embedded API keeps working. */
+  /** Closes the ports permanently, and the connections of applications. The embedded API keeps working. */
   refuseClients(): void {
     this.isRefusing = true;
     for (const listener of this.listeners.splice(0)) listener.close();

@@ -53,7 +53,7 @@ function pingRandomNode(state: ClusterState, ctx: StepContext): void {
 
 /**
  * Resends MEET to a node that replies to pings but has not connected back to us. Such a node either missed our MEET or
- * timed out its side of the handshake. Retries stop for good once an inbound link has outlasted the handshake timeout,
+ * timed out its side of the handshake. Retries end once an inbound link has outlasted the handshake timeout,
  * so that they do not undo a later CLUSTER FORGET.
  */
 function retryMeet(state: ClusterState, node: Node, handshakeLimitMs: number, ctx: StepContext): void {

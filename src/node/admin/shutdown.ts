@@ -160,7 +160,7 @@ export class Shutdown implements ShutdownApi {
   private isSafe({ safe, force }: ShutdownOptions): boolean {
     const cluster = this.node.membership?.cluster;
     if (!safe || cluster?.role !== 'primary' || cluster.slots.countOf(cluster.shardPrimaryId) === 0) return true;
-    const risk = 'This node is a voting primary, and its slots are unavailable without it.';
+    const risk = 'This node is a voting primary, and its slots become unavailable when it stops.';
     this.node.log('warning', `${risk} ${force ? 'Exit anyway.' : "Can't exit."}`);
     return force || this.refuse();
   }

@@ -3,9 +3,9 @@ import { IMAGE_NAMES, type Match, matchImage } from '../../base/images.js';
 import { type LoadableModuleName, moduleOfPath } from '../../base/modules.js';
 import { type ProfileName, PROFILES } from '../../base/profiles.js';
 
+const TAG_HINT = 'an image may have a tag, as in redis:7, redis:8 or redis:7.4-alpine';
 /** Completes the sentence "… must be". */
-export const LIKE_NAMES =
-  `one of ${IMAGE_NAMES.join(', ')} ` + '(an image may have a tag, as in redis:7, redis:8 or redis:7.4-alpine)';
+export const LIKE_NAMES = `one of ${IMAGE_NAMES.join(', ')} (${TAG_HINT})`;
 
 /** `[REGISTRY/][PATH/]NAME[:TAG][@DIGEST]`. A mirror puts any path before the image's own name. */
 const REFERENCE = /^(?:[\w.-]+:\d+\/)?((?:[\w.-]+\/)*[a-z-]+)(?::([\w.-]+))?(?:@sha256:\w+)?$/;

@@ -29,7 +29,7 @@ export interface GradeOptions {
   readonly onProgress?: (progress: Progress) => void;
   /** Called when the student's code starts and stops running, so that a time limit can leave out the simulation. */
   readonly onStudentCode?: (isRunning: boolean) => void;
-  /** Without it, the message for a syntax error has no line. */
+  /** Needed for the line number in the message for a syntax error. */
   readonly locateSyntaxError?: SyntaxErrorLocator;
 }
 

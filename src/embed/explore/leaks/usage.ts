@@ -2,6 +2,7 @@
 import { keyCountsOf, parseInfo } from '../../../client/info.js';
 import { patternsOf } from '../../check/key-patterns.js';
 import { applicationClients, bytesOf, type CommandRunner, listOf } from '../../connection.js';
+import { LENGTH_COMMANDS } from '../length-commands.js';
 
 export const RESOURCES = {
   keys: { title: 'Keys without a TTL', advice: 'Delete them, or give them a TTL.' },
@@ -24,8 +25,6 @@ export interface Group {
 
 const SCAN_COUNT = 10_000;
 const NO_TTL = -1;
-/** Streams are left out, because libraries keep event logs in them and trim only after thousands of entries. */
-const LENGTH_COMMANDS: Readonly<Record<string, string>> = { hash: 'HLEN', list: 'LLEN', set: 'SCARD', zset: 'ZCARD' };
 
 /** What the application holds at one moment. */
 export class Usage {
@@ -68,7 +67,10 @@ export class Usage {
   private async addKey(runner: CommandRunner, database: number, key: Buffer): Promise<void> {
     if (Number(await runner.execute(['PTTL', key])) !== NO_TTL) return;
     this.add('keys', bytesOf(key));
-    const command = LENGTH_COMMANDS[bytesOf(await runner.execute(['TYPE', key]))];
+    const type = bytesOf(await runner.execute(['TYPE', key]));
+    // Libraries keep event logs in streams, and trim them only after thousands of entries.
+    if (type === 'stream') return;
+    const command = LENGTH_COMMANDS[type];
     if (command) this.add('elements', bytesOf(key), Number(await runner.execute([command, key])), database);
   }
 

@@ -5,6 +5,7 @@
 import { escapeControls } from '../../../base/text.js';
 import { executeAll } from '../../connection.js';
 import type { EmbeddedServer } from '../../in-process/server.js';
+import { LENGTH_COMMANDS } from '../length-commands.js';
 import { onlyReorders, type Schedule, scheduleName } from './changes.js';
 import { find, type KeyRef } from './keys.js';
 import { showValue } from './output.js';
@@ -22,13 +23,6 @@ export interface EndState {
   keys: Map<string, KeyState>;
 }
 
-const SIZE_COMMANDS: Readonly<Record<string, string>> = {
-  list: 'LLEN',
-  set: 'SCARD',
-  zset: 'ZCARD',
-  hash: 'HLEN',
-  stream: 'XLEN',
-};
 const MAX_SHOWN_LENGTH = 160;
 
 export async function keyStates(
@@ -41,7 +35,7 @@ export async function keyStates(
     if (found === null || key.node.isReplica) continue;
     const state = { hasTtl: Number.isFinite(found.db.expireAt(found.e)), size: 1 };
     states.set(showValue(key.name), state);
-    const command = SIZE_COMMANDS[found.db.typeName(found.e)];
+    const command = LENGTH_COMMANDS[found.db.typeName(found.e)];
     if (command === undefined) continue;
     const server = servers.find(({ instance }) => instance?.node === key.node);
     const commands = [

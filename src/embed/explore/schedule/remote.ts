@@ -34,7 +34,7 @@ export async function scheduleRemote(runner: ScheduleRunner, count: number, port
       else void runner.others().then(() => send('resume', value));
     });
   socket
-    .on('error', () => {})
+    .on('error', () => {}) // 'close' follows, and ends what is pending
     .on('close', () => {
       for (const end of endings.values()) end({ hasThrown: true, text: '(interrupted)' });
       for (const answer of probes) answer(false);
