@@ -202,7 +202,7 @@ export class Cluster {
     const isMisfiled = (node: Node): boolean => node.shardId !== '' && node.shardId !== state.shardIdOf(node);
     if (state.rules.repairsNodesConf && state.table.all().some(isMisfiled))
       ctx.saveDurably("a replica's shard ID differed from its primary's");
-    if (!this.isNew) return ctx.log('notice', `Restored the cluster state of node ${this.myId}`);
+    if (!this.isNew) return ctx.log('notice', `Node configuration loaded, I'm ${this.myId}`);
     ctx.log('notice', `Starting as a new cluster node with ID ${this.myId}`);
     ctx.saveDurably('new node');
   }

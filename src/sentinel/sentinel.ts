@@ -175,7 +175,7 @@ function onSaved(state: State, error: string | null): void {
   const waiting = state.afterSave ?? [];
   state.afterSave = null;
   state.saveFailure = error === null ? null : { at: state.now, error };
-  if (error === null) state.log('notice', 'Saved the state to the config file');
+  if (error === null) state.log('notice', 'Sentinel new configuration saved on disk');
   else state.log('warning', `The state is only in memory, because writing the config file failed: ${error}`);
   for (const then of waiting) then(error === null);
 }

@@ -89,7 +89,7 @@ describe('check-aof on a single file', () => {
       'Start checking Old-Style AOF',
       'AOF DIR/log format error',
       'AOF analyzed: filename=DIR/log, size=6, ok_up_to=0, ok_up_to_line=1, diff=6',
-      'AOF DIR/log is not valid. --fix cuts it after the last complete command.',
+      'AOF DIR/log is not valid. Use the --fix option to try fixing it.',
     ]);
   });
 
@@ -112,7 +112,7 @@ describe('check-aof on a single file', () => {
     expect(outcome.lines).toContain('AOF DIR/log is valid');
     const broken = await check({ log: Buffer.concat([rdb.subarray(0, 12), Buffer.from(VALID)]) });
     expect(broken.code).toBe(1);
-    expect(broken.lines).toContain('The file starts with a damaged RDB snapshot, which cannot be repaired.');
+    expect(broken.lines).toContain('RDB preamble of AOF file is not sane, and --fix cannot repair it.');
   });
 
   test('data appended during the check is ignored', () => {

@@ -74,7 +74,7 @@ test('a second process cannot use a locked nodes.conf, and a killed node restart
   await kill(first.child);
   const again = await start();
   expect(again.code).toBeNull();
-  expect(again.log).toContain('Restored the cluster state');
+  expect(again.log).toContain('Node configuration loaded');
   expect(idIn(again.log)).toBe(idIn(first.log));
   await kill(again.child);
 });

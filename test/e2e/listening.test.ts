@@ -56,7 +56,9 @@ describe('bind', () => {
     const outcome = await listenTo([`-${NOT_OURS}`, '127.0.0.1'], port);
     expect(placesOf(outcome)).toEqual(['127.0.0.1']);
     const reason = 'bind: Cannot assign requested address';
-    expect(outcome.notes).toEqual([`Can't listen on ${NOT_OURS}:${port}: ${reason}`]);
+    expect(outcome.notes).toEqual([
+      `Warning: Could not create server TCP listening socket ${NOT_OURS}:${port}: ${reason}`,
+    ]);
   });
 
   test('an unavailable address without a "-" prefix causes an error and closes the other listeners', async () => {
@@ -72,7 +74,7 @@ describe('bind', () => {
     const { listening, notes } = await listenTo(['-127.0.0.1'], port);
     expect(listening.ok).toBe(false);
     const reason = 'bind: Address already in use';
-    expect(notes).toEqual([`Can't listen on 127.0.0.1:${port}: ${reason}`]);
+    expect(notes).toEqual([`Warning: Could not create server TCP listening socket 127.0.0.1:${port}: ${reason}`]);
   });
 });
 

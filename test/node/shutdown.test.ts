@@ -67,7 +67,7 @@ describe('SHUTDOWN', () => {
     expect(ends).toEqual([]);
     expect(server.log).toEqual([
       ASKED,
-      'notice: Saving the final RDB snapshot.',
+      'notice: Saving the final RDB snapshot before exiting.',
       "warning: Can't save the snapshot (fsync): No space left on device",
       "warning: Error trying to save the DB, can't exit.",
       'warning: Errors trying to shut down the server. Check the logs for more information.',

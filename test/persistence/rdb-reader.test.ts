@@ -144,7 +144,7 @@ function moment(ms: number): number[] {
 
 describe('the loader rejects', () => {
   const cases: [string, Buffer, string][] = [
-    ['a file with a wrong signature', Buffer.from('RUBIS0010'), 'Wrong signature: this is not an RDB file'],
+    ['a file with a wrong signature', Buffer.from('RUBIS0010'), 'Wrong signature trying to load DB from file'],
     ['a newer RDB version', Buffer.from('REDIS0099'), "Can't handle RDB format version 99"],
     ['a version with a flipped bit', Buffer.from('REDIS001\xb0', 'latin1'), "Can't handle RDB format version 1"],
     ['a non-numeric version', Buffer.from('REDISabcd'), "Can't handle RDB format version 0"],

@@ -301,7 +301,7 @@ test('a failed CONFIG SET tls-port or bind logs the reason and keeps the listene
   const other = createPlainServer().listen(0, '127.0.0.1');
   await once(other, 'listening');
   const taken = (other.address() as AddressInfo).port;
-  const opening = "Can't listen on";
+  const opening = 'Warning: Could not create server TCP listening socket';
   await expect(server.command('CONFIG', 'SET', 'tls-port', taken)).rejects.toThrow('Unable to listen on this port');
   expect(server.log.join('\n')).toContain(`${opening} 127.0.0.1:${taken}: bind: Address already in use`);
   await expect(server.command('CONFIG', 'SET', 'bind', '192.0.2.1')).rejects.toThrow('Failed to bind');

@@ -159,8 +159,7 @@ class AofChecker {
     if (form === 'rdb') {
       const rdb = await checkRdbFile(part.path, this.terminal);
       if (rdb === null) return 'failed';
-      if (rdb.damage !== null)
-        return this.failed('The file starts with a damaged RDB snapshot, which cannot be repaired.');
+      if (rdb.damage !== null) return this.failed('RDB preamble of AOF file is not sane, and --fix cannot repair it.');
       this.print('RDB preamble is OK, proceeding with AOF tail...');
       offset = rdb.endsAt;
     }
@@ -220,7 +219,7 @@ class AofChecker {
     // Refuse to repair a file in another format, because --fix would truncate it to zero bytes.
     if (other !== null) return this.failed(`${other} It cannot be repaired.`);
     if (this.shouldFix) return this.fix(part, bytes, validUpTo);
-    return this.failed(`AOF ${part.name} is not valid. --fix cuts it after the last complete command.`);
+    return this.failed(`AOF ${part.name} is not valid. Use the --fix option to try fixing it.`);
   }
 
   private async fix({ name, path, isLast }: Part, bytes: number, soundUpTo: number): Promise<CheckResult> {

@@ -25,7 +25,7 @@ const ROUTINE = [
   /^(Currently unable to failover: Waiting|\w{40} voted for )/,
   /^Manual failover(:| requested)/,
   /^(Connection with (master|replica).* lost|Replicas can resume history|The primary continues under)/,
-  /^(Diskless rdb transfer, done|The snapshot has been sent)/,
+  /^(Diskless rdb transfer, done|Background RDB transfer terminated with success)/,
 ];
 
 /** Returns the absolute path of the `logfile` directive, or null. */

@@ -90,7 +90,7 @@ export const memoryDoctor: Handler = (_request, reply, _db, session) => {
 };
 
 export const memoryMallocStats: Handler = (_request, reply) => {
-  reply.bulkText('sextet keeps its keys in an arena. See MEMORY STATS.');
+  reply.bulkText('sextet allocates its keys in an arena. See MEMORY STATS.');
 };
 
 /** MEMORY PURGE releases empty arena segments immediately, and sparse ones in the background. */

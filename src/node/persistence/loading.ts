@@ -129,7 +129,7 @@ export class StartupLoader {
   }
 
   private logAofLoaded(): void {
-    this.node.log('notice', `DB loaded from the AOF: ${this.seconds} seconds`);
+    this.node.log('notice', `DB loaded from append only file: ${this.seconds} seconds`);
     this.openAof();
   }
 

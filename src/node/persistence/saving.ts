@@ -272,7 +272,7 @@ export class Saving implements SavingApi {
 
   /** Saves at shutdown. Returns false on failure. */
   saveForShutdown(): boolean {
-    this.node.log('notice', 'Saving the final RDB snapshot.');
+    this.node.log('notice', 'Saving the final RDB snapshot before exiting.');
     return this.saveBlocking();
   }
 

@@ -130,7 +130,7 @@ export class SocketSync extends FullSync {
     const { node, clients } = this;
     this.broadcast(this.mark);
     node.log('warning', `Diskless rdb transfer, done reading from pipe, ${clients.size} replicas still up.`);
-    node.log('notice', 'The snapshot has been sent');
+    node.log('notice', 'Background RDB transfer terminated with success');
     for (const client of [...clients]) {
       const name = node.replication.replicas.nameOf(client);
       const feed = node.replication.scheduler.stateOf(client);

@@ -224,7 +224,7 @@ export class SyncScheduler {
     if (feed.rdbOnly) return this.closeRdbOnly(client);
     feed.stage = 'online';
     feed.ackedAt = this.node.host.monotonicMs();
-    this.log('notice', `Replica ${replication.replicas.nameOf(client)} has finished its full sync`);
+    this.log('notice', `Synchronization with replica ${replication.replicas.nameOf(client)} succeeded`);
     this.node.clusterApi?.setSlot.sendOpenSlots();
     if (this.node.config.profile.pingsEmptyStream && replication.history.offset === 0) replication.pingReplicas();
     replication.replicas.wake();

@@ -40,7 +40,7 @@ export const NO_HEADER: RdbHeader = { flavor: REDIS, version: 0 };
 
 /** The errors for a wrong signature and for an unknown version. */
 export const HEADER_ERRORS = {
-  signature: 'Wrong signature: this is not an RDB file',
+  signature: 'Wrong signature trying to load DB from file',
   version: "Can't handle RDB format version",
 } as const;
 

@@ -227,7 +227,7 @@ type ListenError = Pick<NodeJS.ErrnoException, 'code' | 'syscall' | 'message'>;
 /** Formats the log line for a `bind` address that could not be opened. */
 function notListening(written: string, port: number, error: ListenError): string {
   const address = written.startsWith('-') ? written.slice(1) : written;
-  return `Can't listen on ${address}:${port}: ${describeError(error)}`;
+  return `Warning: Could not create server TCP listening socket ${address}:${port}: ${describeError(error)}`;
 }
 
 function describeError(error: ListenError): string {

@@ -88,7 +88,7 @@ export async function openClientPorts<Client>(node: ClientAcceptor<Client>, deps
   );
   if (!(await ports.open())) return false;
   if (config.unixsocket === '') {
-    if (ports.count === 0) note('The server would not listen at all. Set port, tls-port or unixsocket.');
+    if (ports.count === 0) note('Configured to not listen anywhere, exiting. Set port, tls-port or unixsocket.');
     return ports.count > 0;
   }
   const atPath = plaintextListener({ ...context, unixPath: config.unixsocket }, deps);

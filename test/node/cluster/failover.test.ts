@@ -83,7 +83,7 @@ test.each([10, 200_000])(
     primary.node.storage.libraries.load(libraryOf('a', 'x'.repeat(bytes)), 'append');
     primary.node.replication.beginNewHistory();
     sim.advance(100);
-    expect(primary.log.join('\n')).toContain('has finished its full sync');
+    expect(primary.log.join('\n')).toMatch(/Synchronization with replica \S+ succeeded/);
     expect(replica.node.storage.libraries.size).toBe(0);
     expect(replica.node.engine.size).toBe(1);
   },

@@ -63,7 +63,7 @@ describe('the server log', () => {
     expect(log).toContain(
       'dump.rdb is compressed with gzip. To decompress it: mv dump.rdb dump.rdb.gz && gunzip dump.rdb.gz',
     );
-    expect(log).toContain('Wrong signature: this is not an RDB file');
+    expect(log).toContain('Wrong signature trying to load DB from file');
   });
 
   test('identifies a gzip-compressed AOF', () => {

@@ -12,7 +12,7 @@ import { migrateOptionsOf } from './options.js';
 export async function reshard(context: Context, cluster: Cluster): Promise<boolean> {
   const { options } = context;
   if (!(await printCheck(context, cluster)))
-    throw new Refusal('*** No slot was moved, because the check failed. Run --cluster fix first.', 'stderr');
+    throw new Refusal('*** Please fix your cluster problems with --cluster fix. No slot was moved.', 'stderr');
   const owners = ownersOf(cluster);
   const count = options.clusterSlots || (await askForCount(context));
   let targetId = options.clusterTo;
@@ -78,7 +78,7 @@ export async function rebalance(context: Context, cluster: Cluster): Promise<boo
   const threshold = numberOf('--cluster-threshold', options.clusterThreshold.replace(/%$/, ''));
   const given = new Map(options.clusterWeights.map((text) => parseWeight(context, cluster, text)));
   if (!(await printCheck(context, cluster, { listsNodes: false })))
-    throw new Refusal('*** No slot was moved, because the check failed. Run --cluster fix first.');
+    throw new Refusal('*** Please fix your cluster problems with --cluster fix. No slot was moved.');
   const owners = ownersOf(cluster).filter(({ slots }) => options.clusterUsesEmpty || slots.length > 0);
   const weights = new Map(owners.map((owner) => [owner, given.get(owner.id) ?? 1]));
   const total = [...weights.values()].reduce((sum, weight) => sum + weight, 0);

@@ -347,7 +347,7 @@ export class AppendLog {
       if (shouldLog) node.log('warning', text);
     };
     let kept = 0;
-    if (written === 0) warn(`Can't write to the AOF: ${error}`);
+    if (written === 0) warn(`Error writing to the AOF file: ${error}`);
     else {
       warn(`The AOF took only ${written} of ${this.buffered} bytes`);
       kept = this.undoShortWrite(file, warn) ? 0 : written;
@@ -453,7 +453,7 @@ export class AppendLog {
   private syncEnded(number: number, error: FileError | null): void {
     const { node, fsyncFailures } = this;
     if (error === null || !fsyncFailures.record(number, error.message)) return;
-    node.log('warning', `Can't fsync the AOF: ${error.message}`);
+    node.log('warning', `Fail to fsync the AOF file: ${error.message}`);
     node.writeGuard.update();
   }
 

@@ -231,7 +231,7 @@ export class Rewriting {
     directory.removeHistory();
     this.status = 'ok';
     this.limit.failures = 0;
-    node.log('notice', 'The rewritten AOF is in use');
+    node.log('notice', 'Background AOF rewrite finished successfully');
   }
 
   /** Renames the temporary files and persists the new manifest. Returns false on failure. */

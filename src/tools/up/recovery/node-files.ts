@@ -63,7 +63,7 @@ const TAIL_BYTES = 16_384;
 /** An RDB file records its time in whole seconds. */
 const SECOND_MS = 1000;
 const SAVED = 'DB saved on disk';
-/** The second form is in the logs of Redis, and of sextet up to 0.2.0. */
+/** The first form is in the logs of some builds between 0.2.0 and 0.3.0. */
 const AOF_SYNCED = /Syncing the AOF|fsync\(\) on the AOF/;
 
 export class NodeFiles {

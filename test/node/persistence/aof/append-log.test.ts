@@ -124,7 +124,7 @@ describe('appendfsync always', () => {
     server.cmd('SET k v');
     expect(server.exits).toEqual([1]);
     expect(server.log.slice(-2)).toEqual([
-      "warning: Can't write to the AOF: No space left on device",
+      'warning: Error writing to the AOF file: No space left on device',
       "warning: Exiting: 'appendfsync always' forbids replying to writes that are not in the AOF.",
     ]);
   });
@@ -232,7 +232,7 @@ describe('when the disk is full', () => {
     server.disk.isFull = true;
     server.cmd('SET k 1');
     server.pass(29_000);
-    const told = (): number => server.log.filter((line) => line.includes("Can't write to the AOF")).length;
+    const told = (): number => server.log.filter((line) => line.includes('Error writing to the AOF file')).length;
     expect(told()).toBe(1);
     server.pass(3000);
     expect(told()).toBe(2);

@@ -7,7 +7,7 @@ import { ServerWithFiles } from '../server-with-files.js';
 import { INCR, MANIFEST, serverWithAof, textOf, written } from './aof-server.js';
 
 const MISCONF = '-MISCONF Errors writing to the AOF file: Input/output error\r\n';
-const FAILED = "warning: Can't fsync the AOF: Input/output error";
+const FAILED = 'warning: Fail to fsync the AOF file: Input/output error';
 
 /** Creates a server whose disk fails the next `faults` operations whose names start with `only`. */
 function serverOn(...conf: readonly string[]) {

@@ -53,7 +53,7 @@ test('a restart restores the data with its TTLs and omits expired keys', () => {
   expect(next.cmd('EXISTS soon')).toBe(':0\r\n');
   expect(next.log.slice(-3)).toEqual([
     expect.stringMatching(/^notice: DB loaded from incr file appendonly\.aof\.1\.incr\.aof: 0\.\d{3} seconds$/),
-    expect.stringMatching(/^notice: DB loaded from the AOF: 0\.\d{3} seconds$/),
+    expect.stringMatching(/^notice: DB loaded from append only file: 0\.\d{3} seconds$/),
     'notice: Opening appendonly.aof.1.incr.aof for new writes',
   ]);
 });

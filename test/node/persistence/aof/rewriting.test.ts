@@ -48,7 +48,7 @@ describe('BGREWRITEAOF', () => {
         `notice: Renamed the temporary AOF base file ${temp} to appendonly.aof.2.base.${form}`,
         'notice: Deleting appendonly.aof.1.incr.aof, which a newer base file replaces',
         `notice: Deleting appendonly.aof.1.base.${form}, which a newer base file replaces`,
-        'notice: The rewritten AOF is in use',
+        'notice: Background AOF rewrite finished successfully',
       ]);
       expectSameAfterStart(server);
     },
@@ -326,7 +326,7 @@ describe('SHUTDOWN', () => {
     server.cmd('SHUTDOWN NOSAVE');
     expect(server.exits).toEqual([0]);
     expect(Buffer.from(server.disk.durable(INCR) ?? []).toString()).toContain('later');
-    expect(server.log).toContain('notice: Syncing the AOF to disk.');
+    expect(server.log).toContain('notice: Calling fsync() on the AOF file.');
   });
 
   test('is rejected while the initial AOF is being written, unless FORCE is given', () => {
