@@ -55,7 +55,7 @@ describe('describePsync()', () => {
   test.each<[PsyncRequest, string[]]>([
     [
       { id: OURS, offset: 801 },
-      ['notice: Replica 10.0.0.9:7001 resumes from the backlog. ' + 'It missed 200 bytes, from offset 801.'],
+      ['notice: Replica 10.0.0.9:7001 resumes from the backlog. It missed 200 bytes, from offset 801.'],
     ],
     [
       { id: STRANGE, offset: 801 },

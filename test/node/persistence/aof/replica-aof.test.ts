@@ -110,7 +110,7 @@ describe('if the AOF cannot be restarted after a full sync', () => {
     all.advance(1000);
     expect([tries(), exits]).toEqual([10, [1]]);
     expect(replica.log.at(-1)).toBe(
-      'warning: FATAL: every attempt to restart the AOF ' + 'after the full sync has failed. Exiting now.',
+      'warning: FATAL: every attempt to restart the AOF after the full sync has failed. Exiting now.',
     );
   });
 
