@@ -450,7 +450,7 @@ export const PARTS = [
   part('words', 'only listed text equals that of the real programs (Linux x86-64)', js('words/run.mjs'), {
     ci: [12, ''],
   }),
-  part('matched-lines', "the lines that launchers look for equal Redis 7.0's", js('words/matched-lines.mjs'), {
+  part('matched-lines', 'sextet and Redis 7.0 print what launchers look for', js('words/matched-lines.mjs'), {
     ci: [6, ''],
   }),
   part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), {

@@ -14,6 +14,8 @@ import { freePort, PROJECT, serverCommand, startServer, stopAll } from '../../su
 import { until } from '../../support/until.mjs';
 
 const TIMEOUT_MS = 60_000;
+/** The npm package redis-server takes the first of these phrases in the output as the result of a start. */
+const START_RESULT = /ready to accept|already in use|not listen|error|denied|can't/i;
 
 const start = (kind, config, options) => startServer({ kind, config: { loglevel: 'notice', ...config }, ...options });
 const tool = (kind, name) =>
@@ -25,6 +27,7 @@ function expectRefusal([program, ...args], cwd, pattern, stream = 'stdout') {
   const result = spawnSync(program, args.map(String), { cwd, encoding: 'utf8', timeout: TIMEOUT_MS });
   expectMatch(result[stream], pattern, stream);
   expectSame(result.status, 1, 'the exit code');
+  return result[stream];
 }
 
 const CASES = {
@@ -35,6 +38,14 @@ const CASES = {
     expectRefusal([...server, port], dir, /Could not create server TCP listening socket .* Address already in use/);
     writeFileSync(join(dir, 'dump.rdb'), 'This is not a snapshot.');
     expectRefusal([...server, await freePort()], dir, /Wrong signature trying to load DB from file/);
+  },
+
+  async 'the result of a start comes before any other phrase that a launcher reacts to'(kind, dir) {
+    const running = await start(kind, { 'cluster-enabled': 'yes', appendonly: 'yes' });
+    await logged(running, START_RESULT);
+    expectSame(running.log().match(START_RESULT)[0], 'Ready to accept', 'a free port');
+    const second = [...(await serverCommand(kind)), '--bind', '127.0.0.1', '--port', running.port];
+    expectSame(expectRefusal(second, dir, START_RESULT).match(START_RESULT)[0], 'already in use', 'a port in use');
   },
 
   async 'the full sync of a replica with an AOF'(kind) {
