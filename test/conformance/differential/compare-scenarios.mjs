@@ -5,6 +5,7 @@
  *
  * A scenario fails if it differs in three runs. Shrinking removes steps, then requests, then lines of scripts.
  */
+import { startServer } from '../../support/launcher.mjs';
 import { compareWithRedis, CONFIG, LIMITS } from './server-pair.mjs';
 import { areClose, spanToleranceOf } from './clocks.mjs';
 import { affectsLag, withoutLag, wokeWithoutEntries } from './departures.mjs';
@@ -13,6 +14,8 @@ import { Side } from './side.mjs';
 const SHOWN = 12;
 const NAP_MS = 60;
 const RERUNS = 2;
+/** Redis converts a script's result outside a protected call, and exits if an `__index` of the result fails. */
+const LUA_PANIC = 'PANIC: unprotected error in call to Lua API';
 const WRITTEN = {
   ...CONFIG,
   appendonly: 'yes',
@@ -33,21 +36,27 @@ export const CHOICES = {
 export async function compareScenarios(cases, makeScenario, seconds = Number.POSITIVE_INFINITY) {
   const until = Date.now() + seconds * 1000;
   await compareWithRedis(WRITTEN, async (servers) => {
-    const counts = { passed: 0, failed: 0 };
+    const counts = { passed: 0, failed: 0, uncompared: 0 };
     const sides = await Promise.all(servers.map(Side.of));
     const [dumps] = await Promise.all(sides.map((side) => side.dumps()));
     for (let i = 0; i < cases && Date.now() < until; i++)
       await runScenario(sides, { ...timed(makeScenario(i, dumps)), until }, counts);
-    const left = cases - counts.passed - counts.failed;
+    const left = cases - counts.passed - counts.failed - counts.uncompared;
     if (left > 0) console.log(`\ntime limit reached: ${left} cases were not run`);
     return counts;
   });
 }
 
 async function runScenario(sides, scenario, counts) {
-  const first = await compare(sides, scenario).catch((cause) => {
-    throw new Error(`seed ${scenario.seed} did not run to its end`, { cause });
-  });
+  const [theirs, ours] = await Promise.allSettled(sides.map((side) => side.tell(scenario)));
+  if (ours.status === 'fulfilled' && theirs.status === 'rejected' && sides[0].server.log().includes(LUA_PANIC)) {
+    console.log(`seed ${scenario.seed} is not compared: Redis exited with a Lua panic, and sextet ran it to its end`);
+    sides[0] = await Side.of(await startServer({ kind: 'real', config: WRITTEN }));
+    return void counts.uncompared++;
+  }
+  const cause = ours.reason ?? theirs.reason;
+  if (cause !== undefined) throw new Error(`seed ${scenario.seed} did not run to its end`, { cause });
+  const first = firstDifference(scenario, theirs.value, ours.value);
   const found = first === null ? null : await confirmDifference(sides, scenario, first.what);
   if (found === null) return void counts.passed++;
   counts.failed++;

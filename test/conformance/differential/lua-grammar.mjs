@@ -283,6 +283,8 @@ export class ScriptMaker {
     const { random } = this;
     const [name, ...args] = makeRequest(random.pick(trees), random, POOLS).map((arg) => arg.toString('latin1'));
     if (trees === COMMANDS && BAGS.test(name)) return this.#command(trees);
+    // HELP has our own wording, which cannot be masked once a script has processed it. run.mjs compares its syntax.
+    if (args.length === 1 && /^HELP$/i.test(args[0])) return this.#command(trees);
     const words = args.map((arg) => (/^-?[1-9]\d{0,18}$/.test(arg) && random.below(2) === 0 ? arg : quoted(arg)));
     return [/^SORT(_RO)?$/i.test(name) ? withErrnoCleared(quoted(name)) : quoted(name), ...words].join(', ');
   }

@@ -5,7 +5,7 @@
  *
  * A case is a scenario (see compare-scenarios.mjs) in which a RESP2 client and a RESP3 client run `--length` scripts
  * through EVAL, EVALSHA, EVAL_RO, transactions and functions. lua-grammar.mjs generates the scripts. No case starts
- * after `--limit` seconds. Some scripts crash Redis itself.
+ * after `--limit` seconds. A case that makes Redis panic is reported, and counts as neither passed nor failed.
  */
 import { createHash } from 'node:crypto';
 import { parseArgs } from 'node:util';
