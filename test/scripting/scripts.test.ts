@@ -121,6 +121,12 @@ test('the format of a verbatim string returned by a script is padded or truncate
   expect(replies).toEqual(['txt', '10 ', 'mar', 'a  '].map((format) => `=5\r\n${format}:x\r\n`));
 });
 
+test.each(['1', 'error', 'function() return true end'])('a returned error ignores the __index %s', (index) => {
+  const client = new TestNode().connect();
+  expect(client.run('EVAL', `return setmetatable({err = 'X y'}, {__index = ${index}})`, '0')).toBe('-X y\r\n');
+  expect(client.cmd('INFO errorstats')).toContain('errorstat_X:count=1');
+});
+
 test('an error returned by a script is counted in errorstats unless ignore_error_stats_update is true', () => {
   const client = new TestNode().connect();
   for (const received of ['true', 'false', 'nil'])

@@ -14,8 +14,8 @@ import { Side } from './side.mjs';
 const SHOWN = 12;
 const NAP_MS = 60;
 const RERUNS = 2;
-/** Redis converts a script's result outside a protected call, and exits if an `__index` of the result fails. */
-const LUA_PANIC = 'PANIC: unprotected error in call to Lua API';
+/** Some scripts crash Redis, such as one that returns an error table with a failing `__index`. */
+const CRASH = /PANIC: unprotected error in call to Lua API|REDIS BUG REPORT/;
 const WRITTEN = {
   ...CONFIG,
   appendonly: 'yes',
@@ -49,9 +49,13 @@ export async function compareScenarios(cases, makeScenario, seconds = Number.POS
 
 async function runScenario(sides, scenario, counts) {
   const [theirs, ours] = await Promise.allSettled(sides.map((side) => side.tell(scenario)));
-  if (ours.status === 'fulfilled' && theirs.status === 'rejected' && sides[0].server.log().includes(LUA_PANIC)) {
-    console.log(`seed ${scenario.seed} is not compared: Redis exited with a Lua panic, and sextet ran it to its end`);
-    sides[0] = await Side.of(await startServer({ kind: 'real', config: WRITTEN }));
+  if (ours.status === 'fulfilled' && theirs.status === 'rejected' && CRASH.test(sides[0].server.log())) {
+    console.log(`seed ${scenario.seed} is not compared: Redis crashed, and sextet ran it to its end`);
+    // Both are replaced, because some Lua state outlives a scenario.
+    for (const [i, { server }] of sides.entries()) {
+      await server.stop();
+      sides[i] = await Side.of(await startServer({ kind: server.kind, config: WRITTEN }));
+    }
     return void counts.uncompared++;
   }
   const cause = ours.reason ?? theirs.reason;

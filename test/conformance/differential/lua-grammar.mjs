@@ -15,7 +15,7 @@ const DEPTH = 3;
 /** One placeholder in this many gets a value of a random kind. */
 const MUTATION_RATE = 40;
 
-/** The first line of every script. `show` omits the sign of a NaN, which differs once it is parsed (DIFFERENCES.md). */
+/** Starts every script. `show` and `text` omit the sign of a NaN, which differs once it is parsed (DIFFERENCES.md). */
 const PRELUDE = `
 local out, a, b, c, d = {}, 7, 'word', {1, 'two', {3}}, false
 local function weigh(v, left)
@@ -53,6 +53,7 @@ local function note(...)
   return ...
 end
 local function text(v)
+  if v ~= v then return 'nan' end
   local kind = type(v)
   return (kind == 'number' or kind == 'string' or kind == 'boolean') and tostring(v) or kind
 end
@@ -91,7 +92,7 @@ const PLAIN = {
       "function(x) error('lost') end",
       'function(x) error({err = text(x)}) end', 'function(x, y) return x < y end', 'select', 'pcall'],
   x: ['a', 'b', 'c', 'd'],
-  k: ['1', '2', '3', "'a'", "'b'", "'err'", "'ok'", "'map'", "'set'", "'double'", '-1', '1.5', 'true', 'a', 'b'],
+  k: ['1', '2', '3', "'a'", "'b'", "'err'", "'ok'", "'map'", "'set'", "'big_number'", '-1', '1.5', 'true', 'a', 'b'],
   i: ['0', '1', '2', '3', '5', '-1', '-2', '10', '65', '97', '255', '256', '1.5', '-0.5', '16', '36', '2^30'],
   w: ['0', '1', '2', '3', '4', '6', '-1'],
   p: ["'a'", "'%a+'", "'(%w+)=(%w+)'", "'^%s*(.-)%s*$'", "'.'", "'()'", "'[^,]*'", "'%d'", "'[a-c]+'", "'%b()'",
@@ -140,7 +141,9 @@ const NESTED = {
       'redis.error_reply($s)', 'redis.status_reply($s)', '{$f($v)}', '{unpack($t)}', '{unpack($t, $w, $w)}',
       '{string.byte($s, 1, 5)}',
       '{cmsgpack.unpack(cmsgpack.pack($v, $v))}', '{string.find($s, $p, $i, $b)}', 'setmetatable($t, {__index = $t})',
-      "setmetatable($t, {__index = function(t, key) return $v end})", '{err = $s, ignore_error_stats_update = $b}',
+      // Only Redis asks `__index` for this field (docs/DIFFERENCES.md).
+      "setmetatable($t, {__index = function(t, key) if key ~= 'ignore_error_stats_update' then return $v end end})",
+      '{err = $s, ignore_error_stats_update = $b}',
       '{redis.pcall($c)}',
       "{struct.unpack('>I2s', $s)}", 'cjson.decode(cjson.encode($t))'],
   b: ['$v == $v', '$v ~= $v', '$n < $n', '$s < $s', '$n >= $n', 'not $v', '$v and $v', '$v or $v', 'rawequal($v, $v)',

@@ -5,7 +5,7 @@
  *
  * A case is a scenario (see compare-scenarios.mjs) in which a RESP2 client and a RESP3 client run `--length` scripts
  * through EVAL, EVALSHA, EVAL_RO, transactions and functions. lua-grammar.mjs generates the scripts. No case starts
- * after `--limit` seconds. A case that makes Redis panic is reported, and counts as neither passed nor failed.
+ * after `--limit` seconds. A case that crashes Redis is reported, and counts as neither passed nor failed.
  */
 import { createHash } from 'node:crypto';
 import { parseArgs } from 'node:util';
@@ -63,6 +63,7 @@ function mutated(script, random) {
   if (random.below(30) > 0 || /^(while|repeat)/m.test(script)) return script;
   const from = script.indexOf('\n') + 1;
   const at = from + random.below(script.length - from);
+  if (script.endsWith('0x', at)) return script; // `0x` without digits is a known difference (docs/DIFFERENCES.md)
   return (
     script.slice(0, at) +
     random.pick(['', '', '(', ')', "'", ' end ', '=', '\\', '\0', ']]']) +
