@@ -121,6 +121,12 @@ test('the format of a verbatim string returned by a script is padded or truncate
   expect(replies).toEqual(['txt', '10 ', 'mar', 'a  '].map((format) => `=5\r\n${format}:x\r\n`));
 });
 
+test('tostring shows the sign of a NaN', () => {
+  // The processor decides which of the two is negative.
+  const script = "local t = {tostring(0/0), tostring(-(0/0))} table.sort(t) return table.concat(t, ' ')";
+  expect(new TestNode().connect().run('EVAL', script, '0')).toBe('$8\r\n-nan nan\r\n');
+});
+
 test.each(['1', 'error', 'function() return true end'])('a returned error ignores the __index %s', (index) => {
   const client = new TestNode().connect();
   expect(client.run('EVAL', `return setmetatable({err = 'X y'}, {__index = ${index}})`, '0')).toBe('-X y\r\n');
