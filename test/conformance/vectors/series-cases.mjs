@@ -74,6 +74,7 @@ class Cases {
   range(isReversed = false) {
     const { maybe, pick } = this;
     const bounds = this.bounds();
+    const isLatestWrong = bounds[1] === 0 || (isReversed && bounds.join('') !== '-+');
     const isFiltered = !this.isWeighted && this.random() < 0.25;
     const aggregation = [
       ...maybe(0.3, 'ALIGN', pick('-', 'end', this.past())),
@@ -83,7 +84,7 @@ class Cases {
     ];
     return [
       ...bounds,
-      ...this.unlessWeighted(isReversed && bounds.join('') !== '-+' ? 0 : 0.4, 'LATEST'),
+      ...this.unlessWeighted(isLatestWrong ? 0 : 0.4, 'LATEST'),
       ...maybe(isFiltered ? 0.5 : 0, 'FILTER_BY_TS', this.now, ...times(9, this.past)),
       ...maybe(isFiltered ? 0.6 : 0, 'FILTER_BY_VALUE', pick(0, '-inf', 2), pick(3, 50.5)),
       ...maybe(0.2, 'COUNT', 1 + this.below(5)),

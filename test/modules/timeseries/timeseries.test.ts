@@ -189,6 +189,12 @@ test('a NaN closes the bucket of a rule, and a bucket without numbers is not wri
   expect(run('DEBUG RELOAD; TS.ADD a 25 1; TS.RANGE b - + LATEST')).toBe('0,9,20,1');
 });
 
+test('LATEST includes the open bucket at time 0 in a range that ends at 0', () => {
+  const { run } = start();
+  run('TS.CREATE a; TS.CREATE b; TS.CREATERULE a b AGGREGATION max 10; TS.ADD a 3 7');
+  expect(run('TS.RANGE b - 0 LATEST')).toBe('0,7');
+});
+
 test.each([
   ['redis-8', 'count', '1,1,2,0'],
   ['valkey-9', 'count', '1,1,2,NaN'],
