@@ -81,7 +81,9 @@ slowOnPosix('a subprocess cluster supports pause(), failover() and moveSlot(), a
 });
 
 test.runIf(LONG)('startServer() rejects after 20 seconds if the default user is disabled', async () => {
-  await expect(startServer({ isolation, config: { user: 'default off' } })).rejects.toThrow('is not responding');
+  await expect(startServer({ isolation, config: { user: 'default off' } })).rejects.toThrow(
+    'denies access to the default user',
+  );
 });
 
 test('unsupported methods and invalid options are rejected', async () => {
