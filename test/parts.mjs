@@ -85,6 +85,9 @@ export const PARTS = [
   part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls'), {
     ci: [11, '--unit unit/tls,unit/auth --jobs 1'],
   }),
+  part('harness-recovery', 'each official harness reports a failure and continues', js('harness-recovery.mjs'), {
+    ci: [8, ''],
+  }),
 
   suite('profile-official-external', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
     ci: [18, '--profile {valkey-9|redis-8} --shard {1..30}/30'],

@@ -23,7 +23,10 @@ const whereInTest = (action) =>
   `                if {[dict exists [info frame $l] proc] && [dict get [info frame $l] proc] eq {::test}} {${action}}\n` +
   '            }\n';
 
-/** Patches to the harness. Tests are never patched. Each `from` must occur exactly once. */
+/** This line follows the report of a failure, so code that hangs here cannot hide the reason. */
+const STOP_ON_FAILURE = '            if {$::stop_on_failure} {\n';
+
+/** Patches to the harness. Each `from` must occur exactly once. */
 export const HARNESS_CHANGES = [
   {
     file: 'support/server.tcl',
@@ -33,16 +36,17 @@ export const HARNESS_CHANGES = [
   },
   {
     file: 'support/test.tcl',
-    from: '                lappend details $::errorInfo\n            }\n            lappend ::tests_failed $details\n',
+    from: STOP_ON_FAILURE,
     to:
-      '                lappend details $::errorInfo\n            }\n            lappend ::tests_failed $details\n' +
-      '            if {[catch {r ping} pong] || $pong ne {PONG}} {catch {reconnect}}\n' +
-      '            catch {foreach line [split [r client list] "\\n"] {\n' +
-      '                if {[regexp {^id=([0-9]+) .* flags=[a-zA-Z]*b} $line - id]} {r client unblock $id}\n' +
-      '            }}\n',
+      '            if {[catch {exec ps -o state= -p [srv pid]} state] || ![string match *T* $state]} {\n' +
+      '                if {[catch {r ping} pong] || $pong ne {PONG}} {catch {reconnect}}\n' +
+      '                catch {foreach line [split [r client list] "\\n"] {\n' +
+      '                    if {[regexp {^id=([0-9]+) .* flags=[a-zA-Z]*b} $line - id]} {r client unblock $id}\n' +
+      '                }}\n' +
+      `            }\n${STOP_ON_FAILURE}`,
     why:
       'a test that failed inside of MULTI, or closed its connection, or left a client that waits, must not fail the ' +
-      'ones after it',
+      'ones after it; a suspended server would never reply',
   },
   {
     file: 'support/server.tcl',

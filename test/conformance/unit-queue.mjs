@@ -62,7 +62,7 @@ function recordDuration(suite, unit, seconds) {
 }
 
 /** The reservation lasts until the process exits. */
-async function reserveWorker() {
+export async function reserveWorker() {
   const { first, count } = PORT_RANGES.officialSuites;
   const workers = Math.floor(count / PORTS_PER_WORKER);
   for (let number = 0; number < workers; number++) {
