@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { Missing, needPrograms } from '../../../scripts/apt.mjs';
 import { exclusively } from '../../../scripts/exclusive.mjs';
 import { PROJECT, serverCommand } from '../../support/programs.mjs';
-import { HARNESS_CHANGES, isIncluded } from '../suite.mjs';
+import { HARNESS_CHANGES, isIncluded, replaceOnce } from '../suite.mjs';
 
 const ROOT = join(PROJECT, '.suite');
 
@@ -33,6 +33,18 @@ export const SUITES = {
   },
 };
 
+/** Races in a test's setup that its maintainers have fixed in a later version. A fix never changes an assertion. */
+const SETUP_FIXES = [
+  {
+    // The first of three takeovers restores the majority. Another replica can then win an election before its own
+    // TAKEOVER arrives, and refuses the command. See https://github.com/valkey-io/valkey/pull/3826.
+    profile: 'valkey-9',
+    file: 'unit/cluster/manual-takeover.tcl',
+    from: 'cluster-replica-no-failover no',
+    to: 'cluster-replica-no-failover yes',
+  },
+];
+
 /** Returns the path of the verified source archive of a row of SUITES. */
 export function getArchive(suite) {
   const archive = process.env[suite.variable] ?? download(suite);
@@ -53,7 +65,8 @@ function unpack(profile) {
   const directory = `${suite.name}-${suite.version}`;
   const tests = join(ROOT, directory, 'tests');
   const done = join(ROOT, directory, '.ready');
-  const changes = JSON.stringify(HARNESS_CHANGES);
+  const fixes = SETUP_FIXES.filter((fix) => fix.profile === profile);
+  const changes = JSON.stringify([...HARNESS_CHANGES, ...fixes]);
   if (existsSync(done) && readFileSync(done, 'utf8') === changes) return tests;
   const archive = getArchive(suite);
   mkdirSync(join(ROOT, directory), { recursive: true });
@@ -70,6 +83,7 @@ function unpack(profile) {
     const parts = readFileSync(join(tests, file), 'utf8').split(from);
     if (parts.length === 2) writeFileSync(join(tests, file), parts.join(to));
   }
+  for (const { file, from, to } of fixes) replaceOnce(join(tests, file), from, to);
   writeFileSync(done, changes);
   return tests;
 }
