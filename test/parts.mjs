@@ -131,7 +131,8 @@ export const PARTS = [
     ci: [14, '--cases 100'],
   }),
   part('diff-scripts', 'random Lua scripts', js('differential/scripts.mjs'), {
-    ci: [13, '--cases 50'],
+    // Seed 900000234 crashes Redis, so the case after it needs new servers.
+    ci: [14, '--cases 50', '--seed 900000234 --cases 2'],
     long: ['--cases 2000 --limit 7200'],
   }),
   part('diff-refusals', 'scripts on replicas, out of memory, with the cluster down', js('differential/refusals.mjs'), {

@@ -5,7 +5,6 @@
  *
  * A scenario fails if it differs in three runs. Shrinking removes steps, then requests, then lines of scripts.
  */
-import { startServer } from '../../support/launcher.mjs';
 import { compareWithRedis, CONFIG, LIMITS } from './server-pair.mjs';
 import { areClose, spanToleranceOf } from './clocks.mjs';
 import { affectsLag, withoutLag, wokeWithoutEntries } from './departures.mjs';
@@ -35,36 +34,36 @@ export const CHOICES = {
 /** Runs `cases` scenarios, or as many as fit in `seconds`. `makeScenario` gets the index and sample DUMP payloads. */
 export async function compareScenarios(cases, makeScenario, seconds = Number.POSITIVE_INFINITY) {
   const until = Date.now() + seconds * 1000;
-  await compareWithRedis(WRITTEN, async (servers) => {
+  await compareWithRedis(WRITTEN, async (servers, startFresh) => {
     const counts = { passed: 0, failed: 0, uncompared: 0 };
-    const sides = await Promise.all(servers.map(Side.of));
+    let sides = await Promise.all(servers.map(Side.of));
     const [dumps] = await Promise.all(sides.map((side) => side.dumps()));
-    for (let i = 0; i < cases && Date.now() < until; i++)
-      await runScenario(sides, { ...timed(makeScenario(i, dumps)), until }, counts);
+    for (let i = 0; i < cases && Date.now() < until; i++) {
+      const outcome = await runScenario(sides, { ...timed(makeScenario(i, dumps)), until }, counts.failed < SHOWN);
+      counts[outcome]++;
+      // Both servers are replaced, because some Lua state outlives a scenario.
+      if (outcome === 'uncompared') sides = await Promise.all((await startFresh()).map(Side.of));
+    }
     const left = cases - counts.passed - counts.failed - counts.uncompared;
     if (left > 0) console.log(`\ntime limit reached: ${left} cases were not run`);
     return counts;
   });
 }
 
-async function runScenario(sides, scenario, counts) {
+/** Returns `passed`, `failed`, or `uncompared` if Redis has crashed. */
+async function runScenario(sides, scenario, showsFailure) {
   const [theirs, ours] = await Promise.allSettled(sides.map((side) => side.tell(scenario)));
   if (ours.status === 'fulfilled' && theirs.status === 'rejected' && CRASH.test(sides[0].server.log())) {
     console.log(`seed ${scenario.seed} is not compared: Redis crashed, and sextet ran it to its end`);
-    // Both are replaced, because some Lua state outlives a scenario.
-    for (const [i, { server }] of sides.entries()) {
-      await server.stop();
-      sides[i] = await Side.of(await startServer({ kind: server.kind, config: WRITTEN }));
-    }
-    return void counts.uncompared++;
+    return 'uncompared';
   }
   const cause = ours.reason ?? theirs.reason;
   if (cause !== undefined) throw new Error(`seed ${scenario.seed} did not run to its end`, { cause });
   const first = firstDifference(scenario, theirs.value, ours.value);
   const found = first === null ? null : await confirmDifference(sides, scenario, first.what);
-  if (found === null) return void counts.passed++;
-  counts.failed++;
-  if (counts.failed <= SHOWN) report(...(await shrink(sides, scenario, found)));
+  if (found === null) return 'passed';
+  if (showsFailure) report(...(await shrink(sides, scenario, found)));
+  return 'failed';
 }
 
 /** Adds a sleep after each step that may set a short TTL, so that the key expires on both servers. */

@@ -28,15 +28,21 @@ export function optionsOf(kind, config, profile) {
   return { kind, config: kind === 'ours' ? { ...config, compat: profile } : config };
 }
 
-/** `compare` receives the servers in pairs, Redis first, and returns the `passed` and `failed` counts. */
+/**
+ * `compare` receives the servers in pairs, Redis first, and a function that replaces them all and returns the new ones.
+ * It returns the `passed` and `failed` counts.
+ */
 export async function compareWithRedis(config, compare, profile = 'redis-7.0', pairs = 1) {
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopAll().finally(() => process.exit(130)));
   let servers = [];
-  try {
-    const startPair = () =>
-      [REFERENCE_OF[profile], 'ours'].map((kind) => startServer(optionsOf(kind, config, profile)));
+  const startPair = () => [REFERENCE_OF[profile], 'ours'].map((kind) => startServer(optionsOf(kind, config, profile)));
+  const startFresh = async () => {
+    await Promise.all(servers.splice(0).map((server) => server.stop()));
     servers = await Promise.all(Array.from({ length: pairs }, startPair).flat());
-    const { passed, failed } = await compare(servers);
+    return servers;
+  };
+  try {
+    const { passed, failed } = await compare(await startFresh(), startFresh);
     printSummary(passed, failed);
   } catch (error) {
     for (const server of servers) console.log(`Log of ${server.kind}:\n${server.logTail()}`);
