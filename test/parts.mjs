@@ -86,7 +86,7 @@ export const PARTS = [
     ci: [11, '--unit unit/tls,unit/auth --jobs 1'],
   }),
   part('harness-recovery', 'each official harness reports a failure and continues', js('harness-recovery.mjs'), {
-    ci: [8, ''],
+    ci: [12, ''],
   }),
 
   suite('profile-official-external', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
@@ -132,7 +132,7 @@ export const PARTS = [
   }),
   part('diff-scripts', 'random Lua scripts', js('differential/scripts.mjs'), {
     // Seed 900000234 crashes Redis, so the case after it needs new servers.
-    ci: [14, '--cases 50', '--seed 900000234 --cases 2'],
+    ci: [25, '--cases 50', '--seed 900000234 --cases 2'],
     long: ['--cases 2000 --limit 7200'],
   }),
   part('diff-refusals', 'scripts on replicas, out of memory, with the cluster down', js('differential/refusals.mjs'), {

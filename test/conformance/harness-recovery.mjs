@@ -1,10 +1,11 @@
 /**
- * Checks that the patched harness of each official suite reports a failed test and runs the next one, whatever state
- * the failure leaves behind. A passing suite never takes this path. The servers are the real ones.
+ * Checks that the patched harness of each official suite reports each kind of failure in FAILURES under the name of its
+ * test, and runs the next test. A passing suite never takes these paths. The servers are the real ones.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Checks, expectMatch, expectSame } from '../support/checks.mjs';
+import { startServer, stopAll } from '../support/launcher.mjs';
 import { endRuns, finish } from './harness.mjs';
 import * as profiles from './profiles/suites.mjs';
 import { getSuite, makeWorkDir } from './suite.mjs';
@@ -14,22 +15,35 @@ import { runUnit } from './unit.mjs';
 const UNIT = 'recovery';
 const LIMIT_MS = 60_000;
 
-/** For each state: the Tcl code that causes it before the failure, and the start of the next test. */
-const STATES = {
-  'an open transaction': ['r multi', ''],
-  'a closed connection': ['r quit', ''],
-  'a blocked client': [
-    'set waiter [socket [srv host] [srv port]]; puts $waiter {BLPOP list 0}; flush $waiter; wait_for_blocked_client',
-    'assert_equal 0 [s blocked_clients]',
-  ],
-  'a suspended server': ['exec kill -STOP [srv pid]', 'exec kill -CONT [srv pid]'],
-};
+const REASON = 'on purpose';
+const FAIL = `fail {${REASON}}`;
+const BLOCK =
+  'set link [socket [srv host] [srv port]]; puts $link {BLPOP list 0}; flush $link; wait_for_blocked_client';
 
-const unitText = (cause, next) => `start_server {} {
-  test first { ${cause}; fail {on purpose} }
-  test second { ${next}; r ping } PONG
+/** `first` is the Tcl code of the failing test, and `second` starts the next one. */
+const FAILURES = [
+  { name: 'in an open transaction', first: `r multi; ${FAIL}` },
+  { name: 'after the server has closed the connection', first: `r quit; ${FAIL}` },
+  { name: 'with a blocked client', first: `${BLOCK}; ${FAIL}`, second: 'assert_equal 0 [s blocked_clients]' },
+  // The harness drops the first ten characters of an error, as if each began with `assertion:`.
+  { name: "in the test's own server block", first: `start_server {} { error {exception:${REASON}} }` },
+  {
+    name: 'with a suspended server',
+    first: `exec kill -STOP [srv pid]; ${FAIL}`,
+    second: 'exec kill -CONT [srv pid]',
+    needsPid: true,
+  },
+];
+
+/** With `port` 0, the harness starts its own servers. */
+async function checkFailure({ first, second = '' }, { workDir, worker, port }) {
+  const text = `start_server {} {\n  test first { ${first} }\n  test second { ${second}; r ping } PONG\n}\n`;
+  writeFileSync(join(workDir, 'tests', `${UNIT}.tcl`), text);
+  const { failed, passed, ending } = await runUnit({ workDir, unit: UNIT, port, worker, limitMs: LIMIT_MS, skip: [] });
+  const outcome = { failed: failed.map(({ name }) => name), passed, ending };
+  expectSame(outcome, { failed: ['first'], passed: ['second'], ending: '' }, 'the results');
+  expectMatch(failed[0].why, new RegExp(REASON), 'the reason');
 }
-`;
 
 async function workDirOf(profile, { number }) {
   if (profile === 'redis-7.0') return makeWorkDir(getSuite(), number);
@@ -39,17 +53,14 @@ async function workDirOf(profile, { number }) {
 async function main() {
   const checks = new Checks();
   const worker = await reserveWorker();
+  const external = await startServer({ kind: 'real' });
   for (const profile of ['redis-7.0', ...Object.keys(profiles.SUITES)]) {
-    checks.heading(profile);
     const workDir = await workDirOf(profile, worker);
-    for (const [state, [cause, next]] of Object.entries(STATES))
-      await checks.check(`a failure that leaves ${state}`, async () => {
-        writeFileSync(join(workDir, 'tests', `${UNIT}.tcl`), unitText(cause, next));
-        const result = await runUnit({ workDir, unit: UNIT, port: 0, worker, limitMs: LIMIT_MS, skip: [] });
-        const outcome = { failed: result.failed.map(({ name }) => name), passed: result.passed, ending: result.ending };
-        expectSame(outcome, { failed: ['first'], passed: ['second'], ending: '' }, 'the results');
-        expectMatch(result.failed[0].why, /on purpose/, 'the reason');
-      });
+    for (const port of [0, external.port]) {
+      checks.heading(`${profile}, ${port === 0 ? 'spawned' : 'external'}`);
+      for (const failure of FAILURES.filter(({ needsPid }) => port === 0 || !needsPid))
+        await checks.check(`a failure ${failure.name}`, () => checkFailure(failure, { workDir, worker, port }));
+    }
   }
   checks.printSummary();
 }
@@ -57,6 +68,6 @@ async function main() {
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, () => {
     endRuns();
-    process.exit(130);
+    void stopAll().then(() => process.exit(130));
   });
-await finish(main);
+await finish(main, stopAll);

@@ -11,6 +11,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fetchSource, Missing, needPrograms, pathOf } from '../../scripts/apt.mjs';
+import { exclusively } from '../../scripts/exclusive.mjs';
 import { PROJECT } from '../support/programs.mjs';
 
 const SUITE = join(PROJECT, '.suite');
@@ -23,10 +24,11 @@ const whereInTest = (action) =>
   `                if {[dict exists [info frame $l] proc] && [dict get [info frame $l] proc] eq {::test}} {${action}}\n` +
   '            }\n';
 
-/** This line follows the report of a failure, so code that hangs here cannot hide the reason. */
+/** The harness reaches this Tcl line after reporting a failure, so a recovery that hangs cannot hide the reason. */
 const STOP_ON_FAILURE = '            if {$::stop_on_failure} {\n';
+const LEAVE_EXTERNAL_BLOCK = 'catch {dict for {name value} $saved_config {r config set $name $value}}; lpop ::servers';
 
-/** Patches to the harness. Each `from` must occur exactly once. */
+/** Patches to the harness. Each `from` must occur exactly once, also in the suites of the profiles. */
 export const HARNESS_CHANGES = [
   {
     file: 'support/server.tcl',
@@ -50,18 +52,21 @@ export const HARNESS_CHANGES = [
   },
   {
     file: 'support/server.tcl',
-    from: '            } else {\n                # Re-raise, let handler up',
-    to: '                lappend ::servers [dict remove $srv client]\n            } else {\n                # Re-raise, let handler up',
+    from: '                lappend details $backtrace\n',
+    to: '                lappend details $backtrace\n                lappend ::servers [dict remove $srv client]\n',
     why: 'a block that broke off took the server of the block around it from the list as well, and ended the unit',
   },
   {
     file: 'support/server.tcl',
-    from: '            if {!$assertion && $::durable} {\n',
-    to:
-      '            set inside 0\n' +
-      whereInTest('set inside 1') +
-      '            if {!$assertion && $::durable && !$inside} {\n',
+    from: '            if {!$assertion && ',
+    to: `            set inside 0\n${whereInTest('set inside 1')}            if {!$inside && !$assertion && `,
     why: 'a test whose own server block broke off was said to be ok: the block kept the error to itself',
+  },
+  {
+    file: 'support/server.tcl',
+    from: '        if {$::durable} {\n',
+    to: `${whereInTest(`${LEAVE_EXTERNAL_BLOCK}; error $error`)}        if {$::durable} {\n`,
+    why: 'a server block in external mode kept the error from its test too',
   },
   {
     file: 'support/server.tcl',
@@ -82,6 +87,11 @@ export const HARNESS_CHANGES = [
 /** Fetches and unpacks the suite if needed, and returns its test directory. */
 export function getSuite() {
   needPrograms('redis-server', 'redis-cli', 'redis-benchmark', 'tclsh');
+  // Parts run side by side.
+  return exclusively(join(SUITE, UPSTREAM), unpack);
+}
+
+function unpack() {
   const tests = join(SUITE, UPSTREAM, 'tests');
   const done = join(SUITE, UPSTREAM, '.ready');
   const changes = JSON.stringify(HARNESS_CHANGES);

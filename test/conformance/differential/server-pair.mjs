@@ -30,7 +30,7 @@ export function optionsOf(kind, config, profile) {
 
 /**
  * `compare` receives the servers in pairs, Redis first, and a function that replaces them all and returns the new ones.
- * It returns the `passed` and `failed` counts.
+ * `compare` returns the `passed` and `failed` counts.
  */
 export async function compareWithRedis(config, compare, profile = 'redis-7.0', pairs = 1) {
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stopAll().finally(() => process.exit(130)));

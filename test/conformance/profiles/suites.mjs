@@ -65,8 +65,8 @@ function unpack(profile) {
   const directory = `${suite.name}-${suite.version}`;
   const tests = join(ROOT, directory, 'tests');
   const done = join(ROOT, directory, '.ready');
-  const fixes = SETUP_FIXES.filter((fix) => fix.profile === profile);
-  const changes = JSON.stringify([...HARNESS_CHANGES, ...fixes]);
+  const patches = [...HARNESS_CHANGES, ...SETUP_FIXES.filter((fix) => fix.profile === profile)];
+  const changes = JSON.stringify(patches);
   if (existsSync(done) && readFileSync(done, 'utf8') === changes) return tests;
   const archive = getArchive(suite);
   mkdirSync(join(ROOT, directory), { recursive: true });
@@ -78,12 +78,7 @@ function unpack(profile) {
     `*/${suite.name}.conf`,
   ];
   execFileSync('tar', ['-xzf', archive, '-C', join(ROOT, directory), ...members]);
-  // The changes were written for the harness of 7.0. Those whose text no longer occurs are left out.
-  for (const { file, from, to } of HARNESS_CHANGES) {
-    const parts = readFileSync(join(tests, file), 'utf8').split(from);
-    if (parts.length === 2) writeFileSync(join(tests, file), parts.join(to));
-  }
-  for (const { file, from, to } of fixes) replaceOnce(join(tests, file), from, to);
+  for (const { file, from, to } of patches) replaceOnce(join(tests, file), from, to);
   writeFileSync(done, changes);
   return tests;
 }

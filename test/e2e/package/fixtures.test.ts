@@ -259,6 +259,13 @@ const GLOBALS = `
     const jest: { mock(name: string, factory: () => unknown): void };
   }`;
 
+/** A program that the reader saves as an .mjs file cannot annotate the parameters of its own functions. */
+function withUntypedParameters(page) {
+  return page.replace(/\.mjs`:\n\n```js\n.*?^```/gms, (program) =>
+    program.replace(/(?<=function \w+\()[\w, ]+(?=\))/g, (names) => names.replace(/\w+/g, '$&: any')),
+  );
+}
+
 test('every example in the docs type-checks under strict', () => {
   const pages = ['README.md', ...readdirSync(join(ROOT, 'docs')).map((name) => `docs/${name}`)];
   const guides = pages
@@ -266,6 +273,7 @@ test('every example in the docs type-checks under strict', () => {
     .map((path) => withoutIncludes(readFileSync(join(ROOT, path), 'utf8'))) // those run in their own projects
     // This walkthrough is one JavaScript program and edits to it, which finding-bugs.test.ts runs.
     .map((page) => page.replace(/^# Finding bugs.*?(?=\n## Will it work on a cluster)/s, ''))
+    .map(withUntypedParameters)
     .flatMap((page) => [...page.matchAll(/^```m?[jt]s\n(.*?)^```/gms)])
     .map(([, code = '']) => (code.includes('import assert') ? code : `${IMPORT_ASSERT}\n${code}`));
   const reference = readApi().flatMap(({ names: [module], entries }) => {
