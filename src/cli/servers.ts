@@ -218,16 +218,18 @@ function settingsOf({ dir, description }: LocalTarget): ConnectionSettings {
 async function localServer(target: LocalTarget, root: string): Promise<Server> {
   const { dir, description } = target;
   const settings = settingsOf(target);
-  const at = (members: readonly { port: number }[]): Server =>
-    serverAt(
-      members.map(({ port }) => ({ host: LOCALHOST, port })),
-      settings,
-    );
-  const sentinels = at(sentinelsOf(description));
+  const sentinels = serverAt(
+    sentinelsOf(description).map(({ port }) => ({ host: LOCALHOST, port })),
+    settings,
+  );
   if (await ownerOf(sentinels.addresses, dir))
     return { ...sentinels, sentinel: { group: PRIMARY_NAME, login: { user: null, password: settings.password } } };
   const primaries = await withSurvey(target, primariesOf);
-  if (primaries.length > 0) return at(primaries.map(({ member }) => member));
+  if (primaries.length > 0)
+    return serverAt(
+      primaries.map(({ host, member }) => ({ host, port: member.port })),
+      settings,
+    );
   const up = formatCommand(currentShell(root), 'up', dir.path);
   throw new UserError(`No primary is running in ${dir.displayPath}. Run "${up}", or give the address of a server.`);
 }

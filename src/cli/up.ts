@@ -6,6 +6,7 @@
  *    nodes are running detached             ─▶ restart the stopped nodes
  *    no node is running                     ─▶ start the cluster
  */
+import { formatAddress } from '../client/address.js';
 import { QUORUM_DIRECTIVES } from '../client/durability.js';
 import { moduleFile } from '../base/modules.js';
 import { startCluster, DEFAULT_SHAPE, type RunningCluster } from '../tools/up/cluster.js';
@@ -14,13 +15,13 @@ import { exposureSettings } from '../tools/up/exposure.js';
 import { type ServerCommand, serverCommand } from '../tools/up/launch.js';
 import type { Progress } from '../tools/up/manager.js';
 import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
-import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, startAnywhere } from '../tools/up/ports.js';
+import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, LOCALHOST, startAnywhere } from '../tools/up/ports.js';
 import { inQuotes, NO_MODULES, NO_RELEASE, type Setting } from '../tools/up/redis-conf.js';
 import type { DirectoryClaim } from '../tools/running/directory-claim.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { claimOrDelegate, restartDetachedNodes } from '../tools/running/restart.js';
 import { PRIMARY_NAME, sentinelsOf } from '../tools/sentinel/local.js';
-import { counted, UserError } from '../tools/user-error.js';
+import { counted, firstFew, UserError } from '../tools/user-error.js';
 import {
   COMPAT_OPTION,
   CONFIG_OPTION,
@@ -220,7 +221,7 @@ async function start(
     terminal.print(
       `\n  The nodes are running in the background. Use ${command('status')} to check them and ${command('down')} to stop them.`,
     );
-    return 0;
+    return cluster.problems.length === 0 ? 0 : 1;
   }
   terminal.print(`\n  ${terminal.paint('bold', 'Ctrl-C')} stops all nodes.`);
   const supervisor = new ForegroundSupervisor(
@@ -303,18 +304,35 @@ function requireOptionsInEffect(options: UpOptions, clusterDir: ClusterDirectory
 function printCluster(cluster: RunningCluster, tookMs: number, terminal: Terminal, cwd: string): void {
   const { members, standalone = false } = cluster.description;
   const lines = new Map([...cluster.topology.members.values()].map((line) => [line.port, line]));
-  const rows = cluster.processes.map(({ member, pid }) => ({ member, pid, line: lines.get(member.port) ?? null }));
+  const rows = [
+    ...cluster.processes.map(({ member, pid }) => {
+      const line = lines.get(member.port) ?? null;
+      return { member, pid, line, hasLeft: !standalone && line === null };
+    }),
+    ...cluster.topology.unqueried
+      .filter(({ port, host }) => port > 0 && !(host === LOCALHOST && members.some((member) => member.port === port)))
+      .map((line) => ({
+        member: { name: formatAddress(line), port: line.port },
+        id: line.id,
+        host: line.host,
+        pid: null,
+        line: line.linked ? line : null,
+        hasLeft: false,
+      })),
+  ];
+  const isHealthy = cluster.problems.length === 0;
   const primaries = rows.filter(({ line }) => line?.role === 'primary').length;
   const sentinels = sentinelsOf(cluster.description).length;
   const mode = sentinels > 0 ? `${PRIMARY_NAME}, ${sentinels} sentinels` : 'standalone';
   const summary = standalone
     ? `${mode}, ${counted(members.length - sentinels - primaries, 'replica', 'replicas')}`
-    : `${counted(members.length, 'node', 'nodes')}, ${counted(primaries, 'primary', 'primaries')}, all 16384 slots`;
-  const state = cluster.isNew ? 'ready' : 'running again';
+    : `${counted(rows.filter(({ hasLeft }) => !hasLeft).length, 'node', 'nodes')}, ${counted(primaries, 'primary', 'primaries')}${isHealthy ? ', all 16384 slots' : ''}`;
+  const state = !isHealthy ? 'degraded' : cluster.isNew ? 'ready' : 'running again';
   terminal.print(
-    `\n  ${terminal.paint('green', '●')} ${terminal.paint('bold', `The ${standalone ? 'server' : 'cluster'} is ${state}`)}: ${summary} (took ${(tookMs / 1000).toFixed(2)} s)\n`,
+    `\n  ${terminal.paint(isHealthy ? 'green' : 'yellow', '●')} ${terminal.paint('bold', `The ${standalone ? 'server' : 'cluster'} is ${state}`)}: ${summary} (took ${(tookMs / 1000).toFixed(2)} s)\n`,
   );
   terminal.print(clusterTable(terminal, rows));
+  if (!isHealthy) terminal.printError(`\n${firstFew(cluster.problems)}`);
   const examples = connectionExamples(cluster, cwd, terminal.program).map(([line, comment]) =>
     `  ${line}   ${terminal.paint('dim', comment)}`.trimEnd(),
   );

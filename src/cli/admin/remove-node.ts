@@ -34,22 +34,21 @@ async function runRemoveNode(
   root: string,
 ): Promise<number> {
   const { target, reference } = await targetOfNode(options.args[0] ?? '', options, root);
-  if ('dir' in target) {
-    await withMembersLocked(target.dir, async (locked) => {
-      const { member } = await remove(locked, reference, terminal);
-      await removeMember(locked, member);
+  const run = async (current: Target) => {
+    const { member, line } = await remove(current, reference, terminal);
+    if ('dir' in current && current.description.members.includes(member)) {
+      await removeMember(current, member);
       terminal.print(`Removed ${member.name} and deleted its directory.`);
-    });
-  } else {
-    const { member, line } = await remove(target, reference, terminal);
-    terminal.print(`Removed ${member.name}.${line ? ' It is still running, as an empty node.' : ''}`);
-  }
+    } else terminal.print(`Removed ${member.name}.${line ? ' It is still running, as an empty node.' : ''}`);
+  };
+  await ('dir' in target ? withMembersLocked(target.dir, run) : run(target));
   return 0;
 }
 
 async function remove(target: Target, reference: string, terminal: Terminal): Promise<SurveyedNode> {
   const node = await withSurvey(target, async (survey) => {
-    const leaving = findNode(survey, reference);
+    const left = (survey.left ?? []).map((contact): SurveyedNode => ({ ...contact, line: null, usage: null }));
+    const leaving = findNode({ ...survey, nodes: [...survey.nodes, ...left] }, reference);
     checkRemovable(survey, leaving, 'dir' in target, terminal);
     if (!survey.isStandalone) await waitForAgreement(survey.nodes.filter(isReachable));
     return { ...leaving, isStandalone: survey.isStandalone };
@@ -67,7 +66,9 @@ async function remove(target: Target, reference: string, terminal: Terminal): Pr
     });
   }
   await terminal.withProgress((progress) =>
-    withSurvey(target, (survey) => leaveCluster(survey, findNode(survey, reference), progress)),
+    withSurvey(target, (survey) =>
+      leaveCluster(survey, survey.nodes.find(({ member }) => member.name === node.member.name) ?? node, progress),
+    ),
   );
   return node;
 }

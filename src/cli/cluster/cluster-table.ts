@@ -11,7 +11,7 @@ import type { Cell, Terminal } from '../terminal.js';
 
 /** A row of the table. `line` is null if the node is unreachable. */
 export type NodeRow = Pick<SurveyedNode, 'member' | 'pid' | 'line'> &
-  Partial<Pick<SurveyedNode, 'id' | 'host' | 'usage'>>;
+  Partial<Pick<SurveyedNode, 'id' | 'host' | 'usage'>> & { readonly hasLeft?: boolean };
 
 /** How many characters of a node ID to show. This is enough to search for the node in a log. */
 const SHORT_ID = 8;
@@ -20,7 +20,7 @@ type Column = readonly [title: string, cellOf: (node: NodeRow, all: readonly Nod
 
 // biome-ignore format: a table
 const COLUMNS: readonly Column[] = [
-  ['node',    (node) => (node.member.name === addressOf(node) ? '' : node.member.name)],
+  ['node',    (node) => (isLocalNode(node) ? node.member.name : '')],
   ['address', addressOf],
   ['role',    roleOf],
   ['slots',   ({ line }) => formatRanges(line?.slots ?? [])],
@@ -40,12 +40,18 @@ export function clusterTable(terminal: Terminal, nodes: readonly NodeRow[]): str
   );
 }
 
+/** True for a node of a data directory. The name of any other node is its address. */
+export function isLocalNode(node: NodeRow): boolean {
+  return node.member.name !== addressOf(node);
+}
+
 function addressOf({ host = LOCALHOST, member }: NodeRow): string {
   return formatAddress({ host, port: member.port });
 }
 
-function roleOf({ line, member }: NodeRow, all: readonly NodeRow[]): Cell {
+function roleOf({ line, member, hasLeft }: NodeRow, all: readonly NodeRow[]): Cell {
   if (member.isSentinel) return 'sentinel';
+  if (hasLeft) return { text: 'not in the cluster', style: 'yellow' };
   if (line === null) return { text: 'unreachable', style: 'red' };
   return line.role === 'primary' ? { text: 'primary', style: 'green' } : `replica of ${nameOf(line.primaryId, all)}`;
 }

@@ -14,11 +14,12 @@ export type ConnectionExample = readonly [line: string, comment: string];
 
 /** Returns the connection examples for a cluster. File paths are relative to `cwd` where possible. */
 export function connectionExamples(
-  { description, dir, login }: RunningCluster,
+  { description, dir, login, topology }: RunningCluster,
   cwd: string,
   program: string,
 ): readonly ConnectionExample[] {
-  const port = description.members[0]?.port ?? 0;
+  const inCluster = new Set([...topology.members.values()].map((line) => line.port));
+  const port = (description.members.find((member) => inCluster.has(member.port)) ?? description.members[0])?.port ?? 0;
   const hasPassword = login.password !== null;
   const caPath = login.tls === null ? null : displayPath(authorityIn(dir.path), cwd);
   const sentinelPorts = sentinelsOf(description).map((member) => member.port);

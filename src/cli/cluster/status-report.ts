@@ -6,7 +6,7 @@ import { firstFew } from '../../tools/user-error.js';
 import type { LocalProxy } from '../proxy/local.js';
 import { type SentinelRow, sentinelTable } from '../sentinel/status.js';
 import type { Terminal } from '../terminal.js';
-import { clusterTable, nameOf, type NodeRow } from './cluster-table.js';
+import { clusterTable, isLocalNode, nameOf, type NodeRow } from './cluster-table.js';
 import { describeRest, type RestStatus } from './local-rest.js';
 
 export interface Status {
@@ -32,9 +32,10 @@ export function withProxy(status: Status, proxy: LocalProxy | null): Status {
   return { ...status, proxy, state: 'degraded', problems };
 }
 
-export function statusOf(dir: string, { nodes, problems, slotsCovered, isStandalone }: Survey): Status {
+export function statusOf(dir: string, { nodes, left = [], problems, slotsCovered, isStandalone }: Survey): Status {
   const state = nodes.every(({ line }) => line === null) ? 'down' : problems.length === 0 ? 'ok' : 'degraded';
-  return { dir, state, isStandalone, slotsCovered, problems, nodes };
+  const others = left.map(({ member, pid, id }) => ({ member, pid, id, line: null, hasLeft: true }));
+  return { dir, state, isStandalone, slotsCovered, problems, nodes: [...nodes, ...others] };
 }
 
 export function headlineOf({ dir, state, slotsCovered, isStandalone, sentinels }: Status): string {
@@ -58,7 +59,8 @@ export function statusText(status: Status, terminal: Terminal, upCommand: string
   if (status.notes) parts.push(`\n  ${status.notes.join('\n  ')}`);
   if (!isHealthy) parts.push(`\n${firstFew(status.problems)}`);
   const hasStoppedSentinel = status.sentinels?.some(({ state }) => state === 'unreachable');
-  if (upCommand !== null && (hasStoppedSentinel || status.nodes.some(({ line }) => line === null)))
+  const isStopped = (node: NodeRow) => node.line === null && !node.hasLeft && isLocalNode(node);
+  if (upCommand !== null && (hasStoppedSentinel || status.nodes.some(isStopped)))
     parts.push(`\n  Run "${upCommand}" to restart the stopped nodes.`);
   else if (proxy?.running === false) parts.push(`\n  Run "${upCommand}" to restart the proxy.`);
   return parts.join('\n');
@@ -77,12 +79,13 @@ export function statusJson(
     ...(sentinels && { sentinels }),
     ...(proxy && { proxy }),
     ...(rest && { rest }),
-    nodes: nodes.map(({ member, host = LOCALHOST, pid, line, usage }) => ({
+    nodes: nodes.map(({ member, host = LOCALHOST, pid, line, usage, hasLeft }) => ({
       name: member.name,
       host,
       port: member.port,
       pid,
-      running: line !== null,
+      running: hasLeft ? pid !== null : line !== null,
+      ...(hasLeft && { inCluster: false }),
       id: line?.id ?? null,
       role: line?.role ?? null,
       primary: line?.primaryId ? nameOf(line.primaryId, nodes) : null,

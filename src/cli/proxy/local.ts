@@ -14,6 +14,7 @@ import type { ClusterDescription, ClusterDirectory } from '../../tools/up/cluste
 import { isAlive } from '../../tools/up/launch.js';
 import { LOCALHOST, startAnywhere } from '../../tools/up/ports.js';
 import { inQuotes, passwordIn, valueIn } from '../../tools/up/redis-conf.js';
+import { membersThatLeft } from '../../tools/up/recovery/nodes-conf.js';
 import { restLines } from '../../tools/up/rest-endpoint.js';
 import { UserError, withFile } from '../../tools/user-error.js';
 import { until } from '../../tools/wait.js';
@@ -117,9 +118,12 @@ async function launch(dir: ClusterDirectory, port: number, detach: boolean, root
   const { password, tls } = dir.loginOf(description);
   const path = join(dir.path, CONFIG_FILE);
   const file = (...names: string[]): string => inQuotes(join(dir.path, ...names));
+  const left = membersThatLeft(dir, description);
   const lines = [
     HEADER,
-    ...description.members.map((member) => `entry-point ${LOCALHOST}:${member.port}`),
+    ...description.members
+      .filter((member) => !left.includes(member))
+      .map((member) => `entry-point ${LOCALHOST}:${member.port}`),
     `logfile ${file('proxy.log')}`,
     `pidfile ${file(PID_FILE)}`,
     'enable-cross-slot yes',

@@ -12,6 +12,7 @@ import { describeAccess } from '../doctor/access.js';
 import { type AccessFailure, connect, type Endpoint, REPLY_TIMEOUT_MS, whyLost } from '../net/access.js';
 import { discover, replicationPeersOf } from '../net/discovery.js';
 import { verdictOf } from '../up/manager.js';
+import { membersThatLeft } from '../up/recovery/nodes-conf.js';
 import { withoutArguments } from '../net/errors.js';
 import { LOCALHOST } from '../up/ports.js';
 import { discoverNodes } from '../running/discovery.js';
@@ -65,6 +66,8 @@ export interface Usage {
 export interface Survey {
   readonly isStandalone: boolean;
   readonly nodes: readonly SurveyedNode[];
+  /** The nodes of the data directory that have left its cluster. They are not among `nodes`. */
+  readonly left?: readonly Contact[];
   readonly slotsCovered: number;
   /** A description of each problem. Empty if the deployment is healthy. */
   readonly problems: readonly string[];
@@ -82,7 +85,18 @@ export async function withSurvey<T>(target: Target, work: (survey: Survey) => Pr
     if ('dir' in target) {
       contacts.push(...(await contactMembers(target)));
       const credentials = { user: null, ...target.dir.loginOf(target.description) };
-      return await work({ ...(await examine(contacts, target.description.standalone === true)), credentials });
+      if (target.description.standalone) return await work({ ...(await examine(contacts, true)), credentials });
+      const leftMembers = membersThatLeft(target.dir, target.description);
+      const left = contacts.filter(({ member }) => leftMembers.includes(member));
+      const entry = contacts.find((one) => one.connection !== null && !left.includes(one));
+      if (entry?.connection) {
+        const isOutside = ({ id, host, port }: NodeLine) =>
+          port > 0 && !contacts.some((one) => one.id === id || (one.host === host && one.member.port === port));
+        const address = { host: entry.host, port: entry.member.port };
+        contacts.push(...(await contactPeers(entry.connection, { address, key: credentials }, isOutside)));
+      }
+      const members = contacts.filter((one) => !left.includes(one));
+      return await work({ ...(await examine(members, false)), left, credentials });
     }
     contacts.push(...(await contactReplication(target)));
     const entry = contacts[0] as Contact;
@@ -158,11 +172,15 @@ async function contactAddress(endpoint: Endpoint, id: string | null): Promise<Co
 }
 
 /** Unlike in a discovery, each node that the entry lists gets a contact, also one without a usable address. */
-async function contactPeers(entry: Connection, { address, key }: Endpoint): Promise<Contact[]> {
+async function contactPeers(
+  entry: Connection,
+  { address, key }: Endpoint,
+  isWanted: (line: NodeLine) => boolean = () => true,
+): Promise<Contact[]> {
   const { viewer, lines } = parseView(await entry.text('CLUSTER', 'NODES'));
   const peers = [...lines.values()].filter(({ id, flags }) => id !== viewer && !flags.includes('handshake'));
   return Promise.all(
-    peers.map(async ({ id, host, port }) => {
+    peers.filter(isWanted).map(async ({ id, host, port }) => {
       const contact = await contactAddress({ address: resolveClusterPeer({ host, port }, address), key }, id);
       const actualId = await contact.connection?.text('CLUSTER', 'MYID').catch(() => '');
       if (actualId === undefined || actualId === id) return contact;
@@ -207,7 +225,7 @@ async function examine(contacts: readonly Contact[], isStandalone: boolean): Pro
     ...contacts.flatMap(({ failure }) => failure ?? []),
     ...topology.unqueried
       .filter((line) => !isAbsent(line))
-      .map(({ host, port }) => `the node at ${host}:${port} does not belong to this directory`),
+      .map(({ id }) => `a listed node was not found; if it has left, send CLUSTER FORGET ${id} to each node`),
     ...nodes
       .filter(({ line }) => isStandalone && line?.linked === false)
       .map(({ member }) => `${member.name} has no link to its primary`),

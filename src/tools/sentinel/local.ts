@@ -6,7 +6,6 @@ import type { Connection } from '../net/connection.js';
 import type { Progress } from '../up/manager.js';
 import { choosePorts, LOCALHOST, type TakePorts } from '../up/ports.js';
 import { inQuotes, passwordIn, type Setting, withSettings } from '../up/redis-conf.js';
-import { UserError } from '../user-error.js';
 import { until } from '../wait.js';
 import { hasFlag, isStrayPrimary, readViews } from './inspect.js';
 
@@ -106,12 +105,15 @@ function withNewPorts(config: string, previous: ClusterDescription | null, { mem
 /** A restarted primary would lose the writes that it accepts while the sentinels are about to replace it. */
 const UNSETTLED = ['disconnected', 's_down', 'failover_in_progress'];
 
-/** Waits until each sentinel is connected to every instance, and a former primary has become a replica. */
+/**
+ * Waits until each sentinel is connected to every instance, and a former primary has become a replica. Returns the
+ * problems that remain.
+ */
 export async function whenMonitoring(
   sentinels: readonly { readonly name: string; readonly connection: Connection }[],
   { members }: ClusterDescription,
   progress: Progress,
-): Promise<void> {
+): Promise<string[]> {
   for (const { name, connection } of sentinels) {
     const isReady = async (): Promise<true | null> => {
       const views = await readViews(connection);
@@ -127,6 +129,7 @@ export async function whenMonitoring(
       return null;
     };
     if (!(await until(isReady, POLLING)))
-      throw new UserError(`${name} cannot connect to all nodes. See its node.log for the reason`);
+      return [`${name} cannot connect to all nodes. See its node.log for the reason.`];
   }
+  return [];
 }

@@ -66,6 +66,8 @@ export interface ClusterDescription {
   readonly requestedPort?: number;
   /** The directory in which the nodes were last started. Earlier releases did not write this field. */
   readonly origin?: DirectoryIdentity;
+  /** The names of the nodes that have yet to join the cluster. Releases up to 0.3.0 did not write this field. */
+  readonly joining?: readonly string[];
 }
 
 export interface DirectoryIdentity {

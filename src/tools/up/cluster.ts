@@ -16,7 +16,7 @@ import {
   whenReady,
 } from './launch.js';
 import { exposedHosts } from './exposure.js';
-import { formCluster, type ManagedNode, type Progress } from './manager.js';
+import { formCluster, type ManagedNode, type Progress, type StartOutcome } from './manager.js';
 import {
   choosePorts,
   DEFAULT_PORT,
@@ -31,7 +31,7 @@ import { describePortOwner } from './port-owner.js';
 import { type Setting, withReplicaPassword } from './redis-conf.js';
 import { finishAofSwitch, recoverData } from './recovery/data.js';
 import { NodeFiles } from './recovery/node-files.js';
-import { relocateNodes, restoreNodesConfs } from './recovery/nodes-conf.js';
+import { relocateNodes, restoreNodesConfs, withJoining } from './recovery/nodes-conf.js';
 import { regroupNodes } from './recovery/regroup.js';
 import { ChildNodes } from '../running/child-nodes.js';
 import { PortClaims } from '../running/port-claims.js';
@@ -61,12 +61,11 @@ export interface StartOptions {
   readonly server: ServerCommand;
 }
 
-export interface RunningCluster {
+export interface RunningCluster extends StartOutcome {
   readonly dir: ClusterDirectory;
   readonly description: ClusterDescription;
   /** The current process of each node. Restarting a node replaces its entry. */
   readonly processes: readonly NodeProcess[];
-  readonly topology: Topology;
   readonly login: Login;
   /** False if the cluster was restarted from an existing data directory. */
   readonly isNew: boolean;
@@ -143,7 +142,7 @@ async function tryStartCluster(
       restoreNodesConfs(dir, previous, previous.members, progress);
       await relocateNodes(dir, previous, description, progress);
     }
-    description = { ...description, origin: dir.identity };
+    description = { ...withJoining(dir, description, description.members), origin: dir.identity };
     undo.push(dir.prepare(description, settings, options.metricsPort ?? null, options.firstSettings));
     const fromAof = await recoverData(dir, description, description.members, previous === null, progress);
     await regroupNodes(dir, description, options.server, fromAof, progress);
@@ -152,8 +151,8 @@ async function tryStartCluster(
     const processes = children.start(description.members, fromAof);
     recordRunning(dir, children, false);
     const forming = connectAndForm(dir, description, processes, [], fromAof, progress);
-    const topology = await Promise.race([forming, rejectedBy(signal)]);
-    return new FormedCluster(dir, description, children, topology, previous === null, stop);
+    const { topology, problems } = await Promise.race([forming, rejectedBy(signal)]);
+    return new FormedCluster(dir, description, children, topology, problems, previous === null, stop);
   } catch (error) {
     await stop();
     if (error instanceof StartupError) for (const revert of undo.reverse()) revert();
@@ -176,6 +175,7 @@ class FormedCluster implements RunningCluster {
     public description: ClusterDescription,
     private readonly children: ChildNodes,
     readonly topology: Topology,
+    readonly problems: readonly string[],
     readonly isNew: boolean,
     readonly stop: () => Promise<string[]>,
   ) {
@@ -241,12 +241,14 @@ async function restartNodes(
   for (const member of others) (await openRunning(dir, member, dir.loginOf(description))).close();
   reportLostNodes(dir, description, progress);
   if (!description.standalone) restoreNodesConfs(dir, description, missing, progress);
-  dir.prepare(description, []); // recreates deleted node directories
+  const marked = withJoining(dir, description, missing);
+  dir.prepare(marked, []); // recreates deleted node directories
   const fromAof = await recoverData(dir, description, missing, false, progress);
   progress.step(`starting ${missing.map(({ name }) => name).join(', ')}`);
   recordStarts(dir, missing, fromAof);
   const processes = children.start(missing, fromAof);
-  await connectAndForm(dir, description, processes, others, fromAof, progress);
+  const { problems } = await connectAndForm(dir, marked, processes, others, fromAof, progress);
+  for (const problem of problems) progress.note(problem);
   return processes;
 }
 
@@ -335,7 +337,7 @@ async function connectAndForm(
   others: readonly Member[],
   fromAof: readonly Member[],
   progress: Progress,
-): Promise<Topology> {
+): Promise<StartOutcome> {
   const login = dir.loginOf(description);
   const connected = await Promise.all([
     ...processes.map(async (node) => ({ ...node.member, connection: await whenReady(node, login) })),
@@ -354,12 +356,20 @@ async function connectAndForm(
         if ((await node.connection.ask('PING').catch(() => null)) === null)
           node.connection = await openRunning(dir, node, login);
     };
-    const forming = description.standalone
-      ? whenMonitoring(sentinels, description, progress)
-          .then(reconnect)
-          .then(() => whenReplicating(nodes, progress))
-      : formCluster(nodes, shape, progress);
-    return await Promise.race([forming, firstExit(processes)]);
+    const replicate = async (): Promise<StartOutcome> => {
+      const unmonitored = await whenMonitoring(sentinels, description, progress);
+      await reconnect();
+      const { topology, problems } = await whenReplicating(nodes, progress);
+      return { topology, problems: [...unmonitored, ...problems] };
+    };
+    const { standalone, joining = [] } = description;
+    const marked = nodes.map((node) => ({ ...node, isJoining: joining.includes(node.name) }));
+    const outcome = await Promise.race([
+      standalone ? replicate() : formCluster(marked, shape, progress),
+      firstExit(processes),
+    ]);
+    if (joining.length > 0) dir.record({ ...description, joining: [] });
+    return outcome;
   } finally {
     for (const { connection } of connected) connection.close();
   }

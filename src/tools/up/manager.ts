@@ -1,6 +1,6 @@
 /**
  * Forms a cluster from running nodes: reads their state, runs the remaining setup steps (`remaining.ts`) and waits
- * until their views converge.
+ * until their views converge. A node that has left the cluster gets no command (`membership.ts`).
  *
  *    epochs, slots ──▶ CLUSTER MEET for each pair ──▶ CLUSTER REPLICATE ──▶ repeat MEET where a view is stale
  *
@@ -19,8 +19,9 @@ import { count, fieldOf, type Fields, keyCountsOf, parseInfo } from '../../clien
 import { commonSlots } from '../../gossip/durable/record.js';
 import type { Connection } from '../net/connection.js';
 import { untilReplicasListed } from './listed-replicas.js';
+import { describeGap, describeLeft, gapsOf, membershipOf, replacedNodes } from './membership.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
-import { formatRanges, primaryCountOf, type Shape } from '../plan.js';
+import { formatRanges, type Shape } from '../plan.js';
 import {
   describeDispute,
   describeUnservedSlots,
@@ -33,7 +34,7 @@ import {
 } from '../topology.js';
 import { describeRemaining, isDone, isFresh, type Remaining, remainingSteps } from './remaining.js';
 import { counted, firstFew, UserError } from '../user-error.js';
-import { until } from '../wait.js';
+import { pause, until } from '../wait.js';
 
 export interface ManagedNode {
   readonly name: string;
@@ -41,6 +42,15 @@ export interface ManagedNode {
   readonly connection: Connection;
   /** True if the node may stay a primary without slots. */
   readonly isAdded?: boolean;
+  /** True if `up` has created the node and has yet to make it a member. */
+  readonly isJoining?: boolean;
+}
+
+export interface StartOutcome {
+  /** Leaves out the nodes that are not in the cluster. */
+  readonly topology: Topology;
+  /** What only the user can repair. The nodes keep running, because the repair needs them. */
+  readonly problems: readonly string[];
 }
 
 export interface Progress {
@@ -57,22 +67,49 @@ const POLLING = { everyMs: 15, atMostMs: 30_000 };
  */
 const MEET_RETRY_MS = 250;
 
-/** Turns the nodes into one healthy cluster, resuming a partial setup if there is one. */
-export async function formCluster(nodes: readonly ManagedNode[], shape: Shape, progress: Progress): Promise<Topology> {
+/** Slots count as unserved after this time, in which links open and a restarted primary begins to accept writes. */
+const GAP_GRACE_MS = 3_000;
+
+/** Makes the joining nodes members, resuming a partial setup if there is one, and waits for the cluster. */
+export async function formCluster(
+  all: readonly ManagedNode[],
+  shape: Shape,
+  progress: Progress,
+): Promise<StartOutcome> {
+  const initial = await viewsOf(all);
+  const isMember = membershipOf(initial, joiningOf(all));
+  const nodes = all.filter((_, i) => isMember[i]);
+  const leftIds = initial.filter((_, i) => !isMember[i]).map(({ viewer }) => viewer);
+  for (const { name } of all.filter((_, i) => !isMember[i])) progress.note(describeLeft(name));
+  if (nodes.some(({ isJoining }) => isJoining)) await join(nodes, shape, progress);
+  progress.step('waiting for the nodes to agree');
+  const outcome = await untilAllAgree(nodes, leftIds, progress);
+  if (outcome.problems.length > 0) return outcome;
+  if (!(await untilReplicasListed(nodes)))
+    progress.note('A replica has not synchronized yet, so clients do not see it. See its node.log for the reason.');
+  return untilAllAgree(nodes, leftIds, progress); // the announcements leave handshakes behind
+}
+
+function joiningOf(nodes: readonly ManagedNode[]): boolean[] {
+  return nodes.map(({ isJoining }) => isJoining === true);
+}
+
+function replacedIn(views: readonly View[], nodes: readonly ManagedNode[]): NodeLine[] {
+  return replacedNodes(
+    views,
+    nodes.filter(({ isJoining }) => isJoining).map(({ port }) => port),
+  );
+}
+
+async function join(nodes: readonly ManagedNode[], shape: Shape, progress: Progress): Promise<void> {
   const isQuorum = (await replicationInfosOf(nodes)).some(isDurable);
   const views = await (isQuorum ? viewsAfterElections(nodes, shape, progress) : viewsAfterTakeovers(nodes, progress));
   const ports = nodes.map(({ port }) => port);
-  const steps = remainingSteps(views, ports, shape);
+  const steps = remainingSteps(views, ports, shape, joiningOf(nodes));
   const remaining = { ...steps, follows: steps.follows.filter(({ replica }) => !nodes[replica]?.isAdded) };
-  if (!isDone(remaining)) {
-    if (!views.every(isFresh)) progress.note(`Completing the existing cluster: ${describeRemaining(remaining)}.`);
-    await perform(remaining, nodes, views, progress);
-  }
-  progress.step('waiting for the nodes to agree');
-  await untilAllAgree(nodes, primaryCountOf(shape), progress);
-  if (!(await untilReplicasListed(nodes)))
-    progress.note('A replica has not synchronized yet, so clients do not see it. See its node.log for the reason.');
-  return untilAllAgree(nodes, primaryCountOf(shape), progress); // the announcements leave handshakes behind
+  if (isDone(remaining)) return;
+  if (!views.every(isFresh)) progress.note(`Completing the existing cluster: ${describeRemaining(remaining)}.`);
+  await perform(remaining, nodes, views, progress);
 }
 
 /**
@@ -84,10 +121,7 @@ async function viewsAfterTakeovers(nodes: readonly ManagedNode[], progress: Prog
   const topology = mergeViews(views);
   const free = uncoveredSlots(topology);
   const ownsFreeSlots = (line: NodeLine | undefined): boolean => commonSlots(free, line?.slots ?? []).length > 0;
-  // Such a node may be running elsewhere, so nobody may take its slots.
-  if (topology.unqueried.some((line) => ownsFreeSlots(line) && !isReplaced(line, nodes)))
-    throw new UserError(unknownNodesMessage(topology));
-  for (const line of topology.unqueried) {
+  for (const line of replacedIn(views, nodes)) {
     const { id } = line;
     const isOrphan = ({ lines, viewer }: View) => lines.get(viewer)?.primaryId === id && ownsFreeSlots(lines.get(id));
     const replica = await mostCurrentOf(nodes.filter((_, i) => isOrphan(views[i]!)));
@@ -122,14 +156,16 @@ async function mostCurrentOf<N extends ManagedNode>(replicas: readonly N[]): Pro
  */
 async function viewsAfterElections(nodes: readonly ManagedNode[], shape: Shape, progress: Progress): Promise<View[]> {
   const awaitsElection = (views: readonly View[]): boolean => {
-    const assigned = views.flatMap(({ lines }) => [...lines.values()].flatMap(({ slots }) => slots));
+    const assigned = replacedIn(views, nodes).flatMap(({ slots }) => slots);
     return commonSlots(uncoveredSlots(mergeViews(views)), assigned).length > 0;
   };
   let views = await viewsOf(nodes);
   if (!awaitsElection(views)) return views;
   progress.step('waiting for a replica to replace a missing primary');
   const ports = nodes.map(({ port }) => port);
-  await Promise.all(remainingSteps(views, ports, shape).meetings.map(({ from, to }) => meet(nodes[from], nodes[to])));
+  await Promise.all(
+    remainingSteps(views, ports, shape, joiningOf(nodes)).meetings.map(({ from, to }) => meet(nodes[from], nodes[to])),
+  );
   const elected = await until(async () => {
     views = await viewsOf(nodes);
     return awaitsElection(views) ? null : views;
@@ -196,37 +232,34 @@ async function untilKnown(node: ManagedNode, id: string, other: ManagedNode | un
     throw new UserError(`${node.name} cannot complete the handshake with ${other?.name}. ${busPortHint(other?.port)}`);
 }
 
-async function untilAllAgree(nodes: readonly ManagedNode[], primaries: number, progress: Progress): Promise<Topology> {
-  let last: Verdict | null = null;
+async function untilAllAgree(
+  nodes: readonly ManagedNode[],
+  leftIds: readonly string[],
+  progress: Progress,
+): Promise<StartOutcome> {
   const retries = new MeetRetries(nodes);
-  const agreed = await until(async () => {
-    last = withHandshakes(await verdictOf(nodes));
-    const { unqueried } = last.topology;
-    if (unqueried.some((one) => !isReplaced(one, nodes))) throw new UserError(unknownNodesMessage(last.topology));
-    await forget(unqueried, nodes);
-    if (last.open.length === 0) return last.topology;
-    progress.step(`waiting for the nodes to agree: ${last.open[0]}`);
-    await retries.resend(last.topology.disputes);
-    return null;
-  }, POLLING);
-  if (agreed) return agreed;
-  throw new UserError(unhealthyMessage(nodes.length, primaries, last));
-}
-
-/**
- * Adds pending handshakes between the cluster's nodes to the list of remaining problems. Handshakes with outside nodes
- * are ignored.
- */
-function withHandshakes(verdict: Verdict): Verdict {
-  return { ...verdict, open: [...verdict.open, ...verdict.topology.handshakes.map(describeDispute)] };
-}
-
-/**
- * Returns true if a CLUSTER NODES line refers to a former node whose directory was deleted. Such a node is flagged
- * `noaddr`, or a new node has taken its port.
- */
-function isReplaced({ port, flags }: NodeLine, nodes: readonly ManagedNode[]): boolean {
-  return flags.includes('noaddr') || nodes.some((node) => node.port === port);
+  const isNew = nodes.every(({ isJoining }) => isJoining);
+  const startedAt = performance.now();
+  let coveredAt = startedAt;
+  for (;;) {
+    const { topology, views, unsettled } = await verdictOf(nodes);
+    await forget(replacedIn(views, nodes), nodes);
+    const gaps = gapsOf(views, leftIds).map(describeGap);
+    const problems = [...gaps, ...unsettled, ...topology.handshakes.map(describeDispute)];
+    if (problems.length === 0) return { topology, problems };
+    const now = performance.now();
+    if (gaps.length === 0) coveredAt = now;
+    if (!isNew && now - coveredAt > GAP_GRACE_MS) return { topology, problems: gaps };
+    if (now - startedAt > POLLING.atMostMs) {
+      const unlinked = topology.disputes.find(({ what }) => what === 'unlinked' || (isNew && what === 'unknown'));
+      if (unlinked) problems.unshift(busPortHint(unlinked.about.port));
+      if (!isNew) return { topology, problems };
+      throw new UserError(`The cluster is not healthy after ${POLLING.atMostMs / 1000} s:\n${firstFew(problems)}`);
+    }
+    if (gaps.length === 0) progress.step(`waiting for the nodes to agree: ${problems[0]}`);
+    await retries.resend(topology.disputes);
+    await pause(POLLING.everyMs);
+  }
 }
 
 async function forget(obsolete: readonly NodeLine[], nodes: readonly ManagedNode[]): Promise<void> {
@@ -266,6 +299,9 @@ export interface Verdict {
   readonly topology: Topology;
   /** Descriptions of the remaining problems. Empty if the cluster is healthy. */
   readonly open: readonly string[];
+  /** The same without the unserved slots. */
+  readonly unsettled: readonly string[];
+  readonly views: readonly View[];
 }
 
 export async function verdictOf(nodes: readonly ManagedNode[]): Promise<Verdict> {
@@ -275,29 +311,17 @@ export async function verdictOf(nodes: readonly ManagedNode[]): Promise<Verdict>
     replicationInfosOf(nodes),
   ]);
   const topology = mergeViews(views);
-  const open = describeUnservedSlots(topology);
-  open.push(...topology.disputes.map(describeDispute));
+  const unsettled = topology.disputes.map(describeDispute);
   nodes.forEach(({ port }, i) => {
-    if (states[i] !== 'ok') open.push(`${port} reports cluster_state:${states[i]}`);
+    if (states[i] !== 'ok') unsettled.push(`${port} reports cluster_state:${states[i]}`);
     const problem = durabilityProblem(infos[i]!, views[i]?.viewer ?? '', nodes.length);
-    if (problem !== null) open.push(`${port} ${problem}`);
+    if (problem !== null) unsettled.push(`${port} ${problem}`);
   });
-  return { topology, open };
+  return { topology, views, unsettled, open: [...describeUnservedSlots(topology), ...unsettled] };
 }
 
 async function stateOf({ connection }: ManagedNode): Promise<string> {
   return fieldOf(await connection.text('CLUSTER', 'INFO'), 'cluster_state');
-}
-
-function unknownNodesMessage({ unqueried }: Topology): string {
-  const addresses = unqueried.map(({ id, host, port }) => `${host}:${port} (${id.slice(0, 8)})`).join(', ');
-  return `The cluster includes nodes that are not in this data directory: ${addresses}. Restore them, or remove them with CLUSTER FORGET`;
-}
-
-function unhealthyMessage(count: number, primaries: number, last: Verdict | null): string {
-  const unlinked = last?.topology.disputes.find(({ what }) => what === 'unlinked' || what === 'unknown');
-  const hint = unlinked ? `\n${busPortHint(unlinked.about.port)}` : '';
-  return `${count} nodes (${primaries} primaries) are running, but the cluster is not healthy after ${POLLING.atMostMs / 1000} s:\n${firstFew(last?.open ?? [])}${hint}`;
 }
 
 function busPortHint(port: number | undefined): string {

@@ -5,12 +5,13 @@
  *    fresh nodes         everything: epochs, slots, MEETs, replicas
  *    complete cluster    nothing
  *    partial cluster     free slots are assigned as planned, and empty primaries become replicas
- *    new ports           only MEETs: known nodes are recognised by their ids
+ *    formed cluster      only the joining nodes change: each takes the slots of a lost shard, or becomes a replica
  *
  * The actual state of the nodes takes precedence over the plan. For example, after a failover node-4 may own the slots
  * that were planned for node-1. Nodes are identified by their index in the list.
  */
 import type { NodeLine } from '../../client/cluster-nodes.js';
+import { commonSlots } from '../../gossip/durable/record.js';
 import {
   countSlots,
   divideSlots,
@@ -22,6 +23,7 @@ import {
 } from '../plan.js';
 import { mergeViews, uncoveredSlots, type View } from '../topology.js';
 import { counted } from '../user-error.js';
+import { replacedNodes } from './membership.js';
 
 export interface Remaining {
   readonly epochs: readonly { readonly node: number; readonly epoch: number }[];
@@ -32,18 +34,53 @@ export interface Remaining {
 
 /**
  * Returns the steps that are still needed. `views[i]` and `ports[i]` are the CLUSTER NODES output and the current port
- * of node i.
+ * of node i. By default, all nodes are joining.
  */
-export function remainingSteps(views: readonly View[], ports: readonly number[], shape: Shape): Remaining {
+export function remainingSteps(
+  views: readonly View[],
+  ports: readonly number[],
+  shape: Shape,
+  isJoining: readonly boolean[] = views.map(() => true),
+): Remaining {
   const selves = views.map(selfOf);
   const free = uncoveredSlots(mergeViews(views));
-  const primaries = primaryIndexes(selves, shape, free);
+  const planned = primaryCountOf(shape);
+  const joining = [...views.keys()].filter((node) => isJoining[node]);
+  const empty = joining.filter((node) => selves[node]?.role === 'primary' && !ownsSlots(selves[node]));
+  const slots =
+    joining.length === views.length
+      ? assignSlots(free, primaryIndexes(selves, shape, free), planned)
+      : inheritSlots(
+          free,
+          replacedNodes(
+            views,
+            ports.filter((_, node) => isJoining[node]),
+          ),
+          empty,
+        );
+  const primaries = [...views.keys()].filter(
+    (node) => ownsSlots(selves[node]) || slots.some((one) => one.node === node),
+  );
   return {
-    epochs: views.flatMap((view, node) => (isFresh(view) ? [{ node, epoch: node + 1 }] : [])),
-    slots: assignSlots(free, primaries, primaryCountOf(shape)),
-    meetings: missingMeets(views, ports),
-    follows: missingReplicas(selves, primaries, primaryCountOf(shape)),
+    epochs: joining.filter((node) => isFresh(views[node]!)).map((node) => ({ node, epoch: node + 1 })),
+    slots,
+    meetings: missingMeets(views, ports).filter(({ from, to }) => isJoining[from] || isJoining[to]),
+    follows: missingReplicas(selves, primaries, planned).filter(({ replica }) => isJoining[replica]),
   };
+}
+
+/** Gives the slots of each lost shard to one of the `empty` nodes. Other free slots are the user's to assign. */
+function inheritSlots(
+  free: readonly SlotRange[],
+  replaced: readonly NodeLine[],
+  empty: readonly number[],
+): Remaining['slots'] {
+  return replaced
+    .map(({ slots }) => commonSlots(free, slots))
+    .filter((ranges) => ranges.length > 0)
+    .sort((a, b) => a[0]!.from - b[0]!.from)
+    .slice(0, empty.length)
+    .map((ranges, i) => ({ node: empty[i]!, ranges }));
 }
 
 export function isDone(remaining: Remaining): boolean {

@@ -2,13 +2,11 @@
 import { fieldOf } from '../../client/info.js';
 import { replicationTopologyOf } from '../admin/replication-topology.js';
 import type { ClusterDescription, ClusterDirectory, Member } from './cluster-directory.js';
-import type { ManagedNode, Progress } from './manager.js';
+import type { ManagedNode, Progress, StartOutcome } from './manager.js';
 import { LOCALHOST } from './ports.js';
 import { type Setting, valueIn } from './redis-conf.js';
 import { monitoredPrimaryOf, serversOf } from '../sentinel/local.js';
-import type { Topology } from '../topology.js';
-import { UserError } from '../user-error.js';
-import { until } from '../wait.js';
+import { pause } from '../wait.js';
 
 const POLLING = { everyMs: 15, atMostMs: 60_000 };
 
@@ -55,20 +53,35 @@ export function replicaofFor(
   return primary ? [['replicaof', `${LOCALHOST} ${primary.port}`]] : [];
 }
 
-/** Waits until each replica of another node in the list is connected to it. */
-export async function whenReplicating(nodes: readonly ManagedNode[], progress: Progress): Promise<Topology> {
-  let waiting: ManagedNode | undefined;
-  const topology = await until(async () => {
-    const infos = await Promise.all(nodes.map(({ connection }) => connection.text('INFO')));
-    const isConnecting = (info: string) =>
-      fieldOf(info, 'master_link_status') === 'down' &&
-      nodes.some(({ port }) => port === Number(fieldOf(info, 'master_port')));
-    waiting = nodes[infos.findIndex(isConnecting)];
-    if (waiting === undefined)
-      return replicationTopologyOf(nodes.map(({ port }, i) => ({ host: LOCALHOST, port, info: infos[i] ?? '' })));
+/** The time that a replica gets to reach a primary which `up` does not start. */
+const OUTSIDE_GRACE_MS = 3_000;
+
+/** Waits until each replica is connected to its primary. */
+export async function whenReplicating(nodes: readonly ManagedNode[], progress: Progress): Promise<StartOutcome> {
+  const startedAt = performance.now();
+  for (;;) {
+    const servers = await Promise.all(
+      nodes.map(async ({ name, port, connection }) => ({
+        name,
+        host: LOCALHOST,
+        port,
+        info: await connection.text('INFO'),
+      })),
+    );
+    const unlinked = servers.filter(({ info }) => fieldOf(info, 'master_link_status') === 'down');
+    // A replica without a link refuses to synchronize its own replicas.
+    const sources = servers.filter((server) => !unlinked.includes(server)).map(({ port }) => String(port));
+    const canAdvance = unlinked.some(
+      ({ info }) => sources.includes(fieldOf(info, 'master_port')) || fieldOf(info, 'master_sync_in_progress') === '1',
+    );
+    if (unlinked.length === 0 || performance.now() - startedAt > (canAdvance ? POLLING.atMostMs : OUTSIDE_GRACE_MS)) {
+      const problems = unlinked.map(
+        ({ name, info }) =>
+          `${name} has no link to its primary ${fieldOf(info, 'master_host')}:${fieldOf(info, 'master_port')}. See its node.log for the reason.`,
+      );
+      return { topology: replicationTopologyOf(servers), problems };
+    }
     progress.step('waiting for the replicas to synchronize');
-    return null;
-  }, POLLING);
-  if (topology) return topology;
-  throw new UserError(`${waiting?.name} cannot synchronize with its primary. See its node.log for the reason`);
+    await pause(POLLING.everyMs);
+  }
 }

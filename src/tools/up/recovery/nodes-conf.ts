@@ -1,4 +1,4 @@
-/** Reads and repairs the nodes.conf files of stopped nodes. */
+/** Reads the nodes.conf files of a data directory, and repairs those of stopped nodes. */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,6 +7,7 @@ import { LOG_SUFFIXES, statesInLogs } from '../../../node/cluster/state-record.j
 import { UserError, withFile } from '../../user-error.js';
 import { type ClusterDescription, type ClusterDirectory, type Member, replaceFile } from '../cluster-directory.js';
 import type { Progress } from '../manager.js';
+import { membershipOf } from '../membership.js';
 import { BUS_OFFSET, portIsFree, takenOf } from '../ports.js';
 import { NodeFiles } from './node-files.js';
 
@@ -48,6 +49,44 @@ export function savedViews(dir: ClusterDirectory, members: readonly Member[]): S
   return views.sort((a, b) => b.epoch - a.epoch);
 }
 
+/** Like `savedViews`, without the nodes that have left the cluster. */
+export function clusterViews(dir: ClusterDirectory, members: readonly Member[]): SavedView[] {
+  return inCluster(savedViews(dir, members));
+}
+
+function inCluster(views: readonly SavedView[]): SavedView[] {
+  const isMember = membershipOf(
+    views.map(({ self, lines }) => ({ viewer: self.id, lines: new Map(lines.map((line) => [line.id, line])) })),
+  );
+  return views.filter((_, i) => isMember[i]);
+}
+
+/** Returns the nodes, running or not, that the user has taken out of the cluster. */
+export function membersThatLeft(dir: ClusterDirectory, { members, joining }: ClusterDescription): Member[] {
+  const views = savedViews(
+    dir,
+    members.filter(({ name }) => !joining?.includes(name)),
+  );
+  const kept = inCluster(views);
+  return views.filter((view) => !kept.includes(view)).map(({ member }) => member);
+}
+
+/** Marks the `stopped` nodes without a nodes.conf as joining. The mark outlasts a start that is interrupted. */
+export function withJoining(
+  dir: ClusterDirectory,
+  description: ClusterDescription,
+  stopped: readonly Member[],
+): ClusterDescription {
+  const { members, joining, standalone } = description;
+  if (standalone) return description;
+  // An earlier release left no marks. Its first start was interrupted if no slot has an owner.
+  const isUnformed =
+    !joining && savedViews(dir, members).every(({ lines }) => lines.every(({ slots }) => slots.length === 0));
+  const isJoining = (member: Member) =>
+    joining?.includes(member.name) || (stopped.includes(member) && (isUnformed || readNodesConf(dir, member) === ''));
+  return { ...description, joining: members.filter(isJoining).map(({ name }) => name) };
+}
+
 /**
  * Rebuilds a missing nodes.conf from another node's. Without it, a node would claim the slots of its keys as a new
  * primary. A node without data needs no repair: it joins as a new node.
@@ -58,7 +97,7 @@ export function restoreNodesConfs(
   stopped: readonly Member[],
   progress: Progress,
 ): void {
-  const views = savedViews(dir, members);
+  const views = clusterViews(dir, members);
   for (const member of stopped) {
     const files = new NodeFiles(dir, member);
     if (readNodesConf(dir, member) !== '' || !(files.hasAof || files.hasDump)) continue;

@@ -29,8 +29,8 @@ export async function regroupNodes(
   fromAof: readonly Member[],
   progress: Progress,
 ): Promise<void> {
-  const { members, standalone } = description;
-  if (standalone || savedViews(dir, members).some(({ lines }) => lines.length > 1)) return;
+  const { members, joining } = description;
+  if (joining?.length !== members.length || savedViews(dir, members).some(({ lines }) => lines.length > 1)) return;
   const copies = (await Promise.all(members.map((member) => rankedCopyOf(new NodeFiles(dir, member))))).filter(
     (copy) => copy !== null,
   );

@@ -1,0 +1,53 @@
+/** Tests `up`, `status` and `remove-node` after the user has changed the membership with other tools. */
+import { expect, test } from 'vitest';
+import { callOnce } from '../../support/client.mjs';
+import { CliRunner } from './cli-runner.js';
+
+const cli = new CliRunner();
+const POLLING = { timeout: 20_000 };
+const ask = async (port: number, command: string) => String(await callOnce(port, ...command.split(' ')));
+
+function create(name: string, shape: string) {
+  cli.dir = cli.newDir(name);
+  expect(cli.run('up', '--detach', '--port', '0', ...shape.split(' '))).toMatchObject({ code: 0 });
+  return cli.status().nodes;
+}
+
+function restart() {
+  expect(cli.run('down').code).toBe(0);
+  return cli.run('up', '--detach');
+}
+
+test('a removed replica stays out of the cluster, and remove-node deletes it', async () => {
+  const [primary, replica] = create('removed', '--nodes 2');
+  await ask(primary!.port, 'SET key old');
+  await expect.poll(() => ask(replica!.port, 'DBSIZE'), POLLING).toBe('1');
+  await ask(primary!.port, `CLUSTER FORGET ${replica!.id}`);
+  await ask(replica!.port, 'CLUSTER RESET SOFT');
+  await ask(primary!.port, 'SET key new');
+  expect(restart()).toMatchObject({ code: 0, err: expect.stringContaining('node-2 is not in the cluster') });
+  expect(await ask(primary!.port, 'GET key')).toBe('new');
+  expect(cli.status()).toMatchObject({
+    state: 'ok',
+    nodes: [{ role: 'primary' }, { running: true, inCluster: false }],
+  });
+  expect(cli.run('remove-node', 'node-2')).toMatchObject({ code: 0 });
+  expect(cli.status()).toMatchObject({ state: 'ok', nodes: [{ keys: 1 }] });
+});
+
+test('a server from elsewhere keeps its slots, whether or not it runs', async () => {
+  const [outside] = create('outside', '--nodes 1 --replicas 0');
+  const outsideDir = cli.dir;
+  const [own] = create('own', '--nodes 1 --replicas 0');
+  await ask(outside!.port, 'CLUSTER DELSLOTSRANGE 100 16383');
+  await ask(own!.port, 'CLUSTER DELSLOTSRANGE 0 99');
+  await ask(own!.port, `CLUSTER MEET 127.0.0.1 ${outside!.port}`);
+  await expect.poll(() => cli.status().state, POLLING).toBe('ok');
+  cli.run('down', '--dir', outsideDir);
+  expect(restart()).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(`0-99 belong to 127.0.0.1:${outside!.port}`),
+  });
+  expect(cli.run('up', '--detach', '--dir', outsideDir)).toMatchObject({ code: 0 });
+  await expect.poll(() => cli.status(), POLLING).toMatchObject({ state: 'ok', nodes: [{}, { slots: [[0, 99]] }] });
+});
