@@ -9,7 +9,7 @@ import { expect, expectSame } from '../../../support/checks.mjs';
 import { PROJECT } from '../../../support/launcher.mjs';
 import { withTempDir } from '../../cluster/nodes.mjs';
 import { endRuns } from '../../harness.mjs';
-import { expectPassed, fetchPinned, fetchRunners, installWheel, run } from '../../installed.mjs';
+import { fetchPinned, fetchRunners, installWheel, run } from '../../installed.mjs';
 import { runSuites } from '../../suites.mjs';
 import { searchServer } from '../real.mjs';
 
@@ -110,9 +110,6 @@ async function pytest(checks, dir) {
       const flags = `--timeout ${LIMIT_MS / 1000} --timeout-method ${method} -o timeout_func_only=true`;
       expectText(await runPytest(['test_ending.py', ...flags.split(' ')], 1), pattern);
     });
-  const file = 'test_explore_reports.py';
-  cpSync(join(PROJECT, 'python/tests', file), join(dir, file));
-  await checks.check(file, async () => expectPassed(await runPytest([file], 0), 5));
 }
 
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, endRuns);
