@@ -1,0 +1,110 @@
+/** Runs each `cli --cluster` command, and the commands that manage nodes by address. The nodes confirm each effect. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { callOnce } from '../../support/client.mjs';
+import { type Server, startServer, stopAll } from '../../support/launcher.mjs';
+import { CLI_PATH, RunningProcess } from './cli-runner.js';
+
+const config = { 'cluster-enabled': 'yes', 'repl-diskless-sync-delay': 0 };
+const KEY_IN_SLOT_0 = '{06S}';
+
+afterEach(stopAll);
+
+const startNodes = (length: number) => Promise.all(Array.from({ length }, () => startServer({ config })));
+const at = ({ port }: Server) => `127.0.0.1:${port}`;
+const ask = async ({ port }: Server, line: string) => String(await callOnce(port, ...line.split(' ')));
+const start = (line: string) => new RunningProcess(process.execPath, [CLI_PATH, ...line.split(' ')]);
+
+async function sextet(line: string, { code = 0, input = '' } = {}): Promise<string> {
+  const running = start(line);
+  running.child.stdin?.end(input);
+  expect(await running.ended, `${line}\n${running.out}${running.err}`).toBe(code);
+  return running.out;
+}
+
+test('each --cluster command has its effect on the nodes', async () => {
+  const nodes = await startNodes(6);
+  const [a, b, c, replica] = nodes;
+  const [idOfA, idOfB, , idOfReplica] = await Promise.all(nodes.map((node) => ask(node, 'CLUSTER MYID')));
+  const cluster = (line: string, options = {}) => sextet(`cli --cluster ${line} --cluster-yes`, options);
+
+  await cluster(`create ${nodes.map(at).join(' ')} --cluster-replicas 1`);
+  for (const node of nodes) {
+    expect(await ask(node, 'ROLE')).toMatch([a, b, c].includes(node) ? /^master/ : /^slave/);
+    await expect.poll(() => ask(node, 'CLUSTER INFO')).toContain('cluster_state:ok');
+  }
+  await ask(a, `SET ${KEY_IN_SLOT_0} value`);
+  expect(await cluster(`info ${at(a)}`)).toContain('[OK] 1 keys in 3 ');
+
+  await cluster(`reshard ${at(a)} --cluster-from ${idOfA} --cluster-to ${idOfB} --cluster-slots 4`);
+  expect(await ask(b, 'KEYS *')).toBe(KEY_IN_SLOT_0);
+  await cluster(`rebalance ${at(a)} --cluster-threshold 0.01 --cluster-simulate`);
+  expect(await ask(b, 'KEYS *')).toBe(KEY_IN_SLOT_0);
+  await cluster(`rebalance ${at(a)} --cluster-threshold 0.01`);
+  expect(await ask(a, 'KEYS *')).toBe(KEY_IN_SLOT_0);
+
+  await cluster(`call ${at(a)} CONFIG SET maxclients 77 --cluster-only-replicas`);
+  await cluster(`set-timeout ${at(a)} 54321`);
+  for (const node of nodes) {
+    expect((await ask(node, 'CONFIG GET maxclients')) === 'maxclients,77').toBe(![a, b, c].includes(node));
+    expect(readFileSync(join(node.dir, 'redis.conf'), 'utf8')).toContain('cluster-node-timeout 54321');
+  }
+
+  await cluster(`del-node ${at(a)} ${idOfReplica}`);
+  expect(await ask(b, 'CLUSTER NODES')).not.toContain(idOfReplica);
+  expect(await ask(replica, 'CLUSTER NODES')).not.toContain(idOfA);
+  await ask(replica, 'CLUSTER RESET HARD'); // the others ignore its old ID for a minute
+  await cluster(`add-node ${at(replica)} ${at(a)} --cluster-slave --cluster-master-id ${idOfB}`);
+  expect(await ask(replica, 'ROLE')).toContain(`slave,127.0.0.1,${b.port},`);
+});
+
+test('--cluster check fails for an unassigned or open slot, and --cluster fix repairs it', async () => {
+  const [a, b] = await startNodes(2);
+  await ask(a, 'CLUSTER ADDSLOTSRANGE 0 16382');
+  await sextet(`cli --cluster check ${at(a)}`, { code: 1 });
+  await sextet(`cli --cluster fix ${at(a)}`, { input: 'yes\n' });
+  expect(await ask(a, 'CLUSTER INFO')).toContain('cluster_slots_assigned:16384');
+
+  await sextet(`cli --cluster add-node ${at(b)} ${at(a)}`);
+  await ask(a, `CLUSTER SETSLOT 0 MIGRATING ${await ask(b, 'CLUSTER MYID')}`);
+  await sextet(`cli --cluster check ${at(a)}`, { code: 1 });
+  await sextet(`cli --cluster fix ${at(a)}`);
+  expect(await ask(a, 'CLUSTER NODES')).not.toContain('[0->-');
+  await sextet(`cli --cluster check ${at(a)}`);
+});
+
+test('nodes are added, removed and promoted by address, and a dry run moves no slot', async () => {
+  const [primary, empty, replica] = await startNodes(3);
+  await ask(primary, 'CLUSTER ADDSLOTSRANGE 0 16383');
+  await sextet(`add-node ${at(empty)} --cluster ${at(primary)}`);
+  expect(await sextet(`rebalance ${at(primary)} --weight ${at(primary)}=4095 --dry-run`)).toContain(
+    'Would move 4 slots',
+  );
+  expect(await ask(primary, 'CLUSTER NODES')).toContain(' 0-16383');
+  await sextet(`remove-node ${at(empty)}`);
+  expect(await ask(primary, 'CLUSTER NODES')).not.toContain(`${at(empty)}@`);
+
+  await sextet(`add-node ${at(replica)} --cluster ${at(primary)} --replica`);
+  expect(await ask(replica, 'ROLE')).toContain(`slave,127.0.0.1,${primary.port},`);
+  await primary.stop('SIGKILL');
+  expect(await sextet(`status ${at(replica)}`, { code: 1 })).toContain('degraded');
+  await sextet(`failover ${at(replica)} --takeover`);
+  expect(await ask(replica, 'CLUSTER NODES')).toMatch(/myself,master .* 0-16383/);
+});
+
+test('failover promotes the replica of a dead server only with --force, and logs --follow prints new lines', async () => {
+  const primary = await startServer();
+  const replica = await startServer({
+    config: { replicaof: `127.0.0.1 ${primary.port}`, logfile: 'server.log', loglevel: 'notice' },
+  });
+  const logs = start(`logs --follow --lines 1000 ${at(replica)}`);
+  onTestFinished(() => void logs.child.kill());
+  await logs.waitForOutput('Ready to accept connections');
+  await primary.stop('SIGKILL');
+  await sextet(`failover ${at(replica)}`, { code: 1 });
+  await sextet(`failover ${at(replica)} --force`);
+  expect(await ask(replica, 'ROLE')).toMatch(/^master/);
+  await ask(replica, 'SAVE');
+  await expect.poll(() => logs.out).toContain('DB saved on disk');
+});
