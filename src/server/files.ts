@@ -42,6 +42,7 @@ const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (co
 export class RealFiles implements Files {
   /** Called after each write to an open file, which is before the replies that depend on it. */
   onAppend = (): void => {};
+  onRename = (_to: string): void => {};
   dumpGuard: DumpGuard | null = null;
   private hasWarnedDirFsync = false;
 
@@ -114,6 +115,7 @@ export class RealFiles implements Files {
     attempt(() => guard?.beforeReplace());
     this.unlinking(systemPath(to), (target) => renameSync(systemPath(from), target));
     guard?.afterReplace();
+    this.onRename(to);
   }
 
   syncDirectory(path: string): void {

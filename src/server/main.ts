@@ -18,6 +18,7 @@ import { daemonize, StartReport, writePidFile } from './daemon.js';
 import { enterNodeDirectory } from './start/home.js';
 import { followLauncher, protectLaunchedNode } from './start/launcher.js';
 import { Restarter } from './start/restart.js';
+import { recordRun } from './start/run-recorder.js';
 import { readStartup, type Startup } from './start/startup.js';
 import { cleanUp, openLog, print, refuseConfig, showTitle } from './start/steps.js';
 import { TempFileCleaner } from './start/temp-files.js';
@@ -151,6 +152,7 @@ function loadData(node: Node, host: RealHost, log: Log, onLoaded: () => void): v
   tempFiles.scan();
   node.start(() => {
     tempFiles.clean();
+    recordRun(node, host.files);
     for (const line of readyLines(config)) log.log('notice', line);
     warnIfOpen(config, node.access.requiresAuth, log);
     onLoaded();

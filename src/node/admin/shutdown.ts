@@ -27,6 +27,8 @@ const RECEIVED: Readonly<Record<ShutdownSignal, string>> = {
 const RECEIVED_LOADING = 'A shutdown signal interrupts the loading.';
 
 export class Shutdown implements ShutdownApi {
+  /** Called when the data files are final, just before the exit. */
+  onFinish = (_isSaved: boolean): void => {};
   private wanted: ShutdownSignal | null = null;
   /** Set while the shutdown waits for replicas to catch up. `deadline` is a monotonic time in ms. */
   private waiting: { readonly options: ShutdownOptions; readonly deadline: number } | null = null;
@@ -128,6 +130,7 @@ export class Shutdown implements ShutdownApi {
     node.durable?.onShutdown(isSaved);
     if (options.failover) this.handOver();
     node.membership?.finish();
+    this.onFinish(isSaved);
     node.machine.cleanUp();
     const name = node.config.profile.title;
     node.log('warning', `${name} is now ready to exit, bye bye...`);

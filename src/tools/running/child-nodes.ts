@@ -4,8 +4,7 @@
  */
 import type { Login } from '../net/connection.js';
 import type { ClusterDirectory, Member } from '../up/cluster-directory.js';
-import { isAlive, type NodeProcess, type ServerCommand, sendSignal, startNode } from '../up/launch.js';
-import { stopAndRecord } from '../up/recovery/node-files.js';
+import { isAlive, type NodeProcess, type ServerCommand, sendSignal, startNode, stopNode } from '../up/launch.js';
 
 export class ChildNodes {
   private readonly nodes = new Map<string, NodeProcess>();
@@ -50,7 +49,7 @@ export class ChildNodes {
       this.alive.map(async ({ pid, member, ended }) => {
         if (!this.dir.hasDirOf(member))
           sendSignal(pid, 'SIGKILL'); // without its directory, the node cannot save and would ignore SIGTERM
-        else if (!(await stopAndRecord(this.dir, member, pid, login))) killed.push(member.name);
+        else if (!(await stopNode({ pid, port: member.port }, login))) killed.push(member.name);
         await ended;
       }),
     );

@@ -11,9 +11,8 @@ import { dirname } from 'node:path';
 import { fieldOf } from '../../client/info.js';
 import { Connection, type Login } from '../net/connection.js';
 import type { ClusterDirectory, ClusterDescription, Member } from '../up/cluster-directory.js';
-import { describeRefusal, isAlive, refusalIn, shutDown } from '../up/launch.js';
+import { describeRefusal, isAlive, refusalIn, shutDown, stopNode } from '../up/launch.js';
 import { LOCALHOST } from '../up/ports.js';
-import { stopAndRecord } from '../up/recovery/node-files.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
 import { processInfo, worksIn } from './processes.js';
@@ -132,7 +131,7 @@ export async function stopNodes(
     nodes.map(async ({ member, pid, connection }) => {
       if (pid === null) return connection && shutDown(connection);
       connection?.close();
-      if (!(await stopAndRecord(dir, member, pid, login))) killed.push(member.name);
+      if (!(await stopNode({ pid, port: member.port }, login))) killed.push(member.name);
     }),
   );
   dir.clearRunning();

@@ -30,7 +30,6 @@ import { primaryCountOf, type Shape } from '../plan.js';
 import { describePortOwner } from './port-owner.js';
 import { type Setting, withReplicaPassword } from './redis-conf.js';
 import { finishAofSwitch, recoverData } from './recovery/data.js';
-import { NodeFiles } from './recovery/node-files.js';
 import { relocateNodes, restoreNodesConfs, withJoining } from './recovery/nodes-conf.js';
 import { regroupNodes } from './recovery/regroup.js';
 import { ChildNodes } from '../running/child-nodes.js';
@@ -147,7 +146,6 @@ async function tryStartCluster(
     const fromAof = await recoverData(dir, description, description.members, previous === null, progress);
     await regroupNodes(dir, description, options.server, fromAof, progress);
     progress.step(`starting ${counted(description.members.length, 'node', 'nodes')}`);
-    undo.push(...recordStarts(dir, description.members, fromAof));
     const processes = children.start(description.members, fromAof);
     recordRunning(dir, children, false);
     const forming = connectAndForm(dir, description, processes, [], fromAof, progress);
@@ -245,7 +243,6 @@ async function restartNodes(
   dir.prepare(marked, []); // recreates deleted node directories
   const fromAof = await recoverData(dir, description, missing, false, progress);
   progress.step(`starting ${missing.map(({ name }) => name).join(', ')}`);
-  recordStarts(dir, missing, fromAof);
   const processes = children.start(missing, fromAof);
   const { problems } = await connectAndForm(dir, marked, processes, others, fromAof, progress);
   for (const problem of problems) progress.note(problem);
@@ -258,11 +255,6 @@ function reportLostNodes(dir: ClusterDirectory, description: ClusterDescription,
   progress.note(`Recreating ${lost.map(({ name }) => name).join(', ')}, whose files are missing.`);
   if (serversOf(description).every((server) => lost.includes(server)))
     progress.note('The earlier settings are lost, including any password and TLS. Only the options given now apply.');
-}
-
-/** Returns an undo function for each node. */
-function recordStarts(dir: ClusterDirectory, members: readonly Member[], fromAof: readonly Member[]): (() => void)[] {
-  return serversOf({ members }).map((member) => new NodeFiles(dir, member).recordStart(fromAof.includes(member)));
 }
 
 function rejectedBy(signal: AbortSignal): Promise<never> {
@@ -347,7 +339,7 @@ async function connectAndForm(
     connected.filter((one) => one.name === name),
   );
   try {
-    for (const node of nodes) if (fromAof.some(({ name }) => name === node.name)) await finishAofSwitch(dir, node);
+    for (const node of nodes) if (fromAof.some(({ name }) => name === node.name)) await finishAofSwitch(node);
     const shape = { nodes: description.members.length, replicas: description.replicas };
     const sentinels = connected.filter(({ isSentinel }) => isSentinel);
     // A sentinel disconnects the clients of a server whose role it changes.

@@ -316,7 +316,7 @@ export class Aof implements AofApi {
   /** Flushes and fsyncs the AOF at shutdown, on a best-effort basis. */
   finish(): void {
     if (!this.log.isOpen) return;
-    this.node.log('notice', 'Calling fsync() on the AOF file.'); // tells `sextet up` that the AOF was in use
+    this.node.log('notice', 'Calling fsync() on the AOF file.');
     this.log.flushNow();
     const error = this.log.syncNow();
     if (error !== null) this.node.log('warning', `Fail to fsync the AOF file: ${error}.`);

@@ -9,6 +9,7 @@ import { type ClusterDescription, type ClusterDirectory, type Member, replaceFil
 import type { Progress } from '../manager.js';
 import { membershipOf } from '../membership.js';
 import { BUS_OFFSET, portIsFree, takenOf } from '../ports.js';
+import { describeReplaced } from './describe.js';
 import { NodeFiles } from './node-files.js';
 
 export interface SavedView {
@@ -111,7 +112,8 @@ export function restoreNodesConfs(
       progress.note(`${missing}. Rebuilt it from that of ${view.member.name}.`);
     } else if (views.some(({ self }) => (self.primaryId ?? self.id) === (line.primaryId ?? line.id))) {
       // The file held promises that no other node knows, so its ID must not vote again.
-      progress.note(`${missing}, so it joins as a new node.${files.setAside(files.dumpPath, files.aofPath)}`);
+      const replaced = files.setAside(files.dumpPath, files.aofPath);
+      progress.note(`${missing}, so it joins as a new node.${describeReplaced(replaced)}`);
     } else throw new UserError(`${missing}, and no other node has its keys. ${SALVAGE}`);
   }
 }

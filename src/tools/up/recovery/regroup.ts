@@ -12,9 +12,13 @@ import { ChildNodes } from '../../running/child-nodes.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
 import { type ServerCommand, StartupError, sendSignal, whenReady } from '../launch.js';
 import type { Progress } from '../manager.js';
-import { type DataCopy, newestOf, rankedCopyOf } from './data.js';
+import { bestCopyOf, type Copy, newestOf } from './decide.js';
+import { describeReplaced } from './describe.js';
+import { readFacts } from './facts.js';
 import { NodeFiles } from './node-files.js';
 import { SALVAGE, savedViews, writeNodesConf } from './nodes-conf.js';
+
+type DataCopy = Copy & { readonly files: NodeFiles };
 
 interface Claim extends DataCopy {
   readonly slots: readonly SlotRange[];
@@ -31,9 +35,12 @@ export async function regroupNodes(
 ): Promise<void> {
   const { members, joining } = description;
   if (joining?.length !== members.length || savedViews(dir, members).some(({ lines }) => lines.length > 1)) return;
-  const copies = (await Promise.all(members.map((member) => rankedCopyOf(new NodeFiles(dir, member))))).filter(
-    (copy) => copy !== null,
-  );
+  const nodes = members.map((member) => new NodeFiles(dir, member));
+  const facts = await Promise.all(nodes.map((files) => readFacts(files)));
+  const copies = facts.flatMap((node, i) => {
+    const copy = bestCopyOf(node) ?? node.dump;
+    return copy ? [{ ...copy, files: nodes[i]! }] : [];
+  });
   if (copies.length < 2) return;
   const unreadable = new StartupError(`${PROBLEM}, and its shards cannot be rebuilt from the keys. ${SALVAGE}`);
   const claims = await readClaims(dir, description, copies, server, fromAof);
@@ -51,16 +58,16 @@ export async function regroupNodes(
   }
   progress.note(`${PROBLEM}. Rebuilding it from the keys of the nodes.`);
   for (const [first, ...others] of shards) {
-    const { files } = newestOf([first, ...others]) ?? first;
+    const { files } = newestOf([first, ...others], facts.slice(members.indexOf(first.files.member))) ?? first;
     const { name } = first.files.member;
     const kind = files.wantsAof || fromAof.includes(files.member) ? 'aofPath' : 'dumpPath';
     if (files !== first.files)
       progress.note(
-        `${name} takes the data of ${files.member.name}, which was written last. Writes that had not reached that node are lost.${first.files.copyFrom(files, kind)}`,
+        `${name} takes the data of ${files.member.name}, which was written last. Writes that had not reached that node are lost.${describeReplaced(first.files.copyFrom(files, kind))}`,
       );
     for (const { files: copy } of others)
       progress.note(
-        `${copy.member.name} has the slots of ${name} and becomes a replica.${copy.setAside(copy.dumpPath, copy.aofPath)}`,
+        `${copy.member.name} has the slots of ${name} and becomes a replica.${describeReplaced(copy.setAside(copy.dumpPath, copy.aofPath))}`,
       );
   }
 }

@@ -1,0 +1,65 @@
+/** Tells the user what a recovery has done, and what may be lost. */
+import { counted } from '../../user-error.js';
+import type { Copy, Facts, KeepReason, Plan } from './decide.js';
+
+/** The paths with which a plan was applied. */
+export interface Outcome {
+  readonly dumpPath: string;
+  /** The old and new path of each copy in `Plan.keep`. */
+  readonly kept: readonly { readonly from: string; readonly to: string; readonly why: KeepReason }[];
+  readonly replaced: readonly string[];
+}
+
+const UNREPLICATED = 'Writes that had not reached that replica are lost.';
+
+export function describeRecovery(facts: Facts, plan: Plan, { dumpPath, kept, replaced }: Outcome): string[] {
+  const { name, aof, dump } = facts;
+  const foreignKeys = dump?.content?.foreignKeys ?? 0;
+  const outside = `has ${counted(foreignKeys, 'key', 'keys')} outside the slots of ${name}`;
+  const reasons: Record<KeepReason, string> = {
+    quorum: 'because the cluster has quorum durability',
+    replica: `because ${name} is a replica`,
+    'foreign-keys': `because it ${outside}`,
+    'has-aof': `because ${name} has an AOF, which takes precedence`,
+    'may-be-newer': 'but it may have newer data',
+  };
+  return [
+    facts.role === 'replaced' && !facts.isDurable && `A replica has taken over from ${name}. ${UNREPLICATED}`,
+    aof?.damage && `The AOF of ${name} is ${aof.damage}.`,
+    describeLoad(facts, plan, dumpPath),
+    plan.why === 'placed' && foreignKeys > 0 && `${dumpPath} ${outside}, which clients cannot read. ${HOW_TO_LOAD}`,
+    ...(plan.empty ?? []).map((replica) => `${replica} starts without keys, like its primary.`),
+    describeReplaced(replaced).trim(),
+    ...kept.map(({ from, to, why }) => `${from} is not loaded, ${reasons[why]}. It is now ${to}. ${HOW_TO_LOAD}`),
+  ].flatMap((line) => line || []);
+}
+
+const HOW_TO_LOAD = '"sextet copy <file> --replace" loads it into the running nodes.';
+
+/** Returns a sentence after a space, or ''. */
+export function describeReplaced(paths: readonly string[]): string {
+  return paths.length === 0 ? '' : ` The replaced data is in ${paths.join(' and ')}.`;
+}
+
+function describeLoad(facts: Facts, { why, load }: Plan, dumpPath: string): string | false {
+  const { name, wantsAof } = facts;
+  if (why === 'placed') return `${dumpPath} has changed, so ${name} loads it in place of its earlier data.`;
+  if (why === 'restored') return `The AOF of ${name} has changed since the node wrote it. ${name} loads it as it is.`;
+  if (why === 'resync') return `${name} copies the data of its shard again.`;
+  if (why === 'newer-replica' && load)
+    return `${name} takes the newer data of its replica ${load.node}. ${load.isComplete ? UNREPLICATED : lostSince(load)}`;
+  if (why === 'incomplete') {
+    const advice = wantsAof ? '' : ' Use --config appendonly=yes to keep every write.';
+    if (load === null) return `${name} has no current AOF and no snapshot. Any keys that it had are lost.${advice}`;
+    if (load.kind === 'aof')
+      return load.damage !== 'corrupt' && `${name} loads what its AOF has. Later writes are lost.`;
+    return `${name} has no current AOF, so it loads its last snapshot. ${lostSince(load)}${advice}`;
+  }
+  if (load?.kind === 'dump') return wantsAof && `${name} starts a new AOF from ${dumpPath}.`;
+  const mayLose = facts.hasCrashed && facts.role === 'primary' && !facts.isDurable;
+  return mayLose && `${name} recovers from its AOF. After a power failure, writes since the last fsync may be missing.`;
+}
+
+function lostSince({ savedAt }: Copy): string {
+  return `Writes after ${new Date(savedAt).toISOString().replace(/\.\d+/, '')} are lost.`;
+}

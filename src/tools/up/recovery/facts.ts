@@ -1,0 +1,121 @@
+/** Reads what the files of a stopped node contain, and compares them with the node's own record. Changes nothing. */
+import { statSync } from 'node:fs';
+import { basename } from 'node:path';
+import { fingerprintOf, type LastRun, readLastRun, stampOf, tailOf } from '../../../server/start/last-run.js';
+import { AofFile, kindOfFile, sizeOf } from '../../aof-file.js';
+import type { SlotRange } from '../../plan.js';
+import { RdbFile } from '../../rdb/rdb-file.js';
+import { withFile } from '../../user-error.js';
+import type { Copy, DumpContent, NodeFacts } from './decide.js';
+import type { NodeFiles } from './node-files.js';
+
+const SECOND_MS = 1000;
+const ignore = (): void => {};
+const fingerprint = (paths: readonly string[]) => withFile(paths[0] ?? '', () => fingerprintOf(paths));
+
+export async function readFacts(files: NodeFiles, slots?: readonly SlotRange[]): Promise<NodeFacts> {
+  const record = readLastRun(files.recordPath);
+  const run = record?.ids || record?.event === 'stop' ? record : inferRun(files, record);
+  return {
+    name: files.member.name,
+    wantsAof: files.wantsAof,
+    hasCrashed: run.event === 'start',
+    ids: run.ids ?? null,
+    aof: files.hasAof ? await readAof(files, run) : null,
+    dump: files.hasDump ? await readDump(files, run, slots) : null,
+  };
+}
+
+/** The nodes of 0.3.0 and earlier recorded nothing themselves, so their log and the times of their files must do. */
+function inferRun(files: NodeFiles, start: LastRun | null): LastRun {
+  const stats = statSync(files.logPath, { throwIfNoEntry: false });
+  const [size, logStart] = [stats?.isFile() ? stats.size : 0, start?.logStart ?? 0];
+  const added = size < logStart ? size : size - logStart;
+  const log = added === 0 ? '' : String(withFile(files.logPath, () => tailOf(files.logPath)).subarray(-added));
+  const shutdown = /ready to exit.*\s*$/.test(log) ? log.slice(log.lastIndexOf('requested shutdown')) : '';
+  const hasRun = start !== null || (log !== '' && !/FATAL CONFIG FILE ERROR(.*\n){1,5}$/.test(log));
+  const hasSaved = files.hasDump && shutdown.includes('DB saved on disk');
+  const hadAof = start === null ? files.wantsAof : start.usesAof || start.aof !== fingerprint(files.aofFiles);
+  const isOutdated = hasSaved
+    ? !/Syncing the AOF|fsync\(\) on the AOF/.test(shutdown)
+    : !files.wantsAof && modifiedAt([files.dumpPath]) > modifiedAt(files.aofFiles);
+  const usesAof = hadAof && !isOutdated;
+  // An RDB file from outside the run may be the user's, and the node would overwrite it without loading it.
+  const dumpAt = modifiedAt([files.dumpPath]);
+  const isOutside = dumpAt + SECOND_MS < (start?.at ?? 0) || dumpAt > (stats?.mtimeMs ?? dumpAt);
+  const isPlaced = start !== null && usesAof && files.wantsAof && files.hasAof && isOutside;
+  const dump = isPlaced ? start.dump : fingerprint([files.dumpPath]);
+  return { event: hasRun && shutdown === '' ? 'start' : 'stop', usesAof, hasSaved, dump };
+}
+
+function modifiedAt(paths: readonly string[]): number {
+  return Math.max(...paths.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0));
+}
+
+async function readAof({ aofFiles, member, home }: NodeFiles, run: LastRun): Promise<NodeFacts['aof']> {
+  const { checkpoint, stamp } = run;
+  const parts = aofFiles.slice(1);
+  const hasStamp = stamp?.aof === stampOf(aofFiles);
+  const { sizes, damage } = hasStamp ? { sizes: parts.map(sizeOf), damage: undefined } : await scanAof(parts);
+  // The AOF and the replication stream carry the same commands, so bytes from the checkpoint count as offsets.
+  const first = parts.slice(0, sizes.length).findIndex((path) => basename(path) === checkpoint?.file);
+  const growth = checkpoint && first >= 0 ? sizes.slice(first).reduce((a, b) => a + b, -checkpoint.bytes) : null;
+  const isChanged = run.aof === undefined ? (growth ?? 0) < 0 : run.aof !== fingerprint(aofFiles);
+  return {
+    node: member.name,
+    kind: 'aof',
+    ...(checkpoint && growth !== null
+      ? { id: checkpoint.id, offset: checkpoint.offset + growth }
+      : { id: '', offset: -1 }),
+    savedAt: modifiedAt(aofFiles),
+    isComplete: run.isAppending ?? run.usesAof,
+    isChanged,
+    damage,
+    isStale: !run.usesAof,
+    isUntouched: run.event === 'stop' && !!run.aof && !isChanged && (hasStamp || stamp?.home !== statSync(home).ino),
+  };
+}
+
+/** Returns the number of valid bytes in each file, up to the first damage. */
+async function scanAof(parts: readonly string[]): Promise<{ sizes: number[]; damage?: Copy['damage'] }> {
+  const sizes: number[] = [];
+  for (const path of parts) {
+    const base = kindOfFile(path) === 'rdb' ? new RdbFile(path, { key: ignore, note: ignore }) : null;
+    while (await base?.step());
+    if (base?.damage) return base.damage.isForeign ? { sizes } : { sizes, damage: 'corrupt' };
+    const file = new AofFile(path, base?.endsAt ?? 0, { command: ignore, annotation: ignore });
+    while (file.step());
+    sizes.push(file.validUpTo);
+    if (file.damage)
+      return { sizes, damage: file.damage.why === 'truncated' && path === parts.at(-1) ? 'truncated' : 'corrupt' };
+  }
+  return parts.length > 0 ? { sizes } : { sizes, damage: 'corrupt' };
+}
+
+async function readDump(files: NodeFiles, run: LastRun, slots?: readonly SlotRange[]): Promise<NodeFacts['dump']> {
+  const isChanged = run.dump !== fingerprint([files.dumpPath]);
+  let [notes, keys, foreignKeys] = ['', 0, 0];
+  const key = ({ slot }: { slot: number }): void => {
+    keys++;
+    if (slots?.every(({ from, to }) => slot < from || to < slot)) foreignKeys++;
+  };
+  const file = new RdbFile(files.dumpPath, { key, note: (_, text) => (notes += `${text}\n`) });
+  while ((await file.step()) && isChanged); // the aux fields are in the first step
+  file.close();
+  const content: DumpContent = {
+    keys,
+    foreignKeys,
+    error: file.damage?.reason ?? (file.isCompressed ? 'it is compressed' : null),
+  };
+  const aux = (name: string) => new RegExp(`^AUX FIELD ${name} = '(.*)'`, 'm').exec(notes)?.[1];
+  return {
+    node: files.member.name,
+    kind: 'dump',
+    id: aux('repl-id') ?? '',
+    offset: Number(aux('repl-offset') ?? -1),
+    savedAt: Number(aux('ctime') ?? 0) * SECOND_MS,
+    isComplete: !isChanged && run.hasSaved === true,
+    isChanged,
+    ...(isChanged && { content }),
+  };
+}

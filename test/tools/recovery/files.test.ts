@@ -1,0 +1,108 @@
+/** Recovery on real files, without processes. */
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { DumpGuard } from '../../../src/server/start/dump-guard.js';
+import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
+import { recoverData } from '../../../src/tools/up/recovery/data.js';
+import { relocateNodes, restoreNodesConfs, savedViews } from '../../../src/tools/up/recovery/nodes-conf.js';
+
+const IDS = ['a'.repeat(40), 'b'.repeat(40)];
+const SET = '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n';
+const INCR = 'appendonly.aof.1.incr.aof';
+const members = [1, 2].map((n) => ({ name: `node-${n}`, port: 7000 + n }));
+let parent: string;
+let dir: ClusterDirectory;
+let notes: string;
+const progress = { step: () => {}, note: (text: string) => void (notes += `${text}\n`) };
+
+const read = (path: string) => readFileSync(join(dir.path, path), 'utf8');
+const recover = () => recoverData(dir, dir.describe()!, members, false, progress);
+const nodeIds = () => savedViews(dir, members).map(({ self }) => self.id);
+
+function write(path: string, text: string): void {
+  mkdirSync(dirname(join(dir.path, path)), { recursive: true });
+  writeFileSync(join(dir.path, path), text);
+}
+
+// A primary and its replica, killed after ten writes. Their checkpoints are at different writes.
+beforeEach(() => {
+  parent = mkdtempSync(join(tmpdir(), 'sextet-recovery-'));
+  dir = new ClusterDirectory(join(parent, 'data'));
+  notes = '';
+  dir.make();
+  dir.prepare({ replicas: 1, members, origin: dir.identity }, [['appendonly', 'yes']]);
+  for (const [i, { name }] of members.entries()) {
+    const lines = [
+      `${IDS[0]} 127.0.0.1:7001@17001 ${i === 0 ? 'myself,' : ''}master - 0 0 1 connected 0-16383`,
+      `${IDS[1]} 127.0.0.1:7002@17002 ${i === 1 ? 'myself,' : ''}slave ${IDS[0]} 0 0 1 connected`,
+    ];
+    write(`${name}/nodes.conf`, `${lines.join('\n')}\nvars currentEpoch 1 lastVoteEpoch 0\n`);
+    write(`${name}/appendonlydir/appendonly.aof.manifest`, `file ${INCR} seq 1 type i\n`);
+    write(`${name}/appendonlydir/${INCR}`, SET.repeat(10));
+    const bytes = SET.length * (i === 0 ? 8 : 1);
+    const checkpoint = { id: 'x', offset: 500 + bytes, file: INCR, bytes };
+    write(
+      `${name}/last-run.json`,
+      JSON.stringify({ event: 'start', usesAof: true, dump: null, ids: ['x'], checkpoint }),
+    );
+  }
+});
+afterEach(() => rmSync(parent, { recursive: true }));
+
+test('a truncated AOF is replaced by the longer one of the replica, and kept', async () => {
+  write(`node-1/appendonlydir/${INCR}`, `${SET.repeat(3)}*3`);
+  await recover();
+  expect(read(`node-1/appendonlydir/${INCR}`)).toBe(SET.repeat(10));
+  expect(read(`node-1/appendonlydir.replaced-1/${INCR}`)).toBe(`${SET.repeat(3)}*3`);
+  expect(notes).toContain('node-1 takes the newer data of its replica node-2');
+});
+
+test('a truncated AOF stays if the replica has less', async () => {
+  write(`node-1/appendonlydir/${INCR}`, `${SET.repeat(11)}*3`);
+  await recover();
+  expect(read(`node-1/appendonlydir/${INCR}`)).toBe(`${SET.repeat(11)}*3`);
+});
+
+test.each([
+  [INCR, `${SET}garbage\r\n${SET}`],
+  ['appendonly.aof.manifest', ''],
+])('a replica with a corrupt %s starts without it', async (name, text) => {
+  write(`node-2/appendonlydir/${name}`, text);
+  await recover();
+  expect(read(`node-2/appendonlydir.replaced-1/${name}`)).toBe(text);
+});
+
+test('a dump that arrives while the node runs is renamed by a save, and reported', async () => {
+  const guard = new DumpGuard(join(dir.path, 'node-1/dump.rdb'), () => {});
+  write('node-1/dump.rdb', 'REDIS');
+  guard.beforeReplace();
+  await recover();
+  expect(notes).toContain('dump.rdb.unloaded-1 is not loaded, because it arrived while node-1 was running');
+});
+
+test.each([
+  ['copied directory gets new', (from: string, to: string) => cpSync(from, to, { recursive: true }), false],
+  ['moved directory keeps its', renameSync, true],
+])('a %s node IDs', async (_, transfer, isSame) => {
+  transfer(dir.path, join(parent, 'other'));
+  dir = new ClusterDirectory(join(parent, 'other'));
+  await relocateNodes(dir, dir.describe()!, dir.describe()!, progress);
+  expect(nodeIds().map((id) => IDS.includes(id))).toEqual([isSame, isSame]);
+  expect(savedViews(dir, members)[1]?.self.primaryId).toBe(nodeIds()[0]);
+});
+
+test("a missing nodes.conf is rebuilt from another node's", () => {
+  rmSync(join(dir.path, 'node-1/nodes.conf'));
+  restoreNodesConfs(dir, dir.describe()!, members, progress);
+  expect(nodeIds()).toEqual(IDS);
+});
+
+test('under quorum durability, a node without its nodes.conf joins as a new one', () => {
+  dir.prepare(dir.describe()!, [['durability', 'quorum']]);
+  rmSync(join(dir.path, 'node-1/nodes.conf'));
+  restoreNodesConfs(dir, dir.describe()!, members, progress);
+  expect(nodeIds()).toEqual([IDS[1]]);
+  expect(notes).toContain('appendonlydir.replaced-1');
+});
