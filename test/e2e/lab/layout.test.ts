@@ -4,13 +4,15 @@ import { askedAt } from '../../../src/lab/page/story/progress.js';
 import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { linkOf } from '../../../src/sim/playback/link.js';
 import { LAPTOP, PHONE, stageSizesOf, stepsOf } from '../../lab/lesson-steps.js';
+import { some } from '../../support/tries.js';
 import { button, inBrowser, press } from './gestures.js';
 import { CLIPPED, FLOATING, OVERLAPS, STAGE_SIZE } from './measurements.js';
 
 inBrowser('the layout', (lab) => {
   afterEach(() => lab().closePages());
 
-  describe.each(LESSONS.map((lesson, at) => [at + 1, lesson] as const))('of lesson %i', (_, lesson) => {
+  // lessons.test.ts looks for overlaps in every lesson, on one screen.
+  describe.each(some(LESSONS, 12))('of lesson $name', (lesson) => {
     test.each([LAPTOP, PHONE])('at $width × $height has no overlap and no clipped text', async (screen) => {
       const { outcomes, marks } = stepsOf(lesson);
       const link = linkOf({ ...lesson.setup, lesson: lesson.name, steps: [] }, outcomes[0].atMs);

@@ -1,5 +1,5 @@
 /**
- * Runs ten seeds and commands of each group in a browser. The browser has a different Buffer
+ * Runs seeded failovers and commands of each group in a browser. The browser has a different Buffer
  * implementation, but the nodes must send the same bytes at the same times as under Node.
  */
 import type { Page } from 'playwright-core';
@@ -7,6 +7,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { THREE_PRIMARIES } from '../../../src/sim/lessons/helpers.js';
 import { linkOf } from '../../../src/sim/playback/link.js';
 import type { Scenario, Step } from '../../../src/sim/playback/types.js';
+import { seeds } from '../../support/tries.js';
 import { expectSameUnderNode, follow, inBrowser, moment, press, underNode } from './gestures.js';
 
 const SIX: Scenario = { ...THREE_PRIMARIES, replicasEach: 1, clients: 2, lesson: null, steps: [] };
@@ -46,7 +47,7 @@ inBrowser('runs in the browser', (lab) => {
     page = await lab().open();
   });
 
-  test.each([1, 2, 3, 4, 5, 6, 7, 8, 9, 10])('seed %i gives the same checksum as in Node.js', async (seed) => {
+  test.each(seeds(10, 2))('seed %i gives the same checksum as in Node.js', async (seed) => {
     const scenario = { ...SIX, seed, steps: FAULTS };
     const atMs = 10_000 + seed; // a distinct time shows that this run has replaced the last one
     await follow(page, linkOf(scenario, atMs));
