@@ -3,6 +3,7 @@
  *
  *   npm run check              checks what differs from the upstream branch (or from `main`), committed or not
  *   npm run check -- vote      runs the tests whose path contains "vote" instead of the affected ones
+ *   npm run check -- --all     runs every affected test, however many there are
  *   npm run check -- --fix     first applies formatting and safe lint fixes
  */
 import { spawn, spawnSync } from 'node:child_process';
@@ -24,12 +25,15 @@ function exitWith(message) {
   process.exit(1);
 }
 
-/** Resolves to whether the tool succeeded, and its output. */
+/** Resolves to whether the tool succeeded, and its output. Vitest takes longest, so its output shows the progress. */
 function run(tool, ...args) {
   const options = { cwd: ROOT, env: { ...process.env, NO_COLOR: '1' }, stdio: ['ignore', 'pipe', 'pipe'] };
   const child = spawn(process.execPath, [toolPath(tool), ...args], options);
   const chunks = [];
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => chunks.push(chunk));
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.on('data', (chunk) => chunks.push(chunk));
+    if (tool === 'vitest') stream.pipe(process.stdout);
+  }
   return new Promise((resolve, reject) => {
     child.on('error', reject);
     child.on('close', (code) => resolve({ ok: code === 0, output: Buffer.concat(chunks).toString() }));
@@ -63,25 +67,29 @@ async function lint(paths, ...flags) {
 }
 
 /** Returns the path filters for vitest, and a sentence about the tests that they leave out. */
-function selectTests(patterns, change) {
-  if (patterns.length > 0) return { filters: patterns, note: '`npm test` runs the other files.' };
-  if (!change) return { filters: [], note: 'Cannot find the change without a git checkout. Run `npm test`.' };
+function selectTests(patterns, change, isAll) {
+  if (patterns.length > 0) return { filters: patterns, note: '`npx vitest run` runs every Vitest file.' };
+  if (!change) return { filters: [], note: 'Cannot find the change without a git checkout. Run `npx vitest run`.' };
   const { selected, deferred } = affectedTests(change.changed, change.files, ROOT);
-  if (selected.length === 0) return { filters: [], note: 'The change affects none. `npm test` runs them all.' };
-  if (deferred.length === 0) return { filters: selected, note: 'The change affects no other test file.' };
+  if (isAll || deferred.length === 0)
+    return { filters: [...selected, ...deferred], note: 'The change affects no other Vitest file.' };
   const areas = [...new Set(deferred.map((test) => test.split('/')[1]))].sort().join(', ');
-  return { filters: selected, note: `Left to \`npm test\`: ${deferred.length} more affected files (${areas}).` };
+  const note = `Left to \`npm run check -- --all\`: ${deferred.length} more affected files (${areas}).`;
+  return { filters: selected, note };
 }
 
-const { values } = parseCommandLine(import.meta.filename, { options: { fix: { type: 'boolean' } }, strict: false });
+const flag = { type: 'boolean' };
+const { values } = parseCommandLine(import.meta.filename, { options: { fix: flag, all: flag }, strict: false });
 // Other options, such as `-t`, go to Vitest.
-const patterns = process.argv.slice(2).filter((arg) => arg !== '--fix');
+const patterns = process.argv.slice(2).filter((arg) => arg !== '--fix' && arg !== '--all');
+if (values.all && patterns.length > 0) exitWith('--all selects the tests, so it takes no pattern.');
 if (!existsSync(toolPath('vitest'))) exitWith(`the development tools are not installed: ${howToBuild()}`);
 if (!mayWrite(ROOT)) exitWith(`cannot write to ${ROOT}, where the tools keep their caches. Check a writable copy.`);
 
 const change = findChange();
 if (values.fix) await lint(lintPaths(change), '--write');
-const { filters, note } = selectTests(patterns, change);
+const { filters, note } = selectTests(patterns, change, values.all);
+console.log(`check: running types, lint and ${patterns.length > 0 ? 'the matching' : filters.length} test files`);
 
 const [types, style, tests] = await Promise.all([
   run('tsc', '-b'),
@@ -89,9 +97,9 @@ const [types, style, tests] = await Promise.all([
   filters.length > 0 ? run('vitest', 'run', ...filters) : { ok: true, output: '' },
 ]);
 
-const failures = [types, style, tests].filter(({ ok }) => !ok);
-for (const { output } of failures) console.log(output.replace(/^[·x*-]{20,}\n+/m, '').trimEnd());
+for (const { ok, output } of [types, style]) if (!ok) console.log(output.trimEnd());
 const verdict = ({ ok }) => (ok ? 'ok' : 'FAILED');
 const testCount = /^ +Tests +(.*?)(?: \(\d+\))?$/m.exec(tests.output)?.[1] ?? 'none run';
 console.log(`check: types ${verdict(types)}, lint ${verdict(style)}, tests ${verdict(tests)} (${testCount}). ${note}`);
-process.exitCode = failures.length > 0 ? 1 : 0;
+console.log('Left to `npm run test:long -- --ci`: Python, the browser, and the comparisons with real servers.');
+process.exitCode = types.ok && style.ok && tests.ok ? 0 : 1;
