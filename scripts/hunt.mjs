@@ -102,8 +102,8 @@ async function runBatch() {
   const seed = from + Math.floor(number / fuzzers.length) * SEEDS_PER_BATCH;
   const command = FUZZERS[name].replace('SEED', seed);
   const logDirectory = join(ROOT, 'build', 'hunt');
-  const options = { ci: false, cwd: ROOT, logDirectory, print: () => {}, limitSeconds: BATCH_LIMIT_SECONDS };
-  const { failed } = await runParts([{ name: `${name}-${seed}`, long: [command] }], options);
+  const options = { cwd: ROOT, logDirectory, print: () => {}, limitSeconds: BATCH_LIMIT_SECONDS };
+  const { failed } = await runParts([{ name: `${name}-${seed}`, commands: [command] }], options);
   if (isInterrupted) return;
   batches[failed > 0 ? 'failed' : 'passed']++;
   if (failed > 0) console.log(`FAILED node ${command}\n    output in build/hunt/${name}-${seed}.txt`);

@@ -5,16 +5,10 @@ import { once } from 'node:events';
 import { closeSync, mkdirSync, openSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, relative } from 'node:path';
 
-const longestOf = (part) => part.longestSeconds ?? part.ci.seconds;
-/** A limit only ends a hang. It allows for a machine three times slower whose cores are shared between the lanes. */
-export const ciLimitSeconds = (part) => 120 + 6 * longestOf(part);
-/** Most parts wait for servers much of the time, but more lanes than cores would starve those with short timeouts. */
-export const CI_LANES = 2;
-const LONG_LIMIT_SECONDS = 4 * 3600;
 const KILL_GRACE_MS = 20_000;
 
 const SUMMARY = /^\d+ passed, \d+ failed\r?$|^ +Tests +\d.*$/gm;
-const FAILURE_LINE = /^ *(FAIL|failed|left) |^seed \d+, |NOT CAUGHT/;
+const FAILURE_LINE = /^ *(FAIL|failed|left|first:) |^seed \d+, |NOT CAUGHT/;
 /** Printed by `skipRun` if the machine lacks a privilege. */
 const SKIPPED = /^SKIPPED: .*/m;
 const EXCERPT_LINES = 15;
@@ -103,48 +97,54 @@ function excerptOf(output) {
   return excerpt.map((line) => `    ${line.slice(0, 200)}`).join('\n');
 }
 
-async function runPart(part, { ci, cwd, logDirectory, print, limitSeconds }) {
-  const logPath = join(logDirectory, `${part.name}.txt`);
+async function runPart({ name, commands }, { cwd, logDirectory, print, limitSeconds, lanes = 1, passes }) {
+  const earlier = passes?.find(name);
+  if (earlier) {
+    print(`ok     ${name.padEnd(25)} ${earlier} passed, 0 failed in an earlier run on these files`);
+    return { passed: earlier, failed: 0, reports: [] };
+  }
+  const logPath = join(logDirectory, `${name}.txt`);
   const logFd = openSync(logPath, 'w');
-  const limit = limitSeconds ?? (ci ? ciLimitSeconds(part) : LONG_LIMIT_SECONDS);
   const startedAt = Date.now();
   const result = { passed: 0, failed: 0, reports: [] };
-  if (!ci) print(`start  ${part.name.padEnd(25)} output in ${relative(cwd, logPath)}`);
-  for (const command of ci ? part.ci.commands : part.long) {
+  if (lanes === 1) print(`start  ${name.padEnd(25)} output in ${relative(cwd, logPath)}`);
+  for (const command of commands) {
     const offset = statSync(logPath).size;
-    const exitProblem = await runCommand(command, cwd, logFd, limit);
+    const exitProblem = await runCommand(command, cwd, logFd, limitSeconds);
     const output = readFileSync(logPath).subarray(offset).toString();
     const { passed, failed, problem = 'reported failures' } = countResults(output, exitProblem);
     result.passed += passed;
     result.failed += failed;
-    if (SKIPPED.test(output)) result.reports.push(`${part.name}: ${SKIPPED.exec(output)[0]}`);
-    if (failed > 0) result.reports.push(`${part.name}: ${problem}: ${command}\n${excerptOf(output)}`.trimEnd());
+    if (SKIPPED.test(output)) result.reports.push(`${name}: ${SKIPPED.exec(output)[0]}`);
+    if (failed > 0) result.reports.push(`${name}: ${problem}: ${command}\n${excerptOf(output)}`.trimEnd());
   }
   closeSync(logFd);
+  passes?.record(name, result.reports.length === 0 ? result.passed : 0);
   const seconds = Math.round((Date.now() - startedAt) / 1000);
   const verdict = result.failed > 0 ? 'FAILED' : result.passed > 0 ? 'ok    ' : 'skip  ';
-  print(`${verdict} ${part.name.padEnd(25)} ${result.passed} passed, ${result.failed} failed in ${seconds} s`);
+  print(`${verdict} ${name.padEnd(25)} ${result.passed} passed, ${result.failed} failed in ${seconds} s`);
   return result;
 }
 
 /**
- * Prints a line per part and then the failures.
- * @param {import('../test/parts.mjs').Part[]} parts
- * @param {{ ci: boolean, cwd: string, logDirectory: string, print(line: string): void, limitSeconds?: number }} options
+ * Prints a line per part and then the failures. `limitSeconds` applies to each command.
+ * @param {{ name: string, commands: string[], runsAlone?: boolean }[]} parts
+ * @param {{ cwd: string, logDirectory: string, print(line: string): void, limitSeconds: number, lanes?: number,
+ *   passes?: ReturnType<import('./passed-parts.mjs').openPassedParts> }} options
  * @returns {Promise<{ passed: number, failed: number }>}
  */
 export async function runParts(parts, options) {
   mkdirSync(options.logDirectory, { recursive: true });
-  // The longest slices start first, so that the lanes finish together.
-  const ordered = options.ci ? parts.toSorted((a, b) => longestOf(b) - longestOf(a)) : [...parts];
   const results = [];
   const runLane = async (waiting) => {
-    while (waiting.length > 0) results.push(await runPart(waiting.shift(), options));
+    while (waiting.length > 0 && !isStopping) results.push(await runPart(waiting.shift(), options));
   };
-  const shared = ordered.filter((part) => !part.runsAlone);
-  await Promise.all(Array.from({ length: options.ci ? CI_LANES : 1 }, () => runLane(shared)));
-  await runLane(ordered.filter((part) => part.runsAlone));
+  const [shared, alone] = [parts.filter((part) => !part.runsAlone), parts.filter((part) => part.runsAlone)];
+  await Promise.all(Array.from({ length: options.lanes ?? 1 }, () => runLane(shared)));
+  await runLane(alone);
   for (const report of results.flatMap(({ reports }) => reports)) options.print(`\n${report}`);
+  const notRun = [...shared, ...alone].map(({ name }) => name);
+  if (notRun.length > 0) options.print(`\nNot run: ${notRun.join(', ')}`);
   const sum = (field) => results.reduce((total, result) => total + result[field], 0);
-  return { passed: sum('passed'), failed: sum('failed') };
+  return { passed: sum('passed'), failed: sum('failed') + notRun.length };
 }

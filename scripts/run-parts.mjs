@@ -1,72 +1,59 @@
 /**
- * Runs the parts listed in `test/parts.mjs`, and ends with the line `N passed, N failed`.
+ * `npm run test:long`: runs the parts of `test/parts.mjs`, and ends with the line `N passed, N failed`.
  *
- *   npm run test:long                   every part at full length, one at a time
- *   npm run test:long -- rdb vitest     the parts with these names; `rdb` also selects `rdb-fuzz` and the like
- *   npm run test:long -- --list         prints the parts and their commands
- *   npm run test:long -- --ci [names]   the slices of `.ci/run`, in parallel lanes; named parts run even out of turn
- *   npm run test:long -- --ci --rotation N   the slices of the run that printed this number
+ *   NAMES      only these parts; `rdb` also selects `rdb-fuzz` and the like
+ *   --list     prints the parts and their commands
+ *   --ci       only the commands of `.ci/run`, two parts at a time
+ *   --again    also runs the parts and the official units that have already passed on these files
+ *   --jobs N   units of an official suite in parallel, up to 12. Default: 1 for clusters and Sentinel, otherwise 2
  *
  * A failing part does not stop the others. The output of each part is kept in `build/parts/<name>.txt`.
  */
 import { join } from 'node:path';
-import { getSuite } from '../test/conformance/suite.mjs';
 import { PARTS } from '../test/parts.mjs';
 import { printSummary } from '../test/support/checks.mjs';
 import { exitWithUsageError, parseCommandLine } from './command-line.mjs';
 import { runParts, selectParts, stopParts } from './part-runner.mjs';
-import { hasTurn, rotate, rotationOf } from './rotation.mjs';
+import { openPassedParts } from './passed-parts.mjs';
+import { checkJobs, ROOT } from './release/run.mjs';
 
-const ROOT = join(import.meta.dirname, '..');
+/** A limit only ends a hang. More lanes than cores would starve the parts whose servers have short timeouts. */
+const CI = { lanes: 2, limitSeconds: 1500 };
+const LONG_LIMIT_SECONDS = 4 * 3600;
 
-function printList(parts, ci) {
-  for (const part of parts) {
-    console.log(`${part.name.padEnd(25)} ${part.about}`);
-    if (ci && !part.ci) console.log(`${' '.repeat(27)} No slice: ${part.noSlice}`);
-    for (const command of ci ? (part.ci?.commands ?? []) : part.long)
-      console.log(`${' '.repeat(27)} ${command.replace(/^(\w+=\S* )*/, '$&node ')}`);
-  }
+function commandsOf(part, { ci, again, jobs }) {
+  const commands = ci ? part.ci : [...new Set([...part.ci, ...part.long])];
+  const flags = `${ci || again ? '' : ' --resume'}${jobs ? ` --jobs ${jobs}` : ''}`;
+  return part.hasUnits ? commands.map((command) => command + flags) : commands;
 }
 
 function readOptions() {
+  const flag = { type: 'boolean', default: false };
+  const options = { ci: flag, list: flag, again: flag, jobs: { type: 'string' } };
+  const { values, positionals } = parseCommandLine(import.meta.filename, { options, allowPositionals: true });
+  checkJobs(values.jobs);
+  const parts = PARTS.map((part) => ({ ...part, commands: commandsOf(part, values) }));
+  const available = parts.filter(({ commands }) => commands.length > 0);
   try {
-    const options = {
-      ci: { type: 'boolean', default: false },
-      list: { type: 'boolean', default: false },
-      rotation: { type: 'string' },
-    };
-    const { values, positionals } = parseCommandLine(import.meta.filename, { options, allowPositionals: true });
-    if (values.rotation !== undefined && !(values.ci && /^\d{1,15}$/.test(values.rotation)))
-      throw new Error('--rotation needs --ci and a whole number.');
-    return { ...values, selected: selectParts(PARTS, positionals), isNamed: positionals.length > 0 };
+    return { ...values, parts: selectParts(available, positionals) };
   } catch (error) {
-    exitWithUsageError(error.message);
+    exitWithUsageError(`${values.ci ? 'With --ci: ' : ''}${error.message}`);
   }
 }
 
-const { ci, list, selected, isNamed, rotation = rotationOf(ROOT) } = readOptions();
-const waiting = ci && !isNamed ? selected.filter((part) => !hasTurn(part, Number(rotation))) : [];
-const parts = selected.filter((part) => !waiting.includes(part)).map((part) => rotate(part, Number(rotation)));
-const repeatHint = `Rotation ${rotation}. To repeat a part: npm run test:long -- --ci --rotation ${rotation} NAME`;
-if (ci) console.log(repeatHint);
-if (waiting.length > 0) console.log(`Left to other commits: ${waiting.map(({ name }) => name).join(', ')}`);
-if (list) printList(parts, ci);
-else {
-  if (ci)
-    printList(
-      parts.filter((part) => !part.ci || part.ci.rotates),
-      ci,
-    );
-  // The lanes share the official suite, so it is downloaded before they start.
-  if (ci && parts.some(({ name }) => name.startsWith('official-'))) getSuite();
-  // One lane must not rebuild dist/ while the other copies it.
-  if (ci) process.env.SEXTET_SKIP_BUILD = '1';
+const { ci, list, again, parts } = readOptions();
+if (list) {
+  for (const { name, about, commands } of parts) {
+    console.log(`${name.padEnd(25)} ${about}`);
+    for (const command of commands) console.log(`${' '.repeat(27)} ${command.replace(/^(\w+=\S* )*/, '$&node ')}`);
+  }
+} else {
+  // The caller has built dist/. One lane must not rebuild it while the other copies it.
+  process.env.SEXTET_SKIP_BUILD = '1';
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, stopParts);
-  const options = { ci, cwd: ROOT, logDirectory: join(ROOT, 'build', 'parts'), print: console.log };
-  const { passed, failed } = await runParts(
-    parts.filter((part) => !ci || part.ci),
-    options,
-  );
-  console.log(ci && failed > 0 ? `\n${repeatHint}\n` : '');
+  const tier = ci ? CI : { limitSeconds: LONG_LIMIT_SECONDS, passes: openPassedParts(ROOT, again) };
+  const logDirectory = join(ROOT, 'build', 'parts');
+  const { passed, failed } = await runParts(parts, { ...tier, cwd: ROOT, logDirectory, print: console.log });
+  console.log(failed > 0 ? `\nTo repeat a part: npm run test:long -- ${ci ? '--ci ' : ''}NAME\n` : '');
   printSummary(passed, failed);
 }

@@ -42,7 +42,7 @@ jobs:
             exit 1
           fi
 
-  # Together the suites take longer than the six hours that GitHub allows a job, so each has its own.
+  # `npm run test:long` takes longer than the six hours that GitHub allows a job, so it has jobs of its own.
   suites:
     needs: check
     uses: ./.github/workflows/suites.yml

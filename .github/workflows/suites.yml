@@ -1,4 +1,4 @@
-# Runs the official suites whole. CI runs only a share of them per commit.
+# Runs `npm run test:long`, with a job for each group of parts.
 name: suites
 
 on:
@@ -11,7 +11,26 @@ permissions:
   contents: read
 
 jobs:
+  list:
+    runs-on: ubuntu-latest
+    timeout-minutes: 5
+    outputs:
+      parts: ${{ steps.list.outputs.parts }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      # One job for all parts would exceed the time limit, and so would one for all official suites.
+      - id: list
+        run: |
+          node --input-type=module >> "$GITHUB_OUTPUT" << 'END'
+          import { PARTS } from './test/parts.mjs';
+          const groups = PARTS.map(({ name }) => (/^(official|profile)-/.test(name) ? name : name.split('-')[0]));
+          console.log(`parts=${JSON.stringify([...new Set(groups)])}`);
+          END
+
   suites:
+    needs: list
     runs-on: ubuntu-latest
     # The suite of Redis 7.0.15 comes from Debian 12. The harnesses wait for killed servers, which init must reap.
     container:
@@ -21,28 +40,16 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # One job for all suites would exceed the time limit.
-        parts:
-          - official-spawned
-          - official-cluster-mode
-          - official-runtest-cluster
-          - official-external
-          - official-sentinel
-          - official-tls
-          - profile-official-external
-          - profile-official-spawned
-          - profile-official-cluster
-          - profile-official-runtest-cluster
-          - profile-official-sentinel
+        parts: ${{ fromJSON(needs.list.outputs.parts) }}
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: ./.github/actions/tools
       - run: npm ci
-      - run: npm run release:suites -- ${{ matrix.parts }}
+      - run: npm run test:long -- ${{ matrix.parts }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.parts }}-${{ github.run_attempt }}
-          path: build/suites
+          path: build/parts

@@ -8,7 +8,7 @@ import { ROOT } from './run.mjs';
 const PROBE_LIMIT_MS = 30_000;
 /** The steps that compare sextet with real servers. */
 const COMPARISONS = ['suites', 'hunt'];
-const PYTHON_STEPS = ['hunt', 'wheel and sdist', 'pypi'];
+const PYTHON_STEPS = ['suites', 'hunt', 'wheel and sdist', 'pypi'];
 
 /** Returns '' if the program is missing or fails. */
 function outputOf(program, args, input = '') {
@@ -85,6 +85,8 @@ const TOOLS = [
     isMet: () => outputOf('tclsh', [], 'puts [package require tls]\n') !== '',
   },
   program('openssl', ['suites']),
+  program('chromium', ['suites']),
+  program('go', ['suites'], install('golang-go')),
   program('pgrep', ['suites'], install('procps')),
   program('dpkg-source', ['suites'], install('dpkg-dev')),
   {

@@ -1,12 +1,12 @@
 /**
- * `npm run release`: checks the tools and the tree, runs the tests, the official suites and the hunt, and builds the
+ * `npm run release`: checks the tools and the tree, runs the tests, `npm run test:long` and the hunt, and builds the
  * tarball, the wheel, the sdist and the site into build/release. It uploads nothing without --upload.
  *
  *   --check            only checks that a release with the other options can start
- *   --jobs N           units of the official suites in parallel; see `npm run release:suites -- --help`
+ *   --jobs N           units of the official suites in parallel; see `npm run test:long -- --help`
  *   --minutes N        the length of the hunt. Default: 30
  *   --skip STEPS       leaves out some of tests, suites, hunt and site, separated by commas. For rehearsals.
- *                      Without the tests, the suites are left out too
+ *                      `suites` is `npm run test:long`. Without the tests, it is left out too
  *   --upload npm,pypi  uploads to one or both. A complete build of the same commit is used again
  *   --registry URL     the npm registry. Default: that of npm's configuration
  *   --index URL        the upload address of the Python index. Default: PyPI, or that of twine's configuration
@@ -99,7 +99,7 @@ function stepsOf({ jobs, minutes = DEFAULT_MINUTES }) {
     tests: () => {
       for (const script of ['types', 'lint', 'test', 'test:rest']) run('npm', ['run', script]);
     },
-    suites: () => run(process.execPath, ['scripts/release/suites.mjs', ...(jobs ? ['--jobs', jobs] : [])]),
+    suites: () => run(process.execPath, ['scripts/run-parts.mjs', ...(jobs ? ['--jobs', jobs] : [])]),
     hunt: () => run('npm', ['run', 'hunt', '--', '--minutes', minutes]),
     tarball: build.buildTarball,
     'wheel and sdist': build.buildPythonPackages,

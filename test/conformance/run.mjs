@@ -8,7 +8,6 @@
  *    --update            adds new names to the list   --server real|ours   `real` is Debian's redis-server
  *    --cluster-mode      external mode with one cluster node that serves all slots
  *    --spawned           the suite starts its own servers: replication, restarts, config files, signals
- *    --beyond-external   with --spawned: only the units that have tests which external mode does not run
  *    --tls               with --spawned: TLS everywhere, as in `./runtest --tls`. Needs openssl and tcl-tls
  *    --cluster           only `./runtest-cluster`, with sextet alone and mixed with redis-server (instances.mjs)
  *    --json              prints the results as JSON   --failures           prints the message of each failed test
@@ -64,7 +63,6 @@ const { values: options } = parseCommandLine(import.meta.filename, {
   options: {
     unit: { type: 'string' },
     except: { type: 'string' },
-    'beyond-external': { type: 'boolean', default: false },
     server: { type: 'string', default: 'ours' },
     command: { type: 'string' },
     ...queueOptions(2),
@@ -187,7 +185,7 @@ async function main() {
   if (options.tls) for (const list of [baseline, reference]) list.delete(TEST_WITHOUT_TLS);
   if (options.tls) for (const key of baseline.keys()) if (unitOf(key) === UNIT_WITHOUT_TLS) baseline.delete(key);
   const retries = readReasons(join(HERE, 'retry.txt'));
-  const units = selectUnits(unitsOf(tests), baseline);
+  const units = selectUnits(unitsOf(tests));
   const results = await runAll(units, skips, { baseline, reference, reasons, retries, skips }, tests);
 
   if (options.json) console.log(JSON.stringify(results));
@@ -202,17 +200,12 @@ async function main() {
   return summarize(results);
 }
 
-function selectUnits(known, baseline) {
+function selectUnits(known) {
   const only = options.unit?.split(',') ?? known;
   const except = options.except?.split(',') ?? [];
   const unknown = [...only, ...except].filter((unit) => !known.includes(unit));
   if (unknown.length > 0) throw new Missing(`the suite has no unit ${unknown.join(', ')}`);
-  const units = only.filter((unit) => !except.includes(unit) && !(options.tls && unit === UNIT_WITHOUT_TLS));
-  if (!options['beyond-external']) return units;
-  if (!options.spawned) throw new Missing('--beyond-external needs --spawned');
-  const external = readList(join(HERE, 'passing.txt'));
-  const beyond = new Set([...baseline].filter(([key, n]) => n > (external.get(key) ?? 0)).map(([key]) => unitOf(key)));
-  return units.filter((unit) => beyond.has(unit));
+  return only.filter((unit) => !except.includes(unit) && !(options.tls && unit === UNIT_WITHOUT_TLS));
 }
 
 /** Counts passing tests that are not on the baseline, and adds them with `--update` unless they have a reason. */

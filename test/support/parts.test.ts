@@ -3,14 +3,11 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { affectedTests } from '../../scripts/affected-tests.mjs';
-import { CI_LANES, ciLimitSeconds, runParts, selectParts } from '../../scripts/part-runner.mjs';
-import { hasTurn, rotate, rotationOf } from '../../scripts/rotation.mjs';
-import { readList, unitOf } from '../conformance/baseline.mjs';
-import { limitSecondsOf, shardOf } from '../conformance/unit-queue.mjs';
-import { PARTS, TURNS } from '../parts.mjs';
+import { runParts, selectParts } from '../../scripts/part-runner.mjs';
+import { shardOf } from '../conformance/unit-queue.mjs';
+import { PARTS } from '../parts.mjs';
 
 const ROOT = join(import.meta.dirname, '..', '..');
 
@@ -24,18 +21,13 @@ function directoryWith(files: Record<string, string>): string {
   return dir;
 }
 
-function gitIn(cwd: string) {
-  const config = ['user.name=a', 'user.email=a@example.com', 'commit.gpgsign=false'].flatMap((each) => ['-c', each]);
-  return (...args: string[]) => execFileSync('git', [...config, ...args], { cwd, stdio: 'pipe' });
-}
-
 describe('the test suite runner', () => {
   async function run(programs: readonly string[], limitSeconds = 200) {
     const cwd = directoryWith(Object.fromEntries(programs.map((text, i) => [`${i}.cjs`, text])));
-    const parts = [{ name: 'part', about: '', long: programs.map((_, i) => `COUNT=7 ${i}.cjs`) }];
+    const parts = [{ name: 'part', commands: programs.map((_, i) => `COUNT=7 ${i}.cjs`) }];
     const lines: string[] = [];
     const print = (line: string) => lines.push(line);
-    const totals = await runParts(parts, { ci: false, cwd, logDirectory: cwd, print, limitSeconds });
+    const totals = await runParts(parts, { cwd, logDirectory: cwd, print, limitSeconds });
     return { ...totals, output: lines.join('\n') };
   }
 
@@ -72,87 +64,19 @@ describe('the test suite runner', () => {
   });
 });
 
-/** The commands of a part's slice in consecutive rotations, from an arbitrary start. */
-const commandsOver = (part, count: number): string[] =>
-  Array.from({ length: count }, (_, i) => 4711 + i)
-    .filter((rotation) => hasTurn(part, rotation))
-    .flatMap((rotation) => rotate(part, rotation).ci.commands);
-
 describe('the PARTS table of test suites', () => {
-  const commands = PARTS.flatMap(({ long, ci }) => [...long, ...(ci?.commands ?? [])]);
+  const commands = PARTS.flatMap(({ long, ci }) => [...long, ...ci]);
   const programs = new Set(commands.map((command) => /\S+\.(m?js|ts)/.exec(command)![0]));
 
   test('refers only to programs that exist', () => {
     expect([...programs].filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
   });
 
-  test('gives every part a CI slice, or the reason why it has none', () => {
-    expect(PARTS.filter(({ ci, noSlice }) => !ci?.commands.length && !noSlice).map(({ name }) => name)).toEqual([]);
-  });
-
-  test('declares slices that fit into 25 minutes together with the other steps of .ci/run', () => {
-    const secondsOf = (rotation: number) =>
-      PARTS.filter((part) => hasTurn(part, rotation)).reduce(
-        (sum, part) => sum + (part.ci?.seconds ?? 0) * (part.runsAlone ? CI_LANES : 1),
-        0,
-      );
-    const slices = Math.max(...Array.from({ length: 60 }, (_, rotation) => secondsOf(rotation)));
-    const seconds = { packages: 40, install: 25, types: 10, lint: 10, test: 130, rest: 270, parts: slices / CI_LANES };
-    const steps = readFileSync(join(ROOT, '.ci/run'), 'utf8').match(/(?<=^step )\w+/gm);
-    expect(steps).toEqual(Object.keys(seconds));
-    // The last minute is left for shares that are longer than the mean.
-    expect(Object.values(seconds).reduce((a, b) => a + b)).toBeLessThanOrEqual(24 * 60);
-  });
-
-  test('rotates through all shards of a slice', () => {
-    const shards = commands.flatMap((command) => /--shard[ =](\S+)/.exec(command)?.[1] ?? []);
-    expect(shards.length).toBeGreaterThan(0);
-    expect(shards.filter((shard) => !/^\{1\.\.(\d+)\}\/\1$/.test(shard))).toEqual([]);
-  });
-
-  /** Each baseline, with the part that checks it and the option that selects it there. */
-  const BASELINES = [
-    ['passing.txt', 'official-external', ''],
-    ['passing-cluster.txt', 'official-cluster-mode', ''],
-    ['passing-spawned.txt', 'official-spawned', ''],
-    ['passing-runtest-cluster.txt', 'official-runtest-cluster', '--server ours'],
-    ['passing-runtest-cluster-alternate.txt', 'official-runtest-cluster', '--server alternate'],
-    ['sentinel/passing.txt', 'official-sentinel', ''],
-    ...['valkey-9', 'redis-8'].flatMap((profile) =>
-      readdirSync(join(ROOT, 'test/conformance/profiles', profile))
-        .flatMap((file) => /^passing-(.*)\.txt$/.exec(file)?.[1] ?? [])
-        .map((mode) => [`profiles/${profile}/passing-${mode}.txt`, `profile-official-${mode}`, `--profile ${profile}`]),
-    ),
-  ];
-
-  test.each(BASELINES)('rotates through every unit of %s, with no empty share', (baseline, name, option) => {
-    const units = [...new Set([...readList(join(ROOT, 'test/conformance', baseline)).keys()].map(unitOf))];
-    const part = PARTS.find((each) => each.name === name);
-    const slices = commandsOver(part, 60).filter((command) => command.includes(option));
-    expect(slices.filter((command) => command.includes('--unit'))).toEqual([]);
-    const shares = slices.map((command) => shardOf(units, /--shard (\S+)/.exec(command)[1]));
-    expect(shares).not.toContainEqual([]);
-    expect(new Set(shares.flat())).toEqual(new Set(units));
-  });
-
-  test.each(BASELINES)('lets a machine three times slower finish each share of %s', (baseline, name, option) => {
-    const units = [...new Set([...readList(join(ROOT, 'test/conformance', baseline)).keys()].map(unitOf))];
-    const part = PARTS.find((each) => each.name === name);
-    const profile = /--profile (\S+)/.exec(option)?.[1] ?? 'redis-7.0';
-    const mode = name.split('official-')[1].replace('cluster-mode', 'external');
-    const recorded = JSON.parse(readFileSync(join(ROOT, 'test/conformance/durations.json'), 'utf8'));
-    const durations = recorded[`${profile} ${mode}`];
-    const slowSeconds = (share) => share.reduce((sum, unit) => sum + 3 * (durations[unit] ?? 0), 0);
-    for (const command of commandsOver(part, 60).filter((each) => each.includes(option))) {
-      const share = shardOf(units, /--shard (\S+)/.exec(command)[1], durations);
-      expect(slowSeconds(share), command).toBeLessThan(ciLimitSeconds(part));
-    }
-    expect(units.filter((unit) => slowSeconds([unit]) >= limitSecondsOf(unit, durations))).toEqual([]);
-  });
-
-  test('has every official suite in the nightly workflow', () => {
-    const names = readFileSync(join(ROOT, '.github/workflows/suites.yml'), 'utf8').match(/(?<=- )\S*official\S*/g);
-    expect(selectParts(PARTS, names)).toEqual(selectParts(PARTS, ['official', 'profile-official']));
+  test('has every part in exactly one job of the nightly workflow', () => {
+    const [, input] = /'END'\n(.*)END/s.exec(readFileSync(join(ROOT, '.github/workflows/suites.yml'), 'utf8'));
+    const output = String(execFileSync(process.execPath, ['--input-type=module'], { cwd: ROOT, input }));
+    const selected = JSON.parse(output.replace('parts=', '')).flatMap((job) => selectParts(PARTS, [job]));
+    expect(selected.map(({ name }) => name).sort()).toEqual(PARTS.map(({ name }) => name).sort());
   });
 
   test('includes every runner in test/conformance', () => {
@@ -169,69 +93,31 @@ describe('the PARTS table of test suites', () => {
   });
 });
 
-test('test/exhaustive.txt names existing files, and leaves another test in each of their directories', () => {
+test('test/exhaustive.txt names existing files', () => {
   const listed = readFileSync(join(ROOT, 'test/exhaustive.txt'), 'utf8').match(/^test\S+/gm);
   expect(listed.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
-  const keepsTest = (dir) =>
-    readdirSync(join(ROOT, dir)).some((name) => name.endsWith('.test.ts') && !listed.includes(`${dir}/${name}`));
-  expect(listed.map(dirname).filter((dir) => !keepsTest(dir))).toEqual([]);
 });
 
-describe('the rotation', () => {
-  test('consecutive numbers select every combination of the choices in a command', () => {
-    const part = { name: '', ci: { commands: ['x {a|b c} {1..2}/2 A|B'] } };
-    const commands = [0, 1, 2, 3, 4].map((rotation) => rotate(part, rotation).ci.commands[0]);
-    expect(commands).toEqual(['x a 1/2 A|B', 'x b c 1/2 A|B', 'x a 2/2 A|B', 'x b c 2/2 A|B', 'x a 1/2 A|B']);
-  });
+test('each Vitest file runs in exactly one step of CI, and each one that needs a browser also gets it', () => {
+  const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
+  const projects = `${scripts.test} ${scripts['test:rest']}`.match(/--project \S+/g).flatMap((text) => text.split(' '));
+  const args = ['node_modules/vitest/vitest.mjs', 'list', '--filesOnly', ...projects];
+  const selected = String(execFileSync(process.execPath, args, { cwd: ROOT })).match(/test\/\S+/g);
+  const files = ['src', 'test']
+    .flatMap((dir) => readdirSync(join(ROOT, dir), { recursive: true }).map((path) => `${dir}/${path}`))
+    .map((path) => path.replaceAll('\\', '/'))
+    .filter((path) => /\.(test|spec)\.\w+$/.test(path) && !path.startsWith('test/conformance/'));
+  expect(selected.sort()).toEqual(files.sort());
 
-  /** All commands that a slice stands for. */
-  function expand(command: string): string[] {
-    const [choice, text] = /\{(.*?)\}/.exec(command) ?? [];
-    if (choice === undefined) return [command];
-    const last = /^1\.\.(\d+)$/.exec(text)?.[1];
-    const values = last ? Array.from({ length: Number(last) }, (_, i) => String(i + 1)) : text.split('|');
-    return values.flatMap((value) => expand(command.replace(choice, value)));
-  }
+  const filters = PARTS.find(({ name }) => name === 'browser').ci[0].split(' ');
+  const inBrowser = files.filter((path) => /^import .*(inBrowser|browserPath)/m.test(readFileSync(join(ROOT, path))));
+  expect(inBrowser.filter((path) => !filters.some((filter) => path.startsWith(filter)))).toEqual([]);
+});
 
-  test.each(TURNS.map((names) => [names]))('each commit runs one of %j', (names) => {
-    const parts = PARTS.filter(({ name }) => names.includes(name));
-    const running = names.map((_, rotation) => parts.filter((part) => hasTurn(part, rotation)).map(({ name }) => name));
-    expect(running).toEqual(names.map((name) => [name]));
-  });
-
-  test('60 consecutive commits run every share of every part', () => {
-    for (const part of PARTS.filter(({ ci }) => ci))
-      expect(new Set(commandsOver(part, 60)), part.name).toEqual(new Set(part.ci.commands.flatMap(expand)));
-  });
-
-  test.each(['replication-pairs', 'cluster-mixed'])('five consecutive commits run every suite of %s', (name) => {
-    const part = PARTS.find((each) => each.name === name);
-    const table = readFileSync(join(ROOT, part.long[0]), 'utf8').split('await runSuites(')[1];
-    const selected = commandsOver(part, 5).flatMap((command) => command.split('--only ')[1].split(','));
-    expect(new Set(selected)).toEqual(new Set(table.match(/(?<=^ {2}'?)[\w-]+(?='?:)/gm)));
-  });
-
-  test('the number grows by one with each commit, and stays when the commit is amended', () => {
-    const dir = directoryWith({});
-    const git = gitIn(dir);
-    const commit = (text: string, ...flags: string[]): number => {
-      writeFileSync(join(dir, 'file'), text);
-      git('add', 'file');
-      git('commit', '--message', text, ...flags);
-      return rotationOf(dir);
-    };
-    git('init');
-    expect([commit('a'), commit('b'), commit('c', '--amend'), commit('d')]).toEqual([1, 2, 2, 3]);
-
-    git('clone', '--depth', '1', pathToFileURL(dir).href, 'shallow');
-    expect(rotationOf(join(dir, 'shallow'))).toBe(Number.parseInt(String(git('rev-parse', 'HEAD:')).slice(0, 6), 16));
-  });
-
-  test('shards have similar durations and contain each unit once, also a unit without a duration', () => {
-    const shard = (text) => shardOf(['a', 'b', 'c', 'new'], text, { a: 20, b: 100, c: 50 });
-    expect([shard('1/2'), shard('2/2')]).toEqual([['b'], ['c', 'new', 'a']]);
-    for (const text of ['0/2', '3/2', '2']) expect(() => shard(text)).toThrow('--shard must be');
-  });
+test('shards have similar durations and contain each unit once, also a unit without a duration', () => {
+  const shard = (text) => shardOf(['a', 'b', 'c', 'new'], text, { a: 20, b: 100, c: 50 });
+  expect([shard('1/2'), shard('2/2')]).toEqual([['b'], ['c', 'new', 'a']]);
+  for (const text of ['0/2', '3/2', '2']) expect(() => shard(text)).toThrow('--shard must be');
 });
 
 describe('affectedTests()', () => {

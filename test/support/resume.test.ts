@@ -1,10 +1,9 @@
-/** The official step of a release, with the real queue and a runner whose units only record that they ran. */
+/** `npm run test:long`, with the real queue and a runner whose units only record that they ran. */
 import { spawnSync } from 'node:child_process';
 import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { PARTS } from '../parts.mjs';
 import { PROJECT } from './programs.mjs';
 
 const QUEUE = ['unit-queue.mjs', 'passes.mjs', 'baseline.mjs', 'stalls.mjs', 'durations.json'];
@@ -20,6 +19,7 @@ const run = (unit) => {
   const event = process.env[name];
   if (event === 'throws') throw new Error('no server');
   if (event === 'killed') process.kill(process.pid, 'SIGKILL');
+  if (event === 'edited') appendFileSync('new.txt', 'new');
   if (event === 'rebuilt') appendFileSync('dist/server.cjs', 'new');
   return { unit, passed: event === 'fails' ? [] : ['a', 'b'], failed: [], seconds: 0 };
 };
@@ -37,29 +37,33 @@ function project() {
   };
   const parts = ['official-x', 'profile-official-y', 'z'].map((name) => ({
     name,
+    hasUnits: name !== 'z',
+    ci: name === 'z' ? ['run.mjs --mode z'] : [],
     long: [`run.mjs --mode ${name.at(-1)}`],
   }));
   append('test/parts.mjs', `export const PARTS = ${JSON.stringify(parts)};`);
   append('run.mjs', RUNNER);
   append('passing.txt', '1 :: a\n2 :: a\n');
   append('dist/server.cjs');
+  append('.gitignore', 'ran.txt\n.cache\nbuild\ndist\n');
+  spawnSync('git', ['init'], { cwd });
   const run = (events = {}, ...args: string[]) => {
     writeFileSync(join(cwd, 'ran.txt'), '');
     const options = { cwd, env: { ...process.env, ...events } };
-    const { status, stdout } = spawnSync(process.execPath, ['scripts/release/suites.mjs', ...args], options);
+    const { status, stdout } = spawnSync(process.execPath, ['scripts/run-parts.mjs', ...args], options);
     return { status, output: `${stdout}`, ran: readFileSync(join(cwd, 'ran.txt'), 'utf8').trim() };
   };
-  return { append, run };
+  return { append, run, remove: (path) => rmSync(join(cwd, path)) };
 }
 
 test('the run continues after a failure and lists all failures, and the next run repeats only those', () => {
   const { run } = project();
   const first = run({ x1: 'throws', y2: 'fails' });
-  expect(first).toMatchObject({ status: 1, ran: 'x1 x2 y1 y2' });
-  expect(first.output).toMatch(/FAILED official-x, .*\n +1 :: Error: no server\n\nFAILED profile-.*\n +2 :: a\n/);
+  expect(first).toMatchObject({ status: 1, ran: 'x1 x2 y1 y2 z1 z2' });
+  expect(first.output).toMatch(/\nofficial-x: .*1 :: Error: no server\n.*\nprofile-official-y: .*2 :: a\n/s);
   const second = run({}, '--jobs', '2');
   expect(second).toMatchObject({ status: 0, ran: 'x1 y2' });
-  expect(second.output).toMatch(/^official-x +2 +1 +4 +0\n.*\n\n8 passed, 0 failed\n$/m);
+  expect(second.output).toMatch(/^ok +z +4 passed, 0 failed in an earlier run.*\n\n12 passed, 0 failed\n$/m);
 });
 
 test('a killed run keeps its passes, and a pass during a rebuild does not count', () => {
@@ -85,7 +89,13 @@ test('a suite fails if it would leave out a unit of its baseline', () => {
   expect(run({}, 'official-x')).toMatchObject({ status: 1, output: expect.stringContaining('would not run: 3') });
 });
 
-test('the workflow has a job for each official part', () => {
-  const jobs = readFileSync(join(PROJECT, '.github/workflows/suites.yml'), 'utf8').match(/(?<=- )\S*official\S*/g);
-  expect(jobs).toEqual(PARTS.map(({ name }) => name).filter((name) => /^(profile-)?official-/.test(name)));
+test('a part runs again after any change, after a later failure, and always in CI', () => {
+  const { append, remove, run } = project();
+  run({ z1: 'edited' }, 'z');
+  remove('new.txt');
+  expect([run({}, 'z').ran, run({}, 'z').ran, run({}, '--ci').ran]).toEqual(['z1 z2', '', 'z1 z2']);
+  expect(run({ z1: 'fails' }, 'z', '--again').status).toBe(1);
+  expect(run({}, 'z').ran).toBe('z1 z2');
+  append('README.md');
+  expect(run({}, 'z').ran).toBe('z1 z2');
 });
