@@ -19,7 +19,7 @@ import { type Copy, decideRecovery, type Facts, type NodeFacts, type Plan } from
 import { describeRecovery, type Outcome } from './describe.js';
 import { readFacts } from './facts.js';
 import { NodeFiles } from './node-files.js';
-import { type SavedView, savedViews } from './nodes-conf.js';
+import { type SavedView, clusterViews } from './nodes-conf.js';
 
 interface Role {
   readonly kind: Facts['role'];
@@ -35,7 +35,7 @@ export async function recoverData(
   isNew: boolean,
   progress: Progress,
 ): Promise<Member[]> {
-  const views = savedViews(dir, description.members);
+  const views = clusterViews(dir, description.members);
   const nodes = serversOf({ members: stopped }).map((member) => ({
     files: new NodeFiles(dir, member),
     role: description.standalone ? standaloneRole(member, dir, description, isNew) : clusterRole(member, views),

@@ -1,12 +1,16 @@
-/** Recovery on real files, without processes. */
+/** Recovery on real files. */
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { DumpGuard } from '../../../src/server/start/dump-guard.js';
 import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
 import { recoverData } from '../../../src/tools/up/recovery/data.js';
 import { relocateNodes, restoreNodesConfs, savedViews } from '../../../src/tools/up/recovery/nodes-conf.js';
+import { regroupNodes } from '../../../src/tools/up/recovery/regroup.js';
+import { PortClaims } from '../../../src/tools/running/port-claims.js';
+import { serverCommand } from '../../../src/tools/up/launch.js';
+import { choosePorts } from '../../../src/tools/up/ports.js';
 
 const IDS = ['a'.repeat(40), 'b'.repeat(40)];
 const SET = '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n';
@@ -105,4 +109,17 @@ test('under quorum durability, a node without its nodes.conf joins as a new one'
   restoreNodesConfs(dir, dir.describe()!, members, progress);
   expect(nodeIds()).toEqual([IDS[1]]);
   expect(notes).toContain('appendonlydir.replaced-1');
+});
+
+test('without any nodes.conf, nodes with the same keys become a shard with the newest copy', async () => {
+  const claims = new PortClaims();
+  onTestFinished(() => claims.drop());
+  const { ports } = await choosePorts(20_000, 2, (wanted) => claims.take(wanted, true), true);
+  const joining = members.map(({ name }) => name);
+  dir.prepare({ replicas: 1, members: joining.map((name, i) => ({ name, port: ports[i]! })), joining }, []);
+  for (const name of joining) rmSync(join(dir.path, name, 'nodes.conf'));
+  write(`node-2/appendonlydir/${INCR}`, SET.repeat(11));
+  await regroupNodes(dir, dir.describe()!, serverCommand(join(import.meta.dirname, '../../..'), {}), [], progress);
+  expect(read(`node-1/appendonlydir/${INCR}`)).toBe(SET.repeat(11));
+  expect(notes).toContain('node-2 has the slots of node-1 and becomes a replica');
 });
