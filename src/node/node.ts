@@ -423,8 +423,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   keysOutdated(): void {
-    this.storage.emptyAll();
-    this.durable?.onEmptied();
+    this.storage.emptyAllAndLog();
   }
 
   hasKeysIn(slot: number): boolean {

@@ -6,7 +6,6 @@
  *           ◀─ REPLCONF ACK offset ECHO term:round:shard:node:copy
  */
 import { serveReplica } from '../replication/peer-errors.js';
-import { viewOf } from '../../base/bytes.js';
 import type { Session } from '../../commands/handler.js';
 import { FLAG } from '../../commands/row.js';
 import { isNodeId } from '../../gossip/bus/malformed.js';
@@ -15,7 +14,6 @@ import { bitmapOfRanges, type Copy, type CopyId, type ShardRecord } from '../../
 import { judgeOwnShard } from '../../gossip/durable/report.js';
 import type { DurableState } from '../../gossip/durable/state.js';
 import type { DurableChange } from '../../gossip/step.js';
-import { encodeRequest } from '../../resp/reply-reader.js';
 import type { Request } from '../../resp/request.js';
 import { hasSlot } from '../../slots/slot-set.js';
 import type { Client } from '../client.js';
@@ -272,12 +270,6 @@ export class DurableMode {
   onLoaded(): void {
     this.file.onLoaded();
     this.setCopy(this.savedCopy ?? randomId(() => this.node.host.random()));
-  }
-
-  /** A replica that leaves its shard drops its data. The AOF must too, or it would replay later writes on old keys. */
-  onEmptied(): void {
-    const bytes = Buffer.concat([['FLUSHALL'], ['FUNCTION', 'FLUSH']].map(encodeRequest));
-    this.node.dispatcher.propagation.sinkOf('log')?.append(bytes, 0, bytes.length, viewOf(bytes));
   }
 
   renewCopy(): void {

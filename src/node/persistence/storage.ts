@@ -7,7 +7,9 @@
  *
  * Commands use `SavingApi` and `AofApi`. The rest of `src/node` uses `node.storage`.
  */
+import { viewOf } from '../../base/bytes.js';
 import { Libraries } from '../../persistence/functions/libraries.js';
+import { encodeRequest } from '../../resp/reply-reader.js';
 import type { Node } from '../node.js';
 import { Aof } from './aof/aof.js';
 import { Saving } from './saving.js';
@@ -32,6 +34,13 @@ export class Storage {
     this.node.replication.hasHeldKeys = false;
     this.node.engine.flushAll();
     this.libraries.clear();
+  }
+
+  /** A replica that leaves its shard drops its data. The AOF must too, or a restart would claim the old keys' slots. */
+  emptyAllAndLog(): void {
+    this.emptyAll();
+    const bytes = Buffer.concat([['FLUSHALL'], ['FUNCTION', 'FLUSH']].map(encodeRequest));
+    this.node.dispatcher.propagation.sinkOf('log')?.append(bytes, 0, bytes.length, viewOf(bytes));
   }
 
   /** Called ten times a second. */

@@ -27,6 +27,7 @@ test('a removed replica stays out of the cluster, and remove-node deletes it', a
   await ask(primary!.port, 'SET key new');
   expect(restart()).toMatchObject({ code: 0, err: expect.stringContaining('node-2 is not in the cluster') });
   expect(await ask(primary!.port, 'GET key')).toBe('new');
+  expect(await ask(replica!.port, 'DBSIZE')).toBe('0');
   expect(cli.status()).toMatchObject({
     state: 'ok',
     nodes: [{ role: 'primary' }, { running: true, inCluster: false }],
