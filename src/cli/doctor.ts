@@ -7,6 +7,7 @@ import type { Endpoint } from '../tools/net/access.js';
 import { type Finding, wrong } from '../tools/doctor/finding.js';
 import { inspectAll } from '../tools/doctor/inspect.js';
 import { ClusterDirectory, type ClusterDescription } from '../tools/up/cluster-directory.js';
+import { membersThatLeft } from '../tools/up/recovery/nodes-conf.js';
 import { inspectionEntryOf } from '../tools/net/entry.js';
 import { LOCALHOST } from '../tools/up/ports.js';
 import { type DiscoveredNode, isRunning, discoverNodes } from '../tools/running/discovery.js';
@@ -81,7 +82,10 @@ async function inspect(options: DoctorOptions, terminal: Terminal, root: string)
   const { password, tls } = clusterDir.loginOf(description);
   const key = credentialsOf(options);
   const credentials = { ...key, tls: key.tls ?? tls, password: (key.user ?? key.password) ? key.password : password };
-  const members = description.members.map(({ port }) => ({ address: { host: LOCALHOST, port }, key: credentials }));
+  const left = membersThatLeft(clusterDir, description);
+  const members = description.members
+    .filter((member) => !left.includes(member))
+    .map(({ port }) => ({ address: { host: LOCALHOST, port }, key: credentials }));
   const nodes = await discoverNodes(clusterDir, description);
   for (const { connection } of nodes) connection?.close();
   if (!(await isDown(nodes, members)))

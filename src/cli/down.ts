@@ -7,6 +7,7 @@ import { stopIfIdle } from '../embed/dev/join.js';
 import type { ClusterDirectory } from '../tools/up/cluster-directory.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
 import { stopNodes, isRunning, discoverNodes } from '../tools/running/discovery.js';
+import { describeKilled } from '../tools/running/stop.js';
 import { describeUnloaded } from '../tools/up/recovery/data.js';
 import { counted, UserError } from '../tools/user-error.js';
 import { DIR_OPTION, NO_COLOR_OPTION } from './common-options.js';
@@ -47,14 +48,15 @@ async function runDown(options: DownOptions, terminal: Terminal, root: string): 
   if (await stopLocalProxy(clusterDir)) terminal.print('Stopped the proxy.');
   const processes = await discoverNodes(clusterDir, description);
   const count = processes.filter(isRunning).length;
-  const killed = await stopNodes(clusterDir, description, processes);
+  const killed = await terminal.withProgress((progress) => stopNodes(clusterDir, description, processes, progress));
+  const kept = killed.length === 0 ? ` The data is kept in ${clusterDir.displayPath}.` : '';
   terminal.print(
     count === 0
       ? `No nodes are running in ${clusterDir.displayPath}.`
-      : `Stopped ${counted(count, 'node', 'nodes')}. The data is kept in ${clusterDir.displayPath}.`,
+      : `Stopped ${counted(count, 'node', 'nodes')}.${kept}`,
   );
   for (const text of describeUnloaded(clusterDir, description.members)) terminal.printError(text);
-  for (const name of killed) terminal.printError(`${name} did not shut down and was killed. See its log for details.`);
+  for (const name of killed) terminal.printError(describeKilled(name));
   return killed.length === 0 ? 0 : 1;
 }
 

@@ -5,6 +5,7 @@
  */
 import { SEXTET_VERSION } from '../base/version.js';
 import { saveCodeCache } from '../server/bundle/api.js';
+import { isStorageError } from '../server/file-error.js';
 import { describeDenial } from '../server/permissions.js';
 import { UserError } from '../tools/user-error.js';
 import { isClientShim } from './client/program.js';
@@ -50,7 +51,7 @@ async function runIn(terminal: Terminal, args: readonly string[], root: string):
     terminal.print(invocation.kind === 'help' ? invocation.text : `sextet ${SEXTET_VERSION}`);
     return 0;
   } catch (error) {
-    const denial = describeDenial(error);
+    const denial = describeDenial(error) ?? (isStorageError(error) ? error.message : null);
     if (denial !== null) {
       terminal.printError(`sextet: ${denial}`);
       return 1;

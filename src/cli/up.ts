@@ -16,6 +16,7 @@ import { type ServerCommand, serverCommand } from '../tools/up/launch.js';
 import type { Progress } from '../tools/up/manager.js';
 import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
 import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, LOCALHOST, startAnywhere } from '../tools/up/ports.js';
+import { membersThatLeft } from '../tools/up/recovery/nodes-conf.js';
 import { inQuotes, NO_MODULES, NO_RELEASE, type Setting } from '../tools/up/redis-conf.js';
 import type { DirectoryClaim } from '../tools/running/directory-claim.js';
 import { killOrphans, orphansOf } from '../tools/running/orphans.js';
@@ -216,6 +217,10 @@ async function start(
   if (rest !== null) terminal.print(describeRest(rest));
   warnIfUnprotected(cluster, terminal);
   const command = (name: string) => terminal.paint('bold', formatCommand(currentShell(root), name, clusterDir.path));
+  for (const { name } of membersThatLeft(clusterDir, { ...cluster.description, joining: [] })) {
+    const remove = formatCommand(currentShell(root), 'remove-node', clusterDir.path);
+    terminal.printError(`${name} is not in the cluster, and runs on its own. "${remove} ${name}" deletes it.`);
+  }
   if (options.detach) {
     cluster.detach();
     terminal.print(

@@ -29,6 +29,11 @@ export function isDirFsyncUnsupported(code: string): boolean {
   return DIR_FSYNC_UNSUPPORTED.has(code);
 }
 
+/** True if the state of a disk or a file's permissions caused the error, which is therefore not a bug. */
+export function isStorageError(error: unknown): error is NodeJS.ErrnoException {
+  return ['ENOSPC', 'EDQUOT', 'EFBIG', 'EROFS', 'EIO', 'EACCES'].includes(codeOf(error));
+}
+
 /** Runs `action` and rethrows any error as a `FileError`. */
 export function attempt(action: () => void): void {
   try {

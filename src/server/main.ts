@@ -16,7 +16,7 @@ import { saveCodeCache } from './bundle/api.js';
 import { reportCrashes } from './crash.js';
 import { daemonize, StartReport, writePidFile } from './daemon.js';
 import { enterNodeDirectory } from './start/home.js';
-import { followLauncher, protectLaunchedNode } from './start/launcher.js';
+import { followLauncher, lockNodeFiles, protectLaunchedNode } from './start/launcher.js';
 import { Restarter } from './start/restart.js';
 import { recordRun } from './start/run-recorder.js';
 import { readStartup, type Startup } from './start/startup.js';
@@ -107,7 +107,7 @@ async function start(
   );
   protectLaunchedNode(node, host.files);
   role = () => (node.isReplica ? 'S' : 'M');
-  const refusal = node.access.startupErrors ?? startRefusal(config);
+  const refusal = node.access.startupErrors ?? startRefusal(config) ?? lockNodeFiles(node, host.files);
   for (const line of refusal ?? []) log.log('warning', line);
   if (refusal !== null) return process.exit(1);
   config.onChange(() => {

@@ -1,4 +1,5 @@
 /** `sextet remove-node`: moves a node's slots and replicas to other primaries, and removes it from its cluster. */
+import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
 import { removeMember, withMembersLocked } from '../../tools/admin/local-members.js';
 import { leaveCluster } from '../../tools/admin/membership.js';
 import { findNode, waitForAgreement } from '../../tools/admin/operations.js';
@@ -49,6 +50,7 @@ async function remove(target: Target, reference: string, terminal: Terminal): Pr
   const node = await withSurvey(target, async (survey) => {
     const left = (survey.left ?? []).map((contact): SurveyedNode => ({ ...contact, line: null, usage: null }));
     const leaving = findNode({ ...survey, nodes: [...survey.nodes, ...left] }, reference);
+    if (left.includes(leaving)) requireNoOwnKeys(leaving);
     checkRemovable(survey, leaving, 'dir' in target, terminal);
     if (!survey.isStandalone) await waitForAgreement(survey.nodes.filter(isReachable));
     return { ...leaving, isStandalone: survey.isStandalone };
@@ -71,6 +73,16 @@ async function remove(target: Target, reference: string, terminal: Terminal): Pr
     ),
   );
   return node;
+}
+
+/** The keys of a node that has left cannot move to the others, and it may have their only copy. */
+function requireNoOwnKeys({ member, info, failure }: SurveyedNode): void {
+  if (failure !== null)
+    throw new UserError(`${failure}, and it may have keys that the cluster lacks. Restart it first`);
+  if (fieldOf(info, 'role') === 'slave' || keyCountsOf(parseInfo(info)).size === 0) return;
+  throw new UserError(
+    `${member.name} is not in the cluster, but has keys. To discard them, send FLUSHALL to port ${member.port} and try again`,
+  );
 }
 
 function checkRemovable(survey: Survey, leaving: SurveyedNode, isLocal: boolean, terminal: Terminal): void {

@@ -6,6 +6,7 @@ import type { RunningCluster } from '../../tools/up/cluster.js';
 import type { Member } from '../../tools/up/cluster-directory.js';
 import { describeExit, LOG_TAIL_LINES, type NodeProcess } from '../../tools/up/launch.js';
 import { type FailoverOutcome, failoverOutcomeOf } from '../../tools/running/failover-outcome.js';
+import { describeKilled } from '../../tools/running/stop.js';
 import { counted } from '../../tools/user-error.js';
 import type { Terminal } from '../terminal.js';
 
@@ -36,9 +37,8 @@ export class ForegroundSupervisor {
     await Promise.race([empty, aborted(signal)]);
     if (typeof signal.reason === 'string') terminal.printError(`\n${signal.reason}`);
     if (signal.aborted) terminal.printError(`\nStopping ${counted(this.running().length, 'node', 'nodes')}`);
-    const killed = await cluster.stop();
-    for (const name of killed)
-      terminal.printError(`${name} did not shut down and was killed. See its log for details.`);
+    const killed = await terminal.withProgress((progress) => cluster.stop(progress));
+    for (const name of killed) terminal.printError(describeKilled(name));
     return this.failures + killed.length === 0 ? 0 : 1;
   }
 

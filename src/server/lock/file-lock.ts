@@ -8,7 +8,7 @@
  *    elsewhere    a separate lock file that records its owner (owner-file.ts)
  */
 import { spawnSync } from 'node:child_process';
-import { closeSync, constants, openSync } from 'node:fs';
+import { closeSync, constants, existsSync, openSync } from 'node:fs';
 import { FileError } from '../../base/host.js';
 import { asFileError, codeOf } from '../file-error.js';
 import { MAY_SPAWN } from '../permissions.js';
@@ -34,6 +34,20 @@ export function takeLock(path: string): boolean {
   return outcome === 'taken' && !hasLivingOwner(path); // older sextet versions lock with owner files
 }
 
+/** True if another process holds the lock. An owner file does not count, because a copy of the directory has it too. */
+export function isLocked(path: string): boolean {
+  if (process.platform === 'win32') return existsSync(`${path}.lock`) && !lockOnWindows(path, closeSync);
+  if (!existsSync(path)) return false;
+  const outcome = LOCKED_BY_OPEN.has(process.platform)
+    ? lockByOpening(path, closeSync)
+    : lockByChild(path, FLOCK_LIMIT_MS, closeSync);
+  return outcome === 'held by another';
+}
+
+/** Receives the descriptor that holds a lock. Closing it releases the lock. */
+type OnTaken = (file: number) => void;
+const keepOpen: OnTaken = () => {};
+
 /** libuv's UV_FS_O_EXLOCK and UV_FS_O_TEMPORARY on Windows. Node has no constants for them. */
 const UNSHARED_TEMPORARY = 0x1000_0000 | 0x40;
 
@@ -41,10 +55,10 @@ const UNSHARED_TEMPORARY = 0x1000_0000 | 0x40;
  * Locks by opening a separate lock file without sharing. An owner file is not suitable on Windows: pids are reused
  * quickly, so a stale lock could look valid and prevent a killed node from restarting.
  */
-function lockOnWindows(path: string): boolean {
+function lockOnWindows(path: string, onTaken = keepOpen): boolean {
   closeSync(open(path));
   try {
-    openSync(`${path}.lock`, constants.O_RDWR | constants.O_CREAT | UNSHARED_TEMPORARY, 0o644);
+    onTaken(openSync(`${path}.lock`, constants.O_RDWR | constants.O_CREAT | UNSHARED_TEMPORARY, 0o644));
     return true;
   } catch (error) {
     if (codeOf(error) === 'EBUSY') return false;
@@ -52,9 +66,9 @@ function lockOnWindows(path: string): boolean {
   }
 }
 
-function lockByOpening(path: string): LockOutcome {
+function lockByOpening(path: string, onTaken = keepOpen): LockOutcome {
   try {
-    openSync(path, constants.O_RDWR | constants.O_CREAT | constants.O_NONBLOCK | O_EXLOCK, 0o644);
+    onTaken(openSync(path, constants.O_RDWR | constants.O_CREAT | constants.O_NONBLOCK | O_EXLOCK, 0o644));
     return 'taken';
   } catch (error) {
     const code = codeOf(error);
@@ -68,14 +82,17 @@ function lockByOpening(path: string): LockOutcome {
  * Takes the lock by running the `flock` program. Throws if the program exists but does not finish, because another node
  * may hold the lock and continuing could give two nodes the same node ID.
  */
-export function lockByChild(path: string, limitMs: number): LockOutcome {
+export function lockByChild(path: string, limitMs: number, onTaken = keepOpen): LockOutcome {
   const file = open(path);
   if (process.platform === 'linux' && MAY_SPAWN) {
     const { status, stderr, error } = spawnSync('flock', ['-x', '-n', '3'], {
       stdio: ['ignore', 'ignore', 'pipe', file],
       timeout: limitMs,
     });
-    if (status === 0) return 'taken';
+    if (status === 0) {
+      onTaken(file);
+      return 'taken';
+    }
     if (status === 1 && stderr.length === 0) {
       closeSync(file);
       return 'held by another';

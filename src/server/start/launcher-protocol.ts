@@ -1,6 +1,6 @@
 /**
  * The protocol between a launcher (`src/tools/up/launch.ts`) and its nodes (`launcher.ts`): an environment variable,
- * one message on stdin, and a file name.
+ * one message on stdin, and file names.
  */
 
 /** The environment variable that a launcher sets for each node. Its value is the node's directory. */
@@ -16,3 +16,8 @@ export const LENT = 'lent';
 
 /** An RDB file that was put into the directory of a running node gets this suffix and a number. */
 export const UNLOADED = '.unloaded-';
+
+/** A node without cluster mode locks this file in its working directory, as a cluster node locks nodes.conf. */
+export function lockFileOf(nodeName: string): string {
+  return `${nodeName}.lock`;
+}

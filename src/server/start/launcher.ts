@@ -5,14 +5,17 @@
  * SIGTERM. If the launcher has sent `DETACHED`, the node keeps running instead. If the launcher has sent `LENT`, the
  * node deletes its directory and exits.
  */
-import { fstatSync, rmSync } from 'node:fs';
+import { existsSync, fstatSync, rmSync } from 'node:fs';
 import { Socket } from 'node:net';
-import { dirname } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { messageOf } from '../../base/host.js';
 import type { Node } from '../../node/node.js';
 import { IS_IN_BACKGROUND } from '../daemon.js';
 import type { RealFiles } from '../files.js';
+import { systemPath } from '../system-path.js';
 import { DumpGuard } from './dump-guard.js';
-import { DETACHED, LENT, NODE_VARIABLE } from './launcher-protocol.js';
+import { isGenerated } from './home.js';
+import { DETACHED, LENT, lockFileOf, NODE_VARIABLE } from './launcher-protocol.js';
 
 /**
  * The time allowed for saving data at shutdown. After this timeout the node exits anyway, so that it does not keep
@@ -30,6 +33,19 @@ export function protectLaunchedNode(node: Node, files: RealFiles): void {
   // `up` restarts a killed primary before a failover, so its AOF must have everything that its replicas have.
   node.storage.aof.log.mayPostpone = false;
   files.dumpGuard = new DumpGuard(node.config.dbfilename, (line) => node.log('warning', line));
+}
+
+/** Returns the reason why a node of `sextet up` must not start on its files, or null. It may be started by hand. */
+export function lockNodeFiles({ config }: Node, files: RealFiles): string[] | null {
+  const conf = systemPath(config.file ?? '');
+  const isOfUp = (hasLauncher || isGenerated(conf)) && existsSync(join(conf, '../../cluster.json'));
+  if (config.clusterEnabled || !isOfUp) return null;
+  const name = lockFileOf(basename(dirname(config.file ?? '')));
+  try {
+    return files.lock(name) ? null : [`Another server is running on the files of this node: ${name} is locked.`];
+  } catch (error) {
+    return [`Cannot lock ${name}: ${messageOf(error)}`];
+  }
 }
 
 export function followLauncher(log: (line: string) => void, shutDown: () => void): void {

@@ -4,7 +4,9 @@
  */
 import type { Login } from '../net/connection.js';
 import type { ClusterDirectory, Member } from '../up/cluster-directory.js';
-import { isAlive, type NodeProcess, type ServerCommand, sendSignal, startNode, stopNode } from '../up/launch.js';
+import { isAlive, type NodeProcess, type ServerCommand, sendSignal, startNode } from '../up/launch.js';
+import type { Progress } from '../up/manager.js';
+import { stopMember } from './stop.js';
 
 export class ChildNodes {
   private readonly nodes = new Map<string, NodeProcess>();
@@ -43,13 +45,16 @@ export class ChildNodes {
   }
 
   /** Stops all nodes. Returns the names of those that had to be killed. */
-  async stop(login: Login | null): Promise<string[]> {
+  async stop(login: Login | null, progress?: Progress): Promise<string[]> {
     const killed: string[] = [];
     await Promise.all(
       this.alive.map(async ({ pid, member, ended }) => {
         if (!this.dir.hasDirOf(member))
           sendSignal(pid, 'SIGKILL'); // without its directory, the node cannot save and would ignore SIGTERM
-        else if (!(await stopNode({ pid, port: member.port }, login))) killed.push(member.name);
+        else if (!(await stopMember(this.dir, member, pid, login, progress))) {
+          sendSignal(pid, 'SIGKILL');
+          killed.push(member.name);
+        }
         await ended;
       }),
     );

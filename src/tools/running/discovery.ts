@@ -11,11 +11,14 @@ import { dirname } from 'node:path';
 import { fieldOf } from '../../client/info.js';
 import { Connection, type Login } from '../net/connection.js';
 import type { ClusterDirectory, ClusterDescription, Member } from '../up/cluster-directory.js';
-import { describeRefusal, isAlive, refusalIn, shutDown, stopNode } from '../up/launch.js';
+import { describeRefusal, isAlive, killNode, refusalIn, shutDown } from '../up/launch.js';
+import type { Progress } from '../up/manager.js';
 import { LOCALHOST } from '../up/ports.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
+import { requireUnlocked } from './node-locks.js';
 import { processInfo, worksIn } from './processes.js';
+import { describeKilled, stopMember } from './stop.js';
 
 /** The state of a node as seen from another process. */
 export interface DiscoveredNode {
@@ -42,7 +45,7 @@ export async function discoverNodes(dir: ClusterDirectory, description: ClusterD
   // All replies come first, because ps and lsof block the event loop while the requests' timeouts run.
   const answers = await Promise.all(description.members.map((member) => openOwn(dir, member, login)));
   return description.members.map((member, i) => {
-    const [home, answer = null, noted = 0] = [dir.dirOf(member), answers[i], pids[member.name]];
+    const [home, answer = null, noted = 0] = [dir.dataDirOf(member), answers[i], pids[member.name]];
     if (answer === null || 'refusal' in answer) {
       const pid = isAlive(noted) && worksIn(noted, home) ? noted : null;
       const failure =
@@ -119,21 +122,49 @@ function realPathOf(path: string): string | null {
   }
 }
 
-/** Stops the running nodes of a data directory. Returns the names of those that had to be killed. */
+/**
+ * Stops the running nodes of a data directory. Returns the names of those that had to be killed. A node that has no AOF
+ * and cannot save keeps running, as in Redis.
+ */
 export async function stopNodes(
   dir: ClusterDirectory,
   description: ClusterDescription,
   nodes: readonly DiscoveredNode[],
+  progress: Progress,
 ): Promise<string[]> {
   const login = dir.loginOf(description);
   const killed: string[] = [];
+  const unsaved: string[] = [];
   await Promise.all(
     nodes.map(async ({ member, pid, connection }) => {
       if (pid === null) return connection && shutDown(connection);
       connection?.close();
-      if (!(await stopNode({ pid, port: member.port }, login))) killed.push(member.name);
+      if (await stopMember(dir, member, pid, login, progress)) return;
+      if (await hasUnsavedWrites(dir, member, login))
+        return unsaved.push(`${member.name} on port ${member.port} could not save its data and is still running.`);
+      await killNode(pid);
+      return killed.push(member.name);
     }),
+  );
+  const advice = 'Fix the cause that node.log gives and try again, or discard the unsaved writes with SHUTDOWN NOSAVE';
+  if (unsaved.length > 0) throw new UserError([...killed.map(describeKilled), ...unsaved, advice].join('\n'));
+  await requireUnlocked(
+    dir,
+    nodes.filter((node) => !isRunning(node)).map(({ member }) => member),
   );
   dir.clearRunning();
   return killed;
+}
+
+async function hasUnsavedWrites(dir: ClusterDirectory, member: Member, login: Login): Promise<boolean> {
+  const answer = await openOwn(dir, member, login);
+  if (answer === null || 'refusal' in answer) return false;
+  const info = String(
+    await within(
+      REPLY_TIMEOUT_MS,
+      answer.connection.ask('INFO', 'persistence').catch(() => null),
+    ),
+  );
+  answer.connection.close();
+  return fieldOf(info, 'aof_enabled') === '0' && Number(fieldOf(info, 'rdb_changes_since_last_save')) > 0;
 }

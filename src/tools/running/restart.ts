@@ -7,6 +7,7 @@ import { UserError } from '../user-error.js';
 import { pause } from '../wait.js';
 import { askLauncher, claimDirectory, type DirectoryClaim, type LauncherResponse } from './directory-claim.js';
 import { discoverNodes, isRunning, stopNodes } from './discovery.js';
+import { describeKilled } from './stop.js';
 
 /** How long to wait for another `sextet up` before showing a "waiting" message. */
 const SILENT_WAIT_MS = 300;
@@ -57,13 +58,15 @@ export async function restartDetachedNodes(
   const description = clusterDir.describe();
   if (description === null) return null;
   const processes = await discoverNodes(clusterDir, description);
+  for (const { connection } of processes) connection?.close();
   const wasForeground = clusterDir.running()?.detached === false;
   if (wasForeground || !processes.some(isRunning)) {
     if (processes.some(isRunning)) progress.step('waiting for the nodes of a killed "sextet up" to exit');
-    await stopNodes(clusterDir, description, processes);
+    // A node that answers without a process here may belong to a living `sextet up` in a container.
+    const local = processes.map((node) => ({ ...node, connection: null }));
+    for (const name of await stopNodes(clusterDir, description, local, progress)) progress.note(describeKilled(name));
     return null;
   }
-  for (const { connection } of processes) connection?.close();
   if (description.origin && description.origin.pathHash !== clusterDir.identity.pathHash) {
     progress.note(
       `${clusterDir.displayPath} was moved while its nodes were running. Until "sextet down" and "sextet up", ` +

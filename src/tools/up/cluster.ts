@@ -33,6 +33,7 @@ import { finishAofSwitch, recoverData } from './recovery/data.js';
 import { relocateNodes, restoreNodesConfs, withJoining } from './recovery/nodes-conf.js';
 import { regroupNodes } from './recovery/regroup.js';
 import { ChildNodes } from '../running/child-nodes.js';
+import { requireUnlocked } from '../running/node-locks.js';
 import { PortClaims } from '../running/port-claims.js';
 import { openRunning } from '../running/discovery.js';
 import { DEFAULT_REPLICAS, sentinelsOf, serversOf, whenMonitoring, withSentinels } from '../sentinel/local.js';
@@ -71,7 +72,7 @@ export interface RunningCluster extends StartOutcome {
   /** Starts the nodes in cluster.json that are not running: those that have exited, and those that were added. */
   restartStopped(progress: Progress): Promise<readonly NodeProcess[]>;
   /** Stops all nodes. Returns the names of those that had to be killed. */
-  stop(): Promise<string[]>;
+  stop(progress?: Progress): Promise<string[]>;
   /** Leaves the nodes running when this process ends. */
   detach(): void;
 }
@@ -117,8 +118,8 @@ async function tryStartCluster(
   const claims = new PortClaims();
   const children = new ChildNodes(dir, options.server);
   const undo: (() => void)[] = [];
-  const stop = async () => {
-    const killed = await children.stop(loginOf(dir));
+  const stop = async (stopProgress?: Progress) => {
+    const killed = await children.stop(loginOf(dir), stopProgress);
     claims.drop();
     dir.clearRunning();
     return killed;
@@ -141,7 +142,7 @@ async function tryStartCluster(
       restoreNodesConfs(dir, previous, previous.members, progress);
       await relocateNodes(dir, previous, description, progress);
     }
-    description = { ...withJoining(dir, description, description.members), origin: dir.identity };
+    description = { ...withJoining(dir, dir.withCurrentPath(description), description.members), origin: dir.identity };
     undo.push(dir.prepare(description, settings, options.metricsPort ?? null, options.firstSettings));
     const fromAof = await recoverData(dir, description, description.members, previous === null, progress);
     await regroupNodes(dir, description, options.server, fromAof, progress);
@@ -175,7 +176,7 @@ class FormedCluster implements RunningCluster {
     readonly topology: Topology,
     readonly problems: readonly string[],
     readonly isNew: boolean,
-    readonly stop: () => Promise<string[]>,
+    readonly stop: RunningCluster['stop'],
   ) {
     this.login = dir.loginOf(description);
   }
@@ -229,6 +230,7 @@ async function restartNodes(
   children: ChildNodes,
   progress: Progress,
 ): Promise<readonly NodeProcess[]> {
+  await requireUnlocked(dir, missing);
   for (const { name, port } of missing) {
     const [taken] = await takenOf([port], portIsFree, !description.standalone);
     if (taken === undefined) continue;
@@ -239,7 +241,7 @@ async function restartNodes(
   for (const member of others) (await openRunning(dir, member, dir.loginOf(description))).close();
   reportLostNodes(dir, description, progress);
   if (!description.standalone) restoreNodesConfs(dir, description, missing, progress);
-  const marked = withJoining(dir, description, missing);
+  const marked = withJoining(dir, dir.withCurrentPath(description), missing);
   dir.prepare(marked, []); // recreates deleted node directories
   const fromAof = await recoverData(dir, description, missing, false, progress);
   progress.step(`starting ${missing.map(({ name }) => name).join(', ')}`);

@@ -59,7 +59,7 @@ const START_POLLING = { everyMs: 10, atMostMs: 20_000 };
 const LOADING_POLL_MS = 50;
 /** The number of log lines to show when a node fails. It is enough for a complete configuration error. */
 export const LOG_TAIL_LINES = 10;
-/** The time that a node gets to save its data and exit before it is killed. */
+/** The time that a node gets to exit before it is killed. */
 const STOP_TIMEOUT_MS = 10_000;
 const STOP_RETRY_MS = 1_000;
 
@@ -224,19 +224,31 @@ export interface StopTarget {
 
 /**
  * Asks a node to shut down, and sends SIGKILL if it has not exited within the timeout. Returns false if SIGKILL was
- * needed.
+ * needed. A node whose data matters is stopped with `stopMember`.
  */
 export async function stopNode(target: StopTarget, login: Login | null): Promise<boolean> {
-  if (!isAlive(target.pid)) return true;
-  // The request is repeated, because a replica refuses it while it writes the first AOF after a full sync.
-  const askAndWait = async () => {
-    await askToStop(target, login);
-    return until(async () => !isAlive(target.pid) || null, { everyMs: 10, atMostMs: STOP_RETRY_MS });
-  };
-  if (await until(askAndWait, { everyMs: 0, atMostMs: STOP_TIMEOUT_MS })) return true;
-  sendSignal(target.pid, 'SIGKILL');
-  await until(async () => !isAlive(target.pid) || null, { everyMs: 10, atMostMs: STOP_TIMEOUT_MS });
+  const hasStopped = async () => (await requestStop(target, login)) || null;
+  if (await until(hasStopped, { everyMs: 0, atMostMs: STOP_TIMEOUT_MS })) return true;
+  await killNode(target.pid);
   return false;
+}
+
+/**
+ * Asks a node to shut down, and returns true if it exits within a second. Callers repeat the request, because a replica
+ * refuses it while it writes the first AOF after a full sync.
+ */
+export async function requestStop(target: StopTarget, login: Login | null): Promise<boolean> {
+  if (isAlive(target.pid)) await askToStop(target, login);
+  return exitsWithin(STOP_RETRY_MS, target.pid);
+}
+
+export async function killNode(pid: number): Promise<void> {
+  sendSignal(pid, 'SIGKILL');
+  await exitsWithin(STOP_TIMEOUT_MS, pid);
+}
+
+async function exitsWithin(atMostMs: number, pid: number): Promise<boolean> {
+  return (await until(async () => !isAlive(pid) || null, { everyMs: 10, atMostMs })) !== null;
 }
 
 /** Sends SIGTERM. On Windows, where SIGTERM kills a process immediately, sends SHUTDOWN instead. */

@@ -19,7 +19,7 @@ import { count, fieldOf, type Fields, keyCountsOf, parseInfo } from '../../clien
 import { commonSlots } from '../../gossip/durable/record.js';
 import type { Connection } from '../net/connection.js';
 import { untilReplicasListed } from './listed-replicas.js';
-import { describeGap, describeLeft, gapsOf, membershipOf, replacedNodes } from './membership.js';
+import { describeGap, gapsOf, membershipOf, replacedNodes } from './membership.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
 import { formatRanges, type Shape } from '../plan.js';
 import {
@@ -80,7 +80,6 @@ export async function formCluster(
   const isMember = membershipOf(initial, joiningOf(all));
   const nodes = all.filter((_, i) => isMember[i]);
   const leftIds = initial.filter((_, i) => !isMember[i]).map(({ viewer }) => viewer);
-  for (const { name } of all.filter((_, i) => !isMember[i])) progress.note(describeLeft(name));
   if (nodes.some(({ isJoining }) => isJoining)) await join(nodes, shape, progress);
   progress.step('waiting for the nodes to agree');
   const outcome = await untilAllAgree(nodes, leftIds, progress);

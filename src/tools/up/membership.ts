@@ -98,7 +98,3 @@ export function describeGap(gap: Gap): string {
       return `${slots} belong to ${formatAddress(gap.owner)}, which is unreachable and not in this directory. Start that server.`;
   }
 }
-
-export function describeLeft(name: string): string {
-  return `${name} is not in the cluster, and runs on its own. "sextet remove-node ${name}" deletes it with its files.`;
-}

@@ -48,7 +48,7 @@ async function run(line) {
 
 function write(dir, name) {
   mkdirSync(dir, { recursive: true });
-  writeFileSync(join(dir, name), '');
+  writeFileSync(join(dir, name), '{');
 }
 
 function enterProject() {

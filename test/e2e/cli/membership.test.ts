@@ -32,8 +32,26 @@ test('a removed replica stays out of the cluster, and remove-node deletes it', a
     state: 'ok',
     nodes: [{ role: 'primary' }, { running: true, inCluster: false }],
   });
+  await ask(replica!.port, 'CLUSTER ADDSLOTSRANGE 0 16383');
+  await ask(replica!.port, 'CLUSTER DELSLOTS 0');
+  await ask(replica!.port, 'CONFIG SET cluster-require-full-coverage no');
+  await expect.poll(() => ask(replica!.port, 'SET key own'), POLLING).toBe('OK');
+  expect(cli.run('remove-node', 'node-2')).toMatchObject({ code: 1, err: expect.stringContaining('has keys') });
+  await ask(replica!.port, 'FLUSHALL');
   expect(cli.run('remove-node', 'node-2')).toMatchObject({ code: 0 });
   expect(cli.status()).toMatchObject({ state: 'ok', nodes: [{ keys: 1 }] });
+});
+
+test('replicas keep running while their primary from elsewhere is down', async () => {
+  const [outside] = create('primary', '--standalone');
+  const outsideDir = cli.dir;
+  const [own] = create('replicas', '--standalone --replicas 1');
+  await ask(own!.port, `REPLICAOF 127.0.0.1 ${outside!.port}`);
+  await ask(own!.port, 'CONFIG REWRITE');
+  cli.run('down', '--dir', outsideDir);
+  expect(restart()).toMatchObject({ code: 1, err: expect.stringContaining('node-1 has no link to its primary') });
+  await ask(own!.port, 'REPLICAOF NO ONE');
+  await expect.poll(() => cli.status().state, POLLING).toBe('ok');
 });
 
 test('a server from elsewhere keeps its slots, whether or not it runs', async () => {

@@ -21,7 +21,7 @@ export interface SavedView {
 }
 
 function pathsOf(dir: ClusterDirectory, member: Member): [conf: string, ...logs: string[]] {
-  const path = join(dir.dirOf(member), 'nodes.conf');
+  const path = join(dir.dataDirOf(member), 'nodes.conf');
   return [path, ...LOG_SUFFIXES.map((suffix) => path + suffix)];
 }
 
@@ -35,7 +35,7 @@ export function readNodesConf(dir: ClusterDirectory, member: Member): string {
 
 export function writeNodesConf(dir: ClusterDirectory, member: Member, text: string): void {
   const [conf, ...logs] = pathsOf(dir, member);
-  withFile(conf, () => replaceFile(conf, text));
+  replaceFile(conf, text);
   for (const log of logs) rmSync(log, { force: true });
 }
 
