@@ -10,11 +10,19 @@ import { join } from 'node:path';
 import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { Client } from '../../support/client.mjs';
 import { until } from '../../support/until.mjs';
+import { run } from '../cluster/nodes.mjs';
+import { reservePorts } from './workspace.mjs';
 
 const KEYS_PER_ROUND = 60;
 const PASSWORD = 'secret';
 
+/** A zombie is not alive. `ps` is slow, so it runs only if the process exists. */
 export function isAlive(pid) {
+  try {
+    process.kill(pid, 0);
+  } catch {
+    return false;
+  }
   return /^\s*[^Z\s]/.test(spawnSync('ps', ['-o', 'state=', '-p', String(pid)], { encoding: 'utf8' }).stdout);
 }
 
@@ -37,11 +45,11 @@ export class Deployment {
     Object.assign(this, { program, dir, shape, log, hasAof: !shape.includes('appendonly=no') });
   }
 
-  sextet(...args) {
-    const options = { encoding: 'utf8', timeout: 180_000, env: { ...process.env, ...this.env } };
-    const { status, stdout, stderr } = spawnSync(process.execPath, [this.program, ...args, '--dir', this.dir], options);
-    this.log(`sextet ${args.join(' ')}\n${stderr}`);
-    return { status, text: stderr + stdout };
+  async sextet(...args) {
+    const options = { limitMs: 180_000, env: { ...process.env, ...this.env } };
+    const { code, out, err } = await run(process.execPath, [this.program, ...args, '--dir', this.dir], options);
+    this.log(`sextet ${args.join(' ')}\n${err}`);
+    return { status: code, text: err + out };
   }
 
   readJson(name) {
@@ -61,13 +69,13 @@ export class Deployment {
   }
 
   async create() {
-    this.options = ['--port', '0', ...this.shape.split(' ').filter(Boolean)];
+    this.options = ['--port', await reservePorts(), ...this.shape.split(' ').filter(Boolean)];
     await this.up();
   }
 
   /** Starts what is stopped, compares the keys with the model, and writes new ones. */
   async up() {
-    const { status, text } = this.sextet('up', '--detach', ...this.options.splice(0));
+    const { status, text } = await this.sextet('up', '--detach', ...this.options.splice(0));
     this.output = text;
     expect(status === 0, `up exited with ${status}:\n${text}`);
     await this.verify();
@@ -115,7 +123,7 @@ export class Deployment {
         ({ isReady, primaryPort, keys }) => isReady && (!primaryPort || keys.length === sizeAt(primaryPort)),
       );
     };
-    await until(isSettled, { intervalMs: 100, describe: () => this.sextet('status').text });
+    await until(isSettled, { intervalMs: 100, describe: async () => (await this.sextet('status')).text });
     const found = new Map();
     for (const { name, keys } of this.nodes) for (const key of keys) found.set(key, [...(found.get(key) ?? []), name]);
     return found;
@@ -149,8 +157,8 @@ export class Deployment {
     this.keys = await this.settle();
   }
 
-  down() {
-    const { status, text } = this.sextet('down');
+  async down() {
+    const { status, text } = await this.sextet('down');
     expect(status === 0 && !this.nodes.some(({ pid }) => isAlive(pid)), `down failed or left a node:\n${text}`);
     return text;
   }
@@ -160,7 +168,7 @@ export class Deployment {
     const alive = nodes.filter(({ pid }) => isAlive(pid));
     this.log(`kill ${alive.map(({ name }) => name)}`);
     for (const signal of ['SIGSTOP', 'SIGKILL']) for (const { pid } of alive) process.kill(pid, signal);
-    await until(() => !alive.some(({ pid }) => isAlive(pid)));
+    await until(() => !alive.some(({ pid }) => isAlive(pid)), { intervalMs: 50 });
     if (!this.hasAof) for (const { name } of alive) this.withoutCopy.add(name);
   }
 
@@ -222,13 +230,13 @@ export class Deployment {
       );
       expect(ours !== theirs, 'the copy has the node IDs of the original');
     } finally {
-      copy.sextet('down');
+      await copy.sextet('down');
     }
     await this.verify();
   }
 
   async destroy() {
     await this.kill(...this.nodes);
-    this.sextet('down');
+    await this.sextet('down');
   }
 }

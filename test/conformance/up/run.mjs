@@ -3,17 +3,19 @@
  *
  *    node test/conformance/up/run.mjs [--shape cluster,sentinel] [--seed 1] [--rounds 12] [--macos] [--verbose]
  *    node test/conformance/up/run.mjs --story all|kill,copy
+ *    node test/conformance/up/run.mjs --oracle all|cluster [--seed 1] [--rounds 12 | --actions del-node,down]
  *
+ * The first two compare with a model, and `--oracle` with redis-server. `--jobs` cases run at a time.
  * The seed fixes the actions, but not the timing of the processes. `--program` names another bin/sextet.js.
  */
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { seeded } from '../../golden/seeded.mjs';
 import { Checks, expect } from '../../support/checks.mjs';
 import { Deployment } from './deployment.mjs';
+import { compareWithRedis, ORACLE_SHAPES } from './oracle/rounds.mjs';
 import { STORIES } from './stories.mjs';
+import { reservePorts, withWorkspace } from './workspace.mjs';
 
 const ROOT = join(import.meta.dirname, '../../..');
 const SHAPES = {
@@ -41,6 +43,9 @@ const { values: options } = parseArgs({
   options: {
     shape: { type: 'string', default: 'all' },
     story: { type: 'string' },
+    oracle: { type: 'string' },
+    actions: { type: 'string' },
+    jobs: { type: 'string', default: '4' },
     seed: { type: 'string', default: '1' },
     rounds: { type: 'string', default: '12' },
     program: { type: 'string', default: join(ROOT, 'bin/sextet.js') },
@@ -59,7 +64,7 @@ async function randomRound(it, random) {
   const stop = pick(['kill', 'kill', 'kill all', 'down', 'kill, down', 'freeze, down']);
   if (stop.startsWith('kill')) await it.kill(...(stop === 'kill all' ? it.nodes : [victim]));
   if (stop.startsWith('freeze')) it.freeze(victim);
-  if (stop.endsWith('down')) it.down();
+  if (stop.endsWith('down')) await it.down();
   const file = random() < 0.5 ? pick(FILES) : null;
   if (file !== null) {
     it.remove(victim, file);
@@ -70,7 +75,7 @@ async function randomRound(it, random) {
   }
   if (random() < 0.2) it.move();
   if (stop !== 'kill') {
-    if (random() < 0.3) it.options.push('--port', '0');
+    if (random() < 0.3) it.options.push('--port', await reservePorts());
     // Only last-run.json tells whether a killed node was writing the AOF.
     if (random() < 0.3 && !isQuorum && file !== 'last-run.json') it.toggleAof(pick(['option', 'editor']));
     if (random() < 0.2) it.options.push('--config', pick(['maxmemory=1gb', 'loglevel=warning', 'loglevel=notice']));
@@ -78,26 +83,18 @@ async function randomRound(it, random) {
   await it.up();
 }
 
-/** Keeps the directory and the list of steps if `act` fails. The path has a symbolic link, as /tmp has on macOS. */
-async function withDeployment(shape, act) {
-  const parent = mkdtempSync(join(tmpdir(), 'sextet-up-'));
-  mkdirSync(join(parent, 'real'));
-  symlinkSync('real', join(parent, 'link'));
-  const log = (text) => {
-    if (options.verbose) console.log(text.trimEnd());
-    writeFileSync(join(parent, 'steps.log'), `${text.trimEnd()}\n`, { flag: 'a' });
-  };
-  const it = new Deployment(options.program, join(parent, 'link/data'), shape, log);
-  try {
+function withDeployment(shape, act) {
+  return withWorkspace(options.verbose, async (parent, log) => {
+    const it = new Deployment(options.program, join(parent, 'data'), shape, log);
+    await act(it).finally(() => it.destroy());
+  });
+}
+
+function tell(shape, story) {
+  return withDeployment(shape, async (it) => {
     await it.create();
-    await act(it);
-  } catch (error) {
-    console.log(`The steps and the nodes' files are in ${parent}`);
-    throw error;
-  } finally {
-    await it.destroy();
-  }
-  rmSync(parent, { recursive: true });
+    await story(it);
+  });
 }
 
 function chosen(table, names) {
@@ -106,18 +103,31 @@ function chosen(table, names) {
   return list;
 }
 
-if (options.macos) process.env.NODE_OPTIONS = `--require "${join(ROOT, 'test/platforms/like-macos.cjs')}"`;
-const checks = new Checks();
-if (options.story) {
-  for (const name of chosen(STORIES, options.story)) await checks.check(name, () => withDeployment(...STORIES[name]));
-} else {
-  for (const name of chosen(SHAPES, options.shape)) {
-    const random = seeded(Number(options.seed) * 100 + Object.keys(SHAPES).indexOf(name));
-    await checks.check(`--shape ${name} --seed ${options.seed}`, () =>
-      withDeployment(SHAPES[name], async (it) => {
-        for (let round = 0; round < Number(options.rounds); round++) await randomRound(it, random);
-      }),
-    );
-  }
+function seededCases(option, table, run) {
+  return chosen(table, options[option]).map((name) => [
+    `--${option} ${name} --seed ${options.seed}`,
+    () => run(table[name], seeded(Number(options.seed) * 100 + Object.keys(table).indexOf(name))),
+  ]);
 }
+
+function chosenCases() {
+  if (options.story) return chosen(STORIES, options.story).map((name) => [name, () => tell(...STORIES[name])]);
+  if (options.oracle)
+    return seededCases('oracle', ORACLE_SHAPES, (shape, random) =>
+      withDeployment('', (it) => compareWithRedis(it, shape, random, options)),
+    );
+  return seededCases('shape', SHAPES, (shape, random) =>
+    tell(shape, async (it) => {
+      for (let round = 0; round < Number(options.rounds); round++) await randomRound(it, random);
+    }),
+  );
+}
+
+expect(options.oracle || !options.actions, '--actions needs --oracle');
+if (options.macos) process.env.NODE_OPTIONS = `--require "${join(ROOT, 'test/platforms/like-macos.cjs')}"`;
+const [checks, cases] = [new Checks(), chosenCases()];
+const work = async () => {
+  while (cases.length > 0) await checks.check(...cases.shift());
+};
+await Promise.all(Array.from({ length: Number(options.jobs) }, work));
 checks.printSummary();

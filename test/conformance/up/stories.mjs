@@ -4,13 +4,16 @@ import { existsSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
+import { withServer } from '../../support/launcher.mjs';
+import { run } from '../cluster/nodes.mjs';
 import { isAlive } from './deployment.mjs';
+import { DAMAGE, replace } from './files.mjs';
 
 const PAIR = '--nodes 2';
 const NO_AOF = '--config appendonly=no';
 
 async function kills(it) {
-  it.down();
+  await it.down();
   await it.up();
   expect(!/cleanly|lost|AOF/.test(it.output), `a clean restart has a warning:\n${it.output}`);
   for (const victims of [() => [it.primary], () => it.nodes]) {
@@ -19,26 +22,26 @@ async function kills(it) {
     await it.up();
   }
   await it.kill(it.primary);
-  it.down();
+  await it.down();
   await it.up();
 }
 
 async function placedDump(it) {
   const [keys, path] = [it.keys, it.pathOf(it.primary, 'dump.rdb')];
-  it.down();
+  await it.down();
   const dump = readFileSync(path);
   await it.up();
-  it.down();
+  await it.down();
   writeFileSync(path, dump.subarray(0, -20));
-  expectMatch(it.sextet('up', '--detach').text, /Cannot load node-\d\/dump.rdb/, 'a truncated file');
+  expectMatch((await it.sextet('up', '--detach')).text, /Cannot load node-\d\/dump.rdb/, 'a truncated file');
   for (const node of it.nodes) writeFileSync(it.pathOf(node, 'dump.rdb'), dump);
   it.keys = keys;
   it.expected.push(/dump.rdb has changed/, /not loaded, because node-\d is a replica/);
   await it.up();
-  it.down();
+  await it.down();
   await it.up();
   writeFileSync(path, dump);
-  it.down();
+  await it.down();
   it.expected.push(/arrived while node-\d was running/);
   await it.up();
 }
@@ -54,7 +57,7 @@ async function dumpWhileRunning(it) {
     await it.ask(it.primary, [[command]]);
     await until(async () => /rdb_bgsave_in_progress:0/.test(await it.ask(it.primary, [['INFO']])));
   }
-  expectSame(it.down().match(/arrived while/g)?.length, 3, 'files that down reports');
+  expectSame((await it.down()).match(/arrived while/g)?.length, 3, 'files that down reports');
   for (const n of [1, 2, 3]) expect(readFileSync(`${path}.unloaded-${n}`).equals(dump), `file ${n} has changed`);
   await it.up();
 }
@@ -64,7 +67,7 @@ async function emptyDump(it) {
   await it.ask(it.primary, [['FLUSHALL'], ['SAVE']]);
   const dump = readFileSync(path);
   await it.write();
-  it.down();
+  await it.down();
   writeFileSync(path, dump);
   it.keys = new Map();
   it.expected.push(/starts without keys, like its primary/);
@@ -72,7 +75,7 @@ async function emptyDump(it) {
 }
 
 async function slowDisk(it) {
-  it.down();
+  await it.down();
   it.env = { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --require "${import.meta.dirname}/slow-disk.cjs"` };
   await it.up();
   it.env = {};
@@ -87,21 +90,25 @@ async function slowDisk(it) {
 /** Loading takes longer than the 20 s in which a node must respond. */
 async function longLoad(it) {
   await it.ask(it.primary, Array(5000).fill(['SET', 'key:0', 'value']));
-  it.down();
+  await it.down();
   it.options.push('--config', 'key-load-delay=5000');
   await it.up();
 }
 
 async function included(it) {
   const include = (text) => writeFileSync(join(it.dir, 'common.conf'), `\ufeff${text}\r\n`);
-  it.down();
-  expectMatch(it.sextet('up', '--detach', '--config', 'include=typo.conf').text, /can't open config/, 'a missing file');
+  await it.down();
+  expectMatch(
+    (await it.sextet('up', '--detach', '--config', 'include=typo.conf')).text,
+    /can't open config/,
+    'a missing file',
+  );
   include('maxmemory 1gb');
   it.options.push('--config', 'include=../comm*.conf');
   await it.up();
   await it.kill(it.primary);
   await it.up();
-  it.down();
+  await it.down();
   include('appendonly yes');
   writeFileSync(it.pathOf(it.replica, 'appendonly.aof'), '');
   it.expected.push(/loads node-2\/appendonly.aof/);
@@ -110,7 +117,7 @@ async function included(it) {
 
 /** The log still ends with the shutdown of the run before. */
 async function quietLog(it) {
-  it.down();
+  await it.down();
   it.options.push('--config', 'loglevel=nothing');
   it.toggleAof('option');
   await it.up();
@@ -121,7 +128,7 @@ async function quietLog(it) {
 
 /** The node refuses the first request to shut down. */
 async function killedLauncher(it) {
-  it.down();
+  await it.down();
   const up = spawn(process.execPath, [it.program, 'up', '--dir', it.dir]);
   let output = '';
   up.stdout.on('data', (bytes) => (output += bytes));
@@ -138,7 +145,7 @@ async function killedLauncher(it) {
 
 async function lostNodesConf(it) {
   for (const victims of [() => it.nodes, () => [it.primary, it.replica]]) {
-    it.down();
+    await it.down();
     for (const node of victims()) it.remove(node, 'nodes.conf');
     it.expected.push(/nodes.conf/);
     await it.up();
@@ -149,21 +156,32 @@ async function aofSwitch(it) {
   await it.kill(...it.nodes);
   it.toggleAof('option');
   await it.up();
-  it.down();
+  await it.down();
   it.toggleAof('editor');
   await it.up();
   await it.ask(it.primary, [['CONFIG', 'SET', 'appendonly', 'no']]);
   await it.write();
-  it.down();
+  await it.down();
+  await it.up();
+}
+
+async function aofAdvice(it) {
+  await it.kill(it.primary);
+  it.expected.push(/Use --config appendonly=yes to keep every write/);
+  await it.up();
+  await it.down();
+  it.toggleAof('option');
+  await it.up();
+  await it.kill(it.primary);
   await it.up();
 }
 
 async function defaultUserOff(it) {
   await it.ask(it.primary, [['ACL', 'SETUSER', 'default', 'off']]);
-  expectMatch(it.sextet('status').text, /denies access to the default user/, 'status');
-  it.down();
+  expectMatch((await it.sextet('status')).text, /denies access to the default user/, 'status');
+  await it.down();
   expectMatch(
-    it.sextet('up', '--detach', '--config', 'user=default off').text,
+    (await it.sextet('up', '--detach', '--config', 'user=default off')).text,
     /denies access to the default user/,
     'up',
   );
@@ -172,16 +190,16 @@ async function defaultUserOff(it) {
 
 async function frozen(it) {
   await it.kill(it.primary);
-  expectMatch(it.sextet('doctor').text, / up --dir \S+" to restart/, 'doctor');
+  expectMatch((await it.sextet('doctor')).text, / up --dir \S+" to restart/, 'doctor');
   it.freeze(it.replica);
-  expectMatch(it.sextet('up', '--detach').text, /is suspended/, 'up');
-  expectMatch(it.down(), /Stopped 1 node\./, 'down');
+  expectMatch((await it.sextet('up', '--detach')).text, /is suspended/, 'up');
+  expectMatch(await it.down(), /Stopped 1 node\./, 'down');
   await it.up();
 }
 
 /** Two shells stand for npm and the shell of its script. */
 async function foreground(it) {
-  it.down();
+  await it.down();
   const shell = ['-c', '"$@"; true', 'sh'];
   const up = [process.execPath, it.program, 'up', '--dir', it.dir];
   const npm = spawn('sh', [...shell, 'sh', ...shell, ...up], { env: { ...process.env, npm_command: 'start' } });
@@ -206,7 +224,7 @@ async function laggingReplica(it) {
   await it.settle();
   await it.write();
   it.absent = null;
-  it.down();
+  await it.down();
   utimesSync(it.pathOf(replica, 'appendonlydir/appendonly.aof.manifest'), new Date(), new Date());
   it.remove(it.primary, '');
   await it.up();
@@ -214,7 +232,7 @@ async function laggingReplica(it) {
 
 async function lostSuccessor(it) {
   await it.failOver();
-  it.down();
+  await it.down();
   it.remove(it.primary, 'redis.conf');
   await it.up();
 }
@@ -223,31 +241,115 @@ async function movedSentinels(it) {
   it.move();
   it.expected.push(/was moved while/);
   await it.up();
-  it.down();
+  await it.down();
   await it.up();
   await it.failOver();
   await it.up();
 }
 
-function orphans(it) {
+async function orphans(it) {
   it.move();
   it.freeze(it.primary);
   rmSync(it.dir, { recursive: true });
-  expectMatch(it.down(), /Stopped 2 nodes whose directory was removed/, 'down');
+  expectMatch(await it.down(), /Stopped 2 nodes whose directory was removed/, 'down');
 }
 
 async function git(it) {
-  const run = (...args) => spawnSync('git', args, { cwd: it.dir, encoding: 'utf8' }).stdout;
-  run('init');
-  expectSame(run('status', '--short'), '', 'untracked files');
-  it.down();
+  const runGit = (...args) => spawnSync('git', args, { cwd: it.dir, encoding: 'utf8' }).stdout;
+  runGit('init');
+  expectSame(runGit('status', '--short'), '', 'untracked files');
+  await it.down();
   rmSync(join(it.dir, '.gitignore'));
   writeFileSync(join(it.dir, 'app.js'), '');
   await it.up();
-  expectSame(run('status', '--short'), '?? .gitignore\n?? app.js\n', 'untracked files of a project');
+  expectSame(runGit('status', '--short'), '?? .gitignore\n?? app.js\n', 'untracked files of a project');
 }
 
+async function manage(...args) {
+  const { code, all } = await run('redis-cli', ['--cluster', ...args]);
+  expect(code === 0, all);
+}
+
+/** The removed replica still has an AOF with old keys of the shard, and claims their slots. */
+async function removedNode(it) {
+  const removed = it.nodes.at(-1);
+  const [id] = await it.ask(removed, [['CLUSTER', 'MYID']]);
+  await manage('del-node', `127.0.0.1:${it.primary.port}`, id);
+  it.absent = removed.name;
+  await it.write();
+  await it.down();
+  it.expected.push(/node-6 is not in the cluster/);
+  await it.up();
+  expectMatch((await it.sextet('remove-node', removed.name)).text, /Removed node-6/, 'the advice of up');
+  await it.verify();
+}
+
+async function addedNode(it) {
+  await withServer({ kind: 'real', config: { 'cluster-enabled': 'yes' } }, async ({ port }, client) => {
+    const id = await client.call('CLUSTER', 'MYID');
+    const knows = async (node) => (await it.ask(node, [['CLUSTER', 'NODES']]))[0].includes(id);
+    await manage('add-node', `127.0.0.1:${port}`, `127.0.0.1:${it.primary.port}`);
+    for (const node of it.nodes) await until(() => knows(node));
+    await it.down();
+    await it.up();
+    expect(await knows(it.primary), 'the added node was forgotten');
+  });
+}
+
+/** The AOF of the backup has more writes than its RDB file. */
+async function fileBackup(it) {
+  const [nodeDir, backup] = [it.pathOf(it.primary, ''), `${it.dir}-backup`];
+  const putBack = (file) => replace(join(nodeDir, file), join(backup, file));
+  await it.ask(it.primary, [['SAVE']]);
+  await it.write();
+  replace(backup, nodeDir);
+  const { keys } = it;
+  await it.write();
+  await it.down();
+  for (const file of ['appendonlydir', 'dump.rdb']) putBack(file);
+  it.keys = keys;
+  await it.up();
+
+  await it.ask(it.primary, [['SAVE']]);
+  await it.write();
+  await it.kill(...it.nodes);
+  const inAnHour = new Date(Date.now() + 3_600_000);
+  utimesSync(join(nodeDir, 'dump.rdb'), inAnHour, inAnHour);
+  await it.up();
+
+  await it.kill(...it.nodes);
+  putBack('dump.rdb');
+  await it.up();
+  const kept = /It is now \S*(dump\.rdb\S+)\./.exec(it.output)?.[1];
+  expect(kept, `up does not say where the RDB file is:\n${it.output}`);
+  await it.down();
+  expect(readFileSync(join(nodeDir, kept)).equals(readFileSync(join(backup, 'dump.rdb'))), `${kept} has changed`);
+}
+
+/** The other node of the shard has every key, so none may be lost. */
+async function damagedAof(it) {
+  for (const [damage, role] of [
+    ['cut-aof', 'primary'],
+    ['corrupt-aof', 'replica'],
+    ['empty-manifest', 'replica'],
+  ]) {
+    await it.write(damage);
+    await it.kill(...it.nodes);
+    DAMAGE[damage](it.pathOf(it[role], ''), damage);
+    it.expected.push(new RegExp(`The AOF of ${it[role].name}`));
+    await it.up();
+  }
+}
+
+/** The stories that mostly wait come first, so that the others run meanwhile. */
 export const STORIES = {
+  'long-load': ['--standalone', longLoad],
+  moved: ['--sentinel', movedSentinels],
+  successor: ['--sentinel', lostSuccessor],
+  'del-node': ['', removedNode],
+  'add-node': [PAIR, addedNode],
+  'file-backup': ['--standalone --replicas 1', fileBackup],
+  'damaged-aof': [PAIR, damagedAof],
   kill: [PAIR, kills],
   'kill-rdb': [`${PAIR} ${NO_AOF}`, kills],
   'kill-standalone': [`--standalone --replicas 1 ${NO_AOF}`, kills],
@@ -258,18 +360,16 @@ export const STORIES = {
   'dump-empty': [PAIR, emptyDump],
   'dump-running': ['--standalone', dumpWhileRunning],
   'slow-disk': [PAIR, slowDisk],
-  'long-load': ['--standalone', longLoad],
   include: [`--standalone --replicas 1 ${NO_AOF}`, included],
   'quiet-log': [`--standalone --compat valkey-9 ${NO_AOF}`, quietLog],
   launcher: [`--standalone ${NO_AOF}`, killedLauncher],
   'nodes-conf': ['', lostNodesConf],
   'aof-switch': ['--standalone', aofSwitch],
+  'aof-advice': [`--standalone ${NO_AOF}`, aofAdvice],
   'user-off': ['--standalone', defaultUserOff],
   frozen: [`${PAIR} ${NO_AOF}`, frozen],
   orphans: [`${PAIR} --password secret`, orphans],
   foreground: [`${PAIR} ${NO_AOF}`, foreground],
-  successor: ['--sentinel', lostSuccessor],
-  moved: ['--sentinel', movedSentinels],
   lagging: ['--standalone --replicas 2', laggingReplica],
   git: ['--standalone', git],
 };
