@@ -9,7 +9,7 @@ const PORTS: Record<string, number> = { a: 7000, b: 7001, c: 7002, n: 7001, x: 7
 const SLOTS: Record<string, string> = { 1: '0-99', 2: '100-16383' };
 
 /**
- * A view begins with its own node. `a12` owns both slot ranges, and `c>a` replicates a. `?` marks a node without a link,
+ * A view begins with its own node. `a12` owns both slot ranges; `c>a` replicates a. `?` marks a node without a link,
  * `!` one without an address, and `+` a joining node. n is a new node on the port of b, and x is in another directory.
  */
 function viewOf(text: string) {

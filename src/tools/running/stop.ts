@@ -14,7 +14,7 @@ const FINAL_SAVE_LIMIT_MS = 300_000;
 /** An AOF rewrite and a background save may precede the final save. A save that fails starts again without end. */
 const MAX_SAVES = 3;
 
-/** Decides whether a shutdown advances. A node does not reply while it saves, so its temporary files are the evidence. */
+/** Decides whether a shutdown advances. A node does not reply while it saves, so its files are the evidence. */
 export class ShutdownWatch {
   private saves = 1;
 
