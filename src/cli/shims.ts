@@ -2,7 +2,7 @@
 import { delimiter, resolve } from 'node:path';
 import { plugAndPlayFlags } from '../embed/dev/launch.js';
 import { writeShims } from '../tools/shims.js';
-import { shellQuote } from './cluster/shell-command.js';
+import { shellQuote } from '../tools/shell-quote.js';
 import { NO_COLOR_OPTION } from './common-options.js';
 import { LIKE_OPTION } from './like-option.js';
 import { type ParsedOptions, type Subcommand, UsageError } from './subcommand.js';

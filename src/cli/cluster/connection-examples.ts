@@ -7,7 +7,8 @@ import type { RunningCluster } from '../../tools/up/cluster.js';
 import { sentinelsOf } from '../../tools/sentinel/local.js';
 import { authorityIn } from '../../tools/tls/local.js';
 import { sentinelExamples } from '../sentinel/examples.js';
-import { shellQuote, displayPath } from './shell-command.js';
+import { displayPath } from './shell-command.js';
+import { shellQuote } from '../../tools/shell-quote.js';
 
 /** A line of code and an optional comment that names the client library. */
 export type ConnectionExample = readonly [line: string, comment: string];

@@ -10,6 +10,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, isAbsolute, join, relative, resolve } from 'node:path';
 import { mayRead } from '../../server/permissions.js';
 import { DEFAULT_DIR } from '../common-options.js';
+import { shellQuote } from '../../tools/shell-quote.js';
 
 /** The environment of the shell in which the user started this program. */
 export interface ShellContext {
@@ -82,10 +83,4 @@ export function displayPath(path: string, cwd: string): string {
   const relativePath = relative(cwd, path);
   if (relativePath === '') return '.';
   return relativePath.startsWith('..') || isAbsolute(relativePath) ? path : relativePath;
-}
-
-/** Quotes an argument for the platform's shell, if it needs quoting. */
-export function shellQuote(arg: string): string {
-  if (/^[\w@%+=:,./\\-]+$/.test(arg) && (process.platform === 'win32' || !arg.includes('\\'))) return arg;
-  return process.platform === 'win32' ? `"${arg}"` : `'${arg.replaceAll("'", "'\\''")}'`;
 }

@@ -3,7 +3,7 @@ import { EXERCISES, findExercise } from '../../sim/exercises/catalogue.js';
 import { EXERCISE_NAMES, type Exercise, type Verdict } from '../../sim/exercises/types.js';
 import { LESSONS } from '../../sim/lessons/table.js';
 import { UserError } from '../../tools/user-error.js';
-import { shellQuote } from '../cluster/shell-command.js';
+import { shellQuote } from '../../tools/shell-quote.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { flagOption, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';

@@ -3,7 +3,8 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { shellQuote, formatCommand, invocationDir } from '../../../src/cli/cluster/shell-command.js';
+import { formatCommand, invocationDir } from '../../../src/cli/cluster/shell-command.js';
+import { shellQuote } from '../../../src/tools/shell-quote.js';
 
 const onPosix = test.skipIf(process.platform === 'win32');
 

@@ -84,6 +84,7 @@ test('a dump that arrives while the node runs is renamed by a save, and reported
   guard.beforeReplace();
   await recover();
   expect(notes).toContain('dump.rdb.unloaded-1 is not loaded, because it arrived while node-1 was running');
+  expect(notes).toMatch(/"sextet copy .+unloaded-1\S* --replace --dir /);
 });
 
 test.each([

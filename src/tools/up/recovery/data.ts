@@ -16,7 +16,7 @@ import type { ManagedNode, Progress } from '../manager.js';
 import { valueIn } from '../redis-conf.js';
 import { followedBy } from '../standalone.js';
 import { type Copy, decideRecovery, type Facts, type NodeFacts, type Plan } from './decide.js';
-import { describeRecovery, type Outcome } from './describe.js';
+import { describeRecovery, howToLoad, type Outcome } from './describe.js';
 import { readFacts } from './facts.js';
 import { NodeFiles } from './node-files.js';
 import { type SavedView, clusterViews } from './nodes-conf.js';
@@ -104,7 +104,7 @@ function applyRecovery(
   if (load && load.node !== facts.name) replaced.push(...files.copyFrom(filesOf(load.node), pathOf(load)));
   if (files.wantsAof && load?.kind !== 'aof')
     replaced.push(...(load ? files.convertDumpToAof() : files.setAside(files.aofPath)));
-  return { dumpPath, kept, replaced };
+  return { dir: files.dir.path, dumpPath, kept, replaced };
 }
 
 /** The server converts a single-file AOF itself, unless it has another AOF. */
@@ -123,7 +123,10 @@ export function describeUnloaded(dir: ClusterDirectory, members: readonly Member
   return serversOf({ members }).flatMap((member) => {
     const files = new NodeFiles(dir, member);
     const why = `is not loaded, because it arrived while ${member.name} was running`;
-    return files.unloadedPaths.map((path) => `${files.shown(path)} ${why}. Load it with "sextet copy", or remove it.`);
+    return files.unloadedPaths.map(
+      (path) =>
+        `${files.shown(path)} ${why}. ${howToLoad(dir.path, files.shown(path))} Remove the file to end this message.`,
+    );
   });
 }
 

@@ -1,9 +1,12 @@
 /** Tells the user what a recovery has done, and what may be lost. */
+import { join } from 'node:path';
+import { shellQuote } from '../../shell-quote.js';
 import { counted } from '../../user-error.js';
 import type { Copy, Facts, KeepReason, Plan } from './decide.js';
 
-/** The paths with which a plan was applied. */
+/** The paths with which a plan was applied, relative to `dir`. */
 export interface Outcome {
+  readonly dir: string;
   readonly dumpPath: string;
   /** The old and new path of each copy in `Plan.keep`. */
   readonly kept: readonly { readonly from: string; readonly to: string; readonly why: KeepReason }[];
@@ -12,7 +15,7 @@ export interface Outcome {
 
 const UNREPLICATED = 'Writes that had not reached that replica are lost.';
 
-export function describeRecovery(facts: Facts, plan: Plan, { dumpPath, kept, replaced }: Outcome): string[] {
+export function describeRecovery(facts: Facts, plan: Plan, { dir, dumpPath, kept, replaced }: Outcome): string[] {
   const { name, aof, dump } = facts;
   const foreignKeys = dump?.content?.foreignKeys ?? 0;
   const outside = `has ${counted(foreignKeys, 'key', 'keys')} outside the slots of ${name}`;
@@ -27,14 +30,20 @@ export function describeRecovery(facts: Facts, plan: Plan, { dumpPath, kept, rep
     facts.role === 'replaced' && !facts.isDurable && `A replica has taken over from ${name}. ${UNREPLICATED}`,
     aof?.damage && `The AOF of ${name} is ${aof.damage}.`,
     describeLoad(facts, plan, dumpPath),
-    plan.why === 'placed' && foreignKeys > 0 && `${dumpPath} ${outside}, which clients cannot read. ${HOW_TO_LOAD}`,
+    plan.why === 'placed' &&
+      foreignKeys > 0 &&
+      `${dumpPath} ${outside}, which clients cannot read. ${howToLoad(dir, dumpPath)}`,
     ...(plan.empty ?? []).map((replica) => `${replica} starts without keys, like its primary.`),
     describeReplaced(replaced).trim(),
-    ...kept.map(({ from, to, why }) => `${from} is not loaded, ${reasons[why]}. It is now ${to}. ${HOW_TO_LOAD}`),
+    ...kept.map(
+      ({ from, to, why }) => `${from} is not loaded, ${reasons[why]}. It is now ${to}. ${howToLoad(dir, to)}`,
+    ),
   ].flatMap((line) => line || []);
 }
 
-const HOW_TO_LOAD = '"sextet copy <file> --replace" loads it into the running nodes.';
+export function howToLoad(dir: string, file: string): string {
+  return `"sextet copy ${shellQuote(join(dir, file))} --replace --dir ${shellQuote(dir)}" loads it into the running nodes.`;
+}
 
 /** Returns a sentence after a space, or ''. */
 export function describeReplaced(paths: readonly string[]): string {

@@ -27,7 +27,7 @@ export class NodeFiles {
   private readonly aofName: string;
 
   constructor(
-    private readonly dir: ClusterDirectory,
+    readonly dir: ClusterDirectory,
     readonly member: Member,
   ) {
     const own = dir.configOf(member) ?? '';
