@@ -65,7 +65,7 @@ export function fingerprintOf(paths: readonly string[]): string | null {
   return hash.digest('hex').slice(0, 16);
 }
 
-/** Changes when a file is written, even with the same bytes. Stamps are only tested for equality, so any clock will do. */
+/** Changes when a file is written, even with the same bytes. Only equality counts, so any clock will do. */
 export function stampOf(paths: readonly string[]): string {
   const times = paths.map((path) => statSync(path, { throwIfNoEntry: false })?.ctimeMs);
   return createHash('sha256').update(times.join()).digest('hex').slice(0, 16);
