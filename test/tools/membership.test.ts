@@ -66,11 +66,15 @@ test.each<[string, string[], string]>([
   ['a reshard to a server, now stopped',   ['a1 x2?'],                              '100-16383 owner-unreachable'],
   ['del-node after moving all slots out',  ['a1', 'b>x x12'],                       'a left'],
   ['the loss of a replica',                ['a12 b>a', 'n+'],                       'n meets a, n follows a, forget b'],
-  ['the loss of a shard',                  ['a1 b2!', 'n+'],                        'n takes 100-16383, n meets a, forget b'],
-  ['DELSLOTS and the loss of a replica',   ['a1 b>a', 'n+'],                        'n meets a, n follows a, forget b, 100-16383 unassigned'],
-  ['a new node beside a stopped server',   ['a1 x2?', 'n+'],                        'n meets a, n follows a, 100-16383 owner-unreachable'],
+  ['the loss of a shard',                  ['a1 b2!', 'n+'],
+    'n takes 100-16383, n meets a, forget b'],
+  ['DELSLOTS and the loss of a replica',   ['a1 b>a', 'n+'],
+    'n meets a, n follows a, forget b, 100-16383 unassigned'],
+  ['a new node beside a stopped server',   ['a1 x2?', 'n+'],
+    'n meets a, n follows a, 100-16383 owner-unreachable'],
   ['del-node and the loss of nodes.conf',  ['a12', 'n1+'],                          'n left'],
-  ['an interrupted first start',           ['a1+', 'b+'],                           'a takes 100-8191, b takes 8192-16383, b meets a'],
+  ['an interrupted first start',           ['a1+', 'b+'],
+    'a takes 100-8191, b takes 8192-16383, b meets a'],
 ])('after %s', (_, views, expected) => {
   expect(decide(views)).toBe(expected);
 });
