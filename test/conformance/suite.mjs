@@ -8,15 +8,36 @@
  * Each `worker-N` is the work directory of one running unit. Parallel units cannot share one, since the harness empties
  * its `tmp` at start and end.
  */
+import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fetchSource, Missing, needPrograms, pathOf } from '../../scripts/apt.mjs';
 import { exclusively } from '../../scripts/exclusive.mjs';
+import { fetchDebianFile } from '../support/debian-snapshot.mjs';
 import { PROJECT } from '../support/programs.mjs';
 
 const SUITE = join(PROJECT, '.suite');
 const UPSTREAM = 'redis-7.0.15';
 const BINARIES = ['redis-server', 'redis-cli', 'redis-benchmark', 'redis-check-aof', 'redis-check-rdb'];
+
+/** The source package to use if apt has no revision of 7.0.15. Debian's patches add tests that the baselines list. */
+const PINNED_SOURCE = [
+  {
+    name: 'redis_7.0.15-1~deb12u10.dsc',
+    sha1: 'f8751617e24199b21dd5ae82320cb3960ac60438',
+    sha256: '6416560d9f6e692a524867d8a437d97c9310c374a70d0bac1fee9259bf5e9463',
+  },
+  {
+    name: 'redis_7.0.15-1~deb12u10.debian.tar.xz',
+    sha1: 'bd95ef0cf3e5a1971bcc0d8250c98e193a085ccf',
+    sha256: '77d8423c427657bb2f5b635f51184e8064a51c93fcbd7519146da587a8361bbc',
+  },
+  {
+    name: 'redis_7.0.15.orig.tar.gz',
+    sha1: 'b5d51660215a5402d146b8ec045ae712a14783de',
+    sha256: '4b1dc4ee6d622a09fff9c6777191209750fb5e5a725ef78ea012d6eef4c22982',
+  },
+];
 
 /** Returns Tcl code that runs `action` if a test is anywhere on the call stack. */
 const whereInTest = (action) =>
@@ -97,11 +118,23 @@ function unpack() {
   const changes = JSON.stringify(HARNESS_CHANGES);
   if (existsSync(done) && readFileSync(done, 'utf8') === changes) return tests;
   rmSync(join(SUITE, UPSTREAM), { recursive: true, force: true });
-  const unpacked = fetchSource('redis', SUITE);
-  if (unpacked !== UPSTREAM) throw new Missing(`the source package is ${unpacked}, but the runner needs ${UPSTREAM}`);
+  unpackSource();
   for (const { file, from, to } of HARNESS_CHANGES) replaceOnce(join(tests, file), from, to);
   writeFileSync(done, changes);
   return tests;
+}
+
+function unpackSource() {
+  needPrograms('dpkg-source');
+  try {
+    const unpacked = fetchSource('redis', SUITE);
+    if (unpacked !== UPSTREAM) throw new Missing(`the source package is ${unpacked}, but the runner needs ${UPSTREAM}`);
+  } catch (error) {
+    if (!(error instanceof Missing)) throw error;
+    console.error(`${error.message}\nUsing ${PINNED_SOURCE[0].name} instead.`);
+    for (const file of PINNED_SOURCE) fetchDebianFile(join(SUITE, file.name), file);
+    execFileSync('dpkg-source', ['--extract', PINNED_SOURCE[0].name], { cwd: SUITE, stdio: 'pipe' });
+  }
 }
 
 /** The suites' crash and fuzz sets are neither run nor counted. rdb/fuzz.ts covers damaged payloads. */

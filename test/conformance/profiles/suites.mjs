@@ -3,11 +3,11 @@
  * directories for them. Only the tests are unpacked. They are not part of this repository.
  */
 import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Missing, needPrograms } from '../../../scripts/apt.mjs';
 import { exclusively } from '../../../scripts/exclusive.mjs';
+import { fetchDebianFile, hasChecksum } from '../../support/debian-snapshot.mjs';
 import { PROJECT, serverCommand } from '../../support/programs.mjs';
 import { HARNESS_CHANGES, isIncluded, replaceOnce } from '../suite.mjs';
 
@@ -19,6 +19,7 @@ export const SUITES = {
     name: 'valkey',
     version: '9.1.2',
     distribution: 'sid',
+    sha1: 'f9faa46df0782fe6237dd977b3074c5316df3558',
     sha256: '8e8557da7426a51b4e0fb514a65ef6241dc7c85cb408243af389070abf379cec',
     variable: 'SEXTET_VALKEY_SOURCE',
     server: 'valkey',
@@ -27,6 +28,7 @@ export const SUITES = {
     name: 'redis',
     version: '8.6.3',
     distribution: 'experimental',
+    sha1: '6187b6b0e62284c4d8109cd133cd5b4c2082aeb0',
     sha256: '58d0d1eb49a1ea6c2179659707fec171b1e2e2b8d5157ed2ec59d1d66ad5a654',
     variable: 'SEXTET_REDIS8_SOURCE',
     server: 'redis86',
@@ -47,9 +49,14 @@ const SETUP_FIXES = [
 
 /** Returns the path of the verified source archive of a row of SUITES. */
 export function getArchive(suite) {
-  const archive = process.env[suite.variable] ?? download(suite);
-  if (createHash('sha256').update(readFileSync(archive)).digest('hex') !== suite.sha256)
-    throw new Missing(`${archive} is not the source archive of ${suite.name}-${suite.version}`);
+  const { name, version, variable, sha256 } = suite;
+  const given = process.env[variable];
+  if (given && !hasChecksum(given, sha256))
+    throw new Missing(`${given} is not the source archive of ${name}-${version}`);
+  if (given) return given;
+  const state = join(ROOT, `apt-${name}`);
+  const archive = join(state, `${name}_${version}.orig.tar.gz`);
+  exclusively(state, () => fetchDebianFile(archive, suite, () => download(suite, state)));
   return archive;
 }
 
@@ -84,18 +91,14 @@ function unpack(profile) {
 }
 
 /** Downloads a source archive with a private apt state, so that the machine's package sources stay as they are. */
-function download({ name, version, distribution, variable }) {
-  const state = join(ROOT, `apt-${name}`);
+function download({ name, distribution }, state) {
   mkdirSync(join(state, 'lists/partial'), { recursive: true });
   const keyring = '[signed-by=/usr/share/keyrings/debian-archive-keyring.gpg]';
   writeFileSync(join(state, 'sources.list'), `deb-src ${keyring} http://deb.debian.org/debian ${distribution} main\n`);
   const settings = [`Etc::SourceList=${state}/sources.list`, 'Etc::SourceParts=-', `State::Lists=${state}/lists`];
   const options = [...settings, `Cache=${state}`].flatMap((setting) => ['-o', `Dir::${setting}`]);
-  const archive = join(state, `${name}_${version}.orig.tar.gz`);
   for (const action of [['update'], ['source', '--download-only', name]])
     execFileSync('apt-get', ['-qq', ...options, ...action], { cwd: state, stdio: 'pipe' });
-  if (existsSync(archive)) return archive;
-  throw new Missing(`Debian ${distribution} no longer has ${name} ${version}. Set ${variable} to its source archive.`);
 }
 
 export function unitsIn(tests, directories) {
