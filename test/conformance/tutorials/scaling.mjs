@@ -138,6 +138,10 @@ async function commands(checks, workspace) {
 
 async function failover(checks, workspace) {
   await checks.check('1.6 a master goes down: its slave takes over and logs the recovery', async () => {
+    // A replica that has never finished a sync does not start an election.
+    await until(async () => /master_link_status:up/.test(await workspace.ask(6479, 'info', 'replication')), {
+      timeoutMs: WAIT_MS,
+    });
     await workspace.end(6379, 'SIGKILL');
     const rest = SIX.filter((port) => port !== 6379);
     await until(async () => (await workspace.node(6479, 6479))?.flags.includes('master'), { timeoutMs: WAIT_MS });
