@@ -1,6 +1,7 @@
 """Compares the interface with that of the package `testcontainers`, which is only inspected."""
 
 import inspect
+import socket
 
 import pytest
 import redis
@@ -45,6 +46,8 @@ async def test_settings_reach_the_server(unused_tcp_port):
         assert container.get_exposed_port(6379) == unused_tcp_port
         with pytest.raises(redis.AuthenticationError):
             redis.from_url(f"redis://{container.get_container_host_ip()}:{unused_tcp_port}").ping()
+    with pytest.raises(ConnectionRefusedError):
+        socket.create_connection(("127.0.0.1", unused_tcp_port)).close()
 
 
 def test_mistakes_are_explained():

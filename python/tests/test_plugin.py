@@ -127,6 +127,40 @@ def test_wider_fixtures_keep_their_data_and_failures_show_hints(pytester):
     )
 
 
+def test_session_fixtures_are_configured_reset_and_checked(pytester):
+    pytester.makepyfile("""
+        import pytest
+
+        @pytest.fixture(scope="session")
+        def sextet_options():
+            return {"data": {"n": 5}, "primaries": 1, "replicas": 0, "check_cluster": True}
+
+        @pytest.mark.parametrize("repeat", [1, 2])
+        def test_cluster(sextet_session_cluster, repeat):
+            with sextet_session_cluster.client() as client:
+                assert client.incr("n") == 6
+
+        @pytest.fixture(scope="module")
+        def app(sextet_session_server):
+            yield
+            with sextet_session_server.client() as client:
+                client.mget("a", "b")
+
+        def test_teardown_crosses_slots(app): ...
+    """)
+    result = pytester.runpytest_subprocess()
+    result.assert_outcomes(passed=3, errors=1)
+    result.stdout.fnmatch_lines(["*cross-slot MGET a b*"])
+
+
+@pytest.mark.sextet(data={"from": "class"}, config={"maxclients": 77})
+class TestNestedMarkers:
+    @pytest.mark.sextet(data={"from": "method"})
+    def test_the_closest_marker_wins_for_each_option(self, sextet_client):
+        assert sextet_client.get("from") == b"method"
+        assert sextet_client.config_get("maxclients") == {"maxclients": "77"}
+
+
 def test_check_cluster_fails_only_the_test_that_crosses_slots_under_xdist(pytester: pytest.Pytester) -> None:
     pytester.makepyfile("""
         import pytest

@@ -143,7 +143,9 @@ test.each([[[]], [['--scan']]])(
   async (flags) => {
     const backup = join(dir, `backup${flags}`);
     await runCli('copy', source.address, target.address);
+    await ask(target.servers[0], 'CONFIG', 'RESETSTAT');
     expect((await runCli('backup', target.address, backup, ...flags)).code).toBe(0);
+    expect(String(await ask(target.servers[0], 'INFO', 'stats'))).toContain(`sync_full:${flags.length > 0 ? 0 : 1}`);
     expect((await runCli('rdb', backup, '--csv')).output.trim().split('\n').length).toBeGreaterThan(318);
     const single = await start({});
     onTestFinished(() => stop(single));
@@ -154,6 +156,8 @@ test.each([[[]], [['--scan']]])(
     writeFileSync(join(backup, 'manifest.json'), manifest.replace(/"sha256": "./, '"sha256": "x'));
     expect(await restore()).toMatchObject({ code: 1, output: expect.stringContaining('shard-1.rdb is damaged') });
     writeFileSync(join(backup, 'manifest.json'), `\ufeff${manifest.replaceAll('\n', '\r\n')}`);
+    expect((await runCli('restore', backup, single.address, '--dry-run')).code).toBe(0);
+    expect(await single.client.dbsize()).toBe(0);
     expect((await restore()).code).toBe(0);
     expect(differences(expected, await readAll(single.client))).toEqual([]);
   },

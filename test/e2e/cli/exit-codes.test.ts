@@ -10,6 +10,7 @@ test.each([
   ['--version',                  0, /^sextet \d+\.\d+\.\d+\S*\n$/],
   ['status --dir missing',       1, /^sextet: No cluster found in missing\. .*\n$/],
   ['check-rdb missing.rdb',      1, /^sextet: Cannot open file missing\.rdb: .*\n$/],
+  ['proxy -c missing.conf',      1, /^sextet: Cannot read missing\.conf: .*\n$/],
   ['start',                      2, /^sextet: unknown command 'start'\n.*up\?\)\nRun ".*sextet(\.js'?)? --help" for usage\.\n$/],
   ['up --port',                  2, /^sextet: option .* missing\nRun ".* up --help" for usage\.\n$/],
   ['rdb',                        2, /^sextet: missing file argument\nRun ".* rdb --help" for usage\.\n$/],

@@ -87,6 +87,14 @@ test('the lab prefers one port, where the browser keeps the progress, and a seco
   expect(labs.map(({ output }) => output.includes(':8379/'))).toEqual([wasFree, false]);
 });
 
+test('--page-port chooses the port of the page', async () => {
+  const port = await freePort();
+  const lab = await startLab('--page-port', String(port));
+  const isListening = !(await isFree(port));
+  await lab.end();
+  expect(isListening).toBe(true);
+});
+
 test('the lab moves slots with their keys and kills a node in a sextet cluster', async () => {
   const cluster = await startThree('orders');
   try {

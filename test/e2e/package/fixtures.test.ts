@@ -13,7 +13,10 @@ import { freePort } from '../../support/launcher.mjs';
 import { projectWithSextet, run } from './installed.js';
 import { ROOT } from '../cli/cli-runner.js';
 
-const OPTIONS = ["{ config: { maxmemory: '3mb' }, data: { here: 'always' } }", '{ primaries: 1, replicas: 1 }'];
+const OPTIONS = [
+  "{ config: { maxmemory: '3mb' }, data: { here: 'always' } }",
+  "{ primaries: 1, replicas: 1, seed: ({ nodes }) => nodes[0].command('CONFIG', 'SET', 'maxclients', 77) }",
+];
 const HOOKS = `const [server, cluster] = [useServer(${OPTIONS[0]}), useCluster(${OPTIONS[1]})];`;
 
 /** A test file for any runner. The first test leaves keys and faults behind, and the second checks the reset. */
@@ -32,6 +35,7 @@ const suite = (imports: string, context = ''): string => `
     assert.equal(await server.command('GET', 'here'), 'always');
     assert.deepEqual(await server.command('CONFIG', 'GET', 'maxmemory'), ['maxmemory', '3145728']);
     assert.equal(cluster.nodes.length, 2);
+    assert.deepEqual(await cluster.nodes[0].command('CONFIG', 'GET', 'maxclients'), ['maxclients', '77']);
   });`;
 
 const SUITES = {
@@ -142,6 +146,40 @@ test.each([
   expect(`${out}${err}`.match(/log of redis:.*\n.*DB saved on disk/g)).toHaveLength(1);
   expect(out).toContain('first client: Connection is closed.');
   expect(code).toBe(1);
+});
+
+const CHECKED = 'const server = useServer({ checkCluster: true });';
+const VITEST_TAP = [
+  join('node_modules', 'vitest', 'vitest.mjs'),
+  'run',
+  '--globals',
+  '--testTimeout=60000',
+  '--hookTimeout=60000',
+  '--reporter=tap-flat',
+];
+
+test.each([
+  ['vitest', 'testWith', 'const test = testWith({ server: { checkCluster: true } });', '{ server }', VITEST_TAP],
+  ['jest', 'useServer', CHECKED, '', VITEST_TAP],
+  ['node-test', 'useServer', `import { test } from 'node:test'; ${CHECKED}`, '', ['--test-reporter=tap']],
+])('sextet/%s with checkCluster fails only the test that crosses slots', (module, name, setup, context, runner) => {
+  const file = join(project, 'checked.test.mjs');
+  writeFileSync(
+    file,
+    `import { Redis } from 'ioredis';
+     import { ${name} } from 'sextet/${module}';
+     ${setup}
+     for (const key of ['b', '{a}b'])
+       test(key, async (${context}) => {
+         const client = new Redis(server.port);
+         await client.mget('a', key).catch(() => {});
+         client.disconnect();
+       });`,
+  );
+  const { out, err } = run(project, process.execPath, ...runner, file);
+  rmSync(file);
+  expect(out.match(/^(not )?ok/gm), out + err).toEqual(['not ok', 'ok']);
+  expect(out).toContain('cross-slot MGET a b');
 });
 
 test.each([
@@ -296,6 +334,11 @@ test('every example in the docs type-checks under strict', () => {
 test('sextet/ioredis shares keys by address, takes the data of ioredis-mock and lets the process exit', () => {
   copyFileSync(join(import.meta.dirname, 'ioredis-user.mjs'), join(project, 'ioredis-user.mjs'));
   expect(run(project, process.execPath, 'ioredis-user.mjs')).toEqual({ code: 0, out: 'done\n', err: '' });
+});
+
+test("sextet/global-setup stops its server, and Mocha's root hooks reset theirs", () => {
+  copyFileSync(join(import.meta.dirname, 'setup-user.mjs'), join(project, 'setup-user.mjs'));
+  expect(run(project, process.execPath, 'setup-user.mjs')).toEqual({ code: 0, out: 'done\n', err: '' });
 });
 
 test('a fixture that is never closed does not keep the process alive', () => {
