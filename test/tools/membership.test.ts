@@ -55,6 +55,7 @@ test.each<[string, string[], string]>([
   ['del-node of one of two nodes',         ['a1', 'b12'],                           'a left'],
   ['FORGET on one node',                   ['a1 b2', 'b2 a1 c>a', 'c>a a1 b2'],     ''],
   ['FORGET on all nodes',                  ['a1 b2', 'b2 a1', 'c>a a1 b2'],         'c left'],
+  ['FORGET of most nodes',                 ['a12', 'b>a a12 c>a', 'c>a a12 b>a'],   'b left, c left'],
   ['FORGET of a primary',                  ['a1 c>a', 'b2 a1 c>a', 'c>a a1'],       'b left, 100-16383 unassigned'],
   ['RESET of a replica',                   ['a12 b', 'b'],                          'b left'],
   ['RESET of a primary',                   ['a1 b2', 'b'],                          'b left, 100-16383 owner-left'],

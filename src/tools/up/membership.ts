@@ -33,9 +33,11 @@ function largestGroupOf(views: readonly View[]): View[] {
   const groups = [...reached].map(([viewer, all]) => {
     const ids = [...all].filter((id) => reaches(id, viewer));
     const group = ids.flatMap((id) => byId.get(id) ?? []);
-    return { group, size: ids.length, slots: countSlots(group.flatMap(ownSlotsOf)) };
+    const hasSlots = group.some(({ lines }) => ids.some((id) => lines.get(id)?.slots.length));
+    return { group, hasSlots: Number(hasSlots), size: ids.length, slots: countSlots(group.flatMap(ownSlotsOf)) };
   });
-  return groups.sort((a, b) => b.size - a.size || b.slots - a.slots)[0]?.group ?? [];
+  // Forgotten replicas may outnumber the rest. The number of slots comes last, because a removed node may claim any.
+  return groups.sort((a, b) => b.hasSlots - a.hasSlots || b.size - a.size || b.slots - a.slots)[0]?.group ?? [];
 }
 
 function reachedFrom(start: string, byId: ReadonlyMap<string, View>): Set<string> {
