@@ -42,22 +42,19 @@ describe('client keepalive', () => {
     expect(calls).toEqual(['0: true 300000 100000 3']);
   });
 
-  test.runIf(!knowsNumbers && process.platform === 'linux')(
-    'enables keepalive in short bursts if Node cannot configure the probes',
-    () => {
-      const rounds = new KeepAlive(() => 30, FAKE_TIMERS);
-      const one = connection();
-      rounds.add(one);
-      pass(20);
-      one.activeRound = rounds.round;
-      pass(65);
-      const turns = [51, 61, 71, 81].flatMap((at) => [`${at}: true 30000 10000 3`, `${at + 3}: false`]);
-      expect(calls).toEqual(turns);
-      rounds.remove(one);
-      pass(60);
-      expect(calls).toEqual(turns);
-    },
-  );
+  test('enables keepalive in short bursts if Node cannot configure the probes', () => {
+    const rounds = new KeepAlive(() => 30, FAKE_TIMERS, true);
+    const one = connection();
+    rounds.add(one);
+    pass(20);
+    one.activeRound = rounds.round;
+    pass(65);
+    const turns = [51, 61, 71, 81].flatMap((at) => [`${at}: true 30000 10000 3`, `${at + 3}: false`]);
+    expect(calls).toEqual(turns);
+    rounds.remove(one);
+    pass(60);
+    expect(calls).toEqual(turns);
+  });
 
   test('is disabled by tcp-keepalive 0', () => {
     new KeepAlive(() => 0, FAKE_TIMERS).add(connection());

@@ -25,7 +25,7 @@ export interface Probed {
   setKeepAlive(isOn: boolean, delayMs?: number, everyMs?: number, probes?: number): void;
 }
 
-const canConfigureProbes = Socket.prototype.setKeepAlive.length === 4;
+const NEEDS_WORKAROUND = process.platform === 'linux' && Socket.prototype.setKeepAlive.length !== 4;
 
 /** Enables TCP keepalive on a socket. Older Node versions ignore the interval and the probe count. */
 export function keepAlive(socket: Probed, seconds: number): void {
@@ -52,13 +52,13 @@ export class KeepAlive {
   constructor(
     private readonly seconds: () => number,
     private readonly timers = { after: realTimeout, every: realInterval },
+    private readonly needsWorkaround = NEEDS_WORKAROUND,
   ) {}
 
   add(connection: TrackedConnection): void {
     const seconds = this.seconds();
     if (seconds === 0) return;
-    if (canConfigureProbes || process.platform !== 'linux' || seconds <= FIXED_PROBES_SECONDS)
-      return keepAlive(connection, seconds);
+    if (!this.needsWorkaround || seconds <= FIXED_PROBES_SECONDS) return keepAlive(connection, seconds);
     connection.activeRound = this.round;
     connection.idleSeconds = seconds;
     this.connections.add(connection);
