@@ -1,9 +1,20 @@
 /** Recovery on real files. */
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { DumpGuard } from '../../../src/server/start/dump-guard.js';
+import { aofFilesIn, fingerprintOf } from '../../../src/server/start/last-run.js';
 import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
 import { recoverData } from '../../../src/tools/up/recovery/data.js';
 import { relocateNodes, restoreNodesConfs, savedViews } from '../../../src/tools/up/recovery/nodes-conf.js';
@@ -14,6 +25,7 @@ import { choosePorts } from '../../../src/tools/up/ports.js';
 
 const IDS = ['a'.repeat(40), 'b'.repeat(40)];
 const SET = '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n';
+const EMPTY_RDB = Buffer.from('REDIS0003\xff', 'latin1');
 const INCR = 'appendonly.aof.1.incr.aof';
 const members = [1, 2].map((n) => ({ name: `node-${n}`, port: 7000 + n }));
 let parent: string;
@@ -25,7 +37,7 @@ const read = (path: string) => readFileSync(join(dir.path, path), 'utf8');
 const recover = () => recoverData(dir, dir.describe()!, members, false, progress);
 const nodeIds = () => savedViews(dir, members).map(({ self }) => self.id);
 
-function write(path: string, text: string): void {
+function write(path: string, text: string | Buffer): void {
   mkdirSync(dirname(join(dir.path, path)), { recursive: true });
   writeFileSync(join(dir.path, path), text);
 }
@@ -76,6 +88,31 @@ test.each([
   write(`node-2/appendonlydir/${name}`, text);
   await recover();
   expect(read(`node-2/appendonlydir.replaced-1/${name}`)).toBe(text);
+});
+
+test.each([
+  ['alone replaces the AOF', false, 'loads it in place of its earlier data'],
+  ['with the same AOF is kept', true, 'It is now'],
+])('after a stop by 0.3.0, a dump that is put back %s', async (_, withAof, note) => {
+  const aof = fingerprintOf(aofFilesIn(join(dir.path, 'node-1/appendonlydir'), 'appendonly.aof'));
+  write('node-1/last-run.json', JSON.stringify({ at: Date.now(), event: 'stop', usesAof: true, dump: 'other', aof }));
+  write('node-1/dump.rdb', EMPTY_RDB);
+  const changedAt = (path: string) => statSync(join(dir.path, path)).ctimeMs;
+  const incr = `node-1/appendonlydir/${INCR}`;
+  // File times advance in steps.
+  while (withAof && changedAt(incr) <= changedAt('node-1/last-run.json')) write(incr, read(incr));
+  await recover();
+  expect(notes).toContain(note);
+});
+
+test('without a record, a dump that is newer than the log is kept and reported', async () => {
+  rmSync(join(dir.path, 'node-1/last-run.json'));
+  write('node-1/node.log', 'User requested shutdown...\nRedis is now ready to exit, bye bye...\n');
+  utimesSync(join(dir.path, 'node-1/node.log'), 1, 1);
+  write('node-1/dump.rdb', EMPTY_RDB);
+  await recover();
+  expect(notes).toContain('dump.rdb.kept-1');
+  expect(read(`node-1/appendonlydir/${INCR}`)).toBe(SET.repeat(10));
 });
 
 test('a dump that arrives while the node runs is renamed by a save, and reported', async () => {

@@ -43,8 +43,8 @@ function inferRun(files: NodeFiles, start: LastRun | null): LastRun {
   // An RDB file from outside the run may be the user's, and the node would overwrite it without loading it.
   const dumpAt = modifiedAt([files.dumpPath]);
   const isOutside = dumpAt + SECOND_MS < (start?.at ?? 0) || dumpAt > (stats?.mtimeMs ?? dumpAt);
-  const isPlaced = start !== null && usesAof && files.wantsAof && files.hasAof && isOutside;
-  const dump = isPlaced ? start.dump : fingerprint([files.dumpPath]);
+  const isPlaced = usesAof && files.wantsAof && files.hasAof && isOutside;
+  const dump = isPlaced ? (start?.dump ?? null) : fingerprint([files.dumpPath]);
   return { event: hasRun && shutdown === '' ? 'start' : 'stop', usesAof, hasSaved, dump };
 }
 
@@ -52,7 +52,8 @@ function modifiedAt(paths: readonly string[]): number {
   return Math.max(...paths.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0));
 }
 
-async function readAof({ aofFiles, member, home }: NodeFiles, run: LastRun): Promise<NodeFacts['aof']> {
+async function readAof(files: NodeFiles, run: LastRun): Promise<NodeFacts['aof']> {
+  const { aofFiles, member } = files;
   const { checkpoint, stamp } = run;
   const parts = aofFiles.slice(1);
   const hasStamp = stamp?.aof === stampOf(aofFiles);
@@ -72,8 +73,16 @@ async function readAof({ aofFiles, member, home }: NodeFiles, run: LastRun): Pro
     isChanged,
     damage,
     isStale: !run.usesAof,
-    isUntouched: run.event === 'stop' && !!run.aof && !isChanged && (hasStamp || stamp?.home !== statSync(home).ino),
+    isUntouched: run.event === 'stop' && !!run.aof && !isChanged && !isAofPutBack(files, run),
   };
+}
+
+/** True if the AOF was written after the stop, even with the same bytes. In a copy of the directory, nothing tells. */
+function isAofPutBack({ aofFiles, home, recordPath }: NodeFiles, { stamp, at = 0 }: LastRun): boolean {
+  if (stamp) return stamp.home === statSync(home).ino && stamp.aof !== stampOf(aofFiles);
+  // 0.3.0 left no stamp, but wrote its record last. A record that was written later than it says is a copy.
+  const recordedAt = statSync(recordPath).ctimeMs;
+  return recordedAt < at + SECOND_MS && aofFiles.some((path) => statSync(path).ctimeMs > recordedAt);
 }
 
 /** Returns the number of valid bytes in each file, up to the first damage. */
