@@ -43,6 +43,18 @@ export const PARTS = [
     ci: [''],
   }),
 
+  part('up-stories', '`sextet up` after kills, copies, and removed or replaced files', js('up/run.mjs'), {
+    ci: ['--story all', '--macos --story frozen,orphans,foreground'],
+    long: ['--macos --story all'],
+  }),
+  part('up-random', 'the same in random order, on each shape of `sextet up`', js('up/run.mjs'), {
+    long: ['', '--seed 2 --macos'],
+  }),
+  part('up-oracle', '`sextet up` keeps every write that Redis keeps after the same actions', js('up/run.mjs'), {
+    ci: ['--oracle cluster --actions del-node,reshard,down,add-node,failover,restore-both,forget,cut-aof'],
+    long: ['--oracle all --rounds 20'],
+  }),
+
   suite('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned')),
   suite('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode')),
   suite('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
@@ -142,14 +154,6 @@ export const PARTS = [
   part('aof-kills', 'SIGKILL under writers', js('aof/kills.mjs'), {
     ci: ['--rounds 2'],
     long: ['', '--fsync everysec'],
-  }),
-  part('up-stories', '`sextet up` after kills, copies, and removed or replaced files', js('up/run.mjs'), {
-    ci: ['--story all', '--macos --story frozen,orphans,foreground'],
-    long: ['--story all', '--macos --story all'],
-  }),
-  part('up-random', 'the same in random order, on each shape of `sextet up`', js('up/run.mjs'), {
-    ci: ['--rounds 5 --shape cluster'],
-    long: ['', '--seed 2 --macos'],
   }),
   part('aof-disk-full', 'a full tmpfs (needs permission to mount)', js('aof/disk-full.mjs'), { ci: [''] }),
 

@@ -54,7 +54,7 @@ test.skipIf(isWindows)('down waits for a slow save and shows it', { timeout: 90_
   expectKeyAfterUp();
 });
 
-test.runIf(LONG)('down leaves a node running whose only copy cannot be saved', { timeout: 90_000 }, async () => {
+test('down leaves a node running whose only copy cannot be saved', async () => {
   await create('failing', NO_AOF);
   const obstacle = join(cli.dir, 'node-1', `temp-${cli.status().nodes[0]!.pid}.rdb`);
   mkdirSync(obstacle);

@@ -7,11 +7,9 @@ import { expect, test } from 'vitest';
 import { isAlive } from '../../../src/tools/up/launch.js';
 import { until } from '../../../src/tools/wait.js';
 import { ENVIRONMENT, isWindows, ROOT, RunningProcess, CliRunner, CLI_PATH } from './cli-runner.js';
-import { LONG } from '../../support/tries.js';
 
 const cli = new CliRunner();
 const onPosix = test.skipIf(isWindows);
-const slowOnPosix = test.skipIf(isWindows || !LONG);
 const SMALL = ['--port', '0', '--nodes', '3', '--replicas', '0'];
 const POLLING = { everyMs: 50, atMostMs: 20_000 };
 
@@ -28,7 +26,7 @@ function kill(child: ChildProcess): void {
   child.kill('SIGKILL');
 }
 
-slowOnPosix('the nodes exit when up is killed, and the next up restarts the cluster', async () => {
+onPosix('the nodes exit when up is killed, and the next up restarts the cluster', async () => {
   const foreground = await cli.up(...SMALL);
   const pids = pidsOf();
   kill(foreground.child);
@@ -48,7 +46,7 @@ onPosix('the nodes exit when the parent process of up is killed', async () => {
   expect(await waitForExit(pids)).toEqual([]);
 });
 
-slowOnPosix('status reports nodes whose directory was removed, and up and down stop them', () => {
+onPosix('status reports nodes whose directory was removed, and up and down stop them', () => {
   const start = () => cli.run('up', ...SMALL, '--detach', '--config', 'save=""');
   expect(start().code).toBe(0);
   const before = pidsOf();
@@ -66,7 +64,7 @@ slowOnPosix('status reports nodes whose directory was removed, and up and down s
   expect(after.filter(isAlive)).toEqual([]);
 });
 
-slowOnPosix('a foreground up whose directory was removed gives way to a new up', async () => {
+onPosix('a foreground up whose directory was removed gives way to a new up', async () => {
   const foreground = await cli.up(...SMALL);
   rmSync(cli.dir, { recursive: true });
   const next = await cli.up(...SMALL);
@@ -76,7 +74,7 @@ slowOnPosix('a foreground up whose directory was removed gives way to a new up',
   expect(await next.ended).toBe(0);
 });
 
-slowOnPosix('up restarts a killed node of a detached cluster in the background', () => {
+onPosix('up restarts a killed node of a detached cluster in the background', () => {
   expect(cli.run('up', ...SMALL, '--detach').code).toBe(0);
   const [first, ...others] = cli.status().nodes;
   process.kill(first!.pid!, 'SIGKILL');
@@ -86,7 +84,7 @@ slowOnPosix('up restarts a killed node of a detached cluster in the background',
   expect(same).toEqual(others);
 });
 
-slowOnPosix('down on a copy of the directory does not stop the original cluster', () => {
+onPosix('down on a copy of the directory does not stop the original cluster', () => {
   expect(cli.run('up', ...SMALL, '--detach').code).toBe(0);
   const copy = cli.newDir('copy');
   cpSync(cli.dir, copy, { recursive: true });
@@ -94,7 +92,7 @@ slowOnPosix('down on a copy of the directory does not stop the original cluster'
   expect(cli.status().state).toBe('ok');
 });
 
-slowOnPosix('the redis.conf of a node starts that node from any working directory', () => {
+onPosix('the redis.conf of a node starts that node from any working directory', () => {
   expect(cli.run('up', ...SMALL, '--detach').code).toBe(0);
   const [, second] = cli.status().nodes;
   process.kill(second!.pid!, 'SIGKILL');

@@ -5,11 +5,9 @@ import { Cluster } from 'ioredis';
 import { expect, test } from 'vitest';
 import { isAlive } from '../../../src/tools/up/launch.js';
 import { isWindows, CliRunner } from './cli-runner.js';
-import { LONG } from '../../support/tries.js';
 
 const cli = new CliRunner();
 const onPosix = test.skipIf(isWindows);
-const slowOnPosix = test.skipIf(isWindows || !LONG);
 
 onPosix('up starts six nodes that serve keys, stops them on Ctrl-C, and restarts them with the same IDs', async () => {
   const first = await cli.up('--port', '0');
@@ -58,7 +56,7 @@ async function writeAndReadKeys(port: number, count: number): Promise<void> {
   }
 }
 
-slowOnPosix('up reports a killed node and its failover, and a second up restarts the node', async () => {
+onPosix('up reports a killed node and its failover, and a second up restarts the node', async () => {
   const foreground = await cli.up('--port', '0');
   const [victim] = cli.status().nodes;
   process.kill(victim!.pid!, 'SIGKILL');
