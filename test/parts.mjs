@@ -271,6 +271,9 @@ export const PARTS = [
   part('races', '`together` on packages before and after their fixes, and on correct programs', js('races/run.mjs'), {
     ci: ['--only pairs,correct --cases 1'],
   }),
+  part('relay', 'races in an Express application, and drivers of Postgres and MariaDB', js('relay/run.mjs'), {
+    ci: ['--only races', '--only fixes,postgres,mariadb --cases 2'],
+  }),
   part('explore-processes', 'exec --explore, and searches that a runner ends', js('explore/processes/run.mjs'), {
     ci: ['--only node'],
   }),

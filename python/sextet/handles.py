@@ -5,9 +5,9 @@ from __future__ import annotations
 import contextlib
 import math
 import os
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, Literal
+from typing import TYPE_CHECKING, Any, Literal, overload
 
 from .bridge import MAX_SAFE_INTEGER, Bridge, Ref
 from .errors import SextetError
@@ -106,6 +106,20 @@ class Handle:
             "silence": silence,
         }
         self._call("disturb", command, {name: value for name, value in fault.items() if value is not None})
+
+    @overload
+    def relay(self, target: str) -> str: ...
+    @overload
+    def relay(self, target: Mapping[str, Any]) -> dict[str, Any]: ...
+    def relay(self, target: str | Mapping[str, Any]) -> str | dict[str, Any]:
+        """Takes the URL of another service, or a mapping with "host" and "port", and returns it with a local address.
+
+        Inside together(), explore() orders the requests and replies on that address along with the Redis commands.
+        """
+        __tracebackhide__ = True
+        if not isinstance(target, Mapping):
+            return self._call("relay", target)
+        return {**target, **self._call("relay", {"host": target.get("host"), "port": target.get("port")})}
 
     def drop_connections(self) -> int:
         """Closes the connections of all clients, and returns their number."""

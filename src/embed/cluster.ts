@@ -31,6 +31,7 @@ import { ADD_NODE_RULES, commonOptionsOf, restOptionsOf, WAIT_RULES } from './op
 import { freePorts } from './ports.js';
 import { EmbeddedProxy } from './proxy.js';
 import type * as api from './public.js';
+import { Relays } from './relay/relays.js';
 import { type AdvancedTime, isPortInUse, type NodeSnapshot, type TestServer } from './server.js';
 import { functionsCommand, restoreCommand } from './server-state.js';
 import { Snapshots } from './snapshots.js';
@@ -68,6 +69,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   readonly nodes: N[] = [];
   protected abstract readonly clock: AdvancedTime;
   private readonly listeners = new EventEmitter().setMaxListeners(0);
+  readonly relays = new Relays(() => this.checkNotClosed());
   readonly snapshots = new Snapshots<ClusterSnapshot<N>>();
   /** The event poller and its timer. Null until the first listener is added. */
   private polling: { poller: EventPoller; timer: Timer } | null = null;
@@ -205,6 +207,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   async close(): Promise<void> {
     this.isClosed = true;
     this.onClose?.();
+    this.relays.close();
     this.runningProxy?.stop();
     this.stopPolling();
     await Promise.all(this.nodes.map((node) => node.close()));
@@ -545,6 +548,10 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
 
   disturb(command: string, disturbance: api.Disturbance): void {
     for (const node of this.nodes) if (node.isRunning) node.disturb(command, disturbance);
+  }
+
+  relay<T>(target: T): Promise<T> {
+    return this.relays.open(target);
   }
 
   dropConnections(): Promise<number> {

@@ -34,6 +34,7 @@ import type {
   ServerOptions,
   Snapshot,
 } from './public.js';
+import { Relays } from './relay/relays.js';
 import { captureState, type KeyRecorder, type RestoreScope, restoreState, type ServerState } from './server-state.js';
 import { Snapshots } from './snapshots.js';
 import { checkArgument, DURATION } from './validate.js';
@@ -111,6 +112,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   staysBlocked: ((clientId: number) => boolean) | undefined;
   /** Ends a SEXTET KILL or PAUSE with FOR. Any other change of the server's state cancels it. */
   private recoveryTimer: Timer | null = null;
+  readonly relays = new Relays(() => this.checkNotClosed());
   readonly snapshots = new Snapshots<NodeSnapshot & AdvancedTime>();
   /** The `resolve` functions of the commands that wait for a reply on the built-in connection, oldest first. */
   private readonly pending = new Set<(reply: RawReply) => void>();
@@ -265,6 +267,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
   async close(): Promise<void> {
     this.isClosed = true;
     this.onClose?.();
+    this.relays.close();
     this.kill();
     this.certificates?.release();
     this.certificates = null;
@@ -407,6 +410,10 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
 
   clearDisturbances(): void {
     this.instance?.clearDisturbances();
+  }
+
+  relay<T>(target: T): Promise<T> {
+    return this.relays.open(target);
   }
 
   dropConnections(): Promise<number> {

@@ -42,6 +42,7 @@ export class Runner {
     this.position = name ?? `a run without a fault${this.lastCase === null ? '' : ` after ${this.lastCase}`}`;
     const actors = new ScheduleRunner(target.servers, schedule);
     let result: Result;
+    await actors.untilWorkersWait();
     target.checkOwned();
     target.setFilter(run.filter);
     try {

@@ -161,6 +161,8 @@ class Search {
     const second = await this.checkedRun(' in its second run');
     this.baseline = second.run;
     this.target.pinScripts();
+    // A worker's start reaches into the first run. The search over schedules compares the steps instead.
+    if (second.actors.scheduler.workers.length > 0) return [first, second];
     const change = firstDifference(first.run, this.baseline, Math.max(first.run.count, second.run.count));
     const note = change && `${change} in the second run. The cases follow the second run.`;
     // Libraries send some commands only once. If the steps of actors keep changing, their search is incomplete.

@@ -316,7 +316,7 @@ export function linkOf(client: Client): DelayedConnection {
 }
 
 /** False for scripts, the AOF, replication links and the connections of the embedded API. */
-function isApplication({ link, isReplica }: Client): boolean {
+export function isApplication({ link, isReplica }: Client): boolean {
   return link instanceof DelayedConnection && !(link.link instanceof DirectClient) && !isReplica;
 }
 

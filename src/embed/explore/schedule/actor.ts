@@ -1,35 +1,89 @@
-/** What the scheduler knows about one actor. */
+/** What the scheduler knows about an actor and a connection. */
 
 /** Something that the scheduler holds back. Letting it happen is a step. */
 export type Task =
   | { readonly kind: 'start' }
   | { readonly kind: 'resume'; readonly call: number }
   | { readonly kind: 'deliver'; readonly connection: number }
-  | { readonly kind: 'run'; readonly connection: number; readonly signature: string; readonly isPipelined: boolean };
+  | RunTask;
+
+export interface RunTask {
+  readonly kind: 'run';
+  readonly connection: number;
+  readonly signature: string;
+  readonly isPipelined: boolean;
+  /** Set for a request to another service. Its connection is `reserved` during a transaction. */
+  readonly relayed?: 'pooled' | 'reserved' | undefined;
+}
+
+export interface Connection {
+  readonly id: number;
+  /** The senders of the held requests, in order. */
+  readonly senders: Actor[];
+  /** The sender of the request that ran last. */
+  user: Actor | null;
+  /** The actor for which output is held. */
+  receiver: Actor | null;
+  isBlocked: boolean;
+  isSubscribed: boolean;
+}
 
 /** An actor polls if it repeats a command that changed nothing and got the same reply this many times. */
 const FUTILE_REPEATS = 2;
 /** Some loops write, or read a TTL that shrinks. They give way after this many repeats in one turn. */
 const REPEATS_PER_TURN = 8;
 
+/** The ID of the function outside `together`. */
+export const MAIN = -1;
+
 export class Actor {
   /**
    * `running`: the scheduler waits for its next request. `held`: it has sent one, or has not started. `asleep`: it has
-   * been silent for a long time. `blocked`: its last command waits in the server.
+   * been silent for a long time. `blocked`: its last command waits in the server. `locked`: its last request
+   * waits in another service, whose clock the scheduler cannot move.
    */
-  state: 'running' | 'held' | 'asleep' | 'blocked' = 'held';
+  state: 'running' | 'held' | 'asleep' | 'blocked' | 'locked' = 'held';
   outcome: 'returned' | 'threw' | null = null;
   hasCrashed = false;
   /** True if the other actors go first, until this one has taken its next step. */
   givesWay = false;
   readonly tasks: Task[] = [];
+  /** The calls of `others()` since its last request, in this turn. */
+  spins = 0;
+  /** The connections to Redis that it has used. */
   readonly connections = new Set<number>();
   private readonly history = new Map<string, { reply: string; futile: number; inTurn: number }>();
 
-  constructor(readonly id: number) {}
+  /** A worker is not a function of `together`, and never ends. Output on the connection `wokenBy` has started it. */
+  constructor(
+    readonly id: number,
+    readonly wokenBy: Connection | null = null,
+  ) {}
 
+  get isWorker(): boolean {
+    return this.wokenBy !== null;
+  }
+
+  /** True for a worker that can receive more work, and so may have nothing left to do. */
+  get isListening(): boolean {
+    return this.wokenBy !== null && (this.wokenBy.isBlocked || this.wokenBy.isSubscribed);
+  }
+
+  /** A worker starts anew with each job. */
   get hasStarted(): boolean {
-    return this.tasks[0]?.kind !== 'start';
+    const [task] = this.tasks;
+    if (this.wokenBy === null) return task?.kind !== 'start';
+    return task === undefined
+      ? this.state !== 'blocked'
+      : task.kind !== 'deliver' || task.connection !== this.wokenBy.id;
+  }
+
+  get isRunning(): boolean {
+    return this.id !== MAIN && this.state === 'running' && this.outcome === null;
+  }
+
+  get isAsleep(): boolean {
+    return this.isAlive && this.state === 'asleep';
   }
 
   get isAlive(): boolean {
@@ -67,6 +121,7 @@ export class Actor {
   }
 
   beginTurn(): void {
+    this.spins = 0;
     for (const seen of this.history.values()) seen.inTurn = 0;
   }
 }

@@ -17,6 +17,13 @@ export interface Change {
 
 export type Schedule = readonly Change[];
 
+/**
+ * Makes `others()` an ordinary step, at which the actor continues by default. Otherwise each call switches actors, and
+ * undoing those switches would use up the depth. The schedules that begin with this change include every order that
+ * the search would try without the calls.
+ */
+export const STAY: Change = { fault: 'race', at: 0, isSerial: true };
+
 const LETTERS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ';
 export const MAX_ACTORS = LETTERS.length;
 const CHANGE = /^((race|late-reply|pause)@[1-9]\d*[A-Z]|(expiry|pause|crash)@[1-9]\d*)$/;
@@ -30,15 +37,18 @@ export function letterOf(actor: number): string {
 }
 
 export function scheduleName(schedule: Schedule): string {
-  const names = schedule.map(({ fault, at, to }) => `${fault}@${at}${to === undefined ? '' : letterOf(to)}`);
+  const names = schedule.map(({ fault, at, to }) =>
+    at === STAY.at ? 'stay' : `${fault}@${at}${to === undefined ? '' : letterOf(to)}`,
+  );
   return names.join(',') || 'race@1A';
 }
 
 /** Returns null if `name` is not a schedule. */
 export function parseSchedule(name: string): Schedule | null {
   const parts = name.split(',').map((part) => part.trim());
-  if (!parts.every((part) => CHANGE.test(part))) return null;
+  if (!parts.every((part, i) => CHANGE.test(part) || (part === 'stay' && i === 0))) return null;
   return parts.map((part) => {
+    if (part === 'stay') return STAY;
     const [fault, place] = part.split('@') as [ScheduleFault, string];
     const to = LETTERS.indexOf(place.at(-1)!);
     return { fault, at: Number.parseInt(place, 10), ...(to >= 0 && { to }) };
@@ -53,9 +63,14 @@ export function depthOf(schedule: Schedule): number {
   return schedule.filter(({ isSerial }) => !isSerial).length;
 }
 
+/** `stay` counts as half a change, so that a budget is shared between the schedules with and without it. */
+export function levelOf(schedule: Schedule): number {
+  return 2 * schedule.length - Number(schedule[0] === STAY);
+}
+
 /** The schedules that have yet to run, with the fewest changes first. */
 export class Frontier {
-  /** Each level has the schedules of one length. A schedule is built when it is taken, because most never are. */
+  /** The index is `levelOf`. A schedule is built when it is taken, because most never are. */
   private readonly levels: { readonly base: Schedule; readonly changes: Change[] }[][] = [];
 
   constructor(
@@ -77,7 +92,7 @@ export class Frontier {
     );
     // A race is the easiest failure to understand, so it should be the one that is reported.
     changes.sort((a, b) => SCHEDULE_FAULTS.indexOf(a.fault) - SCHEDULE_FAULTS.indexOf(b.fault));
-    if (changes.length > 0) (this.levels[base.length] ??= []).push({ base, changes });
+    if (changes.length > 0) (this.levels[levelOf([...base, changes[0]!])] ??= []).push({ base, changes });
   }
 
   get size(): number {

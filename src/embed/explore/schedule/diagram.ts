@@ -1,8 +1,10 @@
 /** Records what the actors did, and draws it with one column per actor. */
 import { escapeControls } from '../../../base/text.js';
-import { type Change, letterOf, type Schedule } from './changes.js';
+import type { Task } from './actor.js';
+import { type Change, letterOf, type Schedule, STAY } from './changes.js';
 import type { Command } from './gate.js';
 import { showValue } from './output.js';
+import { type StepRecord, withoutTimes } from './repeatability.js';
 import type { Step } from './scheduler.js';
 
 interface Row {
@@ -12,7 +14,10 @@ interface Row {
   readonly actor: number | null;
   readonly lines: string[];
   readonly commands?: readonly Command[];
+  readonly task?: Task;
   reply?: string;
+  /** A digest of the rows from a database. */
+  data?: string | undefined;
 }
 
 const WORDS = { start: 'starts', resume: 'continues after others()', deliver: 'receives' };
@@ -35,12 +40,28 @@ export class Trace {
       task.kind === 'run' ? commands.map(({ text }) => text.replace(LONG_SCRIPT, '$1 $2$3')) : [WORDS[task.kind]];
     const extra = lines.length - MAX_TRANSACTION_LINES;
     if (extra > 1) lines.splice(MAX_TRANSACTION_LINES - 1, extra, `(${extra} more)`);
-    this.lastStep = { at, actor, lines, commands };
+    this.lastStep = { at, actor, lines, commands, task };
     this.rows.push(this.lastStep);
   }
 
-  reply(text: string): void {
-    if (this.lastStep !== null) this.lastStep.reply ??= text;
+  reply(text: string, data?: string): void {
+    if (this.lastStep === null) return;
+    this.lastStep.reply ??= text;
+    this.lastStep.data ??= data;
+  }
+
+  get steps(): StepRecord[] {
+    return this.rows.flatMap(({ actor, task, commands = [], lines, reply, data }) => {
+      if (task === undefined) return [];
+      const result = task.kind === 'run' && task.relayed ? ` -> ${reply?.replace(/^\(error\).*/, '(error)')}` : '';
+      // A client sends a script's source only once.
+      const texts = commands.map(({ name, text }) => (name.startsWith('eval') ? '' : withoutTimes(text)));
+      return {
+        text: `${letterOf(actor!)}: ${lines.at(-1)!.slice(0, WIDTH / 2)}${result}`,
+        shape: `${actor} ${task.kind} ${commands.map(({ name }) => name)}${result}`,
+        data: `${texts} ${data}`,
+      };
+    });
   }
 
   crash(): void {
@@ -72,6 +93,7 @@ export class Trace {
   }
 
   describe({ fault, at, to }: Change): string {
+    if (at === STAY.at) return 'By default, actors continued at others().';
     const row = this.rows.find((each) => each.at === at);
     const command = `${letterOf(row?.actor ?? 0)}'s ${row?.commands?.at(-1)?.text.split(' ')[0]} (step ${at})`;
     const sentences = {
@@ -86,35 +108,46 @@ export class Trace {
 
   draw(actorCount: number, changes: Schedule): string {
     const isMarked = (row: Row): boolean => changes.some(({ at }) => at === row.at);
-    const maxWidth = Math.max(MIN_COLUMN_WIDTH, Math.floor(WIDTH / actorCount) - 3);
+    const actors = [...new Set([...Array(actorCount).keys(), ...this.rows.flatMap(({ actor }) => actor ?? [])])];
+    const titleOf = (actor: number): string => letterOf(actor) + (actor < actorCount ? '' : ' (worker)');
+    const maxWidth = Math.max(MIN_COLUMN_WIDTH, Math.floor(WIDTH / actors.length) - 3);
     const rows = this.excerpt(isMarked).map((row) => {
       const isLate = changes.some(({ fault, at }) => fault === 'late-reply' && at === row.at);
       return { ...row, lines: row.actor === null ? row.lines : cellOf(row, isLate, maxWidth) };
     });
-    const widths = Array.from({ length: actorCount }, (_, actor) =>
-      Math.max(1, ...rows.flatMap((row) => (row.actor === actor ? row.lines.map(({ length }) => length) : []))),
+    const widths = actors.map((actor) =>
+      Math.max(
+        titleOf(actor).length,
+        ...rows.flatMap((row) => (row.actor === actor ? row.lines.map(({ length }) => length) : [])),
+      ),
     );
     const digits = String(this.rows.findLast(({ at }) => at !== null)?.at ?? 0).length;
     const margin = ' '.repeat(digits + 6);
     const columns = (textOf: (actor: number) => string): string =>
-      widths.map((width, actor) => textOf(actor).padEnd(width)).join(' | ');
+      widths.map((width, i) => textOf(actors[i]!).padEnd(width)).join(' | ');
     const lines = rows.flatMap((row) =>
       row.lines.map((line, i) => {
         const start = i > 0 ? margin : `  ${isMarked(row) ? '>' : ' '} ${String(row.at ?? '').padStart(digits)}  `;
         return start + (row.actor === null ? line : columns((actor) => (actor === row.actor ? line : '')));
       }),
     );
-    return [margin + columns(letterOf), ...lines].map((line) => line.trimEnd()).join('\n');
+    return [margin + columns(titleOf), ...lines].map((line) => line.trimEnd()).join('\n');
   }
 
   private excerpt(isMarked: (row: Row) => boolean): Row[] {
-    const { rows } = this;
+    const rows = this.rows.filter((row, i) => isMarked(row) || !isPromptReply(row, this.rows[i - 1]));
     if (rows.length <= MAX_ROWS) return rows;
     const anchors = rows.flatMap((row, i) => (isMarked(row) || row.at === null || i === rows.length - 1 ? i : []));
     const isShown = (i: number): boolean => anchors.some((anchor) => Math.abs(anchor - i) <= ROWS_AROUND);
     const gap: Row = { at: null, actor: null, lines: ['...'] };
     return rows.flatMap((row, i) => (isShown(i) ? row : i === 0 || isShown(i - 1) ? gap : []));
   }
+}
+
+/** The row of a relayed request already shows its result. */
+function isPromptReply({ task }: Row, previous: Row | undefined): boolean {
+  if (task?.kind !== 'deliver' || previous?.task?.kind !== 'run') return false;
+  return previous.data !== undefined && previous.task.connection === task.connection;
 }
 
 function cellOf({ lines, reply, commands }: Row, isLate: boolean, width: number): string[] {

@@ -12,10 +12,13 @@ import { COMMAND, PROTOCOL_ERROR, RequestParser } from '../../../resp/reader.js'
 import { encodeRequest } from '../../../resp/reply-reader.js';
 import type { Request } from '../../../resp/request.js';
 import { feed } from '../../in-process/direct-client.js';
-import { type DisturbedNode, type InputGate, linkOf } from '../../in-process/disturbed-node.js';
+import { type DisturbedNode, type InputGate, isApplication, linkOf } from '../../in-process/disturbed-node.js';
+import type { Link } from '../../relay/link.js';
+import type { Relay } from '../../relay/relays.js';
 import { isApplicationCommand, lacksScript, recordOf, type SeenCommand } from '../commands.js';
 import type { KeyRef } from './keys.js';
 import { showOutput } from './output.js';
+import { RelayedConnection } from './relayed.js';
 import type { Event } from './scheduler.js';
 
 export const CRASHED = 'ERR explore() has made this caller crash';
@@ -31,9 +34,22 @@ interface Parcel {
   readonly commands: readonly Command[];
 }
 
+/** A connection to Redis, or through a relay. */
+export interface HeldConnection {
+  readonly nextCommands: readonly Command[];
+  readonly heldCount: number;
+  run(holdsReply: boolean): void;
+  /** Sends the held output, and returns it as a short text. */
+  deliver(): string;
+  refuse(): void;
+  rollBack?(): void;
+}
+
 export class Gate implements InputGate {
   private readonly byClient = new Map<Client, GatedConnection>();
-  private readonly byId = new Map<number, GatedConnection>();
+  private readonly byId = new Map<number, HeldConnection>();
+  private readonly relayed = new Set<RelayedConnection>();
+  private relays: readonly Relay[] = [];
   private lastId = 0;
 
   /** `report` is called with null for traffic that is not a step. */
@@ -44,35 +60,79 @@ export class Gate implements InputGate {
     if (connection?.isFeeding || client.gone || client.migration !== null || client.peerChannel !== null) return false;
     if (connection === undefined) {
       if (client.parser?.idle === false) return false; // the node has the start of this request
-      connection = new GatedConnection(++this.lastId, node, client, this.report);
-      this.byClient.set(client, connection);
-      this.byId.set(connection.id, connection);
+      connection = this.add(node, client);
     }
     connection.receive(length);
     return true;
+  }
+
+  private add(node: DisturbedNode, client: Client): GatedConnection {
+    const connection = new GatedConnection(++this.lastId, node, client, this.report);
+    this.byClient.set(client, connection);
+    this.byId.set(connection.id, connection);
+    return connection;
+  }
+
+  /** Takes the connections that can get output without a further request: those of workers and subscribers. */
+  takeListeners(node: DisturbedNode): void {
+    for (const client of node.clients.all.values()) {
+      const isListening = client.waiter !== null || client.isSubscribed;
+      if (isListening && isApplication(client) && !this.byClient.has(client) && client.parser?.idle !== false)
+        this.add(node, client);
+    }
+  }
+
+  takeRelays(relays: readonly Relay[]): void {
+    this.relays = relays;
+    for (const relay of relays) {
+      relay.onLink = (link: Link): void => {
+        const connection = new RelayedConnection(++this.lastId, relay, link, this.relayed, this.report);
+        this.relayed.add(connection);
+        this.byId.set(connection.id, connection);
+      };
+      for (const link of relay.links) if (link.holder === null) relay.onLink(link);
+    }
+  }
+
+  get awaitsService(): boolean {
+    return [...this.relayed].some(({ isAwaited }) => isAwaited);
+  }
+
+  /** The relayed services that the actors have used. */
+  get services(): { name: string; isOrdered: boolean }[] {
+    return [...this.byId.values()].flatMap((it) => {
+      if (!(it instanceof RelayedConnection && it.isUsed)) return [];
+      const { name } = it.link.protocol!;
+      const isOrdered = name !== 'unreadable';
+      return { name: isOrdered && name !== 'unknown' ? name : it.relay.name, isOrdered };
+    });
   }
 
   takesEnd(client: Client): boolean {
     return this.byClient.get(client)?.deferEnd() === true;
   }
 
-  connection(id: number): GatedConnection {
+  connection(id: number): HeldConnection {
     return this.byId.get(id)!;
   }
 
   /** Reports the commands that have completed late, and the connections that have closed. */
   poll(): void {
     for (const [client, connection] of this.byClient) if (!connection.poll()) this.byClient.delete(client);
+    for (const connection of this.relayed) if (!connection.poll()) this.relayed.delete(connection);
   }
 
   /** Lets everything pass that is still held. */
   open(): void {
-    for (const connection of this.byClient.values()) connection.open();
+    for (const relay of this.relays) relay.onLink = null;
+    this.relays = [];
+    for (const connection of [...this.byClient.values(), ...this.relayed]) connection.open();
+    this.relayed.clear();
     this.byClient.clear();
   }
 }
 
-class GatedConnection {
+class GatedConnection implements HeldConnection {
   isFeeding = false;
   private readonly parser: RequestParser;
   private readonly queue: Parcel[] = [];
@@ -80,7 +140,7 @@ class GatedConnection {
   private transaction: Command[] | null;
   /** Set from `run` until the reply, with the node's count of changes before the command. */
   private running: { readonly dirty: number; readonly query: string } | null = null;
-  private isBlocked = false;
+  private isBlocked: boolean;
   private hasEnded = false;
   private output: Buffer[] = [];
   private releaseOutput: (() => void) | null = null;
@@ -92,6 +152,7 @@ class GatedConnection {
     private readonly report: (event: Event | null) => void,
   ) {
     this.parser = new RequestParser(Buffer.alloc(PARSER_BYTES), node.config);
+    this.isBlocked = client.waiter !== null;
     this.transaction = client.transaction && [];
     linkOf(client).onWrite = (bytes) => this.onWrite(bytes);
   }
@@ -182,7 +243,6 @@ class GatedConnection {
     this.pump();
   }
 
-  /** Sends the held output, and returns it as a short text. */
   deliver(): string {
     const text = showOutput(this.output.splice(0));
     this.releaseOutput?.();
@@ -253,6 +313,6 @@ class GatedConnection {
     this.isBlocked = false;
     this.output.push(Buffer.from(bytes));
     this.holdOutput();
-    this.report({ kind: 'output', connection: this.id });
+    this.report({ kind: 'output', connection: this.id, isMessage: client.isSubscribed });
   }
 }

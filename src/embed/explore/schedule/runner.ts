@@ -3,6 +3,8 @@ import { CRON_MS } from '../../../node/connections/resp-server.js';
 import { realMonotonicMs } from '../../../server/real-timers.js';
 import { within } from '../../../tools/wait.js';
 import { SextetError } from '../../error.js';
+import type { EmbeddedCluster } from '../../in-process/cluster.js';
+import type { DisturbedNode } from '../../in-process/disturbed-node.js';
 import type { EmbeddedServer } from '../../in-process/server.js';
 import { nextIteration } from '../../in-process/virtual-clock.js';
 import { flushLoopback } from '../../loopback.js';
@@ -11,6 +13,7 @@ import { type Change, MAX_ACTORS, type Schedule } from './changes.js';
 import { Trace } from './diagram.js';
 import { type Command, Gate } from './gate.js';
 import { type EndState, keyStates } from './hints.js';
+import { noteWorkers, untilWorkersWait } from './idle-workers.js';
 import { type KeyRef, outlast, volatileOf } from './keys.js';
 import { type Effect, type Event, Scheduler, type Step } from './scheduler.js';
 import { Ttls } from './ttls.js';
@@ -80,6 +83,18 @@ export class ScheduleRunner {
     return this.scheduler.applied.size === this.schedule.length && !this.lacksKey;
   }
 
+  get services(): Gate['services'] {
+    return this.gate.services;
+  }
+
+  private get nodes(): DisturbedNode[] {
+    return this.servers.flatMap(({ instance }) => instance?.node ?? []);
+  }
+
+  untilWorkersWait(): Promise<void> {
+    return untilWorkersWait(this.nodes);
+  }
+
   /** Resolves with the indexes of the actors that crashed, once the others have ended. */
   together(actors: Actors): Promise<number[]> {
     const first = this.actorCount;
@@ -112,6 +127,7 @@ export class ScheduleRunner {
     this.hasLeftActors ||= this.running.size > 0 || this.crashed.length > 0;
     this.wake();
     await this.loop;
+    if (this.actorCount > 0 && !this.hasLeftActors) noteWorkers(this.nodes);
     this.openGate();
     this.call?.resolve();
   }
@@ -124,7 +140,10 @@ export class ScheduleRunner {
   }
 
   private begin(): void {
-    const nodes = this.servers.flatMap(({ instance }) => instance?.node ?? []);
+    const { nodes, servers, gate } = this;
+    const cluster = servers[0]!.context.cluster as EmbeddedCluster | undefined;
+    gate.takeRelays([cluster, ...servers].flatMap((owner) => owner?.relays.all ?? []));
+    for (const node of nodes) gate.takeListeners(node);
     this.ttls.begin(nodes.filter(({ isReplica }) => !isReplica));
     for (const { context } of this.servers) context.inputGate = this.gate;
     this.report({ kind: 'together', count: this.call!.actors.count });
@@ -146,27 +165,54 @@ export class ScheduleRunner {
     if (event === null || this.isOver) return;
     const sender = this.refusesRequests && event.kind === 'request' ? this.gate.connection(event.connection) : null;
     if (sender?.heldCount === 1) return sender.refuse();
-    if (this.step !== null && event.kind === 'replied') this.trace.reply(event.reply);
+    if (this.step !== null && event.kind === 'replied') this.trace.reply(event.reply, event.rows);
     if (this.step !== null && event.kind === 'blocked') this.trace.reply('(blocks)');
     for (const effect of this.scheduler.step(event, this.now))
       if (effect.kind === 'deliver') this.gate.connection(effect.connection).deliver();
   }
 
   private async runLoop(): Promise<void> {
-    await this.drain(); // the set-up may not have awaited its last commands
+    await this.settle();
     this.begin();
     while (!this.isOver) {
+      await this.awaitServices();
       // The time is read first, so that a stall of this process cannot make an actor look silent.
       const { now } = this;
       await this.drain();
       this.busy.totalMs += Math.max(0, this.now - now - POLL_MS);
       if (this.isOver) return;
+      if (this.gate.awaitsService) continue;
       for (const effect of this.scheduler.step({ kind: 'idle' }, now)) {
         if (effect.kind === 'wait') await this.wait(effect);
         else if (effect.kind === 'advance') await this.advance(effect);
         else if (effect.kind !== 'finish') this.perform(effect);
         else if (await this.finish()) return;
       }
+    }
+  }
+
+  /** The set-up may not have awaited its last commands, and a worker that it has started may not be waiting yet. */
+  private async settle(): Promise<void> {
+    const beganAt = realMonotonicMs();
+    const takes = (): boolean => {
+      this.hasNews = true;
+      return false;
+    };
+    for (const { context } of this.servers) context.inputGate = { takes, takesEnd: () => false };
+    await this.drain();
+    await this.untilWorkersWait();
+    noteWorkers(this.nodes);
+    this.delayMs += realMonotonicMs() - beganAt;
+  }
+
+  /** The time that a relayed service takes is not silence of an actor. */
+  private async awaitServices(): Promise<void> {
+    while (this.gate.awaitsService && !this.isOver) {
+      const beganAt = realMonotonicMs();
+      await within(POLL_MS / 2, new Promise<void>((resolve) => (this.wake = resolve)));
+      this.gate.poll();
+      this.busy.totalMs += realMonotonicMs() - beganAt;
+      this.delayMs += realMonotonicMs() - beganAt;
     }
   }
 
@@ -232,6 +278,8 @@ export class ScheduleRunner {
         return trace.reply(gate.connection(effect.connection).deliver());
       case 'refuse':
         return gate.connection(effect.connection).refuse();
+      case 'roll-back':
+        return gate.connection(effect.connection).rollBack?.();
       case 'crash':
         this.crashed.push(effect.actor);
         return trace.crash();

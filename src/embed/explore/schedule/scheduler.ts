@@ -3,29 +3,33 @@
  *
  *   idle ─▶ choose an actor ─▶ start, run, deliver or resume ─▶ it sends, blocks, ends or stays silent ─▶ idle
  *
- * One actor runs at a time, so a new request is normally that actor's. By default it continues until it ends, blocks,
- * sleeps or polls; the schedule lists the exceptions. The requests of one connection are never reordered, and neither
- * is its output. A wrong guess about a sender therefore costs coverage, but the order is still one that Redis allows.
+ * One actor runs at a time. By default it continues until it ends, blocks, sleeps or polls; the schedule lists the
+ * exceptions. The requests of one connection are never reordered, and neither is its output, so every order is one that
+ * Redis and the relayed services allow.
  */
-import { Actor, type Task } from './actor.js';
-import type { Change, Schedule } from './changes.js';
+import { Actor, type Connection, MAIN, type RunTask, type Task } from './actor.js';
+import { type Change, MAX_ACTORS, type Schedule, STAY } from './changes.js';
+import { awakeActor, REACTION_MS, type Scene, Senders } from './senders.js';
 
 export type Event =
   | { readonly kind: 'together'; readonly count: number }
   | { readonly kind: 'ended'; readonly actor: number; readonly hasThrown: boolean }
   | { readonly kind: 'others'; readonly call: number }
   /** Requests with equal signatures count as repeats. */
-  | { readonly kind: 'request'; readonly connection: number; readonly signature: string }
+  | ({ readonly kind: 'request' } & Pick<RunTask, 'connection' | 'signature' | 'relayed'>)
   /** `query` is the whole text of a read. A write may have a new token in each attempt. */
   | {
       readonly kind: 'replied';
       readonly connection: number;
       readonly query?: string;
       readonly reply: string;
+      /** A digest of the rows from a database. */
+      readonly rows?: string;
       readonly hasWritten: boolean;
     }
   /** `output` is held until `deliver`. It is a message, or the reply to a command that was blocked. */
-  | { readonly kind: 'blocked' | 'output' | 'closed'; readonly connection: number }
+  | { readonly kind: 'output'; readonly connection: number; readonly isMessage?: boolean }
+  | { readonly kind: 'blocked' | 'closed'; readonly connection: number }
   /** Everything that was on its way has arrived. Steps are taken only now, so that no order depends on speed. */
   | { readonly kind: 'idle' };
 
@@ -36,6 +40,8 @@ export type Effect =
   /** `refuse` answers the next request with an error. `expire` and `outwait` end the TTL of that request's key. */
   | { readonly kind: 'deliver' | 'refuse' | 'expire' | 'outwait'; readonly connection: number }
   | { readonly kind: 'pause'; readonly actor: number; readonly task: Task }
+  /** Ends the transaction that a crashed actor may have open in a database. */
+  | { readonly kind: 'roll-back'; readonly connection: number }
   /** Precedes the effects of a step. */
   | { readonly kind: 'step'; readonly step: Step }
   /** Moves the server's clock. `ifFrozen` only makes up for real time that has passed. */
@@ -52,22 +58,14 @@ export interface Step {
   readonly offers: readonly Change[];
 }
 
-interface Connection {
-  /** The senders of the held requests, in order. */
-  readonly senders: Actor[];
-  /** The sender of the request that ran last. */
-  user: Actor | null;
-  /** The actor for which output is held. */
-  receiver: Actor | null;
-  isBlocked: boolean;
-}
-
 /** An actor that is silent for this long is asleep. The usual delays of 100 and 200 ms are clearly on either side. */
 export const QUIET_MS = 150;
 /** How long a change waits for its actor to wake up. */
 const WAKE_MS = 450;
-/** A request that follows a step within this time is a reaction to it, and does not come from a timer. */
-const REACTION_MS = 20;
+/** An actor that calls `others()` this often in a row is waiting for another one, and gives way despite `stay`. */
+const MAX_SPINS = 20;
+/** The steps that workers get after the last actor has ended. A job may enqueue the next one forever. */
+const MAX_STEPS_AFTER_ACTORS = 100;
 /** How long the others get to end after an actor has thrown. They may be waiting for that actor. */
 const AFTER_ERROR_MS = 1000;
 /** A worker that is not an actor gets this long to end a blocked command, before the clock jumps to its timeout. */
@@ -80,60 +78,70 @@ export class Scheduler {
   readonly applied = new Set<Change>();
   /** False once an actor has taken a step between two steps of another, or a fault has happened. */
   isSerial = true;
-  sharesConnection = false;
+  hasCalledOthers = false;
+  /** The offers that became known only after their step. */
+  readonly wakeOffers: Change[] = [];
+  /** Workers take their IDs from the end, so that they do not rename the actors of a later `together`. */
+  readonly workers: Actor[] = [];
+  private readonly senders = new Senders();
   private readonly actors: Actor[] = [];
-  /** The actors of the current call of `together`. */
+  /** The actors of the current call of `together`, and the workers that have woken during it. */
   private group: Actor[] = [];
   /** The function outside `together`. Its requests are not steps, but may be behind those of a crashed actor. */
-  private readonly main = new Actor(-1);
+  private readonly main = new Actor(MAIN);
   private readonly connections = new Map<number, Connection>();
   private current = this.main;
   /** The actor that a change has chosen, or that waits for others that are ahead on its connection. */
   private wanted: { readonly actor: Actor; readonly change?: Change } | null = null;
-  private inFlight: { readonly connection: number; readonly signature: string; readonly isLate: boolean } | null = null;
-  /** The connections that the current actor seems to have joined since `idle`, with the actor that waits on each. */
-  private readonly joined = new Map<number, Actor>();
+  private inFlight: (RunTask & { readonly isLate: boolean }) | null = null;
+  private actorEndedAtStep = 0;
   private at = 1;
   private steppedAt = 0;
   private advancedAt = 0;
   private hasJustStepped = false;
   private failedAt: number | null = null;
   private jumpMs = FIRST_JUMP_MS;
-  /** Set once all actors have ended, so that background work cannot keep `together` from returning. */
+  /** Set once the actors and workers are done, so that background work cannot keep `together` from returning. */
   private isClosing = true;
 
-  constructor(private readonly schedule: Schedule) {}
+  constructor(private readonly schedule: Schedule) {
+    if (schedule.includes(STAY)) this.applied.add(STAY);
+  }
+
+  get sharesConnection(): boolean {
+    return this.senders.sharesConnection;
+  }
+
+  private get scene(): Scene {
+    return { current: this.current, group: this.group };
+  }
 
   step(event: Event, now: number): Effect[] {
     switch (event.kind) {
       case 'idle':
-        this.correctSenders();
+        this.senders.correct(this.current);
         return this.onIdle(now);
       case 'output':
-        return this.onOutput(event.connection);
+        return this.onOutput(event.connection, event.isMessage === true);
       case 'together':
         this.onTogether(event.count);
         break;
       case 'ended':
-        this.actors[event.actor]!.outcome = event.hasThrown ? 'threw' : 'returned';
-        if (event.hasThrown && !this.actors[event.actor]!.hasCrashed) this.failedAt ??= now;
+        this.onEnded(this.actors[event.actor]!, event.hasThrown, now);
         break;
-      case 'others': {
-        const actor = this.isClosing ? this.main : this.awakeActor();
-        actor.add({ kind: 'resume', call: event.call });
-        actor.givesWay = true;
+      case 'others':
+        this.onOthers(event.call);
         break;
-      }
       case 'request':
-        this.onRequest(event.connection, event.signature, now);
+        this.onRequest(event, now);
         break;
       case 'replied':
-        this.onReply(`${event.query} ${event.reply}`, event.hasWritten);
+        this.onReply(`${event.query} ${event.reply} ${event.rows}`, event.hasWritten);
         this.steppedAt = now;
         break;
       case 'blocked':
         this.connection(event.connection).isBlocked = true;
-        this.current.state = 'blocked';
+        this.current.state = this.inFlight?.relayed ? 'locked' : 'blocked';
         this.inFlight = null;
         break;
       case 'closed':
@@ -146,7 +154,7 @@ export class Scheduler {
 
   private connection(id: number): Connection {
     if (!this.connections.has(id))
-      this.connections.set(id, { senders: [], user: null, receiver: null, isBlocked: false });
+      this.connections.set(id, { id, senders: [], user: null, receiver: null, isBlocked: false, isSubscribed: false });
     return this.connections.get(id)!;
   }
 
@@ -158,77 +166,75 @@ export class Scheduler {
     this.failedAt = null;
   }
 
-  private onRequest(connection: number, signature: string, now: number): void {
-    const actor = this.senderOn(connection, now);
-    const { senders, receiver } = this.connection(connection);
-    const other = [receiver, ...senders].find((it) => it !== actor && it?.isAlive);
-    if (other && !this.isClosing && !this.joined.has(connection)) {
-      if (actor === this.current && !actor.sharesWith(other)) this.joined.set(connection, other);
-      else this.sharesConnection ||= actor.isAlive;
-    }
-    actor.add({ kind: 'run', connection, signature, isPipelined: senders.includes(actor) });
-    actor.connections.add(connection);
-    senders.push(actor);
+  private onEnded(actor: Actor, hasThrown: boolean, now: number): void {
+    actor.outcome = hasThrown ? 'threw' : 'returned';
+    this.actorEndedAtStep = this.at;
+    if (!hasThrown || actor.hasCrashed) return;
+    this.failedAt ??= now;
+    // The actor may have counted on a worker that is still held, which is a race.
+    this.isSerial &&= !this.workers.some((it) => this.isReady(it));
   }
 
-  /**
-   * A timer of a held actor can fire just as the current one reacts to its step. If the current actor has gone on with
-   * a connection of its own, then the request on the other actor's connection came from such a timer.
-   */
-  private correctSenders(): void {
-    const { current, joined } = this;
-    const isOwn = (id: number): boolean => !joined.has(id);
-    for (const [id, owner] of joined) {
-      const hasGoneOn = !current.isAlive || current.tasks.some((it) => it.kind !== 'run' || isOwn(it.connection));
-      if (hasGoneOn && [...current.connections].some(isOwn) && !current.sharesWith(owner, id)) {
-        const { senders } = this.connection(id);
-        senders.splice(0, senders.length, ...senders.map((it) => (it === current ? owner : it)));
-        current.handOver(id, owner);
-      } else this.sharesConnection ||= current.isAlive;
-    }
-    joined.clear();
+  private onOthers(call: number): void {
+    const actor = this.isClosing ? this.main : awakeActor(this.scene);
+    actor.add({ kind: 'resume', call });
+    actor.givesWay ||= !this.applied.has(STAY) || ++actor.spins >= MAX_SPINS;
+    this.hasCalledOthers = true;
   }
 
-  private senderOn(connection: number, now: number): Actor {
-    const { current } = this;
-    const { user, senders } = this.connection(connection);
-    if (current.hasCrashed && this.isRunning(current)) return current;
-    if (this.isClosing || current === this.main) return this.main;
-    const isUsual = current.connections.has(connection) || current.connections.size === 0;
-    if (isUsual && this.isRunning(current)) return current;
-    const sleepers = this.group.filter((it) => it.isAlive && it.state === 'asleep' && it.connections.has(connection));
-    if (sleepers.length > 0) return sleepers.find((it) => it === user) ?? sleepers[0]!;
-    if (current.connections.has(connection)) return current;
-    // A timer of another actor has fired, for example to extend a lock.
-    const [waiting] = senders;
-    if (waiting && now - this.steppedAt > REACTION_MS && !current.sharesWith(waiting)) return waiting;
-    return this.awakeActor();
-  }
-
-  private awakeActor(): Actor {
-    if (this.isRunning(this.current)) return this.current;
-    return this.group.find((it) => it.isAlive && it.state === 'asleep') ?? this.current;
-  }
-
-  private isRunning(actor: Actor): boolean {
-    return actor !== this.main && actor.state === 'running' && actor.outcome === null;
+  private onRequest(request: Extract<Event, { kind: 'request' }>, now: number): void {
+    const { current, main } = this;
+    const connection = this.connection(request.connection);
+    let actor = main;
+    if (current.hasCrashed && current.isRunning) actor = current;
+    else if (!this.isClosing && current !== main)
+      actor = this.senders.guess(this.scene, connection, request.relayed, now - this.steppedAt);
+    actor.add({ ...request, kind: 'run', isPipelined: connection.senders.includes(actor) });
+    actor.spins = 0;
+    if (request.relayed === undefined) actor.connections.add(connection.id);
+    connection.senders.push(actor);
   }
 
   private onReply(reply: string, hasWritten: boolean): void {
     if (this.inFlight === null) return;
-    const { connection, signature, isLate } = this.inFlight;
+    const { connection, signature, isLate, relayed } = this.inFlight;
     this.inFlight = null;
     this.current.noteReply(signature, reply, hasWritten);
-    if (isLate) this.holdOutput(connection, this.current);
+    // Once an actor has its rows, its next command takes a place in a shared Redis client that no other can pass.
+    if (isLate || relayed) this.holdOutput(connection, this.current);
   }
 
-  private onOutput(id: number): Effect[] {
+  private onOutput(id: number, isMessage: boolean): Effect[] {
     const connection = this.connection(id);
     connection.isBlocked = false;
+    connection.isSubscribed = isMessage;
     if (connection.receiver !== null) return [];
+    if (!this.isClosing) connection.user ??= this.newWorker(connection);
     if (this.isClosing || connection.user?.outcome !== null) return [{ kind: 'deliver', connection: id }];
     this.holdOutput(id, connection.user);
+    if (connection.user.isWorker) this.offerOvertaking(connection.user);
     return [];
+  }
+
+  /** A worker can be faster than the reply to the command that has woken it. That step could not yet offer this. */
+  private offerOvertaking({ id: to }: Actor): void {
+    const { inFlight, current } = this;
+    const at = this.at - 1;
+    if (inFlight === null || inFlight.relayed || current.id === to || !current.isAlive) return;
+    const isLastInPipeline = !this.connection(inFlight.connection).senders.includes(current);
+    if (isLastInPipeline) this.wakeOffers.push({ fault: 'late-reply', at, to });
+  }
+
+  private newWorker(connection: Connection): Actor | null {
+    const id = MAX_ACTORS - 1 - this.group.filter(({ isWorker }) => isWorker).length;
+    if (id < this.actors.length) return null;
+    const worker = new Actor(id, connection);
+    worker.connections.add(connection.id);
+    this.workers.push(worker);
+    this.group.push(worker);
+    const change = this.schedule.find(({ fault, at, to }) => fault === 'late-reply' && at === this.at - 1 && to === id);
+    if (change !== undefined) this.wanted = { actor: worker, change };
+    return worker;
   }
 
   private holdOutput(connection: number, receiver: Actor): void {
@@ -240,7 +246,7 @@ export class Scheduler {
     const { user, isBlocked } = this.connection(id);
     this.connections.delete(id);
     if (this.inFlight?.connection === id) this.inFlight = null;
-    for (const actor of [this.main, ...this.actors]) {
+    for (const actor of [this.main, ...this.actors, ...this.workers]) {
       const rest = actor.tasks.filter((task) => !('connection' in task) || task.connection !== id);
       const isAffected = rest.length < actor.tasks.length || (isBlocked && actor === user);
       actor.tasks.splice(0, actor.tasks.length, ...rest);
@@ -257,12 +263,13 @@ export class Scheduler {
     this.hasJustStepped = false;
     const silentMs = now - this.steppedAt;
     if (this.inFlight !== null) return this.wait(QUIET_MS);
-    if (this.isRunning(current)) {
-      if (silentMs < QUIET_MS) return this.wait(QUIET_MS - silentMs);
-      current.state = 'asleep';
-      current.givesWay = true;
+    if (current.isRunning) {
+      const quietMs = current.isListening ? REACTION_MS : QUIET_MS;
+      if (silentMs < quietMs) return this.wait(quietMs - silentMs);
+      current.state = current.isListening ? 'blocked' : 'asleep';
+      current.givesWay = !current.isListening;
     }
-    this.isClosing ||= !group.some(({ isAlive }) => isAlive) || now - (this.failedAt ?? now) > AFTER_ERROR_MS;
+    this.isClosing ||= !group.some((it) => this.hasWork(it)) || now - (this.failedAt ?? now) > AFTER_ERROR_MS;
     if (this.isClosing && group.length > 0 && !group.some((it) => this.isReady(it))) return this.finish();
     if (this.isReady(this.main)) return this.take(this.main, now);
     const race = this.due('race');
@@ -270,10 +277,15 @@ export class Scheduler {
     if (race !== undefined && rival !== undefined) this.wanted = { actor: rival, change: race };
     const wanted = this.wanted?.actor;
     if (wanted !== undefined && this.isReady(wanted)) return this.take(wanted, now);
-    if (wanted?.isAlive && wanted.state === 'asleep' && silentMs < WAKE_MS) return this.wait(WAKE_MS - silentMs);
+    if (wanted?.isAsleep && silentMs < WAKE_MS) return this.wait(WAKE_MS - silentMs);
     this.wanted = null;
     const next = this.defaultActor();
     return next === undefined ? this.passTime(now) : this.take(next, now);
+  }
+
+  private hasWork(actor: Actor): boolean {
+    if (!actor.isWorker) return actor.isAlive;
+    return this.isReady(actor) && this.at - this.actorEndedAtStep < MAX_STEPS_AFTER_ACTORS;
   }
 
   private wait(ms: number): Effect[] {
@@ -292,13 +304,14 @@ export class Scheduler {
     return !actor.hasCrashed && this.nextTask(actor) !== undefined;
   }
 
-  /** Actors that slept or poll come last, so that real time does not decide the order. */
+  /** Workers follow the actors. Those that slept or poll come last, so that real time does not decide the order. */
   private defaultActor(): Actor | undefined {
     const { group, current } = this;
     const isWaiting = (actor: Actor): boolean => actor.givesWay || actor.isPolling;
     const first = group.includes(current) ? group.indexOf(current) + Number(isWaiting(current)) : 0;
     const ready = [...group.slice(first), ...group.slice(0, first)].filter((it) => this.isReady(it));
-    return ready.find((it) => !isWaiting(it)) ?? ready[0];
+    const eager = ready.filter((it) => !isWaiting(it));
+    return eager.find((it) => it === current || !it.isWorker) ?? eager[0] ?? ready[0];
   }
 
   /** Returns the next task of a ready actor, or the one that is ahead of it on its connection. */
@@ -315,9 +328,10 @@ export class Scheduler {
   private passTime(now: number): Effect[] {
     const leftMs = QUIET_MS - (now - Math.max(this.steppedAt, this.advancedAt));
     if (leftMs > 0) return this.wait(leftMs);
-    const alive = this.group.filter(({ isAlive }) => isAlive);
+    const alive = this.group.filter(({ isAlive, isWorker }) => isAlive && !isWorker);
     const blocked = alive.filter(({ state }) => state === 'blocked');
-    if (blocked.length === 0) return this.wait(QUIET_MS);
+    if (!this.group.some((it) => it.isAlive && it.state === 'blocked' && !it.wokenBy?.isSubscribed))
+      return this.wait(QUIET_MS);
     this.advancedAt = now;
     if (blocked.length < alive.length || now - this.steppedAt < PATIENCE_MS)
       return [{ kind: 'advance', ms: QUIET_MS, ifFrozen: true }];
@@ -327,6 +341,7 @@ export class Scheduler {
   }
 
   private finish(): Effect[] {
+    for (const connection of this.connections.values()) if (connection.user?.isWorker) connection.user = null;
     this.group = [];
     this.wanted = null;
     this.current = this.main;
@@ -361,7 +376,9 @@ export class Scheduler {
     if (fault !== undefined) this.inject(fault);
     if (fault?.fault === 'crash') {
       actor.hasCrashed = true;
-      return [step, { kind: 'crash', actor: actor.id }];
+      const used = [...this.connections.values()].filter(({ user }) => user === actor);
+      const rollbacks = used.map(({ id }): Effect => ({ kind: 'roll-back', connection: id }));
+      return [step, { kind: 'crash', actor: actor.id }, ...rollbacks];
     }
     const before: Effect[] = [];
     if (fault?.fault === 'expiry') before.push({ kind: 'expire', connection: task.connection });
@@ -378,7 +395,7 @@ export class Scheduler {
 
   /** True if only a TTL can end the polling, such as that of a lock whose owner has crashed. */
   private waitsForCrashed(actor: Actor): boolean {
-    const isStuck = (it: Actor): boolean => !it.isAlive || it.isPolling || it.state === 'blocked';
+    const isStuck = (it: Actor): boolean => !it.isAlive || it.isPolling || ['blocked', 'locked'].includes(it.state);
     return actor.isPolling && this.actors.some(({ hasCrashed }) => hasCrashed) && this.group.every(isStuck);
   }
 
@@ -405,7 +422,7 @@ export class Scheduler {
     const { at, group } = this;
     if (this.schedule.some((it) => it.at === at && it.fault !== 'race')) return [];
     const canRun = (it: Actor): boolean =>
-      this.isReady(it) ? this.firstInLine(it).actor === it : it.isAlive && it.state === 'asleep';
+      this.isReady(it) ? this.firstInLine(it).actor === it : it.isAsleep && !it.isWorker;
     const rivals = group.filter((it) => it !== actor && canRun(it));
     const toRivals = (fault: Change['fault']): Change[] => rivals.map(({ id }) => ({ fault, at, to: id }));
     const isSerial = this.isSerial && group.every((it) => !it.hasStarted || (!it.isAlive && it.tasks.length === 0));
@@ -413,10 +430,11 @@ export class Scheduler {
     if (task.kind !== 'start') offers.push({ fault: 'pause', at }, ...toRivals('pause'));
     if (task.kind !== 'run') return offers;
     offers.push({ fault: 'expiry', at });
-    if (this.connection(task.connection).senders.lastIndexOf(actor) === 0) offers.push(...toRivals('late-reply'));
+    if (!task.relayed && this.connection(task.connection).senders.lastIndexOf(actor) === 0)
+      offers.push(...toRivals('late-reply'));
     // A pipeline has left the process as a whole. A blocked command would go on consuming after the crash.
     const isBlocked = [...this.connections.values()].some((it) => it.isBlocked && it.user === actor);
-    if (!task.isPipelined && !isBlocked && actor.isAlive) offers.push({ fault: 'crash', at });
+    if (!task.isPipelined && !isBlocked && actor.isAlive && !actor.isWorker) offers.push({ fault: 'crash', at });
     return offers;
   }
 }

@@ -7,8 +7,9 @@ import { counted } from '../../../tools/user-error.js';
 import { listNames, longStallNote } from '../report.js';
 import type { Result } from '../runner.js';
 import type { Verdicts } from '../verdicts.js';
-import { Frontier, onlyReorders, type Schedule, type ScheduleFault, scheduleName } from './changes.js';
+import { Frontier, levelOf, onlyReorders, type Schedule, type ScheduleFault, scheduleName, STAY } from './changes.js';
 import { Hints } from './hints.js';
+import { Repeatability } from './repeatability.js';
 
 const DEFAULT_DEPTH = 2;
 /** The budget of a search without a time budget. Unlike a time, it gives the same verdict on every machine. */
@@ -36,6 +37,8 @@ export class ScheduleSearch {
   private readonly remarks: string[] = [];
   private readonly missed: string[] = [];
   private readonly longStalls: string[] = [];
+  private readonly services = { ordered: new Set(['Redis']), unreadable: new Set<string>() };
+  private hasOfferedStay = false;
   private hasJudgedDefault = false;
   private sharesConnection = false;
   private hasOverruledMayFail = false;
@@ -72,22 +75,50 @@ export class ScheduleSearch {
     const { verdicts, depth = DEFAULT_DEPTH, budgetEndsAt } = this.parts;
     const frontier = new Frontier(faults, depth);
     const hints = new Hints(first.actors.endState, baseline.actors.endState);
-    frontier.extend([], baseline.actors.offers);
+    const repeats = new Repeatability(first.actors.trace.steps, baseline.actors.trace.steps);
+    this.extend(frontier, baseline);
     if (faults.includes('race')) this.judge(baseline);
     let count = verdicts.count;
     for (let schedule = this.next(frontier); schedule !== null; schedule = this.next(frontier)) {
-      const result = await this.run(schedule);
+      const result = await this.runAndCompare(schedule, repeats);
       this.judge(result);
       if (verdicts.failures.length > 0) return this.findOtherCauses(frontier, result);
       if (result.actors.isApplied && !hasFailed(result)) {
-        frontier.extend(schedule, result.actors.offers);
+        this.extend(frontier, result);
         hints.add(schedule, result.actors.endState);
       }
-      if (budgetEndsAt === Infinity ? ++count >= MAX_CASES : realMonotonicMs() >= budgetEndsAt) break;
+      if (budgetEndsAt === Infinity ? ++count >= this.maxCases : realMonotonicMs() >= budgetEndsAt) break;
     }
     this.isOverBudget = frontier.size > 0;
-    this.extent = this.describeExtent(depth, frontier.size);
+    if (!this.isOverBudget) await repeats.checkData(async () => (await this.run([])).actors.trace.steps);
+    this.extent = `${this.describeExtent(depth, frontier.size, repeats.difference)}\n${this.describeServices()}`;
     this.remarks.push(...hints.notes(faults.includes('race') && !frontier.hasSerialOrder));
+  }
+
+  private get maxCases(): number {
+    return this.hasOfferedStay ? 2 * MAX_CASES : MAX_CASES;
+  }
+
+  private extend(frontier: Frontier, { actors }: Result): void {
+    const { scheduler, schedule, offers, actorCount } = actors;
+    frontier.extend(schedule, [...offers, ...scheduler.wakeOffers]);
+    if (this.hasOfferedStay || !scheduler.hasCalledOthers || actorCount + scheduler.workers.length === 1) return;
+    this.hasOfferedStay = true;
+    frontier.extend([], [STAY]);
+  }
+
+  /** A timer or a stall can shift the steps of one run, so only a difference that comes back counts. */
+  private async runAndCompare(schedule: Schedule, repeats: Repeatability): Promise<Result> {
+    for (let attempt = 1; ; attempt++) {
+      const result = await this.run(schedule);
+      if (hasFailed(result) || repeats.difference !== null) return result;
+      const { steps } = result.actors.trace;
+      const difference = repeats.differenceIn(schedule, steps);
+      if (difference !== null && attempt < REPLAY_ATTEMPTS) continue;
+      repeats.difference = difference;
+      repeats.add(schedule, steps);
+      return result;
+    }
   }
 
   private next(frontier: Frontier): Schedule | null {
@@ -98,11 +129,25 @@ export class ScheduleSearch {
     }
   }
 
-  private describeExtent(depth: number, left: number): string {
+  private describeServices(): string {
+    const names = [...this.services.ordered].join(', ').replace(/, (?!.*, )/, ' and ');
+    return `It ordered the requests to ${names}, but not those to any service without a relay().`;
+  }
+
+  private describeExtent(depth: number, left: number, difference: string | null): string {
+    const incomplete = `The search was incomplete at depth ${depth}`;
+    const [unreadable] = this.services.unreadable;
+    if (left === 0 && unreadable !== undefined)
+      return `${incomplete}: it cannot order the requests to ${unreadable}. Turn off TLS and compression in that client.`;
+    if (left === 0 && difference !== null)
+      return (
+        `${incomplete}, because its runs differ: ${difference}.\nOnly Redis is reset between runs, so reset other ` +
+        'data at the start of the function. Do one-time work before the search, and keep timers long.'
+      );
     if (left === 0 && this.missed.length === 0) return `The search was complete at depth ${depth}.`;
     const missed = counted(this.missed.length, 'case', 'cases');
-    if (left === 0) return `The search was incomplete at depth ${depth}: it could not produce ${missed}.`;
-    const budget = this.parts.budgetEndsAt === Infinity ? `budget of ${MAX_CASES} cases` : 'time budget';
+    if (left === 0) return `${incomplete}: it could not produce ${missed}.`;
+    const budget = this.parts.budgetEndsAt === Infinity ? `budget of ${this.maxCases} cases` : 'time budget';
     return (
       `The ${budget} ended the search at depth ${depth}, with at least ${counted(left, 'case', 'cases')} left. ` +
       'Lower the depth, or set a longer time budget.'
@@ -121,6 +166,8 @@ export class ScheduleSearch {
   judge(result: Result): void {
     const { trace, scheduler, schedule, actorCount, isApplied } = result.actors;
     this.sharesConnection ||= scheduler.sharesConnection;
+    for (const { name, isOrdered } of result.actors.services)
+      this.services[isOrdered ? 'ordered' : 'unreadable'].add(name);
     if (!isApplied && !hasFailed(result)) return void this.missed.push(scheduleName(schedule));
     if (schedule.length === 0 && this.hasJudgedDefault) return;
     this.hasJudgedDefault ||= schedule.length === 0;
@@ -161,7 +208,7 @@ export class ScheduleSearch {
       this.remarks.push(`${scheduleName(schedule)} passed when it ran again. It depends on timers or random numbers.`);
     for (let i = 0; i < CASES_AFTER_FAILURE && realMonotonicMs() < this.parts.budgetEndsAt; i++) {
       const next = this.next(frontier);
-      if (next?.length !== schedule.length) return;
+      if (next === null || levelOf(next) !== levelOf(schedule)) return;
       const result = await this.run(next);
       this.judge(result);
       if (result.thrown?.kind === 'hang') return;

@@ -1,0 +1,92 @@
+/** `relay()` with a toy database. test/conformance/relay has the real ones. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { expect, onTestFinished, test } from 'vitest';
+import type { Cluster, ExploreContext, Server } from '../../../src/embed/public.js';
+import { parseTarget } from '../../../src/embed/relay/target.js';
+import { explore } from '../../../src/embed/start.js';
+import { errorOf, firstFailure, ioredis, newCluster, newServer, PATIENT } from './helpers.js';
+
+/** The database has one value. `?` reads it, any other request replaces it, and the reply ends the connection. */
+async function newShop(target: Server | Cluster) {
+  let value = 'old';
+  const database = createServer((socket) =>
+    socket.on('data', (request) => {
+      if (String(request) !== '?') value = String(request);
+      socket.end(value);
+    }),
+  );
+  await once(database.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void database.close());
+  const direct = { host: '127.0.0.1', port: (database.address() as AddressInfo).port };
+  const address = await target.relay(direct);
+  const redis = ioredis(target);
+  function query(request: string): Promise<string> {
+    const socket = connect(address);
+    socket.write(request);
+    return text(socket);
+  }
+  const fill = async () => redis.set('cache', await query('?'));
+  const update = () => query('secret').then(() => redis.del('cache'));
+  return { direct, address, query, fill, update };
+}
+
+test.each([
+  ['server', newServer],
+  ['cluster', newCluster],
+])('a stale cache is found with one client on a %s, and replays', async (_, start) => {
+  const target = await start();
+  const { query, fill, update } = await newShop(target);
+  async function run({ together }: ExploreContext) {
+    await query('old');
+    await together(fill, update);
+    assert.notEqual(await target.command('GET', 'cache'), 'old');
+  }
+  expect(await firstFailure(explore(target, run, PATIENT))).toBe('race@3B');
+  const { message } = await errorOf(explore(target, run, { ...PATIENT, only: 'race@3B' }));
+  expect(message).toContain('request to 127.0.0.1:');
+  expect(message).not.toContain('secret');
+});
+
+test('a search is complete only if the database is reset and readable', async () => {
+  const server = await newServer();
+  const { direct, query, fill, update } = await newShop(server);
+  const summaryOf = async (run: (context: ExploreContext) => unknown) =>
+    (await explore(server, run, { ...PATIENT, depth: 0 })).text;
+  expect(await summaryOf(({ together }) => together(fill, update))).toMatch(/incomplete.*runs differ.*SET cache/);
+  expect(await summaryOf(({ together }) => query(crypto.randomUUID()).then(() => together(fill, update)))).toContain(
+    `was complete at depth 0.\nIt ordered the requests to Redis and 127.0.0.1:${direct.port},`,
+  );
+  expect(await summaryOf(({ together }) => together(update, () => query('\x16\x03\x01')))).toMatch(/incomplete.*TLS/);
+});
+
+test('a service has one relay, which closes with the server', async () => {
+  const [server, other] = [await newServer(), await newServer()];
+  const { direct, address } = await newShop(server);
+  expect(await server.relay({ ...direct, user: 'a' })).toEqual({ ...address, user: 'a' });
+  expect(await server.relay(address)).toEqual(address);
+  await server.close();
+  await expect(other.relay(address)).rejects.toThrow('ECONNREFUSED');
+  await expect(server.relay(direct)).rejects.toThrow('was closed');
+});
+
+test.each([
+  ['postgresql+asyncpg://a:p%40@ss@db/x?sslmode=prefer', 'db', 5432, 'db'],
+  ['jdbc:mariadb://[::1]:3307/x?user=a@b', '::1', 3307, '[::1]:3307'],
+])('only the address changes in %s', (url, host, port, address) => {
+  expect(parseTarget(url)).toMatchObject({ host, port });
+  expect(parseTarget(url).through(1)).toBe(url.replace(address, '127.0.0.1:1'));
+});
+
+test.each([
+  ['postgres://a:secret@db/x?sslmode=require', 'Turn TLS off'],
+  [{ host: 'db', port: 1, ssl: {} }, 'Turn TLS off'],
+  ['postgres://a:secret@db/x?host=/run/postgresql', 'one TCP address'],
+  ['postgres://a:secret@one,two/x', 'one TCP address'],
+  [undefined, 'one TCP address'],
+])('%j is refused', (target, message) => {
+  expect(() => parseTarget(target)).toThrow(message);
+  expect(() => parseTarget(target)).not.toThrow('secret');
+});
