@@ -1,7 +1,7 @@
 """A Redis server and cluster for tests and development. The pytest fixtures are in pytest_sextet."""
 
 from .errors import FailedCase, SextetError, SextetWarning
-from .exploration import ExploreSummary, explore
+from .exploration import ExploreSummary, explore, explore_async
 from .handles import Cluster, Server
 from .start import start_cluster, start_server
 from .together import ExploreContext
@@ -15,6 +15,7 @@ __all__ = [
     "SextetError",
     "SextetWarning",
     "explore",
+    "explore_async",
     "start_cluster",
     "start_server",
 ]

@@ -2,19 +2,22 @@
 
 from __future__ import annotations
 
+import contextlib
+import functools
 import inspect
 import math
 import sys
 import warnings
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import Any, Literal, Union
 
 from .errors import FailedCase, SextetError
 from .handles import Cluster, Server
-from .running import run_once
-from .together import ExploreContext, running_loop, with_context
+from .loops import SearchLoop, running_loop
+from .running import Attempt
+from .together import ExploreContext
 
 Fault = Literal[
     "lost-request",
@@ -73,19 +76,128 @@ def explore(
     the actors instead, up to `depth` times in one run.
     """
     __tracebackhide__ = True
-    if not isinstance(target, (Server, Cluster)) or not callable(function):
-        raise SextetError("explore() needs a server or cluster of sextet, and a function", "INVALID_ARGUMENT")
-    if check is not None and not callable(check):
-        raise _invalid("check", "a function", check)
     if running_loop() is not None and any(map(inspect.iscoroutinefunction, (function, check))):
         raise SextetError(
-            "explore() gives an async function a new event loop for each run. Call it from a synchronous test, "
-            "and create the clients inside the function.",
-            "UNSUPPORTED",
+            "explore() would block the event loop of this test. Await explore_async() instead.", "UNSUPPORTED"
         )
-    seconds = _seconds("timeout", timeout)
-    function = with_context(function, lambda *args: bridge.call(search, *args))
-    calls = {"function": (function, _predicate(may_fail)), "check": (check or function, _predicate(False))}
+    options = _options(faults, only, may_fail, accept, budget, leaks, depth)
+    search = _Search(target, function, check, may_fail, timeout, options)
+    with contextlib.closing(SearchLoop()) as loop, contextlib.closing(search):
+
+        def take_step() -> None:
+            __tracebackhide__ = True
+            attempt = search.attempt(is_async=False)
+            attempt.run(loop)
+            search.advance(attempt.failure)
+
+        search.advance(None)
+        while search.position is not None:
+            # faulthandler and the thread method of pytest-timeout end the process, and print only the stack.
+            take_step.__code__ = take_step.__code__.replace(co_name=f"explore() in {search.position}")
+            with _at_position(search.position):
+                take_step()
+    return search.conclude()
+
+
+async def explore_async(
+    target: Server | Cluster,
+    function: Callable[[], object] | Callable[[ExploreContext], object],
+    *,
+    faults: Iterable[Fault] | Literal["all"] | None = None,
+    only: str | None = None,
+    timeout: float | timedelta = 10,
+    may_fail: MayFail = False,
+    check: Callable[[], object] | None = None,
+    accept: Iterable[str] | None = None,
+    budget: float | timedelta | None = None,
+    leaks: bool | int = False,
+    depth: int | None = None,
+) -> ExploreSummary:
+    """Like explore(), but on the caller's asyncio loop, so the function can use the clients of async fixtures."""
+    import asyncio
+
+    __tracebackhide__ = True
+    options = _options(faults, only, may_fail, accept, budget, leaks, depth)
+    with contextlib.closing(_Search(target, function, check, may_fail, timeout, options)) as search:
+        # The application's tasks keep running during a reset, so that they notice closed connections.
+        await asyncio.to_thread(search.advance, None)
+        while search.position is not None:
+            with _at_position(search.position):
+                attempt = search.attempt(is_async=True)
+                await attempt.run_async()
+                await asyncio.to_thread(search.advance, attempt.failure)
+    return search.conclude()
+
+
+class _Search:
+    """A StepwiseSearch of src/embed/explore/stepwise.ts."""
+
+    def __init__(
+        self,
+        target: Server | Cluster,
+        function: Callable[..., object],
+        check: Callable[[], object] | None,
+        may_fail: MayFail,
+        timeout: float | timedelta,
+        options: dict[str, object],
+    ) -> None:
+        __tracebackhide__ = True
+        if not isinstance(target, (Server, Cluster)) or not callable(function):
+            raise SextetError("explore() needs a server or cluster of sextet, and a function", "INVALID_ARGUMENT")
+        if check is not None and not callable(check):
+            raise _invalid("check", "a function", check)
+        self._function, self._check = function, check
+        self._seconds, self._allows = _seconds("timeout", timeout), _predicate(may_fail)
+        self._errors: list[BaseException] = []
+        self._warnings: set[str] = set()
+        self._reply: dict[str, Any] = {}
+        self._bridge = target._bridge
+        self._ref = self._bridge.call(None, "explore", target._ref, options, check is not None)
+
+    @property
+    def position(self) -> str | None:
+        """Names the run that is due. None after the last one."""
+        return self._reply.get("position")
+
+    def advance(self, failure: dict[str, Any] | None) -> None:
+        self._reply = self._ask("next", failure)
+
+    def attempt(self, *, is_async: bool) -> Attempt:
+        limits = self._seconds, self._reply["faultMs"] / 1000
+        if self._check is not None and self._reply["call"] == "check":
+            return Attempt(self._check, *limits, _predicate(False), self._errors)
+        context = ExploreContext(self._ask, self._warnings.add, is_async=is_async)
+        return Attempt(functools.partial(context._call, self._function), *limits, self._allows, self._errors)
+
+    def conclude(self) -> ExploreSummary:
+        __tracebackhide__ = True
+        result, errors = self._reply, self._errors
+        if "summary" not in result:
+            error = SextetError("\nNote: ".join([result["message"], *self._warnings]), result["code"])
+            error.failures = [FailedCase(each["case"], errors[each["error"]["index"]]) for each in result["failures"]]
+            raise error from (errors[result["cause"]["index"]] if "cause" in result else None)
+        for warning in [*result["warnings"], *self._warnings]:
+            warnings.warn(warning, stacklevel=3)
+        return ExploreSummary(**result["summary"])
+
+    def close(self) -> None:
+        self._ask("close")
+        self._bridge.call(None, "release", self._ref)
+
+    def _ask(self, name: str, *args: object) -> Any:
+        __tracebackhide__ = True
+        return self._bridge.call(self._ref, name, *args)
+
+
+def _options(
+    faults: object,
+    only: object,
+    may_fail: object,
+    accept: object,
+    budget: float | timedelta | None,
+    leaks: object,
+    depth: object,
+) -> dict[str, object]:
     given = {
         "faults": _listed(faults),
         "only": only,
@@ -95,41 +207,15 @@ def explore(
         "accept": _listed(accept),
         "budgetMs": None if budget is None else math.ceil(_seconds("budget", budget) * 1000),
     }
-    options = {name: value for name, value in given.items() if value is not None}
-
-    bridge = target._bridge
-    errors: list[BaseException] = []
-    search = bridge.call(None, "explore", target._ref, options, check is not None)
-
-    def take_step(call: str) -> Any:
-        __tracebackhide__ = True
-        code, allows = calls[call]
-        return bridge.call(search, "next", run_once(code, seconds, result["faultMs"] / 1000, allows, errors))
-
-    try:
-        result = bridge.call(search, "next", None)
-        while "call" in result:
-            result = _at_position(result["position"], take_step, result["call"])
-    finally:
-        bridge.call(search, "close")
-        bridge.call(None, "release", search)
-
-    if "summary" not in result:
-        error = SextetError(result["message"], result["code"])
-        error.failures = [FailedCase(each["case"], errors[each["error"]["index"]]) for each in result["failures"]]
-        raise error from (errors[result["cause"]["index"]] if "cause" in result else None)
-    for warning in result["warnings"]:
-        warnings.warn(warning, stacklevel=2)
-    return ExploreSummary(**result["summary"])
+    return {name: value for name, value in given.items() if value is not None}
 
 
-def _at_position(position: str, take_step: Callable[[str], Any], call: str) -> Any:
+@contextlib.contextmanager
+def _at_position(position: str) -> Iterator[None]:
     """Names the running case if the test ends during a step."""
     __tracebackhide__ = True
-    # faulthandler and the thread method of pytest-timeout end the process, and print only the stack.
-    take_step.__code__ = take_step.__code__.replace(co_name=f"explore() in {position}")
     try:
-        return take_step(call)
+        yield
     except BaseException as error:
         note = f"sextet: explore() stopped in {position}."
         if sys.version_info >= (3, 11) and not isinstance(error, SystemExit):

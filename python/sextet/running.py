@@ -2,18 +2,23 @@
 
 from __future__ import annotations
 
+import contextlib
 import inspect
 import signal
 import sys
 import threading
 import time
 import traceback
-from collections.abc import Awaitable, Callable
+from collections.abc import Callable, Iterator
 from types import FrameType
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from .errors import SextetError
-from .together import is_in_task_actor
+from .loops import SearchLoop, future_of
+from .together import CANCEL_SECONDS, is_in_task_actor
+
+if TYPE_CHECKING:
+    import asyncio
 
 #: Repeats the alarm, because the function's cleanup may hang too.
 ALARM_INTERVAL_SECONDS = 1
@@ -38,43 +43,92 @@ class _Interrupted(BaseException):
     """Carries the exception of another alarm, such as pytest-timeout's, which ends the test and not just the case."""
 
 
-def run_once(
-    function: Callable[[], object],
-    seconds: float,
-    fault_seconds: float,
-    allows: Callable[[Exception], object],
-    errors: list[BaseException],
-) -> dict[str, Any] | None:
-    """Returns None if the function passes. Otherwise adds its exception to `errors`, and describes it."""
-    __tracebackhide__ = True
-    pytest = sys.modules.get("pytest")
-    ends_test = (pytest.exit.Exception, pytest.xfail.Exception) if pytest else ()
-    fails_run = (Exception, pytest.fail.Exception) if pytest else Exception
-    has_alarm = hasattr(signal, "setitimer") and threading.current_thread() is threading.main_thread()
-    try:
-        (_call_with_alarm if has_alarm else _call_in_thread)(function, seconds + fault_seconds)
-    except _Timeout as hang:
-        message = f"The function did not finish within {seconds:g} s. If it is only slow, raise timeout."
-        if hang.blocks_loop:
-            message += f"\n{BLOCKED_LOOP_ADVICE}"
-        errors.append(SextetError(message, "TIMEOUT").with_traceback(hang.__traceback__))
-        return {"index": len(errors) - 1, "message": message, "kind": "hang", "isRunning": hang.is_running}
-    except _Interrupted as interrupted:
-        raise interrupted.args[0].with_traceback(interrupted.__traceback__) from None
-    except ends_test:
-        raise
-    except fails_run as error:
-        errors.append(error)
-        frame = traceback.extract_tb(error.__traceback__)[-1]
-        is_assertion = _is_assertion(error)
-        return {
-            "index": len(errors) - 1,
-            "message": f"{type(error).__name__}: {error}",
-            "kind": "assertion" if is_assertion else "error",
-            "site": f"{frame.filename}:{frame.lineno}",
-            "isAllowed": not is_assertion and bool(allows(error)),
-        }
-    return None
+class Attempt:
+    """One call of the function or the check. If it fails, its exception is added to `errors`."""
+
+    def __init__(
+        self,
+        function: Callable[[], object],
+        seconds: float,
+        fault_seconds: float,
+        allows: Callable[[Exception], object],
+        errors: list[BaseException],
+    ) -> None:
+        #: A RemoteError of src/embed/explore/stepwise.ts, or None if the call has passed.
+        self.failure: dict[str, Any] | None = None
+        self._function, self._allows, self._errors = function, allows, errors
+        self._seconds, self._limit = seconds, seconds + fault_seconds
+
+    def run(self, loop: SearchLoop) -> None:
+        """Stays in the test's thread if possible, to which database connections are often bound."""
+        __tracebackhide__ = True
+
+        def call() -> None:
+            __tracebackhide__ = True
+            result = self._function()
+            if inspect.isawaitable(result):
+                loop.run(result)
+
+        with self._judging():
+            if _has_alarm():
+                with _alarm(self._limit, lambda _: True):
+                    call()
+            else:
+                _call_in_thread(call, self._limit)
+
+    async def run_async(self) -> None:
+        """Cancellation ends a function that awaits. Only an alarm ends one that blocks the loop."""
+        import asyncio
+
+        __tracebackhide__ = True
+        task = asyncio.create_task(_exception_of(self._function))
+
+        def is_in_run(frame: FrameType | None) -> bool:
+            stack = traceback.walk_stack(frame)
+            return is_in_task_actor(frame) or any(each.f_code is _exception_of.__code__ for each, _ in stack)
+
+        with self._judging(), _alarm(self._limit, is_in_run) as alarms:
+            try:
+                await _wait(task, self._limit)
+            finally:
+                is_late = task.cancel()
+                if is_late:
+                    await _wait(task, 2 * CANCEL_SECONDS)
+            if is_late:
+                raise _Timeout(blocks_loop=any(alarms), is_running=not task.done())
+            if (error := task.result()) is not None:
+                raise error
+
+    @contextlib.contextmanager
+    def _judging(self) -> Iterator[None]:
+        __tracebackhide__ = True
+        pytest = sys.modules.get("pytest")
+        ends_test = (pytest.exit.Exception, pytest.xfail.Exception) if pytest else ()
+        fails_run = (Exception, pytest.fail.Exception) if pytest else Exception
+        index = len(self._errors)
+        try:
+            yield
+        except _Timeout as hang:
+            message = f"The function did not finish within {self._seconds:g} s. If it is only slow, raise timeout."
+            if hang.blocks_loop:
+                message += f"\n{BLOCKED_LOOP_ADVICE}"
+            self._errors.append(SextetError(message, "TIMEOUT").with_traceback(hang.__traceback__))
+            self.failure = {"index": index, "message": message, "kind": "hang", "isRunning": hang.is_running}
+        except _Interrupted as interrupted:
+            raise interrupted.args[0].with_traceback(interrupted.__traceback__) from None
+        except ends_test:
+            raise
+        except fails_run as error:
+            self._errors.append(error)
+            frame = traceback.extract_tb(error.__traceback__)[-1]
+            is_assertion = _is_assertion(error)
+            self.failure = {
+                "index": index,
+                "message": f"{type(error).__name__}: {error}",
+                "kind": "assertion" if is_assertion else "error",
+                "site": f"{frame.filename}:{frame.lineno}",
+                "isAllowed": not is_assertion and bool(self._allows(error)),
+            }
 
 
 def _is_assertion(error: BaseException) -> bool:
@@ -85,36 +139,59 @@ def _is_assertion(error: BaseException) -> bool:
     return any(isinstance(each, Exception) and each is not error and _is_assertion(each) for each in inner)
 
 
-def _call(function: Callable[[], object]) -> None:
+async def _exception_of(function: Callable[[], object]) -> BaseException | None:
     __tracebackhide__ = True
-    result = function()
-    if inspect.isawaitable(result):
-        import asyncio  # pytest loads the plugin in every run, and this import is slow
-
-        asyncio.run(_awaited(result))
-
-
-async def _awaited(result: Awaitable[object]) -> None:
-    await result
+    try:
+        result = function()
+        if inspect.isawaitable(result):
+            await result
+    except BaseException as error:  # noqa: BLE001 (run_async raises it)
+        return error
+    return None
 
 
-def _call_with_alarm(function: Callable[[], object], seconds: float) -> None:
-    """Stays in the test's thread, to which database connections are often bound."""
+async def _wait(task: asyncio.Task[Any], seconds: float) -> None:
+    """Uses a thread, because freeze_time moves the clock of the loop's timers."""
+    future, resolve = future_of(task.get_loop())
+    task.add_done_callback(lambda _: resolve())
+    timer = threading.Timer(seconds, resolve)
+    timer.daemon = True
+    timer.start()
+    try:
+        await future
+    finally:
+        timer.cancel()
+
+
+def _has_alarm() -> bool:
+    return hasattr(signal, "setitimer") and threading.current_thread() is threading.main_thread()
+
+
+@contextlib.contextmanager
+def _alarm(seconds: float, is_in_run: Callable[[FrameType | None], bool]) -> Iterator[list[bool]]:
+    """Raises _Timeout in the code of the run. The list says for each alarm whether an actor was blocking the loop."""
     __tracebackhide__ = True
+    if not _has_alarm():
+        yield []
+        return
     began_at = time.monotonic()
-    blocks_loop = False
+    alarms: list[bool] = []
     other_delay, other_interval = signal.setitimer(signal.ITIMER_REAL, 0)  # such as that of pytest-timeout
 
     def interrupt(number: int, frame: FrameType | None) -> None:
         __tracebackhide__ = True
-        nonlocal other_delay, blocks_loop
+        nonlocal other_delay
         if not (is_other_first and other_delay and callable(other_handler)):
-            blocks_loop = blocks_loop or is_in_task_actor(frame)
-            raise _Timeout(blocks_loop=blocks_loop)
+            alarms.append(is_in_task_actor(frame))
+            if is_in_run(frame):
+                raise _Timeout(blocks_loop=any(alarms))
+            return
         left, other_delay = seconds - other_delay, 0
         try:
             other_handler(number, frame)
-        except BaseException as error:  # noqa: BLE001 (run_once raises it)
+        except BaseException as error:
+            if not is_in_run(frame):
+                raise
             raise _Interrupted(error) from None
         signal.setitimer(signal.ITIMER_REAL, left, ALARM_INTERVAL_SECONDS)
 
@@ -122,7 +199,7 @@ def _call_with_alarm(function: Callable[[], object], seconds: float) -> None:
     try:
         is_other_first = callable(other_handler) and 0 < other_delay < seconds and not other_interval
         signal.setitimer(signal.ITIMER_REAL, other_delay if is_other_first else seconds, ALARM_INTERVAL_SECONDS)
-        _call(function)
+        yield alarms
     finally:
         signal.setitimer(signal.ITIMER_REAL, 0)
         signal.signal(signal.SIGALRM, other_handler or signal.SIG_DFL)
@@ -138,7 +215,7 @@ def _call_in_thread(function: Callable[[], object], seconds: float) -> None:
 
     def work() -> None:
         try:
-            _call(function)
+            function()
         except BaseException as error:  # noqa: BLE001 (the calling thread raises it)
             raised.append(error)
 

@@ -11,12 +11,15 @@ import reprlib
 import socket
 import sys
 import threading
-from collections.abc import Awaitable, Callable, Coroutine, Sequence
+from collections.abc import Callable, Coroutine, Sequence
 from pathlib import Path
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
+from .arguments import call_with_context
+from .django_db import aliases_in_transaction, closing_connections
 from .errors import SextetError
+from .loops import call_soon, future_of, running_loop
 from .pools import taking_turns
 
 if TYPE_CHECKING:
@@ -31,12 +34,12 @@ ITERATIONS_PER_PROBE = 8
 class ExploreContext:
     """The argument of a function of explore()."""
 
-    def __init__(self, ask: Callable[..., Any]) -> None:
+    def __init__(self, ask: Callable[..., Any], warn: Callable[[str], None], *, is_async: bool) -> None:
         #: The indexes of the actors of the latest together() that the fault "crash" has stopped.
         self.crashed: list[int] = []
-        self._ask = ask
-        # An async test may pass a synchronous function, which cannot use the test's loop.
-        self._blocked_loop = running_loop()
+        self._ask, self._warn, self._is_async = ask, warn, is_async
+        # An async test may call the synchronous explore(), which cannot use the test's loop.
+        self._blocked_loop = None if is_async else running_loop()
         self._groups: list[_Actors] = []
         self._coroutines: list[Coroutine[Any, Any, list[Any]]] = []
 
@@ -63,7 +66,7 @@ class ExploreContext:
         """Lets the other actors run, where this one uses state outside Redis. In an event loop, await the result."""
         loop = running_loop()
         if loop is not None:
-            future, resolve = _future_of(loop)
+            future, resolve = future_of(loop)
             self._give_way(resolve)
             return future
         resumed = threading.Event()
@@ -82,7 +85,7 @@ class ExploreContext:
 
     async def _in_tasks(self, actors: Sequence[Callable[[], object]], loop: asyncio.AbstractEventLoop) -> list[Any]:
         __tracebackhide__ = True
-        future, resolve = _future_of(loop)
+        future, resolve = future_of(loop)
         with taking_turns(len(actors), self._current_actor, self.others, is_async=True):
             group = self._begin(actors, loop, resolve)
             await future
@@ -98,22 +101,29 @@ class ExploreContext:
             link, _ = listener.accept()
         link.settimeout(None)
         link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        group = _Actors(actors, loop, link, finish)
+        group = _Actors(actors, loop, link, finish, self._warn)
         self._groups.append(group)
         threading.Thread(target=group.serve, name="sextet-together", daemon=True).start()
         return group
 
-    async def _cancel_tasks_after(self, result: Awaitable[object]) -> None:
-        """The end of the loop would cancel a crashed task too, but its `finally` could then repair the data."""
+    def _call(self, function: Callable[..., object]) -> object:
+        __tracebackhide__ = True
+        result = call_with_context(function, self)
+        return self._cancel_tasks_after(result) if self._is_async or inspect.isawaitable(result) else result
+
+    async def _cancel_tasks_after(self, result: object) -> None:
+        """No actor may reach the next run, and the `finally` of a crashed one must not repair the data."""
         import asyncio
 
         __tracebackhide__ = True
         try:
-            await result
+            if inspect.isawaitable(result):
+                await result
         finally:
-            left = [task for group in self._groups if group.is_done for task in group.tasks if task.cancel()]
+            has_crashed = all(group.is_done for group in self._groups)
+            left = [task for group in self._groups for task in group.cancel()]
             if left:
-                self._ask("refuseRequests", True)
+                self._ask("refuseRequests", has_crashed)
                 await asyncio.wait(left, timeout=CANCEL_SECONDS)
                 self._ask("refuseRequests", False)
             self._check_awaited()
@@ -127,27 +137,6 @@ class ExploreContext:
             raise SextetError("The actors never started. Await together() in an async function.", "INVALID_ARGUMENT")
 
 
-def with_context(function: Callable[..., object], ask: Callable[..., Any]) -> Callable[[], object]:
-    """Gives the function a new context in each call, if it cannot be called without an argument."""
-    try:
-        # The wrapper of a decorator such as mock.patch supplies parameters that the wrapped function requires.
-        inspect.signature(function, follow_wrapped=False).bind()
-    except TypeError:
-        pass
-    except ValueError:  # a built-in function without a signature
-        return function
-    else:
-        return function
-
-    def call() -> object:
-        __tracebackhide__ = True
-        context = ExploreContext(ask)
-        result = function(context)
-        return context._cancel_tasks_after(result) if inspect.isawaitable(result) else result
-
-    return call
-
-
 class _Actors:
     """The actors of one call of together()."""
 
@@ -157,8 +146,12 @@ class _Actors:
         loop: asyncio.AbstractEventLoop | None,
         link: socket.socket,
         finish: Callable[[], None],
+        warn: Callable[[str], None],
     ) -> None:
         self.is_done = False
+        self._is_cancelled = False
+        self._warn = warn
+        self._in_transaction = aliases_in_transaction() if loop is None else set()
         self.tasks: list[asyncio.Task[None]] = []
         self._functions, self._loop, self._link, self._finish = functions, loop, link, finish
         self._variables = contextvars.copy_context()
@@ -195,6 +188,11 @@ class _Actors:
         caller = threading.current_thread() if running_loop() is None else sys.modules["asyncio"].current_task()
         return caller if caller in self._threads or caller in self.tasks else None
 
+    def cancel(self) -> list[asyncio.Task[None]]:
+        """Returns the tasks that were still running. No further one starts."""
+        self._is_cancelled = True
+        return [task for task in self.tasks if task.cancel()]
+
     def give_way(self, resume: Callable[[], None]) -> None:
         call = next(self._calls)
         self._resumes[call] = resume
@@ -219,17 +217,22 @@ class _Actors:
         if loop is None:
             self._threads.append(threading.Thread(target=run, args=(self._run_thread, index), daemon=True))
             self._threads[-1].start()
-        elif not _call_soon(loop, lambda: self.tasks.append(run(loop.create_task, self._run_task(index)))):
+        elif not self._in_loop(lambda: self.tasks.append(run(loop.create_task, self._run_task(index)))):
             self._end(index, None)
+
+    def _in_loop(self, callback: Callable[[], object]) -> bool:
+        """Returns False after the run, when the loop may stand still until the next one."""
+        return self._loop is not None and not self._is_cancelled and call_soon(self._loop, callback)
 
     def _run_thread(self, index: int) -> None:
         __tracebackhide__ = True
         try:
-            value = self._functions[index]()
-            if inspect.iscoroutine(value):
-                import asyncio
+            with closing_connections(self._in_transaction, self._warn):
+                value = self._functions[index]()
+                if inspect.iscoroutine(value):
+                    import asyncio
 
-                value = asyncio.run(value)
+                    value = asyncio.run(value)
             self._end(index, value)
         except BaseException as error:  # noqa: BLE001 (together() raises it)
             self._fail(index, error)
@@ -237,7 +240,7 @@ class _Actors:
     async def _run_task(self, index: int) -> None:
         __tracebackhide__ = True
         try:
-            value = self._functions[index]()
+            value = None if self._is_cancelled else self._functions[index]()
             self._end(index, await value if inspect.isawaitable(value) else value)
         except BaseException as error:  # noqa: BLE001 (together() raises it)
             self._fail(index, error)
@@ -254,7 +257,7 @@ class _Actors:
         self._send("ended", index, True, f"{type(error).__name__}: {error}".splitlines()[0])
 
     def _probe(self, iterations: int) -> None:
-        if self._loop is None or iterations == 0 or not _call_soon(self._loop, lambda: self._probe(iterations - 1)):
+        if iterations == 0 or not self._in_loop(lambda: self._probe(iterations - 1)):
             self._send("probed", any(map(_wants_processor, self._threads)))
 
 
@@ -272,31 +275,3 @@ def _wants_processor(thread: threading.Thread) -> bool:
     except OSError:
         return False
     return state.startswith((b"R", b"D"))
-
-
-def running_loop() -> asyncio.AbstractEventLoop | None:
-    """Does not import asyncio, which is slow."""
-    try:
-        loop: asyncio.AbstractEventLoop = sys.modules["asyncio"].get_running_loop()
-    except (KeyError, AttributeError, RuntimeError):
-        return None
-    return loop
-
-
-def _call_soon(loop: asyncio.AbstractEventLoop, callback: Callable[[], object]) -> bool:
-    """Returns False if the loop has closed."""
-    try:
-        loop.call_soon_threadsafe(callback)
-    except RuntimeError:
-        return False
-    return True
-
-
-def _future_of(loop: asyncio.AbstractEventLoop) -> tuple[asyncio.Future[None], Callable[[], None]]:
-    """Also returns a function that resolves the future from any thread."""
-    future: asyncio.Future[None] = loop.create_future()
-
-    def resolve() -> None:
-        _call_soon(loop, lambda: None if future.done() else future.set_result(None))
-
-    return future, resolve

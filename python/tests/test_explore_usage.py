@@ -41,5 +41,5 @@ def test_an_async_function_in_an_async_test_gets_advice(sextet_server):
     async def test():
         explore(sextet_server, function)
 
-    with pytest.raises(SextetError, match="synchronous test"):
+    with pytest.raises(SextetError, match="explore_async"):
         asyncio.run(test())
