@@ -109,3 +109,18 @@ test('a growing collection is a leak, unless it is trimmed, expires or is a stre
   expect(text).toMatch(/found 3 leaks.*Accepted 'elements zset'/s);
   for (const key of ['hash', 'list', 'set']) expect(text).toContain(`of keys without a TTL (${key}): 12, 18, 24, 30`);
 });
+
+test.each([
+  ['keeps shrinking is no leak', 1000, /found no leak.*'elements jobs' grew, but was still shrinking/s],
+  ['stops shrinking is a leak', 1, /found 1 leak/],
+])('a backlog that %s', { timeout: 60_000 }, async (_, pops, expected) => {
+  const { server, client, report } = await setUp();
+  let worker: NodeJS.Timeout;
+  let left = pops;
+  onTestFinished(() => clearInterval(worker));
+  const step = async (n) => {
+    await client.rpush('jobs', ...Array(1000).fill(n));
+    if (n === 5) worker = setInterval(() => left-- > 0 && server.command('LPOP', 'jobs'), 100);
+  };
+  expect(await report(step, { leaks: 5 })).toMatch(expected);
+});

@@ -21,6 +21,8 @@ import { RESOURCES, Usage } from './usage.js';
 const DEFAULT_RUNS = 30;
 /** The application gets this long for a cleanup that the function does not await. */
 const CLEANUP_PAUSES_MS = [20, 180, 800];
+/** A count that has fallen by then gets more time. The total stays below the five seconds of a test in Vitest or Jest. */
+const BACKLOG_PAUSES_MS = [500, 500, 1000];
 const MAX_SHOWN_LEAKS = 10;
 const MAX_EXAMPLE_BYTES = 100;
 const OWN_OPTIONS = ['leaks', 'accept', 'timeoutMs'];
@@ -50,19 +52,30 @@ export class LeakSearch {
   }
 
   async run(): Promise<ExploreSummary> {
-    const { samples } = this;
     const listeners = new ListenerWatch();
     try {
       await this.repeat(listeners);
-      for (const ms of CLEANUP_PAUSES_MS) {
-        if (growthIn(samples).every((growth) => this.accepts(growth))) break;
-        await pause(ms);
-        samples[samples.length - 1] = await this.sample(listeners);
-      }
-      return this.conclude(growthIn(samples));
+      const hasShrunk = (await this.waitForCleanup(CLEANUP_PAUSES_MS, listeners)).length > 0;
+      const backlogs = hasShrunk ? await this.waitForCleanup(BACKLOG_PAUSES_MS, listeners) : [];
+      return this.conclude(growthIn(this.samples), backlogs);
     } finally {
       listeners.close();
     }
+  }
+
+  /** Takes the last sample again. Returns the rules for the counts that have fallen, but still look like leaks. */
+  private async waitForCleanup(pausesMs: readonly number[], listeners: ListenerWatch): Promise<string[]> {
+    const { samples } = this;
+    const suspects = (): Growth[] => growthIn(samples).filter((growth) => !this.accepts(growth));
+    const before = new Map(suspects().map((growth) => [ruleFor(growth), growth.counts.at(-1)!]));
+    for (const ms of pausesMs) {
+      if (suspects().length === 0) break;
+      await pause(ms);
+      samples[samples.length - 1] = await this.sample(listeners);
+    }
+    return suspects()
+      .filter((growth) => growth.counts.at(-1)! < (before.get(ruleFor(growth)) ?? 0))
+      .map(ruleFor);
   }
 
   private async repeat(listeners: ListenerWatch): Promise<void> {
@@ -104,14 +117,18 @@ export class LeakSearch {
     return this.rules.includes(ruleFor(growth));
   }
 
-  private conclude(found: readonly Growth[]): ExploreSummary {
+  private conclude(found: readonly Growth[], backlogs: readonly string[]): ExploreSummary {
     const { runs, commands, rules } = this;
-    const leaks = found.filter((growth) => !this.accepts(growth));
+    const leaks = found.filter((growth) => !this.accepts(growth) && !backlogs.includes(ruleFor(growth)));
     const notes = rules.map((rule) =>
       found.some((growth) => ruleFor(growth) === rule)
         ? `Accepted '${rule}'.`
         : `No leak matches ${describeValue(rule)}.`,
     );
+    for (const rule of backlogs)
+      notes.push(
+        `'${rule}' grew, but was still shrinking at the end. To check it, wait for the worker in the function.`,
+      );
     const heading = `explore() ran the function ${runs} times, and found`;
     if (leaks.length > 0) {
       const paragraphs = [
@@ -126,7 +143,9 @@ export class LeakSearch {
       throw searchError(`The function of explore() sent no command. ${this.driver.wording.ifNoCommand}`);
     if (this.repeatsKeys)
       notes.push('The last two runs named the same keys. A leak shows only if each run uses new IDs.');
-    return { commands, cases: 0, notes, text: withNotes(`${heading} no leak.`, notes) };
+    const text = withNotes(`${heading} no leak.`, notes);
+    if (backlogs.length > 0) this.driver.warn(text);
+    return { commands, cases: 0, notes, text };
   }
 
   private show(leak: Growth): string {
