@@ -54,7 +54,7 @@ test('a double charge inside MULTI comes before the connection errors', async ()
       expected '40' to be '70' // Object.is equality
 
     To replay this case, pass { only: 'lost-reply@4' }.
-    To accept lost-reply@4, pass { accept: ['lost-reply EXEC balance (assertion)'] }.
+    To accept lost-reply@4, pass { accept: ['lost-reply EXEC balance (assertion: expected 40 to be 70 // Object.is equality)'] }.
 
     --- Cause 2 of 2: a connection error (3 cases) ---
 
@@ -123,14 +123,14 @@ test('an offered rule survives new numbers and IDs, and accepts nothing else', a
   const count = async (key: string) => assert.equal(await client.incr(key), 1);
   const visit = () => count(`visits:${randomUUID()}:it's $(x)`);
   const accept = rulesOf(await errorOf(visit));
-  expect(accept).toEqual(['lost-reply INCR visits:*:* (assertion)']);
+  expect(accept).toEqual(['lost-reply INCR visits:*:* (assertion: 2 !== 1)']);
   const { text } = await explore(server, () => client.get('k').then(visit), { accept: [...accept, 'lost-request'] });
   expect(text).toContain('Accepted 1 case: lost-reply@2.');
   expect(text).toContain("No failed case matches the rule 'lost-request'");
   expect(casesOf(await errorOf(() => visit().then(() => count('sales')), { accept }))).toEqual(['lost-reply@2']);
   for (const rule of ['lost-reply INCR (connection)', 'lost-reply GET'])
     expect(casesOf(await errorOf(visit, { accept: [rule] }))).toEqual(['lost-reply@1']);
-  for (const rule of ['lost-reply@1', 'lost INCR', 'lost-reply (wrong)'])
+  for (const rule of ['lost-reply@1', 'lost INCR', 'lost-reply (wrong)', '* (error: $)'])
     expect((await errorOf(visit, { accept: [rule] })).code).toBe('INVALID_OPTION');
 });
 

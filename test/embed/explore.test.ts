@@ -154,7 +154,7 @@ describe('explore() on a server', () => {
         n is 2
 
       To replay this case, pass { only: 'lost-reply@3' }.
-      To accept lost-reply@3, pass { accept: ['lost-reply INCR n (error)'] }."
+      To accept lost-reply@3, pass { accept: ['lost-reply INCR n (error: n is 2)'] }."
     `);
     expect(error.failures).toEqual([{ case: 'lost-reply@3', error: error.cause }]);
     expect(await failedCases(explore(server, run, { only: 'lost-reply@3' }))).toEqual(['lost-reply@3']);

@@ -47,7 +47,7 @@ const CONNECTION_ERRORS = [
   /Too many Cluster redirections|Failed to refresh slots cache|None of startup nodes|UNCERTAIN_STATE/,
 ];
 /** Durations, UUIDs, and long words with a digit: ports, timestamps and IDs. */
-const VARYING = /\d[\d.]* ?[m\u00b5n]?s\b|\b[\da-f]{8}-[\da-f-]{27}|\b(?=\w*\d)\w{5,}/g;
+export const VARYING = /\d[\d.]* ?[m\u00b5n]?s\b|\b[\da-f]{8}-[\da-f-]{27}|\b(?=\w*\d)\w{5,}/g;
 /** What the teardown of a test sends, whether or not the test has failed. */
 const CLEANUP = /^(keys|scan|del|unlink|flushdb|flushall|script\|flush|[ps]?unsubscribe)$/;
 const PRINTED_ASSERTION = /Assertion|^E +assert |^expect\(|^Difference\b/m;

@@ -57,6 +57,10 @@ export interface Driver {
   readonly isIsolated?: boolean;
   /** Replaces the usual limit on the commands of a run. */
   readonly maxCommands?: number | undefined;
+  /** What is wrong with the test itself. */
+  readonly warnings?: readonly string[];
+  /** Collects the accept rules that have matched, if several searches share them. The caller reports the others. */
+  readonly usedRules?: Set<string>;
   /** Limits the commands that get faults. */
   selects?(command: SeenCommand | undefined): boolean;
   onCase?(name: string, progress: { done: number; total: number; failed: number }): void;

@@ -18,6 +18,9 @@ const GRACE_MS = 100;
 /** How long the next restore waits for the function of an interrupted search. */
 const ABANDONED_RUN_MS = 1000;
 
+/** Runners share no interface for their snapshots, so only the source text shows them. */
+const NUMBERED_SNAPSHOT = /\b(toMatchSnapshot|matchSnapshot|toThrowErrorMatchingSnapshot|assert\.snapshot)(?=\()/;
+
 const WORDING: Wording = {
   ...FUNCTION_WORDING,
   only: (name) => `{ only: '${name}' }`,
@@ -32,6 +35,15 @@ export function exploreFunction(
 ): Promise<ExploreSummary> {
   checkArgument('The second argument of explore()', test, FUNCTION);
   // `search` validates the target and the options before it uses the driver.
+  return withDriver(target, test, options, (driver) => search(target, driver, options));
+}
+
+export function withDriver<T>(
+  target: unknown,
+  test: (context: ExploreContext) => unknown,
+  options: ExploreOptions,
+  use: (driver: Driver) => Promise<T>,
+): Promise<T> {
   const { check, mayFail, timeoutMs = DEFAULT_TIMEOUT_MS } = { ...options };
   // An interrupted search leaves a run behind, whose timer would keep the process alive.
   let endSearch = (): void => {};
@@ -39,6 +51,7 @@ export function exploreFunction(
   let untilRunEnds = async (): Promise<unknown> => null;
   const driver: Driver = {
     wording: WORDING,
+    warnings: snapshotWarnings([test, check].filter((each) => typeof each === 'function').join()),
     async call(run, position, actors) {
       const running = (async () => callWithContext(test, actors))();
       untilRunEnds = () => running.catch(() => {}).then(() => actors.alsoEnded()?.());
@@ -61,7 +74,13 @@ export function exploreFunction(
     },
     warn: (message) => process.emitWarning(message, 'SextetWarning'),
   };
-  return keepAlive(search(target, driver, options)).finally(endSearch);
+  return keepAlive(use(driver)).finally(endSearch);
+}
+
+function snapshotWarnings(source: string): string[] {
+  const matcher = NUMBERED_SNAPSHOT.exec(source)?.[0];
+  if (matcher === undefined) return [];
+  return [`${matcher}() records a new snapshot in each case, so wrong results pass. Compare with a fixed value.`];
 }
 
 function withTimeout(code: () => unknown, timeoutMs: number, searchEnded: Promise<void>): Call {
@@ -91,7 +110,7 @@ async function thrownBy(code: () => unknown): Promise<Thrown | null> {
 }
 
 /** Knows node:assert, Chai, Vitest, Jest and Sinon, also inside an error that wraps theirs. */
-function isAssertion(error: unknown, seen = new Set<unknown>()): boolean {
+export function isAssertion(error: unknown, seen = new Set<unknown>()): boolean {
   if (typeof error !== 'object' || error === null || seen.has(error)) return false;
   seen.add(error);
   const { name, cause, errors } = error as AggregateError;

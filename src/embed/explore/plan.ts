@@ -42,7 +42,7 @@ export class Plan {
   readonly onlySchedule: Schedule | null;
   private readonly only: Case | null = null;
   /** The faults that the options name. It is an error if one of them is impossible. */
-  private readonly named: readonly Fault[] | null;
+  readonly named: readonly Fault[] | null;
 
   constructor(
     private readonly target: Target,

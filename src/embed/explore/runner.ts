@@ -6,6 +6,7 @@ import type { Driver, Thrown } from './driver.js';
 import type { Run } from './run.js';
 import type { Schedule } from './schedule/changes.js';
 import { ScheduleRunner } from './schedule/runner.js';
+import type { Expiry } from './schedule/ttls.js';
 import type { Target } from './target.js';
 
 export interface Result {
@@ -15,6 +16,8 @@ export interface Result {
   readonly thrown: Thrown | null;
   readonly checkThrown: Thrown | null;
   readonly isInjected: boolean;
+  /** Set if the run has failed after the expiry of this key, without which the test never passes. */
+  readonly neededKey?: string | undefined;
 }
 
 /** The pauses between attempts to recover. Together they outlast the first reconnection delay of common clients. */
@@ -36,11 +39,12 @@ export class Runner {
   ) {}
 
   /** `name` is that of the case, or null for a run without a fault. */
-  async runOnce(run: Run, name: string | null, schedule?: Schedule): Promise<Result> {
+  async runOnce(run: Run, name: string | null, schedule?: Schedule, expiryAtStart?: Expiry): Promise<Result> {
     const { target, driver } = this;
     this.lastCase = name ?? this.lastCase;
     this.position = name ?? `a run without a fault${this.lastCase === null ? '' : ` after ${this.lastCase}`}`;
     const actors = new ScheduleRunner(target.servers, schedule);
+    actors.ttls.expiryAtStart = expiryAtStart;
     let result: Result;
     await actors.untilWorkersWait();
     target.checkOwned();

@@ -21,12 +21,13 @@ import type { Case } from './report.js';
 import { firstDifference, listCases, listNames, nameOf, searchError, showError, traceOf, withNotes } from './report.js';
 import { MAX_COMMANDS, Run } from './run.js';
 import { type Result, Runner } from './runner.js';
-import { scheduleName } from './schedule/changes.js';
+import { type Schedule, scheduleName } from './schedule/changes.js';
+import { showValue } from './schedule/output.js';
 import { hasFailed, ScheduleSearch } from './schedule/search.js';
 import { Target } from './target.js';
 import { Verdicts } from './verdicts.js';
 
-const RULES: Rules<ExploreOptions> = {
+export const RULES: Rules<ExploreOptions> = {
   ...PLAN_RULES,
   timeoutMs: integer(1, 2 ** 31 - 1),
   budgetMs: integer(1, 2 ** 31 - 1),
@@ -35,6 +36,8 @@ const RULES: Rules<ExploreOptions> = {
   accept: arrayOf(TEXT),
   leaks: either(BOOLEAN, integer(5, 100_000)),
 };
+
+const NO_RACES = 'Not tried: races. They need explore() with together(), in JavaScript or Python.';
 
 export async function search(given: unknown, driver: Driver, options: ExploreOptions): Promise<ExploreSummary> {
   const target = new Target(given);
@@ -47,6 +50,8 @@ class Search {
   private readonly warnings: string[] = [];
   private readonly notes: string[] = [];
   private readonly missed: Case[] = [];
+  /** For each key whose expiry has failed a case, its name if the test cannot pass without it. */
+  private readonly neededKeys = new Map<string, string | undefined>();
   private difference: string | null = null;
   private firstRunNote: string | null = null;
   private baseline = new Run(null);
@@ -64,14 +69,14 @@ class Search {
   ) {
     this.plan = new Plan(target, options);
     this.runner = new Runner(target, driver);
-    this.verdicts = new Verdicts(driver.wording, options);
+    this.verdicts = new Verdicts(driver, options);
     this.budgetEndsAt = realMonotonicMs() + (options.budgetMs ?? Infinity);
     this.schedules = new ScheduleSearch({
       verdicts: this.verdicts,
       depth: options.depth,
       skipsLongStalls: options.faults === 'all',
       budgetEndsAt: this.budgetEndsAt,
-      run: (schedule) => this.runner.runOnce(this.newRun(null), scheduleName(schedule), schedule),
+      run: (schedule) => this.runSchedule(schedule),
       recovers: async () => (await this.recover()) === null,
     });
   }
@@ -110,6 +115,22 @@ class Search {
     if (onlySchedule !== null) return this.schedules.replay(onlySchedule);
     await this.schedules.search(scheduleFaults, first, second);
     if (this.options.faults !== undefined) this.schedules.noteUnused(scheduleFaults);
+  }
+
+  /** A test that just needs a key of its setup, such as a session, fails whenever that key expires. That is no race. */
+  private async runSchedule(schedule: Schedule): Promise<Result> {
+    const { runner, neededKeys } = this;
+    const result = await runner.runOnce(this.newRun(null), scheduleName(schedule), schedule);
+    const { expiry } = result.actors.ttls;
+    if (expiry === undefined || !isFailure(result) || this.plan.named !== null) return result;
+    const id = `${expiry.call} ${expiry.rank}`;
+    if (!neededKeys.has(id)) {
+      // An application that the case has broken would fail with the key too.
+      const isNeeded =
+        (await this.recover()) === null && isFailure(await runner.runOnce(this.newRun(null), null, [], expiry));
+      neededKeys.set(id, isNeeded ? showValue(expiry.name) : undefined);
+    }
+    return { ...result, neededKey: neededKeys.get(id) };
   }
 
   private chooseCases(hasActors: boolean): PlannedCase[] {
@@ -262,6 +283,8 @@ class Search {
     const { lateCommand } = this.baseline;
     const ifLate = lateCommand?.mayBlock ? `To include it, start its worker in the ${subject}.` : 'Await its reply.';
     const warnings = [
+      ...(driver.warnings ?? []),
+      ...verdicts.warnings,
       ...this.warnings,
       this.difference ?? this.firstRunNote,
       lateCommand && `${lateCommand.text} arrived after the ${subject} had ended, so it got no fault. ${ifLate}`,
@@ -278,7 +301,8 @@ class Search {
     if (verdicts.failures.length > 0) throw verdicts.error(`${heading}.${extent}`, notes);
     const { untried } = this.plan;
     const rest = untried.length > 0 ? `\nNot tried: ${untried.join(', ')}. To include them, ${allFaults}.` : '';
-    const text = withNotes(`${heading} (${[...verdicts.faults].join(', ')}).${extent}${rest}`, notes);
+    const races = subject === 'program' && this.options.only === undefined ? `\n${NO_RACES}` : '';
+    const text = withNotes(`${heading} (${[...verdicts.faults].join(', ')}).${extent}${rest}${races}`, notes);
     if (warnings.length > 0 || this.schedules.isOverBudget) driver.warn(text);
     return { commands, cases, notes, text };
   }
@@ -294,6 +318,10 @@ function lateStartNotes(name: string, { refusesMs, firstRequest }: Run): string[
   ];
 }
 
-function errorWith(message: string, { error }: Thrown): SextetError {
+function isFailure({ thrown, checkThrown }: Result): boolean {
+  return checkThrown !== null || (thrown !== null && !thrown.isAllowed);
+}
+
+export function errorWith(message: string, { error }: Thrown): SextetError {
   return searchError(`${message}\n${showError(error)}`, [], error);
 }

@@ -2,9 +2,9 @@
 import { counted } from '../../tools/user-error.js';
 import type { SextetError } from '../error.js';
 import type { ExploreOptions, Fault } from '../public.js';
-import { type AcceptRule, parseRule, ruleFor } from './accept.js';
+import { type AcceptRule, parseRule, ruleFor, unusedRuleNote } from './accept.js';
 import { type Failure, groupByCause, OUTCOMES, outcomeOf, type TriedCase } from './causes.js';
-import type { Wording } from './driver.js';
+import type { Driver, Wording } from './driver.js';
 import { errorLines, listNames, searchError, showError, withNotes } from './report.js';
 import type { Result } from './runner.js';
 
@@ -24,33 +24,62 @@ export class Verdicts {
   private readonly accepted: string[] = [];
   private readonly allowed: Failure[] = [];
   private readonly rules: readonly AcceptRule[];
-  private readonly unusedRules: Set<AcceptRule>;
+  /** For each rule that has accepted a failure, the places in the user's code that threw. */
+  private readonly sites = new Map<AcceptRule, Set<string | undefined>>();
+  /** The cases that do not count, by the key that the test needs. */
+  private readonly leftOut = new Map<string, string[]>();
+  private readonly wording: Wording;
 
   constructor(
-    private readonly wording: Wording,
+    private readonly driver: Driver,
     private readonly options: ExploreOptions,
   ) {
+    this.wording = driver.wording;
     this.rules = (options.accept ?? []).map(parseRule);
-    this.unusedRules = new Set(options.only === undefined ? this.rules : []);
   }
 
   /** Records a case whose fault was injected. */
-  add(tried: TriedCase, { thrown, checkThrown }: Pick<Result, 'thrown' | 'checkThrown'>): void {
-    this.count++;
-    this.faults.add(tried.fault);
+  add(
+    tried: TriedCase,
+    { thrown, checkThrown, neededKey }: Pick<Result, 'thrown' | 'checkThrown' | 'neededKey'>,
+  ): void {
     const found: Failure[] = [];
     if (thrown !== null)
       (thrown.isAllowed ? this.allowed : found).push({ ...tried, thrown, isFromCheck: false, earlier: null });
     // The check's failure wins a tie, because the report shows it together with the function's.
     if (checkThrown !== null) found.unshift({ ...tried, thrown: checkThrown, isFromCheck: true, earlier: thrown });
-    const worst = groupByCause(found)[0]?.[0];
-    if (worst === undefined) return;
+    const failure = this.firstUnaccepted(groupByCause(found).flat());
+    if (failure !== undefined && neededKey !== undefined) {
+      if (!this.leftOut.get(neededKey)?.push(tried.name)) this.leftOut.set(neededKey, [tried.name]);
+      return;
+    }
+    this.count++;
+    this.faults.add(tried.fault);
+    if (failure !== undefined) this.failures.push(failure);
+    else if (found.length > 0) this.accepted.push(tried.name);
+  }
+
+  /** The worst failure decides. If a rule names its message, an equally bad one needs a rule of its own. */
+  private firstUnaccepted([worst, ...rest]: readonly Failure[]): Failure | undefined {
+    if (worst === undefined) return undefined;
     const rules = this.rules.filter((rule) =>
       [worst, ...(worst.changes ?? [])].some((change) => rule.matches({ ...worst, ...change })),
     );
-    for (const rule of rules) this.unusedRules.delete(rule);
-    if (rules.length > 0) this.accepted.push(tried.name);
-    else this.failures.push(worst);
+    if (rules.length === 0) return worst;
+    for (const rule of rules) {
+      this.sites.set(rule, (this.sites.get(rule) ?? new Set<string | undefined>()).add(worst.thrown.site));
+      this.driver.usedRules?.add(rule.text);
+    }
+    if (rules.some(({ hasWords }) => !hasWords)) return undefined;
+    return this.firstUnaccepted(rest.filter((each) => outcomeOf(each) === outcomeOf(worst)));
+  }
+
+  get warnings(): string[] {
+    return [...this.sites]
+      .filter(([{ hasWords }, { size }]) => hasWords && size > 1)
+      .map(
+        ([{ text }, { size }]) => `The rule '${text}' accepted failures at ${size} places. Give each its own message.`,
+      );
   }
 
   /** Completes "ran 6 cases, and …". */
@@ -64,10 +93,16 @@ export class Verdicts {
     const { accepted } = this;
     const cases = ({ length }: readonly unknown[]): string => counted(length, 'case', 'cases');
     const allowed = groupByCause(this.allowed).slice(0, MAX_CAUSES);
+    const isWhole = this.options.only === undefined && this.driver.usedRules === undefined;
     return [
       ...allowed.map((group) => `${cases(group)} ended with an allowed error: ${gistOf(group[0]!)}`),
       ...(accepted.length > 0 ? [`Accepted ${cases(accepted)}: ${listNames(accepted)}.`] : []),
-      ...[...this.unusedRules].map(({ text }) => `No failed case matches the rule '${text}'.`),
+      ...this.rules.filter((rule) => isWhole && !this.sites.has(rule)).map(({ text }) => unusedRuleNote(text)),
+      ...[...this.leftOut].map(
+        ([key, names]) =>
+          `Left out ${listNames(names)}: the test also fails if ${key} expires before the actors start. ` +
+          "To include such cases, name the fault 'expiry'.",
+      ),
     ];
   }
 

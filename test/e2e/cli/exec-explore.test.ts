@@ -38,7 +38,11 @@ test('a run that went on comes first, and the options that the report offers wor
 });
 
 test.each([
-  ['--explore --explore-commands incr,DLE --explore-faults lost-request', 0, /ran 1 case.*matches \S+ DLE/s],
+  [
+    '--explore --explore-commands incr,DLE --explore-faults lost-request',
+    0,
+    /ran 1 case.*Not tried: races.*matches \S+ DLE/s,
+  ],
   ['--explore --explore-match n:*', 1, /ran 2 cases over 2 commands, and 1 failed/],
   ['--explore --explore-match other', 1, /injected no fault/],
   ['--explore --explore-accept "* (stopped)"', 1, /and 1 failed.*Accepted 2 cases/s],

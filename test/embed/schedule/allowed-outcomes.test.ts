@@ -6,6 +6,8 @@ import { errorOf, ioredis, newServer, PATIENT } from './helpers.js';
 
 vi.setConfig({ testTimeout: 60_000 });
 
+const EXPIRY = { ...PATIENT, faults: ['expiry'] } as const;
+
 // Before the actor starts, `short` has 100 seconds left and `long` has 1,000.
 test.each([
   ['GET short', 'short', false],
@@ -40,7 +42,7 @@ test('the diagram names the other keys that expire', async () => {
   const client = ioredis(server);
   await client.multi().set('short', 1, 'EX', 100).set('long', 1, 'EX', 1000).exec();
   const read = async () => expect(await client.get('long')).toBe('1');
-  const { message } = await errorOf(explore(server, ({ together }) => together(read), PATIENT));
+  const { message } = await errorOf(explore(server, ({ together }) => together(read), EXPIRY));
   expect(message).toContain('-- long expires, along with [short] --');
 });
 
@@ -56,7 +58,7 @@ test.each([
     await client.set('b', 1, 'EX', 60);
     await together(async () => expect(await client.get('a')).toBe(await client.get('b')));
   }
-  expect((await errorOf(explore(server, run, PATIENT))).failures?.map((each) => each.case)).toEqual(cases);
+  expect((await errorOf(explore(server, run, EXPIRY))).failures?.map((each) => each.case)).toEqual(cases);
 });
 
 test('mayFail covers an error after an expiry, but not one that a race has caused', async () => {

@@ -103,7 +103,7 @@ test('the report has a column for each actor, and marks the change', async () =>
     6  SET n 1 -> OK  |
        returns        |
 `);
-  const accept = [...message.matchAll(/'([^']+ \(assertion\))'/g)].map(([, rule]) => rule!);
+  const accept = [...message.matchAll(/'([^']+ \(assertion: [^']+\))'/g)].map(([, rule]) => rule!);
   const accepted = await explore(server, countsAll(server, senders, readAndWrite), { ...PATIENT, accept });
   expect(accepted.text).toContain('all passed or were accepted');
 });

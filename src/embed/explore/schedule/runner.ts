@@ -56,7 +56,7 @@ export class ScheduleRunner {
   /** Set while crashed actors are being cancelled, so that their cleanup has no effect. */
   refusesRequests = false;
   private readonly gate = new Gate((event) => this.report(event));
-  private readonly ttls = new Ttls();
+  readonly ttls = new Ttls();
   private readonly resumes: (() => void)[] = [];
   private readonly running = new Set<Promise<unknown>>();
   private readonly crashed: number[] = [];

@@ -13,7 +13,22 @@ const RENEWS_TTL = /^(p?expire(?!.* nx$)|p?setex|getex|set(?!.* (nx|keepttl)( |$
 const IGNORES_OLD_VALUE = /^(p?setex|set(?!.* (nx|xx|get|keepttl)( |$))) /i;
 const READS_TTL = /^(p?ttl|rename|renamenx|copy) /i;
 
+/** Identifies a key in another run too, where it may have another random name. */
+export interface Expiry {
+  /** The number of the call of `together`. */
+  readonly call: number;
+  /** The key's index among the volatile keys at the start of that call, by expiry time. */
+  readonly rank: number;
+  readonly name: Buffer;
+}
+
 export class Ttls {
+  /** The key that the fault `expiry` has hit. */
+  expiry: Expiry | undefined;
+  /** A key to expire before the actors start. */
+  expiryAtStart: Expiry | undefined;
+  private call = 0;
+  private initial: VolatileKey[] = [];
   /** The keys that still have the TTL that they had before the actors started. Any part of it may have been left. */
   private old = new Map<string, VolatileKey>();
   /** The keys with a TTL from an actor, and how much later it could have been set. */
@@ -21,7 +36,11 @@ export class Ttls {
   private readonly usedBy: Map<string, KeyRef>[] = [];
 
   begin(primaries: readonly DisturbedNode[]): void {
-    this.old = new Map(primaries.flatMap(allVolatileKeys).map((key) => [idOf(key), key]));
+    this.call++;
+    this.initial = primaries.flatMap(allVolatileKeys).sort((a, b) => a.expireAt - b.expireAt);
+    if (this.expiryAtStart?.call === this.call)
+      for (const key of this.initial.splice(0, this.expiryAtStart.rank + 1)) expire(key);
+    this.old = new Map(this.initial.map((key) => [idOf(key), key]));
     this.fresh.clear();
     const clock = primaries[0]?.host.context.clock;
     // A renewal must give another expiry time, however soon it follows the set-up.
@@ -65,6 +84,8 @@ export class Ttls {
   expireUpTo(last: VolatileKey): Buffer[] {
     const keys = this.oldOf(this.old.values()).filter(({ expireAt }) => expireAt <= last.expireAt);
     for (const key of keys) expire(key);
+    const rank = this.initial.findLastIndex(({ expireAt }) => expireAt <= last.expireAt);
+    this.expiry = { call: this.call, rank, name: last.name };
     return keys.filter((key) => idOf(key) !== idOf(last)).map(({ name }) => name);
   }
 
