@@ -52,6 +52,39 @@ export function explore(
   options?: ExploreOptions,
 ): Promise<ExploreSummary>;
 
+/**
+ * Races each pair of the actions, and each action with itself. A pair fails if `state` ends as in neither serial order.
+ * The summary adds up the searches of all pairs.
+ *
+ * @example
+ * const client = new Redis(server.url);
+ * await explorePairs(server, {
+ *   actions: { visit: () => client.incr('visits'), clear: () => client.del('visits') },
+ *   state: () => client.get('visits'),
+ * });
+ */
+export function explorePairs<T>(target: Server | Cluster, options: ExplorePairsOptions<T>): Promise<ExploreSummary>;
+
+/** The options of `explorePairs`. */
+export interface ExplorePairsOptions<T = unknown> {
+  /** Begins each run. The actions and `state` get its value. */
+  readonly setup?: () => T | Promise<T>;
+  /** The operations, by name. An action may throw, but a failed assertion fails its case. */
+  readonly actions: Readonly<Record<string, (context: T) => unknown>>;
+  /** Returns the data to compare, without generated IDs or times. */
+  readonly state: (context: T) => unknown;
+  /** Runs one case, such as `'visit+clear:race@3B'`. */
+  readonly only?: string;
+  /** Rules for known failures. `'* (assertion: visit+clear)'` accepts all states of one pair. */
+  readonly accept?: readonly string[];
+  /** As in `explore`. */
+  readonly depth?: number;
+  /** As in `explore`. */
+  readonly timeoutMs?: number;
+  /** As in `explore`, for each pair. */
+  readonly budgetMs?: number;
+}
+
 /** The argument of the function of `explore`. */
 export interface ExploreContext {
   /**
@@ -121,7 +154,7 @@ export interface ExploreOptions {
   readonly mayFail?: boolean | ((error: Error) => boolean);
   /** Runs without faults after each run, even a failed one, and before the reset. If it throws, the case fails. */
   readonly check?: () => unknown;
-  /** Rules for known failures, such as `'lost-reply INCR visits:* (assertion)'`. The report offers them. */
+  /** Rules for known failures, such as `'lost-reply INCR visits:* (assertion: 2 !== 1)'`. The report offers them. */
   readonly accept?: readonly string[];
   /** The real time after which no further case starts. Writes then get their faults first. */
   readonly budgetMs?: number;

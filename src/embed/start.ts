@@ -5,6 +5,7 @@
 import { RealHost } from '../server/real-host.js';
 import { withCallerStack } from './error.js';
 import { exploreFunction } from './explore/function.js';
+import { searchPairs } from './explore/pairs.js';
 import { search } from './explore/search.js';
 import { StepwiseSearch } from './explore/stepwise.js';
 import { InMemoryTarget } from './in-memory.js';
@@ -62,6 +63,9 @@ export const startSentinel: typeof api.startSentinel = (options = {}) =>
 
 export const explore: typeof api.explore = (target, test, options = {}) =>
   withCallerStack(() => exploreFunction(target, test, options));
+
+export const explorePairs: typeof api.explorePairs = (target, options) =>
+  withCallerStack(() => searchPairs(target, options));
 
 /** For the pytest plugin, which runs the function itself. */
 export function exploreStepwise(target: unknown, options: api.ExploreOptions, hasCheck: boolean): StepwiseSearch {

@@ -7,7 +7,8 @@ import { ROOT } from './cli/cli-runner.js';
 
 const PAGE = readFileSync(join(ROOT, 'docs/FINDING-BUGS.md'), 'utf8');
 const BLOCKS = [...PAGE.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, text]) => text);
-const [shop, shopTranscript, shopFix, shopSuccess, sleeper, program, transcript, replay, fix, success] = BLOCKS;
+const [shop, shopTranscript, shopFix, shopSuccess, sleeper, pairs, pairsReport] = BLOCKS;
+const [program, transcript, replay, fix, success] = BLOCKS.slice(7);
 const [, failure] = transcript.split(/^\.\.\.\n/m);
 
 function run(input: string) {
@@ -25,6 +26,11 @@ test('a sleep hides the broken lock, and others() exposes it', () => {
   const missed = shop.replace(/^async function sellsOnce\(.*?^}\n/ms, sleeper);
   expect(run(missed).status).toBe(0);
   expect(run(missed.replace(/await new Promise.*/, 'await others();')).stderr).toContain("{ only: 'race@3B' }");
+});
+
+test('explorePairs finds the race of the shop without an assertion', () => {
+  const { stderr } = run(shop.replace('explore,', 'explorePairs,').replace(/^console\.log.*\n/m, pairs));
+  for (const part of pairsReport.split('...\n')) expect(stderr).toContain(part);
 });
 
 test('the program fails with the report on the page', () => {
