@@ -31,7 +31,7 @@ import { ADD_NODE_RULES, commonOptionsOf, restOptionsOf, WAIT_RULES } from './op
 import { freePorts } from './ports.js';
 import { EmbeddedProxy } from './proxy.js';
 import type * as api from './public.js';
-import { Relays } from './relay/relays.js';
+import { type Relayed, Relays } from './relay/relays.js';
 import { type AdvancedTime, isPortInUse, type NodeSnapshot, type TestServer } from './server.js';
 import { functionsCommand, restoreCommand } from './server-state.js';
 import { Snapshots } from './snapshots.js';
@@ -550,7 +550,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     for (const node of this.nodes) if (node.isRunning) node.disturb(command, disturbance);
   }
 
-  relay<T>(target: T): Promise<T> {
+  relay<T>(target: T): Promise<Relayed<T>> {
     return this.relays.open(target);
   }
 

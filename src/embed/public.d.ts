@@ -497,12 +497,8 @@ export interface Server {
   /**
    * Opens a loopback port that leads to another service, such as a database, and returns the URL or object with that
    * address. Inside `together`, `explore` orders the requests and replies on it along with the Redis commands.
-   *
-   * @example
-   * const pool = new Pool({ connectionString: await server.relay(process.env.DATABASE_URL) });
    */
-  relay(target: string): Promise<string>;
-  relay<T extends { host: string; port: number }>(target: T): Promise<T>;
+  relay<T extends string | { host: string; port: number }>(target: T): Promise<T extends string ? string : T>;
   /**
    * Freezes the server, like SIGSTOP. Connections stay open but get no replies, and the other nodes of a cluster
    * eventually mark the node as failed. Not supported with `isolation: 'process'` on Windows.
@@ -687,8 +683,7 @@ export interface Cluster {
   /** Closes the connections of all clients to the nodes that are not down, and returns their number. */
   dropConnections(): Promise<number>;
   /** Lets `explore` order the requests to another service, like `Server.relay()`. */
-  relay(target: string): Promise<string>;
-  relay<T extends { host: string; port: number }>(target: T): Promise<T>;
+  relay<T extends string | { host: string; port: number }>(target: T): Promise<T extends string ? string : T>;
   /**
    * Adds a node and waits for the cluster to settle. A new primary has no slots until `moveSlot()` gives it some.
    *

@@ -34,7 +34,7 @@ import type {
   ServerOptions,
   Snapshot,
 } from './public.js';
-import { Relays } from './relay/relays.js';
+import { type Relayed, Relays } from './relay/relays.js';
 import { captureState, type KeyRecorder, type RestoreScope, restoreState, type ServerState } from './server-state.js';
 import { Snapshots } from './snapshots.js';
 import { checkArgument, DURATION } from './validate.js';
@@ -412,7 +412,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     this.instance?.clearDisturbances();
   }
 
-  relay<T>(target: T): Promise<T> {
+  relay<T>(target: T): Promise<Relayed<T>> {
     return this.relays.open(target);
   }
 

@@ -8,6 +8,8 @@ import { HOST } from '../ports.js';
 import { Link } from './link.js';
 import { type Address, parseTarget } from './target.js';
 
+export type Relayed<Target> = Target extends string ? string : Target;
+
 const SOCKET_OPTIONS = { noDelay: true, allowHalfOpen: true };
 const CONNECT_TIMEOUT_MS = 4000;
 
@@ -41,18 +43,18 @@ export class Relays {
 
   constructor(private readonly checkNotClosed: () => void) {}
 
-  open<T>(target: T): Promise<T> {
+  open<T>(target: T): Promise<Relayed<T>> {
     return apiCall(async () => {
       const { host, port, through } = parseTarget(target);
       const name = `${host}:${port}`;
       await checkNextTick();
       // A test that overwrites DATABASE_URL passes the relay's own address the next time.
-      for (const relay of this.all) if (name === `${HOST}:${await relay.port}`) return target;
+      for (const relay of this.all) if (name === `${HOST}:${await relay.port}`) return target as Relayed<T>;
       const find = (): Relay | undefined => this.all.find((relay) => relay.name === name);
       if (find() === undefined) await checkReachable({ host, port });
       this.checkNotClosed();
       if (find() === undefined) this.all.push(new Relay({ host, port }, name));
-      return through(await find()!.port) as T;
+      return through(await find()!.port) as Relayed<T>;
     });
   }
 
