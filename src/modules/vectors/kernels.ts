@@ -5,7 +5,7 @@
  * target with a batch of vectors, whose addresses it replaces with the results. Vectors are padded with zeros to a
  * multiple of 16 bytes.
  */
-import { assembleModule } from '../../scripting/wasm/assembler.js';
+import { assembleModule } from '../../base/wasm-assembler.js';
 import { MissingFeatureError } from '../../keyspace/memory/segment-pool.js';
 
 export interface Kernel {

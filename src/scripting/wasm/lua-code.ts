@@ -21,8 +21,9 @@
  * new binary and derive every index, pattern and offset again.
  */
 
-import { assembleBody, prepend } from './assembler.js';
-import { addFunctions, mapBodies, mapInstructions, OP, replaceOnce } from './instructions.js';
+import { assembleBody, prepend } from '../../base/wasm-assembler.js';
+import { addFunctions, mapBodies, mapInstructions, OP } from '../../base/wasm-instructions.js';
+import { replaceOnce } from './replace-once.js';
 import { ALLOCATE, FORMAT_INTEGER, L_ALLOC } from './lua-fast-paths.js';
 import { FIRST_ADDED, JSON_FUNCTIONS } from './lua-json.js';
 import { countLoops } from './lua-loops.js';

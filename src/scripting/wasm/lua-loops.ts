@@ -17,7 +17,8 @@
  *
  * The function indexes and addresses are valid only for the pinned binary. lua-code.ts describes the risk.
  */
-import { replaceOnce, mapInstructions, leb128, OP } from './instructions.js';
+import { mapInstructions, leb128, OP } from '../../base/wasm-instructions.js';
+import { replaceOnce } from './replace-once.js';
 
 // biome-ignore format: a table
 const ENDLESS: ReadonlyMap<number, number> = new Map([

@@ -6,7 +6,7 @@
  */
 import { GLOBALS, Lua } from '../lua.js';
 import { SANDBOX, SANDBOX_NAME } from '../sandbox.js';
-import { leb128 } from './instructions.js';
+import { leb128 } from '../../base/wasm-instructions.js';
 import { patchLua } from './lua-code.js';
 
 const CUSTOM_SECTION = 0;

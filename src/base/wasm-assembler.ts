@@ -3,7 +3,7 @@
  * folded instructions, named locals and labels, functions by index, and line comments. As an extension, the operand
  * `$name` stands for `(local.get $name)`, and `7` for `(i32.const 7)`. V8 validates the result.
  */
-import { leb128, OP, splitLocals } from './instructions.js';
+import { leb128, OP, splitLocals } from './wasm-instructions.js';
 
 type Expression = string | Expression[];
 
