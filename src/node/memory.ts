@@ -19,9 +19,9 @@ import { ExpiryCycle } from './time/expiry-cycle.js';
 
 /**
  * The baseline memory usage reported for an empty server. It approximates the command table, the directive table and
- * the shared buffers.
+ * the shared buffers. With a slot directory and an expiry index, it must leave room for keys under `maxmemory 1mb`.
  */
-const BASE_BYTES = 1024 * 1024;
+const BASE_BYTES = 384 * 1024;
 /**
  * Measuring client memory iterates over all clients, so the result is cached. The cache lifetime in ms is the number of
  * clients divided by this value.
@@ -249,8 +249,8 @@ export class Memory {
 
   private evictionCycle(overhead: number): boolean {
     if (this.eviction.policy === 'noeviction') return false;
-    const since = this.host.monotonicMs();
-    const enough = this.evict(overhead, since + this.evictionLimitMs());
+    const since = this.onCycle === null ? 0 : this.host.monotonicMs();
+    const enough = this.evict(overhead);
     this.engine.changes?.endDeletions();
     this.onCycle?.('eviction-cycle', this.host.monotonicMs() - since);
     return enough;
@@ -271,11 +271,14 @@ export class Memory {
     return { current, total: this.exceededMs + current };
   }
 
-  private evict(overhead: number, until: number): boolean {
+  /** Most calls evict one key, so the clock is first read after 16 keys, and the time limit starts there. */
+  private evict(overhead: number): boolean {
     const { maxmemory, lazyfreeLazyEviction } = this.config;
     const { arena } = this.engine;
+    let until = 0;
     for (let n = 1; overhead + arena.used + this.usageOf.modules() > maxmemory; n++) {
       if (!this.eviction.evictOne(lazyfreeLazyEviction)) return this.engine.lazyFree.pending > 0;
+      if (n === 16) until = this.host.monotonicMs() + this.evictionLimitMs();
       if (n % 16 === 0 && this.host.monotonicMs() > until) {
         this.evictSoon();
         return true;

@@ -23,7 +23,7 @@ export const FAULTS = [
   ['lagging-replica-evicts-keys',    'node/memory.ts',                         'Math.min(this.usageOf.backlog(), this.config.replBacklogSize)', 'this.usageOf.backlog()',                    'node/replication/limits'],
   ['directories-stay-for-good',      'node/memory.ts',                         '% FREE_DIRECTORIES_TICKS === 0',                                      '% FREE_DIRECTORIES_TICKS < 0',                    'node/maxmemory'],
   ['shut-valve-opens',               'node/replication/read-throttle.ts',              'if (isYielding && !isPaused)',                                    'if (isYielding)',                           'node/replication/slices'],
-  ['pool-of-another-policy',         'keyspace/maintenance/eviction.ts',       'if (policy !== this.currentPolicy) this.pooled = 0;', '',                               'node/maxmemory'],
+  ['pool-of-another-policy',         'keyspace/maintenance/eviction.ts',       'return;\n    this.pool.clear();', 'return;',                               'node/maxmemory'],
   ['keys-die-in-a-pause',            'node/node.ts',                           '!isPaused && !isReplica && !this.config',                     '!isReplica && !this.config',              'commands/connection/client node/connections'],
   ['shorter-pause-wins',             'node/command-checks.ts',                           'until: Math.max(a.until, b.until)',                            'until: b.until',                           'commands/connection/client node/connections'],
   ['answers-who-is-mute',            'node/blocking/blocking.ts',              'if (!waiter.isMute) for',                                      'for',                                      'node/blocking'],

@@ -251,7 +251,7 @@ describe('INFO values', () => {
       server.connect();
     }
     server.advance(1000);
-    client.cmd('CONFIG SET maxmemory 1mb');
+    client.cmd('CONFIG SET maxmemory 1');
     client.cmd('CONFIG SET maxmemory 0');
     expect(counted()).toEqual(COUNTERS);
     client.cmd('CONFIG RESETSTAT');

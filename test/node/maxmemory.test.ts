@@ -7,8 +7,8 @@ import { describe, expect, test } from 'vitest';
 import { TestNode, type TestConnection } from '../support/test-node.js';
 
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n";
-/** An empty server reports 1 MB, and the slot directory of a database takes 256 KB. */
-const LIMIT = 2 * 1024 * 1024;
+/** An empty server reports 384 KB, and the slot directory of a database takes 256 KB. */
+const LIMIT = 1408 * 1024;
 const VALUE = 'v'.repeat(1000);
 
 function serverOf(policy: string) {
@@ -25,6 +25,12 @@ function fill(client: TestConnection, ...how: readonly string[]): number {
   for (let i = 0; i < 2000; i++) if (client.run('SET', `key:${i}`, VALUE, ...how) === OOM) return i;
   return 2000;
 }
+
+test.each(['noeviction', 'allkeys-lru', 'volatile-ttl'])('maxmemory 1mb has room for keys under %s', (policy) => {
+  const client = new TestNode('maxmemory 1mb', `maxmemory-policy ${policy}`).connect();
+  expect(fill(client, 'EX', '100') < 2000).toBe(policy === 'noeviction');
+  expect(Number(client.cmd('DBSIZE').slice(1))).toBeGreaterThan(200);
+});
 
 describe('noeviction', () => {
   test('rejects only the commands that need memory', () => {

@@ -1,10 +1,11 @@
 /**
  * Chooses and evicts keys when `maxmemory` is reached (`performEvictions`).
  *
- *   sample a few random keys ──▶ pool of the 16 best candidates ──▶ evict the best that still exists
+ *   sample a few keys ──▶ pool of the 16 best candidates ──▶ evict the best that still exists
  *
  * The pool persists between calls, so a few samples per call approximate true LRU, LFU or TTL order. It identifies a
- * key by slot, hash and address. A key whose entry has moved since is skipped. The random policies take one sample.
+ * key by slot, hash and address. A key that has moved or been used since is skipped. The random policies take one
+ * sample.
  *
  * Every key that the policy allows is equally likely to be sampled, whatever its slot. The volatile policies draw from
  * the expiry index, so they never read a key without a TTL.
@@ -19,10 +20,10 @@ import { EXTRA, HASH, NEXT, NONE, SEG_MASK, SEG_SHIFT } from '../entry.js';
 import { EVENT } from '../events.js';
 import type { Database } from '../database.js';
 import { expireIfNeeded, nextSlot, randomVisibleSlot } from '../scan.js';
-import { isCrowded, SampleStarts } from './sample-starts.js';
+import { type Candidate, EvictionPool } from './eviction-pool.js';
+import { KeySweep, type Ranking } from './key-sweep.js';
 import { VolatileSamples } from './volatile-samples.js';
 
-const POOL_SIZE = 16;
 /** With fewer keys, the runs of a batch of samples would often overlap, so each sample is drawn separately. */
 const MANY_KEYS = 2048;
 
@@ -38,14 +39,6 @@ export type Policy =
   | 'volatile-random'
   | 'volatile-ttl';
 
-class Candidate {
-  staleness = 0;
-  database = 0;
-  slot = 0;
-  hash = 0;
-  entry = NONE;
-}
-
 function randomVolatileSlot(db: Database): number {
   db.volatileKeys.locate(Math.floor(db.engine.random() * db.volatileCount));
   return db.volatileKeys.selectedSlot;
@@ -55,22 +48,18 @@ function volatileKeysInSlot(db: Database, slot: number): number {
   return db.volatileKeys.countIn(slot);
 }
 
-export class Eviction {
+export class Eviction implements Ranking {
   private currentPolicy: Policy = 'noeviction';
   /** The number of keys to sample per database (`maxmemory-samples`). */
   samples = 5;
-  /** The first `pooled` elements are in use, sorted with the best candidate last. */
-  private readonly pool = Array.from({ length: POOL_SIZE }, () => new Candidate());
-  private pooled = 0;
+  private readonly pool = new EvictionPool();
   private nextDatabase = 0;
   private volatileOnly = false;
   private isRandom = false;
+  private isByTtl = false;
   /** Indexed by database. An element is created when the database is first sampled. */
-  private readonly starts: SampleStarts[] = [];
+  private readonly sweeps: KeySweep[] = [];
   private readonly volatileSamples: VolatileSamples[] = [];
-  /** The first bucket that `sampleNeighbours` has not read. */
-  private endSlot = 0;
-  private endBucket = 0;
 
   constructor(private readonly engine: Engine) {}
 
@@ -78,26 +67,29 @@ export class Eviction {
     return this.currentPolicy;
   }
 
-  /** A change empties the pool, because the candidates were ranked by the old policy. */
+  /** A change drops the candidates, because they were ranked by the old policy. */
   set policy(policy: Policy) {
-    if (policy !== this.currentPolicy) this.pooled = 0;
+    if (policy === this.currentPolicy) return;
+    this.pool.clear();
+    this.sweeps.length = 0;
     this.currentPolicy = policy;
     this.volatileOnly = policy.startsWith('volatile');
     this.isRandom = policy.endsWith('random');
+    this.isByTtl = policy === 'volatile-ttl';
   }
 
   /** Evicts one key. Returns false if the policy allows none to be evicted. */
   evictOne(lazily: boolean): boolean {
     if (this.policy === 'noeviction') return false;
-    while (this.isRandom ? this.sampleNext() : this.sampleAll())
-      while (this.pooled > 0) {
-        const candidate = this.pool[--this.pooled];
-        const db = this.engine.database(candidate.database);
-        if (this.engine.importing?.has(candidate.slot)) continue;
-        if (!this.exists(db, candidate) || !this.isEvictable(db, candidate.entry)) continue;
-        this.evict(db, candidate.entry, db.slotTable(candidate.slot), lazily);
-        return true;
-      }
+    while (this.isRandom ? this.sampleNext() : this.sampleAll()) {
+      const candidate = this.pool.take();
+      const db = this.engine.database(candidate.database);
+      if (this.engine.importing?.has(candidate.slot)) continue;
+      if (!this.exists(db, candidate) || !this.isEvictable(db, candidate.entry)) continue;
+      if (this.stalenessOf(db, candidate.entry) < candidate.staleness) continue;
+      this.evict(db, candidate.entry, db.slotTable(candidate.slot), lazily);
+      return true;
+    }
     return false;
   }
 
@@ -146,7 +138,7 @@ export class Eviction {
   /** Refills the pool from the next database that has candidates, in round-robin order. */
   private sampleNext(): boolean {
     const { databaseCount } = this.engine;
-    this.pooled = 0;
+    this.pool.clear();
     for (let i = 0; i < databaseCount; i++)
       if (this.sample(this.engine.database(this.nextDatabase++ % databaseCount))) return true;
     return false;
@@ -158,7 +150,8 @@ export class Eviction {
     if (count === 0) return false;
     const wanted = this.isRandom ? 1 : this.samples;
     if (importing === null && count <= wanted) this.sampleEveryKey(db);
-    else if (count === db.size && count >= MANY_KEYS && !this.isRandom) this.sampleRuns(db);
+    else if (count === db.size && count >= MANY_KEYS && !this.isRandom)
+      (this.sweeps[db.index] ??= new KeySweep(db, this)).sample(this.pool, wanted);
     else
       for (let left = wanted; left > 0; left--) {
         if (this.volatileOnly) this.sampleVolatileKey(db);
@@ -174,7 +167,7 @@ export class Eviction {
         const e = volatileKeys.select(rank);
         this.consider(db, volatileKeys.selectedSlot, e);
       }
-    else this.sampleNeighbours(db, nextSlot(db, -1), 0, db.size);
+    else for (let slot = nextSlot(db, -1); slot < SLOT_COUNT; slot = nextSlot(db, slot)) this.sampleSlot(db, slot);
   }
 
   private sampleAnyKey(db: Database): void {
@@ -194,77 +187,26 @@ export class Eviction {
     this.consider(db, slot, volatileKeys.entryAt(slot, Math.floor(random() * volatileKeys.countIn(slot))));
   }
 
-  /** Samples runs of neighbouring keys in a large database in which every key may be evicted. */
-  private sampleRuns(db: Database): void {
-    const starts = (this.starts[db.index] ??= new SampleStarts(db));
-    for (let left = this.samples; left > 0; ) {
-      starts.next(this.samples);
-      const { slot, bucket, quota } = starts;
-      const seen = this.sampleNeighbours(db, slot, bucket, isCrowded(db, slot) ? 1 : Math.min(left, quota));
-      starts.continueAt(this.endSlot, this.endBucket, seen);
-      left -= seen;
-    }
-  }
-
-  /**
-   * Samples at least `enough` keys from adjacent buckets, starting at `bucket` of `slot`. This is much faster than
-   * picking each key at random. Returns the number of keys sampled.
-   */
-  private sampleNeighbours(db: Database, slot: number, bucket: number, enough: number): number {
-    for (let seen = 0; ; bucket = 0) {
-      seen += this.sampleSlot(db, slot, bucket, enough - seen);
-      if (seen >= enough) return seen;
-      slot = nextSlot(db, slot);
-      if (slot === SLOT_COUNT) slot = nextSlot(db, -1);
-    }
-  }
-
-  /**
-   * Samples whole buckets of a slot, from bucket `first` on, until at least `enough` keys are seen or the buckets run
-   * out. Returns the number of keys sampled.
-   */
-  private sampleSlot(db: Database, slot: number, first: number, enough: number): number {
+  private sampleSlot(db: Database, slot: number): void {
     const { tables } = this.engine;
     const t = db.slotTable(slot);
-    const buckets = tables.bucketCount(t);
-    let seen = 0;
-    let bucket = first;
-    for (; bucket < buckets && seen < enough; bucket++)
-      for (let e = tables.bucketHead(t, bucket); e !== NONE; e = this.wordOf(e, NEXT)) {
-        this.consider(db, slot, e);
-        seen++;
-      }
-    this.endSlot = slot;
-    this.endBucket = bucket;
-    return seen;
+    for (let bucket = 0; bucket < tables.bucketCount(t); bucket++)
+      for (let e = tables.bucketHead(t, bucket); e !== NONE; e = this.wordOf(e, NEXT)) this.consider(db, slot, e);
   }
-
-  // ── the pool ──────────────────────────────────────────────────────────────
 
   private consider(db: Database, slot: number, e: number): void {
     const staleness = this.stalenessOf(db, e);
-    const { pool, pooled } = this;
-    if (pooled === POOL_SIZE && staleness <= pool[0].staleness) return;
-    let at = 0;
-    while (at < pooled && pool[at].entry !== e) at++;
-    if (at === POOL_SIZE)
-      at = 0; // replace the worst candidate
-    else if (at === pooled) this.pooled++;
-    const candidate = pool[at];
-    for (; at > 0 && pool[at - 1].staleness > staleness; at--) pool[at] = pool[at - 1];
-    for (; at + 1 < this.pooled && pool[at + 1].staleness < staleness; at++) pool[at] = pool[at + 1];
-    pool[at] = candidate;
-    candidate.staleness = staleness;
-    candidate.database = db.index;
-    candidate.slot = slot;
-    candidate.hash = this.wordOf(e, HASH);
-    candidate.entry = e;
+    if (this.pool.accepts(staleness)) this.pool.add(staleness, db.index, slot, this.wordOf(e, HASH), e);
   }
 
-  private stalenessOf(db: Database, e: number): number {
+  stalenessOf(db: Database, e: number): number {
     if (this.isRandom) return 0;
-    if (this.policy === 'volatile-ttl') return -db.expireAt(e);
-    const { usageClock, usage, now } = this.engine;
-    return usageClock.staleness(usage, db.meta(e) & ~0xff, now);
+    if (this.isByTtl) return -db.expireAt(e);
+    const { engine } = this;
+    const bits = db.meta(e) & ~0xff;
+    // `usageBits` is the current LRU clock, which saves a division for each sample.
+    return engine.usage === 'lru'
+      ? (engine.usageBits - bits) >>> 8
+      : -engine.usageClock.frequency(bits, engine.now) | 0;
   }
 }

@@ -65,11 +65,6 @@ export class Usage {
   idleSeconds(bits: number, now: number): number {
     return (Math.floor(now / 1000) - (bits >>> 8)) & CLOCK_MASK;
   }
-
-  /** The eviction score of a key. Keys with higher scores are evicted first. */
-  staleness(kind: UsageKind, bits: number, now: number): number {
-    return kind === 'lru' ? this.idleSeconds(bits, now) : LFU_MAX - this.frequency(bits, now);
-  }
 }
 
 function minuteOf(now: number): number {
