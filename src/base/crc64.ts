@@ -15,7 +15,7 @@ const POLYNOMIAL_LO = 0xac4bc9b5;
 const TABLE_WORDS = 512;
 const STEP = 8;
 /** The kernel takes time to start and reserves address space, so only a long input uses it, and only for long parts. */
-const KERNEL_AFTER_BYTES = 4 << 20;
+const KERNEL_AFTER_BYTES = 256 << 10;
 const KERNEL_PART_BYTES = 1024;
 
 let kernel: CrcKernel | null | undefined;

@@ -119,8 +119,8 @@ export interface ByteLink {
 export interface Files {
   /** Returns the contents of a file, or null if it does not exist. Throws `FileError` for any other error. */
   read(path: string): Uint8Array | null;
-  /** Reads `length` bytes from `offset`, or fewer if the file ends first. */
-  readPart(path: string, offset: number, length: number): Uint8Array;
+  /** Reads `length` bytes from `offset`, or fewer if the file ends first. The result may be a part of `scratch`. */
+  readPart(path: string, offset: number, length: number, scratch?: Uint8Array): Uint8Array;
   /** The size of a file in bytes, or null if it does not exist. */
   size(path: string): number | null;
   /** Creates or replaces a file. The contents are not durable until `sync` is called. */

@@ -1,5 +1,5 @@
 /**
- * LZF compression for strings in RDB files. It makes the same choices as liblzf, so the output is identical.
+ * LZF compression for RDB strings. `LzfCompressor` makes the same choices as liblzf, so the output is identical.
  *
  *   000LLLLL  L+1 bytes                     a literal run of 1 to 32 bytes
  *   LLLooooo oooooooo                       copy L+2 bytes (3 to 8) from o+1 bytes back
@@ -12,6 +12,7 @@
  * bytes before `q`.
  */
 import { viewOf } from './bytes.js';
+import { createLzfKernel, KERNEL_MAX_BYTES, type LzfKernel } from './lzf-kernel.js';
 
 const HASH_SLOTS = 1 << 16;
 const MAX_RUN = 32;
@@ -31,6 +32,21 @@ export const LZF_MAX_RATIO = 88;
 
 const NO_BYTES = new Uint8Array(0);
 const NO_TABLE = new Int32Array(0);
+
+/** The kernel takes time to start and reserves address space, so it is used only after this many bytes. */
+const KERNEL_AFTER_BYTES = 256 << 10;
+/** For a shorter output, the copies to and from the kernel cost more than it saves. */
+const KERNEL_DECOMPRESSES_FROM = 128;
+
+let kernel: LzfKernel | null | undefined;
+let decompressedBytes = 0;
+
+/** Returns the kernel if it is available, can take `n` bytes, and pays off for a caller that has had `totalBytes`. */
+export function lzfKernelFor(n: number, totalBytes: number): LzfKernel | null {
+  if (n > KERNEL_MAX_BYTES || totalBytes <= KERNEL_AFTER_BYTES) return null;
+  if (kernel === undefined) kernel = createLzfKernel();
+  return kernel;
+}
 
 export class LzfCompressor {
   /** The output of the last `compress` call, starting at offset 0. */
@@ -186,6 +202,12 @@ function copyEight(to: DataView, q: number, from: DataView, p: number): void {
  * Decompresses `n` bytes into `out`. Returns false if the input is corrupt or does not yield exactly `length` bytes.
  */
 export function lzfDecompress(src: Uint8Array, off: number, n: number, out: Uint8Array, length: number): boolean {
+  if (decompressedBytes <= KERNEL_AFTER_BYTES) decompressedBytes += length;
+  const fast = length < KERNEL_DECOMPRESSES_FROM ? null : lzfKernelFor(Math.max(n, length), decompressedBytes);
+  return fast === null ? decompressInJs(src, off, n, out, length) : fast.decompress(src, off, n, out, length);
+}
+
+export function decompressInJs(src: Uint8Array, off: number, n: number, out: Uint8Array, length: number): boolean {
   const end = off + n;
   let p = off;
   let q = 0;

@@ -1,5 +1,5 @@
 /**
- * Assembles the fast paths of the Lua binary and the vector kernels. It reads a subset of the WebAssembly text format:
+ * Assembles kernels and the fast paths of the Lua binary. It reads a subset of the WebAssembly text format:
  * folded instructions, named locals and labels, functions by index, and line comments. As an extension, the operand
  * `$name` stands for `(local.get $name)`, and `7` for `(i32.const 7)`. V8 validates the result.
  */
@@ -18,7 +18,7 @@ const OPCODES: Readonly<Record<string, number>> = {
   'i64.eqz': 0x50, 'i64.ge_u': 0x5a, 'f64.ne': 0x62,
   'i32.clz': 0x67, 'i32.add': 0x6a, 'i32.sub': 0x6b, 'i32.mul': 0x6c,
   'i32.and': 0x71, 'i32.or': 0x72, 'i32.shl': 0x74, 'i32.shr_u': 0x76,
-  'i64.add': 0x7c, 'i64.mul': 0x7e, 'i64.div_u': 0x80, 'i64.rem_u': 0x82,
+  'i64.ctz': 0x7a, 'i64.xor': 0x85, 'i64.add': 0x7c, 'i64.mul': 0x7e, 'i64.div_u': 0x80, 'i64.rem_u': 0x82,
   'i32.wrap_i64': 0xa7, 'i64.extend_i32_u': 0xad, 'i64.trunc_f64_s': 0xb0, 'f64.convert_i64_s': 0xb9,
   'f64.store': 0x39, 'f32.add': 0x92, 'f64.add': 0xa0, 'f64.convert_i32_s': 0xb7, 'f64.promote_f32': 0xbb,
 };

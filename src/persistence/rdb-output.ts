@@ -10,7 +10,7 @@
  */
 import { copyBytes, viewOf } from '../base/bytes.js';
 import { Crc64 } from '../base/crc64.js';
-import { LzfCompressor } from '../base/lzf.js';
+import { LzfCompressor, lzfKernelFor } from '../base/lzf.js';
 import { parseInteger } from '../base/numbers.js';
 import type { Slice } from '../base/slice.js';
 import { INTSET_HEADER } from '../keyspace/types/structures/intset.js';
@@ -38,6 +38,8 @@ export class RdbOutput {
   readonly crc = new Crc64();
   /** False while a client is waiting for the output, because compression makes writing ten times slower. */
   mayCompress = true;
+  /** Programs compare DUMP payloads, so those need liblzf's exact output. A file may use a faster compressor. */
+  matchesLiblzf = true;
   format: RdbFormat = RDB_FORMATS[10];
   /** Called before a value is written that sextet could not read back. */
   onUnloadable: ((reason: string) => void) | null = null;
@@ -50,6 +52,7 @@ export class RdbOutput {
   private framed = NO_BYTES;
   private framedView = viewOf(NO_BYTES);
   private readonly lzf = new LzfCompressor();
+  private lzfInputBytes = 0;
 
   constructor(private readonly options: OutputOptions) {}
 
@@ -207,7 +210,8 @@ export class RdbOutput {
   /** Writes a string in the LZF encoding. Returns false and writes nothing if that is off or exceeds `maxBytes`. */
   compressed(u8: Uint8Array, view: DataView, off: number, n: number, maxBytes: number): boolean {
     if (!this.mayCompress || !this.options.compress) return false;
-    const { lzf } = this;
+    this.lzfInputBytes += n;
+    const lzf = this.matchesLiblzf ? this.lzf : (lzfKernelFor(n, this.lzfInputBytes) ?? this.lzf);
     const compressed = lzf.compress(u8, view, off, n, maxBytes);
     if (compressed === 0) return false;
     this.reserve(compressed + MAX_HEADER_BYTES);

@@ -48,6 +48,7 @@ export class RdbWriter implements KeyWriter {
 
   constructor(private readonly options: RdbWriterOptions) {
     this.out = new RdbOutput(options);
+    this.out.matchesLiblzf = false;
     if (options.format !== undefined) this.out.format = options.format;
     this.values = new ValueWriter(this.out);
   }

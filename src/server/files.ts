@@ -68,8 +68,8 @@ export class RealFiles implements Files {
     });
   }
 
-  readPart(path: string, offset: number, length: number): Uint8Array {
-    const bytes = Buffer.allocUnsafe(length);
+  readPart(path: string, offset: number, length: number, scratch?: Uint8Array): Uint8Array {
+    const bytes = scratch !== undefined && scratch.length >= length ? scratch : Buffer.allocUnsafe(length);
     let count = 0;
     this.withFile(path, constants.O_RDONLY, (file) => {
       count = readSync(file, bytes, 0, length, offset);

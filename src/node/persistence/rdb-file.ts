@@ -14,8 +14,11 @@ import type { Node } from '../node.js';
 import { emptyBaseAux, emptySyncAux } from '../replication/empty-snapshot.js';
 import { formatOfDataset, type RdbVersion } from '../../persistence/versions/formats.js';
 
-/** The output is written to the file whenever this many bytes have been buffered. */
-export const BUFFER_BYTES = 1024 * 1024;
+/**
+ * The output is written to the file whenever this many bytes have been buffered. It is well below MAX_IDLE_BYTES of
+ * rdb-output.ts, or the buffer would be allocated again after each write.
+ */
+export const BUFFER_BYTES = 256 * 1024;
 const WORKING_DIR = '.';
 
 export type Aux = readonly (readonly [name: string, value: string])[];

@@ -11,7 +11,7 @@ import type { FeedResult } from '../../persistence/load-types.js';
 import type { RdbLoader } from '../../persistence/rdb-reader.js';
 import type { Node } from '../node.js';
 import { KeyLoad } from './key-load.js';
-import { type Load, type LoadStep, loadAtOnce } from './load.js';
+import { CHUNK_BYTES, type Load, type LoadStep, loadAtOnce } from './load.js';
 
 const SHORT_READ = 'Short read or OOM loading DB. Unrecoverable error, aborting now.';
 /** The errors for an invalid RDB header. After one of these, Redis also logs "Invalid argument" (EINVAL). */
@@ -27,6 +27,8 @@ export class RdbLoad implements Load {
   /** True if an expired key or hash field was left out. */
   hasDropped = false;
   private head = new Uint8Array(0);
+  /** A new buffer for each step would cause page faults and full garbage collections. */
+  private readonly scratch = Buffer.allocUnsafeSlow(CHUNK_BYTES);
   private readonly keys: KeyLoad;
 
   constructor(
@@ -58,7 +60,7 @@ export class RdbLoad implements Load {
   }
 
   step(bytes: number): LoadStep {
-    const part = this.node.host.files.readPart(this.path, this.loadedBytes, bytes);
+    const part = this.node.host.files.readPart(this.path, this.loadedBytes, bytes, this.scratch);
     if (this.loadedBytes === 0) this.head = Uint8Array.from(part.subarray(0, HEAD_BYTES));
     this.loadedBytes += part.length;
     return part.length === 0 ? this.failed(SHORT_READ) : this.toLoadStep(this.keys.feed(part));
