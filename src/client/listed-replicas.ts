@@ -4,6 +4,8 @@
  *
  *   WAIT on the primary       blocks, and so puts REPLCONF GETACK into the replication stream
  *   MEET from the replica     delivers a heartbeat; the handshake ends once the other node turns out to be known
+ *
+ * A replica that sextet has launched sends that heartbeat by itself, and needs a MEET only where it had no link.
  */
 import type { NodeLine } from './cluster-nodes.js';
 

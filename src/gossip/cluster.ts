@@ -31,7 +31,7 @@ import { agreeIfCaughtUp, abortOnTimeout, onManualFailoverStart, onOffsetKnown }
 import { migrateIfNeeded, trackOrphans } from './failover/replica-migration.js';
 import { recordEmptied, onResyncOffered } from './failover/rescue.js';
 import { onVoteRequest } from './failover/voter.js';
-import { buildHeader, sendFirstPacket } from './heartbeat.js';
+import { buildHeader, sendFirstPacket, sendPongs } from './heartbeat.js';
 import { processHeartbeat, processHeader } from './process-heartbeat.js';
 import { verifyPrimary } from './members/addresses.js';
 import { processFail } from './members/failure.js';
@@ -174,6 +174,8 @@ export class Cluster {
         return onDurableInput(state.durable!, event.input, ctx);
       case 'Configured':
         return this.configure(event.options, ctx);
+      case 'AnnounceOffset':
+        return sendPongs(state, state.table.members(), ctx);
       case 'Replicated':
         return this.onReplicated(event, ctx);
       case 'ResyncOffered':

@@ -84,6 +84,11 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   readonly diagnosis: Diagnosis;
   readonly compatibility: ClusterCompatibility;
   membership: Membership | null = null;
+  /**
+   * Other nodes list a replica only once they know that its offset is not 0. Redis leaves that to the next heartbeats.
+   * `sextet up` and `startCluster` wait for it, so their replicas tell all nodes at once.
+   */
+  announcesFirstOffset = false;
   clusterApi: NodeCluster | null = null;
   redirector: Redirector | null = null;
   /** Null unless `durability quorum` is set. */
@@ -439,7 +444,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   offsetWanted(): void {
-    this.membership?.replicated(this.replication.clusterInfo);
+    this.membership?.replicated(this.replication.clusterInfo, this.announcesFirstOffset);
   }
 
   writesResumed(): void {

@@ -50,3 +50,8 @@ test('the sentinels of a settled group report the links of all replicas as up', 
     }
   }
 });
+
+test('the replicas of a new cluster become listed without a MEET', async () => {
+  for (const info of await (await start({ clock: 'manual' })).commandAll('CLUSTER', 'INFO'))
+    expect(info).not.toContain('cluster_stats_messages_meet');
+});

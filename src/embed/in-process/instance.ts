@@ -113,6 +113,7 @@ export class InProcessInstance implements Instance {
 
   private async open({ isOffline }: InstanceOptions): Promise<void> {
     const { node } = this;
+    node.announcesFirstOffset = true;
     const refusal =
       node.access.startupErrors ?? startRefusal(node.config) ?? (node.config.clusterEnabled ? node.join() : null);
     if (refusal !== null) throw new SextetError('START_FAILED', refusal.join('\n'));

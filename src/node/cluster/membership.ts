@@ -238,8 +238,11 @@ export class Membership {
   }
 
   /** Reports the replication state to the core. Called before each tick, on a write pause and before a load. */
-  replicated(facts: Omit<Replicated, 'kind'>): void {
+  replicated(facts: Omit<Replicated, 'kind'>, announcesFirstOffset: boolean): void {
+    const { role, replOffset } = this.cluster.view.table.me;
+    const isFirstOffset = role === 'replica' && replOffset === 0 && facts.offset > 0;
     this.step({ kind: 'Replicated', ...facts });
+    if (announcesFirstOffset && isFirstOffset) this.step({ kind: 'AnnounceOffset' });
   }
 
   /**

@@ -27,11 +27,12 @@ const SHUTDOWN_RETRY_MS = 500;
 
 let hasLauncher = false;
 
-/** Adds the protections that `sextet up` promises and Redis lacks. Call it after `followLauncher`. */
+/** Adds the behaviour that `sextet up` promises and Redis lacks. Call it after `followLauncher`. */
 export function protectLaunchedNode(node: Node, files: RealFiles): void {
   if (!hasLauncher) return;
   // `up` restarts a killed primary before a failover, so its AOF must have everything that its replicas have.
   node.storage.aof.log.mayPostpone = false;
+  node.announcesFirstOffset = true;
   files.dumpGuard = new DumpGuard(node.config.dbfilename, (line) => node.log('warning', line));
 }
 

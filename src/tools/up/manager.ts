@@ -82,6 +82,8 @@ export async function formCluster(
   const leftIds = initial.filter((_, i) => !isMember[i]).map(({ viewer }) => viewer);
   if (nodes.some(({ isJoining }) => isJoining)) await join(nodes, shape, progress);
   progress.step('waiting for the nodes to agree');
+  // The heartbeat with a new replica's first offset also has its role, which saves a round of MEETs.
+  if (initial.every(isFresh)) await untilReplicasListed(nodes);
   const outcome = await untilAllAgree(nodes, leftIds, progress);
   if (outcome.problems.length > 0) return outcome;
   if (!(await untilReplicasListed(nodes)))
