@@ -14,6 +14,7 @@
  *    durable            `durability quorum`, beside the plain mode and Valkey's WAIT
  *    hard-cases         expiry, eviction, memory, loading and blocking on old, skewed or huge data, beside Valkey
  *    shapes             how each cost grows from 50,000 × --scale keys to ten times that, beside Valkey
+ *    everyday           a full cache, and saving and loading JSON, beside Valkey; the start of six nodes
  *    multi-key          MGET and MSET of keys of which 63% exist, on Node.js 20 and 24, beside Valkey
  * Beside Debian's Redis 7.0.15:
  *    throughput         the default tests                 scripts          EVALSHA
@@ -39,7 +40,8 @@
  *    --scale 0.5        multiplies the number of requests
  *    --workloads a,b    these applications    --peers valkey     for applications: valkey, redis8, real (7.0) or none
  *    --cases a,b        these hard cases      --shapes a,b --operations a,b      these cells of shapes
- *    --baseline DIR     applications, hard-cases, shapes and multi-key also run the build in this checkout
+ *    --baseline DIR     applications, everyday, hard-cases, shapes and multi-key also run the build in this checkout
+ *    --release DIR      everyday compares its start times with the build in this checkout
  *    --command "node x.js {port}"             benchmarks another server instead of sextet
  */
 import { join } from 'node:path';
@@ -57,6 +59,7 @@ import { measureCopy } from './copy.mjs';
 import { measureDurable } from './durable.mjs';
 import { measureEmbedded } from './embedded/embedded.mjs';
 import { measureExplore } from './embedded/explore.mjs';
+import { measureEveryday } from './everyday.mjs';
 import { measureAof, measureFresh, measureSingle, measureTls, measureVisits } from './latency/pairs.mjs';
 import { measureFieldExpiry } from './latency/field-expiry.mjs';
 import { measureStalls } from './latency/stalls.mjs';
@@ -99,6 +102,7 @@ const { values: options } = parseCommandLine(import.meta.filename, {
     shapes: { type: 'string', default: Object.keys(SHAPES).join(',') },
     operations: { type: 'string', default: Object.keys(OPERATIONS).join(',') },
     baseline: { type: 'string' },
+    release: { type: 'string' },
   },
 });
 for (const name of ['p', 'rounds', 'keys', 'scale']) {
@@ -223,6 +227,7 @@ const measure = {
   vectors: (verdicts) => measureVectorFields({ rounds, scale: size.scale }, verdicts),
   'vector-sets': (verdicts) => measureVectorSets({ rounds, scale: size.scale }, verdicts),
   durable: (verdicts) => measureDurable({ rounds, scale: size.scale }, verdicts),
+  everyday: (verdicts) => measureEveryday({ ...options, servers: besideValkey(), rounds, scale: size.scale }, verdicts),
   'hard-cases': hardCases,
   shapes,
   'multi-key': multiKey,
