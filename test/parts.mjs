@@ -353,7 +353,7 @@ export const PARTS = [
     ci: [''],
   }),
   part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
-    ci: ['--only node,django,go'],
+    ci: ['--only node,django,fastapi,go'],
   }),
   part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', js('site.mjs')),
   part('search', 'random schemas, writes and searches beside RediSearch', js('search/differential.mjs'), {

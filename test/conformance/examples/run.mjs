@@ -2,18 +2,19 @@
  * Runs the projects in `examples/` outside the checkout, with the tarball or the wheel:
  * `node test/conformance/examples/run.mjs`.
  *
- * `--only node`, `django` and `go` share the pinned downloads of other parts. `--only fresh` gives each JavaScript
- * example its own `npm install`, as a user does.
+ * `--only node`, `django`, `fastapi` and `go` share the pinned downloads of other parts. `--only fresh` gives each
+ * JavaScript example its own `npm install`, as a user does.
  */
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { needPrograms } from '../../../scripts/apt.mjs';
 import { fetchPackages, NPM_CALL } from '../../../scripts/fetch-packages.mjs';
 import { expectMatch } from '../../support/checks.mjs';
+import { startPostgres } from '../../support/databases.mjs';
 import { PROJECT } from '../../support/launcher.mjs';
 import { withTempDir } from '../cluster/nodes.mjs';
 import { endRuns } from '../harness.mjs';
-import { expectPassed, fetchRunners, installWheel, packTarball, run } from '../installed.mjs';
+import { expectPassed, fetchPinned, fetchRunners, installWheel, packTarball, run } from '../installed.mjs';
 import { fetchForPython, PYTHON_DIR } from '../packages/install.mjs';
 import { runSuites } from '../suites.mjs';
 import { nextjsDevelopment, nextjsProduction } from './nextjs.mjs';
@@ -128,18 +129,49 @@ async function django(dir) {
   return expectPassed(await run(copyExample('django', dir), join(dir, 'venv/bin/pytest'), ['-q'], { variables }), 1);
 }
 
-async function go(app) {
+/** Makes the edit that docs/RECIPES.md suggests. */
+function plantRace(path, correct, racy) {
+  writeFileSync(path, readFileSync(path, 'utf8').replace(correct, racy));
+}
+
+async function fastapi(dir) {
+  const packages = fetchPinned('recipes', 'install --no-compile --target .');
+  await installWheel(dir);
+  const app = copyExample('fastapi', dir);
+  const postgres = await startPostgres();
+  const variables = { PYTHONPATH: packages, DATABASE_URL: postgres.url };
+  const pytest = (exitCode) => run(app, join(dir, 'venv/bin/pytest'), ['-q'], { variables, exitCode });
+  try {
+    expectPassed(await pytest(0), 1);
+    plantRace(join(app, 'prices.py'), 'incr(f"version:{item}")', 'delete(f"price:{item}:0")');
+    expectMatch(await pytest(1), /race@.*SELECT cents.*INSERT INTO.*the cache is stale/s, 'the report');
+  } finally {
+    await postgres.stop();
+  }
+}
+
+function testWithGo(app, exitCode = 0) {
   needPrograms('go');
   // Without cgo, the build needs no C compiler. Inlining and vet only add to the time of a cold build.
-  const variables = { CGO_ENABLED: '0', GOFLAGS: '-gcflags=all=-l -vet=off' };
-  expectMatch(await run(app, 'npm', ['test'], { variables }), /^--- PASS: TestLockExpires/m, 'go test');
+  return run(app, 'npm', ['test'], { exitCode, variables: { CGO_ENABLED: '0', GOFLAGS: '-gcflags=all=-l -vet=off' } });
+}
+
+async function go(app) {
+  expectMatch(await testWithGo(app), /^--- PASS: TestLockExpires/m, 'go test');
+}
+
+async function goServer(app) {
+  expectPassed(await testWithGo(app), 1);
+  plantRace(join(app, 'main.go'), 'GetDel(ctx, key).Int()', 'Get(ctx, key).Int(); client.Del(ctx, key)');
+  expectMatch(await testWithGo(app, 1), /race@.*returns 200.*returns 200/s, 'the report');
 }
 
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, endRuns);
 await runSuites('examples', ['npm', 'tar'], {
   node: (checks) => npmExamples(checks, NODE_EXAMPLES, linkPackages),
   django: (checks) => checks.check('django', () => withTempDir(django)),
-  go: (checks) => npmExamples(checks, { go }, npmInstall),
+  fastapi: (checks) => checks.check('fastapi', () => withTempDir(fastapi)),
+  go: (checks) => npmExamples(checks, { go, 'go-server': goServer }, npmInstall),
   search: (checks) => npmExamples(checks, { search }, linkSearchPackages),
   nextjs: (checks) => npmExamples(checks, { nextjs: nextjsProduction }, copyNextPackages),
   'nextjs-dev': (checks) => npmExamples(checks, { nextjs: nextjsDevelopment }, copyNextPackages),
