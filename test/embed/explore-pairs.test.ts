@@ -37,6 +37,22 @@ test.each([
   expect(text).toMatch(/raced 3 pairs in \d+ cases, and all passed\.\n.*complete/);
 });
 
+test('a serial order includes the work of a worker', async () => {
+  const { target, client, search } = await setUp();
+  const worker = ioredis(target);
+  async function work() {
+    for (;;) {
+      const [, key] = await worker.blpop('jobs', 0);
+      for (let i = 0; i < 3; i++) await worker.incr(key);
+    }
+  }
+  await worker.ping();
+  work().catch(() => {}); // ends when its client closes
+  expect((await search({ actions: { add: (key) => client.rpush('jobs', key) }, depth: 1 })).text).toContain(
+    'all passed',
+  );
+});
+
 test('a rule accepts one pair, and is unused only if no pair needs it', async () => {
   const { search } = await setUp();
   const { message } = await errorOf(search({ accept: ['* (assertion: visit+visit)', 'race DEL other'] }));

@@ -127,7 +127,13 @@ class PairSearch<T> {
     const states: string[] = [];
     const target = new Target(this.target);
     const { lateWork } = this;
-    const runNext = async (): Promise<number> => states.push(await this.stateAfter(orders[states.length]!, inTurn));
+    const runNext = async ({ together }: ExploreContext): Promise<void> => {
+      // `together` also waits for the workers that an action wakes, as it does in the search.
+      const inTurn = async (...actors: (() => unknown)[]): Promise<void> => {
+        for (const actor of actors) await together(actor);
+      };
+      states.push(await this.stateAfter(orders[states.length]!, inTurn));
+    };
     await withDriver(this.target, runNext, this.searchOptions, (driver) =>
       target.borrow(async () => {
         for (const order of orders) {
@@ -232,10 +238,6 @@ class PairSearch<T> {
     const count = this.passed.size + this.failed.size;
     return [...pairs].map(([line, names]) => (names.length === count ? line : `${listNames(names)}: ${line}`));
   }
-}
-
-async function inTurn(...actors: (() => unknown)[]): Promise<void> {
-  for (const actor of actors) await actor();
 }
 
 function ordersOf(pair: Pair): Pair[] {
