@@ -14,6 +14,7 @@ import { decodeText } from '../base/text.js';
 import type { Config } from '../node/config/config.js';
 import { asFileError } from './file-error.js';
 import type { Log, LogCopy } from './logger.js';
+import { findRunningServer } from './start/running-server.js';
 import { MAY_SPAWN, SPAWN_DENIED } from './permissions.js';
 import type { OneTimeInputs } from './start/one-time-inputs.js';
 
@@ -61,7 +62,16 @@ export function daemonize(
   child.stdin?.on('error', addError).end(inputs.serialize());
   child.on('error', addError);
   child.on('message', (report: Report) => (report.type === 'started' ? process.exit(0) : warnings.push(report.text)));
-  child.on('close', (code, signal) => {
+  child.on('close', async (code, signal) => {
+    // Redis exits with 0 before it listens, so `redis-server --daemonize yes && npm start` can be run twice.
+    const running = process.env.SEXTET_PROGRAM && code === 1 ? await findRunningServer(config) : null;
+    if (running !== null) {
+      process.stderr.write(
+        `Warning: a server already answers on ${running}. It keeps its settings, and no other was started.\n`,
+      );
+      process.exitCode = 0;
+      return;
+    }
     const summary = `The server did not start in the background (${signal ?? `exit code ${code}`}).`;
     process.stderr.write(`${[...warnings.slice(-MAX_SHOWN_WARNINGS), summary].join('\n')}\n`);
   });

@@ -75,10 +75,15 @@ export function parseCommandLine(typed: readonly string[], env: ConfigEnv): Comm
   if (defaultLike !== undefined) shorthands.like ??= findLike(defaultLike);
   const failure = loader.load(file, lines.standardInput, shorthands.lines.join('\n'), shorthands);
   if (file !== null && env.isOneTime?.(file)) config.file = null;
-  if (failure === null && shorthands.like?.rest && config.restPort !== 0 && config.restToken === '')
-    return refuse(`--like ${shorthands.like.name} needs --rest-token <token>, or --rest-port 0 for no REST endpoint`);
   const { notes } = loader;
-  return failure === null ? { ok: true, run: true, config, notes } : { ...failure, notes };
+  if (failure !== null) return { ...failure, notes };
+  if (!shorthands.like?.rest || config.restPort === 0 || config.restToken !== '')
+    return { ok: true, run: true, config, notes };
+  if (defaultLike === undefined)
+    return refuse(`--like ${shorthands.like.name} needs --rest-token <token>, or --rest-port 0 for no REST endpoint`);
+  // The variable may be meant for `up` and `exec`, which need no token.
+  config.set(config.find('rest-port')!, ['0'], { inFile: true });
+  return { ok: true, run: true, config, notes: [...notes, 'The REST endpoint is off, because rest-token is not set.'] };
 }
 
 function refuse(reason: string): CommandLine {
