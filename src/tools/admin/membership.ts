@@ -68,6 +68,16 @@ export async function librariesOf(node: CommandTarget): Promise<Buffer[] | null>
   return arrayOf(reply).map((library) => arrayOf(library).at(-1) as Buffer);
 }
 
+/** Returns what keeps a node from joining a cluster, or null if it is empty. */
+export async function contentOf(
+  node: CommandTarget & { readonly info: string },
+): Promise<'peers' | 'keys' | 'slots' | null> {
+  const { viewer, lines } = await viewOf(node);
+  if (lines.size > 1) return 'peers';
+  if (keyCountsOf(parseInfo(node.info)).size > 0 || Number(await ask(node, 'DBSIZE')) > 0) return 'keys';
+  return lines.get(viewer)?.slots.length === 0 ? null : 'slots';
+}
+
 /** Introduces an empty node to a cluster, as a replica of `primary` or as a primary without slots. */
 export async function joinCluster(
   survey: Survey,
@@ -83,30 +93,38 @@ export async function joinCluster(
     if (fieldOf(node.info, 'cluster_enabled') !== '1')
       throw new UserError(`${name} is not in cluster mode. Start it with "cluster-enabled yes"`);
     requireSameDurability(survey.nodes, node);
-    const { viewer, lines } = await viewOf(node);
-    if (lines.size > 1) throw new UserError(`${name} already belongs to a cluster. Use CLUSTER RESET to remove it`);
-    const hasKeys = keyCountsOf(parseInfo(node.info)).size > 0 || Number(await send(node, 'DBSIZE')) > 0;
-    if (hasKeys || lines.get(viewer)?.slots.length !== 0)
-      throw new UserError(`${name} has keys or slots. Only an empty node can be added`);
+    const content = await contentOf(node);
+    if (content === 'peers')
+      throw new UserError(`${name} already belongs to a cluster. Use CLUSTER RESET to remove it`);
+    if (content !== null) throw new UserError(`${name} has keys or slots. Only an empty node can be added`);
     progress.step(`introducing ${name} to the other nodes`);
     const others = survey.nodes.filter(isReachable);
     for (const { host, line } of others)
       await send(node, 'CLUSTER', 'MEET', line.host || host, line.port, line.busPort);
     await waitForAgreement([...others, node]);
     if (primary) await replicate(node, primary, [...others, node], progress);
-    else await copyLibraries(primariesOf(survey)[0], node, progress);
+    else await copyLibraries(primariesOf(survey)[0], node, (text) => progress.note(text));
   } finally {
     node.connection.close();
   }
 }
 
-/** Functions do not move with slots. A library that the node already has is never replaced. */
-async function copyLibraries(from: CommandTarget | undefined, to: CommandTarget, progress: Progress): Promise<void> {
-  for (const code of (from && (await librariesOf(from))) ?? []) {
+/**
+ * Functions do not move with slots. A library that the node already has is never replaced. Returns false if the source
+ * does not list its libraries.
+ */
+export async function copyLibraries(
+  from: CommandTarget | undefined,
+  to: CommandTarget,
+  onFailure: (text: string) => void,
+): Promise<boolean> {
+  const libraries = from ? await librariesOf(from) : null;
+  for (const code of libraries ?? []) {
     const reply = await ask(to, 'FUNCTION', 'LOAD', code);
     if (reply instanceof ReplyError)
-      progress.note(`A function library was not copied to ${to.member.name}: ${withoutArguments(reply)}`);
+      onFailure(`A function library was not copied to ${to.member.name}: ${withoutArguments(reply)}`);
   }
+  return libraries !== null;
 }
 
 /** Makes a cluster node a replica, and waits until it has synchronized and all `nodes` offer it to clients. */

@@ -5,8 +5,9 @@ import { fieldOf } from '../../../client/info.js';
 import { viewOf } from '../../../tools/admin/operations.js';
 import { isReachable, type ReachableNode, reachServer, type Survey, withSurvey } from '../../../tools/admin/survey.js';
 import { describeAccess } from '../../../tools/doctor/access.js';
-import type { Connection, Credentials } from '../../../tools/net/connection.js';
+import { Connection, type Credentials } from '../../../tools/net/connection.js';
 import { UserError } from '../../../tools/user-error.js';
+import { until } from '../../../tools/wait.js';
 import type { Terminal } from '../../terminal.js';
 import { cannotConnect, type Program } from '../program.js';
 import { linesOf } from '../repl.js';
@@ -34,6 +35,7 @@ export type Settings = Pick<Context, 'options' | 'program' | 'terminal' | 'crede
 
 /** Ends the questions if the input repeats a wrong answer forever, as `yes` does. */
 const MAX_ANSWERS = 2_000;
+const START_POLLING = { everyMs: 100, atMostMs: 10_000 };
 
 /** Unlike `formatAddress`, this puts no brackets around an IPv6 address. */
 export function nameOf({ host, port }: Address): string {
@@ -96,6 +98,19 @@ export class Context {
     this.answers ??= linesOf(process.stdin);
     const { done, value } = await this.answers.next();
     return done || ++this.answerCount > MAX_ANSWERS ? null : value.toString().trim();
+  }
+
+  /** Launch scripts sleep only as long as Redis needs to start, so a port may still refuse connections. */
+  async waitForStart(address: Address): Promise<void> {
+    const poll = (): Promise<true | null> =>
+      Connection.reach(address, this.credentials.tls, { connectTimeoutMs: 1000 }).then(
+        (connection) => {
+          connection.close();
+          return true;
+        },
+        (error: Error) => (error.message.includes('ECONNREFUSED') ? null : true), // `open` reports any failure
+      );
+    await until(poll, START_POLLING);
   }
 
   /** Connects to one node in cluster mode. */

@@ -1,6 +1,5 @@
 /** `--cluster create`, `add-node` and `del-node`. */
 import type { Address } from '../../../client/address.js';
-import { keyCountsOf, parseInfo } from '../../../client/info.js';
 import {
   affinityCost,
   BESIDE_PRIMARY_COST,
@@ -9,6 +8,8 @@ import {
   separateReplicas,
 } from '../../../tools/admin/create-plan.js';
 import {
+  contentOf,
+  copyLibraries,
   createCluster,
   leaveCluster,
   librariesOf,
@@ -18,16 +19,25 @@ import {
 import { primariesOf, replicasOf, send, spreadChanges, viewOf } from '../../../tools/admin/operations.js';
 import type { ReachableNode } from '../../../tools/admin/survey.js';
 import { PRIMARIES_FOR_FAILOVER } from '../../../tools/plan.js';
+import { describeDispute, mergeViews } from '../../../tools/topology.js';
 import { describeNode, printCheck } from './check.js';
 import { type Cluster, type Context, nameOf, Refusal } from './context.js';
 
+const NOT_EMPTY = {
+  peers: 'This one knows other nodes; CLUSTER NODES lists them.',
+  keys: 'This one has keys.',
+  slots: 'This one has slots; CLUSTER RESET releases them.',
+};
+
 async function openEmpty(context: Context, address: Address): Promise<ReachableNode> {
+  await context.waitForStart(address);
   const node = await context.open(address);
-  const refuse = (why: string): Refusal => new Refusal(`[ERR] Node ${node.member.name} is not empty. ${why}`);
-  if ((await viewOf(node)).lines.size > 1) throw refuse('It already knows other nodes; CLUSTER NODES lists them.');
-  if (keyCountsOf(parseInfo(node.info)).size > 0) throw refuse('It has keys.');
-  if (node.line.slots.length > 0) throw refuse('It has slots; CLUSTER RESET releases them.');
-  return node;
+  const content = await contentOf(node);
+  if (content === null) return node;
+  // Launchers match the words up to the comma, to recognize a cluster that exists already.
+  throw new Refusal(
+    `[ERR] Node ${node.member.name} is not empty. Either the node already knows other nodes, or it has data. ${NOT_EMPTY[content]}`,
+  );
 }
 
 export async function create(context: Context, addresses: readonly Address[]): Promise<boolean> {
@@ -54,7 +64,21 @@ export async function create(context: Context, addresses: readonly Address[]): P
   context.print('>>> Introducing the nodes with CLUSTER MEET');
   context.print('Waiting for the cluster to join\n');
   await createCluster(nodes, shards);
-  return context.withCluster(addresses[0] as Address, (cluster) => printCheck(context, cluster));
+  return printCheck(context, await clusterAt(context, addresses));
+}
+
+/** Uses the given addresses, because those that the nodes announce may work only outside their container. */
+async function clusterAt(context: Context, addresses: readonly Address[]): Promise<Cluster> {
+  const nodes = await Promise.all(addresses.map((address) => context.open(address)));
+  const { slotsCovered, disputes } = mergeViews(await Promise.all(nodes.map(viewOf)));
+  const survey = { isStandalone: false, nodes, slotsCovered, problems: disputes.map(describeDispute) };
+  return {
+    ...survey,
+    credentials: context.credentials,
+    entry: nodes[0] as ReachableNode,
+    reachable: nodes,
+    unreachable: [],
+  };
 }
 
 async function acceptsFewPrimaries(context: Context, count: number): Promise<boolean> {
@@ -105,8 +129,9 @@ function describePlanned(node: ReachableNode, shards: readonly Shard<ReachableNo
   return describeNode({ ...node, line: { ...node.line, slots } }, 0);
 }
 
-export function addNode(context: Context, address: Address, entry: Address): Promise<boolean> {
+export async function addNode(context: Context, address: Address, entry: Address): Promise<boolean> {
   context.print(`>>> Adding node ${nameOf(address)} to cluster ${nameOf(entry)}`);
+  await context.waitForStart(entry);
   return context.withCluster(entry, async (cluster) => {
     if (!(await printCheck(context, cluster))) return false;
     const primary = choosePrimary(context, cluster);
@@ -146,12 +171,12 @@ function choosePrimary(context: Context, cluster: Cluster): ReachableNode | null
 
 async function copyFunctions(context: Context, from: ReachableNode, to: ReachableNode): Promise<void> {
   context.print('>>> Copying the function libraries');
-  const libraries = await librariesOf(from);
-  if (libraries === null)
-    return context.print(`*** No functions are copied, because ${from.member.name} refuses FUNCTION LIST.`);
   if ((await librariesOf(to))?.length)
     throw new Refusal('>>> New node already contains functions. FUNCTION FLUSH deletes them.');
-  for (const code of libraries) await send(to, 'FUNCTION', 'LOAD', code);
+  const isListed = await copyLibraries(from, to, (failure) => {
+    throw new Refusal(`[ERR] ${failure}`);
+  });
+  if (!isListed) context.print(`*** No functions are copied, because ${from.member.name} refuses FUNCTION LIST.`);
 }
 
 export function deleteNode(context: Context, entry: Address, nodeId: string): Promise<boolean> {

@@ -58,6 +58,7 @@ export const CLUSTER_ALIASES: ReadonlyMap<string, string> = new Map([
   ['--cluster-use-empty-primaries', '--cluster-use-empty-masters'],
   ['--cluster-replica', '--cluster-slave'],
   ['--cluster-primary-id', '--cluster-master-id'],
+  ['--cluster-primaries-id', '--cluster-master-id'],
   ['--cluster-only-primaries', '--cluster-only-masters'],
 ]);
 
