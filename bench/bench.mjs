@@ -25,6 +25,7 @@
  *    cluster            npm start, and six idle nodes     saving           BGSAVE, AOF rewrite, loading
  *    sentinel           failover times                    modules          JSON and Bloom, beside the real modules
  *    proxy              beside nutcracker                 copy             beside a replica's full sync
+ *    client             the CPU time of the redis-cli shim
  *    resharding         moving slots with redis-cli --cluster reshard
  *    rest               the REST endpoint, beside a Node.js server that forwards through ioredis
  * Alone: embedded (the test API), stalls (event-loop stalls and their causes), field-expiry (the longest stall while a
@@ -64,6 +65,7 @@ import { measureAof, measureFresh, measureSingle, measureTls, measureVisits } fr
 import { measureFieldExpiry } from './latency/field-expiry.mjs';
 import { measureStalls } from './latency/stalls.mjs';
 import { measureConnections, measureKeys } from './memory.mjs';
+import { measureClient } from './client.mjs';
 import { measureStart } from './start.mjs';
 import { measureModules } from './modules.mjs';
 import { measureProxy } from './proxy.mjs';
@@ -241,6 +243,7 @@ const measure = {
   stalls: () => measureStalls(size),
   'field-expiry': (verdicts) => measureFieldExpiry({ scale: size.scale, start }, verdicts),
   start: (verdicts) => measureStart({ rounds: size.starts, start }, verdicts),
+  client: (verdicts) => measureClient({ rounds: size.starts, start }, verdicts),
   'first-use': (verdicts) => measureFirstUse({ rounds: size.starts }, verdicts),
   suites: () => measureSuites({ rounds: size.starts }),
   connections: (verdicts) => measureConnections({ count: size.connections, start }, verdicts),

@@ -16,8 +16,13 @@ const { join } = builtin('node:path');
 const ROOT = join(__dirname, '..');
 
 function runBundle(name) {
-  const problem = missingBundleMessage(name);
-  if (problem === '') return evaluate(name).main?.(ROOT);
+  let problem = missingBundleMessage(name);
+  try {
+    if (problem === '') return evaluate(name).main?.(ROOT);
+  } catch (error) {
+    if (error?.syscall !== 'uv_cwd') throw error;
+    problem = 'sextet: The working directory no longer exists. Change to another one.';
+  }
   process.stderr.write(`${problem}\n`);
   process.exitCode = 1;
 }

@@ -53,7 +53,7 @@ export const CLI_PARTS = {
 };
 
 /** Node's modules that are slow to load and that a plain start does not need. */
-const LAZY_BUILTINS = /^node:(child_process|crypto|dns|dns\/promises|module|tty)$/;
+const LAZY_BUILTINS = /^node:(child_process|crypto|dns|dns\/promises|module|readline|stream\/\w+|tls|tty)$/;
 
 const CORE = 'core';
 

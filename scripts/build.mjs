@@ -3,7 +3,8 @@
  *
  *   src/embed/start.ts    ─▶ dist/server.cjs                  ─▶ bin/sextet-server.js, lib/sextet.cjs
  *   src/cli/main.ts       ─▶ dist/cli.cjs                     ─▶ bin/sextet.js
- *   src/server/bundle/    ─▶ dist/loader.cjs                  ─▶ loads these two, with V8's code cache
+ *   src/cli/client/       ─▶ dist/client.cjs                  ─▶ bin/sextet.js, as the redis-cli shim
+ *   src/server/bundle/    ─▶ dist/loader.cjs                  ─▶ loads these three, with V8's code cache
  *   src/embed/public.d.ts ─▶ dist/index.d.cts                 ─▶ the types of `import 'sextet'`
  *   src/embed/lib/        ─▶ lib/                             ─▶ the package's entry points (build-lib.mjs)
  *   src/modules/NAME/     ─▶ dist/modules/NAME.cjs            ─▶ loaded when the module is needed (build-modules.mjs)
@@ -47,7 +48,17 @@ const LIBRARIES = {
   'snowball.wasm': 'node_modules/multilingual-stemmer/dist/browser/index_bg.wasm',
 };
 
-const PROGRAMS = { server: 'src/embed/start.ts', cli: 'src/cli/main.ts' };
+const PROGRAMS = { server: 'src/embed/start.ts', cli: 'src/cli/main.ts', client: 'src/cli/client/main.ts' };
+
+/** Drops each file whose exports are unused, even if it builds a table when it loads. */
+const ONLY_USED_FILES = {
+  name: 'only-used-files',
+  setup(build) {
+    build.onResolve({ filter: /^\..*\.js$/ }, ({ importer, resolveDir, path }) =>
+      importer.endsWith('.ts') ? { path: join(resolveDir, path.replace(/js$/, 'ts')), sideEffects: false } : undefined,
+    );
+  },
+};
 
 /** The loader passes these to each part. The last one is for src/embed/error.ts. */
 const PARAMETERS = 'require, module, bundleLoader, CallersError';
@@ -102,8 +113,9 @@ async function buildProgram(esbuild, plugins, name) {
   const startedAt = performance.now();
   const { CLI_PARTS, splitIntoParts } = await import('./build-parts.mjs'); // needs the build tools
   const options = { ...OPTIONS, plugins, entryPoints: [PROGRAMS[name]] };
+  if (name === 'client') options.plugins = [...plugins, ONLY_USED_FILES];
   const { outputFiles, metafile } = await esbuild.build(options);
-  const parts = splitIntoParts(outputFiles[0].text, name === 'cli' ? CLI_PARTS : undefined);
+  const parts = splitIntoParts(outputFiles[0].text, { cli: CLI_PARTS, client: {} }[name]);
   const text = requireAscii(name, joinParts(parts));
   writeAtomically(join(DIST, `${name}.cjs`), (tempPath) => writeFileSync(tempPath, text));
   const [size, ms] = [Math.round(text.length / 1024), Math.round(performance.now() - startedAt)];

@@ -254,6 +254,11 @@ export const PARTS = [
     long: ['', '--rounds 30 --source ours --target ours'],
   }),
 
+  part('cli-lines', 'generated command lines with the shim and with three real clients', js('cli/compare.mjs'), {
+    ci: ['--cases 60'],
+    long: ['--client real', '--client valkey', '--client redis8'],
+  }),
+  part('cli-official', "the official suite's unit on redis-cli, with the shim", js('cli/official.mjs'), { ci: [''] }),
   part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs'), { ci: ['--only guide'] }),
   part('drop-in', 'launch scripts and tutorials with only the shims of an installed package', js('drop-in/run.mjs'), {
     ci: ['--only script'],

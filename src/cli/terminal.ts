@@ -69,6 +69,11 @@ export class Terminal {
     this.out.write(this.isTTY ? displayText(bytes.toString('latin1').replaceAll('\r\n', '\n')) : bytes);
   }
 
+  /** Replaces the unfinished line of stdout. */
+  rewriteLine(text: string): void {
+    this.out.write(CLEAR_LINE + this.escape(text));
+  }
+
   /** Writes a line to stderr. */
   printError(text: string): void {
     this.err.write(`${this.escape(text)}\n`);

@@ -8,7 +8,7 @@ export interface Address {
 
 const MAX_PORT = 65_535;
 /** A host name, an IPv4 address, or an IPv6 address with an optional zone. */
-const HOST = /^(?:[\p{L}\p{M}\p{N}_.-]+|(?:[\da-f]{0,4}:){2,8}(?:[\da-f]{0,4}|[\d.]+)(?:%[\w.-]+)?)$/iu;
+const HOST = /^(?:[\w.-]+|(?:[\da-f]{0,4}:){2,8}(?:[\da-f]{0,4}|[\d.]+)(?:%[\w.-]+)?)$/i;
 const LOOPBACK = /^(127\.|::1$|localhost$)/;
 
 /**
@@ -23,7 +23,9 @@ export function parseAddress(text: string): Address | null {
 /** Parses an address that a user gives to connect to. Unlike one in a reply, it needs a valid host and a port. */
 export function parseServerAddress(text: string): Address | null {
   const address = parseAddress(text);
-  return address !== null && address.port > 0 && HOST.test(address.host) ? address : null;
+  if (address === null || address.port === 0) return null;
+  // V8 takes milliseconds to build the Unicode classes, so only an internationalized name pays for them.
+  return HOST.test(address.host) || /^[\p{L}\p{M}\p{N}_.-]+$/u.test(address.host) ? address : null;
 }
 
 export function formatAddress({ host, port }: Address): string {

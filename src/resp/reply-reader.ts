@@ -7,6 +7,7 @@
 import RedisParser from 'redis-parser';
 import { type Reply, ReplyError } from './reply-parser.js';
 
+export { encodeRequest } from './encode-request.js';
 export { type Reply, ReplyError } from './reply-parser.js';
 
 export interface ReplyEvents {
@@ -79,18 +80,6 @@ function isInteger(digits: string): boolean {
     if (digits.charCodeAt(i) < 48 || digits.charCodeAt(i) > 57) return false;
   return true;
 }
-
-/** Encodes a request. Byte arrays are sent unchanged and strings as UTF-8. */
-export function encodeRequest(args: readonly (string | Uint8Array)[]): Buffer {
-  const parts: Uint8Array[] = [Buffer.from(`*${args.length}\r\n`)];
-  for (const arg of args) {
-    const bytes = typeof arg === 'string' ? Buffer.from(arg) : arg;
-    parts.push(Buffer.from(`$${bytes.length}\r\n`), bytes, CRLF);
-  }
-  return Buffer.concat(parts);
-}
-
-const CRLF = Buffer.from('\r\n');
 
 /** Decodes a string reply as UTF-8. Returns null for any other reply. */
 export function textOf(reply: Reply | undefined): string | null {

@@ -2,7 +2,8 @@
  * Writes scripts that run sextet under the names of Redis' and Valkey's programs.
  *
  * A shell script ends with `exec`, so the pid, the signals and the exit code are those of sextet's process. It passes
- * its name in SEXTET_PROGRAM, for the process title and `--version`.
+ * its name in SEXTET_PROGRAM, for the process title and `--version`. NODE_OPTIONS belongs to the application that
+ * calls the script, and may load its instrumentation or open its debugger port, so the script replaces it.
  */
 import { lstatSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -89,6 +90,7 @@ sextet_node=${quote(node)}
 # An upgrade of Node.js can remove that path.
 [ -x "$sextet_node" ] || sextet_node=node
 export SEXTET_PROGRAM=${name} SEXTET_LIKE=${like === null ? `"\${SEXTET_LIKE:-${defaultLike}}"` : quote(like)}
+export NODE_OPTIONS="\${SEXTET_NODE_OPTIONS-}"
 exec "$sextet_node" ${[...flags, ...args].map(quote).join(' ')} "$@"
 `;
 }
@@ -99,6 +101,7 @@ function batchFile({ name, runtime, args, like, defaultLike }: Shim): string {
     '@echo off',
     `rem ${MARKER}`,
     'setlocal',
+    'set "NODE_OPTIONS=%SEXTET_NODE_OPTIONS%"',
     `set "SEXTET_PROGRAM=${name}"`,
     `${like === null ? 'if not defined SEXTET_LIKE ' : ''}set ${quote(`SEXTET_LIKE=${like ?? defaultLike}`)}`,
     `${[...runtime, ...args].map(quote).join(' ')} %*`,

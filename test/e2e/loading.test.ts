@@ -79,6 +79,11 @@ test('`sextet exec` compiles neither the simulator nor a second copy of the node
   expect(core!.match(/^\/\/ src\/(keyspace\/engine|node\/node|sim\/seeded\/runner)\.ts$/gm)).toBeNull();
 });
 
+test('the bundle of the redis-cli shim has no package and no other subcommand', () => {
+  const bundle = readFileSync(join(PROJECT, 'dist/client.cjs'), 'latin1');
+  expect(bundle.match(/^\/\/ (node_modules|src\/(keyspace|commands|cli\/subcommands)).*/gm)).toBeNull();
+});
+
 test('the cache serves the next start, settles after three runs, and does not hide a patch', async () => {
   const root = copyOfPackage();
   const inodes = () => readdirSync(join(dir, 'sextet')).map((name) => statSync(join(dir, 'sextet', name)).ino);

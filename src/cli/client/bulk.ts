@@ -9,28 +9,47 @@ import { UserError } from '../../tools/user-error.js';
 import { pause } from '../../tools/wait.js';
 import type { CommandRunner } from './command-runner.js';
 
-/** Prints the keys, one per line. */
+export interface Scan {
+  readonly cursor: string;
+  readonly filters: readonly (string | Buffer)[];
+  readonly coversCluster: boolean;
+}
+
+/** Prints the keys, one per line. redis-cli ignores --csv and --json here. */
 export async function runScan(
   { session, options, terminal }: CommandRunner,
-  filters: readonly (string | Buffer)[],
-  coversCluster: boolean,
+  scan: Scan,
+  isShim: boolean,
 ): Promise<number> {
-  for (const address of coversCluster ? await primariesOf(session) : [session.address]) {
+  const format = isShim && options.format !== 'terminal' ? 'raw' : options.format;
+  for (const address of await serversOf(session, scan)) {
     session.moveTo(address);
-    let cursor = '0';
-    do {
-      const reply = await session.call(['SCAN', cursor, ...filters]);
-      const [next, keys] = reply.items ?? [];
-      if (!next || !keys?.items) throw new UserError(`SCAN failed: ${reply.bytes}`);
-      terminal.writeBytes(Buffer.concat(keys.items.map((key) => formatReply(key, options.format))));
-      cursor = next.bytes.toString();
+    for await (const { keys, cursor } of pagesOf(session, scan)) {
+      terminal.writeBytes(Buffer.concat(keys.map((key) => formatReply(key, format))));
+      if (terminal.isStdoutClosed) return 0;
       if (cursor !== '0' && options.intervalMs > 0) await pause(options.intervalMs);
-    } while (cursor !== '0' && !terminal.isStdoutClosed);
+    }
   }
   return 0;
 }
 
-async function primariesOf(session: ClientSession): Promise<ServerAddress[]> {
+/** Yields the replies of SCAN from the session's server. */
+export async function* pagesOf(
+  session: ClientSession,
+  scan: Scan,
+): AsyncGenerator<{ keys: readonly TypedReply[]; cursor: string }> {
+  let { cursor } = scan;
+  do {
+    const reply = await session.call(['SCAN', cursor, ...scan.filters]);
+    const [next, keys] = reply.items ?? [];
+    if (!next || !keys?.items) throw new UserError(`SCAN failed: ${reply.bytes}`);
+    cursor = next.bytes.toString();
+    yield { keys: keys.items, cursor };
+  } while (cursor !== '0');
+}
+
+export async function serversOf(session: ClientSession, { coversCluster }: Scan): Promise<ServerAddress[]> {
+  if (!coversCluster) return [session.address];
   const reply = await session.call(['CLUSTER', 'NODES']);
   if (reply.type === 'error' && reply.bytes.includes('cluster support disabled')) return [session.address];
   if (reply.type === 'error') throw new UserError(`CLUSTER NODES failed: ${reply.bytes}`);

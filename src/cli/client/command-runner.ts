@@ -3,7 +3,8 @@ import { fieldOf } from '../../client/info.js';
 import { ClientSession, commandNameOf, type SessionOptions } from '../../tools/client/client-session.js';
 import { CommandDocs } from '../../tools/client/command-docs.js';
 import { type Delimiters, formatReply, type OutputFormat } from '../../tools/client/format-reply.js';
-import { ConnectionLostError } from '../../tools/client/reply-stream.js';
+import { ConnectError, ConnectionLostError } from '../../tools/client/reply-stream.js';
+import type { TypedReply } from '../../tools/client/typed-reply.js';
 import { labelOf } from '../../tools/net/client-host.js';
 import { UserError } from '../../tools/user-error.js';
 import { pause } from '../../tools/wait.js';
@@ -29,6 +30,8 @@ const STREAMING_COMMANDS = ['monitor', 'subscribe', 'psubscribe', 'ssubscribe'];
 /** These commands have no key, and concern the data or settings of one node. */
 const PER_NODE_COMMAND = /^(flushall|flushdb|keys|scan|dbsize|randomkey|save|bgsave|config|script|function)$/;
 
+const RECONNECT_MS = 1000;
+
 const GENERAL_HELP = `Type a command, or one of:
   help <command>        the syntax of a command
   help @<group>         the commands of a group, such as @list
@@ -40,6 +43,8 @@ Tab completes commands and keywords.`;
 export class CommandRunner {
   readonly session: ClientSession;
   docs = new CommandDocs();
+  /** With --ldb, debugs the script from its start. */
+  restart: (() => Promise<boolean>) | null = null;
   private isInterrupted = false;
 
   constructor(
@@ -61,11 +66,13 @@ export class CommandRunner {
   /** Runs a command `times` times, or forever if that is negative. Returns false if it failed under `failsOnError`. */
   async run(args: readonly Buffer[], times: number): Promise<boolean> {
     const name = commandNameOf(args);
-    if (name === 'sync' || name === 'psync') throw new UserError('sextet cli cannot act as a replica');
-    if (name === 'help' || name === '?') await this.printHelp(args.slice(1).join(' '));
+    if (name === 'sync' || name === 'psync') throw new UserError('Use --replica to see the replication stream');
+    const isHelp = (name === 'help' || name === '?') && !this.session.isDebugging;
+    if (isHelp) await this.printHelp(args.slice(1).join(' '));
+    if (times === 0) await this.session.connect();
     this.isInterrupted = false;
     try {
-      for (let done = 0; done !== times && name !== 'help' && name !== '?'; done++) {
+      for (let done = 0; done !== times && !isHelp; done++) {
         if (done > 0 && this.options.intervalMs > 0) await pause(this.options.intervalMs);
         if (this.isInterrupted || this.terminal.isStdoutClosed) break;
         if (!(await this.runOnce(name, args))) return false;
@@ -78,6 +85,27 @@ export class CommandRunner {
     }
     if (this.isInterrupted) await this.session.connect();
     return true;
+  }
+
+  /** Runs an EVAL command in the Lua debugger, up to its first stop. */
+  debug(command: readonly Buffer[], mode: 'yes' | 'sync'): Promise<boolean> {
+    this.session.disconnect();
+    this.session.debugMode = mode;
+    this.terminal.print('# Lua debugger: "help" lists the commands, "restart" reloads the script, "quit" exits.\n');
+    return this.run(command, 1);
+  }
+
+  /** Sends a read-only command until it has a reply, so that a monitoring mode outlasts a restart of the server. */
+  async poll(args: readonly string[]): Promise<TypedReply> {
+    for (let attempt = 0; ; attempt++) {
+      try {
+        return await this.session.call(args);
+      } catch (error) {
+        if (!(error instanceof ConnectionLostError || error instanceof ConnectError)) throw error;
+        if (attempt === 0) this.terminal.printError(`${error.message}. Reconnecting...`);
+        await pause(RECONNECT_MS);
+      }
+    }
   }
 
   /** Abandons the running command by closing its connection. */
@@ -94,6 +122,10 @@ export class CommandRunner {
       terminal.printError(reply.bytes.toString());
       return false;
     }
+    if (session.isDebugging) {
+      await this.printDebuggerReply(reply);
+      return true;
+    }
     const isStreaming = STREAMING_COMMANDS.includes(name) && reply.type !== 'error' && !session.isInTransaction;
     if (isStreaming && name !== 'monitor' && format === 'terminal')
       terminal.print('Reading messages... (press Ctrl-C to quit)');
@@ -102,6 +134,24 @@ export class CommandRunner {
     while (stream && !terminal.isStdoutClosed)
       terminal.writeBytes(formatReply(await stream.next(), format, [], delimiters));
     return true;
+  }
+
+  /** After the line `<endsession>`, the server sends the script's result and closes the connection. */
+  private async printDebuggerReply(reply: TypedReply): Promise<void> {
+    const { session, terminal } = this;
+    for (const line of reply.items ?? [reply]) {
+      if (line.bytes.toString() !== '<endsession>') {
+        terminal.writeBytes(formatReply(line, 'raw'));
+        continue;
+      }
+      terminal.print();
+      terminal.writeBytes(formatReply(await session.nextReply(), 'terminal'));
+      terminal.print(
+        `\n# The script has ended. Its writes were ${session.debugMode === 'sync' ? 'kept' : 'discarded'}.`,
+      );
+      session.debugMode = null;
+      session.disconnect();
+    }
   }
 
   private async warnIfPartial(name: string): Promise<void> {
@@ -121,7 +171,7 @@ export class CommandRunner {
 
   /** Asks the server for its command docs, unless they are known. This fails silently before AUTH and Redis 7. */
   async loadDocs(): Promise<void> {
-    if (this.docs.commands.length > 0 || this.session.isInTransaction) return;
+    if (this.docs.commands.length > 0 || this.session.isInTransaction || this.session.isDebugging) return;
     this.docs = new CommandDocs(await this.session.call(['COMMAND', 'DOCS']));
   }
 

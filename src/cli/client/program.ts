@@ -7,6 +7,12 @@ export interface Program {
   readonly isShim: boolean;
   readonly isValkey: boolean;
   readonly profile: Profile;
+  /** The default of --count. */
+  readonly scanCount: number | null;
+  /** True if the key reports send READONLY. */
+  readonly readsFromReplicas: boolean;
+  /** What --bigkeys prints around a quoted key. */
+  readonly keyQuote: string;
   readonly passwordWarning: string;
   /** The names of the roles in the lines that scripts match. */
   readonly words: Readonly<Record<'Primary' | 'primary' | 'primaries' | 'replicas', string>>;
@@ -21,10 +27,14 @@ export function programOf(env: NodeJS.ProcessEnv): Program {
   const like = isShim && env.SEXTET_LIKE ? LIKE_OPTION.parse([env.SEXTET_LIKE]) : null;
   const profile = PROFILES[like?.compat ?? (env.SEXTET_PROGRAM === 'valkey-cli' ? 'valkey-9' : DEFAULT_PROFILE.name)];
   const isValkey = profile.server === 'valkey';
+  const isRedis7 = profile === DEFAULT_PROFILE;
   return {
     isShim,
     isValkey,
     profile,
+    scanCount: isRedis7 ? null : 10,
+    readsFromReplicas: !isRedis7 || !isShim,
+    keyQuote: isRedis7 || isValkey ? "'" : '',
     // Launchers treat any other text on stderr as a failure.
     passwordWarning: isShim
       ? "Warning: Using a password with '-a' or '-u' option on the command line interface may not be safe."

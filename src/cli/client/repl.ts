@@ -20,7 +20,8 @@ export async function runPrompt(runner: CommandRunner, editor: LineEditor): Prom
     for (;;) {
       const database = session.database === 0 ? '' : `[${session.database}]`;
       const server = `${labelOf(session.address)}${database}${session.isInTransaction ? '(TX)' : ''}`;
-      const line = await editor.read(`${session.isConnected ? server : 'not connected'}> `);
+      const place = session.isDebugging ? 'lua debugger' : server;
+      const line = await editor.read(`${session.isConnected ? place : 'not connected'}> `);
       if (line === null) return 0;
       const wasConnected = session.isConnected;
       if (line.trim().toLowerCase() === 'clear') editor.clearScreen();
@@ -61,11 +62,14 @@ export async function* linesOf(input: AsyncIterable<Buffer>): AsyncGenerator<Buf
 }
 
 async function runLine(runner: CommandRunner, line: Buffer): Promise<LineResult> {
-  const args = splitArguments(line);
+  // The debugger's eval takes Lua code, whose quotes must stay.
+  const lua = runner.session.isDebugging ? /^(e|eval) (.*)/.exec(line.toString('latin1')) : null;
+  const args = lua?.slice(1).map((word) => Buffer.from(word, 'latin1')) ?? splitArguments(line);
   if (args === null) runner.terminal.print('Invalid argument(s)');
   if (args === null || args.length === 0) return args === null && runner.options.failsOnError ? 'failed' : 'done';
   const name = commandNameOf(args);
   if (name === 'quit' || name === 'exit') return 'quit';
+  if (name === 'restart' && runner.restart) return (await runner.restart()) ? 'done' : 'failed';
   if (name === 'connect' && args.length === 3) {
     runner.session.moveTo({ host: String(args[1]), port: Number(args[2]) });
     await runner.session.connect();

@@ -1,28 +1,53 @@
-/** The `--rdb` and `--functions-rdb` modes of `sextet cli`: fetch a snapshot with SYNC, as a replica would. */
+/** The `--rdb`, `--functions-rdb` and `--replica` modes of `sextet cli`, which send SYNC as a replica would. */
 import { createWriteStream, openSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
+import { formatReply } from '../../tools/client/format-reply.js';
 import type { ServerAddress } from '../../tools/net/client-host.js';
 import type { Connection } from '../../tools/net/connection.js';
 import { UserError } from '../../tools/user-error.js';
+import { UsageError } from '../subcommand.js';
 import type { CommandRunner } from './command-runner.js';
 
+const SYNC = Buffer.from('SYNC\r\n');
+const ACK_INTERVAL_MS = 1000;
+
 export async function runSnapshot(
-  { session, terminal }: CommandRunner,
+  { session, terminal, options }: CommandRunner,
   path: string,
   onlyFunctions: boolean,
 ): Promise<number> {
+  if (options.isAnyNode) throw new UsageError('--rdb needs the address of one server; "backup" saves them all');
   // Old servers refuse these two, and send a snapshot all the same.
   await session.call(['REPLCONF', 'capa', 'eof']);
   await session.call(['REPLCONF', 'rdb-only', '1']);
   const filter = onlyFunctions ? await session.call(['REPLCONF', 'rdb-filter-only', 'functions']) : null;
   if (filter?.type === 'error') throw new UserError(`The server cannot send only its functions: ${filter.bytes}`);
   const { connection } = await session.connect();
-  connection.send(['SYNC']);
+  connection.write(SYNC);
   await save(snapshotOf(connection), path).catch((error: Error) => {
     throw 'syscall' in error ? new UserError(`Cannot write ${path}: ${error.message}`) : error;
   });
   terminal.printError('Transfer finished with success.');
   return 0;
+}
+
+/** Discards the snapshot, and prints the commands that follow it. */
+export async function runReplica({ session, terminal }: CommandRunner): Promise<number> {
+  await session.call(['REPLCONF', 'capa', 'eof']);
+  await session.call(['REPLCONF', 'rdb-filter-only', '']);
+  const stream = await session.connect();
+  stream.connection.write(SYNC);
+  let size = 0;
+  for await (const chunk of snapshotOf(stream.connection)) size += chunk.length;
+  terminal.printError(`Skipped a snapshot of ${size} bytes. The replication stream follows.`);
+  // After a diskless transfer, the stream starts with an ACK. The primary may ignore one that comes too early.
+  const timer = setInterval(() => stream.send(['REPLCONF', 'ACK', '0']), ACK_INTERVAL_MS);
+  try {
+    while (!terminal.isStdoutClosed) terminal.writeBytes(formatReply(await stream.next(), 'csv'));
+    return 0;
+  } finally {
+    clearInterval(timer);
+  }
 }
 
 /** An earlier backup is replaced only by a complete one. */
@@ -56,7 +81,8 @@ async function* snapshotOf(connection: Connection<ServerAddress>): AsyncGenerato
     const end = Math.min(left, Math.max(bytes.length - mark.length, 0));
     yield bytes.subarray(0, end);
     left -= end;
-    if (mark === '' ? left === 0 : bytes.toString('latin1', end) === mark) return;
+    if (mark === '' ? left === 0 : bytes.toString('latin1', end) === mark)
+      return connection.unshift(bytes.subarray(end + mark.length));
     bytes = Buffer.concat([bytes.subarray(end), await connection.read()]);
   }
 }

@@ -21,7 +21,15 @@ export interface ShellContext {
 }
 
 export function currentShell(root: string): ShellContext {
-  return { cwd: invocationDir(process.cwd(), process.env), environment: process.env, root };
+  return { cwd: invocationDir(workingDir(), process.env), environment: process.env, root };
+}
+
+function workingDir(): string {
+  try {
+    return process.cwd();
+  } catch {
+    return '/'; // the directory was deleted, which does not matter to a command that uses no file
+  }
 }
 
 /**

@@ -18,6 +18,7 @@ export interface SessionOptions {
   /** `'preferred'` stays with RESP2 if the server refuses HELLO 3. */
   readonly resp3: 'no' | 'preferred' | 'required';
   readonly followsRedirects: boolean;
+  readonly clientName?: string | null;
   readonly connection?: ConnectionOptions;
 }
 
@@ -40,6 +41,10 @@ export function commandNameOf([name = '']: Args): string {
 export class ClientSession {
   address: ServerAddress;
   database: number;
+  /** The mode of SCRIPT DEBUG. A new connection gets it too, or a redirected script would change the real data. */
+  debugMode: string | null = null;
+  /** True while the server takes the commands of the Lua debugger. */
+  isDebugging = false;
   /** The database that MULTI started in, or null outside a transaction. */
   private databaseBeforeMulti: number | null = null;
   private login: Args | null;
@@ -71,12 +76,13 @@ export class ClientSession {
       this.disconnect();
       throw new ConnectionLostError('The connection was lost, and the transaction with it');
     }
-    const stream = await ReplyStream.open(this.address, this.options.credentials.tls, this.options.connection);
-    this.current = stream;
+    const stream = await this.open();
     try {
       if (this.login) await this.prepare(stream, 'AUTH', this.login);
       if (this.database !== 0) await this.prepare(stream, 'SELECT', [String(this.database)]);
       if (this.resp3 !== 'no') await this.prepare(stream, 'HELLO', ['3']);
+      if (this.options.clientName) await this.prepare(stream, 'CLIENT', ['SETNAME', this.options.clientName]);
+      if (this.debugMode !== null) await this.prepare(stream, 'SCRIPT', ['DEBUG', this.debugMode]);
       return stream;
     } catch (error) {
       this.disconnect();
@@ -84,18 +90,26 @@ export class ClientSession {
     }
   }
 
+  private async open(): Promise<ReplyStream> {
+    this.isDebugging = false;
+    this.current = await ReplyStream.open(this.address, this.options.credentials.tls, this.options.connection);
+    return this.current;
+  }
+
   private async prepare(stream: ReplyStream, name: string, args: Args): Promise<void> {
     const { type, bytes } = await this.request(stream, [name, ...args]);
     if (type !== 'error') return;
     const message = `${name} failed: ${withoutArguments({ text: bytes.toString() })}`;
-    // Commands must not run in another database than the one that was asked for.
-    if (name === 'SELECT' || (name === 'HELLO' && this.resp3 === 'required')) throw new UserError(message);
+    // Commands must not run in another database than the one that was asked for, nor a script without its debugger.
+    if (name === 'SELECT' || name === 'SCRIPT' || (name === 'HELLO' && this.resp3 === 'required'))
+      throw new UserError(message);
     this.listener.onWarning(message);
   }
 
   disconnect(): void {
     this.current?.close();
     this.current = null;
+    this.isDebugging = false;
     this.database = this.databaseBeforeMulti ?? this.database;
     this.databaseBeforeMulti = null;
   }
@@ -107,6 +121,7 @@ export class ClientSession {
 
   /** Sends a command and returns its reply. */
   async call(args: Args): Promise<TypedReply> {
+    if (this.current === null && this.database !== 0 && commandNameOf(args) === 'auth') return this.logIn(args);
     let isAsking = false;
     for (let redirects = 0; ; redirects++) {
       const stream = await this.connect();
@@ -123,6 +138,18 @@ export class ClientSession {
       this.listener.onRedirect(String(redirect.slot), labelOf(this.address));
       isAsking = redirect.kind === 'ASK';
     }
+  }
+
+  /** Returns a further reply to the last command, even if the server has closed the connection since. */
+  nextReply(): Promise<TypedReply> {
+    return this.current?.next() ?? Promise.reject(new ConnectionLostError('The connection is closed'));
+  }
+
+  /** The server may refuse SELECT before AUTH, so the next connection selects the database, with this login. */
+  private async logIn(args: Args): Promise<TypedReply> {
+    const reply = await this.request(await this.open(), args).finally(() => this.disconnect());
+    this.track(args, reply);
+    return reply;
   }
 
   private async request(stream: ReplyStream, args: Args): Promise<TypedReply> {
@@ -144,6 +171,9 @@ export class ClientSession {
     if (type === 'error') return;
     if (name === 'multi') this.databaseBeforeMulti = this.database;
     if (name === 'select') this.database = Number(args[1]);
+    if (name === 'script' && commandNameOf(args.slice(1)) === 'debug' && !this.isInTransaction)
+      this.debugMode = /^(yes|sync)$/.exec(commandNameOf(args.slice(2)))?.[0] ?? null;
+    if (this.debugMode !== null && /^eval(_ro)?$/.test(name) && type === 'array') this.isDebugging = true;
     if (name === 'auth') this.login = args.slice(1);
     if (name === 'hello' && args.length > 1) {
       this.resp3 = String(args[1]) === '3' ? 'required' : 'no';

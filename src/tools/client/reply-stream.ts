@@ -73,7 +73,7 @@ export class ReplyStream {
       // A TLS port closes a plaintext connection without a reply.
       const hint = connection.hasReplied || this.isSecure ? '' : '. If it uses TLS, pass --tls';
       const reason = reasonOf(error, connection.address);
-      const what = reason === CLOSED ? 'The server closed the connection' : `The connection was lost: ${reason}`;
+      const what = reason === CLOSED ? 'Server closed the connection' : `The connection was lost: ${reason}`;
       throw new ConnectionLostError(what + hint);
     }
   }

@@ -44,7 +44,7 @@ export const REAL_HOST: ClientHost = {
     const socket = isSecure ? connectSecurely(address, tls) : connect(target);
     // Under Wine, an option that is set during the connection attempt makes it fail.
     socket.once('connect', () => socket.setNoDelay(true).setKeepAlive(true, KEEPALIVE_MS));
-    socket.once(isSecure ? 'secureConnect' : 'connect', () => onUp(certificateExpiryOf(socket)));
+    socket.once(isSecure ? 'secureConnect' : 'connect', () => onUp(isSecure ? certificateExpiryOf(socket) : null));
     socket.on('data', onBytes);
     // A host name with several addresses fails with one error for each, and without a message of its own.
     socket.on('error', (error) => onDown(TlsError.of(error) ?? (error as AggregateError).errors?.[0] ?? error));

@@ -10,7 +10,8 @@
 import type { Timer } from '../../base/host.js';
 import type { Address } from '../../client/address.js';
 import { type Fields, parseInfo } from '../../client/info.js';
-import { encodeRequest, type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { encodeRequest } from '../../resp/encode-request.js';
+import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { type Tls, TlsError } from '../tls/secure.js';
 import { UserError } from '../user-error.js';
 import { type ClientHost, labelOf, REAL_HOST, type ServerAddress, sleep, type Transport } from './client-host.js';
@@ -223,6 +224,11 @@ export class Connection<Where extends ServerAddress = Address> {
       this.transport.resumeReading();
       await new Promise<void>((resolve) => (this.wakeReader = resolve));
     }
+  }
+
+  /** Gives back bytes that `read` has returned, for its next call. */
+  unshift(bytes: Buffer): void {
+    if (bytes.length > 0) this.unread?.unshift(bytes);
   }
 
   close(reason = CLOSED): void {

@@ -58,6 +58,57 @@ test('piped answers create and reshard a cluster', async () => {
   expect((await redisCli(`--cluster reshard ${a}`, 'y\n'.repeat(5000))).err).toContain('no valid answer');
 });
 
+test('create waits for nodes that start later, and does not use their announced ports', async () => {
+  const ports = [await freePort(), await freePort(), await freePort()];
+  const line = `--cluster create ${ports.map((port) => `127.0.0.1:${port}`).join(' ')} --cluster-yes`;
+  const created = redisCli(line);
+  for (const port of ports)
+    await startServer({ port, config: { 'cluster-enabled': 'yes', 'cluster-announce-port': await freePort() } });
+  expect(await created).toMatchObject({ code: 0, err: '' });
+  expect((await redisCli(line)).out).toContain('Either the node already knows other nodes');
+});
+
+test('--ldb never runs a script without the debugger, even after a redirection', async () => {
+  writeFileSync(join(dir, 'one.lua'), 'return 1');
+  let received = '';
+  const owner = await serve((request) => {
+    received += request;
+    return '-NOPERM no\r\n';
+  });
+  const { port } = await serve((request) =>
+    request.includes('EVAL') ? `-MOVED 1 127.0.0.1:${owner.port}\r\n` : '+OK\r\n',
+  );
+  expect(await redisCli(`-c -p ${port} --ldb --eval one.lua key`)).toMatchObject({ code: 1 });
+  expect(received.match(/[A-Z]+/g)).toEqual(['SCRIPT', 'DEBUG']);
+});
+
+test('AUTH on stdin comes before the SELECT of -n', async () => {
+  const { port } = await startServer({ config: { requirepass: 'secret' } });
+  expect((await redisCli(`-p ${port} -n 3`, 'auth secret\nclient info\nquit\n')).out).toMatch(/^OK\n.* db=3 /);
+});
+
+test('--keystats lists the largest keys in order', async () => {
+  const { port } = await startServer();
+  await callOnce(port, 'MSET', ...[3, 9, 1, 7, 5, 2].flatMap((n) => [`key${n}`, 'x'.repeat(1000 * n)]));
+  const { out } = await redisCli(`-p ${port} --keystats --top 2 --count 1`);
+  expect(out.match(/key\d(?="$)/gm)).toEqual(['key9', 'key7']);
+  expect(out).toContain('6 strings with 27000 bytes');
+});
+
+test('--replica prints a command that arrives together with the snapshot', async () => {
+  const replies = ['+OK\r\n', '+OK\r\n', '$3\r\nrdb*1\r\n$4\r\nping\r\n'];
+  const { port } = await serve(() => replies.shift() ?? null);
+  expect(await redisCli(`-p ${port} --replica`)).toMatchObject({ code: 1, out: '"ping"\n' });
+});
+
+test('--latency-dist counts each reply once, and outlasts a lost connection', async () => {
+  const replies = ['+PONG\r\n', null, '+PONG\r\n', '+PONG\r\n', null];
+  // A web server's reply is the only failure that ends the mode.
+  const { port } = await serve(() => (replies.length > 0 ? (replies.shift() ?? null) : 'HTTP/1.1 400 No\r\n\r\n'));
+  const { out } = await redisCli(`-p ${port} --latency-dist -i 0.001`);
+  expect(out.split('\n').slice(2).join('').match(/\d+/g)).toEqual(['1', '1', '1']);
+});
+
 test('sextet add-node copies the function libraries, as --cluster add-node does', async () => {
   const [old, added] = await Promise.all([1, 2].map(() => startServer({ config: { 'cluster-enabled': 'yes' } })));
   await callOnce(old.port, 'CLUSTER', 'ADDSLOTSRANGE', 0, 16_383);

@@ -46,6 +46,36 @@ describe.skipIf(process.platform === 'win32')('sextet shims', () => {
     expect(stdout).toContain('redis_version:7.0');
   });
 
+  test("the application's NODE_OPTIONS do not reach a shim", () => {
+    const { stdout } = shell(`sextet shims . > /dev/null; echo 'console.log("loaded")' > hook.cjs
+      NODE_OPTIONS='-r ./hook.cjs' ./redis-cli -v; SEXTET_NODE_OPTIONS='-r ./hook.cjs' ./redis-cli -v`);
+    expect(stdout).toBe('redis-cli 7.0.15\nloaded\nredis-cli 7.0.15\n');
+  });
+
+  test('a deleted working directory stops only the server, with a message', () => {
+    const { stdout, stderr } = shell(`eval "$(sextet shims bin)"; mkdir gone; cd gone; rmdir ../gone
+      redis-cli -v; redis-server --port 0; echo $?`);
+    expect(stdout).toBe('redis-cli 7.0.15\n1\n');
+    expect(stderr).toContain('The working directory no longer exists');
+  });
+
+  test('only the shim exits with 0 if a daemon finds a Redis server on its port', async () => {
+    const server = await startServer({ config: { requirepass: 'secret' } });
+    onTestFinished(() => server.stop());
+    const flags = '--bind 127.0.0.1 --daemonize yes --pidfile pid --port';
+    const { stdout, stderr } = shell(`sextet shims . > /dev/null; ./redis-server ${flags} ${server.port}; echo $?
+      "$NODE" "$(dirname "$BIN")/sextet-server.js" ${flags} ${server.port}; echo $?
+      ./redis-server ${flags} ${await freePort()} --aclfile missing; echo $?`);
+    expect(stdout).toBe('0\n1\n1\n');
+    expect(stderr).toContain(`already answers on port ${server.port}`);
+  });
+
+  test('SEXTET_LIKE=upstash without a token starts a server without the REST endpoint', async () => {
+    const server = await startServer({ env: { SEXTET_LIKE: 'upstash' } });
+    onTestFinished(() => server.stop());
+    await expect.poll(() => server.log()).toContain('The REST endpoint is off');
+  });
+
   test('exit codes pass through', () => {
     const { stdout, stderr } = shell(`sextet shims .; echo damaged > file
       ./redis-check-rdb file; echo code $?; SEXTET_LIKE=memcached ./redis-server -v; echo code $?`);

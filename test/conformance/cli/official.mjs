@@ -1,0 +1,31 @@
+/**
+ * Runs the unit integration/redis-cli of Redis 7.0's suite with the shim as the client, against the real server.
+ *
+ *   node test/conformance/cli/official.mjs
+ */
+import { execFileSync } from 'node:child_process';
+import { renameSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseCommandLine } from '../../../scripts/command-line.mjs';
+import { printSummary } from '../../support/checks.mjs';
+import { PROJECT } from '../../support/programs.mjs';
+import { endRuns, finish } from '../harness.mjs';
+import { getSuite, makeWorkDir } from '../suite.mjs';
+import { runUnit } from '../unit.mjs';
+import { reserveWorker } from '../unit-queue.mjs';
+
+parseCommandLine(import.meta.filename, {});
+// Node.js would parse these certificates at each start of the client.
+delete process.env.NODE_EXTRA_CA_CERTS;
+
+await finish(async () => {
+  const worker = await reserveWorker();
+  const workDir = makeWorkDir(await getSuite(), worker.number);
+  execFileSync(process.execPath, [join(PROJECT, 'bin/sextet.js'), 'shims', 'shims'], { cwd: workDir, stdio: 'ignore' });
+  renameSync(join(workDir, 'shims/redis-cli'), join(workDir, 'src/redis-cli'));
+  const unit = { workDir, unit: 'integration/redis-cli', port: 0, worker, limitMs: 300_000, skip: [] };
+  const { passed, failed, ending } = await runUnit(unit);
+  if (ending !== '') failed.push({ name: 'the unit', why: ending });
+  for (const { name, why } of failed) console.log(`failed  ${name}\n${why}`);
+  printSummary(passed.length, failed.length);
+}, endRuns);
