@@ -1,6 +1,6 @@
 /** The images and services that the option `like` knows, and the profile, modules and endpoint of each. */
 import { type LoadableModuleName, MODULE_NAMES, type ModuleName, MODULES } from './modules.js';
-import { type ProfileName, PROFILES } from './profiles.js';
+import { type ProfileName, identityOf } from './profiles.js';
 
 type Row = readonly [
   names: readonly string[],
@@ -57,9 +57,9 @@ export function matchImage(image: string, given: readonly number[]): Match | nul
   const row = TABLE.find(([names, since]) => names.includes(image) && (major - since[0] || minor - since[1]) >= 0);
   if (row === undefined) return null;
   const [, , compat, modules, flag] = row;
-  const actual = PROFILES[compat].version.split('.').map(Number);
+  const actual = identityOf(compat).version.split('.').map(Number);
   const isExact = flag !== 'inexact' && version.every((part, i) => part === actual[i]);
-  const releases = isNewer(PROFILES[compat].version, version) ? RELEASES[PROFILES[compat].server] : [];
+  const releases = isNewer(identityOf(compat).version, version) ? RELEASES[identityOf(compat).server] : [];
   const olderRelease = releases.findLast((release) => !isNewer(release, version)) ?? releases[0] ?? null;
   return { compat, modules, rest: flag === 'rest', isExact, olderRelease };
 }

@@ -386,13 +386,22 @@ function column(index: number): Profile {
   return Object.defineProperties({}, fields) as Profile;
 }
 
+// Building the profiles takes 2 ms. The annotations let the bundle of the redis-cli shim leave that out.
+export const DEFAULT_PROFILE = /* @__PURE__ */ column(0);
+
 export const PROFILES: Readonly<Record<ProfileName, Profile>> = {
-  'redis-7.0': column(0),
-  'valkey-9': column(1),
-  'redis-8': column(2),
+  'redis-7.0': DEFAULT_PROFILE,
+  'valkey-9': /* @__PURE__ */ column(1),
+  'redis-8': /* @__PURE__ */ column(2),
 };
 
-export const DEFAULT_PROFILE = PROFILES['redis-7.0'];
+export type Identity = Pick<Profile, 'server' | 'title' | 'version'>;
+
+export function identityOf(name: ProfileName): Identity {
+  const index = PROFILE_NAMES.indexOf(name);
+  const { server, title, version } = DIFFERENCES;
+  return { server: server[index]!, title: title[index]!, version: version[index]! };
+}
 
 export function isProfileName(word: string): word is ProfileName {
   return (PROFILE_NAMES as readonly string[]).includes(word);

@@ -1,12 +1,12 @@
 /** The program that `sextet cli` replaces. The scripts of `sextet shims` name it in SEXTET_PROGRAM. */
-import { DEFAULT_PROFILE, PROFILES, type Profile } from '../../base/profiles.js';
+import { type Identity, identityOf } from '../../base/profiles.js';
 import { LIKE_OPTION } from '../like-option.js';
 
 export interface Program {
   /** True if the user has typed `redis-cli` or `valkey-cli`, and so expects its defaults and messages. */
   readonly isShim: boolean;
   readonly isValkey: boolean;
-  readonly profile: Profile;
+  readonly profile: Identity;
   /** The default of --count. */
   readonly scanCount: number | null;
   /** True if the key reports send READONLY. */
@@ -25,9 +25,10 @@ export function isClientShim(env: NodeJS.ProcessEnv): boolean {
 export function programOf(env: NodeJS.ProcessEnv): Program {
   const isShim = isClientShim(env);
   const like = isShim && env.SEXTET_LIKE ? LIKE_OPTION.parse([env.SEXTET_LIKE]) : null;
-  const profile = PROFILES[like?.compat ?? (env.SEXTET_PROGRAM === 'valkey-cli' ? 'valkey-9' : DEFAULT_PROFILE.name)];
+  const name = like?.compat ?? (env.SEXTET_PROGRAM === 'valkey-cli' ? 'valkey-9' : 'redis-7.0');
+  const profile = identityOf(name);
   const isValkey = profile.server === 'valkey';
-  const isRedis7 = profile === DEFAULT_PROFILE;
+  const isRedis7 = profile.version.startsWith('7.');
   return {
     isShim,
     isValkey,
