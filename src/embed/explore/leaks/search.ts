@@ -21,8 +21,8 @@ import { RESOURCES, Usage } from './usage.js';
 const DEFAULT_RUNS = 30;
 /** The application gets this long for a cleanup that the function does not await. */
 const CLEANUP_PAUSES_MS = [20, 180, 800];
-/** A count that has fallen by then gets more time. The total stays below the five seconds of a test in Vitest or Jest. */
-const BACKLOG_PAUSES_MS = [500, 500, 1000];
+/** A backlog shrinks in each of this many waits. Together they stay below the five seconds of a Vitest or Jest test. */
+const BACKLOG_WAITS = 3;
 const MAX_SHOWN_LEAKS = 10;
 const MAX_EXAMPLE_BYTES = 100;
 const OWN_OPTIONS = ['leaks', 'accept', 'timeoutMs'];
@@ -55,8 +55,11 @@ export class LeakSearch {
     const listeners = new ListenerWatch();
     try {
       await this.repeat(listeners);
-      const hasShrunk = (await this.waitForCleanup(CLEANUP_PAUSES_MS, listeners)).length > 0;
-      const backlogs = hasShrunk ? await this.waitForCleanup(BACKLOG_PAUSES_MS, listeners) : [];
+      let backlogs = await this.waitForCleanup(listeners);
+      for (let i = 1; i < BACKLOG_WAITS && backlogs.length > 0; i++) {
+        const fallen = new Set(await this.waitForCleanup(listeners));
+        backlogs = backlogs.filter((rule) => fallen.has(rule));
+      }
       return this.conclude(growthIn(this.samples), backlogs);
     } finally {
       listeners.close();
@@ -64,11 +67,11 @@ export class LeakSearch {
   }
 
   /** Takes the last sample again. Returns the rules for the counts that have fallen, but still look like leaks. */
-  private async waitForCleanup(pausesMs: readonly number[], listeners: ListenerWatch): Promise<string[]> {
+  private async waitForCleanup(listeners: ListenerWatch): Promise<string[]> {
     const { samples } = this;
     const suspects = (): Growth[] => growthIn(samples).filter((growth) => !this.accepts(growth));
     const before = new Map(suspects().map((growth) => [ruleFor(growth), growth.counts.at(-1)!]));
-    for (const ms of pausesMs) {
+    for (const ms of CLEANUP_PAUSES_MS) {
       if (suspects().length === 0) break;
       await pause(ms);
       samples[samples.length - 1] = await this.sample(listeners);
