@@ -29,7 +29,7 @@
  *    resharding         moving slots with redis-cli --cluster reshard
  *    rest               the REST endpoint, beside a Node.js server that forwards through ioredis
  * Alone: embedded (the test API), stalls (event-loop stalls and their causes), field-expiry (the longest stall while a
- * million hash fields expire), explore (a search for faults over ten commands).
+ * million hash fields expire), explore (a search for faults over ten commands; needs Postgres).
  *
  * Ratios are sextet / the other server. The exit code is 1 if a threshold is missed or redis-server is missing. Wide
  * ranges indicate a busy machine.

@@ -93,6 +93,7 @@ const THRESHOLDS = [
   ['explore server',           null,    1000,  'ms for all faults at each of ten commands, on a server'],
   ['explore cluster',          null,    10000, 'ms for all faults at each of ten commands, on six nodes'],
   ['explore two actors',       null,    2000,  'ms for the orders of two actors with five commands each'],
+  ['explore row lock',         null,    10000, 'ms for two actors with five round trips each and a Postgres row lock'],
   ['sentinel failover',        null,    1.0,   'time from killing the primary to +switch-master, ours / redis'],
   ['npm start to ok',          null,    3000,  'ms until cluster_state:ok on all six'],
 ];

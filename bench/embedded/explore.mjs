@@ -1,6 +1,7 @@
-/** Measures `explore` over ten commands through ioredis: faults on a server and on six nodes, and two actors. */
+/** Measures `explore` over ten requests: faults on a server and on six nodes, and two actors, also with Postgres. */
 import assert from 'node:assert/strict';
 import { Cluster, Redis } from 'ioredis';
+import { startPostgres } from '../../test/support/databases.mjs';
 import { fixed, median } from '../numbers.mjs';
 
 const COMMANDS = 10;
@@ -32,6 +33,25 @@ async function timeSearch(explore, target, ...clients) {
   }
 }
 
+/** Two requests with five round trips each, which contend for a row lock. */
+async function timeRowLock(rounds) {
+  const { exploreCounter, pg, withPool } = await import('../../test/conformance/relay/drivers.mjs');
+  const database = await startPostgres();
+  const trials = [];
+  try {
+    while (trials.length < rounds)
+      await withPool(database, pg, async (pool) => {
+        const startedAt = performance.now();
+        const { cases, text } = await exploreCounter(pool, 'FOR UPDATE');
+        assert.match(text, /was complete/);
+        trials.push({ ms: performance.now() - startedAt, cases });
+      });
+    return trials;
+  } finally {
+    await database.stop();
+  }
+}
+
 export async function measureExplore({ rounds }, verdicts) {
   const { explore, startCluster, startServer } = await import('../../lib/sextet.cjs');
   const runs = { server: [], 'server, immediate reconnect': [], cluster: [], 'two actors': [] };
@@ -47,6 +67,7 @@ export async function measureExplore({ rounds }, verdicts) {
     const third = await startServer();
     runs['two actors'].push(await timeSearch(explore, third, new Redis(third.url), new Redis(third.url)));
   }
+  runs['row lock'] = await timeRowLock(rounds);
   console.log(`\nexplore() over ${COMMANDS} commands, median of ${rounds}`);
   const medians = {};
   for (const [name, trials] of Object.entries(runs)) {

@@ -275,6 +275,7 @@ function explore({ explore: { figures } }) {
       ['The same with a client that reconnects at once', ms(figures['server, immediate reconnect'])],
       ['The default faults for ten commands, on six nodes', ms(figures.cluster)],
       ['The orders of two actors with five commands each', ms(figures['two actors'])],
+      ['The same with one command and a Postgres transaction that locks a row', ms(figures['row lock'])],
     ],
   );
 }

@@ -5,16 +5,18 @@
  *
  * Each page runs in an empty project that has sextet and the packages of this checkout. The ports 7000 to 7099 are
  * replaced by free ones, and `sextet up` starts at the first of them. A page that names `valkey-server` gets Valkey's
- * programs.
+ * programs, and one whose files use DATABASE_URL gets Postgres and `pg`.
  */
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { PAGES } from '../../../scripts/include-examples.mjs';
 import { startAnywhere } from '../../../src/tools/up/ports.js';
 import { expect, Unexpected } from '../../support/checks.mjs';
+import { startPostgres } from '../../support/databases.mjs';
 import { PROJECT, serverCommand } from '../../support/launcher.mjs';
 import { BUS_PORT_OFFSET, isPortFree } from '../../support/ports.mjs';
 import { run, withTempDir } from '../cluster/nodes.mjs';
+import { fetchApplicationPackages } from '../relay/packages.mjs';
 import { runSuites } from '../suites.mjs';
 import { exitCodeOf, firstMissingLine, matchesOutput, stepsOf } from './transcript.mjs';
 
@@ -72,6 +74,11 @@ async function runPage(checks, name, steps, parentDir) {
     ([variable]) => !/^(SEXTET_|REDIS_|npm_|INIT_CWD)/.test(variable),
   );
   const env = { ...Object.fromEntries(inherited), PATH: path.join(delimiter), NO_COLOR: '1', GUIDE_DIR: parentDir };
+  const database = steps.some(({ text }) => text?.includes('DATABASE_URL')) ? await startPostgres() : null;
+  if (database !== null) {
+    env.DATABASE_URL = database.url;
+    symlinkSync(join(fetchApplicationPackages(), 'node_modules', 'pg'), join(cwd, 'node_modules', 'pg'));
+  }
   const toFree = (text) => movePorts(text, FIRST_PORT, first);
   for (const { file, text, command, input, output } of steps) {
     if (file !== undefined) {
@@ -94,6 +101,7 @@ async function runPage(checks, name, steps, parentDir) {
       throw new Unexpected(`expected ${firstMissingLine(output, shown) ?? 'no more lines'}, but it printed:\n${shown}`);
     });
   }
+  await database?.stop();
 }
 
 const suites = PAGES.flatMap((path) => {

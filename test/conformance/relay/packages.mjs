@@ -5,8 +5,12 @@ import { PROJECT } from '../../support/programs.mjs';
 
 const PACKAGES = join(PROJECT, 'build/packages/relay');
 
-export function load(name) {
+export function fetchApplicationPackages() {
   const pins = ['package.json', 'package-lock.json'].map((file) => join(import.meta.dirname, file));
   fetchPackages(PACKAGES, pins, `${NPM_CALL} --omit=optional`);
-  return createRequire(join(PACKAGES, 'package.json'))(name);
+  return PACKAGES;
+}
+
+export function load(name) {
+  return createRequire(join(fetchApplicationPackages(), 'package.json'))(name);
 }
