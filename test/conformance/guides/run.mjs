@@ -5,7 +5,7 @@
  *
  * Each page runs in an empty project that has sextet and the packages of this checkout. The ports 7000 to 7099 are
  * replaced by free ones, and `sextet up` starts at the first of them. A page that names `valkey-server` gets Valkey's
- * programs, and one whose files use DATABASE_URL gets Postgres and `pg`.
+ * programs, and one whose files use DATABASE_URL gets Postgres and more packages.
  */
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
@@ -77,7 +77,8 @@ async function runPage(checks, name, steps, parentDir) {
   const database = steps.some(({ text }) => text?.includes('DATABASE_URL')) ? await startPostgres() : null;
   if (database !== null) {
     env.DATABASE_URL = database.url;
-    symlinkSync(join(fetchApplicationPackages(), 'node_modules', 'pg'), join(cwd, 'node_modules', 'pg'));
+    for (const each of ['pg', 'express', 'bullmq'])
+      symlinkSync(join(fetchApplicationPackages(), 'node_modules', each), join(cwd, 'node_modules', each));
   }
   const toFree = (text) => movePorts(text, FIRST_PORT, first);
   for (const { file, text, command, input, output } of steps) {

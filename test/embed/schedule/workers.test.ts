@@ -1,5 +1,6 @@
 /** Connections that an actor wakes, and state that only `others()` makes visible. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { expect, test } from 'vitest';
 import type { ExploreContext } from '../../../src/embed/public.js';
 import { explore } from '../../../src/embed/start.js';
@@ -33,6 +34,29 @@ test.each(['a pop', 'a subscription'])('a worker that waits in %s has a column, 
   }
   expect(await firstFailure(explore(server, savesInProcess, PATIENT))).toBe('late-reply@2Z');
   expect((await search(() => save().then(enqueue))).text).toContain('was complete');
+});
+
+test('jobs that overlap in one worker are reported as a race', async () => {
+  const server = await newServer();
+  const [redis, listener] = [ioredis(server), ioredis(server)];
+  await listener.on('message', async () => redis.set('n', Number(await redis.get('n')) + 1)).subscribe('jobs');
+  const enqueue = () => redis.publish('jobs', '1');
+  const check = async () => assert.equal(await server.command('GET', 'n'), '2');
+  const search = explore(server, ({ together }) => together(enqueue, enqueue), { ...PATIENT, check });
+  expect(await firstFailure(search)).toBe('race@1A');
+});
+
+test('a message that an actor waits for neither ends its turn nor takes a number', async () => {
+  const server = await newServer();
+  const [a, b, listener] = [ioredis(server), ioredis(server), ioredis(server)];
+  await listener.subscribe('news');
+  async function announce() {
+    await Promise.all([once(listener, 'message'), a.publish('news', '1')]);
+    await a.incr('n');
+    await a.incr('n');
+  }
+  const run = ({ together }: ExploreContext) => together(announce, async () => assert.notEqual(await b.get('n'), '1'));
+  expect(await firstFailure(explore(server, run, { ...PATIENT, only: 'race@4B' }))).toBe('race@4B');
 });
 
 test('a worker that never runs out of jobs does not keep together() from returning', async () => {

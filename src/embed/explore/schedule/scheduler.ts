@@ -266,6 +266,8 @@ export class Scheduler {
     if (current.isRunning) {
       const quietMs = current.isListening ? REACTION_MS : QUIET_MS;
       if (silentMs < quietMs) return this.wait(quietMs - silentMs);
+      const subscribers = group.filter((it) => it.wokenBy?.isSubscribed && !it.hasStarted && this.isReady(it));
+      if (subscribers.length > 0 && !current.isWorker) return subscribers.map((it) => this.passMessage(it));
       current.state = current.isListening ? 'blocked' : 'asleep';
       current.givesWay = !current.isListening;
     }
@@ -281,6 +283,16 @@ export class Scheduler {
     this.wanted = null;
     const next = this.defaultActor();
     return next === undefined ? this.passTime(now) : this.take(next, now);
+  }
+
+  /** An actor that falls silent may be waiting for a held message. Its turn goes on, so this is not a step. */
+  private passMessage(subscriber: Actor): Effect {
+    const connection = subscriber.wokenBy!;
+    subscriber.tasks.shift();
+    subscriber.state = 'blocked';
+    connection.receiver = null;
+    this.hasJustStepped = true;
+    return { kind: 'deliver', connection: connection.id };
   }
 
   private hasWork(actor: Actor): boolean {
@@ -372,6 +384,8 @@ export class Scheduler {
     const offers = this.offers(actor, task, cause === undefined);
     const step: Effect = { kind: 'step', step: { at: this.at++, actor: actor.id, task, offers } };
     this.isSerial &&= !this.group.some((it) => it !== actor && it.hasStarted && it.isAlive);
+    // The jobs of one worker can overlap too.
+    this.isSerial &&= !actor.isWorker || actor.tasks.length === 1;
     if (task.kind !== 'run') return [step, this.perform(actor, task)];
     if (fault !== undefined) this.inject(fault);
     if (fault?.fault === 'crash') {
