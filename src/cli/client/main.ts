@@ -1,6 +1,7 @@
 /**
  * The entry point of dist/client.cjs. Scripts call the redis-cli shim in loops, so its usual command lines run from
- * this small bundle, without commander and the other subcommands.
+ * this small bundle, without commander and the other subcommands. Bypassing the loader and its code cache
+ * saves no time.
  */
 import { saveCodeCache } from '../../server/bundle/api.js';
 import { DEFAULT_STANDALONE_PORT, LOCALHOST } from '../../tools/up/ports.js';

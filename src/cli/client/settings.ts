@@ -1,6 +1,11 @@
 /** Derives the settings of a connection and of its output from the options of `sextet cli` and the environment. */
 import { setDefaultResultOrder } from 'node:dns';
+import { connect } from 'node:net';
+import { parseServerAddress } from '../../client/address.js';
+import { answersPing } from '../../server/net/ping.js';
 import type { OutputFormat } from '../../tools/client/format-reply.js';
+import type { ServerAddress } from '../../tools/net/client-host.js';
+import { usesTls } from '../endpoints.js';
 import { GIVEN, type ParsedOptions, UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
 import type { RunnerOptions } from './command-runner.js';
@@ -36,9 +41,11 @@ export async function runnerOptionsOf(
   return {
     ...options,
     ...destination,
-    credentials: options.askpass
-      ? { ...credentials, password: await readPassword(process.stdin, process.stderr) }
-      : credentials,
+    credentials: {
+      ...credentials,
+      ...(options.askpass && { password: await readPassword(process.stdin, process.stderr) }),
+      ...((await ignoresInsecure(options, destination.address)) && { tls: null }),
+    },
     resp3: options.resp3 ? 'required' : (options.json || options.quotedJson) && !options.resp2 ? 'preferred' : 'no',
     format: formatOf(options, terminal),
     delimiters: { element: options.elementDelimiter ?? '\n', reply: options.replyDelimiter ?? '\n' },
@@ -47,6 +54,19 @@ export async function runnerOptionsOf(
     intervalMs: options.intervalS * 1000,
     showsRedirects: options.args.length === 0 && options.script === null,
   };
+}
+
+/**
+ * redis-cli ignores --insecure without --tls, but scripts for sextet rely on it to imply TLS. The shim serves both, and
+ * drops TLS only for a server that answers in plaintext. A user who names a certificate always gets TLS, because an
+ * impostor could otherwise obtain the password.
+ */
+async function ignoresInsecure(options: CliOptions, address: ServerAddress): Promise<boolean> {
+  const { program, insecure, url, cluster, args } = options;
+  if (!program.isShim || !insecure || usesTls({ ...options, insecure: false }) || /^rediss/i.test(url ?? ''))
+    return false;
+  const server = cluster === null ? address : (parseServerAddress(args[0] ?? '') ?? parseServerAddress(args.join(':')));
+  return server !== null && answersPing(connect(server));
 }
 
 function formatOf(options: CliOptions, terminal: Terminal): OutputFormat {

@@ -2,7 +2,7 @@
  * Translates a command line of redis-cli into one of `sextet cli`, which is stricter.
  *
  * In redis-cli, a later option overrides an earlier one, also if one of them is part of a URL. A number ends at its
- * first invalid character. A user without a password has no effect, and neither has a TLS option without --tls.
+ * first invalid character. A user without a password has no effect.
  */
 import { isAddress } from '../endpoints.js';
 import { UsageError } from '../subcommand.js';
@@ -47,8 +47,7 @@ export function translateArguments(args: readonly string[], env: NodeJS.ProcessE
   const inVariable = env.REDISCLI_AUTH || (env.VALKEYCLI_AUTH && programOf(env).isValkey);
   const ineffective = [
     ...(inVariable || has(/^-(-pass|-askpass|-url|a|u)/) ? [] : ['--user']),
-    ...(has(/^-(-tls$|-url|u)/) ? [] : IMPLY_TLS),
-    ...(names.includes('--socket') ? ['--host', '--port'] : []),
+    ...(names.includes('--socket') ? ['--host', '--port', ...IMPLY_TLS] : []),
   ];
   const applies = (name: string, i: number): boolean =>
     !FLAGS.has(name) || name === '--cluster-weight' || (!ineffective.includes(name) && !names.includes(name, i + 1));

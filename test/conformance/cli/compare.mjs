@@ -62,8 +62,9 @@ async function observe(program, line, port) {
   return { code, stdout: comparableOutput(stdout, line), sent: comparableRequests(sent, line) };
 }
 
-function comparableRequests(sent, { isMeasured }) {
-  const withoutPipeMarker = sent.replace(/(?<=\r\nECHO\r\n).*/s, '');
+function comparableRequests(sent, { text, isMeasured }) {
+  const withoutTlsProbe = text.includes('--insecure') ? sent.replace(/^PING\r\n/, '') : sent;
+  const withoutPipeMarker = withoutTlsProbe.replace(/(?<=\r\nECHO\r\n).*/s, '');
   const requests = withoutPipeMarker.split(/(?=\*\d+\r\n\$)/).filter((one) => !NEEDLESS_REQUEST.test(one));
   return (isMeasured ? [...new Set(requests)] : requests).join('');
 }

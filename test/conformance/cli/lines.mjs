@@ -17,7 +17,7 @@ const LOGINS = list(`-a secret | --pass secret --no-auth-warning | -a wrong -a s
 const NO_LOGINS = ['', '', '--user alice'];
 const OPTIONS =
   list(`--raw | --no-raw | --csv | --json | --quoted-json | -2 | -3 | -c | -e | -n 1 | -n "" | -n 01 | -n one
-  -r 2 | -r 0 | -r 2x | -i 0.001 | -i 1e-3 | -i "" | -d , | -d "" | -D -- | --insecure | --cacert none.pem | --sni a
+  -r 2 | -r 0 | -r 2x | -i 0.001 | -i 1e-3 | -i "" | -d , | -d "" | -D -- | --insecure | --sni a
   --verbose | --cluster-yes | --cluster-replicas "" | --pattern 's*' | --pattern "" | --show-pushes YES
   --show-pushes maybe | --pipe-timeout 5s | --mono | --no-auth-warning`);
 const NEWER_OPTIONS = list('-4 | -t 5 | --count 3');

@@ -82,6 +82,24 @@ test('--ldb never runs a script without the debugger, even after a redirection',
   expect(received.match(/[A-Z]+/g)).toEqual(['SCRIPT', 'DEBUG']);
 });
 
+test.each([
+  ['--insecure -p # ping', true],
+  ['--insecure --cluster info 127.0.0.1:#', true],
+  ['--insecure --cluster info 127.0.0.1 #', true],
+  ['--insecure --tls -p # ping', false],
+  ['--insecure rediss://127.0.0.1:# ping', false],
+  ['--cacert ca.pem -p # ping', false],
+])('"%s" sends its password to a server without TLS: %s', async (line, isSent) => {
+  writeFileSync(join(dir, 'ca.pem'), makeAuthority('test', Date.now(), 1).certificate);
+  let received = '';
+  const { port } = await serve((request) => {
+    received += request;
+    return '-NOAUTH no\r\n';
+  });
+  await redisCli(`-a secret ${line.replace('#', String(port))}`);
+  expect(received.includes('secret')).toBe(isSent);
+});
+
 test('AUTH on stdin comes before the SELECT of -n', async () => {
   const { port } = await startServer({ config: { requirepass: 'secret' } });
   expect((await redisCli(`-p ${port} -n 3`, 'auth secret\nclient info\nquit\n')).out).toMatch(/^OK\n.* db=3 /);

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
 import { GENERATED_HEADER } from '../../../src/server/start/home.js';
+import { certify, makeAuthority } from '../../../src/tools/tls/certificates.js';
 import { callOnce } from '../../support/client.mjs';
 import { freePort, PROJECT, startServer } from '../../support/launcher.mjs';
 
@@ -68,6 +69,20 @@ describe.skipIf(process.platform === 'win32')('sextet shims', () => {
       ./redis-server ${flags} ${await freePort()} --aclfile missing; echo $?`);
     expect(stdout).toBe('0\n1\n1\n');
     expect(stderr).toContain(`already answers on port ${server.port}`);
+  });
+
+  test('a TLS-only daemon can be started twice, and TLS options reach it without --tls', async () => {
+    const authority = makeAuthority('test', Date.now(), 1);
+    const files = { ...certify(authority, 'node', ['127.0.0.1'], Date.now(), 1), ca: authority.certificate };
+    mkdirSync(join(dir, 'data'));
+    for (const name of ['certificate', 'key', 'ca'] as const) writeFileSync(join(dir, 'data', name), files[name]);
+    const port = await freePort();
+    const start = `./redis-server --bind 127.0.0.1 --port 0 --tls-port ${port} --daemonize yes --dir data \
+      --pidfile pid --tls-cert-file certificate --tls-key-file key --tls-ca-cert-file ca; echo $?`;
+    const { stdout } = shell(`sextet shims . > /dev/null; ${start}; pid=$(cat data/pid); ${start}
+      ./redis-cli -p ${port} --cacert data/ca --cert data/certificate --key data/key config set tls-auth-clients no
+      ./redis-cli -p ${port} --insecure ping; kill -9 $pid`);
+    expect(stdout).toBe('0\n0\nOK\nPONG\n');
   });
 
   test('SEXTET_LIKE=upstash without a token starts a server without the REST endpoint', async () => {

@@ -110,6 +110,11 @@ test('the installed sextet runs a range of seeds on a worker thread', () => {
   expect(code).toBe(0);
 });
 
+test.skipIf(process.platform === 'win32')('the installed redis-cli shim finds its bundles', () => {
+  run(installed, 'node', join('bin', 'sextet.js'), 'shims', parentDir);
+  expect(run(parentDir, join(parentDir, 'redis-cli'), '-v')).toMatchObject({ code: 0, out: 'redis-cli 7.0.15\n' });
+});
+
 test('sextet/lib/index.cjs resolves to the main entry point', () => {
   const same = "console.log(require('sextet/lib/index.cjs') === require('sextet'))";
   expect(run(join(installed, '..', '..'), process.execPath, '-e', same).out).toBe('true\n');
