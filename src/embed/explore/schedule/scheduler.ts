@@ -435,8 +435,10 @@ export class Scheduler {
   private offers(actor: Actor, task: Task, mayRace: boolean): Change[] {
     const { at, group } = this;
     if (this.schedule.some((it) => it.at === at && it.fault !== 'race')) return [];
+    // While a worker has work, a sleeper is probably waiting for its result, and would not wake.
+    const mayWake = !this.workers.some((it) => this.isReady(it));
     const canRun = (it: Actor): boolean =>
-      this.isReady(it) ? this.firstInLine(it).actor === it : it.isAsleep && !it.isWorker;
+      this.isReady(it) ? this.firstInLine(it).actor === it : mayWake && it.isAsleep && !it.isWorker;
     const rivals = group.filter((it) => it !== actor && canRun(it));
     const toRivals = (fault: Change['fault']): Change[] => rivals.map(({ id }) => ({ fault, at, to: id }));
     const isSerial = this.isSerial && group.every((it) => !it.hasStarted || (!it.isAlive && it.tasks.length === 0));
