@@ -74,6 +74,9 @@ const DRIVER_CHECKS = {
     const write = () => db.query('UPDATE counters SET n = 5');
     const { text } = await explore(({ together }) => together(read, write), { depth: 0 });
     expectMatch(text, /incomplete.*runs differ.*counters/, 'the summary');
+    const count = () => db.query('UPDATE counters SET n = n + 1');
+    const counted = await explore(({ together }) => together(read, count), { depth: 0 });
+    expectMatch(counted.text, /every case.*counters.*other data in equal runs/, 'the summary with a counter');
   },
 };
 

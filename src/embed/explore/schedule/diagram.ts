@@ -56,10 +56,12 @@ export class Trace {
       const result = task.kind === 'run' && task.relayed ? ` -> ${reply?.replace(/^\(error\).*/, '(error)')}` : '';
       // A client sends a script's source only once.
       const texts = commands.map(({ name, text }) => (name.startsWith('eval') ? '' : withoutTimes(text)));
+      const mayRead = task.kind === 'run' && task.relayed && commands.at(-1)?.name !== 'insert';
       return {
         text: `${letterOf(actor!)}: ${lines.at(-1)!.slice(0, WIDTH / 2)}${result}`,
         shape: `${actor} ${task.kind} ${commands.map(({ name }) => name)}${result}`,
         data: `${texts} ${data}`,
+        ...(mayRead && { read: { query: task.signature, rows: data } }),
       };
     });
   }

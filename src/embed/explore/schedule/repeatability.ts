@@ -10,6 +10,8 @@ export interface StepRecord {
   readonly shape: string;
   /** Arguments and rows, which may also differ because they are random. */
   readonly data: string;
+  /** A statement with its parameters, and the stored rows that it returned. */
+  readonly read?: { readonly query: string; readonly rows: string | undefined };
 }
 
 type Steps = readonly StepRecord[];
@@ -43,7 +45,16 @@ export class Repeatability {
     return compare(base, steps, schedule.at(-1)!.at - 1, scheduleName(schedule));
   }
 
-  /** Data that changes in every run is taken for IDs. Data that changes only once was left behind by the first run. */
+  /** The first step at which the same query returned other rows. They may hold new IDs, or a counter that goes on. */
+  get changingRead(): string | null {
+    const i = this.second.findIndex(({ read }, at) => {
+      const before = this.first[at]?.read;
+      return read?.query === before?.query && read?.rows !== before?.rows;
+    });
+    return i < 0 ? null : `step ${i + 1} (${this.second[i]!.text})`;
+  }
+
+  /** Data that changes in every run may be IDs. Data that changes only once was left behind by the first run. */
   async checkData(runDefault: () => Promise<Steps>): Promise<void> {
     const { first, second } = this;
     const changed = [...second.keys()].filter((i) => first[i]?.data !== second[i]!.data);

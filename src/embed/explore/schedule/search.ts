@@ -91,7 +91,7 @@ export class ScheduleSearch {
     }
     this.isOverBudget = frontier.size > 0;
     if (!this.isOverBudget) await repeats.checkData(async () => (await this.run([])).actors.trace.steps);
-    this.extent = `${this.describeExtent(depth, frontier.size, repeats.difference)}\n${this.describeServices()}`;
+    this.extent = `${this.describeExtent(depth, frontier.size, repeats)}\n${this.describeServices()}`;
     this.remarks.push(...hints.notes(faults.includes('race') && !frontier.hasSerialOrder));
   }
 
@@ -134,7 +134,7 @@ export class ScheduleSearch {
     return `It ordered the requests to ${names}, but not those to any service without a relay().`;
   }
 
-  private describeExtent(depth: number, left: number, difference: string | null): string {
+  private describeExtent(depth: number, left: number, { difference, changingRead }: Repeatability): string {
     const incomplete = `The search was incomplete at depth ${depth}`;
     const [unreadable] = this.services.unreadable;
     if (left === 0 && unreadable !== undefined)
@@ -143,6 +143,11 @@ export class ScheduleSearch {
       return (
         `${incomplete}, because its runs differ: ${difference}.\nOnly Redis is reset between runs, so reset other ` +
         'data at the start of the function. Do one-time work before the search, and keep timers long.'
+      );
+    if (left === 0 && this.missed.length === 0 && changingRead !== null)
+      return (
+        `The search ran every case at depth ${depth}, but ${changingRead} read other data in equal runs.\n` +
+        'Unless only IDs or times differ, reset the database at the start of the function.'
       );
     if (left === 0 && this.missed.length === 0) return `The search was complete at depth ${depth}.`;
     const missed = counted(this.missed.length, 'case', 'cases');
