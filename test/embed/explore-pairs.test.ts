@@ -35,6 +35,7 @@ test.each([
   for (const { case: only } of failures) expect(await firstFailure(search({ only }))).toBe(only);
   const { text } = await search({ actions: { visit: (key) => client.incr(key), clear: (key) => client.del(key) } });
   expect(text).toMatch(/raced 3 pairs in \d+ cases, and all passed\.\n.*complete/);
+  expect(text).toContain('only if the action asserts on it');
 });
 
 test('a serial order includes the work of a worker', async () => {

@@ -25,6 +25,7 @@ import { Target } from './target.js';
 type Pair = readonly [string, string];
 
 const TOOL = 'explorePairs()';
+const SCOPE = 'A wrong result, such as an HTTP status, fails a pair only if the action asserts on it.';
 const MAX_SHOWN_STATE = 140;
 const SHOWN_BEFORE_DIFFERENCE = 40;
 
@@ -222,7 +223,7 @@ class PairSearch<T> {
     // The lines between a summary's heading and its notes say how far that search got.
     const extents = this.merge((summary) => summary.text.split('\nNote: ')[0]!.split('\n').slice(1));
     const text = withNotes(
-      [`${heading} in ${counted(total('cases'), 'case', 'cases')}, and ${tally}.`, ...extents].join('\n'),
+      [`${heading} in ${counted(total('cases'), 'case', 'cases')}, and ${tally}.`, ...extents, SCOPE].join('\n'),
       notes,
     );
     if (this.hasWarning || [...this.errors.keys()].some((name) => !returned.has(name)))
