@@ -61,8 +61,12 @@ export const startSentinel: typeof api.startSentinel = (options = {}) =>
     return whenWarm(options, (realHost) => startWithData(new EmbeddedDeployment(realHost, options), options));
   });
 
-export const explore: typeof api.explore = (target, test, options = {}) =>
-  withCallerStack(() => exploreFunction(target, test, options));
+/** Under Jest, a test has another global object than this bundle. */
+export function exploreIn(globals: object): typeof api.explore {
+  return (target, test, options = {}) => withCallerStack(() => exploreFunction(target, test, options, globals));
+}
+
+export const explore = exploreIn(globalThis);
 
 export const explorePairs: typeof api.explorePairs = (target, options) =>
   withCallerStack(() => searchPairs(target, options));

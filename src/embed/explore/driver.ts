@@ -58,7 +58,7 @@ export interface Driver {
   /** Replaces the usual limit on the commands of a run. */
   readonly maxCommands?: number | undefined;
   /** What is wrong with the test itself. */
-  readonly warnings?: readonly string[];
+  warnings?(): string[];
   /** Collects the accept rules that have matched, if several searches share them. The caller reports the others. */
   readonly usedRules?: Set<string>;
   /** Limits the commands that get faults. */

@@ -10,6 +10,7 @@ import { type Call, type Driver, FUNCTION_WORDING, type Thrown, type Wording } f
 import { watchInterruptions } from './interruptions.js';
 import { callWithContext } from './schedule/context.js';
 import { search } from './search.js';
+import { watchSnapshots } from './snapshot-use.js';
 
 /** Below the five seconds that Vitest and Jest give a test, so that a hang is reported with its case. */
 const DEFAULT_TIMEOUT_MS = 3000;
@@ -17,9 +18,6 @@ const DEFAULT_TIMEOUT_MS = 3000;
 const GRACE_MS = 100;
 /** How long the next restore waits for the function of an interrupted search. */
 const ABANDONED_RUN_MS = 1000;
-
-/** Runners share no interface for their snapshots, so only the source text shows them. */
-const NUMBERED_SNAPSHOT = /\b(toMatchSnapshot|matchSnapshot|toThrowErrorMatchingSnapshot|assert\.snapshot)(?=\()/;
 
 const WORDING: Wording = {
   ...FUNCTION_WORDING,
@@ -32,10 +30,12 @@ export function exploreFunction(
   target: unknown,
   test: (context: ExploreContext) => unknown,
   options: ExploreOptions,
+  globals: object,
 ): Promise<ExploreSummary> {
   checkArgument('The second argument of explore()', test, FUNCTION);
+  const warnings = watchSnapshots([test, Object(options).check], globals);
   // `search` validates the target and the options before it uses the driver.
-  return withDriver(target, test, options, (driver) => search(target, driver, options));
+  return withDriver(target, test, options, (driver) => search(target, { ...driver, warnings }, options));
 }
 
 export function withDriver<T>(
@@ -51,7 +51,6 @@ export function withDriver<T>(
   let untilRunEnds = async (): Promise<unknown> => null;
   const driver: Driver = {
     wording: WORDING,
-    warnings: snapshotWarnings([test, check].filter((each) => typeof each === 'function').join()),
     async call(run, position, actors) {
       const running = (async () => callWithContext(test, actors))();
       untilRunEnds = () => running.catch(() => {}).then(() => actors.alsoEnded()?.());
@@ -75,12 +74,6 @@ export function withDriver<T>(
     warn: (message) => process.emitWarning(message, 'SextetWarning'),
   };
   return keepAlive(use(driver)).finally(endSearch);
-}
-
-function snapshotWarnings(source: string): string[] {
-  const matcher = NUMBERED_SNAPSHOT.exec(source)?.[0];
-  if (matcher === undefined) return [];
-  return [`${matcher}() records a new snapshot in each case, so wrong results pass. Compare with a fixed value.`];
 }
 
 function withTimeout(code: () => unknown, timeoutMs: number, searchEnded: Promise<void>): Call {

@@ -283,7 +283,7 @@ class Search {
     const { lateCommand } = this.baseline;
     const ifLate = lateCommand?.mayBlock ? `To include it, start its worker in the ${subject}.` : 'Await its reply.';
     const warnings = [
-      ...(driver.warnings ?? []),
+      ...(driver.warnings?.() ?? []),
       ...verdicts.warnings,
       ...this.warnings,
       this.difference ?? this.firstRunNote,
