@@ -1,6 +1,7 @@
 /** Correct tests must pass, and neither a rule nor a snapshot may hide wrong data. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { Redis } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { parseRule, ruleFor } from '../../src/embed/explore/accept.js';
 import { explore } from '../../src/embed/start.js';
@@ -32,6 +33,17 @@ test('the expiry of a session that the test needs is a note, and hides no other 
     expect(await firstFailure(search(correct, options))).toBe('expiry@4');
   const losesTtl = visits(async () => (await client.exists('rate')) && client.incr('rate'));
   expect(await firstFailure(search(losesTtl))).toBe('expiry@7');
+});
+
+test("with 'all', a pause that outlasts a session that the test needs is a note", async () => {
+  const server = await newServer();
+  const client = new Redis(server.url, { retryStrategy: () => 1, socketTimeout: 500 }).on('error', () => {});
+  onTestFinished(() => client.disconnect());
+  await client.set('session', 1, 'EX', 2_592_000);
+  const run = ({ together }) => together(async () => assert.equal(await client.get('session'), '1'));
+  const options = { ...PATIENT, faults: 'all', mayFail: true } as const;
+  expect((await explore(server, run, options)).text).toMatch(/Left out expiry@2, pause@2: the test also fails/);
+  expect(await firstFailure(explore(server, run, { ...options, faults: ['pause'] }))).toBe('pause@2');
 });
 
 test('the rule for a lost view does not accept a lost payment, unless it lacks the message', async () => {
@@ -83,4 +95,14 @@ test('a snapshot matcher in the function or the check causes a warning', async (
   await search(() => client.incr('n').then(() => recorder.toMatchSnapshot()));
   await search(() => client.incr('n'), { check: () => recorder.toMatchSnapshot() });
   expect(warn.mock.calls.filter(([text]) => text.includes('records a new snapshot'))).toHaveLength(2);
+});
+
+test('a numbered snapshot in a helper causes a warning, and an inline one does not', async () => {
+  const { client, search, warn } = await setUp();
+  const inline = (value) => expect(value).toMatchInlineSnapshot(`null`);
+  const numbered = (value) => expect(value).toMatchSnapshot();
+  await search(({ together }) => together(() => client.get('n').then(inline)));
+  expect(warn).not.toHaveBeenCalled();
+  await search(({ together }) => together(() => client.get('n').then(numbered)));
+  expect(warn.mock.calls[0][0]).toContain('records a new snapshot');
 });

@@ -101,7 +101,7 @@ export class Verdicts {
       ...[...this.leftOut].map(
         ([key, names]) =>
           `Left out ${listNames(names)}: the test also fails if ${key} expires before the actors start. ` +
-          "To include such cases, name the fault 'expiry'.",
+          'To include such cases, name their fault.',
       ),
     ];
   }

@@ -58,6 +58,8 @@ export class Postgres implements Protocol {
   private owedAfterCopy: typeof this.owed = [];
   /** After an error, the server ignores the extended protocol until a Sync. */
   private isSkipping = false;
+  /** The rows of the current result. One that reaches its row limit ends with PortalSuspended, which has no count. */
+  private rowCount = 0;
 
   get isAnswering(): boolean {
     return this.owed.length > 0;
@@ -117,6 +119,9 @@ export class Postgres implements Protocol {
     for (const message of this.replies.split(bytes)) {
       const type = typeOf(message);
       if (COMPLETIONS.includes(type) && this.owed[0] === 'completion') this.owed.shift();
+      if (type === 's') this.result = counted(this.rowCount, 'row', 'rows');
+      if ('CsE'.includes(type)) this.rowCount = 0;
+      else if (type === 'D') this.rowCount++;
       if (type === 'D') rows.push(message);
       else if (type === 'C') this.onCommandComplete(message);
       else if (type === 'E') this.onError(message);

@@ -5,6 +5,7 @@ import { type AddressInfo, connect, createServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Cluster, ExploreContext, Server } from '../../../src/embed/public.js';
+import { Postgres } from '../../../src/embed/relay/postgres.js';
 import { parseTarget } from '../../../src/embed/relay/target.js';
 import { explore } from '../../../src/embed/start.js';
 import { errorOf, firstFailure, ioredis, newCluster, newServer, PATIENT } from './helpers.js';
@@ -48,6 +49,34 @@ test.each([
   const { message } = await errorOf(explore(target, run, { ...PATIENT, only: 'race@3B' }));
   expect(message).toContain('request to 127.0.0.1:');
   expect(message).not.toContain('secret');
+});
+
+test('work that continues after an actor has returned is ordered and awaited', async () => {
+  const server = await newServer();
+  const { query, fill } = await newShop(server);
+  async function run({ together }: ExploreContext) {
+    await query('old');
+    await together(() => void query('new').then(fill));
+    assert.equal(await server.command('GET', 'cache'), 'new');
+  }
+  expect((await explore(server, run, PATIENT)).text).toContain('was complete');
+});
+
+test('the summary names a relay that the application has bypassed', async () => {
+  const server = await newServer();
+  const { direct, fill } = await newShop(server);
+  const redis = ioredis(server);
+  const textOf = async (actor) => (await explore(server, ({ together }) => together(actor), PATIENT)).text;
+  expect(await textOf(() => redis.get('a'))).toContain(`No actor used the relay to 127.0.0.1:${direct.port}.`);
+  expect(await textOf(fill)).not.toContain('No actor used');
+});
+
+test('Postgres rows are counted when a row limit suspends the portal, as in fetchval of asyncpg', () => {
+  const postgres = new Postgres();
+  const row = 'D\0\0\0\x0b\0\x01\0\0\0\x017';
+  postgres.rowsIn(Buffer.from(`${row}C\0\0\0\x0dSELECT 1\0${row}${row}`));
+  postgres.rowsIn(Buffer.from('s\0\0\0\x04'));
+  expect(postgres.result).toBe('2 rows');
 });
 
 test('a search is complete only if the database is reset and readable', async () => {

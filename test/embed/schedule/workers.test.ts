@@ -36,6 +36,17 @@ test.each(['a pop', 'a subscription'])('a worker that waits in %s has a column, 
   expect((await search(() => save().then(enqueue))).text).toContain('was complete');
 });
 
+test('a job takes part even if the actor has not awaited its enqueueing', async () => {
+  const server = await newServer();
+  const [redis, listener, worker] = [ioredis(server), ioredis(server), ioredis(server)];
+  await listener.on('message', () => worker.copy('order', 'mail')).subscribe('jobs');
+  await Promise.all([redis.ping(), worker.ping()]);
+  const order = () => void redis.publish('jobs', '1').then(() => redis.set('order', 1));
+  const check = async () => assert.equal(await server.command('GET', 'mail'), '1');
+  const search = explore(server, ({ together }) => together(order), { ...PATIENT, check });
+  expect(await firstFailure(search)).toBe('race@3Z');
+});
+
 test('jobs that overlap in one worker are reported as a race', async () => {
   const server = await newServer();
   const [redis, listener] = [ioredis(server), ioredis(server)];

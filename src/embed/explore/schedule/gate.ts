@@ -50,6 +50,7 @@ export class Gate implements InputGate {
   private readonly byId = new Map<number, HeldConnection>();
   private readonly relayed = new Set<RelayedConnection>();
   private relays: readonly Relay[] = [];
+  private holdsRelays = false;
   private lastId = 0;
 
   /** `report` is called with null for traffic that is not a step. */
@@ -84,6 +85,7 @@ export class Gate implements InputGate {
 
   takeRelays(relays: readonly Relay[]): void {
     this.relays = relays;
+    this.holdsRelays = true;
     for (const relay of relays) {
       relay.onLink = (link: Link): void => {
         const connection = new RelayedConnection(++this.lastId, relay, link, this.relayed, this.report);
@@ -92,6 +94,16 @@ export class Gate implements InputGate {
       };
       for (const link of relay.links) if (link.holder === null) relay.onLink(link);
     }
+  }
+
+  /** Before the actors start, true if there is a relay or a worker. */
+  get hasOtherParties(): boolean {
+    return this.relays.length > 0 || this.byClient.size > 0;
+  }
+
+  get relayUse(): { name: string; isUsed: boolean }[] {
+    const used = [...this.byId.values()].filter((it) => it instanceof RelayedConnection).filter((it) => it.isUsed);
+    return this.relays.map((relay) => ({ name: relay.name, isUsed: used.some((it) => it.relay === relay) }));
   }
 
   get awaitsService(): boolean {
@@ -124,8 +136,8 @@ export class Gate implements InputGate {
 
   /** Lets everything pass that is still held. */
   open(): void {
-    for (const relay of this.relays) relay.onLink = null;
-    this.relays = [];
+    if (this.holdsRelays) for (const relay of this.relays) relay.onLink = null;
+    this.holdsRelays = false;
     for (const connection of [...this.byClient.values(), ...this.relayed]) connection.open();
     this.relayed.clear();
     this.byClient.clear();

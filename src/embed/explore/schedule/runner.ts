@@ -87,6 +87,10 @@ export class ScheduleRunner {
     return this.gate.services;
   }
 
+  get relayUse(): Gate['relayUse'] {
+    return this.gate.relayUse;
+  }
+
   private get nodes(): DisturbedNode[] {
     return this.servers.flatMap(({ instance }) => instance?.node ?? []);
   }
@@ -146,7 +150,7 @@ export class ScheduleRunner {
     for (const node of nodes) gate.takeListeners(node);
     this.ttls.begin(nodes.filter(({ isReplica }) => !isReplica));
     for (const { context } of this.servers) context.inputGate = this.gate;
-    this.report({ kind: 'together', count: this.call!.actors.count });
+    this.report({ kind: 'together', count: this.call!.actors.count, ordersLateWork: gate.hasOtherParties });
   }
 
   private openGate(): void {
@@ -297,7 +301,7 @@ export class ScheduleRunner {
       case 'pause': {
         const key = ttls.leaseOf(effect.actor, keysOf(this.commandsOf(effect.task)));
         if (key === undefined) return void (this.lacksKey = true);
-        outlast(key);
+        ttls.pausePast(key);
         return trace.pause(effect.actor, key.name);
       }
       default:

@@ -12,7 +12,11 @@ import { type Change, MAX_ACTORS, type Schedule, STAY } from './changes.js';
 import { awakeActor, REACTION_MS, type Scene, Senders } from './senders.js';
 
 export type Event =
-  | { readonly kind: 'together'; readonly count: number }
+  /**
+   * With `ordersLateWork`, the requests that follow an actor's return stay steps, such as those of a handler that
+   * responds first. It is off without a relay or worker, where new steps would rename the cases of existing tests.
+   */
+  | { readonly kind: 'together'; readonly count: number; readonly ordersLateWork?: boolean }
   | { readonly kind: 'ended'; readonly actor: number; readonly hasThrown: boolean }
   | { readonly kind: 'others'; readonly call: number }
   /** Requests with equal signatures count as repeats. */
@@ -64,7 +68,7 @@ export const QUIET_MS = 150;
 const WAKE_MS = 450;
 /** An actor that calls `others()` this often in a row is waiting for another one, and gives way despite `stay`. */
 const MAX_SPINS = 20;
-/** The steps that workers get after the last actor has ended. A job may enqueue the next one forever. */
+/** The steps for workers and late work after the last actor has ended. A job may enqueue the next one forever. */
 const MAX_STEPS_AFTER_ACTORS = 100;
 /** How long the others get to end after an actor has thrown. They may be waiting for that actor. */
 const AFTER_ERROR_MS = 1000;
@@ -95,6 +99,7 @@ export class Scheduler {
   private wanted: { readonly actor: Actor; readonly change?: Change } | null = null;
   private inFlight: (RunTask & { readonly isLate: boolean }) | null = null;
   private actorEndedAtStep = 0;
+  private ordersLateWork = false;
   private at = 1;
   private steppedAt = 0;
   private advancedAt = 0;
@@ -124,6 +129,7 @@ export class Scheduler {
       case 'output':
         return this.onOutput(event.connection, event.isMessage === true);
       case 'together':
+        this.ordersLateWork = event.ordersLateWork === true;
         this.onTogether(event.count);
         break;
       case 'ended':
@@ -296,7 +302,7 @@ export class Scheduler {
   }
 
   private hasWork(actor: Actor): boolean {
-    if (!actor.isWorker) return actor.isAlive;
+    if (!actor.isWorker && (actor.isAlive || !this.ordersLateWork)) return actor.isAlive;
     return this.isReady(actor) && this.at - this.actorEndedAtStep < MAX_STEPS_AFTER_ACTORS;
   }
 

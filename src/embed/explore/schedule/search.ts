@@ -38,6 +38,7 @@ export class ScheduleSearch {
   private readonly missed: string[] = [];
   private readonly longStalls: string[] = [];
   private readonly services = { ordered: new Set(['Redis']), unreadable: new Set<string>() };
+  private readonly isRelayUsed = new Map<string, boolean>();
   private hasOfferedStay = false;
   private hasJudgedDefault = false;
   private sharesConnection = false;
@@ -49,6 +50,10 @@ export class ScheduleSearch {
     const { missed } = this;
     return [
       ...this.remarks,
+      ...[...this.isRelayUsed].map(
+        ([name, isUsed]) =>
+          !isUsed && `No actor used the relay to ${name}. If one should, connect to the address that relay() returns.`,
+      ),
       missed.length > 0 &&
         `${counted(missed.length, 'case', 'cases')} never happened, because an actor stayed asleep or the steps ` +
           `differed: ${listNames(missed)}. If actors wait for each other in a pool or an auto-pipeline, give each ` +
@@ -173,6 +178,8 @@ export class ScheduleSearch {
     this.sharesConnection ||= scheduler.sharesConnection;
     for (const { name, isOrdered } of result.actors.services)
       this.services[isOrdered ? 'ordered' : 'unreadable'].add(name);
+    for (const { name, isUsed } of result.actors.relayUse)
+      if (!this.isRelayUsed.get(name)) this.isRelayUsed.set(name, isUsed);
     if (!isApplied && !hasFailed(result)) return void this.missed.push(scheduleName(schedule));
     if (schedule.length === 0 && this.hasJudgedDefault) return;
     this.hasJudgedDefault ||= schedule.length === 0;

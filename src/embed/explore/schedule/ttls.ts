@@ -6,7 +6,16 @@
  */
 import type { DisturbedNode } from '../../in-process/disturbed-node.js';
 import type { Command } from './gate.js';
-import { allVolatileKeys, expire, idOf, isLongLived, type KeyRef, type VolatileKey, volatileOf } from './keys.js';
+import {
+  allVolatileKeys,
+  expire,
+  idOf,
+  isLongLived,
+  type KeyRef,
+  outlast,
+  type VolatileKey,
+  volatileOf,
+} from './keys.js';
 
 /** On a clock that stands still, a TTL that one of these has renewed looks unchanged. */
 const RENEWS_TTL = /^(p?expire(?!.* nx$)|p?setex|getex|set(?!.* (nx|keepttl)( |$))) /i;
@@ -23,7 +32,7 @@ export interface Expiry {
 }
 
 export class Ttls {
-  /** The key that the fault `expiry` has hit. */
+  /** The key from before the actors that `expiry` or `pause` has ended. */
   expiry: Expiry | undefined;
   /** A key to expire before the actors start. */
   expiryAtStart: Expiry | undefined;
@@ -84,8 +93,7 @@ export class Ttls {
   expireUpTo(last: VolatileKey): Buffer[] {
     const keys = this.oldOf(this.old.values()).filter(({ expireAt }) => expireAt <= last.expireAt);
     for (const key of keys) expire(key);
-    const rank = this.initial.findLastIndex(({ expireAt }) => expireAt <= last.expireAt);
-    this.expiry = { call: this.call, rank, name: last.name };
+    this.noteExpiry(last);
     return keys.filter((key) => idOf(key) !== idOf(last)).map(({ name }) => name);
   }
 
@@ -93,6 +101,16 @@ export class Ttls {
   leaseOf(actor: number, nextKeys: readonly KeyRef[]): VolatileKey | undefined {
     const keys = volatileOf([...(this.usedBy[actor]?.values() ?? []), ...nextKeys]);
     return keys.find((key) => !this.isOld(key)) ?? keys[0];
+  }
+
+  pausePast(lease: VolatileKey): void {
+    if (this.isOld(lease)) this.noteExpiry(lease);
+    outlast(lease);
+  }
+
+  private noteExpiry(key: VolatileKey): void {
+    const rank = this.initial.findLastIndex(({ expireAt }) => expireAt <= key.expireAt);
+    this.expiry = { call: this.call, rank, name: key.name };
   }
 
   needsLongStall(lease: VolatileKey): boolean {
