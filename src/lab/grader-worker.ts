@@ -4,10 +4,12 @@
  */
 import { grade } from '../sim/exercises/grade.js';
 import type { Attempt, WorkerMessage } from './grader.js';
+import { captureConsole } from './student-console.js';
 import { locateSyntaxError } from './syntax-error.js';
 
 addEventListener('message', ({ data: { name, source, startWith }, ports: [port] }: MessageEvent<Attempt>) => {
   const report = (message: WorkerMessage): void => port!.postMessage(message);
+  captureConsole(report);
   try {
     report(
       grade(name, source, {

@@ -19,8 +19,8 @@ export type Report =
   | (Progress & { readonly outcome: 'running' })
   | (Progress & { readonly outcome: 'aborted'; readonly message: string });
 
-/** A boolean says whether the student's code is running. */
-export type WorkerMessage = Report | boolean;
+/** A boolean says whether the student's code is running. A string is its console output. */
+export type WorkerMessage = Report | boolean | string;
 
 /** The limit for one call of the student's code. */
 const MAX_CALL_MS = 10_000;
@@ -49,14 +49,17 @@ export class Grader {
   }
 
   /** Calls `onReport` whenever the progress changes, and finally with an outcome other than `running`. */
-  run(attempt: Attempt, onReport: (report: Report) => void): void {
+  run(attempt: Attempt, onReport: (report: Report) => void, onOutput: (text: string) => void): void {
     if (this.running) this.stop();
     const { port1: port, port2 } = new MessageChannel();
     this.running = { port, onReport };
     this.situations = [];
     onReport({ outcome: 'running', situations: [] });
-    port.onmessage = ({ data }: MessageEvent<WorkerMessage>) =>
-      typeof data === 'boolean' ? this.restartWatchdog(data) : this.receive(data);
+    port.onmessage = ({ data }: MessageEvent<WorkerMessage>) => {
+      if (typeof data === 'string') onOutput(data);
+      else if (typeof data === 'boolean') this.restartWatchdog(data);
+      else this.receive(data);
+    };
     if (attempt.source.length > MAX_SOURCE_LENGTH) this.abort(TOO_LONG);
     else this.load().postMessage(attempt, [port2]);
   }

@@ -6,7 +6,7 @@ import { UserError } from '../../tools/user-error.js';
 import { shellQuote } from '../../tools/shell-quote.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { flagOption, type ParsedOptions, type Subcommand, UsageError } from '../subcommand.js';
-import type { Terminal } from '../terminal.js';
+import type { Cell, Terminal } from '../terminal.js';
 import { readAnswer, wrap, writeStartingFile } from './files.js';
 import { type Aborted, gradeInWorker } from './worker.js';
 
@@ -15,25 +15,35 @@ const OPTIONS = {
   noColor: NO_COLOR_OPTION,
 };
 
-const FORMS = 'list | start <name> [file] | grade <name> <file>';
+const FORMS = 'list | start <name> [file] | grade <name> <file>...';
+/** The minimum and maximum number of arguments. */
 const ARGUMENT_COUNTS = new Map([
-  ['list', [0]],
+  ['list', [0, 0]],
   ['start', [1, 2]],
-  ['grade', [2]],
+  ['grade', [2, Number.POSITIVE_INFINITY]],
 ]);
 const STATUS_STYLES = { passed: 'green', failed: 'red', running: 'dim', 'not-run': 'dim' } as const;
+
+type FileResult = (Verdict | Aborted) & { readonly exercise: string; readonly file: string };
 
 export const exerciseCommand: Subcommand<typeof OPTIONS> = {
   name: 'exercise',
   args: FORMS,
   summary: 'write a rule of the cluster protocol and have it graded',
   description:
-    'List the exercises, write the starting file of one, or grade an answer in a simulated cluster. The exit code of ' +
-    '"grade" is 0 for a pass and 1 otherwise. Grading runs the code in the file with your permissions.',
+    'List the exercises, write the starting file of one, or grade answers in a simulated cluster. The exit code of ' +
+    '"grade" is 0 if every file passes and 1 otherwise. Grading runs the code in the files with your permissions.',
   options: OPTIONS,
-  examples: ['exercise list', 'exercise start vote', 'exercise grade vote vote.js --json'],
+  examples: [
+    'exercise list',
+    'exercise start vote',
+    'exercise grade vote vote.js --json',
+    'exercise grade vote answers/*.js',
+  ],
   checkArgs([action = 'list', ...args]) {
-    if (!ARGUMENT_COUNTS.get(action)?.includes(args.length)) throw new UsageError(`expected ${FORMS}`);
+    const counts = ARGUMENT_COUNTS.get(action);
+    if (counts === undefined || args.length < counts[0]! || args.length > counts[1]!)
+      throw new UsageError(`expected ${FORMS}`);
     if (args[0] !== undefined && findExercise(args[0]) === undefined)
       throw new UsageError(`unknown exercise "${args[0]}"; the exercises are ${EXERCISE_NAMES.join(', ')}`);
   },
@@ -41,7 +51,7 @@ export const exerciseCommand: Subcommand<typeof OPTIONS> = {
 };
 
 async function runExercise(options: ParsedOptions<typeof OPTIONS>, terminal: Terminal, root: string): Promise<number> {
-  const [action = 'list', name = '', file = `${name}.js`] = options.args;
+  const [action = 'list', name = '', file = `${name}.js`, ...moreFiles] = options.args;
   const print = (value: object, text: string): void =>
     terminal.print(options.json ? JSON.stringify(value, null, 2) : text);
   if (action === 'list') {
@@ -56,9 +66,14 @@ async function runExercise(options: ParsedOptions<typeof OPTIONS>, terminal: Ter
     print({ exercise: name, file }, `Wrote ${file}, which describes the task. Edit it, then run:\n  ${next}`);
     return 0;
   }
-  const verdict = await gradeFile(exercise, file, terminal, root);
-  print({ exercise: name, file, ...verdict }, describeVerdict(verdict, terminal));
-  return verdict.outcome === 'passed' ? 0 : 1;
+  const results: FileResult[] = [];
+  for (const path of [file, ...moreFiles]) {
+    if (moreFiles.length > 0) terminal.printError(`Grading ${oneLine(path)}`);
+    results.push({ exercise: name, file: path, ...(await gradeFile(exercise, path, terminal, root)) });
+  }
+  if (moreFiles.length > 0) print(results, describeResults(results, terminal));
+  else print(results[0]!, describeVerdict(results[0]!, terminal));
+  return results.every(({ outcome }) => outcome === 'passed') ? 0 : 1;
 }
 
 function describeLesson({ lesson }: Exercise): string {
@@ -91,6 +106,22 @@ async function gradeFile(
     if (!(error instanceof UserError)) throw error;
     return { outcome: 'error', kind: 'file', message: error.message, situations: [] };
   }
+}
+
+/** Keeps a student's file name or error message from adding a row to the table. */
+function oneLine(text: string): string {
+  return text.replaceAll('\n', '\\n');
+}
+
+function describeResults(results: readonly FileResult[], terminal: Terminal): string {
+  const rows = results.map((result): Cell[] => {
+    const file = oneLine(result.file);
+    if (result.outcome === 'passed') return [file, { text: result.outcome, style: 'green' }];
+    const reason = result.outcome === 'failed' ? result.harm : result.message;
+    return [file, { text: result.outcome, style: 'red' }, oneLine(reason)];
+  });
+  const passed = results.filter(({ outcome }) => outcome === 'passed').length;
+  return `${terminal.table(['file', 'outcome', 'reason'], rows)}\n\n${passed} of ${results.length} files passed.`;
 }
 
 function describeVerdict(verdict: Verdict | Aborted, terminal: Terminal): string {

@@ -8,6 +8,7 @@ import { describePortOwner } from '../../tools/up/port-owner.js';
 import { UserError } from '../../tools/user-error.js';
 import { Watch } from '../../tools/watch/watch.js';
 import { readExerciseLink } from '../../sim/exercises/link.js';
+import { readLessonLink } from '../../sim/lessons/link.js';
 import { readLink } from '../../sim/playback/link.js';
 import { NO_COLOR_OPTION, PORT_RANGE } from '../common-options.js';
 import { namedServers, SERVER_OPTIONS, type Server } from '../endpoints.js';
@@ -46,7 +47,13 @@ export const labCommand: Subcommand<typeof OPTIONS> = {
     'faults. A link from the lab restores that simulation. With an address or --dir, the page shows a running sextet ' +
     'or Redis cluster.',
   options: OPTIONS,
-  examples: ['lab', 'lab exercise=vote', 'lab 7000', 'lab 10.0.0.1:7000 --password secret --no-open'],
+  examples: [
+    'lab',
+    'lab lesson=election',
+    'lab exercise=vote',
+    'lab 7000',
+    'lab 10.0.0.1:7000 --password secret --no-open',
+  ],
   run: runLab,
 };
 
@@ -90,7 +97,7 @@ function fragmentOf(args: readonly string[]): string {
   const [link, ...more] = args;
   if (link === undefined) return '';
   if (more.length > 0) throw new UsageError(`expected one link, got the extra argument "${more.join(' ')}"`);
-  const read = readExerciseLink(link) ?? readLink(link);
+  const read = readExerciseLink(link) ?? readLessonLink(link) ?? readLink(link);
   if ('wrong' in read) throw new UsageError(read.wrong.slice(0, -1));
   return `#${link.slice(link.indexOf('#') + 1).trim()}`;
 }

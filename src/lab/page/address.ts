@@ -3,6 +3,7 @@
  * playback is paused, and a link pasted into the address bar is opened.
  */
 import { exerciseLinkOf, readExerciseLink } from '../../sim/exercises/link.js';
+import { readLessonLink } from '../../sim/lessons/link.js';
 import { linkOf, readLink } from '../../sim/playback/link.js';
 import { DEFAULT_SCENARIO, type Lab } from './lab.js';
 
@@ -30,7 +31,8 @@ export function followAddress(lab: Lab): void {
 async function openAddress(lab: Lab, hash: string): Promise<void> {
   if (lab.window === 'exercise') lab.show(null);
   if (hash.length < 2) return lab.open(DEFAULT_SCENARIO).then(() => lab.autoplay());
-  const link = readExerciseLink(hash) ?? readLink(hash);
+  const link = readExerciseLink(hash) ?? readLessonLink(hash) ?? readLink(hash);
+  if ('lesson' in link) return lab.startLesson(link.lesson);
   if ('exercise' in link) {
     lab.openExercise(link.exercise);
     return lab.open(DEFAULT_SCENARIO);

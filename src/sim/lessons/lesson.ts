@@ -21,7 +21,16 @@ export type Condition = (snapshot: Snapshot, sinceMs: number) => boolean;
  * A detail that the diagram shows only on request. `value` is a node's value of the scene's key. `heartbeats` are
  * the PING and PONG packets, and `gossip` adds their contents.
  */
-export type Topic = 'value' | 'keys' | 'knows' | 'configEpoch' | 'currentEpoch' | 'offset' | 'heartbeats' | 'gossip';
+export type Topic =
+  | 'value'
+  | 'keys'
+  | 'knows'
+  | 'configEpoch'
+  | 'currentEpoch'
+  | 'offset'
+  | 'syncs'
+  | 'heartbeats'
+  | 'gossip';
 
 export interface Scene {
   /** The headline until the outcome, if `text` is not true from the start. */

@@ -2,6 +2,7 @@
 import { QUORUM } from './quorum.js';
 import { ASK } from './ask.js';
 import { ATOMIC } from './atomic.js';
+import { BACKLOG } from './backlog.js';
 import { ELECTION } from './election.js';
 import { EMPTY } from './empty.js';
 import { GOSSIP } from './gossip.js';
@@ -47,8 +48,8 @@ export const COURSE: readonly Chapter[] = [
   },
   {
     title: 'Keeping a copy',
-    summary: 'How a shard recovers when it loses its replicas or its data.',
-    lessons: [SPARE, EMPTY],
+    summary: 'How a shard recovers when it loses its replicas, a connection or its data.',
+    lessons: [SPARE, BACKLOG, EMPTY],
   },
   {
     title: 'Other designs',

@@ -76,7 +76,10 @@ export type Action =
   | { readonly kind: 'add' }
   | { readonly kind: 'move'; readonly from: string; readonly to: string; readonly slots: SlotRange }
   | { readonly kind: 'failover'; readonly node: string; readonly how: 'PLAIN' | 'FORCE' | 'TAKEOVER' }
-  /** Enters a command in the node's redis-cli console. `‹7002›` is replaced with the ID of that node. */
+  /**
+   * Enters a command in the node's redis-cli console. `‹7002›` is replaced with the ID of that node, and
+   * the first `‹50KB›` with a value of that size.
+   */
   | { readonly kind: 'type'; readonly node: string; readonly line: string }
   /** Sets the number of background clients. */
   | { readonly kind: 'clients'; readonly count: number }
@@ -137,6 +140,8 @@ export interface NodeSnapshot {
   readonly slots: readonly SlotRange[];
   /** The replication offset. */
   readonly offset: number;
+  /** The syncs that the node has served since its start. Present only for a running, simulated cluster node. */
+  readonly syncs?: SyncCounts;
   readonly keys: number;
   /** The value of the key that the lesson follows, or null if the node does not have that key. */
   readonly value?: string | null;
@@ -164,6 +169,11 @@ export interface NodeSnapshot {
   readonly timers?: readonly Timer[];
   /** The slots that are marked MIGRATING or IMPORTING. Absent for a live node. */
   readonly openSlots?: readonly OpenSlots[];
+}
+
+export interface SyncCounts {
+  readonly full: number;
+  readonly partial: number;
 }
 
 export interface Timer {

@@ -55,6 +55,19 @@ test.each([
   expect(grade(source)).toMatchObject({ status: 1, outcome: 'error', kind });
 });
 
+test('several files each get the verdict that they get alone, and all must pass', () => {
+  const { status, stderr, ...alone } = grade(SOLUTIONS.slot.source);
+  writeFileSync(join(cwd, 'exits.js'), 'process.exit(0)');
+  const json = sextet('exercise', 'grade', 'slot', 'exits.js', 'missing.js', 'answer.js', '--json');
+  expect(JSON.parse(json.stdout)).toMatchObject([{ file: 'exits.js', kind: 'crash' }, { kind: 'file' }, alone]);
+  expect(json.status).toBe(1);
+  expect(sextet('exercise', 'grade', 'slot', 'answer.js', 'a\nb.js')).toMatchObject({
+    status: 1,
+    stdout: expect.stringMatching(/answer\.js +passed\n +a\\nb\.js +error .*\n\n1 of 2 files passed/),
+  });
+  expect(sextet('exercise', 'grade', 'slot', 'answer.js', 'answer.js').status).toBe(0);
+});
+
 test('an endless loop is ended, even if it prints', async () => {
   const output = [];
   const task = { name: 'slot', source: "for (;;) console.log('x'.repeat(15_000));", root: ROOT };
@@ -80,6 +93,7 @@ test("list prints a lesson's number and title, and its name in JSON", () => {
   expect(JSON.parse(sextet('exercise', 'list', '--json').stdout)[1].lesson).toBe('suspicion');
 });
 
-test('sextet lab names the exercises when a link has an unknown one', () => {
+test('sextet lab names the exercises or lessons when a link has an unknown one', () => {
+  expect(sextet('lab', 'lesson=voting')).toMatchObject({ status: 2, stderr: expect.stringContaining('election,') });
   expect(sextet('lab', 'exercise=voting')).toMatchObject({ status: 2, stderr: expect.stringContaining('vote,') });
 });

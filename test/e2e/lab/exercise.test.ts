@@ -142,6 +142,29 @@ inBrowser('exercises', (lab) => {
     expect(lab().errors.splice(0)).toEqual(['log: delayed']);
   }, 300_000);
 
+  test('console output is shown as text, is bounded, and belongs to one run', async () => {
+    const page = await lab().open(`${lab().address}#exercise=vote`);
+    const output = () => page.getByRole('textbox', { name: 'Console output' }).inputValue();
+    await submit(page, 'for (let i = 1; ; i++) console.log(i);');
+    await expect.poll(output, { timeout: 120_000 }).toMatch(/\n500\n\(further output is omitted\)\n$/);
+    await button(page, 'Stop').click();
+    await submit(page, "console.error('x'.repeat(60_000)); console.log('more');");
+    await verdict(page);
+    expect(await output()).toBe(`${'x'.repeat(50_000)}\n(further output is omitted)\n`);
+    await submit(
+      page,
+      "function grantVote(inputs) {\n  console.log('<b>É\\x1b', new Set([1]), inputs);\n  return false;\n}",
+    );
+    await verdict(page);
+    expect(await output()).toMatch(/^<b>É\\u\{1b\} \[1\] \{ \w+: [^…]+$/);
+    if (process.env.SEXTET_SCREENSHOTS) await page.screenshot({ path: `${process.env.SEXTET_SCREENSHOTS}/output.png` });
+    expect(
+      lab()
+        .errors.splice(0)
+        .filter((text) => !/^(log: |error: x)/.test(text)),
+    ).toEqual([]);
+  }, 300_000);
+
   test("a replay does not call the student's client redis-cli", async () => {
     const page = await lab().open(`${lab().address}#exercise=client`);
     for (const name of ['Run', 'Play the run', 'Go to the harm']) await button(page, name).click();

@@ -43,6 +43,13 @@ inBrowser('lessons in the browser', (lab) => {
     await press(page, ...'++++++');
   });
 
+  test('a short link starts its lesson', async () => {
+    const linked = await lab().open(`${lab().address}#lesson=backlog`);
+    await linked.getByRole('region', { name: 'Lesson: Offsets and the backlog' }).waitFor();
+    await linked.waitForURL(/#v1.*repl-backlog-size.*lesson=backlog\/atMs=[1-9]/);
+    await linked.close();
+  });
+
   test.each(LESSONS)('lesson $name pauses at each scene and accepts the answer to its question', async (lesson) => {
     await press(page, 'Escape', 'l');
     await button(page, `${lesson.title} ${lesson.summary}`).press('Enter');

@@ -54,7 +54,7 @@ inBrowser('the page', (lab) => {
     await page.getByText(/^Lesson 3: /).waitFor();
     await button(page, 'Lessons').click();
     await page.getByRole('button', { name: /^Hash slots Answer shown/ }).waitFor();
-    await page.getByText('0 of 16 solved').waitFor();
+    await page.getByText('0 of 17 solved').waitFor();
   });
 
   test('the hint follows a wrong answer, and the course remembers a right one', async () => {

@@ -11,6 +11,7 @@ import type { Action, Snapshot } from '../../../src/sim/playback/types.js';
 import { LessonDriver } from './lesson-driver.js';
 
 const TEACHING = readFileSync(new URL('../../../docs/TEACHING.md', import.meta.url), 'utf8');
+const ANSWERS = readFileSync(new URL('../../../docs/ANSWERS.md', import.meta.url), 'utf8');
 
 const nodeIn = ({ nodes }: Snapshot, name: string) => nodes.find((node) => node.name === name)!;
 
@@ -167,6 +168,23 @@ const CLAIMS: Readonly<Record<string, (driver: LessonDriver) => void>> = {
     expect(['7001', '7004', '7007'].map((name) => driver.node(name).primary)).toEqual(Array(3).fill(promoted.name));
   },
 
+  // test/e2e/backlog-lesson.test.ts gets the same counts from Redis.
+  backlog(driver) {
+    const ends = [...[0, 1, 3, 4].map((scene) => driver.seen(scene).at(-1)), driver.picture];
+    expect(ends.map((picture) => ({ ...nodeIn(picture, '7001').syncs, keys: nodeIn(picture, '7004').keys }))).toEqual([
+      { full: 1, partial: 0, keys: 1 },
+      { full: 1, partial: 0, keys: 1 },
+      { full: 1, partial: 1, keys: 2 },
+      { full: 1, partial: 1, keys: 2 },
+      { full: 2, partial: 1, keys: 3 },
+    ]);
+    expect(nodeIn(ends[3], '7001').offset - nodeIn(ends[3], '7004').offset).toBeGreaterThan(50 * 1024);
+    expect(driver.marks.filter(({ kind }) => kind === 'turn')).toEqual([]);
+    const overflow = [type('7001', 'CLIENT KILL TYPE replica'), type('7001', 'SET moon ‹50KB›')];
+    expect(driver.answer(...overflow).text).toContain('without writes');
+    expect(driver.answer(kill('7001')).text).toContain('must keep running');
+  },
+
   empty(driver) {
     const failed = driver
       .seen(1)
@@ -242,6 +260,7 @@ const MISTAKES: Readonly<Record<string, readonly [explanation: string, ...action
   ask: ['Migrate only that slot', { kind: 'move', from: '7001', to: '7003', slots: [0, 1] }],
   atomic: ['that is to receive the slot', type('7002', 'CLUSTER MIGRATION IMPORT 3216 3216')],
   spare: ['does not serve this key', type('7002', 'GET moon')],
+  backlog: ['partial resynchronization was enough', type('7001', 'CLIENT KILL TYPE replica')],
   empty: ['7001 took over', kill('7004'), start('7004')],
   sentinel: ['Two sentinels are a quorum', kill('26381'), kill('6381')],
   proxy: ['could route or split', type('7777', 'MGET moon city')],
@@ -257,8 +276,12 @@ describe('lessons', () => {
       expect(driver.marks.filter(({ kind }) => kind === 'refusal')).toEqual([]);
       expect(driver.isOver).toBe(true);
       const { title, summary, scenes, question } = driver.lesson;
-      expect(TEACHING).toContain(`| ${title} | ${summary} | ${Math.round(driver.atMs / 1000)} |`);
-      expect(TEACHING).toContain(`| ${title} | ${question.text} |`);
+      const number = LESSONS.findIndex((lesson) => lesson.name === name) + 1;
+      const link = `[${title}](http://127.0.0.1:8379/#lesson=${name})`;
+      expect(TEACHING).toContain(
+        `| ${number} | \`${name}\` | ${link} | ${summary} | ${Math.round(driver.atMs / 1000)} |`,
+      );
+      expect(ANSWERS).toContain(`| ${title} | ${question.text} |`);
       const asked = driver.picture;
       const names = asked.nodes.map((node) => node.name);
       expect(names).toEqual(expect.arrayContaining(scenes.flatMap(({ focus }) => focus)));

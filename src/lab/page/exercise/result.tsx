@@ -41,6 +41,12 @@ export function Result({ lab, session }: { lab: Lab; session: ExerciseSession })
         </ul>
         {session.isOutdated && <small class="muted">You have changed the code since this run.</small>}
       </section>
+      {session.output !== '' && (
+        <label class="output">
+          <b>Console output</b>
+          <textarea readOnly rows={8} value={session.output} />
+        </label>
+      )}
       {report?.outcome === 'passed' && <Solution verdict={report} />}
     </>
   );

@@ -6,6 +6,8 @@ import { type CourseProgress, keyOf } from '../story/course-progress.js';
 export class ExerciseSession {
   readonly grader = new Grader();
   report: Report | null = null;
+  /** What the code wrote to `console` in the latest run. */
+  output = '';
   shownHints = 0;
   private gradedSource = '';
   private lastFailure: string | undefined;
@@ -42,10 +44,16 @@ export class ExerciseSession {
 
   run(): void {
     this.gradedSource = this.source;
-    this.grader.run({ name: this.exercise.name, source: this.gradedSource, startWith: this.lastFailure }, (report) => {
+    this.output = '';
+    const onReport = (report: Report): void => {
       this.report = report;
       if (report.outcome === 'failed') this.lastFailure = report.situation;
       if (report.outcome === 'passed') this.course.reach(keyOf(this.exercise), 'solved');
+      this.onChange();
+    };
+    const attempt = { name: this.exercise.name, source: this.gradedSource, startWith: this.lastFailure };
+    this.grader.run(attempt, onReport, (text) => {
+      this.output += `${text}\n`;
       this.onChange();
     });
   }

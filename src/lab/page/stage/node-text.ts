@@ -18,7 +18,7 @@ export function roleOf({ life, role, primary, kind }: NodeSnapshot): string {
 /** `key` is the key whose value the snapshot holds. */
 export function factsOf(node: NodeSnapshot, topics: readonly Topic[], key = ''): string[] {
   if (node.role === null) return [];
-  const { value, keys, knows, kind } = node;
+  const { value, keys, knows, kind, syncs } = node;
   const facts: Partial<Record<Topic, string | false>> = {
     value:
       typeof value === 'string' &&
@@ -28,6 +28,7 @@ export function factsOf(node: NodeSnapshot, topics: readonly Topic[], key = ''):
     configEpoch: kind === undefined && `config epoch ${node.configEpoch}`,
     currentEpoch: kind === undefined && `current epoch ${node.currentEpoch}`,
     offset: `offset ${node.offset}`,
+    syncs: node.role === 'primary' && syncs !== undefined && `${syncs.full} full, ${syncs.partial} partial`,
   };
   return topics.flatMap((topic) => facts[topic] || []);
 }

@@ -83,7 +83,7 @@ export class ActionRunner {
   }
 
   private visit(machine: Machine, line: string): Refusal {
-    const args = splitArguments(Buffer.from(this.recording.withIds(line)));
+    const args = splitArguments(Buffer.from(this.recording.expand(line)));
     if (args === null || args.length === 0) return 'Invalid argument(s)';
     this.workload.visit(machine, line, args);
     return null;
@@ -155,7 +155,7 @@ export class ActionRunner {
       session = new ConsoleSession(machine, instance, connection);
       this.sessions.set(machine, session);
     }
-    const fault = session.type(this.recording.withIds(line));
+    const fault = session.type(this.recording.expand(line));
     if (fault !== null) this.recording.mark('answer', machine.name, fault);
     return null;
   }

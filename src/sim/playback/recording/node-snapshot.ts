@@ -76,6 +76,7 @@ function runningSnapshot(
 ): NodeSnapshot {
   const { me, health, table } = view;
   const others = table.members();
+  const { full, partial } = machine.node!.replication.scheduler.counts;
   const isReplica = me.role === 'replica';
   return {
     name: machine.name,
@@ -89,6 +90,7 @@ function runningSnapshot(
     configEpoch: me.configEpoch,
     slots: rangesOf(view),
     offset: me.replOffset,
+    syncs: { full, partial },
     keys: machine.node?.engine.size ?? 0,
     knows: others.map(({ id }) => nameOf(id)),
     suspects: others.filter((node) => node.health === 'suspected').map(({ id }) => nameOf(id)),

@@ -71,9 +71,11 @@ export class Recording implements Watcher {
     return text.replace(ID, (id) => (this.names.has(id) ? `‹${this.names.get(id)}›` : id));
   }
 
-  /** Replaces names in the form `‹7002›` with node IDs. */
-  withIds(text: string): string {
-    return text.replace(QUOTED_NAME, (match, name) => this.nodes.last.find((node) => node.name === name)?.id ?? match);
+  /** Replaces names in the form `‹7002›` with node IDs, and the first `‹50KB›` with a value of that size. */
+  expand(text: string): string {
+    return text
+      .replace(QUOTED_NAME, (match, name) => this.nodes.last.find((node) => node.name === name)?.id ?? match)
+      .replace('‹50KB›', () => 'x'.repeat(50 * 1024));
   }
 
   /** Replaces known node IDs with bare names. */
