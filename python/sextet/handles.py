@@ -119,7 +119,10 @@ class Handle:
         __tracebackhide__ = True
         if not isinstance(target, Mapping):
             return self._call("relay", target)
-        return {**target, **self._call("relay", {"host": target.get("host"), "port": target.get("port")})}
+        tls = target.get("ssl") or target.get("sslmode")
+        address = {"host": target.get("host"), "port": target.get("port")}
+        relayed = self._call("relay", {**address, "ssl": tls if isinstance(tls, str) else bool(tls)})
+        return {**target, "host": relayed["host"], "port": relayed["port"]}
 
     def drop_connections(self) -> int:
         """Closes the connections of all clients, and returns their number."""
