@@ -5,8 +5,9 @@ const MAX_LENGTH = 4000;
 const LEADING_COMMENTS = /^(\s|--.*|\/\*[^!][\s\S]*?\*\/)+/;
 /** Drivers send these when a pool grows or checks a connection, so counting them would shift the numbers of steps. */
 const HOUSEKEEPING = [
-  /^((set|show|use|reset|deallocate|discard)\b|$)/i,
+  /^((set|show|use|reset|deallocate|discard|unlisten|close all)\b|$)/i,
   /^select (1( ?\+ ?1)?( as \w+)?$|@@|(pg_catalog\.)?(version|database|current_schema|current_setting|set_config)\()/i,
+  /^select pg_advisory_unlock_all\(\)$/i,
   /^(select|with)\b.*\bpg_(type|range)\b/i,
 ];
 
@@ -21,7 +22,9 @@ export function normalize(statement: string): string {
     .trim();
 }
 
-export function isHousekeeping(line: string): boolean {
+/** The pool of asyncpg releases all locks after each use, which matters only if the connection has one. */
+export function isHousekeeping(line: string, hasSessionLock: boolean): boolean {
+  if (hasSessionLock && unlocksSession(line)) return false;
   return line.split(';').every((part) => HOUSEKEEPING.some((pattern) => pattern.test(part.trim())));
 }
 

@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Cluster, ExploreContext, Server } from '../../../src/embed/public.js';
 import { Postgres } from '../../../src/embed/relay/postgres.js';
+import { isHousekeeping } from '../../../src/embed/relay/sql.js';
 import { parseTarget } from '../../../src/embed/relay/target.js';
 import { explore } from '../../../src/embed/start.js';
 import { errorOf, firstFailure, ioredis, newCluster, newServer, PATIENT } from './helpers.js';
@@ -77,6 +78,11 @@ test('Postgres rows are counted when a row limit suspends the portal, as in fetc
   postgres.rowsIn(Buffer.from(`${row}C\0\0\0\x0dSELECT 1\0${row}${row}`));
   postgres.rowsIn(Buffer.from('s\0\0\0\x04'));
   expect(postgres.result).toBe('2 rows');
+});
+
+test("the reset of asyncpg's pool is a step only if it releases a lock", () => {
+  const reset = 'SELECT pg_advisory_unlock_all(); CLOSE ALL; UNLISTEN *; RESET ALL;';
+  expect([isHousekeeping(reset, false), isHousekeeping(reset, true)]).toEqual([true, false]);
 });
 
 test('a search is complete only if the database is reset and readable', async () => {

@@ -98,7 +98,7 @@ export class RelayedConnection implements HeldConnection, Holder {
   private hold(request: Request | null): void {
     const lines = this.isOpaque
       ? [`request to ${this.relay.name}`]
-      : (request?.statements ?? []).map(sql.normalize).filter((line) => !sql.isHousekeeping(line));
+      : (request?.statements ?? []).map(sql.normalize).filter((line) => !sql.isHousekeeping(line, this.hasSessionLock));
     this.queue.push({ requests: [request], lines });
     if (lines.length === 0) return;
     const relayed = this.mayHoldLocks ? 'reserved' : 'pooled';
