@@ -71,6 +71,7 @@ const src = readDirectory('src', '.ts', '.tsx');
 const tests = readDirectory('test', '.ts', '.mjs');
 const tools = [
   ...readDirectory('bench', '.mjs', '.ts'),
+  ...readDirectory('project', '.mjs'),
   ...readDirectory('scripts', '.mjs', '.ts'),
   ...readDirectory('src/embed/lib', '.cts', '.mts'),
 ];

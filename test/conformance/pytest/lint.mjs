@@ -8,6 +8,7 @@ import { fetchPinned, run } from '../installed.mjs';
 import { runSuites } from '../suites.mjs';
 
 const CACHE = join(PROJECT, 'build/mypy');
+const STARTER = join(PROJECT, 'project/starter/python');
 
 async function lint(checks) {
   const tools = fetchPinned('lint', 'install --no-compile --target .');
@@ -16,7 +17,7 @@ async function lint(checks) {
       await run(PROJECT, join(tools, 'bin/ruff'), [...args, '--no-cache']);
     });
   await checks.check('mypy', async () => {
-    const args = ['-m', 'mypy', '--cache-dir', CACHE, 'sextet', 'pytest_sextet', 'hatch_build.py'];
+    const args = ['-m', 'mypy', '--cache-dir', CACHE, 'sextet', 'pytest_sextet', 'hatch_build.py', STARTER];
     await run(join(PROJECT, 'python'), 'python3', args, { variables: { PYTHONPATH: tools } });
   });
 }
