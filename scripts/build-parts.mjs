@@ -49,7 +49,7 @@ export const CLI_PARTS = {
            'cli/copy/copy.ts#runCopy', 'cli/copy/compare.ts#runCompare', 'tools/copy/backup.ts#backUp',
            'tools/copy/copy.ts#restore', 'server/proxy/main.ts#runProxy', 'embed/dev/server.ts#serveDirectory',
            'embed/subprocess/start.ts#subprocessStarters', 'embed/check/accept-rule.ts#checkCommand',
-           'tools/rdb/rdb-file.ts#RdbFile'],
+           'tools/rdb/rdb-file.ts#RdbFile', 'cli/project/run-stages.ts#runStages'],
 };
 
 /** Node's modules that are slow to load and that a plain start does not need. */

@@ -14,6 +14,7 @@ import { downCommand } from './down.js';
 import { execCommand } from './exec.js';
 import { exerciseCommand } from './exercise/exercise.js';
 import { labCommand } from './lab/lab.js';
+import { projectCommand } from './project/project.js';
 import { proxyCommand } from './proxy/proxy.js';
 import { checkRdbCommand } from './rdb/check-rdb.js';
 import { rdbCommand } from './rdb/rdb.js';
@@ -45,6 +46,7 @@ export const SUBCOMMANDS: readonly Subcommand[] = [
   simCommand,
   labCommand,
   exerciseCommand,
+  projectCommand,
   checkRdbCommand,
   checkAofCommand,
   rdbCommand,

@@ -1,4 +1,4 @@
-/** One run of the program of `sextet exec --explore`. No process may outlive its run, or it would disturb the next. */
+/** One run of a program under `exec --explore` or `project test`. A process that outlived it would disturb the next. */
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import spawn from 'cross-spawn';
@@ -13,6 +13,8 @@ const IS_WINDOWS = process.platform === 'win32';
 export class ProgramRun {
   /** The end of stdout and stderr. */
   output = '';
+  /** The length of all output so far. */
+  outputLength = 0;
   /** Resolves with the exit code or the signal. Rejects if the program cannot start. */
   readonly exited: Promise<number | NodeJS.Signals>;
   private readonly child: ChildProcess;
@@ -27,6 +29,7 @@ export class ProgramRun {
     for (const name of ['stdout', 'stderr'] as const)
       this.child[name]?.setEncoding('utf8').on('data', (text: string) => {
         this.output += text;
+        this.outputLength += text.length;
         if (this.output.length > 2 * MAX_OUTPUT_LENGTH) this.output = this.output.slice(-MAX_OUTPUT_LENGTH);
         if (showsOutput) process[name].write(text);
       });

@@ -87,6 +87,7 @@ const WITHOUT_SERVER = [
   'shims',
   'sim',
   'exercise',
+  'project',
   'check-rdb',
   'check-aof',
   'rdb',

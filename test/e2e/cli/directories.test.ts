@@ -153,6 +153,7 @@ test('the table has every subcommand that can be given a directory', () => {
     'shims',
     'sim',
     'exercise',
+    'project',
     'completion',
   ]);
 });

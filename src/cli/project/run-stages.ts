@@ -1,0 +1,88 @@
+/** `sextet project test`: runs the stages up to the first failure, and explains that failure. */
+import { join } from 'node:path';
+import { LESSONS } from '../../sim/lessons/table.js';
+import { linkOf } from '../../sim/playback/link.js';
+import { type Failure, gradeStage, STAGES } from '../../tools/project/grade.js';
+import type { GradingOptions } from '../../tools/project/session.js';
+import { UserError } from '../../tools/user-error.js';
+import { catchStopSignals, onParentExit } from '../cluster/stop-request.js';
+import { childEnvironment } from '../exec/child.js';
+import { ProgramRun } from '../exec/explore-process.js';
+import { wrap } from '../exercise/files.js';
+import { printable } from '../key-text.js';
+import type { Terminal } from '../terminal.js';
+
+interface TestOptions {
+  readonly stage: number | null;
+  readonly timeout: number;
+  readonly json: boolean;
+}
+
+interface StageResult {
+  readonly stage: number;
+  readonly title: string;
+  status: 'passed' | 'failed' | 'not-run';
+  durationMs?: number;
+  failure?: Failure & { readonly link: string };
+}
+
+export async function runStages(
+  command: readonly string[],
+  options: TestOptions,
+  terminal: Terminal,
+  root: string,
+): Promise<number> {
+  const stop = catchStopSignals();
+  onParentExit(() => stop.abort());
+  const grading: GradingOptions = {
+    command,
+    serverCommand: [process.execPath, join(root, 'bin', 'sextet-server.js')],
+    timeoutMs: options.timeout * 1000,
+    signal: stop.signal,
+    // Python buffers its output to a pipe, and would lose it when it is killed.
+    launch: (words) => new ProgramRun(words, childEnvironment({ PYTHONUNBUFFERED: '1' }), false),
+  };
+  const stages = STAGES.map(({ title }, i): StageResult => ({ stage: i + 1, title, status: 'not-run' }));
+  for (const result of stages.filter(({ stage }) => stage === (options.stage ?? stage))) {
+    const stage = STAGES[result.stage - 1]!;
+    const startedAt = performance.now();
+    const failure = await gradeStage(stage, grading).catch((error) => {
+      throw stop.signal.aborted ? new UserError(`Interrupted in stage ${result.stage}.`) : error;
+    });
+    result.durationMs = Math.round(performance.now() - startedAt);
+    result.status = failure ? 'failed' : 'passed';
+    if (failure) result.failure = { ...failure, link: lessonLink(stage.lesson) };
+    if (!options.json) terminal.print(describeResult(result, terminal));
+    if (failure) break;
+  }
+  const isPassed = stages.every(({ status }) => status !== 'failed');
+  if (options.json) terminal.print(JSON.stringify({ outcome: isPassed ? 'passed' : 'failed', stages }, null, 2));
+  else if (isPassed && options.stage === null)
+    terminal.print('\nAll stages passed. PROJECT-LIVE.md shows how to join a real cluster.');
+  return isPassed ? 0 : 1;
+}
+
+function describeResult({ stage, title, status, durationMs = 0, failure }: StageResult, terminal: Terminal): string {
+  const verdict = terminal.paint(failure ? 'red' : 'green', status);
+  const heading = `${verdict}  ${stage}. ${title} (${(durationMs / 1000).toFixed(1)} s)`;
+  if (failure === undefined) return heading;
+  const field = (label: string, text: string) =>
+    label.padEnd(10) + wrap(printable(text)).replaceAll('\n', '\n'.padEnd(11));
+  const section = (label: string, lines: readonly string[]) =>
+    lines.length === 0 ? [] : [[label, ...lines.map((line) => printable(line.replaceAll('\t', '  ')))].join('\n  ')];
+  return [
+    heading,
+    [field('Expected:', failure.expected), field('Found:', failure.found), field('Why:', failure.why)].join('\n'),
+    ...section('The last packets and commands, without repeats:', failure.trace),
+    ...failure.output.flatMap(({ node, lines }, i, all) => {
+      const when = all[i - 1]?.node === node ? ' after the restart' : '';
+      return section(`The last output of ${node === 'you' ? 'your node' : node}${when}:`, lines);
+    }),
+    `Read stage ${stage} in PROJECT.md, or watch the lesson:\n  ${terminal.program} lab ${failure.link}`,
+  ].join('\n\n');
+}
+
+function lessonLink(lesson: string): string {
+  const { setup } = LESSONS.find(({ name }) => name === lesson)!;
+  return linkOf({ ...setup, lesson, steps: [] }, 0);
+}

@@ -1,0 +1,87 @@
+/** The stages of the course project (docs/PROJECT.md), and the run of one stage from its ports to its verdict. */
+import { mkdtempSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PortClaims } from '../running/port-claims.js';
+import { choosePorts, startAnywhere } from '../up/ports.js';
+import { withFile } from '../user-error.js';
+import { type FailureKind, type GradingOptions, Session, StageFailure } from './session.js';
+import { claimsStage } from './stages/claims.js';
+import { electionStage } from './stages/election.js';
+import { failureStage } from './stages/failure.js';
+import { finaleStage } from './stages/finale.js';
+import { gossipStage, meetStage } from './stages/membership.js';
+import { askStage, slotsStage } from './stages/redirects.js';
+import { votingStage } from './stages/voting.js';
+
+const MAX_MEMBERS = 7;
+const OUTPUT = { lines: 20, columns: 200 };
+
+export interface Stage {
+  readonly title: string;
+  /** The name of a lesson of the lab. */
+  readonly lesson: string;
+  run(session: Session): Promise<void>;
+}
+
+export const STAGES: readonly Stage[] = [
+  { title: 'Slots and MOVED', lesson: 'slots', run: slotsStage },
+  { title: 'MEET and PONG', lesson: 'meeting', run: meetStage },
+  { title: 'Gossip', lesson: 'gossip', run: gossipStage },
+  { title: 'Slot claims and epochs', lesson: 'split-brain', run: claimsStage },
+  { title: 'PFAIL and FAIL', lesson: 'suspicion', run: failureStage },
+  { title: 'Voting', lesson: 'tie', run: votingStage },
+  { title: 'Winning an election', lesson: 'election', run: electionStage },
+  { title: 'ASK during a migration', lesson: 'ask', run: askStage },
+  { title: 'Six nodes, two kills', lesson: 'election', run: finaleStage },
+];
+
+export interface Failure {
+  readonly kind: FailureKind;
+  readonly expected: string;
+  readonly found: string;
+  readonly why: string;
+  readonly trace: readonly string[];
+  readonly output: readonly { readonly node: string; readonly lines: readonly string[] }[];
+}
+
+/** Returns null for a pass. Rejects with the reason of `options.signal`. No process or file remains in any case. */
+export async function gradeStage(stage: Stage, options: GradingOptions): Promise<Failure | null> {
+  const claims = new PortClaims();
+  const directory = withFile(tmpdir(), () => mkdtempSync(join(tmpdir(), 'sextet-project-')));
+  try {
+    const { ports } = await choosePorts(startAnywhere(Math.random()), MAX_MEMBERS, (range) => claims.take(range));
+    const session = new Session(options, directory, [...ports]);
+    const failure = await runAndStop(stage, session);
+    // The output is complete only after the processes have ended.
+    const output = session.programs.map(({ name, program }) => ({ node: name, lines: lastLines(program.output) }));
+    return failure && { ...failure, output };
+  } finally {
+    claims.drop();
+    await rm(directory, { recursive: true, force: true, maxRetries: 5 });
+  }
+}
+
+async function runAndStop(stage: Stage, session: Session): Promise<Omit<Failure, 'output'> | null> {
+  const { signal } = session.options;
+  const onAbort = () => session.abort(signal.reason);
+  signal.throwIfAborted();
+  signal.addEventListener('abort', onAbort);
+  try {
+    await stage.run(session);
+    return null;
+  } catch (error) {
+    if (!(error instanceof StageFailure)) throw error;
+    const { expected, why } = session.expectation;
+    return { kind: error.kind, expected, found: error.message, why: error.why ?? why, trace: [...session.trace.lines] };
+  } finally {
+    signal.removeEventListener('abort', onAbort);
+    await Promise.all(session.cleanups.map((cleanup) => cleanup()));
+  }
+}
+
+function lastLines(output: string): string[] {
+  const lines = output.split(/\r?\n/).filter((line) => line.trim() !== '');
+  return lines.slice(-OUTPUT.lines).map((line) => line.slice(0, OUTPUT.columns));
+}

@@ -1,0 +1,152 @@
+/** A process of the student's program or of sextet-server, and a client of it. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type NodeLine, parseClusterNodes } from '../../client/cluster-nodes.js';
+import { type Reply, ReplyError } from '../../resp/reply-parser.js';
+import { Connection } from '../net/connection.js';
+import { acceptsConnections, LOCALHOST } from '../up/ports.js';
+import { UserError } from '../user-error.js';
+import { Member } from './member.js';
+import { type Finding, type RunningProgram, type Session, StageFailure } from './session.js';
+
+const MAX_OUTPUT_MB = 20;
+const MAX_SHOWN_REPLY = 120;
+/** A Redis primary answers CLUSTERDOWN for up to five seconds after it starts or rejoins. */
+const WRITABLE_DELAY_MS = 5000;
+
+export class NodeProcess extends Member {
+  /** The default is so long that no timer of the node interferes with a script. */
+  nodeTimeoutMs = 60_000;
+  private readonly directory = join(this.session.directory, String(this.port));
+  private program: RunningProgram | null = null;
+  private readonly clients = new Map<string, Connection>();
+
+  /** `standalone` is a sextet-server that holds the data of the scripted peer with the same port. */
+  constructor(
+    session: Session,
+    name = 'you',
+    private readonly kind: 'student' | 'sextet' | 'standalone' = 'student',
+    port?: number,
+  ) {
+    super(session, name, port);
+    mkdirSync(this.directory);
+    session.cleanups.push(() => this.stop());
+  }
+
+  /** With `known`, the node gets a nodes.conf that lists those members. Otherwise its directory stays as it is. */
+  async start(known?: readonly Member[]): Promise<void> {
+    const { session, name, port, busPort, kind } = this;
+    session.expect(
+      'The program starts, and listens on --port and on that port + 10000.',
+      'Clients use the first port, and other nodes the second. If the program is slow to start, raise --timeout.',
+    );
+    if (known) writeFileSync(join(this.directory, 'nodes.conf'), this.nodesConf(known));
+    this.program = session.options.launch([
+      ...(kind === 'student' ? session.options.command : session.options.serverCommand),
+      ...['--port', String(port), '--bind', LOCALHOST, '--dir', this.directory],
+      ...['--cluster-enabled', kind === 'standalone' ? 'no' : 'yes'],
+      ...['--cluster-node-timeout', String(this.nodeTimeoutMs), '--repl-diskless-sync-delay', '0'],
+    ]);
+    if (kind === 'student') session.programs.push({ name, program: this.program });
+    this.watch(this.program);
+    for (const each of kind === 'standalone' ? [port] : [port, busPort]) {
+      const found = `Nothing listens on ${LOCALHOST}:${each} (${name}).`;
+      await session.eventually(async () => (await acceptsConnections(each)) || found, 0, 'start');
+    }
+    session.expect('PING gets the reply PONG.', 'The reply shows that the node is ready.');
+    await session.eventually(() => this.replies('PING', 'PONG'));
+  }
+
+  async kill(): Promise<void> {
+    this.session.trace.add(`The grader kills ${this.name === 'you' ? 'your node' : this.name}.`);
+    await this.stop();
+  }
+
+  /** Sends the words of `command` on the named connection. An error reply starts with `-`, and null is `(nil)`. */
+  async ask(command: string, client = 'client'): Promise<string> {
+    const { session, name } = this;
+    const asked = this.connection(client)
+      .then((connection) => connection.ask(...command.split(' ')))
+      .then(formatReply, (error: Error) => session.connectionLost(`${command} failed: ${error.message}.`));
+    const reply = await session.answer(`${command} to ${name}`, asked);
+    session.trace.add(`${client} -> ${name}: ${command} => ${shorten(reply)}`);
+    return reply;
+  }
+
+  async replies(command: string, expected: string, client?: string): Promise<Finding> {
+    const reply = await this.ask(command, client);
+    return reply === expected || `${command} got "${shorten(reply)}" instead of "${expected}".`;
+  }
+
+  /** Checks the first reply that is not CLUSTERDOWN. */
+  async mustReply(command: string, expected: string, client?: string): Promise<void> {
+    await this.session.eventually(async () => {
+      const finding = await this.replies(command, expected, client);
+      if (finding === true || !finding.includes('"-CLUSTERDOWN')) this.session.check(finding);
+      return finding;
+    }, WRITABLE_DELAY_MS);
+  }
+
+  async view(): Promise<NodeLine[]> {
+    return parseClusterNodes(await this.ask('CLUSTER NODES'));
+  }
+
+  /** Waits until this sextet-server streams to `count` replicas, and they have acknowledged all of its writes. */
+  async awaitReplicas(count: number): Promise<void> {
+    await this.session.eventually(async () => {
+      const online = (await this.ask('INFO replication')).split('state=online').length - 1;
+      if (online < count) return `${online} of ${count} replicas have completed the handshake with ${this.name}.`;
+      const acknowledged = Number(await this.ask(`WAIT ${count} 200`));
+      return acknowledged >= count || `A replica has not sent REPLCONF ACK with the offset of ${this.name}.`;
+    });
+  }
+
+  private async connection(client: string): Promise<Connection> {
+    const connection = this.clients.get(client) ?? (await Connection.reach({ host: LOCALHOST, port: this.port }, null));
+    this.clients.set(client, connection);
+    return connection;
+  }
+
+  private watch(program: RunningProgram): void {
+    const { session } = this;
+    const timer = setInterval(() => {
+      if (program.outputLength <= MAX_OUTPUT_MB * 1e6) return;
+      const why = 'So much output slows the node down and hides what matters. Look for a print in a loop.';
+      session.abort(new StageFailure(`The program printed more than ${MAX_OUTPUT_MB} MB.`, 'flood', why));
+    }, 100);
+    session.cleanups.push(() => clearInterval(timer));
+    program.exited.then(
+      (status) => {
+        if (program !== this.program) return;
+        const ended = `ended with ${typeof status === 'number' ? 'exit code' : 'signal'} ${status}`;
+        if (this.kind !== 'student') return session.abort(new UserError(`sextet-server ${ended}:\n${program.output}`));
+        const why = 'A node must run in the foreground until it is killed, even if a connection fails.';
+        session.abort(new StageFailure(`The program ${ended}.`, 'crash', why));
+      },
+      (error: Error) => {
+        const why = 'The words after -- must be a program and its arguments. They are run without a shell.';
+        session.abort(new StageFailure(`The command cannot be run: ${error.message}.`, 'start', why));
+      },
+    );
+  }
+
+  private async stop(): Promise<void> {
+    const { program } = this;
+    this.program = null;
+    await program?.end('SIGKILL');
+    for (const connection of this.clients.values()) connection.close();
+    this.clients.clear();
+  }
+}
+
+function formatReply(reply: Reply): string {
+  if (reply instanceof ReplyError) return `-${reply.text}`;
+  if (Array.isArray(reply)) return `(an array of ${reply.length})`;
+  // Clients follow a redirect only if it is an error reply.
+  return String(reply ?? '(nil)').replace(/^-/, '(not an error reply) -');
+}
+
+function shorten(reply: string): string {
+  const line = reply.slice(0, MAX_SHOWN_REPLY).split(/[\r\n]/)[0]!;
+  return line === reply ? reply : `${line} ...`;
+}

@@ -1,0 +1,110 @@
+/**
+ * One run of one stage: its ports and directory, the current expectation, and the waits.
+ *
+ * A slow machine must not fail a correct node. A stage therefore waits for what must happen, and checks what must not
+ * happen after a barrier (`Peer.settle`). A crash or a malformed packet ends whichever wait is in progress.
+ */
+import { counted } from '../user-error.js';
+import { pause, until, within } from '../wait.js';
+import { Trace } from './trace.js';
+
+const POLL_MS = 40;
+
+export interface RunningProgram {
+  /** The end of stdout and stderr. */
+  readonly output: string;
+  readonly outputLength: number;
+  readonly exited: Promise<number | NodeJS.Signals>;
+  end(signal: NodeJS.Signals): Promise<void>;
+}
+
+export interface GradingOptions {
+  readonly command: readonly string[];
+  /** The command that starts sextet-server. */
+  readonly serverCommand: readonly string[];
+  /** The limit of each wait. */
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+  launch(command: readonly string[]): RunningProgram;
+}
+
+export type FailureKind = 'rule' | 'packet' | 'start' | 'crash' | 'hang' | 'flood';
+
+/** The message says what the node did. `why` replaces the reason of the current expectation. */
+export class StageFailure extends Error {
+  constructor(
+    found: string,
+    readonly kind: FailureKind = 'rule',
+    readonly why: string | null = null,
+  ) {
+    super(found);
+  }
+}
+
+/** True, or a sentence about what the node did instead. */
+export type Finding = true | string;
+
+export class Session {
+  readonly trace = new Trace();
+  /** The student's processes, including those that the stage has killed. */
+  readonly programs: { readonly name: string; readonly program: RunningProgram }[] = [];
+  readonly cleanups: (() => unknown)[] = [];
+  expectation = { expected: '', why: '' };
+  /** Ends the stage from outside its own flow. The first error counts. */
+  abort: (error: unknown) => void = () => {};
+  private readonly aborted = new Promise<never>((_, reject) => (this.abort = reject));
+
+  constructor(
+    readonly options: GradingOptions,
+    readonly directory: string,
+    readonly freePorts: number[],
+  ) {
+    this.aborted.catch(() => {}); // the next wait reports it
+  }
+
+  /** States what the following checks are about. */
+  expect(expected: string, why: string): void {
+    this.expectation = { expected, why };
+  }
+
+  check(finding: Finding): void {
+    if (finding !== true) throw new StageFailure(finding);
+  }
+
+  /** `protocolMs` is the time that the protocol itself may need, such as a node timeout. */
+  async eventually(look: () => Finding | Promise<Finding>, protocolMs = 0, kind: FailureKind = 'rule'): Promise<void> {
+    const atMostMs = this.options.timeoutMs + protocolMs;
+    let finding: Finding = '';
+    const poll = async () => ((finding = await this.guard(look())) === true ? true : null);
+    if (await until(poll, { everyMs: POLL_MS, atMostMs })) return;
+    throw new StageFailure(`${finding} The grader waited for ${seconds(atMostMs)}.`, kind);
+  }
+
+  /** Waits for the answer to `request`, which must not resolve to null. */
+  async answer<T>(request: string, promise: Promise<T>): Promise<T> {
+    const { timeoutMs } = this.options;
+    const result = await within(timeoutMs, this.guard(promise));
+    if (result !== null) return result;
+    const why =
+      'A silent node counts as failed. Look for a missing or short reply, an endless loop or a blocking call.';
+    throw new StageFailure(`${request} got no complete answer in ${seconds(timeoutMs)}.`, 'hang', why);
+  }
+
+  /** A crash closes the sockets before its exit code arrives, and is the better explanation. */
+  async connectionLost(found: string): Promise<never> {
+    await this.pause(1000);
+    throw new StageFailure(found);
+  }
+
+  pause(ms: number): Promise<void> {
+    return this.guard(pause(ms));
+  }
+
+  private guard<T>(value: T | Promise<T>): Promise<T> {
+    return Promise.race([this.aborted, value]);
+  }
+}
+
+function seconds(ms: number): string {
+  return counted(Math.round(ms / 1000), 'second', 'seconds');
+}
