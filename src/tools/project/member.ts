@@ -15,7 +15,7 @@ export class Member {
   configEpoch: number;
   slots = emptyBitmap();
   primary: Member | null = null;
-  readonly busPort: number;
+  busPort: number;
   readonly address: string;
 
   /** IDs and config epochs ascend in the order of creation. */

@@ -13,6 +13,8 @@ const MAX_OUTPUT_MB = 20;
 const MAX_SHOWN_REPLY = 120;
 /** A Redis primary answers CLUSTERDOWN for up to five seconds after it starts or rejoins. */
 const WRITABLE_DELAY_MS = 5000;
+/** Without these, a real server would delay a full sync, and as a spare replica it would move to another shard. */
+const SERVER_ARGUMENTS = ['--repl-diskless-sync-delay', '0', '--cluster-migration-barrier', '9'];
 
 export class NodeProcess extends Member {
   /** The default is so long that no timer of the node interferes with a script. */
@@ -21,11 +23,10 @@ export class NodeProcess extends Member {
   private program: RunningProgram | null = null;
   private readonly clients = new Map<string, Connection>();
 
-  /** `standalone` is a sextet-server that holds the data of the scripted peer with the same port. */
   constructor(
     session: Session,
     name = 'you',
-    private readonly kind: 'student' | 'sextet' | 'standalone' = 'student',
+    private readonly kind: 'student' | 'sextet' = 'student',
     port?: number,
   ) {
     super(session, name, port);
@@ -44,12 +45,12 @@ export class NodeProcess extends Member {
     this.program = session.options.launch([
       ...(kind === 'student' ? session.options.command : session.options.serverCommand),
       ...['--port', String(port), '--bind', LOCALHOST, '--dir', this.directory],
-      ...['--cluster-enabled', kind === 'standalone' ? 'no' : 'yes'],
-      ...['--cluster-node-timeout', String(this.nodeTimeoutMs), '--repl-diskless-sync-delay', '0'],
+      ...['--cluster-enabled', 'yes', '--cluster-node-timeout', String(this.nodeTimeoutMs)],
+      ...['--cluster-port', String(busPort), ...SERVER_ARGUMENTS],
     ]);
     if (kind === 'student') session.programs.push({ name, program: this.program });
     this.watch(this.program);
-    for (const each of kind === 'standalone' ? [port] : [port, busPort]) {
+    for (const each of [port, busPort]) {
       const found = `Nothing listens on ${LOCALHOST}:${each} (${name}).`;
       await session.eventually(async () => (await acceptsConnections(each)) || found, 0, 'start');
     }

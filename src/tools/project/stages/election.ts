@@ -14,8 +14,7 @@ export async function electionStage(session: Session): Promise<void> {
   const peers = createPeers(session, node, 'A', 'B', 'C', 'D', 'A1');
   const { A, B, C, D, A1 } = peers;
   shareSlots(A, B, C, D);
-  const store = new NodeProcess(session, 'A', 'standalone', A.port);
-  await store.start();
+  const store = await startStore(session, A);
   await node.start(Object.values(peers));
   await awaitLinks(session, Object.values(peers));
   const { key, slot } = A.pickKey();
@@ -52,6 +51,16 @@ export async function electionStage(session: Session): Promise<void> {
   Object.assign(A1, { primary: null, slots: A.slots, currentEpoch: epoch + 1, configEpoch: epoch + 1 });
   await A1.awaitHeader((header) => hasPrimary(header, A1));
   await node.mustReply(`SET ${key} four`, `-MOVED ${slot} ${A1.address}`);
+}
+
+/** A one-node cluster on the peer's client port. It has the peer's ID, which a replica may verify, but not its bus. */
+async function startStore(session: Session, { id, name, port }: Peer): Promise<NodeProcess> {
+  const store = new NodeProcess(session, name, 'sextet', port);
+  store.id = id;
+  store.busPort = session.freePorts.shift()!;
+  shareSlots(store);
+  await store.start([]);
+  return store;
 }
 
 /** Hands out the votes one by one, and returns the epoch of the election. */
