@@ -8,7 +8,7 @@
  *   src/embed/public.d.ts ─▶ dist/index.d.cts                 ─▶ the types of `import 'sextet'`
  *   src/embed/lib/        ─▶ lib/                             ─▶ the package's entry points (build-lib.mjs)
  *   src/modules/NAME/     ─▶ dist/modules/NAME.cjs            ─▶ loaded when the module is needed (build-modules.mjs)
- *   project/starter/      ─▶ dist/project/                    ─▶ `sextet project start`
+ *   project/starter/      ─▶ dist/starters.json               ─▶ `sextet project start`
  *   wasmoon-lua5.1        ─▶ dist/lua51.wasm                  ─▶ loaded when the first script runs
  *   re2js                 ─▶ dist/re2js.cjs                   ─▶ loaded for the first user-supplied pattern
  *   the bundled packages  ─▶ dist/LICENSES.txt, dist/sbom.cdx.json
@@ -140,18 +140,21 @@ async function buildLua(esbuild) {
   writeAtomically(join(DIST, 'lua51.wasm'), (tempPath) => writeFileSync(tempPath, binary));
 }
 
-/** The student's pages go with the starters, because the wheel has no docs/. */
-function copyStarters() {
-  for (const [folder, source, pattern] of [
-    ['js', 'project/starter/js', /\.mjs$/],
-    ['python', 'project/starter/python', /\.py$/],
-    ['pages', 'docs', /^PROJECT.*\.md$/],
-  ]) {
-    const target = join(DIST, 'project', folder);
-    mkdirSync(target, { recursive: true });
-    for (const name of readdirSync(join(ROOT, source)).filter((file) => pattern.test(file)))
-      writeAtomically(join(target, name), (tempPath) => copyFileSync(join(ROOT, source, name), tempPath));
-  }
+/**
+ * The starters are one JSON file, so that pip and a user's globs do not take them for code. The student's pages go with
+ * them, because the wheel has no docs/.
+ */
+function buildStarters() {
+  const read = (dir, pattern) => {
+    const names = readdirSync(join(ROOT, dir)).filter((name) => pattern.test(name));
+    return Object.fromEntries(names.map((name) => [name, readFileSync(join(ROOT, dir, name), 'utf8')]));
+  };
+  const starters = {
+    js: read('project/starter/js', /\.mjs$/),
+    python: read('project/starter/python', /\.py$/),
+    pages: read('docs', /^PROJECT.*\.md$/),
+  };
+  writeAtomically(join(DIST, 'starters.json'), (tempPath) => writeFileSync(tempPath, JSON.stringify(starters)));
 }
 
 async function buildAll(esbuild) {
@@ -162,7 +165,7 @@ async function buildAll(esbuild) {
     writeAtomically(join(LIB, name), (tempPath) => writeFileSync(tempPath, text));
   await buildLoader(esbuild);
   await buildLua(esbuild);
-  copyStarters();
+  buildStarters();
   for (const [name, path] of Object.entries(LIBRARIES))
     writeAtomically(join(DIST, name), (tempPath) => copyFileSync(join(ROOT, path), tempPath));
   const modules = await buildModules(esbuild, OPTIONS);

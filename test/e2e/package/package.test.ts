@@ -103,6 +103,12 @@ test('the installed sextet-server starts and executes EVAL', async () => {
   expect(await server.ended).toBe(0);
 });
 
+test('the installed sextet writes the starter of the course project', () => {
+  const args = ['project', 'start', 'my-node', '--language', 'python'];
+  expect(run(parentDir, 'node', join(installed, 'bin', 'sextet.js'), ...args).code).toBe(0);
+  expect(readdirSync(join(parentDir, 'my-node'))).toEqual(expect.arrayContaining(['node.py', 'PROJECT.md']));
+});
+
 test('the installed sextet runs a range of seeds on a worker thread', () => {
   const args = ['sim', '--copy', '--seeds', '1', '--from', '4294967291'];
   const { code, out } = run(installed, 'node', join('bin', 'sextet.js'), ...args);
