@@ -21,13 +21,14 @@ test('a region without an end is an error, and does not swallow the text before 
 describe.each(EXAMPLES)('examples/%s', (name) => {
   test('has a recipe and a check', () => {
     expect(read('docs/RECIPES.md')).toContain(`<!-- include examples/${name}/`);
-    expect(read('test/conformance/examples/run.mjs')).toContain(`\n  ${name}: `);
+    expect(read('test/conformance/examples/run.mjs')).toMatch(new RegExp(`\n  ${name}: |'${name}': `));
   });
 
   test('depends only on the versions that CI installs, and not on sextet from a registry', () => {
     if (existsSync(new URL(`examples/${name}/requirements.txt`, ROOT))) {
       const required = lines(`examples/${name}/requirements.txt`);
-      expect(lines('test/conformance/packages/requirements.txt')).toEqual(expect.arrayContaining(required));
+      const pinned = name === 'fastapi' ? 'pytest/recipes.txt' : 'packages/requirements.txt';
+      expect(lines(`test/conformance/${pinned}`)).toEqual(expect.arrayContaining(required));
     } else {
       const { dependencies, devDependencies } = JSON.parse(read(`examples/${name}/package.json`));
       const folder = ['search', 'nextjs'].includes(name) ? `examples/${name}` : 'runners';
