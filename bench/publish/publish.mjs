@@ -1,11 +1,12 @@
 /**
- * `npm run bench:publish`: runs the published parts of the benchmark, and rewrites the tables of docs/PERFORMANCE.md.
+ * `npm run bench:publish`: runs the published parts of the benchmark, and rewrites the tables of docs/PERFORMANCE.md
+ * and bench/RESULTS.md.
  *
- * It takes about 50 minutes, and needs an idle machine and a tree without changes. The result of each part is kept in
+ * It takes about an hour, and needs an idle machine and a tree without changes. The result of each part is kept in
  * build/bench/COMMIT, so a run that was interrupted continues with the next part.
  *
  *    --commit HASH      writes the tables from the kept results of that commit, and measures nothing
- *    --tables a,b       measures and writes only these tables, such as hard-cases,shapes,multi-key
+ *    --tables a,b       measures and writes only these tables, such as everyday,explore
  *    --baseline DIR     also measures the build in this checkout where a part can; the page does not show it
  */
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -14,7 +15,7 @@ import { availableParallelism, cpus } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseCommandLine } from '../../scripts/command-line.mjs';
 import { PROJECT } from '../../test/support/programs.mjs';
-import { PAGE, PUBLISHED, SEPARATE_TABLES, writeSomeTables, writeTables } from './tables.mjs';
+import { PAGES, PUBLISHED, SEPARATE_TABLES, writeSomeTables, writeTables } from './tables.mjs';
 
 const { values: options } = parseCommandLine(import.meta.filename, {
   options: { commit: { type: 'string' }, tables: { type: 'string' }, baseline: { type: 'string' } },
@@ -44,8 +45,8 @@ function measure(part) {
 const describeMachine = () => ({ node: process.versions.node, cores: availableParallelism(), cpu: cpus()[0].model });
 
 const tables = options.tables?.split(',');
-if (tables?.some((name) => !SEPARATE_TABLES.includes(name)))
-  exitWith(`--tables accepts ${SEPARATE_TABLES.join(', ')}.`);
+if (tables?.some((name) => !Object.hasOwn(SEPARATE_TABLES, name)))
+  exitWith(`--tables accepts ${Object.keys(SEPARATE_TABLES).join(', ')}.`);
 
 const commit = git('rev-parse', '--short=8', options.commit ?? 'HEAD');
 const dir = join(PROJECT, 'build', 'bench', commit);
@@ -60,14 +61,16 @@ function kept(name, produce) {
 }
 
 if (options.commit === undefined) {
-  if (git('status', '--porcelain', '--', '.', `:!${PAGE}`) !== '')
+  if (git('status', '--porcelain', '--', '.', ...PAGES.map((page) => `:!${page}`)) !== '')
     exitWith('the tree has changes. Commit them first, because the page names the commit that was measured.');
   execFileSync(process.execPath, ['scripts/build.mjs'], { cwd: PROJECT, stdio: 'inherit' });
   mkdirSync(dir, { recursive: true });
 }
 const results = { machine: { commit, ...kept('machine', describeMachine) } };
-for (const part of tables ?? Object.keys(PUBLISHED)) results[part] = kept(part, () => measure(part));
-const path = join(PROJECT, PAGE);
-const page = readFileSync(path, 'utf8');
-writeFileSync(path, tables === undefined ? writeTables(page, results) : writeSomeTables(page, results, tables));
-console.log(`Wrote ${PAGE}. Update the figures in README.md; test/lint/figures.test.ts compares them.`);
+const parts = tables?.flatMap((name) => SEPARATE_TABLES[name]) ?? Object.keys(PUBLISHED);
+for (const part of parts) results[part] = kept(part, () => measure(part));
+for (const path of PAGES.map((page) => join(PROJECT, page))) {
+  const page = readFileSync(path, 'utf8');
+  writeFileSync(path, tables === undefined ? writeTables(page, results) : writeSomeTables(page, results, tables));
+}
+console.log(`Wrote ${PAGES.join(' and ')}. Update the figures in README.md; test/lint/figures.test.ts compares them.`);

@@ -1,20 +1,25 @@
-/** The tables of docs/PERFORMANCE.md. Each replaces the text between `<!-- table NAME -->` and `<!-- /table -->`. */
+/** The published tables. Each replaces the text between `<!-- table NAME -->` and `<!-- /table -->`. */
 import { PEERS } from '../applications/applications.mjs';
 import { WORKLOADS } from '../applications/workloads.mjs';
 import { fixed, geoMean, median, significant, thousands } from '../numbers.mjs';
 
-export const PAGE = 'docs/PERFORMANCE.md';
+export const PAGES = ['docs/PERFORMANCE.md', 'bench/RESULTS.md'];
 const REGION = /^(<!-- table (\S+) -->)$.*?^(<!-- \/table -->)$/gms;
 
-/** The parts that the page shows, and their options. */
+/** MGET and MSET count once each, in the variant with missing keys. */
+const PUBLISHED_WORKLOADS = Object.keys(WORKLOADS).filter((name) => name !== 'mget' && name !== 'mset');
+
+/** The parts that the pages show, and their options. */
 export const PUBLISHED = {
-  applications: '--scale 0.5',
+  applications: `--workloads ${PUBLISHED_WORKLOADS.join(',')}`, // at full length: shorter runs flatter MGET and MSET
   suites: '',
   'first-use': '',
   fresh: '',
   start: '',
   embedded: '',
-  explore: '--rounds 3',
+  everyday: '',
+  client: '',
+  explore: '',
   cluster: '',
   throughput: '--p 1,16 --rounds 3 --scale 0.15',
   visits: '',
@@ -22,7 +27,6 @@ export const PUBLISHED = {
   saving: '--keys 2000000 --rounds 3',
   'hard-cases': '',
   shapes: '',
-  'multi-key': '--rounds 3',
   search: '--rounds 3',
   vectors: '--rounds 3',
   modules: '--rounds 3 --scale 0.5 --keys 1000000',
@@ -31,8 +35,17 @@ export const PUBLISHED = {
   copy: '--keys 2000000 --rounds 1',
 };
 
-/** The tables that need only the part of the same name. `applications` includes `applications/cpu` and its like. */
-export const SEPARATE_TABLES = ['suites', 'applications', 'memory', 'saving', 'hard-cases', 'shapes', 'multi-key'];
+/** The tables that can be measured alone, and their parts. `applications` includes `applications/cpu` and its like. */
+export const SEPARATE_TABLES = {
+  suites: ['suites'],
+  everyday: ['everyday', 'client'],
+  explore: ['explore'],
+  applications: ['applications'],
+  memory: ['memory'],
+  saving: ['saving'],
+  'hard-cases': ['hard-cases'],
+  shapes: ['shapes'],
+};
 
 const ms = (value) => (value < 10 ? fixed(value, 1) : thousands(value));
 const capitalized = (text) => text[0].toUpperCase() + text.slice(1);
@@ -63,7 +76,7 @@ function applicationsBy(figure) {
     const cell = (ratio) => (ratio ? marked(ratio, figure === 'tailMs') : 'not measured');
     const rowOf = (title, ratioOf) => [title, ...Object.keys(PEERS).map((peer) => cell(ratioOf(peer)))];
     const workload = (name) => rowOf(capitalized(WORKLOADS[name].about), (peer) => figures[name][peer][figure].ratio);
-    const names = Object.keys(WORKLOADS).filter((name) => name in figures); // a run may predate a workload
+    const names = PUBLISHED_WORKLOADS.filter((name) => name in figures); // a run may predate a workload
     const counted = names.filter((name) => !WORKLOADS[name].isOutsideMean);
     return table(
       ['Workload', '`valkey-9` / Valkey 9.1', '`redis-8` / Redis 8.8', 'default / Redis 7.0'],
@@ -118,6 +131,17 @@ function cold(results) {
   return table(
     ['Operation', ...columns],
     rows.map(([title, ...times]) => [title, ...columns.map((_, i) => (times[i] ? ms(times[i]) : ''))]),
+  );
+}
+
+function everyday({ everyday: { figures }, client: { figures: client } }) {
+  const rows = Object.entries(figures).filter(([title]) => !title.includes('startCluster')); // `cold` has that row
+  return table(
+    ['Measurement', 'sextet', 'Valkey', 'The smallest Node.js client'],
+    [
+      ...rows.map(([title, { ours, valkey }]) => [title, significant(ours), valkey ? significant(valkey) : '', '']),
+      ['CPU time of `redis-cli ping` through the shim, ms', significant(client.ours), '', significant(client.smallest)],
+    ],
   );
 }
 
@@ -191,20 +215,6 @@ function shapes({ shapes: { figures, bars } }) {
   return table(
     ['Operation', ...columns.map(capitalized).flatMap((shape) => [`${shape}, sextet`, `${shape}, Valkey`])],
     Object.keys(figures[columns[0]]).map((name) => [name, ...columns.flatMap((shape) => cells(shape, name))]),
-  );
-}
-
-function multiKey({ 'multi-key': { figures } }) {
-  return table(
-    ['Workload', 'Node.js', 'Throughput', 'Requests per CPU second'],
-    Object.entries(figures).flatMap(([line, workloads]) =>
-      Object.entries(workloads).map(([name, { valkey }]) => [
-        WORKLOADS[name].about,
-        line,
-        marked(valkey.perSecond.ratio),
-        marked(valkey.perCpuSecond.ratio),
-      ]),
-    ),
   );
 }
 
@@ -284,6 +294,7 @@ export const TABLES = {
   method,
   suites,
   cold,
+  everyday,
   explore,
   applications: applicationsBy('perSecond'),
   'applications/cpu': applicationsBy('perCpuSecond'),
@@ -294,7 +305,6 @@ export const TABLES = {
   saving,
   'hard-cases': hardCases,
   shapes,
-  'multi-key': multiKey,
   search,
   durability,
   others,
@@ -315,6 +325,6 @@ export function writeSomeTables(page, results, names) {
 
 /** Returns the rows of each table of the page as arrays of cells, with the header first. */
 export function readTables(page) {
-  const rowsOf = (text) => text.match(/^\| .*/gm).map((line) => line.slice(2, -2).split(' | '));
+  const rowsOf = (text) => (text.match(/^\| .*/gm) ?? []).map((line) => line.slice(2, -2).split(' | '));
   return Object.fromEntries([...page.matchAll(REGION)].map(([text, , name]) => [name, rowsOf(text)]));
 }

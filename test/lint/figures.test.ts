@@ -1,21 +1,22 @@
 /** Compares the figures that the README repeats with the tables that `npm run bench:publish` has written. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { PAGE, readTables, TABLES, writeSomeTables } from '../../bench/publish/tables.mjs';
+import { PAGES, readTables, TABLES, writeSomeTables } from '../../bench/publish/tables.mjs';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
-const tables = readTables(read(PAGE));
+const pages = PAGES.map(read).join('\n');
+const tables = readTables(pages);
 const readme = read('README.md').replace(/\s+/g, ' ');
 
 const numbersIn = (cell: string): number[] =>
-  cell.match(/\d[\d,]*(\.\d+)?/g).map((text) => Number(text.replace(',', '')));
+  (cell.match(/\d[\d,]*(\.\d+)?/g) ?? []).map((text) => Number(text.replace(',', '')));
 /** The numbers of each cell after the first, in the row that starts with `title`. */
 const rowOf = (table: string, title: string): number[][] =>
   tables[table]
     .find(([first]) => first.startsWith(title))
     .slice(1)
-    .map((cell) => (/\d/.test(cell) ? numbersIn(cell) : []));
+    .map(numbersIn);
 
 function warmFigures(): string[] {
   const [valkey, redis8, redis7] = rowOf('applications', 'Geometric mean').map(([mean]) => mean.toFixed(2));
@@ -23,10 +24,13 @@ function warmFigures(): string[] {
     1,
     tables.applications.findIndex(([title]) => title === 'Geometric mean'),
   );
-  const lowest = Math.min(...counted.flatMap(([, ...cells]) => cells.map((cell) => numbersIn(cell)[0])));
+  const columns = [0, 1, 2].map((i) => counted.flatMap(([, ...cells]) => numbersIn(cells[i])));
+  const lowest = Math.min(...columns.flat());
   return [
     `On ${counted.length} application workloads`,
-    `${redis7} times that of Redis 7.0, ${redis8} times that of Redis 8.8 and ${valkey} times that of Valkey 9.1`,
+    `${valkey} times that of Valkey 9.1`,
+    ...new Set(columns.filter(({ length }) => length < counted.length).map(({ length }) => `On ${length} of them`)),
+    `${redis7} times that of Redis 7.0 and ${redis8} times that of Redis 8.8`,
     `reaches ${lowest.toFixed(2)} of the real server's throughput`,
   ];
 }
@@ -50,8 +54,8 @@ function memoryFigures(): string[] {
   return [`An idle server uses about ${server} MB and a new cluster node ${node} MB`];
 }
 
-test('PERFORMANCE.md has every table, and names the commit', () => {
-  expect(Object.keys(tables)).toEqual(Object.keys(TABLES));
+test('the pages have every table, and name the commit', () => {
+  expect(Object.keys(tables).sort()).toEqual(Object.keys(TABLES).sort());
   expect(tables.method[0]).toEqual(['Commit', expect.stringMatching(/^`[0-9a-f]{8,}`$/)]);
 });
 
@@ -64,9 +68,14 @@ test('a cell has one figure or one range', () => {
 test('publishing one table names its commit and keeps the others', () => {
   const machine = { commit: 'abcdef12', node: '20.0.0', cores: 2, cpu: 'CPU' };
   const figures = { Case: { baseline: 3, ours: 1, valkey: 2 } };
-  const page = writeSomeTables(read(PAGE), { machine, 'hard-cases': { figures } }, ['hard-cases']);
+  const page = writeSomeTables(pages, { machine, 'hard-cases': { figures } }, ['hard-cases']);
   expect(readTables(page)).toEqual({ ...tables, 'hard-cases': [tables['hard-cases'][0], ['Case', '1', '2']] });
   expect(page).toContain('Measured at `abcdef12`');
+});
+
+test.each(['MGET', 'MSET'])('PERFORMANCE.md has one row for %s', (command) => {
+  const rows = Object.values(readTables(read('docs/PERFORMANCE.md'))).flat();
+  expect(rows.filter(([title]) => title.startsWith(command))).toHaveLength(1);
 });
 
 test.each([...warmFigures(), ...coldFigures(), ...memoryFigures()])('the README says "%s"', (phrase) => {
