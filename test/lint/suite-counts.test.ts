@@ -1,25 +1,57 @@
-/** Compares the manual's counts of official tests with the baselines. */
+/** Compares what the manual says of the official suites with their baselines and runners. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { readList } from '../conformance/baseline.mjs';
+import { HARNESS_CHANGES } from '../conformance/suite.mjs';
+import { PARTS } from '../parts.mjs';
 
-const page = (path) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8').replace(/\s+/g, ' ');
+const read = (path) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 const list = (path) => readList(new URL(`../conformance/${path}.txt`, import.meta.url));
-const total = (counts) => counts.reduce((sum, count) => sum + count, 0).toLocaleString('en-US');
+const format = (count) => count.toLocaleString('en-US');
 
-test('the README counts the tests that sextet and Redis 7.0 pass', () => {
-  const [ours, real] = [list('passing-spawned'), list('real-spawned')];
-  const both = [...real].map(([name, times]) => Math.min(times, ours.get(name) ?? 0));
-  const stated = page('README.md').match(/It passes (\S+) of the (\S+) tests/);
-  expect(stated.slice(1)).toEqual([total(both), total([...real.values()])]);
+const page = read('docs/CONFORMANCE.md');
+
+/** The counts of a suite with a reference: the tests that both servers pass, and those that the real one passes. */
+function compared(baseline) {
+  const [ours, real] = [list(baseline), list(baseline.replace('passing', 'real'))];
+  return [[...real.keys()].filter((name) => ours.has(name)).length, real.size].map(format);
+}
+
+const alone = (baseline) => [format(list(baseline).size), 'not recorded'];
+
+const COUNTS = {
+  'Redis 7.0, spawned': compared('passing-spawned'),
+  'Redis 7.0, external': compared('passing'),
+  'Redis 7.0, external on one cluster node': compared('passing-cluster'),
+  'Redis 7.0, `runtest-cluster`': alone('passing-runtest-cluster'),
+  'Redis 7.0, `runtest-cluster`, half of the nodes real': alone('passing-runtest-cluster-alternate'),
+  'Redis 7.0, `runtest-sentinel`': alone('sentinel/passing'),
+  'Valkey 9, spawned': compared('profiles/valkey-9/passing-spawned'),
+  'Valkey 9, external': compared('profiles/valkey-9/passing-external'),
+  'Valkey 9, `unit/cluster`': compared('profiles/valkey-9/passing-cluster'),
+  'Valkey 9, `runtest-sentinel`': alone('profiles/valkey-9/passing-sentinel'),
+  'Redis 8, spawned': compared('profiles/redis-8/passing-spawned'),
+  'Redis 8, external': compared('profiles/redis-8/passing-external'),
+  'Redis 8, `unit/cluster`': compared('profiles/redis-8/passing-cluster'),
+  'Redis 8, `runtest-cluster`': alone('profiles/redis-8/passing-runtest-cluster'),
+  'Redis 8, `runtest-sentinel`': alone('profiles/redis-8/passing-sentinel'),
+};
+
+test('CONFORMANCE.md has the counts of each suite, and the part that runs it', () => {
+  const rows = page.match(/^\| (Redis|Valkey) .*/gm).map((line) => line.slice(2, -2).split(' | '));
+  expect(Object.fromEntries(rows.map(([suite, ours, real]) => [suite, [ours, real]]))).toEqual(COUNTS);
+  const parts = PARTS.filter(({ hasUnits }) => hasUnits).map(({ name }) => `\`${name}\``);
+  expect(new Set(rows.map((cells) => cells.at(-1)))).toEqual(new Set(parts));
 });
 
-test.each(['valkey-9', 'redis-8'])('PROFILES.md counts the distinct test names of %s', (profile) => {
-  const cells = ['external', 'spawned', 'cluster'].map((mode) => {
-    const [ours, real] = ['passing', 'real'].map((kind) => list(`profiles/${profile}/${kind}-${mode}`));
-    const both = [...real.keys()].filter((name) => ours.has(name));
-    return [both.length, real.size].map((count) => count.toLocaleString('en-US')).join(' / ');
-  });
-  const row = page('docs/PROFILES.md').match(new RegExp(`distinct test names.*?\`${profile}\`([\\d,/| ]+)`))[1];
-  expect(row.match(/[\d,]+ \/ [\d,]+/g)).toEqual(cells);
+test('CONFORMANCE.md counts the tests of redis-cli, the patches and the retries', () => {
+  const ofClient = [...list('real-spawned').keys()].filter((name) => name.startsWith('integration/redis-cli ::'));
+  expect(page).toContain(`all ${ofClient.length} tests of \`integration/redis-cli\``);
+  expect(page.match(/^\d+\. /gm)).toHaveLength(HARNESS_CHANGES.length);
+  expect(page).toContain(`one of the ${list('retry').size} in`);
+});
+
+test('the README repeats the counts of Redis 7.0', () => {
+  const stated = read('README.md').match(/It passes (\S+) of the (\S+) /);
+  expect(stated.slice(1)).toEqual(COUNTS['Redis 7.0, spawned']);
 });
