@@ -35,6 +35,15 @@ test('the expiry of a session that the test needs is a note, and hides no other 
   expect(await firstFailure(search(losesTtl))).toBe('expiry@7');
 });
 
+test('a failed check after an expiry counts, even if it fails whenever the key expires', async () => {
+  const { client, search } = await setUp();
+  await client.set('limit', 1, 'EX', 600);
+  const check = async () => assert.notEqual(await client.ttl('limit'), -1);
+  expect(await firstFailure(search(({ together }) => together(() => client.incr('limit')), { check }))).toBe(
+    'expiry@2',
+  );
+});
+
 test("with 'all', a pause that outlasts a session that the test needs is a note", async () => {
   const server = await newServer();
   const client = new Redis(server.url, { retryStrategy: () => 1, socketTimeout: 500 }).on('error', () => {});

@@ -123,6 +123,8 @@ class Search {
     const result = await runner.runOnce(this.newRun(null), scheduleName(schedule), schedule);
     const { expiry } = result.actors.ttls;
     if (expiry === undefined || !isFailure(result) || this.plan.named !== null) return result;
+    // `check` must hold after any fault. A counter that INCR recreates without a TTL fails it whenever the key expires.
+    if (result.checkThrown !== null) return result;
     const id = `${expiry.call} ${expiry.rank}`;
     if (!neededKeys.has(id)) {
       // An application that the case has broken would fail with the key too.
