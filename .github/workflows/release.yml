@@ -1,9 +1,9 @@
-# Checks, builds and publishes a release. "A release" in docs/CONTRIBUTING.md lists the settings that it needs.
+# Checks, builds and publishes a release. docs/RELEASING.md lists the settings that it needs.
 #
-#   check ─┬─ suites ─┬─ npm ──┬─ site
-#          └─ build ──┴─ pypi ─┘
+#   check ─┬─ suites ─┬─ npm ── pypi ── site
+#          └─ build ──┘
 #
-# The jobs that can publish run none of the project's code or dependencies.
+# The jobs that can publish run none of the project's code or dependencies. Each can run again with the same files.
 name: release
 
 on:
@@ -80,32 +80,45 @@ jobs:
     permissions:
       id-token: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           name: release
       - id: registry
         run: echo "url=$(npm config get registry)" >> "$GITHUB_OUTPUT"
       # Trusted publishing needs npm 11.5.1, which Node 20 does not include.
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@249970729cb0ef3589644e2896645e5dc5ba9c38 # v6.5.0
         with:
           node-version: '24'
           registry-url: ${{ steps.registry.outputs.url }}
       - run: sha256sum --check SHA256SUMS
-      - run: npm publish ./*.tgz --access public --provenance
+      # The same steps as `publishTarball` in scripts/release/artifacts.mjs. One test covers both.
+      - name: Publish unless npm has this tarball
+        run: |
+          spec=$(tar -xzOf ./*.tgz package/package.json |
+            node -p 'const { name, version } = JSON.parse(fs.readFileSync(0)); name + "@" + version')
+          ours="sha512-$(openssl dgst -sha512 -binary ./*.tgz | openssl base64 -A)"
+          published=$(npm view "$spec" dist.integrity 2> /dev/null) || published=
+          if [ -z "$published" ]; then
+            npm publish ./*.tgz --access public
+          elif [ "$published" = "$ours" ]; then
+            echo "The registry already has this tarball of $spec."
+          else
+            echo "::error::The registry has a different tarball of $spec. Release a new version."
+            exit 1
+          fi
         env:
-          # Only for the first release: a trusted publisher is a setting of an existing package.
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
+          NPM_CONFIG_PROVENANCE: 'true'
 
+  # This job waits for npm, so that nothing is public if npm refuses the package.
   pypi:
-    needs: [suites, build]
-    if: inputs.publish
+    needs: npm
     runs-on: ubuntu-latest
     timeout-minutes: 15
     environment: pypi
     permissions:
       id-token: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           name: release
       - run: |
@@ -113,13 +126,14 @@ jobs:
           rm sextet-site-*.tar.gz
           mkdir dist
           mv ./*.whl ./*.tar.gz dist
+      # PyPI accepts an identical file again. `skip-existing` would also hide a different file of the same name.
       - uses: pypa/gh-action-pypi-publish@release/v1
         with:
           attestations: true
 
   # The site comes last, because its install lines name the published packages.
   site:
-    needs: [npm, pypi]
+    needs: pypi
     runs-on: ubuntu-latest
     timeout-minutes: 15
     environment:
@@ -130,15 +144,15 @@ jobs:
       pages: write
       id-token: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           name: release
       - run: tar -xzf sextet-site-*.tar.gz
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@fc324d3547104276b827a68afc52ff2a11cc49c9 # v5.0.0
         with:
           name: site-${{ github.run_attempt }}
           path: site
       - id: deployment
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@cd2ce8fcbc39b97be8ca5fce6e763baed58fa128 # v5.0.0
         with:
           artifact_name: site-${{ github.run_attempt }}

@@ -1,10 +1,11 @@
 /** Builds the files of a release, and verifies those of an earlier run. */
+import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fetchPackages } from '../fetch-packages.mjs';
-import { ROOT, run } from './run.mjs';
+import { ReleaseError, ROOT, run } from './run.mjs';
 
 export const OUT = join(ROOT, 'build', 'release');
 const PYTHON_TOOLS = join(ROOT, 'build', 'release-tools');
@@ -48,12 +49,26 @@ export function buildSite({ version }) {
   run('tar', ['-czf', join(OUT, `sextet-site-${version}.tar.gz`), ...flags, '-C', 'build', 'site'], { env });
 }
 
-/** npm publishes the tarball's path as `_resolved` and `_from`, so it gets a copy. TMPDIR can name the owner too. */
-export function publishTarball(flags) {
+/**
+ * npm refuses every second upload of a version, so a release that resumes must ask what the registry has. If the
+ * lookup fails, as it does for a new version, `npm publish` decides.
+ *
+ * @param {string} spec The package's name and version.
+ * @param {string[]} flags
+ */
+export function publishTarball(spec, flags) {
+  const [tarball] = pathsOf(/\.tgz$/);
+  const view = spawnSync('npm', ['view', spec, 'dist.integrity', ...flags], { cwd: ROOT, encoding: 'utf8' });
+  const published = view.status === 0 ? view.stdout.trim() : '';
+  if (published === `sha512-${createHash('sha512').update(readFileSync(tarball)).digest('base64')}`)
+    return console.log(`The registry already has this tarball of ${spec}.`);
+  if (published !== '')
+    throw new ReleaseError(`the registry has a different tarball of ${spec}. Release a new version.`);
+  // npm publishes the tarball's path as `_resolved` and `_from`, so it gets a copy. TMPDIR can name the owner too.
   const dir = mkdtempSync(join(existsSync('/tmp') ? '/tmp' : tmpdir(), 'package-'));
   try {
     const copy = join(dir, 'package.tgz');
-    cpSync(pathsOf(/\.tgz$/)[0], copy);
+    cpSync(tarball, copy);
     run('npm', ['publish', copy, '--access', 'public', '--loglevel', 'warn', ...flags]);
   } finally {
     rmSync(dir, { recursive: true, force: true });

@@ -28,7 +28,7 @@ const ADDRESS_OPTIONS = { npm: 'registry', pypi: 'index' };
 const LOOPBACK = ['127.0.0.1', 'localhost', '[::1]'];
 const ALTERNATIVES = `To release from any machine, start the workflow: gh workflow run release.yml -f publish=true
 To rehearse without Linux and the real servers: npm run release -- --skip suites,hunt
-"A release" in docs/CONTRIBUTING.md describes both.`;
+docs/RELEASING.md describes both.`;
 
 function readOptions() {
   const text = { type: 'string' };
@@ -122,12 +122,13 @@ function buildAll(identity, commit, options) {
 }
 
 const UPLOADS = {
-  npm({ npm }, { registry }) {
+  npm({ npm, version }, { registry }) {
     // A registry that npm's configuration names for the scope would win over --registry.
     const scopes = ['', ...(npm.startsWith('@') ? [`${npm.split('/')[0]}:`] : [])];
     const flags = registry === undefined ? [] : scopes.map((scope) => `--${scope}registry=${registry}`);
-    build.publishTarball(flags);
+    build.publishTarball(`${npm}@${version}`, flags);
   },
+  // PyPI accepts an identical file again. --skip-existing would also hide a different file of the same name.
   pypi(_, { index }) {
     const flags = index === undefined ? [] : ['--repository-url', index];
     const files = build.pathsOf(build.PYTHON_PACKAGES);
@@ -135,24 +136,13 @@ const UPLOADS = {
   },
 };
 
-/** A retry without its address would go to the public registry. The address is not shown: it can have a password. */
-function describeRetry(targets, options) {
-  const addresses = targets.map((target) => ADDRESS_OPTIONS[target]).filter((name) => options[name] !== undefined);
-  const flags = [`--upload ${targets}`, ...addresses.map((name) => `the same --${name}`)].join(' and ');
-  const advice = {
-    npm: 'If the registry already has this version, leave out npm.',
-    pypi: 'If the index refuses a file that it already has, send the other one with "twine upload".',
-  };
-  return `To continue with the same files, use ${flags}. ${advice[targets[0]]}`;
-}
-
 function upload(identity, options) {
-  for (const [i, target] of options.targets.entries()) {
+  for (const target of options.targets) {
     console.log(`\n== upload to ${target}`);
     try {
       UPLOADS[target](identity, options);
     } catch (error) {
-      error.message += `\n${describeRetry(options.targets.slice(i), options)}`;
+      error.message += '\nIf the fix needs no new commit, repeat this command. It continues with the same files.';
       throw error;
     }
   }

@@ -1,6 +1,7 @@
 /** Checks the version, the published names and the refusals of a release. The part `release` rehearses a whole one. */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
+import { once } from 'node:events';
 import {
   cpSync,
   existsSync,
@@ -12,8 +13,10 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
+import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { pathOf } from '../../scripts/apt.mjs';
 import { newestChange, outdatedFiles, problemWith, readIdentity } from '../../scripts/release/identity.mjs';
@@ -54,7 +57,7 @@ describe('release:prepare', () => {
     const { dir, run, read } = repository();
     expect(run('prepare', '--npm', 'first-name', '--pypi', 'first-name').status).toBe(0);
     expect(run('prepare', '--npm', '@acme/redis.js', '--pypi', 'acme-redis').status).toBe(0);
-    const pages = readdirSync(join(dir, 'docs')).filter((name) => name.endsWith('.md') && name !== 'CONTRIBUTING.md');
+    const pages = readdirSync(join(dir, 'docs')).filter((name) => name.endsWith('.md') && name !== 'RELEASING.md');
     const manual = ['README.md', ...pages.map((name) => `docs/${name}`)].map(read).join('');
     expect(manual.match(/.*(\.tgz|\.whl|npm pack|not published on|first-name|pytest.sextet-).*/g)).toBeNull();
     expect(manual).toContain('`yarn add -D sextet@npm:@acme/redis.js`');
@@ -147,7 +150,6 @@ describe.skipIf(process.platform === 'win32')('the check of the tools', () => {
 describe('an upload of an earlier build', () => {
   const UPLOAD = ['--skip', 'tests,hunt', '--upload', 'npm', '--registry', 'http://127.0.0.1:1/'];
 
-  /** Its tarball is empty, so npm fails before it connects. */
   function built() {
     const repo = repository();
     const { dir, git, commit, run, write } = repo;
@@ -156,15 +158,48 @@ describe('an upload of an earlier build', () => {
     commit();
     // The site has been unpacked for a look.
     mkdirSync(join(dir, 'build/release/site'), { recursive: true });
-    write('build/release/acme-7.0.0.tgz', '');
-    write('build/release/SHA256SUMS', `${createHash('sha256').digest('hex')}  acme-7.0.0.tgz\n`);
+    mkdirSync(join(dir, 'build/package'));
+    write('build/package/package.json', '{ "name": "acme", "version": "7.0.0" }');
+    const tarball = execFileSync('tar', ['-czf', '-', 'package'], { cwd: join(dir, 'build') });
+    write('build/release/acme-7.0.0.tgz', tarball);
+    write('build/release/SHA256SUMS', `${createHash('sha256').update(tarball).digest('hex')}  acme-7.0.0.tgz\n`);
     const record = { commit: `${git('rev-parse', 'HEAD')}`.trim(), skipped: [], minutes: '1' };
     write('build/release/release.json', JSON.stringify(record));
     return repo;
   }
 
-  test('names the address for a retry after it has failed', () => {
-    expect(built().run('release', ...UPLOAD).stderr).toContain('use --upload npm and the same --registry. ');
+  const workflow = readFileSync(join(PROJECT, '.github/workflows/release.yml'), 'utf8');
+  const [, publishStep] = /name: Publish unless.*?run: \|(.*?) env:/s.exec(workflow);
+
+  test.skipIf(process.platform === 'win32').each([
+    ['the script', 'node scripts/release/release.mjs --upload npm --registry "$npm_config_registry"'],
+    ['the workflow', `cd build/release ${publishStep}`],
+  ])('by %s resumes if npm has the same tarball, and only then', async (_, command) => {
+    const { dir, write } = built();
+    // The registry stores an upload, but reports a failure.
+    const uploads = [];
+    const server = createServer(async (request, response) => {
+      if (request.method !== 'PUT')
+        return response.writeHead(uploads.length > 0 ? 200 : 404).end(JSON.stringify(uploads[0] ?? {}));
+      uploads.push(await json(request));
+      response.writeHead(504).end('{}');
+    }).listen(0, '127.0.0.1');
+    onTestFinished(() => server.close());
+    await once(server, 'listening');
+    const address = `//127.0.0.1:${server.address().port}/`;
+    write('build/.npmrc', `${address}:_authToken=any\nfetch-retries=0\nupdate-notifier=false\nnoproxy=127.0.0.1\n`);
+    const env = { PATH: process.env.PATH, HOME: join(dir, 'build'), npm_config_registry: `http:${address}` };
+    const upload = () =>
+      new Promise((resolve) => {
+        execFile('bash', ['-ec', command], { cwd: dir, env }, (error, out, err) =>
+          resolve(`${error?.code ?? 0} ${out}${err}`),
+        );
+      });
+    expect(await upload()).toMatch(/^1 .*E504/s);
+    expect(await upload()).toMatch(/^0 .*already has this tarball/s);
+    uploads[0].versions['7.0.0'].dist.integrity = 'sha512-other';
+    expect(await upload()).toMatch(/^1 .*a different tarball/s);
+    expect(uploads).toHaveLength(1);
   });
 
   test('is refused if --minutes asks for a longer hunt', () => {
