@@ -1,7 +1,5 @@
 /** `sextet project test`: runs the stages up to the first failure, and explains that failure. */
 import { join } from 'node:path';
-import { LESSONS } from '../../sim/lessons/table.js';
-import { linkOf } from '../../sim/playback/link.js';
 import { type Failure, gradeStage, STAGES } from '../../tools/project/grade.js';
 import type { GradingOptions } from '../../tools/project/session.js';
 import { UserError } from '../../tools/user-error.js';
@@ -51,7 +49,7 @@ export async function runStages(
     });
     result.durationMs = Math.round(performance.now() - startedAt);
     result.status = failure ? 'failed' : 'passed';
-    if (failure) result.failure = { ...failure, link: lessonLink(stage.lesson) };
+    if (failure) result.failure = { ...failure, link: `lesson=${stage.lesson}` };
     if (!options.json) terminal.print(describeResult(result, terminal));
     if (failure) break;
   }
@@ -80,9 +78,4 @@ function describeResult({ stage, title, status, durationMs = 0, failure }: Stage
     }),
     `Read stage ${stage} in PROJECT.md, or watch the lesson:\n  ${terminal.program} lab ${failure.link}`,
   ].join('\n\n');
-}
-
-function lessonLink(lesson: string): string {
-  const { setup } = LESSONS.find(({ name }) => name === lesson)!;
-  return linkOf({ ...setup, lesson, steps: [] }, 0);
 }

@@ -39,7 +39,8 @@ export class NodeProcess extends Member {
     const { session, name, port, busPort, kind } = this;
     session.expect(
       'The program starts, and listens on --port and on that port + 10000.',
-      'Clients use the first port, and other nodes the second. If the program is slow to start, raise --timeout.',
+      'Clients use the first port, and other nodes the second. A wrapper must pass on the arguments that the grader ' +
+        'appends, as "$@" does in a script. If the program is slow to start, raise --timeout.',
     );
     if (known) writeFileSync(join(this.directory, 'nodes.conf'), this.nodesConf(known));
     this.program = session.options.launch([

@@ -61,15 +61,27 @@ export class Peer extends Member {
   }
 
   send<T extends MessageName>(type: T, body: BodyOf<T>, header: Partial<Sender> = {}): void {
-    if (this.link === null || this.link.destroyed) this.link = this.attach(connect(this.node.busPort, LOCALHOST));
-    this.write(this.link, { type, sender: { ...this.header(), ...header }, body } as Packet);
+    this.write(this.openLink(), { type, sender: { ...this.header(), ...header }, body } as Packet);
   }
 
-  async ping(entries: GossipEntry[] = [], type: 'PING' | 'MEET' = 'PING'): Promise<PacketOf<'PONG'>> {
-    const answered = new Promise<PacketOf<'PONG'> | 'closed'>((resolve) => (this.onPong = resolve));
-    this.send(type, { kind: 'gossip', entries, extensions: [] });
-    const pong = await this.session.answer(`The ${type} from ${this.name}`, answered);
-    return pong === 'closed' ? this.session.connectionLost(`Your node closed the link from ${this.name}.`) : pong;
+  ping(entries: GossipEntry[] = [], type: 'PING' | 'MEET' = 'PING'): Promise<PacketOf<'PONG'>> {
+    return this.exchange(type, () => this.send(type, { kind: 'gossip', entries, extensions: [] }));
+  }
+
+  /** Only for a stranger: a member's PONG could otherwise get between the two pieces. */
+  pingInPieces(): Promise<PacketOf<'PONG'>> {
+    const packet: Packet = {
+      type: 'PING',
+      sender: this.header(),
+      body: { kind: 'gossip', entries: [], extensions: [] },
+    };
+    const [bytes, link] = [encodePacket(packet), this.openLink()];
+    this.session.trace.addPacket(this.name, this.node.name, packet);
+    return this.exchange('PING', async () => {
+      link.write(bytes.subarray(0, bytes.length / 2));
+      await this.session.pause(SETTLE_MS);
+      link.write(bytes.subarray(bytes.length / 2));
+    });
   }
 
   /**
@@ -104,6 +116,18 @@ export class Peer extends Member {
   /** Pings once. A node may gossip about a random sample, so a missing entry proves nothing. */
   async gossipAbout({ id }: Member): Promise<GossipEntry | undefined> {
     return (await this.ping()).body.entries.find(({ nodeId }) => nodeId === id);
+  }
+
+  private openLink(): Socket {
+    if (this.link === null || this.link.destroyed) this.link = this.attach(connect(this.node.busPort, LOCALHOST));
+    return this.link;
+  }
+
+  private async exchange(type: MessageName, send: () => void | Promise<void>): Promise<PacketOf<'PONG'>> {
+    const answered = new Promise<PacketOf<'PONG'> | 'closed'>((resolve) => (this.onPong = resolve));
+    await send();
+    const pong = await this.session.answer(`The ${type} from ${this.name}`, answered);
+    return pong === 'closed' ? this.session.connectionLost(`Your node closed the link from ${this.name}.`) : pong;
   }
 
   private header(): Sender {

@@ -78,7 +78,7 @@ async function broken(checks) {
     crash: /ended with exit code 1.*a bug in the node/s,
     hang: /PING to you got no complete answer.*started \\x1b/s,
     flood: /printed more than 20 MB/,
-    'never-listens': /Nothing listens on/,
+    'never-listens': /Nothing listens on.*wrapper/s,
   };
   const runs = Object.entries(messages).map(([fault, message]) =>
     checkInDir(checks, `${fault}: a clear message, and no process remains`, async (dir) => {
@@ -89,9 +89,9 @@ async function broken(checks) {
     }),
   );
   await Promise.all(runs);
-  await checks.check('a missing program is a verdict, with a link that the lab can play', async () => {
+  await checks.check('a missing program is a verdict, with a link to the lesson', async () => {
     const { link } = await expectFailure([], [join(PROJECT, 'no-such-program')], 1, /^start.*cannot be run/);
-    expectSame((await sextet('sim', link)).code, 0, link);
+    expectSame(link, 'lesson=slots', 'the link');
   });
   await checkInDir(checks, 'Ctrl-C leaves no process', async (dir) => {
     const pidFile = join(dir, 'pids');

@@ -8,6 +8,7 @@ import { LESSONS } from '../../../src/sim/lessons/table.js';
 import { TIE } from '../../../src/sim/lessons/tie.js';
 import { after, join, kill, split, start, type } from '../../../src/sim/lessons/helpers.js';
 import type { Action, Snapshot } from '../../../src/sim/playback/types.js';
+import { STAGES } from '../../../src/tools/project/grade.js';
 import { LessonDriver } from './lesson-driver.js';
 
 const TEACHING = readFileSync(new URL('../../../docs/TEACHING.md', import.meta.url), 'utf8');
@@ -310,4 +311,8 @@ describe('lessons', () => {
   it('a refused action is not an answer', () => {
     expect(new LessonDriver('meeting').answer(kill('9999'))).toBeNull();
   });
+});
+
+it('has the lesson that each stage of the course project links', () => {
+  for (const { lesson } of STAGES) expect(LESSONS.map(({ name }) => name)).toContain(lesson);
 });

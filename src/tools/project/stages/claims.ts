@@ -2,7 +2,7 @@
 import { clearSlot, hasSlot, sameBitmap, setSlot } from '../../../slots/slot-set.js';
 import { FIRST_EPOCH, type Member, shareSlots } from '../member.js';
 import { NodeProcess } from '../node-process.js';
-import { awaitLinks, createPeers } from '../peer.js';
+import { awaitLinks, createPeers, type Peer } from '../peer.js';
 import type { Session } from '../session.js';
 
 export async function claimsStage(session: Session): Promise<void> {
@@ -58,10 +58,30 @@ export async function claimsStage(session: Session): Promise<void> {
   setSlot(C.slots, mine.slot);
   A.send('UPDATE', { kind: 'update', nodeId: C.id, configEpoch: A.currentEpoch, slots: C.slots });
   await session.eventually(() => redirects(mine, C));
+  await checkRestart(session, node, { A, B, C, D }, mine);
 
   session.expect(
     'The primary D has the same config epoch as your node. Your ID is smaller, so your node takes a new epoch.',
     'If two primaries with equal epochs claim one slot, neither claim wins. D waits for the smaller ID to move.',
   );
   await D.awaitHeader(({ configEpoch }) => configEpoch > A.currentEpoch);
+}
+
+async function checkRestart(
+  session: Session,
+  node: NodeProcess,
+  peers: Record<'A' | 'B' | 'C' | 'D', Peer>,
+  lost: { key: string; slot: number },
+): Promise<void> {
+  const { A, C } = peers;
+  await A.settle();
+  await node.kill();
+  for (const peer of Object.values(peers)) peer.reset();
+  await node.start();
+  session.expect(
+    `After a restart, your node still redirects slot ${lost.slot} to C.`,
+    'A node that forgets a claim sends clients to a former owner, or serves a slot that it has lost. Save each change.',
+  );
+  await node.mustReply(`GET ${lost.key}`, `-MOVED ${lost.slot} ${C.address}`);
+  await A.settle();
 }

@@ -98,6 +98,8 @@ async function elect(session: Session, { A, B, C, D, A1 }: Peers): Promise<numbe
     `D votes too. Your node becomes a primary, and claims A's slots with config epoch ${epoch}.`,
     "Only the winner may use the election's epoch, and that epoch makes every node prefer its claim to A's.",
   );
+  C.currentEpoch = epoch + 1; // Another election has begun, so the current epoch differs from the one that is won.
+  await C.ping();
   vote(D, epoch);
   await D.awaitHeader((own) => hasPrimary(own, null) && own.configEpoch === epoch && sameBitmap(own.slots, A.slots));
   return epoch;

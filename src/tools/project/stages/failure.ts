@@ -55,11 +55,12 @@ export async function failureStage(session: Session): Promise<void> {
   await mustNotFail();
 
   session.expect(
-    'Your node, A and B suspect C. That is 3 of 4 primaries, so your node broadcasts FAIL.',
+    'Your node and A suspect C, and B has already flagged it FAIL. That is 3 of 4, so your node broadcasts FAIL.',
     'No replica can replace C until the voters know that it has failed.',
   );
   await session.eventually(async () => {
-    for (const peer of [A, B]) await peer.ping(report);
+    await B.ping([C.entry(FLAG.failed)]);
+    await A.ping(report);
     return hasSentFail() || 'No member received a FAIL packet about C.';
   });
 

@@ -36,6 +36,13 @@ export async function meetStage(session: Session): Promise<void> {
   await A.awaitHeartbeats();
 
   session.expect(
+    'B, which is not a member yet, sends a PING in two pieces and gets a PONG.',
+    'TCP is a stream. One read can return part of a packet or several packets, so split it by totalLength.',
+  );
+  await B.pingInPieces();
+  B.reset();
+
+  session.expect(
     "CLUSTER MEET with B's client address sends a MEET to B's bus port.",
     'B would answer a PING too, but only a MEET makes it accept a new member.',
   );

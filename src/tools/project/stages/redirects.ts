@@ -32,6 +32,8 @@ export async function slotsStage(session: Session): Promise<void> {
   await node.mustReply(`GET ${mine}`, '(nil)');
   await node.mustReply(`SET ${mine} one`, 'OK');
   await node.mustReply(`GET ${mine}`, 'one', 'client 2');
+  session.expect('Command names ignore case.', 'Many clients send them in lowercase.');
+  await node.mustReply(`get ${mine}`, 'one');
 
   session.expect(
     "A key in another node's slot gets the error MOVED, with the slot and the owner's client address.",
@@ -66,6 +68,7 @@ export async function askStage(session: Session): Promise<void> {
   await node.mustReply(`SET ${leaving.key}old one`, 'OK');
   await node.mustReply(`CLUSTER SETSLOT ${leaving.slot} MIGRATING ${A.id}`, 'OK');
   await node.mustReply(`GET ${leaving.key}old`, 'one');
+  await node.mustReply(`SET ${leaving.key}old two`, 'OK');
   for (const command of [`GET ${leaving.key}new`, `SET ${leaving.key}new two`])
     await node.mustReply(command, `-ASK ${leaving.slot} ${A.address}`);
 
@@ -104,4 +107,11 @@ export async function askStage(session: Session): Promise<void> {
   A.currentEpoch = A.configEpoch = FIRST_EPOCH + 10;
   await A.ping();
   await session.eventually(() => node.replies(`GET ${leaving.key}new`, `-MOVED ${leaving.slot} ${A.address}`));
+
+  session.expect('SETSLOT NODE gives one of your empty slots to A.', 'Otherwise two nodes would serve the slot.');
+  clearSlot(node.slots, leaving.slot);
+  const empty = node.pickKey();
+  for (const action of ['MIGRATING', 'NODE'])
+    await node.mustReply(`CLUSTER SETSLOT ${empty.slot} ${action} ${A.id}`, 'OK');
+  await node.mustReply(`GET ${empty.key}`, `-MOVED ${empty.slot} ${A.address}`);
 }
