@@ -40,8 +40,8 @@ const RUNS = [
 /** The runs in which `checkCluster` fails one of two tests. */
 // biome-ignore format: a table
 const CHECKED_RUNS = [
-  // fixtures   output                                       arguments of node
-  ['vitest',    /FAIL.*crosses slots.*1 failed \| 1 passed/s, 'vitest/vitest.mjs run --dir check-cluster'],
+  // fixtures   stdout or stderr, which arrive in any order   arguments of node
+  ['vitest',    /× crosses slots.*1 failed \| 1 passed/s,     'vitest/vitest.mjs run --dir check-cluster'],
   ['jest',      /› crosses slots.*1 failed, 1 passed/s,       'jest/bin/jest.js hooks --runInBand --roots check-cluster'],
   ['node-test', /not ok 1 - crosses.*# pass 1\n# fail 1/s,    '--test --test-reporter=tap check-cluster/hooks.test.cjs'],
   ['mocha',     /1\) crosses slots.*stays in.*1 failing/s,    `${MOCHA} check-cluster/hooks.test.cjs`],

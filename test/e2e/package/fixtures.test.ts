@@ -310,9 +310,11 @@ test('every example in the docs type-checks under strict', () => {
     .filter((path) => path.endsWith('.md') && path !== 'docs/API.md')
     .map((path) => withoutIncludes(readFileSync(join(ROOT, path), 'utf8'))) // those run in their own projects
     // This walkthrough is one JavaScript program and edits to it, which finding-bugs.test.ts runs.
-    .map((page) => page.replace(/^# Finding bugs.*?(?=\n## Will it work on a cluster)/s, ''))
+    .filter((page) => !page.startsWith('# Finding bugs'))
     .map(withUntypedParameters)
     .flatMap((page) => [...page.matchAll(/^```m?[jt]s\n(.*?)^```/gms)])
+    // The part `guides` installs the packages of these programs, and runs them.
+    .filter(([block]) => !block.includes("from 'pg'"))
     .map(([, code = '']) => (code.includes('import assert') ? code : `${IMPORT_ASSERT}\n${code}`));
   const reference = readApi().flatMap(({ names: [module], entries }) => {
     const names = entries.map(({ name, isValue }) => (isValue ? name : `type ${name}`));
