@@ -3,7 +3,7 @@
  *
  *   NAMES      only these parts; `rdb` also selects `rdb-fuzz` and the like
  *   --list     prints the parts and their commands
- *   --ci       only the commands of `.ci/run`, two parts at a time
+ *   --ci       only the commands of `.ci/run`, three parts at a time
  *   --again    also runs the parts and the official units that have already passed on these files
  *   --jobs N   units of an official suite in parallel, up to 12. Default: 1 for clusters and Sentinel, otherwise 2
  *
@@ -17,8 +17,8 @@ import { runParts, selectParts, stopParts } from './part-runner.mjs';
 import { openPassedParts } from './passed-parts.mjs';
 import { checkJobs, ROOT } from './release/run.mjs';
 
-/** A limit only ends a hang. More lanes than cores would starve the parts whose servers have short timeouts. */
-const CI = { lanes: 2, limitSeconds: 1500 };
+/** A limit only ends a hang. Parts often wait, so two cores serve three. More would starve those with short timeouts. */
+const CI = { lanes: 3, limitSeconds: 2400 };
 const LONG_LIMIT_SECONDS = 4 * 3600;
 
 function commandsOf(part, { ci, again, jobs }) {

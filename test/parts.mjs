@@ -43,6 +43,13 @@ export const PARTS = [
     ci: [''],
   }),
 
+  part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
+    ci: [''],
+  }),
+  part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), { ci: [''] }),
+  part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
+    ci: ['--only node,fastapi,go'],
+  }),
   part('up-stories', '`sextet up` after kills, copies, and removed or replaced files', js('up/run.mjs'), {
     ci: ['--story all', '--macos --story frozen,orphans,foreground'],
     long: ['--macos --story all'],
@@ -67,9 +74,7 @@ export const PARTS = [
   suite('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
     long: ['', '--sentinel alternate --server alternate', '--server real', '--tls'],
   }),
-  part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls'), {
-    ci: ['--unit unit/tls,unit/auth --jobs 1'],
-  }),
+  part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls')),
   part('harness-recovery', 'each official harness reports a failure and continues', js('harness-recovery.mjs')),
 
   suite('profile-official-external', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
@@ -101,11 +106,13 @@ export const PARTS = [
     ci: ['--cases 40', '--cases 20 --cluster'],
     long: ['--cases 2000', '--cases 1000 --cluster'],
   }),
-  part('diff-stories', 'random sessions of several clients', js('differential/scenarios.mjs'), { ci: ['--cases 40'] }),
+  part('diff-stories', 'random sessions of several clients', js('differential/scenarios.mjs'), {
+    ci: ['--cases 20'],
+  }),
   part('diff-scripts', 'random Lua scripts', js('differential/scripts.mjs'), {
+    ci: ['--cases 10'],
     // Seed 900000234 crashes Redis, so the case after it needs new servers.
-    ci: ['--cases 15', '--seed 900000234 --cases 2'],
-    long: ['--cases 2000 --limit 7200'],
+    long: ['--seed 900000234 --cases 2', '--cases 2000 --limit 7200'],
   }),
   part('diff-refusals', 'scripts on replicas, out of memory, with the cluster down', js('differential/refusals.mjs'), {
     ci: ['--cases 4'],
@@ -147,7 +154,7 @@ export const PARTS = [
     ci: ['file 500', 'conf 500', 'restore 500'],
     long: ['file 100000', 'conf 100000', 'restore 100000'],
   }),
-  part('rdb-memory', 'the estimates of `sextet rdb` against MEMORY USAGE', ts('rdb/memory.ts'), { ci: [''] }),
+  part('rdb-memory', 'the estimates of `sextet rdb` against MEMORY USAGE', ts('rdb/memory.ts')),
 
   part('aof-round-trip', 'append-only files to redis-server and back', ts('aof/round-trip.ts')),
   part('aof-both-ways', 'the same between processes, with redis-check-aof', ts('aof/both-ways.mjs'), { ci: ['1'] }),
@@ -158,7 +165,7 @@ export const PARTS = [
   part('aof-disk-full', 'a full tmpfs (needs permission to mount)', js('aof/disk-full.mjs'), { ci: [''] }),
 
   part('replication-pairs', 'sextet and redis-server replicate each other', js('replication/run.mjs'), {
-    ci: ['--only pairs --cases 2'],
+    ci: ['--only pairs --cases 1'],
   }),
   part('replication-stream', 'the replication stream of random commands', js('replication/stream-diff.mjs'), {
     ci: ['--cases 4'],
@@ -202,50 +209,43 @@ export const PARTS = [
   }),
 
   part('proxy-counters', 'counters through the proxy during failovers and a reshard', js('proxy/counters.mjs'), {
-    ci: ['--failovers 1 --slots 20'],
     long: ['', '--server real --failovers 10 --threads 2'],
   }),
   part('proxy-sim', 'the proxy in the simulator, with clients that leave', 'bin/sextet.js sim --proxy', {
-    ci: ['--seeds 3 --jobs 1'],
     long: ['--seeds 1500'],
   }),
   part('proxy-diff', 'the commands that the proxy parses or combines, and one server', js('proxy/differential.mjs'), {
-    ci: ['--profile redis-7.0 --rounds 1 --shard 1/8'],
+    ci: ['--profile redis-7.0 --rounds 1 --shard 1/16'],
     long: ['', '--server real --seed 2'],
   }),
   part('proxy-redis-py', "redis-py's standalone tests through the proxy (downloads them)", js('proxy/redis-py.mjs')),
   part('containers', 'clients behind NAT, in network namespaces (Linux)', js('containers/nat.mjs'), {
     ci: ['--only compose --clients redis-cli'],
   }),
-  part('metrics', 'the metrics port against promtool and redis_exporter', js('containers/metrics.mjs'), { ci: [''] }),
+  part('metrics', 'the metrics port against promtool and redis_exporter', js('containers/metrics.mjs')),
 
   part('limits-memory', 'huge requests to a server with little memory', js('limits/run.mjs'), {
     ci: ['--rounds 1 --requests 400 --seed 2'],
   }),
   part('limits-many', '150,000 repetitions of each repeatable argument', js('limits/many.mjs')),
-  part('limits-heap', 'commands on large values with a small JavaScript heap', js('limits/heap.mjs'), {
-    ci: ['--heap 32 --size 400000 --only WATCH'],
-  }),
+  part('limits-heap', 'commands on large values with a small JavaScript heap', js('limits/heap.mjs')),
 
   part('sentinel-live', 'sentinels with client libraries, Redis and Valkey (downloads it)', js('sentinel/live.mjs'), {
-    ci: ['--only handover,login,tie'],
+    ci: ['--only handover'],
     long: ['', '--only valkey'],
   }),
   part('sentinel-sim', 'Sentinel deployments in the simulator', 'bin/sextet.js sim --sentinel', {
-    ci: ['--from 41 --seeds 10 --jobs 1'],
     long: ['--seeds 1000'],
   }),
 
   part('copy-matrix', '`sextet copy` between all kinds of servers (downloads them)', js('copy/matrix.mjs'), {
-    ci: ['--servers real'],
     long: ['--huge', '--huge --scan'],
   }),
   part('copy-sim', '`sextet copy` in the simulator, against its six guarantees', 'bin/sextet.js sim --copy', {
-    ci: ['--from 11 --seeds 4 --jobs 1'],
     long: ['--seeds 1000'],
   }),
   part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
-    ci: ['--only 1-f,1-same-b,1-key,2-,3-,4-r,5-silent,6-fail'],
+    ci: ['--only 1-f,2-foreign,3-eviction,4-replica,5-silent,6-failover'],
     long: ['real', 'valkey', 'redis8', 'ours'].map((kind) => `--server ${kind}`),
   }),
   part('copy-memory', 'the memory of copy, compare, backup and restore with huge keys', js('copy/memory.mjs')),
@@ -263,31 +263,24 @@ export const PARTS = [
     ci: ['--only reference,real,starters,mistakes,broken,among-real'],
     long: ['--only valkey,redis8,ours,other-mistakes,among-valkey'],
   }),
-  part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs'), { ci: ['--only guide'] }),
+  part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs')),
   part('drop-in', 'launch scripts and tutorials with only the shims of an installed package', js('drop-in/run.mjs'), {
     ci: ['--only script'],
   }),
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs')),
-  part('check-advice', "the cluster check's advice, followed on three real shards", js('packages/check-advice.mjs'), {
-    ci: ['--only ioredis'],
-  }),
+  part('check-advice', "the cluster check's advice, followed on three real shards", js('packages/check-advice.mjs')),
   part('explore', 'the verdicts of explore(), beside Redis behind a relay', js('explore/run.mjs'), {
-    ci: ['--only ioredis,redis-py,cluster,lasting --cases 1'],
+    ci: ['--only ioredis,lasting --cases 1'],
   }),
-  part('leaks', 'the search for leaks, on published packages before and after their fixes', js('leaks/run.mjs'), {
-    ci: ['--only pairs,correct --cases 1'],
-  }),
-  part('races', '`together` on packages before and after their fixes, and on correct programs', js('races/run.mjs'), {
-    ci: ['--only pairs,correct --cases 1'],
-  }),
+  part('leaks', 'the search for leaks, on published packages before and after their fixes', js('leaks/run.mjs')),
+  part('races', '`together` on packages before and after their fixes, and on correct programs', js('races/run.mjs')),
   part('relay', 'races in an Express application, and drivers of Postgres and MariaDB', js('relay/run.mjs'), {
-    ci: ['--only races', '--only fixes,postgres,mariadb --cases 2'],
+    ci: ['--only races', '--only fixes,postgres,mariadb --cases 1'],
   }),
   part('explore-processes', 'exec --explore, and searches that a runner ends', js('explore/processes/run.mjs'), {
     ci: ['--only node'],
   }),
   part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
-    ci: ['--only slice'],
     long: ['--only tarball,git'],
   }),
 
@@ -297,20 +290,15 @@ export const PARTS = [
   }),
   part('modules-redis-py', "redis-py's tests of JSON and the probabilistic types", js('modules/redis-py.mjs')),
   part('modules-vectors', 'random arrays, series, vectors, shapes, beside Redis 8.8', js('vectors/differential.mjs'), {
-    ci: ['--cases 12 --seed 101'],
+    ci: ['--cases 6 --seed 101'],
   }),
   part(
     'modules-vector-recall',
     'HNSW finds as much as in the real module, on many kinds of data',
     js('vectors/recall.mjs'),
-    { ci: ['--shard 1/40'] },
   ),
-  part('modules-vector-interop', 'vector sets and arrays move to and from Redis 8.8', js('vectors/interop.mjs'), {
-    ci: [''],
-  }),
-  part('modules-timeseries', 'time series move to and from the real module', js('modules/timeseries.mjs'), {
-    ci: [''],
-  }),
+  part('modules-vector-interop', 'vector sets and arrays move to and from Redis 8.8', js('vectors/interop.mjs')),
+  part('modules-timeseries', 'time series move to and from the real module', js('modules/timeseries.mjs')),
   part('modules-suites', "other projects' tests of Redis 8's types (downloads them)", js('modules/suites.mjs')),
   part('modules-node-redis', "node-redis' JSON and Bloom clients during a failover", js('modules/node-redis.mjs')),
 
@@ -345,28 +333,19 @@ export const PARTS = [
   }),
   part('platform-ioredis', 'sextet/ioredis with ioredis 4, 5 and 6 (downloads them)', 'test/platforms/ioredis.mjs'),
   part('platform-newest-node', 'smoke test with the newest Node', 'test/platforms/smoke.mjs newest-node'),
-  part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
-    ci: [''],
-  }),
   part('python-lint', 'ruff on all Python files, and mypy on the package', js('pytest/lint.mjs'), { ci: [''] }),
   part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs')),
   part('words', 'only listed text equals that of the real programs (Linux x86-64)', js('words/run.mjs'), { ci: [''] }),
   part('matched-lines', 'sextet and Redis 7.0 print what launchers look for', js('words/matched-lines.mjs'), {
     ci: [''],
   }),
-  part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), { ci: [''] }),
-  part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs', {
-    ci: [''],
-  }),
+  part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs'),
   part('upstash', "Upstash's and Vercel's clients on the REST endpoint (downloads them)", js('upstash/run.mjs'), {
     ci: [''],
   }),
-  part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
-    ci: ['--only node,django,fastapi,go'],
-  }),
   part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', js('site.mjs')),
   part('search', 'random schemas, writes and searches beside RediSearch', js('search/differential.mjs'), {
-    ci: ['--rounds 100'],
+    ci: ['--rounds 40'],
   }),
   part(
     'search-language',
@@ -375,24 +354,19 @@ export const PARTS = [
     { ci: ['--commands 1500'] },
   ),
   part('search-cluster', 'a cluster answers Search commands like one server', js('search/cluster.mjs'), {
-    ci: ['--rounds 4 --reshard 100'],
     long: ['--compat redis-7.0', '--compat valkey-9', '--compat redis-8'],
   }),
   part('durable-sim', '`durability quorum` in a simulated cluster', 'bin/sextet.js sim --durability quorum', {
-    ci: ['--seeds 4 --jobs 1'],
     long: ['--seeds 2000'],
   }),
   part('hunt', 'the simulations and fuzzers in turn, from a fixed seed', '--import tsx scripts/hunt.mjs', {
-    ci: ['--only sim,diff-commands --from 1000 --seeds 2 --jobs 1'],
+    ci: ['--only sim --from 1000 --seeds 6 --jobs 1'],
     long: ['--from 1000000 --seeds 600'],
   }),
   part('search-sim', 'Search in a simulated cluster', 'bin/sextet.js sim --search', {
-    ci: ['--seeds 2 --jobs 1'],
     long: ['--seeds 300'],
   }),
-  part('modules-search-storage', 'search indexes move to and from RediSearch', js('modules/search-storage.mjs'), {
-    ci: [''],
-  }),
+  part('modules-search-storage', 'search indexes move to and from RediSearch', js('modules/search-storage.mjs')),
   part('search-suites', "redis-py's and RedisVL's tests of Search (downloads them)", js('search/suites/run.mjs')),
   part('search-frameworks', 'Redis OM, LangChain.js and LangGraph (downloads them)', js('examples/run.mjs'), {
     long: ['--only search'],

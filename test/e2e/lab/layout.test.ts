@@ -12,7 +12,7 @@ inBrowser('the layout', (lab) => {
   afterEach(() => lab().closePages());
 
   // lessons.test.ts looks for overlaps in every lesson, on one screen.
-  describe.each(some(LESSONS, 12))('of lesson $name', (lesson) => {
+  describe.each(some(LESSONS, LESSONS.length))('of lesson $name', (lesson) => {
     test.each([LAPTOP, PHONE])('at $width × $height has no overlap and no clipped text', async (screen) => {
       const { outcomes, marks } = stepsOf(lesson);
       const link = linkOf({ ...lesson.setup, lesson: lesson.name, steps: [] }, outcomes[0].atMs);

@@ -98,4 +98,4 @@ const RUNS = [
   ['durability', 794_002_276, ['durability', 'users', 'newcomer']],
 ];
 
-for (const run of some(RUNS, 12)) testSeed(...run);
+for (const run of some(RUNS, 24)) testSeed(...run);
