@@ -362,7 +362,11 @@ async function connectAndForm(
       standalone ? replicate() : formCluster(marked, shape, progress),
       firstExit(processes),
     ]);
-    if (joining.length > 0) dir.record({ ...description, joining: [] });
+    if (joining.length > 0) {
+      // A node saves a new member only on its next tick. Until then, its files would show that member as having left.
+      await Promise.all(nodes.map(({ connection }) => connection.ask('CLUSTER', 'SAVECONFIG')));
+      dir.record({ ...description, joining: [] });
+    }
     return outcome;
   } finally {
     for (const { connection } of connected) connection.close();

@@ -13,7 +13,7 @@ const TIMEOUT_MS = 180_000;
 /** Runs a subcommand without blocking this process, and returns its output. The exit code must be 0. */
 async function succeed(command: string, ...args: string[]): Promise<string> {
   const running = cli.start(command, ...args);
-  expect({ code: await running.ended, err: running.err }).toMatchObject({ code: 0 });
+  expect(await running.ended, running.err).toBe(0);
   return running.out;
 }
 
@@ -27,6 +27,8 @@ test('clients see a replica of an idle primary as soon as add-node returns', { t
   await client.config('SET', 'repl-ping-replica-period', 3600);
   await succeed('add-node', '--replica');
   expect((await client.cluster('SLOTS'))[0]).toHaveLength(4);
+  // Membership is read from the files, so both joins must have been saved before the next step.
+  expect(await client.info('commandstats')).toContain('cmdstat_cluster|saveconfig:calls=2,');
 });
 
 test('a local cluster grows, rebalances, fails over and shrinks without losing keys', {
