@@ -17,7 +17,7 @@ import { runParts, selectParts, stopParts } from './part-runner.mjs';
 import { openPassedParts } from './passed-parts.mjs';
 import { checkJobs, ROOT } from './release/run.mjs';
 
-/** A limit only ends a hang. Parts often wait, so two cores serve three. More would starve those with short timeouts. */
+/** A limit only ends a hang. Parts often wait, so two cores serve three. More would cause timeouts. */
 const CI = { lanes: 3, limitSeconds: 2400 };
 const LONG_LIMIT_SECONDS = 4 * 3600;
 
