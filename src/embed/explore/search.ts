@@ -50,7 +50,7 @@ class Search {
   private readonly warnings: string[] = [];
   private readonly notes: string[] = [];
   private readonly missed: Case[] = [];
-  /** For each key whose expiry has failed a case, its name if the test cannot pass without it. */
+  /** For each key whose expiry has failed a case, its name if the test requires that key. */
   private readonly neededKeys = new Map<string, string | undefined>();
   private difference: string | null = null;
   private firstRunNote: string | null = null;

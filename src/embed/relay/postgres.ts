@@ -10,7 +10,7 @@ import { digestOf, Framer, type Protocol, type Request } from './protocol.js';
 const HEADER_BYTES = 5;
 const STARTUP_HEADER_BYTES = 8;
 const MAJOR_VERSION = 3;
-/** Stands in place of the major version in CancelRequest, SSLRequest and GSSENCRequest. */
+/** Replaces the major version in CancelRequest, SSLRequest and GSSENCRequest. */
 const SPECIAL_VERSION = 1234;
 /** Parse, Bind, Describe, Execute and Close. The server ends its answer to each with one of `COMPLETIONS`. */
 const EXTENDED = 'PBDEC';

@@ -16,7 +16,7 @@ interface Target extends Address {
 const DEFAULT_PORTS = new Map(
   Object.entries({ postgres: 5432, postgresql: 5432, mysql: 3306, mariadb: 3306, http: 80 }),
 );
-/** `URL` would escape the rest anew, and does not know `jdbc:postgresql://`. */
+/** `URL` would re-encode the other parts, and cannot parse the host of `jdbc:postgresql://`. */
 const URL_PARTS =
   /^((?:jdbc:)?([a-z\d]+)[\w+.-]*:\/\/(?:[^/?]*@)?)(?:\[([\da-f:.]+)\]|([\w.-]+))(?::(\d+))?([/?].*)?$/i;
 const OTHER_ADDRESS = /[?&](host|hostaddr|port|socket|socketPath|unix_socket)=/;

@@ -69,7 +69,7 @@ export class Actor {
     return this.wokenBy !== null && (this.wokenBy.isBlocked || this.wokenBy.isSubscribed);
   }
 
-  /** A worker starts anew with each job. */
+  /** For a worker, each job counts as a new start. */
   get hasStarted(): boolean {
     const [task] = this.tasks;
     if (this.wokenBy === null) return task?.kind !== 'start';

@@ -63,7 +63,7 @@ export function depthOf(schedule: Schedule): number {
   return schedule.filter(({ isSerial }) => !isSerial).length;
 }
 
-/** `stay` counts as half a change, so that a budget is shared between the schedules with and without it. */
+/** `stay` counts as half a change, so that schedules with `stay` share the budget with the others. */
 export function levelOf(schedule: Schedule): number {
   return 2 * schedule.length - Number(schedule[0] === STAY);
 }

@@ -74,7 +74,7 @@ export async function askStage(session: Session): Promise<void> {
 
   session.expect(
     'While your node imports a slot from B, a command without ASKING gets MOVED to B.',
-    'B may still have the key. Only ASKING shows that the client has tried B first; without it, two copies can arise.',
+    'B may still have the key. Only ASKING shows that the client has tried B first, which prevents a second copy.',
   );
   const { key, slot } = B.pickKey();
   const moved = `-MOVED ${slot} ${B.address}`;

@@ -40,7 +40,7 @@ export interface DumpContent {
 }
 
 export interface Facts extends NodeFacts {
-  /** A primary is `replaced` if a failover has happened without it. A node is `new` until it has joined. */
+  /** A primary is `replaced` if one of its replicas was promoted. A node is `new` until it has joined. */
   readonly role: 'primary' | 'replica' | 'replaced' | 'new';
   readonly isDurable: boolean;
   readonly replicas: readonly NodeFacts[];
