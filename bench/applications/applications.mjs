@@ -3,6 +3,9 @@
  *
  * Each round runs a workload on every server in turn, and the order rotates. A ratio is the median over the rounds. The
  * time of a run ends when the other nodes have caught up, and CPU time is that of all nodes of the deployment.
+ *
+ * A first round precedes these warm rounds and is reported separately. It includes the compilation of code that the
+ * earlier workloads did not use, and the filling of a cache.
  */
 import { callOnce } from '../../test/support/client.mjs';
 import { fixed, geoMean, median, sum, thousands } from '../numbers.mjs';
@@ -17,6 +20,7 @@ export const PEERS = {
   real: { compat: 'redis-7.0', ours: 'ours redis-7.0', baseline: 'baseline redis-7.0' },
 };
 const NAME_WIDTH = 38;
+const COLUMNS = ['per second', 'in the first round', 'per CPU second', 'p99.9 ms'];
 
 /**
  * @param {{ names: string[], compat: string, servers: Record<string, (config: object) => Promise<object>>,
@@ -27,7 +31,7 @@ const NAME_WIDTH = 38;
 export async function measureApplications({ names, compat, servers, rounds, scale }, verdicts) {
   const rows = {};
   console.log(`\napplication workloads with compat ${compat}, ${rounds} rounds; in parentheses: sextet / that server`);
-  console.log(`${''.padEnd(NAME_WIDTH)}${['per second', 'per CPU second', 'p99.9 ms'].map(cell).join('')}`);
+  console.log(`${''.padEnd(NAME_WIDTH)}${COLUMNS.map(cell).join('')}`);
   for (const deployment of Object.keys(DEPLOYMENTS)) {
     const selected = names.filter((name) => WORKLOADS[name].on === deployment);
     if (selected.length === 0) continue;
@@ -53,16 +57,17 @@ export async function measureApplications({ names, compat, servers, rounds, scal
 }
 
 async function runRounds(workload, clusters, rounds, requests) {
-  for (const [, nodes] of clusters) {
+  const first = {};
+  for (const [kind, nodes] of clusters) {
     await callOnce(nodes[0].port, 'FLUSHALL');
     await workload.prepare?.(nodes[0]);
-    await runOnce(workload, nodes, requests); // warms up the JIT compiler, and fills a cache
+    first[kind] = await runOnce(workload, nodes, requests);
   }
   const samples = Object.fromEntries(clusters.map(([kind]) => [kind, []]));
   for (let round = 0; round < rounds; round++)
     for (let turn = 0; turn < clusters.length; turn++) {
       const [kind, nodes] = clusters[(round + turn) % clusters.length];
-      samples[kind].push(await runOnce(workload, nodes, requests));
+      samples[kind].push({ ...(await runOnce(workload, nodes, requests)), firstPerSecond: first[kind].perSecond });
     }
   return samples;
 }
@@ -101,11 +106,12 @@ function printRow(about, row, verdicts) {
     if (!Number.isNaN(tail) && verdicts.judge('application p99.9', about, tail) === 'short') missed.push('p99.9');
   }
   console.log(`${about}${missed.length > 0 ? `   short: ${missed.join(', ')}` : ''}`);
-  for (const [kind, { perSecond, perCpuSecond, tailMs }] of Object.entries(row)) {
+  for (const [kind, { perSecond, firstPerSecond, perCpuSecond, tailMs }] of Object.entries(row)) {
     const isOurs = kind.startsWith('ours');
     const show = ({ value, ratio }, format) =>
       cell(Number.isNaN(value) ? '' : `${format(value)}${isOurs ? ' '.repeat(7) : ` (${fixed(ratio)})`}`);
-    const cells = [show(perSecond, thousands), show(perCpuSecond, thousands), show(tailMs, fixed)];
+    const rates = [perSecond, firstPerSecond, perCpuSecond].map((rate) => show(rate, thousands));
+    const cells = [...rates, show(tailMs, fixed)];
     console.log(`  ${(isOurs ? 'sextet' : kind).padEnd(NAME_WIDTH - 2)}${cells.join('')}`);
   }
 }
