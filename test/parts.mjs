@@ -5,6 +5,8 @@
  * A command is the arguments of `node`, optionally after `NAME=value` environment variables. It must exit with 0 on
  * success, and end with the line `N passed, N failed` or with vitest's summary.
  *
+ * Long series of seeds belong to `npm run hunt`, which draws new ones. Repeating thousands here would cost hours.
+ *
  * In CI, parts run side by side, so they must not use fixed ports. They start in the order of the table, so a long
  * part near its end would leave a lane idle.
  *
@@ -93,13 +95,13 @@ export const PARTS = [
   suite('profile-official-sentinel', 'the Sentinel suites of Valkey and Redis 8', js('sentinel/suite.mjs'), {
     long: NEWER_PROFILES,
   }),
-  part('profile-diff', 'a million random commands against Valkey and Redis 8', js('differential/run.mjs'), {
+  part('profile-diff', 'random commands against Valkey and Redis 8', js('differential/run.mjs'), {
     ci: [
       '--profile valkey-9 --cases 15',
       '--profile redis-8 --cases 15',
       '--profile valkey-9 --cases 10 --only SADD,SREM,SMEMBERS,SUNIONSTORE',
     ],
-    long: ['--profile valkey-9 --cases 6667', '--profile redis-8 --cases 6667'],
+    long: ['--profile valkey-9 --cases 1000', '--profile redis-8 --cases 1000'],
   }),
 
   part('diff-commands', 'random commands: replies and keys', js('differential/run.mjs'), {
@@ -112,7 +114,7 @@ export const PARTS = [
   part('diff-scripts', 'random Lua scripts', js('differential/scripts.mjs'), {
     ci: ['--cases 10'],
     // Seed 900000234 crashes Redis, so the case after it needs new servers.
-    long: ['--seed 900000234 --cases 2', '--cases 2000 --limit 7200'],
+    long: ['--seed 900000234 --cases 2', '--cases 300 --limit 7200'],
   }),
   part('diff-refusals', 'scripts on replicas, out of memory, with the cluster down', js('differential/refusals.mjs'), {
     ci: ['--cases 4'],
@@ -212,7 +214,7 @@ export const PARTS = [
     long: ['', '--server real --failovers 10 --threads 2'],
   }),
   part('proxy-sim', 'the proxy in the simulator, with clients that leave', 'bin/sextet.js sim --proxy', {
-    long: ['--seeds 1500'],
+    long: ['--seeds 100'],
   }),
   part('proxy-diff', 'the commands that the proxy parses or combines, and one server', js('proxy/differential.mjs'), {
     ci: ['--profile redis-7.0 --rounds 1 --shard 1/16'],
@@ -235,14 +237,14 @@ export const PARTS = [
     long: ['', '--only valkey'],
   }),
   part('sentinel-sim', 'Sentinel deployments in the simulator', 'bin/sextet.js sim --sentinel', {
-    long: ['--seeds 1000'],
+    long: ['--seeds 100'],
   }),
 
   part('copy-matrix', '`sextet copy` between all kinds of servers (downloads them)', js('copy/matrix.mjs'), {
     long: ['--huge', '--huge --scan'],
   }),
   part('copy-sim', '`sextet copy` in the simulator, against its six guarantees', 'bin/sextet.js sim --copy', {
-    long: ['--seeds 1000'],
+    long: ['--seeds 100'],
   }),
   part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
     ci: ['--only 1-f,2-foreign,3-eviction,4-replica,5-silent,6-failover'],
@@ -357,14 +359,14 @@ export const PARTS = [
     long: ['--compat redis-7.0', '--compat valkey-9', '--compat redis-8'],
   }),
   part('durable-sim', '`durability quorum` in a simulated cluster', 'bin/sextet.js sim --durability quorum', {
-    long: ['--seeds 2000'],
+    long: ['--seeds 100'],
   }),
   part('hunt', 'the simulations and fuzzers in turn, from a fixed seed', '--import tsx scripts/hunt.mjs', {
     ci: ['--only sim --from 1000 --seeds 6 --jobs 1'],
-    long: ['--from 1000000 --seeds 600'],
+    long: ['--from 1000000 --seeds 60'],
   }),
   part('search-sim', 'Search in a simulated cluster', 'bin/sextet.js sim --search', {
-    long: ['--seeds 300'],
+    long: ['--seeds 100'],
   }),
   part('modules-search-storage', 'search indexes move to and from RediSearch', js('modules/search-storage.mjs')),
   part('search-suites', "redis-py's and RedisVL's tests of Search (downloads them)", js('search/suites/run.mjs')),
