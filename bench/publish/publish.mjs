@@ -1,6 +1,6 @@
 /**
  * `npm run bench:publish`: runs the published parts of the benchmark, and rewrites the tables of docs/PERFORMANCE.md
- * and bench/RESULTS.md.
+ * and bench/RESULTS.md, and the chart.
  *
  * It takes about an hour, and needs an idle machine and a tree without changes. The result of each part is kept in
  * build/bench/COMMIT, so a run that was interrupted continues with the next part.
@@ -15,7 +15,8 @@ import { availableParallelism, cpus } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseCommandLine } from '../../scripts/command-line.mjs';
 import { PROJECT } from '../../test/support/programs.mjs';
-import { PAGES, PUBLISHED, SEPARATE_TABLES, writeSomeTables, writeTables } from './tables.mjs';
+import { CHART, drawChart } from './chart.mjs';
+import { PAGES, PUBLISHED, readTables, SEPARATE_TABLES, writeSomeTables, writeTables } from './tables.mjs';
 
 const { values: options } = parseCommandLine(import.meta.filename, {
   options: { commit: { type: 'string' }, tables: { type: 'string' }, baseline: { type: 'string' } },
@@ -61,7 +62,7 @@ function kept(name, produce) {
 }
 
 if (options.commit === undefined) {
-  if (git('status', '--porcelain', '--', '.', ...PAGES.map((page) => `:!${page}`)) !== '')
+  if (git('status', '--porcelain', '--', '.', ...[...PAGES, CHART].map((path) => `:!${path}`)) !== '')
     exitWith('the tree has changes. Commit them first, because the page names the commit that was measured.');
   execFileSync(process.execPath, ['scripts/build.mjs'], { cwd: PROJECT, stdio: 'inherit' });
   mkdirSync(dir, { recursive: true });
@@ -73,4 +74,6 @@ for (const path of PAGES.map((page) => join(PROJECT, page))) {
   const page = readFileSync(path, 'utf8');
   writeFileSync(path, tables === undefined ? writeTables(page, results) : writeSomeTables(page, results, tables));
 }
+const { applications } = readTables(readFileSync(join(PROJECT, PAGES[0]), 'utf8'));
+writeFileSync(join(PROJECT, CHART), drawChart(applications));
 console.log(`Wrote ${PAGES.join(' and ')}. Update the figures in README.md; test/lint/figures.test.ts compares them.`);

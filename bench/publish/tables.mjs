@@ -70,19 +70,23 @@ function method({ machine }) {
   return table(['Commit', `\`${machine.commit}\``], [['Machine', describeMachine(machine)]]);
 }
 
-/** Returns a function that builds the table of one measure. */
-function applicationsBy(figure) {
+const PEER_NAMES = { valkey: 'Valkey 9.1', redis8: 'Redis 8.8', real: 'Redis 7.0' };
+
+/** Returns a function that builds a table with these measures for each peer. The values extend the columns' titles. */
+function applicationsBy(measures) {
+  const columns = Object.keys(PEERS).flatMap((peer) => Object.keys(measures).map((measure) => ({ peer, measure })));
+  const cell = (ratio, { measure }) => (ratio ? marked(ratio, measure === 'tailMs') : 'not measured');
+  const rowOf = (title, ratioIn) => [title, ...columns.map((column) => cell(ratioIn(column), column))];
   return ({ applications: { figures } }) => {
-    const cell = (ratio) => (ratio ? marked(ratio, figure === 'tailMs') : 'not measured');
-    const rowOf = (title, ratioOf) => [title, ...Object.keys(PEERS).map((peer) => cell(ratioOf(peer)))];
-    const workload = (name) => rowOf(capitalized(WORKLOADS[name].about), (peer) => figures[name][peer][figure].ratio);
+    const ratioOf = (name, { peer, measure }) => figures[name][peer][measure].ratio;
+    const workload = (name) => rowOf(capitalized(WORKLOADS[name].about), (column) => ratioOf(name, column));
     const names = PUBLISHED_WORKLOADS.filter((name) => name in figures); // a run may predate a workload
     const counted = names.filter((name) => !WORKLOADS[name].isOutsideMean);
     return table(
-      ['Workload', '`valkey-9` / Valkey 9.1', '`redis-8` / Redis 8.8', 'default / Redis 7.0'],
+      ['Workload', ...columns.map(({ peer, measure }) => PEER_NAMES[peer] + measures[measure])],
       [
         ...counted.map(workload),
-        rowOf('Geometric mean', (peer) => geoMean(counted.flatMap((name) => figures[name][peer][figure].ratio ?? []))),
+        rowOf('Geometric mean', (column) => geoMean(counted.flatMap((name) => ratioOf(name, column) ?? []))),
         ...names.filter((name) => !counted.includes(name)).map(workload),
       ],
     );
@@ -135,7 +139,8 @@ function cold(results) {
 }
 
 function everyday({ everyday: { figures }, client: { figures: client } }) {
-  const rows = Object.entries(figures).filter(([title]) => !title.includes('startCluster')); // `cold` has that row
+  // `cold` has the starts.
+  const rows = Object.entries(figures).filter(([title]) => !/startCluster|up --detach/.test(title));
   return table(
     ['Measurement', 'sextet', 'Valkey', 'The smallest Node.js client'],
     [
@@ -296,9 +301,9 @@ export const TABLES = {
   cold,
   everyday,
   explore,
-  applications: applicationsBy('perSecond'),
-  'applications/cpu': applicationsBy('perCpuSecond'),
-  'applications/latency': applicationsBy('tailMs'),
+  applications: applicationsBy({ perSecond: ', warm', firstPerSecond: ', first' }),
+  'applications/cpu': applicationsBy({ perCpuSecond: '' }),
+  'applications/latency': applicationsBy({ tailMs: '' }),
   defaults,
   memory,
   idle,

@@ -1,6 +1,7 @@
 /** Compares the figures that the README repeats with the tables that `npm run bench:publish` has written. */
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { CHART, drawChart } from '../../bench/publish/chart.mjs';
 import { PAGES, readTables, TABLES, writeSomeTables } from '../../bench/publish/tables.mjs';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
@@ -19,17 +20,16 @@ const rowOf = (table: string, title: string): number[][] =>
     .map(numbersIn);
 
 function warmFigures(): string[] {
-  const [valkey, redis8, redis7] = rowOf('applications', 'Geometric mean').map(([mean]) => mean.toFixed(2));
+  const [valkey, first, redis8, , redis7] = rowOf('applications', 'Geometric mean').map(([mean]) => mean.toFixed(2));
   const counted = tables.applications.slice(
     1,
     tables.applications.findIndex(([title]) => title === 'Geometric mean'),
   );
-  const columns = [0, 1, 2].map((i) => counted.flatMap(([, ...cells]) => numbersIn(cells[i])));
-  const lowest = Math.min(...columns.flat());
+  const lowest = Math.min(...counted.flatMap((row) => [1, 3, 5].flatMap((i) => numbersIn(row[i]))));
   return [
     `On ${counted.length} application workloads`,
     `${valkey} times that of Valkey 9.1`,
-    ...new Set(columns.filter(({ length }) => length < counted.length).map(({ length }) => `On ${length} of them`)),
+    `In the first round of each workload, the mean is ${first} of Valkey's`,
     `${redis7} times that of Redis 7.0 and ${redis8} times that of Redis 8.8`,
     `reaches ${lowest.toFixed(2)} of the real server's throughput`,
   ];
@@ -73,9 +73,22 @@ test('publishing one table names its commit and keeps the others', () => {
   expect(page).toContain('Measured at `abcdef12`');
 });
 
-test.each(['MGET', 'MSET'])('PERFORMANCE.md has one row for %s', (command) => {
-  const rows = Object.values(readTables(read('docs/PERFORMANCE.md'))).flat();
-  expect(rows.filter(([title]) => title.startsWith(command))).toHaveLength(1);
+test.each(['MGET', 'MSET'])('the pages have one throughput for %s', (workload) => {
+  const { 'applications/cpu': _cpu, 'applications/latency': _latency, shapes: _shapes, ...others } = tables;
+  const rows = Object.values(others).flat();
+  expect(rows.filter(([title]) => title.includes(workload))).toHaveLength(1);
+});
+
+test('the chart shows the published table', () => {
+  expect(read(CHART)).toBe(drawChart(tables.applications));
+});
+
+test('the chart puts half and twice the throughput equally far from 1', () => {
+  const svg = drawChart([['Workload'], ['a <b>', '2.00', '**0.50**'], ['Geometric mean', '1.00', '1.00']]);
+  const [half, twice, one] = [...svg.matchAll(/cx="(\d+)"/g)].slice(-4).map(([, x]) => Number(x));
+  expect(twice).toBeGreaterThan(one);
+  expect(twice - one).toBe(one - half);
+  expect(svg).toContain('a &lt;b>');
 });
 
 test.each([...warmFigures(), ...coldFigures(), ...memoryFigures()])('the README says "%s"', (phrase) => {
