@@ -127,7 +127,8 @@ jobs:
           mkdir dist
           mv ./*.whl ./*.tar.gz dist
       # PyPI accepts an identical file again. `skip-existing` would also hide a different file of the same name.
-      - uses: pypa/gh-action-pypi-publish@release/v1
+      # Update this action together with scripts/release/requirements.txt: an older twine refuses newer metadata.
+      - uses: pypa/gh-action-pypi-publish@dc37677b2e1c63e2034f94d8a5b11f265b73ba33 # v1.14.2
         with:
           attestations: true
 
