@@ -56,6 +56,8 @@ async function rooms(adapter) {
   const [here, there] = [await open(adapter()), await open(adapter())];
   await heardAcross(here, there);
   await heardAcross(there, here);
+  // The streams adapter broadcasts without Pub/Sub, but asks only the servers that have subscribed by now.
+  await until(async () => (await here.server.sockets.adapter.serverCount()) >= 2, { timeoutMs: WAIT_MS });
   const sockets = await here.server.in('all').fetchSockets();
   expectSame(sockets.map(({ id }) => id).sort(), [here.client.id, there.client.id].sort(), 'members of the room');
 }

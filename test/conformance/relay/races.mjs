@@ -6,7 +6,8 @@ import { startShop } from './shop.mjs';
 const SCHEMA = `
   CREATE TABLE IF NOT EXISTS products (id int PRIMARY KEY, price int);
   CREATE TABLE IF NOT EXISTS orders (id serial, confirmed bool DEFAULT false)`;
-const RESET = 'DELETE FROM orders; DELETE FROM products; INSERT INTO products VALUES (1, 10)';
+const RESET = `DELETE FROM orders; ALTER SEQUENCE orders_id_seq RESTART;
+  DELETE FROM products; INSERT INTO products VALUES (1, 10)`;
 
 const INVARIANTS = {
   'The cache is stale': async (rowsOf, post) => (await post('read')) === (await rowsOf('products'))[0].price,
