@@ -9,10 +9,13 @@ import { join } from 'node:path';
 import { parseCommandLine } from '../../../scripts/command-line.mjs';
 import { printSummary } from '../../support/checks.mjs';
 import { PROJECT } from '../../support/programs.mjs';
+import { findProblems, readList } from '../baseline.mjs';
 import { endRuns, finish } from '../harness.mjs';
 import { getSuite, makeWorkDir } from '../suite.mjs';
 import { runUnit } from '../unit.mjs';
 import { reserveWorker } from '../unit-queue.mjs';
+
+const UNIT = 'integration/redis-cli';
 
 parseCommandLine(import.meta.filename, {});
 // Node.js would parse these certificates at each start of the client.
@@ -23,9 +26,11 @@ await finish(async () => {
   const workDir = makeWorkDir(await getSuite(), worker.number);
   execFileSync(process.execPath, [join(PROJECT, 'bin/sextet.js'), 'shims', 'shims'], { cwd: workDir, stdio: 'ignore' });
   renameSync(join(workDir, 'shims/redis-cli'), join(workDir, 'src/redis-cli'));
-  const unit = { workDir, unit: 'integration/redis-cli', port: 0, worker, limitMs: 300_000, skip: [] };
+  const unit = { workDir, unit: UNIT, port: 0, worker, limitMs: 300_000, skip: [] };
   const { passed, failed, ending } = await runUnit(unit);
-  if (ending !== '') failed.push({ name: 'the unit', why: ending });
-  for (const { name, why } of failed) console.log(`failed  ${name}\n${why}`);
-  printSummary(passed.length, failed.length);
+  const baseline = readList(join(import.meta.dirname, '..', 'real-spawned.txt'));
+  const problems = findProblems({ unit: UNIT, passed, failed, ending }, { baseline });
+  for (const { kind, key } of problems) console.log(`failed  ${key} (${kind})`);
+  for (const { name, why } of failed) console.log(`${name}\n${why}`);
+  printSummary(passed.length, problems.length);
 }, endRuns);
