@@ -70,7 +70,8 @@ const CHECKS = {
     const env = { ...process.env, XDG_CACHE_HOME: dir, LOCALAPPDATA: dir };
     for (let i = 0; i < 2; i++) assert.equal(spawnSync(process.execPath, [CLI, '--version'], { env }).status, 0);
     const files = existsSync(join(dir, 'sextet')) ? readdirSync(join(dir, 'sextet')) : [];
-    assert.equal(files.length, process.versions.bun || process.versions.deno ? 0 : 1);
+    const hasCache = !process.versions.bun && !process.versions.deno && !/^22\.[01]\./.test(process.versions.node);
+    assert.equal(files.length, hasCache ? 1 : 0);
   },
 
   async 'an embedded cluster runs a script and fails over'() {

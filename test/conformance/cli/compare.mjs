@@ -26,7 +26,7 @@ const LIKE = { real: '', valkey: 'valkey:9', redis8: 'redis:8' };
 const CONFIG = { 'maxmemory-policy': 'allkeys-lfu', 'lfu-decay-time': 0, 'repl-diskless-sync-delay': 0 };
 const SETUP = `acl setuser alice on >p@ss ~* +@all, set string hello, set short é, set caf\xe9 bytes, rpush list a b c,
   hset hash f v, sadd set 1 2, zadd zset 1.5 m, xadd stream 1-1 f v, touch string short list hash set zset stream,
-  select 1, set string other`;
+  select 1, set string other, rpush list other`;
 /** The real client loads its help even if no user can ask for it, and counts databases that INFO lists anyway. */
 const NEEDLESS_REQUEST = /^\*\d\r\n\$\d\r\n(COMMAND|CONFIG|INFO\r\n\$6\r\nSERVER)\r\n/;
 const REPORT_LINE = /^(Biggest|hot key|Sampled|\d+ \w+ with) /;

@@ -56,6 +56,8 @@ async function outcome(kind, script, expected) {
   let reply;
   await until(async () => {
     reply = await other.tryCall('PING').catch(() => null);
+    // On a busy machine, the script can yield while it builds its strings, before it reaches the C function.
+    if (expected === 'ended' && reply?.message?.startsWith('BUSY')) return false;
     return reply !== 'PONG' || result !== null;
   });
   let how = 'hangs';

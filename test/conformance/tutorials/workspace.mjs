@@ -12,13 +12,13 @@ import { pathOf } from '../../../scripts/apt.mjs';
 import { expectMatch, expectSame } from '../../support/checks.mjs';
 import { Client } from '../../support/client.mjs';
 import { isPortFree, serverCommand } from '../../support/launcher.mjs';
+import { reserve } from '../../support/ports.mjs';
 import { until } from '../../support/until.mjs';
 import { manageInteractively } from '../cluster/managed.mjs';
 import { clusterNodes, withTempDir, run } from '../cluster/nodes.mjs';
 
 const WAIT_MS = 60_000;
 const STEP = 20; // the distance between candidate port ranges
-const taken = new Set();
 const workspaces = new Set();
 
 /** Stops all servers. Daemonized servers would otherwise outlive the runner. */
@@ -40,14 +40,13 @@ export function withWorkspace(kind, ports, work) {
   });
 }
 
-/** Finds an offset at which all ports are free, and reserves them against concurrent tutorials. */
+/** Finds an offset at which all ports are free, and reserves them against the tutorials of any process. */
 async function distanceFor(ports) {
   for (let distance = 0; distance < 3_000; distance += STEP) {
     const wanted = ports.flatMap((port) => [port + distance, port + distance + 10_000]);
-    if (wanted.some((port) => taken.has(port))) continue;
-    for (const port of wanted) taken.add(port);
-    if ((await Promise.all(wanted.map((port) => isPortFree(port)))).every(Boolean)) return distance;
-    for (const port of wanted) taken.delete(port);
+    const reservations = await Promise.all(wanted.map(reserve));
+    if (reservations.every(Boolean) && (await Promise.all(wanted.map(isPortFree))).every(Boolean)) return distance;
+    for (const reservation of reservations) reservation?.close();
   }
   throw new Error(`no free range for the ports ${ports}`);
 }
