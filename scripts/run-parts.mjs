@@ -11,7 +11,7 @@
  */
 import { join } from 'node:path';
 import { PARTS } from '../test/parts.mjs';
-import { printSummary } from '../test/support/checks.mjs';
+import { printSummary, skipRun } from '../test/support/checks.mjs';
 import { exitWithUsageError, parseCommandLine } from './command-line.mjs';
 import { runParts, selectParts, stopParts } from './part-runner.mjs';
 import { openPassedParts } from './passed-parts.mjs';
@@ -55,5 +55,7 @@ if (list) {
   const logDirectory = join(ROOT, 'build', 'parts');
   const { passed, failed } = await runParts(parts, { ...tier, cwd: ROOT, logDirectory, print: console.log });
   console.log(failed > 0 ? `\nTo repeat a part: npm run test:long -- ${ci ? '--ci ' : ''}NAME\n` : '');
+  // A part without a test has counted as a failure, unless it was skipped.
+  if (passed + failed === 0) skipRun('no selected part can run on this machine');
   printSummary(passed, failed);
 }

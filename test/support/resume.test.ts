@@ -12,12 +12,14 @@ import { appendFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { readList } from './test/conformance/baseline.mjs';
 import { queueOptions, runUnits, summarize } from './test/conformance/unit-queue.mjs';
+import { skipRun } from './test/support/checks.mjs';
 const { values: options } = parseArgs({ options: { ...queueOptions(1), mode: { type: 'string' } } });
 const run = (unit) => {
   const name = options.mode + unit;
   appendFileSync('ran.txt', name + ' ');
   const event = process.env[name];
   if (event === 'throws') throw new Error('no server');
+  if (event === 'skips') skipRun('needs root');
   if (event === 'killed') process.kill(process.pid, 'SIGKILL');
   if (event === 'edited') appendFileSync('new.txt', 'new');
   if (event === 'rebuilt') appendFileSync('dist/server.cjs', 'new');
@@ -64,6 +66,12 @@ test('the run continues after a failure and lists all failures, and the next run
   const second = run({}, '--jobs', '2');
   expect(second).toMatchObject({ status: 0, ran: 'x1 y2' });
   expect(second.output).toMatch(/^ok +z +4 passed, 0 failed in an earlier run.*\n\n12 passed, 0 failed\n$/m);
+});
+
+test('a run whose only part lacks a privilege is skipped, and does not fail its job of the workflow', () => {
+  const { run } = project();
+  const output = expect.stringMatching(/z: SKIPPED: needs root\n.*\n0 passed, 0 failed\n$/s);
+  expect(run({ z1: 'skips' }, 'z')).toMatchObject({ status: 0, output });
 });
 
 test('a killed run keeps its passes, and a pass during a rebuild does not count', () => {
