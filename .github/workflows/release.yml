@@ -75,7 +75,7 @@ jobs:
     needs: [suites, build]
     if: inputs.publish
     runs-on: ubuntu-latest
-    timeout-minutes: 15
+    timeout-minutes: 75
     environment: npm
     permissions:
       id-token: write
@@ -97,9 +97,19 @@ jobs:
           spec=$(tar -xzOf ./*.tgz package/package.json |
             node -p 'const { name, version } = JSON.parse(fs.readFileSync(0)); name + "@" + version')
           ours="sha512-$(openssl dgst -sha512 -binary ./*.tgz | openssl base64 -A)"
-          published=$(npm view "$spec" dist.integrity 2> /dev/null) || published=
+          integrity() { npm view "$spec" dist.integrity 2> /dev/null || true; }
+          published=$(integrity)
           if [ -z "$published" ]; then
-            npm publish ./*.tgz --access public
+            # npm reports a refused trusted publisher only at this level.
+            npm publish ./*.tgz --access public --loglevel verbose
+            echo "Waiting for the registry to list $spec. npm scans a new version first."
+            while [ -z "$(integrity)" ]; do
+              if [ "$SECONDS" -gt 3600 ]; then
+                echo "::error::The registry has accepted $spec, but does not list it. Run this job again when it does."
+                exit 1
+              fi
+              sleep 5
+            done
           elif [ "$published" = "$ours" ]; then
             echo "The registry already has this tarball of $spec."
           else
@@ -109,7 +119,7 @@ jobs:
         env:
           NPM_CONFIG_PROVENANCE: 'true'
 
-  # This job waits for npm, so that nothing is public if npm refuses the package.
+  # This job waits for npm, so that nothing is public if npm refuses or blocks the package.
   pypi:
     needs: npm
     runs-on: ubuntu-latest

@@ -14,6 +14,8 @@ export const CHECKSUMS = 'SHA256SUMS';
 export const PYTHON_PACKAGES = /\.whl$|^(?!sextet-site-).*\.tar\.gz$/;
 /** Has the commit, the skipped steps and the hunt's length. It is written last, and marks a complete build. */
 const RECORD = 'release.json';
+/** npm lists a new version only after a malware scan. That usually takes five minutes, and can take an hour. */
+const SCAN = { limitMs: 3_600_000, pollMs: 5_000 };
 
 /** Runs a module of build, hatchling or twine, which the first call installs. */
 export function runPythonTool(args) {
@@ -51,15 +53,15 @@ export function buildSite({ version }) {
 
 /**
  * npm refuses every second upload of a version, so a release that resumes must ask what the registry has. If the
- * lookup fails, as it does for a new version, `npm publish` decides.
+ * lookup fails, as it does for a new version, `npm publish` decides. The function returns only when the registry lists
+ * the version, because npm can still block an accepted upload, and nothing else should be public then.
  *
  * @param {string} spec The package's name and version.
  * @param {string[]} flags
  */
 export function publishTarball(spec, flags) {
   const [tarball] = pathsOf(/\.tgz$/);
-  const view = spawnSync('npm', ['view', spec, 'dist.integrity', ...flags], { cwd: ROOT, encoding: 'utf8' });
-  const published = view.status === 0 ? view.stdout.trim() : '';
+  const published = integrityOf(spec, flags);
   if (published === `sha512-${createHash('sha512').update(readFileSync(tarball)).digest('base64')}`)
     return console.log(`The registry already has this tarball of ${spec}.`);
   if (published !== '')
@@ -72,6 +74,25 @@ export function publishTarball(spec, flags) {
     run('npm', ['publish', copy, '--access', 'public', '--loglevel', 'warn', ...flags]);
   } finally {
     rmSync(dir, { recursive: true, force: true });
+  }
+  waitUntilListed(spec, flags);
+}
+
+/** Returns the checksum of a published version, or '' if the lookup fails. */
+function integrityOf(spec, flags) {
+  const view = spawnSync('npm', ['view', spec, 'dist.integrity', ...flags], { cwd: ROOT, encoding: 'utf8' });
+  return view.status === 0 ? view.stdout.trim() : '';
+}
+
+function waitUntilListed(spec, flags) {
+  console.log(`Waiting for the registry to list ${spec}. npm scans a new version first.`);
+  const endsAt = Date.now() + SCAN.limitMs;
+  while (integrityOf(spec, flags) === '') {
+    if (Date.now() > endsAt)
+      throw new ReleaseError(
+        `the registry has accepted ${spec}, but does not list it. Wait until "npm view" shows it.`,
+      );
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, SCAN.pollMs);
   }
 }
 

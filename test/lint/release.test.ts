@@ -171,18 +171,22 @@ describe('an upload of an earlier build', () => {
   const workflow = readFileSync(join(PROJECT, '.github/workflows/release.yml'), 'utf8');
   const [, publishStep] = /name: Publish unless.*?run: \|(.*?) env:/s.exec(workflow);
 
-  test.skipIf(process.platform === 'win32').each([
+  const withEachPublisher = test.skipIf(process.platform === 'win32').each([
     ['the script', 'node scripts/release/release.mjs --upload npm --registry "$npm_config_registry"'],
     ['the workflow', `cd build/release ${publishStep}`],
-  ])('by %s resumes if npm has the same tarball, and only then', async (_, command) => {
+  ]);
+
+  /** The registry stores each upload, answers it with `status`, and hides it from the first `hiddenLookups`. */
+  async function withRegistry(command, { status, hiddenLookups = 0 }) {
     const { dir, write } = built();
-    // The registry stores an upload, but reports a failure.
-    const uploads = [];
+    const [uploads, lookups] = [[], []];
     const server = createServer(async (request, response) => {
-      if (request.method !== 'PUT')
-        return response.writeHead(uploads.length > 0 ? 200 : 404).end(JSON.stringify(uploads[0] ?? {}));
-      uploads.push(await json(request));
-      response.writeHead(504).end('{}');
+      if (request.method === 'PUT') {
+        uploads.push(await json(request));
+        return response.writeHead(status).end('{}');
+      }
+      const isListed = uploads.length > 0 && lookups.push(request.url) > hiddenLookups;
+      response.writeHead(isListed ? 200 : 404).end(JSON.stringify(isListed ? uploads[0] : {}));
     }).listen(0, '127.0.0.1');
     onTestFinished(() => server.close());
     await once(server, 'listening');
@@ -195,11 +199,22 @@ describe('an upload of an earlier build', () => {
           resolve(`${error?.code ?? 0} ${out}${err}`),
         );
       });
+    return { upload, uploads, lookups };
+  }
+
+  withEachPublisher('by %s resumes if npm has the same tarball, and only then', async (_, command) => {
+    const { upload, uploads } = await withRegistry(command, { status: 504 });
     expect(await upload()).toMatch(/^1 .*E504/s);
     expect(await upload()).toMatch(/^0 .*already has this tarball/s);
     uploads[0].versions['7.0.0'].dist.integrity = 'sha512-other';
     expect(await upload()).toMatch(/^1 .*a different tarball/s);
     expect(uploads).toHaveLength(1);
+  });
+
+  withEachPublisher('by %s ends only when npm has scanned the version and lists it', async (_, command) => {
+    const { upload, lookups } = await withRegistry(command, { status: 200, hiddenLookups: 1 });
+    expect(await upload()).toMatch(/^0 /);
+    expect(lookups).toHaveLength(2);
   });
 
   test('is refused if --minutes asks for a longer hunt', () => {
