@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import { createClient } from 'redis';
-import { afterAll, expect, onTestFinished, test } from 'vitest';
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest';
 import { startCluster } from '../../src/embed/start.js';
 import { defaultSettings } from '../../src/proxy/settings.js';
 import { loadConfigFile } from '../../src/server/proxy/config-file.js';
@@ -132,6 +132,28 @@ test('sextet up --proxy starts a proxy that sextet down stops', async () => {
   await expect.poll(status).toMatchObject({ state: 'degraded', proxy: { running: false } });
   expect((await run('up', '--detach', '--no-proxy')).code).toBe(0);
   await run('down');
+});
+
+test('sextet up tries again if another process takes the free port before the proxy listens', async () => {
+  const [data, rival, marker] = ['raced', 'rival.cjs', 'taken'].map((name) => join(dir, name));
+  onTestFinished(async () => void (await sextet(['down', '--dir', data])));
+  // This runs in the first proxy's process, after `up` has found the port free.
+  const program = `const fs = require('node:fs');
+    if (process.argv[2] === 'proxy' && !fs.existsSync(${JSON.stringify(marker)})) {
+      const [, port] = /^port (\\d+)/m.exec(fs.readFileSync(process.argv[4], 'utf8'));
+      require('node:net').createServer().listen(port, '127.0.0.1').unref();
+      fs.writeFileSync(${JSON.stringify(marker)}, port);
+    }`;
+  writeFileSync(rival, program);
+  vi.stubEnv('NODE_OPTIONS', `--require ${JSON.stringify(rival)}`);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const shape = ['--nodes', 1, '--replicas', 0, '--port', 0, '--proxy-port', 0];
+  const { code, text } = await sextet(['up', '--detach', '--dir', data, ...shape]);
+  expect(code, text).toBe(0);
+  expect(readFileSync(marker, 'utf8')).toMatch(/^\d+$/);
+  const { proxy } = JSON.parse((await sextet(['status', '--json', '--dir', data])).text);
+  expect(proxy.running).toBe(true);
+  expect(text).toContain(`proxy at 127.0.0.1:${proxy.port}.`);
 });
 
 test('a # inside a password does not start a comment', () => {

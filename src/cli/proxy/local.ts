@@ -52,6 +52,7 @@ const CONFIG_FILE = 'proxy.conf';
 const HEADER = '# Written by "sextet up" at each start, until "sextet up --no-proxy".';
 const PID_FILE = 'proxy.pid';
 const STOP_TIMEOUT_MS = 5000;
+const START_ATTEMPTS = 3;
 
 export function wantsProxy({ proxy, proxyPort }: LocalProxyOptions): boolean {
   return proxy || proxyPort !== null;
@@ -86,16 +87,35 @@ export async function applyProxyOptions(
   const isWanted = previous !== null || wantsProxy(options);
   if (!isWanted && (!hasRest(dir) || dir.describe()?.standalone)) return;
   // A proxy that only the REST endpoint needs must not fail over a port that nobody asked for.
-  const port = await choosePort(isWanted ? options.proxyPort : 0, previous);
-  if (!previous?.running || port !== previous.port) {
-    await stopLocalProxy(dir);
-    await launch(dir, port, options.detach, root).catch((error) => {
+  const port = await ensureRunning(dir, isWanted ? options.proxyPort : 0, previous, options.detach, root).catch(
+    (error) => {
       if (previous === null) rmSync(join(dir.path, CONFIG_FILE), { force: true });
       throw error;
-    });
-  }
+    },
+  );
   const address = terminal.paint('bold', `${LOCALHOST}:${port}`);
   terminal.print(`\n  Clients without cluster support can use the proxy at ${address}.`);
+}
+
+/** Returns the proxy's port. Another `up` can take a free port before the proxy listens, so that failure is retried. */
+async function ensureRunning(
+  dir: ClusterDirectory,
+  wanted: number | null,
+  previous: LocalProxy | null,
+  detach: boolean,
+  root: string,
+): Promise<number> {
+  for (let attempt = 1; ; attempt++) {
+    const port = await choosePort(wanted, previous);
+    if (previous?.running && port === previous.port) return port;
+    await stopLocalProxy(dir);
+    const problem = await launch(dir, port, detach, root);
+    if (problem === null) return port;
+    const isPortTaken = problem.startsWith('Cannot listen');
+    if (isPortTaken && attempt < START_ATTEMPTS) continue;
+    const advice = isPortTaken ? ' Use --proxy-port to pick another port.' : '';
+    throw new UserError(`Cannot start the proxy. ${problem}${advice}`);
+  }
 }
 
 /** Like a node, the proxy takes the next free port if its previous one is in use. */
@@ -112,7 +132,8 @@ async function choosePort(wanted: number | null, previous: LocalProxy | null): P
   return port;
 }
 
-async function launch(dir: ClusterDirectory, port: number, detach: boolean, root: string): Promise<void> {
+/** Returns the reason if the proxy did not start. */
+async function launch(dir: ClusterDirectory, port: number, detach: boolean, root: string): Promise<string | null> {
   const description = dir.describe();
   if (!description || description.standalone) throw new UserError('--proxy needs a cluster, not a standalone server');
   const { password, tls } = dir.loginOf(description);
@@ -143,10 +164,7 @@ async function launch(dir: ClusterDirectory, port: number, detach: boolean, root
   }
   withFile(path, () => writeFileSync(path, `${lines.join('\n')}\n`, { mode: 0o600 }));
   const args = [join(root, 'bin', 'sextet.js'), 'proxy', '-c', path];
-  const problem = await spawnProxy({ ...readConfig(path), followsParent: !detach, followsPidFile: true }, args);
-  if (problem === null) return;
-  const advice = problem.startsWith('Cannot listen') ? ' Use --proxy-port to pick another port.' : '';
-  throw new UserError(`Cannot start the proxy. ${problem}${advice}`);
+  return spawnProxy({ ...readConfig(path), followsParent: !detach, followsPidFile: true }, args);
 }
 
 /** The proxy listens where the nodes do. Its metrics port precedes theirs, because added nodes take the next ones. */
