@@ -26,6 +26,14 @@ async function kills(it) {
   await it.up();
 }
 
+async function deposedWithoutNodesConf(it) {
+  const { primary } = it;
+  await it.failOver();
+  it.remove(primary, 'nodes.conf');
+  it.expected.push(/nodes.conf is missing, so it joins as a new node/);
+  await it.up();
+}
+
 async function placedDump(it) {
   const [keys, path] = [it.keys, it.pathOf(it.primary, 'dump.rdb')];
   await it.down();
@@ -364,6 +372,7 @@ export const STORIES = {
   'quiet-log': [`--standalone --compat valkey-9 ${NO_AOF}`, quietLog],
   launcher: [`--standalone ${NO_AOF}`, killedLauncher],
   'nodes-conf': ['', lostNodesConf],
+  'nodes-conf-quorum': ['--nodes 3 --replicas 2 --durability quorum', deposedWithoutNodesConf],
   'aof-switch': ['--standalone', aofSwitch],
   'aof-advice': [`--standalone ${NO_AOF}`, aofAdvice],
   'user-off': ['--standalone', defaultUserOff],

@@ -149,6 +149,19 @@ test('under quorum durability, a node without its nodes.conf joins as a new one'
   expect(notes).toContain('appendonlydir.replaced-1');
 });
 
+test('under quorum durability, a lost nodes.conf is refused only while the node has the only copy of its slots', () => {
+  dir.prepare(dir.describe()!, [['durability', 'quorum']]);
+  rmSync(join(dir.path, 'node-1/nodes.conf'));
+  const restoreWith = (lostSlots, ownSlots) => {
+    const lost = `${IDS[0]} 127.0.0.1:7001@17001 master,fail - 0 0 1 connected${lostSlots}`;
+    write('node-2/nodes.conf', `${lost}\n${IDS[1]} 127.0.0.1:7002@17002 myself,master - 0 0 2 connected${ownSlots}\n`);
+    restoreNodesConfs(dir, dir.describe()!, members, progress);
+  };
+  expect(() => restoreWith(' 0-99', ' 100-16383')).toThrow('no other node has its keys');
+  restoreWith('', ' 0-16383');
+  expect(notes).toContain('joins as a new node');
+});
+
 test('without any nodes.conf, nodes with the same keys become a shard with the newest copy', async () => {
   const claims = new PortClaims();
   onTestFinished(() => claims.drop());

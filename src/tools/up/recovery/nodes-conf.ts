@@ -88,6 +88,12 @@ export function withJoining(
   return { ...description, joining: members.filter(isJoining).map(({ name }) => name) };
 }
 
+/** A primary that a replica has replaced is listed without slots, and in no shard, until it returns. */
+function hasKeysElsewhere({ id, primaryId }: NodeLine, views: readonly SavedView[]): boolean {
+  if (views.some(({ self }) => (self.primaryId ?? self.id) === (primaryId ?? id))) return true;
+  return views.every(({ lines }) => !lines.some((line) => line.id === (primaryId ?? id) && line.slots.length > 0));
+}
+
 /**
  * Rebuilds a missing nodes.conf from another node's. Without it, a node would claim the slots of its keys as a new
  * primary. A node without data needs no repair: it joins as a new node.
@@ -110,7 +116,7 @@ export function restoreNodesConfs(
     if (!dir.isDurable) {
       writeNodesConf(dir, member, asSeenBy(line.id, view));
       progress.note(`${missing}. Rebuilt it from that of ${view.member.name}.`);
-    } else if (views.some(({ self }) => (self.primaryId ?? self.id) === (line.primaryId ?? line.id))) {
+    } else if (hasKeysElsewhere(line, views)) {
       // The file held promises that no other node knows, so its ID must not vote again.
       const replaced = files.setAside(files.dumpPath, files.aofPath);
       progress.note(`${missing}, so it joins as a new node.${describeReplaced(replaced)}`);
