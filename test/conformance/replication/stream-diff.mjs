@@ -57,6 +57,8 @@ const trees = [
   ...STEADY_LINES,
   ...(options.volatile ? [...EXPIRING_LINES, ...EXPIRING_LINES, ...EXPIRING_LINES] : []),
 ].map(parseLine);
+/** These would disconnect the listener, or pause writes until it acknowledges them, which it never does. */
+const ENDS_STREAM = /^(CLIENT KILL ID |FAILOVER(?! ABORT)|REPLICAOF \S* \d+$)/i;
 const pools = { ...POOLS, ...EXPIRING_POOLS };
 
 function areAlike(a, b) {
@@ -102,7 +104,8 @@ let failed = 0;
 
 async function runCase(sides, seed) {
   const random = new Random(seed);
-  const made = Array.from({ length: Number(options.length) }, () => makeRequest(random.pick(trees), random, pools));
+  const drawn = Array.from({ length: Number(options.length) }, () => makeRequest(random.pick(trees), random, pools));
+  const made = drawn.filter((args) => !ENDS_STREAM.test(args.join(' ')));
   const requests = [['FLUSHALL'], ...made].map((args, i) =>
     Buffer.concat([encode('PUBLISH', BEFORE, String(i)), encode(...args.map((arg) => arg.toString('latin1')))]),
   );
