@@ -18,6 +18,7 @@ import type { Aof } from '../persistence/aof/aof.js';
 import type { Saving } from '../persistence/saving.js';
 import { EventLoopStats } from './event-loop.js';
 import { infoText } from './info.js';
+import { reportsSlotMemory } from './info-sections.js';
 import { NodeMemory } from './memory-api.js';
 import { OomScore } from './oom-score.js';
 import { Rate } from './rates.js';
@@ -65,7 +66,9 @@ export class Administration implements ServerApi {
     this.startedAt = host.wallMs();
     this.eventLoop = new EventLoopStats(host.process);
     if (node.profile.disablesErrorStats) node.dispatcher.stats.onErrorsDisabled = (codes) => this.logErrorCodes(codes);
-    node.config.onAct('key-memory', () => (node.config.keyMemoryHistograms ? ONLY_AT_STARTUP : null));
+    node.config.onAct('key-memory', () =>
+      node.config.keyMemoryHistograms && !reportsSlotMemory(node.config) ? ONLY_AT_STARTUP : null,
+    );
     this.debug = this.debugApi();
     this.shutdown = new Shutdown(node);
     this.memory = new NodeMemory(node);

@@ -78,6 +78,21 @@ describe('INFO', () => {
     expect(client.cmd('INFO keysizes')).not.toContain('lists_sizes');
   });
 
+  // The results are those of Redis 8.8.
+  test.each([
+    ['yes', 'yes', true],
+    ['yes', 'cpu', false],
+    ['no', 'yes', false],
+  ])('with cluster-enabled %s and cluster-slot-stats-enabled %s, memory is tracked: %s', (cluster, stats, isOn) => {
+    const server = new TestNode('compat redis-8', `cluster-enabled ${cluster}`, `cluster-slot-stats-enabled ${stats}`);
+    const client = server.connect();
+    client.cmd('CLUSTER ADDSLOTSRANGE 0 16383');
+    server.advance(3000);
+    expect(client.cmd('LPUSH l x')).toBe(':1\r\n');
+    expect(client.cmd('INFO keysizes').includes('lists_sizes')).toBe(isOn);
+    expect(client.cmd('CONFIG SET key-memory-histograms yes') === '+OK\r\n').toBe(isOn);
+  });
+
   test('too many error codes disable errorstats in redis-8 until CONFIG RESETSTAT', () => {
     const client = clientOf('redis-8');
     for (let i = 0; i < 130; i++) type(client, `EVAL "return redis.error_reply('E${i} x')" 0`);
