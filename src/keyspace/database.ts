@@ -161,6 +161,14 @@ export class Database {
     return e;
   }
 
+  /**
+   * Updates the clock of a key that a command modifies after `lookup`. Only the LRM policies need this, because
+   * `lookup` has left the clock alone there (`updateLRM`).
+   */
+  touchModified(e: number): void {
+    if (!this.engine.readsTouch && e !== NONE) this.use(e);
+  }
+
   private use(e: number): void {
     const { engine } = this;
     const w = this.arena.i32[e >>> SEG_SHIFT];

@@ -80,6 +80,7 @@ export function pfcount(request: Request, reply: ReplyWriter, db: Database): voi
   const view = db.view(e);
   const at = db.valueOffset(e) + CARDINALITY_AT;
   if (isStale) {
+    db.touchModified(e);
     histogram.fill(0);
     if (!countRegisters(histogram, e, db)) return reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
     const count = estimate(histogram);

@@ -108,6 +108,7 @@ export const xclaim: Handler = (request, reply, db) => {
   const last = ids[1].set(0, 0, 0, 0);
   if (!readClaimOptions(claim, request, end, last)) return;
   db.willChange(group.e);
+  db.touchModified(group.e);
   let advances = last.compare(groups.lastDelivered(group.g, id)) > 0;
   if (advances) advanceTo(db.engine.values.streams, group.e, group.g, last);
   const mark = reply.mark();
@@ -204,6 +205,7 @@ export const xautoclaim: Handler = (request, reply, db) => {
   group.findIn(e);
   if (!checkGroupExists(group, reply)) return;
   db.willChange(e);
+  db.touchModified(e);
   const claim = new Claim(group, reply);
   claim.minIdleMs = minIdleMs;
   claim.justIds = options.justIds;

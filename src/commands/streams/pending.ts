@@ -31,6 +31,7 @@ export const xack: Handler = (request, reply, db) => {
     groups.acknowledge(group.g, p);
     count++;
   }
+  if (count > 0) db.touchModified(group.e);
   db.engine.dirty += count;
   reply.integer(count);
 };

@@ -86,6 +86,7 @@ function serve(group: NamedGroup, options: ReadOptions, reply: ReplyWriter): boo
   const { db, request } = group;
   const id = db.engine.values.streams.ids[0];
   const at = options.idOf(group.key);
+  db.touchModified(group.e);
   const isNew = request.is(at, '>') || (readId(request, at, id, reply) && id.isMax);
   if (isNew && !hasEntries(group, options)) {
     if (!db.engine.profile.consumerActivity) return false;

@@ -122,6 +122,7 @@ function deleteEntries(request: Request, reply: ReplyWriter, db: Database, ackno
   const e = db[acknowledges ? 'lookupOf' : 'findOf'](request, 1, TYPE_STREAM, reply);
   if (e === WRONG) return;
   db.willChange(e);
+  db.touchModified(e);
   const deletion = parseDeletion(request, acknowledges ? 3 : 2);
   if (typeof deletion === 'string') return reply.error(deletion);
   const { engine } = db;

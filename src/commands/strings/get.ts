@@ -36,6 +36,7 @@ export function getset(request: Request, reply: ReplyWriter, db: Database): void
   const e = readString(request, reply, db);
   if (e === WRONG) return;
   db.willChange(e);
+  db.touchModified(e);
   db.setString(e, request, 1, 2, NO_EXPIRY);
   const { changes } = db.engine;
   if (changes !== null) changes.instead(db.index, 3).text('SET').argument(request, 1).argument(request, 2);

@@ -137,6 +137,7 @@ export function getex(request: Request, reply: ReplyWriter, db: Database): void 
   db.writeValue(e, reply);
   if (at <= now && mayExpire && (options & (OPTION.EXAT | OPTION.PXAT)) !== 0) expireNow(request, db, e);
   else if (at !== NO_EXPIRY) {
+    db.touchModified(e);
     db.setExpire(e, at);
     if (changes !== null) {
       const args = changes.instead(db.index, 3).text('PEXPIREAT').argument(request, 1);
@@ -144,6 +145,7 @@ export function getex(request: Request, reply: ReplyWriter, db: Database): void 
     }
     db.wrote(request, 1, EVENT.expire, 1);
   } else if ((options & OPTION.PERSIST) !== 0 && db.expireAt(e) !== NO_EXPIRY) {
+    db.touchModified(e);
     db.setExpire(e, NO_EXPIRY);
     if (changes !== null) changes.instead(db.index, 2).text('PERSIST').argument(request, 1);
     db.wrote(request, 1, EVENT.persist, 1);

@@ -113,6 +113,33 @@ describe('directives', () => {
     client.cmd('INCR written');
     expect(client.cmd('OBJECT IDLETIME read') + client.cmd('OBJECT IDLETIME written')).toBe(':5\r\n:0\r\n');
   });
+
+  // The idle times are those of Redis 8.8.
+  test.each([
+    ['GETSET string v', 0],
+    ['GETEX string EX 100', 0],
+    ['GETEX string PERSIST', 0],
+    ['GETEX string', 5],
+    ['PFCOUNT sketch', 0],
+    ['XREADGROUP GROUP g c STREAMS stream >', 0],
+    ['XREADGROUP GROUP g c STREAMS stream 0', 0],
+    ['XACK stream g 1-1', 0],
+    ['XACK stream g 9-9', 5],
+    ['XACKDEL stream g IDS 1 1-1', 0],
+    ['XCLAIM stream g d 0 1-1', 0],
+    ['XAUTOCLAIM stream g d 0 0', 0],
+    ['XPENDING stream g', 5],
+  ])('under an LRM policy, %s leaves an idle time of %i', (command, seconds) => {
+    const server = new TestNode('compat redis-8', 'maxmemory-policy allkeys-lrm');
+    const client = server.connect();
+    const setup = `SET string v EX 100, PFADD sketch a, XADD stream 1-1 f v, XGROUP CREATE stream g 0,
+      XREADGROUP GROUP g c STREAMS stream >`;
+    for (const line of setup.split(/,\s+/)) client.cmd(line);
+    server.advance(5000);
+    client.cmd(command);
+    const [key] = /string|sketch|stream/.exec(command);
+    expect(client.cmd(`OBJECT IDLETIME ${key}`)).toBe(`:${seconds}\r\n`);
+  });
 });
 
 describe('ACL rules of Valkey in a file', () => {
