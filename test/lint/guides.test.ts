@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { readManual } from '../../scripts/manual.mjs';
+import { freeRange } from '../conformance/guides/ports.mjs';
 import { exitCodeOf, firstMissingLine, matchesOutput, stepsOf } from '../conformance/guides/transcript.mjs';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
@@ -48,6 +49,16 @@ test('a block that starts with input continues the last command', () => {
     { command: 'sextet exec -- sh', input: ['echo a', 'echo b'], output: ['a', 'b'] },
   ]);
   expect(() => stepsOf(second)).toThrow('no command to continue');
+});
+
+test.each([
+  ['127.0.0.1:7000@17000', 20_000],
+  ['(integer) 20099', 21_300],
+  ['[0,30000,60000]', 21_300],
+])('a page that prints %s gets the ports from %i', async (output, first) => {
+  const draws = [0, 0.5];
+  const [random, isFree] = [() => draws.shift(), async () => true];
+  expect(await freeRange(output, random, isFree)).toBe(first);
 });
 
 test('a mismatch names the first line that is missing', () =>

@@ -10,36 +10,17 @@
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
 import { PAGES } from '../../../scripts/include-examples.mjs';
-import { startAnywhere } from '../../../src/tools/up/ports.js';
 import { expect, Unexpected } from '../../support/checks.mjs';
 import { startPostgres } from '../../support/databases.mjs';
 import { PROJECT, serverCommand } from '../../support/launcher.mjs';
-import { BUS_PORT_OFFSET, isPortFree } from '../../support/ports.mjs';
 import { run, withTempDir } from '../cluster/nodes.mjs';
 import { fetchApplicationPackages } from '../relay/packages.mjs';
 import { runSuites } from '../suites.mjs';
+import { FIRST_PORT, freeRange, movePorts } from './ports.mjs';
 import { exitCodeOf, firstMissingLine, matchesOutput, stepsOf } from './transcript.mjs';
 
-const FIRST_PORT = 7000;
-const PORT_COUNT = 100;
 const LIMIT_MS = 180_000;
 const PACKAGES = ['ioredis', 'redis', 'vitest', 'vite'];
-
-async function freeRange() {
-  for (;;) {
-    const first = startAnywhere(Math.random());
-    const ports = Array.from({ length: PORT_COUNT }, (_, i) => [first + i, first + i + BUS_PORT_OFFSET]).flat();
-    if ((await Promise.all(ports.map(isPortFree))).every(Boolean)) return first;
-  }
-}
-
-/** Moves the numbers in a range of ports, and those of their bus ports, to another range. */
-function movePorts(text, from, to) {
-  return text.replace(/(?<![\w.])\d{4,5}(?!\w|\.\d)/g, (digits) => {
-    const isIn = (first) => Number(digits) >= first && Number(digits) < first + PORT_COUNT;
-    return isIn(from) || isIn(from + BUS_PORT_OFFSET) ? String(Number(digits) - from + to) : digits;
-  });
-}
 
 function createProject(dir) {
   const bin = join(dir, 'node_modules', '.bin');
@@ -65,7 +46,8 @@ function killLeftovers(dir) {
 }
 
 async function runPage(checks, name, steps, parentDir) {
-  const [first, cwd, globalBin] = [await freeRange(), join(parentDir, 'app'), join(parentDir, 'bin')];
+  const first = await freeRange(steps.flatMap(({ output = [] }) => output).join('\n'));
+  const [cwd, globalBin] = [join(parentDir, 'app'), join(parentDir, 'bin')];
   // As after a global installation, so that the messages name `sextet` instead of `npx sextet`.
   symlinkSync(createProject(cwd), globalBin);
   const usesValkey = steps.some(({ command }) => command?.includes('valkey-server'));
