@@ -23,7 +23,7 @@ export type Report =
 export type WorkerMessage = Report | boolean | string;
 
 /** The limit for one call of the student's code. */
-const MAX_CALL_MS = 10_000;
+export const MAX_CALL_MS = 10_000;
 /** The simulation is silent while a cluster forms: for about a second, but far longer on a slow device. */
 const MAX_SILENCE_MS = 120_000;
 const MAX_SOURCE_LENGTH = 100_000;

@@ -2,6 +2,7 @@
 import type { Locator, Page } from 'playwright-core';
 import { preview } from 'vite';
 import { afterEach, expect, onTestFinished, test } from 'vitest';
+import { MAX_CALL_MS } from '../../../src/lab/grader.js';
 import { EXERCISES } from '../../../src/sim/exercises/catalogue.js';
 import { SOLUTIONS } from '../../../src/sim/exercises/solutions.js';
 import { delayFormation } from '../../sim/exercises/answers.js';
@@ -37,6 +38,23 @@ async function submit(page: Page, source: string): Promise<void> {
   await press(page, 'Control+Enter');
 }
 
+/**
+ * Submits an endless loop, and keeps the grader from ending it until `action` is done. A busy machine can need longer
+ * than the grader's limit for one click.
+ */
+async function whileLooping(page: Page, source: string, action: () => Promise<void>): Promise<void> {
+  // The limit's timer repeats until it may fire. `clearTimeout` also cancels an interval.
+  await page.evaluate(`{
+    const real = (window.realSetTimeout = setTimeout);
+    window.setTimeout = (callback, ms, ...args) =>
+      ms === ${MAX_CALL_MS} ? setInterval(() => setTimeout === real && callback(), ms) : real(callback, ms, ...args);
+    null;
+  }`);
+  await submit(page, source);
+  await action();
+  await page.evaluate('void (window.setTimeout = realSetTimeout)');
+}
+
 const verdict = (page: Page): Promise<string> =>
   page.getByRole('dialog').getByRole('status').filter({ hasNotText: 'Running…' }).innerText();
 
@@ -50,9 +68,10 @@ inBrowser('exercises', (lab) => {
     expect(graders(page)).toBe(0);
     await Promise.all([page.waitForEvent('worker'), press(page, 'Enter')]);
 
-    await submit(page, 'function grantVote() { for (;;); }');
-    await page.getByText(/^Situation 1 of/).waitFor();
-    await activate(page, 'Show hint 1 of 4');
+    await whileLooping(page, 'function grantVote() { for (;;); }', async () => {
+      await page.getByText(/^Situation 1 of/).waitFor();
+      await activate(page, 'Show hint 1 of 4');
+    });
     expect(await page.getByRole('region', { name: 'Hints' }).getByRole('listitem').count()).toBe(1);
     expect(await verdict(page)).toContain('endless loop');
 
@@ -103,8 +122,7 @@ inBrowser('exercises', (lab) => {
     await button(page, 'Exercise').click();
     await page.getByText('This browser refuses to store your code.').waitFor();
 
-    await submit(page, 'for (;;);');
-    await button(page, 'Stop').click();
+    await whileLooping(page, 'for (;;);', () => button(page, 'Stop').click());
     expect(await verdict(page)).toContain('You stopped');
     for (const [source, message] of [
       [' '.repeat(100_001), 'longer than the limit'],
@@ -145,9 +163,10 @@ inBrowser('exercises', (lab) => {
   test('console output is shown as text, is bounded, and belongs to one run', async () => {
     const page = await lab().open(`${lab().address}#exercise=vote`);
     const output = () => page.getByRole('textbox', { name: 'Console output' }).inputValue();
-    await submit(page, 'for (let i = 1; ; i++) console.log(i);');
-    await expect.poll(output, { timeout: 120_000 }).toMatch(/\n500\n\(further output is omitted\)\n$/);
-    await button(page, 'Stop').click();
+    await whileLooping(page, 'for (let i = 1; ; i++) console.log(i);', async () => {
+      await expect.poll(output, { timeout: 120_000 }).toMatch(/\n500\n\(further output is omitted\)\n$/);
+      await button(page, 'Stop').click();
+    });
     await submit(page, "console.error('x'.repeat(60_000)); console.log('more');");
     await verdict(page);
     expect(await output()).toBe(`${'x'.repeat(50_000)}\n(further output is omitted)\n`);
