@@ -180,7 +180,7 @@ export class StreamBuilder {
     let added = length;
     if (r === OK && type !== TYPE.STREAM_LISTPACKS) {
       r = Math.min(readId(input, id), readId(input, deletedId), input.length64());
-      added = signed(input);
+      added = counterOf(input, length);
     } else deletedId.min();
     const groups = r === OK ? input.length() : r;
     if (groups < 0) return groups;
@@ -209,7 +209,7 @@ export class StreamBuilder {
     if (type !== TYPE.STREAM_LISTPACKS) {
       const counted = input.length64();
       if (counted !== OK) return counted;
-      entriesRead = signed(input);
+      entriesRead = counterOf(input, UNKNOWN);
     }
     const pending = input.length();
     if (pending < 0) return pending;
@@ -313,7 +313,10 @@ export class StreamBuilder {
   }
 }
 
-/** Returns the last `length64` result as a signed number. */
-function signed({ high, low }: RdbInput): number {
-  return (high | 0) * TWO_32 + low;
+/**
+ * Returns the last `length64` result as a signed number of at least `min`. Only damaged data has a lower counter, and
+ * the command that restores it in a rewritten AOF would fail.
+ */
+function counterOf({ high, low }: RdbInput, min: number): number {
+  return Math.max((high | 0) * TWO_32 + low, min);
 }

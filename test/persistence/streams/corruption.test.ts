@@ -111,6 +111,13 @@ test('loading corrects a wrong stream length, but keeps the first and last IDs s
   expect(load(stream([TWO], [9, 2, 0, 3, 0, 0, 0, 2]))).toContain('length 2 last 2-0 first 3-0 ');
 });
 
+test('loading corrects the counters that XSETID and XGROUP CREATE would refuse in a rewritten AOF', () => {
+  const minusTwo = [0x81, 255, 255, 255, 255, 255, 255, 255, 254];
+  for (const added of [[1], minusTwo])
+    expect(load(stream([TWO], [...INFO.slice(0, -1), ...added]))).toMatch(/ added 2\b/);
+  expect(load(stream([TWO], INFO, [1, ...Buffer.from('g'), 5, 0, ...minusTwo, 0, 0]))).toContain('group g 5-0 -1');
+});
+
 test('descending entry IDs are accepted, because XSETID can cause them', () => {
   const pack = listpack(...master(2, 1), ...entry(0), ...entry(9, DELETED), ...entry(4));
   expect(load(stream([node(1, pack)], INFO))).toContain('1-0 f=v, 5-0 f=v │ length 2 last 5-0');
