@@ -157,7 +157,7 @@ async function departure(side, args, before, ours, real) {
 }
 
 function rounded(result) {
-  return JSON.stringify(result).replace(/\d+\.\d+(e[-+]?\d+)?/g, (digits) => Number(digits).toPrecision(14));
+  return JSON.stringify(result).replace(/\d+(\.\d+)?e[-+]?\d+|\d+\.\d+/g, (digits) => Number(digits).toPrecision(14));
 }
 
 /** Returns a description of the first problem, or null. */
