@@ -35,7 +35,8 @@ const SAME_AS_STANDALONE = `
   SUBSCRIBE one; RESET; CLIENT GETNAME; ROLE; SELECT 99999999999999999999; HELLO 02; WAIT 00 1; CLIENT LIST ID 007
   CLIENT LIST ID -1; CLIENT KILL ID 99999999999999999999; CLIENT UNBLOCK 01; CLIENT UNBLOCK -1
   SINTERCARD 2 a b LIMIT 01; CLIENT TRACKING on REDIRECT 01; CLIENT TRACKING on REDIRECT -1
-  EVAL return(1) 01 a; MULTI; EXEC x; EXEC; CLIENT KILL USER nobody; WAIT 0 x; SELECT -1; ZUNION 2 x h X`;
+  EVAL return(1) 01 a; MULTI; EXEC x; EXEC; CLIENT KILL USER nobody; WAIT 0 x; SELECT -1; ZUNION 2 x h X
+  CLIENT TRACKING on BCAST PREFIX a; CLIENT TRACKING on BCAST; CLIENT TRACKINGINFO; CLIENT TRACKING off`;
 
 test.each([2, 3])('replies are the bytes that a standalone server sends, in RESP%i', (resp) => {
   const standalone = new TestNode().connect();
@@ -327,6 +328,12 @@ test('LATENCY HISTOGRAM counts a command once per node that runs it', () => {
   client.pipeline('CONFIG RESETSTAT', 'STRLEN a', 'DBSIZE');
   const callsOf = (name: string) => (client.call(`LATENCY HISTOGRAM ${name}`) as unknown[][])[1][1];
   expect(['strlen', 'dbsize', 'config|resetstat'].map(callsOf)).toEqual([1, 3, 3]);
+});
+
+test('an empty filter does not kill the clients without a name', () => {
+  const newer = new ProxyStage({ conf: ['compat valkey-9'] }).connect();
+  for (const filter of ['NAME', 'LIB-NAME', 'LIB-VER'])
+    expect(newer.call(['CLIENT', 'KILL', filter, '', 'SKIPME', 'no'])).toBe(0);
 });
 
 test('the commands that the proxy computes follow the profile of the nodes', () => {

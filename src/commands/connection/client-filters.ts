@@ -54,8 +54,9 @@ export function kindOf(name: string, { node }: ConnectionSession): ClientKind | 
   return KINDS.get(lower === 'primary' && node.profile.clientFilters === 'all' ? 'master' : lower) ?? null;
 }
 
+/** An empty field is unset, and no filter matches it. */
 function equalTo(field: keyof ClientFacts): (value: Value) => Test {
-  return (value) => (client) => client[field] === value.text;
+  return (value) => (client) => value.text !== '' && client[field] === value.text;
 }
 
 function byType({ text, session }: Value): Test | string {

@@ -10,6 +10,7 @@ const LINE_BYTES = 2048;
 const userOf = ({ login }: ProxyClient): string => login.user ?? 'default';
 const typeOf = ({ subscriptions }: ProxyClient): string => (subscriptions?.isActive === true ? 'pubsub' : 'normal');
 const secondsSince = ({ proxy }: ProxyClient, at: number): number => Math.floor((proxy.nowMs - at) / 1000);
+const isSetTo = (field: string, value: string): boolean => field !== '' && field === value;
 const hasLetters = (text: string, letters: string): boolean => [...letters].every((letter) => text.includes(letter));
 
 function flagsOf(client: ProxyClient): string {
@@ -28,9 +29,9 @@ export const CLIENT_TESTS = new Map<string, (client: ProxyClient, value: string)
   ['user', (client, value) => userOf(client) === value],
   ['maxage', (client, value) => secondsSince(client, client.connectedAt) >= Number(value)],
   ['idle', (client, value) => secondsSince(client, client.activeAt) >= Number(value)],
-  ['name', ({ name }, value) => name === value],
-  ['lib-name', ({ libraryName }, value) => libraryName === value],
-  ['lib-ver', ({ libraryVersion }, value) => libraryVersion === value],
+  ['name', ({ name }, value) => isSetTo(name, value)],
+  ['lib-name', ({ libraryName }, value) => isSetTo(libraryName, value)],
+  ['lib-ver', ({ libraryVersion }, value) => isSetTo(libraryVersion, value)],
   ['flags', (client, value) => hasLetters(flagsOf(client), value)],
   ['capa', ({ capabilities }, value) => hasLetters(capabilities, value)],
   ['db', (_client, value) => value === '0'],

@@ -20,7 +20,12 @@ const CHANNEL = '__redis__:invalidate';
 const MODES = ['bcast', 'optin', 'optout', 'noloop'] as const;
 const ALL_KEYS = nil(3);
 
-type TrackingOptions = Record<(typeof MODES)[number], boolean> & { redirect: number; prefixes: string[] };
+interface TrackingOptions extends Record<(typeof MODES)[number], boolean> {
+  redirect: number;
+  prefixes: string[];
+  /** True after BCAST without PREFIX. A node then adds the empty prefix, even if it overlaps with earlier ones. */
+  hasAllKeys: boolean;
+}
 
 export class Tracking {
   /** True after CLIENT CACHING, until the next command or the end of the next transaction. */
@@ -107,7 +112,8 @@ export class Tracking {
       command: [...commandFor(options), ...(this.redirects.get(link) ?? [])],
       node: link.node,
     }));
-    this.options = { ...options, prefixes: [...new Set([...earlier.prefixes, ...options.prefixes])] };
+    const prefixes = [...new Set([...earlier.prefixes, ...options.prefixes])];
+    this.options = { ...options, prefixes, hasAllKeys: earlier.hasAllKeys || options.hasAllKeys };
     // A link that fails is replaced by one with the new options.
     const refused = (yield* callAll(client, requests)).find((call) => call.failure === null && isError(replyOf(call)));
     if (refused === undefined) return OK;
@@ -154,10 +160,11 @@ export class Tracking {
   }
 }
 
-function commandFor({ bcast, optin, optout, noloop, prefixes }: TrackingOptions): string[] {
+function commandFor({ bcast, optin, optout, noloop, prefixes, hasAllKeys }: TrackingOptions): string[] {
   // OPTIN is expressed as OPTOUT, because CLIENT CACHING YES cannot be combined with ASKING.
   const modes = Object.entries({ bcast, optout: optin || optout, noloop }).filter(([, isOn]) => isOn);
-  return ['CLIENT', 'TRACKING', 'ON', ...modes.map(([mode]) => mode), ...prefixes.flatMap((it) => ['PREFIX', it])];
+  const filters = hasAllKeys ? [] : prefixes.flatMap((prefix) => ['PREFIX', prefix]);
+  return ['CLIENT', 'TRACKING', 'ON', ...modes.map(([mode]) => mode), ...filters];
 }
 
 export function deliverInvalidation(client: ProxyClient | undefined, keys: string): void {
@@ -206,6 +213,7 @@ function* parseOptions(client: ProxyClient, args: readonly string[]): Task<Track
     noloop: false,
     redirect: 0,
     prefixes: [],
+    hasAllKeys: false,
   };
   for (let i = 0; i < args.length; i++) {
     const word = args[i].toLowerCase();
@@ -220,6 +228,7 @@ function* parseOptions(client: ProxyClient, args: readonly string[]): Task<Track
       if (found.join('') === '') return error(ERRORS.NO_REDIRECT);
     } else return SYNTAX_ERROR;
   }
+  options.hasAllKeys = options.bcast && options.prefixes.length === 0;
   return options;
 }
 
@@ -244,9 +253,11 @@ export const clientCaching: Handler = ({ tracking }, [, , written = '']) => {
 export const clientTrackingInfo: Handler = ({ tracking, resp }) => {
   const flags: string[] = tracking === null ? ['off'] : ['on', ...MODES.filter((mode) => tracking.options[mode])];
   if (tracking?.hasCachingFlag === true) flags.splice(2, 0, tracking.options.optin ? 'caching-yes' : 'caching-no');
+  const prefixes = new Set(tracking?.options.prefixes);
+  if (tracking?.options.hasAllKeys === true) prefixes.add('');
   return map(resp, {
     flags: (resp === 3 ? '~' : '*') + bulks(flags).slice(1),
     redirect: integer(tracking?.options.redirect ?? -1),
-    prefixes: bulks([...(tracking?.options.prefixes ?? [])].sort()),
+    prefixes: bulks([...prefixes].sort()),
   });
 };

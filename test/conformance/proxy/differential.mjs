@@ -49,6 +49,11 @@ const NEVER_MALFORMED = new RegExp(
     'multi|exec|discard|incr|lpush|watch s|select 0$)',
   'i',
 );
+/**
+ * Faults of the real servers. The newer ones accept a name with a NUL byte (docs/PROFILES.md). Valkey copies a line
+ * break into an error of FUNCTION LIST, which breaks the connection's framing.
+ */
+const MISHANDLED = /(setname|lib-name|lib-ver) a\0b|^function list a\r\nb/i;
 
 const totals = { passed: 0, failed: 0 };
 const reported = new Set();
@@ -79,7 +84,7 @@ function malformed(command) {
   args.splice(at, ...[[1], [1, junk], [0, junk], [args.length]][randomBelow(4)]);
   // Small IDs name different clients on the two sides.
   const namesClient = /^(2:)?client (list|kill|tracking)/i.test(args.join(' ')) && /^[12]$/.test(junk);
-  return mayBlock(args) || namesClient ? command.slice(0, 1) : args;
+  return mayBlock(args) || namesClient || MISHANDLED.test(args.join(' ')) ? command.slice(0, 1) : args;
 }
 
 const items = (reply) => reply.slice(1);
@@ -95,7 +100,7 @@ const inAnyOrder = (reply) => (Array.isArray(reply) ? [reply[0], ...items(reply)
 const NORMAL_FORMS = [
   [/^(keys|sunion|sinter|sdiff|pubsub (shard)?channels)( |$)/, sorted],
   // A cursor that no server has returned selects arbitrary keys.
-  [/^scan -?[1-9]/, ([type]) => type],
+  [/^scan -?0*[1-9]/, ([type]) => type],
   [/^role/, shapeOf],
   [/^hello/, (reply) => [reply.length, fieldsOf(reply, /^\$(server|version|proto|mode|role)$/)]],
   [/^client (id|getredir)/, (reply) => reply.replace(/[1-9]\d*/, 'N')],
@@ -154,7 +159,7 @@ class Side {
     const frame = await client.readFrame().catch((error) => Buffer.from(`-no reply: ${error.message}\r\n`));
     // An error may quote an ID.
     if (frame[0] === 0x2d) return decodeTagged(frame).replace(new RegExp(`'(${this.$ID}|${this.$OTHER})'`, 'g'), 'ID');
-    if (/^scan (?!-?[1-9])/i.test(args.join(' '))) return finishScan(client, words, decodeTagged(frame));
+    if (/^scan (?!-?0*[1-9])/i.test(args.join(' '))) return finishScan(client, words, decodeTagged(frame));
     // A malformed SET can leave a second key to choose from.
     if (first === 'RANDOMKEY' && /^\$\d/.test(frame)) return client.call('EXISTS', decodeTagged(frame).slice(1));
     return normalFormOf(args, frame);
