@@ -18,15 +18,14 @@ import type { Aof } from '../persistence/aof/aof.js';
 import type { Saving } from '../persistence/saving.js';
 import { EventLoopStats } from './event-loop.js';
 import { infoText } from './info.js';
-import { reportsSlotMemory } from './info-sections.js';
 import { NodeMemory } from './memory-api.js';
 import { OomScore } from './oom-score.js';
 import { Rate } from './rates.js';
 import { Shutdown } from './shutdown.js';
 
 const SECOND_MS = 1000;
-/** sextet could turn the histograms on at any time, but a script that does so would fail on Redis. */
-const ONLY_AT_STARTUP = 'key-memory-histograms cannot be enabled at runtime';
+/** sextet could turn memory tracking on at any time, but a script that does so would fail on Redis. */
+const ONLY_AT_STARTUP = 'memory tracking cannot be enabled at runtime';
 
 /** Maps each replication link state to the name that ROLE reports. */
 const LINK_STATES: Readonly<Record<FollowState, PrimaryLinkState>> = {
@@ -42,6 +41,8 @@ const LINK_STATES: Readonly<Record<FollowState, PrimaryLinkState>> = {
 
 export class Administration implements ServerApi {
   readonly clock: Clock;
+  /** True while Redis would track the memory of each key, for the histograms or for the statistics of slots. */
+  tracksKeyMemory: boolean;
   /** Unix time in ms at which the node started. */
   readonly startedAt: number;
   readonly rates = {
@@ -66,13 +67,25 @@ export class Administration implements ServerApi {
     this.startedAt = host.wallMs();
     this.eventLoop = new EventLoopStats(host.process);
     if (node.profile.disablesErrorStats) node.dispatcher.stats.onErrorsDisabled = (codes) => this.logErrorCodes(codes);
-    node.config.onAct('key-memory', () =>
-      node.config.keyMemoryHistograms && !reportsSlotMemory(node.config) ? ONLY_AT_STARTUP : null,
-    );
+    node.config.onAct('key-memory', () => this.updateMemoryTracking());
+    this.tracksKeyMemory = node.config.clusterEnabled ? this.wantsKeyMemory() : node.config.keyMemoryHistograms;
     this.debug = this.debugApi();
     this.shutdown = new Shutdown(node);
     this.memory = new NodeMemory(node);
     this.oomScore = new OomScore(node);
+  }
+
+  private wantsKeyMemory(): boolean {
+    const { config, profile } = this.node;
+    return config.keyMemoryHistograms || (profile.slotMemoryStats && config.clusterSlotStatsEnabled.includes('mem'));
+  }
+
+  /** Returns an error message if the configuration turns the tracking on. */
+  private updateMemoryTracking(): string | null {
+    const isWanted = this.wantsKeyMemory();
+    if (isWanted && !this.tracksKeyMemory) return ONLY_AT_STARTUP;
+    this.tracksKeyMemory = isWanted;
+    return null;
   }
 
   get saving(): Saving {

@@ -47,19 +47,13 @@ const LENGTHS: Histograms = [
 /** Added by `key-memory-histograms`, or by the memory statistics of slots. */
 const MEMORY: Histograms = LENGTHS.slice(1).map(([type, name]) => [type, name.replace('items', 'sizes')]);
 
-/** Redis then tracks the memory of every key, which also gives it the histograms. */
-export function reportsSlotMemory(config: Node['config']): boolean {
-  return config.clusterEnabled && config.clusterSlotStatsEnabled.includes('mem');
-}
-
 /** Visits every key. Redis updates the histograms on each write instead, which would slow down all profiles here. */
-export function keySizeFields({ engine, config }: Node): readonly Field[] {
+export function keySizeFields({ engine, server }: Node): readonly Field[] {
   const databases = Array.from({ length: engine.databaseCount }, (_, index) => engine.database(index));
   const filled = databases.filter(({ size }) => size > 0);
-  const showsMemory = config.keyMemoryHistograms || reportsSlotMemory(config);
   return [
     ...filled.flatMap((db) => histogramsOf(db, LENGTHS, lengthOf)),
-    ...(showsMemory ? filled.flatMap((db) => histogramsOf(db, MEMORY, bytesOf)) : []),
+    ...(server.tracksKeyMemory ? filled.flatMap((db) => histogramsOf(db, MEMORY, bytesOf)) : []),
   ];
 }
 

@@ -83,8 +83,6 @@ export class SlotMetrics extends Special<readonly SlotMetric[]> {
     if (words.length === 0 || words.some((word) => !choices.includes(word)))
       return refused(`argument(s) must be one of the following: ${choices.join(', ')}`);
     const value = SLOT_METRICS.filter((metric) => words.includes(metric) || words.includes('yes'));
-    if (!atStartup && profile?.slotMemoryStats && value.includes('mem') && !this.value.includes('mem'))
-      return refused('memory tracking cannot be enabled at runtime');
     const before = this.text();
     this.value = value;
     return taken(this.text() !== before);

@@ -268,7 +268,7 @@ export const DIRECTIVES = [
   ['cluster-blacklist-ttl',                'signed',            60,            LONG,         'live valkey-9', '',            'Seconds during which gossip cannot add a forgotten node again.'],
   ['cluster-manual-failover-timeout',      'signed',            5000,          POSITIVE,     'live valkey-9', '',            'Milliseconds after which a manual failover is aborted.'],
   ['cluster-config-save-behavior',         'one of',            'sync',        SAVE_MODES,   'live valkey-9', '',            'Whether the node stops (sync) or continues if nodes.conf cannot be saved.'],
-  ['cluster-slot-stats-enabled',           'special list',      'no',          null,         'live valkey-9 redis-8', '',            'Report more than the key count in CLUSTER SLOT-STATS: yes, no, or under redis-8 some of cpu, net and mem.'],
+  ['cluster-slot-stats-enabled',           'special list',      'no',          null,         'live valkey-9 redis-8', 'key-memory',  'Report more than the key count in CLUSTER SLOT-STATS: yes, no, or under redis-8 some of cpu, net and mem.'],
   ['cluster-slot-migration-log-max-len',   'signed',            1000,          LONG,         'live valkey-9', '',            'Number of slot migrations that CLUSTER GETSLOTMIGRATIONS remembers.'],
   ['slot-migration-max-failover-repl-bytes', 'signed',            0,             NONE_OR_LONG, 'live valkey-9', '',            'Unsent bytes up to which the source of a slot migration pauses writes. -1 means no limit.'],
   ['cluster-slot-migration-handoff-max-lag-bytes', 'signed memory',     1_048_576,     LONG,         'live redis-8', '',            'Unapplied bytes up to which the source of a slot migration pauses writes.'],
@@ -408,7 +408,7 @@ export const DIRECTIVES = [
   ['aof-load-corrupt-tail-max-size',        'signed',            0,             LONG,         'live redis-8', '', 'Bytes of a damaged AOF end to cut off when loading.'],
   ['replica-full-sync-buffer-limit',        'signed memory',     0,             LONG,         'live redis-8', '', 'Writes that the target of a slot migration buffers. 0 means the hard output limit for replicas.'],
   ['repl-rdb-channel',                      'yes/no',            'yes',         null,         'live hidden redis-8', '', 'Send the snapshot of a full sync on a second connection.'],
-  ['key-memory-histograms',                 'yes/no',            'no',          null,         'live redis-8', 'key-memory', 'Report memory histograms in INFO keysizes. CONFIG SET can only turn it off.'],
+  ['key-memory-histograms',                 'yes/no',            'no',          null,         'live redis-8', 'key-memory', 'Report memory histograms in INFO keysizes. CONFIG SET can turn it on only while a cluster node reports the memory of slots.'],
   ['lazyexpire-nested-arbitrary-keys',      'yes/no',            'yes',         null,         'live hidden redis-8', '', 'Let SCAN and RANDOMKEY delete expired keys inside a transaction or script.'],
   ['lookahead',                             'signed',            16,            POSITIVE,     'live redis-8', '', 'Number of pipelined commands to parse ahead.'],
 ] as const satisfies readonly DirectiveRow[];

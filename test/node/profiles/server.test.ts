@@ -74,7 +74,9 @@ describe('INFO', () => {
     client.cmd(`LPUSH l ${'x'.repeat(5000)}`);
     expect(client.cmd('INFO keysizes')).toContain('db0_distrib_lists_sizes:4K=1');
     client.cmd('CONFIG SET key-memory-histograms no');
-    expect(client.cmd('CONFIG SET key-memory-histograms yes')).toContain('cannot be enabled at runtime');
+    expect(client.cmd('CONFIG SET key-memory-histograms yes')).toContain(
+      'memory tracking cannot be enabled at runtime',
+    );
     expect(client.cmd('INFO keysizes')).not.toContain('lists_sizes');
   });
 
@@ -91,6 +93,13 @@ describe('INFO', () => {
     expect(client.cmd('LPUSH l x')).toBe(':1\r\n');
     expect(client.cmd('INFO keysizes').includes('lists_sizes')).toBe(isOn);
     expect(client.cmd('CONFIG SET key-memory-histograms yes') === '+OK\r\n').toBe(isOn);
+  });
+
+  test('the memory statistics of slots can be turned on while the histograms are on', () => {
+    const client = new TestNode('compat redis-8', 'cluster-enabled yes', 'key-memory-histograms yes').connect();
+    expect(client.cmd('CONFIG SET cluster-slot-stats-enabled mem')).toBe('+OK\r\n');
+    expect(client.cmd('CONFIG SET cluster-slot-stats-enabled no key-memory-histograms no')).toBe('+OK\r\n');
+    expect(client.cmd('CONFIG SET cluster-slot-stats-enabled mem')).toContain('cannot be enabled at runtime');
   });
 
   test('too many error codes disable errorstats in redis-8 until CONFIG RESETSTAT', () => {
