@@ -13,6 +13,7 @@ export const TESTS = [
   'node/profiles/probes',
   'commands/propagation',
   'server/banner',
+  'embed/help',
   'node/profiles/',
   'commands/data-types',
   'modules/json/fpha',

@@ -156,14 +156,19 @@ describe('choice of the evicted key', () => {
     expect(remaining()).toHaveLength(2);
   });
 
-  test('a key without a TTL that reuses the memory address of a volatile eviction candidate is not evicted', () => {
-    const client = new TestNode('maxmemory-policy volatile-ttl').connect();
+  test.each(['ttl', 'lru'])('volatile-%s spares a key without a TTL that reuses the address of a candidate', (kind) => {
+    const server = new TestNode(`maxmemory-policy volatile-${kind}`);
+    const client = server.connect();
     client.run('SET', 'first', VALUE.repeat(200), 'EX', '10');
+    server.advance(2000);
     client.run('SET', 'again', VALUE, 'EX', '20');
+    server.advance(2000);
     client.run('SET', 'last', VALUE, 'EX', '30');
     client.cmd(`CONFIG SET maxmemory ${used(client) - 100_000}`);
     client.cmd('DEL again');
     client.run('SET', 'again', `${VALUE}12345678`);
+    server.advance(4000); // a key that is less idle than the candidate would be spared for that reason
+    client.cmd('TOUCH last');
     client.cmd('CONFIG SET maxmemory 1');
     expect(client.cmd('KEYS *')).toBe('*1\r\n$5\r\nagain\r\n');
   });
