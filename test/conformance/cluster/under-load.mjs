@@ -143,7 +143,8 @@ function percentile(values, share) {
 /** Waits until each writer has gone through its keys once more. */
 function untilEachHasWritten(writers) {
   const targets = writers.map(({ writes }) => writes + Number(options.keys));
-  return until(() => writers.every(({ writes }, i) => writes >= targets[i]));
+  const describe = () => writers.map(({ writes }, i) => `writer ${i} has ${writes} of ${targets[i]} writes`).join(', ');
+  return until(() => writers.every(({ writes }, i) => writes >= targets[i]), { describe });
 }
 
 async function runUnderLoad(nodes) {
@@ -153,9 +154,9 @@ async function runUnderLoad(nodes) {
     options.kills ? new WaitingWriter(i, ports) : new Counter(i, ports),
   );
   const running = writers.map((writer) => writer.run(Number(options.keys)));
+  await untilEachHasWritten(writers);
   let isMoving = true;
   const killing = options.kills ? killPrimaries(nodes, () => isMoving) : Promise.resolve(0);
-  await untilEachHasWritten(writers);
   const move = (from, to) => (options.kills ? moveOn(nodes) : moveAll(from, to));
   const seconds = [await move(a, b), await move(b, a)];
   isMoving = false;
