@@ -35,10 +35,15 @@ const { values: options } = parseArgs({
 
 const OK_LIMIT_MS = 60_000;
 const KILL_EVERY_MS = 5_000;
+/** A whole pass of SETs would overwrite the lost writes. Also, each WAIT times out on a primary without a replica. */
+const WRITES_AFTER_KILLS = 10;
 /** Answers yes to every prompt of `--cluster fix`. */
 const FIX = Array(4).fill(["(type 'yes' to accept): ", 'yes']);
 /** A failover takes the node timeout plus a second or two, and longer on a busy machine. */
 const DEAD_LIMIT_MS = 30_000;
+
+/** The slots that `moveOn` has begun to move. */
+const movedSlots = new Set();
 
 /** Moves the slots with redis-cli and returns the duration in seconds. */
 async function moveAll(from, to) {
@@ -64,7 +69,9 @@ async function moveOn(nodes) {
       slots,
       '--cluster-yes',
     ]);
-    moved += Math.max(0, (all.match(/^Moving slot \d+ from/gm)?.length ?? 0) - (code === 0 ? 0 : 1));
+    const begun = all.match(/(?<=^Moving slot )\d+(?= from)/gm) ?? [];
+    for (const slot of begun) movedSlots.add(slot);
+    moved += Math.max(0, begun.length - (code === 0 ? 0 : 1));
     if (code === 0) continue;
     await until(async () => (await rolesOf(nodes)).areInSync, { timeoutMs: OK_LIMIT_MS }); // the victim is back
     await manageInteractively(['fix', addressOf(await anyUp(nodes))], FIX);
@@ -140,11 +147,24 @@ function percentile(values, share) {
   return sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))];
 }
 
-/** Waits until each writer has gone through its keys once more. */
-function untilEachHasWritten(writers) {
-  const targets = writers.map(({ writes }) => writes + Number(options.keys));
+/** Waits until each writer has made `count` more writes. */
+function untilEachHasWritten(writers, count) {
+  const targets = writers.map(({ writes }) => writes + count);
   const describe = () => writers.map(({ writes }, i) => `writer ${i} has ${writes} of ${targets[i]} writes`).join(', ');
   return until(() => writers.every(({ writes }, i) => writes >= targets[i]), { describe });
+}
+
+/**
+ * Returns a writer's lost writes, except in slots that moved during the kills. MIGRATE does not wait for replicas, so
+ * Redis too loses a confirmed key if its new primary dies right after the move.
+ */
+async function lostBy(writer, { port }) {
+  const lost = [];
+  for (const line of await writer.lost()) {
+    if (movedSlots.has(await cli(port, 'cluster', 'keyslot', line.split(': ')[0]))) console.log(`  allowed: ${line}`);
+    else lost.push(line);
+  }
+  return lost;
 }
 
 async function runUnderLoad(nodes) {
@@ -154,19 +174,19 @@ async function runUnderLoad(nodes) {
     options.kills ? new WaitingWriter(i, ports) : new Counter(i, ports),
   );
   const running = writers.map((writer) => writer.run(Number(options.keys)));
-  await untilEachHasWritten(writers);
+  await untilEachHasWritten(writers, Number(options.keys));
   let isMoving = true;
   const killing = options.kills ? killPrimaries(nodes, () => isMoving) : Promise.resolve(0);
   const move = (from, to) => (options.kills ? moveOn(nodes) : moveAll(from, to));
   const seconds = [await move(a, b), await move(b, a)];
   isMoving = false;
   const kills = await killing;
-  await untilEachHasWritten(writers);
+  await untilEachHasWritten(writers, options.kills ? WRITES_AFTER_KILLS : Number(options.keys));
   for (const writer of writers) writer.isRunning = false;
   await Promise.all(running);
   await untilOk(nodes, OK_LIMIT_MS);
   if (!options.kills) await expectClean(nodes);
-  const lostByWriter = await Promise.all(writers.map((writer) => writer.lost()));
+  const lostByWriter = await Promise.all(writers.map((writer) => lostBy(writer, a)));
   const lost = lostByWriter.flat();
   const errors = writers.flatMap((writer) => writer.errors);
   for (const line of [...lost, ...errors].slice(0, 20)) console.log(`  ${line}`);
