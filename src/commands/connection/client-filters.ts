@@ -54,9 +54,9 @@ export function kindOf(name: string, { node }: ConnectionSession): ClientKind | 
   return KINDS.get(lower === 'primary' && node.profile.clientFilters === 'all' ? 'master' : lower) ?? null;
 }
 
-/** An empty field is unset, and no filter matches it. */
+/** An empty field is unset, and no filter matches it. Only a user can have an empty name. */
 function equalTo(field: keyof ClientFacts): (value: Value) => Test {
-  return (value) => (client) => value.text !== '' && client[field] === value.text;
+  return (value) => (client) => (value.text !== '' || field === 'user') && client[field] === value.text;
 }
 
 function byType({ text, session }: Value): Test | string {
