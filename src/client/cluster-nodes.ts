@@ -16,7 +16,10 @@ export interface NodeLine extends Address {
   /** The ID of this node's primary, or null if it has none. */
   readonly primaryId: string | null;
   readonly configEpoch: number;
+  /** Also true while a connection is being attempted, and for a node that is frozen. */
   readonly linked: boolean;
+  /** True from a ping, or a failed attempt to connect, until the node answers. */
+  readonly isPingPending: boolean;
   readonly slots: readonly SlotRange[];
   /** The slots that this node is migrating or importing. CLUSTER NODES lists them only on the `myself` line. */
   readonly moves: readonly SlotMove[];
@@ -35,7 +38,7 @@ export function parseClusterNodes(text: string): NodeLine[] {
 }
 
 function parseLine(line: string): NodeLine | null {
-  const [id = '', endpoints = '', flagList = '', primary = '-', , , epoch, link, ...slots] = line.split(' ');
+  const [id = '', endpoints = '', flagList = '', primary = '-', pingAt, , epoch, link, ...slots] = line.split(' ');
   const [ports = '', hostname = ''] = endpoints.split(',');
   const [endpoint = '', busPort = '0'] = ports.split('@');
   const address = parseAddress(endpoint);
@@ -51,6 +54,7 @@ function parseLine(line: string): NodeLine | null {
     primaryId: primary === '-' ? null : primary,
     configEpoch: Number(epoch) || 0,
     linked: link === 'connected',
+    isPingPending: Number(pingAt) > 0,
     slots: slots.flatMap(parseRange),
     moves: slots.flatMap(parseMove),
   };

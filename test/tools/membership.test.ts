@@ -10,7 +10,8 @@ const SLOTS: Record<string, string> = { 1: '0-99', 2: '100-16383' };
 
 /**
  * A view begins with its own node. `a12` owns both slot ranges; `c>a` replicates a. `?` marks a node without a link,
- * `!` one without an address, and `+` a joining node. n is a new node on the port of b, and x is in another directory.
+ * `~` one with an unanswered ping, `!` one without an address, and `+` a joining node. n is a new node on the port of
+ * b, and x is in another directory.
  */
 function viewOf(text: string) {
   const lines = text.split(' ').map((word, i) => {
@@ -18,7 +19,8 @@ function viewOf(text: string) {
     const flags = `${i === 0 ? 'myself,' : ''}${primary ? 'slave' : 'master'}${mark === '!' ? ',noaddr' : ''}`;
     const address = mark === '!' ? ':0@0' : `127.0.0.1:${PORTS[id!]}@1${PORTS[id!]}`;
     const ranges = [...slots!].map((digit) => SLOTS[digit]).join(' ');
-    return `${id} ${address} ${flags} ${primary ?? '-'} 0 0 0 ${mark === '?' ? 'dis' : ''}connected ${ranges}`;
+    const link = mark === '?' ? 'disconnected' : 'connected';
+    return `${id} ${address} ${flags} ${primary ?? '-'} ${Number(mark === '~')} 0 0 ${link} ${ranges}`;
   });
   return parseView(lines.join('\n'));
 }
@@ -65,6 +67,7 @@ test.each<[string, string[], string]>([
   ['add-node of a server, now stopped',    ['a12 x?'],                              ''],
   ['a reshard to a running server',        ['a1 x2'],                               ''],
   ['a reshard to a server, now stopped',   ['a1 x2?'],                              '100-16383 owner-unreachable'],
+  ['an attempt to reconnect to it',        ['a1 x2~'],                              '100-16383 owner-unreachable'],
   ['del-node after moving all slots out',  ['a1', 'b>x x12'],                       'a left'],
   ['the loss of a replica',                ['a12 b>a', 'n+'],                       'n meets a, n follows a, forget b'],
   ['the loss of a shard',                  ['a1 b2!', 'n+'],

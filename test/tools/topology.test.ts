@@ -40,6 +40,7 @@ test('parseView parses all fields of a CLUSTER NODES line', () => {
     primaryId: null,
     configEpoch: 2,
     linked: true,
+    isPingPending: false,
     slots: [
       { from: 5461, to: 10922 },
       { from: 10930, to: 10930 },

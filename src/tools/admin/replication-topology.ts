@@ -25,6 +25,7 @@ export function replicationTopologyOf(servers: readonly ServerInfo[]): Topology 
       primaryId: primary ? fieldOf(primary.info, 'run_id') : address && formatAddress(address),
       configEpoch: 0,
       linked: fieldOf(server.info, 'master_link_status') !== 'down',
+      isPingPending: false,
       slots: [],
       moves: [],
     };

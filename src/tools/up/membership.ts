@@ -82,8 +82,9 @@ export function gapsOf(views: readonly View[], leftIds: readonly string[]): Gap[
     const slots = rangesOf(new Set(slotsIn(owner.slots).filter((slot) => free.delete(slot))));
     if (slots.length === 0) return [];
     if (leftIds.includes(owner.id) || owner.flags.includes('noaddr')) return [{ why: 'owner-left', slots, owner }];
-    const isLinked = views.every(({ lines }) => lines.get(owner.id)?.linked ?? true);
-    return isLinked ? [] : [{ why: 'owner-unreachable', slots, owner }];
+    const seen = views.flatMap(({ lines }) => lines.get(owner.id) ?? []);
+    const isAnswering = seen.every(({ linked, isPingPending }) => linked && !isPingPending);
+    return isAnswering ? [] : [{ why: 'owner-unreachable', slots, owner }];
   });
   return free.size === 0 ? gaps : [...gaps, { why: 'unassigned', slots: rangesOf(free) }];
 }

@@ -1,15 +1,17 @@
 /** Tests `up`, `status` and `remove-node` after the user has changed the membership with other tools. */
 import { expect, test } from 'vitest';
 import { callOnce } from '../../support/client.mjs';
-import { CliRunner } from './cli-runner.js';
+import { freePort } from '../../support/ports.mjs';
+import { CliRunner, isWindows } from './cli-runner.js';
 
 const cli = new CliRunner();
 const POLLING = { timeout: 20_000 };
 const ask = async (port: number, command: string) => String(await callOnce(port, ...command.split(' ')));
 
-function create(name: string, shape: string) {
+/** A server that stays down for a while needs a reserved port, or another test's `--port 0` may take its place. */
+function create(name: string, shape: string, port = 0) {
   cli.dir = cli.newDir(name);
-  expect(cli.run('up', '--detach', '--port', '0', ...shape.split(' '))).toMatchObject({ code: 0 });
+  expect(cli.run('up', '--detach', '--port', String(port), ...shape.split(' '))).toMatchObject({ code: 0 });
   return cli.status().nodes;
 }
 
@@ -43,7 +45,7 @@ test('a removed replica stays out of the cluster, and remove-node deletes it', a
 });
 
 test('replicas keep running while their primary from elsewhere is down', async () => {
-  const [outside] = create('primary', '--standalone');
+  const [outside] = create('primary', '--standalone', await freePort());
   const outsideDir = cli.dir;
   const [own] = create('replicas', '--standalone --replicas 1');
   await ask(own!.port, `REPLICAOF 127.0.0.1 ${outside!.port}`);
@@ -54,14 +56,18 @@ test('replicas keep running while their primary from elsewhere is down', async (
   await expect.poll(() => cli.status().state, POLLING).toBe('ok');
 });
 
-test('a server from elsewhere keeps its slots, whether or not it runs', async () => {
-  const [outside] = create('outside', '--nodes 1 --replicas 0');
-  const outsideDir = cli.dir;
-  const [own] = create('own', '--nodes 1 --replicas 0');
-  await ask(outside!.port, 'CLUSTER DELSLOTSRANGE 100 16383');
-  await ask(own!.port, 'CLUSTER DELSLOTSRANGE 0 99');
-  await ask(own!.port, `CLUSTER MEET 127.0.0.1 ${outside!.port}`);
+async function shareSlots(ownPort: number, outsidePort: number) {
+  await ask(outsidePort, 'CLUSTER DELSLOTSRANGE 100 16383');
+  await ask(ownPort, 'CLUSTER DELSLOTSRANGE 0 99');
+  await ask(ownPort, `CLUSTER MEET 127.0.0.1 ${outsidePort}`);
   await expect.poll(() => cli.status().state, POLLING).toBe('ok');
+}
+
+test('a server from elsewhere keeps its slots, whether or not it runs', async () => {
+  const [outside] = create('outside', '--nodes 1 --replicas 0', await freePort());
+  const outsideDir = cli.dir;
+  const [own] = create('own', '--nodes 1 --replicas 0', await freePort());
+  await shareSlots(own!.port, outside!.port);
   cli.run('down', '--dir', outsideDir);
   expect(restart()).toMatchObject({
     code: 1,
@@ -69,4 +75,16 @@ test('a server from elsewhere keeps its slots, whether or not it runs', async ()
   });
   expect(cli.run('up', '--detach', '--dir', outsideDir)).toMatchObject({ code: 0 });
   await expect.poll(() => cli.status(), POLLING).toMatchObject({ state: 'ok', nodes: [{}, { slots: [[0, 99]] }] });
+});
+
+test.skipIf(isWindows)('a frozen server from elsewhere is unreachable, although it accepts connections', async () => {
+  const [outside] = create('frozen', '--nodes 1 --replicas 0');
+  const [own] = create('beside', '--nodes 1 --replicas 0');
+  await shareSlots(own!.port, outside!.port);
+  process.kill(outside!.pid!, 'SIGSTOP');
+  try {
+    expect(restart()).toMatchObject({ code: 1, err: expect.stringContaining('which is unreachable') });
+  } finally {
+    process.kill(outside!.pid!, 'SIGCONT');
+  }
 });
