@@ -19,8 +19,8 @@ import { count, fieldOf, type Fields, keyCountsOf, parseInfo } from '../../clien
 import { commonSlots } from '../../gossip/durable/record.js';
 import type { Connection } from '../net/connection.js';
 import { untilReplicasListed } from './listed-replicas.js';
-import { describeGap, gapsOf, membershipOf, replacedNodes } from './membership.js';
-import { BUS_OFFSET, LOCALHOST } from './ports.js';
+import { describeGap, type Gap, gapsOf, membershipOf, replacedNodes } from './membership.js';
+import { acceptsConnections, BUS_OFFSET, LOCALHOST } from './ports.js';
 import { formatRanges, type Shape } from '../plan.js';
 import {
   describeDispute,
@@ -245,12 +245,13 @@ async function untilAllAgree(
   for (;;) {
     const { topology, views, unsettled } = await verdictOf(nodes);
     await forget(replacedIn(views, nodes), nodes);
-    const gaps = gapsOf(views, leftIds).map(describeGap);
-    const problems = [...gaps, ...unsettled, ...topology.handshakes.map(describeDispute)];
+    const gaps = gapsOf(views, leftIds);
+    if (gaps.length === 0 && unsettled.length === 0) gaps.push(...(await probeOutsideOwners(topology)));
+    const problems = [...gaps.map(describeGap), ...unsettled, ...topology.handshakes.map(describeDispute)];
     if (problems.length === 0) return { topology, problems };
     const now = performance.now();
     if (gaps.length === 0) coveredAt = now;
-    if (!isNew && now - coveredAt > GAP_GRACE_MS) return { topology, problems: gaps };
+    if (!isNew && now - coveredAt > GAP_GRACE_MS) return outcomeWith(gaps, topology);
     if (now - startedAt > POLLING.atMostMs) {
       const unlinked = topology.disputes.find(({ what }) => what === 'unlinked' || (isNew && what === 'unknown'));
       if (unlinked) problems.unshift(busPortHint(unlinked.about.port));
@@ -261,6 +262,26 @@ async function untilAllAgree(
     await retries.resend(topology.disputes);
     await pause(POLLING.everyMs);
   }
+}
+
+/** While its first attempt to connect hangs, a node lists a peer as connected, and has not pinged it yet. */
+async function probeOutsideOwners(topology: Topology): Promise<Gap[]> {
+  const uncovered = uncoveredSlots(topology);
+  const probes = topology.unqueried.map(async (owner): Promise<Gap[]> => {
+    const slots = commonSlots(uncovered, owner.slots);
+    if (slots.length === 0 || (await acceptsConnections(owner.busPort, owner.host))) return [];
+    return [{ why: 'owner-unreachable', slots, owner }];
+  });
+  return (await Promise.all(probes)).flat();
+}
+
+/** Marks the unreachable owners as unlinked, whatever CLUSTER NODES says. */
+function outcomeWith(gaps: readonly Gap[], topology: Topology): StartOutcome {
+  const unreachable = gaps.flatMap((gap) => (gap.why === 'owner-unreachable' ? gap.owner.id : []));
+  const unqueried = topology.unqueried.map((line) =>
+    unreachable.includes(line.id) ? { ...line, linked: false } : line,
+  );
+  return { topology: { ...topology, unqueried }, problems: gaps.map(describeGap) };
 }
 
 async function forget(obsolete: readonly NodeLine[], nodes: readonly ManagedNode[]): Promise<void> {

@@ -1,4 +1,6 @@
 /** Tests `up`, `status` and `remove-node` after the user has changed the membership with other tools. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { expect, test } from 'vitest';
 import { callOnce } from '../../support/client.mjs';
 import { freePort } from '../../support/ports.mjs';
@@ -6,6 +8,11 @@ import { CliRunner, isWindows } from './cli-runner.js';
 
 const cli = new CliRunner();
 const POLLING = { timeout: 20_000 };
+const UNREACHABLE = {
+  code: 1,
+  out: expect.stringContaining('unreachable'),
+  err: expect.stringContaining('which is unreachable'),
+};
 const ask = async (port: number, command: string) => String(await callOnce(port, ...command.split(' ')));
 
 /** A server that stays down for a while needs a reserved port, or another test's `--port 0` may take its place. */
@@ -83,8 +90,28 @@ test.skipIf(isWindows)('a frozen server from elsewhere is unreachable, although 
   await shareSlots(own!.port, outside!.port);
   process.kill(outside!.pid!, 'SIGSTOP');
   try {
-    expect(restart()).toMatchObject({ code: 1, err: expect.stringContaining('which is unreachable') });
+    expect(restart()).toMatchObject(UNREACHABLE);
   } finally {
+    process.kill(outside!.pid!, 'SIGCONT');
+  }
+});
+
+// Linux drops connection attempts beyond the backlog, as a firewall does. A primary's startup delay would hide this.
+test.runIf(process.platform === 'linux')('a server from elsewhere is unreachable if connecting hangs', async () => {
+  const [outside] = create('hanging', '--nodes 1 --replicas 0');
+  const [own] = create('follower', '--nodes 1 --replicas 0', await freePort());
+  await ask(own!.port, 'CLUSTER FLUSHSLOTS');
+  await ask(own!.port, `CLUSTER MEET 127.0.0.1 ${outside!.port}`);
+  await expect.poll(() => ask(own!.port, `CLUSTER REPLICATE ${outside!.id}`), POLLING).toBe('OK');
+  await expect.poll(() => cli.status().state, POLLING).toBe('ok');
+  expect(restart()).toMatchObject({ code: 0 });
+  process.kill(outside!.pid!, 'SIGSTOP');
+  const backlog = Array.from({ length: 600 }, () => connect(outside!.port + 10_000, '127.0.0.1').on('error', () => {}));
+  try {
+    await once(backlog[0]!, 'connect');
+    expect(restart()).toMatchObject(UNREACHABLE);
+  } finally {
+    for (const socket of backlog) socket.destroy();
     process.kill(outside!.pid!, 'SIGCONT');
   }
 });
