@@ -90,6 +90,22 @@ test('after a manual failover, WAIT does not confirm earlier writes, and confirm
   expect(client.pipeline('WAIT 1 10', 'SET a 2', 'WAIT 1 0')).toEqual([0, 'OK', 1]);
 });
 
+test('after a manual failover, BCAST reports a write once, and NOLOOP still holds', () => {
+  const stage = new ProxyStage({ replicasEach: 1 });
+  stage.untilStable();
+  const [listener, writer] = [stage.connect(), stage.connect()];
+  const replica = stage.replicaOf(stage.ownerOf('a'));
+  listener.pipeline('HELLO 3', 'CLIENT TRACKING on BCAST NOLOOP');
+  replica.command('CLUSTER', 'FAILOVER');
+  stage.until(() => stage.proxy.map.primaries.some((node) => node.description.port === replica.port));
+  stage.untilStable();
+  stage.until(() => stage.proxy.map.primaries.length === 3); // one view can show the old primary without slots
+  listener.send('SET {a}own 1');
+  writer.call('SET {a}other 1');
+  stage.sim.pass(1000);
+  expect(listener.frames.join('').match(/\{a\}\w+/g)).toEqual(['{a}other']);
+});
+
 test('a request fails after retry-timeout if its slot stays down, and a silent node times out', () => {
   const settings = { 'retry-timeout': 500, 'reply-timeout': 300, 'enable-cross-slot': true };
   const stage = new ProxyStage({ settings, conf: ['cluster-require-full-coverage no'] });

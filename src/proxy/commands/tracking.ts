@@ -77,7 +77,7 @@ export class Tracking {
     };
     const owner: LinkOwner = {
       onClose,
-      onPush: (_link, frame) => this.onPush(frame),
+      onPush: (_link, frame) => this.onPush(node, frame),
       onLoginRefused: (reply) => this.client.onLoginRefused(reply),
     };
     const link = proxy.links.connect(node, login, resp, owner);
@@ -143,7 +143,8 @@ export class Tracking {
     this.redirectLinks.clear();
   }
 
-  private onPush(frame: Buffer): boolean {
+  private onPush(node: BackendNode, frame: Buffer): boolean {
+    if (this.options.bcast && !node.isPrimary) return false; // a replica repeats the broadcasts of its primary
     const [type, keys] = elementsOf(frame);
     if (textOf(decode(type)) === 'invalidate') this.invalidate(keys.toString('latin1'));
     return false;
