@@ -221,7 +221,7 @@ export class Arena {
    */
   canAllocate(bytes: number): boolean {
     if (this.isShort && !this.tryRecover()) return false;
-    if (bytes <= SEG_BYTES / 2) return true; // covered by the reserve
+    if (bytes <= SEG_BYTES / 2 && !this.isLarge(bytes)) return true; // covered by the reserve
     if (this.freeSegments - SPARE_SEGS < Math.ceil((bytes * 2) / SEG_BYTES)) return false;
     return this.pool.preallocate(roundUpToPages(bytes));
   }

@@ -185,6 +185,20 @@ describe('running out of memory', () => {
     expect(arena.alloc(20 * MIB)).not.toBe(0);
   });
 
+  test.each([[[1, 5]], [[17, 1, 5]], [[1, 17, 17]], [[40, 5]], [Array(20).fill(3)]])(
+    'an admitted command gets its blocks of %j MiB, although the limit is reached meanwhile',
+    (sizes) => {
+      const arena = new Arena();
+      arena.alloc(2 * MIB);
+      const bytes = sizes.reduce((sum, size) => sum + size * MIB, 0);
+      expect(arena.canAllocate(bytes)).toBe(true);
+      arena.pool.canAllocate = () => false;
+      for (const size of sizes) arena.alloc(size * MIB);
+      expect(arena.canAllocate(bytes)).toBe(false);
+      expect(() => arena.alloc(40 * MIB)).toThrow('refused');
+    },
+  );
+
   test('onShort() is called when memory runs low, and the running command can still allocate', () => {
     const arena = new Arena();
     arena.alloc(2 * MIB);

@@ -51,13 +51,23 @@ const MAX_OVERSIZE = 1.25;
 /** A segment this small is in the C heap, where zeroing would make it resident. The arena needs no zeros. */
 const MAX_UNZEROED_BYTES = 128 << 10;
 
+function allocateUnchecked(bytes: number, isZeroed: boolean): ArrayBuffer | null {
+  try {
+    return isZeroed ? new ArrayBuffer(bytes) : Buffer.allocUnsafeSlow(bytes).buffer;
+  } catch {
+    return null;
+  }
+}
+
 export class SegmentPool {
-  /** Called before each allocation from the OS. The allocation fails if this returns false. */
+  /** Called before each allocation from the OS. If it returns false, only granted bytes are allocated. */
   canAllocate: (bytes: number) => boolean = () => true;
   private readonly idle: ArrayBufferLike[] = [];
   private unusedCount = 0; // how many segments have been idle since the last `trim`
   private reserve: ArrayBufferLike | null = null;
   private preallocated: ArrayBufferLike | null = null;
+  /** What remains of the bytes that `preallocate` has granted. A command may need them as several blocks. */
+  private grantedBytes = 0;
 
   /** The total size in bytes of the idle, reserve and preallocated segments. */
   get heldBytes(): number {
@@ -79,6 +89,7 @@ export class SegmentPool {
       this.preallocated = null; // free the block preallocated for this command, then retry
       memory = this.allocate(SEG_BYTES);
     }
+    if (this.spendGrant(SEG_BYTES)) memory ??= allocateUnchecked(SEG_BYTES, true);
     if (memory !== null) return memory;
     memory = this.reserve;
     this.reserve = null;
@@ -87,11 +98,25 @@ export class SegmentPool {
 
   /** Returns a segment for one large block, or null if there is no memory. */
   takeLarge(bytes: number): ArrayBufferLike | null {
+    const isGranted = this.spendGrant(bytes);
+    const memory = this.takePreallocated(bytes);
+    if (memory !== null) return memory;
+    return this.canAllocate(bytes) || isGranted ? allocateUnchecked(bytes, bytes > MAX_UNZEROED_BYTES) : null;
+  }
+
+  /** A block of the wrong size is dropped, so that a garbage collection in `canAllocate` can free it. */
+  private takePreallocated(bytes: number): ArrayBufferLike | null {
     const { preallocated } = this;
     this.preallocated = null;
-    if (preallocated !== null && preallocated.byteLength >= bytes && preallocated.byteLength < bytes * MAX_OVERSIZE)
-      return preallocated;
-    return this.allocate(bytes, bytes > MAX_UNZEROED_BYTES);
+    const length = preallocated?.byteLength ?? 0;
+    return length >= bytes && length < bytes * MAX_OVERSIZE ? preallocated : null;
+  }
+
+  /** Returns true if `canAllocate` must not refuse these bytes, because the command would fail half-way. */
+  private spendGrant(bytes: number): boolean {
+    if (this.grantedBytes < bytes) return false;
+    this.grantedBytes -= bytes;
+    return true;
   }
 
   /** Refills the reserve if necessary. Returns false if the OS refuses the memory. */
@@ -106,7 +131,9 @@ export class SegmentPool {
    */
   preallocate(bytes: number): boolean {
     if (this.preallocated === null || this.preallocated.byteLength < bytes) this.preallocated = this.allocate(bytes);
-    return this.preallocated !== null;
+    if (this.preallocated === null) return false;
+    this.grantedBytes = Math.max(this.grantedBytes, bytes + SEG_BYTES); // a small block can take a whole segment
+    return true;
   }
 
   /** Returns a segment to the pool. Only segments of the standard size are kept for reuse. */
@@ -115,13 +142,8 @@ export class SegmentPool {
   }
 
   /** Allocates memory from the OS. Returns null on failure. */
-  allocate(bytes: number, isZeroed = true): ArrayBuffer | null {
-    if (!this.canAllocate(bytes)) return null;
-    try {
-      return isZeroed ? new ArrayBuffer(bytes) : Buffer.allocUnsafeSlow(bytes).buffer;
-    } catch {
-      return null;
-    }
+  allocate(bytes: number): ArrayBuffer | null {
+    return this.canAllocate(bytes) ? allocateUnchecked(bytes, true) : null;
   }
 
   private takeIdle(): ArrayBufferLike | null {
@@ -135,6 +157,7 @@ export class SegmentPool {
     this.idle.splice(0, this.unusedCount);
     this.unusedCount = this.idle.length;
     this.preallocated = null;
+    this.grantedBytes = 0;
     if (isNearlyEmpty) this.reserve = null;
   }
 
