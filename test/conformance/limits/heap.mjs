@@ -85,7 +85,7 @@ const LISTENERS = [
 const PADDING = 'x'.repeat(100);
 const WITH_MODULES = [
   ...['--compat', 'redis-8', '--loadmodule', 'redisearch.so', '--loadmodule', 'redistimeseries.so'],
-  ...['--search-timeout', '0', '--search-max-timeout', '60000'],
+  ...['--search-timeout', '0', '--search-max-timeout', '60000', '--search-max-search-results', `${2 * SIZE}`],
 ];
 
 /** A first command, a repeated one, and commands that may be refused for their size. */
