@@ -43,6 +43,10 @@ test.each(['redis-8', 'valkey-9'])('a listener can mirror the keys through any c
   // The feed leaves out the reads and claims of consumer groups.
   const comparable = (content) =>
     content.map((keys) => [...keys].map((pair) => pair.join(' ').replace(/( stream \S+).*/s, '$1')).sort());
+  for (const line of ['PFADD sparse a', 'PFDEBUG TODENSE sparse', 'PFADD counted a', 'PFCOUNT counted'])
+    server.cmd(line);
+  expect(comparable(mirror)).toEqual(comparable(contentOf(engine)));
+  server.cmd('FLUSHALL');
   for (const [i, draw] of fc.sample(fc.noBias(aDraw), tries(20_000, 1200)).entries()) {
     if (i % 101 === 0) expect(server.cmd('DEBUG RELOAD')).toBe('+OK\r\n');
     else if (i % 103 === 0 && engine.database(0).size > 0)

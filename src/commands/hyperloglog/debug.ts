@@ -6,6 +6,7 @@
 import { ERRORS, unknownPfdebug } from '../../base/errors.js';
 import { viewOf } from '../../base/bytes.js';
 import { NONE, STRING_RAW, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
+import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
@@ -56,6 +57,7 @@ function makeDense(e: number, request: Request, reply: ReplyWriter, db: Database
     return WRONG;
   }
   db.engine.dirty++; // propagate the command without invalidating WATCH
+  db.engine.feed?.written(db, request.buf, request.view, request.off[2], request.len[2], EVENT.pfadd);
   return storeScratch(e, request, 2, db);
 }
 
