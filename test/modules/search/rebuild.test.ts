@@ -10,8 +10,8 @@ import { seeds, tries } from '../../support/tries.js';
 const ON = ['loadmodule redisearch.so', 'loadmodule rejson.so', 'enable-debug-command yes', 'search-tie-order key'];
 const VECTOR = 'TYPE FLOAT32 DIM 1 DISTANCE_METRIC L2';
 const SCHEMAS = {
-  hashes: `PREFIX 1 d SCHEMA t TEXT g TAG INDEXMISSING n NUMERIC SORTABLE p GEO v VECTOR HNSW 6 ${VECTOR}`,
-  filtered: `FILTER @n>2 SCHEMA t TEXT WITHSUFFIXTRIE g TAG INDEXMISSING n NUMERIC p GEO v VECTOR FLAT 6 ${VECTOR}`,
+  hashes: `PREFIX 1 d SCHEMA t TEXT g TAG INDEXMISSING n NUMERIC SORTABLE x NUMERIC p GEO v VECTOR HNSW 6 ${VECTOR}`,
+  filtered: `FILTER @n>2 SCHEMA t TEXT WITHSUFFIXTRIE g TAG INDEXMISSING n NUMERIC x NUMERIC p GEO v VECTOR FLAT 6 ${VECTOR}`,
   documents: `ON JSON SCHEMA $.t AS t TEXT $.g[*] AS g TAG INDEXMISSING $.n AS n NUMERIC $.p AS p GEO $.v AS v VECTOR FLAT 6 ${VECTOR}`,
 };
 const QUERIES = [
@@ -26,10 +26,14 @@ const QUERIES = [
 ];
 const OPTIONS = 'WITHSCORES SCORER BM25STD LIMIT 0 99 PARAMS 2 q AAAA DIALECT 2'.split(' ');
 
-/** %k is a key, %w a word, %f a field and %n a digit. */
-const WRITES = `HSET %k t %w,%w g %w n %n p %n,1 v A%nAA | HSET %k t %w n %n | HSET %k t %w g %w,%w n 5 | HSET %k %f %w
+/**
+ * %k is a key, %w a word, %f a field, %s a field for words and %n a digit. A word in x makes a hash invalid. That field
+ * gets no TTL, because an invalid field keeps its key out of an index until it is deleted, not just expired.
+ */
+const WRITES = `HSET %k t %w,%w g %w n %n p %n,1 v A%nAA | HSET %k t %w n %n | HSET %k t %w g %w,%w n 5 | HSET %k %s %w
+  HSET %k x %w | HDEL %k x
   HSETNX %k g %w | HINCRBY %k n 1 | HDEL %k %f %f | HGETDEL %k FIELDS 1 %f | HPEXPIRE %k %n0 FIELDS 2 %f %f
-  HSETEX %k PX %n0 FIELDS 1 %f %w | HPERSIST %k FIELDS 1 %f | PEXPIRE %k %n0 | PERSIST %k | UNLINK %k | DEL %k
+  HSETEX %k PX %n0 FIELDS 1 %s %w | HPERSIST %k FIELDS 1 %f | PEXPIRE %k %n0 | PERSIST %k | UNLINK %k | DEL %k
   JSON.SET %k $ {"t":"%w","g":["%w"],"n":%n,"p":"%n,1","v":[%n]} | JSON.MSET %k $ {"t":"%w"} %k $ {"n":%n,"g":[]}
   JSON.ARRAPPEND %k $.g "%w" | JSON.NUMINCRBY %k $.n 1 | JSON.DEL %k $.%f | JSON.MERGE %k $ {"%f":"%w"}
   SET %k x PX 50 | RENAME %k %k | COPY %k %k REPLACE | MOVE %k 1 | SUNIONSTORE %k none`.split(/ \| |\n +/);
@@ -37,7 +41,7 @@ const WRITES = `HSET %k t %w,%w g %w n %n p %n,1 v A%nAA | HSET %k t %w n %n | H
 function workload(seed) {
   const random = seeded(seed);
   const pick = (items) => items[Math.floor(random() * items.length)];
-  const choices = { w: ['cat', 'dog', 'running', 'run'], f: 'tgnpv', n: '123456789' };
+  const choices = { w: ['cat', 'dog', 'running', 'run'], f: 'tgnpv', s: 'tg', n: '123456789' };
   const fill = (_, kind) => (kind === 'k' ? `${pick('ddde')}{${pick('bc')}}${pick('1234')}` : pick(choices[kind]));
   return { argsOf: (template = pick(WRITES)) => template.replace(/%(.)/g, fill).split(' ') };
 }
@@ -109,6 +113,20 @@ test.each(seeds(12, 2))('on a primary and its replica, seed %i', (seed) => {
       matches += expectRebuilt(nodes.replica, `replica after ${name}`) + expectRebuilt(nodes.primary, `after ${name}`);
     }
   expect(matches).toBeGreaterThan(100);
+});
+
+test.each(['n', 'p', 'v'])('a hash is indexed once its invalid field %s has expired and been deleted', (field) => {
+  const { all, primary, replica } = pair(...ON, 'compat redis-8');
+  const found = () => [primary, replica].map((peer) => peer.run('FT.SEARCH', 'hashes', 'cat').includes('d1'));
+  createIndexes(primary);
+  primary.run('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
+  primary.run('HSET', 'd1', 't', 'cat', field, 'invalid');
+  primary.run('HPEXPIRE', 'd1', '10', 'FIELDS', '1', field);
+  all.advance(50);
+  expect(found()).toEqual([false, false]);
+  primary.run('DEBUG', 'SET-ACTIVE-EXPIRE', '1');
+  all.advance(500);
+  expect(found()).toEqual([true, true]);
 });
 
 test.each(seeds(12, 1))('after restore() of an embedded server, seed %i', async (seed) => {
