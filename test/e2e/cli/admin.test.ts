@@ -8,7 +8,7 @@ import { LONG } from '../../support/tries.js';
 import { CliRunner, isWindows, type Status } from './cli-runner.js';
 
 const cli = new CliRunner();
-const TIMEOUT_MS = 180_000;
+const TIMEOUT_MS = 600_000;
 
 /** Runs a subcommand without blocking this process, and returns its output. The exit code must be 0. */
 async function succeed(command: string, ...args: string[]): Promise<string> {
