@@ -28,10 +28,15 @@ function payloadsOf({ primaries: [server] }): Map<string, string> {
   const read = (...args: string[]) =>
     [ask(server, args)].map((reply) => (Buffer.isBuffer(reply) ? reply.toString('hex') : String(reply)))[0];
   const keys = ask(server, ['KEYS', '*']).map(String);
-  // A vector set has another graph after a load, and a set another order.
+  // A vector set has another graph after a load, and a set or a hash another order.
   const reads = {
     vectorset: (key) => read('VCARD', key) + read('VGETATTR', key, 'a'),
     set: (key) => read('SCARD', key),
+    hash: (key) =>
+      ask(server, ['HKEYS', key])
+        .map(String)
+        .sort()
+        .map((field) => [field, read('HGET', key, field), read('HPEXPIRETIME', key, 'FIELDS', '1', field)]),
   };
   const contentOf = (key: string) => reads[String(ask(server, ['TYPE', key]))]?.(key) ?? read('DUMP', key);
   return new Map([
@@ -49,6 +54,8 @@ test.each(some([...PROFILE_NAMES].reverse(), 9))(
     const run = (line: string) => world.source.run(line.split(' ').map((word) => LIBRARIES[word] ?? word));
     const differences = (): string[] => {
       expect(world.sim.violation).toBeNull();
+      // A server does not answer while it saves after FLUSHALL.
+      if ([world.source, world.target].some(({ primaries }) => primaries[0].isPaused)) return ['no answer'];
       const [a, b] = [world.source, world.target].map(payloadsOf);
       return [...new Set([...a.keys(), ...b.keys()])].filter((key) => a.get(key) !== b.get(key));
     };
@@ -60,7 +67,6 @@ test.each(some([...PROFILE_NAMES].reverse(), 9))(
       await world.driver.pass(8000);
       expect(differences(), `before ${sample}`).toEqual([]);
       if (run(sample) instanceof ReplyError) continue;
-      await world.driver.pass(500); // the source does not answer at once after FLUSHALL
       await world.driver.passUntil(() => differences().length === 0, 8000, 500);
       if (differences().length > 0) missed.push(`${sample}: ${differences()}`);
     }
