@@ -49,6 +49,8 @@ const PAGE_SHIFT = 9,
   SEG_PAGES = 4096,
   MAX_SEGS = 2048;
 const LARGE_MIN = 4 * 1024 * 1024;
+/** A run of this length holds any medium block. */
+const MEDIUM_PAGES = LARGE_MIN / PAGE_BYTES;
 const CLASS_RUN = 254,
   CLASS_LARGE = 255,
   CLASS_FREE = 0;
@@ -221,7 +223,8 @@ export class Arena {
    */
   canAllocate(bytes: number): boolean {
     if (this.isShort && !this.tryRecover()) return false;
-    if (bytes <= SEG_BYTES / 2 && !this.isLarge(bytes)) return true; // covered by the reserve
+    if (bytes < LARGE_MIN) return true; // covered by the reserve, or by its substitute
+    if (bytes <= SEG_BYTES / 2 && this.hasReserve && !this.isLarge(bytes)) return true;
     if (this.freeSegments - SPARE_SEGS < Math.ceil((bytes * 2) / SEG_BYTES)) return false;
     return this.pool.preallocate(roundUpToPages(bytes));
   }
@@ -251,11 +254,15 @@ export class Arena {
     this.updateShortage();
   }
 
-  /** Updates `isShort`. A segment with at least ENOUGH_PAGES free pages can substitute for the reserve segment. */
   private updateShortage(): void {
     const wasShort = this.isShort;
-    this.isShort = !this.hasReserve && !this.segFree.some((pages) => pages >= ENOUGH_PAGES);
+    this.isShort = !this.hasReserve && !this.hasSubstitute;
     if (this.isShort && !wasShort) this.onShort();
+  }
+
+  /** True if free pages can replace the reserve. They may be scattered, so one of their runs must be long. */
+  private get hasSubstitute(): boolean {
+    return this.freeRuns.find(MEDIUM_PAGES) !== 0 && this.segFree.some((pages) => pages >= ENOUGH_PAGES);
   }
 
   /** A message that explains why `isShort` is true. */
@@ -293,9 +300,10 @@ export class Arena {
     return bytes;
   }
 
-  /** Stops allocating from a shared segment, unless it has been released. */
+  /** Stops allocating from a shared segment, unless it has been released or has the run that replaces the reserve. */
   close(seg: number): void {
     if (!this.isShared(seg) || this.isClosed[seg]) return;
+    if (!this.hasReserve && segmentOfPage(this.freeRuns.find(MEDIUM_PAGES)) === seg) return;
     if (this.closed.length === 0) this.reopenAt = this.reserved * (1 + GROWTH_WHILE_CLOSED);
     this.closed.push(seg);
     this.isClosed[seg] = true;

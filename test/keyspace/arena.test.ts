@@ -185,7 +185,7 @@ describe('running out of memory', () => {
     expect(arena.alloc(20 * MIB)).not.toBe(0);
   });
 
-  test.each([[[1, 5]], [[17, 1, 5]], [[1, 17, 17]], [[40, 5]], [Array(20).fill(3)]])(
+  test.each([[[1, 5]], [[17, 1, 5]], [[1, 17, 17]], [[40, 5]], [Array(20).fill(3)], [Array(100).fill(3.25)]])(
     'an admitted command gets its blocks of %j MiB, although the limit is reached meanwhile',
     (sizes) => {
       const arena = new Arena();
@@ -195,9 +195,23 @@ describe('running out of memory', () => {
       arena.pool.canAllocate = () => false;
       for (const size of sizes) arena.alloc(size * MIB);
       expect(arena.canAllocate(bytes)).toBe(false);
-      expect(() => arena.alloc(40 * MIB)).toThrow('refused');
+      expect(() => arena.alloc(Math.max(bytes, 40 * MIB))).toThrow('refused');
     },
   );
+
+  test('at the limit, short holes are refilled, but admit no command that they cannot hold', () => {
+    const arena = new Arena();
+    const held = Array.from({ length: 1000 }, () => arena.alloc(60 * KIB));
+    arena.pool.canAllocate = () => false;
+    held.push(...fill(arena, 60 * KIB));
+    for (const [i, addr] of held.entries()) if (i % 3 !== 0) arena.free(addr);
+    arena.close(arena.sharedSegments().at(-1));
+    const refilled = fill(arena, 60 * KIB);
+    expect(refilled.length).toBeGreaterThan(100);
+    for (const addr of refilled) arena.free(addr);
+    expect(fill(arena, 500 * KIB).length).toBeGreaterThan(0);
+    expect(arena.isShort).toBe(true);
+  });
 
   test('onShort() is called when memory runs low, and the running command can still allocate', () => {
     const arena = new Arena();

@@ -79,19 +79,17 @@ export class SegmentPool {
     return this.idle.length > 0;
   }
 
-  /**
-   * Returns a segment of the standard size, using the reserve as a last resort. Returns null if the OS refuses the
-   * memory and there is no reserve.
-   */
+  /** Returns a segment of the standard size, or null if the OS refuses it and no reserve or grant is left. */
   takeSegment(): ArrayBufferLike | null {
     let memory = this.takeIdle() ?? this.allocate(SEG_BYTES);
     if (memory === null && this.preallocated !== null) {
       this.preallocated = null; // free the block preallocated for this command, then retry
       memory = this.allocate(SEG_BYTES);
     }
-    if (this.spendGrant(SEG_BYTES)) memory ??= allocateUnchecked(SEG_BYTES, true);
+    const isGranted = this.spendGrant(SEG_BYTES / 2); // blocks of an awkward size fill only half of a segment
     if (memory !== null) return memory;
-    memory = this.reserve;
+    // The reserve goes first, so that later commands are refused and cannot spend the rest of the grant.
+    memory = this.reserve ?? (isGranted ? allocateUnchecked(SEG_BYTES, true) : null);
     this.reserve = null;
     return memory;
   }
