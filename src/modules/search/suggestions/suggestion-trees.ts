@@ -39,6 +39,7 @@ const KEY_AT = 40;
 
 export const MAX_CHARACTERS = 255;
 const MAX_TEXT_BYTES = 4 * MAX_CHARACTERS;
+const PRINTABLE_ASCII = /^[ -~]*$/;
 
 const offsetOf = (block: number): number => (block & SEG_MASK) << 3;
 
@@ -47,6 +48,7 @@ const offsetOf = (block: number): number => (block & SEG_MASK) << 3;
  * replaced too, because it ends this part of a key.
  */
 export function foldedCharacters(text: string): string[] {
+  if (PRINTABLE_ASCII.test(text)) return text.toLowerCase().split('');
   return Array.from(Buffer.from(text, 'latin1').toString(), (character) => {
     if (character < '\x80') return character === '\0' ? '\x01' : character.toLowerCase();
     const folded = character === 'ı' ? character : character.toLowerCase().toUpperCase().toLowerCase();
@@ -60,7 +62,7 @@ export function isTooLong(text: string): boolean {
   );
 }
 
-const keyOf = (text: string): string => `${foldedCharacters(text).join('')}\0${text}`;
+const keyOf = (text: string, folded: readonly string[]): string => `${folded.join('')}\0${text}`;
 
 export class SuggestionTrees implements ModuleType {
   constructor(private readonly engine: Pick<Engine, 'arena' | 'hasher'>) {}
@@ -127,16 +129,20 @@ export class SuggestionTrees implements ModuleType {
   }
 
   find(r: number, text: string): number {
-    const key = keyOf(text);
+    return this.findKey(r, keyOf(text, foldedCharacters(text)));
+  }
+
+  private findKey(r: number, key: string): number {
     const node = this.seek(r, key);
     return node !== 0 && this.compare(node, key) === 0 ? node : 0;
   }
 
   /** Adds a suggestion or changes its score. An empty payload keeps the present one. */
   put(r: number, text: string, score: number, payload: Uint8Array): void {
-    const key = keyOf(text);
+    const folded = foldedCharacters(text);
+    const key = keyOf(text, folded);
     this.engine.arena.claim(payload.length);
-    const node = this.find(r, text) || this.createNode(r, key, foldedCharacters(text).length);
+    const node = this.findKey(r, key) || this.createNode(r, key, folded.length);
     this.viewOf(node).setFloat32(offsetOf(node) + SCORE * 4, score);
     this.set(r, ROOT, this.insert(this.word(r, ROOT), node, key));
     if (payload.length === 0) return;
