@@ -85,7 +85,7 @@ export class Connection<Where extends ServerAddress = Address> {
 
   private constructor(
     readonly address: Where,
-    private readonly tls: Tls | null,
+    readonly tls: Tls | null,
     {
       host = REAL_HOST,
       silenceMs = Number.POSITIVE_INFINITY,

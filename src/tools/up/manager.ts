@@ -18,9 +18,11 @@ import type { NodeLine } from '../../client/cluster-nodes.js';
 import { count, fieldOf, type Fields, keyCountsOf, parseInfo } from '../../client/info.js';
 import { commonSlots } from '../../gossip/durable/record.js';
 import type { Connection } from '../net/connection.js';
+import { acceptsConnections } from '../net/entry.js';
+import type { Tls } from '../tls/secure.js';
 import { untilReplicasListed } from './listed-replicas.js';
 import { describeGap, type Gap, gapsOf, membershipOf, replacedNodes } from './membership.js';
-import { acceptsConnections, BUS_OFFSET, LOCALHOST } from './ports.js';
+import { BUS_OFFSET, LOCALHOST } from './ports.js';
 import { formatRanges, type Shape } from '../plan.js';
 import {
   describeDispute,
@@ -239,6 +241,7 @@ async function untilAllAgree(
   progress: Progress,
 ): Promise<StartOutcome> {
   const retries = new MeetRetries(nodes);
+  const tls = nodes[0]?.connection.tls ?? null;
   const isNew = nodes.every(({ isJoining }) => isJoining);
   const startedAt = performance.now();
   let coveredAt = startedAt;
@@ -246,7 +249,7 @@ async function untilAllAgree(
     const { topology, views, unsettled } = await verdictOf(nodes);
     await forget(replacedIn(views, nodes), nodes);
     const gaps = gapsOf(views, leftIds);
-    if (gaps.length === 0 && unsettled.length === 0) gaps.push(...(await probeOutsideOwners(topology)));
+    if (gaps.length === 0 && unsettled.length === 0) gaps.push(...(await probeOutsideOwners(topology, tls)));
     const problems = [...gaps.map(describeGap), ...unsettled, ...topology.handshakes.map(describeDispute)];
     if (problems.length === 0) return { topology, problems };
     const now = performance.now();
@@ -264,12 +267,12 @@ async function untilAllAgree(
   }
 }
 
-/** While its first attempt to connect hangs, a node lists a peer as connected, and has not pinged it yet. */
-async function probeOutsideOwners(topology: Topology): Promise<Gap[]> {
+/** While its first connection or TLS handshake hangs, a node lists a peer as connected, and has not pinged it yet. */
+async function probeOutsideOwners(topology: Topology, tls: Tls | null): Promise<Gap[]> {
   const uncovered = uncoveredSlots(topology);
   const probes = topology.unqueried.map(async (owner): Promise<Gap[]> => {
     const slots = commonSlots(uncovered, owner.slots);
-    if (slots.length === 0 || (await acceptsConnections(owner.busPort, owner.host))) return [];
+    if (slots.length === 0 || (await acceptsConnections({ host: owner.host, port: owner.busPort }, tls))) return [];
     return [{ why: 'owner-unreachable', slots, owner }];
   });
   return (await Promise.all(probes)).flat();

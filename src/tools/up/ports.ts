@@ -94,17 +94,14 @@ export async function portIsFree(port: number): Promise<boolean> {
   return process.platform !== 'darwin' || !(await acceptsConnections(port));
 }
 
-const CONNECT_TIMEOUT_MS = 3_000;
-
-export function acceptsConnections(port: number, host = LOCALHOST): Promise<boolean> {
+export function acceptsConnections(port: number): Promise<boolean> {
   return new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: CONNECT_TIMEOUT_MS });
+    const socket = connect({ host: LOCALHOST, port });
     const done = (isAccepted: boolean) => {
       socket.destroy();
       resolve(isAccepted);
     };
     socket.once('connect', () => done(true));
     socket.once('error', () => done(false));
-    socket.once('timeout', () => done(false));
   });
 }
