@@ -19,7 +19,7 @@
  * (memory/segment-pool.ts).
  *
  * Allocation fails when the OS refuses memory or no segment number is left. A command must not fail half-way, so one
- * segment is kept in reserve. While there is no reserve, `isShort` is true and commands that allocate are refused
+ * segment is kept in reserve. While there is no reserve, a command is refused unless free pages can hold its request
  * (node/memory.ts). Call `canAllocate` before allocating more than the reserve; otherwise `OutOfMemoryError` is thrown.
  *
  * Compaction (compaction/compactor.ts) closes sparse segments. The slabs and free runs of a closed segment are in no
@@ -49,8 +49,6 @@ const PAGE_SHIFT = 9,
   SEG_PAGES = 4096,
   MAX_SEGS = 2048;
 const LARGE_MIN = 4 * 1024 * 1024;
-/** A run of this length holds any medium block. */
-const MEDIUM_PAGES = LARGE_MIN / PAGE_BYTES;
 const CLASS_RUN = 254,
   CLASS_LARGE = 255,
   CLASS_FREE = 0;
@@ -90,12 +88,11 @@ export class Arena {
    */
   used = 0;
   reserved = 0;
-  /**
-   * True while commands that allocate must be refused. `onShort` is called when this flag becomes true. `tryRecover`
-   * clears the flag once memory is available again.
-   */
+  /** True while commands that allocate must be refused. `tryRecover` clears it once memory is available again. */
   isShort = false;
-  onShort: () => void = () => {};
+  /** While this is false, every command must pass `canAllocate`. It is also true until a reserve is first needed. */
+  hasReserve = true;
+  onReserveLost: () => void = () => {};
   /** Called once by the next `reset`, for owners of other memory that they have added to `used` and `reserved`. */
   readonly resetListeners: (() => void)[] = [];
   /** The maximum number of segments. Tests set a lower limit. */
@@ -120,7 +117,6 @@ export class Arena {
   private reopenAt = 0; // the value of `reserved` from which closed segments are reopened
   private unusedSegs: number[] = [];
   readonly pool = new SegmentPool();
-  private hasReserve = true; // also true until a reserve is first needed
   private reservedWhenRefused = 0;
   private shortCount = 0;
 
@@ -222,11 +218,17 @@ export class Arena {
    * Returns true if a command may allocate `bytes`, in blocks of any size. The guarantee holds until the next `trim`.
    */
   canAllocate(bytes: number): boolean {
-    if (this.isShort && !this.tryRecover()) return false;
-    if (bytes < LARGE_MIN) return true; // covered by the reserve, or by its substitute
-    if (bytes <= SEG_BYTES / 2 && this.hasReserve && !this.isLarge(bytes)) return true;
+    if (!this.hasReserve && !this.tryRecover()) return false;
+    if (bytes <= SEG_BYTES / 2 && !this.isLarge(bytes)) return this.hasReserve || this.hasFreeRun(bytes);
     if (this.freeSegments - SPARE_SEGS < Math.ceil((bytes * 2) / SEG_BYTES)) return false;
     return this.pool.preallocate(roundUpToPages(bytes));
+  }
+
+  /** The free pages that substitute for the reserve may be scattered. */
+  private hasFreeRun(bytes: number): boolean {
+    const pages = Math.ceil(bytes / PAGE_BYTES);
+    while (this.reopensFor(pages));
+    return this.freeRuns.find(pages) !== 0;
   }
 
   /**
@@ -248,21 +250,17 @@ export class Arena {
   }
 
   private refillReserve(): void {
+    const hadReserve = this.hasReserve;
     const hasReserve = this.pool.ensureReserve();
     if (!hasReserve) this.reservedWhenRefused = this.reserved;
     this.hasReserve = hasReserve && this.freeSegments >= SPARE_SEGS;
     this.updateShortage();
+    if (hadReserve && !this.hasReserve) this.onReserveLost();
   }
 
+  /** Updates `isShort`. A segment with at least ENOUGH_PAGES free pages can substitute for the reserve segment. */
   private updateShortage(): void {
-    const wasShort = this.isShort;
-    this.isShort = !this.hasReserve && !this.hasSubstitute;
-    if (this.isShort && !wasShort) this.onShort();
-  }
-
-  /** True if free pages can replace the reserve. They may be scattered, so one of their runs must be long. */
-  private get hasSubstitute(): boolean {
-    return this.freeRuns.find(MEDIUM_PAGES) !== 0 && this.segFree.some((pages) => pages >= ENOUGH_PAGES);
+    this.isShort = !this.hasReserve && !this.segFree.some((pages) => pages >= ENOUGH_PAGES);
   }
 
   /** A message that explains why `isShort` is true. */
@@ -300,10 +298,9 @@ export class Arena {
     return bytes;
   }
 
-  /** Stops allocating from a shared segment, unless it has been released or has the run that replaces the reserve. */
+  /** Stops allocating from a shared segment, unless it has been released. */
   close(seg: number): void {
     if (!this.isShared(seg) || this.isClosed[seg]) return;
-    if (!this.hasReserve && segmentOfPage(this.freeRuns.find(MEDIUM_PAGES)) === seg) return;
     if (this.closed.length === 0) this.reopenAt = this.reserved * (1 + GROWTH_WHILE_CLOSED);
     this.closed.push(seg);
     this.isClosed[seg] = true;
@@ -508,7 +505,7 @@ export class Arena {
   /** Releases pooled memory that has been unused since the previous call. Called periodically. */
   trim(): void {
     this.pool.trim(this.isNearlyEmpty);
-    if (this.isShort) this.refillReserve();
+    if (!this.hasReserve) this.refillReserve();
   }
 
   private get isNearlyEmpty(): boolean {

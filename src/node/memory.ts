@@ -108,7 +108,7 @@ export class Memory {
     );
     engine.usageClock.random = engine.random;
     engine.lazyFree.onWork = () => this.freeSoon();
-    engine.arena.onShort = () => this.updateCheck();
+    engine.arena.onReserveLost = () => this.updateCheck();
     const { canAllocate, heap } = host.process;
     if (heap !== undefined) engine.heapLimitBytes = heap.limitBytes;
     if (canAllocate !== undefined) engine.arena.pool.canAllocate = (bytes) => canAllocate(bytes + BUFFER_BYTES);
@@ -308,7 +308,7 @@ export class Memory {
 
   /** Enables the memory check before commands while `maxmemory` is set, memory is low, or a large request is served. */
   private updateCheck(): void {
-    this.onCheckChange(this.config.maxmemory > 0 || this.hasLargeRequest || this.engine.arena.isShort);
+    this.onCheckChange(this.config.maxmemory > 0 || this.hasLargeRequest || !this.engine.arena.hasReserve);
   }
 
   /** Called before and after a large request is served. */

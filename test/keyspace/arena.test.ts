@@ -210,18 +210,18 @@ describe('running out of memory', () => {
     expect(refilled.length).toBeGreaterThan(100);
     for (const addr of refilled) arena.free(addr);
     expect(fill(arena, 500 * KIB).length).toBeGreaterThan(0);
-    expect(arena.isShort).toBe(true);
+    expect(fill(arena, 60 * KIB).length).toBeGreaterThan(100);
   });
 
-  test('onShort() is called when memory runs low, and the running command can still allocate', () => {
+  test('onReserveLost() is called when memory runs low, and the running command can still allocate', () => {
     const arena = new Arena();
     arena.alloc(2 * MIB);
     const notified: boolean[] = [];
-    arena.onShort = () => void notified.push(arena.isShort);
+    arena.onReserveLost = () => void notified.push(arena.hasReserve);
     arena.pool.canAllocate = () => false;
     const held: number[] = [];
     while (!arena.isShort) held.push(arena.alloc(MIB));
-    expect([notified, arena.canAllocate(1)]).toEqual([[true], false]);
+    expect([notified, arena.canAllocate(1)]).toEqual([[false], false]);
     for (let i = 0; i < 6; i++) held.push(arena.alloc(MIB));
     for (const addr of held) arena.free(addr);
     expect([arena.canAllocate(1), arena.isShort]).toEqual([true, false]);
