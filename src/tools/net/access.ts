@@ -52,6 +52,13 @@ export async function open(address: Address, tls: Tls | null): Promise<Connectio
   return (await usesPlaintext(address)) ? SPEAKS_NO_TLS : found;
 }
 
+export async function acceptsConnections(address: Address, tls: Tls | null): Promise<boolean> {
+  const opened = await open(address, tls);
+  if (!(opened instanceof Connection)) return opened.kind !== 'unreachable';
+  opened.close();
+  return true;
+}
+
 const ASKS_FOR_TLS: AccessFailure = { kind: 'insecure', why: 'asks for TLS' };
 const SPEAKS_NO_TLS: AccessFailure = { kind: 'insecure', why: 'speaks no TLS' };
 

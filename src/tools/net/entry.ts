@@ -2,20 +2,11 @@
 import { type Address, formatAddress, resolveLoopback } from '../../client/address.js';
 import { ReplyError } from '../../resp/reply-reader.js';
 import { openServer } from '../admin/survey.js';
-import type { Tls } from '../tls/secure.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
-import { type Endpoint, open, REPLY_TIMEOUT_MS } from './access.js';
-import { Connection } from './connection.js';
+import { acceptsConnections, type Endpoint, REPLY_TIMEOUT_MS } from './access.js';
 import type { Location } from './deployment.js';
 import { withoutArguments } from './errors.js';
-
-export async function acceptsConnections(address: Address, tls: Tls | null): Promise<boolean> {
-  const opened = await open(address, tls);
-  if (!(opened instanceof Connection)) return opened.kind !== 'unreachable';
-  opened.close();
-  return true;
-}
 
 /** Returns the first listed server or sentinel that is reachable. The last is left for the caller to try. */
 async function firstReachable({ addresses, credentials, sentinel }: Location): Promise<Endpoint> {

@@ -18,7 +18,7 @@ import type { NodeLine } from '../../client/cluster-nodes.js';
 import { count, fieldOf, type Fields, keyCountsOf, parseInfo } from '../../client/info.js';
 import { commonSlots } from '../../gossip/durable/record.js';
 import type { Connection } from '../net/connection.js';
-import { acceptsConnections } from '../net/entry.js';
+import { acceptsConnections } from '../net/access.js';
 import type { Tls } from '../tls/secure.js';
 import { untilReplicasListed } from './listed-replicas.js';
 import { describeGap, type Gap, gapsOf, membershipOf, replacedNodes } from './membership.js';
