@@ -39,7 +39,6 @@ const KEY_AT = 40;
 
 export const MAX_CHARACTERS = 255;
 const MAX_TEXT_BYTES = 4 * MAX_CHARACTERS;
-const PRINTABLE_ASCII = /^[ -~]*$/;
 
 const offsetOf = (block: number): number => (block & SEG_MASK) << 3;
 
@@ -48,7 +47,8 @@ const offsetOf = (block: number): number => (block & SEG_MASK) << 3;
  * replaced too, because it ends this part of a key.
  */
 export function foldedCharacters(text: string): string[] {
-  if (PRINTABLE_ASCII.test(text)) return text.toLowerCase().split('');
+  const isAscii = Buffer.byteLength(text) === text.length;
+  if (isAscii && !text.includes('\0')) return text.toLowerCase().split('');
   return Array.from(Buffer.from(text, 'latin1').toString(), (character) => {
     if (character < '\x80') return character === '\0' ? '\x01' : character.toLowerCase();
     const folded = character === 'ı' ? character : character.toLowerCase().toUpperCase().toLowerCase();
