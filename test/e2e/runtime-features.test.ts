@@ -33,7 +33,12 @@ async function start(program: string[], config = {}) {
 }
 
 const node = (...flags: string[]): string[] => [process.execPath, ...flags, SEXTET_SERVER];
-const limited = (): string[] => ['sh', '-c', 'ulimit -v 6000000; exec "$@"', 'sh', ...node()];
+const LIMIT = ['-c', 'ulimit -v 6000000; exec "$@"', 'sh'];
+const limited = (): string[] => ['sh', ...LIMIT, ...node()];
+
+/** Recent versions of Node.js reserve less address space for WebAssembly under a limit. */
+const limitStopsWebAssembly = (): boolean =>
+  spawnSync('sh', [...LIMIT, process.execPath, '-e', 'new WebAssembly.Memory({ initial: 1 })']).status !== 0;
 
 const RUNTIMES = [
   {
@@ -53,7 +58,7 @@ const RUNTIMES = [
   {
     name: 'ulimit -v',
     program: limited,
-    exists: process.platform === 'linux',
+    exists: process.platform === 'linux' && limitStopsWebAssembly(),
     error: /ulimit -v/,
     writes: [VADD, VECTOR_INDEX, GERMAN_INDEX],
   },
