@@ -23,6 +23,8 @@ const { values: options } = parseArgs({
 const SIZE = Number(options.size);
 const HEAP_BYTES = Number(options.heap) * 2 ** 20;
 const BATCH = 1000;
+/** Only ends a hang. An RDB file pads each time series to 4 KiB, so reloading them all takes minutes. */
+const REPLY_TIMEOUT_MS = 900_000;
 
 // In these tables `[…]` is repeated, `#` is a counter, `@` is the size, and `_` is a space inside an argument.
 // `^` is a real at sign, and `\` a real underscore.
@@ -266,6 +268,7 @@ for (const [title, run, flags = []] of sliceOf(chosen, options)) {
   const server = await startServer({
     command: [process.execPath, `--max-old-space-size=${options.heap}`, SEXTET_SERVER, '{conf}', ...flags],
     config: { maxmemory: '1gb', 'enable-debug-command': 'yes' },
+    client: { timeoutMs: REPLY_TIMEOUT_MS },
   });
   try {
     const outcome = await run(server);
