@@ -3,13 +3,14 @@
  * The platform is `darwin`, /proc is missing, little memory is free, and open() locks with O_EXLOCK.
  * Other programs, such as ps and lsof, remain those of Linux.
  */
-const { spawnSync } = require('node:child_process');
+const childProcess = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
 
 /** These choose native code by the platform, so they must see the real one. */
 const NATIVE = /^node:|node_modules\/@?(esbuild|rolldown|rollup|lightningcss|biomejs|typescript|tsx|vite)\//;
 const O_EXLOCK = 0x20;
+const { spawn, spawnSync } = childProcess;
 const realPlatform = process.platform;
 
 function platform() {
@@ -45,6 +46,13 @@ fs.openSync = (path, flags, mode) => {
   if (spawnSync('flock', ['-x', '-n', '3'], { stdio: ['ignore', 'ignore', 'ignore', file] }).status === 0) return file;
   fs.closeSync(file);
   throw Object.assign(new Error(`EAGAIN: resource temporarily unavailable, open '${path}'`), { code: 'EAGAIN' });
+};
+
+// The development server is started without NODE_OPTIONS, but must see the same platform as its users.
+childProcess.spawn = (program, args, options) => {
+  const isCleared = options?.env && options.env.NODE_OPTIONS === undefined;
+  const env = { ...options?.env, NODE_OPTIONS: `--require ${JSON.stringify(__filename)}` };
+  return spawn(program, args, isCleared ? { ...options, env } : options);
 };
 
 require('node:module').syncBuiltinESMExports();

@@ -53,7 +53,7 @@ function write(dir, name) {
 
 function enterProject() {
   process.chdir(mkdtempSync(join(temp, 'project-')));
-  write('.', 'package.json');
+  writeFileSync('package.json', '{}');
   mkdirSync('src');
 }
 

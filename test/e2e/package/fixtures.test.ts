@@ -3,7 +3,16 @@
  * Jest is not a dependency, so Vitest with `--globals` runs the `sextet/jest` tests.
  * The real Jest and Mocha run in test/conformance/runners.
  */
-import { copyFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -74,7 +83,7 @@ let parentDir = '';
 let project = '';
 
 beforeAll(() => {
-  parentDir = mkdtempSync(join(tmpdir(), 'sextet-fixtures-'));
+  parentDir = realpathSync(mkdtempSync(join(tmpdir(), 'sextet-fixtures-')));
   project = projectWithSextet(parentDir);
   for (const name of ['vitest', 'ioredis', 'redis'])
     symlinkSync(join(ROOT, 'node_modules', name), join(project, 'node_modules', name), 'junction');
