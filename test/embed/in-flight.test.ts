@@ -17,8 +17,10 @@ async function withSlowLoopback(start) {
   const client = new Redis((target.nodes?.[0] ?? target).port, { retryStrategy: () => null });
   await client.ping();
   const { write } = Socket.prototype;
-  const spy = vi.spyOn(Socket.prototype, 'write').mockImplementation(function (...args) {
-    setTimeout(() => this.writable && write.apply(this, args), DELAY_MS);
+  const spy = vi.spyOn(Socket.prototype, 'write').mockImplementation(function (data, ...rest) {
+    // The kernel copies the bytes of a write that it accepts, so the server reuses its buffer at once.
+    const copy = typeof data === 'string' ? data : Buffer.from(data);
+    setTimeout(() => this.writable && write.call(this, copy, ...rest), DELAY_MS);
     return true;
   });
   onTestFinished(async () => {
