@@ -7,6 +7,7 @@
 import { describe, expect, test } from 'vitest';
 import { ReplyError } from '../../src/resp/reply-reader.js';
 import { SimConnection } from '../../src/sim/clients/connection.js';
+import { LostSlotsWatcher } from '../../src/sim/invariants/slots.js';
 import { CONF } from '../../src/sim/setting.js';
 import { addMachines, agree, formCluster } from '../../src/sim/simulation/formation.js';
 import type { Machine } from '../../src/sim/simulation/machine.js';
@@ -368,10 +369,12 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
       openSlot(run);
       target.command('CLUSTER', 'SETSLOT', '3300', 'STABLE');
       sim.pass(200);
+      sim.watchers.push(new LostSlotsWatcher(sim));
       target.disk.freeBytes = 0;
       expect(restart()).toBe(1);
       target.disk.freeBytes = null;
       expect(restart()).toBe(0);
+      expect(sim.violation).toBeNull();
       const [file] = [...target.disk.paths()].join(' ').match(/unowned-keys-\S+/);
       target.conf = [...target.conf, 'appendonly no', 'compat redis-7.0', `dbfilename ${file}`];
       expect(restart()).toBe(1);

@@ -76,8 +76,12 @@ export class LostSlotsWatcher implements Watcher {
   constructor(private readonly sim: Simulation) {}
 
   stepped(machine: Machine, _event: Event, effects: readonly Effect[]): void {
-    for (const effect of effects)
-      if (effect.kind === 'SlotsLost') this.lost.set(machine, [...(this.lost.get(machine) ?? []), ...effect.slots]);
+    for (const effect of effects) {
+      if (effect.kind !== 'SlotsLost') continue;
+      // Keys that cannot be saved first must stay. Invariant 47 reports them unless the save has really failed.
+      if (effect.needsBackup && machine.disk.lacksSpace) continue;
+      this.lost.set(machine, [...(this.lost.get(machine) ?? []), ...effect.slots]);
+    }
   }
 
   died(machine: Machine): void {
