@@ -35,7 +35,7 @@ export const SUITES = {
   },
 };
 
-/** Races in a test's setup that its maintainers have fixed in a later version. A fix never changes an assertion. */
+/** Races in a test's setup that a later version of the test has fixed. A fix never changes an assertion. */
 const SETUP_FIXES = [
   {
     // The first of three takeovers restores the majority. Another replica can then win an election before its own
@@ -44,6 +44,14 @@ const SETUP_FIXES = [
     file: 'unit/cluster/manual-takeover.tcl',
     from: 'cluster-replica-no-failover no',
     to: 'cluster-replica-no-failover yes',
+  },
+  {
+    // Without channels, the helper reads no reply, so the query on another connection can run first. Valkey's version
+    // of the test waits for the reply.
+    profile: 'redis-8',
+    file: 'cluster/tests/26-pubsubshard.tcl',
+    from: 'set channel_list ',
+    to: '$subscribeclient read; set channel_list ',
   },
 ];
 
