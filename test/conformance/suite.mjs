@@ -1,7 +1,7 @@
 /**
  * Fetches Redis' official test suite on demand. The suite is not part of this repository.
  *
- *    .suite/redis-7.0.15/tests        from Debian's source package, with HARNESS_CHANGES applied
+ *    .suite/redis-7.0.15/tests        from Debian's source package, with HARNESS_CHANGES and setup-fixes.mjs applied
  *    .suite/worker-0/tests/…          symlinks to the above, and a private `tmp`
  *    .suite/worker-0/src/redis-cli …  symlinks to Debian's binaries
  *
@@ -15,6 +15,7 @@ import { fetchSource, Missing, needPrograms, pathOf } from '../../scripts/apt.mj
 import { exclusively } from '../../scripts/exclusive.mjs';
 import { fetchDebianFile } from '../support/debian-snapshot.mjs';
 import { PROJECT } from '../support/programs.mjs';
+import { setupFixesOf } from './setup-fixes.mjs';
 
 const SUITE = join(PROJECT, '.suite');
 const UPSTREAM = 'redis-7.0.15';
@@ -115,11 +116,12 @@ export function getSuite() {
 function unpack() {
   const tests = join(SUITE, UPSTREAM, 'tests');
   const done = join(SUITE, UPSTREAM, '.ready');
-  const changes = JSON.stringify(HARNESS_CHANGES);
+  const patches = [...HARNESS_CHANGES, ...setupFixesOf('redis-7.0')];
+  const changes = JSON.stringify(patches);
   if (existsSync(done) && readFileSync(done, 'utf8') === changes) return tests;
   rmSync(join(SUITE, UPSTREAM), { recursive: true, force: true });
   unpackSource();
-  for (const { file, from, to } of HARNESS_CHANGES) replaceOnce(join(tests, file), from, to);
+  for (const { file, from, to } of patches) replaceOnce(join(tests, file), from, to);
   writeFileSync(done, changes);
   return tests;
 }

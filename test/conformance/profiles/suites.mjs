@@ -9,6 +9,7 @@ import { Missing, needPrograms } from '../../../scripts/apt.mjs';
 import { exclusively } from '../../../scripts/exclusive.mjs';
 import { fetchDebianFile, hasChecksum } from '../../support/debian-snapshot.mjs';
 import { PROJECT, serverCommand } from '../../support/programs.mjs';
+import { setupFixesOf } from '../setup-fixes.mjs';
 import { HARNESS_CHANGES, isIncluded, replaceOnce } from '../suite.mjs';
 
 const ROOT = join(PROJECT, '.suite');
@@ -35,26 +36,6 @@ export const SUITES = {
   },
 };
 
-/** Races in a test's setup that a later version of the test has fixed. A fix never changes an assertion. */
-const SETUP_FIXES = [
-  {
-    // The first of three takeovers restores the majority. Another replica can then win an election before its own
-    // TAKEOVER arrives, and refuses the command. See https://github.com/valkey-io/valkey/pull/3826.
-    profile: 'valkey-9',
-    file: 'unit/cluster/manual-takeover.tcl',
-    from: 'cluster-replica-no-failover no',
-    to: 'cluster-replica-no-failover yes',
-  },
-  {
-    // Without channels, the helper reads no reply, so the query on another connection can run first. Valkey's version
-    // of the test waits for the reply.
-    profile: 'redis-8',
-    file: 'cluster/tests/26-pubsubshard.tcl',
-    from: 'set channel_list ',
-    to: '$subscribeclient read; set channel_list ',
-  },
-];
-
 /** Returns the path of the verified source archive of a row of SUITES. */
 export function getArchive(suite) {
   const { name, version, variable, sha256 } = suite;
@@ -80,7 +61,7 @@ function unpack(profile) {
   const directory = `${suite.name}-${suite.version}`;
   const tests = join(ROOT, directory, 'tests');
   const done = join(ROOT, directory, '.ready');
-  const patches = [...HARNESS_CHANGES, ...SETUP_FIXES.filter((fix) => fix.profile === profile)];
+  const patches = [...HARNESS_CHANGES, ...setupFixesOf(profile)];
   const changes = JSON.stringify(patches);
   if (existsSync(done) && readFileSync(done, 'utf8') === changes) return tests;
   const archive = getArchive(suite);
