@@ -372,9 +372,8 @@ describe.each(['valkey-9', 'redis-8'])('%s', (profile) => {
       sim.watchers.push(new LostSlotsWatcher(sim));
       target.disk.freeBytes = 0;
       expect(restart()).toBe(1);
-      target.disk.freeBytes = null;
-      expect(restart()).toBe(0);
-      expect(sim.violation).toBeNull();
+      target.disk.freeBytes = 1_000_000;
+      expect([restart(), sim.violation]).toEqual([0, null]);
       const [file] = [...target.disk.paths()].join(' ').match(/unowned-keys-\S+/);
       target.conf = [...target.conf, 'appendonly no', 'compat redis-7.0', `dbfilename ${file}`];
       expect(restart()).toBe(1);

@@ -76,12 +76,13 @@ export class LostSlotsWatcher implements Watcher {
   constructor(private readonly sim: Simulation) {}
 
   stepped(machine: Machine, _event: Event, effects: readonly Effect[]): void {
-    for (const effect of effects) {
-      if (effect.kind !== 'SlotsLost') continue;
-      // Keys that cannot be saved first must stay. Invariant 47 reports them unless the save has really failed.
-      if (effect.needsBackup && machine.disk.lacksSpace) continue;
-      this.lost.set(machine, [...(this.lost.get(machine) ?? []), ...effect.slots]);
-    }
+    for (const effect of effects)
+      if (effect.kind === 'SlotsLost') this.lost.set(machine, [...(this.lost.get(machine) ?? []), ...effect.slots]);
+  }
+
+  /** At startup, a node deletes keys only after it has saved them, which a full disk can prevent. */
+  logged(machine: Machine, _level: unknown, text: string): void {
+    if (machine.disk.lacksSpace && text.startsWith('Keeping these keys')) this.lost.delete(machine);
   }
 
   died(machine: Machine): void {
