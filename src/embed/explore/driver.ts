@@ -36,7 +36,7 @@ export const FUNCTION_WORDING = {
   allFaults: "set faults to 'all'",
   ifNoCommand:
     'Connect its client to this server or cluster, and wait for the replies. ' +
-    'Handshakes and calls of command() do not count.',
+    'Handshakes and calls of command() do not count, and requests through a relay count only inside together().',
   ifTooLong: 'Write its data before the call.',
   ifUnstable: 'Create its clients and other state inside it, and close them there.',
 } as const;

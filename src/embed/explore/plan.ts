@@ -102,7 +102,7 @@ export class Plan {
     const all = baseline.commands.flatMap((each, i) =>
       injector.appliesTo(each) ? { fault, at: i + 1, injector } : [],
     );
-    if (injector.injectAtStart !== undefined) all.unshift({ fault, at: 0, injector });
+    if (injector.injectAtStart !== undefined && baseline.count > 0) all.unshift({ fault, at: 0, injector });
     const cases = all.filter(({ at }) => only === null || at === only.at);
     if (all.length === 0) this.notes.push(`'${fault}' applies to none of the commands.`);
     else if (cases.length === 0) this.notes.push(`There is no case ${nameOf(only!)}, only ${listCases(all)}.`);

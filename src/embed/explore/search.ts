@@ -55,6 +55,7 @@ class Search {
   private difference: string | null = null;
   private firstRunNote: string | null = null;
   private baseline = new Run(null);
+  private actorRequests = 0;
   private readonly lateWork = new LateWork();
   private readonly plan: Plan;
   private readonly runner: Runner;
@@ -183,6 +184,7 @@ class Search {
     const first = await this.checkedRun('');
     const second = await this.checkedRun(' in its second run');
     this.baseline = second.run;
+    this.actorRequests = second.actors.commandCount;
     this.target.pinScripts();
     // A worker's start reaches into the first run. The search over schedules compares the steps instead.
     if (second.actors.scheduler.workers.length > 0) return [first, second];
@@ -212,7 +214,7 @@ class Search {
     if (checkThrown !== null) throw errorWith(`The check of ${tool} fails without a fault${when}:`, checkThrown);
     if (actors.actorCount > 0 && actors.commandCount === 0)
       throw searchError(`${tool} injected no fault, because each actor sent no command${when}. ${ifNoCommand}`);
-    if (run.count === 0)
+    if (run.count === 0 && actors.commandCount === 0)
       throw searchError(`${tool} injected no fault, because the ${subject} sent no command${when}. ${ifNoCommand}`);
     const { maxCommands = MAX_COMMANDS } = this.driver;
     if (run.count > maxCommands)
@@ -297,7 +299,11 @@ class Search {
     const notes = [...this.plan.notes, ...this.notes, ...this.schedules.notes, ...verdicts.notes, ...warnings];
     const [commands, cases] = [this.baseline.count, verdicts.count];
     if (cases === 0) throw searchError(withNotes(`${tool} injected no fault.`, notes));
-    const scope = `${counted(cases, 'case', 'cases')} over ${counted(commands, 'command', 'commands')}`;
+    const requests =
+      commands > 0
+        ? counted(commands, 'command', 'commands')
+        : counted(this.actorRequests, 'relayed request', 'relayed requests');
+    const scope = `${counted(cases, 'case', 'cases')} over ${requests}`;
     const heading = `${tool} ran ${scope}, and ${verdicts.tally}`;
     const extent = this.schedules.extent && `\n${this.schedules.extent}`;
     if (verdicts.failures.length > 0) throw verdicts.error(`${heading}.${extent}`, notes);

@@ -63,6 +63,21 @@ test('work that continues after an actor has returned is ordered and awaited', a
   expect((await explore(server, run, PATIENT)).text).toContain('was complete');
 });
 
+test('actors that use only the database are raced', async () => {
+  const server = await newServer();
+  const { query } = await newShop(server);
+  const append = async () => query(`${await query('?')}+`);
+  const appending = (count: number) => async (context: ExploreContext) => {
+    await query('n');
+    await context.together(...Array(count).fill(append));
+    assert.equal(await query('?'), `n${'+'.repeat(count)}`);
+  };
+  expect(await firstFailure(explore(server, appending(2), PATIENT))).toBe('race@3B');
+  const { text } = await explore(server, appending(1), { ...PATIENT, faults: 'all', accept: ['crash'] });
+  expect(text).toMatch(/over 2 relayed requests.*\nThe search was complete/);
+  await expect(explore(server, append, PATIENT)).rejects.toThrow('only inside together()');
+});
+
 test('the summary names a relay that the application has bypassed', async () => {
   const server = await newServer();
   const { direct, fill } = await newShop(server);
