@@ -279,6 +279,7 @@ export const PARTS = [
   part('relay', 'races in an Express application, and drivers of Postgres and MariaDB', js('relay/run.mjs'), {
     ci: ['--only races', '--only fixes,postgres,mariadb --cases 1'],
   }),
+  part('verdicts', 'the verdicts of explore() on broken and fixed programs, also under load', js('verdicts/run.mjs')),
   part('explore-processes', 'exec --explore, and searches that a runner ends', js('explore/processes/run.mjs'), {
     ci: ['--only node'],
   }),

@@ -160,7 +160,7 @@ class _Search:
         return self._reply.get("position")
 
     def advance(self, failure: dict[str, Any] | None) -> None:
-        self._reply = self._ask("next", failure)
+        self._reply = self._ask("next", failure, sorted(self._warnings))
 
     def attempt(self, *, is_async: bool) -> Attempt:
         limits = self._seconds, self._reply["faultMs"] / 1000
@@ -171,14 +171,19 @@ class _Search:
 
     def conclude(self) -> ExploreSummary:
         __tracebackhide__ = True
-        result, errors = self._reply, self._errors
+        result = self._reply
         if "summary" not in result:
-            error = SextetError("\nNote: ".join([result["message"], *self._warnings]), result["code"])
-            error.failures = [FailedCase(each["case"], errors[each["error"]["index"]]) for each in result["failures"]]
-            raise error from (errors[result["cause"]["index"]] if "cause" in result else None)
-        for warning in [*result["warnings"], *self._warnings]:
+            notes = [each for each in self._warnings if each not in result["message"]]
+            error = SextetError("\nNote: ".join([result["message"], *notes]), result["code"])
+            error.failures = [FailedCase(each["case"], self._error(each["error"])) for each in result["failures"]]
+            raise error from (self._error(result["cause"]) if "cause" in result else None)
+        for warning in result["warnings"]:
             warnings.warn(warning, stacklevel=3)
         return ExploreSummary(**result["summary"])
+
+    def _error(self, remote: dict[str, Any]) -> BaseException:
+        """A failure without an index comes from the search itself, such as a lost TTL."""
+        return self._errors[remote["index"]] if "index" in remote else AssertionError(remote["message"])
 
     def close(self) -> None:
         self._ask("close")

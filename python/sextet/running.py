@@ -120,15 +120,22 @@ class Attempt:
             raise
         except fails_run as error:
             self._errors.append(error)
-            frame = traceback.extract_tb(error.__traceback__)[-1]
             is_assertion = _is_assertion(error)
             self.failure = {
                 "index": index,
                 "message": f"{type(error).__name__}: {error}",
                 "kind": "assertion" if is_assertion else "error",
-                "site": f"{frame.filename}:{frame.lineno}",
+                "site": _site_of(error),
                 "isAllowed": not is_assertion and bool(self._allows(error)),
             }
+
+
+def _site_of(error: BaseException) -> str:
+    """Skips the frames of assertEqual() and pytest.fail(), which are the same for all assertions."""
+    frames = list(traceback.walk_tb(error.__traceback__))
+    own = [each for each in frames if not each[0].f_globals.get("__name__", "").startswith(("unittest.", "_pytest."))]
+    frame, line = own[-1]
+    return f"{frame.f_code.co_filename}:{line}"
 
 
 def _is_assertion(error: BaseException) -> bool:

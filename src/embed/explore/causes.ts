@@ -74,6 +74,16 @@ export function outcomeOf({ thrown: { kind, error }, isFromCheck, wentOn }: Fail
   return isFromCheck ? 'assertion' : 'error';
 }
 
+/** Returns what has failed a run, unless `mayFail` allows it. */
+export function failureOf({ thrown, checkThrown }: Record<'thrown' | 'checkThrown', Thrown | null>): Thrown | null {
+  return checkThrown ?? (thrown?.isAllowed ? null : thrown);
+}
+
+/** Equal for failures that differ only in IDs and times. */
+export function fingerprintOf({ kind, site, error }: Thrown): string {
+  return [kind, site, errorLines(error).join('\n').replace(VARYING, '#')].join('\n');
+}
+
 /** Small numbers stay, because a balance of 40 and one of 100 come from different bugs. */
 function causeOf(failure: Failure): string {
   const { error, site } = failure.thrown;

@@ -12,6 +12,8 @@ export interface Thrown {
   readonly site?: string | undefined;
   /** True if the option `mayFail` covers the error. */
   readonly isAllowed?: boolean;
+  /** True if the search has found the fault itself, without an assertion of the test. */
+  readonly isBuiltIn?: boolean;
   /** Set if the function is still running. Waits a little, and resolves with true if it has ended. */
   readonly hasEnded?: () => Promise<boolean>;
 }

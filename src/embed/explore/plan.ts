@@ -35,6 +35,8 @@ export const PLAN_RULES: Rules<PlanOptions> = {
 export class Plan {
   /** What the search leaves out, for the summary. */
   readonly notes: string[] = [];
+  /** The notes about faults that the options name, but that have no case. */
+  readonly gaps: string[] = [];
   /** The faults that the target allows, but that the options do not select. Empty for a replay. */
   readonly untried: Fault[] = [];
   /** The faults for the actors of `together`, and the schedule that `only` names. */
@@ -104,7 +106,8 @@ export class Plan {
     );
     if (injector.injectAtStart !== undefined && baseline.count > 0) all.unshift({ fault, at: 0, injector });
     const cases = all.filter(({ at }) => only === null || at === only.at);
-    if (all.length === 0) this.notes.push(`'${fault}' applies to none of the commands.`);
+    if (all.length === 0)
+      (this.named === null ? this.notes : this.gaps).push(`'${fault}' applies to none of the commands.`);
     else if (cases.length === 0) this.notes.push(`There is no case ${nameOf(only!)}, only ${listCases(all)}.`);
     if (this.named !== null) return cases;
     const leftOut = cases.filter(({ at }) => injector.needsLongStall?.(baseline.commands[at - 1]!));

@@ -1,12 +1,13 @@
 /** Runs the function once and judges it:  call ─▶ end the fault ─▶ `check` ─▶ reset. */
 import { pause } from '../../tools/wait.js';
 import { flushLoopback } from '../loopback.js';
-import { isConnectionError } from './causes.js';
+import { fingerprintOf, isConnectionError } from './causes.js';
 import type { Driver, Thrown } from './driver.js';
 import type { Run } from './run.js';
 import type { Schedule } from './schedule/changes.js';
+import { JobWait, LONG_WAIT_MS } from './schedule/job-wait.js';
 import { ScheduleRunner } from './schedule/runner.js';
-import type { Expiry } from './schedule/ttls.js';
+import type { PlannedExpiry } from './schedule/ttls.js';
 import type { Target } from './target.js';
 
 export interface Result {
@@ -20,6 +21,13 @@ export interface Result {
   readonly neededKey?: string | undefined;
 }
 
+interface RunOptions {
+  readonly schedule?: Schedule | undefined;
+  readonly expiry?: PlannedExpiry;
+  readonly jobWaitMs?: number;
+  beforeReset?(result: Result): Promise<void>;
+}
+
 /** The pauses between attempts to recover. Together they outlast the first reconnection delay of common clients. */
 const RETRY_PAUSES_MS = [0, 10, 50, 100, 250, 600];
 const RESETS_AFTER_HANG = 5;
@@ -29,7 +37,12 @@ export class Runner {
   position = 'a run without a fault';
   /** The cases in which the function never ended. */
   readonly unfinished: string[] = [];
+  /** The runs whose failure neither came back nor had a visible cause. */
+  readonly unconfirmed: string[] = [];
+  /** The failures that have come back after a long wait for the workers. */
+  readonly confirmed = new Set<string>();
   interruption: Error | null = null;
+  private readonly jobWait = new JobWait();
   private lastCase: string | null = null;
   private abandonCall: (error: Error) => void = () => {};
 
@@ -39,12 +52,12 @@ export class Runner {
   ) {}
 
   /** `name` is that of the case, or null for a run without a fault. */
-  async runOnce(run: Run, name: string | null, schedule?: Schedule, expiryAtStart?: Expiry): Promise<Result> {
+  async runOnce(run: Run, name: string | null, options: RunOptions = {}): Promise<Result> {
     const { target, driver } = this;
     this.lastCase = name ?? this.lastCase;
     this.position = name ?? `a run without a fault${this.lastCase === null ? '' : ` after ${this.lastCase}`}`;
-    const actors = new ScheduleRunner(target.servers, schedule);
-    actors.ttls.expiryAtStart = expiryAtStart;
+    const actors = new ScheduleRunner(target.servers, options.schedule, options.jobWaitMs ?? this.jobWait.ms);
+    actors.ttls.planned = options.expiry;
     let result: Result;
     await actors.untilWorkersWait();
     target.checkOwned();
@@ -54,6 +67,8 @@ export class Runner {
         actors.functionEnded().then(() => run.end()),
       );
       result = { run, actors, thrown, isInjected: run.isInjected, checkThrown: await this.check(run, actors) };
+      this.jobWait.learn(actors.scheduler.jobPauseMs);
+      await options.beforeReset?.(result);
     } finally {
       await actors.end();
       await target.reset(run.undo).finally(() => target.setFilter(undefined));
@@ -63,13 +78,51 @@ export class Runner {
     return result;
   }
 
-  /** Runs the function without faults a limited number of times, and returns the last result. */
-  async repeatUntil(newRun: () => Run, isGood: (result: Result) => boolean): Promise<Result> {
-    let result = await this.runOnce(newRun(), null);
+  /**
+   * Like `runOnce`, but repeats a failed run with a long wait if `together` may have returned in the middle of a job.
+   * `counts` says whether the failure would be reported, so that a tolerated one costs no time.
+   */
+  async runConfirmed(
+    newRun: () => Run,
+    name: string | null,
+    counts: (result: Result) => boolean,
+    schedule?: Schedule,
+  ): Promise<Result> {
+    const isDoubtful = (result: Result): boolean => this.mayHaveLeftJob(result) && counts(result);
+    // The rest of the job must not reach the next run.
+    const beforeReset = async (result: Result): Promise<void> => {
+      if (isDoubtful(result)) await pause(LONG_WAIT_MS).then(() => result.actors.untilWorkersWait());
+    };
+    const hasty = await this.runOnce(newRun(), name, { schedule, beforeReset });
+    if (!isDoubtful(hasty)) return hasty;
+    const { jobWaitMs } = hasty.actors.scheduler;
+    const patient =
+      jobWaitMs >= LONG_WAIT_MS ? hasty : await this.runOnce(newRun(), name, { schedule, jobWaitMs: LONG_WAIT_MS });
+    const thrown = patient.checkThrown ?? patient.thrown;
+    const wasTooShort = patient.actors.scheduler.jobPauseMs > jobWaitMs || hasty.run.lateCommand?.mayBlock === false;
+    if (thrown !== null) this.confirmed.add(fingerprintOf(thrown));
+    else if (!wasTooShort) {
+      // No request shows that the long wait has helped. If it has, the run fails again without it.
+      const again = await this.runOnce(newRun(), name, { schedule, jobWaitMs, beforeReset });
+      if (!isDoubtful(again)) this.unconfirmed.push(this.position);
+      this.jobWait.lengthen();
+    }
+    return patient;
+  }
+
+  mayHaveLeftJob({ actors, thrown, checkThrown }: Result): boolean {
+    const failure = checkThrown ?? thrown;
+    if (failure === null || thrown?.kind === 'hang' || this.confirmed.has(fingerprintOf(failure))) return false;
+    return actors.scheduler.mayHaveLeftJob && !actors.isAbandoned;
+  }
+
+  /** Calls `run` a limited number of times, and returns the last result. */
+  async repeatUntil(run: () => Promise<Result>, isGood: (result: Result) => boolean): Promise<Result> {
+    let result = await run();
     for (const ms of RETRY_PAUSES_MS) {
       if (this.driver.isIsolated || isGood(result) || result.thrown?.kind === 'hang') break;
       if (ms > 0) await pause(ms).then(() => this.target.reset());
-      result = await this.runOnce(newRun(), null);
+      result = await run();
     }
     return result;
   }

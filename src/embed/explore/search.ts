@@ -12,17 +12,18 @@ import { counted } from '../../tools/user-error.js';
 import type { SextetError } from '../error.js';
 import type { ExploreOptions, ExploreSummary } from '../public.js';
 import { arrayOf, BOOLEAN, checkOptions, either, FUNCTION, integer, type Rules, TEXT } from '../validate.js';
-import { hasGoneOn } from './causes.js';
+import { hasGoneOn, type TriedCase } from './causes.js';
 import type { Driver, Thrown } from './driver.js';
 import { LateWork } from './late-work.js';
 import { LeakSearch } from './leaks/search.js';
+import { NeededKeys } from './needed-keys.js';
 import { PLAN_RULES, Plan, type PlannedCase } from './plan.js';
 import type { Case } from './report.js';
 import { firstDifference, listCases, listNames, nameOf, searchError, showError, traceOf, withNotes } from './report.js';
 import { MAX_COMMANDS, Run } from './run.js';
 import { type Result, Runner } from './runner.js';
 import { type Schedule, scheduleName } from './schedule/changes.js';
-import { showValue } from './schedule/output.js';
+import { LONG_WAIT_MS } from './schedule/job-wait.js';
 import { hasFailed, ScheduleSearch } from './schedule/search.js';
 import { Target } from './target.js';
 import { Verdicts } from './verdicts.js';
@@ -38,6 +39,12 @@ export const RULES: Rules<ExploreOptions> = {
 };
 
 const NO_RACES = 'Not tried: races. They need explore() with together(), in JavaScript or Python.';
+const WORKERS_RUN_LAST =
+  'Workers and subscribers run after the actors, even if an actor sleeps briefly. If an actor needs their work, make ' +
+  'it wait for the effect, or assert after together().';
+const CONFIRMED =
+  `The failure came back when together() waited until the workers had been silent for ${LONG_WAIT_MS} ms. ` +
+  'If a job pauses for longer, wait for its effect in the function.';
 
 export async function search(given: unknown, driver: Driver, options: ExploreOptions): Promise<ExploreSummary> {
   const target = new Target(given);
@@ -47,11 +54,13 @@ export async function search(given: unknown, driver: Driver, options: ExploreOpt
 }
 
 class Search {
-  private readonly warnings: string[] = [];
+  /** What may have kept the search from seeing a bug. It then warns, and is not complete. */
+  private readonly gaps: string[] = [];
   private readonly notes: string[] = [];
   private readonly missed: Case[] = [];
-  /** For each key whose expiry has failed a case, its name if the test requires that key. */
-  private readonly neededKeys = new Map<string, string | undefined>();
+  private readonly neededKeys = new NeededKeys(async (expiry) =>
+    (await this.recover()) === null ? this.runner.runOnce(this.newRun(null), null, { expiry }) : null,
+  );
   private difference: string | null = null;
   private firstRunNote: string | null = null;
   private baseline = new Run(null);
@@ -78,6 +87,9 @@ class Search {
       skipsLongStalls: options.faults === 'all',
       budgetEndsAt: this.budgetEndsAt,
       run: (schedule) => this.runSchedule(schedule),
+      runPatiently: (schedule) =>
+        this.runner.runOnce(this.newRun(null), scheduleName(schedule), { schedule, jobWaitMs: LONG_WAIT_MS }),
+      isOneOfSeveral: driver.usedRules !== undefined,
       recovers: async () => (await this.recover()) === null,
     });
   }
@@ -113,27 +125,24 @@ class Search {
   private async trySchedules(first: Result, second: Result): Promise<void> {
     const { scheduleFaults, onlySchedule } = this.plan;
     if (scheduleFaults.length === 0) return;
-    if (onlySchedule !== null) return this.schedules.replay(onlySchedule);
+    if (onlySchedule !== null) return this.schedules.replay(onlySchedule, second);
     await this.schedules.search(scheduleFaults, first, second);
-    if (this.options.faults !== undefined) this.schedules.noteUnused(scheduleFaults);
+    if (this.options.faults === undefined) return;
+    (this.plan.named === null ? this.notes : this.gaps).push(...this.schedules.unusedFaultNotes(scheduleFaults));
   }
 
-  /** A test that just needs a key of its setup, such as a session, fails whenever that key expires. That is no race. */
   private async runSchedule(schedule: Schedule): Promise<Result> {
-    const { runner, neededKeys } = this;
-    const result = await runner.runOnce(this.newRun(null), scheduleName(schedule), schedule);
-    const { expiry } = result.actors.ttls;
-    if (expiry === undefined || !isFailure(result) || this.plan.named !== null) return result;
-    // `check` must hold after any fault. A counter that INCR recreates without a TTL fails it whenever the key expires.
-    if (result.checkThrown !== null) return result;
-    const id = `${expiry.call} ${expiry.rank}`;
-    if (!neededKeys.has(id)) {
-      // An application that the case has broken would fail with the key too.
-      const isNeeded =
-        (await this.recover()) === null && isFailure(await runner.runOnce(this.newRun(null), null, [], expiry));
-      neededKeys.set(id, isNeeded ? showValue(expiry.name) : undefined);
-    }
-    return { ...result, neededKey: neededKeys.get(id) };
+    const { runner, schedules, neededKeys } = this;
+    const mayBeExcused = ({ actors }: Result): boolean => this.plan.named === null && actors.ttls.expiry !== undefined;
+    const run = async (counts: (result: Result) => boolean): Promise<Result> => {
+      const result = await runner.runConfirmed(() => this.newRun(null), scheduleName(schedule), counts, schedule);
+      return mayBeExcused(result) ? { ...result, neededKey: await neededKeys.excuseFor(result) } : result;
+    };
+    // The excuse comes first, because it is much quicker than a confirmation.
+    const result = await run((it) => !mayBeExcused(it) && schedules.wouldFail(it));
+    const isUnconfirmed =
+      result.neededKey === undefined && runner.mayHaveLeftJob(result) && schedules.wouldFail(result);
+    return isUnconfirmed ? run((it) => schedules.wouldFail(it)) : result;
   }
 
   private chooseCases(hasActors: boolean): PlannedCase[] {
@@ -142,9 +151,7 @@ class Search {
     const all = this.plan.cases(baseline, { hasActors, isProgram, hasCheck: driver.check !== undefined });
     const cases = all.filter(({ at }) => driver.selects?.(baseline.commands[at - 1]) ?? true);
     if (cases.length < all.length)
-      this.warnings.push(
-        `The choice of commands and keys left out ${all.length - cases.length} of ${all.length} cases.`,
-      );
+      this.gaps.push(`The choice of commands and keys left out ${all.length - cases.length} of ${all.length} cases.`);
     if (this.budgetEndsAt === Infinity) return cases;
     // A budget is spent first where wrong data is most likely: on writes that have run.
     const rank = ({ fault, at }: Case): number =>
@@ -170,11 +177,11 @@ class Search {
           `${left > 0 ? `${skipped} after` : 'After'} ${nameOf(planned)} the ${subject} fails even without a fault. ` +
           `Either the application does not recover, or the ${subject} depends on earlier runs. ${ifUnstable}`;
         if (verdicts.failures.length === 0) throw errorWith(`${tool} stopped: ${problem}`, thrown);
-        this.warnings.push(`${problem}\n${showError(thrown.error)}`);
+        this.gaps.push(`${problem}\n${showError(thrown.error)}`);
         return;
       }
       if (left === 0 || realMonotonicMs() < this.budgetEndsAt) continue;
-      this.warnings.push(`${skipped} the time budget ended: ${listCases(cases.slice(-left))}.`);
+      this.gaps.push(`${skipped} the time budget ended: ${listCases(cases.slice(-left))}.`);
       return;
     }
   }
@@ -198,17 +205,25 @@ class Search {
 
   private async checkedRun(when: string): Promise<Result> {
     const { tool, subject, ifNoCommand, ifTooLong } = this.driver.wording;
-    const result = await this.repeatUntil(({ run }) => !run.hasRedirects);
+    const result = await this.runner.repeatUntil(
+      () => this.runner.runConfirmed(() => this.newRun(null), null, hasFailed),
+      ({ run }) => !run.hasRedirects,
+    );
     const { run, actors, thrown, checkThrown } = result;
     if (actors.isAbandoned && (thrown === null || (thrown.kind !== 'hang' && actors.scheduler.isSerial))) {
       const problem = `The ${subject} of ${tool} ended before its actors. Await together().`;
       throw thrown === null ? searchError(problem) : errorWith(problem, thrown);
     }
-    // Actors that sleep, block or call `others` overlap in the default order too, so this may be a race.
-    const isRace = hasFailed(result) && !actors.scheduler.isSerial;
+    // Actors that sleep, block or call `others` overlap in the default order too, and workers are held back.
+    const hasWorkers = actors.scheduler.workers.length > 0;
+    const isRace = hasFailed(result) && (!actors.scheduler.isSerial || hasWorkers);
     if (isRace) this.schedules.judge(result);
     if (this.verdicts.failures.length > 0)
-      throw this.verdicts.error(`${tool} failed in the first order that it tried.`, this.schedules.notes);
+      throw this.verdicts.error(`${tool} failed in the first order that it tried.`, [
+        ...this.schedules.notes,
+        ...(hasWorkers ? [WORKERS_RUN_LAST] : []),
+        ...this.confirmationNotes,
+      ]);
     if (isRace) return result; // a rule has accepted it
     if (thrown !== null) throw errorWith(`The ${subject} of ${tool} fails without a fault${when}:`, thrown);
     if (checkThrown !== null) throw errorWith(`The check of ${tool} fails without a fault${when}:`, checkThrown);
@@ -224,9 +239,9 @@ class Search {
 
   private async tryCase(planned: PlannedCase): Promise<Result> {
     const { tool, subject, ifUnstable } = this.driver.wording;
-    const { fault, at } = planned;
     const name = nameOf(planned);
-    const runCase = (): Promise<Result> => this.runner.runOnce(this.newRun(planned), name);
+    const counts = (it: Result): boolean => !this.verdicts.tolerates(this.caseOf(planned, it), it);
+    const runCase = (): Promise<Result> => this.runner.runConfirmed(() => this.newRun(planned), name, counts);
     let result = await runCase();
     // The previous case may have passed while its client was still disconnected.
     const isDoubtful = !result.isInjected || this.isMisrouted(result.run);
@@ -240,13 +255,21 @@ class Search {
       );
     this.difference ??= this.differenceIn(run, planned);
     if (isInjected) {
-      const trace = traceOf(planned, run, this.target.cluster?.isDurable === true);
-      const judged = run.afterCrash === null ? result : { ...result, thrown: null };
-      const wentOn = hasGoneOn(fault, run.commands.slice(at), thrown);
-      this.verdicts.add({ name, fault, trace, command: run.commands[at - 1], wentOn }, judged);
-      if (at === 0 && thrown === null) this.notes.push(...lateStartNotes(name, run));
+      this.verdicts.add(this.caseOf(planned, result), run.afterCrash === null ? result : { ...result, thrown: null });
+      if (planned.at === 0 && thrown === null) this.notes.push(...lateStartNotes(name, run));
     } else this.missed.push(planned);
     return result;
+  }
+
+  private caseOf(planned: Case, { run, thrown, checkThrown }: Result): TriedCase {
+    const { fault, at } = planned;
+    const trace = traceOf(planned, run, this.target.cluster?.isDurable === true);
+    const wentOn = hasGoneOn(fault, run.commands.slice(at), thrown ?? checkThrown);
+    return { name: nameOf(planned), fault, trace, command: run.commands[at - 1], wentOn };
+  }
+
+  private get confirmationNotes(): string[] {
+    return this.runner.confirmed.size > 0 ? [CONFIRMED] : [];
   }
 
   /** Returns the last failure if the function no longer passes. */
@@ -254,14 +277,11 @@ class Search {
     if (this.driver.isIsolated) return null;
     // An application that tolerates errors passes while it is disconnected, but sends fewer commands.
     const isComplete = (run: Run): boolean => run.count >= this.baseline.count || this.difference !== null;
-    const last = await this.repeatUntil(
+    const last = await this.runner.repeatUntil(
+      () => this.runner.runOnce(this.newRun(null), null),
       ({ run, thrown }) => thrown === null && isComplete(run) && !this.isMisrouted(run),
     );
     return last.thrown;
-  }
-
-  private repeatUntil(isGood: (result: Result) => boolean): Promise<Result> {
-    return this.runner.repeatUntil(() => this.newRun(null), isGood);
   }
 
   private newRun(planned: PlannedCase | null): Run {
@@ -280,23 +300,36 @@ class Search {
     return change && `${change} in ${nameOf(planned)}. The search may miss commands, and a case may not replay.`;
   }
 
-  private conclude(): ExploreSummary {
+  private allGaps(): string[] {
     const { verdicts, missed, driver } = this;
-    const { tool, subject, allFaults } = driver.wording;
-    const { unfinished } = this.runner;
+    const { subject } = driver.wording;
+    const { unfinished, unconfirmed } = this.runner;
     const { lateCommand } = this.baseline;
     const ifLate = lateCommand?.mayBlock ? `To include it, start its worker in the ${subject}.` : 'Await its reply.';
-    const warnings = [
+    return [
+      ...this.plan.gaps,
       ...(driver.warnings?.() ?? []),
       ...verdicts.warnings,
-      ...this.warnings,
+      ...this.gaps,
       this.difference ?? this.firstRunNote,
       lateCommand && `${lateCommand.text} arrived after the ${subject} had ended, so it got no fault. ${ifLate}`,
       missed.length > 0 && `The ${subject} ended before the fault was reached in ${listCases(missed)}.`,
       unfinished.length > 0 &&
         `The ${subject} was left running in ${listNames(unfinished)}, which can affect later cases.`,
+      unconfirmed.length > 0 &&
+        `The ${subject} failed once in ${listNames(unconfirmed)}, and then passed twice. Either a job was slow, or ` +
+          'a bug depends on timers or random numbers.',
+      verdicts.hasCheckedNothing &&
+        "An allowed error skipped the assertions in every case. Assert on the data in the option 'check'.",
     ].filter((each) => typeof each === 'string');
-    const notes = [...this.plan.notes, ...this.notes, ...this.schedules.notes, ...verdicts.notes, ...warnings];
+  }
+
+  private conclude(): ExploreSummary {
+    const { verdicts, schedules, driver } = this;
+    const { tool, subject, allFaults } = driver.wording;
+    const gaps = this.allGaps();
+    const warnings = [...schedules.suspicions, ...gaps];
+    const notes = [...this.plan.notes, ...this.notes, ...schedules.notes, ...verdicts.notes, ...warnings];
     const [commands, cases] = [this.baseline.count, verdicts.count];
     if (cases === 0) throw searchError(withNotes(`${tool} injected no fault.`, notes));
     const requests =
@@ -305,13 +338,14 @@ class Search {
         : counted(this.actorRequests, 'relayed request', 'relayed requests');
     const scope = `${counted(cases, 'case', 'cases')} over ${requests}`;
     const heading = `${tool} ran ${scope}, and ${verdicts.tally}`;
-    const extent = this.schedules.extent && `\n${this.schedules.extent}`;
-    if (verdicts.failures.length > 0) throw verdicts.error(`${heading}.${extent}`, notes);
+    const extent = ['', ...schedules.extent(gaps.length > 0)].join('\n');
+    if (verdicts.failures.length > 0)
+      throw verdicts.error(`${heading}.${extent}`, [...notes, ...this.confirmationNotes]);
     const { untried } = this.plan;
     const rest = untried.length > 0 ? `\nNot tried: ${untried.join(', ')}. To include them, ${allFaults}.` : '';
     const races = subject === 'program' && this.options.only === undefined ? `\n${NO_RACES}` : '';
     const text = withNotes(`${heading} (${[...verdicts.faults].join(', ')}).${extent}${rest}${races}`, notes);
-    if (warnings.length > 0 || this.schedules.isOverBudget) driver.warn(text);
+    if (warnings.length > 0 || schedules.shortfall !== null) driver.warn(text);
     return { commands, cases, notes, text };
   }
 }
@@ -324,10 +358,6 @@ function lateStartNotes(name: string, { refusesMs, firstRequest }: Run): string[
       `${Math.round(firstRequest.afterMs)} ms. The case shows a retry only if the client tried to connect before the ` +
       'port reopened.',
   ];
-}
-
-function isFailure({ thrown, checkThrown }: Result): boolean {
-  return checkThrown !== null || (thrown !== null && !thrown.isAllowed);
 }
 
 export function errorWith(message: string, { error }: Thrown): SextetError {

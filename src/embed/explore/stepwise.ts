@@ -4,7 +4,7 @@
  *   next(null) ─▶ a step: run the function or the check ─▶ next(outcome) ─▶ a step ─▶ … ─▶ the result
  */
 import type { SextetError } from '../error.js';
-import type { ExploreOptions, ExploreSummary } from '../public.js';
+import type { ExploreOptions, ExploreSummary, FailedCase } from '../public.js';
 import { type Call, type Driver, FUNCTION_WORDING, type Thrown, type Wording } from './driver.js';
 import { scheduleRemote } from './schedule/remote.js';
 import type { ScheduleRunner } from './schedule/runner.js';
@@ -35,10 +35,16 @@ type Result =
   | { readonly summary: ExploreSummary; readonly warnings: readonly string[] }
   | Pick<SextetError, 'message' | 'code' | 'failures' | 'cause'>;
 
+/** A failure that the search has found itself has no Python exception, and JSON would drop its message. */
+function portable(error: unknown): unknown {
+  return error instanceof Error ? { message: error.message } : error;
+}
+
 export class StepwiseSearch {
   private result: Promise<Result> | null = null;
   private run: { resolve(thrown: Thrown | null): void; reject(reason: Error): void } | null = null;
   private actors: ScheduleRunner | null = null;
+  private flaws: string[] = [];
   private onRun: (step: Step) => void = () => {};
 
   constructor(
@@ -47,8 +53,9 @@ export class StepwiseSearch {
     private readonly hasCheck: boolean,
   ) {}
 
-  /** Takes the outcome of the previous run. */
-  next(error: RemoteError | null): Promise<Result | Step> {
+  /** Takes the outcome of the previous run, and all that the caller has found wrong with the test itself. */
+  next(error: RemoteError | null, flaws: string[] = []): Promise<Result | Step> {
+    this.flaws = flaws;
     const wantsRun = new Promise<Step>((resolve) => (this.onRun = resolve));
     const hang = error?.isRunning !== undefined && { hasEnded: async () => !error.isRunning };
     this.run?.resolve(error && { ...error, error, ...hang });
@@ -80,17 +87,23 @@ export class StepwiseSearch {
         new Promise((resolve, reject) => {
           this.actors = actors;
           this.run = { resolve, reject };
-          this.onRun({ call, position, faultMs: call === 'function' ? faultMs : 0 });
+          this.onRun({ call, position, faultMs: call === 'function' ? faultMs + actors.maxJobWaitMs : 0 });
         });
     const driver: Driver = {
       wording: WORDING,
       call: remote('function'),
       check: this.hasCheck ? remote('check') : undefined,
+      warnings: () => this.flaws,
       warn: (message) => void warnings.push(message),
     };
     return search(this.target, driver, this.options).then(
       (summary) => ({ summary, warnings }),
-      ({ message, code = 'INTERNAL', failures = [], cause }) => ({ message, code, failures, cause }),
+      ({ message, code = 'INTERNAL', failures = [], cause }) => ({
+        message,
+        code,
+        failures: failures.map((each: FailedCase) => ({ ...each, error: portable(each.error) })),
+        cause: portable(cause),
+      }),
     );
   }
 }

@@ -17,6 +17,10 @@ const IF_SILENT =
   'The client needs a timeout below that limit, such as socketTimeout in ioredis or socket_timeout in redis-py.\n' +
   'If it may wait forever, pass';
 
+const UNUSUAL_END_RULE = 'race (assertion: unusual end)';
+
+type Ending = Pick<Result, 'thrown' | 'checkThrown' | 'neededKey'>;
+
 export class Verdicts {
   readonly failures: Failure[] = [];
   readonly faults = new Set<Fault>();
@@ -39,16 +43,11 @@ export class Verdicts {
   }
 
   /** Records a case whose fault was injected. */
-  add(
-    tried: TriedCase,
-    { thrown, checkThrown, neededKey }: Pick<Result, 'thrown' | 'checkThrown' | 'neededKey'>,
-  ): void {
-    const found: Failure[] = [];
-    if (thrown !== null)
-      (thrown.isAllowed ? this.allowed : found).push({ ...tried, thrown, isFromCheck: false, earlier: null });
-    // The check's failure wins a tie, because the report shows it together with the function's.
-    if (checkThrown !== null) found.unshift({ ...tried, thrown: checkThrown, isFromCheck: true, earlier: thrown });
-    const failure = this.firstUnaccepted(groupByCause(found).flat());
+  add(tried: TriedCase, ending: Ending): void {
+    const { thrown, neededKey } = ending;
+    if (thrown?.isAllowed) this.allowed.push({ ...tried, thrown, isFromCheck: false, earlier: null });
+    const found = failuresOf(tried, ending);
+    const failure = this.firstUnaccepted(found, (rule, site) => this.noteUse(rule, site));
     if (failure !== undefined && neededKey !== undefined) {
       if (!this.leftOut.get(neededKey)?.push(tried.name)) this.leftOut.set(neededKey, [tried.name]);
       return;
@@ -59,19 +58,40 @@ export class Verdicts {
     else if (found.length > 0) this.accepted.push(tried.name);
   }
 
+  /** True if the options tolerate the ending. It records nothing. */
+  tolerates(tried: TriedCase, ending: Ending): boolean {
+    return this.firstUnaccepted(failuresOf(tried, ending), () => {}) === undefined;
+  }
+
+  /** Returns the warning for an end that no serial order gives, or nothing if a rule accepts it. */
+  suspect(message: string): string[] {
+    const rule = this.rules.find(({ text }) => text === UNUSUAL_END_RULE);
+    if (rule !== undefined) this.noteUse(rule, undefined);
+    return rule
+      ? []
+      : [
+          `${message} If that is wrong, add an assertion. If it is right, pass ${this.wording.accept([UNUSUAL_END_RULE])}.`,
+        ];
+  }
+
+  private noteUse(rule: AcceptRule, site: string | undefined): void {
+    this.sites.set(rule, (this.sites.get(rule) ?? new Set<string | undefined>()).add(site));
+    this.driver.usedRules?.add(rule.text);
+  }
+
   /** The worst failure decides. If a rule names its message, an equally bad one needs a rule of its own. */
-  private firstUnaccepted([worst, ...rest]: readonly Failure[]): Failure | undefined {
+  private firstUnaccepted([worst, ...rest]: readonly Failure[], onUse: Verdicts['noteUse']): Failure | undefined {
     if (worst === undefined) return undefined;
     const rules = this.rules.filter((rule) =>
       [worst, ...(worst.changes ?? [])].some((change) => rule.matches({ ...worst, ...change })),
     );
     if (rules.length === 0) return worst;
-    for (const rule of rules) {
-      this.sites.set(rule, (this.sites.get(rule) ?? new Set<string | undefined>()).add(worst.thrown.site));
-      this.driver.usedRules?.add(rule.text);
-    }
+    for (const rule of rules) onUse(rule, worst.thrown.site);
     if (rules.some(({ hasWords }) => !hasWords)) return undefined;
-    return this.firstUnaccepted(rest.filter((each) => outcomeOf(each) === outcomeOf(worst)));
+    return this.firstUnaccepted(
+      rest.filter((each) => outcomeOf(each) === outcomeOf(worst)),
+      onUse,
+    );
   }
 
   get warnings(): string[] {
@@ -80,6 +100,11 @@ export class Verdicts {
       .map(
         ([{ text }, { size }]) => `The rule '${text}' accepted failures at ${size} places. Give each its own message.`,
       );
+  }
+
+  /** True if an allowed error has skipped the function's assertions in every case, and there are no others. */
+  get hasCheckedNothing(): boolean {
+    return this.count > 0 && this.allowed.length === this.count && this.driver.check === undefined;
   }
 
   /** Completes "ran 6 cases, and …". */
@@ -136,7 +161,7 @@ export class Verdicts {
     const rules = [...new Set(group.map(ruleFor))];
     const advice = [
       fault === 'silence' && thrown.kind === 'hang' && `${IF_SILENT} ${accept(['silence (hang)'])}.`,
-      fault === 'crash' && !isFromCheck && IF_CRASHED,
+      fault === 'crash' && !isFromCheck && !thrown.isBuiltIn && IF_CRASHED,
       `To replay this case, pass ${only(name)}.`,
       others.length > 0 && `Also failed: ${listNames(others)}.`,
       others.length > 0 && rules.length <= MAX_OFFERED_RULES
@@ -146,7 +171,7 @@ export class Verdicts {
     return [
       `${name}: ${trace}`,
       (earlier === null ? '' : `The ${subject} failed:\n${showError(earlier.error)}\n`) +
-        `The ${isFromCheck ? 'check' : subject} then failed:\n${showError(thrown.error)}`,
+        `The ${thrown.isBuiltIn ? 'comparison with the serial orders' : isFromCheck ? 'check' : subject} then failed:\n${showError(thrown.error)}`,
       advice.filter(Boolean).join('\n'),
     ];
   }
@@ -161,6 +186,15 @@ export class Verdicts {
       `If the caller may get a connection error, pass ${mayFail}, and assert on the data in the option 'check'.`
     );
   }
+}
+
+/** Returns the worst failure first. */
+function failuresOf(tried: TriedCase, { thrown, checkThrown }: Ending): Failure[] {
+  const found: Failure[] = [];
+  // The check's failure wins a tie, because the report shows it together with the function's.
+  if (checkThrown !== null) found.push({ ...tried, thrown: checkThrown, isFromCheck: true, earlier: thrown });
+  if (thrown !== null && !thrown.isAllowed) found.push({ ...tried, thrown, isFromCheck: false, earlier: null });
+  return groupByCause(found).flat();
 }
 
 function gistOf({ thrown }: Failure): string {

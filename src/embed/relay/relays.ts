@@ -17,6 +17,7 @@ export class Relay {
   readonly links = new Set<Link>();
   readonly listener = createServer(SOCKET_OPTIONS, (socket) => this.accept(socket)).unref();
   readonly port: Promise<number>;
+  hasHadClient = false;
   /** Set while `explore` orders the actors of `together`. */
   onLink: ((link: Link) => void) | null = null;
 
@@ -31,6 +32,7 @@ export class Relay {
 
   private accept(socket: Socket): void {
     const link = new Link(socket, connect({ ...this.service, ...SOCKET_OPTIONS }));
+    this.hasHadClient = true;
     this.links.add(link);
     socket.on('close', () => this.links.delete(link));
     this.onLink?.(link);

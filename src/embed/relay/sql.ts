@@ -10,6 +10,11 @@ const HOUSEKEEPING = [
   /^select pg_advisory_unlock_all\(\)$/i,
   /^(select|with)\b.*\bpg_(type|range)\b/i,
 ];
+/** The keywords and pure functions that a plain read may have before a parenthesis. */
+const BEFORE_PARENTHESIS = new Set([
+  ...'select distinct from join on using where and or not in any exists as by having'.split(' '),
+  ...'count sum min max avg coalesce cast lower upper length'.split(' '),
+]);
 
 /** Returns one line of bounded length. The other functions take such a line. */
 export function normalize(statement: string): string {
@@ -50,6 +55,14 @@ export function shapeOf(line: string): string {
 
 export function usuallyLocks(line: string): boolean {
   return /\b(insert|update|delete|replace|merge|share|call|truncate)\b|lock/i.test(line);
+}
+
+/** True for one SELECT that takes no lock and has no effect. Any unknown function may have one. */
+export function isPlainRead(line: string): boolean {
+  if (!/^select\b/i.test(line) || /\b(for|into|lock)\b|;.|:=|\.\.\./i.test(line)) return false;
+  return [...line.matchAll(/([^\s(),=<>+*/|-]+) ?\(/g)].every(([, word]) =>
+    BEFORE_PARENTHESIS.has(word!.toLowerCase()),
+  );
 }
 
 /** Such a lock outlasts the transaction. */

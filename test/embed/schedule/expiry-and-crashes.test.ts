@@ -29,7 +29,9 @@ describe.each([
     expect((await errorOf(explore(target, run, { ...PATIENT, check }))).message).toMatch(
       /expiry@3.*-- n expires --\n +> 3 +INCR n -> 1/s,
     );
-    expect((await explore(target, run, PATIENT)).notes).toEqual([expect.stringContaining('left n without the TTL')]);
+    for (const options of [PATIENT, { ...PATIENT, only: 'expiry@3' }])
+      await expect(explore(target, run, options)).rejects.toThrow('n has lost its TTL');
+    await explore(target, run, { ...PATIENT, accept: ['expiry INCR n (assertion: has lost its TTL)'] });
     expect(await firstFailure(explore(target, increment, { ...PATIENT, check, faults: ['expiry'] }))).toBe('expiry@2');
     expect(await target.command('TTL', 'n')).toBeGreaterThan(3000);
   });

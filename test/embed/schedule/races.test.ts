@@ -283,7 +283,7 @@ test('the summary names an unusual end, a budget, and a case that never happened
   );
   const run = ({ together }: ExploreContext) => together(...claims);
   expect((await explore(server, run, PATIENT)).notes).toEqual([
-    "race@3B passed, but ended with results that no serial order gives: 'OK', 'OK'.",
+    expect.stringContaining("race@3B passed, but ended with results that no serial order gives: 'OK', 'OK'."),
   ]);
   const warn = vi.spyOn(process, 'emitWarning').mockImplementationOnce(() => {});
   expect((await explore(server, run, { ...PATIENT, budgetMs: 1 })).text).toContain('The time budget ended the search');

@@ -6,7 +6,7 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import type { Cluster, ExploreContext, Server } from '../../../src/embed/public.js';
 import { Postgres } from '../../../src/embed/relay/postgres.js';
-import { isHousekeeping } from '../../../src/embed/relay/sql.js';
+import { isHousekeeping, isPlainRead } from '../../../src/embed/relay/sql.js';
 import { parseTarget } from '../../../src/embed/relay/target.js';
 import { explore } from '../../../src/embed/start.js';
 import { errorOf, firstFailure, ioredis, newCluster, newServer, PATIENT } from './helpers.js';
@@ -98,6 +98,19 @@ test('Postgres rows are counted when a row limit suspends the portal, as in fetc
 test("the reset of asyncpg's pool is a step only if it releases a lock", () => {
   const reset = 'SELECT pg_advisory_unlock_all(); CLOSE ALL; UNLISTEN *; RESET ALL;';
   expect([isHousekeeping(reset, false), isHousekeeping(reset, true)]).toEqual([true, false]);
+});
+
+test.each([
+  ['SELECT count(*) FROM "a" WHERE ("id" IN ($1, $2)) AND n = (SELECT max(n) FROM b);', true],
+  ['SELECT n FROM a FOR UPDATE', false],
+  ['SELECT n FROM a LOCK IN SHARE MODE', false],
+  ['SELECT n INTO b FROM a', false],
+  ["SELECT coalesce(nextval('ids'), 0)", false],
+  ['SELECT "shop"."charge" (1)', false],
+  ['SELECT n FROM a; DELETE FROM a', false],
+  ['WITH gone AS (DELETE FROM a RETURNING n) SELECT n FROM gone', false],
+])('%s is a plain read: %s', (line, isPlain) => {
+  expect(isPlainRead(line)).toBe(isPlain);
 });
 
 test('a search is complete only if the database is reset and readable', async () => {

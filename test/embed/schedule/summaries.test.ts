@@ -24,7 +24,7 @@ test('a search with cases that never happened is incomplete, and names a remedy'
   };
   const { text } = await explore(server, run, { ...PATIENT, faults: ['race'] });
   expect(text).toMatch(/was incomplete at depth 2.*never happened.*its own client/s);
-  expect(warn).not.toHaveBeenCalled();
+  expect(warn).toHaveBeenCalledOnce();
 });
 
 test.each(['a pool of one', 'an auto-pipeline'])('a lost update is found through %s', async (kind) => {
@@ -75,7 +75,7 @@ test("'all' ends a short TTL, and a long one from before the run", async () => {
   expect(failures?.map((each) => each.case)).toEqual(expect.arrayContaining(['expiry@1', 'expiry@3']));
 });
 
-test('a command that only the first run sends gives a note, but no warning', async () => {
+test('a command that only the first run sends causes a warning, because no case races it', async () => {
   const server = await newServer();
   const client = ioredis(server);
   const warn = watchWarnings();
@@ -86,7 +86,7 @@ test('a command that only the first run sends gives a note, but no warning', asy
   };
   const { text } = await explore(server, ({ together }) => together(add, add), PATIENT);
   expect(text).toContain('HSET meta');
-  expect(warn).not.toHaveBeenCalled();
+  expect(warn).toHaveBeenCalledOnce();
 });
 
 test('a diagram shows UTF-8 as text', async () => {

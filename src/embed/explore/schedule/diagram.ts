@@ -4,7 +4,7 @@ import type { Task } from './actor.js';
 import { type Change, letterOf, type Schedule, STAY } from './changes.js';
 import type { Command } from './gate.js';
 import { showValue } from './output.js';
-import { type StepRecord, withoutTimes } from './repeatability.js';
+import { type RoundTrip, type StepRecord, withoutTimes } from './repeatability.js';
 import type { Step } from './scheduler.js';
 
 interface Row {
@@ -18,6 +18,7 @@ interface Row {
   reply?: string;
   /** A digest of the rows from a database. */
   data?: string | undefined;
+  plainRows?: string | undefined;
 }
 
 const WORDS = { start: 'starts', resume: 'continues after others()', deliver: 'receives' };
@@ -44,15 +45,19 @@ export class Trace {
     this.rows.push(this.lastStep);
   }
 
-  reply(text: string, data?: string): void {
+  reply(text: string, data?: string, plainRows?: string): void {
     if (this.lastStep === null) return;
     this.lastStep.reply ??= text;
     this.lastStep.data ??= data;
+    this.lastStep.plainRows ??= plainRows;
   }
 
   get steps(): StepRecord[] {
-    return this.rows.flatMap(({ actor, task, commands = [], lines, reply, data }) => {
+    const trips = new Map<number, RoundTrip>();
+    return this.rows.flatMap(({ actor, task, commands = [], lines, reply, data, plainRows }) => {
       if (task === undefined) return [];
+      if (task.kind === 'run' && task.relayed)
+        trips.set(task.connection, { actor: actor!, query: task.signature, plainRows });
       const result = task.kind === 'run' && task.relayed ? ` -> ${reply?.replace(/^\(error\).*/, '(error)')}` : '';
       // A client sends a script's source only once.
       const texts = commands.map(({ name, text }) => (name.startsWith('eval') ? '' : withoutTimes(text)));
@@ -61,6 +66,7 @@ export class Trace {
         text: `${letterOf(actor!)}: ${lines.at(-1)!.slice(0, WIDTH / 2)}${result}`,
         shape: `${actor} ${task.kind} ${commands.map(({ name }) => name)}${result}`,
         data: `${texts} ${data}`,
+        trip: 'connection' in task ? trips.get(task.connection) : undefined,
         ...(mayRead && { read: { query: task.signature, rows: data } }),
       };
     });

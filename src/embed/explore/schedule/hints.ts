@@ -1,6 +1,9 @@
 /**
- * Compares the end of each passing case with the ends of the serial orders. A difference often means that the test
- * lacks an assertion, but correct programs have them too, so it is only a note.
+ * Compares the end of each passing case with the ends of the serial orders.
+ *
+ * A lost TTL fails the case, because that key then stays forever. A second winner or a duplicate element warns: it is
+ * usually a bug, but two misses of a cache look the same. A new result or key is only a note, because the loser of
+ * any correct lock has one.
  */
 import { escapeControls } from '../../../base/text.js';
 import { executeAll } from '../../connection.js';
@@ -49,18 +52,30 @@ export async function keyStates(
   return states;
 }
 
-/** The results are sorted, because it rarely matters which of several equal actors has won. */
-const ASPECTS: Readonly<Record<string, (state: EndState) => string>> = {
-  results: ({ results }) =>
-    results
-      .map((text) => text || 'nothing')
-      .sort()
-      .join(', '),
-  keys: ({ keys }) =>
-    [...keys]
-      .map(([name, { size }]) => (size === 1 ? name : `${name} (${size} elements)`))
-      .sort()
-      .join(', ') || 'none',
+interface Aspect {
+  show(state: EndState): string;
+  isSuspicious(state: EndState, serial: readonly EndState[]): boolean;
+}
+
+const ASPECTS: Readonly<Record<string, Aspect>> = {
+  results: {
+    // It rarely matters which of several equal actors has won.
+    show: ({ results }) =>
+      results
+        .map((text) => text || 'nothing')
+        .sort()
+        .join(', '),
+    isSuspicious: ({ results }, serial) => results.every((text) => serial.some((it) => it.results.includes(text))),
+  },
+  keys: {
+    show: ({ keys }) =>
+      [...keys]
+        .map(([name, { size }]) => (size === 1 ? name : `${name} (${size} elements)`))
+        .sort()
+        .join(', ') || 'none',
+    isSuspicious: ({ keys }, serial) =>
+      [...keys].some(([name, { size }]) => serial.every((it) => (it.keys.get(name)?.size ?? size) < size)),
+  },
 };
 
 export class Hints {
@@ -80,31 +95,27 @@ export class Hints {
     else this.cases.push({ schedule, state });
   }
 
-  notes(hasAllSerialOrders: boolean): string[] {
-    return [...(hasAllSerialOrders ? this.unusualEnd() : []), ...this.lostTtl()];
-  }
-
-  private unusualEnd(): string[] {
+  /** Needs all serial orders. */
+  unusualEnd(): { text: string; isSuspicious: boolean } | undefined {
     const races = this.cases.filter(({ schedule }) => onlyReorders(schedule));
-    for (const [aspect, show] of Object.entries(ASPECTS)) {
-      if (show(this.first) !== show(this.second)) continue;
+    const found = Object.entries(ASPECTS).flatMap(([aspect, { show, isSuspicious }]) => {
+      if (show(this.first) !== show(this.second)) return [];
       const usual = new Set(this.serial.map(show));
-      const found = races.find(({ state }) => !usual.has(show(state)));
-      if (found === undefined) continue;
-      const shown = escapeControls(show(found.state).slice(0, MAX_SHOWN_LENGTH));
-      return [`${scheduleName(found.schedule)} passed, but ended with ${aspect} that no serial order gives: ${shown}.`];
-    }
-    return [];
+      return races
+        .filter(({ state }) => !usual.has(show(state)))
+        .map(({ schedule, state }) => {
+          const shown = escapeControls(show(state).slice(0, MAX_SHOWN_LENGTH));
+          const text = `${scheduleName(schedule)} passed, but ended with ${aspect} that no serial order gives: ${shown}.`;
+          return { text, isSuspicious: isSuspicious(state, this.serial) };
+        });
+    });
+    return found.find(({ isSuspicious }) => isSuspicious) ?? found[0];
   }
+}
 
-  private lostTtl(): string[] {
-    const expiresUsually = (name: string): boolean =>
-      this.serial.some(({ keys }) => keys.has(name)) &&
-      this.serial.every(({ keys }) => keys.get(name)?.hasTtl !== false);
-    for (const { schedule, state } of this.cases)
-      for (const [name, { hasTtl }] of state.keys)
-        if (!hasTtl && expiresUsually(name))
-          return [`${scheduleName(schedule)} passed, but left ${name} without the TTL that it has in a serial order.`];
-    return [];
-  }
+/** Returns a key without a TTL that has one wherever a serial order leaves it. */
+export function lostTtlIn({ keys }: EndState, serial: readonly EndState[]): string | undefined {
+  const expiresUsually = (name: string): boolean =>
+    serial.some((it) => it.keys.has(name)) && serial.every((it) => it.keys.get(name)?.hasTtl !== false);
+  return [...keys].find(([name, { hasTtl }]) => !hasTtl && expiresUsually(name))?.[0];
 }

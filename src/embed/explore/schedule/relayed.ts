@@ -34,7 +34,9 @@ export class RelayedConnection implements HeldConnection, Holder {
   private state: 'idle' | 'running' | 'blocked' | 'answered' | 'rolling-back' = 'idle';
   private readonly queue: Parcel[] = [];
   private readonly output: (Buffer | null)[] = [];
+  /** Digests of the reply's rows, without and with their times. */
   private rows = '';
+  private exactRows = '';
   private lines: readonly string[] = [];
   /** The shapes of the statements since the connection last had no locks. */
   private history: string[] = [];
@@ -113,7 +115,10 @@ export class RelayedConnection implements HeldConnection, Holder {
       this.wakePeers();
     } else {
       this.output.push(bytes);
-      for (const row of rows) this.rows = digestOf(this.rows + withoutTimes(row.toString('latin1')));
+      for (const row of rows.map((each) => each.toString('latin1'))) {
+        this.rows = digestOf(this.rows + withoutTimes(row));
+        this.exactRows = digestOf(this.exactRows + row);
+      }
       if (this.state !== 'answered' && (bytes === null || !this.isAnswering)) this.onAnswer();
     }
     this.report(null);
@@ -136,7 +141,9 @@ export class RelayedConnection implements HeldConnection, Holder {
     if (unlocks || hasEndedTransaction || mayRelease) this.wakePeers();
     if (!this.mayHoldLocks) this.history = [];
     const hasWritten = lines.some((line) => sql.verbOf(line) !== 'select');
-    this.report(wasBlocked ? { kind: 'output', connection } : { kind: 'replied', connection, reply, rows, hasWritten });
+    const plainRows = lines.every(sql.isPlainRead) && !reply.startsWith('(') ? this.exactRows : undefined;
+    if (wasBlocked) this.report({ kind: 'output', connection });
+    else this.report({ kind: 'replied', connection, reply, rows, plainRows, hasWritten });
   }
 
   /** Locks may have been released, so the blocked statements get time to finish before the next step. */
@@ -161,6 +168,7 @@ export class RelayedConnection implements HeldConnection, Holder {
     this.isUsed = true;
     this.state = 'running';
     this.rows = '';
+    this.exactRows = '';
     this.lines = parcels.at(-1)!.lines;
     this.history.push(this.lines.map(sql.shapeOf).join());
     this.send(parcels);

@@ -12,6 +12,15 @@ export interface StepRecord {
   readonly data: string;
   /** A statement with its parameters, and the stored rows that it returned. */
   readonly read?: { readonly query: string; readonly rows: string | undefined };
+  /** The steps of a relayed request and of its reply share this object. */
+  readonly trip?: RoundTrip | undefined;
+}
+
+export interface RoundTrip {
+  readonly actor: number;
+  readonly query: string;
+  /** An exact digest of the rows, if the request was a plain read that did not wait for a lock. */
+  readonly plainRows: string | undefined;
 }
 
 type Steps = readonly StepRecord[];

@@ -14,6 +14,7 @@ import { Trace } from './diagram.js';
 import { type Command, Gate } from './gate.js';
 import { type EndState, keyStates } from './hints.js';
 import { noteWorkers, untilWorkersWait } from './idle-workers.js';
+import { LONG_WAIT_MS, MAX_WAIT_MS } from './job-wait.js';
 import { type KeyRef, outlast, volatileOf } from './keys.js';
 import { type Effect, type Event, Scheduler, type Step } from './scheduler.js';
 import { Ttls } from './ttls.js';
@@ -74,13 +75,19 @@ export class ScheduleRunner {
   constructor(
     private readonly servers: readonly EmbeddedServer[],
     readonly schedule: Schedule = [],
+    jobWaitMs = 0,
   ) {
-    this.scheduler = new Scheduler(schedule);
+    this.scheduler = new Scheduler(schedule, jobWaitMs);
   }
 
   /** True if every change of the schedule has happened. */
   get isApplied(): boolean {
     return this.scheduler.applied.size === this.schedule.length && !this.lacksKey;
+  }
+
+  /** The time for which `together` may wait for jobs, which does not count toward the function's limit. */
+  get maxJobWaitMs(): number {
+    return this.scheduler.jobWaitMs >= LONG_WAIT_MS ? MAX_WAIT_MS : this.scheduler.jobWaitMs;
   }
 
   get services(): Gate['services'] {
@@ -150,6 +157,7 @@ export class ScheduleRunner {
     for (const node of nodes) gate.takeListeners(node);
     this.ttls.begin(nodes.filter(({ isReplica }) => !isReplica));
     for (const { context } of this.servers) context.inputGate = this.gate;
+    if (gate.hasOtherParties) this.delayMs += this.maxJobWaitMs;
     this.report({ kind: 'together', count: this.call!.actors.count, ordersLateWork: gate.hasOtherParties });
   }
 
@@ -169,7 +177,7 @@ export class ScheduleRunner {
     if (event === null || this.isOver) return;
     const sender = this.refusesRequests && event.kind === 'request' ? this.gate.connection(event.connection) : null;
     if (sender?.heldCount === 1) return sender.refuse();
-    if (this.step !== null && event.kind === 'replied') this.trace.reply(event.reply, event.rows);
+    if (this.step !== null && event.kind === 'replied') this.trace.reply(event.reply, event.rows, event.plainRows);
     if (this.step !== null && event.kind === 'blocked') this.trace.reply('(blocks)');
     for (const effect of this.scheduler.step(event, this.now))
       if (effect.kind === 'deliver') this.gate.connection(effect.connection).deliver();
@@ -258,6 +266,7 @@ export class ScheduleRunner {
     this.step = null;
     if (isDone) this.openGate();
     this.endState.keys = await keyStates(this.servers, this.ttls.usedKeys);
+    this.ttls.end();
     if (isDone) this.loop = null;
     this.call?.resolve();
     this.call = null;

@@ -9,6 +9,7 @@
  */
 import { Actor, type Connection, MAIN, type RunTask, type Task } from './actor.js';
 import { type Change, MAX_ACTORS, type Schedule, STAY } from './changes.js';
+import { LONG_WAIT_MS, MAX_WAIT_MS } from './job-wait.js';
 import { awakeActor, REACTION_MS, type Scene, Senders } from './senders.js';
 
 export type Event =
@@ -29,6 +30,7 @@ export type Event =
       readonly reply: string;
       /** A digest of the rows from a database. */
       readonly rows?: string;
+      readonly plainRows?: string | undefined;
       readonly hasWritten: boolean;
     }
   /** `output` is held until `deliver`. It is a message, or the reply to a command that was blocked. */
@@ -83,6 +85,12 @@ export class Scheduler {
   /** False once an actor has taken a step between two steps of another, or a fault has happened. */
   isSerial = true;
   hasCalledOthers = false;
+  /** The longest silence after which a job went on, when `together` would have returned without `jobWaitMs`. */
+  jobPauseMs = 0;
+  /** True if `together` has returned although a worker had more to do. */
+  hasCutOffWork = false;
+  /** True if `together` has returned because the workers were silent, which does not prove that their jobs are done. */
+  mayHaveLeftJob = false;
   /** The offers that became known only after their step. */
   readonly wakeOffers: Change[] = [];
   /** Workers take their IDs from the end, so that they do not rename the actors of a later `together`. */
@@ -99,6 +107,10 @@ export class Scheduler {
   private wanted: { readonly actor: Actor; readonly change?: Change } | null = null;
   private inFlight: (RunTask & { readonly isLate: boolean }) | null = null;
   private actorEndedAtStep = 0;
+  private actorEndedAt = 0;
+  /** The time of the last reply. A blocking command that only times out is no sign of work. */
+  private workedAt = 0;
+  private isAwaitingJobs = false;
   private ordersLateWork = false;
   private at = 1;
   private steppedAt = 0;
@@ -109,7 +121,11 @@ export class Scheduler {
   /** Set once the actors and workers are done, so that background work cannot keep `together` from returning. */
   private isClosing = true;
 
-  constructor(private readonly schedule: Schedule) {
+  /** `jobWaitMs` is the silence after which the jobs of workers count as done. */
+  constructor(
+    private readonly schedule: Schedule,
+    readonly jobWaitMs = 0,
+  ) {
     if (schedule.includes(STAY)) this.applied.add(STAY);
   }
 
@@ -143,7 +159,10 @@ export class Scheduler {
         break;
       case 'replied':
         this.onReply(`${event.query} ${event.reply} ${event.rows}`, event.hasWritten);
+        if (this.isAwaitingJobs) this.jobPauseMs = Math.max(this.jobPauseMs, now - this.workedAt);
+        this.isAwaitingJobs = false;
         this.steppedAt = now;
+        this.workedAt = now;
         break;
       case 'blocked':
         this.connection(event.connection).isBlocked = true;
@@ -175,6 +194,8 @@ export class Scheduler {
   private onEnded(actor: Actor, hasThrown: boolean, now: number): void {
     actor.outcome = hasThrown ? 'threw' : 'returned';
     this.actorEndedAtStep = this.at;
+    this.actorEndedAt = now;
+    this.workedAt = now;
     if (!hasThrown || actor.hasCrashed) return;
     this.failedAt ??= now;
     // The actor may have counted on a worker that is still held, which is a race.
@@ -195,6 +216,8 @@ export class Scheduler {
     if (current.hasCrashed && current.isRunning) actor = current;
     else if (!this.isClosing && current !== main)
       actor = this.senders.guess(this.scene, connection, request.relayed, now - this.steppedAt);
+    if (this.isAwaitingJobs && !actor.isWorker && !this.isClosing)
+      actor = this.group.find((it) => it.isWorker && it.connections.has(connection.id)) ?? actor;
     actor.add({ ...request, kind: 'run', isPipelined: connection.senders.includes(actor) });
     actor.spins = 0;
     if (request.relayed === undefined) actor.connections.add(connection.id);
@@ -277,7 +300,15 @@ export class Scheduler {
       current.state = current.isListening ? 'blocked' : 'asleep';
       current.givesWay = !current.isListening;
     }
-    this.isClosing ||= !group.some((it) => this.hasWork(it)) || now - (this.failedAt ?? now) > AFTER_ERROR_MS;
+    const hasWork = group.some((it) => this.hasWork(it));
+    if (!hasWork && !this.isClosing) {
+      if (group.some((it) => it.isWorker && this.isReady(it))) this.hasCutOffWork = true;
+      else if (this.mayHaveJob(now)) {
+        this.isAwaitingJobs = true;
+        return this.wait(REACTION_MS);
+      }
+    }
+    this.isClosing ||= !hasWork || now - (this.failedAt ?? now) > AFTER_ERROR_MS;
     if (this.isClosing && group.length > 0 && !group.some((it) => this.isReady(it))) return this.finish();
     if (this.isReady(this.main)) return this.take(this.main, now);
     const race = this.due('race');
@@ -304,6 +335,13 @@ export class Scheduler {
   private hasWork(actor: Actor): boolean {
     if (!actor.isWorker && (actor.isAlive || !this.ordersLateWork)) return actor.isAlive;
     return this.isReady(actor) && this.at - this.actorEndedAtStep < MAX_STEPS_AFTER_ACTORS;
+  }
+
+  private mayHaveJob(now: number): boolean {
+    const workers = this.group.filter(({ isWorker }) => isWorker);
+    if (workers.length === 0 || this.failedAt !== null || now - this.actorEndedAt >= MAX_WAIT_MS) return false;
+    if (now - this.workedAt < this.jobWaitMs) return true;
+    return this.jobWaitMs >= LONG_WAIT_MS && workers.some((it) => !it.isListening);
   }
 
   private wait(ms: number): Effect[] {
@@ -360,6 +398,8 @@ export class Scheduler {
 
   private finish(): Effect[] {
     for (const connection of this.connections.values()) if (connection.user?.isWorker) connection.user = null;
+    this.mayHaveLeftJob ||= this.failedAt === null && this.group.some(({ isWorker }) => isWorker);
+    this.isAwaitingJobs = false;
     this.group = [];
     this.wanted = null;
     this.current = this.main;

@@ -2,13 +2,16 @@
  * The search over the schedules of a function that calls `together`. Each passing run offers changes at its later
  * steps, and schedules with fewer changes run first. The first failure is therefore among the simplest.
  */
+import { AssertionError } from 'node:assert';
 import { realMonotonicMs } from '../../../server/real-timers.js';
 import { counted } from '../../../tools/user-error.js';
+import { failureOf, type TriedCase } from '../causes.js';
 import { listNames, longStallNote } from '../report.js';
 import type { Result } from '../runner.js';
 import type { Verdicts } from '../verdicts.js';
 import { Frontier, levelOf, onlyReorders, type Schedule, type ScheduleFault, scheduleName, STAY } from './changes.js';
-import { Hints } from './hints.js';
+import { type EndState, Hints, lostTtlIn } from './hints.js';
+import { PlainReads } from './plain-reads.js';
 import { Repeatability } from './repeatability.js';
 
 const DEFAULT_DEPTH = 2;
@@ -18,9 +21,15 @@ const MAX_CASES = 1000;
 const CASES_AFTER_FAILURE = 20;
 /** The application's timers can shift the steps of a replay. */
 const REPLAY_ATTEMPTS = 3;
+/** All orders of five actors. */
+const MAX_SERIAL_ORDERS = 120;
 
 interface Parts {
   run(schedule: Schedule): Promise<Result>;
+  /** Runs a schedule with a long wait for the jobs of workers. */
+  runPatiently(schedule: Schedule): Promise<Result>;
+  /** True if other searches test other parts of the same application, so that this one need not use each relay. */
+  readonly isOneOfSeveral: boolean;
   readonly verdicts: Verdicts;
   readonly depth: number | undefined;
   readonly skipsLongStalls: boolean;
@@ -30,15 +39,24 @@ interface Parts {
 }
 
 export class ScheduleSearch {
-  /** A sentence that says how far the search got. */
-  extent = '';
-  /** Only this warns. Correct programs have cases that never happen, such as a subscriber's turn before any message. */
-  isOverBudget = false;
+  /** What looks like a bug, but occurs in correct programs too. */
+  readonly suspicions: string[] = [];
+  /** Says why the search has not seen every order at its depth. */
+  shortfall: string | null = null;
+  private ending: 'none' | 'failure' | 'searched' = 'none';
+  private isOverBudget = false;
+  private baseline: Result | null = null;
+  private serialEnds: EndState[] | null = null;
+  /** The keys that lacked their TTL even after a long wait for the workers. */
+  private readonly lostTtls = new Set<string>();
+  private readonly reads = new PlainReads();
+  private hasCutOffWork = false;
   private readonly remarks: string[] = [];
   private readonly missed: string[] = [];
   private readonly longStalls: string[] = [];
   private readonly services = { ordered: new Set(['Redis']), unreadable: new Set<string>() };
   private readonly isRelayUsed = new Map<string, boolean>();
+  private readonly optionalRelays = new Set<string>();
   private hasOfferedStay = false;
   private hasJudgedDefault = false;
   private sharesConnection = false;
@@ -50,10 +68,12 @@ export class ScheduleSearch {
     const { missed } = this;
     return [
       ...this.remarks,
-      ...[...this.isRelayUsed].map(
-        ([name, isUsed]) =>
-          !isUsed && `No actor used the relay to ${name}. If one should, connect to the address that relay() returns.`,
+      ...this.unusedRelays.map(
+        (name) => `No actor used the relay to ${name}. If one should, connect to the address that relay() returns.`,
       ),
+      this.ending === 'searched' &&
+        this.reads.skipped.length > 0 &&
+        'Skipped the orders that only move SELECTs whose rows never changed.',
       missed.length > 0 &&
         `${counted(missed.length, 'case', 'cases')} never happened, because an actor stayed asleep or the steps ` +
           `differed: ${listNames(missed)}. If actors wait for each other in a pool or an auto-pipeline, give each ` +
@@ -68,7 +88,24 @@ export class ScheduleSearch {
     ].filter((each) => typeof each === 'string');
   }
 
-  async replay(schedule: Schedule): Promise<void> {
+  private get unusedRelays(): string[] {
+    return [...this.isRelayUsed].flatMap(([name, isUsed]) => (isUsed ? [] : name));
+  }
+
+  private get depth(): number {
+    return this.parts.depth ?? DEFAULT_DEPTH;
+  }
+
+  /** The lines that say how far the search got. `hasGaps` is true if a note of the caller limits it. */
+  extent(hasGaps: boolean): string[] {
+    if (this.ending === 'failure') return ['The search stopped at the failure with the fewest changes.'];
+    if (this.ending === 'none') return hasGaps ? ['The search was incomplete: see the notes.'] : [];
+    const verdict = hasGaps ? `incomplete at depth ${this.depth}: see the notes` : `complete at depth ${this.depth}`;
+    return [this.shortfall ?? `The search was ${verdict}.`, this.describeServices()];
+  }
+
+  async replay(schedule: Schedule, baseline: Result): Promise<void> {
+    this.baseline = baseline;
     let result = await this.run(schedule);
     for (let i = 1; i < REPLAY_ATTEMPTS && !result.actors.isApplied && !hasFailed(result); i++)
       result = await this.run(schedule);
@@ -77,15 +114,19 @@ export class ScheduleSearch {
 
   /** `first` and `baseline` are runs in the default order. */
   async search(faults: readonly ScheduleFault[], first: Result, baseline: Result): Promise<void> {
-    const { verdicts, depth = DEFAULT_DEPTH, budgetEndsAt } = this.parts;
-    const frontier = new Frontier(faults, depth);
+    const { verdicts, budgetEndsAt } = this.parts;
+    this.baseline = baseline;
+    for (const { actors } of [first, baseline]) this.reads.observe(actors.trace.steps, actors.offers);
+    const frontier = new Frontier(faults, this.depth);
     const hints = new Hints(first.actors.endState, baseline.actors.endState);
     const repeats = new Repeatability(first.actors.trace.steps, baseline.actors.trace.steps);
     this.extend(frontier, baseline);
     if (faults.includes('race')) this.judge(baseline);
     let count = verdicts.count;
-    for (let schedule = this.next(frontier); schedule !== null; schedule = this.next(frontier)) {
+    const next = (): Schedule | null => this.reads.next(() => this.next(frontier), verdicts.count);
+    for (let schedule = next(); schedule !== null; schedule = next()) {
       const result = await this.runAndCompare(schedule, repeats);
+      this.reads.observe(result.actors.trace.steps, result.actors.offers);
       this.judge(result);
       if (verdicts.failures.length > 0) return this.findOtherCauses(frontier, result);
       if (result.actors.isApplied && !hasFailed(result)) {
@@ -94,10 +135,15 @@ export class ScheduleSearch {
       }
       if (budgetEndsAt === Infinity ? ++count >= this.maxCases : realMonotonicMs() >= budgetEndsAt) break;
     }
-    this.isOverBudget = frontier.size > 0;
+    const hasAllSerialOrders = faults.includes('race') && !frontier.hasSerialOrder;
+    const left = next() === null ? 0 : frontier.size + 1;
+    this.isOverBudget = left > 0;
     if (!this.isOverBudget) await repeats.checkData(async () => (await this.run([])).actors.trace.steps);
-    this.extent = `${this.describeExtent(depth, frontier.size, repeats)}\n${this.describeServices()}`;
-    this.remarks.push(...hints.notes(faults.includes('race') && !frontier.hasSerialOrder));
+    this.ending = 'searched';
+    this.shortfall = this.describeShortfall(left, repeats);
+    const unusual = hasAllSerialOrders ? hints.unusualEnd() : undefined;
+    if (unusual?.isSuspicious) this.suspicions.push(...verdicts.suspect(unusual.text));
+    else if (unusual !== undefined) this.remarks.push(unusual.text);
   }
 
   private get maxCases(): number {
@@ -139,11 +185,15 @@ export class ScheduleSearch {
     return `It ordered the requests to ${names}, but not those to any service without a relay().`;
   }
 
-  private describeExtent(depth: number, left: number, { difference, changingRead }: Repeatability): string {
+  private describeShortfall(left: number, { difference, changingRead }: Repeatability): string | null {
+    const { depth } = this;
     const incomplete = `The search was incomplete at depth ${depth}`;
     const [unreadable] = this.services.unreadable;
     if (left === 0 && unreadable !== undefined)
       return `${incomplete}: it cannot order the requests to ${unreadable}. Turn off TLS and compression in that client.`;
+    if (left === 0 && this.unusedRelays.some((name) => !this.optionalRelays.has(name)))
+      return `${incomplete}: a relay carried no request of an actor.`;
+    if (left === 0 && this.hasCutOffWork) return `${incomplete}: together() returned while a worker still had work.`;
     if (left === 0 && difference !== null)
       return (
         `${incomplete}, because its runs differ: ${difference}.\nOnly Redis is reset between runs, so reset other ` +
@@ -154,7 +204,7 @@ export class ScheduleSearch {
         `The search ran every case at depth ${depth}, but ${changingRead} read other data in equal runs.\n` +
         'Unless only IDs or times differ, reset the database at the start of the function.'
       );
-    if (left === 0 && this.missed.length === 0) return `The search was complete at depth ${depth}.`;
+    if (left === 0 && this.missed.length === 0) return null;
     const missed = counted(this.missed.length, 'case', 'cases');
     if (left === 0) return `${incomplete}: it could not produce ${missed}.`;
     const budget = this.parts.budgetEndsAt === Infinity ? `budget of ${this.maxCases} cases` : 'time budget';
@@ -165,52 +215,71 @@ export class ScheduleSearch {
   }
 
   /** Names the faults that the options list, but that had no case. */
-  noteUnused(faults: readonly ScheduleFault[]): void {
-    if (this.isOverBudget || this.parts.verdicts.failures.length > 0) return;
-    for (const fault of faults)
-      if (!this.parts.verdicts.faults.has(fault) && (fault !== 'pause' || this.longStalls.length === 0))
-        this.remarks.push(`'${fault}' applies to none of the steps.`);
+  unusedFaultNotes(faults: readonly ScheduleFault[]): string[] {
+    const { verdicts } = this.parts;
+    if (this.isOverBudget || verdicts.failures.length > 0) return [];
+    return faults
+      .filter((fault) => !verdicts.faults.has(fault) && (fault !== 'pause' || this.longStalls.length === 0))
+      .map((fault) => `'${fault}' applies to none of the steps.`);
   }
 
   /** Records a run. One that failed counts even if a change never happened, because Redis allows its order too. */
   judge(result: Result): void {
-    const { trace, scheduler, schedule, actorCount, isApplied } = result.actors;
+    const { scheduler, schedule, isApplied } = result.actors;
+    this.hasCutOffWork ||= scheduler.hasCutOffWork;
     this.sharesConnection ||= scheduler.sharesConnection;
     for (const { name, isOrdered } of result.actors.services)
       this.services[isOrdered ? 'ordered' : 'unreadable'].add(name);
-    for (const { name, isUsed } of result.actors.relayUse)
+    for (const { name, isUsed, hasHadClient } of result.actors.relayUse) {
       if (!this.isRelayUsed.get(name)) this.isRelayUsed.set(name, isUsed);
+      if (hasHadClient && this.parts.isOneOfSeveral) this.optionalRelays.add(name);
+    }
     if (!isApplied && !hasFailed(result)) return void this.missed.push(scheduleName(schedule));
     if (schedule.length === 0 && this.hasJudgedDefault) return;
     this.hasJudgedDefault ||= schedule.length === 0;
-    const changes = schedule.filter((change) => scheduler.applied.has(change));
-    const main = changes.find(({ fault }) => fault !== 'race') ?? changes.at(-1);
-    const story = changes.map((change) => trace.describe(change)).join(' ') || 'The actors ran in their default order.';
-    const { thrown } = result;
-    const isUnjustified = thrown?.isAllowed === true && onlyReorders(changes);
-    this.hasOverruledMayFail ||= isUnjustified;
-    this.parts.verdicts.add(
-      {
-        name: scheduleName(schedule),
-        fault: main?.fault ?? 'race',
-        command: main && trace.commandAt(main),
-        changes: changes
-          .filter(({ at }) => at > 1)
-          .map((change) => ({ fault: change.fault, command: trace.commandAt(change) })),
-        wentOn: true,
-        trace: hasFailed(result) ? `${story}\n\n${trace.draw(actorCount, changes)}` : story,
-      },
-      isUnjustified ? { ...result, thrown: { ...thrown, isAllowed: false } } : result,
-    );
+    const judged = withoutUnjustifiedError(result);
+    this.hasOverruledMayFail ||= judged !== result;
+    this.parts.verdicts.add(caseOf(result), judged);
   }
 
-  private run(schedule: Schedule): Promise<Result> {
-    return this.parts.run(schedule);
+  /** True if `judge` would report the run. */
+  wouldFail(result: Result): boolean {
+    return !this.parts.verdicts.tolerates(caseOf(result), withoutUnjustifiedError(result));
+  }
+
+  /** A lost TTL also fails a case that would be excused, because the assertion on the TTL may have been skipped. */
+  private async run(schedule: Schedule): Promise<Result> {
+    const result = await this.parts.run(schedule);
+    const { endState } = result.actors;
+    if (failureOf(withoutUnjustifiedError(result)) !== null && result.neededKey === undefined) return result;
+    if (lostTtlIn(endState, [this.baseline!.actors.endState]) === undefined) return result;
+    const key = lostTtlIn(endState, (this.serialEnds ??= await this.runSerialOrders()));
+    if (key === undefined) return result;
+    if (result.actors.scheduler.mayHaveLeftJob && !this.lostTtls.has(key)) {
+      const { keys } = (await this.parts.runPatiently(schedule)).actors.endState;
+      if (keys.get(key)?.hasTtl !== false) return result;
+      this.lostTtls.add(key);
+    }
+    const error = new AssertionError({ message: `${key} has lost its TTL and never expires` });
+    return { ...result, neededKey: undefined, thrown: { error, kind: 'assertion', isBuiltIn: true } };
+  }
+
+  /** A replay has not run these, and a search may not have reached them yet. */
+  private async runSerialOrders(): Promise<EndState[]> {
+    const frontier = new Frontier(['race'], 0);
+    const ends: EndState[] = [];
+    for (let { actors } = this.baseline!; ; ) {
+      ends.push(actors.endState);
+      frontier.extend(actors.schedule, actors.offers);
+      const schedule = frontier.take();
+      if (schedule === null || ends.length === MAX_SERIAL_ORDERS) return ends;
+      actors = (await this.parts.run(schedule)).actors;
+    }
   }
 
   private async findOtherCauses(frontier: Frontier, failed: Result): Promise<void> {
     const { schedule } = failed.actors;
-    this.extent = 'The search stopped at the failure with the fewest changes.';
+    this.ending = 'failure';
     if (failed.thrown?.kind === 'hang') return; // each further one would take the whole timeout
     if (!(await this.parts.recovers()))
       return void this.remarks.push(
@@ -226,6 +295,33 @@ export class ScheduleSearch {
       if (result.thrown?.kind === 'hang') return;
     }
   }
+}
+
+function appliedChanges({ actors }: Result): Schedule {
+  return actors.schedule.filter((change) => actors.scheduler.applied.has(change));
+}
+
+/** `mayFail` allows no error if only the order has changed. */
+function withoutUnjustifiedError(result: Result): Result {
+  if (!result.thrown?.isAllowed || !onlyReorders(appliedChanges(result))) return result;
+  return { ...result, thrown: { ...result.thrown, isAllowed: false } };
+}
+
+function caseOf(result: Result): TriedCase {
+  const { trace, schedule, actorCount } = result.actors;
+  const changes = appliedChanges(result);
+  const main = changes.find(({ fault }) => fault !== 'race') ?? changes.at(-1);
+  const story = changes.map((change) => trace.describe(change)).join(' ') || 'The actors ran in their default order.';
+  return {
+    name: scheduleName(schedule),
+    fault: main?.fault ?? 'race',
+    command: main && trace.commandAt(main),
+    changes: changes
+      .filter(({ at }) => at > 1)
+      .map((change) => ({ fault: change.fault, command: trace.commandAt(change) })),
+    wentOn: true,
+    trace: hasFailed(result) ? `${story}\n\n${trace.draw(actorCount, changes)}` : story,
+  };
 }
 
 export function hasFailed({ thrown, checkThrown }: Result): boolean {

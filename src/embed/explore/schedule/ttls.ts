@@ -9,6 +9,7 @@ import type { Command } from './gate.js';
 import {
   allVolatileKeys,
   expire,
+  find,
   idOf,
   isLongLived,
   type KeyRef,
@@ -31,11 +32,27 @@ export interface Expiry {
   readonly name: Buffer;
 }
 
+/** An expiry before the actors start, or after they have ended. */
+export interface PlannedExpiry extends Expiry {
+  readonly when: 'start' | 'end';
+}
+
+/** A lookup is an actor's first command on a key, or a repeat of it. It usually stands for the start of a request. */
+interface Lookups {
+  count: number;
+  /** True if one of them did not find the key. */
+  hasMissed: boolean;
+}
+
 export class Ttls {
   /** The key from before the actors that `expiry` or `pause` has ended. */
   expiry: Expiry | undefined;
-  /** A key to expire before the actors start. */
-  expiryAtStart: Expiry | undefined;
+  planned: PlannedExpiry | undefined;
+  /** The lookups of the key of `expiry`. */
+  lookups: Lookups = { count: 0, hasMissed: false };
+  private readonly lookupsByKey = new Map<string, Lookups>();
+  /** By actor and key. */
+  private readonly firstCommands = new Map<string, string>();
   private call = 0;
   private initial: VolatileKey[] = [];
   /** The keys that still have the TTL that they had before the actors started. Any part of it may have been left. */
@@ -47,13 +64,22 @@ export class Ttls {
   begin(primaries: readonly DisturbedNode[]): void {
     this.call++;
     this.initial = primaries.flatMap(allVolatileKeys).sort((a, b) => a.expireAt - b.expireAt);
-    if (this.expiryAtStart?.call === this.call)
-      for (const key of this.initial.splice(0, this.expiryAtStart.rank + 1)) expire(key);
+    this.expirePlanned('start');
+    for (const key of this.initial) this.lookupsByKey.set(idOf(key), { count: 0, hasMissed: false });
     this.old = new Map(this.initial.map((key) => [idOf(key), key]));
     this.fresh.clear();
     const clock = primaries[0]?.host.context.clock;
     // A renewal must give another expiry time, however soon it follows the set-up.
     if (this.old.size > 0 && clock?.isReal) clock.advancedMs += 1;
+  }
+
+  end(): void {
+    this.expirePlanned('end');
+  }
+
+  private expirePlanned(when: PlannedExpiry['when']): void {
+    if (this.planned?.call !== this.call || this.planned.when !== when) return;
+    for (const key of this.initial.splice(0, this.planned.rank + 1)) expire(key);
   }
 
   get usedKeys(): KeyRef[] {
@@ -64,6 +90,7 @@ export class Ttls {
   observe(actor: number, commands: readonly Command[], run: () => void): void {
     const maxDelayMs = commands.reduce((ms, command) => Math.min(ms, this.maxDelayOf(command)), Infinity);
     for (const key of this.fresh.values()) key.maxDelayMs = Math.min(key.maxDelayMs, maxDelayMs);
+    for (const { name, refs } of commands) for (const ref of refs) this.noteUse(actor, name, ref);
     run();
     const used = (this.usedBy[actor] ??= new Map());
     for (const { text, refs } of commands)
@@ -76,6 +103,15 @@ export class Ttls {
         if (key === undefined) this.fresh.delete(id);
         else this.fresh.set(id, { ...key, maxDelayMs });
       }
+  }
+
+  private noteUse(actor: number, command: string, key: KeyRef): void {
+    const lookups = this.lookupsByKey.get(idOf(key));
+    const use = `${actor} ${idOf(key)}`;
+    if (lookups === undefined || (this.firstCommands.get(use) ?? command) !== command) return;
+    this.firstCommands.set(use, command);
+    lookups.count++;
+    lookups.hasMissed ||= find(key) === null;
   }
 
   /** Returns the first of the keys to expire, if its TTL is old and every new TTL can outlast it. */
@@ -111,6 +147,7 @@ export class Ttls {
   private noteExpiry(key: VolatileKey): void {
     const rank = this.initial.findLastIndex(({ expireAt }) => expireAt <= key.expireAt);
     this.expiry = { call: this.call, rank, name: key.name };
+    this.lookups = this.lookupsByKey.get(idOf(key))!;
   }
 
   needsLongStall(lease: VolatileKey): boolean {

@@ -1,0 +1,308 @@
+/**
+ * Broken and fixed programs, with the verdict that a search must reach. Evidence of a bug fails a search. A search that
+ * could not have seen one warns, and is not complete. A failure that only the search's own timing caused is no race.
+ *
+ * A row's `search` takes a context and the name of a variant. Each variant has a verdict, and may have a pattern for the
+ * report. explore-oracle.test.ts runs the rows without `isSlow`, and test/conformance/verdicts runs all.
+ */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Redis } from 'ioredis';
+
+const INCREMENT = "if redis.call('INCR', KEYS[1]) == 1 then redis.call('EXPIRE', KEYS[1], 600) end";
+const LOST_TTL = /has lost its TTL/;
+
+/** `verify` gets the count and whether the key lacks a TTL. */
+const limiter =
+  (verify, newKey = () => 'hits') =>
+  ({ server, clients, explore }, variant) =>
+    explore(async ({ together }) => {
+      const key = newKey();
+      const hit = {
+        broken: async (redis) => ((await redis.exists(key)) ? redis.incr(key) : redis.set(key, 1, 'EX', 600)),
+        fixed: (redis) => redis.eval(INCREMENT, 1, key),
+      }[variant];
+      await server.command('SET', key, 5, 'EX', 600);
+      await together(...clients.map((redis) => () => hit(redis)));
+      verify(await server.command('GET', key), (await server.command('TTL', key)) === -1);
+    });
+
+/** Races two requests, whose `select` sends SELECTs on a table that never changes. */
+async function withSelects({ clients, postgres, explore }, request, verify) {
+  const db = await postgres();
+  await db.query(`DROP TABLE IF EXISTS settings, stock CASCADE; CREATE TABLE stock (n int); INSERT INTO stock VALUES (0);
+    CREATE VIEW shelf AS SELECT n FROM stock; CREATE TABLE settings AS SELECT generate_series(1, 8) AS id`);
+  async function select(count = 4) {
+    for (let id = 1; id <= count; id++) await db.query('SELECT id FROM settings WHERE id = $1', [id]);
+  }
+  return explore(async ({ together }) => {
+    await db.query('UPDATE stock SET n = 0');
+    const shared = { owners: 0 };
+    await together(...clients.map((redis) => () => request({ redis, db, select, shared })));
+    await verify?.((await db.query('SELECT n FROM stock')).rows[0].n);
+  });
+}
+
+export const ORACLE = [
+  {
+    name: 'EXISTS then INCR, asserting the TTL and then the count',
+    variants: { broken: ['fails', /no TTL/], fixed: ['complete', /Left out/] },
+    search: limiter((count, lacksTtl) => {
+      assert(!lacksTtl, 'no TTL');
+      assert.equal(count, '7');
+    }),
+  },
+  {
+    name: 'EXISTS then INCR, asserting only the count',
+    variants: { broken: ['fails', LOST_TTL], fixed: ['complete'] },
+    search: limiter((count) => assert(count === '7', 'wrong count')),
+  },
+  {
+    name: 'EXISTS then INCR on a random key, with one assertion for both',
+    variants: { broken: ['fails'], fixed: ['complete'] },
+    search: limiter((...state) => assert.deepEqual(state, ['7', false]), randomUUID),
+  },
+  {
+    name: 'EXISTS then INCR, without an assertion',
+    variants: { broken: ['fails', LOST_TTL], fixed: ['complete'] },
+    search: limiter(() => {}),
+  },
+  {
+    name: 'a TTL that one of the serial orders removes',
+    variants: { fixed: ['complete'] },
+    search: ({ clients: [a, b], explore }) =>
+      explore(({ together }) =>
+        together(
+          () => a.set('k', 1),
+          () => b.set('k', 1, 'EX', 60),
+        ),
+      ),
+  },
+  {
+    name: 'requests that read and renew a session',
+    variants: { broken: ['fails', /null/], fixed: ['complete', /Left out/] },
+    async search({ server, clients, explore }, variant) {
+      await server.command('SET', 'session', 'ann', 'EX', 86_400);
+      const request = (redis) => async () => {
+        if (!(await redis.exists('session'))) return 401;
+        if (variant === 'broken') (await redis.get('session')).trim();
+        await redis.expire('session', 86_400);
+        return 200;
+      };
+      return explore(async ({ together }) => {
+        const [a, b] = await together(...clients.map(request));
+        assert.equal(a, 200);
+        assert.equal(b, 200);
+      });
+    },
+  },
+  {
+    name: 'a session that the assertions need too',
+    variants: { fixed: ['complete', /Left out expiry@2, expiry@3/] },
+    async search({ server, clients: [redis], explore }) {
+      await server.command('SET', 'session', 'ann', 'EX', 86_400);
+      const request = async () => (await redis.get('session')) && redis.expire('session', 86_400).then(() => 200);
+      return explore(async ({ together }) => {
+        assert.deepEqual(await together(request), [200]);
+        assert.equal(await request(), 200);
+      });
+    },
+  },
+  {
+    name: 'results that no serial order gives, without an assertion',
+    variants: { broken: ['warns', /add an assertion/], accepted: ['complete'], fixed: ['complete'] },
+    search({ clients, explore }, variant) {
+      const claim = (redis) => async () =>
+        variant === 'fixed' ? redis.set('k', 1, 'NX') : (await redis.exists('k')) || redis.set('k', 1);
+      const accept = variant === 'accepted' ? ['race (assertion: unusual end)'] : [];
+      return explore(({ together }) => together(...clients.map(claim)), { accept });
+    },
+  },
+  {
+    name: 'a search that cannot see a bug',
+    variants: {
+      'bypassed relay': ['incomplete', /No actor used the relay/],
+      'state that is not reset': ['incomplete', /runs differ/],
+      'fault without a case': ['incomplete', /'expiry' applies to none/],
+      'skipped assertions': ['incomplete', /skipped the assertions/],
+    },
+    async search({ server, clients: [redis], connect, explore }, variant) {
+      if (variant === 'skipped assertions')
+        return explore(() => connect({ retryStrategy: null }).incr('n'), { mayFail: true });
+      if (variant === 'bypassed relay') await server.relay({ host: '127.0.0.1', port: server.port });
+      let runs = 0;
+      const actor = () => (variant === 'state that is not reset' && runs++ === 0 ? redis.get('n') : redis.incr('n'));
+      const options = variant === 'fault without a case' ? { faults: ['race', 'expiry'] } : {};
+      return explore(({ together }) => together(actor), options);
+    },
+  },
+  {
+    name: 'an actor that sleeps 50 ms for a subscriber',
+    variants: { sleeps: ['fails', /Z \(worker\).*wait for the effect/s] },
+    async search({ clients: [redis, listener], explore }) {
+      let hasHeard = false;
+      await listener.on('message', () => (hasHeard = true)).subscribe('news');
+      const announce = () =>
+        redis
+          .publish('news', 1)
+          .then(() => sleep(50))
+          .then(() => hasHeard);
+      return explore(async ({ together }) => {
+        hasHeard = false;
+        assert.deepEqual(await together(announce), [true]);
+      });
+    },
+    isSlow: true,
+  },
+  ...[40, 500].map((ms) => ({
+    name: `a subscriber whose job waits ${ms} ms`,
+    variants: { fixed: ['complete'], ...(ms > 40 && { 'in memory': ['complete'], broken: ['fails', /came back/] }) },
+    async search({ server, clients: [redis, listener], connect, explore }, variant) {
+      const worker = connect();
+      let sent;
+      async function job() {
+        const order = await worker.get('order');
+        await sleep(ms);
+        if (variant === 'in memory') sent = order;
+        else await worker.set('mail', order);
+      }
+      await listener.on('message', () => job().catch(() => {})).subscribe('jobs');
+      const steps = [() => redis.set('order', 1), () => redis.publish('jobs', 1)];
+      if (variant === 'broken') steps.reverse();
+      return explore(
+        async ({ together }) => {
+          sent = null;
+          await together(() => steps[0]().then(steps[1]));
+          assert.equal(sent ?? (await server.command('GET', 'mail')), '1');
+        },
+        { depth: 1 },
+      );
+    },
+    isSlow: ms > 40,
+  })),
+  {
+    name: 'BullMQ with concurrency 5, and a job that waits 40 ms',
+    variants: { broken: ['fails', /Z \(worker\).*'1' !== '2'/s], fixed: ['passes'] },
+    async search({ server, clients, connect, load, atEnd, explore }, variant) {
+      const { Queue, Worker } = load('bullmq');
+      const redis = connect();
+      async function job() {
+        const count = Number(await redis.get('sent'));
+        await sleep(40);
+        await (variant === 'fixed' ? redis.incr('sent') : redis.set('sent', count + 1));
+      }
+      const worker = new Worker('mail', job, { connection: connect({ maxRetriesPerRequest: null }), concurrency: 5 });
+      atEnd(() => worker.close(true));
+      const queues = clients.map((connection) => new Queue('mail', { connection }));
+      await Promise.all([worker, ...queues].map((each) => each.waitUntilReady()));
+      return explore(
+        async ({ together }) => {
+          await together(...queues.map((queue) => async () => void (await queue.add('mail', {}))));
+          assert.equal(await server.command('GET', 'sent'), '2');
+        },
+        { depth: 1 },
+      );
+    },
+    isSlow: true,
+  },
+  {
+    name: "Celery's prefork worker, in Python",
+    variants: { broken: ['fails', /Z \(worker\).*no order/s], fixed: ['passes'] },
+    search: ({ python }, variant) => python('celery_job', variant),
+    isSlow: true,
+  },
+  {
+    name: 'EXISTS then INCR, in Python',
+    variants: { broken: ['fails', LOST_TTL], fixed: ['complete'], 'bypassed relay': ['incomplete'] },
+    search: ({ python }, variant) => python('limiter', variant),
+    isSlow: true,
+  },
+  {
+    name: 'only SQL, with eight unrelated SELECTs around the read of a view',
+    variants: { broken: ['fails', /\nrace@11B: /], fixed: ['complete', /Skipped/] },
+    search: (context, variant) =>
+      withSelects(
+        context,
+        async ({ db, select }) => {
+          await select();
+          const [{ n }] = (await db.query('SELECT n FROM shelf')).rows;
+          await select();
+          await db.query(`UPDATE stock SET n = ${variant === 'fixed' ? 'n' : n} + 1`);
+        },
+        (n) => assert.equal(n, 2),
+      ),
+    isSlow: true,
+  },
+  {
+    name: 'eight unrelated SELECTs before four commands',
+    variants: { fixed: ['complete', /ran [1-4]\d\d cases/] },
+    search: (context) =>
+      withSelects(context, async ({ redis, select }) => {
+        await select(8);
+        for (const key of 'abcd') await redis.incr(key);
+      }),
+    isSlow: true,
+  },
+  {
+    name: 'a lock whose owners are counted in a variable, between SELECTs',
+    variants: { broken: ['fails', /\nrace@3B,race@10A: /], fixed: ['complete'] },
+    search: (context, variant) =>
+      withSelects(context, async ({ redis, select, shared }) => {
+        if (await redis.exists('lock')) return;
+        if (!(await redis.set('lock', 1, 'NX')) && variant === 'fixed') return;
+        await select(2);
+        assert.equal(++shared.owners, 1);
+        await select(1);
+        shared.owners--;
+        await select(2);
+        await redis.del('lock');
+      }),
+    isSlow: true,
+  },
+];
+
+/** `passes` is for workers whose own timers shift the steps, so that the search may be complete or not. */
+const VERDICTS = {
+  fails: ({ failures }) => failures?.length > 0,
+  complete: ({ text, hasWarned }) => /was complete/.test(text) && !hasWarned,
+  warns: ({ text, hasWarned }) => /was complete/.test(text) && hasWarned,
+  incomplete: ({ text, hasWarned }) => /was incomplete/.test(text) && hasWarned,
+  passes: (result) => VERDICTS.complete(result) || (result.text !== undefined && result.hasWarned),
+};
+
+/** Asserts the verdict of one variant, and returns the report. `extras` supplies what the slow rows need. */
+export async function checkVerdict(sextet, row, variant, extras = () => ({})) {
+  const server = await sextet.startServer();
+  const cleanups = [() => server.close()];
+  const atEnd = (cleanup) => cleanups.unshift(cleanup);
+  function connect(options = {}) {
+    const client = new Redis(server.url, options).on('error', () => {});
+    atEnd(() => client.disconnect());
+    return client;
+  }
+  const context = {
+    server,
+    atEnd,
+    connect,
+    clients: [connect(), connect()],
+    explore: (test, options) => sextet.explore(server, test, { timeoutMs: 30_000, ...options }),
+    explorePairs: (options) => sextet.explorePairs(server, { timeoutMs: 30_000, ...options }),
+  };
+  const { emitWarning } = process;
+  let hasWarned = false;
+  process.emitWarning = (_, type) => void (hasWarned ||= type === 'SextetWarning');
+  try {
+    const result = await row.search({ ...context, ...extras(context) }, variant).then(
+      (summary) => ({ hasWarned, ...summary }),
+      (error) => error,
+    );
+    const [verdict, pattern = /./] = row.variants[variant];
+    const report = result.text ?? result.message;
+    assert(VERDICTS[verdict](result) && pattern.test(report), `Expected '${verdict}' and ${pattern}:\n${report}`);
+    return report;
+  } finally {
+    process.emitWarning = emitWarning;
+    for (const cleanup of cleanups) await cleanup();
+  }
+}
