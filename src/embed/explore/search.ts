@@ -89,7 +89,7 @@ class Search {
       run: (schedule) => this.runSchedule(schedule),
       runPatiently: (schedule) =>
         this.runner.runOnce(this.newRun(null), scheduleName(schedule), { schedule, jobWaitMs: LONG_WAIT_MS }),
-      isOneOfSeveral: driver.usedRules !== undefined,
+      isPair: driver.usedRules !== undefined,
       recovers: async () => (await this.recover()) === null,
     });
   }
@@ -128,7 +128,11 @@ class Search {
     if (onlySchedule !== null) return this.schedules.replay(onlySchedule, second);
     await this.schedules.search(scheduleFaults, first, second);
     if (this.options.faults === undefined) return;
-    (this.plan.named === null ? this.notes : this.gaps).push(...this.schedules.unusedFaultNotes(scheduleFaults));
+    for (const fault of this.schedules.unusedFaults(scheduleFaults)) {
+      // The reply of a database is a step of its own, so `race` has already delayed it.
+      const isGap = this.plan.named !== null && fault !== 'late-reply';
+      (isGap ? this.gaps : this.notes).push(`'${fault}' applies to none of the steps.`);
+    }
   }
 
   private async runSchedule(schedule: Schedule): Promise<Result> {

@@ -8,8 +8,11 @@ import type { Cluster, ExploreContext, Server } from '../../../src/embed/public.
 import { Postgres } from '../../../src/embed/relay/postgres.js';
 import { isHousekeeping, isPlainRead } from '../../../src/embed/relay/sql.js';
 import { parseTarget } from '../../../src/embed/relay/target.js';
-import { explore } from '../../../src/embed/start.js';
+import { explore, explorePairs } from '../../../src/embed/start.js';
 import { errorOf, firstFailure, ioredis, newCluster, newServer, PATIENT } from './helpers.js';
+import { captureReports } from '../explore-output.js';
+
+captureReports();
 
 /** The database has one value. `?` reads it, any other request replaces it, and the reply ends the connection. */
 async function newShop(target: Server | Cluster) {
@@ -76,6 +79,16 @@ test('actors that use only the database are raced', async () => {
   const { text } = await explore(server, appending(1), { ...PATIENT, faults: 'all', accept: ['crash'] });
   expect(text).toMatch(/over 2 relayed requests.*\nThe search was complete/);
   await expect(explore(server, append, PATIENT)).rejects.toThrow('only inside together()');
+});
+
+test('pairs that use only the database, or only Redis, are complete', async () => {
+  const server = await newServer();
+  const { query } = await newShop(server);
+  const redis = ioredis(server);
+  const actions = { look: () => redis.get('k'), save: () => query('new') };
+  const options = { ...PATIENT, depth: 1, setup: () => query('old'), actions, state: () => query('?') };
+  expect((await explorePairs(server, options)).text).toContain('\nThe search was complete');
+  expect(process.emitWarning).not.toHaveBeenCalled();
 });
 
 test('the summary names a relay that the application has bypassed', async () => {

@@ -28,8 +28,8 @@ interface Parts {
   run(schedule: Schedule): Promise<Result>;
   /** Runs a schedule with a long wait for the jobs of workers. */
   runPatiently(schedule: Schedule): Promise<Result>;
-  /** True if other searches test other parts of the same application, so that this one need not use each relay. */
-  readonly isOneOfSeveral: boolean;
+  /** True for one pair of `explorePairs`, which compares the ends itself. A single pair need not use each relay. */
+  readonly isPair: boolean;
   readonly verdicts: Verdicts;
   readonly depth: number | undefined;
   readonly skipsLongStalls: boolean;
@@ -142,7 +142,7 @@ export class ScheduleSearch {
     this.ending = 'searched';
     this.shortfall = this.describeShortfall(left, repeats);
     const unusual = hasAllSerialOrders ? hints.unusualEnd() : undefined;
-    if (unusual?.isSuspicious) this.suspicions.push(...verdicts.suspect(unusual.text));
+    if (unusual?.isSuspicious && !this.parts.isPair) this.suspicions.push(...verdicts.suspect(unusual.text));
     else if (unusual !== undefined) this.remarks.push(unusual.text);
   }
 
@@ -214,13 +214,11 @@ export class ScheduleSearch {
     );
   }
 
-  /** Names the faults that the options list, but that had no case. */
-  unusedFaultNotes(faults: readonly ScheduleFault[]): string[] {
+  /** Returns the faults that the options list, but that had no case. */
+  unusedFaults(faults: readonly ScheduleFault[]): ScheduleFault[] {
     const { verdicts } = this.parts;
     if (this.isOverBudget || verdicts.failures.length > 0) return [];
-    return faults
-      .filter((fault) => !verdicts.faults.has(fault) && (fault !== 'pause' || this.longStalls.length === 0))
-      .map((fault) => `'${fault}' applies to none of the steps.`);
+    return faults.filter((fault) => !verdicts.faults.has(fault) && (fault !== 'pause' || this.longStalls.length === 0));
   }
 
   /** Records a run. One that failed counts even if a change never happened, because Redis allows its order too. */
@@ -232,7 +230,7 @@ export class ScheduleSearch {
       this.services[isOrdered ? 'ordered' : 'unreadable'].add(name);
     for (const { name, isUsed, hasHadClient } of result.actors.relayUse) {
       if (!this.isRelayUsed.get(name)) this.isRelayUsed.set(name, isUsed);
-      if (hasHadClient && this.parts.isOneOfSeveral) this.optionalRelays.add(name);
+      if (hasHadClient && this.parts.isPair) this.optionalRelays.add(name);
     }
     if (!isApplied && !hasFailed(result)) return void this.missed.push(scheduleName(schedule));
     if (schedule.length === 0 && this.hasJudgedDefault) return;
