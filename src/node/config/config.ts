@@ -16,6 +16,7 @@ import type { BuiltinModule } from '../../modules/module.js';
 import { ERRORS } from '../../base/errors.js';
 import { Glob } from '../../base/glob.js';
 import { checkAnnounced } from './announced.js';
+import { busProtectionConflict } from './bus-protection.js';
 import { makeDirectives, makeProfileDirectives } from './directives.js';
 import { refusalOf } from './refused.js';
 import { cText, type Directive, refused, type SetContext, type SetResult } from './setting.js';
@@ -274,7 +275,11 @@ export class Config extends Fields {
       if (directive.act !== '' && !acts.has(directive.act)) acts.set(directive.act, directive);
     }
     for (const name of changed) {
-      const wrong = checkAnnounced(name, this) ?? durabilityConflict(this, name) ?? this.moduleConflict(name);
+      const wrong =
+        busProtectionConflict(this, name) ??
+        checkAnnounced(name, this) ??
+        durabilityConflict(this, name) ??
+        this.moduleConflict(name);
       if (wrong === null) continue;
       this.restore(pairs, before);
       return failed(name, wrong, log);

@@ -241,6 +241,7 @@ export const DIRECTIVES = [
   ['cluster-enabled',                      'yes/no',            'no',          null,         'start',       '',            'Run in cluster mode.'],
   ['cluster-config-file',                  'text',              'nodes.conf',  null,         'start',       '',            'File in which the node stores its cluster state.'],
   ['cluster-node-timeout',                 'signed',            15_000,        LONG,         'live',        '',            'Milliseconds without a reply before a node is flagged PFAIL. Failover timing derives from it.'],
+  ['cluster-bus-port-protected-mode',      'yes/no',            'no',          null,         'live hidden', '',            'Refuse to run a cluster node without tls-cluster.'],
   ['cluster-port',                         'signed',            0,             PORT,         'start',       '',            'Port of the cluster bus. 0 means the client port plus 10000.'],
   ['cluster-announce-ip',                  'text or none',      '',            null,         'live',        'cluster-ip',  'IP address announced to other nodes.'],
   ['cluster-announce-port',                'signed',            0,             PORT,         'live',        'cluster-ports', 'Client port announced to other nodes.'],

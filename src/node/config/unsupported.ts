@@ -2,6 +2,7 @@
  * Directives that are accepted although sextet does not implement their feature. Enabling one logs a warning, at
  * startup or on CONFIG SET, so that operators do not rely on it. Remove a row when its feature is implemented.
  */
+import { busProtectionConflict } from './bus-protection.js';
 import { durabilityConflict } from './durability.js';
 import { moduleRefusal } from '../modules.js';
 import type { Config } from './config.js';
@@ -34,7 +35,7 @@ export function startRefusal(config: Config): readonly string[] | null {
   const refusal = moduleRefusal(config.modules, config.builtinModules);
   if (refusal !== null) return refusal;
   if (config.moduleArgumentErrors.length > 0) return config.moduleArgumentErrors;
-  const conflict = durabilityConflict(config);
+  const conflict = busProtectionConflict(config) ?? durabilityConflict(config);
   if (conflict !== null) return [`${conflict}.`];
   if (config.clusterEnabled && (config.restPort !== 0 || config.restToken !== '' || config.restUser !== 'default'))
     return ['A cluster node cannot have a rest-port, rest-token or rest-user. The proxy serves REST for a cluster.'];
