@@ -44,7 +44,7 @@ export interface Match {
   readonly compat: ProfileName;
   readonly modules: readonly LoadableModuleName[];
   readonly rest: boolean;
-  /** False if the profile is another major or minor version, or the image has other builds of the modules. */
+  /** False if the tag has no version or another one than the profile, or the image has other builds of the modules. */
   readonly isExact: boolean;
   /** The image's release, such as `7.4`, if the profile is a later one. */
   readonly olderRelease: string | null;
@@ -58,7 +58,9 @@ export function matchImage(image: string, given: readonly number[]): Match | nul
   if (row === undefined) return null;
   const [, , compat, modules, flag] = row;
   const actual = identityOf(compat).version.split('.').map(Number);
-  const isExact = flag !== 'inexact' && version.every((part, i) => part === actual[i]);
+  // A tag such as `latest` moves on to releases that no profile has. A service has no tags.
+  const isFloating = version.length === 0 && flag !== 'rest';
+  const isExact = flag !== 'inexact' && !isFloating && version.every((part, i) => part === actual[i]);
   const releases = isNewer(identityOf(compat).version, version) ? RELEASES[identityOf(compat).server] : [];
   const olderRelease = releases.findLast((release) => !isNewer(release, version)) ?? releases[0] ?? null;
   return { compat, modules, rest: flag === 'rest', isExact, olderRelease };

@@ -88,7 +88,7 @@ export class RdbLoader {
   private readonly engine: Engine;
   private readonly inserter: BulkInserter;
   private from = 0; // the input position when the current `feed` call began
-  private header = NO_HEADER;
+  protected header = NO_HEADER;
   private reason = '';
   private auxReader: AuxReader | null = null;
 
@@ -167,7 +167,7 @@ export class RdbLoader {
   }
 
   /** Fails the load on data that is valid but unsupported. */
-  private unsupported(reason: string): number {
+  protected unsupported(reason: string): number {
     this.isUnsupported = true;
     return this.bad(reason);
   }

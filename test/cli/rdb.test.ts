@@ -116,13 +116,22 @@ describe('check-rdb', () => {
   test.each<[string, Uint8Array, string[]]>([
     ['an empty file',     Buffer.alloc(0),                  ['[offset 0] Unexpected EOF reading RDB file', 'start']],
     ['a wrong signature', Buffer.from('RUBIS0010 and more'), ['[offset 0] Wrong signature trying to load DB from file', 'start']],
-    ['a later version',   Buffer.from('REDIS0099'),         ["[offset 0] Can't handle RDB format version 99", 'start']],
+    ['a wrong version',   Buffer.from('REDIS0000'),         ["[offset 0] Can't handle RDB format version 0", 'start']],
     ['a wrong checksum',  flipBit(seven, seven.length - 1),  [`[offset ${seven.length - 8}] RDB CRC error`, 'check-sum']],
     ['a corrupt value',   handMade([16, 2, 10, 98, 1, 2]),  ["[offset 15] Hash listpack integrity check failed. (key '\\nb' in DB 0, type 16)", 'read-object-value']],
   ])('reports %s', async (_, bytes, [damage, doing]) => {
     const { code, lines } = await run('check-rdb', bytes);
     const at = lines.indexOf('--- RDB ERROR DETECTED ---');
     expect([code, lines.slice(at + 1, at + 3)]).toEqual([1, [damage, `[additional info] While doing: ${doing}`]]);
+  });
+
+  test.each([
+    [0, 0, 'rdb-version-check relaxed'],
+    [80, 1, 'NOT CORRUPT, BUT NOT SUPPORTED'],
+  ])('tries a newer RDB version, here with the type %i', async (type, exitCode, text) => {
+    const file = Buffer.concat([Buffer.from('REDIS0016'), handMade([type, 1, 97, 1, 98]).subarray(9)]);
+    const { code, lines } = await run('check-rdb', file);
+    expect([code, lines.join()]).toEqual([exitCode, expect.stringContaining(text)]);
   });
 
   test('accepts empty keys, expired keys, a disabled checksum and trailing bytes', async () => {

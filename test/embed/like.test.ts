@@ -19,9 +19,9 @@ async function identityOf(server) {
 }
 
 test.each([
-  ['redis', 'redis-8', ALL, true],
-  ['redis:latest', 'redis-8', ALL, true],
-  ['redis:alpine3.21', 'redis-8', ALL, true],
+  ['redis', 'redis-8', ALL, false],
+  ['redis:latest', 'redis-8', ALL, false],
+  ['redis:alpine3.21', 'redis-8', ALL, false],
   ['docker.io/library/redis:8@sha256:0a', 'redis-8', ALL, true],
   ['redis:8.0.2', 'redis-8', ALL, false],
   ['redis:7', 'redis-8', '', false],
@@ -34,7 +34,7 @@ test.each([
   ['redis/redis-stack-server:6.2.6-v9', 'redis-7.0', ALL, false],
   ['123.dkr.ecr.eu-west-1.amazonaws.com/hub_2/library/redis:7-alpine', 'redis-8', '', false],
   ['localhost:5000/mirror/redis/redis-stack', 'redis-8', ALL, false],
-  ['redis:buster', 'redis-8', ALL, true],
+  ['redis:buster', 'redis-8', ALL, false],
   ['ghcr.io/valkey-io/valkey:9.1', 'valkey-9', '', true],
   ['bitnami/redis-cluster:7.0.15-debian-12-r3', 'redis-7.0', '', true],
   ['docker.io/bitnamilegacy/valkey-sentinel:8.1', 'valkey-9', '', false],
@@ -96,6 +96,8 @@ test.each([
   ['--modules json,search --modules json --loadmodule /rejson.so', /^redis-7.0 0 .rejson.so,redisearch.so $/],
   ['--compat valkey-9 --modules bloom --like redis:8.0', /^valkey-9 0 redisbloom.so $/],
   ['--like redis:7', /^redis-8 0 {2}No profile matches/],
+  ['--like redis:latest', /Using redis-8 \(Redis 8\.8\.0\)/],
+  ['--like valkey/valkey', /Using valkey-9 \(Valkey 9\.1/],
   ['--like upstash --rest-token t', /^redis-8 8079 rejson.so $/],
   ['--like upstash --rest-port 0', /^redis-8 0 /],
   ['--like upstash --cluster-enabled yes', /^redis-8 0 /],

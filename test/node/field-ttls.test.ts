@@ -216,10 +216,10 @@ test.each([
   expect(first + replica.take()).toContain(magic);
 });
 
-test('rdb-version-check relaxed tries a file of an unknown version', () => {
+test.each(['redis-7.0', 'redis-8', 'valkey-9'])('rdb-version-check relaxed tries a newer file in %s', (profile) => {
   const pages = new Map([['dump.rdb', Buffer.from(`VALKEY099\x00\x01k\x01v\xff${'\0'.repeat(8)}`, 'latin1')]]);
   const load = (check: string) =>
-    new ServerWithFiles(pages, { conf: ['compat valkey-9', `rdb-version-check ${check}`] });
+    new ServerWithFiles(pages, { conf: [`compat ${profile}`, `rdb-version-check ${check}`] });
   expect([load('strict').isReady, load('relaxed').cmd('GET k')]).toEqual([false, '$1\r\nv\r\n']);
 });
 

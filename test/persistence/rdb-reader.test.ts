@@ -145,7 +145,11 @@ function moment(ms: number): number[] {
 describe('the loader rejects', () => {
   const cases: [string, Buffer, string][] = [
     ['a file with a wrong signature', Buffer.from('RUBIS0010'), 'Wrong signature trying to load DB from file'],
-    ['a newer RDB version', Buffer.from('REDIS0099'), "Can't handle RDB format version 99"],
+    [
+      'a newer RDB version',
+      Buffer.from('REDIS0099'),
+      "Can't handle RDB format version 99. To try a newer version, start the server with 'rdb-version-check relaxed'.",
+    ],
     ['a version with a flipped bit', Buffer.from('REDIS001\xb0', 'latin1'), "Can't handle RDB format version 1"],
     ['a non-numeric version', Buffer.from('REDISabcd'), "Can't handle RDB format version 0"],
     ['a duplicate key', handMade(KEY_A, KEY_A), "RDB has duplicated key 'a' in DB 0"],

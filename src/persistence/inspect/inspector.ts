@@ -95,8 +95,12 @@ export class RdbInspector extends RdbLoader {
   ) {
     const scratch = new Engine({ ...ENGINE, modules });
     const target = { databaseCount: ALL_DATABASES, database: () => scratch.database(0) };
-    super(target, { checksum, now, isPrimary: false, moduleAux });
+    super(target, { checksum, now, isPrimary: false, moduleAux, triesNewerVersions: true });
     this.scratch = scratch;
+  }
+
+  get hasNewerVersion(): boolean {
+    return this.header.version > this.header.flavor.newest;
   }
 
   /** The name of the parsing step that was running when the file ended or corruption was detected. */
@@ -145,7 +149,9 @@ export class RdbInspector extends RdbLoader {
     this.opcode = input.p < input.end ? input.u8[input.p] : 0;
     const r = super.readOpcode();
     const isUnknown = this.stage === STAGE.KEY && !RDB_TYPE_NAMES.has(this.type);
-    return isUnknown ? this.bad(`Invalid object type: ${this.type}`) : r;
+    if (!isUnknown) return r;
+    const reason = `Invalid object type: ${this.type}`;
+    return this.hasNewerVersion ? this.unsupported(reason) : this.bad(reason);
   }
 
   protected override readAux(): number {

@@ -44,6 +44,9 @@ export const HEADER_ERRORS = {
   version: "Can't handle RDB format version",
 } as const;
 
+/** Only Valkey's profile has the directive in CONFIG SET, but every profile takes it at startup. */
+export const NEWER_VERSION_ADVICE = "To try a newer version, start the server with 'rdb-version-check relaxed'.";
+
 /**
  * Parses the first nine bytes of a file, or returns an error. The version must consist only of digits. If a corrupt
  * "001?" were read as version 1, which has no checksum, any further corruption would go undetected.
@@ -55,11 +58,9 @@ export function readHeader(bytes: Uint8Array, triesNewer = false): RdbHeader | s
   const digits = magic.slice(flavor.magic.length);
   const version = Number.parseInt(digits, 10) || 0;
   const oldest = flavor.releases[0]?.[0] ?? 0;
-  const isKnown =
-    version >= oldest &&
-    (triesNewer || version <= flavor.newest) &&
-    String(version).padStart(digits.length, '0') === digits;
-  return isKnown ? { flavor, version } : `${HEADER_ERRORS.version} ${version}`;
+  const error = `${HEADER_ERRORS.version} ${version}`;
+  if (version < oldest || String(version).padStart(digits.length, '0') !== digits) return error;
+  return triesNewer || version <= flavor.newest ? { flavor, version } : `${error}. ${NEWER_VERSION_ADVICE}`;
 }
 
 /**

@@ -89,7 +89,7 @@ export class RdbScanner {
   private *parse(): Parser<void> {
     const { window } = this;
     this.header = Buffer.from(yield* this.readBytes(MAGIC_BYTES));
-    const header = readHeader(this.header);
+    const header = readHeader(this.header, true); // unknown types and opcodes are refused where they occur
     if (typeof header === 'string') throw new CorruptData(header);
     let database = 0;
     let expireAt: number | null = null;

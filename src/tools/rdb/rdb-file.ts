@@ -14,7 +14,7 @@ import { definitionsOf, moduleOfAux } from '../../modules/definitions.js';
 import { diagnoseFile, HEAD_BYTES, isGzip } from '../../node/persistence/file-kinds.js';
 import { type FoundKey, RdbInspector, type Visitor } from '../../persistence/inspect/inspector.js';
 import { describeSkippedModules } from '../../persistence/rdb-reader.js';
-import { HEADER_ERRORS, typeInFile } from '../../persistence/versions/rdb-versions.js';
+import { HEADER_ERRORS, NEWER_VERSION_ADVICE, typeInFile } from '../../persistence/versions/rdb-versions.js';
 import { withFile } from '../user-error.js';
 import { formName, KeyDescriber, type RdbKey } from './rdb-key.js';
 import { isZlibError, type Decompressor, decompress } from './gunzip.js';
@@ -153,6 +153,7 @@ export class RdbFile {
     if (fed.kind === 'more') return;
     const offset = inspector.bytesLoaded;
     if (fed.kind === 'broken') return this.end({ reason: checkRdbMessage(fed.reason), offset, ...this.errorContext() });
+    if (inspector.hasNewerVersion) listener.note(offset, `The RDB version is unknown. ${NEWER_VERSION_ADVICE}`);
     const { checksumMissing, hasChecksum } = inspector;
     if (hasChecksum)
       listener.note(

@@ -303,7 +303,7 @@ describe('loading the RDB file at startup', () => {
     [
       'a newer RDB version',
       (file) => Buffer.concat([Buffer.from('REDIS9999'), file.subarray(9)]),
-      "Can't handle RDB format version 9999",
+      "Can't handle RDB format version 9999. To try a newer version, start the server with 'rdb-version-check relaxed'.",
     ],
   ])('fails on %s and leaves the file unchanged', (_, damage, line) => {
     const file = damage(saved());

@@ -105,3 +105,9 @@ describe('large values', () => {
     releaseEntries([{ database: 0, key, expireAt: null, value }]);
   });
 });
+
+test('a newer RDB version is read unless it has an unknown type', () => {
+  const fileWith = (type: string) => Buffer.from(`REDIS0016${type}\x01k\x01v\xff${'\0'.repeat(8)}`, 'latin1');
+  expect(scan(fileWith('\0'), 64).entries.map(({ key }) => String(key))).toEqual(['k']);
+  expect(() => scan(fileWith('\x50'), 64)).toThrow('type 80');
+});
