@@ -82,9 +82,10 @@ export async function runLatencyDistribution(runner: CommandRunner): Promise<num
 
 /** Reads the clock in a loop. A gap between two readings is a time in which this process could not run. */
 export function runIntrinsicLatency(terminal: Terminal, seconds: number): number {
-  const endsAt = realMonotonicMs() + seconds * 1000;
+  const startedAt = realMonotonicMs();
+  const endsAt = startedAt + seconds * 1000;
   let [longestUs, runs] = [0, 0];
-  for (let readAt = realMonotonicMs(); readAt < endsAt; runs++) {
+  for (let readAt = startedAt; runs === 0 || readAt < endsAt; runs++) {
     const previousAt = readAt;
     readAt = realMonotonicMs();
     const gapUs = Math.floor((readAt - previousAt) * 1000);
@@ -93,6 +94,9 @@ export function runIntrinsicLatency(terminal: Terminal, seconds: number): number
     terminal.print(`Max latency so far: ${gapUs} microseconds.`);
     readAt = realMonotonicMs(); // printing is not a gap
   }
-  terminal.print(`\nThe longest gap between ${runs} readings of the clock was ${longestUs} microseconds.`);
+  const averageUs = ((realMonotonicMs() - startedAt) * 1000) / runs;
+  const average = `${averageUs.toFixed(4)} microseconds / ${(averageUs * 1000).toFixed(2)} nanoseconds`;
+  terminal.print(`\n${runs} total runs (avg latency: ${average} per run).`);
+  terminal.print(`Worst run took ${Math.round(longestUs / averageUs)}x longer than the average latency.`);
   return 0;
 }

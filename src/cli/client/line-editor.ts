@@ -8,7 +8,7 @@ import type { Terminal } from '../terminal.js';
 import { HISTORY_LINES, type History, isSensitive } from './history.js';
 
 export interface EditorStreams {
-  readonly input: NodeJS.ReadableStream;
+  readonly input: NodeJS.ReadableStream & { setRawMode?(isRaw: boolean): unknown };
   readonly output: NodeJS.WritableStream & { readonly columns?: number };
 }
 
@@ -19,7 +19,9 @@ export class LineEditor {
   /** Called for Ctrl-C while no prompt is shown. */
   onInterrupt = (): void => {};
   private readonly readline: Interface;
-  private readonly lines: AsyncIterator<string>;
+  /** Lines that were entered and have not been read, such as the rest of a paste. */
+  private readonly lines: string[] = [];
+  private wake = (): void => {};
   private isPrompting = false;
   private isClosed = false;
   private hasHint = false;
@@ -38,10 +40,21 @@ export class LineEditor {
       history: history.load(),
       historySize: HISTORY_LINES,
     });
-    this.lines = this.readline[Symbol.asyncIterator]();
+    this.readline.on('line', (line) => {
+      this.lines.push(line);
+      this.wake();
+    });
     this.readline.on('history', (lines: string[]) => isSensitive(lines[0] ?? '') && lines.shift());
-    this.readline.on('close', () => (this.isClosed = true));
-    this.readline.on('SIGINT', () => (this.isPrompting ? this.close() : this.onInterrupt()));
+    this.readline.on('close', () => {
+      this.isClosed = true;
+      this.wake();
+    });
+    this.readline.on('SIGINT', () => {
+      this.discardInput();
+      if (this.isPrompting) this.close();
+      else this.onInterrupt();
+    });
+    this.readline.on('SIGTSTP', () => this.suspend());
     streams.input.prependListener('keypress', () => this.clearHint());
     streams.input.on('keypress', (_, key) => key?.name !== 'return' && key?.name !== 'enter' && this.showHint());
   }
@@ -53,11 +66,19 @@ export class LineEditor {
       this.readline.prompt(true);
     }
     this.isPrompting = true;
-    const { value, done } = await this.lines.next();
+    if (this.lines.length === 0 && !this.isClosed) await new Promise<void>((resolve) => (this.wake = resolve));
     this.isPrompting = false;
-    if (done) this.streams.output.write('\n');
-    else this.history.add(value);
-    return done ? null : value;
+    const line = this.lines.shift() ?? null;
+    if (line === null) this.streams.output.write('\n');
+    else this.history.add(line);
+    return line;
+  }
+
+  /** Drops what was typed ahead, including an unfinished line. */
+  discardInput(): void {
+    this.lines.length = 0;
+    // Sending Ctrl-U would redraw the prompt, and does nothing on a dumb terminal.
+    Object.assign(this.readline, { line: '', cursor: 0, prevRows: 0 });
   }
 
   clearScreen(): void {
@@ -66,6 +87,17 @@ export class LineEditor {
 
   close(): void {
     this.readline.close();
+  }
+
+  /**
+   * Handles Ctrl-Z. readline's own handler leaves the input paused, and stops only this process, so the shell would go
+   * on waiting for a parent such as npx. Like a terminal, this stops the process group. `kill` returns after `fg`.
+   */
+  private suspend(): void {
+    this.streams.input.setRawMode?.(false);
+    process.kill(0, 'SIGTSTP');
+    this.streams.input.setRawMode?.(true);
+    if (this.isPrompting) this.readline.prompt(true);
   }
 
   private complete(line: string): [matches: string[], prefix: string] {

@@ -10,9 +10,10 @@ type LineResult = 'done' | 'failed' | 'quit';
 
 export async function runPrompt(runner: CommandRunner, editor: LineEditor): Promise<number> {
   const { session, terminal } = runner;
-  const report = (error: unknown) => {
+  const report = (error: unknown): LineResult => {
     if (!(error instanceof UserError)) throw error;
     terminal.printError(error.message);
+    return 'failed';
   };
   editor.onInterrupt = () => runner.interrupt();
   try {
@@ -24,8 +25,12 @@ export async function runPrompt(runner: CommandRunner, editor: LineEditor): Prom
       const line = await editor.read(`${session.isConnected ? place : 'not connected'}> `);
       if (line === null) return 0;
       const wasConnected = session.isConnected;
+      let result: LineResult = 'done';
       if (line.trim().toLowerCase() === 'clear') editor.clearScreen();
-      else if ((await runLine(runner, Buffer.from(line)).catch(report)) === 'quit') return 0;
+      else result = await runLine(runner, Buffer.from(line)).catch(report);
+      if (result === 'quit') return 0;
+      // As in a script, the lines after a lost connection must not run: they may have been typed into a subscription.
+      if (result === 'failed' && !session.isConnected) editor.discardInput();
       const mayHaveDocs = !wasConnected || /^\s*(auth|hello|connect)\b/i.test(line);
       if (mayHaveDocs && session.isConnected) await runner.loadDocs().catch(report);
     }

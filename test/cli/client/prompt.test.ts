@@ -1,14 +1,18 @@
-/** Tests the hints, completion and history of the `sextet cli` prompt. */
+/** Tests the hints, completion, history and control keys of the `sextet cli` prompt. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { CommandRunner } from '../../../src/cli/client/command-runner.js';
 import { History, isSensitive } from '../../../src/cli/client/history.js';
 import { LineEditor } from '../../../src/cli/client/line-editor.js';
+import { runPrompt } from '../../../src/cli/client/repl.js';
 import { Terminal } from '../../../src/cli/terminal.js';
+import { startServer } from '../../../src/embed/start.js';
 import { CommandDocs } from '../../../src/tools/client/command-docs.js';
 import { createTypedParser } from '../../../src/tools/client/typed-reply.js';
+import { until } from '../../support/until.mjs';
 
 const parsed = createTypedParser().parse(readFileSync(new URL('../../golden/cli/command-docs.resp', import.meta.url)));
 const docs = new CommandDocs(parsed.kind === 'reply' ? parsed.value : undefined);
@@ -74,3 +78,51 @@ test('the prompt shows a hint, and the next session recalls the last line that h
   expect(history.load()).toEqual(['mset a 1']);
   if (process.env.TERM !== 'dumb') expect((await session('\x1b[A\r')).lines).toEqual(['mset a 1']);
 });
+
+async function startPrompt() {
+  vi.stubEnv('TERM', 'xterm');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const server = await startServer();
+  onTestFinished(() => server.close());
+  const [input, output] = [new PassThrough(), new PassThrough()];
+  let screen = '';
+  output.on('data', (text) => (screen += text));
+  const terminal = new Terminal(output, output, {});
+  const address = { host: server.host, port: server.port };
+  const credentials = { user: null, password: null, tls: null };
+  const runner = new CommandRunner({ address, credentials, resp3: 'no', database: 0, format: 'terminal' }, terminal);
+  const editor = new LineEditor({ input, output }, terminal, { load: () => [], add() {} }, () => docs);
+  const done = runPrompt(runner, editor).finally(() => runner.session.disconnect());
+  const shown = (pattern: RegExp) => until(() => pattern.test(screen), { describe: () => screen });
+  await shown(/> /);
+  return { server, input, shown, done };
+}
+
+test.each([
+  ['Ctrl-C', ({ input }) => input.write('\x03')],
+  ['a lost connection', ({ server }) => server.dropConnections()],
+])('pasted lines run, but not those typed into a subscription that ends by %s', async (_, end) => {
+  const { server, input, shown, done } = await startPrompt();
+  input.write('INCR n\rINCR n\rSUBSCRIBE c\r');
+  await shown(/Reading messages/);
+  input.write('DEL n\rDEL n ');
+  await end({ server, input });
+  await shown(/Reading messages.*> /s);
+  input.write('INCR n\r\x04');
+  expect([await done, await server.command('GET', 'n')]).toEqual([0, '3']);
+});
+
+test.skipIf(process.platform === 'win32')(
+  'Ctrl-Z stops the process group outside raw mode, and keeps the line',
+  async () => {
+    const { server, input, done } = await startPrompt();
+    const calls = [];
+    input.setRawMode = (isRaw) => calls.push(isRaw);
+    const kill = vi.spyOn(process, 'kill').mockImplementation((...args) => calls.push(args));
+    onTestFinished(() => kill.mockRestore());
+    input.write('SET k a\x1a');
+    expect(calls).toEqual([false, [0, 'SIGTSTP'], true]);
+    input.write('b\r\x04');
+    expect([await done, await server.command('GET', 'k')]).toEqual([0, 'ab']);
+  },
+);
