@@ -122,6 +122,30 @@ function unrefInterval(client: EventEmitter): void {
   client.on('connect', () => holder._addedScriptHashesCleanInterval?.unref?.());
 }
 
+/** The clients whose first connection has neither become ready nor closed. */
+const starting = new WeakSet<object>();
+
+function trackStart(client: EventEmitter): void {
+  starting.add(client);
+  for (const event of ['ready', 'close', 'end']) client.once(event, () => starting.delete(client));
+}
+
+/**
+ * Queues an early command despite `enableOfflineQueue: false`, because ioredis-mock is ready at once. The option is
+ * overridden only during the call, so that it still applies to outages, and `duplicate()` inherits it.
+ * Like ioredis-mock, a client with `lazyConnect` still rejects a command before `connect()`.
+ */
+function sendOrQueue(client: ioredis.Redis | ioredis.Cluster, send: () => unknown): unknown {
+  const { options } = client;
+  if (options.enableOfflineQueue || !starting.has(client) || client.status === 'wait') return send();
+  options.enableOfflineQueue = true;
+  try {
+    return send();
+  } finally {
+    options.enableOfflineQueue = false;
+  }
+}
+
 /** Converts the formats in which ioredis-mock takes sorted sets and streams. */
 function convertValue(value: unknown): Value {
   const isMap = Object.prototype.toString.call(value) === '[object Map]';
@@ -155,6 +179,7 @@ class Redis extends ActualRedis {
     applyServerOptions('server', address, options);
     if (data) targetFor('server', address).replaceKeys(convertData(data, this.options.keyPrefix), this.options.db ?? 0);
     clients.set(this, address);
+    trackStart(this);
     unrefInterval(this);
     if (!lazyConnect) this.connect().catch(() => {}); // ioredis also emits the error
   }
@@ -170,7 +195,7 @@ class Redis extends ActualRedis {
   /** An idle connection lets the process exit, but a command that waits for its reply must not. */
   override sendCommand(...args: Parameters<ioredis.Redis['sendCommand']>): unknown {
     bundle.keepAlive(args[0].promise).catch(() => {});
-    return super.sendCommand(...args);
+    return sendOrQueue(this, () => super.sendCommand(...args));
   }
 }
 
@@ -192,6 +217,7 @@ class Cluster extends actual.Cluster {
     const keys = data ?? nodeData;
     if (keys) target().replaceKeys(convertData(keys, this.options.keyPrefix), 0);
     clients.set(this, address);
+    trackStart(this);
     unrefInterval(this);
     this.on('+node', unrefInterval);
     // The periodic refresh of the slots, a default in ioredis 4, would keep the process alive.
@@ -205,7 +231,7 @@ class Cluster extends actual.Cluster {
 
   override sendCommand(...args: Parameters<ioredis.Cluster['sendCommand']>): unknown {
     bundle.keepAlive(args[0].promise).catch(() => {});
-    return super.sendCommand(...args);
+    return sendOrQueue(this, () => super.sendCommand(...args));
   }
 }
 

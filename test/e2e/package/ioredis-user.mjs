@@ -59,6 +59,14 @@ const cluster = new Cluster(seeds, { redisOptions: { password: 'secret', data: {
 assert.deepEqual([await cluster.get('a'), await cluster.duplicate().get('b')], ['1', '2']);
 assert.equal(cluster.nodes('master').length, 3);
 
+const options = { enableOfflineQueue: false };
+await assert.rejects(new Redis({ ...options, lazyConnect: true }).ping(), /enableOfflineQueue/);
+for (const create of [() => new Redis(6381, options), () => new Cluster(seeds, options)]) {
+  assert.equal(await create().set('early', 1), 'OK');
+  assert.deepEqual(await create().duplicate().pipeline().get('early').exec(), [[null, '1']]);
+  assert.deepEqual(await create().multi().incr('early').exec(), [[null, 2]]);
+}
+
 const nodes = await clusterOf(cluster);
 await nodes.moveSlot('a', nodes.primaryOf('b'));
 assert.equal(await cluster.get('a'), '1');
@@ -80,7 +88,12 @@ await server.advance(60_000);
 server.disturb('EXISTS', { error: 'ERR unavailable' });
 await assert.rejects(modern.exists('user'), /unavailable/);
 assert.equal(await modern.exists('user'), 0);
+const failsFast = modern.duplicate({ enableOfflineQueue: false }).on('error', () => {});
+await failsFast.ping();
 server.kill();
+await once(failsFast, 'reconnecting');
+await assert.rejects(failsFast.ping(), /enableOfflineQueue/);
+failsFast.disconnect();
 assert.equal((await once(modern, 'error'))[0].code, 'ECONNREFUSED');
 await server.restart();
 assert.equal(await modern.call('JSON.SET', 'cart', '$', '[]'), 'OK');
