@@ -96,7 +96,7 @@ export class Postgres implements Protocol {
       else if (type === 'C') (first.startsWith('S') ? this.prepared : this.portals).delete(first.slice(1));
       else {
         this.portals.set(first, this.prepared.get(second) ?? `EXECUTE ${second}`);
-        values.push(message.subarray(HEADER_BYTES + Buffer.byteLength(first + second)));
+        values.push(message.subarray(HEADER_BYTES + Buffer.byteLength(`${first}\0${second}\0`)));
       }
     }
     const onSent = (): void => {
