@@ -28,6 +28,9 @@ function onLog({ port, level, message }) {
   if (message.includes('. It runs here, but would fail on ')) newerCommands.push(message);
 }
 
+// Nobody reads this process's stderr, so a relay's advice goes into the log that a failed test shows.
+process.on('warning', ({ message }) => message.includes('caching_sha2_password') && log.push(message));
+
 /** Returns the server or cluster, and the warnings about its options. */
 async function start(starter, options) {
   const warnings = [];

@@ -121,6 +121,8 @@ class Handle:
             return self._call("relay", target)
         tls = target.get("ssl") or target.get("sslmode")
         address = {"host": target.get("host"), "port": target.get("port")}
+        if isinstance(target.get("password"), str):  # for the first login to MySQL
+            address["password"] = target["password"]
         relayed = self._call("relay", {**address, "ssl": tls if isinstance(tls, str) else bool(tls)})
         return {**target, "host": relayed["host"], "port": relayed["port"]}
 

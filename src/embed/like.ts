@@ -29,7 +29,7 @@ export function warnOfNewerCommand({ message }: LogEntry): void {
   if (message.includes('. It runs here, but would fail on ')) warnOnce(message);
 }
 
-function warnOnce(message: string): void {
+export function warnOnce(message: string): void {
   if (!emitted.has(message)) process.emitWarning(message, 'SextetWarning');
   emitted.add(message);
 }

@@ -7,6 +7,8 @@
  * The protocol is followed even while nothing is held, because a statement may be prepared long before it is a step.
  */
 import type { Socket } from 'node:net';
+import { warnOnce } from '../like.js';
+import { LOGIN_ADVICE, MysqlLogin } from './mysql-login.js';
 import { isMysqlGreeting, Mysql, MYSQL_ROLLBACK } from './mysql.js';
 import { isPostgresStartup, Postgres, POSTGRES_ROLLBACK } from './postgres.js';
 import { type Protocol, type Request, UnknownProtocol } from './protocol.js';
@@ -23,15 +25,19 @@ export class Link {
   /** Null until either side has sent something. */
   protocol: Protocol | null = null;
   holder: Holder | null = null;
+  private readonly mysqlLogin: MysqlLogin;
 
   constructor(
     private readonly application: Socket,
     private readonly service: Socket,
+    passwords: ReadonlySet<string>,
   ) {
+    this.mysqlLogin = new MysqlLogin(passwords);
     for (const socket of [application, service]) socket.unref().on('error', () => this.destroy());
     application
       .on('data', (bytes: Buffer) => this.guarded(() => this.readRequests(bytes)))
       .on('end', () => this.onRequest(null))
+      .on('end', () => this.mysqlLogin.awaitsPassword && warnOnce(LOGIN_ADVICE))
       .on('drain', () => service.resume());
     service
       .on('data', (bytes: Buffer) => this.guarded(() => this.readOutput(bytes)))
@@ -43,9 +49,14 @@ export class Link {
     return !this.application.writable;
   }
 
+  private get isInMysqlLogin(): boolean {
+    return this.protocol?.name === 'MySQL' && !this.mysqlLogin.isDone;
+  }
+
   send(request: Request | null): void {
     if (request === null) return void this.service.end();
     request.onSent?.();
+    if (this.isInMysqlLogin) this.mysqlLogin.noteRequest(request.bytes);
     if (this.service.writable && !this.service.write(request.bytes)) this.application.pause();
   }
 
@@ -86,7 +97,10 @@ export class Link {
 
   private readOutput(bytes: Buffer): void {
     this.protocol ??= isMysqlGreeting(bytes) ? new Mysql() : new UnknownProtocol('unknown');
-    this.onOutput(bytes, this.protocol.rowsIn(bytes));
+    if (!this.isInMysqlLogin) return this.onOutput(bytes, this.protocol.rowsIn(bytes));
+    for (const output of this.mysqlLogin.outputsOf(bytes))
+      if (output.to === 'service') this.service.write(output.bytes);
+      else this.onOutput(output.bytes, this.protocol.rowsIn(output.bytes));
   }
 
   private onRequest(request: Request | null): void {

@@ -5,11 +5,12 @@
 import { counted } from '../../tools/user-error.js';
 import { digestOf, Framer, type Protocol, type Request } from './protocol.js';
 
-const HEADER_BYTES = 4;
+export const HEADER_BYTES = 4;
 /** A payload of this length continues in the next packet. */
 const MAX_PAYLOAD = 0xff_ffff;
 const PROTOCOL_VERSION = 10;
-const [OK, LOCAL_INFILE, EOF, ERR] = [0x00, 0xfb, 0xfe, 0xff];
+export const [OK, ERR] = [0x00, 0xff];
+const [LOCAL_INFILE, EOF] = [0xfb, 0xfe];
 /** MariaDB reports progress as an error with this code. */
 const PROGRESS = 0xffff;
 /** MariaDB lets a client execute the statement that it has just prepared, before it knows the ID. */
@@ -50,7 +51,7 @@ export function isMysqlGreeting(bytes: Buffer): boolean {
   return bytes.indexOf(0, HEADER_BYTES) + GREETING.MARIADB < bytes.length;
 }
 
-function packetSize(bytes: Buffer): number {
+export function packetSize(bytes: Buffer): number {
   for (let start = 0; ; start += HEADER_BYTES + MAX_PAYLOAD) {
     const length = bytes.length < start + HEADER_BYTES ? 0 : bytes.readUIntLE(start, 3);
     if (length < MAX_PAYLOAD) return start + HEADER_BYTES + length;

@@ -15,6 +15,8 @@ const CONNECT_TIMEOUT_MS = 4000;
 
 export class Relay {
   readonly links = new Set<Link>();
+  /** From the targets of `relay()`, for the first login to MySQL. */
+  readonly passwords = new Set<string>();
   readonly listener = createServer(SOCKET_OPTIONS, (socket) => this.accept(socket)).unref();
   readonly port: Promise<number>;
   hasHadClient = false;
@@ -31,7 +33,7 @@ export class Relay {
   }
 
   private accept(socket: Socket): void {
-    const link = new Link(socket, connect({ ...this.service, ...SOCKET_OPTIONS }));
+    const link = new Link(socket, connect({ ...this.service, ...SOCKET_OPTIONS }), this.passwords);
     this.hasHadClient = true;
     this.links.add(link);
     socket.on('close', () => this.links.delete(link));
@@ -47,7 +49,7 @@ export class Relays {
 
   open<T>(target: T): Promise<Relayed<T>> {
     return apiCall(async () => {
-      const { host, port, through } = parseTarget(target);
+      const { host, port, password, through } = parseTarget(target);
       const name = `${host}:${port}`;
       await checkNextTick();
       // A test that overwrites DATABASE_URL passes the relay's own address the next time.
@@ -56,6 +58,7 @@ export class Relays {
       if (find() === undefined) await checkReachable({ host, port });
       this.checkNotClosed();
       if (find() === undefined) this.all.push(new Relay({ host, port }, name));
+      if (password !== '') find()!.passwords.add(password);
       return through(await find()!.port) as Relayed<T>;
     });
   }

@@ -1,4 +1,5 @@
 /** The argument of `relay()`. No message shows it, because it may contain a password. */
+import { unescape as percentDecode } from 'node:querystring';
 import { SextetError } from '../error.js';
 import { HOST } from '../ports.js';
 import { integer, TEXT } from '../validate.js';
@@ -9,6 +10,8 @@ export interface Address {
 }
 
 interface Target extends Address {
+  /** Empty if the argument has none. */
+  readonly password: string;
   /** Returns the argument with the relay's address in place of the service's. */
   through(port: number): unknown;
 }
@@ -39,14 +42,20 @@ export function parseTarget(given: unknown): Target {
 }
 
 function parseUrl(url: string): Target {
-  const [, start, scheme = '', ipv6, name = '', digits, rest = ''] = URL_PARTS.exec(url) ?? [];
+  const [, start = '', scheme = '', ipv6, name = '', digits, rest = ''] = URL_PARTS.exec(url) ?? [];
   return {
     host: OTHER_ADDRESS.test(rest) ? '' : (ipv6 ?? name),
     port: Number(digits ?? DEFAULT_PORTS.get(scheme.toLowerCase())),
+    password: percentDecode((/\/\/[^:]*:(.*)@$/.exec(start) ?? /[?&]password=([^&]*)/.exec(rest))?.[1] ?? ''),
     through: (port) => `${start}${HOST}:${port}${rest}`,
   };
 }
 
-function parseObject(options: Address): Target {
-  return { host: options.host, port: Number(options.port), through: (port) => ({ ...options, host: HOST, port }) };
+function parseObject(options: Address & { readonly password?: unknown }): Target {
+  return {
+    host: options.host,
+    port: Number(options.port),
+    password: typeof options.password === 'string' ? options.password : '',
+    through: (port) => ({ ...options, host: HOST, port }),
+  };
 }
