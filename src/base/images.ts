@@ -46,6 +46,8 @@ export interface Match {
   readonly rest: boolean;
   /** False if the tag has no version or another one than the profile, or the image has other builds of the modules. */
   readonly isExact: boolean;
+  /** True if the match is inexact only because a tag such as `latest` moves on to newer releases. */
+  readonly isFloating: boolean;
   /** The image's release, such as `7.4`, if the profile is a later one. */
   readonly olderRelease: string | null;
 }
@@ -58,12 +60,11 @@ export function matchImage(image: string, given: readonly number[]): Match | nul
   if (row === undefined) return null;
   const [, , compat, modules, flag] = row;
   const actual = identityOf(compat).version.split('.').map(Number);
-  // A tag such as `latest` moves on to releases that no profile has. A service has no tags.
-  const isFloating = version.length === 0 && flag !== 'rest';
+  const isFloating = version.length === 0 && flag === undefined;
   const isExact = flag !== 'inexact' && !isFloating && version.every((part, i) => part === actual[i]);
   const releases = isNewer(identityOf(compat).version, version) ? RELEASES[identityOf(compat).server] : [];
   const olderRelease = releases.findLast((release) => !isNewer(release, version)) ?? releases[0] ?? null;
-  return { compat, modules, rest: flag === 'rest', isExact, olderRelease };
+  return { compat, modules, rest: flag === 'rest', isExact, isFloating, olderRelease };
 }
 
 /** Returns a sentence that names the images with a command. Front ends rewrite `--like NAME` in their own syntax. */

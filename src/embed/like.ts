@@ -19,7 +19,8 @@ const emitted = new Set<string>();
 /** Reports an inexact match to `onLog`. Without a listener it emits a warning, once however many servers start. */
 export function reportInexactLike(options: CommonOptions, port = 0): void {
   const { note } = resolveLike(options);
-  if (note === null) return;
+  // `redis:latest` is the default of Testcontainers, and a warning fails the suites that treat warnings as errors.
+  if (note === null || findLike(options.like!)!.isFloating) return;
   if (options.onLog) options.onLog({ level: 'warning', message: note, port, role: 'primary' });
   else warnOnce(note);
 }

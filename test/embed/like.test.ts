@@ -77,6 +77,7 @@ test('without onLog, an inexact match is one process warning, unless the profile
   onTestFinished(() => warn.mockRestore());
   for (const options of [{ like: 'redis:6' }, { like: 'redis:6' }, { like: 'redis:5', compat: 'redis-7.0' }])
     await started(startServer(options));
+  await started(startServer({ like: 'redis:latest' }));
   const message = 'No profile matches redis:6 exactly. Using redis-7.0 (Redis 7.0.15) with no modules.';
   expect(warn.mock.calls).toEqual([[message, 'SextetWarning']]);
 });
