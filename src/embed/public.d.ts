@@ -53,8 +53,8 @@ export function explore(
 ): Promise<ExploreSummary>;
 
 /**
- * Races each pair of the actions, and each action with itself. A pair fails if `state` ends as in neither serial order.
- * The summary adds up the searches of all pairs.
+ * Races each pair of the actions, and each action with itself. A pair fails if neither serial order gives its results
+ * and its `state`. The summary adds up the searches of all pairs.
  *
  * @example
  * const client = new Redis(server.url);
@@ -69,13 +69,13 @@ export function explorePairs<T>(target: Server | Cluster, options: ExplorePairsO
 export interface ExplorePairsOptions<T = unknown> {
   /** Begins each run. The actions and `state` get its value. */
   readonly setup?: () => T | Promise<T>;
-  /** The operations, by name. An action may throw, but a failed assertion fails its case. */
+  /** The operations, by name. An error counts as a result, but a failed assertion fails its case. */
   readonly actions: Readonly<Record<string, (context: T) => unknown>>;
   /** Returns the data to compare, without generated IDs or times. */
   readonly state: (context: T) => unknown;
   /** Runs one case, such as `'visit+clear:race@3B'`. */
   readonly only?: string;
-  /** Rules for known failures. `'* (assertion: visit+clear)'` accepts all states of one pair. */
+  /** Rules for known failures. `'* (assertion: visit+clear)'` accepts all failures of one pair. */
   readonly accept?: readonly string[];
   /** As in `explore`. */
   readonly depth?: number;

@@ -46,6 +46,28 @@ async function withSelects({ clients, postgres, explore }, request, verify) {
 
 export const ORACLE = [
   {
+    name: 'a pair in which both callers get a one-time token',
+    variants: { broken: ['fails', /redeem\+redeem returned/], fixed: ['complete'] },
+    search: ({ clients: [redis], explorePairs }, variant) =>
+      explorePairs({
+        setup: () => redis.set('token', randomUUID()),
+        actions: {
+          redeem: () =>
+            variant === 'fixed' ? redis.getdel('token') : redis.get('token').finally(() => redis.del('token')),
+        },
+        state: () => redis.exists('token'),
+      }),
+  },
+  {
+    name: 'a pair whose state reads the wrong key',
+    variants: { broken: ['incomplete', /No action changed 'state'/], fixed: ['complete'] },
+    search: ({ clients: [redis], explorePairs }, variant) =>
+      explorePairs({
+        actions: { toggle: () => redis.bitfield('flag', 'INCRBY', 'u1', 0, 1) },
+        state: () => redis.getbit(variant === 'fixed' ? 'flag' : 'other', 0),
+      }),
+  },
+  {
     name: 'EXISTS then INCR, asserting the TTL and then the count',
     variants: { broken: ['fails', /no TTL/], fixed: ['complete', /Left out/] },
     search: limiter((count, lacksTtl) => {

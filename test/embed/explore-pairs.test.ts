@@ -85,6 +85,21 @@ test('an action that always throws causes a warning', async () => {
   expect(warn.mock.calls[0][0]).toContain('pop threw in every run: WRONGTYPE');
 });
 
+test('a result that no serial order gives fails, unless a rule accepts it', async () => {
+  const { client, search } = await setUp();
+  const take = (key) => client.get(key).finally(() => client.del(key));
+  const actions = { redeem: async (key) => ((await take(key)) ? { code: randomUUID() } : null) };
+  expect((await errorOf(search({ actions }))).message).toMatch(/B: \{ code: '\*' \}\n.*returns:\n.*\n +B: null/);
+  expect((await search({ actions, accept: ['* (assertion: redeem+redeem returned)'] })).text).toContain('accepted');
+});
+
+test('a result that begins to vary during the search is not called a race', async () => {
+  const { client, search } = await setUp();
+  let calls = 0;
+  const visit = async (key) => ({ count: await client.incr(key), second: ++calls > 8 });
+  expect((await search({ actions: { visit } })).text).toContain('was complete');
+});
+
 test('a search that could not fail is refused', async () => {
   const { search } = await setUp();
   await expect(search({ state() {} })).rejects.toThrow('must return the data');

@@ -1,0 +1,102 @@
+/** What actions give when they run one after the other, and whether a race gave the same. */
+import { escapeControls } from '../../../base/text.js';
+import { searchError } from '../report.js';
+import { Pattern } from './pattern.js';
+
+export type Order = readonly string[];
+export type Pair = readonly [string, string];
+
+export interface Outcome {
+  readonly state: unknown;
+  /** The value or error of each action. */
+  readonly results: readonly unknown[];
+}
+
+const MAX_SHOWN_STATE = 140;
+const SHOWN_BEFORE_DIFFERENCE = 40;
+
+export class SerialOrder {
+  readonly state: Pick<Pattern, 'text' | 'show' | 'matches' | 'learn'>;
+  readonly results: readonly Pattern[];
+
+  /** With `isExact`, the state is a text that must repeat. */
+  constructor(
+    readonly order: Order,
+    readonly first: Outcome,
+    isExact: boolean,
+  ) {
+    this.state = isExact ? exactState(order, String(first.state)) : new Pattern(first.state);
+    this.results = first.results.map((each) => new Pattern(each));
+  }
+
+  /** Takes another run of this order. Returns true if more parts vary than were known. */
+  learn({ state, results }: Outcome): boolean {
+    return [this.state.learn(state), ...this.results.map((each, i) => each.learn(results[i]))].includes(true);
+  }
+
+  matches({ state, results }: Outcome): boolean {
+    return this.state.matches(state) && this.results.every((each, i) => each.matches(results[i]));
+  }
+}
+
+function exactState(order: Order, text: string): SerialOrder['state'] {
+  function learn(again: unknown): boolean {
+    if (again === text) return false;
+    const lines = [
+      `explorePairs() cannot compare states, because they differ between equal runs (${describe(order)}):`,
+      `  ${excerpt(text, String(again))}`,
+      `  ${excerpt(String(again), text)}`,
+      "Leave generated IDs and times out of 'state', and sort what has no order. Reset other databases in 'setup'.",
+    ];
+    throw searchError(lines.join('\n'));
+  }
+  return { text, show: String, matches: (state) => state === text, learn };
+}
+
+/** Returns null if one of the orders A then B, and B then A, explains both the state and the results. */
+export function mismatchOf(pair: Pair, serial: readonly SerialOrder[], { state, results }: Outcome): string | null {
+  const [forward, backward] = [serial[0]!, serial.at(-1)!];
+  if (forward.matches({ state, results }) || backward.matches({ state, results: results.toReversed() })) return null;
+  const alike = serial.filter((each) => each.state.matches(state));
+  if (alike.length === 0)
+    return [
+      `${nameOf(pair)} ended with ${excerpt(forward.state.show(state), forward.state.text)}`,
+      ...serial.map((each) => `${describe(each.order)} ends with ${excerpt(each.state.text, each.state.show(state))}`),
+    ].join('\n');
+  // Any serial result may be the one that knows which parts vary, for example if both callers got the winner's token.
+  const patterns = serial.flatMap((each) => each.results);
+  const actual = results.map((result) => {
+    const views = patterns.map((pattern) => [pattern.show(result), pattern.text] as const);
+    return views.find(([a, b]) => a === b) ?? views.sort((a, b) => commonLength(...b) - commonLength(...a))[0]!;
+  });
+  const list = (texts: readonly string[]): string => `\n  A: ${texts[0]}\n  B: ${texts[1]}`;
+  return [
+    `${nameOf(pair)} returned what no serial order with this state does:${list(actual.map((it) => excerpt(...it)))}`,
+    ...alike.map((each) => {
+      const expected = each === forward ? each.results : each.results.toReversed();
+      return `${describe(each.order)} returns:${list(expected.map(({ text }, i) => excerpt(text, actual[i]![0])))}`;
+    }),
+  ].join('\n');
+}
+
+function commonLength(text: string, other: string): number {
+  let length = 0;
+  while (length < text.length && text[length] === other[length]) length++;
+  return length;
+}
+
+export function nameOf(pair: Pair): string {
+  return escapeControls(pair.join('+'));
+}
+
+export function describe(order: Order): string {
+  return escapeControls(order.join(' then ')) || 'no action';
+}
+
+/** Shortens a long state to the part where it begins to differ from `other`. */
+function excerpt(state: string, other: string): string {
+  const common = state.length > MAX_SHOWN_STATE ? commonLength(state, other) : 0;
+  const start = Math.max(0, common - SHOWN_BEFORE_DIFFERENCE);
+  const end = start + MAX_SHOWN_STATE;
+  return escapeControls(`${start > 0 ? '...' : ''}${state.slice(start, end)}${end < state.length ? '...' : ''}`);
+}
