@@ -40,7 +40,7 @@ const PARTS = {
   replies:            ['resp/reply-reader.ts#ReplyReader'],
 };
 
-/** The subcommands that contain a node or its data structures. They share most of their code, so they are one part. */
+/** `engine` has the subcommands that contain a node or its data structures, because they share most of their code. */
 // biome-ignore format: a table
 export const CLI_PARTS = {
   engine: ['cli/sim.ts#runSim', 'cli/seeds/worker.ts#serveSeeds', 'cli/lab/lab.ts#runLab',
@@ -50,6 +50,7 @@ export const CLI_PARTS = {
            'tools/copy/copy.ts#restore', 'server/proxy/main.ts#runProxy', 'embed/dev/server.ts#serveDirectory',
            'embed/subprocess/start.ts#subprocessStarters', 'embed/check/accept-rule.ts#checkCommand',
            'tools/rdb/rdb-file.ts#RdbFile', 'cli/project/run-stages.ts#runStages'],
+  race:   ['cli/race/race.ts#runRace'],
 };
 
 /** Node's modules that are slow to load and that a plain start does not need. */

@@ -277,7 +277,7 @@ export const PARTS = [
   part('leaks', 'the search for leaks, on published packages before and after their fixes', js('leaks/run.mjs')),
   part('races', '`together` on packages before and after their fixes, and on correct programs', js('races/run.mjs')),
   part('relay', 'races in an Express application, and drivers of Postgres and MariaDB', js('relay/run.mjs'), {
-    ci: ['--only races', '--only fixes,postgres,mariadb --cases 1'],
+    ci: ['--only races,command', '--only fixes,postgres,mariadb --cases 1'],
   }),
   part('verdicts', 'the verdicts of explore() on broken and fixed programs, also under load', js('verdicts/run.mjs')),
   part('explore-processes', 'exec --explore, and searches that a runner ends', js('explore/processes/run.mjs'), {

@@ -16,6 +16,7 @@ import { exerciseCommand } from './exercise/exercise.js';
 import { labCommand } from './lab/lab.js';
 import { projectCommand } from './project/project.js';
 import { proxyCommand } from './proxy/proxy.js';
+import { raceCommand } from './race/race.js';
 import { checkRdbCommand } from './rdb/check-rdb.js';
 import { rdbCommand } from './rdb/rdb.js';
 import { shimsCommand } from './shims.js';
@@ -30,6 +31,7 @@ export const SUBCOMMANDS: readonly Subcommand[] = [
   statusCommand,
   downCommand,
   execCommand,
+  raceCommand,
   cliCommand,
   shimsCommand,
   logsCommand,

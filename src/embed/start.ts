@@ -6,6 +6,7 @@ import { RealHost } from '../server/real-host.js';
 import { withCallerStack } from './error.js';
 import { exploreFunction } from './explore/function.js';
 import { searchPairs } from './explore/pairs.js';
+import { type PairCaller, PairSearch } from './explore/pairs/search.js';
 import { search } from './explore/search.js';
 import { StepwiseSearch } from './explore/stepwise.js';
 import { InMemoryTarget } from './in-memory.js';
@@ -78,6 +79,11 @@ export function exploreStepwise(target: unknown, options: api.ExploreOptions, ha
 
 /** For `sextet exec --explore`, which runs a program. */
 export const exploreWithDriver: typeof search = (target, driver, options) => search(target, driver, options);
+
+/** For `sextet race`. */
+export function pairSearch<T>(target: unknown, options: api.ExplorePairsOptions<T>, caller: PairCaller): PairSearch<T> {
+  return new PairSearch(target, options, caller);
+}
 
 async function whenWarm<T extends EmbeddedServer | EmbeddedCluster | EmbeddedDeployment>(
   options: api.CommonOptions,

@@ -2,9 +2,9 @@
 import type { ExploreOptions, Fault } from '../../embed/public.js';
 import { flagOption, integerOption, type OptionSpec, type ParsedOptions, stringOption } from '../subcommand.js';
 
-const SECONDS = { min: 1, max: 86_400 };
+export const SECONDS = { min: 1, max: 86_400 };
 
-function repeatedOption(flags: string, description: string, separator?: string): OptionSpec<string[] | null> {
+export function repeatedOption(flags: string, description: string, separator?: string): OptionSpec<string[] | null> {
   const split = (value: string): string[] => (separator ? value.split(separator).map((each) => each.trim()) : [value]);
   return { flags, description, parse: (values) => (values.length > 0 ? values.flatMap(split) : null) };
 }

@@ -18,10 +18,12 @@ export class ProgramRun {
   /** Resolves with the exit code or the signal. Rejects if the program cannot start. */
   readonly exited: Promise<number | NodeJS.Signals>;
   private readonly child: ChildProcess;
-  private readonly closed: Promise<unknown>;
+  /** Resolves when all output has arrived. */
+  readonly closed: Promise<unknown>;
   private ended: Promise<void> | null = null;
+  private groups: number[] | null = null;
 
-  constructor([program, ...args]: readonly string[], env: NodeJS.ProcessEnv, showsOutput: boolean) {
+  constructor([program, ...args]: readonly string[], env: NodeJS.ProcessEnv, showsOutput: boolean | 'stderr') {
     // Detached, the program leads a process group, which keeps the children whose parent has exited.
     this.child = spawn(program!, args, { env, stdio: ['ignore', 'pipe', 'pipe'], detached: !IS_WINDOWS });
     this.exited = once(this.child, 'exit').then(([code, signal]) => code ?? signal);
@@ -31,8 +33,14 @@ export class ProgramRun {
         this.output += text;
         this.outputLength += text.length;
         if (this.output.length > 2 * MAX_OUTPUT_LENGTH) this.output = this.output.slice(-MAX_OUTPUT_LENGTH);
-        if (showsOutput) process[name].write(text);
+        if (showsOutput) process[showsOutput === true ? name : showsOutput].write(text);
       });
+  }
+
+  /** Notes the descendants, because those in other process groups cannot be found once the program has crashed. */
+  noteDescendants(): void {
+    const { pid, exitCode, signalCode } = this.child;
+    if (!IS_WINDOWS && pid !== undefined && exitCode === null && signalCode === null) this.groups = groupsBelow(pid);
   }
 
   /** Sends the signal to the program and all that it has started, and kills what remains. */
@@ -46,7 +54,7 @@ export class ProgramRun {
     if (pid === undefined) return;
     const isRunning = exitCode === null && signalCode === null;
     if (!IS_WINDOWS) {
-      const groups = isRunning ? groupsBelow(pid) : [pid];
+      const groups = isRunning ? groupsBelow(pid) : (this.groups ?? [pid]);
       signalGroups(groups, signal);
       await within(GRACE_MS, this.closed);
       signalGroups(groups, 'SIGKILL');

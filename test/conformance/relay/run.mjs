@@ -1,7 +1,8 @@
 /**
  * `relay()` with real databases: `node test/conformance/relay/run.mjs`.
  *
- * `--only` selects `races`, `fixes`, `postgres` or `mariadb`. `--cases N --seed S` selects N races or drivers of each.
+ * `--only` selects `races`, `fixes`, `command`, `postgres` or `mariadb`.
+ * `--cases N --seed S` selects N races or drivers of each.
  */
 import assert from 'node:assert/strict';
 import { expect, expectMatch } from '../../support/checks.mjs';
@@ -9,6 +10,7 @@ import { startMariadb, startPostgres } from '../../support/databases.mjs';
 import { sliceOf } from '../slice.mjs';
 import { runSuites } from '../suites.mjs';
 import { DRIVERS, exploreCounter, withPool } from './drivers.mjs';
+import { raceCommandChecks } from './race-command.mjs';
 import { exploreShop, RACES } from './races.mjs';
 
 /** More than one packet of MySQL. */
@@ -90,6 +92,7 @@ const drivers = (kind, start) => async (checks, _, slice) => {
 const suites = {
   races,
   fixes,
+  command: async (checks) => raceCommandChecks(checks, await running(startPostgres)),
   postgres: drivers('postgres', startPostgres),
   mariadb: drivers('mariadb', startMariadb),
 };

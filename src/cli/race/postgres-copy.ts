@@ -1,0 +1,150 @@
+/** A temporary copy of the user's Postgres database, on the same server. The original is only read. */
+import { randomBytes } from 'node:crypto';
+import { unescape as decode } from 'node:querystring';
+import { UserError } from '../../tools/user-error.js';
+import { UsageError } from '../subcommand.js';
+import { RESET, SAVE } from './postgres-reset.js';
+import { PostgresTool, Psql } from './psql.js';
+
+export const POSTGRES_URL = /^(jdbc:)?(postgres(ql)?|postgis|pgsql|psql|ecto)(\+\w+)?:/i;
+const DUMP_ARGS = ['--no-owner', '--no-privileges', '--no-comments', '--no-subscriptions', '--lock-wait-timeout=30s'];
+
+export class PostgresCopy {
+  readonly name = `sextet_race_${randomBytes(6).toString('hex')}`;
+  private readonly original: NodeJS.ProcessEnv;
+  private readonly tools: PostgresTool[] = [];
+  private session: Psql | null = null;
+  private creation: Promise<unknown> | null = null;
+  private isDropped = false;
+  /** The SQL condition for the sessions that have connected to the original since the copy was made. */
+  private newSessions = '';
+  private sessionsAtSave = '';
+
+  constructor(private readonly url: string) {
+    if (!URL.canParse(url.replace(/^jdbc:/, '')) || !loginOf(url).PGDATABASE || /[?&](dbname|database|db)=/i.test(url))
+      throw new UsageError('the database URL must look like postgres://user:password@localhost:5432/name');
+    this.original = { PGCONNECT_TIMEOUT: '10', ...process.env, ...loginOf(url), PGCLIENTENCODING: 'UTF8' };
+  }
+
+  async create(): Promise<void> {
+    const { name, original } = this;
+    const creation = this.createDatabase();
+    this.creation = creation;
+    const copy = { ...original, PGDATABASE: name };
+    const isFilled = await creation;
+    this.session = this.track(new Psql(copy));
+    // A pooler may lead every name to the same database.
+    if ((await this.session.query('\\set VERBOSITY terse\nSELECT current_database();')) !== name)
+      throw new UserError(`A connection to ${name} reached another database. Use the address of Postgres itself.`);
+    if (!isFilled) {
+      const dump = this.track(new PostgresTool('pg_dump', DUMP_ARGS, original));
+      const restore = this.track(new Psql(copy));
+      dump.child.stdout.pipe(restore.child.stdin);
+      await Promise.all([dump.ended, restore.ended]);
+    }
+    // Neither way copies the settings of the database, such as its search_path.
+    this.newSessions = await Psql.once(
+      original,
+      `SELECT format('ALTER DATABASE ${name} SET %I FROM CURRENT', name) FROM pg_settings
+       WHERE source IN ('database', 'database user') AND context = 'user' \\gexec
+       SELECT format('datname = %L AND extract(epoch FROM backend_start) > %s',
+         current_database(), extract(epoch FROM now()));`,
+    );
+  }
+
+  /** Returns true if the database has its contents. A template needs no pg_dump, but must have no other session. */
+  private async createDatabase(): Promise<boolean> {
+    const { name, original } = this;
+    const create = (clauses: string): Promise<string> =>
+      Psql.once(original, `SELECT format(${clauses}) FROM pg_database WHERE datname = current_database() \\gexec`);
+    const sessions = await Psql.once(original, 'SELECT 1 FROM pg_stat_activity WHERE datname = current_database();');
+    if (sessions === '1' && (await create(`'CREATE DATABASE ${name} TEMPLATE %I', datname`).catch(() => null)) !== null)
+      return true;
+    await create(`'CREATE DATABASE ${name} TEMPLATE template0 ENCODING %s LC_COLLATE %L LC_CTYPE %L',
+      encoding, datcollate, datctype`);
+    return false;
+  }
+
+  private track<T extends PostgresTool>(tool: T): T {
+    if (this.isDropped) tool.child.kill();
+    this.tools.push(tool);
+    return tool;
+  }
+
+  /** Leads the usual settings to the copy, so that an application does not fall back on its `.env` file. */
+  variables(relayedUrl: string): NodeJS.ProcessEnv {
+    const login = { ...loginOf(relayedUrl), PGDATABASE: this.name };
+    const { PGHOST: HOST, PGPORT: PORT } = loginOf(relayedUrl);
+    const toCopy = (url: string): string =>
+      url.replace(/(\/\/(?:[^/?]*@)?)[^?]*/, (_, start) => `${start}${HOST}:${PORT}/${this.name}`);
+    const variables: NodeJS.ProcessEnv = { ...login };
+    for (const prefix of ['DB', 'DATABASE', 'POSTGRES'])
+      for (const [suffix, value] of Object.entries({ HOST, PORT })) variables[`${prefix}_${suffix}`] = value;
+    for (const key of ['DB_NAME', 'DB_DATABASE', 'DATABASE_NAME', 'POSTGRES_DB']) variables[key] = this.name;
+    for (const [key, value = ''] of Object.entries({ ...process.env, DATABASE_URL: this.url })) {
+      const isPostgres = POSTGRES_URL.test(value) && URL.canParse(value.replace(/^jdbc:/, ''));
+      if (isPostgres && loginOf(value).PGDATABASE === this.original.PGDATABASE) variables[key] = toCopy(value);
+    }
+    return variables;
+  }
+
+  /** True if the original has a new session while the copy has none, so the application probably ignores its URL. */
+  async isBypassed(): Promise<boolean> {
+    const answer = await this.session!.query(
+      `SELECT bool_or(${this.newSessions}) AND NOT bool_or(datname = current_database()) FROM pg_stat_activity
+       WHERE backend_type = 'client backend' AND application_name <> 'psql' AND pid <> pg_backend_pid();`,
+    );
+    return answer === 't';
+  }
+
+  /** True if the original has had a session since `save`, even a short one. Postgres counts them from version 14. */
+  async hasOriginalHadSession(): Promise<boolean> {
+    return (await this.countSessions()) !== this.sessionsAtSave;
+  }
+
+  private countSessions(): Promise<string> {
+    const name = Buffer.from(this.original.PGDATABASE!).toString('hex');
+    return this.session!.query(
+      `SELECT to_json(d) -> 'sessions' FROM pg_stat_database d
+       WHERE convert_to(datname, 'UTF8') = decode('${name}', 'hex');`,
+    );
+  }
+
+  async save(): Promise<void> {
+    await this.session!.query(SAVE);
+    this.sessionsAtSave = await this.countSessions();
+  }
+
+  async reset(): Promise<void> {
+    await this.session!.query(RESET);
+  }
+
+  /** May be called while `create` runs. */
+  async drop(): Promise<void> {
+    this.isDropped = true;
+    for (const { child } of this.tools) child.kill();
+    if (((await this.creation?.catch(() => null)) ?? null) === null) return;
+    const drop = (how: string): Promise<string> => Psql.once(this.original, `DROP DATABASE ${this.name} ${how};`);
+    // FORCE fails if this role may not end one of the sessions, such as that of autovacuum.
+    await drop('WITH (FORCE)')
+      .catch(() => drop(''))
+      .catch(({ message }) => {
+        throw new UserError(`${message}\nTo remove the copy, run: DROP DATABASE ${this.name};`);
+      });
+  }
+}
+
+/** psql cannot take the URL itself, because drivers have schemes and parameters of their own. */
+function loginOf(url: string): NodeJS.ProcessEnv {
+  const { hostname, port, username, password, pathname, searchParams } = new URL(url.replace(/^jdbc:/, ''));
+  return {
+    PGHOST: hostname.replace(/[[\]]/g, ''),
+    PGPORT: port || '5432',
+    PGUSER: searchParams.get('user') ?? (decode(username) || process.env.PGUSER),
+    PGPASSWORD: searchParams.get('password') ?? (decode(password) || process.env.PGPASSWORD),
+    PGDATABASE: decode(pathname.slice(1)),
+    // These would take precedence.
+    PGSERVICE: undefined,
+    PGHOSTADDR: undefined,
+  };
+}

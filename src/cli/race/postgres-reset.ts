@@ -1,0 +1,66 @@
+/**
+ * The SQL that saves a database's rows and sequences in temporary tables, and puts them back. The application keeps its
+ * connections and prepared statements, which a new database for each run would end.
+ */
+
+export const SAVE = `
+SET synchronous_commit = off;
+SET lock_timeout = '10s';
+SET statement_timeout = 0;
+SET row_security = off;
+SET jit = off;
+-- This turns off foreign keys, so that only changed tables need a reset. It needs a superuser.
+DO $$ BEGIN SET session_replication_role = replica; EXCEPTION WHEN insufficient_privilege THEN END $$;
+
+CREATE TEMP VIEW sextet_relations AS
+  SELECT oid AS id, relkind AS kind FROM pg_class c
+  WHERE relkind IN ('r', 'S') AND relnamespace::regnamespace::text !~ '^(pg_|information_schema$)'
+    AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e');
+
+-- Each write changes the number of rows, or gives a row a newer transaction ID.
+CREATE FUNCTION pg_temp.version_of(id regclass) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE result text;
+BEGIN
+  EXECUTE format('SELECT (count(*), sum(xmin::text::bigint))::text FROM ONLY %s', id) INTO result;
+  RETURN result;
+END $$;
+
+BEGIN ISOLATION LEVEL REPEATABLE READ;
+CREATE TEMP TABLE sextet_saved AS
+  SELECT id, kind, pg_temp.version_of(id) AS version, (
+    SELECT string_agg(quote_ident(attname), ', ' ORDER BY attnum) FROM pg_attribute
+    WHERE attrelid = id AND attnum > 0 AND NOT attisdropped AND attgenerated = ''
+  ) AS columns FROM sextet_relations;
+SELECT format('CREATE TEMP TABLE sextet_%s AS SELECT %s FROM ONLY %s', id, columns, id::regclass) FROM sextet_saved
+\\gexec
+COMMIT;
+
+CREATE FUNCTION pg_temp.reset() RETURNS void LANGUAGE plpgsql AS $$
+DECLARE changed oid[]; step text; deletes text; inserts text; disables text; enables text;
+BEGIN
+  FOR step IN SELECT id::regclass FROM sextet_relations WHERE id NOT IN (SELECT id FROM sextet_saved) LOOP
+    RAISE 'The application created % after it began to listen. Run its migrations first.', step;
+  END LOOP;
+  FOR step IN SELECT id FROM sextet_saved WHERE kind = 'S' LOOP
+    EXECUTE format('SELECT setval(%s::oid, last_value, is_called) FROM sextet_%1$s', step);
+  END LOOP;
+  changed := ARRAY(SELECT id FROM sextet_saved WHERE kind = 'r' AND version <> pg_temp.version_of(id));
+  IF changed = '{}' THEN RETURN; END IF;
+  IF current_setting('session_replication_role') <> 'replica' THEN
+    changed := ARRAY(SELECT id FROM sextet_saved WHERE kind = 'r');
+  END IF;
+  SELECT string_agg(format('ALTER TABLE %s DISABLE TRIGGER %I', tgrelid::regclass, tgname), ';'),
+    string_agg(format('ALTER TABLE %s ENABLE %s TRIGGER %I', tgrelid::regclass,
+      CASE tgenabled WHEN 'A' THEN 'ALWAYS' WHEN 'R' THEN 'REPLICA' END, tgname), ';')
+    INTO disables, enables FROM pg_trigger WHERE tgrelid = ANY(changed) AND NOT tgisinternal AND tgenabled <> 'D';
+  -- Foreign keys are checked at the end of a statement, so one statement for all tables needs no order.
+  SELECT string_agg(format('t%s AS (DELETE FROM ONLY %s)', id, id::regclass), ','),
+    string_agg(format('t%s AS (INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE TABLE sextet_%1$s)',
+      id, id::regclass, columns), ',')
+    INTO deletes, inserts FROM sextet_saved WHERE id = ANY(changed);
+  SET CONSTRAINTS ALL IMMEDIATE;
+  EXECUTE format('%s; WITH %s SELECT; WITH %s SELECT; %s', disables, deletes, inserts, enables);
+  UPDATE sextet_saved SET version = pg_temp.version_of(id) WHERE id = ANY(changed);
+END $$;`;
+
+export const RESET = 'SELECT pg_temp.reset();';

@@ -1,0 +1,141 @@
+/** `sextet race`: the search of `explorePairs`, on the server of `exec`, with HTTP requests as the actions. */
+import { createRequire } from 'node:module';
+import { constants } from 'node:os';
+import { join } from 'node:path';
+import { SextetError } from '../../embed/error.js';
+import type { PairsReport } from '../../embed/explore/pairs/findings.js';
+import type { EmbeddedServer } from '../../embed/in-process/server.js';
+import { freePorts } from '../../embed/ports.js';
+import type * as start from '../../embed/start.js';
+import { UserError } from '../../tools/user-error.js';
+import { childEnvironment, EXIT, reportSpawnError } from '../exec/child.js';
+import { closeAll, given, startDeployments } from '../exec/deployments.js';
+import { EXEC_OPTIONS, type ExecOptions } from '../exec/options.js';
+import { execVariables } from '../exec/variables.js';
+import { applyLike } from '../like-option.js';
+import { type Subcommand, UsageError } from '../subcommand.js';
+import type { ProgressIndicator, Terminal } from '../terminal.js';
+import { Actions, isRefusal } from './actions.js';
+import { Application } from './application.js';
+import { originOf } from './http-client.js';
+import { type HttpFile, readHttpFile } from './http-file.js';
+import { RACE_OPTIONS, type RaceOptions } from './options.js';
+import { jsonOf, reword, WORDING } from './output.js';
+import { POSTGRES_URL } from './postgres-copy.js';
+import { Scope } from './scope.js';
+import { addEnvironment } from './variables.js';
+
+export const raceCommand: Subcommand<typeof RACE_OPTIONS> = {
+  name: 'race',
+  args: '<file.http> -- <command> [arg...]',
+  summary: 'find races between the HTTP requests of an application',
+  description:
+    'Start an application with REDIS_URL, PORT and a temporary copy of the Postgres database in DATABASE_URL, and ' +
+    'race each pair of the requests in a .http file. A pair fails if its replies, or the answers to the GETs ' +
+    'afterwards, are those of neither serial order. Requests marked "# @setup", such as a login, begin each run.',
+  options: RACE_OPTIONS,
+  examples: [
+    'race shop.http -- npm start',
+    'race shop.http --only buy+buy:race@3B -- npm start',
+    'race api.http --reset ./reset.sh --json -- go run .',
+  ],
+  run: runRace,
+};
+
+async function runRace(options: RaceOptions, terminal: Terminal, root: string): Promise<number> {
+  const [path, program] = options.args;
+  if (!path || !program)
+    throw new UsageError('expected a file and a command, such as "sextet race shop.http -- npm start"');
+  const race = new Race(loadFile(path, options), options, terminal, root);
+  const { scope } = race;
+  try {
+    const report = await terminal.withProgress((progress) => race.run(progress));
+    terminal.print(options.json ? jsonOf(report) : reword(report.text));
+    if (report.hasPassed && report.hasWarning) terminal.printError('sextet: Warning: the search was incomplete.');
+    return report.hasPassed ? 0 : 1;
+  } catch (error) {
+    if (scope.signal !== null) return EXIT.signalBase + constants.signals[scope.signal];
+    if (String(Object(error).syscall).startsWith('spawn')) return reportSpawnError(program, error, terminal);
+    if (!(error instanceof SextetError)) throw error;
+    throw new (/^INVALID|UNSUPPORTED/.test(error.code) ? UsageError : UserError)(reword(error.message));
+  } finally {
+    await scope.close(({ message }) => terminal.printError(`sextet: ${message}`));
+  }
+}
+
+function loadFile(path: string, { env, variables }: RaceOptions): HttpFile {
+  const file = readHttpFile(path);
+  if (env !== null) addEnvironment(file, env);
+  for (const text of variables ?? []) {
+    const [, name, value = ''] = /^([^=]+)=(.*)$/s.exec(text) ?? [];
+    if (name === undefined) throw new UsageError('--var expects name=value');
+    file.variables.set(name, value);
+  }
+  return file;
+}
+
+class Race {
+  readonly scope = new Scope();
+
+  constructor(
+    private readonly file: HttpFile,
+    private readonly options: RaceOptions,
+    private readonly terminal: Terminal,
+    private readonly root: string,
+  ) {}
+
+  async run(progress: ProgressIndicator): Promise<PairsReport> {
+    const { file, options, terminal, scope } = this;
+    const origin = originOf(file) ?? new URL(`http://localhost:${await freePorts(1, Math.random)}`);
+    const defaults = Object.fromEntries(Object.entries(EXEC_OPTIONS).map(([key, spec]) => [key, spec.parse([])]));
+    const { likeSettings = [], ...applied } = applyLike({ ...(defaults as ExecOptions), ...options }, true, terminal);
+    const exec = { ...applied, explore: true, settings: [...likeSettings, ...applied.settings] };
+    const deployments = await startDeployments(exec, terminal, this.root);
+    scope.defer(() => closeAll(deployments));
+    const server = deployments[0] as EmbeddedServer;
+    const env = childEnvironment(execVariables(deployments, exec, undefined));
+    const application = new Application(origin, env, options, scope);
+    await application.start(server, progress);
+    return this.search(server, new Actions(file, application, options.ignore ?? [], scope), progress);
+  }
+
+  private async search(server: EmbeddedServer, actions: Actions, progress: ProgressIndicator): Promise<PairsReport> {
+    const { pairSearch }: typeof start = createRequire(join(this.root, 'package.json'))('./lib/bundle.cjs');
+    const { only, accept, depth, timeout, budget, database } = this.options;
+    const limits = given({ only, accept, depth, timeoutMs: timeout * 1000, budgetMs: budget && budget * 1000 });
+    const at = { pair: '', heading: '', run: '' };
+    // A spinner would overwrite the application's output.
+    let showsProgress = only === null;
+    if (!showsProgress) progress.done();
+    const search = pairSearch(
+      server,
+      { ...actions.options, ...limits },
+      {
+        wording: WORDING,
+        hasExactState: false,
+        resetsDatabase: POSTGRES_URL.test(database ?? ''),
+        isRefusal,
+        blindSpots: () => actions.blindSpots,
+        onPair(name, { done, total, failed }) {
+          at.pair = name;
+          at.heading = `Pair ${done + 1} of ${total}, ${name}${failed > 0 ? ` (${failed} failed so far)` : ''}`;
+        },
+        onRun(position) {
+          at.run = position;
+          if (showsProgress) progress.step(`${at.heading}: ${position}`);
+        },
+        watch: () => () => {}, // the scope does
+      },
+    );
+    try {
+      return await this.scope.run(() => search.run());
+    } catch (error) {
+      showsProgress = false;
+      progress.done();
+      for (const text of search.findings.failureTexts) this.terminal.printError(`${reword(text)}\n`);
+      const position = /^\S+@\S+$/.test(at.run) ? `${at.pair}:${at.run}` : `${at.pair} (${at.run})`;
+      if (!(error instanceof SextetError)) this.terminal.printError(`sextet race stopped in ${position}.`);
+      throw error;
+    }
+  }
+}
