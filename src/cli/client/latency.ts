@@ -95,8 +95,8 @@ export function runIntrinsicLatency(terminal: Terminal, seconds: number): number
     readAt = realMonotonicMs(); // printing is not a gap
   }
   const averageUs = ((realMonotonicMs() - startedAt) * 1000) / runs;
-  const average = `${averageUs.toFixed(4)} microseconds / ${(averageUs * 1000).toFixed(2)} nanoseconds`;
-  terminal.print(`\n${runs} total runs (avg latency: ${average} per run).`);
+  const [us, ns] = [averageUs.toFixed(4), (averageUs * 1000).toFixed(2)];
+  terminal.print(`\n${runs} total runs (avg latency: ${us} microseconds / ${ns} nanoseconds per run).`);
   terminal.print(`Worst run took ${Math.round(longestUs / averageUs)}x longer than the average latency.`);
   return 0;
 }
