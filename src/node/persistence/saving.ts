@@ -258,6 +258,7 @@ export class Saving implements SavingApi {
   }
 
   flushed(): void {
+    if (this.node.storage.aof.isLoading) return; // the RDB file may be newer than a FLUSHALL in the AOF
     this.abandon();
     if (this.node.config.save.length > 0) this.saveBlocking();
   }

@@ -14,8 +14,11 @@ import { Client, NO_CONNECTION } from '../../client.js';
 import type { Node } from '../../node.js';
 import { ApplyGuard } from '../../replication/apply-guard.js';
 
-/** Earlier releases wrote these commands to the AOF if they trimmed a slot. The trim has a record of its own. */
-const STRAY_COMMAND = /^cluster\|(?!syncslots)/;
+/**
+ * Earlier releases wrote CLUSTER commands to the AOF if they trimmed a slot. The trim has a record of its own. A save in
+ * a hand-written AOF would replace a complete file with a part of the data.
+ */
+const STRAY_COMMAND = /^(cluster\|(?!syncslots)|(save|bgsave|bgrewriteaof)$)/;
 
 export class Replayer {
   readonly guard: ApplyGuard;

@@ -38,6 +38,20 @@ test('the first start creates a base file, an incremental file and a manifest', 
   expect(server.field('aof_enabled')).toBe('1');
 });
 
+test.each(['FLUSHALL', 'FLUSHALL ASYNC', 'MULTI,FLUSHALL,EXEC', 'FLUSHDB', 'SAVE', 'BGSAVE', 'BGREWRITEAOF'])(
+  'replaying %s changes no file',
+  (commands) => {
+    const disk = incrOnly(commands.split(',').map(written).join('') + SET_AB);
+    disk.replace('dump.rdb', Buffer.from('a later snapshot'));
+    const contents = () => Object.fromEntries(disk.paths().map((path) => [path, textOf(disk, path)]));
+    const before = contents();
+    const server = serverWithAof(['save 3600 1'], disk);
+    server.pass(500);
+    expect(server.isReady).toBe(true);
+    expect(contents()).toEqual(before);
+  },
+);
+
 test('a restart restores the data with its TTLs and omits expired keys', () => {
   const server = serverWithAof();
   for (const line of ['SET a 1', 'PEXPIRE a 100000', 'SET soon 1', 'PEXPIRE soon 5', 'SELECT 3', 'RPUSH l x y'])
