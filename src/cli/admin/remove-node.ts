@@ -6,6 +6,7 @@ import { findNode, waitForAgreement } from '../../tools/admin/operations.js';
 import { planDrain } from '../../tools/admin/rebalance-plan.js';
 import { ownersOf } from '../../tools/admin/reshard.js';
 import { isReachable, type Survey, type SurveyedNode, type Target, withSurvey } from '../../tools/admin/survey.js';
+import { sentinelsOf, serversOf } from '../../tools/sentinel/local.js';
 import { UserError } from '../../tools/user-error.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { SERVER_OPTIONS } from '../endpoints.js';
@@ -40,6 +41,8 @@ async function runRemoveNode(
     if ('dir' in current && current.description.members.includes(member)) {
       await removeMember(current, member);
       terminal.print(`Removed ${member.name} and deleted its directory.`);
+      if (sentinelsOf(current.description).length > 0 && serversOf(current.description).length === 2)
+        terminal.printError('The sentinels have no replica left to promote. The status is degraded until you add one.');
     } else terminal.print(`Removed ${member.name}.${line ? ' It is still running, as an empty node.' : ''}`);
   };
   await ('dir' in target ? withMembersLocked(target.dir, run) : run(target));

@@ -8,6 +8,7 @@ import { discoverNodes } from '../running/discovery.js';
 import { acquireLock } from '../running/named-lock.js';
 import { PortClaims } from '../running/port-claims.js';
 import { claimOrDelegate, restartDetachedNodes } from '../running/restart.js';
+import { forgetReplica } from '../sentinel/forget.js';
 import { serversOf } from '../sentinel/local.js';
 import { UserError } from '../user-error.js';
 import type { LocalTarget } from './survey.js';
@@ -93,16 +94,14 @@ async function startStopped(dir: ClusterDirectory, server: ServerCommand): Promi
 export async function removeMember({ dir, description }: LocalTarget, member: Member): Promise<void> {
   const login = dir.loginOf(description);
   const [node] = await discoverNodes(dir, { ...description, members: [member] });
-  dir.record(
-    withMembers(
-      description,
-      description.members.filter(({ name }) => name !== member.name),
-    ),
-  );
+  const others = description.members.filter(({ name }) => name !== member.name);
+  const remaining = withMembers(description, others);
+  dir.record(remaining);
   if (node?.pid) await stopNode({ pid: node.pid, port: member.port }, login);
   else if (node?.connection) await shutDown(node.connection);
   node?.connection?.close();
   dir.removeDirOf(member);
+  await forgetReplica(dir, remaining, member);
 }
 
 function withMembers(description: ClusterDescription, members: readonly Member[]): ClusterDescription {
