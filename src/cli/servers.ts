@@ -13,6 +13,7 @@ import { runningSettings } from '../embed/dev/join.js';
 import { findDevDirectory } from '../embed/dev/location.js';
 import { SextetError } from '../embed/error.js';
 import { primariesOf } from '../tools/admin/operations.js';
+import { describeSplit } from '../tools/admin/replication-topology.js';
 import { type LocalTarget, openServer, withSurvey } from '../tools/admin/survey.js';
 import { ClusterDirectory, DEFAULT_DEV_DIR, isCode } from '../tools/up/cluster-directory.js';
 import { acceptsConnections, type Endpoint } from '../tools/net/access.js';
@@ -225,6 +226,8 @@ async function localServer(target: LocalTarget, root: string): Promise<Server> {
   if (await ownerOf(sentinels.addresses, dir))
     return { ...sentinels, sentinel: { group: PRIMARY_NAME, login: { user: null, password: settings.password } } };
   const primaries = await withSurvey(target, primariesOf);
+  const [split] = description.standalone ? describeSplit(primaries.map((one) => ({ ...one, ...one.member }))) : [];
+  if (split) throw new UserError(`${split} Until then, name a server with --port.`);
   if (primaries.length > 0)
     return serverAt(
       primaries.map(({ host, member }) => ({ host, port: member.port })),

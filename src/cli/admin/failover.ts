@@ -1,10 +1,12 @@
 /** `sextet failover`: promotes a replica, in a cluster or between standalone servers. */
 import { formatAddress } from '../../client/address.js';
+import { fieldOf } from '../../client/info.js';
 import { failOver, reopenSlots, replicaToPromote } from '../../tools/admin/failover.js';
 import { findNode } from '../../tools/admin/operations.js';
-import { withSurvey } from '../../tools/admin/survey.js';
+import { isReachable, withSurvey } from '../../tools/admin/survey.js';
 import { formatRanges, rangesOf } from '../../tools/plan.js';
 import { PRIMARY_NAME, sentinelsOf } from '../../tools/sentinel/local.js';
+import { repointStopped } from '../../tools/up/standalone.js';
 import { nameOf } from '../cluster/cluster-table.js';
 import { NO_COLOR_OPTION } from '../common-options.js';
 import { SERVER_OPTIONS } from '../endpoints.js';
@@ -45,6 +47,10 @@ async function runFailover(options: ParsedOptions<typeof OPTIONS>, terminal: Ter
       progress.step(`promoting ${replica.member.name}`);
       return failOver(survey, replica, mode);
     });
+    if ('dir' in target && survey.isStandalone) {
+      const stopped = survey.nodes.filter((node) => !isReachable(node)).map(({ member }) => member);
+      repointStopped(target.dir, stopped, Number(fieldOf(replica.info, 'master_port')), replica.member);
+    }
     terminal.print(`${replica.member.name} took over from ${nameOf(replica.line.primaryId, survey.nodes)}.`);
     const slots = await reopenSlots(survey, replica);
     if (slots.length === 0) return;

@@ -34,6 +34,17 @@ export function replicationTopologyOf(servers: readonly ServerInfo[]): Topology 
   return { members, disputes: [], handshakes: [], unqueried: [], slotsCovered: 0 };
 }
 
+/** Returns a problem if several servers of a group accept writes. Nothing tells which of them has the right data. */
+export function describeSplit(servers: readonly (ServerInfo & { readonly name: string })[]): string[] {
+  const primaries = servers.filter(({ info }) => fieldOf(info, 'role') === 'master');
+  if (primaries.length < 2) return [];
+  const names = primaries.map(({ name, port }) => `${name} (port ${port})`).join(' and ');
+  return [
+    `${names} are primaries, and their data may differ. Choose one, and send REPLICAOF with its address and ` +
+      'CONFIG REWRITE to the others, which discards their data.',
+  ];
+}
+
 /** Finds a replica's primary by address, or by port and replication ID if the two use different names for the host. */
 function primaryOf(replica: ServerInfo, { host, port }: Address, servers: readonly ServerInfo[]) {
   const others = servers.filter((other) => other !== replica && other.port === port);

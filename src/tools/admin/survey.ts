@@ -20,7 +20,7 @@ import { serversOf } from '../sentinel/local.js';
 import { parseView } from '../topology.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
-import { replicationTopologyOf } from './replication-topology.js';
+import { describeSplit, replicationTopologyOf } from './replication-topology.js';
 
 export interface LocalTarget {
   readonly dir: ClusterDirectory;
@@ -211,13 +211,15 @@ async function examine(contacts: readonly Contact[], isStandalone: boolean): Pro
     return connection ? [{ ...contact, ...member, connection, contact }] : [];
   });
   const { topology, open } = isStandalone
-    ? { topology: replicationTopologyOf(reachable), open: [] }
+    ? { topology: replicationTopologyOf(reachable), open: describeSplit(reachable) }
     : await verdictOf(reachable);
   const lines = [...topology.members.values()];
   const nodes = contacts.map((contact): SurveyedNode => {
     const line = lines[reachable.findIndex((one) => one.contact === contact)] ?? null;
     const primary = reachable[lines.findIndex(({ id }) => id === line?.primaryId)];
-    return { ...contact, id: line?.id ?? contact.id, line, usage: line && usageOf(contact.info, primary?.info) };
+    // The replicas of an unreachable standalone server know it only by its address.
+    const knownAs = isStandalone ? formatAddress({ host: contact.host, port: contact.member.port }) : contact.id;
+    return { ...contact, id: line?.id ?? knownAs, line, usage: line && usageOf(contact.info, primary?.info) };
   });
   const isAbsent = ({ id, port }: NodeLine) =>
     nodes.some((node) => node.line === null && (node.id === id || node.member.port === port));

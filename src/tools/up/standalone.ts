@@ -1,6 +1,6 @@
 /** The parts of `sextet up --standalone` that differ from a cluster: the `replicaof` directives and readiness. */
 import { fieldOf } from '../../client/info.js';
-import { replicationTopologyOf } from '../admin/replication-topology.js';
+import { describeSplit, replicationTopologyOf } from '../admin/replication-topology.js';
 import type { ClusterDescription, ClusterDirectory, Member } from './cluster-directory.js';
 import type { ManagedNode, Progress, StartOutcome } from './manager.js';
 import { LOCALHOST } from './ports.js';
@@ -53,6 +53,23 @@ export function replicaofFor(
   return primary ? [['replicaof', `${LOCALHOST} ${primary.port}`]] : [];
 }
 
+/** Makes the servers that have missed a failover from `formerPort` follow the promoted replica at their next start. */
+export function repointStopped(
+  dir: ClusterDirectory,
+  stopped: readonly Member[],
+  formerPort: number,
+  promoted: Member,
+): void {
+  for (const member of stopped) {
+    const config = dir.configOf(member);
+    if (
+      config !== null &&
+      (member.port === formerPort || valueIn(config, 'replicaof') === `${LOCALHOST} ${formerPort}`)
+    )
+      dir.writeConfig(member, config, [['replicaof', `${LOCALHOST} ${promoted.port}`]]);
+  }
+}
+
 /** The time that a replica gets to reach a primary which `up` does not start. */
 const OUTSIDE_GRACE_MS = 3_000;
 
@@ -79,7 +96,7 @@ export async function whenReplicating(nodes: readonly ManagedNode[], progress: P
         ({ name, info }) =>
           `${name} has no link to its primary ${fieldOf(info, 'master_host')}:${fieldOf(info, 'master_port')}. See its node.log for the reason.`,
       );
-      return { topology: replicationTopologyOf(servers), problems };
+      return { topology: replicationTopologyOf(servers), problems: [...describeSplit(servers), ...problems] };
     }
     progress.step('waiting for the replicas to synchronize');
     await pause(POLLING.everyMs);
