@@ -8,6 +8,8 @@ import { join } from 'node:path';
 import { manifestName, parseManifest, partsToLoad } from '../../persistence/aof/manifest.js';
 
 export const LAST_RUN_FILE = 'last-run.json';
+/** See `src/tools/up/recovery/pending-start.ts`. */
+export const PENDING_START_FILE = 'pending-start.json';
 
 /** In 0.3.0 the launcher wrote the record, and only at a start or a stop. Such a record has no `ids`. */
 export interface LastRun {
@@ -20,10 +22,12 @@ export interface LastRun {
   readonly hasSaved?: boolean;
   /** The fingerprint of the RDB file that the node found at its start or has written since. */
   readonly dump: string | null;
+  /** The position at which a primary has loaded an RDB file that it had not written. It overrides that in the file. */
+  readonly dumpPosition?: Pick<Checkpoint, 'id' | 'offset'> | undefined;
   /** The fingerprint of the AOF. It is absent while the AOF grows. */
   readonly aof?: string | null | undefined;
-  /** The inode of the directory and the `stampOf` the AOF at a stop. The stamp means nothing in another directory. */
-  readonly stamp?: { readonly home: number; readonly aof: string };
+  /** The inode of the directory at a stop, and the `stampOf` and `accessOf` the AOF, which mean nothing elsewhere. */
+  readonly stamp?: { readonly home: number; readonly aof: string; readonly access?: string };
   /** The last replication IDs of the node's data, oldest first. */
   readonly ids?: readonly string[];
   readonly checkpoint?: Checkpoint | undefined;
@@ -71,13 +75,20 @@ export function stampOf(paths: readonly string[]): string {
   return createHash('sha256').update(times.join()).digest('hex').slice(0, 16);
 }
 
+/** Returns the modes and owners of the files. */
+export function accessOf(paths: readonly string[]): string {
+  const stats = paths.flatMap((path) => statSync(path, { throwIfNoEntry: false }) ?? []);
+  return [...new Set(stats.map(({ mode, uid, gid }) => `${mode} ${uid} ${gid}`))].join();
+}
+
 /** Holds the checksum and last keys of an RDB file, or the messages of a shutdown. */
 const TAIL_BYTES = 16_384;
 
-export function tailOf(path: string): Buffer {
+export function tailOf(path: string, end = Infinity): Buffer {
   const [file, bytes] = [openSync(path, 'r'), Buffer.alloc(TAIL_BYTES)];
   try {
-    return bytes.subarray(0, readSync(file, bytes, 0, TAIL_BYTES, Math.max(0, fstatSync(file).size - TAIL_BYTES)));
+    const size = Math.min(end, fstatSync(file).size);
+    return bytes.subarray(0, readSync(file, bytes, 0, Math.min(size, TAIL_BYTES), Math.max(0, size - TAIL_BYTES)));
   } finally {
     closeSync(file);
   }

@@ -4,7 +4,7 @@
  * The record is overwritten in place with one write of a fixed size. That needs no free space, follows a directory that
  * is moved, and cannot be torn by a kill. It is not fsynced: files that do not match it are loaded as Redis would.
  */
-import { closeSync, constants, existsSync, openSync, statSync, writeSync } from 'node:fs';
+import { closeSync, constants, existsSync, openSync, rmSync, statSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../base/host.js';
 import type { Node } from '../../node/node.js';
@@ -12,7 +12,16 @@ import { lastIncr } from '../../persistence/aof/manifest.js';
 import type { RealFiles } from '../files.js';
 import { systemPath } from '../system-path.js';
 import { isGenerated } from './home.js';
-import { aofFilesIn, fingerprintOf, LAST_RUN_FILE, type LastRun, readLastRun, stampOf } from './last-run.js';
+import {
+  accessOf,
+  aofFilesIn,
+  fingerprintOf,
+  LAST_RUN_FILE,
+  type LastRun,
+  PENDING_START_FILE,
+  readLastRun,
+  stampOf,
+} from './last-run.js';
 
 const RECORD_BYTES = 2048;
 const MAX_IDS = 16;
@@ -40,17 +49,16 @@ class RunRecorder {
     home: string,
   ) {
     this.path = join(home, LAST_RUN_FILE);
-    const { ids = [], checkpoint } = readLastRun(this.path) ?? {};
-    this.run = { event: 'start', usesAof: false, dump: null, ids, checkpoint };
+    const { ids = [], checkpoint, dump = null, dumpPosition } = readLastRun(this.path) ?? {};
+    this.run = { event: 'start', usesAof: false, dump, dumpPosition, ids, checkpoint };
   }
 
   start(): void {
     const { node, files } = this;
-    const noteDump = () =>
-      this.update(() => ({ dump: fingerprintOf([systemPath(node.config.dbfilename)]), usesAof: false }));
+    const noteDump = () => this.update(() => ({ dump: this.dump, dumpPosition: undefined, usesAof: false }));
     // The offset and the size of the AOF agree only between iterations of the event loop.
     const updateSoon = () => void node.host.after(0, () => this.update());
-    noteDump();
+    this.update(() => this.loaded());
     files.onRename = (to) => (to === node.config.dbfilename ? noteDump() : updateSoon());
     node.config.onChange(updateSoon);
     node.host.every(CHECKPOINT_MS, () => this.update());
@@ -58,14 +66,28 @@ class RunRecorder {
     node.server.shutdown.onFinish = (hasSaved) => this.stop(hasSaved);
   }
 
+  private loaded(): Partial<LastRun> {
+    const { node, run, dump } = this;
+    rmSync(join(dirname(this.path), PENDING_START_FILE), { force: true });
+    if (dump === run.dump) return {};
+    // By the offset in a restored file, a replica that has not copied it yet would seem to have the newer data.
+    const { id, offset } = node.replication.history;
+    return { dump, dumpPosition: node.isReplica || node.config.appendonly ? undefined : { id, offset } };
+  }
+
   private stop(hasSaved: boolean): void {
     this.update(() => {
       // Otherwise an RDB file that arrived during the run would replace the AOF at the next start.
       if (this.node.storage.aof.state === 'on') this.files.dumpGuard?.beforeReplace();
-      return { event: 'stop', hasSaved, stamp: { home: statSync('.').ino, aof: stampOf(this.aofFiles) } };
+      const stamp = { home: statSync('.').ino, aof: stampOf(this.aofFiles), access: accessOf(this.aofFiles) };
+      return { event: 'stop', hasSaved, stamp };
     });
     if (this.file !== null) closeSync(this.file);
     this.run = { ...this.run, event: 'stop' };
+  }
+
+  private get dump(): string | null {
+    return fingerprintOf([systemPath(this.node.config.dbfilename)]);
   }
 
   private get aofFiles(): string[] {

@@ -31,6 +31,7 @@ import { describePortOwner } from './port-owner.js';
 import { type Setting, withReplicaPassword } from './redis-conf.js';
 import { finishAofSwitch, recoverData } from './recovery/data.js';
 import { relocateNodes, restoreNodesConfs, withJoining } from './recovery/nodes-conf.js';
+import { endPendingStart } from './recovery/pending-start.js';
 import { regroupNodes } from './recovery/regroup.js';
 import { ChildNodes } from '../running/child-nodes.js';
 import { requireUnlocked } from '../running/node-locks.js';
@@ -333,14 +334,20 @@ async function connectAndForm(
   progress: Progress,
 ): Promise<StartOutcome> {
   const login = dir.loginOf(description);
-  const connected = await Promise.all([
+  const connecting = [
     ...processes.map(async (node) => ({ ...node.member, connection: await whenReady(node, login) })),
     ...others.map(async (member) => ({ ...member, connection: await openRunning(dir, member, login) })),
-  ]);
+  ];
+  const connected = await Promise.all(connecting).catch((error) => {
+    // A connection to a node that keeps running would keep this process from exiting.
+    for (const one of connecting) one.then(({ connection }) => connection.close()).catch(() => {});
+    throw error;
+  });
   const nodes = serversOf(description).flatMap(({ name }): ManagedNode[] =>
     connected.filter((one) => one.name === name),
   );
   try {
+    for (const { member } of processes) endPendingStart({ dir, member });
     for (const node of nodes) if (fromAof.some(({ name }) => name === node.name)) await finishAofSwitch(node);
     const shape = { nodes: description.members.length, replicas: description.replicas };
     const sentinels = connected.filter(({ isSentinel }) => isSentinel);

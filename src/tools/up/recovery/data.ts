@@ -1,7 +1,7 @@
 /**
  * Puts the right data where each stopped node will load it.
  *
- *    facts.ts ─▶ decide.ts ─▶ applyRecovery() ─▶ describe.ts
+ *    pending-start.ts ─▶ facts.ts ─▶ decide.ts ─▶ applyRecovery() ─▶ describe.ts
  */
 import { commonSlots } from '../../../gossip/durable/record.js';
 import { ReplyError } from '../../../resp/reply-parser.js';
@@ -20,6 +20,7 @@ import { describeRecovery, howToLoad, type Outcome } from './describe.js';
 import { readFacts } from './facts.js';
 import { NodeFiles } from './node-files.js';
 import { type SavedView, clusterViews } from './nodes-conf.js';
+import { recordPendingStart, undoPendingStart } from './pending-start.js';
 
 interface Role {
   readonly kind: Facts['role'];
@@ -45,6 +46,7 @@ export async function recoverData(
     const connection = await openRunning(dir, member, dir.loginOf(description));
     return use(connection).finally(() => connection.close());
   };
+  for (const { files } of nodes) undoPendingStart(files);
   const known = new Map<string, NodeFacts>();
   for (const { files, role } of nodes) known.set(files.member.name, await readFacts(files, role.slots));
   const factsOf = async (member: Member) =>
@@ -63,7 +65,7 @@ export async function recoverData(
     for (const copy of [plan.load, ...plan.keep.map((one) => one.copy)])
       if (copy?.kind === 'memory') await ask(filesOf(copy.node).member, save);
     const outcome = applyRecovery(facts, plan, filesOf);
-    for (const text of describeRecovery(facts, plan, outcome)) progress.note(text);
+    for (const text of describeRecovery(facts, plan, files, outcome)) progress.note(text);
     for (const name of [...(plan.empty ?? []), ...plan.keep.map(({ copy }) => copy.node)])
       if (name !== facts.name && known.has(name)) known.set(name, await readFacts(filesOf(name)));
     if (plan.load?.kind === 'aof' && !files.wantsAof) fromAof.push(files.member);
@@ -96,15 +98,16 @@ function applyRecovery(
   if (why === 'unreadable')
     throw new StartupError(`Cannot load ${dumpPath}: ${facts.dump?.content?.error}. Replace or remove the file`);
   const pathOf = ({ kind }: Copy) => (kind === 'aof' ? 'aofPath' : 'dumpPath');
-  const kept = keep.map(({ copy, why }) => {
-    const path = filesOf(copy.node)[pathOf(copy)];
-    return { from: files.shown(path), to: files.rename(path, '.kept-'), why };
-  });
+  const kept = keep.map(({ copy, why }) => ({ ...files.rename(filesOf(copy.node)[pathOf(copy)], '.kept-'), why }));
   const replaced = empty.map(filesOf).flatMap((replica) => replica.setAside(replica.dumpPath, replica.aofPath));
-  if (load && load.node !== facts.name) replaced.push(...files.copyFrom(filesOf(load.node), pathOf(load)));
-  if (files.wantsAof && load?.kind !== 'aof')
-    replaced.push(...(load ? files.convertDumpToAof() : files.setAside(files.aofPath)));
-  return { dir: files.dir.path, dumpPath, kept, replaced };
+  const isFromReplica = load !== null && load.node !== facts.name;
+  if (isFromReplica) replaced.push(...files.copyFrom(filesOf(load.node), pathOf(load)));
+  const needsAof = files.wantsAof && load?.kind !== 'aof';
+  const formerAof = !needsAof ? [] : load ? files.convertDumpToAof() : files.setAside(files.aofPath);
+  // What involves a replica is final, because the replica may run even if this node fails to start.
+  const ownKept = isFromReplica ? [] : kept.filter((_, i) => keep[i]?.copy.node === facts.name);
+  recordPendingStart(files, [...ownKept, ...formerAof], needsAof && load !== null);
+  return { kept, replaced: [...replaced, ...formerAof] };
 }
 
 /** The server converts a single-file AOF itself, unless it has another AOF. */

@@ -46,7 +46,7 @@ export interface Facts extends NodeFacts {
   readonly replicas: readonly NodeFacts[];
 }
 
-export type KeepReason = 'quorum' | 'replica' | 'foreign-keys' | 'has-aof' | 'may-be-newer';
+export type KeepReason = 'quorum' | 'replica' | 'foreign-keys' | 'has-aof' | 'older-than-aof' | 'may-be-newer';
 
 export interface Plan {
   readonly why: 'own' | 'placed' | 'unreadable' | 'restored' | 'resync' | 'newer-replica' | 'incomplete';
@@ -60,7 +60,12 @@ export interface Plan {
 
 export function decideRecovery(facts: Facts): Plan {
   const { dump } = facts;
-  if (!dump?.isChanged) return chooseCopy(facts);
+  if (!dump?.isChanged) {
+    const plan = chooseCopy(facts);
+    // Redis would load the RDB file, and turning the AOF off is how its users return to a snapshot.
+    const isPassedOver = dump !== null && !facts.wantsAof && plan.load !== null && plan.load === facts.aof;
+    return isPassedOver ? { ...plan, keep: [{ copy: dump, why: 'older-than-aof' }, ...plan.keep] } : plan;
+  }
   const why = objectionToDump(facts);
   if (why === null) {
     const stopped = facts.replicas.filter((replica) => replica.dump?.kind !== 'memory').map(({ name }) => name);
@@ -110,7 +115,7 @@ function ownCopyOf({ wantsAof, aof, dump }: NodeFacts): Copy | null {
   if (aof === null) return dump;
   if (aof.isChanged && !aof.damage) return wantsAof ? aof : (dump ?? aof);
   if (aof.isStale) return dump ?? (wantsAof ? aof : null);
-  return !wantsAof && dump?.isComplete ? dump : aof;
+  return !wantsAof && dump && (dump.isComplete || aof.damage === 'corrupt') ? dump : aof;
 }
 
 /** Returns the copy that a node can give to another. The RDB file of a shutdown has the exact offset. */

@@ -3,20 +3,21 @@ import { join } from 'node:path';
 import { shellQuote } from '../../shell-quote.js';
 import { counted } from '../../user-error.js';
 import type { Copy, Facts, KeepReason, Plan } from './decide.js';
+import type { NodeFiles, Rename } from './node-files.js';
 
-/** The paths with which a plan was applied, relative to `dir`. */
+/** The files that were renamed to apply a plan. */
 export interface Outcome {
-  readonly dir: string;
-  readonly dumpPath: string;
   /** The old and new path of each copy in `Plan.keep`. */
-  readonly kept: readonly { readonly from: string; readonly to: string; readonly why: KeepReason }[];
-  readonly replaced: readonly string[];
+  readonly kept: readonly (Rename & { readonly why: KeepReason })[];
+  readonly replaced: readonly Rename[];
 }
 
 const UNREPLICATED = 'Writes that had not reached that replica are lost.';
 
-export function describeRecovery(facts: Facts, plan: Plan, { dir, dumpPath, kept, replaced }: Outcome): string[] {
+export function describeRecovery(facts: Facts, plan: Plan, files: NodeFiles, { kept, replaced }: Outcome): string[] {
   const { name, aof, dump } = facts;
+  const [dir, dumpPath] = [files.dir.path, files.shown(files.dumpPath)];
+  const wouldRedisLoad = !facts.wantsAof || (aof !== null && aof.damage !== 'corrupt');
   const foreignKeys = dump?.content?.foreignKeys ?? 0;
   const outside = `has ${counted(foreignKeys, 'key', 'keys')} outside the slots of ${name}`;
   const reasons: Record<KeepReason, string> = {
@@ -24,6 +25,7 @@ export function describeRecovery(facts: Facts, plan: Plan, { dir, dumpPath, kept
     replica: `because ${name} is a replica`,
     'foreign-keys': `because it ${outside}`,
     'has-aof': `because ${name} has an AOF, which takes precedence`,
+    'older-than-aof': `because ${name} has newer data in its AOF`,
     'may-be-newer': 'but it may have newer data',
   };
   return [
@@ -35,6 +37,7 @@ export function describeRecovery(facts: Facts, plan: Plan, { dir, dumpPath, kept
       `${dumpPath} ${outside}, which clients cannot read. ${howToLoad(dir, dumpPath)}`,
     ...(plan.empty ?? []).map((replica) => `${replica} starts without keys, like its primary.`),
     describeReplaced(replaced).trim(),
+    wouldRedisLoad && describeRedisChoice(files, replaced).trim(),
     ...kept.map(
       ({ from, to, why }) => `${from} is not loaded, ${reasons[why]}. It is now ${to}. ${howToLoad(dir, to)}`,
     ),
@@ -46,8 +49,14 @@ export function howToLoad(dir: string, file: string): string {
 }
 
 /** Returns a sentence after a space, or ''. */
-export function describeReplaced(paths: readonly string[]): string {
-  return paths.length === 0 ? '' : ` The replaced data is in ${paths.join(' and ')}.`;
+export function describeReplaced(replaced: readonly Rename[]): string {
+  return replaced.length === 0 ? '' : ` The replaced data is in ${replaced.map(({ to }) => to).join(' and ')}.`;
+}
+
+/** Returns advice after a space if the file that Redis would load was replaced, or ''. */
+export function describeRedisChoice(files: NodeFiles, replaced: readonly Rename[]): string {
+  const path = replaced.find(({ from }) => from === files.shown(files.configuredPath))?.to;
+  return path ? ` Redis would have loaded what is now ${path}. ${howToLoad(files.dir.path, path)}` : '';
 }
 
 function describeLoad(facts: Facts, { why, load }: Plan, dumpPath: string): string | false {

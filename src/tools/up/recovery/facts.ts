@@ -1,13 +1,14 @@
 /** Reads what the files of a stopped node contain, and compares them with the node's own record. Changes nothing. */
 import { statSync } from 'node:fs';
 import { basename } from 'node:path';
-import { fingerprintOf, type LastRun, readLastRun, stampOf, tailOf } from '../../../server/start/last-run.js';
+import { accessOf, fingerprintOf, type LastRun, readLastRun, stampOf, tailOf } from '../../../server/start/last-run.js';
 import { AofFile, kindOfFile, sizeOf } from '../../aof-file.js';
 import type { SlotRange } from '../../plan.js';
 import { RdbFile } from '../../rdb/rdb-file.js';
 import { withFile } from '../../user-error.js';
 import type { Copy, DumpContent, NodeFacts } from './decide.js';
 import type { NodeFiles } from './node-files.js';
+import { logEndOf } from './pending-start.js';
 
 const SECOND_MS = 1000;
 const ignore = (): void => {};
@@ -28,10 +29,10 @@ export async function readFacts(files: NodeFiles, slots?: readonly SlotRange[]):
 
 /** The nodes of 0.3.0 and earlier recorded nothing themselves, so their log and the times of their files must do. */
 function inferRun(files: NodeFiles, start: LastRun | null): LastRun {
-  const stats = statSync(files.logPath, { throwIfNoEntry: false });
-  const [size, logStart] = [stats?.isFile() ? stats.size : 0, start?.logStart ?? 0];
+  const { size, mtimeMs } = logEndOf(files);
+  const logStart = start?.logStart ?? 0;
   const added = size < logStart ? size : size - logStart;
-  const log = added === 0 ? '' : String(withFile(files.logPath, () => tailOf(files.logPath)).subarray(-added));
+  const log = added === 0 ? '' : String(withFile(files.logPath, () => tailOf(files.logPath, size)).subarray(-added));
   const shutdown = /ready to exit.*\s*$/.test(log) ? log.slice(log.lastIndexOf('requested shutdown')) : '';
   const hasRun = start !== null || (log !== '' && !/FATAL CONFIG FILE ERROR(.*\n){1,5}$/.test(log));
   const hasSaved = files.hasDump && shutdown.includes('DB saved on disk');
@@ -42,7 +43,7 @@ function inferRun(files: NodeFiles, start: LastRun | null): LastRun {
   const usesAof = hadAof && !isOutdated;
   // An RDB file from outside the run may be the user's, and the node would overwrite it without loading it.
   const dumpAt = modifiedAt([files.dumpPath]);
-  const isOutside = dumpAt + SECOND_MS < (start?.at ?? 0) || dumpAt > (stats?.mtimeMs ?? dumpAt);
+  const isOutside = dumpAt + SECOND_MS < (start?.at ?? 0) || dumpAt > (mtimeMs ?? dumpAt);
   const isPlaced = usesAof && files.wantsAof && files.hasAof && isOutside;
   const dump = isPlaced ? (start?.dump ?? null) : fingerprint([files.dumpPath]);
   return { event: hasRun && shutdown === '' ? 'start' : 'stop', usesAof, hasSaved, dump };
@@ -79,10 +80,24 @@ async function readAof(files: NodeFiles, run: LastRun): Promise<NodeFacts['aof']
 
 /** True if the AOF was written after the stop, even with the same bytes. In a copy of the directory, nothing tells. */
 function isAofPutBack({ aofFiles, home, recordPath }: NodeFiles, { stamp, at = 0 }: LastRun): boolean {
-  if (stamp) return stamp.home === statSync(home).ino && stamp.aof !== stampOf(aofFiles);
+  if (stamp) {
+    const isTouched = stamp.home === statSync(home).ino && stamp.aof !== stampOf(aofFiles);
+    return isTouched && !hasOnlyNewAttributes(aofFiles, recordPath, stamp.access);
+  }
   // 0.3.0 left no stamp, but wrote its record last. A record that was written later than it says is a copy.
   const recordedAt = statSync(recordPath).ctimeMs;
   return recordedAt < at + SECOND_MS && aofFiles.some((path) => statSync(path).ctimeMs > recordedAt);
+}
+
+/**
+ * chmod and chown change the stamp, and so does `cp -p` onto the same files, which also keeps their other times. But
+ * only the former change the access, or with -R reach the record too.
+ */
+function hasOnlyNewAttributes(aofFiles: readonly string[], recordPath: string, access: string | undefined): boolean {
+  const record = statSync(recordPath);
+  const stats = aofFiles.map((path) => statSync(path));
+  if (stats.some(({ mtimeMs, birthtimeMs }) => Math.max(mtimeMs, birthtimeMs) > record.mtimeMs)) return false;
+  return record.ctimeMs > record.mtimeMs || (access !== undefined && access !== accessOf(aofFiles));
 }
 
 /** Returns the number of valid bytes in each file, up to the first damage. */
@@ -125,6 +140,6 @@ async function readDump(files: NodeFiles, run: LastRun, slots?: readonly SlotRan
     savedAt: Number(aux('ctime') ?? 0) * SECOND_MS,
     isComplete: !isChanged && run.hasSaved === true,
     isChanged,
-    ...(isChanged && { content }),
+    ...(isChanged ? { content } : run.dumpPosition),
   };
 }

@@ -15,6 +15,12 @@ import type { ClusterDirectory, Member } from '../cluster-directory.js';
 import { valueIn } from '../redis-conf.js';
 import { withIncludes } from './includes.js';
 
+/** The paths are relative to the data directory. */
+export interface Rename {
+  readonly from: string;
+  readonly to: string;
+}
+
 export class NodeFiles {
   readonly config: string;
   /** True if an included file is unreadable. The server refuses to start and gives the reason. */
@@ -58,6 +64,11 @@ export class NodeFiles {
     return names.map((name) => join(this.home, name)).filter((path) => path.startsWith(this.dumpPath + UNLOADED));
   }
 
+  /** The file that Redis would load. */
+  get configuredPath(): string {
+    return this.wantsAof ? this.aofPath : this.dumpPath;
+  }
+
   get hasDump(): boolean {
     return existsSync(this.dumpPath);
   }
@@ -75,26 +86,26 @@ export class NodeFiles {
     return relative(this.dir.path, path);
   }
 
-  /** Renames those of the paths that exist, and returns their new names. */
-  setAside(...paths: string[]): string[] {
+  /** Renames those of the paths that exist. */
+  setAside(...paths: string[]): Rename[] {
     return paths.filter((path) => existsSync(path)).map((path) => this.rename(path));
   }
 
-  rename(path: string, suffix = '.replaced-'): string {
+  rename(path: string, suffix = '.replaced-'): Rename {
     let number = 1;
     while (existsSync(path + suffix + number)) number++;
     withFile(path, () => renameSync(path, path + suffix + number));
-    return this.shown(path + suffix + number);
+    return { from: this.shown(path), to: this.shown(path + suffix + number) };
   }
 
-  /** Replaces the data with another node's. Returns the new names of the replaced files. */
-  copyFrom(source: NodeFiles, kind: 'dumpPath' | 'aofPath'): string[] {
+  /** Replaces the data with another node's. Returns the replaced files. */
+  copyFrom(source: NodeFiles, kind: 'dumpPath' | 'aofPath'): Rename[] {
     const copy = (to: string) => cpSync(source[kind], to, { recursive: true });
     return this.install(this[kind], [this.dumpPath, this.aofPath], copy);
   }
 
   /** Makes the RDB file the base of a new AOF, because a server with `appendonly yes` reads nothing else. */
-  convertDumpToAof(): string[] {
+  convertDumpToAof(): Rename[] {
     return this.install(this.aofPath, [this.aofPath], (to) => {
       const manifest = withNewBase(EMPTY_MANIFEST, this.aofName, 'rdb');
       mkdirSync(to);
@@ -104,13 +115,13 @@ export class NodeFiles {
   }
 
   /** The old files stay in place until the new ones are complete. */
-  private install(path: string, replaced: readonly string[], write: (to: string) => void): string[] {
+  private install(path: string, replaced: readonly string[], write: (to: string) => void): Rename[] {
     return withFile(path, () => {
       rmSync(`${path}.new`, { recursive: true, force: true });
       write(`${path}.new`);
-      const names = this.setAside(...replaced);
+      const renames = this.setAside(...replaced);
       renameSync(`${path}.new`, path);
-      return names;
+      return renames;
     });
   }
 }

@@ -13,7 +13,7 @@ import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-di
 import { type ServerCommand, StartupError, sendSignal, whenReady } from '../launch.js';
 import type { Progress } from '../manager.js';
 import { bestCopyOf, type Copy, newestOf } from './decide.js';
-import { describeReplaced } from './describe.js';
+import { describeRedisChoice, describeReplaced } from './describe.js';
 import { readFacts } from './facts.js';
 import { NodeFiles } from './node-files.js';
 import { SALVAGE, savedViews, writeNodesConf } from './nodes-conf.js';
@@ -61,10 +61,12 @@ export async function regroupNodes(
     const { files } = newestOf([first, ...others], facts.slice(members.indexOf(first.files.member))) ?? first;
     const { name } = first.files.member;
     const kind = files.wantsAof || fromAof.includes(files.member) ? 'aofPath' : 'dumpPath';
-    if (files !== first.files)
+    if (files !== first.files) {
+      const replaced = first.files.copyFrom(files, kind);
       progress.note(
-        `${name} takes the data of ${files.member.name}, which was written last. Writes that had not reached that node are lost.${describeReplaced(first.files.copyFrom(files, kind))}`,
+        `${name} takes the data of ${files.member.name}, which was written last. Writes that had not reached that node are lost.${describeReplaced(replaced)}${describeRedisChoice(first.files, replaced)}`,
       );
+    }
     for (const { files: copy } of others)
       progress.note(
         `${copy.member.name} has the slots of ${name} and becomes a replica.${describeReplaced(copy.setAside(copy.dumpPath, copy.aofPath))}`,
