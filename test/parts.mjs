@@ -60,7 +60,9 @@ export const PARTS = [
     long: ['', '--seed 2 --macos'],
   }),
   part('up-oracle', '`sextet up` keeps every write that Redis keeps after the same actions', js('up/run.mjs'), {
-    ci: ['--oracle cluster --actions del-node,reshard,down,add-node,failover,restore-both,forget,cut-aof'],
+    ci: [
+      '--oracle cluster --actions flushall,del-node,reshard,down,ctrl-c,add-node,failover,restore-both,forget,cut-aof',
+    ],
     long: ['--oracle all --rounds 20'],
   }),
 

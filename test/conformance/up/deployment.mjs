@@ -16,6 +16,9 @@ import { reservePorts } from './workspace.mjs';
 const KEYS_PER_ROUND = 60;
 const PASSWORD = 'secret';
 
+/** Makes an AOF long enough to interrupt its load after the FLUSHALL. The other commands change no key. */
+export const LONG_FLUSH = [['FLUSHALL'], ...Array(1500).fill(['FUNCTION', 'FLUSH'])];
+
 /** A zombie is not alive. `ps` is slow, so it runs only if the process exists. */
 export function isAlive(pid) {
   try {
@@ -66,6 +69,11 @@ export class Deployment {
 
   get replica() {
     return this.nodes.find(({ primaryPort }) => primaryPort === this.primary.port);
+  }
+
+  get stoppedServers() {
+    const { pids = {} } = this.readJson('running.json');
+    return this.readJson('cluster.json').members.filter(({ name, isSentinel }) => !isSentinel && !isAlive(pids[name]));
   }
 
   async create() {
@@ -155,6 +163,14 @@ export class Deployment {
     );
     expectSame(replies.flat().filter((reply) => reply === 'OK').length, keys.length, 'accepted writes');
     this.keys = await this.settle();
+  }
+
+  /** Replaces all keys with new ones. */
+  async flush() {
+    this.log('flush');
+    await Promise.all(this.nodes.filter(({ isPrimary }) => isPrimary).map((node) => this.ask(node, LONG_FLUSH)));
+    await until(async () => (await this.settle()).size === 0);
+    await this.write();
   }
 
   async down() {

@@ -14,6 +14,7 @@ import { seeded } from '../../golden/seeded.mjs';
 import { Checks, expect } from '../../support/checks.mjs';
 import { Deployment } from './deployment.mjs';
 import { compareWithRedis, ORACLE_SHAPES } from './oracle/rounds.mjs';
+import { randomProgress, STARTS } from './starts.mjs';
 import { STORIES } from './stories.mjs';
 import { reservePorts, withWorkspace } from './workspace.mjs';
 
@@ -60,6 +61,7 @@ async function randomRound(it, random) {
   if (random() < 0.15) await it.copy();
   const canFailOver = [SHAPES.cluster, SHAPES.sentinel].includes(it.shape) && !it.output.includes('was moved while');
   if (canFailOver && random() < 0.3) await it.failOver();
+  if (random() < 0.2) await it.flush();
   const victim = pick([it.primary, pick(it.nodes)]);
   const stop = pick(['kill', 'kill', 'kill all', 'down', 'kill, down', 'freeze, down']);
   if (stop.startsWith('kill')) await it.kill(...(stop === 'kill all' ? it.nodes : [victim]));
@@ -73,6 +75,9 @@ async function randomRound(it, random) {
       return it.up();
     }
   }
+  // The model expects the report of a loss from the start that finishes.
+  if (file === null && it.withoutCopy.size === 0 && it.stoppedServers.length > 0)
+    await pick(Object.values(STARTS))(it, randomProgress(it, pick));
   if (random() < 0.2) it.move();
   if (stop !== 'kill') {
     if (random() < 0.3) it.options.push('--port', await reservePorts());

@@ -8,6 +8,7 @@ import { withServer } from '../../support/launcher.mjs';
 import { run } from '../cluster/nodes.mjs';
 import { isAlive } from './deployment.mjs';
 import { DAMAGE, replace } from './files.mjs';
+import { STARTS } from './starts.mjs';
 
 const PAIR = '--nodes 2';
 const NO_AOF = '--config appendonly=no';
@@ -349,11 +350,121 @@ async function damagedAof(it) {
   }
 }
 
+async function interruptedReplay(it) {
+  await it.flush();
+  await it.down();
+  await STARTS['ctrl-c'](it, { slow: it.nodes.map(({ name }) => name) });
+  await it.up();
+}
+
+/** Stops the nodes, and puts back a snapshot that lacks the last writes. Returns its keys. */
+async function placeSnapshot(it) {
+  const [keys, path] = [it.keys, it.pathOf(it.primary, 'dump.rdb')];
+  await it.ask(it.primary, [['SAVE']]);
+  const dump = readFileSync(path);
+  await it.write();
+  await it.down();
+  writeFileSync(path, dump);
+  return keys;
+}
+
+/** The replica has not copied the placed file yet, and its own data has the higher offset. */
+async function interruptedRestore(it) {
+  it.keys = await placeSnapshot(it);
+  for (let i = 0; i < 2; i++) await STARTS['kill-starting'](it, { held: [it.replica.name] });
+  await it.up();
+}
+
+async function failedRestart(it) {
+  await it.kill(it.primary);
+  await STARTS['bad-config'](it, { held: [it.primary.name] });
+  await it.up();
+}
+
+async function withdrawnDump(it) {
+  await placeSnapshot(it);
+  await STARTS['bad-config'](it, { held: [it.primary.name] });
+  it.remove(it.primary, 'dump.rdb');
+  await it.up();
+}
+
+/** Runs the `sextet copy` that the last `up` has printed for the file. */
+async function loadAsAdvised(it, file) {
+  const path = it.pathOf(it.primary, file);
+  expect(it.output.includes(`copy ${path} --replace`), `up does not say how to load ${file}:\n${it.output}`);
+  expectMatch((await it.sextet('copy', path, '--replace')).text, /Copied/, 'the advice of up');
+}
+
+async function dumpAfterChmod(it) {
+  it.keys = await placeSnapshot(it);
+  spawnSync('chmod', ['-R', 'u+w', it.dir]);
+  await it.up();
+  await loadAsAdvised(it, 'appendonlydir.replaced-1');
+  expectSame((await it.settle()).size, it.counter, 'the keys of both files');
+}
+
+async function snapshotBeforeMistake(it) {
+  await it.ask(it.primary, [['SAVE'], ['DEL', ...it.keys.keys()]]);
+  await it.write();
+  await it.kill(...it.nodes);
+  it.toggleAof('editor');
+  await STARTS['busy-port'](it, { held: [it.primary.name] });
+  await it.up();
+  await loadAsAdvised(it, 'dump.rdb.kept-1');
+  expectSame((await it.settle()).size, it.counter, 'the keys of both files');
+}
+
+async function forcedFailover(it) {
+  const { primary, replica } = it;
+  await it.kill(...it.nodes.filter((node) => node !== replica));
+  expectMatch((await it.sextet('failover', primary.name, '--force')).text, /node-2 took over from node-1/, 'failover');
+  await it.ask(replica, [['SET', 'later', 'value']]);
+  it.keys.set('later', [replica.name]);
+  await it.up();
+  expectSame(it.nodes.filter(({ primaryPort }) => primaryPort === replica.port).length, 2, 'its replicas');
+
+  await it.ask(primary, [
+    ['REPLICAOF', 'NO', 'ONE'],
+    ['CONFIG', 'REWRITE'],
+  ]);
+  await it.down();
+  for (const command of [['up', '--detach'], ['status'], ['backup', `${it.dir}-backup`]]) {
+    const { status, text } = await it.sextet(...command);
+    expect(
+      status === 1 && /node-1 .* node-2 .* are primaries/.test(text),
+      `${command} accepts two primaries:\n${text}`,
+    );
+  }
+  await it.ask(primary, [
+    ['REPLICAOF', '127.0.0.1', String(replica.port)],
+    ['CONFIG', 'REWRITE'],
+  ]);
+  await it.verify();
+}
+
+/** One sentinel misses the removal. */
+async function removedFromSentinels(it) {
+  await it.kill(it.nodes.at(-1));
+  expectMatch((await it.sextet('remove-node', it.replica.name)).text, /Removed node-2/, 'remove-node');
+  await it.up();
+  for (const sentinel of it.nodes.filter(({ isSentinel }) => isSentinel))
+    expectMatch((await it.ask(sentinel, [['INFO', 'sentinel']]))[0], /slaves=1,/, `the replicas of ${sentinel.name}`);
+  expectMatch((await it.sextet('status')).text, /: ok/, 'status');
+}
+
 /** The stories that mostly wait come first, so that the others run meanwhile. */
 export const STORIES = {
   'long-load': ['--standalone', longLoad],
   moved: ['--sentinel', movedSentinels],
   successor: ['--sentinel', lostSuccessor],
+  'sentinel-remove': ['--sentinel', removedFromSentinels],
+  'interrupted-replay': ['--standalone', interruptedReplay],
+  'interrupted-restore': [`--standalone --replicas 1 ${NO_AOF}`, interruptedRestore],
+  'failed-restart': [`--standalone --replicas 1 ${NO_AOF}`, failedRestart],
+  'dump-withdrawn': ['--standalone', withdrawnDump],
+  'dump-chmod': ['--standalone', dumpAfterChmod],
+  mistake: ['--standalone', snapshotBeforeMistake],
+  'forced-failover': ['--standalone --replicas 2', forcedFailover],
   'del-node': ['', removedNode],
   'add-node': [PAIR, addedNode],
   'file-backup': ['--standalone --replicas 1', fileBackup],

@@ -5,6 +5,7 @@
 import { mkdtempSync } from 'node:fs';
 import { withServer } from '../../../support/launcher.mjs';
 import { until } from '../../../support/until.mjs';
+import { LONG_FLUSH } from '../deployment.mjs';
 import { isManaged } from './sides.mjs';
 
 const MOVED_SLOTS = 6;
@@ -200,6 +201,11 @@ export const COMMANDS = {
     });
   },
 };
+
+export async function flushAll(pair) {
+  pair.flushed = new Set(pair.keys);
+  await pair.both((side) => Promise.all(pair.primaries.map(({ name }) => side.ask(name, LONG_FLUSH))));
+}
 
 /** Leaves a migration unfinished until after the next start. */
 export async function interruptMigration(pair) {
