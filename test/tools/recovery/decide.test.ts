@@ -78,7 +78,7 @@ const TABLE: [string, Given, string][] = [
   ['appendonly was turned on', { wantsAof: true, dump: final }, 'own p.dump'],
   ['appendonly was turned on again', { aof: stale, dump: final }, 'own p.dump'],
   ['appendonly was turned off', { wantsAof: false, aof: untouched, dump: final }, 'own p.dump'],
-  ['appendonly was turned off after a kill', { wantsAof: false, aof: {}, dump: {} }, 'own p.aof, keep p.dump (older-than-aof)'],
+  ['appendonly no after a kill', { wantsAof: false, aof: {}, dump: {} }, 'own p.aof, keep p.dump (older-than-aof)'],
   ['the same without a snapshot', { wantsAof: false, aof: {} }, 'own p.aof'],
   ['the same with a corrupt AOF', { wantsAof: false, aof: corrupt, dump: {} }, 'incomplete p.dump'],
   ['a kill after CONFIG SET appendonly no', { aof: { isComplete: false }, r: at(101) }, 'newer-replica r.dump'],

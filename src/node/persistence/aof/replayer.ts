@@ -15,8 +15,8 @@ import type { Node } from '../../node.js';
 import { ApplyGuard } from '../../replication/apply-guard.js';
 
 /**
- * Earlier releases wrote CLUSTER commands to the AOF if they trimmed a slot. The trim has a record of its own. A save in
- * a hand-written AOF would replace a complete file with a part of the data.
+ * Earlier releases wrote CLUSTER commands to the AOF if they trimmed a slot. The trim has a record of its own. A save
+ * in a hand-written AOF would replace a complete file with a part of the data.
  */
 const STRAY_COMMAND = /^(cluster\|(?!syncslots)|(save|bgsave|bgrewriteaof)$)/;
 
