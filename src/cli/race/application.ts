@@ -3,14 +3,16 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { stripVTControlCharacters } from 'node:util';
 import type { EmbeddedServer } from '../../embed/in-process/server.js';
+import type { Relay } from '../../embed/relay/relays.js';
 import { UserError } from '../../tools/user-error.js';
 import { until, within } from '../../tools/wait.js';
 import { ProgramRun } from '../exec/explore-process.js';
 import { UsageError } from '../subcommand.js';
 import type { ProgressIndicator } from '../terminal.js';
 import type { RaceOptions } from './options.js';
-import { POSTGRES_URL, PostgresCopy } from './postgres-copy.js';
+import { PostgresCopy } from './postgres-copy.js';
 import type { Scope } from './scope.js';
+import { checkHasNoDatabase, POSTGRES_URL } from './settings.js';
 
 const SHOWN_LINES = 20;
 const SHELL = process.platform === 'win32' ? ['cmd.exe', '/d', '/c'] : ['sh', '-c'];
@@ -18,7 +20,7 @@ const SHELL = process.platform === 'win32' ? ['cmd.exe', '/d', '/c'] : ['sh', '-
 export class Application {
   private copy: PostgresCopy | null = null;
   private resetRun: ProgramRun | null = null;
-  private hasUsedRelay = false;
+  private relay: Relay | undefined;
 
   constructor(
     readonly origin: URL,
@@ -33,6 +35,7 @@ export class Application {
     // It may be the same application, connected to the real database.
     if (await isListening(origin))
       throw new UserError(`Another program already listens on ${origin.host}. Stop it, or change the file's port.`);
+    if (options.database === null) checkHasNoDatabase();
     if (options.database) await this.prepareDatabase(options.database, server, progress);
     progress.step('Starting the application');
     const env = { ...this.env, PORT: origin.port || '80' };
@@ -61,7 +64,7 @@ export class Application {
     if (!isPostgres) return;
     const copy = new PostgresCopy(url);
     this.copy = copy;
-    server.relays.all[0]!.listener.once('connection', () => (this.hasUsedRelay = true));
+    this.relay = server.relays.all[0];
     progress.step(`Copying the database to ${copy.name}`);
     scope.defer(() => copy.drop());
     await scope.run(() => copy.create());
@@ -70,7 +73,8 @@ export class Application {
 
   /** An application may connect only for the time of a request, so the check repeats until it has used the relay. */
   async checkDatabase(isNewRequest: boolean): Promise<void> {
-    const { copy, hasUsedRelay } = this;
+    const { copy } = this;
+    const hasUsedRelay = this.relay?.hasHadClient;
     if (copy === null || (hasUsedRelay && !isNewRequest)) return;
     if (!(await copy.isBypassed()) && (hasUsedRelay || !(await copy.hasOriginalHadSession()))) return;
     throw new UserError(

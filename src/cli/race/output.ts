@@ -12,6 +12,8 @@ export const WORDING: PairCaller['wording'] = {
   ifTooLong: 'Shorten the setup, and load its keys with --rdb.',
 };
 
+export const NO_REDIS = 'No request used Redis. If one should, make the application connect to REDIS_URL.';
+
 /** The search gives advice to the author of a function, but the user of this command has flags. */
 const REWORDINGS: readonly (readonly [RegExp, string])[] = [
   [/The option '(\w+)' of sextet race/g, '--$1'],

@@ -5,8 +5,8 @@ import { UserError } from '../../tools/user-error.js';
 import { UsageError } from '../subcommand.js';
 import { RESET, SAVE } from './postgres-reset.js';
 import { PostgresTool, Psql } from './psql.js';
+import { applicationSettings, POSTGRES_URL } from './settings.js';
 
-export const POSTGRES_URL = /^(jdbc:)?(postgres(ql)?|postgis|pgsql|psql|ecto)(\+\w+)?:/i;
 const DUMP_ARGS = ['--no-owner', '--no-privileges', '--no-comments', '--no-subscriptions', '--lock-wait-timeout=30s'];
 
 export class PostgresCopy {
@@ -81,7 +81,7 @@ export class PostgresCopy {
     for (const prefix of ['DB', 'DATABASE', 'POSTGRES'])
       for (const [suffix, value] of Object.entries({ HOST, PORT })) variables[`${prefix}_${suffix}`] = value;
     for (const key of ['DB_NAME', 'DB_DATABASE', 'DATABASE_NAME', 'POSTGRES_DB']) variables[key] = this.name;
-    for (const [key, value = ''] of Object.entries({ ...process.env, DATABASE_URL: this.url })) {
+    for (const [key, value = ''] of Object.entries({ ...applicationSettings(), DATABASE_URL: this.url })) {
       const isPostgres = POSTGRES_URL.test(value) && URL.canParse(value.replace(/^jdbc:/, ''));
       if (isPostgres && loginOf(value).PGDATABASE === this.original.PGDATABASE) variables[key] = toCopy(value);
     }

@@ -20,9 +20,9 @@ import { Application } from './application.js';
 import { originOf } from './http-client.js';
 import { type HttpFile, readHttpFile } from './http-file.js';
 import { RACE_OPTIONS, type RaceOptions } from './options.js';
-import { jsonOf, reword, WORDING } from './output.js';
-import { POSTGRES_URL } from './postgres-copy.js';
+import { jsonOf, NO_REDIS, reword, WORDING } from './output.js';
 import { Scope } from './scope.js';
+import { POSTGRES_URL } from './settings.js';
 import { addEnvironment } from './variables.js';
 
 export const raceCommand: Subcommand<typeof RACE_OPTIONS> = {
@@ -115,7 +115,7 @@ class Race {
         hasExactState: false,
         resetsDatabase: POSTGRES_URL.test(database ?? ''),
         isRefusal,
-        blindSpots: () => actions.blindSpots,
+        blindSpots: (hasUsedRedis) => [...actions.blindSpots, ...(hasUsedRedis ? [] : [NO_REDIS])],
         onPair(name, { done, total, failed }) {
           at.pair = name;
           at.heading = `Pair ${done + 1} of ${total}, ${name}${failed > 0 ? ` (${failed} failed so far)` : ''}`;

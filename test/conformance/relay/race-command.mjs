@@ -80,8 +80,10 @@ export async function raceCommandChecks(checks, { url, host, port }) {
     const crash = ['--var', 'route=crash', '--only', 'buy+buy:race@2B'];
     expectEnd(await race(asOwner, 'fixed', crash), 1, /application ended with exit code 3/);
   });
-  await checks.check('race: an application that ignores DATABASE_URL gets no request', async () =>
+  await checks.check('race: an application that ignores DATABASE_URL gets no request', async () => {
+    const variables = { DATABASE_URL: '', OTHER_URL: asOwner };
+    expectEnd(await race(asOwner, 'fixed', [], { variables }), 2, /names a database/);
     // The prefix hides the URL from the command, as a configuration file would.
-    expectEnd(await race(asOwner, 'fixed', [], { variables: { OWN_URL: `!${asOwner}` } }), 1, /instead of the copy/),
-  );
+    expectEnd(await race(asOwner, 'fixed', [], { variables: { OWN_URL: `!${asOwner}` } }), 1, /instead of the copy/);
+  });
 }

@@ -17,6 +17,11 @@ export class Pattern {
     return this.show(this.sample);
   }
 
+  /** The names of the properties that are left out, wholly or in part. */
+  get varyingNames(): string[] {
+    return [...this.varying].flatMap((field) => /\.([^.[ ]+)[^.]*$/.exec(field)?.[1] ?? []);
+  }
+
   /** Takes the value of an equal run. Returns true if more parts vary than were known. */
   learn(value: unknown): boolean {
     if (this.matches(value)) return false;

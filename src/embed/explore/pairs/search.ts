@@ -33,7 +33,7 @@ export interface PairCaller {
   readonly resetsDatabase?: boolean;
   /** True for a result such as "locked, try again", which is correct if its action had no effect. */
   isRefusal?(result: unknown): boolean;
-  blindSpots?(): string[];
+  blindSpots?(hasUsedRedis: boolean): string[];
   onPair?(name: string, progress: { done: number; total: number; failed: number }): void;
   onRun?(position: string): void;
   readonly watch?: Driver['watch'];
@@ -56,6 +56,7 @@ export class PairSearch<T> {
   private lateWork = new LateWork();
   private readonly serialOptions: { jobWaitMs?: number } = {};
   private mayHaveLeftJob = false;
+  private hasUsedRedis = false;
   private isInterrupted = false;
 
   constructor(
@@ -167,6 +168,7 @@ export class PairSearch<T> {
     const { thrown, actors } = await withDriver(this.target, test, this.searchOptions, (driver) =>
       target.borrow(() => new Runner(target, driver).runOnce(run, null, this.serialOptions)),
     );
+    this.hasUsedRedis ||= run.count > 0;
     this.mayHaveLeftJob ||= actors.scheduler.mayHaveLeftJob;
     if (thrown === null) return { ...outcome!, isSilent: actors.commandCount === 0 };
     throw errorWith(`${this.caller.wording.tool} failed without a race (${describe(order)}):`, thrown);
@@ -246,11 +248,19 @@ export class PairSearch<T> {
       return [];
     });
     if (initial === undefined) return true;
-    const hasChanged = (): boolean =>
-      [...this.serial.values()].some(({ state }) => !state.matches(initial.first.state));
+    if (await this.differsFrom(initial, [...this.serial.values()])) return true;
     // An action may undo itself.
-    if (!hasChanged()) await this.serialOrders(Object.keys(this.options.actions).map((name) => [name]));
-    return hasChanged();
+    return this.differsFrom(initial, await this.serialOrders(Object.keys(this.options.actions).map((name) => [name])));
+  }
+
+  private async differsFrom({ first }: SerialOrder, serial: readonly SerialOrder[]): Promise<boolean> {
+    for (const each of serial) {
+      if (each.state.matches(first.state)) continue;
+      // Perhaps only the time has changed since that order ran.
+      if (!this.caller.hasExactState) each.learn(await this.runInTurn(each.order));
+      if (!each.state.matches(first.state)) return true;
+    }
+    return false;
   }
 
   private async conclude(): Promise<PairsReport> {
@@ -260,8 +270,11 @@ export class PairSearch<T> {
     for (const [name, message] of this.errors)
       if (this.returned.has(name)) findings.notes.push(`${escapeControls(name)} threw in some runs: ${message}`);
       else findings.blindSpots.push(`${escapeControls(name)} threw in every run: ${message}`);
+    const patterns = [...this.serial.values()].flatMap(({ state, results }) => [state, ...results]);
+    const varying = [...new Set(patterns.flatMap((each) => each.varyingNames))].sort().map(escapeControls);
+    if (varying.length > 0) findings.notes.push(`Left out what differs between equal runs in: ${listNames(varying)}.`);
     if (only === undefined) {
-      findings.blindSpots.push(...(caller.blindSpots?.() ?? []));
+      findings.blindSpots.push(...(caller.blindSpots?.(this.hasUsedRedis) ?? []));
       if (!(await this.changesState())) findings.blindSpots.push(ifUnchanged);
       findings.notes.push(...accept.filter((text) => !usedRules.has(text)).map(unusedRuleNote));
     }

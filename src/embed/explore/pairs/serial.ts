@@ -16,7 +16,7 @@ const MAX_SHOWN_STATE = 140;
 const SHOWN_BEFORE_DIFFERENCE = 40;
 
 export class SerialOrder {
-  readonly state: Pick<Pattern, 'text' | 'show' | 'matches' | 'learn'>;
+  readonly state: Pick<Pattern, keyof Pattern>;
   readonly results: readonly Pattern[];
 
   /** With `isExact`, the state is a text that must repeat. */
@@ -50,7 +50,7 @@ function exactState(order: Order, text: string): SerialOrder['state'] {
     ];
     throw searchError(lines.join('\n'));
   }
-  return { text, show: String, matches: (state) => state === text, learn };
+  return { text, varyingNames: [], show: String, matches: (state) => state === text, learn };
 }
 
 /** Returns null if one of the orders A then B, and B then A, explains both the state and the results. */
