@@ -8,6 +8,9 @@ import { createCluster } from 'redis';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import type * as api from '../../src/embed/public.js';
 import { explore, startCluster, startServer } from '../../src/embed/start.js';
+import { captureReports } from './explore-output.js';
+
+captureReports();
 
 const SCRIPT = 'return redis.call("GET", KEYS[1])';
 const DIGEST = createHash('sha1').update(SCRIPT).digest('hex');

@@ -2,6 +2,9 @@
 import { Cluster, Redis } from 'ioredis';
 import { expect, onTestFinished, test } from 'vitest';
 import { explore, startCluster, startServer } from '../../src/embed/start.js';
+import { captureReports } from './explore-output.js';
+
+captureReports();
 
 async function setUp() {
   const server = await startServer({ data: { settings: 'kept' } });

@@ -267,6 +267,29 @@ export const ORACLE = [
     isSlow: true,
   },
   {
+    name: 'skipped orders, whose outcomes all occur in the other orders',
+    variants: { fixed: ['complete', /Skipped/] },
+    async search(context) {
+      async function outcomesOf(column) {
+        const [outcomes, seen] = [new Set(), []];
+        async function request({ redis, db, select }) {
+          const read = async (table) => (await db.query(`SELECT ${column} AS n FROM ${table}`)).rows[0].n;
+          const first = await read('shelf');
+          await (column === 'n' ? select(1) : read('(SELECT 1 AS n) AS one'));
+          await db.query('UPDATE stock SET n = $1', [first + 1]);
+          seen[context.clients.indexOf(redis)] = [first, await redis.incr('turn'), await read('stock')];
+        }
+        return { ...(await withSelects(context, request, (n) => outcomes.add(`${seen} ${n}`))), outcomes };
+      }
+      // A SELECT with an unknown function is never skipped.
+      const [all, some] = [await outcomesOf('abs(n)'), await outcomesOf('n')];
+      assert(some.cases < all.cases);
+      assert.deepEqual(some.outcomes, all.outcomes);
+      return some;
+    },
+    isSlow: true,
+  },
+  {
     name: 'a lock whose owners are counted in a variable, between SELECTs',
     variants: { broken: ['fails', /\nrace@3B,race@10A: /], fixed: ['complete'] },
     search: (context, variant) =>

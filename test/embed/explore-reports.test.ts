@@ -5,6 +5,9 @@ import { Redis, type RedisOptions } from 'ioredis';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type * as api from '../../src/embed/public.js';
 import { explore, startServer } from '../../src/embed/start.js';
+import { captureReports } from './explore-output.js';
+
+captureReports();
 
 const NO_RETRY = { maxRetriesPerRequest: 0 };
 

@@ -3,6 +3,9 @@ import { expect, test, vi } from 'vitest';
 import type { ExploreContext } from '../../../src/embed/public.js';
 import { explore } from '../../../src/embed/start.js';
 import { errorOf, ioredis, newServer, PATIENT } from './helpers.js';
+import { captureReports } from '../explore-output.js';
+
+captureReports();
 
 vi.setConfig({ testTimeout: 60_000 });
 

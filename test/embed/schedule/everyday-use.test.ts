@@ -3,6 +3,9 @@ import { expect, test } from 'vitest';
 import type { ExploreContext } from '../../../src/embed/public.js';
 import { explore } from '../../../src/embed/start.js';
 import { errorOf, ioredis, newCluster, newServer, PATIENT } from './helpers.js';
+import { captureReports } from '../explore-output.js';
+
+captureReports();
 
 test.each([
   ['actors on a server', newServer, true],

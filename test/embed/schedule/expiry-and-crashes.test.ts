@@ -6,6 +6,9 @@ import { describe, expect, test, vi } from 'vitest';
 import type { ExploreContext, ExploreOptions } from '../../../src/embed/public.js';
 import { explore } from '../../../src/embed/start.js';
 import { errorOf, firstFailure, ioredis, newCluster, newServer, PATIENT } from './helpers.js';
+import { captureReports } from '../explore-output.js';
+
+captureReports();
 
 vi.setConfig({ testTimeout: 60_000 });
 

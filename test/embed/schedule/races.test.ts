@@ -19,6 +19,9 @@ import {
   type Send,
 } from './helpers.js';
 import { interleavings } from './model.js';
+import { captureReports } from '../explore-output.js';
+
+captureReports();
 
 vi.setConfig({ testTimeout: 60_000 });
 
@@ -285,7 +288,7 @@ test('the summary names an unusual end, a budget, and a case that never happened
   expect((await explore(server, run, PATIENT)).notes).toEqual([
     expect.stringContaining("race@3B passed, but ended with results that no serial order gives: 'OK', 'OK'."),
   ]);
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementationOnce(() => {});
+  const warn = vi.mocked(process.emitWarning).mockClear();
   expect((await explore(server, run, { ...PATIENT, budgetMs: 1 })).text).toContain('The time budget ended the search');
   expect(warn).toHaveBeenCalled();
   await expect(explore(server, run, { only: 'race@40B' })).rejects.toThrow('1 case never happened');

@@ -6,6 +6,9 @@ import { showValue } from '../../../src/embed/explore/schedule/output.js';
 import type { ExploreContext } from '../../../src/embed/public.js';
 import { explore } from '../../../src/embed/start.js';
 import { errorOf, firstFailure, ioredis, newServer, PATIENT } from './helpers.js';
+import { captureReports } from '../explore-output.js';
+
+captureReports();
 
 function watchWarnings() {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});

@@ -5,6 +5,9 @@ import { expect, test } from 'vitest';
 import type { ExploreContext } from '../../../src/embed/public.js';
 import { explore } from '../../../src/embed/start.js';
 import { errorOf, firstFailure, ioredis, newServer, PATIENT } from './helpers.js';
+import { captureReports } from '../explore-output.js';
+
+captureReports();
 
 test.each(['a pop', 'a subscription'])('a worker that waits in %s has a column, and can go first', async (kind) => {
   const server = await newServer();
