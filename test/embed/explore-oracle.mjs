@@ -2,7 +2,7 @@
  * Broken and fixed programs, with the verdict that a search must reach. Evidence of a bug fails a search. A search that
  * could not have seen one warns, and is not complete. A failure that only the search's own timing caused is no race.
  *
- * A row's `search` takes a context and the name of a variant. Each variant has a verdict, and may have a pattern for the
+ * A row's `search` takes a context and the name of a variant. A variant has a verdict, and may have a pattern for the
  * report. explore-oracle.test.ts runs the rows without `isSlow`, and test/conformance/verdicts runs all.
  */
 import assert from 'node:assert/strict';
@@ -31,7 +31,8 @@ const limiter =
 /** Races two requests, whose `select` sends SELECTs on a table that never changes. */
 async function withSelects({ clients, postgres, explore }, request, verify) {
   const db = await postgres();
-  await db.query(`DROP TABLE IF EXISTS settings, stock CASCADE; CREATE TABLE stock (n int); INSERT INTO stock VALUES (0);
+  await db.query(`DROP TABLE IF EXISTS settings, stock CASCADE;
+    CREATE TABLE stock (n int); INSERT INTO stock VALUES (0);
     CREATE VIEW shelf AS SELECT n FROM stock; CREATE TABLE settings AS SELECT generate_series(1, 8) AS id`);
   async function select(count = 4) {
     for (let id = 1; id <= count; id++) await db.query('SELECT id FROM settings WHERE id = $1', [id]);
