@@ -101,6 +101,11 @@ export interface ByteLink {
   /** Stops reading, to apply backpressure to the peer. Data that is already buffered may still arrive. */
   pauseReading(): void;
   resumeReading(): void;
+  /**
+   * Reads once from a paused link, calls `onBytes`, and returns the number of bytes. The end of the link counts as 0
+   * bytes, and is reported after `resumeReading`. Absent if the link cannot read synchronously.
+   */
+  readonly readNow?: (() => number) | undefined;
   /** The peer's address, or `''` if unknown. */
   readonly remoteHost: string;
   readonly remotePort: number;

@@ -251,6 +251,13 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     return new Client(id, this, link, nowMs);
   }
 
+  override received(client: Client, length: number): void {
+    this.replication.primaryLink.batching?.onRequest();
+    this.replyQueue.beginRead();
+    super.received(client, length);
+    this.replyQueue.endRead();
+  }
+
   protected override serveRead(client: Client, length: number): void {
     // A replica sends empty lines as a keepalive while it is loading, so any data from a replica resets its timeout.
     if (client.replicaState !== null) client.replicaState.ackedAt = client.lastActiveAt;

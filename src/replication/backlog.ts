@@ -127,6 +127,13 @@ export class Backlog {
     return low;
   }
 
+  /** False if `trim` would drop nothing, whatever the replicas still need. */
+  get hasExcess(): boolean {
+    const oldest = this.blocks[0];
+    if (oldest === undefined) return false;
+    return this.endOffset - oldest.from - oldest.used >= this.limit || oldest.used > this.blockBytes;
+  }
+
   /**
    * Drops the oldest blocks that exceed the size limit. Bytes from offset `needed` onwards are kept, because a replica
    * has yet to read them. The write queue of a socket may reference the bytes from offset `queued` onwards.

@@ -91,6 +91,12 @@ class NetworkLink implements ByteLink {
     for (const piece of held ?? []) this.deliver(piece);
   }
 
+  readNow(): number {
+    const bytes = Buffer.concat(this.held?.splice(0) ?? []);
+    if (bytes.length > 0) this.events?.onBytes(bytes);
+    return bytes.length;
+  }
+
   close(): void {
     for (const end of [this, this.other]) {
       const events = end?.events ?? null;

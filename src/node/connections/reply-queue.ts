@@ -23,6 +23,7 @@
  *
  * HOT path (benchmarks: all, without pipelining).
  */
+import Denque from 'denque';
 import type { Host } from '../../base/host.js';
 import { BASE_SIZE, type ReplyWriter } from '../../resp/writer.js';
 
@@ -85,6 +86,8 @@ export class ReplyQueue {
   private isSingleClient = false; // True if one client is active, so batching would not help.
   private singleClientCount = 0; // consecutive iterations with one client
   private reads = 0;
+  private isInRead = false;
+  private readonly followUps = new Denque<() => void>();
 
   constructor(
     private readonly out: ReplyWriter,
@@ -174,6 +177,28 @@ export class ReplyQueue {
     for (const message of to.pushed ?? []) this.out.rawBytes(message);
     to.pushed = null;
     to.pushedBytes = 0;
+  }
+
+  /**
+   * Calls `run` at the end of the event-loop iteration, or at the end of the current socket read if its replies have
+   * been sent by then. A lone client's write then costs no callback from the event loop.
+   */
+  afterReplies(run: () => void): void {
+    if (this.isInRead) this.followUps.push(run);
+    else this.host.endOfIteration(run);
+  }
+
+  beginRead(): void {
+    this.isInRead = true;
+  }
+
+  endRead(): void {
+    const { followUps } = this;
+    this.isInRead = false;
+    for (let run = followUps.shift(); run !== undefined; run = followUps.shift()) {
+      if (this.armed || this.writeAof !== null || this.replicate !== null) this.host.endOfIteration(run);
+      else run();
+    }
   }
 
   private arm(): void {

@@ -72,6 +72,7 @@ export class NodeReplication implements ReplicationApi {
   }
 
   sendAck(session: Session, round: string): void {
+    this.replication.primaryLink.batching?.onWait();
     if (this.node.durable !== null && session.fromPrimary && round !== '*') this.node.durable.onRound(round);
     else this.replication.primaryLink.sendAck();
   }

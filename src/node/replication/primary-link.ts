@@ -15,6 +15,7 @@ import type { Node } from '../node.js';
 import type { UnappliedWrite } from './apply-guard.js';
 import { PrimaryStream, type StreamListener } from './primary-stream.js';
 import { SyncLoader, type SyncOutcome } from './sync-loader.js';
+import { ReadBatching } from './read-batching.js';
 import { ReadThrottle } from './read-throttle.js';
 
 const LF = 10;
@@ -37,6 +38,10 @@ export class PrimaryLink {
   halt: ReplicationHalt | null = null;
   loader: SyncLoader | null = null;
   stream: PrimaryStream | null = null;
+  /** Only a server process sets this. On a virtual clock, the timer of a batch might never fire. */
+  mayBatchReads = false;
+  /** Null unless the stream is open and its reads can be batched. */
+  batching: ReadBatching | null = null;
   private connection: RespConnection | null = null;
   private throttle: ReadThrottle | null = null;
   /** Identifies the current connection, so that events from closed connections are ignored. */
@@ -186,6 +191,7 @@ export class PrimaryLink {
   private consume(bytes: Buffer): number {
     if (this.stream !== null) {
       this.step({ kind: 'Received' });
+      this.batching?.onRead(bytes.length);
       this.stream.feed(bytes);
       return bytes.length;
     }
@@ -251,12 +257,15 @@ export class PrimaryLink {
     this.interruptions.startedAt = null;
     this.canResume = this.isSynced = true;
     this.stream = new PrimaryStream(node, link, node.replication.history.offset, database, this.listener);
+    if (this.mayBatchReads && link.readNow !== undefined && this.throttle !== null)
+      this.batching = new ReadBatching(node, link, this.throttle);
     node.durable?.onRound('0:0');
   }
 
   private closeStream(): void {
     const { stream } = this;
-    this.stream = null;
+    this.batching?.stop();
+    this.stream = this.batching = null;
     this.downAt = stream?.endedAt ?? this.node.host.monotonicMs();
     if (stream === null) return;
     this.interruptions.startedAt = this.downAt;
@@ -302,6 +311,7 @@ export class PrimaryLink {
   }
 
   sendAck(): void {
+    this.batching?.catchUp();
     if (this.stream === null || !this.sendsAcks) return;
     const offset = String(this.node.replication.history.offset);
     this.node.replyQueue.prepare(); // flush the AOF before acknowledging

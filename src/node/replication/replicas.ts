@@ -100,7 +100,7 @@ export class Replicas {
     this.node.replyQueue.replicate = this.writeAhead;
     if (this.isScheduled) return;
     this.isScheduled = true;
-    this.node.host.endOfIteration(this.pump);
+    this.node.replyQueue.afterReplies(this.pump);
   }
 
   /**
@@ -157,7 +157,7 @@ export class Replicas {
 
   private trim(): void {
     const { backlog } = this.node.replication;
-    if (backlog === null) return;
+    if (backlog === null || !backlog.hasExcess) return;
     let queued = backlog.end;
     for (const client of this.clients) queued = Math.min(queued, firstQueuedOffset(client));
     backlog.trim(lowestSendOffset(this.states, backlog.end), queued);

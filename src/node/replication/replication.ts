@@ -420,6 +420,7 @@ export class Replication implements ChangeSink {
    */
   tick(): void {
     const now = this.node.host.monotonicMs();
+    this.primaryLink.batching?.tick(now);
     const period = this.failover.isInProgress ? FAILOVER_TICK_MS : SECOND_MS;
     if (now - this.tickedAt < period - FAILOVER_TICK_MS / 2) return;
     this.tickedAt = now;

@@ -4,6 +4,7 @@
  * When a link closes, it calls `onDown` exactly once with the OS error text, if there is one. If the configured source
  * address cannot be bound, the link reconnects and lets the OS choose the address.
  */
+import { readSync } from 'node:fs';
 import * as net from 'node:net';
 import type { ByteLink, LinkEvents, StreamAddress } from '../../base/host.js';
 import { describeSocketError } from './socket-errors.js';
@@ -95,6 +96,23 @@ export class SocketLink implements ByteLink {
     this.socket.resume();
   }
 
+  get readNow(): (() => number) | undefined {
+    return descriptorOf(this.socket) < 0 ? undefined : this.readDescriptor;
+  }
+
+  private readDescriptor(): number {
+    let length = 0;
+    try {
+      length = readSync(descriptorOf(this.socket), READ_BUFFER, 0, READ_BUFFER.length, null);
+    } catch (thrown) {
+      // The system reports a reset only once, so the socket will see a plain end.
+      const error = thrown as NodeJS.ErrnoException;
+      if (error.code !== 'EAGAIN') this.reason = describeSocketError(error, this.socket);
+    }
+    if (length > 0) this.events.onBytes(READ_BUFFER.subarray(0, length));
+    return length;
+  }
+
   get remoteHost(): string {
     return plainAddress(this.socket.remoteAddress);
   }
@@ -110,6 +128,15 @@ export class SocketLink implements ByteLink {
   get localPort(): number {
     return this.socket.localPort ?? 0;
   }
+}
+
+const IS_NODE = process.versions.bun === undefined && process.versions.deno === undefined;
+/** The sockets for which Node buffers no input, so that a direct read cannot overtake any. */
+const UNBUFFERED = Symbol('unbuffered');
+
+/** Returns the non-blocking descriptor of an open socket from `openPlaintext`, or a negative number, as on Windows. */
+function descriptorOf(socket: net.Socket & { _handle?: { fd?: number } | null }): number {
+  return IS_NODE && UNBUFFERED in socket ? (socket._handle?.fd ?? -1) : -1;
 }
 
 /** The destination of a link and, optionally, its source address. */
@@ -130,7 +157,7 @@ export const openPlaintext: Opener = (target) => {
     return !socket.isPaused();
   };
   const socket = net.connect({ ...target, noDelay: true, onread: { buffer: READ_BUFFER, callback } });
-  return socket;
+  return Object.assign(socket, { [UNBUFFERED]: true });
 };
 
 /**

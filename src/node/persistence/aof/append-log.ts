@@ -210,11 +210,11 @@ export class AppendLog {
     if (this.node.profile.aofAdvancesOffset) this.node.replication.advanceWithoutBacklog(commands);
     if (this.node.config.aofTimestampEnabled) this.annotate();
     this.add(bytes, from, to, view);
-    const { replyQueue, host } = this.node;
+    const { replyQueue } = this.node;
     replyQueue.writeAof = this.flushBeforeReplies;
     if (this.isScheduled) return;
     this.isScheduled = true;
-    host.endOfIteration(this.endOfIteration); // flush even if no reply is sent
+    replyQueue.afterReplies(this.afterReplies); // flush even if no reply is sent
   }
 
   private add(bytes: Uint8Array, from: number, to: number, view: DataView): void {
@@ -241,7 +241,7 @@ export class AppendLog {
     this.add(note, 0, note.length, viewOf(note));
   }
 
-  private readonly endOfIteration = (): void => {
+  private readonly afterReplies = (): void => {
     this.isScheduled = false;
     this.node.replyQueue.prepare();
   };
