@@ -38,6 +38,7 @@ import { nodeBackend } from './rest/node-backend.js';
 import { openRestPort } from './rest/rest-port.js';
 import { RealSupervisor } from './supervisor.js';
 import { Tls } from './tls/tls.js';
+import { delayTopTier } from './top-tier.js';
 
 const AOF_CHECK_MS = 500;
 
@@ -150,9 +151,11 @@ function loadData(node: Node, host: RealHost, log: Log, onLoaded: () => void): v
   const { config } = node;
   const tempFiles = new TempFileCleaner(config, host.files, (text) => log.log('notice', text));
   tempFiles.scan();
+  node.replication.primaryLink.mayBatchReads = true;
   node.start(() => {
     tempFiles.clean();
     recordRun(node, host.files);
+    delayTopTier(node);
     for (const line of readyLines(config)) log.log('notice', line);
     warnIfOpen(config, node.access.requiresAuth, log);
     onLoaded();
