@@ -128,7 +128,7 @@ async function runPart({ name, commands }, { cwd, logDirectory, print, limitSeco
 
 /**
  * Prints a line per part and then the failures. `limitSeconds` applies to each command.
- * @param {{ name: string, commands: string[], runsAlone?: boolean }[]} parts
+ * @param {{ name: string, commands: string[] }[]} parts
  * @param {{ cwd: string, logDirectory: string, print(line: string): void, limitSeconds: number, lanes?: number,
  *   passes?: ReturnType<import('./passed-parts.mjs').openPassedParts> }} options
  * @returns {Promise<{ passed: number, failed: number }>}
@@ -136,14 +136,13 @@ async function runPart({ name, commands }, { cwd, logDirectory, print, limitSeco
 export async function runParts(parts, options) {
   mkdirSync(options.logDirectory, { recursive: true });
   const results = [];
-  const runLane = async (waiting) => {
+  const waiting = [...parts];
+  const runLane = async () => {
     while (waiting.length > 0 && !isStopping) results.push(await runPart(waiting.shift(), options));
   };
-  const [shared, alone] = [parts.filter((part) => !part.runsAlone), parts.filter((part) => part.runsAlone)];
-  await Promise.all(Array.from({ length: options.lanes ?? 1 }, () => runLane(shared)));
-  await runLane(alone);
+  await Promise.all(Array.from({ length: options.lanes ?? 1 }, runLane));
   for (const report of results.flatMap(({ reports }) => reports)) options.print(`\n${report}`);
-  const notRun = [...shared, ...alone].map(({ name }) => name);
+  const notRun = waiting.map(({ name }) => name);
   if (notRun.length > 0) options.print(`\nNot run: ${notRun.join(', ')}`);
   const sum = (field) => results.reduce((total, result) => total + result[field], 0);
   return { passed: sum('passed'), failed: sum('failed') + notRun.length };

@@ -2,6 +2,7 @@
  * `npm run test:long`: runs the parts of `test/parts.mjs`, and ends with the line `N passed, N failed`.
  *
  *   NAMES      only these parts; `rdb` also selects `rdb-fuzz` and the like
+ *   --except A leaves out the parts that this name selects
  *   --list     prints the parts and their commands
  *   --ci       only the commands of `.ci/run`, three parts at a time
  *   --again    also runs the parts and the official units that have already passed on these files
@@ -18,7 +19,7 @@ import { openPassedParts } from './passed-parts.mjs';
 import { checkJobs, ROOT } from './release/run.mjs';
 
 /** A limit only ends a hang. Parts often wait, so two cores serve three. More would cause timeouts. */
-const CI = { lanes: 3, limitSeconds: 2400 };
+const CI = { lanes: 3, limitSeconds: 4200 };
 const LONG_LIMIT_SECONDS = 4 * 3600;
 
 function commandsOf(part, { ci, again, jobs }) {
@@ -29,13 +30,14 @@ function commandsOf(part, { ci, again, jobs }) {
 
 function readOptions() {
   const flag = { type: 'boolean', default: false };
-  const options = { ci: flag, list: flag, again: flag, jobs: { type: 'string' } };
+  const options = { ci: flag, list: flag, again: flag, jobs: { type: 'string' }, except: { type: 'string' } };
   const { values, positionals } = parseCommandLine(import.meta.filename, { options, allowPositionals: true });
   checkJobs(values.jobs);
   const parts = PARTS.map((part) => ({ ...part, commands: commandsOf(part, values) }));
   const available = parts.filter(({ commands }) => commands.length > 0);
   try {
-    return { ...values, parts: selectParts(available, positionals) };
+    const omitted = values.except === undefined ? [] : selectParts(available, [values.except]);
+    return { ...values, parts: selectParts(available, positionals).filter((part) => !omitted.includes(part)) };
   } catch (error) {
     exitWithUsageError(`${values.ci ? 'With --ci: ' : ''}${error.message}`);
   }

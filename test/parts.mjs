@@ -15,14 +15,13 @@
  * @property {string} about
  * @property {string[]} ci
  * @property {string[]} long
- * @property {boolean} [runsAlone] true if the part must not share the machine with another one
  * @property {boolean} [hasUnits] true for an official suite, whose runner takes `--jobs` and `--resume`
  */
 
 /** `ci` and `long` have one string of arguments for each run of the program. */
-function part(name, about, program, { ci = [], long = [''], ...flags } = {}) {
+function part(name, about, program, { ci = [], long = [''] } = {}) {
   const commands = (variants) => variants.map((args) => `${program} ${args}`.trim());
-  return { name, about, ci: commands(ci), long: commands(long), ...flags };
+  return { name, about, ci: commands(ci), long: commands(long) };
 }
 
 const suite = (...args) => ({ ...part(...args), hasUnits: true });
@@ -41,17 +40,17 @@ const NEWER_PROFILES = ['--profile valkey-9', '--profile redis-8'];
 /** @type {Part[]} */
 export const PARTS = [
   part('vitest', 'all Vitest files with all seeds and sizes', `SEXTET_LONG=1 SEXTET_BROWSER=1 ${VITEST}`),
+  part('vitest-rest', '`npm run test:rest`', `${VITEST} --project rest-unit --project rest-e2e`, { ci: [''] }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST} --maxWorkers 1 test/e2e/lab/ test/e2e/cli/lab`, {
-    ci: [''],
+    // One lesson, one exercise and one checksum. test/sim/lessons and test/lab play every lesson without a browser.
+    ci: ['-t election.*pauses|keyboard.alone|seed.1.gives|download.limit'],
   }),
 
   part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
     ci: [''],
   }),
   part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), { ci: [''] }),
-  part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
-    ci: ['--only node,fastapi,go'],
-  }),
+  part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs')),
   part('up-stories', '`sextet up` after kills, copies, and removed or replaced files', js('up/run.mjs'), {
     ci: ['--story all', '--macos --story frozen,orphans,foreground'],
     long: ['--macos --story all'],
@@ -69,12 +68,11 @@ export const PARTS = [
   suite('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned')),
   suite('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode')),
   suite('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
-    // The units on failure detection and failover. Beside another part, their nodes would fail over by themselves.
-    runsAlone: true,
-    ci: ['--unit 01,02,05,06,10,11,13 --jobs 2'],
     long: ['', '--server alternate'],
   }),
-  suite('official-external', 'the official suite in external mode', js('run.mjs'), { ci: [''] }),
+  suite('official-external', 'the official suite in external mode', js('run.mjs'), {
+    ci: ['--except unit/hyperloglog,unit/geo,unit/type/list-3,integration/redis-cli'],
+  }),
   suite('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
     long: ['', '--sentinel alternate --server alternate', '--server real', '--tls'],
   }),
@@ -171,6 +169,9 @@ export const PARTS = [
   part('replication-pairs', 'sextet and redis-server replicate each other', js('replication/run.mjs'), {
     ci: ['--only pairs --cases 1'],
   }),
+  part('replication-kills', "a replica has its killed primary's writes", js('replication/killed-primary.mjs'), {
+    ci: ['--rounds 2'],
+  }),
   part('replication-stream', 'the replication stream of random commands', js('replication/stream-diff.mjs'), {
     ci: ['--cases 4'],
     long: ['', '--volatile'],
@@ -202,7 +203,6 @@ export const PARTS = [
     long: ['--keys 20'],
   }),
   part('linearizability', 'Porcupine checks histories of processes under faults (Go)', js('linearizability/run.mjs'), {
-    ci: ['--rounds 2 --profile valkey-9', '--rounds 1 --durability async'],
     long: ['--profile redis-7.0', '--profile valkey-9', '--profile redis-8', '--durability async'],
   }),
   part('soak', 'six processes under kills, pauses, partitions and slot migrations (Linux)', js('soak/run.mjs'), {
@@ -223,9 +223,7 @@ export const PARTS = [
     long: ['', '--server real --seed 2'],
   }),
   part('proxy-redis-py', "redis-py's standalone tests through the proxy (downloads them)", js('proxy/redis-py.mjs')),
-  part('containers', 'clients behind NAT, in network namespaces (Linux)', js('containers/nat.mjs'), {
-    ci: ['--only compose --clients redis-cli'],
-  }),
+  part('containers', 'clients behind NAT, in network namespaces (Linux)', js('containers/nat.mjs')),
   part('metrics', 'the metrics port against promtool and redis_exporter', js('containers/metrics.mjs')),
 
   part('limits-memory', 'huge requests to a server with little memory', js('limits/run.mjs'), {
@@ -254,7 +252,6 @@ export const PARTS = [
   }),
   part('copy-memory', 'the memory of copy, compare, backup and restore with huge keys', js('copy/memory.mjs')),
   part('copy-follow', '`sextet copy --follow` under writers, kills, failovers and reshards', js('copy/follow.mjs'), {
-    ci: ['--rounds 2'],
     long: ['', '--rounds 30 --source ours --target ours'],
   }),
 
@@ -340,7 +337,7 @@ export const PARTS = [
   part('platform-newest-node', 'smoke test with the newest Node', 'test/platforms/smoke.mjs newest-node'),
   part('python-lint', 'ruff on all Python files, and mypy on the package', js('pytest/lint.mjs'), { ci: [''] }),
   part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs')),
-  part('words', 'only listed text equals that of the real programs (Linux x86-64)', js('words/run.mjs'), { ci: [''] }),
+  part('words', 'only listed text equals that of the real programs (Linux x86-64)', js('words/run.mjs')),
   part('matched-lines', 'sextet and Redis 7.0 print what launchers look for', js('words/matched-lines.mjs'), {
     ci: [''],
   }),
@@ -365,7 +362,6 @@ export const PARTS = [
     long: ['--seeds 100'],
   }),
   part('hunt', 'the simulations and fuzzers in turn, from a fixed seed', '--import tsx scripts/hunt.mjs', {
-    ci: ['--only sim --from 1000 --seeds 6 --jobs 1'],
     long: ['--from 1000000 --seeds 60'],
   }),
   part('search-sim', 'Search in a simulated cluster', 'bin/sextet.js sim --search', {

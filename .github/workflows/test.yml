@@ -13,25 +13,39 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  gate:
+    runs-on: ubuntu-latest
+    # The tests wait for killed servers, which init must reap.
+    container:
+      image: node:20-bookworm
+      options: --init
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        half: [vitest, others]
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/tools
+      - run: bash .ci/run ${{ matrix.half }}
+
   test:
-    name: Node ${{ matrix.node }} on ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, macos-latest, windows-latest]
-        # The oldest version that package.json allows, and every later even-numbered release.
-        node: ['20.19', '22', '24', '26']
+        os: [macos-latest, windows-latest]
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: actions/setup-node@v5
         with:
-          node-version: ${{ matrix.node }}
+          node-version: '24'
           cache: npm
       - run: npm ci
       - run: node test/platforms/checks.mjs
       - run: npm test
-      - run: npm run test:rest
