@@ -2,6 +2,7 @@
  * `npm run bench`: compares sextet with the real servers on this machine and checks the thresholds.
  *
  * Beside Valkey 9.1 and Redis 8.8, which the first run downloads:
+ *    whole-cluster      six new nodes with an AOF under one ioredis client, beside Valkey
  *    applications       the workloads in applications/workloads.mjs, each profile beside its own server
  *    defaults           redis-benchmark's default tests at depths 16 and 64, beside Valkey
  *    memory             memory per key                    slot-migration   atomic slot migration, beside Valkey
@@ -41,7 +42,7 @@
  *    --scale 0.5        multiplies the number of requests
  *    --workloads a,b    these applications    --peers valkey     for applications: valkey, redis8, real (7.0) or none
  *    --cases a,b        these hard cases      --shapes a,b --operations a,b      these cells of shapes
- *    --baseline DIR     applications, everyday, hard-cases, shapes and multi-key also run the build in this checkout
+ *    --baseline DIR     whole-cluster, applications, everyday, hard-cases, shapes and multi-key also run this checkout
  *    --release DIR      everyday compares its start times with the build in this checkout
  *    --command "node x.js {port}"             benchmarks another server instead of sextet
  */
@@ -52,6 +53,7 @@ import { nodeOfLine } from '../test/platforms/npm-cache.mjs';
 import { SEXTET_SERVER, startServer, stopAll } from '../test/support/launcher.mjs';
 import { Verdicts } from './thresholds.mjs';
 import { measureApplications, PEERS } from './applications/applications.mjs';
+import { measureWholeCluster } from './applications/whole-cluster.mjs';
 import { WORKLOADS } from './applications/workloads.mjs';
 import { measureCluster } from './cluster.mjs';
 import { measureFirstUse } from './cold/first-use.mjs';
@@ -212,6 +214,7 @@ async function commands(plan, bars, verdicts) {
 }
 
 const measure = {
+  'whole-cluster': (verdicts) => measureWholeCluster({ servers: besideValkey(), rounds, scale: size.scale }, verdicts),
   applications,
   defaults: (verdicts) =>
     defaultTests({ peer: 'valkey', config: AS_VALKEY, depths: [16, 64], bars: 'valkey ' }, verdicts),

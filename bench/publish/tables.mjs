@@ -11,6 +11,7 @@ const PUBLISHED_WORKLOADS = Object.keys(WORKLOADS).filter((name) => name !== 'mg
 
 /** The parts that the pages show, and their options. */
 export const PUBLISHED = {
+  'whole-cluster': '',
   applications: `--workloads ${PUBLISHED_WORKLOADS.join(',')}`, // at full length: shorter runs flatter MGET and MSET
   suites: '',
   'first-use': '',
@@ -37,6 +38,7 @@ export const PUBLISHED = {
 
 /** The tables that can be measured alone, and their parts. `applications` includes `applications/cpu` and its like. */
 export const SEPARATE_TABLES = {
+  'whole-cluster': ['whole-cluster'],
   suites: ['suites'],
   everyday: ['everyday', 'client'],
   explore: ['explore'],
@@ -68,6 +70,23 @@ const describeMachine = ({ node, cores, cpu }) => `${cores} cores (${cpu.trim()}
 
 function method({ machine }) {
   return table(['Commit', `\`${machine.commit}\``], [['Machine', describeMachine(machine)]]);
+}
+
+function wholeCluster({ 'whole-cluster': { figures } }) {
+  const titles = {
+    perSecond: 'Visits per second, warm',
+    firstPerSecond: 'Visits per second, first round',
+    cpuUs: 'CPU time of all nodes per visit, warm, in µs',
+  };
+  return table(
+    ['Measurement', 'sextet', 'Valkey 9.1', 'Ratio'],
+    Object.entries(titles).map(([name, title]) => [
+      title,
+      thousands(figures.ours[name].value),
+      thousands(figures.valkey[name].value),
+      marked(figures.ours[name].ratio, name === 'cpuUs'),
+    ]),
+  );
 }
 
 const PEER_NAMES = { valkey: 'Valkey 9.1', redis8: 'Redis 8.8', real: 'Redis 7.0' };
@@ -297,6 +316,7 @@ function explore({ explore: { figures } }) {
 
 export const TABLES = {
   method,
+  'whole-cluster': wholeCluster,
   suites,
   cold,
   everyday,
