@@ -19,6 +19,11 @@ const rowOf = (table: string, title: string): number[][] =>
     .slice(1)
     .map(numbersIn);
 
+function clusterFigures(): string[] {
+  const [warm, first, cpu] = tables['whole-cluster'].slice(1).map((row) => numbersIn(row[3])[0].toFixed(2));
+  return [`reach ${warm} of Valkey's throughput with ${cpu} times its CPU, and ${first} in the first round`];
+}
+
 function warmFigures(): string[] {
   const [valkey, first, redis8, , redis7] = rowOf('applications', 'Geometric mean').map(([mean]) => mean.toFixed(2));
   const counted = tables.applications.slice(
@@ -91,6 +96,8 @@ test('the chart puts half and twice the throughput equally far from 1', () => {
   expect(svg).toContain('a &lt;b>');
 });
 
-test.each([...warmFigures(), ...coldFigures(), ...memoryFigures()])('the README says "%s"', (phrase) => {
+const PHRASES = [...clusterFigures(), ...warmFigures(), ...coldFigures(), ...memoryFigures()];
+
+test.each(PHRASES)('the README says "%s"', (phrase) => {
   expect(readme.includes(phrase)).toBe(true);
 });
