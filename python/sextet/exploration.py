@@ -45,6 +45,7 @@ class ExploreSummary:
     cases: int
     notes: list[str]
     text: str
+    complete: bool = False
 
 
 def explore(

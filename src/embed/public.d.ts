@@ -171,6 +171,8 @@ export interface ExploreSummary {
   readonly commands: number;
   /** The number of runs in which a fault was injected. */
   readonly cases: number;
+  /** False if the search may have missed a bug, for a reason that `text` gives, or has only replayed a case. */
+  readonly complete: boolean;
   /** What limited the search, such as commands that differ between runs. */
   readonly notes: string[];
   /** The summary and its notes, for printing. */

@@ -311,9 +311,9 @@ export const ORACLE = [
 /** `passes` is for workers whose own timers shift the steps, so that the search may be complete or not. */
 const VERDICTS = {
   fails: ({ failures }) => failures?.length > 0,
-  complete: ({ text, hasWarned }) => /was complete/.test(text) && !hasWarned,
-  warns: ({ text, hasWarned }) => /was complete/.test(text) && hasWarned,
-  incomplete: ({ text, hasWarned }) => /was incomplete/.test(text) && hasWarned,
+  complete: ({ complete, text, hasWarned }) => complete && /was complete/.test(text) && !hasWarned,
+  warns: ({ complete, text, hasWarned }) => complete && /was complete/.test(text) && hasWarned,
+  incomplete: ({ complete, text, hasWarned }) => complete === false && /was incomplete/.test(text) && hasWarned,
   passes: (result) => VERDICTS.complete(result) || (result.text !== undefined && result.hasWarned),
 };
 

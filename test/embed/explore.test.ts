@@ -164,6 +164,7 @@ describe('explore() on a server', () => {
     expect(await explore(server, run, { faults: ['lost-request'] })).toMatchObject({
       commands: 3,
       cases: 3,
+      complete: true,
       notes: [],
     });
   });

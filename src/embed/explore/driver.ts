@@ -1,5 +1,7 @@
 /** The part of `explore` that depends on the code under test: a JavaScript or Python function, or a program. */
+import type { ExploreSummary } from '../public.js';
 import type { SeenCommand } from './commands.js';
+import type { Extent } from './extent.js';
 import type { Run } from './run.js';
 import type { ScheduleRunner } from './schedule/runner.js';
 
@@ -63,6 +65,10 @@ export interface Driver {
   warnings?(): string[];
   /** Collects the accept rules that have matched, if several searches share them. The caller reports the others. */
   readonly usedRules?: Set<string>;
+  /** True if the database is known to be reset, so that rows differ between equal runs only in IDs and times. */
+  readonly resetsDatabase?: boolean | undefined;
+  /** Takes the result in place of `warn`, if the caller reports several searches as one. */
+  onPassed?(summary: ExploreSummary, extent: Extent): void;
   /** Limits the commands that get faults. */
   selects?(command: SeenCommand | undefined): boolean;
   onCase?(name: string, progress: { done: number; total: number; failed: number }): void;

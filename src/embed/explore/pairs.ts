@@ -37,5 +37,5 @@ export async function searchPairs<T>(target: unknown, options: ExplorePairsOptio
   const { commands, cases, notes, text, ...report } = await new PairSearch(target, options, CALLER).run();
   if (!report.hasPassed) throw searchError(text, report.failures);
   if (report.hasWarning) process.emitWarning(text, 'SextetWarning');
-  return { commands, cases, notes, text };
+  return { commands, cases, complete: report.isComplete, notes, text };
 }

@@ -14,6 +14,7 @@ import type { ExploreOptions, ExploreSummary } from '../public.js';
 import { arrayOf, BOOLEAN, checkOptions, either, FUNCTION, integer, type Rules, TEXT } from '../validate.js';
 import { hasGoneOn, type TriedCase } from './causes.js';
 import type { Driver, Thrown } from './driver.js';
+import { describeExtent, isLimited } from './extent.js';
 import { LateWork } from './late-work.js';
 import { LeakSearch } from './leaks/search.js';
 import { NeededKeys } from './needed-keys.js';
@@ -39,6 +40,7 @@ export const RULES: Rules<ExploreOptions> = {
 };
 
 const NO_RACES = 'Not tried: races. They need explore() with together(), in JavaScript or Python.';
+const STOPPED = 'The search stopped at the failure with the fewest changes.';
 const WORKERS_RUN_LAST =
   'Workers and subscribers run after the actors, even if an actor sleeps briefly. If an actor needs their work, make ' +
   'it wait for the effect, or assert after together().';
@@ -90,6 +92,7 @@ class Search {
       runPatiently: (schedule) =>
         this.runner.runOnce(this.newRun(null), scheduleName(schedule), { schedule, jobWaitMs: LONG_WAIT_MS }),
       isPair: driver.usedRules !== undefined,
+      resetsDatabase: driver.resetsDatabase === true,
       recovers: async () => (await this.recover()) === null,
     });
   }
@@ -330,7 +333,7 @@ class Search {
 
   private conclude(): ExploreSummary {
     const { verdicts, schedules, driver } = this;
-    const { tool, subject, allFaults } = driver.wording;
+    const { tool } = driver.wording;
     const gaps = this.allGaps();
     const warnings = [...schedules.suspicions, ...gaps];
     const notes = [...this.plan.notes, ...this.notes, ...schedules.notes, ...verdicts.notes, ...warnings];
@@ -342,15 +345,27 @@ class Search {
         : counted(this.actorRequests, 'relayed request', 'relayed requests');
     const scope = `${counted(cases, 'case', 'cases')} over ${requests}`;
     const heading = `${tool} ran ${scope}, and ${verdicts.tally}`;
-    const extent = ['', ...schedules.extent(gaps.length > 0)].join('\n');
-    if (verdicts.failures.length > 0)
-      throw verdicts.error(`${heading}.${extent}`, [...notes, ...this.confirmationNotes]);
+    const searched = schedules.extent(gaps.length > 0);
+    if (verdicts.failures.length > 0) {
+      const lines = schedules.ending === 'failure' ? [STOPPED] : describeExtent(searched);
+      throw verdicts.error([`${heading}.`, ...lines].join('\n'), [...notes, ...this.confirmationNotes]);
+    }
+    const extent = { ...searched, scope: [...searched.scope, ...this.describeUntried()] };
+    const lines = [`${heading} (${[...verdicts.faults].join(', ')}).`, ...describeExtent(extent)];
+    const complete = !isLimited(extent) && this.options.only === undefined;
+    const summary = { commands, cases, complete, notes, text: withNotes(lines.join('\n'), notes) };
+    if (driver.onPassed !== undefined) driver.onPassed(summary, extent);
+    else if (warnings.length > 0 || isLimited(extent)) driver.warn(summary.text);
+    return summary;
+  }
+
+  private describeUntried(): string[] {
+    const { subject, allFaults } = this.driver.wording;
     const { untried } = this.plan;
-    const rest = untried.length > 0 ? `\nNot tried: ${untried.join(', ')}. To include them, ${allFaults}.` : '';
-    const races = subject === 'program' && this.options.only === undefined ? `\n${NO_RACES}` : '';
-    const text = withNotes(`${heading} (${[...verdicts.faults].join(', ')}).${extent}${rest}${races}`, notes);
-    if (warnings.length > 0 || schedules.shortfall !== null) driver.warn(text);
-    return { commands, cases, notes, text };
+    return [
+      untried.length > 0 && `Not tried: ${untried.join(', ')}. To include them, ${allFaults}.`,
+      subject === 'program' && this.options.only === undefined && NO_RACES,
+    ].filter((each) => typeof each === 'string');
   }
 }
 

@@ -74,10 +74,10 @@ def celery_job(server, variant):
 def search(program, variant):
     with sextet.start_server() as server, warnings.catch_warnings(record=True) as caught:
         try:
-            text = program(server, variant).text
+            summary = program(server, variant)
         except sextet.SextetError as error:
             return {"message": str(error), "failures": [each.case for each in error.failures]}
-        return {"text": text, "hasWarned": any(str(each.message) == text for each in caught)}
+        return {**vars(summary), "hasWarned": any(str(each.message) == summary.text for each in caught)}
 
 
 if __name__ == "__main__":

@@ -87,8 +87,20 @@ test('pairs that use only the database, or only Redis, are complete', async () =
   const redis = ioredis(server);
   const actions = { look: () => redis.get('k'), save: () => query('new') };
   const options = { ...PATIENT, depth: 1, setup: () => query('old'), actions, state: () => query('?') };
-  expect((await explorePairs(server, options)).text).toContain('\nThe search was complete');
+  expect((await explorePairs(server, options)).complete).toBe(true);
+  expect((await explorePairs(server, { ...options, only: 'save+save:race@2B' })).complete).toBe(false);
   expect(process.emitWarning).not.toHaveBeenCalled();
+});
+
+test('pairs are incomplete if only their setup uses the relay', async () => {
+  const server = await newServer();
+  const { query } = await newShop(server);
+  const redis = ioredis(server);
+  const options = { setup: () => query('old'), actions: { count: () => redis.incr('n') }, state: () => redis.get('n') };
+  expect(await explorePairs(server, { ...PATIENT, ...options })).toMatchObject({
+    complete: false,
+    text: expect.stringMatching(/was incomplete.*Note: No actor used the relay/s),
+  });
 });
 
 test('the summary names a relay that the application has bypassed', async () => {

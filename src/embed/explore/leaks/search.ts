@@ -147,8 +147,9 @@ export class LeakSearch {
     if (this.repeatsKeys)
       notes.push('The last two runs named the same keys. A leak shows only if each run uses new IDs.');
     const text = withNotes(`${heading} no leak.`, notes);
-    if (backlogs.length > 0 || this.repeatsKeys) this.driver.warn(text);
-    return { commands, cases: 0, notes, text };
+    const complete = backlogs.length === 0 && !this.repeatsKeys;
+    if (!complete) this.driver.warn(text);
+    return { commands, cases: 0, complete, notes, text };
   }
 
   private show(leak: Growth): string {

@@ -209,12 +209,7 @@ export class PairSearch<T> {
       const message = judge(await this.outcomeOf(pair, together));
       if (message !== null) throw new AssertionError({ message });
     };
-    let hasWarned = false;
-    const warn = (): void => void (hasWarned = true);
-    const summary = await withDriver(target, test, searchOptions, (driver) =>
-      search(target, { ...this.adapt(driver, pair), warn }, searchOptions),
-    );
-    this.findings.addPassed(pair, summary, hasWarned, this.caller.resetsDatabase === true);
+    await withDriver(target, test, searchOptions, (driver) => search(target, this.adapt(driver, pair), searchOptions));
   }
 
   private adapt(driver: Driver, pair: Pair): Driver {
@@ -224,6 +219,8 @@ export class PairSearch<T> {
       ...driver,
       wording: { ...driver.wording, ...caller.wording, only, mayFail: null, allFaults: 'use explore()' },
       usedRules: this.usedRules,
+      resetsDatabase: caller.resetsDatabase,
+      onPassed: (summary, extent) => findings.passed.set(pair, { ...summary, extent }),
       call(run, position, actors) {
         caller.onRun?.(position);
         return driver.call(run, position, actors);

@@ -101,12 +101,11 @@ export class Gate implements InputGate {
     return this.relays.length > 0 || this.byClient.size > 0;
   }
 
-  get relayUse(): { name: string; isUsed: boolean; hasHadClient: boolean }[] {
+  get relayUse(): { name: string; isUsed: boolean }[] {
     const used = [...this.byId.values()].filter((it) => it instanceof RelayedConnection).filter((it) => it.isUsed);
     return this.relays.map((relay) => ({
       name: relay.name,
       isUsed: used.some((it) => it.relay === relay),
-      hasHadClient: relay.hasHadClient,
     }));
   }
 

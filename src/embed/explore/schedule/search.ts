@@ -6,6 +6,7 @@ import { AssertionError } from 'node:assert';
 import { realMonotonicMs } from '../../../server/real-timers.js';
 import { counted } from '../../../tools/user-error.js';
 import { failureOf, type TriedCase } from '../causes.js';
+import { type Extent, unusedRelayNote } from '../extent.js';
 import { listNames, longStallNote } from '../report.js';
 import type { Result } from '../runner.js';
 import type { Verdicts } from '../verdicts.js';
@@ -30,6 +31,7 @@ interface Parts {
   runPatiently(schedule: Schedule): Promise<Result>;
   /** True for one pair of `explorePairs`, which compares the ends itself. A single pair need not use each relay. */
   readonly isPair: boolean;
+  readonly resetsDatabase: boolean;
   readonly verdicts: Verdicts;
   readonly depth: number | undefined;
   readonly skipsLongStalls: boolean;
@@ -41,9 +43,8 @@ interface Parts {
 export class ScheduleSearch {
   /** What looks like a bug, but occurs in correct programs too. */
   readonly suspicions: string[] = [];
-  /** Says why the search has not seen every order at its depth. */
-  shortfall: string | null = null;
-  private ending: 'none' | 'failure' | 'searched' = 'none';
+  ending: 'none' | 'failure' | 'searched' = 'none';
+  private shortfall: string | null = null;
   private isOverBudget = false;
   private baseline: Result | null = null;
   private serialEnds: EndState[] | null = null;
@@ -56,7 +57,6 @@ export class ScheduleSearch {
   private readonly longStalls: string[] = [];
   private readonly services = { ordered: new Set(['Redis']), unreadable: new Set<string>() };
   private readonly isRelayUsed = new Map<string, boolean>();
-  private readonly optionalRelays = new Set<string>();
   private hasOfferedStay = false;
   private hasJudgedDefault = false;
   private sharesConnection = false;
@@ -68,9 +68,7 @@ export class ScheduleSearch {
     const { missed } = this;
     return [
       ...this.remarks,
-      ...this.unusedRelays.map(
-        (name) => `No actor used the relay to ${name}. If one should, connect to the address that relay() returns.`,
-      ),
+      ...(this.parts.isPair ? [] : this.unusedRelays.map(unusedRelayNote)),
       this.ending === 'searched' &&
         this.reads.skipped.length > 0 &&
         'Skipped the orders that only move SELECTs whose rows never changed.',
@@ -96,12 +94,10 @@ export class ScheduleSearch {
     return this.parts.depth ?? DEFAULT_DEPTH;
   }
 
-  /** The lines that say how far the search got. `hasGaps` is true if a note of the caller limits it. */
-  extent(hasGaps: boolean): string[] {
-    if (this.ending === 'failure') return ['The search stopped at the failure with the fewest changes.'];
-    if (this.ending === 'none') return hasGaps ? ['The search was incomplete: see the notes.'] : [];
-    const verdict = hasGaps ? `incomplete at depth ${this.depth}: see the notes` : `complete at depth ${this.depth}`;
-    return [this.shortfall ?? `The search was ${verdict}.`, this.describeServices()];
+  extent(hasGaps: boolean): Extent {
+    const { shortfall, unusedRelays } = this;
+    const depth = this.ending === 'searched' ? this.depth : null;
+    return { depth, shortfall, hasGaps, unusedRelays, scope: depth === null ? [] : [this.describeServices()] };
   }
 
   async replay(schedule: Schedule, baseline: Result): Promise<void> {
@@ -191,7 +187,7 @@ export class ScheduleSearch {
     const [unreadable] = this.services.unreadable;
     if (left === 0 && unreadable !== undefined)
       return `${incomplete}: it cannot order the requests to ${unreadable}. Turn off TLS and compression in that client.`;
-    if (left === 0 && this.unusedRelays.some((name) => !this.optionalRelays.has(name)))
+    if (left === 0 && this.unusedRelays.length > 0 && !this.parts.isPair)
       return `${incomplete}: a relay carried no request of an actor.`;
     if (left === 0 && this.hasCutOffWork) return `${incomplete}: together() returned while a worker still had work.`;
     if (left === 0 && difference !== null)
@@ -199,7 +195,7 @@ export class ScheduleSearch {
         `${incomplete}, because its runs differ: ${difference}.\nOnly Redis is reset between runs, so reset other ` +
         'data at the start of the function. Do one-time work before the search, and keep timers long.'
       );
-    if (left === 0 && this.missed.length === 0 && changingRead !== null)
+    if (left === 0 && this.missed.length === 0 && changingRead !== null && !this.parts.resetsDatabase)
       return (
         `The search ran every case at depth ${depth}, but ${changingRead} read other data in equal runs.\n` +
         'Unless only IDs or times differ, reset the database at the start of the function.'
@@ -228,10 +224,8 @@ export class ScheduleSearch {
     this.sharesConnection ||= scheduler.sharesConnection;
     for (const { name, isOrdered } of result.actors.services)
       this.services[isOrdered ? 'ordered' : 'unreadable'].add(name);
-    for (const { name, isUsed, hasHadClient } of result.actors.relayUse) {
+    for (const { name, isUsed } of result.actors.relayUse)
       if (!this.isRelayUsed.get(name)) this.isRelayUsed.set(name, isUsed);
-      if (hasHadClient && this.parts.isPair) this.optionalRelays.add(name);
-    }
     if (!isApplied && !hasFailed(result)) return void this.missed.push(scheduleName(schedule));
     if (schedule.length === 0 && this.hasJudgedDefault) return;
     this.hasJudgedDefault ||= schedule.length === 0;
