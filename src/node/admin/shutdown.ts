@@ -58,6 +58,7 @@ export class Shutdown implements ShutdownApi {
       return;
     }
     if (wanted === null) return;
+    node.replication.primaryLink.batching?.catchUp(); // the socket may hold the last writes of a dead primary
     const { shutdownOnSigint, shutdownOnSigterm } = node.config;
     const outcome = this.begin(optionsOf(wanted === 'SIGINT' ? shutdownOnSigint : shutdownOnSigterm));
     if (outcome === 'failed') this.wanted = null;

@@ -58,6 +58,15 @@ test('REPLICAOF NO ONE keeps the writes that had not been read', () => {
   expect(replica.run('GET', 'n')).toBe(primary.run('GET', 'n'));
 });
 
+test('a shutdown by signal keeps the writes that had not been read', () => {
+  const { replica, lags, writeUntilDelayed } = pair();
+  const { shutdown } = replica.node.server;
+  writeUntilDelayed();
+  shutdown.signal('SIGTERM');
+  expect(() => shutdown.tick()).toThrow('exit with code 0');
+  expect(lags()).toBe(false);
+});
+
 test('the replica reads before it acknowledges, because a write to a dead primary closes the socket', () => {
   const { primaryLink, lags, writeUntilDelayed } = pair();
   writeUntilDelayed();
