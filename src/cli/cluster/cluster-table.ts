@@ -58,6 +58,7 @@ function roleOf({ line, member, hasLeft }: NodeRow, all: readonly NodeRow[]): Ce
 
 function lagOf({ line, usage }: NodeRow): Cell {
   if (!usage || line?.role !== 'replica') return '';
+  if (usage.isLagUnknown) return '?';
   return usage.lagBytes === null ? { text: 'link down', style: 'yellow' } : formatBytes(usage.lagBytes);
 }
 

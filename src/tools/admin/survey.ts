@@ -14,6 +14,7 @@ import { discover, replicationPeersOf } from '../net/discovery.js';
 import { verdictOf } from '../up/manager.js';
 import { membersThatLeft } from '../up/recovery/nodes-conf.js';
 import { withoutArguments } from '../net/errors.js';
+import { withClusterField } from '../net/server-info.js';
 import { LOCALHOST } from '../up/ports.js';
 import { discoverNodes } from '../running/discovery.js';
 import { serversOf } from '../sentinel/local.js';
@@ -61,6 +62,8 @@ export interface Usage {
   readonly memoryBytes: number | null;
   /** The bytes of the replication stream that a replica has yet to apply. Null without a link to a primary. */
   readonly lagBytes: number | null;
+  /** True if this node or its primary reports no offset, so that `lagBytes` says nothing. */
+  readonly isLagUnknown: boolean;
 }
 
 export interface Survey {
@@ -154,7 +157,8 @@ export async function reachServer(endpoint: Endpoint): Promise<OpenServer | Acce
   );
   if (!(connection instanceof Connection)) return connection;
   try {
-    const reply = await within(REPLY_TIMEOUT_MS, connection.ask('INFO'));
+    const ask = (...args: string[]) => within(REPLY_TIMEOUT_MS, connection.ask(...args));
+    const reply = await withClusterField(await ask('INFO'), ask);
     if (Buffer.isBuffer(reply)) return { connection, info: reply.toString() };
     connection.close();
     return reply instanceof ReplyError ? { kind: 'refused', text: withoutArguments(reply) } : null;
@@ -182,12 +186,18 @@ async function contactPeers(
   return Promise.all(
     peers.filter(isWanted).map(async ({ id, host, port }) => {
       const contact = await contactAddress({ address: resolveClusterPeer({ host, port }, address), key }, id);
-      const actualId = await contact.connection?.text('CLUSTER', 'MYID').catch(() => '');
-      if (actualId === undefined || actualId === id) return contact;
+      const actualId = contact.connection && (await nodeIdOf(contact.connection).catch(() => ''));
+      if (actualId === null || actualId === id) return contact;
       contact.connection?.close();
       return { ...contact, connection: null, info: '', failure: `${contact.member.name} is no longer node ${id}` };
     }),
   );
+}
+
+function nodeIdOf(connection: Connection): Promise<string> {
+  return connection
+    .text('CLUSTER', 'MYID')
+    .catch(async () => parseView(await connection.text('CLUSTER', 'NODES')).viewer);
 }
 
 function isClustered({ info }: Contact): boolean {
@@ -239,9 +249,16 @@ async function examine(contacts: readonly Contact[], isStandalone: boolean): Pro
 function usageOf(info: string, primaryInfo: string | undefined): Usage {
   const keys = [...keyCountsOf(parseInfo(info)).values()].reduce((sum, count) => sum + count, 0);
   const offsetOf = (text: string) => Number(fieldOf(text, 'master_repl_offset'));
+  const lacksOffset = (text: string | undefined) => text !== undefined && fieldOf(text, 'master_repl_offset') === '';
+  const isLagUnknown = fieldOf(info, 'master_link_status') !== 'down' && [info, primaryInfo].some(lacksOffset);
   const isLinked = primaryInfo !== undefined && fieldOf(info, 'master_link_status') === 'up';
   // The replica may have been queried after its primary, so its offset can be the larger one.
   const lagBytes = isLinked ? Math.max(offsetOf(primaryInfo) - offsetOf(info), 0) : null;
   const memory = fieldOf(info, 'used_memory');
-  return { keys: hasKeyspaceSection(info) ? keys : null, memoryBytes: memory === '' ? null : Number(memory), lagBytes };
+  return {
+    keys: hasKeyspaceSection(info) ? keys : null,
+    memoryBytes: memory === '' ? null : Number(memory),
+    lagBytes,
+    isLagUnknown,
+  };
 }

@@ -10,6 +10,7 @@ import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { type Access, type Endpoint, logIn, open, REPLY_TIMEOUT_MS, whyLost } from '../net/access.js';
 import { clusterPeersOf, discover, replicationPeersOf } from '../net/discovery.js';
 import { Connection, type Credentials } from '../net/connection.js';
+import { withClusterField } from '../net/server-info.js';
 import { parseView, type View } from '../topology.js';
 import { tlsOf } from '../tls/secure.js';
 import { within } from '../wait.js';
@@ -59,12 +60,11 @@ async function examine(connection: Connection, key: Credentials): Promise<Server
   const isUnlocked = refusal?.includes('without any password') ?? false;
   if (refusal !== null && !isUnlocked) return inaccessibleReport(address, { kind: 'refused', text: refusal });
   const sentAt = Date.now();
-  const info = await ask('INFO', 'everything');
+  const reply = await ask('INFO', 'everything');
   const repliedAt = Date.now();
+  const info = await withClusterField(reply, ask);
   if (info instanceof ReplyError) return inaccessibleReport(address, { kind: 'refused', text: info.text });
-  const fields = new Map(parseInfo(textOf(info)));
-  if (!fields.has('cluster_enabled') && viewOf(textOf(await ask('CLUSTER', 'NODES'))) !== null)
-    fields.set('cluster_enabled', '1');
+  const fields = parseInfo(textOf(info));
   const isClustered = field(fields, 'cluster_enabled') === '1';
   const view = isClustered ? viewOf(textOf(await ask('CLUSTER', 'NODES'))) : null;
   const server: ServerReport = {

@@ -17,6 +17,7 @@ import { durabilityProblem, isDurable } from '../../client/durability.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { count, fieldOf, type Fields, keyCountsOf, parseInfo } from '../../client/info.js';
 import { commonSlots } from '../../gossip/durable/record.js';
+import { ReplyError } from '../../resp/reply-reader.js';
 import type { Connection } from '../net/connection.js';
 import { acceptsConnections } from '../net/access.js';
 import type { Tls } from '../tls/secure.js';
@@ -338,15 +339,19 @@ export async function verdictOf(nodes: readonly ManagedNode[]): Promise<Verdict>
   const topology = mergeViews(views);
   const unsettled = topology.disputes.map(describeDispute);
   nodes.forEach(({ port }, i) => {
-    if (states[i] !== 'ok') unsettled.push(`${port} reports cluster_state:${states[i]}`);
+    if (states[i] !== 'ok' && states[i] !== null) unsettled.push(`${port} reports cluster_state:${states[i]}`);
     const problem = durabilityProblem(infos[i]!, views[i]?.viewer ?? '', nodes.length);
     if (problem !== null) unsettled.push(`${port} ${problem}`);
   });
   return { topology, views, unsettled, open: [...describeUnservedSlots(topology), ...unsettled] };
 }
 
-async function stateOf({ connection }: ManagedNode): Promise<string> {
-  return fieldOf(await connection.text('CLUSTER', 'INFO'), 'cluster_state');
+/** Returns null if the node lacks CLUSTER INFO, as one of the course project may. */
+async function stateOf({ connection }: ManagedNode): Promise<string | null> {
+  const reply = await connection.ask('CLUSTER', 'INFO');
+  if (reply instanceof ReplyError && reply.code === 'ERR') return null;
+  // `text` waits while the node loads, and throws the other errors.
+  return fieldOf(Buffer.isBuffer(reply) ? String(reply) : await connection.text('CLUSTER', 'INFO'), 'cluster_state');
 }
 
 function busPortHint(port: number | undefined): string {

@@ -64,3 +64,25 @@ test('inspectAll() ends if a node lists another ID at an address that leads back
   const [node, alias] = [await serve(answer), await serve(answer)];
   expect(await foundFrom(node)).toEqual([`${formatAddress(node)} open`]);
 });
+
+test.each(['-ERR unknown command\r\n', '$24\r\n# Keyspace\r\ndb0:keys=3\r\n\r\n'])(
+  'doctor and status read cluster nodes that have only CLUSTER NODES, and answer INFO with %j',
+  async (info) => {
+    const addresses = [];
+    const lineOf = ({ port }, i, me) =>
+      `${String(i).repeat(40)} 127.0.0.1:${port}@${port} ${i === me ? 'myself,' : ''}master - 0 0 ${i + 1} connected ` +
+      `${i * 8192}-${i * 8192 + 8191}\n`;
+    const answer = (command, me) => {
+      const nodes = addresses.map((address, i) => lineOf(address, i, me)).join('');
+      if (command.includes('NODES')) return `$${nodes.length}\r\n${nodes}\r\n`;
+      return command.startsWith('$4\r\nINFO') ? info : '-ERR unknown command\r\n';
+    };
+    const commandsIn = (request) => request.split(/\*\d+\r\n/).slice(1);
+    for (const me of [0, 1])
+      addresses.push(await serve((request) => commandsIn(request).reduce((all, one) => all + answer(one, me), '')));
+    expect(await foundFrom(addresses[0])).toEqual(addresses.map((address) => `${formatAddress(address)} open`));
+    const survey = await withSurvey({ address: addresses[0], key: NO_KEY }, (found) => found);
+    expect(survey).toMatchObject({ isStandalone: false, slotsCovered: 16_384, problems: [] });
+    expect(survey.nodes[1].usage).toMatchObject({ memoryBytes: null, isLagUnknown: true });
+  },
+);
