@@ -50,7 +50,24 @@ export function LessonList({ lab, onClose }: { lab: Lab; onClose: () => void }):
           </ol>
         </div>
       ))}
+      <Project />
     </Dialog>
+  );
+}
+
+/** Only the site has the manual beside the lab. The command writes the same pages. */
+function Project(): JSX.Element {
+  const { home } = document.body.dataset;
+  const title = 'Build your own cluster node';
+  return (
+    <section>
+      <h3>Project: {home === undefined ? title : <a href={`${home}project.html`}>{title}</a>}</h3>
+      <p>
+        After the lessons, write a node that joins a real cluster and wins an election. To get the instructions and a
+        starter, run <code>sextet project start my-node --language js</code>, or use <code>python</code> as the
+        language.
+      </p>
+    </section>
   );
 }
 
