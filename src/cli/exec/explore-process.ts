@@ -15,6 +15,7 @@ export class ProgramRun {
   output = '';
   /** The length of all output so far. */
   outputLength = 0;
+  onOutput: (text: string) => void = () => {};
   /** Resolves with the exit code or the signal. Rejects if the program cannot start. */
   readonly exited: Promise<number | NodeJS.Signals>;
   private readonly child: ChildProcess;
@@ -32,6 +33,7 @@ export class ProgramRun {
       this.child[name]?.setEncoding('utf8').on('data', (text: string) => {
         this.output += text;
         this.outputLength += text.length;
+        this.onOutput(text);
         if (this.output.length > 2 * MAX_OUTPUT_LENGTH) this.output = this.output.slice(-MAX_OUTPUT_LENGTH);
         if (showsOutput) process[showsOutput === true ? name : showsOutput].write(text);
       });

@@ -72,10 +72,12 @@ function describeResult({ stage, title, status, durationMs = 0, failure }: Stage
     heading,
     [field('Expected:', failure.expected), field('Found:', failure.found), field('Why:', failure.why)].join('\n'),
     ...section('The last packets and commands, without repeats:', failure.trace),
+    ...section('The members in CLUSTER NODES:', failure.views),
     ...failure.output.flatMap(({ node, lines }, i, all) => {
       const when = all[i - 1]?.node === node ? ' after the restart' : '';
       return section(`The last output of ${node === 'you' ? 'your node' : node}${when}:`, lines);
     }),
+    ...section('The whole transcript, and the output and files of each node:', [failure.directory]),
     `Read stage ${stage} in PROJECT.md, or watch the lesson:\n  ${terminal.program} lab ${failure.link}`,
   ].join('\n\n');
 }

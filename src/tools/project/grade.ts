@@ -1,11 +1,12 @@
 /** The stages of the course project (docs/PROJECT.md), and the run of one stage from its ports to its verdict. */
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, writeFileSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PortClaims } from '../running/port-claims.js';
 import { choosePorts, startAnywhere } from '../up/ports.js';
 import { withFile } from '../user-error.js';
+import { within } from '../wait.js';
 import { type FailureKind, type GradingOptions, Session, StageFailure } from './session.js';
 import { claimsStage } from './stages/claims.js';
 import { electionStage } from './stages/election.js';
@@ -16,6 +17,7 @@ import { askStage, slotsStage } from './stages/redirects.js';
 import { votingStage } from './stages/voting.js';
 
 const MAX_MEMBERS = 7;
+const VIEW_TIMEOUT_MS = 2000;
 const OUTPUT = { lines: 20, columns: 200 };
 
 export interface Stage {
@@ -43,23 +45,32 @@ export interface Failure {
   readonly found: string;
   readonly why: string;
   readonly trace: readonly string[];
+  /** What the nodes say about each member, in a stage with several processes. */
+  readonly views: readonly string[];
+  /** Has transcript.txt, and the output and the files of each node. */
+  readonly directory: string;
   readonly output: readonly { readonly node: string; readonly lines: readonly string[] }[];
 }
 
-/** Returns null for a pass. Rejects with the reason of `options.signal`. No process or file remains in any case. */
+/** Returns null for a pass. Rejects with the reason of `options.signal`. No process remains. A failure keeps its files. */
 export async function gradeStage(stage: Stage, options: GradingOptions): Promise<Failure | null> {
   const claims = new PortClaims();
   const directory = withFile(tmpdir(), () => mkdtempSync(join(tmpdir(), 'sextet-project-')));
+  let keepsFiles = false;
   try {
     const { ports } = await choosePorts(startAnywhere(Math.random()), MAX_MEMBERS, (range) => claims.take(range));
     const session = new Session(options, directory, [...ports]);
     const failure = await runAndStop(stage, session);
+    if (failure === null) return null;
+    const path = join(directory, 'transcript.txt');
+    withFile(path, () => writeFileSync(path, `${session.trace.transcript.join('\n')}\n`));
+    keepsFiles = true;
     // The output is complete only after the processes have ended.
     const output = session.programs.map(({ name, program }) => ({ node: name, lines: lastLines(program.output) }));
-    return failure && { ...failure, output };
+    return { ...failure, output };
   } finally {
     claims.drop();
-    await rm(directory, { recursive: true, force: true, maxRetries: 5 });
+    if (!keepsFiles) await rm(directory, { recursive: true, force: true, maxRetries: 5 });
   }
 }
 
@@ -74,11 +85,27 @@ async function runAndStop(stage: Stage, session: Session): Promise<Omit<Failure,
   } catch (error) {
     if (!(error instanceof StageFailure)) throw error;
     const { expected, why } = session.expectation;
-    return { kind: error.kind, expected, found: error.message, why: error.why ?? why, trace: [...session.trace.lines] };
+    const { trace, directory } = session;
+    trace.record(`Found: ${error.message}`);
+    const failure = { kind: error.kind, expected, found: error.message, why: error.why ?? why, trace: trace.lines };
+    return { ...failure, directory, views: await compareViews(session) };
   } finally {
     signal.removeEventListener('abort', onAbort);
     await Promise.all(session.cleanups.map((cleanup) => cleanup()));
   }
+}
+
+/** The grader does not see the packets between processes, so it shows their result. */
+async function compareViews({ running, trace }: Session): Promise<string[]> {
+  if (running.size < 2) return [];
+  const nodes = [...running];
+  // A node that cannot answer is left out. The failure itself is already known.
+  const views = await Promise.all(nodes.map((node) => within(VIEW_TIMEOUT_MS, node.view()).catch(() => null)));
+  const holders = new Map<string, string[]>();
+  for (const [i, { name }] of nodes.entries())
+    for (const line of (views[i] ?? []).map((member) => trace.describeMember(member)))
+      holders.set(line, [...(holders.get(line) ?? []), name.split(' ')[0]!]);
+  return [...holders].map(([line, names]) => `${line} (according to ${names.join(', ')})`).sort();
 }
 
 function lastLines(output: string): string[] {

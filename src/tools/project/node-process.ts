@@ -1,16 +1,16 @@
 /** A process of the student's program or of sextet-server, and a client of it. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type NodeLine, parseClusterNodes } from '../../client/cluster-nodes.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { Connection } from '../net/connection.js';
 import { acceptsConnections, LOCALHOST } from '../up/ports.js';
-import { UserError } from '../user-error.js';
+import { UserError, withFile } from '../user-error.js';
 import { Member } from './member.js';
 import { type Finding, type RunningProgram, type Session, StageFailure } from './session.js';
+import { shorten } from './trace.js';
 
 const MAX_OUTPUT_MB = 20;
-const MAX_SHOWN_REPLY = 120;
 /** A Redis primary answers CLUSTERDOWN for up to five seconds after it starts or rejoins. */
 const WRITABLE_DELAY_MS = 5000;
 /** Without these, a real server would delay a full sync, and as a spare replica it would move to another shard. */
@@ -19,7 +19,7 @@ const SERVER_ARGUMENTS = ['--repl-diskless-sync-delay', '0', '--cluster-migratio
 export class NodeProcess extends Member {
   /** The default is so long that no timer of the node interferes with a script. */
   nodeTimeoutMs = 60_000;
-  private readonly directory = join(this.session.directory, String(this.port));
+  private readonly directory = join(this.session.directory, `${this.name.split(' ')[0]}-${this.port}`);
   private program: RunningProgram | null = null;
   private readonly clients = new Map<string, Connection>();
 
@@ -57,6 +57,7 @@ export class NodeProcess extends Member {
     }
     session.expect('PING gets the reply PONG.', 'The reply shows that the node is ready.');
     await session.eventually(() => this.replies('PING', 'PONG'));
+    session.running.add(this);
   }
 
   async kill(): Promise<void> {
@@ -67,11 +68,12 @@ export class NodeProcess extends Member {
   /** Sends the words of `command` on the named connection. An error reply starts with `-`, and null is `(nil)`. */
   async ask(command: string, client = 'client'): Promise<string> {
     const { session, name } = this;
+    const addReply = session.trace.addCommand(`${client} -> ${name}: ${command}`);
     const asked = this.connection(client)
       .then((connection) => connection.ask(...command.split(' ')))
       .then(formatReply, (error: Error) => session.connectionLost(`${command} failed: ${error.message}.`));
     const reply = await session.answer(`${command} to ${name}`, asked);
-    session.trace.add(`${client} -> ${name}: ${command} => ${shorten(reply)}`);
+    addReply(reply);
     return reply;
   }
 
@@ -96,10 +98,13 @@ export class NodeProcess extends Member {
   /** Waits until this sextet-server streams to `count` replicas, and they have acknowledged all of its writes. */
   async awaitReplicas(count: number): Promise<void> {
     await this.session.eventually(async () => {
-      const online = (await this.ask('INFO replication')).split('state=online').length - 1;
+      const info = await this.ask('INFO replication');
+      const offsets = [...info.matchAll(/state=online,offset=(\d+)/g)].map(([, offset]) => offset);
+      const online = offsets.length;
       if (online < count) return `${online} of ${count} replicas have completed the handshake with ${this.name}.`;
       const acknowledged = Number(await this.ask(`WAIT ${count} 200`));
-      return acknowledged >= count || `A replica has not sent REPLCONF ACK with the offset of ${this.name}.`;
+      const expected = `${this.name} is at offset ${/master_repl_offset:(\d+)/.exec(info)?.[1]}`;
+      return acknowledged >= count || `${expected}, but REPLCONF ACK has reported ${offsets.join(' and ')}.`;
     });
   }
 
@@ -111,6 +116,14 @@ export class NodeProcess extends Member {
 
   private watch(program: RunningProgram): void {
     const { session } = this;
+    const log = `${this.directory}.log`;
+    program.onOutput = (text) => {
+      try {
+        if (program.outputLength <= MAX_OUTPUT_MB * 1e6) withFile(log, () => appendFileSync(log, text));
+      } catch (error) {
+        session.abort(error);
+      }
+    };
     const timer = setInterval(() => {
       if (program.outputLength <= MAX_OUTPUT_MB * 1e6) return;
       const why = 'So much output slows the node down and hides what matters. Look for a print in a loop.';
@@ -135,6 +148,7 @@ export class NodeProcess extends Member {
   private async stop(): Promise<void> {
     const { program } = this;
     this.program = null;
+    this.session.running.delete(this);
     await program?.end('SIGKILL');
     for (const connection of this.clients.values()) connection.close();
     this.clients.clear();
@@ -146,9 +160,4 @@ function formatReply(reply: Reply): string {
   if (Array.isArray(reply)) return `(an array of ${reply.length})`;
   // Clients follow a redirect only if it is an error reply.
   return String(reply ?? '(nil)').replace(/^-/, '(not an error reply) -');
-}
-
-function shorten(reply: string): string {
-  const line = reply.slice(0, MAX_SHOWN_REPLY).split(/[\r\n]/)[0]!;
-  return line === reply ? reply : `${line} ...`;
 }

@@ -4,6 +4,7 @@
  * A slow machine must not fail a correct node. A stage therefore waits for what must happen, and checks what must not
  * happen after a barrier (`Peer.settle`). A crash or a malformed packet ends whichever wait is in progress.
  */
+import type { NodeLine } from '../../client/cluster-nodes.js';
 import { counted } from '../user-error.js';
 import { pause, until, within } from '../wait.js';
 import { Trace } from './trace.js';
@@ -15,6 +16,7 @@ export interface RunningProgram {
   readonly output: string;
   readonly outputLength: number;
   readonly exited: Promise<number | NodeJS.Signals>;
+  onOutput: (text: string) => void;
   end(signal: NodeJS.Signals): Promise<void>;
 }
 
@@ -48,6 +50,8 @@ export class Session {
   readonly trace = new Trace();
   /** The student's processes, including those that the stage has killed. */
   readonly programs: { readonly name: string; readonly program: RunningProgram }[] = [];
+  /** The nodes that are running. A failure report compares their views. */
+  readonly running = new Set<{ readonly name: string; view(): Promise<NodeLine[]> }>();
   readonly cleanups: (() => unknown)[] = [];
   expectation = { expected: '', why: '' };
   /** Ends the stage from outside its own flow. The first error counts. */
@@ -65,6 +69,7 @@ export class Session {
   /** States what the following checks are about. */
   expect(expected: string, why: string): void {
     this.expectation = { expected, why };
+    this.trace.record(`Expected: ${expected}`);
   }
 
   check(finding: Finding): void {

@@ -1,36 +1,83 @@
-/** The last packets and commands of a stage, as lines for the student. */
+/** The packets and commands of a stage, as lines for the student: all in the transcript, and a few in the summary. */
+import type { NodeLine } from '../../client/cluster-nodes.js';
 import type { GossipEntry, Malformed, Packet } from '../../gossip/bus/packet-codec.js';
 import { FLAG } from '../../gossip/bus/packet-layout.js';
 import { formatRanges, rangesIn } from '../../slots/slot-set.js';
 
-const MAX_LINES = 12;
+/** Each kind has its own share of the summary, so that polling cannot push out the packets. */
+const SUMMARY_LINES = { event: 12, command: 5 };
+/** Only a node that sends packets in a loop gets this far. */
+const MAX_TRANSCRIPT_LINES = 200_000;
+const MAX_REPLY = { summary: 120, transcript: 10_000 };
 const MAX_RANGES = 6;
 
 export class Trace {
-  readonly lines: string[] = [];
+  readonly transcript: string[] = [];
+  private summary: { kind: keyof typeof SUMMARY_LINES; line: string }[] = [];
+  private readonly startedAt = performance.now();
   /** The name of each node ID. */
   readonly names = new Map<string, string>();
   /** What the heartbeats have last said, by speaker and subject. */
   private readonly statements = new Map<string, string>();
 
-  add(line: string): void {
-    if (line !== this.lines.at(-1) && this.lines.push(line) > MAX_LINES) this.lines.shift();
+  get lines(): string[] {
+    return this.summary.map(({ line }) => line);
   }
 
-  /** Leaves out a heartbeat that says nothing new, because those would push out the packets that matter. */
+  /** Adds a line only to the transcript. */
+  record(line: string): void {
+    const { transcript } = this;
+    if (transcript.length > MAX_TRANSCRIPT_LINES) return;
+    const seconds = ((performance.now() - this.startedAt) / 1000).toFixed(3).padStart(7);
+    transcript.push(`${seconds} ${transcript.length < MAX_TRANSCRIPT_LINES ? line : 'The transcript is full.'}`);
+  }
+
+  add(line: string): void {
+    this.record(line);
+    this.summarize('event', line);
+  }
+
+  /** Notes a command before it is sent, because it may crash the node. Returns the function that adds the reply. */
+  addCommand(request: string): (reply: string) => void {
+    const unanswered = `${request} => (no reply)`;
+    this.record(request);
+    this.summarize('command', unanswered);
+    return (reply) => {
+      this.record(`${request} => ${reply.slice(0, MAX_REPLY.transcript).trimEnd()}`);
+      this.summary = this.summary.filter(({ line }) => line !== unanswered);
+      this.summarize('command', `${request} => ${shorten(reply)}`);
+    };
+  }
+
+  /** The summary leaves out a heartbeat that says nothing new, because those would push out the packets that matter. */
   addPacket(from: string, to: string, packet: Packet): void {
-    const route = `${from} -> ${to}: ${packet.type}`;
-    if (packet.body.kind === 'gossip') {
+    const line = `${from} -> ${to}: ${packet.type} ${this.describe(packet)}`;
+    this.record(line);
+    if (packet.body.kind === 'gossip' && packet.type !== 'MEET') {
       const news = packet.body.entries.filter((entry) => this.isNews(from + entry.nodeId, this.describeEntry(entry)));
-      if (!this.isNews(route, this.describeHeader(packet)) && news.length === 0) return;
+      if (!this.isNews(from, this.describeHeader(packet)) && news.length === 0) return;
     }
-    this.add(`${route} ${this.describe(packet)}`);
+    this.summarize('event', line);
+  }
+
+  describeMember({ id, flags, primaryId, configEpoch, slots }: NodeLine): string {
+    const ranges = formatRanges(slots.slice(0, MAX_RANGES)) || 'none';
+    const role = primaryId ? `replica of ${this.nameOf(primaryId)}` : `configEpoch ${configEpoch}, slots ${ranges}`;
+    const state = `${flags.includes('fail?') ? ', PFAIL' : ''}${flags.includes('fail') ? ', FAIL' : ''}`;
+    return `${this.nameOf(id)}: ${role}${state}`;
   }
 
   describeHeader({ sender }: Packet): string {
     const roles = (['primary', 'replica'] as const).filter((role) => sender.flags & FLAG[role]).join('+') || 'no role';
     const role = sender.primaryId === '' ? roles : `${roles} of ${this.nameOf(sender.primaryId)}`;
-    return `${role}, currentEpoch ${sender.currentEpoch}, ${describeClaim(sender)}`;
+    const offset = sender.primaryId === '' ? '' : `, replOffset ${sender.replOffset}`;
+    return `${role}, currentEpoch ${sender.currentEpoch}, ${describeClaim(sender)}${offset}`;
+  }
+
+  private summarize(kind: keyof typeof SUMMARY_LINES, line: string): void {
+    const entries = [...this.summary.filter((entry) => entry.line !== line), { kind, line }];
+    const surplus = entries.filter((entry) => entry.kind === kind).at(-1 - SUMMARY_LINES[kind]);
+    this.summary = entries.filter((entry) => entry !== surplus);
   }
 
   private isNews(subject: string, statement: string): boolean {
@@ -54,6 +101,11 @@ export class Trace {
   private nameOf(id: string): string {
     return this.names.get(id) ?? id.slice(0, 8);
   }
+}
+
+export function shorten(reply: string): string {
+  const line = reply.slice(0, MAX_REPLY.summary).split(/[\r\n]/)[0]!;
+  return line === reply ? reply : `${line} ...`;
 }
 
 function describeClaim({ configEpoch, slots }: { configEpoch: number; slots: Uint8Array }): string {

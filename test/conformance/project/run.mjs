@@ -5,7 +5,7 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { callOnce } from '../../support/client.mjs';
@@ -38,6 +38,9 @@ async function expectFailure(options, command, stage, explanation) {
   const ran = stages.filter(({ status }) => status !== 'not-run');
   expectSame([code, outcome, ran.map((each) => each.stage)], [1, 'failed', [stage]], 'the verdict');
   const [{ failure }] = ran;
+  const transcript = readFileSync(join(failure.directory, 'transcript.txt'), 'utf8');
+  rmSync(failure.directory, { recursive: true });
+  expect(transcript.includes(failure.found), 'the transcript lacks the failure');
   expectMatch(`${failure.kind}: ${failure.expected} ${failure.found} ${failure.why}`, explanation, 'the explanation');
   return failure;
 }
@@ -75,7 +78,7 @@ async function expectEnded(pidFile) {
 
 async function broken(checks) {
   const messages = {
-    crash: /ended with exit code 1.*a bug in the node/s,
+    crash: /ended with exit code 1.*PING => \(no reply\).*a bug in the node/s,
     hang: /PING to you got no complete answer.*started \\x1b/s,
     flood: /printed more than 20 MB/,
     'never-listens': /Nothing listens on.*wrapper/s,
@@ -84,6 +87,10 @@ async function broken(checks) {
     checkInDir(checks, `${fault}: a clear message, and no process remains`, async (dir) => {
       const { code, out } = await sextet('project', 'test', '--', ...BROKEN, fault, join(dir, 'pids'));
       expectMatch(out, message, 'the message');
+      const [, kept] = /files of each node:\n +(.+)/.exec(out);
+      const log = readdirSync(kept).find((name) => name.endsWith('.log'));
+      expect(readFileSync(join(kept, log), 'utf8').startsWith('started'), 'the log lacks the start of the output');
+      rmSync(kept, { recursive: true });
       expect(code === 1 && out.length < 10_000 && !out.includes('\x1b[2J'), `exit code ${code}:\n${out}`);
       await expectEnded(join(dir, 'pids'));
     }),
