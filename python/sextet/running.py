@@ -135,7 +135,7 @@ def _site_of(error: BaseException) -> str:
     frames = list(traceback.walk_tb(error.__traceback__))
     own = [each for each in frames if not each[0].f_globals.get("__name__", "").startswith(("unittest.", "_pytest."))]
     frame, line = own[-1]
-    return f"{frame.f_code.co_filename}:{line}"
+    return f"{frame.f_code.co_name} ({frame.f_code.co_filename}:{line})"
 
 
 def _is_assertion(error: BaseException) -> bool:

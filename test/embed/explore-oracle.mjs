@@ -92,6 +92,23 @@ export const ORACLE = [
     search: limiter(() => {}),
   },
   {
+    name: 'GET then GET of a cache, asserting the values and then the hits',
+    variants: { broken: ['fails', /no value/], fixed: ['complete', /Left out/] },
+    async search({ server, clients: [redis], explore }, variant) {
+      await server.command('SET', 'page', 'cached', 'EX', 600);
+      const read = {
+        broken: async () => ((await redis.get('page')) ? redis.get('page') : 'loaded'),
+        fixed: async () => (await redis.get('page')) ?? 'loaded',
+      }[variant];
+      return explore(async ({ together }) => {
+        const [pages] = await together(async () => [await read(), await read()]);
+        assert(!pages.includes(null), 'no value');
+        assert.equal(pages[0], 'cached');
+        assert.equal(pages[1], 'cached');
+      });
+    },
+  },
+  {
     name: 'a TTL that one of the serial orders removes',
     variants: { fixed: ['complete'] },
     search: ({ clients: [a, b], explore }) =>

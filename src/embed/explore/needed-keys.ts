@@ -8,6 +8,8 @@ import type { Result } from './runner.js';
 import { showValue } from './schedule/output.js';
 import type { PlannedExpiry } from './schedule/ttls.js';
 
+const SITE = /^(?<scope>.*?):(?<line>\d+)(:\d+)?\)?$/;
+
 export class NeededKeys {
   private readonly references = new Map<string, Thrown | null>();
   /** A key may have another random name in each run, and the report needs one. */
@@ -26,8 +28,10 @@ export class NeededKeys {
     if (atStart === null) return undefined;
     const isSame = (other: Thrown | null): boolean => other !== null && fingerprintOf(other) === fingerprintOf(thrown);
     // If only some of several requests miss the key, the test sees other values, or gets to a later assertion.
+    // An earlier assertion holds both with and without the key, so it has caught an actor that lost the key midway.
+    const mayGetFurther = lookups.count > 1 && !(lookups.hasLostKey && isEarlierAssertion(thrown, atStart));
     const isAlike = lookups.hasMissed
-      ? thrown.kind === atStart.kind && (lookups.count > 1 || thrown.site === atStart.site)
+      ? thrown.kind === atStart.kind && (mayGetFurther || thrown.site === atStart.site)
       : isSame(atStart);
     if (!isAlike && !isSame(await this.reference({ ...expiry, when: 'end' }))) return undefined;
     const id = `${expiry.call} ${expiry.rank}`;
@@ -43,4 +47,10 @@ export class NeededKeys {
     }
     return this.references.get(id)!;
   }
+}
+
+/** Lines have an order only within one function. */
+function isEarlierAssertion(thrown: Thrown, other: Thrown): boolean {
+  const [a, b] = [thrown, other].map(({ site = '' }) => SITE.exec(site)?.groups);
+  return thrown.kind === 'assertion' && a?.scope === b?.scope && Number(a?.line) < Number(b?.line);
 }

@@ -42,6 +42,8 @@ interface Lookups {
   count: number;
   /** True if one of them did not find the key. */
   hasMissed: boolean;
+  /** True if the first miss was a repeat, so that its actor had found the key before. */
+  hasLostKey?: boolean;
 }
 
 export class Ttls {
@@ -109,9 +111,10 @@ export class Ttls {
     const lookups = this.lookupsByKey.get(idOf(key));
     const use = `${actor} ${idOf(key)}`;
     if (lookups === undefined || (this.firstCommands.get(use) ?? command) !== command) return;
-    this.firstCommands.set(use, command);
     lookups.count++;
     lookups.hasMissed ||= find(key) === null;
+    if (lookups.hasMissed) lookups.hasLostKey ??= this.firstCommands.has(use);
+    this.firstCommands.set(use, command);
   }
 
   /** Returns the first of the keys to expire, if its TTL is old and every new TTL can outlast it. */
