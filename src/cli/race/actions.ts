@@ -7,18 +7,13 @@ import type { Application } from './application.js';
 import { HttpClient } from './http-client.js';
 import { type HttpFile, isSetup, type Request } from './http-file.js';
 import type { Scope } from './scope.js';
-import { parseBody, type Response } from './variables.js';
+import { without } from './tolerance.js';
+import { parseBody, type Response } from './response.js';
 
-/** Conflict, Locked, Too Many Requests and Service Unavailable: the answers to the caller that did not get a lock. */
-const REFUSALS = [409, 423, 429, 503];
 const FIRST_ERROR_STATUS = 400;
 const MAX_SHOWN_BODY = 200;
 /** A connection usually breaks because the application is crashing, and its output then says more. */
 const CRASH_MS = 500;
-
-export function isRefusal(result: unknown): boolean {
-  return REFUSALS.includes(Object(result).status);
-}
 
 export class Actions {
   /** The response with the lowest status that each request has had. */
@@ -48,6 +43,10 @@ export class Actions {
     return [...this.best]
       .filter(([, { status }]) => status >= FIRST_ERROR_STATUS)
       .map(([{ name, place }, response]) => `${name} (${place}) never succeeded: ${show(response)}`);
+  }
+
+  isGet(name: string): boolean {
+    return this.file.requests.some((each) => each.name === name && each.method === 'GET');
   }
 
   private async setUp(): Promise<HttpClient> {
@@ -86,11 +85,4 @@ export class Actions {
 
 function show({ status, text }: Response): string {
   return `${status} ${text.replace(/\s+/g, ' ').slice(0, MAX_SHOWN_BODY)}`.trim();
-}
-
-function without(fields: readonly string[], value: unknown): unknown {
-  if (Array.isArray(value)) return value.map((each) => without(fields, each));
-  if (typeof value !== 'object' || value === null) return value;
-  const kept = Object.entries(value).filter(([key]) => !fields.includes(key));
-  return Object.fromEntries(kept.map(([key, each]) => [key, without(fields, each)]));
 }

@@ -83,6 +83,10 @@ export class Application {
     );
   }
 
+  skipIds(count: number): Promise<void> {
+    return this.scope.run(async () => this.copy?.skipIds(count));
+  }
+
   async reset(): Promise<void> {
     const { reset } = this.options;
     await this.scope.run(async () => this.copy?.reset());

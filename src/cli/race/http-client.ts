@@ -2,7 +2,8 @@
 import { type IncomingMessage, request as httpRequest } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { errorAt, type HttpFile, isSetup, type Request } from './http-file.js';
-import { type Response, Variables } from './variables.js';
+import type { Response } from './response.js';
+import { Variables } from './variables.js';
 
 interface Message {
   /** Starts with a slash if the file names no host. */

@@ -1,6 +1,6 @@
 /** The report of `sextet race`. */
 import type { PairsReport } from '../../embed/explore/pairs/findings.js';
-import type { PairCaller } from '../../embed/explore/pairs/search.js';
+import type { PairCaller, Seen } from '../../embed/explore/pairs/search.js';
 
 export const WORDING: PairCaller['wording'] = {
   tool: 'sextet race',
@@ -12,7 +12,16 @@ export const WORDING: PairCaller['wording'] = {
   ifTooLong: 'Shorten the setup, and load its keys with --rdb.',
 };
 
-export const NO_REDIS = 'No request used Redis. If one should, make the application connect to REDIS_URL.';
+export const IGNORE_HINT = '\nIf a JSON field may depend on the order, leave it out with --ignore.';
+
+const NO_REDIS = 'No request used Redis. If one should, make the application connect to REDIS_URL.';
+const NO_OVERLAP =
+  'The application served one request at a time, so no race could happen. Give it threads or two workers, and ' +
+  'at least two database connections.';
+
+export function blindSpotsOf({ hasUsedRedis, hasOverlapped }: Seen): string[] {
+  return [...(hasOverlapped ? [] : [NO_OVERLAP]), ...(hasUsedRedis ? [] : [NO_REDIS])];
+}
 
 /** The search gives advice to the author of a function, but the user of this command has flags. */
 const REWORDINGS: readonly (readonly [RegExp, string])[] = [

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { unescape as decode } from 'node:querystring';
 import { UserError } from '../../tools/user-error.js';
 import { UsageError } from '../subcommand.js';
-import { RESET, SAVE } from './postgres-reset.js';
+import { RESET, SAVE, skipIdsSql } from './postgres-reset.js';
 import { PostgresTool, Psql } from './psql.js';
 import { applicationSettings, POSTGRES_URL } from './settings.js';
 
@@ -117,6 +117,10 @@ export class PostgresCopy {
 
   async reset(): Promise<void> {
     await this.session!.query(RESET);
+  }
+
+  async skipIds(count: number): Promise<void> {
+    await this.session!.query(skipIdsSql(count));
   }
 
   /** May be called while `create` runs. */

@@ -64,3 +64,9 @@ BEGIN
 END $$;`;
 
 export const RESET = 'SELECT pg_temp.reset();';
+
+export function skipIdsSql(count: number): string {
+  return `
+SELECT format('SELECT setval(%s::oid, last_value + ${count}, is_called) FROM %s WHERE last_value < %s',
+  id, id::regclass, seqmax - 2 * ${count}) FROM sextet_saved JOIN pg_sequence ON seqrelid = id \\gexec`;
+}

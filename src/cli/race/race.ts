@@ -15,12 +15,13 @@ import { execVariables } from '../exec/variables.js';
 import { applyLike } from '../like-option.js';
 import { type Subcommand, UsageError } from '../subcommand.js';
 import type { ProgressIndicator, Terminal } from '../terminal.js';
-import { Actions, isRefusal } from './actions.js';
+import { Actions } from './actions.js';
+import { isRefusal, recounted } from './tolerance.js';
 import { Application } from './application.js';
 import { originOf } from './http-client.js';
 import { type HttpFile, readHttpFile } from './http-file.js';
 import { RACE_OPTIONS, type RaceOptions } from './options.js';
-import { jsonOf, NO_REDIS, reword, WORDING } from './output.js';
+import { blindSpotsOf, IGNORE_HINT, jsonOf, reword, WORDING } from './output.js';
 import { Scope } from './scope.js';
 import { POSTGRES_URL } from './settings.js';
 import { addEnvironment } from './variables.js';
@@ -52,6 +53,7 @@ async function runRace(options: RaceOptions, terminal: Terminal, root: string): 
     const report = await terminal.withProgress((progress) => race.run(progress));
     terminal.print(options.json ? jsonOf(report) : reword(report.text));
     if (report.hasPassed && report.hasWarning) terminal.printError('sextet: Warning: the search was incomplete.');
+    if (!report.hasPassed && !options.json) terminal.print(IGNORE_HINT);
     return report.hasPassed ? 0 : 1;
   } catch (error) {
     if (scope.signal !== null) return EXIT.signalBase + constants.signals[scope.signal];
@@ -96,12 +98,18 @@ class Race {
     const env = childEnvironment(execVariables(deployments, exec, undefined));
     const application = new Application(origin, env, options, scope);
     await application.start(server, progress);
-    return this.search(server, new Actions(file, application, options.ignore ?? [], scope), progress);
+    return this.search(server, application, progress);
   }
 
-  private async search(server: EmbeddedServer, actions: Actions, progress: ProgressIndicator): Promise<PairsReport> {
+  private async search(
+    server: EmbeddedServer,
+    application: Application,
+    progress: ProgressIndicator,
+  ): Promise<PairsReport> {
     const { pairSearch }: typeof start = createRequire(join(this.root, 'package.json'))('./lib/bundle.cjs');
-    const { only, accept, depth, timeout, budget, database } = this.options;
+    const { only, accept, depth, timeout, budget, database, ignore } = this.options;
+    const actions = new Actions(this.file, application, ignore ?? [], this.scope);
+    const isCopied = POSTGRES_URL.test(database ?? '');
     const limits = given({ only, accept, depth, timeoutMs: timeout * 1000, budgetMs: budget && budget * 1000 });
     const at = { pair: '', heading: '', run: '' };
     // A spinner would overwrite the application's output.
@@ -113,9 +121,11 @@ class Race {
       {
         wording: WORDING,
         hasExactState: false,
-        resetsDatabase: POSTGRES_URL.test(database ?? ''),
+        resetsDatabase: isCopied,
+        skipIds: isCopied ? (count) => application.skipIds(count) : undefined,
         isRefusal,
-        blindSpots: (hasUsedRedis) => [...actions.blindSpots, ...(hasUsedRedis ? [] : [NO_REDIS])],
+        equivalents: (name, result, serial) => (actions.isGet(name) ? recounted(result, serial) : []),
+        blindSpots: (seen) => [...actions.blindSpots, ...blindSpotsOf(seen)],
         onPair(name, { done, total, failed }) {
           at.pair = name;
           at.heading = `Pair ${done + 1} of ${total}, ${name}${failed > 0 ? ` (${failed} failed so far)` : ''}`;

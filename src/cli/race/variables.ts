@@ -1,20 +1,13 @@
 /** Replaces the `{{variables}}` of a `.http` file. */
 import { randomInt, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import type { IncomingHttpHeaders } from 'node:http';
 import { dirname, join } from 'node:path';
 import util from 'node:util';
 import { UsageError } from '../subcommand.js';
 import { errorAt, type HttpFile, isSetup, type Request, readText } from './http-file.js';
+import { parseBody, type Response, selectorOf } from './response.js';
 
-export interface Response {
-  readonly status: number;
-  readonly headers: IncomingHttpHeaders;
-  readonly text: string;
-}
-
-const REFERENCE = /^([^.]+)\.response\.((?:body|headers)\..+)$/;
-const PATH_STEP = /\.([^.[\]*/()]+)|\.?\[(?:(\d+)|["']([^"']*)["'])\]/g;
+const REFERENCE = /^([^.]+)\.response\.((?:body|headers|cookies)\..+)$/;
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5, w: 6048e5 };
 
 export class Variables {
@@ -50,14 +43,10 @@ export class Variables {
   }
 
   private extract(name: string, provider: Request, part: string): string {
-    const header = /^headers\.(.+)/.exec(part)?.[1];
-    const path = header === undefined ? part.replace(/^body(\.\$|\.\*$)?/, '') : '';
-    if (path.replace(PATH_STEP, '') !== '') this.fail(name, 'is not supported. Use a path such as $.items[0].id');
+    const select = selectorOf(part);
+    if (select === null) this.fail(name, "is not supported. Use a path such as $.a[0].id or //input[@name='a']/@value");
     if (this.responses === null) return '0';
-    const { headers, text } = this.responses.get(provider)!;
-    let value =
-      header === undefined ? (path === '' ? text : parseBody(text)) : headers[header.toLowerCase()]?.toString();
-    for (const [, key, index, quoted] of path.matchAll(PATH_STEP)) value = Object(value)[(key ?? index ?? quoted)!];
+    const value = select(this.responses.get(provider)!);
     if (value === undefined) this.fail(name, `is missing from the response to ${provider.name}`);
     return typeof value === 'string' ? value : JSON.stringify(value);
   }
@@ -97,15 +86,6 @@ export class Variables {
 
   private fail(name: string, problem: string): never {
     throw errorAt(this.request, `{{${name}}} ${problem}`);
-  }
-}
-
-/** Returns the text itself if it is not JSON. A 64-bit ID becomes a string, because a number would lose digits. */
-export function parseBody(text: string): unknown {
-  try {
-    return JSON.parse(text.replace(/"(?:[^"\\]|\\.)*"|[\d.eE+-]+/g, (it) => (/^-?\d{16,}$/.test(it) ? `"${it}"` : it)));
-  } catch {
-    return text;
   }
 }
 

@@ -1,4 +1,4 @@
-/** The application of race-command.mjs. Its argument is `broken` or `fixed`. Every reply has a random ID and a time. */
+/** The application of race-command.mjs: `broken`, `fixed` or `single`. Every reply has a random ID and a time. */
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -15,6 +15,8 @@ await once(spawn(process.execPath, ['-e', helper], { detached: true }).stdout, '
 
 const routes = {
   async login(_, response) {
+    const { rowCount } = await db.query('SELECT FROM orders_id_seq WHERE last_value = 1');
+    if (rowCount === 0) return [500, 'The sequence was not reset'];
     const coupon = randomUUID();
     await redis.set(coupon, 1);
     response.setHeader('set-cookie', 'user=ann; HttpOnly');
@@ -32,12 +34,20 @@ const routes = {
     return [rowCount < 2 ? 201 : 410];
   },
   orders: async () => [200, (await db.query('SELECT o.*, sold FROM orders o, products')).rows],
+  async swap() {
+    const next = async () => (await db.query("SELECT nextval('orders_id_seq')")).rows[0].nextval;
+    return [200, { order: await next(), invoice: await next() }];
+  },
   crash: () => process.exit(3),
 };
 
-createServer(async (request, response) => {
+async function serve(request, response) {
   const [, name, argument] = request.url.split('/');
   const isAllowed = name === 'login' || request.headers.cookie === 'user=ann';
   const [status, data] = isAllowed ? await routes[name](argument, response) : [401];
   response.writeHead(status).end(JSON.stringify({ data, trace: randomUUID(), at: new Date().toUTCString() }));
-}).listen(process.env.PORT, '127.0.0.1');
+}
+
+let queue = Promise.resolve();
+const serveInTurn = (...args) => (queue = queue.then(() => serve(...args)));
+createServer(process.argv[2] === 'single' ? serveInTurn : serve).listen(process.env.PORT, '127.0.0.1');

@@ -32,13 +32,13 @@ async function withSession(url, use) {
 
 const query = (url, sql) => withSession(url, async (client) => (await client.query(sql)).rows);
 
-async function race(url, mode, flags = [], { variables, interruptsAt } = {}) {
+async function race(url, mode, flags = [], { variables, interruptsAt, file = 'race.http' } = {}) {
   const before = await query(url, CONTENTS);
   const helpers = [];
   const witness = createServer((socket) => helpers.push(socket.resume())).listen(0, '127.0.0.1');
   await once(witness, 'listening');
   const env = { ...process.env, DATABASE_URL: url, WITNESS_PORT: witness.address().port, ...variables };
-  const args = [join(PROJECT, 'bin/sextet.js'), 'race', 'race.http', ...flags, '--', 'node', 'race-app.mjs', mode];
+  const args = [join(PROJECT, 'bin/sextet.js'), 'race', file, ...flags, '--', 'node', 'race-app.mjs', mode];
   try {
     const result = await new Promise((resolve) => {
       const child = execFile(process.execPath, args, { cwd: import.meta.dirname, env }, (_, stdout, stderr) =>
@@ -69,11 +69,16 @@ export async function raceCommandChecks(checks, { url, host, port }) {
     const result = await withSession(asOwner, () => race(asOwner, 'broken', ['--json']));
     expectEnd(result, 1, /6 pairs, and 2 failed: redeem\+redeem, buy\+buy\./);
     const only = JSON.parse(result.stdout).failures.at(-1).case;
-    expectEnd(await race(asOwner, 'broken', ['--only', only]), 1, /INSERT INTO orders.*id: 3, product: 1, sold: 3/s);
+    expectEnd(await race(asOwner, 'broken', ['--only', only]), 1, /INSERT INTO orders.*product: 1, sold: 3/s);
   });
   await checks.check('race: the fixed application passes', async () =>
     expectEnd(await race(asSuperuser, 'fixed', ['--json']), 0, /"complete": true/),
   );
+  await checks.check('race: IDs may swap, and a server without concurrency gets a warning', async () => {
+    const raceOne = (mode, route) => race(asOwner, mode, ['--var', `route=${route}`], { file: 'race-one.http' });
+    expectEnd(await raceOne('fixed', 'swap'), 0, /^(?!.*one request at a time).*in: .*invoice, order/s);
+    expectEnd(await raceOne('single', 'redeem/x'), 0, /one request at a time/);
+  });
   await checks.check('race: Ctrl-C and a crash leave nothing behind', async () => {
     for (const interruptsAt of [/Copying/, /Pair 1/])
       expectEnd(await race(asOwner, 'fixed', [], { interruptsAt }), 130, interruptsAt);

@@ -10,6 +10,8 @@ type Fields = Map<string, string[]>;
 
 export class Pattern {
   private readonly varying = new Set<string>();
+  /** The varying fields that come from a sequence. */
+  private readonly ids = new Set<string>();
 
   constructor(private readonly sample: unknown) {}
 
@@ -25,13 +27,27 @@ export class Pattern {
   /** Takes the value of an equal run. Returns true if more parts vary than were known. */
   learn(value: unknown): boolean {
     if (this.matches(value)) return false;
-    const [first, second]: [Fields, Fields] = [new Map(), new Map()];
-    this.mask(this.sample, '', first);
-    this.mask(value, '', second);
-    for (const [path, values] of first)
+    const second = this.fieldsOf(value);
+    for (const [path, values] of this.fieldsOf(this.sample))
       if (String(values.sort()) !== String(second.get(path)?.sort())) this.varying.add(path);
     if (!this.matches(value)) this.varying.add(' type');
     return true;
+  }
+
+  /** Takes the value of a run in which each sequence skipped `gap` numbers. */
+  learnIds(value: unknown, gap: number): void {
+    const second = this.fieldsOf(value);
+    for (const [path, values] of this.fieldsOf(this.sample)) {
+      const growth = sumOfNumbers(second.get(path) ?? []) - sumOfNumbers(values);
+      if (this.varying.has(path) || growth <= 0n || growth % BigInt(gap) !== 0n) continue;
+      this.varying.add(path);
+      this.ids.add(path);
+    }
+  }
+
+  idsIn(value: unknown): string[] {
+    const fields = this.fieldsOf(value);
+    return [...this.ids].flatMap((path) => fields.get(path)?.map((id) => `${path} ${id}`) ?? []);
   }
 
   matches(value: unknown): boolean {
@@ -40,6 +56,12 @@ export class Pattern {
 
   show(value: unknown): string {
     return this.mask(value, '', new Map());
+  }
+
+  private fieldsOf(value: unknown): Fields {
+    const fields: Fields = new Map();
+    this.mask(value, '', fields);
+    return fields;
   }
 
   private mask(value: unknown, path: string, fields: Fields): string {
@@ -63,6 +85,10 @@ export class Pattern {
     );
     return isList ? `[${parts.sort().join(', ')}]` : `{ ${parts.sort().join(', ')} }`;
   }
+}
+
+function sumOfNumbers(texts: readonly string[]): bigint {
+  return [...String(texts).matchAll(/\d+/g)].reduce((sum, [digits]) => sum + BigInt(digits), 0n);
 }
 
 /**

@@ -25,6 +25,12 @@ import { Findings, type PairsReport, titleOf } from './findings.js';
 import { plainCopy, textOf } from './pattern.js';
 import { describe, mismatchOf, nameOf, type Order, type Outcome, type Pair, SerialOrder } from './serial.js';
 
+export interface Seen {
+  hasUsedRedis: boolean;
+  /** True once an action has overtaken another, or has sent a command behind one of the other. */
+  hasOverlapped: boolean;
+}
+
 /** What differs between the function and the command. */
 export interface PairCaller {
   readonly wording: Partial<Wording> & Pick<Wording, 'tool' | 'only'> & Record<'scope' | 'ifUnchanged', string>;
@@ -33,7 +39,11 @@ export interface PairCaller {
   readonly resetsDatabase?: boolean;
   /** True for a result such as "locked, try again", which is correct if its action had no effect. */
   isRefusal?(result: unknown): boolean;
-  blindSpots?(hasUsedRedis: boolean): string[];
+  /** Other results that are as correct as this one, given what the action returns in the two serial orders. */
+  equivalents?(name: string, result: unknown, serial: readonly unknown[]): unknown[];
+  /** Advances the sequences of the database, which shows the fields that come from them. */
+  readonly skipIds?: ((count: number) => Promise<void>) | undefined;
+  blindSpots?(seen: Readonly<Seen>): string[];
   onPair?(name: string, progress: { done: number; total: number; failed: number }): void;
   onRun?(position: string): void;
   readonly watch?: Driver['watch'];
@@ -41,6 +51,8 @@ export interface PairCaller {
 
 /** A time in seconds, or a random choice among a few values, may have been equal in the first runs. */
 const REPEATS_AFTER_FAILURE = 4;
+/** A prime, so that hardly any other number grows by a multiple of it. */
+const ID_GAP = 10_007;
 
 export class PairSearch<T> {
   readonly findings = new Findings();
@@ -56,7 +68,7 @@ export class PairSearch<T> {
   private lateWork = new LateWork();
   private readonly serialOptions: { jobWaitMs?: number } = {};
   private mayHaveLeftJob = false;
-  private hasUsedRedis = false;
+  private readonly seen: Seen = { hasUsedRedis: false, hasOverlapped: false };
   private isInterrupted = false;
 
   constructor(
@@ -101,7 +113,7 @@ export class PairSearch<T> {
 
   private async searchPair(pair: Pair): Promise<void> {
     const serial = await this.serialOrders([pair, pair.toReversed()]);
-    const { isRefusal } = this.caller;
+    const { isRefusal, equivalents } = this.caller;
     const alone = isRefusal ? await this.serialOrders(pair.map((name) => [name])) : [];
     const compared = new Set(serial);
     const judge = ({ state, results }: Outcome): string | null => {
@@ -109,6 +121,11 @@ export class PairSearch<T> {
         if (winner === undefined || !isRefusal?.(results[1 - i])) continue;
         compared.add(winner);
         if (winner.matches({ state, results: [results[i]] })) return null;
+      }
+      for (const [i, name] of pair.entries()) {
+        const expected = [serial[0]!.first.results[i], serial.at(-1)!.first.results[1 - i]];
+        for (const each of equivalents?.(name, results[i], expected) ?? [])
+          if (mismatchOf(pair, serial, { state, results: results.with(i, each) }) === null) return null;
       }
       return mismatchOf(pair, serial, { state, results });
     };
@@ -137,7 +154,7 @@ export class PairSearch<T> {
     return hasLearned;
   }
 
-  /** Runs each new order twice. Returns equal orders once. */
+  /** Repeats each new order to see what varies. Returns equal orders once. */
   private async serialOrders(orders: readonly Order[]): Promise<SerialOrder[]> {
     const found = new Set<SerialOrder>();
     for (const order of orders) {
@@ -146,6 +163,7 @@ export class PairSearch<T> {
         const serial = new SerialOrder(order, await this.runInTurn(order), this.caller.hasExactState);
         const again = await this.runInTurn(order);
         serial.learn(again);
+        if (this.caller.skipIds) serial.learnIds(await this.runInTurn(order, ID_GAP), ID_GAP);
         if (again.isSilent) this.silent.add(serial);
         this.serial.set(key, serial);
       }
@@ -154,12 +172,14 @@ export class PairSearch<T> {
     return [...found];
   }
 
-  private async runInTurn(order: Order): Promise<Outcome & { isSilent: boolean }> {
+  private async runInTurn(order: Order, idGap = 0): Promise<Outcome & { isSilent: boolean }> {
     const target = new Target(this.target);
     let outcome: Outcome | undefined;
     const test = async ({ together }: ExploreContext): Promise<void> => {
       // `together` also waits for the workers that an action wakes, as it does in the search.
       outcome = await this.outcomeOf(order, async (...actors) => {
+        // The rows of the setup keep their IDs, because an action may name them.
+        if (idGap > 0) await this.caller.skipIds!(idGap);
         for (const actor of actors) await together(actor);
       });
     };
@@ -168,7 +188,7 @@ export class PairSearch<T> {
     const { thrown, actors } = await withDriver(this.target, test, this.searchOptions, (driver) =>
       target.borrow(() => new Runner(target, driver).runOnce(run, null, this.serialOptions)),
     );
-    this.hasUsedRedis ||= run.count > 0;
+    this.seen.hasUsedRedis ||= run.count > 0;
     this.mayHaveLeftJob ||= actors.scheduler.mayHaveLeftJob;
     if (thrown === null) return { ...outcome!, isSilent: actors.commandCount === 0 };
     throw errorWith(`${this.caller.wording.tool} failed without a race (${describe(order)}):`, thrown);
@@ -177,10 +197,13 @@ export class PairSearch<T> {
   private async outcomeOf(order: Order, runAll: (...actors: (() => unknown)[]) => Promise<unknown>): Promise<Outcome> {
     const context = (await this.options.setup?.()) as T;
     const results: unknown[] = [];
+    let first: number | undefined;
     await runAll(
       ...order.map((name, i) => async () => {
+        first ??= i;
         const value = await this.act(name, context);
         results[i] = plainCopy(value);
+        this.seen.hasOverlapped ||= !(first in results);
         return value;
       }),
     );
@@ -221,9 +244,11 @@ export class PairSearch<T> {
       usedRules: this.usedRules,
       resetsDatabase: caller.resetsDatabase,
       onPassed: (summary, extent) => findings.passed.set(pair, { ...summary, extent }),
-      call(run, position, actors) {
+      call: async (run, position, actors) => {
         caller.onRun?.(position);
-        return driver.call(run, position, actors);
+        const result = await driver.call(run, position, actors);
+        this.seen.hasOverlapped ||= actors.scheduler.sharesConnection;
+        return result;
       },
       watch: (interrupt, ...hooks) =>
         (caller.watch ?? driver.watch!)(
@@ -271,7 +296,7 @@ export class PairSearch<T> {
     const varying = [...new Set(patterns.flatMap((each) => each.varyingNames))].sort().map(escapeControls);
     if (varying.length > 0) findings.notes.push(`Left out what differs between equal runs in: ${listNames(varying)}.`);
     if (only === undefined) {
-      findings.blindSpots.push(...(caller.blindSpots?.(this.hasUsedRedis) ?? []));
+      findings.blindSpots.push(...(caller.blindSpots?.(this.seen) ?? []));
       if (!(await this.changesState())) findings.blindSpots.push(ifUnchanged);
       findings.notes.push(...accept.filter((text) => !usedRules.has(text)).map(unusedRuleNote));
     }

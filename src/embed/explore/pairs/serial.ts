@@ -1,7 +1,7 @@
 /** What actions give when they run one after the other, and whether a race gave the same. */
 import { escapeControls } from '../../../base/text.js';
 import { searchError } from '../report.js';
-import { Pattern } from './pattern.js';
+import { Pattern, textOf } from './pattern.js';
 
 export type Order = readonly string[];
 export type Pair = readonly [string, string];
@@ -16,7 +16,7 @@ const MAX_SHOWN_STATE = 140;
 const SHOWN_BEFORE_DIFFERENCE = 40;
 
 export class SerialOrder {
-  readonly state: Pick<Pattern, keyof Pattern>;
+  readonly state: Omit<Pattern, 'learnIds' | 'idsIn'>;
   readonly results: readonly Pattern[];
 
   /** With `isExact`, the state is a text that must repeat. */
@@ -32,6 +32,21 @@ export class SerialOrder {
   /** Takes another run of this order. Returns true if more parts vary than were known. */
   learn({ state, results }: Outcome): boolean {
     return [this.state.learn(state), ...this.results.map((each, i) => each.learn(results[i]))].includes(true);
+  }
+
+  learnIds({ state, results }: Outcome, gap: number): void {
+    if (this.state instanceof Pattern) this.state.learnIds(state, gap);
+    for (const [i, each] of this.results.entries()) each.learnIds(results[i], gap);
+  }
+
+  /** IDs may swap or skip, but two callers of a "get or create" must get the same one, and those of a "create" two. */
+  sharesOtherIds(results: Outcome['results']): boolean {
+    const shared = (values: Outcome['results']): number => {
+      const [a = [], b = []] = this.results.map((each, i) => each.idsIn(values[i]));
+      return a.filter((id) => b.includes(id)).length;
+    };
+    // Different actions may have equal IDs by chance, from different tables.
+    return this.order[0] === this.order[1] && shared(results) !== shared(this.first.results);
   }
 
   matches({ state, results }: Outcome): boolean {
@@ -56,7 +71,13 @@ function exactState(order: Order, text: string): SerialOrder['state'] {
 /** Returns null if one of the orders A then B, and B then A, explains both the state and the results. */
 export function mismatchOf(pair: Pair, serial: readonly SerialOrder[], { state, results }: Outcome): string | null {
   const [forward, backward] = [serial[0]!, serial.at(-1)!];
-  if (forward.matches({ state, results }) || backward.matches({ state, results: results.toReversed() })) return null;
+  const fit = forward.matches({ state, results }) ? results : results.toReversed();
+  if (fit === results || backward.matches({ state, results: fit })) {
+    if (!forward.sharesOtherIds(fit)) return null;
+    const [a, b] = [textOf(results[0]), textOf(results[1])];
+    const shown = list([excerpt(a, b), excerpt(b, a)]);
+    return `${nameOf(pair)} returned IDs that are equal only here, or only in a serial order:${shown}`;
+  }
   const alike = serial.filter((each) => each.state.matches(state));
   if (alike.length === 0)
     return [
@@ -69,7 +90,6 @@ export function mismatchOf(pair: Pair, serial: readonly SerialOrder[], { state, 
     const views = patterns.map((pattern) => [pattern.show(result), pattern.text] as const);
     return views.find(([a, b]) => a === b) ?? views.sort((a, b) => commonLength(...b) - commonLength(...a))[0]!;
   });
-  const list = (texts: readonly string[]): string => `\n  A: ${texts[0]}\n  B: ${texts[1]}`;
   return [
     `${nameOf(pair)} returned what no serial order with this state does:${list(actual.map((it) => excerpt(...it)))}`,
     ...alike.map((each) => {
@@ -77,6 +97,10 @@ export function mismatchOf(pair: Pair, serial: readonly SerialOrder[], { state, 
       return `${describe(each.order)} returns:${list(expected.map(({ text }, i) => excerpt(text, actual[i]![0])))}`;
     }),
   ].join('\n');
+}
+
+function list([a, b]: readonly string[]): string {
+  return `\n  A: ${a}\n  B: ${b}`;
 }
 
 function commonLength(text: string, other: string): number {
