@@ -1,4 +1,4 @@
-/** Makes the sentinels of a data directory forget a removed replica. On their own, they list it as down indefinitely. */
+/** Makes the sentinels of a data directory forget a removed replica, which they would otherwise list as down. */
 import { send, waitUntil } from '../admin/operations.js';
 import { discoverNodes, isRunning } from '../running/discovery.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster-directory.js';
