@@ -222,6 +222,18 @@ export const ORACLE = [
     isSlow: ms > 40,
   })),
   {
+    name: 'a pair whose jobs wait 450 ms',
+    variants: { fixed: ['complete'] },
+    async search({ clients: [redis, listener], connect, explorePairs }) {
+      const worker = connect();
+      const job = () => sleep(450).then(() => worker.incr('sent'));
+      await listener.on('message', () => job().catch(() => {})).subscribe('jobs');
+      const actions = { order: () => redis.publish('jobs', 1) };
+      return explorePairs({ actions, state: () => redis.get('sent'), depth: 1 });
+    },
+    isSlow: true,
+  },
+  {
     name: 'BullMQ with concurrency 5, and a job that waits 40 ms',
     variants: { broken: ['fails', /Z \(worker\).*'1' !== '2'/s], fixed: ['passes'] },
     async search({ server, clients, connect, load, atEnd, explore }, variant) {

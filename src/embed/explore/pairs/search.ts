@@ -18,7 +18,7 @@ import { errorLines, listNames, searchError } from '../report.js';
 import { Run } from '../run.js';
 import { Runner } from '../runner.js';
 import { onlyReorders, parseSchedule } from '../schedule/changes.js';
-import { LONG_WAIT_MS } from '../schedule/job-wait.js';
+import { FIRST_WAIT_MS, JobWait, LONG_WAIT_MS } from '../schedule/job-wait.js';
 import { errorWith, search } from '../search.js';
 import { Target } from '../target.js';
 import { Findings, type PairsReport, titleOf } from './findings.js';
@@ -67,6 +67,7 @@ export class PairSearch<T> {
   /** Each pair has its own, because only some actions leave work behind. */
   private lateWork = new LateWork();
   private readonly serialOptions: { jobWaitMs?: number } = {};
+  private readonly jobWait = new JobWait();
   private mayHaveLeftJob = false;
   private readonly seen: Seen = { hasUsedRedis: false, hasOverlapped: false };
   private isInterrupted = false;
@@ -184,11 +185,15 @@ export class PairSearch<T> {
       });
     };
     this.caller.onRun?.(describe(order));
+    // The first run of an action measures its jobs. One that is cut off would change the state of the next run.
+    const hasRun = order.every((name) => this.returned.has(name) || this.errors.has(name));
+    const jobWaitMs = hasRun ? Math.max(this.jobWait.ms, FIRST_WAIT_MS) : LONG_WAIT_MS;
     const run = new Run(null, (ended) => this.lateWork.untilQuiet(ended));
     const { thrown, actors } = await withDriver(this.target, test, this.searchOptions, (driver) =>
-      target.borrow(() => new Runner(target, driver).runOnce(run, null, this.serialOptions)),
+      target.borrow(() => new Runner(target, driver).runOnce(run, null, { jobWaitMs, ...this.serialOptions })),
     );
     this.seen.hasUsedRedis ||= run.count > 0;
+    this.jobWait.learn(actors.scheduler.jobPauseMs);
     this.mayHaveLeftJob ||= actors.scheduler.mayHaveLeftJob;
     if (thrown === null) return { ...outcome!, isSilent: actors.commandCount === 0 };
     throw errorWith(`${this.caller.wording.tool} failed without a race (${describe(order)}):`, thrown);

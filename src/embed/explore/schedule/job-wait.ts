@@ -8,7 +8,7 @@
 export const LONG_WAIT_MS = 1000;
 /** Bounds the wait for a worker that never falls silent, or never listens again. */
 export const MAX_WAIT_MS = 3000;
-const FIRST_WAIT_MS = 300;
+export const FIRST_WAIT_MS = 300;
 const MARGIN_MS = 30;
 
 export class JobWait {
