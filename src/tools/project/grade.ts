@@ -16,7 +16,7 @@ import { gossipStage, meetStage } from './stages/membership.js';
 import { askStage, slotsStage } from './stages/redirects.js';
 import { votingStage } from './stages/voting.js';
 
-const MAX_MEMBERS = 7;
+const MAX_MEMBERS = 9;
 const VIEW_TIMEOUT_MS = 2000;
 const OUTPUT = { lines: 20, columns: 200 };
 
@@ -91,7 +91,7 @@ async function runAndStop(stage: Stage, session: Session): Promise<Omit<Failure,
     return { ...failure, directory, views: await compareViews(session) };
   } finally {
     signal.removeEventListener('abort', onAbort);
-    await Promise.all(session.cleanups.map((cleanup) => cleanup()));
+    await session.cleanUp();
   }
 }
 

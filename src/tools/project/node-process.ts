@@ -19,7 +19,10 @@ const SERVER_ARGUMENTS = ['--repl-diskless-sync-delay', '0', '--cluster-migratio
 export class NodeProcess extends Member {
   /** The default is so long that no timer of the node interferes with a script. */
   nodeTimeoutMs = 60_000;
-  private readonly directory = join(this.session.directory, `${this.name.split(' ')[0]}-${this.port}`);
+  private readonly directory = join(
+    this.session.directory,
+    `${this.session.clusterNumber}-${this.name.split(' ')[0]}-${this.port}`,
+  );
   private program: RunningProgram | null = null;
   private readonly clients = new Map<string, Connection>();
 
@@ -67,13 +70,20 @@ export class NodeProcess extends Member {
 
   /** Sends the words of `command` on the named connection. An error reply starts with `-`, and null is `(nil)`. */
   async ask(command: string, client = 'client'): Promise<string> {
+    return formatReply(await this.call(command, client));
+  }
+
+  async call(command: string, client = 'client'): Promise<Reply> {
     const { session, name } = this;
     const addReply = session.trace.addCommand(`${client} -> ${name}: ${command}`);
     const asked = this.connection(client)
       .then((connection) => connection.ask(...command.split(' ')))
-      .then(formatReply, (error: Error) => session.connectionLost(`${command} failed: ${error.message}.`));
-    const reply = await session.answer(`${command} to ${name}`, asked);
-    addReply(reply);
+      .then(
+        (reply) => ({ reply }),
+        (error: Error) => session.connectionLost(`${command} failed: ${error.message}.`),
+      );
+    const { reply } = await session.answer(`${command} to ${name}`, asked);
+    addReply(formatReply(reply));
     return reply;
   }
 
@@ -91,8 +101,26 @@ export class NodeProcess extends Member {
     }, WRITABLE_DELAY_MS);
   }
 
+  /** Valkey counts the voters only when it begins to serve. Until then, it takes its own suspicion for a majority. */
+  async awaitServing(): Promise<void> {
+    this.session.expect('Your node serves its slots.', 'All members answer.');
+    await this.mustReply(`GET ${this.pickKey().key}`, '(nil)');
+  }
+
   async view(): Promise<NodeLine[]> {
     return parseClusterNodes(await this.ask('CLUSTER NODES'));
+  }
+
+  /** Checks the member's line in CLUSTER NODES. */
+  async lists(member: Member, holds: (line: NodeLine) => boolean): Promise<Finding> {
+    const line = (await this.view()).find(({ id }) => id === member.id);
+    if (line === undefined) return `CLUSTER NODES does not list ${member.name}.`;
+    return holds(line) || `CLUSTER NODES says "${this.session.trace.describeMember(line)}".`;
+  }
+
+  /** Real servers differ from a few rules of the course, which the Limits of docs/PROJECT.md list. */
+  async isRealServer(): Promise<boolean> {
+    return Number(await this.ask('COMMAND COUNT')) > 100;
   }
 
   /** Waits until this sextet-server streams to `count` replicas, and they have acknowledged all of its writes. */

@@ -1,9 +1,9 @@
 /**
- * A scripted member of the student's cluster. By itself it only answers heartbeats, without gossip. Everything else
+ * A scripted member of the student's cluster. By itself it only answers heartbeats. Everything else
  * goes over its one outbound link, so the node receives it in the order of the script.
  */
 import { once } from 'node:events';
-import { connect, createServer, type Socket } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 import {
   type BodyOf,
   decodePacket,
@@ -18,6 +18,7 @@ import { PacketSplitter } from '../../gossip/bus/packet-splitter.js';
 import { LOCALHOST } from '../up/ports.js';
 import { UserError } from '../user-error.js';
 import { FIRST_EPOCH, Member } from './member.js';
+import type { NodeProcess } from './node-process.js';
 import { type Session, StageFailure } from './session.js';
 import { describeField } from './trace.js';
 
@@ -27,8 +28,15 @@ const SETTLE_MS = 150;
 export class Peer extends Member {
   currentEpoch = FIRST_EPOCH;
   isSilent = false;
-  /** The number of PING and MEET packets from the node. */
+  /** The number of PING and MEET packets on the node's own links. */
   heartbeats = 0;
+  /** The number of links that the node has opened. */
+  accepted = 0;
+  replOffset = 0;
+  /** The entries in this peer's PONGs. */
+  gossip: GossipEntry[] = [];
+  private readonly server: Server;
+  private nodeLink: Socket | null = null;
   private readonly received = new Map<MessageName, Packet>();
   private readonly sockets = new Set<Socket>();
   private link: Socket | null = null;
@@ -40,7 +48,11 @@ export class Peer extends Member {
     private readonly node: Member,
   ) {
     super(session, name);
-    const server = createServer((socket) => this.attach(socket)).listen(this.busPort, LOCALHOST);
+    const server = createServer((socket) => {
+      this.accepted++;
+      this.nodeLink = this.attach(socket);
+    });
+    this.server = server.listen(this.busPort, LOCALHOST);
     server.on('error', (error) => session.abort(new UserError(`Cannot start a peer: ${error.message}. Try again.`)));
     session.cleanups.push(() => {
       this.reset();
@@ -60,8 +72,25 @@ export class Peer extends Member {
     this.heartbeats = 0;
   }
 
+  refuseConnections(): void {
+    this.server.close();
+    this.reset();
+  }
+
   send<T extends MessageName>(type: T, body: BodyOf<T>, header: Partial<Sender> = {}): void {
     this.write(this.openLink(), { type, sender: { ...this.header(), ...header }, body } as Packet);
+  }
+
+  /** Redis votes on its own link, and counts a vote from either. */
+  vote(currentEpoch: number, link: 'own link' | 'link of the request' = 'own link'): void {
+    const socket = link === 'own link' ? this.openLink() : this.nodeLink!;
+    const sender = { ...this.header(), currentEpoch };
+    this.write(socket, { type: 'FAILOVER_AUTH_ACK', sender, body: { kind: 'empty' } });
+  }
+
+  async announceFailure(...members: Member[]): Promise<void> {
+    for (const { id } of members) this.send('FAIL', { kind: 'fail', nodeId: id });
+    await this.settle();
   }
 
   ping(entries: GossipEntry[] = [], type: 'PING' | 'MEET' = 'PING'): Promise<PacketOf<'PONG'>> {
@@ -131,11 +160,11 @@ export class Peer extends Member {
   }
 
   private header(): Sender {
-    const { id, port, busPort, currentEpoch, primary } = this;
+    const { id, port, busPort, currentEpoch, replOffset, primary } = this;
     const { slots, configEpoch } = primary ?? this;
     const role = { primaryId: primary?.id ?? '', flags: this.entry().flags | FLAG.myself };
-    const constants = { ip: '', replOffset: 0, plainPort: 0, clusterState: STATE.ok, messageFlags: 0 };
-    return { senderId: id, port, busPort, currentEpoch, configEpoch, slots, ...role, ...constants };
+    const constants = { ip: '', plainPort: 0, clusterState: STATE.ok, messageFlags: 0 };
+    return { senderId: id, port, busPort, currentEpoch, configEpoch, slots, replOffset, ...role, ...constants };
   }
 
   private write(socket: Socket, packet: Packet): void {
@@ -174,9 +203,13 @@ export class Peer extends Member {
     this.received.set(packet.type, packet);
     if (packet.type === 'PONG' && socket === this.link) this.onPong(packet);
     if (packet.type !== 'PING' && packet.type !== 'MEET') return;
-    this.heartbeats++;
+    if (socket !== this.link) this.heartbeats++;
     if (this.isSilent) return;
-    this.write(socket, { type: 'PONG', sender: this.header(), body: { kind: 'gossip', entries: [], extensions: [] } });
+    this.write(socket, {
+      type: 'PONG',
+      sender: this.header(),
+      body: { kind: 'gossip', entries: this.gossip, extensions: [] },
+    });
   }
 
   private refuse(problem: string): void {
@@ -200,4 +233,16 @@ export async function awaitLinks(session: Session, peers: readonly Peer[]): Prom
     'A node must find its cluster again without an operator.',
   );
   for (const peer of peers) await peer.awaitHeartbeats();
+}
+
+export async function startAmong(session: Session, node: NodeProcess, peers: readonly Peer[]): Promise<void> {
+  await node.start(peers);
+  await awaitLinks(session, peers);
+}
+
+/** Kills the node, and starts it with the files that it has saved. */
+export async function restart(node: NodeProcess, peers: readonly Peer[]): Promise<void> {
+  await node.kill();
+  for (const peer of peers) peer.reset();
+  await node.start();
 }

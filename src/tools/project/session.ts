@@ -10,6 +10,8 @@ import { pause, until, within } from '../wait.js';
 import { Trace } from './trace.js';
 
 const POLL_MS = 40;
+/** A node may read its clock only once per tick. */
+const TICK_MS = 100;
 
 export interface RunningProgram {
   /** The end of stdout and stderr. */
@@ -53,6 +55,9 @@ export class Session {
   /** The nodes that are running. A failure report compares their views. */
   readonly running = new Set<{ readonly name: string; view(): Promise<NodeLine[]> }>();
   readonly cleanups: (() => unknown)[] = [];
+  /** Counts the clusters of this stage. */
+  clusterNumber = 1;
+  private readonly ports: readonly number[];
   expectation = { expected: '', why: '' };
   /** Ends the stage from outside its own flow. The first error counts. */
   abort: (error: unknown) => void = () => {};
@@ -64,6 +69,26 @@ export class Session {
     readonly freePorts: number[],
   ) {
     this.aborted.catch(() => {}); // the next wait reports it
+    this.ports = [...freePorts];
+  }
+
+  async cleanUp(): Promise<void> {
+    await Promise.all(this.cleanups.splice(0).map((cleanup) => cleanup()));
+  }
+
+  /** Runs each script with new members, for rules that need another nodes.conf or another node timeout. */
+  async runClusters(...scripts: ((session: Session) => Promise<void>)[]): Promise<void> {
+    for (const [i, script] of scripts.entries()) {
+      if (i > 0) {
+        await this.cleanUp();
+        this.clusterNumber++;
+        this.programs.length = 0;
+        this.freePorts.splice(0, Infinity, ...this.ports);
+        this.trace.reset();
+        this.trace.add('The grader starts a new cluster.');
+      }
+      await script(this);
+    }
   }
 
   /** States what the following checks are about. */
@@ -74,6 +99,12 @@ export class Session {
 
   check(finding: Finding): void {
     if (finding !== true) throw new StageFailure(finding);
+  }
+
+  /** Call this after `event`, with a time from before its cause. Load can then only lengthen the measured delay. */
+  checkDelay(event: string, startedAt: number, atLeastMs: number): void {
+    const elapsedMs = Math.round(performance.now() - startedAt);
+    this.check(elapsedMs >= atLeastMs - TICK_MS || `${event} after ${elapsedMs} ms instead of ${atLeastMs} or more.`);
   }
 
   /** `protocolMs` is the time that the protocol itself may need, such as a node timeout. */

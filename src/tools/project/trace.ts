@@ -24,6 +24,13 @@ export class Trace {
     return this.summary.map(({ line }) => line);
   }
 
+  /** Forgets the members of the previous cluster. The transcript continues. */
+  reset(): void {
+    this.summary = [];
+    this.names.clear();
+    this.statements.clear();
+  }
+
   /** Adds a line only to the transcript. */
   record(line: string): void {
     const { transcript } = this;
@@ -44,8 +51,10 @@ export class Trace {
     this.summarize('command', unanswered);
     return (reply) => {
       this.record(`${request} => ${reply.slice(0, MAX_REPLY.transcript).trimEnd()}`);
+      // Several lines, as from INFO, differ at each poll and show nothing when they are cut.
+      const shown = /\n./.test(reply) ? '(see the transcript)' : shorten(reply);
       this.summary = this.summary.filter(({ line }) => line !== unanswered);
-      this.summarize('command', `${request} => ${shorten(reply)}`);
+      this.summarize('command', `${request} => ${shown}`);
     };
   }
 

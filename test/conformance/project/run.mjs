@@ -40,6 +40,7 @@ async function expectFailure(options, command, stage, explanation) {
   const [{ failure }] = ran;
   const transcript = readFileSync(join(failure.directory, 'transcript.txt'), 'utf8');
   rmSync(failure.directory, { recursive: true });
+  if (stage === 9) expectMatch(failure.views.join('\n'), /^B \(sextet\).*FAIL \(according to A/m, 'the views');
   expect(transcript.includes(failure.found), 'the transcript lacks the failure');
   expectMatch(`${failure.kind}: ${failure.expected} ${failure.found} ${failure.why}`, explanation, 'the explanation');
   return failure;
@@ -57,8 +58,14 @@ async function starters(checks) {
     });
 }
 
-async function mistakes(checks, table) {
-  for (const [name, { stage, file, from, to, explanation }] of Object.entries(table))
+/** The stages mostly wait, so several runs take their mistakes from one queue. */
+function mistakes(checks, table, concurrency = 1) {
+  const queue = Object.entries(table).values();
+  return Promise.all(Array.from({ length: concurrency }, () => checkMistakes(checks, queue)));
+}
+
+async function checkMistakes(checks, queue) {
+  for (const [name, { stage, file, from, to, explanation }] of queue)
     await checkInDir(checks, `${name}: fails stage ${stage}`, async (dir) => {
       cpSync(join(PROJECT, 'project'), dir, { recursive: true });
       const path = join(dir, 'solution', `${file}.mjs`);
@@ -146,8 +153,8 @@ const SUITES = {
   redis8: server('redis8'),
   ours: server('ours'),
   starters,
-  mistakes: (checks) => mistakes(checks, TYPICAL),
-  'other-mistakes': (checks) => mistakes(checks, OTHER),
+  mistakes: (checks) => mistakes(checks, TYPICAL, 2),
+  'other-mistakes': (checks) => mistakes(checks, OTHER, 6),
   broken,
   'among-real': (checks) => among(checks, 'real'),
   'among-valkey': (checks) => among(checks, 'valkey'),

@@ -4,23 +4,58 @@ import { FLAG } from '../../../gossip/bus/packet-layout.js';
 import { LOCALHOST } from '../../up/ports.js';
 import { shareSlots } from '../member.js';
 import { NodeProcess } from '../node-process.js';
-import { awaitLinks, createPeers } from '../peer.js';
+import { awaitLinks, createPeers, type Peer, restart } from '../peer.js';
 import type { Session } from '../session.js';
 
-export async function meetStage(session: Session): Promise<void> {
-  const node = new NodeProcess(session);
-  const { A, B } = createPeers(session, node, 'A', 'B');
-  const ownId = async () => (await node.view()).find(({ flags }) => flags.includes('myself'))?.id ?? '';
-  node.nodeTimeoutMs = 4000;
-  await node.start();
+export function meetStage(session: Session): Promise<void> {
+  const usedIds = new Set<string>();
+  return session.runClusters(
+    () => checkIdentity(session, usedIds),
+    () => checkMeeting(session, usedIds),
+  );
+}
 
+async function ownId(node: NodeProcess): Promise<string> {
+  return (await node.view()).find(({ flags }) => flags.includes('myself'))?.id ?? '';
+}
+
+async function startEmpty(session: Session, node: NodeProcess, usedIds: Set<string>): Promise<void> {
+  await node.start();
   session.expect(
-    'Without a nodes.conf, your node picks an ID of 40 lowercase hex digits.',
+    'Without a nodes.conf, your node picks a random ID of 40 lowercase hex digits.',
     'Members know each other by ID, because addresses can be reused.',
   );
-  node.id = await ownId();
+  node.id = await ownId(node);
   session.check(isNodeId(node.id) || 'CLUSTER NODES has no line with such an ID and the flag myself.');
+  session.check(!usedIds.has(node.id) || `Two new nodes have picked the same ID, ${node.id}.`);
+  usedIds.add(node.id);
   session.trace.names.set(node.id, node.name);
+}
+
+async function checkSavedId(session: Session, node: NodeProcess, peers: readonly Peer[]): Promise<void> {
+  await restart(node, peers);
+  session.expect('Your node keeps its ID after a restart.', 'With a new ID it is a stranger to its own cluster.');
+  session.check((await ownId(node)) === node.id || 'The ID has changed. Save it in nodes.conf.');
+}
+
+async function checkIdentity(session: Session, usedIds: Set<string>): Promise<void> {
+  const node = new NodeProcess(session);
+  const { X } = createPeers(session, node, 'X');
+  await startEmpty(session, node, usedIds);
+  session.expect(
+    'A PING gets a PONG on the same link. The header of a new node has no slots, and 0 for both epochs.',
+    'A new node must not win a slot from the cluster that it joins.',
+  );
+  X.currentEpoch = X.configEpoch = 0;
+  await X.awaitHeader((own) => own.currentEpoch === 0 && own.configEpoch === 0 && !own.slots.some(Boolean));
+  await checkSavedId(session, node, [X]);
+}
+
+async function checkMeeting(session: Session, usedIds: Set<string>): Promise<void> {
+  const node = new NodeProcess(session);
+  const { A, B } = createPeers(session, node, 'A', 'B');
+  node.nodeTimeoutMs = 4000;
+  await startEmpty(session, node, usedIds);
 
   session.expect(
     'MEET and PING get a PONG on the same link. Its header describes your node as a primary.',
@@ -52,18 +87,18 @@ export async function meetStage(session: Session): Promise<void> {
   session.expect('Your node keeps sending PINGs to A and B.', 'Heartbeats spread every change and reveal failures.');
   for (const peer of [A, B]) await peer.awaitHeartbeats(2);
 
+  session.expect('A closes its links, and your node connects again.', 'Otherwise a restarted member looks dead.');
+  A.reset();
+  await A.awaitHeartbeats();
+
   await B.settle();
-  await node.kill();
-  for (const peer of [A, B]) peer.reset();
-  await node.start();
-  session.expect('Your node keeps its ID after a restart.', 'With a new ID it is a stranger to its own cluster.');
-  session.check((await ownId()) === node.id || 'The ID has changed. Save it in nodes.conf.');
+  await checkSavedId(session, node, [A, B]);
   await awaitLinks(session, [A, B]);
 }
 
 export async function gossipStage(session: Session): Promise<void> {
   const node = new NodeProcess(session);
-  const { A, B, C, X, Y } = createPeers(session, node, 'A', 'B', 'C', 'X', 'Y');
+  const { A, B, C, D, E, F, X, Y } = createPeers(session, node, 'A', 'B', 'C', 'D', 'E', 'F', 'X', 'Y');
   shareSlots(node, A);
   await node.start([A]);
   await awaitLinks(session, [A]);
@@ -75,12 +110,15 @@ export async function gossipStage(session: Session): Promise<void> {
     'When A gossips about B, and then B about C, your node connects to each and sends a PING.',
     'An operator introduces a new node to only one member. The others learn of it from gossip.',
   );
+  C.gossip = [D.entry()];
   await A.ping([node.entry(), B.entry()]);
   await B.awaitHeartbeats();
   await session.eventually(async () => {
     await B.ping([A.entry(), C.entry()]);
     return C.heartbeats > 0 || 'C received no PING.';
   });
+  session.expect("C's PONG gossips about D, and your node connects to D.", 'Every heartbeat carries gossip.');
+  await D.awaitHeartbeats();
 
   session.expect(
     'The gossip in your PONGs tells A the address of C.',
@@ -89,6 +127,7 @@ export async function gossipStage(session: Session): Promise<void> {
   await session.eventually(async () => {
     const entry = await A.gossipAbout(C);
     if (entry === undefined) return 'No PONG had an entry about C.';
+    if (!(entry.flags & FLAG.primary)) return 'The entry lacks the flag primary.';
     const [found, expected] = [`${entry.ip}:${entry.port}@${entry.busPort}`, `${C.address}@${C.busPort}`];
     return found === expected || `The entry has the address ${found} instead of ${expected}.`;
   });
@@ -99,4 +138,38 @@ export async function gossipStage(session: Session): Promise<void> {
   );
   await X.settle();
   for (const { name, heartbeats } of [X, Y]) session.check(heartbeats === 0 || `Your node sent ${name} a heartbeat.`);
+  await checkEntries(session, node, { A, B, C, D, E, F });
+}
+
+async function checkEntries(
+  session: Session,
+  node: NodeProcess,
+  peers: Record<'A' | 'B' | 'C' | 'D' | 'E' | 'F', Peer>,
+): Promise<void> {
+  const { A, B, C, D, E, F } = peers;
+  session.expect('A gossips about E with the flag noaddr. E does not become a member.', 'Its address is not valid.');
+  await A.ping([E.entry(FLAG.noAddress)]);
+  await A.settle();
+  session.check((await node.view()).every(({ id }) => id !== E.id) || 'CLUSTER NODES lists E.');
+
+  session.expect('Your PINGs carry gossip too.', 'News spreads in both directions of a link.');
+  await session.eventually(
+    () => [A, B, C, D].some((peer) => peer.last('PING')?.body.entries.length) || 'They have no entries.',
+  );
+
+  if (await node.isRealServer()) return;
+  session.expect('Each heartbeat has an entry for every other member.', 'Failure reports travel in these entries.');
+  for (const peer of [B, C, D])
+    session.check((await A.gossipAbout(peer)) !== undefined || `A PONG had no entry about ${peer.name}.`);
+
+  session.expect(
+    'A gossips about E with pfail and about F with fail. Your node adds both without these flags.',
+    "If your node repeats A's suspicion as its own, one opinion counts twice.",
+  );
+  E.isSilent = F.isSilent = true; // A PONG would clear a copied flag.
+  await A.ping([E.entry(FLAG.suspected), F.entry(FLAG.failed)]);
+  for (const peer of [E, F]) {
+    await peer.awaitHeartbeats();
+    session.check(await node.lists(peer, ({ flags }) => !flags.some((flag) => flag.startsWith('fail'))));
+  }
 }

@@ -1,12 +1,16 @@
 /** The stages about which node serves a key: MOVED and ASK. */
 import { slotOfText } from '../../../slots/key-slot.js';
 import { clearSlot, formatRanges, hasSlot, rangesIn, setSlot } from '../../../slots/slot-set.js';
-import { FIRST_EPOCH, shareSlots } from '../member.js';
+import { FIRST_EPOCH, type Member, shareSlots } from '../member.js';
 import { NodeProcess } from '../node-process.js';
-import { createPeers } from '../peer.js';
+import { createPeers, type Peer, restart } from '../peer.js';
 import type { Session } from '../session.js';
 
-export async function slotsStage(session: Session): Promise<void> {
+export function slotsStage(session: Session): Promise<void> {
+  return session.runClusters(checkRedirects, checkUnownedSlot);
+}
+
+async function checkRedirects(session: Session): Promise<void> {
   const node = new NodeProcess(session);
   const { A, B } = createPeers(session, node, 'A', 'B');
   shareSlots(A, node, B);
@@ -21,6 +25,7 @@ export async function slotsStage(session: Session): Promise<void> {
     'Clients and nodes compute the slot independently. If they disagree, a key is stored where nobody looks for it.',
   );
   await checkSlots('123456789', 'foo', 'caf\xe9');
+  session.check(typeof (await node.call('CLUSTER KEYSLOT foo')) === 'number' || 'The reply is not an integer.');
   session.expect(
     'If there is text between the first { and the next }, only that text is hashed.',
     'Applications use these hash tags to keep related keys on one node.',
@@ -34,6 +39,7 @@ export async function slotsStage(session: Session): Promise<void> {
   await node.mustReply(`GET ${mine}`, 'one', 'client 2');
   session.expect('Command names ignore case.', 'Many clients send them in lowercase.');
   await node.mustReply(`get ${mine}`, 'one');
+  await node.mustReply('cluster keyslot Foo', String(slotOfText('Foo')));
 
   session.expect(
     "A key in another node's slot gets the error MOVED, with the slot and the owner's client address.",
@@ -52,6 +58,17 @@ export async function slotsStage(session: Session): Promise<void> {
     const isListed = view.some((line) => line.id === id && formatRanges(line.slots) === ranges);
     session.check(isListed || `The reply has no valid line for ${id} with the slots ${ranges}.`);
   }
+}
+
+async function checkUnownedSlot(session: Session): Promise<void> {
+  const node = new NodeProcess(session);
+  shareSlots(node);
+  const { key, slot } = node.pickKey();
+  clearSlot(node.slots, slot);
+  await node.start([]);
+  session.expect(`Slot ${slot} has no owner, so its keys get CLUSTERDOWN.`, 'Its next owner would not have the write.');
+  for (const command of [`GET ${key}`, `SET ${key} one`])
+    session.check((await node.ask(command)).startsWith('-CLUSTERDOWN') || `${command} did not get CLUSTERDOWN.`);
 }
 
 export async function askStage(session: Session): Promise<void> {
@@ -89,16 +106,21 @@ export async function askStage(session: Session): Promise<void> {
   await node.mustReply(`GET ${key}`, moved, 'client 2');
   await node.mustReply(`SET ${key} two`, 'OK');
   await node.mustReply(`GET ${key}`, moved);
+  await node.mustReply('ASKING', 'OK');
+  await node.mustReply('PING', 'PONG');
+  await node.mustReply(`GET ${key}`, moved);
   const other = A.pickKey();
   await node.mustReply('ASKING', 'OK');
   await node.mustReply(`GET ${other.key}`, `-MOVED ${other.slot} ${A.address}`);
 
   session.expect(
-    "After SETSLOT NODE, your node serves the imported slot and claims it with a config epoch above B's.",
+    'After SETSLOT NODE, your node serves the imported slot and claims it with a new current epoch as its config epoch.',
     "With a lower epoch, B's claim would win and the migrated keys would be lost.",
   );
   await node.mustReply(`CLUSTER SETSLOT ${slot} NODE ${node.id}`, 'OK');
-  await A.awaitHeader(({ slots, configEpoch }) => hasSlot(slots, slot) && configEpoch > B.configEpoch);
+  await A.awaitHeader(
+    (own) => hasSlot(own.slots, slot) && own.configEpoch > FIRST_EPOCH && own.currentEpoch === own.configEpoch,
+  );
   clearSlot(B.slots, slot);
   await node.mustReply(`GET ${key}`, 'two');
 
@@ -107,11 +129,37 @@ export async function askStage(session: Session): Promise<void> {
   A.currentEpoch = A.configEpoch = FIRST_EPOCH + 10;
   await A.ping();
   await session.eventually(() => node.replies(`GET ${leaving.key}new`, `-MOVED ${leaving.slot} ${A.address}`));
+  clearSlot(node.slots, leaving.slot);
+  await checkEndOfMigration(session, node, A, B);
+}
+
+async function checkEndOfMigration(session: Session, node: NodeProcess, A: Peer, B: Peer): Promise<void> {
+  const { key, slot } = node.pickKey();
+  const moved = `-MOVED ${slot} ${A.address}`;
+  const setSlotTo = (action: string, { id }: Member) => node.mustReply(`CLUSTER SETSLOT ${slot} ${action} ${id}`, 'OK');
+  const { configEpoch } = (await A.ping()).sender;
+
+  session.expect('SETSLOT NODE with your own ID ends a migration.', 'This is how an operator cancels it.');
+  await setSlotTo('MIGRATING', A);
+  await setSlotTo('NODE', node);
+  await node.mustReply(`GET ${key}`, '(nil)');
 
   session.expect('SETSLOT NODE gives one of your empty slots to A.', 'Otherwise two nodes would serve the slot.');
-  clearSlot(node.slots, leaving.slot);
-  const empty = node.pickKey();
-  for (const action of ['MIGRATING', 'NODE'])
-    await node.mustReply(`CLUSTER SETSLOT ${empty.slot} ${action} ${A.id}`, 'OK');
-  await node.mustReply(`GET ${empty.key}`, `-MOVED ${empty.slot} ${A.address}`);
+  await setSlotTo('MIGRATING', A);
+  await setSlotTo('NODE', A);
+  await node.mustReply(`GET ${key}`, moved);
+  session.expect('Only an import raises your config epoch.', "The former owner's claim must not beat the new owner's.");
+  await A.awaitHeader((own) => own.configEpoch === configEpoch);
+
+  await A.settle();
+  await restart(node, [A, B]);
+  session.expect('The effect of SETSLOT NODE survives a restart.', 'Otherwise two nodes would serve the slot.');
+  await node.mustReply(`GET ${key}`, moved);
+
+  if (await node.isRealServer()) return;
+  session.expect("SETSLOT NODE with A's ID ends an import.", 'A later write on your node would be lost.');
+  await setSlotTo('IMPORTING', A);
+  await setSlotTo('NODE', A);
+  await node.mustReply('ASKING', 'OK');
+  await node.mustReply(`GET ${key}`, moved);
 }
