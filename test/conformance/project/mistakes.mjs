@@ -7,6 +7,15 @@ const inCodec = (from, to, explanation) => mistake(2, '../starter/js/packet', fr
 const half = (stage) => mistake(stage, 'cluster', '> voters.length', '>= voters.length', /Half is not a majority/);
 /** Turns a condition off. */
 const without = (stage, file, condition, explanation) => mistake(stage, file, condition, 'false', explanation);
+/** The solution drops keys in two places after a claim, so this turns both off. */
+const keptKeys = (condition, explanation) =>
+  mistake(
+    7,
+    'claims',
+    'for (const key',
+    `if (${condition}) cluster.data.clear = () => {}; else for (const key`,
+    explanation,
+  );
 
 /** These run on every commit. */
 export const TYPICAL = {
@@ -206,13 +215,8 @@ export const OTHER = {
   ),
   'a replica sends its own claim': mistake(7, 'cluster', 'this.primary ?? this.myself', 'this.myself', /would inherit/),
   'no replication after a start': without(7, 'cluster', 'this.setPrimary(this.primary ?? null)', /E again/),
-  'keys kept after a claim': mistake(
-    7,
-    'claims',
-    'cluster.setPrimary(claimant)',
-    'cluster.data.clear = () => {}, cluster.setPrimary(claimant)',
-    /dropped A's keys/,
-  ),
+  'a loser keeps its keys': keptKeys('cluster.primary', /dropped A's keys/),
+  'a replaced primary keeps its keys': keptKeys('!cluster.primary', /dropped its own keys/),
   'a wrong replOffset': mistake(7, 'cluster', 'this.replication?.offset ?? 0', '1', /is 1 instead of \d+/),
   'an offset in commands': mistake(
     7,
