@@ -52,7 +52,7 @@ export interface Failure {
   readonly output: readonly { readonly node: string; readonly lines: readonly string[] }[];
 }
 
-/** Returns null for a pass. Rejects with the reason of `options.signal`. No process remains. A failure keeps its files. */
+/** Returns null for a pass. Rejects with the reason of `options.signal`. Only the files of a failure remain. */
 export async function gradeStage(stage: Stage, options: GradingOptions): Promise<Failure | null> {
   const claims = new PortClaims();
   const directory = withFile(tmpdir(), () => mkdtempSync(join(tmpdir(), 'sextet-project-')));

@@ -93,8 +93,8 @@ export const OTHER = {
   'an epoch from a stranger': mistake(
     4,
     'node',
-    'const { type } = packet;',
-    'const { type } = packet; if (packet.currentEpoch > cluster.currentEpoch) cluster.currentEpoch = packet.currentEpoch;',
+    'const { type',
+    'cluster.currentEpoch = Math.max(cluster.currentEpoch, packet.currentEpoch); const { type',
     /stranger X/,
   ),
   'own slots never lost': mistake(4, 'claims', '|| owner.c', '|| owner !== cluster.myself && owner.c', /gets both/),

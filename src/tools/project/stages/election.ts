@@ -65,7 +65,7 @@ async function checkReplicate(session: Session, node: NodeProcess, peers: Peers,
   const source = new ReplicationSource(session, E, node);
   const follow = async (primary: Peer) => {
     session.expect(
-      `After CLUSTER REPLICATE, your header has the flag replica, and the ID, slots and config epoch of ${primary.name}.`,
+      `After CLUSTER REPLICATE, your header has the flag replica, and ${primary.name}'s ID, slots and config epoch.`,
       'Voters must know whose replica a candidate is, and which claim it would inherit.',
     );
     await node.mustReply(`CLUSTER REPLICATE ${primary.id}`, 'OK');

@@ -114,7 +114,7 @@ export async function askStage(session: Session): Promise<void> {
   await node.mustReply(`GET ${other.key}`, `-MOVED ${other.slot} ${A.address}`);
 
   session.expect(
-    'After SETSLOT NODE, your node serves the imported slot and claims it with a new current epoch as its config epoch.',
+    'After SETSLOT NODE, your node serves the imported slot, and takes a new current epoch as its config epoch.',
     "With a lower epoch, B's claim would win and the migrated keys would be lost.",
   );
   await node.mustReply(`CLUSTER SETSLOT ${slot} NODE ${node.id}`, 'OK');
