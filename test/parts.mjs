@@ -261,8 +261,11 @@ export const PARTS = [
   }),
   part('cli-official', "the official suite's unit on redis-cli, with the shim", js('cli/official.mjs'), { ci: [''] }),
   part('project', "the course project's grader, on real servers and on mistakes", js('project/run.mjs'), {
-    ci: ['--only reference,real,ours,starters,mistakes,broken,among-real'],
-    long: ['--only valkey,redis8,other-mistakes,among-valkey'],
+    ci: ['--only reference,real,ours,starters,mistakes,broken,among-real,own-cluster,own-clients,own-mistakes'],
+    long: [
+      '--only valkey,redis8,other-mistakes,among-valkey',
+      '--only own-other-servers,own-other-clients,own-other-mistakes',
+    ],
   }),
   part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs')),
   part('drop-in', 'launch scripts and tutorials with only the shims of an installed package', js('drop-in/run.mjs'), {

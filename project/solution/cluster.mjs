@@ -1,7 +1,9 @@
 /** This node's view of the cluster. There is no shared state: each node has its own view, and packets align them. */
 import { randomBytes } from 'node:crypto';
 import { loadConfig, saveConfig } from '../starter/js/nodes-conf.mjs';
+import { Replicas } from '../starter/js/replicas.mjs';
 import { Replication } from '../starter/js/replication.mjs';
+import { Store } from '../starter/js/store.mjs';
 
 /**
  * @typedef {import('../starter/js/packet.mjs').Packet} Packet
@@ -62,8 +64,7 @@ export class Member {
 }
 
 export class Cluster {
-  /** @type {Map<string, string>} */
-  data = new Map();
+  replicas = new Replicas();
   /** @type {Map<number, Member>} The target of each slot that is leaving. */
   migrating = new Map();
   /** @type {Set<number>} */
@@ -78,6 +79,7 @@ export class Cluster {
   /** @param {import('../starter/js/runtime.mjs').Options} options */
   constructor({ ip, port, busPort, dir, nodeTimeoutMs }) {
     this.dir = dir;
+    this.data = new Store(dir);
     this.nodeTimeoutMs = nodeTimeoutMs;
     const saved = loadConfig(dir);
     const members = saved?.members ?? [{ id: randomBytes(20).toString('hex'), flags: new Set(['myself', 'primary']) }];

@@ -1,4 +1,5 @@
 /** The client port. A node never forwards a command: it serves the key or tells the client where to go. */
+import { COMMAND_TABLE, formatClusterInfo, formatInfo, formatSlots } from '../starter/js/discovery.mjs';
 import { formatNodes } from '../starter/js/nodes-conf.mjs';
 import { SLOT_COUNT } from '../starter/js/packet.mjs';
 import { OK, ReplyError, Status } from '../starter/js/resp.mjs';
@@ -8,7 +9,17 @@ import { meet } from './membership.mjs';
 /** @import { Cluster } from './cluster.mjs' */
 /** @import { Reply } from '../starter/js/resp.mjs' */
 
-/** @type {Record<string, { arity: number, hasKey?: boolean, run: (cluster: Cluster, ...args: string[]) => Reply }>} */
+/**
+ * @typedef {ReturnType<import('../starter/js/runtime.mjs').Handlers['onCommand']>} Result
+ *
+ * @typedef {object} Command
+ * @property {number} arity the number of arguments, or their minimum if `isVariadic`
+ * @property {boolean} [isVariadic]
+ * @property {boolean} [hasKey]
+ * @property {(cluster: Cluster, ...args: string[]) => Result} run
+ */
+
+/** @type {Record<string, Command>} */
 const COMMANDS = {
   PING: { arity: 0, run: () => new Status('PONG') },
   ASKING: { arity: 0, run: () => OK },
@@ -19,12 +30,20 @@ const COMMANDS = {
   'CLUSTER MEET': { arity: 2, run: meetAddress },
   'CLUSTER REPLICATE': { arity: 1, run: replicate },
   'CLUSTER SETSLOT': { arity: 3, run: setSlot },
-  // Only the live lab needs these two.
-  'CLUSTER INFO': { arity: 0, run: (cluster) => `cluster_state:${isInMajority(cluster) ? 'ok' : 'fail'}\r\n` },
-  INFO: { arity: 0, run: ({ data }) => `# Keyspace\r\ndb0:keys=${data.size}\r\n` },
+  // Stage 10
+  'CLUSTER MYID': { arity: 0, run: ({ myself }) => myself.id },
+  'CLUSTER ADDSLOTS': { arity: 1, isVariadic: true, run: addSlots },
+  'CLUSTER SLOTS': { arity: 0, run: ({ members }) => formatSlots(members) },
+  'CLUSTER INFO': { arity: 0, run: (cluster) => formatClusterInfo(cluster.members, isInMajority(cluster)) },
+  INFO: { arity: 0, isVariadic: true, run: ({ data }) => formatInfo(data.size) },
+  DBSIZE: { arity: 0, run: ({ data }) => data.size },
+  COMMAND: { arity: 0, run: () => COMMAND_TABLE },
+  REPLCONF: { arity: 2, isVariadic: true, run: () => OK },
+  PSYNC: { arity: 2, run: ({ replicas, data }) => replicas.accept(data) },
+  WAIT: { arity: 2, run: wait },
 };
 
-/** @type {(cluster: Cluster, words: string[], client: { isAsking?: boolean }) => Reply} */
+/** @type {(cluster: Cluster, words: string[], client: { isAsking?: boolean }) => Result} */
 export function execute(cluster, words, client) {
   const nameLength = words[0].toUpperCase() === 'CLUSTER' ? 2 : 1;
   const name = words.slice(0, nameLength).join(' ').toUpperCase();
@@ -34,7 +53,8 @@ export function execute(cluster, words, client) {
 
   const command = COMMANDS[name];
   if (command === undefined) return new ReplyError(`ERR unknown command '${name}'`);
-  if (args.length !== command.arity) return new ReplyError(`ERR wrong number of arguments for '${name}'`);
+  const hasArity = command.isVariadic ? args.length >= command.arity : args.length === command.arity;
+  if (!hasArity) return new ReplyError(`ERR wrong number of arguments for '${name}'`);
   const refusal = command.hasKey ? redirect(cluster, args[0], isAsking) : null;
   return refusal ?? command.run(cluster, ...args);
 }
@@ -79,8 +99,27 @@ function isInMajority(cluster) {
 }
 
 /** @type {(cluster: Cluster, key: string, value: string) => Reply} */
-function set({ data }, key, value) {
+function set({ data, replicas }, key, value) {
   data.set(key, value);
+  replicas.send(['SET', key, value]);
+  return OK;
+}
+
+/** @type {(cluster: Cluster, count: string, timeoutMs: string) => Result} */
+function wait({ replicas }, count, timeoutMs) {
+  if (!/^\d+$/.test(count) || !/^\d+$/.test(timeoutMs)) return new ReplyError('ERR Invalid count or timeout');
+  return replicas.wait(Number(count), Number(timeoutMs));
+}
+
+/** @type {(cluster: Cluster, ...slots: string[]) => Reply} */
+function addSlots(cluster, ...slots) {
+  if (cluster.primary) return new ReplyError('ERR A replica cannot own slots');
+  for (const text of slots) {
+    if (!/^\d+$/.test(text) || Number(text) >= SLOT_COUNT) return new ReplyError('ERR Invalid slot');
+    if (cluster.ownerOf(Number(text))) return new ReplyError(`ERR Slot ${text} is already busy`);
+  }
+  for (const text of slots) cluster.myself.slots.add(Number(text));
+  cluster.save(); // The next heartbeats carry the claim.
   return OK;
 }
 

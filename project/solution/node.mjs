@@ -2,13 +2,13 @@
  * A small Redis Cluster node: the reference solution of docs/PROJECT.md. This file routes each event to its rule.
  *
  *   cluster.mjs      what the node knows, and how it saves and sends that
- *   commands.mjs     slots, MOVED and ASK                  stages 1 and 8
+ *   commands.mjs     slots, redirects and other commands   stages 1, 8 and 10
  *   membership.mjs   MEET, heartbeats and gossip           stages 2 and 3
  *   claims.mjs       who owns a slot                       stage 4
  *   failure.mjs      PFAIL and FAIL                        stage 5
  *   election.mjs     the voter and the candidate           stages 6 and 7
  *
- * It stores only strings, in memory. It has no snapshots, no replicas of its own and no manual failover.
+ * It stores only strings. It has no snapshots, no partial resync and no manual failover.
  */
 import { run } from '../starter/js/runtime.mjs';
 import { onHeader, onUpdate } from './claims.mjs';

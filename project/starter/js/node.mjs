@@ -6,6 +6,12 @@
  *   nodes-conf.mjs    `loadConfig`, `saveConfig` and `formatNodes`
  *   replication.mjs   `Replication` receives the writes of a primary
  *   resp.mjs          the types of replies
+ *
+ * Only stage 10 needs these:
+ *
+ *   discovery.mjs     the replies to INFO, COMMAND, CLUSTER INFO and CLUSTER SLOTS
+ *   replicas.mjs      `Replicas` sends your writes to your replicas
+ *   store.mjs         `Store` keeps your keys in a file
  */
 import { ReplyError, Status } from './resp.mjs';
 import { run } from './runtime.mjs';
@@ -20,7 +26,7 @@ class ClusterNode {
    * Returns the reply to a command.
    * @param {string[]} args
    * @param {object} _client an empty object for each connection, for your own use
-   * @returns {import('./resp.mjs').Reply}
+   * @returns {ReturnType<import('./runtime.mjs').Handlers['onCommand']>}
    */
   onCommand(args, _client) {
     if (args[0].toUpperCase() === 'PING') return new Status('PONG');

@@ -39,16 +39,22 @@ export function saveConfig(dir, { members, currentEpoch, lastVoteEpoch }) {
  */
 export const formatNodes = (members) => members.map(formatMember).join('');
 
+/**
+ * Returns the first and the last slot of each range, in ascending order.
+ * @type {(slots: Set<number>) => [number, number][]}
+ */
+export function slotRanges(slots) {
+  const ends = (step) => [...slots].filter((slot) => !slots.has(slot + step)).sort((a, b) => a - b);
+  const lasts = ends(1);
+  return ends(-1).map((first, i) => [first, lasts[i]]);
+}
+
 /** @type {(member: Member) => string} */
 function formatMember({ id, ip, port, busPort, flags, primaryId, configEpoch, slots }) {
   const words = Object.keys(WORDS).flatMap((flag) => (flags.has(flag) ? WORDS[flag] : []));
   const link = flags.has('pfail') || flags.has('fail') ? 'disconnected' : 'connected';
   const fields = [id, `${ip}:${port}@${busPort}`, words.join() || 'noflags', primaryId ?? '-', 0, 0, configEpoch, link];
-  for (const first of [...slots].filter((slot) => !slots.has(slot - 1)).sort((a, b) => a - b)) {
-    let last = first;
-    while (slots.has(last + 1)) last++;
-    fields.push(first === last ? first : `${first}-${last}`);
-  }
+  for (const [first, last] of slotRanges(slots)) fields.push(first === last ? first : `${first}-${last}`);
   return `${fields.join(' ')}\n`;
 }
 

@@ -51,7 +51,7 @@ export class Replication {
     if (first === '+OK') this.#send('PSYNC', '?', '-1');
     if (first === '+FULLRESYNC') this.offset = Number(words[2]);
     if (first.startsWith('$')) {
-      console.log(`Replicating port ${this.primary.port}. The keys that it already has are not copied.`);
+      console.log(`Replicating port ${this.primary.port}. Any keys in its snapshot are skipped.`);
       this.#isStreaming = this.hasSynced = true;
       this.#acknowledge();
     }

@@ -1,4 +1,7 @@
-/** RESP, the protocol of the client port. Strings are latin1, so each character stands for one byte. */
+/**
+ * RESP, the protocol of the client port. Keys and values are bytes, held in latin1 strings: each character stands for
+ * one byte. `Buffer.from(key, 'latin1')` returns the bytes. Without 'latin1', a key such as "é" gets the wrong slot.
+ */
 
 /** @typedef {Status | ReplyError | string | number | null | Reply[]} Reply */
 

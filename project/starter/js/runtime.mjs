@@ -7,9 +7,11 @@ import { encodeReply, ProtocolError, parseCommand } from './resp.mjs';
  * @typedef {import('./packet.mjs').Packet} Packet
  * @typedef {import('node:net').Socket} Socket
  * @typedef {{ ip: string, port: number, busPort: number, dir: string, nodeTimeoutMs: number }} Options
+ * @typedef {import('./resp.mjs').Reply} Reply
+ * @typedef {(socket: Socket) => (args: string[]) => void} Takeover Gets a connection and handles its later commands.
  *
  * @typedef {object} Handlers
- * @property {(args: string[], client: object) => import('./resp.mjs').Reply} onCommand
+ * @property {(args: string[], client: object) => Reply | Promise<Reply> | Takeover} onCommand
  * @property {(packet: Packet, link: Link) => void} onPacket
  * @property {() => void} onTick
  */
@@ -61,11 +63,25 @@ export function run(createNode) {
   const options = parseOptions(process.argv.slice(2));
   node = createNode(options);
   createServer((socket) => new Link(socket)).listen(options.busPort, options.ip);
-  createServer((socket) => {
-    const client = {};
-    readMessages(socket, parseCommand, (args) => socket.write(encodeReply(node.onCommand(args, client)), 'latin1'));
-  }).listen(options.port, options.ip);
+  createServer(serveClient).listen(options.port, options.ip);
   setInterval(() => node.onTick(), TICK_MS);
+}
+
+/** @param {Socket} socket */
+function serveClient(socket) {
+  const client = {};
+  /** @type {(args: string[]) => unknown} */
+  let handle = async (args) => {
+    if (args[0].toUpperCase() === 'QUIT') return socket.end('+OK\r\n');
+    const reply = await node.onCommand(args, client);
+    if (typeof reply === 'function') handle = reply(socket);
+    else socket.write(encodeReply(reply), 'latin1');
+  };
+  // Replies must keep the order of their commands, so a command that waits holds back the rest of its connection.
+  let previous = Promise.resolve();
+  readMessages(socket, parseCommand, (args) => {
+    previous = previous.then(() => socket.writable && handle(args));
+  });
 }
 
 /**

@@ -46,13 +46,18 @@ def format_nodes(members: Iterable[Member]) -> str:
     return "".join(map(_format_member, members))
 
 
+def slot_ranges(slots: set[int]) -> list[tuple[int, int]]:
+    """Returns the first and the last slot of each range, in ascending order."""
+    firsts = sorted(slot for slot in slots if slot - 1 not in slots)
+    lasts = sorted(slot for slot in slots if slot + 1 not in slots)
+    return list(zip(firsts, lasts))
+
+
 def _format_member(member: Member) -> str:
     address = f"{member.ip}:{member.port}@{member.bus_port}"
     words = ",".join(word for flag, word in _WORDS.items() if flag in member.flags) or "noflags"
     link = "disconnected" if member.flags & {"pfail", "fail"} else "connected"
-    firsts = sorted(slot for slot in member.slots if slot - 1 not in member.slots)
-    lasts = sorted(slot for slot in member.slots if slot + 1 not in member.slots)
-    ranges = "".join(f" {first}" if first == last else f" {first}-{last}" for first, last in zip(firsts, lasts))
+    ranges = "".join(f" {first}" if first == last else f" {first}-{last}" for first, last in slot_ranges(member.slots))
     return f"{member.id} {address} {words} {member.primary_id or '-'} 0 0 {member.config_epoch} {link}{ranges}\n"
 
 

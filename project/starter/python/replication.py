@@ -46,7 +46,7 @@ class Replication:
             writer.write(encode_reply(["PSYNC", "?", "-1"]))
             self.offset = int((await _read_line(reader)).split()[2])
             await reader.readexactly(int((await _read_line(reader))[1:]))
-            print(f"Replicating port {self.primary.port}. The keys that it already has are not copied.")
+            print(f"Replicating port {self.primary.port}. Any keys in its snapshot are skipped.")
             self.has_synced = True
             self._stream = writer
             self._acknowledge()

@@ -8,12 +8,12 @@ import contextlib
 import os
 import sys
 import traceback
-from collections.abc import Callable, Coroutine
+from collections.abc import Awaitable, Callable, Coroutine
 from dataclasses import dataclass
 from typing import Protocol
 
 from packet import Packet, encode_packet, read_packet
-from resp import ProtocolError, Reply, encode_reply, read_command
+from resp import OK, ProtocolError, Reply, encode_reply, read_command
 
 BUS_OFFSET = 10_000
 TICK_SECONDS = 0.1
@@ -28,8 +28,12 @@ class Options:
     node_timeout_ms: int
 
 
+# A reply that gets the connection and handles its later commands.
+Takeover = Callable[[asyncio.StreamReader, asyncio.StreamWriter], Awaitable[None]]
+
+
 class Handlers(Protocol):
-    def on_command(self, args: list[str], client: dict[str, object]) -> Reply: ...
+    def on_command(self, args: list[str], client: dict[str, object]) -> Reply | Awaitable[Reply] | Takeover: ...
     def on_packet(self, packet: Packet, link: Link) -> None: ...
     def on_tick(self) -> None: ...
 
@@ -136,7 +140,15 @@ async def _serve_client(reader: asyncio.StreamReader, writer: asyncio.StreamWrit
     client: dict[str, object] = {}
     with contextlib.closing(writer):
         while True:
-            writer.write(encode_reply(_node.on_command(await read_command(reader), client)))
+            args = await read_command(reader)
+            if args[0].upper() == "QUIT":
+                writer.write(encode_reply(OK))
+                return
+            reply = _node.on_command(args, client)
+            if callable(reply):
+                await reply(reader, writer)
+                return
+            writer.write(encode_reply(await reply if isinstance(reply, Awaitable) else reply))
             await writer.drain()
 
 

@@ -2,6 +2,7 @@
 import { join } from 'node:path';
 import { type Failure, gradeStage, STAGES } from '../../tools/project/grade.js';
 import type { GradingOptions } from '../../tools/project/session.js';
+import { shellQuote } from '../../tools/shell-quote.js';
 import { UserError } from '../../tools/user-error.js';
 import { catchStopSignals, onParentExit } from '../cluster/stop-request.js';
 import { childEnvironment } from '../exec/child.js';
@@ -9,6 +10,9 @@ import { ProgramRun } from '../exec/explore-process.js';
 import { wrap } from '../exercise/files.js';
 import { printable } from '../key-text.js';
 import type { Terminal } from '../terminal.js';
+
+/** Courses grade by the verdict and the JSON of these stages, so a later one counts only when --stage names it. */
+const DEFAULT_STAGES = 9;
 
 interface TestOptions {
   readonly stage: number | null;
@@ -40,7 +44,8 @@ export async function runStages(
     // Python buffers its output to a pipe, and would lose it when it is killed.
     launch: (words) => new ProgramRun(words, childEnvironment({ PYTHONUNBUFFERED: '1' }), false),
   };
-  const stages = STAGES.map(({ title }, i): StageResult => ({ stage: i + 1, title, status: 'not-run' }));
+  const listed = STAGES.slice(0, Math.max(DEFAULT_STAGES, options.stage ?? 0));
+  const stages = listed.map(({ title }, i): StageResult => ({ stage: i + 1, title, status: 'not-run' }));
   for (const result of stages.filter(({ stage }) => stage === (options.stage ?? stage))) {
     const stage = STAGES[result.stage - 1]!;
     const startedAt = performance.now();
@@ -56,7 +61,11 @@ export async function runStages(
   const isPassed = stages.every(({ status }) => status !== 'failed');
   if (options.json) terminal.print(JSON.stringify({ outcome: isPassed ? 'passed' : 'failed', stages }, null, 2));
   else if (isPassed && options.stage === null)
-    terminal.print('\nAll stages passed. PROJECT-LIVE.md shows how to join a real cluster.');
+    terminal.print(
+      '\nAll stages passed. PROJECT-LIVE.md shows how to join a real cluster.\n' +
+        'The optional stage 10 forms a whole cluster of your own nodes. To run it:\n' +
+        `  ${terminal.program} project test --stage 10 -- ${command.map(shellQuote).join(' ')}`,
+    );
   return isPassed ? 0 : 1;
 }
 

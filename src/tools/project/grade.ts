@@ -13,6 +13,7 @@ import { electionStage } from './stages/election.js';
 import { failureStage } from './stages/failure.js';
 import { finaleStage } from './stages/finale.js';
 import { gossipStage, meetStage } from './stages/membership.js';
+import { ownClusterStage } from './stages/own-cluster.js';
 import { askStage, slotsStage } from './stages/redirects.js';
 import { votingStage } from './stages/voting.js';
 
@@ -37,6 +38,7 @@ export const STAGES: readonly Stage[] = [
   { title: 'Winning an election', lesson: 'election', run: electionStage },
   { title: 'ASK during a migration', lesson: 'ask', run: askStage },
   { title: 'Six nodes, two kills', lesson: 'election', run: finaleStage },
+  { title: 'A cluster of your own', lesson: 'election', run: ownClusterStage },
 ];
 
 export interface Failure {

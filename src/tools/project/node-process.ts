@@ -19,6 +19,7 @@ const SERVER_ARGUMENTS = ['--repl-diskless-sync-delay', '0', '--cluster-migratio
 export class NodeProcess extends Member {
   /** The default is so long that no timer of the node interferes with a script. */
   nodeTimeoutMs = 60_000;
+  extraArguments: readonly string[] = [];
   private readonly directory = join(
     this.session.directory,
     `${this.session.clusterNumber}-${this.name.split(' ')[0]}-${this.port}`,
@@ -50,7 +51,7 @@ export class NodeProcess extends Member {
       ...(kind === 'student' ? session.options.command : session.options.serverCommand),
       ...['--port', String(port), '--bind', LOCALHOST, '--dir', this.directory],
       ...['--cluster-enabled', 'yes', '--cluster-node-timeout', String(this.nodeTimeoutMs)],
-      ...['--cluster-port', String(busPort), ...SERVER_ARGUMENTS],
+      ...['--cluster-port', String(busPort), ...SERVER_ARGUMENTS, ...this.extraArguments],
     ]);
     if (kind === 'student') session.programs.push({ name, program: this.program });
     this.watch(this.program);

@@ -15,6 +15,8 @@ import { until } from '../../support/until.mjs';
 import { run, withTempDir } from '../cluster/nodes.mjs';
 import { runSideBySide } from '../suites.mjs';
 import { OTHER, TYPICAL } from './mistakes.mjs';
+import { passesLastStage, starterParts, withRealClients } from './own-cluster.mjs';
+import { OWN_CLUSTER_OTHER, OWN_CLUSTER_TYPICAL } from './own-cluster-mistakes.mjs';
 
 const SEXTET = join(PROJECT, 'bin/sextet.js');
 const REFERENCE = [process.execPath, join(PROJECT, 'project/solution/node.mjs')];
@@ -28,6 +30,7 @@ function passes(checks, name, command) {
     const { code, out } = await sextet('project', 'test', '--', ...command);
     const times = [...out.matchAll(/^passed .*\((.+) s\)$/gm)].map(([, seconds]) => seconds);
     expect(code === 0 && times.length === 9, `exit code ${code}:\n${out}`);
+    expectMatch(out, /project test --stage 10 -- /, 'the way to the last stage');
     return times.join(' ');
   });
 }
@@ -158,6 +161,14 @@ const SUITES = {
   broken,
   'among-real': (checks) => among(checks, 'real'),
   'among-valkey': (checks) => among(checks, 'valkey'),
+  'own-cluster': (checks) => passesLastStage(checks).then(() => passesLastStage(checks, 'real')),
+  'own-other-servers': async (checks) => {
+    for (const kind of ['valkey', 'redis8', 'ours']) await passesLastStage(checks, kind);
+  },
+  'own-clients': (checks) => withRealClients(checks, 'real').then(() => starterParts(checks)),
+  'own-other-clients': (checks) => withRealClients(checks, 'valkey').then(() => withRealClients(checks, 'redis8')),
+  'own-mistakes': (checks) => mistakes(checks, OWN_CLUSTER_TYPICAL),
+  'own-other-mistakes': (checks) => mistakes(checks, OWN_CLUSTER_OTHER, 2),
 };
 
 await runSideBySide('project', ['redis-server', 'python3'], SUITES, stopAll);
