@@ -60,7 +60,9 @@ export async function gradeStage(stage: Stage, options: GradingOptions): Promise
   const directory = withFile(tmpdir(), () => mkdtempSync(join(tmpdir(), 'sextet-project-')));
   let keepsFiles = false;
   try {
-    const { ports } = await choosePorts(startAnywhere(Math.random()), MAX_MEMBERS, (range) => claims.take(range));
+    // A low start leaves room for concurrent graders below the ephemeral ports, which any connection can take.
+    const firstPort = startAnywhere(Math.random() / 4);
+    const { ports } = await choosePorts(firstPort, MAX_MEMBERS, (range) => claims.take(range));
     const session = new Session(options, directory, [...ports]);
     const failure = await runAndStop(stage, session);
     if (failure === null) return null;

@@ -45,7 +45,9 @@ async function expectFailure(options, command, stage, explanation) {
   rmSync(failure.directory, { recursive: true });
   if (stage === 9) expectMatch(failure.views.join('\n'), /^B \(sextet\).*FAIL \(according to A/m, 'the views');
   expect(transcript.includes(failure.found), 'the transcript lacks the failure');
-  expectMatch(`${failure.kind}: ${failure.expected} ${failure.found} ${failure.why}`, explanation, 'the explanation');
+  const crashOutput = failure.kind === 'crash' ? JSON.stringify(failure.output) : '';
+  const text = `${failure.kind}: ${failure.expected} ${failure.found} ${failure.why} ${crashOutput}`;
+  expectMatch(text, explanation, 'the explanation');
   return failure;
 }
 
