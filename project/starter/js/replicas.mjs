@@ -33,6 +33,7 @@ export class Replicas {
       this.#acknowledged.set(socket, -1);
       socket.on('close', () => this.#acknowledged.delete(socket));
       for (const [key, value] of data) this.send(['SET', key, value]);
+      this.send(['PING']); // marks the end of the copy
       return ([, option, offset]) => {
         if (option?.toUpperCase() === 'ACK') this.#acknowledged.set(socket, Number(offset));
       };

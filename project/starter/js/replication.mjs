@@ -6,10 +6,13 @@ import { createConnection } from 'node:net';
 import { encodeReply, ProtocolError, parseCommand } from './resp.mjs';
 import { readMessages } from './runtime.mjs';
 
+/** After a snapshot of this size, which `Replicas` sends, the keys follow as SETs up to the first PING. */
+const EMPTY_SNAPSHOT_SIZE = 18;
+
 export class Replication {
   /** The position in the primary's stream, in bytes. */
   offset = 0;
-  /** True once a handshake has succeeded, even if the connection was lost later. */
+  /** True once the primary's whole copy has arrived, even if the connection was lost later. */
   hasSynced = false;
   #isStreaming = false;
   #socket;
@@ -52,7 +55,8 @@ export class Replication {
     if (first === '+FULLRESYNC') this.offset = Number(words[2]);
     if (first.startsWith('$')) {
       console.log(`Replicating port ${this.primary.port}. Any keys in its snapshot are skipped.`);
-      this.#isStreaming = this.hasSynced = true;
+      this.#isStreaming = true;
+      if (Number(first.slice(1)) !== EMPTY_SNAPSHOT_SIZE) this.hasSynced = true;
       this.#acknowledge();
     }
   }
@@ -61,7 +65,8 @@ export class Replication {
   #onCommand(args, size) {
     const name = args[0].toUpperCase();
     if (name === 'REPLCONF') this.#acknowledge();
-    else if (name !== 'PING' && name !== 'SELECT') this.onWrite(args);
+    else if (name === 'PING') this.hasSynced = true;
+    else if (name !== 'SELECT') this.onWrite(args);
     this.offset += size;
   }
 

@@ -37,6 +37,7 @@ class Replicas:
             try:
                 for key, value in data.items():
                     self.send(["SET", key, value])
+                self.send(["PING"])  # marks the end of the copy
                 while True:
                     args = await read_command(reader)
                     if len(args) > 2 and args[1].upper() == "ACK" and args[2].isdecimal():

@@ -14,13 +14,16 @@ from packet import Member
 from resp import ProtocolError, encode_reply, read_command
 from runtime import open_connection, spawn
 
+# After a snapshot of this size, which `Replicas` sends, the keys follow as SETs up to the first PING.
+_EMPTY_SNAPSHOT_SIZE = 18
+
 
 class Replication:
     def __init__(self, primary: Member, my_port: int, on_write: Callable[[list[str]], object]) -> None:
         """`on_write` receives commands such as `["SET", "key", "value"]`."""
         self.primary = primary
         self.offset = 0  # the position in the primary's stream, in bytes
-        self.has_synced = False  # True once a handshake has succeeded, even if the connection was lost later
+        self.has_synced = False  # True once the primary's whole copy has arrived, even if the connection was lost later
         self._my_port = my_port
         self._on_write = on_write
         self._stream: asyncio.StreamWriter | None = None
@@ -45,16 +48,19 @@ class Replication:
             await _read_line(reader)
             writer.write(encode_reply(["PSYNC", "?", "-1"]))
             self.offset = int((await _read_line(reader)).split()[2])
-            await reader.readexactly(int((await _read_line(reader))[1:]))
+            snapshot = await reader.readexactly(int((await _read_line(reader))[1:]))
             print(f"Replicating port {self.primary.port}. Any keys in its snapshot are skipped.")
-            self.has_synced = True
+            if len(snapshot) != _EMPTY_SNAPSHOT_SIZE:
+                self.has_synced = True
             self._stream = writer
             self._acknowledge()
             while True:
                 args = await read_command(reader)
                 if args[0].upper() == "REPLCONF":
                     self._acknowledge()
-                elif args[0].upper() not in ("PING", "SELECT"):
+                elif args[0].upper() == "PING":
+                    self.has_synced = True
+                elif args[0].upper() != "SELECT":
                     self._on_write(list(args))
                 self.offset += len(encode_reply(args))
 

@@ -10,8 +10,11 @@ import type { Member } from './member.js';
 import { type Session, StageFailure } from './session.js';
 import { shorten } from './trace.js';
 
-/** An RDB file without keys. A checksum of zero is not verified. */
-const SNAPSHOT = `REDIS0009\xff${'\0'.repeat(8)}`;
+/**
+ * An RDB file without keys. A checksum of zero is not verified. It has an auxiliary field, as a real server's does,
+ * because the bare 18 bytes tell a replica of stage 10 that a copy follows.
+ */
+const SNAPSHOT = `REDIS0009\xfa\x0aredis-bits\xc0\x40\xff${'\0'.repeat(8)}`;
 const NEWLINE = 0x0a;
 
 export class ReplicationSource {

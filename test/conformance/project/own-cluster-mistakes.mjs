@@ -7,6 +7,7 @@ const [discovery, replicas, runtime] = ['discovery', 'replicas', 'runtime'].map(
 
 export const OWN_CLUSTER_TYPICAL = {
   'a db0 line without keys': discovery('keyCount > 0', 'true', /has a db0 line/),
+  'the table for COMMAND DOCS': commands('COMMAND: {', 'COMMAND: { isVariadic: true,', /COMMAND DOCS got/),
   'WAIT that counts every replica': replicas('offset >= target', 'true', /WAIT .* got 2 instead of 1/),
   'no keys for a new replica': commands('accept(data)', 'accept(new Map())', /before its return.*nil/),
 };

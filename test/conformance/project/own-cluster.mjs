@@ -98,6 +98,15 @@ export function withRealClients(checks, kind) {
 }
 
 export async function starterParts(checks) {
+  for (const [program, file] of [
+    [process.execPath, 'copy-keys.mjs'],
+    ['python3', 'copy_keys.py'],
+  ])
+    await checks.check(`${file}: a replica has synchronized only after the last key`, async () => {
+      const env = { ...process.env, PYTHONPATH: join(PROJECT, 'project/starter/python'), PYTHONDONTWRITEBYTECODE: '1' };
+      const out = await succeed(program, [join(import.meta.dirname, file)], env);
+      expectMatch(out, /^a false\nb false\nsynchronized$/im, 'the output');
+    });
   for (const [language, program] of Object.entries({ js: REFERENCE, python: LONE_PRIMARY }))
     await checks.check(`the ${language} starter serves both clients and a Redis replica, and keeps its keys`, () =>
       withTempDir(async (dir) => {

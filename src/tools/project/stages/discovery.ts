@@ -87,6 +87,13 @@ export async function checkClientSession(session: Session, node: NodeProcess): P
     session.check(row?.slice(3, 6).every((position) => position === 1) || found);
   }
 
+  session.expect(
+    'COMMAND DOCS gets an error, unless you implement it.',
+    'redis-cli sends it before its prompt, and crashes if it gets the table of COMMAND.',
+  );
+  const docs = await query(session, node, 'COMMAND DOCS', connection);
+  session.check(!(Array.isArray(docs) && docs.some(isCommandRow)) || `COMMAND DOCS got ${show(docs)}.`);
+
   session.expect('QUIT gets OK, and the node closes the connection.', 'quit() of ioredis waits for both.');
   await mustReturn(session, node, 'QUIT', 'OK', connection);
   await session.eventually(() => connection.isLost || 'The connection is still open.');

@@ -58,7 +58,7 @@ export async function ownClusterStage(session: Session): Promise<void> {
   await failOver(session, nodes, shard, A);
   session.expect(
     'A has every confirmed write, including those from before its return.',
-    'A new replica drops its keys, so PSYNC must send it all keys of the primary.',
+    'A new replica drops its keys, so PSYNC must send it all keys. A later SET must replace the value there too.',
   );
   await shard.verify();
   await shard.write();
