@@ -46,6 +46,16 @@ export const PARTS = [
     ci: ['-t election.*pauses|keyboard.alone|seed.1.gives|download.limit'],
   }),
 
+  part('project', "the course project's grader, on real servers and on mistakes", js('project/run.mjs'), {
+    ci: ['--only reference,real,ours,starters,mistakes,broken,among-real,own-cluster,own-clients,own-mistakes'],
+    long: [
+      '--only valkey,redis8,other-mistakes,among-valkey',
+      '--only own-other-servers,own-other-clients,own-other-mistakes',
+    ],
+  }),
+  part('relay', 'races in an Express application, and drivers of Postgres and MariaDB', js('relay/run.mjs'), {
+    ci: ['--only races,command', '--only fixes,postgres,mariadb --cases 1'],
+  }),
   part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
     ci: [''],
   }),
@@ -260,13 +270,6 @@ export const PARTS = [
     long: ['--client real', '--client valkey', '--client redis8'],
   }),
   part('cli-official', "the official suite's unit on redis-cli, with the shim", js('cli/official.mjs'), { ci: [''] }),
-  part('project', "the course project's grader, on real servers and on mistakes", js('project/run.mjs'), {
-    ci: ['--only reference,real,ours,starters,mistakes,broken,among-real,own-cluster,own-clients,own-mistakes'],
-    long: [
-      '--only valkey,redis8,other-mistakes,among-valkey',
-      '--only own-other-servers,own-other-clients,own-other-mistakes',
-    ],
-  }),
   part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs')),
   part('drop-in', 'launch scripts and tutorials with only the shims of an installed package', js('drop-in/run.mjs'), {
     ci: ['--only script'],
@@ -278,9 +281,6 @@ export const PARTS = [
   }),
   part('leaks', 'the search for leaks, on published packages before and after their fixes', js('leaks/run.mjs')),
   part('races', '`together` on packages before and after their fixes, and on correct programs', js('races/run.mjs')),
-  part('relay', 'races in an Express application, and drivers of Postgres and MariaDB', js('relay/run.mjs'), {
-    ci: ['--only races,command', '--only fixes,postgres,mariadb --cases 1'],
-  }),
   part('verdicts', 'the verdicts of explore() on broken and fixed programs, also under load', js('verdicts/run.mjs')),
   part('explore-processes', 'exec --explore, and searches that a runner ends', js('explore/processes/run.mjs'), {
     ci: ['--only node'],
