@@ -84,6 +84,7 @@ const WITHOUT_SERVER = [
   'up',
   'down',
   'exec',
+  'race',
   'shims',
   'sim',
   'exercise',

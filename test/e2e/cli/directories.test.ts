@@ -150,6 +150,7 @@ const KINDS = [
 test('the table has every subcommand that can be given a directory', () => {
   const covered = Object.keys(COMMANDS).map((line) => line.split(' ')[0]);
   expect(SUBCOMMANDS.map(({ name }) => name).filter((name) => !covered.includes(name))).toEqual([
+    'race',
     'shims',
     'sim',
     'exercise',
