@@ -53,10 +53,10 @@ export class PlainReads {
   }
 
   private isRedundant(schedule: Schedule, isSmall = this.isSmall): boolean {
-    const amidReads = schedule
+    const readSwitches = schedule
       .flatMap((change) => this.switches.get(change) ?? [])
       .filter(({ queries }) => queries.every((query) => this.isConstant(query)));
-    return amidReads.some(({ isWithin }) => isWithin) || (amidReads.length > 1 && !isSmall);
+    return readSwitches.some(({ isWithin }) => isWithin) || (readSwitches.length > 1 && !isSmall);
   }
 
   /** A query with a random parameter occurs in only one run, which proves nothing. */
