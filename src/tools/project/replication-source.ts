@@ -1,4 +1,4 @@
-/** The client port of a scripted primary. It serves the replication handshake, an empty snapshot and a stream. */
+/** The client port of a scripted primary. It serves the replication handshake, a snapshot and a stream. */
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
@@ -10,12 +10,18 @@ import type { Member } from './member.js';
 import { type Session, StageFailure } from './session.js';
 import { shorten } from './trace.js';
 
-/**
- * An RDB file without keys. A checksum of zero is not verified. It has an auxiliary field, as a real server's does,
- * because the bare 18 bytes tell a replica of stage 10 that a copy follows.
- */
-const SNAPSHOT = `REDIS0009\xfa\x0aredis-bits\xc0\x40\xff${'\0'.repeat(8)}`;
 const NEWLINE = 0x0a;
+
+/**
+ * Returns an RDB file, whose checksum of zero is not verified. It has an auxiliary field, as a real server's does,
+ * because the bare 18 bytes tell a replica of stage 10 that a copy follows. A primary with slots has a key, because
+ * a sextet replica takes an empty primary for one that has lost its data, and refuses the snapshot.
+ */
+function snapshotOf(primary: Member): string {
+  const key = primary.slots.some(Boolean) ? `${primary.pickKey().key}saved` : '';
+  const data = key && `\xfe\x00\x00${String.fromCharCode(key.length)}${key}\x01v`;
+  return `REDIS0009\xfa\x0aredis-bits\xc0\x40${data}\xff${'\0'.repeat(8)}`;
+}
 
 export class ReplicationSource {
   offset = randomInt(1000, 9000);
@@ -105,7 +111,8 @@ export class ReplicationSource {
     else if (this.isLoading) reply('-LOADING Redis is loading the dataset in memory');
     else {
       reply(`\n+FULLRESYNC ${this.primary.id} ${this.offset}`);
-      socket.write(`\n$${SNAPSHOT.length}\r\n${SNAPSHOT}`, 'latin1');
+      const snapshot = snapshotOf(this.primary);
+      socket.write(`\n$${snapshot.length}\r\n${snapshot}`, 'latin1');
       this.stream = socket;
       this.acknowledged = 'nothing';
     }
