@@ -198,4 +198,10 @@ export const FAULTS = [
   ['oom-interrupts-a-script',        'node/scripting/calls.ts',                ' && !hasWritten &&',                                           ' &&',                                      'scripting/refusals'],
   ['script-crosses-slots',           'node/scripting/calls.ts',                'context.slot >= 0 && context.slot !== slot',                   'false',                                    'scripting/refusals'],
   ['script-killed-after-a-write',    'node/scripting/scripting.ts',            'if (running.context.hasWritten) return UNKILLABLE;',           '',                                         'scripting/long'],
+
+  // ── the inputs of decisions ───────────────────────────────────────────────
+  ['vote-of-an-earlier-epoch',       'gossip/failover/candidate.ts',           'epochOfVoter !== epoch',                                       'epochOfVoter > epoch',                     'gossip/failover/candidate'],
+  ['shutdown-awaits-one-replica',    'node/replication/replicas.ts',           'this.states.every(',                                           'this.size === 0 || this.states.some(',     'node/replication/two-replicas'],
+  ['lower-epoch-is-primary',         'tools/up/recovery/data.ts',              'self.configEpoch > own.configEpoch',                           'self.configEpoch < own.configEpoch',       'e2e/cli/recovery-files'],
+  ['error-ends-a-transaction',       'embed/relay/postgres.ts',                "[0] !== 'I'",                                                  "[0] === 'T'",                              'embed/schedule/postgres'],
 ];

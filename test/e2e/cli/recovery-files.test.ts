@@ -88,6 +88,12 @@ test('a truncated AOF is replaced by the longer one of the replica, and kept', a
   expect(notes).toContain('node-1 takes the newer data of its replica node-2');
 });
 
+test('a placed dump that cannot be read stops the start, and no file is renamed', async () => {
+  placeDump('node-1', ONE_KEY_RDB.subarray(0, -2));
+  await expect(recover()).rejects.toThrow(/Cannot load .*dump.rdb/);
+  expect(filesOf('node-1')).toEqual(['appendonlydir', 'dump.rdb']);
+});
+
 test('a truncated AOF stays if the replica has less', async () => {
   write(`node-1/appendonlydir/${INCR}`, `${SET.repeat(11)}*3`);
   await recover();
@@ -231,6 +237,16 @@ describe('the role of a stopped node', () => {
     rmSync(join(dir.path, 'node-1/appendonlydir'), { recursive: true });
     await recover();
     expect(read(`node-1/appendonlydir/${INCR}`)).toBe(SET.repeat(10));
+  });
+
+  test('a standalone primary does not take the data of a server that follows another', async () => {
+    makeStandalone();
+    write('node-2/redis.conf', 'appendonly yes\nreplicaof 127.0.0.1 7009\n');
+    rmSync(join(dir.path, 'node-1/appendonlydir'), { recursive: true });
+    placeDump('node-2');
+    await recover();
+    expect(filesOf('node-1')).toEqual([]);
+    expect(notes).toContain('node-2 is a replica');
   });
 
   test('a standalone primary is replaced if the sentinels monitor another', async () => {

@@ -95,6 +95,12 @@ test('WAIT beside a busy stream ends the batching for a minute', () => {
   writeUntilDelayed();
 });
 
+test('nothing is delayed under durability quorum, where each reply waits for a replica', () => {
+  const { replica, write } = pair('cluster-enabled yes', 'durability quorum');
+  expect(write(400)).toBe(0);
+  expect(replica.run('DBSIZE')).toBe(':1\r\n');
+});
+
 test('large writes are not delayed, because they would fill the socket', () => {
   expect(pair().write(400, ['SET', 'k', 'x'.repeat(20_000)])).toBe(0);
 });

@@ -1,0 +1,81 @@
+/** What `up` concludes from the files of one stopped node, for `decideRecovery`. */
+import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { fingerprintOf } from '../../../src/server/start/last-run.js';
+import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
+import { readFacts } from '../../../src/tools/up/recovery/facts.js';
+import { NodeFiles } from '../../../src/tools/up/recovery/node-files.js';
+
+const SET = '*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n';
+const SLOT_OF_K = 7629;
+const [FIRST, LAST] = ['appendonlydir/1.aof', 'appendonlydir/2.aof'];
+const DUMP = 'REDIS0003\0\x01k\x01v\xff';
+const FILES = {
+  'redis.conf': 'appendonly yes\n',
+  'dump.rdb': DUMP,
+  'appendonlydir/appendonly.aof.manifest': 'file 1.aof seq 1 type i\nfile 2.aof seq 2 type i\n',
+  [FIRST]: SET,
+  [LAST]: SET + SET,
+};
+
+/** Writes the usual files, a record with their fingerprints, and then the changes, each a minute after the last. */
+function factsAfter(record, changes, slots = undefined) {
+  const path = mkdtempSync(join(tmpdir(), 'sextet-facts-'));
+  onTestFinished(() => rmSync(path, { recursive: true }));
+  mkdirSync(join(path, 'node-1/appendonlydir'), { recursive: true });
+  let seconds = 0;
+  const write = (files) => {
+    for (const [name, text] of Object.entries(files)) {
+      seconds += 60;
+      writeFileSync(join(path, 'node-1', name), text, 'latin1');
+      utimesSync(join(path, 'node-1', name), seconds, seconds);
+    }
+  };
+  const open = () => new NodeFiles(new ClusterDirectory(path), { name: 'node-1', port: 7000 });
+  write(FILES);
+  const fingerprints = { aof: fingerprintOf(open().aofFiles), dump: fingerprintOf([open().dumpPath]) };
+  if (record) write({ 'last-run.json': JSON.stringify({ usesAof: true, ...fingerprints, ...record }) });
+  write(changes);
+  return readFacts(open(), slots);
+}
+
+const checkpoint = { id: 'x', offset: 500, file: '2.aof', bytes: SET.length };
+const KILLED = { event: 'start', ids: ['x'], checkpoint, aof: undefined };
+const STOPPED = { event: 'stop', ids: ['x'], checkpoint, hasSaved: true };
+const SAVED = 'requested shutdown\nDB saved on disk\nready to exit\n';
+const NO_AOF = { 'redis.conf': 'appendonly no\n' };
+
+// biome-ignore format: a table
+test.each([
+  ['a kill', KILLED, {}, { hasCrashed: true, aof: { offset: 527, isChanged: false }, dump: { isComplete: false } }],
+  ['a kill and a shortened AOF', KILLED, { [LAST]: '' }, { aof: { offset: 473, isChanged: true } }],
+  ['a kill during a write', KILLED, { [LAST]: `${SET}*3` }, { aof: { offset: 500, damage: 'truncated' } }],
+  ['a cut in an earlier file', KILLED, { [FIRST]: '*3' }, { aof: { offset: -1, damage: 'corrupt' } }],
+  ['a cut in an RDB base', KILLED, { [FIRST]: DUMP.slice(0, -2) }, { aof: { damage: 'corrupt' } }],
+  ['a stop', STOPPED, {}, { hasCrashed: false, aof: { isUntouched: true }, dump: { isComplete: true } }],
+  ['a stop and a longer AOF', STOPPED, { [LAST]: SET.repeat(3) }, { aof: { isChanged: true, isUntouched: false } }],
+  ['a stop and a new dump', STOPPED, { 'dump.rdb': 'REDIS0003\xff' }, { dump: { isComplete: false, isChanged: true } }],
+  ['no run', null, {}, { hasCrashed: false }],
+  ['a logged run', null, { 'node.log': 'Ready\n' }, { hasCrashed: true, dump: { isChanged: false } }],
+  ['a logged error in redis.conf', null, { 'node.log': 'FATAL CONFIG FILE ERROR\n' }, { hasCrashed: false }],
+  ['a logged stop without an AOF', null, { 'node.log': SAVED }, { hasCrashed: false, aof: { isStale: true } }],
+  ['a logged stop and another run', null, { 'node.log': `${SAVED}Ready\n` }, { hasCrashed: true }],
+  ['a restart by 0.3.0', { event: 'start', logStart: SAVED.length }, { 'node.log': SAVED }, { hasCrashed: true }],
+  ['its start without an AOF', { event: 'start', usesAof: false }, {}, { aof: { isStale: true, isUntouched: false } }],
+  ['such a start and CONFIG SET', { event: 'start', usesAof: false }, { [LAST]: SET }, { aof: { isStale: false } }],
+  ['such a start and an older dump', { event: 'start' }, NO_AOF, { aof: { isStale: false } }],
+  ['such a start and a newer dump', { event: 'start' }, { ...NO_AOF, 'dump.rdb': DUMP }, { aof: { isStale: true } }],
+])('the facts after %s', async (_, record, changes, expected) => {
+  expect(await factsAfter(record, changes)).toMatchObject(expected);
+});
+
+test.each([
+  [[SLOT_OF_K - 1, SLOT_OF_K + 1], 1],
+  [[0, SLOT_OF_K], 0],
+])('for a node with the slots %j, a placed dump has %i foreign keys', async (slots, foreignKeys) => {
+  const ranges = slots.map((slot) => ({ from: slot, to: slot }));
+  const { dump } = await factsAfter({ ...STOPPED, dump: null }, {}, ranges);
+  expect(dump.content).toEqual({ keys: 1, foreignKeys, error: null });
+});
