@@ -97,6 +97,6 @@ export function runIntrinsicLatency(terminal: Terminal, seconds: number): number
   const averageUs = ((realMonotonicMs() - startedAt) * 1000) / runs;
   const [us, ns] = [averageUs.toFixed(4), (averageUs * 1000).toFixed(2)];
   terminal.print(`\n${runs} total runs (avg latency: ${us} microseconds / ${ns} nanoseconds per run).`);
-  terminal.print(`Worst run took ${Math.round(longestUs / averageUs)}x longer than the average latency.`);
+  terminal.print(`The longest gap between ${runs} readings of the clock was ${longestUs} microseconds.`);
   return 0;
 }

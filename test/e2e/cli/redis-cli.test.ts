@@ -119,12 +119,12 @@ test('--replica prints a command that arrives together with the snapshot', async
   expect(await redisCli(`-p ${port} --replica`)).toMatchObject({ code: 1, out: '"ping"\n' });
 });
 
-test('--intrinsic-latency ends with the average in the format of redis-cli', async () => {
+test('--intrinsic-latency prints the average in the format of redis-cli', async () => {
   const { out } = await redisCli('--intrinsic-latency 1');
   const [, us, ns] =
     /^\d+ total runs \(avg latency: (\d+\.\d{4}) microseconds \/ (\d+\.\d\d) nanoseconds per run\)\.$/m.exec(out);
   expect(us * 1000).toBeCloseTo(Number(ns), 0);
-  expect(out).toMatch(/\nWorst run took \d+x longer than the average latency\.\n$/);
+  expect(out).toMatch(/\nThe longest gap between \d+ readings of the clock was \d+ microseconds\.\n$/);
 });
 
 test('--latency-dist counts each reply once, and outlasts a lost connection', async () => {
