@@ -25,6 +25,7 @@ function disconnectedAfterTest<T extends new (...args: never[]) => { disconnect(
   return new Proxy(Client, {
     construct(target, args) {
       const client = new target(...(args as never[]));
+      client.on('error', () => {}); // ioredis prints each attempt to reach a node that the example has killed
       onTestFinished(() => client.disconnect());
       return client;
     },
@@ -41,7 +42,8 @@ const Redis = disconnectedAfterTest(RedisClient);
 /** Runs an example with the variables in `scope`. The code gets its own block, so it may redeclare those names. */
 function runExample(code: string, scope: Record<string, unknown>): Promise<void> {
   const js = transformSync(code, { loader: 'ts' }).code;
-  return new AsyncFunction('assert', ...Object.keys(scope), `{\n${js}\n}`)(assert, ...Object.values(scope));
+  const variables = { assert, console: { log: () => {} }, ...scope };
+  return new AsyncFunction(...Object.keys(variables), `{\n${js}\n}`)(...Object.values(variables));
 }
 
 describe.each(['docs/GETTING-STARTED.md', 'docs/IN-TESTS.md', 'docs/SENTINEL.md', 'README.md'])('%s', (path) => {
