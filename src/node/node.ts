@@ -221,7 +221,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.memory.tick(CRON_MS);
     this.compaction.tick(CRON_MS);
     if (this.engine.mayExpire) this.blocking.poll(); // not on a replica or while writes are paused
-    if (this.memory.expiry.enabled) this.keyEvents.replicaExpiry?.expire();
+    if (this.memory.expiry.enabled) this.keyEvents.expireReplicaKeys();
     this.clientEviction.tick();
     this.server.tick();
     this.storage.tick();

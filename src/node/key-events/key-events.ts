@@ -30,8 +30,9 @@ export class KeyEvents implements KeyObserver {
   readonly watchedKeys: WatchedKeys<Client>;
   readonly awaited: AwaitedKeys<Client>;
   private readonly notifications: Notifications;
-  /** The keys with a locally set TTL on a writable replica. Null on any other node. */
+  /** The keys with a locally set TTL on a writable replica. Null on any other node, from its next tick on. */
   replicaExpiry: ReplicaExpiry | null = null;
+  private takesWritesAsReplica = false;
   /** Null while no client uses tracking. */
   private tracker: TrackingObserver | null = null;
 
@@ -55,9 +56,15 @@ export class KeyEvents implements KeyObserver {
   }
 
   onRoleChange(takesWritesAsReplica: boolean): void {
-    if (!takesWritesAsReplica) this.replicaExpiry = null;
-    else this.replicaExpiry ??= new ReplicaExpiry(this.engine, this.warn);
+    this.takesWritesAsReplica = takesWritesAsReplica;
+    if (takesWritesAsReplica) this.replicaExpiry ??= new ReplicaExpiry(this.engine, this.warn);
     this.updateObserver();
+  }
+
+  /** Part of active expiry. As in Valkey, it also frees the keys that a promoted replica has tracked. */
+  expireReplicaKeys(): void {
+    if (!this.takesWritesAsReplica) this.replicaExpiry = null;
+    this.replicaExpiry?.expire();
   }
 
   setTracker(tracker: TrackingObserver | null): void {
@@ -93,7 +100,7 @@ export class KeyEvents implements KeyObserver {
     if (length > MAX_TEXT_BYTES) return; // A key this long cannot be watched or blocked on.
     if (!NON_MODIFYING_EVENTS.has(event)) this.watchedKeys.touched(database, bytes, offset, length);
     if (!this.awaited.isEmpty) this.awaited.onKeyEvent(database, bytes, offset, length, event);
-    if (this.replicaExpiry !== null) this.replicaExpiry.onKeyEvent(database, bytes, offset, length, event);
+    if (this.takesWritesAsReplica) this.replicaExpiry?.onKeyEvent(database, bytes, offset, length, event);
     if (this.notifications.isOn) this.notifications.onKeyEvent(database, bytes, offset, length, event);
     else if (this.watchedKeys.isEmpty && this.tracker === null) this.updateObserver();
     if (fields === undefined || fields.length === 0) return;

@@ -87,6 +87,16 @@ describe('a writable replica', () => {
     expect(field(replica, 'slave_expires_tracked_keys')).toBe('50');
   });
 
+  test('forgets its tracked keys in the first active expiry after a promotion', () => {
+    const { all, replica } = pair('replica-read-only no');
+    replica.run('SET', 'before', 'v', 'EX', '1000');
+    replica.run('REPLICAOF', 'NO', 'ONE');
+    replica.run('SET', 'after', 'v', 'EX', '1000');
+    expect(field(replica, 'slave_expires_tracked_keys')).toBe('1');
+    all.advance(100);
+    expect(field(replica, 'slave_expires_tracked_keys')).toBe('0');
+  });
+
   test('treats an expired key as missing on a write', () => {
     const { all, primary, replica } = pair('replica-read-only no');
     primary.run('DEBUG', 'SET-ACTIVE-EXPIRE', '0');
