@@ -19,38 +19,16 @@ const rowOf = (table: string, title: string): number[][] =>
     .slice(1)
     .map(numbersIn);
 
-function clusterFigures(): string[] {
-  const [warm, first, cpu] = tables['whole-cluster'].slice(1).map((row) => numbersIn(row[3])[0].toFixed(2));
-  return [`reach ${warm} of Valkey's throughput with ${cpu} times its CPU, and ${first} in the first round`];
-}
-
-function warmFigures(): string[] {
-  const [valkey, first, redis8, , redis7] = rowOf('applications', 'Geometric mean').map(([mean]) => mean.toFixed(2));
-  const counted = tables.applications.slice(
-    1,
-    tables.applications.findIndex(([title]) => title === 'Geometric mean'),
-  );
-  const lowest = Math.min(...counted.flatMap((row) => [1, 3, 5].flatMap((i) => numbersIn(row[i]))));
+function speedFigures(): string[] {
+  const [, , [cluster]] = rowOf('whole-cluster', 'Visits per second, warm');
+  const [[mean]] = rowOf('applications', 'Geometric mean');
+  const workloads = tables.applications.findIndex(([title]) => title === 'Geometric mean') - 1;
+  const [[coldMs]] = rowOf('cold', 'The first SET');
   return [
-    `On ${counted.length} application workloads`,
-    `${valkey} times that of Valkey 9.1`,
-    `In the first round of each workload, the mean is ${first} of Valkey's`,
-    `${redis7} times that of Redis 7.0 and ${redis8} times that of Redis 8.8`,
-    `reaches ${lowest.toFixed(2)} of the real server's throughput`,
-  ];
-}
-
-function coldFigures(): string[] {
-  const suites = tables.suites.slice(1).map(([, uncached, , real]) => numbersIn(uncached)[0] / numbersIn(real)[0]);
-  const [, [ours], [real]] = rowOf('cold', 'CPU for the first 10,000');
-  const [[first], [firstCached], , [mock]] = rowOf('cold', 'The first SET');
-  const [[uncached], [cached]] = rowOf('cold', '`startCluster');
-  return [
-    `${Math.min(...suites).toFixed(1)} to ${Math.max(...suites).toFixed(1)} times as long as with Redis`,
-    `${(ours / real).toFixed(1)} times Redis' CPU`,
-    `after ${first} ms (ioredis-mock: ${mock} ms)`,
-    `six nodes start in ${uncached} ms`,
-    `a code cache makes these ${firstCached} and ${cached} ms`,
+    `from ${/Node.js \d+/.exec(tables.method[1][1])}`,
+    `reaches ${cluster.toFixed(2)} of Valkey's throughput`,
+    `a mean of ${mean.toFixed(2)} times Valkey's throughput, on ${workloads} workloads`,
+    `in a CI job takes ${coldMs} ms`,
   ];
 }
 
@@ -96,7 +74,7 @@ test('the chart puts half and twice the throughput equally far from 1', () => {
   expect(svg).toContain('a &lt;b>');
 });
 
-const PHRASES = [...clusterFigures(), ...warmFigures(), ...coldFigures(), ...memoryFigures()];
+const PHRASES = [...speedFigures(), ...memoryFigures()];
 
 test.each(PHRASES)('the README says "%s"', (phrase) => {
   expect(readme.includes(phrase)).toBe(true);
