@@ -97,12 +97,7 @@ function excerptOf(output) {
   return excerpt.map((line) => `    ${line.slice(0, 200)}`).join('\n');
 }
 
-async function runPart({ name, commands }, { cwd, logDirectory, print, limitSeconds, lanes = 1, passes }) {
-  const earlier = passes?.find(name);
-  if (earlier) {
-    print(`ok     ${name.padEnd(25)} ${earlier} passed, 0 failed in an earlier run on these files`);
-    return { passed: earlier, failed: 0, reports: [] };
-  }
+async function runPart({ name, commands }, { cwd, logDirectory, print, limitSeconds, lanes }) {
   const logPath = join(logDirectory, `${name}.txt`);
   const logFd = openSync(logPath, 'w');
   const startedAt = Date.now();
@@ -119,7 +114,6 @@ async function runPart({ name, commands }, { cwd, logDirectory, print, limitSeco
     if (failed > 0) result.reports.push(`${name}: ${problem}: ${command}\n${excerptOf(output)}`.trimEnd());
   }
   closeSync(logFd);
-  passes?.record(name, result.reports.length === 0 ? result.passed : 0);
   const seconds = Math.round((Date.now() - startedAt) / 1000);
   const verdict = result.failed > 0 ? 'FAILED' : result.passed > 0 ? 'ok    ' : 'skip  ';
   print(`${verdict} ${name.padEnd(25)} ${result.passed} passed, ${result.failed} failed in ${seconds} s`);
@@ -127,22 +121,25 @@ async function runPart({ name, commands }, { cwd, logDirectory, print, limitSeco
 }
 
 /**
- * Prints a line per part and then the failures. `limitSeconds` applies to each command.
+ * Prints a line per part and then the failures. `limitSeconds` applies to each command. Parts that run alone come last.
  * @param {{ name: string, commands: string[] }[]} parts
  * @param {{ cwd: string, logDirectory: string, print(line: string): void, limitSeconds: number, lanes?: number,
- *   passes?: ReturnType<import('./passed-parts.mjs').openPassedParts> }} options
+ *   runsAlone?(part: object): boolean }} options
  * @returns {Promise<{ passed: number, failed: number }>}
  */
 export async function runParts(parts, options) {
   mkdirSync(options.logDirectory, { recursive: true });
   const results = [];
-  const waiting = [...parts];
-  const runLane = async () => {
-    while (waiting.length > 0 && !isStopping) results.push(await runPart(waiting.shift(), options));
+  const alone = parts.filter((part) => options.runsAlone?.(part));
+  const together = parts.filter((part) => !alone.includes(part));
+  const runLane = async (waiting, lanes) => {
+    while (waiting.length > 0 && !isStopping) results.push(await runPart(waiting.shift(), { ...options, lanes }));
   };
-  await Promise.all(Array.from({ length: options.lanes ?? 1 }, runLane));
+  const { lanes = 1 } = options;
+  await Promise.all(Array.from({ length: lanes }, () => runLane(together, lanes)));
+  await runLane(alone, 1);
   for (const report of results.flatMap(({ reports }) => reports)) options.print(`\n${report}`);
-  const notRun = waiting.map(({ name }) => name);
+  const notRun = [...together, ...alone].map(({ name }) => name);
   if (notRun.length > 0) options.print(`\nNot run: ${notRun.join(', ')}`);
   const sum = (field) => results.reduce((total, result) => total + result[field], 0);
   return { passed: sum('passed'), failed: sum('failed') + notRun.length };

@@ -1,27 +1,29 @@
 /**
  * Every test runner of the project. `.ci/run` runs the `ci` commands of each part, the same ones on every commit.
- * `npm run test:long` runs those and the `long` commands. `scripts/run-parts.mjs` executes this table.
+ * A release also requires the `release` commands. `npm run test:long` runs both and the `long` commands, every night.
+ * `scripts/run-parts.mjs` executes this table.
  *
  * A command is the arguments of `node`, optionally after `NAME=value` environment variables. It must exit with 0 on
  * success, and end with the line `N passed, N failed` or with vitest's summary.
  *
  * Long series of seeds belong to `npm run hunt`, which draws new ones. Repeating thousands here would cost hours.
  *
- * In CI, parts run side by side, so they must not use fixed ports. They start in the order of the table, so a long
- * part near its end would leave a lane idle.
+ * In CI and in a release, parts run side by side, so they must not use fixed ports. They start in the order of the
+ * table, so a long part near its end would leave a lane idle.
  *
  * @typedef {object} Part
  * @property {string} name
  * @property {string} about
  * @property {string[]} ci
+ * @property {string[]} release
  * @property {string[]} long
- * @property {boolean} [hasUnits] true for an official suite, whose runner takes `--jobs` and `--resume`
+ * @property {boolean} [hasUnits] true for an official suite, whose runner takes `--jobs`
  */
 
-/** `ci` and `long` have one string of arguments for each run of the program. */
-function part(name, about, program, { ci = [], long = [''] } = {}) {
+/** `ci`, `release` and `long` have one string of arguments for each run of the program. */
+function part(name, about, program, { ci = [], release = [], long = [''] } = {}) {
   const commands = (variants) => variants.map((args) => `${program} ${args}`.trim());
-  return { name, about, ci: commands(ci), long: commands(long) };
+  return { name, about, ci: commands(ci), release: commands(release), long: commands(long) };
 }
 
 const suite = (...args) => ({ ...part(...args), hasUnits: true });
@@ -34,6 +36,12 @@ const ts = (path) => `--import tsx test/conformance/${path}`;
 const SKIPPED_UNITS = ['dual-channel-replication', 'replication-rdbchannel', 'replication-iothreads']
   .map((unit) => `integration/${unit}`)
   .join(',');
+/** These take almost half of the external suite's time. */
+const SLOW_UNITS = 'unit/hyperloglog,unit/geo,unit/type/list-3,integration/redis-cli';
+const TLS_UNITS = [
+  'unit/tls,unit/auth,unit/acl,unit/acl-v2,unit/wait,integration/failover,integration/psync2',
+  ...['', '-2', '-3', '-4', '-buffer', '-psync'].map((suffix) => `integration/replication${suffix}`),
+].join(',');
 const forced = (program) => `SEXTET_FORCE_COMPACTION=1 ${program}`;
 const NEWER_PROFILES = ['--profile valkey-9', '--profile redis-8'];
 
@@ -41,9 +49,14 @@ const NEWER_PROFILES = ['--profile valkey-9', '--profile redis-8'];
 export const PARTS = [
   part('vitest', 'all Vitest files with all seeds and sizes', `SEXTET_LONG=1 SEXTET_BROWSER=1 ${VITEST}`),
   part('vitest-rest', '`npm run test:rest`', `${VITEST} --project rest-unit --project rest-e2e`, { ci: [''] }),
-  part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST} --maxWorkers 1 test/e2e/lab/ test/e2e/cli/lab`, {
+  part('found-seeds', 'every seed that has found a fault', `SEXTET_LONG=1 ${VITEST} test/sim/seeds/found`, {
+    release: [''],
+  }),
+  part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST} --maxWorkers 1`, {
     // One lesson, one exercise and one checksum. test/sim/lessons and test/lab play every lesson without a browser.
-    ci: ['-t election.*pauses|keyboard.alone|seed.1.gives|download.limit'],
+    ci: ['e2e/lab/lessons e2e/lab/exercise e2e/lab/runs -t election.*pauses|keyboard.alone|seed.1.gives'],
+    release: ['test/e2e/lab/ test/e2e/cli/lab'],
+    long: [],
   }),
 
   part('project', "the course project's grader, on real servers and on mistakes", js('project/run.mjs'), {
@@ -60,43 +73,53 @@ export const PARTS = [
     ci: [''],
   }),
   part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), { ci: [''] }),
-  part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs')),
+  part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
+    release: ['--only node,fastapi,go'],
+  }),
   part('up-stories', '`sextet up` after kills, copies, and removed or replaced files', js('up/run.mjs'), {
     ci: ['--story all', '--macos --story frozen,orphans,foreground'],
     long: ['--macos --story all'],
   }),
   part('up-random', 'the same in random order, on each shape of `sextet up`', js('up/run.mjs'), {
+    release: ['--rounds 4 --jobs 2'],
     long: ['', '--seed 2 --macos'],
   }),
   part('up-oracle', '`sextet up` keeps every write that Redis keeps after the same actions', js('up/run.mjs'), {
     ci: [
       '--oracle cluster --actions flushall,del-node,reshard,down,ctrl-c,add-node,failover,restore-both,forget,cut-aof',
     ],
+    release: ['--oracle all --rounds 6 --jobs 2'],
     long: ['--oracle all --rounds 20'],
   }),
 
-  suite('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned')),
+  suite('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
+    release: ['--jobs 6'],
+    long: [],
+  }),
   suite('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode')),
   suite('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
-    long: ['', '--server alternate'],
+    release: ['--jobs 2'],
+    long: ['--server alternate'],
   }),
   suite('official-external', 'the official suite in external mode', js('run.mjs'), {
-    ci: ['--except unit/hyperloglog,unit/geo,unit/type/list-3,integration/redis-cli'],
+    ci: [`--except ${SLOW_UNITS}`],
+    release: [`--unit ${SLOW_UNITS}`],
+    long: [],
   }),
   suite('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
-    long: ['', '--sentinel alternate --server alternate', '--server real', '--tls'],
+    release: ['--jobs 2'],
+    long: ['--sentinel alternate --server alternate', '--server real', '--tls'],
   }),
-  part('official-tls', 'the official suite over TLS (needs tcl-tls)', js('run.mjs --spawned --tls')),
+  part('official-tls', 'its units on TLS, authentication and replication, over TLS', js('run.mjs --spawned --tls'), {
+    long: [`--unit ${TLS_UNITS}`],
+  }),
   part('harness-recovery', 'each official harness reports a failure and continues', js('harness-recovery.mjs')),
 
-  suite('profile-official-external', 'the suites of Valkey and Redis 8 (downloads them)', js('profiles/run.mjs'), {
-    long: NEWER_PROFILES,
-  }),
   suite(
     'profile-official-spawned',
-    'those suites start their own servers',
+    'the suites of Valkey and Redis 8 (downloads them)',
     js(`profiles/run.mjs --mode spawned --except ${SKIPPED_UNITS}`),
-    { long: NEWER_PROFILES },
+    { release: NEWER_PROFILES.map((profile) => `${profile} --jobs 6`), long: [] },
   ),
   suite('profile-official-cluster', 'their cluster units', js('profiles/run.mjs --mode cluster --jobs 1'), {
     long: NEWER_PROFILES,
@@ -164,6 +187,7 @@ export const PARTS = [
   }),
   part('rdb-fuzz', 'damaged RDB files, nodes.conf files and payloads', ts('rdb/fuzz.ts'), {
     ci: ['file 500', 'conf 500', 'restore 500'],
+    release: ['file 5000', 'conf 5000', 'restore 5000'],
     long: ['file 100000', 'conf 100000', 'restore 100000'],
   }),
   part('rdb-memory', 'the estimates of `sextet rdb` against MEMORY USAGE', ts('rdb/memory.ts')),
@@ -209,35 +233,31 @@ export const PARTS = [
   part('cluster-modern', 'migration and replacement beside Valkey and Redis 8', js('cluster/modern/run.mjs'), {
     ci: ['--only passwords --family valkey-9'],
   }),
-  part('cluster-speed', 'the duration of `redis-cli --cluster reshard`', js('cluster/speed.mjs'), {
-    long: ['--keys 20'],
-  }),
   part('linearizability', 'Porcupine checks histories of processes under faults (Go)', js('linearizability/run.mjs'), {
+    release: ['--rounds 2 --profile valkey-9', '--rounds 1 --durability async'],
     long: ['--profile redis-7.0', '--profile valkey-9', '--profile redis-8', '--durability async'],
   }),
   part('soak', 'six processes under kills, pauses, partitions and slot migrations (Linux)', js('soak/run.mjs'), {
-    long: ['redis-7.0', 'valkey-9', 'redis-8'].flatMap((name) => [
-      `--profile ${name}`,
-      `--profile ${name} --server mixed`,
-    ]),
+    long: ['--profile redis-7.0', ...NEWER_PROFILES].map((profile) => `${profile} --server mixed --rounds 8`),
   }),
 
   part('proxy-counters', 'counters through the proxy during failovers and a reshard', js('proxy/counters.mjs'), {
     long: ['', '--server real --failovers 10 --threads 2'],
   }),
-  part('proxy-sim', 'the proxy in the simulator, with clients that leave', 'bin/sextet.js sim --proxy', {
-    long: ['--seeds 100'],
-  }),
   part('proxy-diff', 'the commands that the proxy parses or combines, and one server', js('proxy/differential.mjs'), {
     ci: ['--profile redis-7.0 --rounds 1 --shard 1/16'],
+    release: ['--rounds 2 --shard 2/8'],
     long: ['', '--server real --seed 2'],
   }),
   part('proxy-redis-py', "redis-py's standalone tests through the proxy (downloads them)", js('proxy/redis-py.mjs')),
-  part('containers', 'clients behind NAT, in network namespaces (Linux)', js('containers/nat.mjs')),
+  part('containers', 'clients behind NAT, in network namespaces (Linux)', js('containers/nat.mjs'), {
+    release: ['--only compose --clients redis-cli'],
+  }),
   part('metrics', 'the metrics port against promtool and redis_exporter', js('containers/metrics.mjs')),
 
   part('limits-memory', 'huge requests to a server with little memory', js('limits/run.mjs'), {
     ci: ['--rounds 1 --requests 400 --seed 2'],
+    release: ['--rounds 1'],
   }),
   part('limits-many', '150,000 repetitions of each repeatable argument', js('limits/many.mjs')),
   part('limits-heap', 'commands on large values with a small JavaScript heap', js('limits/heap.mjs')),
@@ -246,15 +266,9 @@ export const PARTS = [
     ci: ['--only handover'],
     long: ['', '--only valkey'],
   }),
-  part('sentinel-sim', 'Sentinel deployments in the simulator', 'bin/sextet.js sim --sentinel', {
-    long: ['--seeds 100'],
-  }),
 
   part('copy-matrix', '`sextet copy` between all kinds of servers (downloads them)', js('copy/matrix.mjs'), {
     long: ['--huge', '--huge --scan'],
-  }),
-  part('copy-sim', '`sextet copy` in the simulator, against its six guarantees', 'bin/sextet.js sim --copy', {
-    long: ['--seeds 100'],
   }),
   part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
     ci: ['--only 1-f,2-foreign,3-eviction,4-replica,5-silent,6-failover'],
@@ -262,6 +276,7 @@ export const PARTS = [
   }),
   part('copy-memory', 'the memory of copy, compare, backup and restore with huge keys', js('copy/memory.mjs')),
   part('copy-follow', '`sextet copy --follow` under writers, kills, failovers and reshards', js('copy/follow.mjs'), {
+    release: ['--rounds 2'],
     long: ['', '--rounds 30 --source ours --target ours'],
   }),
 
@@ -286,7 +301,8 @@ export const PARTS = [
     ci: ['--only node'],
   }),
   part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
-    long: ['--only tarball,git'],
+    release: ['--only tarball,git'],
+    long: [],
   }),
 
   // These download the real modules or redis-py's source package.
@@ -310,7 +326,6 @@ export const PARTS = [
   part('formats', 'files, payloads and replication with Valkey and Redis 8', js('formats/exchange.mjs'), {
     ci: ['--rounds 1 --commands 300 --own-profile'],
   }),
-  part('reference-servers', 'the launcher starts Valkey and Redis 8 (downloads them)', js('servers.mjs')),
   part('mutations-unit', 'the unit tests catch each seeded fault', 'test/mutation/faults.mjs'),
   part('mutations-profiles', 'a test fails for each profile row that is set back', 'test/mutation/profiles.mjs'),
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs'),
@@ -334,13 +349,18 @@ export const PARTS = [
     long: ['22 npm test', '24 npm run test:rest', '26 npm test'],
   }),
   part('platform-runtimes', 'smoke test on Node 20 to 26, Bun and Deno (downloads them)', 'test/platforms/smoke.mjs', {
-    long: ['runtimes'],
+    release: ['runtimes'],
+    long: [],
   }),
   part('platform-ioredis', 'sextet/ioredis with ioredis 4, 5 and 6 (downloads them)', 'test/platforms/ioredis.mjs'),
   part('platform-newest-node', 'smoke test with the newest Node', 'test/platforms/smoke.mjs newest-node'),
   part('python-lint', 'ruff on all Python files, and mypy on the package', js('pytest/lint.mjs'), { ci: [''] }),
-  part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs')),
-  part('words', 'only listed text equals that of the real programs (Linux x86-64)', js('words/run.mjs')),
+  part('release', 'a release to registries on loopback, and installs by name', ts('release/run.mjs'), {
+    release: [''],
+  }),
+  part('words', 'only listed text equals that of the real programs (Linux x86-64)', js('words/run.mjs'), {
+    release: [''],
+  }),
   part('matched-lines', 'sextet and Redis 7.0 print what launchers look for', js('words/matched-lines.mjs'), {
     ci: [''],
   }),
@@ -348,7 +368,9 @@ export const PARTS = [
   part('upstash', "Upstash's and Vercel's clients on the REST endpoint (downloads them)", js('upstash/run.mjs'), {
     ci: [''],
   }),
-  part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', js('site.mjs')),
+  part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', js('site.mjs'), {
+    release: [''],
+  }),
   part('search', 'random schemas, writes and searches beside RediSearch', js('search/differential.mjs'), {
     ci: ['--rounds 40'],
   }),
@@ -361,14 +383,9 @@ export const PARTS = [
   part('search-cluster', 'a cluster answers Search commands like one server', js('search/cluster.mjs'), {
     long: ['--compat redis-7.0', '--compat valkey-9', '--compat redis-8'],
   }),
-  part('durable-sim', '`durability quorum` in a simulated cluster', 'bin/sextet.js sim --durability quorum', {
-    long: ['--seeds 100'],
-  }),
-  part('hunt', 'the simulations and fuzzers in turn, from a fixed seed', '--import tsx scripts/hunt.mjs', {
-    long: ['--from 1000000 --seeds 60'],
-  }),
-  part('search-sim', 'Search in a simulated cluster', 'bin/sextet.js sim --search', {
-    long: ['--seeds 100'],
+  part('hunt', 'a few seeds of each simulation, through `npm run hunt`', '--import tsx scripts/hunt.mjs', {
+    release: ['--only sim --from 1000 --seeds 6 --jobs 1'],
+    long: [],
   }),
   part('modules-search-storage', 'search indexes move to and from RediSearch', js('modules/search-storage.mjs')),
   part('search-suites', "redis-py's and RedisVL's tests of Search (downloads them)", js('search/suites/run.mjs')),

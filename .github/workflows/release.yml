@@ -42,10 +42,26 @@ jobs:
             exit 1
           fi
 
-  # `npm run test:long` takes longer than the six hours that GitHub allows a job, so it has jobs of its own.
+  # The second half of `npm run test:release`. The job `build` runs the first.
   suites:
     needs: check
-    uses: ./.github/workflows/suites.yml
+    runs-on: ubuntu-latest
+    container:
+      image: node:20-bookworm
+      options: --init
+    timeout-minutes: 300
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/tools
+      - run: npm ci
+      - run: npm run release:suites
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: suites-${{ github.run_attempt }}
+          path: build/parts
 
   build:
     needs: check
@@ -68,8 +84,8 @@ jobs:
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: fuzzer-output-${{ github.run_attempt }}
-          path: build/hunt
+          name: gate-${{ github.run_attempt }}
+          path: build/parts
 
   npm:
     needs: [suites, build]

@@ -1,11 +1,10 @@
-# Runs `npm run test:long`, with a job for each group of parts.
+# Runs `npm run test:long` every night, with a job for each group of parts. It blocks no release.
 name: suites
 
 on:
   schedule:
     - cron: '47 2 * * *'
   workflow_dispatch:
-  workflow_call:
 
 permissions:
   contents: read

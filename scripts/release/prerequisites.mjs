@@ -6,9 +6,9 @@ import { pathOf } from '../apt.mjs';
 import { ROOT } from './run.mjs';
 
 const PROBE_LIMIT_MS = 30_000;
-/** The steps that compare sextet with real servers. */
-const COMPARISONS = ['suites', 'hunt'];
-const PYTHON_STEPS = ['suites', 'hunt', 'wheel and sdist', 'pypi'];
+/** The steps that compare sextet with real servers. `suites` needs the same as `tests`, and never runs alone. */
+const COMPARISONS = ['tests', 'hunt'];
+const PYTHON_STEPS = ['tests', 'hunt', 'wheel and sdist', 'pypi'];
 
 /** Returns '' if the program is missing or fails. */
 function outputOf(program, args, input = '') {
@@ -33,13 +33,13 @@ const PLATFORMS = [
   },
   {
     name: 'Debian 12',
-    steps: ['suites'],
+    steps: ['tests'],
     remedy: "The suites come from Debian's source packages.",
     isMet: () => process.platform === 'linux' && pathOf('apt-get') !== null,
   },
   {
     name: 'Linux on x86-64',
-    steps: ['hunt'],
+    steps: COMPARISONS,
     remedy: 'The real modules that the fuzzers load are built for it.',
     isMet: () => process.platform === 'linux' && process.arch === 'x64',
   },
@@ -54,7 +54,7 @@ const TOOLS = [
   },
   program('npm', ['install'], 'Install Node.js from https://nodejs.org.'),
   program('git', ['install']),
-  program('tar', ['suites', 'site']),
+  program('tar', ['tests', 'site']),
   {
     // The minimum of the tools in requirements.txt. macOS comes with 3.9.
     name: 'Python 3.10 or later as python3',
@@ -75,29 +75,31 @@ const TOOLS = [
     isMet: () => outputOf(process.env.SEXTET_REDIS_SERVER || 'redis-server', ['--version']).includes('v=7.0.15 '),
   },
   program('redis-cli', COMPARISONS, install('redis-tools')),
-  program('redis-benchmark', ['suites'], install('redis-tools')),
+  program('redis-benchmark', ['tests'], install('redis-tools')),
   program('micromamba', COMPARISONS, 'Install it as https://mamba.readthedocs.io describes.'),
-  program('tclsh', ['suites'], install('tcl')),
+  program('tclsh', ['tests'], install('tcl')),
   {
     name: "Tcl's TLS package",
-    steps: ['suites'],
+    steps: ['tests'],
     remedy: install('tcl-tls'),
     isMet: () => outputOf('tclsh', [], 'puts [package require tls]\n') !== '',
   },
-  program('openssl', ['suites']),
-  program('chromium', ['suites']),
-  program('go', ['suites'], install('golang-go')),
-  program('pgrep', ['suites'], install('procps')),
-  program('dpkg-source', ['suites'], install('dpkg-dev')),
+  program('openssl', ['tests']),
+  program('chromium', ['tests']),
+  program('go', ['tests'], install('golang-go')),
+  program('psql', ['tests'], install('postgresql')),
+  program('mariadb', ['tests'], install('mariadb-server-core mariadb-client-core')),
+  program('pgrep', ['tests'], install('procps')),
+  program('dpkg-source', ['tests'], install('dpkg-dev')),
   {
     name: "Debian's archive keys",
-    steps: ['suites'],
+    steps: ['tests'],
     remedy: install('debian-archive-keyring'),
     isMet: () => existsSync('/usr/share/keyrings/debian-archive-keyring.gpg'),
   },
   {
     name: 'the source package of Redis 7.0.15',
-    steps: ['suites'],
+    steps: ['tests'],
     remedy: 'Add a deb-src entry to the sources of apt, and run "sudo apt-get update".',
     // For root, the runner adds the entry.
     isMet: () =>

@@ -1,17 +1,17 @@
 /**
- * `npm run release`: checks the tools and the tree, runs the tests, `npm run test:long` and the hunt, and builds the
- * tarball, the wheel, the sdist and the site into build/release. It uploads nothing without --upload.
+ * `npm run release`: checks the tools and the tree, runs both halves of `npm run test:release`, and builds the tarball,
+ * the wheel, the sdist and the site into build/release. It uploads nothing without --upload.
  *
  *   --check            only checks that a release with the other options can start
  *   --jobs N           units of the official suites in parallel; see `npm run test:long -- --help`
- *   --minutes N        the length of the hunt. Default: 30
- *   --skip STEPS       leaves out some of tests, suites, hunt and site, separated by commas. For rehearsals.
- *                      `suites` is `npm run test:long`. Without the tests, it is left out too
+ *   --minutes N        also runs `npm run hunt` for this long
+ *   --skip STEPS       leaves out some of tests, suites and site, separated by commas. For rehearsals. `tests` is
+ *                      `.ci/run`. `suites` is `npm run release:suites`, which is left out together with the tests
  *   --upload npm,pypi  uploads to one or both. A complete build of the same commit is used again
  *   --registry URL     the npm registry. Default: that of npm's configuration
  *   --index URL        the upload address of the Python index. Default: PyPI, or that of twine's configuration
  *
- * A build without tests, suites or hunt is uploaded only to a --registry and an --index on this machine.
+ * A build without tests or suites is uploaded only to a --registry and an --index on this machine.
  */
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,12 +22,11 @@ import { newestChange, outdatedFiles, problemWith, readIdentity } from './identi
 import { findMissing } from './prerequisites.mjs';
 import { checkClean, checkJobs, git, ReleaseError, ROOT, run } from './run.mjs';
 
-const DEFAULT_MINUTES = '30';
-const CHECKS = ['tests', 'suites', 'hunt'];
+const CHECKS = ['tests', 'suites'];
 const ADDRESS_OPTIONS = { npm: 'registry', pypi: 'index' };
 const LOOPBACK = ['127.0.0.1', 'localhost', '[::1]'];
 const ALTERNATIVES = `To release from any machine, start the workflow: gh workflow run release.yml -f publish=true
-To rehearse without Linux and the real servers: npm run release -- --skip suites,hunt
+To rehearse without Linux and the real servers: npm run release -- --skip tests
 docs/RELEASING.md describes both.`;
 
 function readOptions() {
@@ -47,9 +46,9 @@ function readOptions() {
     if (items.some((item) => !known.includes(item))) exitWithUsageError(`--${name} takes some of ${known.join(', ')}`);
     return items;
   };
-  const [skipped, targets] = [list('skip', [...CHECKS, 'site']), list('upload', Object.keys(ADDRESS_OPTIONS))];
+  const [skipped, targets] = [list('skip', [...CHECKS, 'hunt', 'site']), list('upload', Object.keys(ADDRESS_OPTIONS))];
   if (skipped.includes('tests') && !skipped.includes('suites')) skipped.push('suites');
-  if (!/^[1-9]\d{0,4}$/.test(values.minutes ?? DEFAULT_MINUTES))
+  if (values.minutes !== undefined && !/^[1-9]\d{0,4}$/.test(values.minutes))
     exitWithUsageError('--minutes must be a whole number from 1 to 99999');
   if (values.minutes !== undefined && skipped.includes('hunt')) exitWithUsageError('--minutes needs the hunt');
   checkJobs(values.jobs);
@@ -61,9 +60,9 @@ function readOptions() {
       exitWithUsageError(`--${name} must be an HTTP or HTTPS URL`);
     const isLocal = address !== undefined && LOOPBACK.includes(new URL(address).hostname);
     if (targets.includes(target) && !isLocal && skipped.some((step) => CHECKS.includes(step)))
-      exitWithUsageError(`Without tests, suites or hunt, --upload ${target} needs a --${name} on this machine`);
+      exitWithUsageError(`Without tests or suites, --upload ${target} needs a --${name} on this machine`);
   }
-  return { ...values, skipped, targets };
+  return { ...values, skipped: skipped.filter((step) => step !== 'hunt'), targets };
 }
 
 /** Returns the commit. */
@@ -89,18 +88,16 @@ function checkTree(identity, targets) {
   return commit;
 }
 
-function stepsOf({ jobs, minutes = DEFAULT_MINUTES }) {
+function stepsOf({ jobs, minutes }) {
   return {
     // The options keep `ignore-scripts` in an .npmrc and NODE_ENV=production from changing what is built.
     install: () => {
       run('npm', ['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund']);
       run('npm', ['run', 'prepare']);
     },
-    tests: () => {
-      for (const script of ['types', 'lint', 'test', 'test:rest']) run('npm', ['run', script]);
-    },
-    suites: () => run(process.execPath, ['scripts/run-parts.mjs', ...(jobs ? ['--jobs', jobs] : [])]),
-    hunt: () => run('npm', ['run', 'hunt', '--', '--minutes', minutes]),
+    tests: () => run('bash', ['.ci/run']),
+    suites: () => run(process.execPath, ['scripts/run-parts.mjs', '--release', ...(jobs ? ['--jobs', jobs] : [])]),
+    ...(minutes && { hunt: () => run('npm', ['run', 'hunt', '--', '--minutes', minutes]) }),
     tarball: build.buildTarball,
     'wheel and sdist': build.buildPythonPackages,
     site: build.buildSite,
@@ -108,7 +105,7 @@ function stepsOf({ jobs, minutes = DEFAULT_MINUTES }) {
 }
 
 function buildAll(identity, commit, options) {
-  const { skipped, minutes = DEFAULT_MINUTES } = options;
+  const { skipped, minutes = '0' } = options;
   // Files that an earlier build has left must not be packed.
   for (const dir of [build.OUT, join(ROOT, 'dist'), join(ROOT, 'lib')]) rmSync(dir, { recursive: true, force: true });
   mkdirSync(build.OUT, { recursive: true });

@@ -7,7 +7,6 @@
  *    --times n      runs each unit n times
  *    --stall ms     suspends the servers at random for up to this long, as a busy machine does; disables retries
  *    --time         records the duration of each unit in durations.json
- *    --resume       remembers each pass, and does not repeat it (passes.mjs)
  *
  * Each job is a worker with its own number and ports, so any runners can run at the same time.
  */
@@ -17,7 +16,6 @@ import { Missing } from '../../scripts/apt.mjs';
 import { printSummary } from '../support/checks.mjs';
 import { PORT_RANGES, reserve } from '../support/ports.mjs';
 import { runWithRetries, unitOf } from './baseline.mjs';
-import { openPasses } from './passes.mjs';
 import { stallServers } from './stalls.mjs';
 
 const DURATIONS = join(import.meta.dirname, 'durations.json');
@@ -33,7 +31,6 @@ export const queueOptions = (jobs) => ({
   limit: { type: 'string' },
   stall: { type: 'string' },
   time: { type: 'boolean', default: false },
-  resume: { type: 'boolean', default: false },
 });
 
 const readDurations = () => JSON.parse(readFileSync(DURATIONS, 'utf8'));
@@ -74,10 +71,8 @@ export async function reserveWorker() {
 
 function checkSelection(units, tested, options) {
   if (!/^[1-9]\d*$/.test(options.jobs)) throw new Missing('--jobs must be a whole number above 0');
-  if (!options.resume) return;
-  if (options.times !== '1' || options.update || options.time || options.command)
-    throw new Missing('--resume cannot be combined with --times, --update, --time or --command');
-  const absent = [...tested].filter((unit) => !units.includes(unit));
+  const omitted = options.except?.split(',') ?? [];
+  const absent = [...tested].filter((unit) => !units.includes(unit) && !omitted.includes(unit));
   if (absent.length > 0 && !options.unit)
     throw new Missing(`these units are on the baseline, but would not run: ${absent.join(', ')}`);
 }
@@ -110,29 +105,21 @@ export async function runUnits({ suite, units, options, lists, prepare, onResult
   if (options.stall) stallServers(Number(options.stall));
   const retries = options.stall ? [] : lists.retries;
   const results = new Map(units.map((unit) => [unit, []]));
-  const report = (result, when) => {
-    const { unit, passed, problems } = result;
+  const report = (result) => {
+    const { unit, passed, problems, seconds } = result;
     results.get(unit).push(result);
     const first = problems.length > 0 ? `\n    first: ${problems[0].key}` : '';
-    console.error(`${unit}: ${passed.length} passed, ${problems.length} failed in ${when}${first}`);
+    console.error(`${unit}: ${passed.length} passed, ${problems.length} failed in ${Math.round(seconds)} s${first}`);
     onResult(result);
   };
-  const passes = options.resume ? openPasses(options, lists) : null;
-  const waiting = [];
-  for (const unit of Array.from({ length: Number(options.times) }, () => selected).flat()) {
-    const earlier = passes?.find(unit);
-    if (earlier) report(earlier, 'an earlier run');
-    else waiting.push(unit);
-  }
+  const waiting = Array.from({ length: Number(options.times) }, () => selected).flat();
   const work = async () => {
     const run = await prepare(await reserveWorker());
     for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift()) {
       const limitMs = Number(options.limit ?? limitSecondsOf(unit, durations)) * 1000;
       const result = await runWithRetries({ ...lists, retries }, () => attempt(run, unit, limitMs));
-      const { problems, seconds, retried } = result;
-      if (problems.length === 0) passes?.add(result);
-      if (options.time) recordDuration(suite, unit, seconds / (retried.length + 1));
-      report(result, `${Math.round(seconds)} s`);
+      if (options.time) recordDuration(suite, unit, result.seconds / (result.retried.length + 1));
+      report(result);
     }
   };
   await Promise.all(Array.from({ length: Math.min(Number(options.jobs), waiting.length) }, work));

@@ -103,7 +103,7 @@ describe('a release is refused before it builds', () => {
     ['if its tag is elsewhere', afterTag, [], 'v7.0.0 names another commit'],
     ['without a name to upload', unchanged, LOCAL, 'has no name on npm'],
     ['to publish without the suites', unchanged, ['--skip', 'suites', '--upload', 'npm'], 'needs a --registry'],
-    ['to publish without a hunt', unchanged, ['--skip', 'hunt', '--upload', 'pypi'], 'needs a --index on this machine'],
+    ['to publish without the tests', unchanged, ['--skip', 'tests', '--upload', 'pypi'], 'needs a --index on this'],
     ['with too many jobs', unchanged, ['--jobs', '13'], 'from 1 to 12'],
     ['with an unused address', unchanged, LOCAL.slice(2), '--registry needs --upload npm'],
   ])('%s', (_, change, options, message) => {

@@ -27,21 +27,22 @@ const COUNTS = {
   'Redis 7.0, `runtest-cluster`, half of the nodes real': alone('passing-runtest-cluster-alternate'),
   'Redis 7.0, `runtest-sentinel`': alone('sentinel/passing'),
   'Valkey 9, spawned': compared('profiles/valkey-9/passing-spawned'),
-  'Valkey 9, external': compared('profiles/valkey-9/passing-external'),
   'Valkey 9, `unit/cluster`': compared('profiles/valkey-9/passing-cluster'),
   'Valkey 9, `runtest-sentinel`': alone('profiles/valkey-9/passing-sentinel'),
   'Redis 8, spawned': compared('profiles/redis-8/passing-spawned'),
-  'Redis 8, external': compared('profiles/redis-8/passing-external'),
   'Redis 8, `unit/cluster`': compared('profiles/redis-8/passing-cluster'),
   'Redis 8, `runtest-cluster`': alone('profiles/redis-8/passing-runtest-cluster'),
   'Redis 8, `runtest-sentinel`': alone('profiles/redis-8/passing-sentinel'),
 };
 
-test('CONFORMANCE.md has the counts of each suite, and the part that runs it', () => {
+test('CONFORMANCE.md has the counts of each suite, the part that runs it, and whether a release requires it', () => {
   const rows = page.match(/^\| (Redis|Valkey) .*/gm).map((line) => line.slice(2, -2).split(' | '));
   expect(Object.fromEntries(rows.map(([suite, ours, real]) => [suite, [ours, real]]))).toEqual(COUNTS);
   const parts = PARTS.filter(({ hasUnits }) => hasUnits).map(({ name }) => `\`${name}\``);
-  expect(new Set(rows.map((cells) => cells.at(-1)))).toEqual(new Set(parts));
+  expect(new Set(rows.map((cells) => cells[3]))).toEqual(new Set(parts));
+  const required = PARTS.filter(({ hasUnits, release }) => hasUnits && release.length > 0);
+  const marked = rows.filter((cells) => cells[4] === 'each release').map((cells) => cells[3].slice(1, -1));
+  expect(new Set(marked)).toEqual(new Set(required.map(({ name }) => name)));
 });
 
 test('CONFORMANCE.md counts the tests of redis-cli, the patches and the retries', () => {

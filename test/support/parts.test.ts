@@ -65,7 +65,7 @@ describe('the test suite runner', () => {
 });
 
 describe('the PARTS table of test suites', () => {
-  const commands = PARTS.flatMap(({ long, ci }) => [...long, ...ci]);
+  const commands = PARTS.flatMap(({ long, release, ci }) => [...long, ...release, ...ci]);
   const programs = new Set(commands.map((command) => /\S+\.(m?js|ts)/.exec(command)![0]));
 
   test('refers only to programs that exist', () => {
@@ -98,7 +98,7 @@ test('test/exhaustive.txt names existing files', () => {
   expect(listed.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
 });
 
-test('each Vitest file runs in exactly one step of CI, and each one that needs a browser also gets it', () => {
+test('each Vitest file runs in exactly one step of CI, and each one that needs a browser gets it in a release', () => {
   const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
   const projects = `${scripts.test} ${scripts['test:rest']}`.match(/--project \S+/g).flatMap((text) => text.split(' '));
   const args = ['node_modules/vitest/vitest.mjs', 'list', '--filesOnly', ...projects];
@@ -109,7 +109,7 @@ test('each Vitest file runs in exactly one step of CI, and each one that needs a
     .filter((path) => /\.(test|spec)\.\w+$/.test(path) && !path.startsWith('test/conformance/'));
   expect(selected.sort()).toEqual(files.sort());
 
-  const filters = PARTS.find(({ name }) => name === 'browser').ci[0].split(' ');
+  const filters = PARTS.find(({ name }) => name === 'browser').release[0].split(' ');
   const inBrowser = files.filter((path) => /^import .*(inBrowser|browserPath)/m.test(readFileSync(join(ROOT, path))));
   expect(inBrowser.filter((path) => !filters.some((filter) => path.startsWith(filter)))).toEqual([]);
 });

@@ -3,18 +3,16 @@
  * baselines in the profile's directory. ../baseline.mjs describes the lists. ../unit-queue.mjs has more options.
  *
  *    --profile valkey-9|redis-8
- *    --mode external     one running server per unit (default)
- *    --mode spawned      the suite starts its own servers; without unit/cluster
+ *    --mode spawned      all units but unit/cluster (default)
  *    --mode cluster      the units in unit/cluster
  *    --unit a,b          only these units             --except a,b         all units but these
  *    --update            adds new names to the list   --server real|ours
  *    --failures          prints each failure          --json file          also writes the results to a file
  */
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Missing } from '../../../scripts/apt.mjs';
-import { startServer, stopAll } from '../../support/launcher.mjs';
 import { countNames, describeProblems, grown, readList, readReasons, reasonFor, writeList } from '../baseline.mjs';
 import { endRuns, finish } from '../harness.mjs';
 import { printFailures, printTable } from '../table.mjs';
@@ -23,16 +21,14 @@ import { runUnit } from '../unit.mjs';
 import { getSuite, makeWorkDir, SUITES, unitsIn } from './suites.mjs';
 
 const DIRECTORIES = {
-  external: ['unit', 'unit/type'],
   spawned: ['unit', 'unit/type', 'integration'],
   cluster: ['unit/cluster'],
 };
-const CONFIG = { 'enable-protected-configs': 'yes', 'enable-debug-command': 'yes', 'enable-module-command': 'yes' };
 
 const { values: options } = parseArgs({
   options: {
     profile: { type: 'string', default: 'valkey-9' },
-    mode: { type: 'string', default: 'external' },
+    mode: { type: 'string', default: 'spawned' },
     unit: { type: 'string' },
     except: { type: 'string' },
     server: { type: 'string', default: 'ours' },
@@ -45,29 +41,9 @@ const { values: options } = parseArgs({
 const isOurs = options.server === 'ours';
 const listPath = (name) => join(import.meta.dirname, options.profile, `${name}.txt`);
 
-async function runOne(unit, limitMs, { workDir, server: program }, worker, skips) {
-  const run = (port) =>
-    runUnit({
-      workDir,
-      unit,
-      port,
-      worker,
-      limitMs,
-      skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
-    });
-  if (options.mode !== 'external') return { unit, ...(await run(0)) };
-  const dir = join(workDir, 'server');
-  rmSync(dir, { recursive: true, force: true });
-  mkdirSync(dir);
-  const config = { ...CONFIG, logfile: join(dir, 'log.txt'), loglevel: 'notice' };
-  const server = await startServer({ dir, config, command: [program, '{conf}'] });
-  try {
-    const result = await run(server.port);
-    if (server.hasExited()) result.ending = `the server ended: ${server.logTail()}\n${result.ending}`;
-    return { unit, ...result };
-  } finally {
-    await server.stop();
-  }
+async function runOne(unit, limitMs, { workDir }, worker, skips) {
+  const skip = skips.filter((entry) => entry.unit === unit).map(({ name }) => name);
+  return { unit, ...(await runUnit({ workDir, unit, port: 0, worker, limitMs, skip })) };
 }
 
 function selectUnits(known) {
@@ -91,7 +67,7 @@ function appliesToServer(reason) {
 
 async function main() {
   if (!Object.hasOwn(SUITES, options.profile)) throw new Missing('--profile must be valkey-9 or redis-8');
-  if (!Object.hasOwn(DIRECTORIES, options.mode)) throw new Missing('--mode must be external, spawned or cluster');
+  if (!Object.hasOwn(DIRECTORIES, options.mode)) throw new Missing('--mode must be spawned or cluster');
   const tests = getSuite(options.profile);
   const path = listPath(`${isOurs ? 'passing' : 'real'}-${options.mode}`);
   const reference = readList(listPath(`real-${options.mode}`));
@@ -129,6 +105,6 @@ async function main() {
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, () => {
     endRuns();
-    void stopAll().then(() => process.exit(130));
+    process.exit(130);
   });
-await finish(main, stopAll);
+await finish(main);

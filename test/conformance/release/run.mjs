@@ -47,7 +47,7 @@ function withRelease(checks, target, use) {
       const address = target === 'npm' ? `--registry ${registry}` : `--index ${index}`;
       // With these settings, a plain `npm ci` installs no tools and builds nothing.
       const owner = { ...variables, npm_config_ignore_scripts: 'true', NODE_ENV: 'production' };
-      const release = (flags) => shell(copy, `npm run -s release -- --skip tests,hunt,site ${flags}`, owner);
+      const release = (flags) => shell(copy, `npm run -s release -- --skip tests,site ${flags}`, owner);
       const isListed = async () =>
         (await fetch(target === 'npm' ? registry + NPM_NAME : `${index}simple/${PYPI_NAME}/`)).ok;
       await checks.check('the release builds three packages with their checksums, and uploads nothing', async () => {
@@ -149,7 +149,7 @@ async function installFromIndex(checks, { dir, index, read }) {
 
 async function releaseSite(checks, dir) {
   const copy = await prepareCopy(dir);
-  await shell(copy, 'npm run -s release -- --skip tests,hunt');
+  await shell(copy, 'npm run -s release -- --skip tests');
   await checkSite(checks, copy);
 }
 

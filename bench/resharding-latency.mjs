@@ -1,5 +1,5 @@
 /**
- * Compares the speed of slot migration with Redis: `node test/conformance/cluster/speed.mjs [--slots 300] [--keys 0]`.
+ * Compares the speed of slot migration with Redis: `node bench/resharding-latency.mjs [--slots 300] [--keys 0]`.
  *
  *   redis-cli --cluster reshard   A ──300 slots──▶ B, and back       alternating between sextet and Redis
  *   a PING loop on A, the source                                     measures the latency that clients see
@@ -10,15 +10,15 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { median } from '../../../bench/numbers.mjs';
-import { Checks } from '../../support/checks.mjs';
-import { callOnce, Client } from '../../support/client.mjs';
-import { startCluster } from '../../support/cluster.mjs';
-import { stopAll } from '../../support/launcher.mjs';
-import { cpuTicks } from '../../support/process-stats.mjs';
-import { wholeNumber } from '../slice.mjs';
-import { manageOk, addressOf } from './managed.mjs';
-import { withTempDir } from './nodes.mjs';
+import { median } from './numbers.mjs';
+import { Checks } from '../test/support/checks.mjs';
+import { callOnce, Client } from '../test/support/client.mjs';
+import { startCluster } from '../test/support/cluster.mjs';
+import { stopAll } from '../test/support/launcher.mjs';
+import { cpuTicks } from '../test/support/process-stats.mjs';
+import { wholeNumber } from '../test/conformance/slice.mjs';
+import { manageOk, addressOf } from '../test/conformance/cluster/managed.mjs';
+import { withTempDir } from '../test/conformance/cluster/nodes.mjs';
 
 const { values: options } = parseArgs({
   options: {

@@ -1,0 +1,85 @@
+/** `npm run test:long`, with the real queue and a runner whose units only record that they ran. */
+import { spawnSync } from 'node:child_process';
+import { appendFileSync, cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { PROJECT } from './programs.mjs';
+
+const QUEUE = ['unit-queue.mjs', 'baseline.mjs', 'stalls.mjs', 'durations.json'];
+const RUNNER = `
+import { appendFileSync } from 'node:fs';
+import { parseArgs } from 'node:util';
+import { readList } from './test/conformance/baseline.mjs';
+import { queueOptions, runUnits, summarize } from './test/conformance/unit-queue.mjs';
+import { skipRun } from './test/support/checks.mjs';
+const { values: options } = parseArgs({ options: { ...queueOptions(1), mode: { type: 'string' } } });
+const run = (unit) => {
+  const name = options.mode + unit;
+  appendFileSync('ran.txt', name + ' ');
+  const event = process.env[name];
+  if (event === 'throws') throw new Error('no server');
+  if (event === 'skips') skipRun('needs root');
+  return { unit, passed: event === 'fails' ? [] : ['a', 'b'], failed: [], seconds: 0 };
+};
+const lists = { baseline: readList('passing.txt'), retries: [] };
+summarize(await runUnits({ suite: '', units: ['1', '2'], options, lists, prepare: () => run }));`;
+
+function project() {
+  const cwd = mkdtempSync(join(tmpdir(), 'sextet-suites-'));
+  onTestFinished(() => rmSync(cwd, { recursive: true }));
+  for (const path of ['scripts', 'test/support', ...QUEUE.map((name) => `test/conformance/${name}`)])
+    cpSync(join(PROJECT, path), join(cwd, path), { recursive: true });
+  const append = (path: string, text: string) => {
+    mkdirSync(dirname(join(cwd, path)), { recursive: true });
+    appendFileSync(join(cwd, path), text);
+  };
+  const command = (mode) => [`run.mjs --mode ${mode}`];
+  const parts = [
+    { name: 'official-x', hasUnits: true, ci: [], release: command('x --jobs 6'), long: [] },
+    { name: 'profile-official-y', hasUnits: true, ci: [], release: [], long: command('y') },
+    { name: 'z', ci: command('z'), release: [], long: command('z') },
+    { name: 'sized', ci: command('small'), release: command('medium'), long: command('large') },
+  ];
+  append('test/parts.mjs', `export const PARTS = ${JSON.stringify(parts)};`);
+  append('run.mjs', RUNNER);
+  append('passing.txt', '1 :: a\n2 :: a\n');
+  const run = (events = {}, ...args: string[]) => {
+    writeFileSync(join(cwd, 'ran.txt'), '');
+    const options = { cwd, env: { ...process.env, ...events } };
+    const { status, stdout } = spawnSync(process.execPath, ['scripts/run-parts.mjs', ...args], options);
+    return { status, output: `${stdout}`, ran: readFileSync(join(cwd, 'ran.txt'), 'utf8').trim() };
+  };
+  return { append, run };
+}
+
+test('the run continues after a failure, and lists all failures', () => {
+  const { status, ran, output } = project().run({ x1: 'throws', y2: 'fails' }, '--except', 'sized', '--jobs', '1');
+  expect({ status, ran }).toEqual({ status: 1, ran: 'x1 x2 y1 y2 z1 z2' });
+  expect(output).toMatch(/\nofficial-x: .*1 :: Error: no server\n.*\nprofile-official-y: .*2 :: a\n/s);
+});
+
+test('each tier runs its own commands, also if they have just passed', () => {
+  const { run } = project();
+  expect(run({}, 'sized').ran).toBe('small1 small2 medium1 medium2 large1 large2');
+  expect(run({}, 'sized', '--ci').ran).toBe('small1 small2');
+  expect(run({}, '--ci', '--release')).toMatchObject({ status: 2, ran: '' });
+});
+
+test('a release runs its official suites last, and says how to repeat a part that has failed', () => {
+  const output = expect.stringContaining('npm run test:long -- --release NAME');
+  const result = project().run({ medium1: 'fails' }, '--release', '--jobs', '1');
+  expect(result).toEqual({ status: 1, output, ran: 'medium1 medium2 x1 x2' });
+});
+
+test('a run whose only part lacks a privilege is skipped, and does not fail its job of the workflow', () => {
+  const { run } = project();
+  const output = expect.stringMatching(/z: SKIPPED: needs root\n.*\n0 passed, 0 failed\n$/s);
+  expect(run({ z1: 'skips' }, 'z')).toMatchObject({ status: 0, output });
+});
+
+test('a suite fails if it would leave out a unit of its baseline', () => {
+  const { append, run } = project();
+  append('passing.txt', '3 :: a\n');
+  expect(run({}, 'official-x')).toMatchObject({ status: 1, output: expect.stringContaining('would not run: 3') });
+});
