@@ -231,6 +231,23 @@ describe('the role of a stopped node', () => {
     expect(notes).toContain('has 1 key outside the slots of node-1');
   });
 
+  test("a primary does not take the data of another primary's replica", async () => {
+    const other = 'c'.repeat(40);
+    const view = read('node-2/nodes.conf').replace(`slave ${IDS[0]}`, `slave ${other}`);
+    write('node-2/nodes.conf', `${other} 127.0.0.1:7003@17003 master - 0 0 2 connected\n${view}`);
+    rmSync(join(dir.path, 'node-1/appendonlydir'), { recursive: true });
+    await recover();
+    expect(filesOf('node-1')).toEqual([]);
+  });
+
+  test('under quorum durability, a primary does not load a placed dump', async () => {
+    dir.prepare(dir.describe()!, [['durability', 'quorum']]);
+    placeDump('node-1');
+    await recover();
+    expect(notes).toContain('because the cluster has quorum durability');
+    expect(read(`node-1/appendonlydir/${INCR}`)).toBe(SET.repeat(10));
+  });
+
   test('a standalone primary takes the data of the server that follows it', async () => {
     makeStandalone();
     write('node-2/redis.conf', 'appendonly yes\nreplicaof 127.0.0.1 7001\n');

@@ -79,6 +79,12 @@ test('the digest of the parameters depends on their values, not on the names', (
   expect([renamed === first, changed === first]).toEqual([true, false]);
 });
 
+test('each fetch from a suspended portal counts its own rows', () => {
+  const { postgres, receive } = connect();
+  receive('Da', 'Db', 's', 'Dc', 'Dd', 's');
+  expect(postgres.result).toBe('2 rows');
+});
+
 test('only data rows are returned, also if they arrive byte by byte', () => {
   const { postgres } = connect();
   const rows = [...encode(['Tn', 'Da', 'CSELECT 1\0', 'ZI'])].flatMap((byte) => postgres.rowsIn(Buffer.of(byte)));

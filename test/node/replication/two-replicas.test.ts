@@ -93,6 +93,16 @@ describe.each([1, 2])('while replica %i of two lags', (number) => {
     expect(current.text('GET', 'k')).toBe('later');
   });
 
+  test("a replica's link cannot write keys, also after another replica has left", () => {
+    const { all, primary } = shard();
+    const third = primary.connect();
+    third.run('SYNC');
+    primary.node.drop([...primary.node.replication.replicas.clients][number - 1]);
+    all.advance(5);
+    third.run('SET', 'k', 'from a replica');
+    expect(primary.text('GET', 'k')).toBe('last');
+  });
+
   test('the backlog keeps what it still needs', () => {
     const { all, primary, lagging } = shard('repl-backlog-size 16kb');
     const { link } = [...primary.node.replication.replicas.clients][number - 1];
