@@ -46,6 +46,7 @@ function readOptions() {
     if (items.some((item) => !known.includes(item))) exitWithUsageError(`--${name} takes some of ${known.join(', ')}`);
     return items;
   };
+  // Scripts for earlier versions pass `--skip hunt`, which is now the default.
   const [skipped, targets] = [list('skip', [...CHECKS, 'hunt', 'site']), list('upload', Object.keys(ADDRESS_OPTIONS))];
   if (skipped.includes('tests') && !skipped.includes('suites')) skipped.push('suites');
   if (values.minutes !== undefined && !/^[1-9]\d{0,4}$/.test(values.minutes))
@@ -95,7 +96,7 @@ function stepsOf({ jobs, minutes }) {
       run('npm', ['ci', '--include=dev', '--ignore-scripts', '--no-audit', '--no-fund']);
       run('npm', ['run', 'prepare']);
     },
-    tests: () => run('bash', ['.ci/run']),
+    tests: () => run('bash', ['.ci/run'], { env: { ...process.env, SEXTET_SKIP_INSTALL: '1' } }),
     suites: () => run(process.execPath, ['scripts/run-parts.mjs', '--release', ...(jobs ? ['--jobs', jobs] : [])]),
     ...(minutes && { hunt: () => run('npm', ['run', 'hunt', '--', '--minutes', minutes]) }),
     tarball: build.buildTarball,
@@ -150,7 +151,8 @@ function canReuseBuild(commit, { skipped, minutes }) {
   if (earlier?.commit !== commit || !earlier.skipped.every((step) => skipped.includes(step))) return false;
   if (minutes !== undefined && Number(minutes) > Number(earlier.minutes)) {
     const advice = `Leave out --minutes, or run "npm run release -- --minutes ${minutes}" first.`;
-    throw new ReleaseError(`the files in build/release had a hunt with --minutes ${earlier.minutes}. ${advice}`);
+    const hunt = earlier.minutes === '0' ? 'no hunt' : `a hunt with --minutes ${earlier.minutes}`;
+    throw new ReleaseError(`the files in build/release had ${hunt}. ${advice}`);
   }
   // A new build would delete the owner's files, and upload others than those that the owner has inspected.
   const changed = build.changedFiles();
