@@ -30,6 +30,11 @@ jobs:
           persist-credentials: false
       - uses: ./.github/actions/tools
       - run: bash .ci/run ${{ matrix.half }}
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${{ matrix.half }}-${{ github.run_attempt }}
+          path: build/parts
 
   test:
     runs-on: ${{ matrix.os }}

@@ -160,7 +160,7 @@ async function runInstances() {
   let [passed, failed] = [0, 0];
   for (const server of ['ours', 'alternate']) {
     const args = [join(HERE, 'instances.mjs'), '--server', server];
-    for (const name of ['update', 'time', 'resume']) if (options[name]) args.push(`--${name}`);
+    for (const name of ['update', 'time']) if (options[name]) args.push(`--${name}`);
     for (const name of ['unit', 'jobs', 'shard', 'limit', 'times', 'stall'])
       if (options[name]) args.push(`--${name}`, options[name]);
     const result = await runChild(args, INSTANCES_LIMIT_MS);
