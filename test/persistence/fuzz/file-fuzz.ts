@@ -22,7 +22,12 @@ const PIECES = [64, 1000, 1 << 20];
 /** Kept small because every slot of each database is iterated. */
 const DATABASES = 4;
 /** Errors that the loader reports but the inspector does not. */
-const LOADER_ONLY_ERRORS = ['cannot be loaded', 'Error: the snapshot uses a database', 'module data'];
+const LOADER_ONLY_ERRORS = [
+  'cannot be loaded',
+  'Error: the snapshot uses a database',
+  'module data',
+  'a newer version',
+];
 
 /** Inspect only every nth round, because creating the inspector's arena is slower than everything else. */
 const INSPECTED_EACH = 8;
