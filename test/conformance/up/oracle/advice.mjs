@@ -30,6 +30,12 @@ const ADVICE = {
     const { ours, redis } = pair;
     const name = args.find((arg) => ours.ports.has(arg));
     expect(!ours.members.has(name), `up advises to remove ${name}, which is a member`);
+    // After a kill, the node loads a snapshot from its time as a member. The command then gives further advice.
+    if (Number(await ours.call(name, 'DBSIZE')) > 0) {
+      const refusal = await type(pair, 'remove-node', ...args).catch(String);
+      expectMatch(refusal, new RegExp(`send FLUSHALL to port ${ours.ports.get(name)} `), `${name} has keys`);
+      await ours.call(name, 'FLUSHALL');
+    }
     await type(pair, 'remove-node', ...args);
     expect(!existsSync(join(ours.dir, name)), `${name} still has its directory`);
     ours.ports.delete(name);

@@ -84,9 +84,27 @@ export class Pair {
   async up() {
     const [output] = await this.both((side) => (side === this.ours ? side.sextet('up', '--detach') : side.up()));
     await this.compare(output);
+    if (this.redis.isCluster) await this.dropMovedSlots();
     for (const act of this.afterStart.splice(0)) await this.both(act);
     await followAdvice(this, output);
     await this.compare(output);
+  }
+
+  /**
+   * A snapshot can have keys of slots that have moved since. Redis marks those as importing, and redis-cli then refuses
+   * to reshard. Its `fix` would choose an owner, on a tie by the order of the node IDs, which differ between the sides.
+   */
+  async dropMovedSlots() {
+    const views = await Promise.all(this.primaries.map(({ name }) => this.redis.call(name, 'CLUSTER', 'NODES')));
+    for (const [i, { name }] of this.primaries.entries())
+      for (const [, slot] of views[i].matchAll(/\[(\d+)-<-/g)) {
+        if (views.join().includes(`[${slot}->-`)) continue;
+        await this.both(async (side) => {
+          for (const key of await side.call(name, 'CLUSTER', 'GETKEYSINSLOT', slot, this.keys.length))
+            await side.ask(name, [['ASKING'], ['DEL', key]]);
+          await side.call(name, 'CLUSTER', 'SETSLOT', slot, 'STABLE');
+        });
+      }
   }
 
   readable(side, keys = this.keys) {
