@@ -155,6 +155,7 @@ function loadData(node: Node, host: RealHost, log: Log, onLoaded: () => void): v
   node.start(() => {
     tempFiles.clean();
     recordRun(node, host.files);
+    if (node.engine.size > 0) node.memory.expiryCycle.runAtStartup();
     delayTopTier(node);
     for (const line of readyLines(config)) log.log('notice', line);
     warnIfOpen(config, node.access.requiresAuth, log);

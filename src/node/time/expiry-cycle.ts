@@ -20,6 +20,8 @@ const EAGER_SLICE_MS = 1;
 /** The fraction of each tick that active expiry may use. Each step of `active-expire-effort` increases the fraction. */
 const SHARE = 0.25;
 const SHARE_PER_EFFORT = 0.02;
+/** A number of steps limits the first cycle, because compiling its code can use up a whole slice. */
+const STARTUP_STEPS = 64;
 
 export class ExpiryCycle {
   /** Returns true while periodic tasks must not run, for example while a script is suspended. */
@@ -44,6 +46,19 @@ export class ExpiryCycle {
     return SHARE + SHARE_PER_EFFORT * (this.expiry.effort - 1);
   }
 
+  /** Redis runs its first cycle as it begins to serve clients, so they do not count what has expired in its AOF. */
+  runAtStartup(): void {
+    let steps = 0;
+    this.expire(() => ++steps > STARTUP_STEPS);
+  }
+
+  private expire(shouldStop: () => boolean): boolean {
+    const before = this.totalExpired();
+    const isDone = this.expiry.run(shouldStop);
+    this.expiredKeys += this.totalExpired() - before;
+    return isDone;
+  }
+
   tick(periodMs: number): void {
     this.leftMs = periodMs * this.share;
     if (this.pausedAt === null) this.slice();
@@ -56,9 +71,7 @@ export class ExpiryCycle {
     this.pausedAt = null;
     if (this.isPaused()) return;
     const until = since + Math.min(this.leftMs, Math.max(this.isEager ? EAGER_SLICE_MS : SLICE_MS, owedMs));
-    const before = this.totalExpired();
-    const isDone = expiry.run(() => host.monotonicMs() > until);
-    this.expiredKeys += this.totalExpired() - before;
+    const isDone = this.expire(() => host.monotonicMs() > until);
     const now = host.monotonicMs();
     this.spent(now - since);
     this.leftMs -= now - since;
