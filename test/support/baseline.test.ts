@@ -163,7 +163,8 @@ describe('the checked-in lists', () => {
   });
 
   test('each entry in retry.txt matches a test in a baseline', () => {
-    const keys = ['passing-spawned', 'passing-runtest-cluster'].flatMap((name) => [...readList(path(name)).keys()]);
+    const names = ['passing-spawned', 'passing-runtest-cluster', 'profiles/redis-8/passing-spawned'];
+    const keys = names.flatMap((name) => [...readList(path(name)).keys()]);
     const entries = readReasons(path('retry')).filter(({ name }) => !name.startsWith('exception: '));
     expect(entries.filter((entry) => !keys.some((key) => reasonFor([entry], key) !== undefined))).toEqual([]);
   });
