@@ -30,7 +30,7 @@ export class KeyEvents implements KeyObserver {
   readonly watchedKeys: WatchedKeys<Client>;
   readonly awaited: AwaitedKeys<Client>;
   private readonly notifications: Notifications;
-  /** The keys with a locally set TTL on a writable replica. Null on any other node, from its next tick on. */
+  /** The keys with a locally set TTL on a writable replica. On any other node, active expiry resets it to null. */
   replicaExpiry: ReplicaExpiry | null = null;
   private takesWritesAsReplica = false;
   /** Null while no client uses tracking. */
