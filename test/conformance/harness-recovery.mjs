@@ -47,7 +47,7 @@ async function checkFailure({ first, second = '' }, { workDir, worker, port }) {
 
 async function workDirOf(profile, { number }) {
   if (profile === 'redis-7.0') return makeWorkDir(getSuite(), number);
-  return (await profiles.makeWorkDir(profile, profiles.getSuite(profile), number, false)).workDir;
+  return await profiles.makeWorkDir(profile, profiles.getSuite(profile), number, false);
 }
 
 async function main() {

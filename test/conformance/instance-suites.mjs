@@ -52,7 +52,7 @@ export async function makeInstancesDir({ profile, server }, tests, { number, bas
       rmSync(join(workDir, 'tests', name));
       cpSync(join(tests, name), join(workDir, 'tests', name), { recursive: true });
     }
-  } else ({ workDir } = await newer.makeWorkDir(profile, tests, number, server === 'ours'));
+  } else workDir = await newer.makeWorkDir(profile, tests, number, server === 'ours');
   const harness = join(workDir, 'tests/instances.tcl');
   replaceOnce(harness, '_base_port 30000', `_base_port ${basePort}`);
   replaceOnce(harness, 'sentinel_base_port 20000', `sentinel_base_port ${basePort + portCount / 2}`);

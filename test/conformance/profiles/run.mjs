@@ -41,7 +41,7 @@ const { values: options } = parseArgs({
 const isOurs = options.server === 'ours';
 const listPath = (name) => join(import.meta.dirname, options.profile, `${name}.txt`);
 
-async function runOne(unit, limitMs, { workDir }, worker, skips) {
+async function runOne(unit, limitMs, workDir, worker, skips) {
   const skip = skips.filter((entry) => entry.unit === unit).map(({ name }) => name);
   return { unit, ...(await runUnit({ workDir, unit, port: 0, worker, limitMs, skip })) };
 }

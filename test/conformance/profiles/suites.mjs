@@ -100,7 +100,7 @@ export function unitsIn(tests, directories) {
 
 /**
  * Recreates a work directory. Its `src` has the real tools, and as the server either the real one or a script that
- * starts a copy of the build with the profile. Returns the directory and the path of the server.
+ * starts a copy of the build with the profile. Returns the directory.
  */
 export async function makeWorkDir(profile, tests, number, isOurs) {
   const suite = SUITES[profile];
@@ -118,7 +118,7 @@ export async function makeWorkDir(profile, tests, number, isOurs) {
   const server = join(workDir, 'src', `${suite.name}-server`);
   if (!isOurs) {
     symlinkSync(real, server);
-    return { workDir, server };
+    return workDir;
   }
   const program = `'${process.execPath}' '${join(workDir, 'product/bin/sextet-server.js')}'`;
   // The option must follow the file, must not become the value of a last option that a test left without one, and must
@@ -131,5 +131,5 @@ export async function makeWorkDir(profile, tests, number, isOurs) {
     `exec ${program} "$file" --compat ${profile} "$@"`,
   ];
   writeFileSync(server, `${script.join('\n')}\n`, { mode: 0o755 });
-  return { workDir, server };
+  return workDir;
 }
