@@ -20,7 +20,8 @@ const EAGER_SLICE_MS = 1;
 /** The fraction of each tick that active expiry may use. Each step of `active-expire-effort` increases the fraction. */
 const SHARE = 0.25;
 const SHARE_PER_EFFORT = 0.02;
-/** A number of steps limits the first cycle, because compiling its code can use up a whole slice. */
+/** The first cycle has as much time as in Redis, and a minimum of steps, because compiling its code can use that up. */
+const STARTUP_MS = 25;
 const STARTUP_STEPS = 64;
 
 export class ExpiryCycle {
@@ -46,10 +47,11 @@ export class ExpiryCycle {
     return SHARE + SHARE_PER_EFFORT * (this.expiry.effort - 1);
   }
 
-  /** Redis runs its first cycle as it begins to serve clients, so they do not count what has expired in its AOF. */
+  /** Redis runs its first cycle as it begins to serve clients, so they do not count a few expired keys of an AOF. */
   runAtStartup(): void {
+    const until = this.host.monotonicMs() + STARTUP_MS;
     let steps = 0;
-    this.expire(() => ++steps > STARTUP_STEPS);
+    this.expire(() => ++steps > STARTUP_STEPS && this.host.monotonicMs() > until);
   }
 
   private expire(shouldStop: () => boolean): boolean {

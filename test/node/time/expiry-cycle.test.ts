@@ -78,3 +78,15 @@ test('no key expires while periodic tasks are paused, and the next tick resumes 
   serveInTurnsOf(0);
   expect(sizes()).toEqual([0]);
 });
+
+test('the cycle at the start ends when both its steps and its time are used up', () => {
+  const stepsWithClockReadsOf = (ms: number): number => {
+    let [now, steps] = [0, 0];
+    const run = (shouldStop: () => boolean) => {
+      while (steps < 1000 && !shouldStop()) steps++;
+    };
+    new ExpiryCycle({ run }, { monotonicMs: () => (now += ms) }, () => {}).runAtStartup();
+    return steps;
+  };
+  expect([100, 1].map(stepsWithClockReadsOf)).toEqual([64, 64 + 25]);
+});
