@@ -32,6 +32,7 @@ const ADVICE = {
     expect(!ours.members.has(name), `up advises to remove ${name}, which is a member`);
     // After a kill, the node loads a snapshot from its time as a member. The command then gives further advice.
     if (Number(await ours.call(name, 'DBSIZE')) > 0) {
+      expect(Number(await redis.call(name, 'DBSIZE')) > 0, `${name} has keys, but not with Redis`);
       const refusal = await type(pair, 'remove-node', ...args).catch(String);
       expectMatch(refusal, new RegExp(`send FLUSHALL to port ${ours.ports.get(name)} `), `${name} has keys`);
       await ours.call(name, 'FLUSHALL');

@@ -99,6 +99,8 @@ export class Pair {
     for (const [i, { name }] of this.primaries.entries())
       for (const [, slot] of views[i].matchAll(/\[(\d+)-<-/g)) {
         if (views.join().includes(`[${slot}->-`)) continue;
+        const view = await this.ours.call(name, 'CLUSTER', 'NODES');
+        expect(view.includes(`[${slot}-<-`), `${name} imports slot ${slot} only with Redis`);
         await this.both(async (side) => {
           for (const key of await side.call(name, 'CLUSTER', 'GETKEYSINSLOT', slot, this.keys.length))
             await side.ask(name, [['ASKING'], ['DEL', key]]);
