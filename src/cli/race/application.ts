@@ -11,6 +11,7 @@ import { UsageError } from '../subcommand.js';
 import type { ProgressIndicator } from '../terminal.js';
 import type { RaceOptions } from './options.js';
 import { PostgresCopy } from './postgres-copy.js';
+import type { PostgresReset } from './postgres-reset.js';
 import type { Scope } from './scope.js';
 import { checkHasNoDatabase, POSTGRES_URL } from './settings.js';
 
@@ -18,6 +19,10 @@ const SHOWN_LINES = 20;
 const SHELL = process.platform === 'win32' ? ['cmd.exe', '/d', '/c'] : ['sh', '-c'];
 
 export class Application {
+  /** Sentences for the report about the application's other connections. They do not make a search incomplete. */
+  readonly notes: string[] = [];
+  /** The saved rows of the copy. Null before `start` has ended, and without a Postgres database. */
+  postgres: PostgresReset | null = null;
   private copy: PostgresCopy | null = null;
   private resetRun: ProgramRun | null = null;
   private relay: Relay | undefined;
@@ -52,7 +57,7 @@ export class Application {
         program,
       );
     program.noteDescendants();
-    await scope.run(async () => this.copy?.save());
+    this.postgres = await scope.run(async () => this.copy?.save() ?? null);
   }
 
   private async prepareDatabase(url: string, server: EmbeddedServer, progress: ProgressIndicator): Promise<void> {
@@ -84,12 +89,12 @@ export class Application {
   }
 
   skipIds(count: number): Promise<void> {
-    return this.scope.run(async () => this.copy?.skipIds(count));
+    return this.scope.run(async () => this.postgres?.skipIds(count));
   }
 
   async reset(): Promise<void> {
     const { reset } = this.options;
-    await this.scope.run(async () => this.copy?.reset());
+    await this.scope.run(async () => this.postgres?.reset());
     if (reset === null) return;
     await this.resetRun?.end('SIGKILL');
     await this.scope.run(async () => {

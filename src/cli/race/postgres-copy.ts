@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { unescape as decode } from 'node:querystring';
 import { UserError } from '../../tools/user-error.js';
 import { UsageError } from '../subcommand.js';
-import { RESET, SAVE, skipIdsSql } from './postgres-reset.js';
+import { PostgresReset } from './postgres-reset.js';
 import { PostgresTool, Psql } from './psql.js';
 import { applicationSettings, POSTGRES_URL } from './settings.js';
 
@@ -110,17 +110,11 @@ export class PostgresCopy {
     );
   }
 
-  async save(): Promise<void> {
-    await this.session!.query(SAVE);
+  async save(): Promise<PostgresReset> {
+    const saved = new PostgresReset(this.session!);
+    await saved.save();
     this.sessionsAtSave = await this.countSessions();
-  }
-
-  async reset(): Promise<void> {
-    await this.session!.query(RESET);
-  }
-
-  async skipIds(count: number): Promise<void> {
-    await this.session!.query(skipIdsSql(count));
+    return saved;
   }
 
   /** May be called while `create` runs. */

@@ -2,8 +2,9 @@
  * The SQL that saves a database's rows and sequences in temporary tables, and puts them back. The application keeps its
  * connections and prepared statements, which a new database for each run would end.
  */
+import type { Psql } from './psql.js';
 
-export const SAVE = `
+const SAVE = `
 SET synchronous_commit = off;
 SET lock_timeout = '10s';
 SET statement_timeout = 0;
@@ -63,10 +64,21 @@ BEGIN
   UPDATE sextet_saved SET version = pg_temp.version_of(id) WHERE id = ANY(changed);
 END $$;`;
 
-export const RESET = 'SELECT pg_temp.reset();';
+export class PostgresReset {
+  /** `session` is connected to the copy, and owns the temporary tables. */
+  constructor(private readonly session: Psql) {}
 
-export function skipIdsSql(count: number): string {
-  return `
+  async save(): Promise<void> {
+    await this.session.query(SAVE);
+  }
+
+  async reset(): Promise<void> {
+    await this.session.query('SELECT pg_temp.reset();');
+  }
+
+  async skipIds(count: number): Promise<void> {
+    await this.session.query(`
 SELECT format('SELECT setval(%s::oid, last_value + ${count}, is_called) FROM %s WHERE last_value < %s',
-  id, id::regclass, seqmax - 2 * ${count}) FROM sextet_saved JOIN pg_sequence ON seqrelid = id \\gexec`;
+  id, id::regclass, seqmax - 2 * ${count}) FROM sextet_saved JOIN pg_sequence ON seqrelid = id \\gexec`);
+  }
 }

@@ -7,7 +7,7 @@ import { load } from './packages.mjs';
 
 const isFixed = process.argv[2] === 'fixed';
 const redis = new (load('ioredis'))(process.env.REDIS_URL);
-const db = new (load('pg').Pool)({ connectionString: process.env.OWN_URL?.slice(1) ?? process.env.DATABASE_URL });
+const db = new (load('pg').Pool)({ connectionString: process.env.DATABASE_URL });
 await db.query('SELECT 1');
 // The check sees this connection close when the helper ends.
 const helper = `process.on('SIGTERM', () => {}); net.connect(${process.env.WITNESS_PORT}, '127.0.0.1', console.log)`;

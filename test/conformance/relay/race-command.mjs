@@ -32,12 +32,12 @@ async function withSession(url, use) {
 
 const query = (url, sql) => withSession(url, async (client) => (await client.query(sql)).rows);
 
-async function race(url, mode, flags = [], { variables, interruptsAt, file = 'race.http' } = {}) {
+async function race(url, mode, flags = [], { interruptsAt, file = 'race.http' } = {}) {
   const before = await query(url, CONTENTS);
   const helpers = [];
   const witness = createServer((socket) => helpers.push(socket.resume())).listen(0, '127.0.0.1');
   await once(witness, 'listening');
-  const env = { ...process.env, DATABASE_URL: url, WITNESS_PORT: witness.address().port, ...variables };
+  const env = { ...process.env, DATABASE_URL: url, WITNESS_PORT: witness.address().port };
   const args = [join(PROJECT, 'bin/sextet.js'), 'race', file, ...flags, '--', 'node', 'race-app.mjs', mode];
   try {
     const result = await new Promise((resolve) => {
@@ -84,11 +84,5 @@ export async function raceCommandChecks(checks, { url, host, port }) {
       expectEnd(await race(asOwner, 'fixed', [], { interruptsAt }), 130, interruptsAt);
     const crash = ['--var', 'route=crash', '--only', 'buy+buy:race@2B'];
     expectEnd(await race(asOwner, 'fixed', crash), 1, /application ended with exit code 3/);
-  });
-  await checks.check('race: an application that ignores DATABASE_URL gets no request', async () => {
-    const variables = { DATABASE_URL: '', OTHER_URL: asOwner };
-    expectEnd(await race(asOwner, 'fixed', [], { variables }), 2, /names a database/);
-    // The prefix hides the URL from the command, as a configuration file would.
-    expectEnd(await race(asOwner, 'fixed', [], { variables: { OWN_URL: `!${asOwner}` } }), 1, /instead of the copy/);
   });
 }

@@ -1,7 +1,7 @@
 /**
  * `relay()` with real databases: `node test/conformance/relay/run.mjs`.
  *
- * `--only` selects `races`, `fixes`, `command`, `postgres` or `mariadb`.
+ * `--only` selects `races`, `fixes`, `command`, `stores`, `postgres` or `mariadb`.
  * `--cases N --seed S` selects N races or drivers of each.
  */
 import assert from 'node:assert/strict';
@@ -11,6 +11,7 @@ import { sliceOf } from '../slice.mjs';
 import { runSuites } from '../suites.mjs';
 import { DRIVERS, exploreCounter, withPool } from './drivers.mjs';
 import { raceCommandChecks } from './race-command.mjs';
+import { raceStoreChecks } from './race-stores.mjs';
 import { exploreShop, RACES } from './races.mjs';
 
 /** More than one packet of MySQL. */
@@ -93,6 +94,7 @@ const suites = {
   races,
   fixes,
   command: async (checks) => raceCommandChecks(checks, await running(startPostgres)),
+  stores: async (checks) => raceStoreChecks(checks, await running(startPostgres)),
   postgres: drivers('postgres', startPostgres),
   mariadb: drivers('mariadb', startMariadb),
 };
