@@ -12,7 +12,8 @@ import { cpuUs } from '../throughput.mjs';
 const CONFIG = { 'cluster-enabled': 'yes', appendonly: 'yes', 'repl-diskless-sync-delay': 0 };
 const USERS = 20;
 const VISITS = 8000;
-const WARM_ROUNDS = 5;
+/** The first and last round of each span. V8 is still compiling during the first two spans. */
+export const SPANS = { first: [1, 1], early: [2, 6], warm: [7, 16] };
 const SESSIONS = 2000;
 const PAGES = 2000;
 const PAGE = 'x'.repeat(400);
@@ -45,11 +46,9 @@ async function runTrial(start, visits) {
   try {
     await client.ping();
     const rounds = [];
-    for (let round = 0; round <= WARM_ROUNDS; round++) rounds.push(await runRound(client, nodes, round, visits));
+    for (let round = 0; round < SPANS.warm[1]; round++) rounds.push(await runRound(client, nodes, round, visits));
     for (const [primary, replica] of shards) await replica.untilSynced(primary);
-    const [first, ...warm] = rounds;
-    const medianOf = (name) => median(warm.map((round) => round[name]));
-    return { perSecond: medianOf('perSecond'), cpuUs: medianOf('cpuUs'), firstPerSecond: first.perSecond };
+    return rounds;
   } finally {
     client.disconnect();
     await Promise.all(nodes.map((node) => node.kill()));
@@ -57,7 +56,7 @@ async function runTrial(start, visits) {
 }
 
 /**
- * Returns, for each server, the median of each figure and of its ratios to Valkey's.
+ * Returns, for each server and span, the median of each figure and of its ratios to Valkey's.
  *
  * @param {{ servers: Record<string, (options: object) => Promise<object>>, rounds: number, scale: number }} plan
  * @param {import('../thresholds.mjs').Verdicts} verdicts
@@ -66,7 +65,7 @@ export async function measureWholeCluster({ servers, rounds: trials, scale }, ve
   const visits = Math.round(VISITS * scale);
   const kinds = Object.keys(servers);
   console.log(`\nsix new nodes under ioredis, ${trials} trials; in parentheses: that server / Valkey`);
-  await runTrial(servers.valkey, visits);
+  await runTrial(servers.valkey, Math.ceil(visits / 3));
   const samples = Object.fromEntries(kinds.map((kind) => [kind, []]));
   for (let trial = 0; trial < trials; trial++)
     for (let turn = 0; turn < kinds.length; turn++) {
@@ -75,19 +74,21 @@ export async function measureWholeCluster({ servers, rounds: trials, scale }, ve
     }
 
   const printRow = (title, cells) => console.log(title.padEnd(20) + cells.map((cell) => cell.padStart(24)).join(''));
-  printRow('', ['visits per second', "servers' CPU µs a visit", 'in the first round']);
-  const figures = {};
-  for (const [kind, runs] of Object.entries(samples)) {
-    const figure = (name) => ({
-      value: median(runs.map((run) => run[name])),
-      ratio: median(runs.map((run, trial) => run[name] / samples.valkey[trial][name])),
-    });
-    figures[kind] = Object.fromEntries(Object.keys(runs[0]).map((name) => [name, figure(name)]));
-    const cells = Object.values(figures[kind]).map(({ value, ratio }) => `${thousands(value)} (${fixed(ratio)})`);
-    printRow(`  ${kind === 'ours' ? 'sextet' : kind}`, cells);
-  }
-  verdicts.judge('whole cluster', '', figures.ours.perSecond.ratio);
-  verdicts.judge('whole cluster cpu', '', figures.ours.cpuUs.ratio);
-  verdicts.judge('whole cluster first', '', figures.ours.firstPerSecond.ratio);
+  printRow('', ['visits per second', "servers' CPU µs a visit"]);
+  const figures = Object.fromEntries(kinds.map((kind) => [kind, {}]));
+  for (const [span, [from, to]] of Object.entries(SPANS))
+    for (const [kind, runs] of Object.entries(samples)) {
+      const [perSecond, cpu] = ['perSecond', 'cpuUs'].map((name) => {
+        const medianOf = (run) => median(run.slice(from - 1, to).map((round) => round[name]));
+        const ratios = runs.map((run, trial) => medianOf(run) / medianOf(samples.valkey[trial]));
+        return { value: median(runs.map(medianOf)), ratio: median(ratios) };
+      });
+      figures[kind][span] = { perSecond, cpuUs: cpu };
+      const cells = [perSecond, cpu].map(({ value, ratio }) => `${thousands(value)} (${fixed(ratio)})`);
+      printRow(`  ${span}, ${kind === 'ours' ? 'sextet' : kind}`, cells);
+    }
+  verdicts.judge('whole cluster', '', figures.ours.warm.perSecond.ratio);
+  verdicts.judge('whole cluster cpu', '', figures.ours.warm.cpuUs.ratio);
+  verdicts.judge('whole cluster first', '', figures.ours.first.perSecond.ratio);
   return figures;
 }

@@ -1,5 +1,6 @@
 /** The published tables. Each replaces the text between `<!-- table NAME -->` and `<!-- /table -->`. */
 import { PEERS } from '../applications/applications.mjs';
+import { SPANS } from '../applications/whole-cluster.mjs';
 import { WORKLOADS } from '../applications/workloads.mjs';
 import { fixed, geoMean, median, significant, thousands } from '../numbers.mjs';
 
@@ -73,19 +74,16 @@ function method({ machine }) {
 }
 
 function wholeCluster({ 'whole-cluster': { figures } }) {
-  const titles = {
-    perSecond: 'Visits per second, warm',
-    firstPerSecond: 'Visits per second, first round',
-    cpuUs: 'CPU time of all nodes per visit, warm, in µs',
-  };
+  const titles = { perSecond: 'Visits per second', cpuUs: 'CPU µs of all nodes per visit' };
+  const rowOf = (name, [span, [from, to]]) => [
+    `${titles[name]}, ${from === to ? `round ${from}` : `rounds ${from} to ${to}`}`,
+    thousands(figures.ours[span][name].value),
+    thousands(figures.valkey[span][name].value),
+    marked(figures.ours[span][name].ratio, name === 'cpuUs'),
+  ];
   return table(
     ['Measurement', 'sextet', 'Valkey 9.1', 'Ratio'],
-    Object.entries(titles).map(([name, title]) => [
-      title,
-      thousands(figures.ours[name].value),
-      thousands(figures.valkey[name].value),
-      marked(figures.ours[name].ratio, name === 'cpuUs'),
-    ]),
+    Object.keys(titles).flatMap((name) => Object.entries(SPANS).map((span) => rowOf(name, span))),
   );
 }
 

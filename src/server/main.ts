@@ -38,7 +38,6 @@ import { nodeBackend } from './rest/node-backend.js';
 import { openRestPort } from './rest/rest-port.js';
 import { RealSupervisor } from './supervisor.js';
 import { Tls } from './tls/tls.js';
-import { delayTopTier } from './top-tier.js';
 
 const AOF_CHECK_MS = 500;
 
@@ -156,7 +155,6 @@ function loadData(node: Node, host: RealHost, log: Log, onLoaded: () => void): v
     tempFiles.clean();
     recordRun(node, host.files);
     if (node.engine.size > 0) node.memory.expiryCycle.runAtStartup();
-    delayTopTier(node);
     for (const line of readyLines(config)) log.log('notice', line);
     warnIfOpen(config, node.access.requiresAuth, log);
     onLoaded();
