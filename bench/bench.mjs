@@ -4,7 +4,7 @@
  * Beside Valkey 9.1 and Redis 8.8, which the first run downloads:
  *    whole-cluster      six new nodes with an AOF under one ioredis client, beside Valkey
  *    applications       the workloads in applications/workloads.mjs, each profile beside its own server
- *    defaults           redis-benchmark's default tests at depths 16 and 64, beside Valkey
+ *    official           Redis' own benchmark suite, scaled down; needs memtier_benchmark and Python
  *    memory             memory per key                    slot-migration   atomic slot migration, beside Valkey
  *    search             indexing, and text, tag and numeric queries on 82,000 × --scale documents
  *    search-size        queries beside background work on 60,000 × --scale (17 for a million); 1,000 indexes
@@ -19,7 +19,6 @@
  *    multi-key          MGET and MSET of keys of which 63% exist, on Node.js 20 and 24, beside Valkey
  * Beside Debian's Redis 7.0.15:
  *    throughput         the default tests                 scripts          EVALSHA
- *    streams            stream commands                   types            bitmaps, HyperLogLog, geo, SORT
  *    single, fresh, visits, aof, tls                      see latency/pairs.mjs
  *    start              the time to the first PONG        connections      10,000 idle clients
  *    first-use          each command on a new server      suites           three test suites, also beside the mocks
@@ -42,7 +41,9 @@
  *    --scale 0.5        multiplies the number of requests
  *    --workloads a,b    these applications    --peers valkey     for applications: valkey, redis8, real (7.0) or none
  *    --cases a,b        these hard cases      --shapes a,b --operations a,b      these cells of shapes
- *    --baseline DIR     whole-cluster, applications, everyday, hard-cases, shapes and multi-key also run this checkout
+ *    --specs a,b        the workloads of official whose names contain one of these
+ *    --baseline DIR     also runs this checkout in whole-cluster, applications, official, everyday, hard-cases, shapes
+ *                       and multi-key
  *    --release DIR      everyday compares its start times with the build in this checkout
  *    --command "node x.js {port}"             benchmarks another server instead of sextet
  */
@@ -70,6 +71,7 @@ import { measureConnections, measureKeys } from './memory.mjs';
 import { measureClient } from './client.mjs';
 import { measureStart } from './start.mjs';
 import { measureModules } from './modules.mjs';
+import { measureOfficial, needMemtier } from './official/official.mjs';
 import { measureProxy } from './proxy.mjs';
 import { measureRest } from './rest/rest.mjs';
 import { measureSaving } from './saving.mjs';
@@ -80,7 +82,6 @@ import { measureShapes, OPERATIONS, SHAPES } from './shapes/shapes.mjs';
 import { measureResharding } from './resharding.mjs';
 import { measureSlotMigration } from './slot-migration.mjs';
 import { measureThroughput, TESTS } from './throughput.mjs';
-import { STREAMS, TYPES } from './types.mjs';
 import { measureSearchSize } from './wordnet/size.mjs';
 import { measureSearch } from './wordnet/text.mjs';
 import { measureVectorSize } from './wordnet/vector-size.mjs';
@@ -105,6 +106,7 @@ const { values: options } = parseCommandLine(import.meta.filename, {
     cases: { type: 'string', default: Object.keys(HARD_CASES).join(',') },
     shapes: { type: 'string', default: Object.keys(SHAPES).join(',') },
     operations: { type: 'string', default: Object.keys(OPERATIONS).join(',') },
+    specs: { type: 'string' },
     baseline: { type: 'string' },
     release: { type: 'string' },
   },
@@ -177,11 +179,20 @@ async function multiKey(verdicts) {
   return results;
 }
 
-/** Runs redis-benchmark's default tests beside one peer. */
-async function defaultTests({ peer, config, depths, bars }, verdicts) {
-  const tests = namesIn('only', TESTS);
-  const [ours, real] = [await start('ours', config), await start(peer)];
-  const result = await measureThroughput({ ours, real, depths, tests, rounds, scale: size.scale, bars }, verdicts);
+function official(verdicts) {
+  const config = { compat: 'redis-8' };
+  const servers = {
+    redis8: () => start('redis8'),
+    ...(options.baseline !== undefined && { baseline: () => startServer({ command: baselineCommand(), config }) }),
+    ours: () => start('ours', config),
+  };
+  return measureOfficial({ servers, only: options.specs?.split(','), rounds, scale: size.scale }, verdicts);
+}
+
+/** Runs redis-benchmark beside Redis 7.0. */
+async function throughput(plan, verdicts) {
+  const [ours, real] = [await start('ours'), await start('real')];
+  const result = await measureThroughput({ ours, real, rounds, scale: size.scale, ...plan }, verdicts);
   await Promise.all([ours.stop(), real.stop()]);
   return result;
 }
@@ -204,24 +215,18 @@ async function applications(verdicts) {
   return results;
 }
 
-/** Benchmarks commands that redis-benchmark has no default test for, in a shorter run at two pipeline depths. */
-async function commands(plan, bars, verdicts) {
-  const [ours, real] = [await start('ours'), await start('real')];
-  const common = { ours, real, depths: [1, 16], tests: Object.keys(plan.calls), rounds, scale: size.scale / 4 };
-  const result = await measureThroughput({ ...plan, ...common, bars }, verdicts);
-  await Promise.all([ours.stop(), real.stop()]);
-  return result;
+function scripts(verdicts) {
+  const tests = Object.keys(SCRIPT_PLAN.calls);
+  return throughput({ ...SCRIPT_PLAN, tests, depths: [1, 16], scale: size.scale / 4, bars: 'scripts ' }, verdicts);
 }
 
 const measure = {
   'whole-cluster': (verdicts) => measureWholeCluster({ servers: besideValkey(), rounds, scale: size.scale }, verdicts),
   applications,
-  defaults: (verdicts) =>
-    defaultTests({ peer: 'valkey', config: AS_VALKEY, depths: [16, 64], bars: 'valkey ' }, verdicts),
-  throughput: (verdicts) => defaultTests({ peer: 'real', depths: options.p.split(',').map(Number) }, verdicts),
-  scripts: (verdicts) => commands(SCRIPT_PLAN, 'scripts ', verdicts),
-  streams: (verdicts) => commands(STREAMS, 'types ', verdicts),
-  types: (verdicts) => commands(TYPES, 'types ', verdicts),
+  official,
+  throughput: (verdicts) =>
+    throughput({ tests: namesIn('only', TESTS), depths: options.p.split(',').map(Number) }, verdicts),
+  scripts,
   modules: (verdicts) =>
     measureModules({ rounds, scale: size.scale, keys: Number(options.keys ?? size.keys) }, verdicts),
   search: (verdicts) => measureSearch({ rounds, scale: size.scale }, verdicts),
@@ -266,6 +271,7 @@ const PARTS = Object.keys(measure);
 async function main() {
   needPrograms('redis-server', 'redis-benchmark');
   const parts = options.memory ? ['memory'] : (options.parts?.split(',') ?? PARTS);
+  if (parts.includes('official')) needMemtier();
   const verdicts = new Verdicts();
   const figures = {};
   for (const part of parts) {

@@ -27,8 +27,8 @@ const CLIENTS = 50;
 const RUN_LIMIT_MS = 300_000;
 
 /**
- * @typedef {{ words: string[], share?: number, before?: Buffer[] }} Call A command to use instead of a default test.
- *   `share` scales the request count, and `before` runs before each run.
+ * @typedef {{ words: string[], share?: number }} Call A command to use instead of a default test.
+ *   `share` scales the request count.
  * @param {{ ours: object, real: object, depths: number[], tests: string[], rounds: number, scale: number,
  *   calls?: Record<string, Call>, prepare?: Buffer[], bars?: string }} plan `prepare` creates the keys, and `bars` is
  *   the prefix of the threshold names.
@@ -84,10 +84,9 @@ function summarize(test, taken) {
   };
 }
 
-async function runTest(server, test, depth, { scale, calls }) {
-  const { words: call = ['-t', test.toLowerCase()], share = SLOWER[test] ?? 1, before: first } = calls?.[test] ?? {};
+function runTest(server, test, depth, { scale, calls }) {
+  const { words: call = ['-t', test.toLowerCase()], share = SLOWER[test] ?? 1 } = calls?.[test] ?? {};
   const requests = Math.max(2000, Math.round((REQUESTS[depth] ?? 400_000) * share * scale));
-  await sendAll(server, first);
   return runBenchmark(server, requests, ['-P', depth, ...call]);
 }
 

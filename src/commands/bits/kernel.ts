@@ -8,7 +8,7 @@
  * MiB takes a quarter of the time that Redis needs. The module is compiled on first use. WebAssembly memory reserves
  * gigabytes of address space. If the OS refuses the reservation, a JavaScript fallback with 32-bit words is used.
  *
- * HOT path (benchmarks: BITCOUNT_1M, BITOP_1M).
+ * HOT path (benchmark: official).
  */
 import { END, FUNCTION, get, I32, I64, instantiate, named, number, section, set } from '../../base/wasm.js';
 

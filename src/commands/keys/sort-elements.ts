@@ -1,7 +1,7 @@
 /**
  * Copies the elements of a list, set or sorted set for SORT, in their stored order.
  *
- * HOT path (benchmark: SORT_1000).
+ * HOT path (benchmark: official).
  */
 import { Slice } from '../../base/slice.js';
 import { TYPE_LIST, TYPE_SET, type TYPE_ZSET } from '../../keyspace/entry.js';

@@ -10,7 +10,7 @@
  *
  * Elements with equal numeric weights are ordered by their bytes, so that all servers produce the same result.
  *
- * HOT path (benchmark: SORT_1000). The variable `p` is an element index.
+ * HOT path (benchmark: official). The variable `p` is an element index.
  */
 import type { WeightSyntax } from '../../base/numbers.js';
 import { allocate, indexes, stableSort } from '../../keyspace/scratch.js';

@@ -6,7 +6,7 @@
  *
  * Unlike the slices of a cursor, the copies stay valid when the command writes to the keyspace.
  *
- * HOT path (benchmarks: SORT_1000, GEOSEARCH_100). Variables: `i` and `k` are indexes of copied elements.
+ * HOT path (benchmark: official). Variables: `i` and `k` are indexes of copied elements.
  */
 import { copyBytes, tryBuffer, viewOf } from '../../base/bytes.js';
 import { parseWeight, type WeightSyntax } from '../../base/numbers.js';
