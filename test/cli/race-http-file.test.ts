@@ -88,8 +88,39 @@ test.each([
   ['GET /{{$aadToken}}', 'is not supported'],
   ['# @name a\nGET /a\n###\nGET /{{a.response.body.$.id}}', 'with "# @setup"'],
   ['# @name a\n# @setup\nGET /a\n###\nGET /{{a.response.body.$..id}}', 'Use a path such as'],
-  ['GET /a\n\n> {% client.test("a", f) %}', ':3: a response handler may only'],
+  ['GET /a\n\n> {% client.global.set("a", f()) %}', ':3: a response handler may only'],
+  ['GET /a\n\n> {% client.global.clearAll() %}', ':3: a response handler may only'],
+  ['GET /a\n\n> {% if (f()) { client.global.set("a", response.body.a) } %}', 'unconditional'],
+  ['GET /a\n\n> {% f() %}\nGET /b\n\n> {% f() %}', 'must end its block'],
+  ['GET /a\n\n> handler.js', ':3: a response handler may only'],
+  ['GET /a\n\n# @skip\n### b\nDELETE /b', ':3: no request follows @skip'],
+  ['# @setup\n### a\nGET /a', ':1: no request follows @setup'],
+  ['# @skip\nGET /a\n// @name b\n###\nGET /b', ':3: no request follows @name'],
+  ['### a\n# @setup\nGET /a\n###\n# @name a\nGET /b\n###\nGET /{{a.response.body.$.id}}', 'needs a-2 to run first'],
   ['POST /a\n\n< missing.json', 'Cannot open file'],
 ])('%j is refused before anything is sent', (content, message) => {
   expect(() => originOf(fileOf(content))).toThrow(message);
+});
+
+test('a handler may have statements that set no variable', () => {
+  const { requests } = fileOf(`GET /a
+
+> {%
+  client.test("if it's global, see http://localhost", function () {
+    client.assert(response.status === 200 && response.body.a, 'failed');
+    client.global.set("a", response.body.a); // client.global.set("b", response.body.b);
+  });
+  /* client.global.set("c", response.body.c); */
+  if (response.body.a) client.log(client.global.get("a"));
+%}`);
+  expect([...requests[0].captures]).toEqual([['a', 'body.$.a']]);
+});
+
+test.each(['Log in', 'Log-in'])('"%s" refers to a request by its title', (name) => {
+  expect(originOf(fileOf(`### Log in \n# @setup\nPOST /a\n###\nGET /{{${name}.response.body.$.id}}`))).toBeNull();
+});
+
+test('the tags of a request that was commented out apply to no other', () => {
+  const { requests } = fileOf('# @author Ann\n# @name = Ann\n###\nGET /a\n\n# @skip\n# GET /b\n###\nGET /c');
+  expect(requests.map(({ name }) => name)).toEqual(['GET-a', 'GET-c']);
 });

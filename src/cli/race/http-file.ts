@@ -8,10 +8,12 @@ import { METHODS } from 'node:http';
 import { dirname, resolve } from 'node:path';
 import { asFileError } from '../../server/file-error.js';
 import { UsageError } from '../subcommand.js';
+import { capturesOf } from './http-handler.js';
 
 export interface Request {
   /** Unique in the file, and safe in a shell. */
   readonly name: string;
+  readonly title: string;
   /** The file and line, for messages. */
   readonly place: string;
   readonly tags: ReadonlyMap<string, string>;
@@ -43,8 +45,7 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' };
 const URL_START = /^(\/|\{\{|https?:\/\/|(localhost|[\d.]+|\[::1\])[:/])/i;
 const HEADER = /^\s*([\w!$%&'*+.^`|~{}-]+)\s*:(.*)$/;
 const AFTER_BODY = /^(>\s*\{%|> .*\.js\s*$|>>!? |<> )/;
-const RESPONSE_PART = /response\.(?:body([\w$.[\]"'-]*)|headers\.valueOf\(["']([\w-]+)["']\))/.source;
-const CAPTURE = new RegExp(String.raw`client\.global\.set\(\s*["']([\w.-]+)["']\s*,\s*${RESPONSE_PART}\s*\)`, 'g');
+const COMMENTED_REQUEST = /^[\s#/]+(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) +(\/|http|localhost|\{\{)/;
 
 export function readHttpFile(path: string): HttpFile {
   const file: HttpFile = { path, requests: [], variables: new Map() };
@@ -53,7 +54,7 @@ export function readHttpFile(path: string): HttpFile {
     .split(/\r\n?|\n/)
     .entries()) {
     const title = /^\s*#{3,}(.*)/.exec(text)?.[1];
-    if (title !== undefined) blocks.push({ title: TAG.test(text) ? '' : title, lines: [] });
+    if (title !== undefined) blocks.push({ title: TAG.test(text) ? '' : title.trim(), lines: [] });
     blocks.at(-1)!.lines.push({ text, place: `${path}:${i + 1}` });
   }
   for (const { title, lines } of blocks) parseBlock(file, title, lines);
@@ -88,12 +89,14 @@ export function readText(path: string): string {
 }
 
 function parseBlock(file: HttpFile, title: string, block: readonly Line[]): void {
-  const tags = new Map(block.flatMap(({ text }) => (TAG.test(text) ? [tagOf(text)] : [])));
   const lines = block.filter(({ text }) => !COMMENT.test(text));
   for (const line of takeWhile(lines, (text) => text.trim() === '' || VARIABLE.test(text))) define(file, line);
   while (lines.length > 0 && (lines.at(-1)!.text.trim() === '' || VARIABLE.test(lines.at(-1)!.text)))
     define(file, lines.pop()!);
   const first = lines.shift();
+  const start = first === undefined ? 0 : block.indexOf(first);
+  checkHasNoTag(block.slice(start));
+  const tags = new Map(block.slice(0, start).flatMap(({ text }) => (TAG.test(text) ? [tagOf(text)] : [])));
   if (first === undefined || tags.has('skip')) return;
   // `# @host = …` is a variable that was commented out.
   for (const line of block.filter(({ text }) => TAG.test(text) && !text.includes('='))) {
@@ -112,7 +115,18 @@ function parseBlock(file: HttpFile, title: string, block: readonly Line[]): void
   const wanted = slugOf(tags.get('name') ?? title) || slugOf(`${method} ${url.replace(/^(\w+:\/\/)?[^/]*|\?.*/g, '')}`);
   let name = wanted;
   for (let i = 2; file.requests.some((each) => each.name === name); i++) name = `${wanted}-${i}`;
-  file.requests.push({ name, place: first.place, tags, method, url, headers, body, captures: parseHandler(lines) });
+  const captures = parseHandler(lines);
+  file.requests.push({ name, title, place: first.place, tags, method, url, headers, body, captures });
+}
+
+/** Checks lines that no request follows. A request that was commented out may keep its tags. */
+function checkHasNoTag(lines: readonly Line[]): void {
+  for (const line of lines.slice(lines.findLastIndex(({ text }) => COMMENTED_REQUEST.test(text)) + 1)) {
+    const tag = TAG.exec(line.text)?.[1] ?? '';
+    // `# @name = Ann` may be a variable that was commented out.
+    if (TAGS.includes(tag) && !/@\w+\s*=/.test(line.text))
+      throw errorAt(line, `no request follows @${tag} in its block. Put it between ### and the request line`);
+  }
 }
 
 function tagOf(text: string): [string, string] {
@@ -172,14 +186,12 @@ function parseBody(lines: Line[], dir: string): Request['body'] {
 /** `<> file` is the editor's link to an earlier response, and has no effect on the request. */
 function parseHandler(all: readonly Line[]): Request['captures'] {
   const lines = all.filter(({ text }) => !text.startsWith('<> '));
-  const script = lines.map(({ text }) => text).join('\n');
-  if (!/^(>\{%%\})?$/.test(script.replace(CAPTURE, '').replace(/[\s;]/g, '')))
-    throw errorAt(lines[0]!, 'a response handler may only have calls like client.global.set("a", response.body.a)');
-  return new Map(
-    [...script.matchAll(CAPTURE)].map(([, name, path, header]) => [
-      name!,
-      header ? `headers.${header}` : `body.$${path}`,
-    ]),
+  const captures = capturesOf(lines.map(({ text }) => text).join('\n'));
+  if (captures !== null) return captures;
+  throw errorAt(
+    lines[0]!,
+    'a response handler may only set variables with unconditional calls like ' +
+      '> {% client.global.set("a", response.body.a) %}, and must end its block',
   );
 }
 

@@ -30,8 +30,10 @@ export class Variables {
     if (parents.includes(name)) this.fail(name, 'refers to itself');
     if (name.startsWith('$')) return this.dynamic(name) ?? this.fail(name, 'is not set');
     const [, source, part] = REFERENCE.exec(name) ?? [];
-    const provides = ({ tags, captures }: Request): boolean =>
-      source === undefined ? captures.has(name) : tags.get('name') === source;
+    const isTagged = ({ tags }: Request): boolean => tags.get('name') === source;
+    const isTitled = (each: Request): boolean => each.title === source || each.name === source;
+    const isSource = requests.some(isTagged) ? isTagged : isTitled;
+    const provides = (each: Request): boolean => (source === undefined ? each.captures.has(name) : isSource(each));
     const earlier = isSetup(this.request) ? requests.slice(0, requests.indexOf(this.request)) : requests;
     const provider = earlier.filter(isSetup).findLast(provides);
     if (provider !== undefined) return this.extract(name, provider, part ?? provider.captures.get(name)!);
