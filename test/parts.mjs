@@ -67,7 +67,7 @@ export const PARTS = [
     ],
   }),
   part('relay', 'races in an Express application, and drivers of Postgres and MariaDB', js('relay/run.mjs'), {
-    ci: ['--only races,command', '--only fixes,postgres,mariadb --cases 1'],
+    ci: ['--only races,command', '--only stores,fixes,postgres,mariadb --cases 1'],
   }),
   part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
     ci: [''],

@@ -39,6 +39,10 @@ export class ProgramRun {
       });
   }
 
+  get pid(): number | undefined {
+    return this.child.pid;
+  }
+
   /** Notes the descendants, because those in other process groups cannot be found once the program has crashed. */
   noteDescendants(): void {
     const { pid, exitCode, signalCode } = this.child;

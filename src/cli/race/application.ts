@@ -12,27 +12,36 @@ import type { ProgressIndicator } from '../terminal.js';
 import type { RaceOptions } from './options.js';
 import { PostgresCopy } from './postgres-copy.js';
 import type { PostgresReset } from './postgres-reset.js';
+import { RedisSettings } from './redis-settings.js';
 import type { Scope } from './scope.js';
-import { checkHasNoDatabase, POSTGRES_URL } from './settings.js';
+import { applicationSettings, checkHasNoDatabase, POSTGRES_URL, postgresPortsIn } from './settings.js';
+import { StoreGuard } from './store-guard.js';
 
 const SHOWN_LINES = 20;
+const RELAY_WORDING = { relay: 'The relay to the database', needsAddress: 'DATABASE_URL needs one TCP address:' };
 const SHELL = process.platform === 'win32' ? ['cmd.exe', '/d', '/c'] : ['sh', '-c'];
 
 export class Application {
-  /** Sentences for the report about the application's other connections. They do not make a search incomplete. */
-  readonly notes: string[] = [];
   /** The saved rows of the copy. Null before `start` has ended, and without a Postgres database. */
   postgres: PostgresReset | null = null;
   private copy: PostgresCopy | null = null;
   private resetRun: ProgramRun | null = null;
   private relay: Relay | undefined;
+  private readonly guard: StoreGuard;
 
   constructor(
     readonly origin: URL,
     private readonly env: NodeJS.ProcessEnv,
     private readonly options: RaceOptions,
     private readonly scope: Scope,
-  ) {}
+  ) {
+    this.guard = new StoreGuard(options, scope);
+  }
+
+  /** Sentences for the report about the application's stores and peers. They do not make a search incomplete. */
+  get notes(): string[] {
+    return [...(this.copy?.notes ?? []), ...this.guard.notes];
+  }
 
   async start(server: EmbeddedServer, progress: ProgressIndicator): Promise<void> {
     const { origin, options, scope } = this;
@@ -41,7 +50,9 @@ export class Application {
     if (await isListening(origin))
       throw new UserError(`Another program already listens on ${origin.host}. Stop it, or change the file's port.`);
     if (options.database === null) checkHasNoDatabase();
+    this.applySettings();
     if (options.database) await this.prepareDatabase(options.database, server, progress);
+    for (const { port } of [server, ...server.relays.all]) this.guard.ourPorts.add(await port);
     progress.step('Starting the application');
     const env = { ...this.env, PORT: origin.port || '80' };
     const program = new ProgramRun(args.slice(1), env, only !== null && 'stderr');
@@ -57,7 +68,18 @@ export class Application {
         program,
       );
     program.noteDescendants();
+    await scope.run(() => this.guard.watch(program.pid!, Number(env.PORT)));
     this.postgres = await scope.run(async () => this.copy?.save() ?? null);
+  }
+
+  private applySettings(): void {
+    const { namedPorts } = this.guard;
+    const settings = applicationSettings();
+    const redis = new RedisSettings(settings, this.env);
+    Object.assign(this.env, redis.variables);
+    for (const port of redis.ports) namedPorts.set(Number(port), 'Redis');
+    for (const port of postgresPortsIn([...Object.values(settings), this.options.database ?? '']))
+      namedPorts.set(port, 'Postgres');
   }
 
   private async prepareDatabase(url: string, server: EmbeddedServer, progress: ProgressIndicator): Promise<void> {
@@ -65,26 +87,29 @@ export class Application {
     const isPostgres = POSTGRES_URL.test(url);
     if (!isPostgres && this.options.reset === null)
       throw new UsageError('only Postgres is copied. For another database, use one that may change, and pass --reset');
-    env.DATABASE_URL = /^(jdbc:)?(sqlite|file)/i.test(url) ? url : await scope.run(() => server.relay(url));
+    const isFile = /^(jdbc:)?(sqlite|file)/i.test(url);
+    env.DATABASE_URL = isFile ? url : await scope.run(() => server.relays.open(url, RELAY_WORDING));
     if (!isPostgres) return;
     const copy = new PostgresCopy(url);
     this.copy = copy;
-    this.relay = server.relays.all[0];
+    this.relay = server.relays.all[0]!;
+    this.relay.router = (name) => this.guard.databaseFor(name, copy);
     progress.step(`Copying the database to ${copy.name}`);
     scope.defer(() => copy.drop());
     await scope.run(() => copy.create());
     Object.assign(env, copy.variables(env.DATABASE_URL));
   }
 
-  /** An application may connect only for the time of a request, so the check repeats until it has used the relay. */
+  /** Call this before each request. It throws if the application uses a store of the user. */
   async checkDatabase(isNewRequest: boolean): Promise<void> {
-    const { copy } = this;
-    const hasUsedRelay = this.relay?.hasHadClient;
-    if (copy === null || (hasUsedRelay && !isNewRequest)) return;
-    if (!(await copy.isBypassed()) && (hasUsedRelay || !(await copy.hasOriginalHadSession()))) return;
+    const { copy, guard } = this;
+    await guard.beforeRequest(isNewRequest);
+    if (copy === null || this.relay?.hasHadClient) return;
+    // Postgres also knows of connections that the guard has missed, but not whose they are.
+    if (!(await copy.hasOriginalChanged()) && (guard.seesApplication || !(await copy.isBypassed()))) return;
     throw new UserError(
       'The application seems to use your database instead of the copy, so it gets no further request. ' +
-        'Make it connect to DATABASE_URL. If another program has just connected to your database, try again.',
+        'Make it connect to DATABASE_URL. If another program has just used your database, try again.',
     );
   }
 

@@ -1,16 +1,24 @@
 /** A temporary copy of the user's Postgres database, on the same server. The original is only read. */
 import { randomBytes } from 'node:crypto';
 import { unescape as decode } from 'node:querystring';
+import { text } from 'node:stream/consumers';
 import { UserError } from '../../tools/user-error.js';
 import { UsageError } from '../subcommand.js';
 import { PostgresReset } from './postgres-reset.js';
 import { PostgresTool, Psql } from './psql.js';
 import { applicationSettings, POSTGRES_URL } from './settings.js';
 
-const DUMP_ARGS = ['--no-owner', '--no-privileges', '--no-comments', '--no-subscriptions', '--lock-wait-timeout=30s'];
+const DUMP_ARGS = ['--no-comments', '--no-subscriptions', '--lock-wait-timeout=30s'];
+/** CREATE DATABASE ends autovacuum, which has no user, and waits long enough for a health check. */
+const OTHER_SESSIONS = `
+  SELECT format('pid %s (%s)', pid,
+    concat_ws(', ', nullif(application_name, ''), 'user ' || usename, host(client_addr)))
+  FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()
+    AND usename IS NOT NULL AND application_name <> 'pg_isready' ORDER BY pid;`;
 
 export class PostgresCopy {
   readonly name = `sextet_race_${randomBytes(6).toString('hex')}`;
+  readonly notes: string[] = [];
   private readonly original: NodeJS.ProcessEnv;
   private readonly tools: PostgresTool[] = [];
   private session: Psql | null = null;
@@ -18,12 +26,16 @@ export class PostgresCopy {
   private isDropped = false;
   /** The SQL condition for the sessions that have connected to the original since the copy was made. */
   private newSessions = '';
-  private sessionsAtSave = '';
+  private countsAtSave: string[] = [];
 
   constructor(private readonly url: string) {
     if (!URL.canParse(url.replace(/^jdbc:/, '')) || !loginOf(url).PGDATABASE || /[?&](dbname|database|db)=/i.test(url))
       throw new UsageError('the database URL must look like postgres://user:password@localhost:5432/name');
     this.original = { PGCONNECT_TIMEOUT: '10', ...process.env, ...loginOf(url), PGCLIENTENCODING: 'UTF8' };
+  }
+
+  get originalName(): string {
+    return this.original.PGDATABASE!;
   }
 
   async create(): Promise<void> {
@@ -36,17 +48,17 @@ export class PostgresCopy {
     // A pooler may lead every name to the same database.
     if ((await this.session.query('\\set VERBOSITY terse\nSELECT current_database();')) !== name)
       throw new UserError(`A connection to ${name} reached another database. Use the address of Postgres itself.`);
-    if (!isFilled) {
-      const dump = this.track(new PostgresTool('pg_dump', DUMP_ARGS, original));
-      const restore = this.track(new Psql(copy));
-      dump.child.stdout.pipe(restore.child.stdin);
-      await Promise.all([dump.ended, restore.ended]);
-    }
-    // Neither way copies the settings of the database, such as its search_path.
+    if (!isFilled) await this.restoreDump(copy).catch((error) => this.explainDump(error));
+    // Neither way copies the owner, grants and settings of the database itself, such as its search_path.
     this.newSessions = await Psql.once(
       original,
       `SELECT format('ALTER DATABASE ${name} SET %I FROM CURRENT', name) FROM pg_settings
        WHERE source IN ('database', 'database user') AND context = 'user' \\gexec
+       SELECT format('ALTER DATABASE ${name} OWNER TO %s', datdba::regrole) FROM pg_database
+       WHERE datname = current_database() AND current_setting('is_superuser')::bool \\gexec
+       SELECT format('GRANT %s ON DATABASE ${name} TO %s', privilege_type,
+         coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC'))
+       FROM pg_database, aclexplode(datacl) WHERE datname = current_database() \\gexec
        SELECT format('datname = %L AND extract(epoch FROM backend_start) > %s',
          current_database(), extract(epoch FROM now()));`,
     );
@@ -57,12 +69,40 @@ export class PostgresCopy {
     const { name, original } = this;
     const create = (clauses: string): Promise<string> =>
       Psql.once(original, `SELECT format(${clauses}) FROM pg_database WHERE datname = current_database() \\gexec`);
-    const sessions = await Psql.once(original, 'SELECT 1 FROM pg_stat_activity WHERE datname = current_database();');
-    if (sessions === '1' && (await create(`'CREATE DATABASE ${name} TEMPLATE %I', datname`).catch(() => null)) !== null)
+    const sessions = await Psql.once(original, OTHER_SESSIONS);
+    if (sessions === '' && (await create(`'CREATE DATABASE ${name} TEMPLATE %I', datname`).catch(() => null)) !== null)
       return true;
     await create(`'CREATE DATABASE ${name} TEMPLATE template0 ENCODING %s LC_COLLATE %L LC_CTYPE %L',
       encoding, datcollate, datctype`);
     return false;
+  }
+
+  private async restoreDump(copy: NodeJS.ProcessEnv): Promise<void> {
+    const startDump = (args: readonly string[]): PostgresTool =>
+      this.track(new PostgresTool('pg_dump', [...DUMP_ARGS, ...args], this.original));
+    const isSuperuser = (await this.session!.query('SHOW is_superuser;')) === 'on';
+    const dump = startDump(isSuperuser ? [] : ['--no-owner', '--no-privileges']);
+    const restore = this.track(new Psql(copy));
+    dump.child.stdout.pipe(restore.child.stdin);
+    await Promise.all([dump.ended, restore.ended]);
+    if (isSuperuser) return;
+    // Another role may not repeat every grant, so the grants come separately, and an error does not end them.
+    const schema = startDump(['--no-owner', '--schema-only']);
+    const [sql] = await Promise.all([text(schema.child.stdout), schema.ended]);
+    const entries = sql.split(/^(?=-- (?:Name: |PostgreSQL database dump))/m);
+    const grants = entries.filter((entry) => /^.*; Type: (DEFAULT )?ACL;/.test(entry));
+    const granting = this.track(new Psql(copy));
+    granting.child.stdin.end(`\\set ON_ERROR_STOP off\n${grants.join('')}`);
+    await granting.ended;
+    const refusal = /ERROR: +(.*)/.exec(granting.errors)?.[1];
+    if (refusal !== undefined) this.notes.push(`The copy lacks grants that this role may not give: ${refusal}.`);
+  }
+
+  private async explainDump({ message }: Error): Promise<never> {
+    const sessions = (await Psql.once(this.original, OTHER_SESSIONS)).split('\n');
+    const others = sessions.filter((each) => each !== '' && !each.includes('(pg_dump,'));
+    const advice = `The owner of ${this.originalName} needs no pg_dump while no other session is connected to it.`;
+    throw new UserError(`${message}\n${advice}${others.length > 0 ? ` Close these:\n  ${others.join('\n  ')}` : ''}`);
   }
 
   private track<T extends PostgresTool>(tool: T): T {
@@ -83,7 +123,7 @@ export class PostgresCopy {
     for (const key of ['DB_NAME', 'DB_DATABASE', 'DATABASE_NAME', 'POSTGRES_DB']) variables[key] = this.name;
     for (const [key, value = ''] of Object.entries({ ...applicationSettings(), DATABASE_URL: this.url })) {
       const isPostgres = POSTGRES_URL.test(value) && URL.canParse(value.replace(/^jdbc:/, ''));
-      if (isPostgres && loginOf(value).PGDATABASE === this.original.PGDATABASE) variables[key] = toCopy(value);
+      if (isPostgres && loginOf(value).PGDATABASE === this.originalName) variables[key] = toCopy(value);
     }
     return variables;
   }
@@ -92,28 +132,30 @@ export class PostgresCopy {
   async isBypassed(): Promise<boolean> {
     const answer = await this.session!.query(
       `SELECT bool_or(${this.newSessions}) AND NOT bool_or(datname = current_database()) FROM pg_stat_activity
-       WHERE backend_type = 'client backend' AND application_name <> 'psql' AND pid <> pg_backend_pid();`,
+       WHERE backend_type = 'client backend' AND application_name NOT IN ('psql', 'pg_isready')
+         AND pid <> pg_backend_pid();`,
     );
     return answer === 't';
   }
 
-  /** True if the original has had a session since `save`, even a short one. Postgres counts them from version 14. */
-  async hasOriginalHadSession(): Promise<boolean> {
-    return (await this.countSessions()) !== this.sessionsAtSave;
+  /** True if the original has had both a new session and a write since `save`. Sessions count from version 14. */
+  async hasOriginalChanged(): Promise<boolean> {
+    return (await this.countSessionsAndWrites()).every((count, i) => count !== this.countsAtSave[i]);
   }
 
-  private countSessions(): Promise<string> {
-    const name = Buffer.from(this.original.PGDATABASE!).toString('hex');
-    return this.session!.query(
-      `SELECT to_json(d) -> 'sessions' FROM pg_stat_database d
+  private async countSessionsAndWrites(): Promise<string[]> {
+    const name = Buffer.from(this.originalName).toString('hex');
+    const row = await this.session!.query(
+      `SELECT to_json(d) -> 'sessions', tup_inserted + tup_updated + tup_deleted FROM pg_stat_database d
        WHERE convert_to(datname, 'UTF8') = decode('${name}', 'hex');`,
     );
+    return row.split('|');
   }
 
   async save(): Promise<PostgresReset> {
     const saved = new PostgresReset(this.session!);
     await saved.save();
-    this.sessionsAtSave = await this.countSessions();
+    this.countsAtSave = await this.countSessionsAndWrites();
     return saved;
   }
 

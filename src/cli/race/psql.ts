@@ -10,17 +10,19 @@ export class PostgresTool {
   readonly child: ChildProcessWithoutNullStreams;
   /** Rejects with the program's message if it fails. */
   readonly ended: Promise<void>;
+  errors = '';
 
   constructor(program: string, args: readonly string[], env: NodeJS.ProcessEnv) {
     // Detached, it does not get the terminal's Ctrl-C, which could cancel the removal of the copy.
     this.child = spawn(program, ['--no-password', ...args], { env, detached: process.platform !== 'win32' });
-    let errors = '';
-    this.child.stderr.on('data', (text) => (errors += text));
+    this.child.stderr.on('data', (text) => (this.errors += text));
     this.child.stdin.on('error', () => {}); // `ended` has the cause
     this.ended = new Promise((resolve, reject) => {
       const fail = (cause: string): void => reject(new UserError(`Cannot work on a copy of the database: ${cause}`));
       this.child.on('error', () => fail(`${program} is not on the PATH. Install the Postgres client programs.`));
-      this.child.on('close', (code) => (code === 0 ? resolve() : fail(errors.trim() || `${program} was stopped.`)));
+      this.child.on('close', (code) =>
+        code === 0 ? resolve() : fail(this.errors.trim() || `${program} was stopped.`),
+      );
     });
     this.ended.catch(() => {}); // it may fail before anyone waits
   }

@@ -10,7 +10,7 @@ import type { Socket } from 'node:net';
 import { warnOnce } from '../like.js';
 import { LOGIN_ADVICE, MysqlLogin } from './mysql-login.js';
 import { isMysqlGreeting, Mysql, MYSQL_ROLLBACK } from './mysql.js';
-import { isPostgresStartup, Postgres, POSTGRES_ROLLBACK } from './postgres.js';
+import { type DatabaseRouter, isPostgresStartup, Postgres, POSTGRES_ROLLBACK } from './postgres.js';
 import { type Protocol, type Request, UnknownProtocol } from './protocol.js';
 
 /** Null stands for the end of the stream. */
@@ -31,6 +31,7 @@ export class Link {
     private readonly application: Socket,
     private readonly service: Socket,
     passwords: ReadonlySet<string>,
+    private readonly router: DatabaseRouter | null,
   ) {
     this.mysqlLogin = new MysqlLogin(passwords);
     for (const socket of [application, service]) socket.unref().on('error', () => this.destroy());
@@ -87,6 +88,11 @@ export class Link {
   }
 
   private readRequests(bytes: Buffer): void {
+    if (this.protocol === null && this.router !== null) {
+      // No login may pass unread, whether it is encrypted or arrives in pieces.
+      if (bytes[0] === TLS_HANDSHAKE[0]) return this.destroy();
+      this.protocol = new Postgres(this.router);
+    }
     this.protocol ??= isPostgresStartup(bytes)
       ? new Postgres()
       : new UnknownProtocol(TLS_HANDSHAKE.equals(bytes.subarray(0, 2)) ? 'unreadable' : 'unknown');

@@ -41,6 +41,22 @@ function stringsOf(message: Buffer, count?: number): string[] {
   return message.toString('utf8', HEADER_BYTES).split('\0', count);
 }
 
+/** Takes the database that a login asks for, and returns the one that it gets. */
+export type DatabaseRouter = (name: string) => string;
+
+function routed(startup: Buffer, router: DatabaseRouter): Buffer {
+  const fields = startup.toString('latin1', STARTUP_HEADER_BYTES).split('\0');
+  const parameters = new Map<string, string>();
+  for (let i = 0; fields[i]; i += 2) parameters.set(fields[i]!, fields[i + 1] ?? '');
+  // The default database has the name of the user.
+  const asked = Buffer.from(parameters.get('database') || (parameters.get('user') ?? ''), 'latin1');
+  parameters.set('database', Buffer.from(router(asked.toString())).toString('latin1'));
+  const body = Buffer.from(`${[...parameters].flat().join('\0')}\0\0`, 'latin1');
+  const result = Buffer.concat([startup.subarray(0, STARTUP_HEADER_BYTES), body]);
+  result.writeUInt32BE(result.length);
+  return result;
+}
+
 export const POSTGRES_ROLLBACK = Buffer.from('Q\0\0\0\x0dROLLBACK\0');
 
 export class Postgres implements Protocol {
@@ -61,6 +77,8 @@ export class Postgres implements Protocol {
   /** The rows of the current result. One that reaches its row limit ends with PortalSuspended, which has no count. */
   private rowCount = 0;
 
+  constructor(private readonly router: DatabaseRouter | null = null) {}
+
   get isAnswering(): boolean {
     return this.owed.length > 0;
   }
@@ -80,7 +98,9 @@ export class Postgres implements Protocol {
   private startup(bytes: Buffer): Request {
     if (bytes.length === STARTUP_HEADER_BYTES) return { bytes, statements: [], answer: Buffer.from('N') };
     this.hasStarted = true;
-    return { bytes, statements: [], onSent: () => void this.owed.push('ready') };
+    const isCancel = bytes.readUInt16BE(4) === SPECIAL_VERSION;
+    const sent = this.router === null || isCancel ? bytes : routed(bytes, this.router);
+    return { bytes: sent, statements: [], onSent: () => void this.owed.push('ready') };
   }
 
   private requestOf(messages: Buffer[]): Request {

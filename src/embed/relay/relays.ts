@@ -6,7 +6,8 @@ import { apiCall, checkNextTick } from '../calls.js';
 import { SextetError } from '../error.js';
 import { HOST } from '../ports.js';
 import { Link } from './link.js';
-import { type Address, parseTarget } from './target.js';
+import type { DatabaseRouter } from './postgres.js';
+import { type Address, API_WORDING, parseTarget, type RelayWording } from './target.js';
 
 export type Relayed<Target> = Target extends string ? string : Target;
 
@@ -20,6 +21,8 @@ export class Relay {
   readonly listener = createServer(SOCKET_OPTIONS, (socket) => this.accept(socket)).unref();
   readonly port: Promise<number>;
   hasHadClient = false;
+  /** Set if the service is Postgres and logins must not choose their database. */
+  router: DatabaseRouter | null = null;
   /** Set while `explore` orders the actors of `together`. */
   onLink: ((link: Link) => void) | null = null;
 
@@ -33,7 +36,7 @@ export class Relay {
   }
 
   private accept(socket: Socket): void {
-    const link = new Link(socket, connect({ ...this.service, ...SOCKET_OPTIONS }), this.passwords);
+    const link = new Link(socket, connect({ ...this.service, ...SOCKET_OPTIONS }), this.passwords, this.router);
     this.hasHadClient = true;
     this.links.add(link);
     socket.on('close', () => this.links.delete(link));
@@ -47,15 +50,15 @@ export class Relays {
 
   constructor(private readonly checkNotClosed: () => void) {}
 
-  open<T>(target: T): Promise<Relayed<T>> {
+  open<T>(target: T, wording: RelayWording = API_WORDING): Promise<Relayed<T>> {
     return apiCall(async () => {
-      const { host, port, password, through } = parseTarget(target);
+      const { host, port, password, through } = parseTarget(target, wording);
       const name = `${host}:${port}`;
       await checkNextTick();
       // A test that overwrites DATABASE_URL passes the relay's own address the next time.
       for (const relay of this.all) if (name === `${HOST}:${await relay.port}`) return target as Relayed<T>;
       const find = (): Relay | undefined => this.all.find((relay) => relay.name === name);
-      if (find() === undefined) await checkReachable({ host, port });
+      if (find() === undefined) await checkReachable({ host, port }, wording);
       this.checkNotClosed();
       if (find() === undefined) this.all.push(new Relay({ host, port }, name));
       if (password !== '') find()!.passwords.add(password);
@@ -70,7 +73,7 @@ export class Relays {
 }
 
 /** Through the relay, the application would only see a connection that closes. */
-async function checkReachable({ host, port }: Address): Promise<void> {
+async function checkReachable({ host, port }: Address, { relay }: RelayWording): Promise<void> {
   const socket = connect({ host, port }).on('error', () => {});
   const attempt = once(socket, 'connect').then(
     () => '',
@@ -81,6 +84,6 @@ async function checkReachable({ host, port }: Address): Promise<void> {
   socket.destroy();
   throw new SextetError(
     'NOT_RUNNING',
-    `relay() cannot connect to ${host}:${port}: ${problem}. Start that service first.`,
+    `${relay} cannot connect to ${host}:${port}: ${problem}. Start that service first.`,
   );
 }

@@ -16,6 +16,17 @@ interface Target extends Address {
   through(port: number): unknown;
 }
 
+/** The words for messages, which differ between `relay()` and a command. */
+export interface RelayWording {
+  readonly relay: string;
+  readonly needsAddress: string;
+}
+
+export const API_WORDING: RelayWording = {
+  relay: 'relay()',
+  needsAddress: 'relay() needs one TCP address: { host, port }, or',
+};
+
 const DEFAULT_PORTS = new Map(
   Object.entries({ postgres: 5432, postgresql: 5432, mysql: 3306, mariadb: 3306, http: 80 }),
 );
@@ -25,19 +36,19 @@ const URL_PARTS =
 const OTHER_ADDRESS = /[?&](host|hostaddr|port|socket|socketPath|unix_socket)=/;
 const NEEDS_TLS = /^(https|wss|rediss|amqps):|[?&](ssl[-_]?mode|ssl|tls)=(require|verify|no-verify|true|1|\{|%7B)/i;
 
-export function parseTarget(given: unknown): Target {
+export function parseTarget(given: unknown, wording: RelayWording = API_WORDING): Target {
   const { ssl } = Object(given);
   if (typeof given === 'string' ? NEEDS_TLS.test(given) : ssl && !['prefer', 'allow', 'disable'].includes(ssl))
     throw new SextetError(
       'UNSUPPORTED',
-      'relay() cannot read encrypted requests. Turn TLS off for this test, for example with sslmode=disable.',
+      `${wording.relay} cannot read encrypted requests. Turn TLS off for this test, for example with sslmode=disable.`,
     );
   const target = typeof given === 'string' ? parseUrl(given) : parseObject(Object(given));
   if (TEXT.accepts(target.host) && !target.host.startsWith('/') && integer(1, 65_535).accepts(target.port))
     return target;
   throw new SextetError(
     'INVALID_ARGUMENT',
-    "relay() needs one TCP address: { host, port }, or a URL such as 'postgres://user@localhost:5432/shop'",
+    `${wording.needsAddress} a URL such as 'postgres://user@localhost:5432/shop'`,
   );
 }
 

@@ -41,7 +41,7 @@ export async function describePortOwner(port: number): Promise<string> {
     : 'a process of another user, or one that is exiting';
 }
 
-function processListeningOn(port: number): string | null {
+export function processListeningOn(port: number): string | null {
   const inodes = new Set([...inodesListening('/proc/net/tcp', port), ...inodesListening('/proc/net/tcp6', port)]);
   if (inodes.size === 0) return null;
   for (const pid of readDirectory('/proc')) {

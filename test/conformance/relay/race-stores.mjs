@@ -1,17 +1,116 @@
-/** `sextet race` beside stores that stand for the user's own. */
+/** `sextet race` beside a real Redis and Postgres that stand for the user's own. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { startServer } from '../../support/launcher.mjs';
 import { PROJECT } from '../../support/programs.mjs';
+import { load } from './packages.mjs';
 
-export async function raceStoreChecks(checks, { url }) {
-  const app = `const { Pool } = (await import('./packages.mjs')).load('pg');
-    await new Pool({ connectionString: '${url}' }).query('SELECT 1');
-    (await import('node:http')).createServer().listen(process.env.PORT, '127.0.0.1')`;
-  const args = [join(PROJECT, 'bin/sextet.js'), 'race', 'race.http', '--', 'node', '--input-type=module', '-e', app];
-  const race = (env) => spawnSync('node', args, { cwd: import.meta.dirname, env: { ...process.env, ...env } });
-  await checks.check('race: an application that ignores DATABASE_URL gets no request', () => {
-    assert.match(String(race({ DATABASE_URL: '', OTHER_URL: url }).stderr), /names a database/);
-    assert.match(String(race({ DATABASE_URL: url }).stderr), /instead of the copy/);
+/** The shell stays, so that the server is a descendant, as under `npm start`. */
+const COMMAND = ['sh', '-c', 'node "$0"; exit $?', join(import.meta.dirname, 'race-stores-app.mjs')];
+const OLD_PG_DUMP = '#!/bin/sh\necho "pg_dump: error: aborting because of server version mismatch" >&2; exit 1';
+
+/** `files` are in the working directory, which is also first on the PATH. */
+async function race({ settings = {}, files, flags = [] }, exitCode, pattern = /./) {
+  const cwd = mkdtempSync(join(tmpdir(), 'sextet-race-'));
+  const all = { 'a.http': 'POST /buy', '.env': '', 'settings.json': JSON.stringify(settings), ...files };
+  for (const [name, text] of Object.entries(all)) writeFileSync(join(cwd, name), text, { mode: 0o700 });
+  const args = [join(PROJECT, 'bin/sextet.js'), 'race', 'a.http', ...flags, '--', ...COMMAND];
+  const env = { PATH: cwd + delimiter + process.env.PATH };
+  const [code, output] = await new Promise((resolve) =>
+    execFile(process.execPath, args, { cwd, env }, (error, out, err) => resolve([error ? error.code : 0, out + err])),
+  );
+  rmSync(cwd, { recursive: true });
+  assert(code === exitCode && pattern.test(output) && !output.includes('secret'), `exit code ${code}\n${output}`);
+}
+
+async function withSession(connectionString, use) {
+  const client = new (load('pg').Client)({ connectionString, application_name: 'pgAdmin' });
+  await client.connect();
+  return use(client).finally(() => client.end());
+}
+
+const query = (url, sql) => withSession(url, (client) => client.query(sql));
+
+export async function raceStoreChecks(checks, postgres) {
+  await redisChecks(checks);
+  await postgresChecks(checks, postgres);
+}
+
+async function redisChecks(checks) {
+  const server = await startServer({ kind: 'real', config: { unixsocket: 'redis.sock' } });
+  const url = `redis://127.0.0.1:${server.port}`;
+  const redis = new (load('ioredis'))(url);
+  const checkUntouched = (title, run) =>
+    checks.check(`race: ${title}`, async () => {
+      await redis.flushall();
+      await run();
+      assert.doesNotMatch(await redis.info('keyspace'), /keys=/);
+    });
+  await checkUntouched('a broker in .env gets no job', () =>
+    race({ files: { '.env': `CELERY_BROKER_URL=${url}/3` } }, 0),
+  );
+  await checkUntouched('an application that ignores REDIS_URL gets no request', async () => {
+    await race({ settings: { cache: url }, flags: ['--reset', 'true'] }, 1, /your own Redis at .*\(redis-server\)/);
+    await race({ settings: { cache: join(server.dir, 'redis.sock') } }, 1, /your own Redis at .*redis\.sock/);
+  });
+  await checks.check('race: mail and a store of --reset keep working, and are named', async () => {
+    const mail = createServer((socket) => socket.resume()).listen(0, '127.0.0.1');
+    await once(mail.unref(), 'listening');
+    const settings = { cache: url, mailPort: mail.address().port };
+    const flags = ['--reset', `redis-cli -p ${server.port} flushall`];
+    const named = new RegExp(`also connected to (?=.*:${server.port})(?=.*:${settings.mailPort})`);
+    await race({ settings, flags, files: { '.env': `CELERY_BROKER_URL=${url}/3` } }, 0, named);
+    mail.close();
+  });
+  redis.disconnect();
+}
+
+async function postgresChecks(checks, { url, host, port }) {
+  await query(url, "CREATE ROLE keeper LOGIN CREATEDB PASSWORD 'secret'; CREATE ROLE web LOGIN PASSWORD 'secret'");
+  await query(url, 'CREATE DATABASE usual OWNER keeper');
+  const [asOwner, asSuperuser] = [`postgres://keeper:secret@${host}:${port}/usual`, url.replace(/\w+$/, 'usual')];
+  await query(asOwner, 'CREATE TABLE orders (n int); GRANT INSERT ON orders TO web');
+  // The owner may not repeat this in the copy.
+  await query(asSuperuser, 'ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO web');
+  const flags = ['--database', asOwner];
+  const takeOrders = async () => (await query(asOwner, 'DELETE FROM orders')).rowCount;
+
+  await checks.check('race: a login with a fixed name and the port of PGPORT reaches the copy', async () => {
+    await race({ flags, settings: { database: { host, database: 'usual' } } }, 0);
+    assert.equal(await takeOrders(), 0);
+  });
+  await checks.check('race: a login to a database that was not copied stops the search', async () => {
+    const settings = { database: { host, database: 'usual' } };
+    await race({ flags: ['--database', url], settings }, 1, /asked for the database usual/);
+    assert.equal(await takeOrders(), 0);
+  });
+  await checks.check('race: a database in a settings file gets no second request', async () => {
+    await race({ files: { '.env': `OTHER_URL=${asOwner}` } }, 2, /names a database/);
+    for (const each of [[], flags]) {
+      await race({ flags: each, settings: { database: { connectionString: asOwner } } }, 1, /your own Postgres/);
+      assert((await takeOrders()) <= 1);
+    }
+  });
+  await checks.check("race: another program's health check is no reason to stop", () =>
+    race({ flags: [...flags, '--reset', `pg_isready -d ${asOwner} && psql -c '' ${asOwner}`] }, 0),
+  );
+  await checks.check('race: a copy beside an idle session keeps owners and grants', () =>
+    withSession(asOwner, async () => {
+      const as = (user) => ({ database: { user, password: 'secret' } });
+      await race({ flags, settings: as('web') }, 0, /lacks grants.*default privileges/);
+      await race({ flags: ['--database', asSuperuser], settings: as('keeper') }, 0);
+    }),
+  );
+  await checks.check('race: if pg_dump fails, it helps to close the sessions that the message names', async () => {
+    const setting = { flags, files: { pg_dump: OLD_PG_DUMP } };
+    await withSession(asOwner, ({ processID }) =>
+      race(setting, 1, new RegExp(`version mismatch.*pid ${processID} \\(pgAdmin, user keeper`, 's')),
+    );
+    await race(setting, 0);
   });
 }
