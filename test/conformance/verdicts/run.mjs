@@ -2,7 +2,7 @@
  * The whole table of test/embed/explore-oracle.mjs: `node test/conformance/verdicts/run.mjs`.
  *
  * `--only table` runs it once. `--only load` runs more copies at once than there are processors. `--cases N --seed S`
- * selects N rows.
+ * selects N rows. `--only http` runs the table of `sextet race`.
  */
 import { availableParallelism, loadavg } from 'node:os';
 import { delimiter, join } from 'node:path';
@@ -16,6 +16,7 @@ import { fetchForPython, PYTHON_DIR } from '../packages/install.mjs';
 import { fetchApplicationPackages, load } from '../relay/packages.mjs';
 import { sliceOf } from '../slice.mjs';
 import { runSuites } from '../suites.mjs';
+import { httpChecks } from './http-checks.mjs';
 
 async function table(checks, dir, slice) {
   let database;
@@ -60,4 +61,5 @@ async function underLoad(checks, _, { cases, seed }) {
 await runSuites('verdicts', ['python3', 'pip3'], {
   table: (checks, _, slice) => withTempDir((dir) => table(checks, dir, slice)),
   load: underLoad,
+  http: (checks, _, slice) => withTempDir((dir) => httpChecks(checks, dir, slice)),
 });

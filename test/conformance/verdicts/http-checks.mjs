@@ -1,0 +1,52 @@
+/** Runs `sextet race` on the rows of http-oracle.mjs. The rules that a report offers must then silence it. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { startPostgres } from '../../support/databases.mjs';
+import { PROJECT } from '../../support/programs.mjs';
+import { fetchApplicationPackages, load } from '../relay/packages.mjs';
+import { sliceOf } from '../slice.mjs';
+import { HTTP_ORACLE } from './http-oracle.mjs';
+
+async function race(dir, url, row, variant, flags) {
+  const requests = Object.keys(row.routes({})).map((line) => `### ${line.split('/')[1]}\n${line}\n`);
+  writeFileSync(join(dir, 'app.http'), ['### seed\n# @setup\nPOST /seed\n', ...requests].join('\n'));
+  const app = [process.execPath, join(import.meta.dirname, 'http-app.mjs'), row.name, variant];
+  const args = [join(PROJECT, 'bin/sextet.js'), 'race', 'app.http', '--json', ...flags, '--', ...app];
+  const options = { cwd: dir, env: { ...process.env, DATABASE_URL: url } };
+  const [error, stdout, stderr] = await new Promise((resolve) =>
+    execFile(process.execPath, args, options, (...result) => resolve(result)),
+  );
+  assert(stdout !== '', stderr);
+  const { complete, text } = JSON.parse(stdout);
+  if (error !== null) return { verdict: 'fails', text };
+  if (!complete) return { verdict: 'incomplete', text };
+  return { verdict: stderr.includes('sextet: Warning') ? 'warns' : 'complete', text };
+}
+
+async function createSchema({ url }, schema) {
+  const client = new (load('pg').Client)(url);
+  await client.connect();
+  await client.query(`DROP SCHEMA public CASCADE; CREATE SCHEMA public; ${schema}`).finally(() => client.end());
+  return url;
+}
+
+export async function httpChecks(checks, dir, slice) {
+  fetchApplicationPackages();
+  let database;
+  for (const row of sliceOf(HTTP_ORACLE, slice)) {
+    const url = row.schema && (await createSchema((database ??= await startPostgres()), row.schema));
+    for (const [variant, [expected, pattern = /./, ...flags]] of Object.entries(row.variants))
+      await checks.check(`race: ${row.name} (${variant}): ${expected}`, async () => {
+        const { verdict, text } = await race(dir, url, row, variant, flags);
+        const isExpected = expected === 'passes' ? verdict !== 'fails' : verdict === expected;
+        assert(isExpected && pattern.test(text), `Got '${verdict}', expected ${pattern}:\n${text}`);
+        if (variant !== 'broken') return;
+        const rules = [...text.matchAll(/(--accept) "(.*?)"/g)].flatMap((match) => match.slice(1));
+        const again = await race(dir, url, row, variant, rules);
+        assert(again.verdict !== verdict && !again.text.includes('No failed case'), again.text);
+      });
+  }
+  await database?.stop();
+}

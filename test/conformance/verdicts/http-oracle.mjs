@@ -1,0 +1,258 @@
+/**
+ * Broken and correct web applications, with the verdict that `sextet race` must reach. http-app.mjs serves the `routes`
+ * of a row behind a session, two rate limiters and an access log, unless the row `isBare`. A route returns a status, a
+ * body and headers. `seed` is the setup request, and a row with a `schema` gets a Postgres database.
+ */
+import { randomUUID } from 'node:crypto';
+
+const WINNER = /second winner\)/;
+const STATE = /wrong state\)/;
+const show = (redis, key) => async () => [200, { value: await redis.get(key) }];
+
+/** True for the first caller. */
+async function claim({ redis, isFixed }) {
+  if (isFixed) return (await redis.set('claimed', 1, 'NX')) !== null;
+  return !(await redis.exists('claimed')) && Boolean(await redis.set('claimed', 1));
+}
+
+/** No reply and no GET shows how often `effect` has run. */
+const once = (effect) => (app) => ({
+  async 'POST /pay'() {
+    if (await claim(app)) await effect(app);
+    return [202];
+  },
+  'GET /paid': show(app.redis, 'claimed'),
+});
+
+const secret = (name, answer) => ({
+  name: `a one-time secret ${name}`,
+  variants: { broken: ['fails', WINNER], fixed: ['complete', /setup requests.*: seed/] },
+  seed: ({ redis }) => redis.set('secret', 'swordfish', 'EX', 600),
+  routes: ({ redis, isFixed }) => ({
+    'GET /reveal': async () =>
+      answer(await (isFixed ? redis.getdel('secret') : redis.get('secret').finally(() => redis.del('secret')))),
+  }),
+});
+
+export const HTTP_ORACLE = [
+  secret('that is then not found', (text) => [text ? 200 : 404, { text }]),
+  secret('that is then null', (text) => [200, { text }]),
+  {
+    name: 'a job that is enqueued twice',
+    variants: {
+      broken: ['fails', /elements of jobs: 2, serially 1/],
+      ignored: ['complete', /./, '--ignore', 'job*'],
+      fixed: ['complete'],
+    },
+    routes: once(({ redis }) => redis.rpush('jobs', randomUUID())),
+  },
+  {
+    name: 'two charges in keys with UUIDs',
+    variants: { broken: ['fails', /keys charge:\*: 2, serially 1/], fixed: ['complete'] },
+    routes: once(({ redis }) => redis.set(`charge:${randomUUID()}`, 30)),
+  },
+  {
+    name: 'two charges in keys with a TTL',
+    variants: { broken: ['warns', /charge:\*/], fixed: ['complete'] },
+    routes: once(({ redis }) => redis.set(`charge:${randomUUID()}`, 30, 'EX', 600)),
+  },
+  {
+    name: 'two charges in rows with UUIDs',
+    variants: { broken: ['fails', /rows of charges: 2, serially 1/], fixed: ['complete'] },
+    schema: 'CREATE TABLE charges (id uuid)',
+    routes: once(({ db }) => db.query('INSERT INTO charges VALUES ($1)', [randomUUID()])),
+  },
+  {
+    name: 'a signup whose loser breaks a constraint',
+    variants: {
+      broken: ['fails', /returns 500 \{"data".*status 500\)/s],
+      'with other outcomes accepted': ['fails', /status 500\)/, '--accept', '* (assertion: signup+signup odd reply)'],
+      'with a rule of 0.5.0': ['warns', /accepted/, '--accept', '* (assertion: signup+signup returned)'],
+      fixed: ['warns', /already taken/],
+    },
+    schema: 'CREATE TABLE users (id serial, name text UNIQUE)',
+    routes: ({ db, isFixed }) => ({
+      async 'POST /signup'() {
+        if ((await db.query('SELECT id FROM users')).rowCount > 0) return [422, 'exists'];
+        const added = await db.query(
+          `INSERT INTO users (name) VALUES ('a') ${isFixed ? 'ON CONFLICT DO NOTHING' : ''}`,
+        );
+        return added.rowCount > 0 ? [201] : [422, 'already taken'];
+      },
+      async 'GET /users'() {
+        const [{ count }] = (await db.query('SELECT count(*) FROM users')).rows;
+        return [200, { count, users: (await db.query('SELECT * FROM users')).rows }];
+      },
+    }),
+  },
+  {
+    name: 'a counter that is read back',
+    variants: { broken: ['fails', /likes\.body\.data\.n: '1', serially '2'/], fixed: ['warns', /odd reply/] },
+    routes: ({ redis, isFixed }) => ({
+      async 'POST /like'() {
+        if (isFixed) await redis.hincrby('post', 'n', 1);
+        else await redis.hset('post', 'n', Number(await redis.hget('post', 'n')) + 1);
+        return [200, await redis.hgetall('post')];
+      },
+      'GET /likes': async () => [200, await redis.hgetall('post')],
+    }),
+  },
+  {
+    name: 'a lock that refuses the second caller',
+    variants: { broken: ['fails', STATE], fixed: ['warns', /409/] },
+    routes: ({ redis, isFixed }) => ({
+      async 'POST /buy'() {
+        if (!isFixed) await redis.incr('sold');
+        if (!(await redis.set('lock', 1, 'EX', 60, 'NX'))) return [409];
+        await redis.multi().incr('sold').rpush('orders', randomUUID()).del('lock').exec();
+        return [201];
+      },
+      'GET /sold': show(redis, 'sold'),
+    }),
+  },
+  ...[[], ['EX', 600]].map((ttl) => ({
+    name: `a cache ${ttl.length > 0 ? 'with' : 'without'} a TTL that reports its hits`,
+    variants: { broken: ['fails', /1 failed: price\+raise/], fixed: ['warns', /cached/] },
+    seed: ({ redis }) => redis.set('price', 10),
+    routes: ({ redis, isFixed }) => ({
+      async 'GET /price'() {
+        const cached = await redis.get('copy');
+        const price = cached ?? (await redis.get('price'));
+        if (cached === null) await redis.set('copy', price, ...ttl, ...(isFixed ? ['NX'] : []));
+        return [200, { price, cached: cached !== null }];
+      },
+      'PUT /raise': async () => [200, [await redis.set('price', 20), await redis.set('copy', 20, ...ttl)]],
+    }),
+  })),
+  {
+    name: 'a repeated DELETE',
+    variants: { broken: ['fails', STATE], fixed: ['warns', /odd reply/] },
+    seed: ({ redis }) => redis.mset('item', 1, 'items', 1),
+    routes: ({ redis, isFixed }) => ({
+      async 'DELETE /item'() {
+        if (!(await redis.exists('item'))) return [404];
+        if ((await redis.del('item')) || !isFixed) await redis.decr('items');
+        return [204];
+      },
+      'GET /items': show(redis, 'items'),
+    }),
+  },
+  {
+    name: 'a repeated logout',
+    variants: { fixed: ['warns', /odd reply/] },
+    routes: ({ redis }) => ({
+      'POST /logout': (session) => redis.del(session).then(() => [200]),
+      'GET /me': () => [200, 'ann'],
+    }),
+  },
+  {
+    name: 'a list that is rotated',
+    variants: { broken: ['warns', /odd state/], fixed: ['complete'] },
+    seed: ({ redis }) => redis.rpush('songs', 'a', 'b', 'c'),
+    routes: ({ redis, isFixed }) => ({
+      async 'POST /rotate'() {
+        const [a, b, c] = await redis.lrange('songs', 0, -1);
+        await (isFixed ? redis.rpoplpush('songs', 'songs') : redis.multi().del('songs').rpush('songs', c, a, b).exec());
+        return [204];
+      },
+      'GET /songs': async () => [200, await redis.lrange('songs', 0, -1)],
+    }),
+  },
+  {
+    name: 'a job that is pending',
+    variants: { fixed: ['complete'] },
+    async start({ redis }) {
+      const worker = redis.duplicate();
+      while (await worker.blpop('jobs', 0)) await worker.set('job', 'done');
+    },
+    routes: ({ redis }) => ({
+      'POST /export': async () => (await redis.multi().set('job', 'pending').rpush('jobs', 1).exec()) && [202],
+      'GET /job': show(redis, 'job'),
+    }),
+  },
+  {
+    name: 'a log that is written after the response',
+    variants: { fixed: ['passes'] },
+    routes: ({ redis }) => ({
+      async 'POST /add'() {
+        setTimeout(() => redis.rpush('audit', 1), 15);
+        return [200, await redis.incr('n')];
+      },
+      'GET /n': show(redis, 'n'),
+    }),
+  },
+  {
+    name: "BullMQ's own keys",
+    variants: { fixed: ['passes'] },
+    isBare: true,
+    start(app) {
+      const { Queue, Worker } = app.load('bullmq');
+      app.queue = new Queue('mail', { connection: app.redis });
+      const connection = app.redis.duplicate({ maxRetriesPerRequest: null });
+      app.worker = new Worker('mail', () => connection.incr('sent').then(() => {}), { connection });
+    },
+    seed: ({ worker }) => worker.waitUntilReady(),
+    routes: (app) => ({ 'POST /mail': () => app.queue.add('mail', {}).then(() => [202]) }),
+  },
+  {
+    name: 'requests that never reach their handler',
+    variants: {
+      fixed: ['incomplete', /^(?!.*REDIS_URL)(?=.*never succeeded: 401)(?=.*never succeeded: 307 to \/b\/)/s],
+    },
+    isBare: true,
+    routes: ({ redis }) => ({
+      'POST /a': () => [401, 'expired'],
+      'POST /b': () => [307, '', { location: '/b/' }],
+      'POST /add': async () => [200, await redis.incr('n')],
+      'GET /n': show(redis, 'n'),
+    }),
+  },
+  ...[3, 12, 16].map((limit) => ({
+    name: `a limiter in memory that allows ${limit} requests`,
+    variants: { fixed: ['incomplete', /^(?!.*(REDIS_URL|--ignore)).*add .*200 .* 429 .*slow down.*outlived a run/s] },
+    isBare: true,
+    routes: ({ redis, memory }) => ({
+      'POST /add': async () => (++memory.calls > limit ? [429, 'slow down'] : [200, await redis.incr('n')]),
+      'GET /n': show(redis, 'n'),
+    }),
+  })),
+  {
+    name: 'requests with separate keys, and a user in a global variable',
+    variants: { broken: ['fails', /1 failed: ann\+bob/], fixed: ['complete', /raced 6 pairs.*Skipped 4 pairs/s] },
+    isBare: true,
+    routes({ redis, isFixed, memory }) {
+      const visit = (user) => async () => {
+        memory.user = user;
+        await redis.get('settings');
+        await redis.incr(isFixed ? user : memory.user);
+        return [204];
+      };
+      return {
+        'POST /ann': visit('ann'),
+        'POST /bob': visit('bob'),
+        'GET /a': show(redis, 'ann'),
+        'GET /b': show(redis, 'bob'),
+      };
+    },
+  },
+  {
+    name: 'tables that are linked only by a view, a trigger or a foreign key',
+    variants: { fixed: ['complete', /Skipped 2 pairs[^:]*: parent\+other, child\+other\./] },
+    isBare: true,
+    schema: `CREATE TABLE parent (id int PRIMARY KEY); CREATE TABLE child (id int REFERENCES parent ON DELETE CASCADE);
+      CREATE TABLE other (id int); CREATE VIEW shelf AS TABLE child; CREATE TABLE fires (id int);
+      CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN DELETE FROM other; RETURN NEW; END';
+      CREATE TRIGGER f AFTER INSERT ON fires EXECUTE FUNCTION f()`,
+    seed: ({ redis }) => redis.set('used', 1),
+    routes({ db }) {
+      const run = (sql) => async () => [200, (await db.query(sql)).rows];
+      return {
+        'POST /parent': run('DELETE FROM parent'),
+        'POST /child': run('DELETE FROM child'),
+        'POST /other': run('INSERT INTO other VALUES (1)'),
+        'POST /fires': run('INSERT INTO fires VALUES (1)'),
+        'GET /shelf': run('SELECT * FROM fires LEFT JOIN shelf USING (id)'),
+      };
+    },
+  },
+];
