@@ -53,8 +53,9 @@ export function explore(
 ): Promise<ExploreSummary>;
 
 /**
- * Races each pair of the actions, and each action with itself. A pair fails if neither serial order gives its results
- * and its `state`. The summary adds up the searches of all pairs.
+ * Races each pair of the actions, and each action with itself. A pair fails on a `state` or an exception that neither
+ * serial order gives, and if both callers get what serially only the first gets. Any other unusual result warns.
+ * The summary adds up the searches of all pairs.
  *
  * @example
  * const client = new Redis(server.url);
@@ -75,7 +76,7 @@ export interface ExplorePairsOptions<T = unknown> {
   readonly state: (context: T) => unknown;
   /** Runs one case, such as `'visit+clear:race@3B'`. */
   readonly only?: string;
-  /** Rules for known failures. `'* (assertion: visit+clear)'` accepts all failures of one pair. */
+  /** Rules for known failures and warnings, such as `'* (assertion: visit+clear wrong state)'`. */
   readonly accept?: readonly string[];
   /** As in `explore`. */
   readonly depth?: number;

@@ -1,7 +1,85 @@
 import { expect, test } from 'vitest';
 import { selectorOf } from '../../src/cli/race/response.js';
-import { recounted } from '../../src/cli/race/tolerance.js';
+import { mayConflict } from '../../src/embed/explore/pairs/conflicts.js';
+import { judge } from '../../src/embed/explore/pairs/rule.js';
 import { mismatchOf, SerialOrder } from '../../src/embed/explore/pairs/serial.js';
+
+const ok = (body, status = 200) => ({ status, body });
+
+/** Judges an action that races itself. */
+function verdictOf(runs, raced, alone = []) {
+  const [first, ...others] = runs.map((each) => ({ state: 0, results: [0, 0], ...each }));
+  const serial = new SerialOrder(['a', 'a'], first, false);
+  for (const each of others) serial.learn(each);
+  const expected = { pair: ['a', 'a'], serial: [serial], alone, hasRemoval: false };
+  return String(judge(expected, { ...first, ...raced }).map(({ outcome }) => outcome));
+}
+
+test.each([
+  [ok('x'), ok('', 404), 'second winner'],
+  [ok({ secret: 'x' }), ok({ secret: null }), 'second winner'],
+  [ok({ ok: true }), ok({ ok: false }), 'second winner'],
+  [ok({ job: 'job-1' }), ok({ job: 'job-2' }), 'second winner'],
+  [ok({ invoiceNumber: 7 }), ok({ invoiceNumber: 8 }), 'second winner'],
+  [ok({ messages: ['a'] }), ok({ messages: [] }), 'second winner'],
+  [ok({ granted: 100 }), ok({ granted: 0 }), 'second winner'],
+  [ok('Welcome'), ok('Sorry, this link was used'), 'second winner'],
+  [undefined, 'error: sold out', 'second winner'],
+  [1, 0, 'second winner'],
+  [ok('x', 201), ok('x'), 'odd reply'],
+  [ok({ views: 1, remaining: 1 }), ok({ views: 2, remaining: 0 }), 'odd reply'],
+  [ok('Seen 1 times'), ok('Seen 2 times'), 'odd reply'],
+  [ok({ price: 1, source: 'db' }), ok({ price: 1, source: 'cache' }), 'odd reply'],
+  [ok({ cart: ['a'] }), ok({ cart: ['a', 'a'] }), 'odd reply'],
+  [ok({ previous: null }), ok({ previous: 'a' }), 'odd reply'],
+  [{}, { n: '1' }, 'odd reply'],
+])('both callers get %j, and serially the second gets %j: %s', (first, second, verdict) => {
+  expect(verdictOf([{ results: [first, second] }], { results: [first, first] })).toBe(verdict);
+});
+
+test.each([
+  [[201, 201], [201, 409], 'odd reply'],
+  [[201, 201], [201, 503], 'odd reply'],
+  [[201, 201], [201, 500], 'status 500'],
+  [[201, 201], [201, 201], 'wrong state'],
+  [[401, 423], [401, 401], 'wrong state'],
+])('only one call has an effect, and %j becomes %j: %s', (serial, raced, verdict) => {
+  const outcome = (statuses, state) => ({ state, results: statuses.map((status) => ({ status })) });
+  const alone = new SerialOrder(['a'], outcome([serial[0]], 1), false);
+  expect(verdictOf([outcome(serial, 2)], outcome(raced, 1), [alone, alone])).toBe(verdict);
+});
+
+test.each([
+  ['random IDs that look like words', ['link:abc', 'link:x7y'], 'link:def', ''],
+  ['a second key', ['link:abc', 'link:x7y'], 'link:def link:g8h', 'wrong count'],
+  ['a count that varies serially', ['link:1', 'link:1 link:2'], 'link:1 link:2 link:3', ''],
+])('stored keys: %s', (_, serial, raced, verdict) => {
+  const outcome = (names) => ({ stored: names.split(' ').map((name) => ({ name, type: 'string', size: null })) });
+  expect(verdictOf(serial.map(outcome), outcome(raced))).toBe(verdict);
+});
+
+test.each([
+  ['GET a', 'GET a', false],
+  ['SET a', 'GET b', false],
+  ['EXPIRE a 60', 'EXPIRE a 60', false],
+  ['SET a', 'GET a', true],
+  ['EXPIRE a 0', 'GET a', true],
+  ['EVAL a', 'GET b', true],
+  ['KEYS', 'SET b', true],
+  ['delete from posts', 'select * from users', false],
+  ['delete from users', 'select * from "Posts"', true],
+  ['delete from posts', 'select * from users, feed', true],
+  ['select pg_advisory_lock(id) from posts', 'select * from users', true],
+])('%s and %s may conflict: %s', (a, b, conflicts) => {
+  const commands = [a, b].map((text, actor) => {
+    const [name, key] = text.toLowerCase().split(' ');
+    return /^[a-z]/.test(text)
+      ? { actor, statement: text }
+      : { actor, name, text, keys: key ? [key] : [], mayWrite: name !== 'get' };
+  });
+  const tables = new Map(Object.entries({ users: ['users', 'posts'], posts: ['posts'], feed: null }));
+  expect(mayConflict(commands, tables)).toBe(conflicts);
+});
 
 test.each([
   ['cookies.XSRF-TOKEN', 'a='],
@@ -12,14 +90,6 @@ test.each([
   const headers = { 'set-cookie': ['s=1', 'XSRF-TOKEN=a%3D; Path=/'] };
   const html = `<meta name=csrf content='c'><input name="q" value="x"><input\n value="b&#x2B;&amp;" name="csrf" />`;
   expect(selectorOf(part)({ status: 200, headers, text: html })).toBe(expected);
-});
-
-test('only the count of a list may come from the other serial order', () => {
-  const page = (items, total, balance = items.length) => ({ body: { items, meta: { total }, balance } });
-  const serial = [page([], 0), page(['a'], 1)];
-  expect(recounted(page([], 1), serial)).toContainEqual(serial[0]);
-  expect(recounted(page(['a'], 0), serial)).toContainEqual(serial[1]);
-  for (const wrong of [page([], 2), page([], 0, 1)]) expect(recounted(wrong, serial)).not.toContainEqual(serial[0]);
 });
 
 test.each([

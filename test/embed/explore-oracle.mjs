@@ -60,6 +60,36 @@ export const ORACLE = [
       }),
   },
   {
+    name: 'a pair that sends HINCRBY and returns HGETALL',
+    variants: {
+      broken: ['fails', /'\* \(assertion: add\+add wrong state\)'/],
+      fixed: ['warns', /A\.n: '2', serially '1'/],
+      '* (assertion: add+add odd reply)': ['complete'],
+      '* (assertion: add+add returned)': ['complete', /^(?!.*No failed case)/s],
+    },
+    search({ clients: [redis], explorePairs }, variant) {
+      const state = () => redis.hgetall('cart');
+      const write = async () =>
+        variant === 'broken'
+          ? redis.hset('cart', 'n', Number((await state()).n ?? 0) + 1)
+          : redis.hincrby('cart', 'n', 1);
+      const accept = variant.startsWith('*') ? [variant] : [];
+      return explorePairs({ actions: { add: () => write().then(state) }, state, accept, depth: 1 });
+    },
+  },
+  {
+    name: 'a pair whose wrong state is accepted',
+    variants: { 'with a new exception': ['fails', /add\+add error: changed\)/], alone: ['complete', /accepted/] },
+    search({ clients: [redis], explorePairs }, variant) {
+      async function add() {
+        const before = await redis.get('n');
+        if ((await redis.getset('n', Number(before) + 1)) !== before && variant !== 'alone') throw new Error('changed');
+      }
+      const accept = ['* (assertion: add+add wrong state)'];
+      return explorePairs({ actions: { add }, state: () => redis.get('n'), accept, depth: 1 });
+    },
+  },
+  {
     name: 'a pair whose state reads the wrong key',
     variants: { broken: ['incomplete', /No action changed 'state'/], fixed: ['complete'] },
     search: ({ clients: [redis], explorePairs }, variant) =>

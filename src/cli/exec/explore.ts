@@ -6,7 +6,7 @@ import { Glob } from '../../base/glob.js';
 import type { Deployment } from '../../embed/environment.js';
 import { SextetError } from '../../embed/error.js';
 import type { SeenCommand } from '../../embed/explore/commands.js';
-import type { Call, Driver, Wording } from '../../embed/explore/driver.js';
+import { ADVICE, type Call, type Driver, type Wording } from '../../embed/explore/driver.js';
 import type * as start from '../../embed/start.js';
 import { within } from '../../tools/wait.js';
 import { GIVEN, UsageError } from '../subcommand.js';
@@ -25,6 +25,7 @@ const CASE_TIMEOUT = { seconds: 10, baselines: 5 };
 const MAX_COMMANDS_IF_BOUNDED = 100_000;
 
 const WORDING: Wording = {
+  ...ADVICE,
   tool: 'sextet exec --explore',
   subject: 'program',
   only: (name) => `--explore-only ${name}`,

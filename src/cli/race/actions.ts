@@ -7,11 +7,14 @@ import type { Application } from './application.js';
 import { HttpClient } from './http-client.js';
 import { type HttpFile, isSetup, type Request } from './http-file.js';
 import type { Scope } from './scope.js';
-import { without } from './tolerance.js';
-import { parseBody, type Response } from './response.js';
+import { showReply, WORDING } from './output.js';
+import { listNames } from '../../embed/explore/report.js';
+import { isRemoval } from '../../embed/explore/pairs/winners.js';
+import { parseBody, type Response, without } from './response.js';
 
 const FIRST_ERROR_STATUS = 400;
-const MAX_SHOWN_BODY = 200;
+const FIRST_REDIRECT_STATUS = 300;
+const LOGIN_PAGE = /(log|sign)[-_]?in\b/i;
 /** A connection usually breaks because the application is crashing, and its output then says more. */
 const CRASH_MS = 500;
 
@@ -39,14 +42,25 @@ export class Actions {
     };
   }
 
-  get blindSpots(): string[] {
-    return [...this.best]
-      .filter(([, { status }]) => status >= FIRST_ERROR_STATUS)
-      .map(([{ name, place }, response]) => `${name} (${place}) never succeeded: ${show(response)}`);
+  get neverSucceeded(): Map<string, string> {
+    const failed = [...this.best].filter(([request, response]) => hasFailed(request, response));
+    return new Map(failed.map(([{ name, place }, it]) => [name, `${name} (${place}) never succeeded: ${show(it)}`]));
   }
 
-  isGet(name: string): boolean {
-    return this.file.requests.some((each) => each.name === name && each.method === 'GET');
+  get notes(): string[] {
+    const setup = this.file.requests.filter(isSetup).map(({ name }) => name);
+    const redirected = [...this.best]
+      .filter(([request, it]) => !isSetup(request) && it.status >= FIRST_REDIRECT_STATUS && !hasFailed(request, it))
+      .map(([{ name }, it]) => `${name} (${show({ ...it, text: '' })})`);
+    return [
+      setup.length > 0 && `The setup requests were not raced: ${setup.join(', ')}.`,
+      redirected.length > 0 && `Redirects were not followed: ${listNames(redirected)}.`,
+    ].filter((each) => typeof each === 'string');
+  }
+
+  describe(name: string): string {
+    const { method, url } = this.file.requests.find((each) => each.name === name)!;
+    return `${method} ${url}`;
   }
 
   private async setUp(): Promise<HttpClient> {
@@ -54,7 +68,9 @@ export class Actions {
     const client = new HttpClient(this.file, this.application.origin);
     for (const request of this.file.requests.filter(isSetup))
       await this.scope.run(async () => {
-        const advice = this.best.has(request) ? '\nIt succeeded at first. Reset other stores with --reset.' : '';
+        const advice = this.best.has(request)
+          ? `\nIt succeeded at first, so state outside the stores has outlived a run. ${WORDING.ifUnstable}`
+          : '';
         const response = await this.send(client, request);
         if (response.status >= FIRST_ERROR_STATUS)
           throw new UserError(`${request.place}: the setup request ${request.name} got ${show(response)}${advice}`);
@@ -83,6 +99,14 @@ export class Actions {
   }
 }
 
-function show({ status, text }: Response): string {
-  return `${status} ${text.replace(/\s+/g, ' ').slice(0, MAX_SHOWN_BODY)}`.trim();
+/** A redirect may be the answer to a form or a short link, unless it only corrects the URL or asks for a login. */
+function hasFailed(request: Request, { status, headers: { location = '' }, path }: Response): boolean {
+  if (status < FIRST_REDIRECT_STATUS || status >= FIRST_ERROR_STATUS) return status >= FIRST_ERROR_STATUS;
+  const target = location.replace(/^\w+:\/\/[^/]*|[?#].*/g, '');
+  if (target === `${path}/` || `${target}/` === path || (target === path && location.startsWith('https:'))) return true;
+  return !isSetup(request) && LOGIN_PAGE.test(target) && !isRemoval(request.url);
+}
+
+function show({ status, headers, text }: Response): string {
+  return showReply({ status, location: headers.location, body: text });
 }

@@ -52,7 +52,8 @@ export class HttpClient {
     const incoming = await new Promise<IncomingMessage>((resolve, reject) =>
       httpRequest(this.origin, options, resolve).on('error', reject).end(body),
     );
-    const response = { status: incoming.statusCode!, headers: incoming.headers, text: String(await buffer(incoming)) };
+    const text = String(await buffer(incoming));
+    const response = { path: pathname, status: incoming.statusCode!, headers: incoming.headers, text };
     if (!isSetup(request)) return response;
     this.responses.set(request, response);
     if (usesJar) for (const cookie of response.headers['set-cookie'] ?? []) this.store(cookie);

@@ -10,7 +10,11 @@ export const RACE_OPTIONS = {
   reset: stringOption('--reset <command>', 'a shell command that resets other stores before each run'),
   env: stringOption('--env <name>', 'take variables from this environment of http-client.env.json'),
   variables: repeatedOption('--var <name=value>', 'set a variable of the file; can be repeated'),
-  ignore: repeatedOption('--ignore <fields>', 'JSON fields that are not compared, separated by commas', ','),
+  ignore: repeatedOption(
+    '--ignore <names>',
+    'JSON fields, tables and key patterns to leave out, separated by commas',
+    ',',
+  ),
   only: stringOption('--only <case>', "replay one case, such as buy+buy:race@3B, and show the application's output"),
   accept: repeatedOption('--accept <rule>', 'accept known failures, as the report offers; can be repeated'),
   depth: withDefault(integerOption('--depth <n>', 'changes of order in one case', { min: 1, max: 4 }), 1),

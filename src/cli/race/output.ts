@@ -1,18 +1,46 @@
 /** The report of `sextet race`. */
+import { escapeControls } from '../../base/text.js';
 import type { PairsReport } from '../../embed/explore/pairs/findings.js';
-import type { PairCaller, Seen } from '../../embed/explore/pairs/search.js';
+import type { PairCaller, Seen } from '../../embed/explore/pairs/caller.js';
+
+const MAX_SHOWN_BODY = 200;
+const RESET = 'Reset other stores with --reset.';
 
 export const WORDING: PairCaller['wording'] = {
   tool: 'sextet race',
+  subject: 'run',
+  mayFail: null,
+  allFaults: 'use explore()',
+  onlyOption: '--only',
   only: (name) => `--only ${name}`,
   accept: (rules) => rules.map((rule) => `--accept "${rule}"`).join(' '),
-  scope: 'It compared the replies and the answers to the GETs, without the parts that differ between equal runs.',
-  ifUnchanged: 'No request changed the answer to a GET, so only replies were compared. Add GETs that show the data.',
+  scope: 'It compared the replies, the answers to the GETs, and the numbers of rows, keys and elements.',
+  ifUnchanged: 'No request changed the answer to a GET, so no stored value was compared. Add GETs that show the data.',
   ifNoCommand: 'The application must connect to REDIS_URL and DATABASE_URL. Mark requests that use neither "# @skip".',
   ifTooLong: 'Shorten the setup, and load its keys with --rdb.',
+  ifUnstable: 'Turn off rate limits in memory, log in with "# @setup", and reset other stores with --reset.',
+  together: 'the run',
+  otherServices: 'other services',
+  relayAddress: 'DATABASE_URL',
+  whereToReset: 'with --reset',
+  ifRunsDiffer: RESET,
+  ifDefaultOrderFails: RESET,
+  ifSlow: 'If it is only slow, raise --timeout.',
+  ifLate: 'It comes from a timer, or from work after a response.',
+  ifJobPauses: 'A job that pauses for longer is cut off.',
+  ifJobIsNeeded: 'A request can therefore overtake the job of an earlier one.',
+  sharedConnection: 'Requests share a Redis connection, so several processes allow more orders.',
 };
 
-export const IGNORE_HINT = '\nIf a JSON field may depend on the order, leave it out with --ignore.';
+export const IGNORE_HINT = '\nIf a JSON field, a table or a key may depend on the order, leave it out with --ignore.';
+
+/** Shows a reply, or the error of a request that got none. */
+export function showReply(reply: unknown): string {
+  if (typeof reply === 'string') return reply;
+  const { status, location, body } = Object(reply);
+  const text = (typeof body === 'string' ? body : JSON.stringify(body)).replace(/\s+/g, ' ').slice(0, MAX_SHOWN_BODY);
+  return escapeControls(`${status}${location ? ` to ${location}` : ''} ${text}`.trim());
+}
 
 const NO_REDIS = 'No request used Redis. If one should, make the application connect to REDIS_URL.';
 const NO_OVERLAP =
@@ -23,35 +51,15 @@ export function blindSpotsOf({ hasUsedRedis, hasOverlapped }: Seen): string[] {
   return [...(hasOverlapped ? [] : [NO_OVERLAP]), ...(hasUsedRedis ? [] : [NO_REDIS])];
 }
 
-/** The search gives advice to the author of a function, but the user of this command has flags. */
-const REWORDINGS: readonly (readonly [RegExp, string])[] = [
-  [/The option '(\w+)' of sextet race/g, '--$1'],
-  [/The function then failed/g, 'The comparison then failed'],
-  [/raise timeoutMs\..*/g, 'raise --timeout.'],
-  [/Only Redis is reset between runs, .*|Create its state inside it\./g, 'Reset other stores with --reset.'],
-  [/at the start of the function/g, 'with --reset'],
-  [/([Tt]he) function (?=did not|fails|sent|of sextet|was left|had ended)/g, '$1 run '],
-  [/ (Await its reply|If a job pauses for longer, .*|If an actor needs their work, .*)\./g, ''],
-  [/together\(\)(?= waited| returned)/g, 'the run'],
-  [/any service without a relay\(\)/g, 'other services'],
-  [/the address that relay\(\) returns/g, 'DATABASE_URL'],
-  [/^relay\(\)( needs one TCP address: )\{ host, port \}, or /g, 'DATABASE_URL$1'],
-  [/^relay\(\)/g, 'The relay to the database'],
-  [/Actors share a connection, .*/g, 'Requests share a Redis connection, so several processes allow more orders.'],
-];
-
-export function reword(text: string): string {
-  return REWORDINGS.reduce((result, [pattern, replacement]) => result.replace(pattern, replacement), text);
-}
-
-export function jsonOf({ hasPassed, isComplete, pairs, failures, notes, text }: PairsReport): string {
+export function jsonOf({ hasPassed, isComplete, pairs, failures, warnings, notes, text }: PairsReport): string {
   const result = {
     passed: hasPassed,
     complete: isComplete,
     pairs,
-    failures: failures.map((each) => ({ case: each.case, message: reword(Object(each.error).message) })),
-    notes: notes.map(reword),
-    text: reword(text),
+    failures: failures.map((each) => ({ case: each.case, message: Object(each.error).message })),
+    warnings,
+    notes,
+    text,
   };
   return JSON.stringify(result, null, 2);
 }

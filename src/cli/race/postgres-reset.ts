@@ -2,6 +2,8 @@
  * The SQL that saves a database's rows and sequences in temporary tables, and puts them back. The application keeps its
  * connections and prepared statements, which a new database for each run would end.
  */
+import type { Tables } from '../../embed/explore/pairs/conflicts.js';
+import type { Stored } from '../../embed/explore/pairs/stores.js';
 import type { Psql } from './psql.js';
 
 const SAVE = `
@@ -64,6 +66,29 @@ BEGIN
   UPDATE sextet_saved SET version = pg_temp.version_of(id) WHERE id = ANY(changed);
 END $$;`;
 
+const ROW_COUNTS = `
+SELECT coalesce(json_agg(json_build_object('name', relname, 'type', 'table',
+  'size', substring(pg_temp.version_of(id) FROM '[0-9]+')::bigint)), '[]')
+FROM sextet_saved JOIN pg_class ON oid = id WHERE kind = 'r';`;
+
+/** A write reaches the tables that refer to its own, through a cascade or a lock. */
+const TABLES = `
+WITH RECURSIVE relations AS (
+  SELECT oid AS id, lower(relname) AS name, relkind = 'r' AND NOT (relhasrules OR relrowsecurity OR relhassubclass)
+    AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal) AS is_plain
+  FROM pg_class c
+  WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND relnamespace::regnamespace::text !~ '^(pg_|information_schema$)'
+), reach AS (
+  SELECT name AS source, id FROM relations
+  UNION SELECT source, conrelid FROM reach JOIN pg_constraint ON confrelid = id
+)
+SELECT coalesce(json_agg(json_build_array(source, names) ORDER BY names IS NULL), '[]') FROM (
+  SELECT source, CASE WHEN bool_and(is_plain) THEN array_agg(name) END AS names
+  FROM reach JOIN relations USING (id) GROUP BY source
+  UNION SELECT lower(proname), NULL FROM pg_proc
+  WHERE provolatile <> 'i' AND pronamespace::regnamespace::text !~ '^(pg_|information_schema$)'
+) AS found;`;
+
 export class PostgresReset {
   /** `session` is connected to the copy, and owns the temporary tables. */
   constructor(private readonly session: Psql) {}
@@ -74,6 +99,16 @@ export class PostgresReset {
 
   async reset(): Promise<void> {
     await this.session.query('SELECT pg_temp.reset();');
+  }
+
+  async rowCounts(): Promise<Stored[]> {
+    return JSON.parse(await this.session.query(ROW_COUNTS));
+  }
+
+  /** Returns no table if a name is not one word, because the search would not find it in a statement. */
+  async tables(): Promise<Tables> {
+    const tables: Tables = new Map(JSON.parse(await this.session.query(TABLES)));
+    return [...tables.keys()].every((name) => /^\w+$/.test(name)) ? tables : new Map();
   }
 
   async skipIds(count: number): Promise<void> {

@@ -16,12 +16,14 @@ import { applyLike } from '../like-option.js';
 import { type Subcommand, UsageError } from '../subcommand.js';
 import type { ProgressIndicator, Terminal } from '../terminal.js';
 import { Actions } from './actions.js';
-import { isRefusal, recounted } from './tolerance.js';
+import { storedKeys } from './stored-keys.js';
+import { Glob } from '../../base/glob.js';
+import type { Stored } from '../../embed/explore/pairs/stores.js';
 import { Application } from './application.js';
 import { originOf } from './http-client.js';
 import { type HttpFile, readHttpFile } from './http-file.js';
 import { RACE_OPTIONS, type RaceOptions } from './options.js';
-import { blindSpotsOf, IGNORE_HINT, jsonOf, reword, WORDING } from './output.js';
+import { blindSpotsOf, IGNORE_HINT, jsonOf, showReply, WORDING } from './output.js';
 import { Scope } from './scope.js';
 import { POSTGRES_URL } from './settings.js';
 import { addEnvironment } from './variables.js';
@@ -32,8 +34,9 @@ export const raceCommand: Subcommand<typeof RACE_OPTIONS> = {
   summary: 'find races between the HTTP requests of an application',
   description:
     'Start an application with REDIS_URL, PORT and a temporary copy of the Postgres database in DATABASE_URL, and ' +
-    'race each pair of the requests in a .http file. A pair fails if its replies, or the answers to the GETs ' +
-    'afterwards, are those of neither serial order. Requests marked "# @setup", such as a login, begin each run.',
+    'race each pair of the requests in a .http file. A pair fails on a final state that no serial order gives, on a ' +
+    'new 5xx, or if both callers get what only the first should. Requests marked "# @setup", ' +
+    'such as a login, begin each run.',
   options: RACE_OPTIONS,
   examples: [
     'race shop.http -- npm start',
@@ -51,15 +54,16 @@ async function runRace(options: RaceOptions, terminal: Terminal, root: string): 
   const { scope } = race;
   try {
     const report = await terminal.withProgress((progress) => race.run(progress));
-    terminal.print(options.json ? jsonOf(report) : reword(report.text));
-    if (report.hasPassed && report.hasWarning) terminal.printError('sextet: Warning: the search was incomplete.');
-    if (!report.hasPassed && !options.json) terminal.print(IGNORE_HINT);
+    terminal.print(options.json ? jsonOf(report) : report.text);
+    if (report.hasPassed && report.hasGaps) terminal.printError('sextet: Warning: the search was incomplete.');
+    if (report.warnings.length > 0) terminal.printError('sextet: Warning: the notes show an unusual reply or state.');
+    if (report.hasWrongState && !options.json) terminal.print(IGNORE_HINT);
     return report.hasPassed ? 0 : 1;
   } catch (error) {
     if (scope.signal !== null) return EXIT.signalBase + constants.signals[scope.signal];
     if (String(Object(error).syscall).startsWith('spawn')) return reportSpawnError(program, error, terminal);
     if (!(error instanceof SextetError)) throw error;
-    throw new (/^INVALID|UNSUPPORTED/.test(error.code) ? UsageError : UserError)(reword(error.message));
+    throw new (/^INVALID|UNSUPPORTED/.test(error.code) ? UsageError : UserError)(error.message);
   } finally {
     await scope.close(({ message }) => terminal.printError(`sextet: ${message}`));
   }
@@ -101,13 +105,19 @@ class Race {
     return this.search(server, application, progress);
   }
 
+  private async stored(server: EmbeddedServer, { postgres }: Application): Promise<Stored[]> {
+    const ignored = (this.options.ignore ?? []).map((each) => new Glob(Buffer.from(each)));
+    const all = await Promise.all([postgres?.rowCounts() ?? [], server.withAdminConnection(storedKeys)]);
+    return all.flat().filter(({ name }) => !ignored.some((glob) => glob.matches(Buffer.from(name))));
+  }
+
   private async search(
     server: EmbeddedServer,
     application: Application,
     progress: ProgressIndicator,
   ): Promise<PairsReport> {
     const { pairSearch }: typeof start = createRequire(join(this.root, 'package.json'))('./lib/bundle.cjs');
-    const { only, accept, depth, timeout, budget, database, ignore } = this.options;
+    const { only, accept, depth, timeout, budget, database, ignore, reset } = this.options;
     const actions = new Actions(this.file, application, ignore ?? [], this.scope);
     const isCopied = POSTGRES_URL.test(database ?? '');
     const limits = given({ only, accept, depth, timeoutMs: timeout * 1000, budgetMs: budget && budget * 1000 });
@@ -123,9 +133,14 @@ class Race {
         hasExactState: false,
         resetsDatabase: isCopied,
         skipIds: isCopied ? (count) => application.skipIds(count) : undefined,
-        isRefusal,
-        equivalents: (name, result, serial) => (actions.isGet(name) ? recounted(result, serial) : []),
-        blindSpots: (seen) => [...actions.blindSpots, ...blindSpotsOf(seen)],
+        stored: () => this.scope.run(() => this.stored(server, application)),
+        // The search cannot see which requests share data in another store.
+        tables: reset === null ? ((await application.postgres?.tables()) ?? new Map()) : undefined,
+        show: showReply,
+        describe: (name) => actions.describe(name),
+        neverSucceeded: () => actions.neverSucceeded,
+        notes: () => [...actions.notes, ...application.notes],
+        blindSpots: blindSpotsOf,
         onPair(name, { done, total, failed }) {
           at.pair = name;
           at.heading = `Pair ${done + 1} of ${total}, ${name}${failed > 0 ? ` (${failed} failed so far)` : ''}`;
@@ -142,7 +157,7 @@ class Race {
     } catch (error) {
       showsProgress = false;
       progress.done();
-      for (const text of search.findings.failureTexts) this.terminal.printError(`${reword(text)}\n`);
+      for (const text of search.findings.failureTexts) this.terminal.printError(`${text}\n`);
       const position = /^\S+@\S+$/.test(at.run) ? `${at.pair}:${at.run}` : `${at.pair} (${at.run})`;
       if (!(error instanceof SextetError)) this.terminal.printError(`sextet race stopped in ${position}.`);
       throw error;

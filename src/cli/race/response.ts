@@ -3,6 +3,8 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { unescape as decode } from 'node:querystring';
 
 export interface Response {
+  /** The path of the request. */
+  readonly path: string;
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly text: string;
@@ -54,4 +56,11 @@ export function parseBody(text: string): unknown {
   } catch {
     return text;
   }
+}
+
+export function without(fields: readonly string[], value: unknown): unknown {
+  if (Array.isArray(value)) return value.map((each) => without(fields, each));
+  if (typeof value !== 'object' || value === null) return value;
+  const kept = Object.entries(value).filter(([key]) => !fields.includes(key));
+  return Object.fromEntries(kept.map(([key, each]) => [key, without(fields, each)]));
 }

@@ -7,6 +7,7 @@ import { Glob } from '../../base/glob.js';
 import { isIdentifier } from '../check/key-patterns.js';
 import { describeValue, invalidOption } from '../validate.js';
 import { type Failure, OUTCOMES, outcomeOf, VARYING } from './causes.js';
+import type { Thrown } from './driver.js';
 import { PLAN_RULES } from './plan.js';
 import { errorLines } from './report.js';
 
@@ -14,6 +15,8 @@ export interface AcceptRule {
   readonly text: string;
   readonly hasWords: boolean;
   matches(failure: Failure): boolean;
+  /** True if the rule's words are the label, or occur in the message. */
+  names(thrown: Thrown): boolean;
 }
 
 const RULE = /^([a-z-]+|\*)(?: +([\w.|-]+|\*)(?: +([^\s(]\S*))?)?(?: +\(([a-z-]+)(?:: *(.+))?\))?$/;
@@ -36,23 +39,32 @@ export function parseRule(text: string): AcceptRule {
         'The report offers one for each cause.',
     );
   const glob = new Glob(Buffer.from(pattern));
+  const names = (thrown: Thrown): boolean =>
+    words !== undefined &&
+    (thrown.label === message ||
+      [essenceOf(thrown), errorLines(thrown.error).join(' ')].some((each) =>
+        ` ${wordsOf(each)} `.includes(` ${words} `),
+      ));
   return {
     text,
+    names,
     hasWords: words !== undefined,
     matches: (failure) =>
       (fault === '*' || failure.fault === fault) &&
       (name === '*' || failure.command?.name === name.toLowerCase().replace('evalsha', 'eval')) &&
       (pattern === '*' || (failure.command?.keys ?? []).some((key) => glob.matches(key))) &&
       (outcome === undefined || outcomeOf(failure) === outcome) &&
-      (words === undefined ||
-        [essenceOf(failure), errorLines(failure.thrown.error).join(' ')].some((each) =>
-          ` ${wordsOf(each)} `.includes(` ${words} `),
-        )),
+      (words === undefined || names(failure.thrown)),
   };
 }
 
+export function labelOf(pair: string, outcome: string): string {
+  return `${pair} ${outcome}`.replace(UNSAFE, ' ').replace(/\s+/g, ' ').trim();
+}
+
 export function ruleFor(failure: Failure): string {
-  const { fault, command } = failure;
+  const { fault, command, thrown } = failure;
+  if (thrown.label !== undefined) return `* (${outcomeOf(failure)}: ${thrown.label})`;
   const name = command && (/^[\w.|-]+$/.test(command.name) ? command.name.toUpperCase() : '*');
   const pattern = command?.key?.toString().split(':').map(generalize).join(':');
   const outcome = [outcomeOf(failure), offeredWords(failure)].filter(Boolean).join(': ');
@@ -62,12 +74,12 @@ export function ruleFor(failure: Failure): string {
 /** The message of a hang or a connection error describes the client and the timing, not the damage. */
 function offeredWords(failure: Failure): string {
   if (['hang', 'stopped', 'connection'].includes(outcomeOf(failure))) return '';
-  const words = `${wordsOf(essenceOf(failure))} `;
+  const words = `${wordsOf(essenceOf(failure.thrown))} `;
   return words.slice(0, Math.max(words.indexOf(' '), words.lastIndexOf(' ', MAX_OFFERED_LENGTH)));
 }
 
 /** Returns the part of a message that tells one failure from another. */
-function essenceOf({ thrown }: Failure): string {
+function essenceOf(thrown: Thrown): string {
   const lines = errorLines(thrown.error);
   if (thrown.kind === 'exit')
     return lines.find((line) => PRINTED_VALUES.test(line))?.replace(SOURCE_LOCATION, '') ?? '';

@@ -86,7 +86,8 @@ export function fingerprintOf({ kind, site, error }: Thrown): string {
 
 /** Small numbers stay, because a balance of 40 and one of 100 come from different bugs. */
 function causeOf(failure: Failure): string {
-  const { error, site } = failure.thrown;
+  const { error, site, label } = failure.thrown;
+  if (label !== undefined) return label;
   const outcome = outcomeOf(failure);
   const isClientError = outcome !== 'assertion' && isConnectionError(error);
   const lines = errorLines(error);

@@ -16,13 +16,36 @@ export interface Thrown {
   readonly isAllowed?: boolean;
   /** True if the search has found the fault itself, without an assertion of the test. */
   readonly isBuiltIn?: boolean;
+  /** The pair and its outcome, such as `buy+buy wrong state`. One accept rule covers all cases with this label. */
+  readonly label?: string | undefined;
+  /** Other failures of the same run, each of which needs its own rule. */
+  readonly also?: readonly Thrown[];
   /** Set if the function is still running. Waits a little, and resolves with true if it has ended. */
   readonly hasEnded?: () => Promise<boolean>;
 }
 
-export interface Wording {
+/** The advice that depends on whether the user has written a function with actors. */
+export const ADVICE = {
+  together: 'together()',
+  otherServices: 'any service without a relay()',
+  relayAddress: 'the address that relay() returns',
+  whereToReset: 'at the start of the function',
+  ifRunsDiffer:
+    'Only Redis is reset between runs, so reset other data at the start of the function. ' +
+    'Do one-time work before the search, and keep timers long.',
+  ifDefaultOrderFails: 'Create its state inside it.',
+  ifSlow: 'If it is only slow, raise timeoutMs. A client cannot reconnect while setTimeout is faked.',
+  ifLate: 'Await its reply.',
+  ifJobPauses: 'If a job pauses for longer, wait for its effect in the function.',
+  ifJobIsNeeded: 'If an actor needs their work, make it wait for the effect, or assert after together().',
+  sharedConnection:
+    'Actors share a connection, which limits their orders, and WATCH does not protect one from another. ' +
+    'If they stand for separate processes, give each its own client.',
+};
+
+export interface Wording extends Readonly<typeof ADVICE> {
   readonly tool: string;
-  readonly subject: 'function' | 'program';
+  readonly subject: 'function' | 'program' | 'run';
   /** The source text of options. */
   only(name: string): string;
   accept(rules: readonly string[]): string;
@@ -35,6 +58,7 @@ export interface Wording {
 }
 
 export const FUNCTION_WORDING = {
+  ...ADVICE,
   tool: 'explore()',
   subject: 'function',
   allFaults: "set faults to 'all'",
@@ -63,6 +87,8 @@ export interface Driver {
   readonly maxCommands?: number | undefined;
   /** What is wrong with the test itself. */
   warnings?(): string[];
+  /** The name of the pair, if the caller compares the ends with those of the serial orders itself. */
+  readonly pair?: string;
   /** Collects the accept rules that have matched, if several searches share them. The caller reports the others. */
   readonly usedRules?: Set<string>;
   /** True if the database is known to be reset, so that rows differ between equal runs only in IDs and times. */

@@ -22,6 +22,6 @@ export function describeExtent({ depth, shortfall, hasGaps, scope }: Extent): re
   return [shortfall ?? `The search was ${verdict}.`, ...scope];
 }
 
-export function unusedRelayNote(name: string): string {
-  return `No actor used the relay to ${name}. If one should, connect to the address that relay() returns.`;
+export function unusedRelayNote(name: string, address: string): string {
+  return `No actor used the relay to ${name}. If one should, connect to ${address}.`;
 }

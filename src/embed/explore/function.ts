@@ -19,7 +19,7 @@ const GRACE_MS = 100;
 /** How long the next restore waits for the function of an interrupted search. */
 const ABANDONED_RUN_MS = 1000;
 
-const WORDING: Wording = {
+export const WORDING: Wording = {
   ...FUNCTION_WORDING,
   only: (name) => `{ only: '${name}' }`,
   accept: (rules) => `{ accept: ['${rules.join("', '")}'] }`,
@@ -43,6 +43,7 @@ export function withDriver<T>(
   test: (context: ExploreContext) => unknown,
   options: ExploreOptions,
   use: (driver: Driver) => Promise<T>,
+  wording = WORDING,
 ): Promise<T> {
   const { check, mayFail, timeoutMs = DEFAULT_TIMEOUT_MS } = { ...options };
   // An interrupted search leaves a run behind, whose timer would keep the process alive.
@@ -50,16 +51,16 @@ export function withDriver<T>(
   const searchEnded = new Promise<void>((resolve) => (endSearch = resolve));
   let untilRunEnds = async (): Promise<unknown> => null;
   const driver: Driver = {
-    wording: WORDING,
+    wording,
     async call(run, position, actors) {
       const running = (async () => callWithContext(test, actors))();
       untilRunEnds = () => running.catch(() => {}).then(() => actors.alsoEnded()?.());
-      const thrown = await withTimeout(() => running, timeoutMs, searchEnded)(run, position, actors);
+      const thrown = await withTimeout(() => running, timeoutMs, searchEnded, wording)(run, position, actors);
       if (thrown?.kind !== 'error') return thrown;
       const isAllowed = typeof mayFail === 'function' ? await mayFail(thrown.error as Error) : mayFail;
       return { ...thrown, isAllowed: Boolean(isAllowed) };
     },
-    check: check && withTimeout(check, timeoutMs, searchEnded),
+    check: check && withTimeout(check, timeoutMs, searchEnded, wording),
     watch(interrupt, ...hooks) {
       const whole = target as EmbeddedServer | EmbeddedCluster;
       const abandon = (reason: string): string => {
@@ -76,16 +77,14 @@ export function withDriver<T>(
   return keepAlive(use(driver)).finally(endSearch);
 }
 
-function withTimeout(code: () => unknown, timeoutMs: number, searchEnded: Promise<void>): Call {
+function withTimeout(code: () => unknown, timeoutMs: number, searchEnded: Promise<void>, wording: Wording): Call {
   return async (run, _position, actors) => {
     const outcome = thrownBy(code);
     const ended = Promise.race([outcome, searchEnded]).then(() => true);
     const endsWithin = async (ms: number): Promise<boolean> => (await within(ms, ended)) !== null;
     // The time that a failover or migration takes, or for which an actor is held, is not the function's.
     if ((await endsWithin(timeoutMs)) || (await endsWithin((await run.waitedMs()) + actors.delayMs))) return outcome;
-    const message =
-      `The function did not finish within ${timeoutMs} ms. If it is only slow, raise timeoutMs. ` +
-      'A client cannot reconnect while setTimeout is faked.';
+    const message = `The ${wording.subject} did not finish within ${timeoutMs} ms. ${wording.ifSlow}`;
     const hasEnded = (): Promise<boolean> => endsWithin(Math.min(timeoutMs, GRACE_MS));
     return { error: new SextetError('TIMEOUT', message), kind: 'hang', hasEnded };
   };

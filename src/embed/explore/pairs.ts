@@ -2,14 +2,19 @@
 import { inspect } from 'node:util';
 import type { ExplorePairsOptions, ExploreSummary } from '../public.js';
 import { checkOptions, FUNCTION, invalidOption, type Rules, rule, TEXT } from '../validate.js';
-import { type PairCaller, PairSearch } from './pairs/search.js';
+import { WORDING } from './function.js';
+import type { PairCaller } from './pairs/caller.js';
+import { PairSearch } from './pairs/search.js';
 import { searchError } from './report.js';
 import { RULES } from './search.js';
 
 const CALLER: PairCaller = {
   wording: {
+    ...WORDING,
     tool: 'explorePairs()',
     only: (name) => `{ only: ${inspect(name)} }`,
+    onlyOption: "The option 'only' of explorePairs()",
+    ifUnstable: "Reset it in 'setup'.",
     scope: 'A result that differs between equal runs fails a pair only if the action asserts on it.',
     ifUnchanged: "No action changed 'state', so a wrong one could not be seen. Return the data that the actions write.",
   },
@@ -36,6 +41,6 @@ export async function searchPairs<T>(target: unknown, options: ExplorePairsOptio
     throw invalidOption("explorePairs() needs the options 'actions' and 'state'");
   const { commands, cases, notes, text, ...report } = await new PairSearch(target, options, CALLER).run();
   if (!report.hasPassed) throw searchError(text, report.failures);
-  if (report.hasWarning) process.emitWarning(text, 'SextetWarning');
+  if (report.hasGaps || report.warnings.length > 0) process.emitWarning(text, 'SextetWarning');
   return { commands, cases, complete: report.isComplete, notes, text };
 }

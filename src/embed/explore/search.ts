@@ -41,12 +41,7 @@ export const RULES: Rules<ExploreOptions> = {
 
 const NO_RACES = 'Not tried: races. They need explore() with together(), in JavaScript or Python.';
 const STOPPED = 'The search stopped at the failure with the fewest changes.';
-const WORKERS_RUN_LAST =
-  'Workers and subscribers run after the actors, even if an actor sleeps briefly. If an actor needs their work, make ' +
-  'it wait for the effect, or assert after together().';
-const CONFIRMED =
-  `The failure came back when together() waited until the workers had been silent for ${LONG_WAIT_MS} ms. ` +
-  'If a job pauses for longer, wait for its effect in the function.';
+const WORKERS_RUN_LAST = 'Workers and subscribers run after the actors, even if an actor sleeps briefly.';
 
 export async function search(given: unknown, driver: Driver, options: ExploreOptions): Promise<ExploreSummary> {
   const target = new Target(given);
@@ -91,7 +86,8 @@ class Search {
       run: (schedule) => this.runSchedule(schedule),
       runPatiently: (schedule) =>
         this.runner.runOnce(this.newRun(null), scheduleName(schedule), { schedule, jobWaitMs: LONG_WAIT_MS }),
-      isPair: driver.usedRules !== undefined,
+      pair: driver.pair,
+      wording: driver.wording,
       resetsDatabase: driver.resetsDatabase === true,
       recovers: async () => (await this.recover()) === null,
     });
@@ -211,7 +207,7 @@ class Search {
   }
 
   private async checkedRun(when: string): Promise<Result> {
-    const { tool, subject, ifNoCommand, ifTooLong } = this.driver.wording;
+    const { tool, subject, ifNoCommand, ifTooLong, ifJobIsNeeded } = this.driver.wording;
     const result = await this.runner.repeatUntil(
       () => this.runner.runConfirmed(() => this.newRun(null), null, hasFailed),
       ({ run }) => !run.hasRedirects,
@@ -228,7 +224,7 @@ class Search {
     if (this.verdicts.failures.length > 0)
       throw this.verdicts.error(`${tool} failed in the first order that it tried.`, [
         ...this.schedules.notes,
-        ...(hasWorkers ? [WORKERS_RUN_LAST] : []),
+        ...(hasWorkers ? [`${WORKERS_RUN_LAST} ${ifJobIsNeeded}`] : []),
         ...this.confirmationNotes,
       ]);
     if (isRace) return result; // a rule has accepted it
@@ -276,7 +272,9 @@ class Search {
   }
 
   private get confirmationNotes(): string[] {
-    return this.runner.confirmed.size > 0 ? [CONFIRMED] : [];
+    const { together, ifJobPauses } = this.driver.wording;
+    const wait = `${together} waited until the workers had been silent for ${LONG_WAIT_MS} ms`;
+    return this.runner.confirmed.size > 0 ? [`The failure came back when ${wait}. ${ifJobPauses}`] : [];
   }
 
   /** Returns the last failure if the function no longer passes. */
@@ -312,7 +310,7 @@ class Search {
     const { subject } = driver.wording;
     const { unfinished, unconfirmed } = this.runner;
     const { lateCommand } = this.baseline;
-    const ifLate = lateCommand?.mayBlock ? `To include it, start its worker in the ${subject}.` : 'Await its reply.';
+    const ifLate = lateCommand?.mayBlock ? `To include it, start its worker in the ${subject}.` : driver.wording.ifLate;
     return [
       ...this.plan.gaps,
       ...(driver.warnings?.() ?? []),

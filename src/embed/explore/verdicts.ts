@@ -193,7 +193,9 @@ function failuresOf(tried: TriedCase, { thrown, checkThrown }: Ending): Failure[
   const found: Failure[] = [];
   // The check's failure wins a tie, because the report shows it together with the function's.
   if (checkThrown !== null) found.push({ ...tried, thrown: checkThrown, isFromCheck: true, earlier: thrown });
-  if (thrown !== null && !thrown.isAllowed) found.push({ ...tried, thrown, isFromCheck: false, earlier: null });
+  if (thrown !== null && !thrown.isAllowed)
+    for (const each of [thrown, ...(thrown.also ?? [])])
+      found.push({ ...tried, thrown: each, isFromCheck: false, earlier: null });
   return groupByCause(found).flat();
 }
 

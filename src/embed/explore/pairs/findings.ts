@@ -10,7 +10,12 @@ import { nameOf, type Pair } from './serial.js';
 export interface PairsReport extends Omit<ExploreSummary, 'complete'> {
   readonly pairs: number;
   readonly hasPassed: boolean;
-  readonly hasWarning: boolean;
+  /** True if the search could have missed a bug. */
+  readonly hasGaps: boolean;
+  /** The unusual replies and states that fail no pair. They are among the notes too. */
+  readonly warnings: string[];
+  /** True if a pair has failed on its final state. */
+  readonly hasWrongState: boolean;
   readonly isComplete: boolean;
   readonly failures: FailedCase[];
 }
@@ -23,6 +28,8 @@ export class Findings {
   readonly passed = new Map<Pair, PassedPair>();
   readonly failed = new Map<Pair, SextetError>();
   readonly notes: string[] = [];
+  readonly warnings: string[] = [];
+  hasWrongState = false;
   /** The reasons why a bug could have gone unseen. */
   readonly blindSpots: string[] = [];
 
@@ -34,16 +41,16 @@ export class Findings {
     return this.passed.size + this.failed.size;
   }
 
-  report(tool: string, tally: string, scope: string): PairsReport {
-    const { failed, count } = this;
-    const blindSpots = [...this.blindSpots, ...this.unusedRelays.map(unusedRelayNote)];
+  report({ tool, scope, relayAddress }: Record<'tool' | 'scope' | 'relayAddress', string>, tally: string): PairsReport {
+    const { failed, count, warnings } = this;
+    const blindSpots = [...this.blindSpots, ...this.unusedRelays.map((name) => unusedRelayNote(name, relayAddress))];
     const summaries = [...this.passed.values()];
     const total = (field: 'cases' | 'commands'): number => summaries.reduce((sum, each) => sum + each[field], 0);
     const remarks = this.merge((summary) => summary.notes);
-    const notes = [...blindSpots, ...remarks, ...this.notes];
+    const notes = [...blindSpots, ...remarks, ...this.notes, ...warnings];
     const heading = `${tool} raced ${counted(count, 'pair', 'pairs')}`;
     const hasPassed = failed.size === 0;
-    const hasWarning = blindSpots.length > 0 || summaries.some(({ extent }) => isLimited(extent));
+    const hasGaps = blindSpots.length > 0 || summaries.some(({ extent }) => isLimited(extent));
     const extents = this.merge(({ extent }) =>
       describeExtent(blindSpots.length > 0 ? { ...extent, hasGaps: true } : extent),
     );
@@ -55,8 +62,10 @@ export class Findings {
       commands: total('commands'),
       cases: total('cases'),
       hasPassed,
-      hasWarning,
-      isComplete: hasPassed && !hasWarning && summaries.every(({ complete }) => complete),
+      hasGaps,
+      warnings,
+      hasWrongState: this.hasWrongState,
+      isComplete: hasPassed && !hasGaps && summaries.every(({ complete }) => complete),
       failures: [...failed].flatMap(([pair, error]) =>
         error.failures!.map((each) => ({ ...each, case: `${nameOf(pair)}:${each.case}` })),
       ),

@@ -1,6 +1,7 @@
 /** Compares values without the parts that differ between equal runs, such as generated IDs and times. */
 import buffer from 'node:buffer';
 import { inspect, types } from 'node:util';
+import { escapeControls } from '../../../base/text.js';
 
 /** A token in a text or in HTML is one word, so the rest of the text can still be compared. */
 const WORD = /[^\s"'<>]+/g;
@@ -8,12 +9,25 @@ const WORD = /[^\s"'<>]+/g;
 /** The values at each path. The elements of an array share a path, because their order is often arbitrary. */
 type Fields = Map<string, string[]>;
 
+export interface Difference {
+  readonly field: string;
+  readonly actual: string;
+  readonly expected: string;
+}
+
+const MAX_SHOWN_FIELDS = 6;
+const MAX_SHOWN_VALUE = 70;
+const MAX_SHOWN_STATE = 140;
+const SHOWN_BEFORE_DIFFERENCE = 40;
+
 export class Pattern {
   private readonly varying = new Set<string>();
   /** The varying fields that come from a sequence. */
   private readonly ids = new Set<string>();
+  /** The paths whose values come in a random order. */
+  private readonly unordered = new Set<string>();
 
-  constructor(private readonly sample: unknown) {}
+  constructor(readonly sample: unknown) {}
 
   get text(): string {
     return this.show(this.sample);
@@ -26,7 +40,9 @@ export class Pattern {
 
   /** Takes the value of an equal run. Returns true if more parts vary than were known. */
   learn(value: unknown): boolean {
-    if (this.matches(value)) return false;
+    const reordered = this.reorderings(value);
+    for (const { field } of reordered) this.unordered.add(field);
+    if (this.matches(value)) return reordered.length > 0;
     const second = this.fieldsOf(value);
     for (const [path, values] of this.fieldsOf(this.sample))
       if (String(values.sort()) !== String(second.get(path)?.sort())) this.varying.add(path);
@@ -58,6 +74,36 @@ export class Pattern {
     return this.mask(value, '', new Map());
   }
 
+  /** `root` begins the name of each field. */
+  differences(value: unknown, root = ''): Difference[] {
+    return compare(this.leavesOf(value), this.leavesOf(this.sample)).map((it) => ({ ...it, field: root + it.field }));
+  }
+
+  differencesFrom(other: Pattern): Difference[] {
+    return compare(this.leavesOf(this.sample), other.leavesOf(other.sample));
+  }
+
+  /** The fields in arrays that have the sample's values in another order. */
+  reorderings(value: unknown): Difference[] {
+    const leaves = this.leavesOf(value);
+    return [...this.leavesOf(this.sample)].flatMap(([field, values]) => {
+      const [actual = '', expected] = [leaves.get(field)?.join(', '), values.join(', ')];
+      const isReordered = actual !== expected && sorted(leaves.get(field)) === sorted(values);
+      return isReordered && !this.unordered.has(field) ? { field, actual, expected } : [];
+    });
+  }
+
+  /** The shown values that have no parts. */
+  private leavesOf(value: unknown, path = '', leaves: Fields = new Map()): Fields {
+    const isOpen = typeof value === 'object' && !this.varying.has(`${path} type`) && !this.varying.has(`${path} size`);
+    const entries = isOpen ? Object.entries(value ?? {}) : [];
+    const isList = Array.isArray(value) || this.varying.has(`${path} keys`);
+    for (const [key, each] of entries) this.leavesOf(each, isList ? `${path}[]` : `${path}.${key}`, leaves);
+    if (entries.length > 0) return leaves;
+    const text = this.mask(value, path, new Map());
+    return leaves.get(path)?.push(text) ? leaves : leaves.set(path, [text]);
+  }
+
   private fieldsOf(value: unknown): Fields {
     const fields: Fields = new Map();
     this.mask(value, '', fields);
@@ -85,6 +131,43 @@ export class Pattern {
     );
     return isList ? `[${parts.sort().join(', ')}]` : `{ ${parts.sort().join(', ')} }`;
   }
+}
+
+function sorted(values: readonly string[] | undefined): string {
+  return values?.toSorted().join(', ') ?? 'missing';
+}
+
+function compare(actual: Fields, expected: Fields): Difference[] {
+  return [...new Set([...actual.keys(), ...expected.keys()])]
+    .map((field) => ({ field, actual: sorted(actual.get(field)), expected: sorted(expected.get(field)) }))
+    .filter((each) => each.actual !== each.expected);
+}
+
+/** Returns the differences from the nearest serial order. */
+export function shortest(lists: readonly Difference[][]): Difference[] {
+  return lists.reduce((best, each) => (each.length < best.length ? each : best));
+}
+
+export function showDifferences(differences: readonly Difference[]): string[] {
+  const lines = differences.slice(0, MAX_SHOWN_FIELDS).map(({ field, actual, expected }) => {
+    const values = [excerpt(actual, expected, MAX_SHOWN_VALUE), excerpt(expected, actual, MAX_SHOWN_VALUE)];
+    return `${escapeControls(field.replace(/^\./, ''))}: ${values.join(', serially ')}`;
+  });
+  return differences.length > lines.length ? [...lines, `and ${differences.length - lines.length} more`] : lines;
+}
+
+/** Shortens a long text to the part where it begins to differ from `other`. */
+export function excerpt(text: string, other: string, length = MAX_SHOWN_STATE): string {
+  const common = text.length > length ? commonLength(text, other) : 0;
+  const start = Math.max(0, common - SHOWN_BEFORE_DIFFERENCE);
+  const end = start + length;
+  return escapeControls(`${start > 0 ? '...' : ''}${text.slice(start, end)}${end < text.length ? '...' : ''}`);
+}
+
+export function commonLength(text: string, other: string): number {
+  let length = 0;
+  while (length < text.length && text[length] === other[length]) length++;
+  return length;
 }
 
 function sumOfNumbers(texts: readonly string[]): bigint {

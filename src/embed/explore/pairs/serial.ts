@@ -1,7 +1,8 @@
 /** What actions give when they run one after the other, and whether a race gave the same. */
 import { escapeControls } from '../../../base/text.js';
 import { searchError } from '../report.js';
-import { Pattern, textOf } from './pattern.js';
+import { commonLength, excerpt, Pattern, textOf } from './pattern.js';
+import { compareStores, type Stored } from './stores.js';
 
 export type Order = readonly string[];
 export type Pair = readonly [string, string];
@@ -10,14 +11,29 @@ export interface Outcome {
   readonly state: unknown;
   /** The value or error of each action. */
   readonly results: readonly unknown[];
+  readonly stored?: readonly Stored[] | undefined;
 }
 
-const MAX_SHOWN_STATE = 140;
-const SHOWN_BEFORE_DIFFERENCE = 40;
+/** Begins the result of an action that has thrown. */
+export const THROWN = 'error: ';
+
+export function isError(result: unknown): result is string {
+  return typeof result === 'string' && result.startsWith(THROWN);
+}
+
+export function statusOf(result: unknown): number | undefined {
+  const { status } = Object(result);
+  return typeof status === 'number' && status >= 100 && status < 600 ? status : undefined;
+}
+
+export function isFailure(result: unknown): boolean {
+  return isError(result) || (statusOf(result) ?? 0) >= 400;
+}
 
 export class SerialOrder {
-  readonly state: Omit<Pattern, 'learnIds' | 'idsIn'>;
+  readonly state: Omit<Pattern, 'learnIds' | 'idsIn' | 'sample' | 'differencesFrom'>;
   readonly results: readonly Pattern[];
+  readonly stored: (readonly Stored[])[];
 
   /** With `isExact`, the state is a text that must repeat. */
   constructor(
@@ -27,11 +43,16 @@ export class SerialOrder {
   ) {
     this.state = isExact ? exactState(order, String(first.state)) : new Pattern(first.state);
     this.results = first.results.map((each) => new Pattern(each));
+    this.stored = [first.stored ?? []];
   }
 
   /** Takes another run of this order. Returns true if more parts vary than were known. */
-  learn({ state, results }: Outcome): boolean {
-    return [this.state.learn(state), ...this.results.map((each, i) => each.learn(results[i]))].includes(true);
+  learn({ state, results, stored = [] }: Outcome): boolean {
+    const countsVary = compareStores(stored, [this], [this]).wrong.length > 0;
+    this.stored.push(stored);
+    return [countsVary, this.state.learn(state), ...this.results.map((each, i) => each.learn(results[i]))].includes(
+      true,
+    );
   }
 
   learnIds({ state, results }: Outcome, gap: number): void {
@@ -40,13 +61,13 @@ export class SerialOrder {
   }
 
   /** IDs may swap or skip, but two callers of a "get or create" must get the same one, and those of a "create" two. */
-  sharesOtherIds(results: Outcome['results']): boolean {
+  extraSharedIds(results: Outcome['results']): number {
     const shared = (values: Outcome['results']): number => {
       const [a = [], b = []] = this.results.map((each, i) => each.idsIn(values[i]));
       return a.filter((id) => b.includes(id)).length;
     };
     // Different actions may have equal IDs by chance, from different tables.
-    return this.order[0] === this.order[1] && shared(results) !== shared(this.first.results);
+    return this.order[0] === this.order[1] ? shared(results) - shared(this.first.results) : 0;
   }
 
   matches({ state, results }: Outcome): boolean {
@@ -65,7 +86,15 @@ function exactState(order: Order, text: string): SerialOrder['state'] {
     ];
     throw searchError(lines.join('\n'));
   }
-  return { text, varyingNames: [], show: String, matches: (state) => state === text, learn };
+  return {
+    text,
+    varyingNames: [],
+    show: String,
+    matches: (state) => state === text,
+    learn,
+    differences: () => [],
+    reorderings: () => [],
+  };
 }
 
 /** Returns null if one of the orders A then B, and B then A, explains both the state and the results. */
@@ -73,7 +102,7 @@ export function mismatchOf(pair: Pair, serial: readonly SerialOrder[], { state, 
   const [forward, backward] = [serial[0]!, serial.at(-1)!];
   const fit = forward.matches({ state, results }) ? results : results.toReversed();
   if (fit === results || backward.matches({ state, results: fit })) {
-    if (!forward.sharesOtherIds(fit)) return null;
+    if (forward.extraSharedIds(fit) === 0) return null;
     const [a, b] = [textOf(results[0]), textOf(results[1])];
     const shown = list([excerpt(a, b), excerpt(b, a)]);
     return `${nameOf(pair)} returned IDs that are equal only here, or only in a serial order:${shown}`;
@@ -103,24 +132,10 @@ function list([a, b]: readonly string[]): string {
   return `\n  A: ${a}\n  B: ${b}`;
 }
 
-function commonLength(text: string, other: string): number {
-  let length = 0;
-  while (length < text.length && text[length] === other[length]) length++;
-  return length;
-}
-
 export function nameOf(pair: Pair): string {
   return escapeControls(pair.join('+'));
 }
 
 export function describe(order: Order): string {
   return escapeControls(order.join(' then ')) || 'no action';
-}
-
-/** Shortens a long state to the part where it begins to differ from `other`. */
-function excerpt(state: string, other: string): string {
-  const common = state.length > MAX_SHOWN_STATE ? commonLength(state, other) : 0;
-  const start = Math.max(0, common - SHOWN_BEFORE_DIFFERENCE);
-  const end = start + MAX_SHOWN_STATE;
-  return escapeControls(`${start > 0 ? '...' : ''}${state.slice(start, end)}${end < state.length ? '...' : ''}`);
 }

@@ -7,6 +7,11 @@ import type { Actors, ScheduleRunner } from './runner.js';
 /** A function such as `(amount = 30) => …` was not written for a context, and must keep its default. */
 const HAS_DEFAULT = /^[\w$\s]*\(\s*[\w$]+\s*=/;
 
+/** The value of an actor that has its own text for the diagram. */
+export class Shown {
+  constructor(readonly text: string) {}
+}
+
 export function callWithContext(test: (context: ExploreContext) => unknown, runner: ScheduleRunner): unknown {
   return HAS_DEFAULT.test(String(test)) ? (test as () => unknown)() : test(contextOf(runner));
 }
@@ -43,6 +48,7 @@ function contextOf(runner: ScheduleRunner): ExploreContext {
 
 /** An instance shows only its class, because it may be a client that knows a password. */
 function show(value: unknown): string {
+  if (value instanceof Shown) return value.text;
   const isPlain = Array.isArray(value) || Object(value).constructor?.name === 'Object';
   const options = {
     depth: isPlain ? 0 : -1,

@@ -21,6 +21,10 @@ interface Row {
   plainRows?: string | undefined;
 }
 
+export interface SentCommand extends Command {
+  readonly actor: number;
+}
+
 const WORDS = { start: 'starts', resume: 'continues after others()', deliver: 'receives' };
 /** A script or its SHA-1 would fill the column and hide the keys, so only a short digest stays. */
 const LONG_SCRIPT = /^(EVAL\w*) (?:"(?:\\.|[^"\\])*"(#\w+)|([\da-f]{6})[\da-f]{34})/;
@@ -50,6 +54,18 @@ export class Trace {
     this.lastStep.reply ??= text;
     this.lastStep.data ??= data;
     this.lastStep.plainRows ??= plainRows;
+  }
+
+  get commands(): SentCommand[] {
+    return this.rows.flatMap(({ actor, commands = [] }) =>
+      // A queued command does not know whether it writes.
+      commands.map((each) => ({ ...each, actor: actor!, mayWrite: each.mayWrite || commands.length > 1 })),
+    );
+  }
+
+  /** The number of an actor's last step. */
+  lastStepOf(actor: number): number {
+    return this.rows.findLast((row) => row.actor === actor && row.at !== null)?.at ?? 0;
   }
 
   get steps(): StepRecord[] {

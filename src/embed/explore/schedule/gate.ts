@@ -26,6 +26,8 @@ const PARSER_BYTES = 1024;
 
 export interface Command extends SeenCommand {
   readonly refs: readonly KeyRef[];
+  /** The text of a relayed request, without the abbreviations of the diagram. */
+  readonly statement?: string;
 }
 
 interface Parcel {

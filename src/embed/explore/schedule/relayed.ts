@@ -250,6 +250,7 @@ function commandOf(line: string): Command {
   return {
     name,
     text,
+    statement: line,
     keys,
     key: keys[0] ?? null,
     refs: [],

@@ -5,7 +5,9 @@
 import { AssertionError } from 'node:assert';
 import { realMonotonicMs } from '../../../server/real-timers.js';
 import { counted } from '../../../tools/user-error.js';
+import { labelOf } from '../accept.js';
 import { failureOf, type TriedCase } from '../causes.js';
+import type { Wording } from '../driver.js';
 import { type Extent, unusedRelayNote } from '../extent.js';
 import { listNames, longStallNote } from '../report.js';
 import type { Result } from '../runner.js';
@@ -29,8 +31,9 @@ interface Parts {
   run(schedule: Schedule): Promise<Result>;
   /** Runs a schedule with a long wait for the jobs of workers. */
   runPatiently(schedule: Schedule): Promise<Result>;
-  /** True for one pair of `explorePairs`, which compares the ends itself. A single pair need not use each relay. */
-  readonly isPair: boolean;
+  /** Set for one pair of `explorePairs`, which compares the ends itself. A single pair need not use each relay. */
+  readonly pair: string | undefined;
+  readonly wording: Wording;
   readonly resetsDatabase: boolean;
   readonly verdicts: Verdicts;
   readonly depth: number | undefined;
@@ -66,9 +69,10 @@ export class ScheduleSearch {
 
   get notes(): string[] {
     const { missed } = this;
+    const { pair, wording } = this.parts;
     return [
       ...this.remarks,
-      ...(this.parts.isPair ? [] : this.unusedRelays.map(unusedRelayNote)),
+      ...(pair ? [] : this.unusedRelays.map((name) => unusedRelayNote(name, wording.relayAddress))),
       this.ending === 'searched' &&
         this.reads.skipped.length > 0 &&
         'Skipped the orders that only move SELECTs whose rows never changed.',
@@ -80,9 +84,7 @@ export class ScheduleSearch {
       this.longStalls.length > 0 && longStallNote('pause', this.longStalls),
       this.hasOverruledMayFail &&
         'An error is not allowed when only the order has changed. If it is expected, catch it in the actor.',
-      this.sharesConnection &&
-        'Actors share a connection, which limits their orders, and WATCH does not protect one from another. ' +
-          'If they stand for separate processes, give each its own client.',
+      this.sharesConnection && wording.sharedConnection,
     ].filter((each) => typeof each === 'string');
   }
 
@@ -137,8 +139,9 @@ export class ScheduleSearch {
     if (!this.isOverBudget) await repeats.checkData(async () => (await this.run([])).actors.trace.steps);
     this.ending = 'searched';
     this.shortfall = this.describeShortfall(left, repeats);
-    const unusual = hasAllSerialOrders ? hints.unusualEnd() : undefined;
-    if (unusual?.isSuspicious && !this.parts.isPair) this.suspicions.push(...verdicts.suspect(unusual.text));
+    // The runs of `sextet race` compare both the replies and the keys themselves.
+    const unusual = hasAllSerialOrders && this.parts.wording.subject !== 'run' ? hints.unusualEnd() : undefined;
+    if (unusual?.isSuspicious && !this.parts.pair) this.suspicions.push(...verdicts.suspect(unusual.text));
     else if (unusual !== undefined) this.remarks.push(unusual.text);
   }
 
@@ -178,27 +181,25 @@ export class ScheduleSearch {
 
   private describeServices(): string {
     const names = [...this.services.ordered].join(', ').replace(/, (?!.*, )/, ' and ');
-    return `It ordered the requests to ${names}, but not those to any service without a relay().`;
+    return `It ordered the requests to ${names}, but not those to ${this.parts.wording.otherServices}.`;
   }
 
   private describeShortfall(left: number, { difference, changingRead }: Repeatability): string | null {
     const { depth } = this;
+    const { together, ifRunsDiffer, whereToReset } = this.parts.wording;
     const incomplete = `The search was incomplete at depth ${depth}`;
     const [unreadable] = this.services.unreadable;
     if (left === 0 && unreadable !== undefined)
       return `${incomplete}: it cannot order the requests to ${unreadable}. Turn off TLS and compression in that client.`;
-    if (left === 0 && this.unusedRelays.length > 0 && !this.parts.isPair)
+    if (left === 0 && this.unusedRelays.length > 0 && !this.parts.pair)
       return `${incomplete}: a relay carried no request of an actor.`;
-    if (left === 0 && this.hasCutOffWork) return `${incomplete}: together() returned while a worker still had work.`;
+    if (left === 0 && this.hasCutOffWork) return `${incomplete}: ${together} returned while a worker still had work.`;
     if (left === 0 && difference !== null)
-      return (
-        `${incomplete}, because its runs differ: ${difference}.\nOnly Redis is reset between runs, so reset other ` +
-        'data at the start of the function. Do one-time work before the search, and keep timers long.'
-      );
+      return `${incomplete}, because its runs differ: ${difference}.\n${ifRunsDiffer}`;
     if (left === 0 && this.missed.length === 0 && changingRead !== null && !this.parts.resetsDatabase)
       return (
         `The search ran every case at depth ${depth}, but ${changingRead} read other data in equal runs.\n` +
-        'Unless only IDs or times differ, reset the database at the start of the function.'
+        `Unless only IDs or times differ, reset the database ${whereToReset}.`
       );
     if (left === 0 && this.missed.length === 0) return null;
     const missed = counted(this.missed.length, 'case', 'cases');
@@ -253,7 +254,8 @@ export class ScheduleSearch {
       this.lostTtls.add(key);
     }
     const error = new AssertionError({ message: `${key} has lost its TTL and never expires` });
-    return { ...result, neededKey: undefined, thrown: { error, kind: 'assertion', isBuiltIn: true } };
+    const label = this.parts.pair && labelOf(this.parts.pair, 'lost TTL');
+    return { ...result, neededKey: undefined, thrown: { error, label, kind: 'assertion', isBuiltIn: true } };
   }
 
   /** A replay has not run these, and a search may not have reached them yet. */
@@ -271,11 +273,12 @@ export class ScheduleSearch {
 
   private async findOtherCauses(frontier: Frontier, failed: Result): Promise<void> {
     const { schedule } = failed.actors;
+    const { subject, ifDefaultOrderFails } = this.parts.wording;
     this.ending = 'failure';
     if (failed.thrown?.kind === 'hang') return; // each further one would take the whole timeout
     if (!(await this.parts.recovers()))
       return void this.remarks.push(
-        `After ${scheduleName(schedule)} the function fails in the default order too. Create its state inside it.`,
+        `After ${scheduleName(schedule)} the ${subject} fails in the default order too. ${ifDefaultOrderFails}`,
       );
     if (!hasFailed(await this.run(schedule)))
       this.remarks.push(`${scheduleName(schedule)} passed when it ran again. It depends on timers or random numbers.`);

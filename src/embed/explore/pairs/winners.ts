@@ -1,0 +1,46 @@
+/** Tells what only a first caller may get, such as a secret, from what merely changes between calls, such as a count. */
+import type { Difference, Pattern } from './pattern.js';
+import { isFailure } from './serial.js';
+
+/** The prize of a caller whose successor gets an error or nothing. */
+const SUCCESS = 'success';
+const NOTHING = /^(missing|undefined|null|''|\[\]|\{ +\})$/;
+const NUMBER = /(?<![\w#-])-?\d[\d.:,]*(?!\w)|\d{4}-\d\d-\d\dT?[\d:.+Z-]*/g;
+/** A number in such a field names a thing. Any other number is taken for a quantity. */
+const IDENTIFIER = /(^|[._])(id|no|number|code|ticket|seat|token|secret|location)$|[a-z](Id|ID|No|Number|Code)$/;
+const REMOVAL = /(?<![a-z])(del(?![a-z])|delete|remove|destroy|revoke|(log|sign)[-_ ]?(out|off))/i;
+
+/** The replies to a repeated logout look just like those to a code that is redeemed twice, so only a name can tell. */
+export function isRemoval(name: string): boolean {
+  return REMOVAL.test(name);
+}
+
+/** True for a field such as `cached: true` or `source: 'cache'`. */
+export function isCacheLabel({ field, actual, expected }: Difference): boolean {
+  const label = /cache[^.]*$|\.hit$/i.test(field) ? /^(true|'hit')$/i : /^'(cached?|hit|redis)'$/i;
+  return label.test(actual) || label.test(expected);
+}
+
+/** Returns the parts of `result` that its action gets as the first caller, but not as the second. */
+export function prizesOf(result: unknown, first: Pattern, second: Pattern): string[] {
+  if (isFailure(result) || isFailure(first.sample)) return [];
+  // A reply may also refuse in its own words, such as "busy".
+  const lost = new Set(first.differences(result).map(({ field }) => field));
+  if (isFailure(second.sample)) return lost.has('') || lost.has('.status') ? [] : [SUCCESS];
+  return first
+    .differencesFrom(second)
+    .filter((each) => !lost.has(each.field) && !NOTHING.test(each.actual) && !isCacheLabel(each))
+    .flatMap(({ field, actual, expected }) => {
+      if (NOTHING.test(expected) || expected === 'false' || (expected === '0' && !/remaining/i.test(field)))
+        return SUCCESS;
+      // The second caller sees the time that the first one has stored, or one more element in a list.
+      if (/^[*' ]+$/.test(expected) || (field.includes('[]') && countOf(expected) > countOf(actual))) return [];
+      const isQuantity =
+        field !== '' && !IDENTIFIER.test(field) && actual.replace(NUMBER, '') === expected.replace(NUMBER, '');
+      return isQuantity ? [] : actual;
+    });
+}
+
+function countOf(values: string): number {
+  return values.split(', ').length;
+}
