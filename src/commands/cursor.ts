@@ -1,5 +1,5 @@
 /**
- * Parses the cursor and options shared by SCAN, SSCAN, HSCAN and ZSCAN.
+ * The cursor, the options and the reply shared by SCAN, SSCAN, HSCAN and ZSCAN.
  *
  *   SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]
  *
@@ -9,6 +9,7 @@ import { ERRORS, quoted } from '../base/errors.js';
 import { Glob } from '../base/glob.js';
 import { isSpace } from '../base/numbers.js';
 import type { Profile } from '../base/profiles.js';
+import type { Slice } from '../base/slice.js';
 import { TYPE_NAMES } from '../keyspace/entry.js';
 import { MODULE_TYPES } from '../keyspace/types/modules/module-type.js';
 import type { Request } from '../resp/request.js';
@@ -16,7 +17,7 @@ import type { ReplyWriter } from '../resp/writer.js';
 import { integerAt, readInteger } from './arguments.js';
 
 /** Valid cursors have at most 45 bits. Larger values from a client are truncated. */
-const CURSOR_MASK = (1n << 45n) - 1n;
+const CURSOR_END = 2 ** 45;
 const UINT64_END = 1n << 64n;
 const DEFAULT_COUNT = 10;
 const STAR = 42;
@@ -36,6 +37,8 @@ export interface ScanOptions {
 
 /** Parses a cursor as C's strtoul does. Replies with an error and returns NaN if it is invalid. */
 export function readCursor(request: Request, i: number, reply: ReplyWriter): number {
+  const plain = integerAt(request, i);
+  if (plain >= 0 && plain < CURSOR_END) return plain;
   const [whole] = request.text(i).split('\0', 1);
   let start = 0;
   while (reply.profile.strictCursors && isSpace(whole.charCodeAt(start))) start++;
@@ -44,11 +47,11 @@ export function readCursor(request: Request, i: number, reply: ReplyWriter): num
   const n = isDecimal(digits) ? BigInt(digits) : null;
   const isStrict = reply.profile.strictCursors;
   if (text === '' && !isStrict) return 0;
-  if (n === null || n >= UINT64_END || (isStrict && integerAt(request, i) < 0)) {
+  if (n === null || n >= UINT64_END || (isStrict && plain < 0)) {
     reply.error(ERRORS.INVALID_CURSOR);
     return Number.NaN;
   }
-  return Number((text.startsWith('-') ? -n : n) & CURSOR_MASK);
+  return Number((text.startsWith('-') ? -n : n) & BigInt(CURSOR_END - 1));
 }
 
 /** Writes the reply of SSCAN, HSCAN or ZSCAN for a missing key. The options are not validated in that case. */
@@ -56,6 +59,39 @@ export function writeEmptyScan(reply: ReplyWriter): void {
   reply.arrayHeader(2);
   reply.bulkInteger(0);
   reply.arrayHeader(0);
+}
+
+/** Writes the elements of SSCAN, HSCAN or ZSCAN as they are visited. `end` inserts the next cursor before them. */
+export class ScanReply {
+  private readonly mark: number;
+  private count = 0;
+
+  constructor(
+    private readonly reply: ReplyWriter,
+    private readonly options: ScanOptions,
+  ) {
+    this.mark = reply.mark();
+  }
+
+  /** Writes a member or a field if it matches the pattern, and returns true in that case. */
+  bulk(u8: Uint8Array, view: DataView, off: number, len: number): boolean {
+    const { glob } = this.options;
+    if (glob !== null && !glob.matches(u8, off, len)) return false;
+    this.reply.bulk(u8, view, off, len);
+    this.count++;
+    return true;
+  }
+
+  /** Like `bulk`. Returns true if the caller must write the value or score next. */
+  startPair({ u8, view, off, len }: Slice): boolean {
+    if (!this.bulk(u8, view, off, len) || this.options.noValues) return false;
+    this.count++;
+    return true;
+  }
+
+  end(cursor: number): void {
+    this.reply.scanAt(this.mark, cursor, this.count);
+  }
 }
 
 function isTypeName(type: string): boolean {

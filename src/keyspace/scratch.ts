@@ -8,6 +8,8 @@
 import { NO_MEMORY, OutOfMemoryError } from './memory/segment-pool.js';
 
 const INITIAL_CAPACITY = 8;
+/** The most items that reused working memory keeps between commands. */
+export const MAX_IDLE_ITEMS = 2048;
 /** Ranges with at most this many items are sorted with insertion sort. */
 const SHORT_RUN = 8;
 
@@ -38,6 +40,12 @@ export class NumberList {
       this.items = longer;
     }
     this.items[this.length++] = value;
+  }
+
+  /** Empties the list. A short array is kept, because allocating one costs as much as a small command. */
+  clear(): void {
+    this.length = 0;
+    if (this.items.length > MAX_IDLE_ITEMS) this.items = new Float64Array(INITIAL_CAPACITY);
   }
 
   at(i: number): number {

@@ -16,7 +16,7 @@
  * HOT path (benchmarks: all). Methods call `reserve` once and then write without bounds checks. A small header is
  * written with a single 32-bit store.
  */
-import { copyBytes, decimalLength, tryBuffer, viewOf, writeDigits, writeLatin1 } from '../base/bytes.js';
+import { copyBytes, copyOf, decimalLength, tryBuffer, viewOf, writeDigits, writeLatin1 } from '../base/bytes.js';
 import { errorTextsOf } from '../base/profile-errors.js';
 import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
 import { formatDouble } from '../base/shortest-double.js';
@@ -37,6 +37,8 @@ const ARRAY_WORD = 0x0a0d302a;
 const TWO_DIGIT_BULK_WORD = 0x0d303024; // "$00\r"
 /** Enough space for the header and the trailing CRLF of any bulk string. */
 export const MAX_HEADER_BYTES = 24;
+/** Enough space for a scan cursor and the two array headers around it. */
+const MAX_SCAN_HEADER_BYTES = 64;
 
 export class ReplyWriter {
   buf: Buffer = Buffer.allocUnsafeSlow(BASE_SIZE);
@@ -306,18 +308,34 @@ export class ReplyWriter {
     this.headerAt(mark, this.resp === 3 ? 61 : 36, length);
   }
 
+  /** Turns the `n` elements written since `mark` into the reply of HSCAN, SSCAN or ZSCAN. */
+  scanAt(mark: number, cursor: number, n: number): void {
+    this.reserve(MAX_SCAN_HEADER_BYTES * 2);
+    const start = this.pos;
+    this.arrayHeader(2);
+    this.bulkInteger(cursor);
+    this.arrayHeader(n);
+    this.moveToMark(mark, start);
+  }
+
   private headerAt(mark: number, type: number, n: number): void {
+    this.reserve(MAX_HEADER_BYTES * 2);
+    const start = this.pos;
+    this.header(type, n);
+    this.moveToMark(mark, start);
+  }
+
+  /** Moves the header that was written from `start` on back to `mark`. `buf` must have room for a second copy. */
+  private moveToMark(mark: number, start: number): void {
+    const { buf, view, pos } = this;
+    const size = pos - start;
+    this.pos = start;
     if (mark > this.mark()) return; // the elements exceeded the client's limit and were dropped
-    const size = 3 + decimalLength(n);
-    if (mark < this.spilledBytes) return this.insertSpilled(mark, Buffer.from(`${String.fromCharCode(type)}${n}\r\n`));
-    this.reserve(size);
-    if (mark < this.spilledBytes) return this.headerAt(mark, type, n); // `reserve` moved the marked bytes to `spilled`
+    if (mark < this.spilledBytes) return this.insertSpilled(mark, copyOf(buf, start, size));
     const at = this.from + mark - this.spilledBytes;
-    this.buf.copyWithin(at + size, at, this.pos);
-    this.buf[at] = type;
-    const end = writeDigits(this.buf, at + 1, n);
-    this.view.setInt16(end, CRLF16, true);
-    this.pos += size;
+    buf.copyWithin(at + size, at, pos);
+    copyBytes(buf, view, at, buf, view, pos, size);
+    this.pos = pos;
   }
 
   private insertSpilled(mark: number, header: Buffer): void {

@@ -21,6 +21,8 @@ function unspilled(write: Write, resp: 2 | 3): string {
   return reply.buf.toString('latin1', 0, reply.pos);
 }
 
+const SCAN_PAGE = 'x*2\r\n$2\r\n96\r\n*1\r\n$1\r\na\r\n';
+
 // biome-ignore format: a table
 test.each<[string, Write, string, string]>([
   // title                call                                        RESP2                         RESP3
@@ -56,6 +58,7 @@ test.each<[string, Write, string, string]>([
   ['infinity',            (r) => r.double(-Infinity),                 '$4\r\n-inf\r\n',             ',-inf\r\n'],
   ['a help text', (r) => r.lines(['a', 'b']), '*2\r\n+a\r\n+b\r\n', '*2\r\n+a\r\n+b\r\n'],
   ['a deferred array', (r) => headerLast(r, (at) => r.arrayAt(at, 1)), 'x*1\r\n$1\r\na\r\n', 'x*1\r\n$1\r\na\r\n'],
+  ['a page of a scan', (r) => headerLast(r, (at) => r.scanAt(at, 96, 1)), SCAN_PAGE, SCAN_PAGE],
   ['a deferred map', (r) => headerLast(r, (at) => r.mapAt(at, 1)), 'x*2\r\n$1\r\na\r\n', 'x%1\r\n$1\r\na\r\n'],
   ['a deferred set', (r) => headerLast(r, (at) => r.setAt(at, 12)), 'x*12\r\n$1\r\na\r\n', 'x~12\r\n$1\r\na\r\n'],
 ])('ReplyWriter encodes %s in RESP2 and RESP3', (_, write, resp2, resp3) => {

@@ -12,7 +12,7 @@ import { Copies } from '../../keyspace/types/copies.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { fitsWhenDoubled, readSignedCount } from '../arguments.js';
-import { readCursor, readScanOptions, writeEmptyScan } from '../cursor.js';
+import { readCursor, readScanOptions, ScanReply, writeEmptyScan } from '../cursor.js';
 import { hasExpiredFields } from './expired.js';
 import { dialectOf } from './dialects.js';
 import { deleteExpiredFields } from '../../keyspace/maintenance/field-expiry.js';
@@ -75,19 +75,12 @@ export function hscan(request: Request, reply: ReplyWriter, db: Database, sessio
   if (e === NONE) return writeEmptyScan(reply);
   const options = readScanOptions(request, 3, reply, allows(session, 'hscanNoValues') ? 'novalues' : 'no type');
   if (options === null) return;
-  const { glob } = options;
-  reply.arrayHeader(2);
-  const found = new Copies();
-  const sink = {
-    pair(field: Slice, value: Slice, expireAt: number): void {
-      if (expireAt < db.engine.expiredBefore) return;
-      if (glob !== null && !glob.matches(field.u8, field.off, field.len)) return;
-      found.add(field);
-      if (!options.noValues) found.add(value);
-    },
+  const { expiredBefore, values } = db.engine;
+  const page = new ScanReply(reply, options);
+  const pair = (field: Slice, value: Slice, expireAt: number): void => {
+    if (expireAt >= expiredBefore && page.startPair(field)) writeSlice(reply, value);
   };
-  reply.bulkInteger(db.engine.values.hashes.scan(e, cursor, options.count, sink));
-  found.writeAll(reply);
+  page.end(values.hashes.scan(e, cursor, options.count, { pair }));
 }
 
 /** HRANDFIELD key [count [WITHVALUES]] */

@@ -12,6 +12,9 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { globOf, readCursor, readScanOptions } from '../cursor.js';
 import type { Handler, Session } from '../handler.js';
 
+/** Shared by all SCAN commands. Its keys are valid only until the current command returns. */
+const scanner = new KeyScan();
+
 export function keys(request: Request, reply: ReplyWriter, db: Database): void {
   const glob = globOf(request, 1);
   const mark = reply.mark();
@@ -50,19 +53,21 @@ function scanKeys(request: Request, reply: ReplyWriter, db: Database, session: S
   if (Number.isNaN(cursor)) return;
   const options = readScanOptions(request, 2, reply, 'type', session.node.hasUpstashSyntax);
   if (options === null) return;
-  const scanner = new KeyScan();
   const next = scanner.step(db, cursor, options.count);
   reply.arrayHeader(2);
   reply.bulkInteger(next);
   const mark = reply.mark();
   let count = 0;
-  for (const e of scanner.found) {
+  const { found } = scanner;
+  for (let i = 0; i < found.length; i++) {
+    const e = found.at(i) | 0;
     if (!matches(options.glob, db, e)) continue;
     if (options.type === null ? expireIfNeeded(db, e) : !isOfType(db, e, options.type)) continue;
     db.writeKey(e, reply);
     if (options.withType) reply.bulkText(db.typeName(e));
     count += options.withType ? 2 : 1;
   }
+  found.clear();
   reply.arrayAt(mark, count);
 }
 

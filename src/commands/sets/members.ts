@@ -3,15 +3,13 @@
  *
  * HOT path (benchmark: SADD).
  */
-import { Slice } from '../../base/slice.js';
 import { NONE, SET_INTSET, TYPE_SET, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
-import { Copies } from '../../keyspace/types/copies.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt } from '../arguments.js';
-import { readCursor, readScanOptions, writeEmptyScan } from '../cursor.js';
+import { readCursor, readScanOptions, ScanReply, writeEmptyScan } from '../cursor.js';
 
 export function sadd(request: Request, reply: ReplyWriter, db: Database): void {
   let e = db.findOf(request, 1, TYPE_SET, reply);
@@ -73,9 +71,7 @@ export function writeMembers(reply: ReplyWriter, db: Database, e: number): void 
   if (e === NONE) return reply.setHeader(0);
   const { sets } = db.engine.values;
   reply.setHeader(sets.count(e));
-  const { cursor } = sets;
-  const { member } = cursor;
-  for (sets.start(e, cursor); sets.next(cursor); ) reply.bulk(member.u8, member.view, member.off, member.len);
+  sets.emitAll(e, reply);
 }
 
 export function smove(request: Request, reply: ReplyWriter, db: Database): void {
@@ -104,13 +100,6 @@ export function sscan(request: Request, reply: ReplyWriter, db: Database): void 
   if (e === NONE) return writeEmptyScan(reply);
   const options = readScanOptions(request, 3, reply, 'no type');
   if (options === null) return;
-  reply.arrayHeader(2);
-  const { glob } = options;
-  const found = new Copies();
-  const member = new Slice();
-  const bulk = (u8: Uint8Array, view: DataView, off: number, len: number): void => {
-    if (glob === null || glob.matches(u8, off, len)) found.add(member.set(u8, view, off, len));
-  };
-  reply.bulkInteger(db.engine.values.sets.scan(e, cursor, options.count, { bulk }));
-  found.writeAll(reply);
+  const page = new ScanReply(reply, options);
+  page.end(db.engine.values.sets.scan(e, cursor, options.count, page));
 }

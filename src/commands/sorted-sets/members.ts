@@ -10,11 +10,9 @@ import type { Slice } from '../../base/slice.js';
 import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
-import { NumberList } from '../../keyspace/scratch.js';
-import { Copies } from '../../keyspace/types/copies.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
-import { readCursor, readScanOptions, writeEmptyScan } from '../cursor.js';
+import { readCursor, readScanOptions, ScanReply, writeEmptyScan } from '../cursor.js';
 
 /** A listpack stores whole-number scores up to this magnitude as integers, so ZSCAN prints them as integers. */
 const MAX_PACKED_INTEGER = 2 ** 62;
@@ -90,26 +88,16 @@ export function zscan(request: Request, reply: ReplyWriter, db: Database): void 
   const { profile } = db.engine;
   const options = readScanOptions(request, 3, reply, profile.zscanNoScores ? 'noscores' : 'no type');
   if (options === null) return;
-  reply.arrayHeader(2);
-  const { glob } = options;
   const isPacked = db.kind(e) === ZSET_LISTPACK;
-  const found = new Copies();
-  const scores = new NumberList();
+  const page = new ScanReply(reply, options);
   const scored = (member: Slice, score: number): void => {
-    if (glob !== null && !glob.matches(member.u8, member.off, member.len)) return;
-    found.add(member);
-    scores.push(score);
-  };
-  reply.bulkInteger(db.engine.values.sortedSets.scan(e, cursor, options.count, { scored }));
-  reply.arrayHeader(found.count * (options.noValues ? 1 : 2));
-  for (let i = 0; i < found.count; i++) {
-    found.write(i, reply);
-    if (options.noValues) continue;
-    const score = scores.at(i);
+    if (!page.startPair(member)) return;
+    if (Number.isSafeInteger(score) && !Object.is(score, -0)) reply.bulkInteger(score);
     // For a skip list, every profile prints 17 digits here.
-    if (!isPacked) reply.bulkText(formatScore(score));
+    else if (!isPacked) reply.bulkText(formatScore(score));
     else reply.bulkText(profile.shortestDoubles ? formatDouble(score, profile) : packedText(score));
-  }
+  };
+  page.end(db.engine.values.sortedSets.scan(e, cursor, options.count, { scored }));
 }
 
 function packedText(score: number): string {

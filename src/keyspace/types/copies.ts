@@ -1,5 +1,5 @@
 /**
- * A list of elements copied out of the keyspace, to be sorted (SORT, GEOSEARCH) or written later (HSCAN).
+ * A list of elements copied out of the keyspace, to be sorted (SORT, GEOSEARCH) or written later (XAUTOCLAIM).
  *
  *   bytes    │ first │ second │ third │ free │      one shared buffer: a Buffer each would cost more than the sort
  *   offsets  0       5        11      16

@@ -229,17 +229,24 @@ export class SetType {
     return true;
   }
 
+  /** Passes all members to `sink`. */
+  emitAll(e: number, sink: ElementSink): void {
+    const { iterator } = this;
+    const { member } = iterator;
+    this.start(e, iterator);
+    if (iterator.kind === SET_LISTPACK) this.listpacks.emit(iterator.r, 0, sink);
+    else while (this.next(iterator)) sink.bulk(member.u8, member.view, member.off, member.len);
+  }
+
   /**
    * Implements SSCAN. Passes about `count` members to `sink`, or all members if the set is not a hash table. Returns
    * the next cursor, or 0 at the end.
    */
   scan(e: number, cursor: number, count: number, sink: ElementSink): number {
-    const { iterator } = this;
-    const { member } = iterator;
     if (this.emulatesTable(e) && (cursor !== 0 || count < this.count(e)))
       return this.scanAsTable(e, cursor, count, sink);
     if (kindOf(this.arena, e) !== SET_TABLE) {
-      for (this.start(e, iterator); this.next(iterator); ) sink.bulk(member.u8, member.view, member.off, member.len);
+      this.emitAll(e, sink);
       return 0;
     }
     const r = recordOf(this.arena, e);
