@@ -8,9 +8,10 @@
  *
  * HOT path (benchmarks: HSET, LRANGE). A slice is valid until the next write to the memory that it refers to.
  */
-import { copyOf, sameBytes, viewOf, writeDigits } from './bytes.js';
+import { copyOf, decimalLength, sameBytes, viewOf, writeDigits } from './bytes.js';
 
 const OWN_BYTES = 32;
+const BILLION = 1e9;
 const TWO_32 = 0x100000000;
 
 /** The request fields that `Slice.argument` needs. */
@@ -72,15 +73,21 @@ export class Slice {
     return this.set(this.own, this.ownView, 0, writeDigits(this.own, 0, n));
   }
 
-  /**
-   * Formats a signed 64-bit integer as a decimal string and stores the string in this slice. Values beyond ±2^53
-   * require a BigInt allocation.
-   */
+  /** Formats a signed 64-bit integer as a decimal string and stores the string in this slice. */
   int64(hi: number, lo: number): this {
     const n = (hi | 0) * TWO_32 + (lo >>> 0);
-    return Number.isSafeInteger(n)
-      ? this.integer(n)
-      : this.text(((BigInt(hi | 0) << 32n) | BigInt(lo >>> 0)).toString());
+    if (Number.isSafeInteger(n)) return this.integer(n);
+    // `n` is rounded, so this quotient may be off by one. The remainder is small, and hence exact in 32-bit arithmetic.
+    let high = Math.floor(Math.abs(n) / BILLION);
+    let low = ((n < 0 ? -lo : lo) - Math.imul(high, BILLION)) | 0;
+    const carry = Math.floor(low / BILLION);
+    high += carry;
+    low -= carry * BILLION;
+    if (n < 0) high = -high;
+    // A leading 1 pads the low part to nine digits. The high part then overwrites it.
+    const end = writeDigits(this.own, decimalLength(high) - 1, BILLION + low);
+    writeDigits(this.own, 0, high);
+    return this.set(this.own, this.ownView, 0, end);
   }
 
   /** Sets the slice to an ASCII string. Allocates if the string is longer than 32 characters. */

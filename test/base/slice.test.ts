@@ -16,6 +16,14 @@ test.each([
   [-0x80000000, 0, '-9223372036854775808'],
 ])('Slice.int64(%d, %d) formats as %s', (hi, lo, text) => expect(new Slice().int64(hi, lo).toString()).toBe(text));
 
+test('Slice.int64() formats like BigInt on both sides of multiples of a billion', () => {
+  const slice = new Slice();
+  for (let billions = 9_007_199n; billions < 9_223_372_036n; billions += billions / 9n)
+    for (const offset of [-513n, -1n, 0n, 1n, 513n])
+      for (const n of [offset + billions * 10n ** 9n, offset - billions * 10n ** 9n])
+        expect(slice.int64(Number(n >> 32n), Number(BigInt.asIntN(32, n))).toString()).toBe(String(n));
+});
+
 test('Slice.argument() shares the bytes of the request, and copy() returns an independent copy', () => {
   const buf = Buffer.from('xxkeyxx');
   const request = {

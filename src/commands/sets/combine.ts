@@ -4,10 +4,10 @@
  * The result is built in a temporary set outside the keyspace, so the destination may also be a source.
  */
 import { ERRORS } from '../../base/errors.js';
-import type { Slice } from '../../base/slice.js';
 import { NONE, SET_INTSET, SET_LISTPACK, TYPE_SET, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
+import type { SetCombiner } from '../../keyspace/types/set-combiner.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readAtLeast } from '../arguments.js';
@@ -27,65 +27,54 @@ function sourcesOf(request: Request, from: number, to: number, reply: ReplyWrite
   return sources;
 }
 
-/**
- * Calls `take` for each member of the intersection, stopping when `take` returns false. Iterates over the smallest set.
- */
-function forEachCommon(db: Database, sources: readonly number[], take: (member: Slice) => boolean): void {
-  if (sources.includes(NONE)) return;
-  const { sets } = db.engine.values;
-  const [smallest, ...others] = [...new Set(sources)].sort((a, b) => sets.count(a) - sets.count(b));
-  const { cursor } = sets;
-  sets.start(smallest, cursor);
-  while (sets.next(cursor)) {
-    let matches = 0;
-    while (matches < others.length && sets.has(others[matches], cursor.member)) matches++;
-    if (matches === others.length && !take(cursor.member)) return;
-  }
+/** Starts iterating over the intersection, in the order of the smallest set. All sources must exist. */
+function selectCommon(db: Database, sources: readonly number[]): SetCombiner {
+  const { sets, setCombiner } = db.engine.values;
+  const sorted = [...new Set(sources)].sort((a, b) => sets.count(a) - sets.count(b));
+  setCombiner.select(sorted[0], 'in all', sorted.slice(1));
+  return setCombiner;
 }
 
 type Combine = (db: Database, sources: readonly number[], result: number) => void;
 
 function intersect(db: Database, sources: readonly number[], result: number): void {
+  if (sources.includes(NONE)) return;
   const { limits, sets } = db.engine.values;
-  const hasListpack = sources.some((e) => e !== NONE && db.kind(e) === SET_LISTPACK);
+  const hasListpack = sources.some((e) => db.kind(e) === SET_LISTPACK);
   if (limits.listpackSetsAndLists && (hasListpack || limits.setMaxIntsetEntries < limits.setMaxListpackEntries)) {
     // A mixed result keeps the order of its source, so it must not start as an intset.
     // Integers that are too many for an intset stay in a listpack, which needs their number in advance.
     let count = 0;
     let areIntegers = true;
-    forEachCommon(db, sources, (member) => {
-      areIntegers &&= sets.isInteger(member);
-      return ++count <= limits.setMaxListpackEntries;
-    });
+    const common = selectCommon(db, sources);
+    for (; areIntegers && count <= limits.setMaxListpackEntries && common.next(); count++)
+      areIntegers = sets.isInteger(common.member());
     if (areIntegers) sets.expect(result, count);
     else sets.convertToListpack(result);
   }
-  forEachCommon(db, sources, (member) => {
-    sets.add(result, member);
-    return true;
-  });
+  selectCommon(db, sources).addTo(result);
 }
 
 function union(db: Database, sources: readonly number[], result: number): void {
-  const { sets } = db.engine.values;
-  const { cursor } = sets;
+  const { setCombiner } = db.engine.values;
   for (const source of sources) {
     if (source === NONE) continue;
-    for (sets.start(source, cursor); sets.next(cursor); ) sets.add(result, cursor.member);
+    setCombiner.select(source, 'in all', []);
+    setCombiner.addTo(result);
   }
 }
 
 function subtract(db: Database, sources: readonly number[], result: number): void {
   const [first, ...others] = sources;
   if (first === NONE || others.includes(first)) return;
-  const { sets } = db.engine.values;
+  const { sets, setCombiner } = db.engine.values;
   const { cursor } = sets;
   const present = others.filter((other) => other !== NONE);
   const usesLookup = isLookupCheaper([first, ...present].map((e) => sets.count(e)));
-  const [lookedUp, iterated] = usesLookup ? [present, []] : [[], present];
-  for (sets.start(first, cursor); sets.next(cursor); )
-    if (!lookedUp.some((other) => sets.has(other, cursor.member))) sets.add(result, cursor.member);
-  for (const other of iterated) for (sets.start(other, cursor); sets.next(cursor); ) sets.delete(result, cursor.member);
+  setCombiner.select(first, 'in none', usesLookup ? present : []);
+  setCombiner.addTo(result);
+  if (usesLookup) return;
+  for (const other of present) for (sets.start(other, cursor); sets.next(cursor); ) sets.delete(result, cursor.member);
 }
 
 /**
@@ -116,13 +105,13 @@ function store(request: Request, reply: ReplyWriter, db: Database, combine: Comb
 export function sinter(request: Request, reply: ReplyWriter, db: Database): void {
   const sources = sourcesOf(request, 1, request.argc, reply, db);
   if (sources === null) return;
+  if (sources.includes(NONE)) return reply.setHeader(0);
   const mark = reply.mark();
   let count = 0;
-  forEachCommon(db, sources, ({ u8, view, off, len }) => {
+  for (const common = selectCommon(db, sources); common.next(); count++) {
+    const { u8, view, off, len } = common.member();
     reply.bulk(u8, view, off, len);
-    count++;
-    return true;
-  });
+  }
   reply.setAt(mark, count);
 }
 
@@ -159,7 +148,9 @@ export function sintercard(request: Request, reply: ReplyWriter, db: Database): 
   }
   const sources = sourcesOf(request, 2, 2 + keys, reply, db);
   if (sources === null) return;
+  if (sources.includes(NONE)) return reply.integer(0);
+  const common = selectCommon(db, sources);
   let count = 0;
-  forEachCommon(db, sources, () => ++count !== limit);
+  while ((limit === 0 || count < limit) && common.next()) count++;
   reply.integer(count);
 }

@@ -80,9 +80,13 @@ export class SetType {
   }
 
   has(e: number, member: Slice): boolean {
-    const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === SET_TABLE) return this.members.find(r, member) !== 0;
-    if (kindOf(this.arena, e) === SET_LISTPACK) return this.listpacks.find(r, member, EACH) >= 0;
+    return this.hasIn(kindOf(this.arena, e), recordOf(this.arena, e), member);
+  }
+
+  /** Like `has`, for the record of a set. */
+  hasIn(kind: Kind, r: number, member: Slice): boolean {
+    if (kind === SET_TABLE) return this.members.find(r, member) !== 0;
+    if (kind === SET_LISTPACK) return this.listpacks.find(r, member, EACH) >= 0;
     this.encoded.measure(member);
     return this.encoded.isInteger && this.intsets.has(r, this.encoded);
   }
@@ -93,11 +97,7 @@ export class SetType {
     if (kindOf(this.arena, e) === SET_TABLE) return this.addToTable(r, member);
     if (kindOf(this.arena, e) === SET_INTSET) {
       this.encoded.measure(member);
-      if (this.encoded.isInteger) {
-        if (!this.intsets.add(r, this.encoded)) return false;
-        if (this.intsets.count(r) > Math.min(this.limits.setMaxIntsetEntries, MAX_INTSET)) this.convertToTable(e);
-        return true;
-      }
+      if (this.encoded.isInteger) return this.addToIntset(e, r, this.encoded);
       if (this.intsetFitsListpack(r, member)) this.convertToListpack(e);
       else this.convertToTable(e);
     }
@@ -110,6 +110,13 @@ export class SetType {
       this.convertToTable(e);
     }
     return this.addToTable(recordOf(this.arena, e), member);
+  }
+
+  /** Like `add`, for an integer and an intset whose record is `r`. See `Intsets.has` for `from`. */
+  addToIntset(e: number, r: number, integer: ListpackValue, from = 0): boolean {
+    if (!this.intsets.add(r, integer, from)) return false;
+    if (this.intsets.count(r) > Math.min(this.limits.setMaxIntsetEntries, MAX_INTSET)) this.convertToTable(e);
+    return true;
   }
 
   private addToTable(r: number, member: Slice): boolean {
@@ -216,7 +223,7 @@ export class SetType {
   next(cursor: SetCursor): boolean {
     if (cursor.kind === SET_TABLE) {
       const m = this.members.next(cursor.r, cursor.table);
-      if (m !== 0) this.members.key(m, cursor.member);
+      if (m !== 0) this.members.hashedKey(m, cursor.member);
       return m !== 0;
     }
     if (cursor.kind === SET_LISTPACK) {

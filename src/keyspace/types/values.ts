@@ -33,6 +33,7 @@ import { ListType } from './list.js';
 import { ModuleValues } from './modules/module-values.js';
 import { attachRecord, kindOf, recordOf } from './record.js';
 import { SetType } from './set.js';
+import { SetCombiner } from './set-combiner.js';
 import { SortedSetType } from './sorted-set.js';
 import { StreamType } from './stream.js';
 import { Intsets } from './structures/intset.js';
@@ -177,6 +178,7 @@ export class TypeValues {
   readonly hashes: HashType;
   readonly sets: SetType;
   readonly sortedSets: SortedSetType;
+  readonly setCombiner: SetCombiner;
   readonly streams: StreamType;
   readonly modules: ModuleValues;
   readonly listMover: ListMover;
@@ -200,6 +202,7 @@ export class TypeValues {
     this.hashes = new HashType(arena, this.listpacks, this.members, this.limits, ttls, shared);
     this.sets = new SetType(arena, this.intsets, this.listpacks, this.members, this.limits);
     this.sortedSets = new SortedSetType(arena, this.listpacks, this.members, this.tree, this.limits);
+    this.setCombiner = new SetCombiner(arena, this.sets, this.intsets, this.listpacks);
     this.streams = new StreamType(arena, this.members, this.tree, this.limits);
     this.modules = new ModuleValues(arena);
     this.ops = opsOfKinds(this);

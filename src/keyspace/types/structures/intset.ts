@@ -22,14 +22,16 @@ const BLOCK = 0;
 const SIZES = 1;
 const WIDTH_BITS = 2;
 const WIDTH_MASK = 3;
+/** Flipping this bit makes an unsigned word sort as an int32. */
+const SIGN = 1 << 31;
 /** The size of the header of a Redis intset: u32 width and u32 count. */
 export const INTSET_HEADER = 8;
 /** Blocks up to this size are not worth shrinking. */
 const SMALL_BLOCK = 32;
 
 export class Intsets {
-  /** Set by `has` to the index of the value, or to its insertion point if the value was not found. */
-  private index = 0;
+  /** Set by `has` and `add` to the index of the value, or to its insertion point if the value was not found. */
+  index = 0;
 
   constructor(readonly arena: Arena) {}
 
@@ -51,17 +53,23 @@ export class Intsets {
     return this.arena.i32[r >>> SEG_SHIFT][(r & SEG_MASK) << 1];
   }
 
-  has(r: number, value: ListpackValue): boolean {
+  /**
+   * A caller whose values ascend passes the previous `index` as `from`. The search then advances from there in growing
+   * steps, so a pass over two intsets takes linear time.
+   */
+  has(r: number, value: ListpackValue, from = 0): boolean {
     const block = this.block(r);
     const width = this.width(r);
     this.index = 0;
     if (block === 0 || widthOf(value) > width) return false;
     const view = this.arena.view[block >>> SEG_SHIFT];
     const first = (block & SEG_MASK) << 3;
-    let low = 0;
+    let low = from;
     let high = this.count(r);
+    const isNear = from > 0;
     while (low < high) {
-      const mid = (low + high) >>> 1;
+      const half = (high - low) >> 1;
+      const mid = low + (isNear ? Math.min(half, (low - from) >> 1) : half);
       const d = compareAt(view, first + mid * width, width, value);
       if (d === 0) {
         this.index = mid;
@@ -74,13 +82,13 @@ export class Intsets {
     return false;
   }
 
-  /** Adds an integer. Returns false if it already exists. */
-  add(r: number, value: ListpackValue): boolean {
+  /** Adds an integer. Returns false if it already exists. See `has` for `from`. */
+  add(r: number, value: ListpackValue, from = 0): boolean {
     const wanted = widthOf(value);
     if (wanted > this.width(r)) {
       this.widen(r, wanted);
       this.index = value.n < 0 ? 0 : this.count(r);
-    } else if (this.has(r, value)) return false;
+    } else if (this.has(r, value, from)) return false;
     const { arena, index } = this;
     const width = this.width(r);
     const count = this.count(r);
@@ -157,6 +165,16 @@ export class Intsets {
     else out.integer(width === 2 ? view.getInt16(at, true) : view.getInt32(at, true));
   }
 
+  /** Like `read`, without the conversion. */
+  readInteger(r: number, index: number, out: ListpackValue): void {
+    const block = this.block(r);
+    const width = this.width(r);
+    const view = this.arena.view[block >>> SEG_SHIFT];
+    const at = ((block & SEG_MASK) << 3) + index * width;
+    const lo = width === 2 ? view.getInt16(at, true) : view.getInt32(at, true);
+    out.measureInteger(width === 8 ? view.getInt32(at + 4, true) : lo >> 31, lo);
+  }
+
   /** Points `out` at the raw array of integers, for serialization. */
   integers(r: number, out: Slice): void {
     const block = this.block(r);
@@ -216,12 +234,16 @@ function widthOf(value: ListpackValue): number {
   return n >= -2_147_483_648 && n <= 2_147_483_647 ? 4 : 8;
 }
 
-/** Compares the integer at `at` with `value`. The result is negative, zero or positive. */
+/** Compares the integer at `at` with `value`, which must fit in `width`. The result is negative, zero or positive. */
 function compareAt(view: DataView, at: number, width: number, value: ListpackValue): number {
-  if (width === 2) return view.getInt16(at, true) - value.n;
-  if (width === 4) return view.getInt32(at, true) - value.n;
-  const d = view.getInt32(at + 4, true) - value.hi;
-  return d !== 0 ? d : view.getUint32(at, true) - (value.lo >>> 0);
+  if (width === 2) return view.getInt16(at, true) - value.lo;
+  if (width === 4) return compare(view.getInt32(at, true), value.lo);
+  return compare(view.getInt32(at + 4, true), value.hi) || compare(view.getInt32(at, true) ^ SIGN, value.lo ^ SIGN);
+}
+
+/** A subtraction could overflow, and V8 would then compute it with doubles. */
+function compare(a: number, b: number): number {
+  return a < b ? -1 : a > b ? 1 : 0;
 }
 
 function writeAt(view: DataView, at: number, width: number, value: ListpackValue): void {

@@ -50,6 +50,9 @@ export const TRIPLES = 3;
 
 /** Blocks up to this size are not worth shrinking. */
 const SMALL_BLOCK = 32;
+/** The size of the first block of `push`, and the factor by which it grows. */
+const FIRST_PUSH_BYTES = 1024;
+const PUSH_GROWTH = 3;
 /** The limits of the size of the buffer that `entries` reuses. */
 const MIN_SERIALIZED_BYTES = 4096;
 const MAX_IDLE_SERIALIZED_BYTES = 1 << 20;
@@ -129,12 +132,19 @@ export class Listpacks {
     const first = (block & SEG_MASK) << 3;
     const stop = first + this.end(r);
     const head = SHORT_TEXT + value.len;
+    // Many strings share a prefix or a suffix. A word from each end rules out most of them.
+    const last = value.len - 4;
+    const firstWord = last < 0 ? 0 : value.view.getInt32(value.off, true);
+    const lastWord = last < 0 ? 0 : value.view.getInt32(value.off + last, true);
     let isMeasured = false;
     // Short strings are skipped without a call, because V8 may have no inlining budget left for this loop.
     for (let p = first + from; p < stop; ) {
       let b = u8[p];
       if (b >> 6 === SHORT_TEXT >> 6) {
-        if (b === head && equalsShortText(u8, p, value)) return p - first;
+        const mayBeEqual =
+          b === head &&
+          (last < 0 || (view.getInt32(p + 1 + last, true) === lastWord && view.getInt32(p + 1, true) === firstWord));
+        if (mayBeEqual && equalsShortText(u8, p, value)) return p - first;
         p += b - SHORT_TEXT + 1;
       } else {
         if (!isMeasured) encoded.measure(value);
@@ -232,6 +242,39 @@ export class Listpacks {
 
   append(r: number, value: Slice): void {
     this.insert(r, this.end(r), value);
+  }
+
+  /** Like `append`, for many values in a row. It leaves spare room in the block, so call `trim` after the last one. */
+  push(r: number, value: Slice): void {
+    const { arena, encoded } = this;
+    encoded.measure(value);
+    const used = this.end(r);
+    const end = used + encoded.content;
+    const count = this.count(r) + 1;
+    if (end > MAX_USED || count > MAX_COUNT) {
+      this.trim(r);
+      return this.append(r, value);
+    }
+    let block = this.block(r);
+    if (block === 0) block = arena.alloc(Math.max(end, FIRST_PUSH_BYTES));
+    else if (end > arena.capacity(block)) block = arena.realloc(block, end * PUSH_GROWTH, used);
+    const w = arena.i32[r >>> SEG_SHIFT];
+    const i = (r & SEG_MASK) << 1;
+    w[i + BLOCK] = block;
+    w[i + SIZES] = (end << COUNT_BITS) | count;
+    encoded.writeContent(
+      arena.u8[block >>> SEG_SHIFT],
+      arena.view[block >>> SEG_SHIFT],
+      ((block & SEG_MASK) << 3) + used,
+    );
+  }
+
+  /** Frees the spare room that `push` has left. */
+  trim(r: number): void {
+    const w = this.arena.i32[r >>> SEG_SHIFT];
+    const i = (r & SEG_MASK) << 1;
+    if (w[i + BLOCK] === 0 || w[i + SIZES] === OVERSIZED) return;
+    w[i + BLOCK] = this.arena.realloc(w[i + BLOCK], this.end(r), this.end(r));
   }
 
   /** Inserts a value at offset `p` and returns the offset after it. */

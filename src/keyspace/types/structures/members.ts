@@ -18,6 +18,7 @@ import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import {
   EXTRA,
+  HASH,
   keyStart,
   LENS,
   LONG,
@@ -120,6 +121,13 @@ export class Members {
     const start = keyStart(w[i + META]);
     const length = (w[i + META] & LONG) === 0 ? w[i + LENS] & 255 : w[i + ((start - 8) >> 2)];
     out.set(this.arena.u8[seg], this.arena.view[seg], (i << 2) + start, length);
+  }
+
+  /** Like `key`, and passes on the stored hash, so that a lookup in another table need not compute it. */
+  hashedKey(m: number, out: Slice): void {
+    this.key(m, out);
+    out.hash = this.arena.i32[m >>> SEG_SHIFT][((m & SEG_MASK) << 1) + HASH];
+    out.hashed = true;
   }
 
   /** Points `out` at the value of a hash field. */

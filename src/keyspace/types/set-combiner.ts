@@ -1,0 +1,151 @@
+/**
+ * Iterates over one set, looks its members up in other sets, and adds them to a result: the steps of SINTER, SUNION and
+ * SDIFF. The result has the encoding and the order that `SetType.add` would give it.
+ *
+ * A member keeps its stored form for as long as possible. An integer goes from one intset to another without becoming
+ * text, and a member of a hash table is not hashed again.
+ *
+ * HOT path (benchmark: official). Only the result may change during an iteration.
+ */
+import { Slice } from '../../base/slice.js';
+import type { Arena } from '../arena.js';
+import { type Kind, SET_INTSET, SET_LISTPACK } from '../entry.js';
+import { kindOf, recordOf } from './record.js';
+import type { SetCursor, SetType } from './set.js';
+import type { Intsets } from './structures/intset.js';
+import { EACH, type Listpacks } from './structures/listpack-block.js';
+import { ListpackValue } from './structures/listpack.js';
+
+/** Indexing a listpack costs about as much as this many searches. */
+const INDEXED_FROM = 16;
+const BUCKET_BITS = 9;
+const GOLDEN_RATIO = 0x9e3779b1;
+
+interface Operand {
+  readonly kind: Kind;
+  readonly r: number;
+  /** In an intset, the index at which the next search starts. */
+  from: number;
+}
+
+export class SetCombiner {
+  private readonly cursor: SetCursor;
+  /** The current member of an intset. */
+  private readonly integer = new ListpackValue();
+  private hasText = false;
+  private others: Operand[] = [];
+  private wantsCommon = false;
+  private starts: Int32Array | null = null;
+  private readonly entry = new Slice();
+
+  constructor(
+    private readonly arena: Arena,
+    private readonly sets: SetType,
+    private readonly intsets: Intsets,
+    private readonly listpacks: Listpacks,
+  ) {
+    this.cursor = sets.cursor;
+  }
+
+  /** Starts iterating over the members of `e` that are in all or in none of `others`. */
+  select(e: number, condition: 'in all' | 'in none', others: readonly number[]): void {
+    const { arena } = this;
+    this.sets.start(e, this.cursor);
+    this.wantsCommon = condition === 'in all';
+    this.others = [];
+    for (const other of others) this.others.push({ kind: kindOf(arena, other), r: recordOf(arena, other), from: 0 });
+  }
+
+  /** Moves to the next selected member. Returns false at the end. */
+  next(): boolean {
+    const { others, wantsCommon } = this;
+    while (this.advance()) {
+      let passed = 0;
+      while (passed < others.length && (this.isIn(others[passed]) ? wantsCommon : !wantsCommon)) passed++;
+      if (passed === others.length) return true;
+    }
+    return false;
+  }
+
+  private advance(): boolean {
+    const { cursor, intsets } = this;
+    this.hasText = cursor.kind !== SET_INTSET;
+    if (this.hasText) return this.sets.next(cursor);
+    if (cursor.index === intsets.count(cursor.r)) return false;
+    intsets.readInteger(cursor.r, cursor.index++, this.integer);
+    return true;
+  }
+
+  private isIn(other: Operand): boolean {
+    if (other.kind !== SET_INTSET || this.cursor.kind !== SET_INTSET)
+      return this.sets.hasIn(other.kind, other.r, this.member());
+    const isFound = this.intsets.has(other.r, this.integer, other.from);
+    other.from = this.intsets.index + (isFound ? 1 : 0);
+    return isFound;
+  }
+
+  /** The current member. */
+  member(): Slice {
+    if (!this.hasText) this.cursor.member.int64(this.integer.hi, this.integer.lo);
+    this.hasText = true;
+    return this.cursor.member;
+  }
+
+  /** Adds the selected members to the set `result`, with one loop for each encoding that it passes through. */
+  addTo(result: number): void {
+    const { arena, sets } = this;
+    const wasEmpty = sets.count(result) === 0;
+    if (kindOf(arena, result) === SET_INTSET) this.addToIntset(result);
+    if (kindOf(arena, result) === SET_LISTPACK) this.addToListpack(result, wasEmpty);
+    while (this.next()) sets.add(result, this.member());
+  }
+
+  private addToIntset(result: number): void {
+    const { arena, sets } = this;
+    const r = recordOf(arena, result);
+    for (let from = 0; kindOf(arena, result) === SET_INTSET && this.next(); from = this.intsets.index + 1) {
+      if (this.cursor.kind === SET_INTSET) sets.addToIntset(result, r, this.integer, from);
+      else sets.add(result, this.member());
+    }
+  }
+
+  /** The members of one set are distinct, so only members of earlier sources can repeat. */
+  private addToListpack(result: number, wasEmpty: boolean): void {
+    const { cursor, listpacks, sets } = this;
+    const r = recordOf(this.arena, result);
+    const starts = !wasEmpty && sets.countOf(cursor.kind, cursor.r) >= INDEXED_FROM ? this.index(r) : null;
+    while (this.next()) {
+      const member = this.member();
+      const from = starts === null ? 0 : starts[bucketOf(member)];
+      if (!wasEmpty && from >= 0 && listpacks.find(r, member, EACH, from) >= 0) continue;
+      if (!sets.fitsListpack(listpacks.count(r) + 1, member.len)) {
+        sets.add(result, member); // converts the result
+        return;
+      }
+      listpacks.push(r, member);
+    }
+    listpacks.trim(r);
+  }
+
+  /** Returns the offset of the first listpack entry in each bucket, or −1. A search can start there. */
+  private index(r: number): Int32Array {
+    const { entry, listpacks } = this;
+    const starts = (this.starts ??= new Int32Array(1 << BUCKET_BITS)).fill(-1);
+    for (let p = 0, end = listpacks.end(r); p < end; ) {
+      const next = listpacks.read(r, p, entry);
+      const bucket = bucketOf(entry);
+      if (starts[bucket] < 0) starts[bucket] = p;
+      p = next;
+    }
+    return starts;
+  }
+}
+
+/** This hash needs no secret key, because collisions at worst lead to a search of the whole listpack. */
+function bucketOf({ u8, view, off, len }: Slice): number {
+  let hash = 0;
+  let i = 0;
+  for (; i + 4 <= len; i += 4) hash = Math.imul(hash ^ view.getInt32(off + i), GOLDEN_RATIO);
+  for (; i < len; i++) hash = Math.imul(hash ^ u8[off + i], GOLDEN_RATIO);
+  return hash >>> (32 - BUCKET_BITS);
+}
