@@ -7,16 +7,15 @@
  * Union and intersection process the smallest source first, which is faster. The order is visible to clients, because
  * it affects the rounding of floating-point sums.
  */
-import { ZSET_LISTPACK, ZSET_TREE } from '../../keyspace/entry.js';
+import { NONE, ZSET_LISTPACK, ZSET_TREE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
-import { LEFT, RIGHT } from '../../keyspace/types/common.js';
-import type { Slice } from '../../base/slice.js';
+import type { SortedSetBuilder } from '../../keyspace/types/sorted-set-builder.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Session } from '../handler.js';
 import { isLookupCheaper } from '../sets/combine.js';
-import { forEachMember, type Form, orZero, type Plan, readPlan, scoreIn, type Source } from './sources.js';
+import { forEachMember, type Form, isIn, orZero, type Plan, readPlan, scoreIn, type Source } from './sources.js';
 
 // biome-ignore format: a table
 const FORMS = {
@@ -42,18 +41,18 @@ export function zdiff(request: Request, reply: ReplyWriter, db: Database, sessio
 }
 
 export function zunionstore(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
-  const result = combined(request, reply, db, session, FORMS.zunionstore, union);
-  if (result !== 0) reply.integer(db.store(shrink(db, result), request, 1, EVENT.zunionstore));
+  const plan = readPlan(request, FORMS.zunionstore, reply, db, session);
+  if (plan !== null) reply.integer(db.store(combined(db, plan, union), request, 1, EVENT.zunionstore));
 }
 
 export function zinterstore(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
-  const result = combined(request, reply, db, session, FORMS.zinterstore, intersect);
-  if (result !== 0) reply.integer(db.store(shrink(db, result), request, 1, EVENT.zinterstore));
+  const plan = readPlan(request, FORMS.zinterstore, reply, db, session);
+  if (plan !== null) reply.integer(db.store(combined(db, plan, intersect), request, 1, EVENT.zinterstore));
 }
 
 export function zdiffstore(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
-  const result = combined(request, reply, db, session, FORMS.zdiffstore, subtract);
-  if (result !== 0) reply.integer(db.store(shrink(db, result), request, 1, EVENT.zdiffstore));
+  const plan = readPlan(request, FORMS.zdiffstore, reply, db, session);
+  if (plan !== null) reply.integer(db.store(combined(db, plan, subtract), request, 1, EVENT.zdiffstore));
 }
 
 /** ZINTERCARD numkeys key … [LIMIT limit] */
@@ -61,11 +60,15 @@ export function zintercard(request: Request, reply: ReplyWriter, db: Database, s
   const plan = readPlan(request, FORMS.zintercard, reply, db, session);
   if (plan === null) return;
   let count = 0;
-  forEachCommon(db, plan, () => ++count !== plan.limit);
+  const sources = smallestFirst(plan);
+  forEachMember(db, sources[0], (member) => {
+    for (let i = 1; i < sources.length; i++) if (!isIn(db, sources[i], member)) return true;
+    return ++count !== plan.limit;
+  });
   reply.integer(count);
 }
 
-type Combine = (db: Database, plan: Plan, result: number) => void;
+type Combine = (db: Database, plan: Plan, result: SortedSetBuilder) => void;
 
 function writeResult(
   request: Request,
@@ -77,57 +80,62 @@ function writeResult(
 ): void {
   const plan = readPlan(request, form, reply, db, session);
   if (plan === null) return;
-  const result = db.buildTemporary(ZSET_TREE, (to) => combine(db, plan, to));
-  writeOut(reply, db, result, plan.withScores);
+  const temporary = buildSortedSet(db, (result) => {
+    combine(db, plan, result);
+    result.sort();
+    writeOut(reply, db, result, plan.withScores);
+  });
+  db.release(temporary);
 }
 
-/** Returns a temporary sorted set with the result, or 0 after an error reply. */
-function combined(
-  request: Request,
-  reply: ReplyWriter,
-  db: Database,
-  session: Session,
-  form: Form,
-  combine: Combine,
-): number {
-  const plan = readPlan(request, form, reply, db, session);
-  if (plan === null) return 0;
-  return db.buildTemporary(ZSET_TREE, (result) => combine(db, plan, result));
+/** Returns a temporary sorted set with the result, as a listpack if it fits in one. */
+function combined(db: Database, plan: Plan, combine: Combine): number {
+  let listpack = NONE;
+  const tree = buildSortedSet(db, (result) => {
+    combine(db, plan, result);
+    result.sort();
+    if (fitsListpack(db, result)) listpack = listpackOf(db, result);
+    else result.buildTree();
+  });
+  if (listpack === NONE) return tree;
+  db.release(tree);
+  return listpack;
 }
 
-function union(db: Database, plan: Plan, result: number): void {
-  const { sortedSets } = db.engine.values;
+/** Creates a temporary ZSET_TREE, and lets `fill` populate it through the builder. */
+export function buildSortedSet(db: Database, fill: (result: SortedSetBuilder) => void): number {
+  const builder = db.engine.values.sortedSetBuilder;
+  return db.buildTemporary(ZSET_TREE, (to) => {
+    builder.begin(db.record(to));
+    try {
+      fill(builder);
+    } finally {
+      builder.end();
+    }
+  });
+}
+
+function union(db: Database, plan: Plan, result: SortedSetBuilder): void {
   for (const source of smallestFirst(plan)) {
     forEachMember(db, source, (member, x) => {
-      const score = orZero(source.weight * (plan.isCount ? 1 : x));
-      const before = sortedSets.score(result, member);
-      const total = Number.isNaN(before) ? score : plan.aggregate(before, score);
-      // Delete the member first, because `put` treats −0 and 0 as equal and would keep the old sign.
-      if (before === 0 && total === 0) sortedSets.delete(result, member);
-      sortedSets.put(result, member, total);
+      result.merge(member, orZero(source.weight * (plan.isCount ? 1 : x)), plan.aggregate);
       return true;
     });
   }
 }
 
-function intersect(db: Database, plan: Plan, result: number): void {
-  forEachCommon(db, plan, (member, score) => {
-    db.engine.values.sortedSets.put(result, member, score);
-    return true;
-  });
-}
-
-/** Calls `take` for each member of the intersection, stopping when `take` returns false. */
-function forEachCommon(db: Database, plan: Plan, take: (member: Slice, score: number) => boolean): void {
+function intersect(db: Database, plan: Plan, result: SortedSetBuilder): void {
   const [first, ...others] = smallestFirst(plan);
   forEachMember(db, first, (member, x) => {
     let score = orZero(first.weight * (plan.isCount ? 1 : x));
-    for (const other of others) {
+    for (let i = 0; i < others.length; i++) {
+      const other = others[i];
       const y = scoreIn(db, other, member);
       if (Number.isNaN(y)) return true;
       score = plan.aggregate(score, (plan.isCount ? 1 : y) * other.weight);
     }
-    return take(member, score);
+    result.add(member, score);
+    return true;
   });
 }
 
@@ -135,52 +143,50 @@ function smallestFirst(plan: Plan): Source[] {
   return plan.sources.sort((a, b) => a.count - b.count);
 }
 
-function subtract(db: Database, plan: Plan, result: number): void {
-  const { sortedSets } = db.engine.values;
+function subtract(db: Database, plan: Plan, result: SortedSetBuilder): void {
   const [first, ...others] = plan.sources;
   if (others.some(({ e }) => e === first.e)) return;
   const [lookedUp, iterated] = isLookupCheaper(plan.sources.map(({ count }) => count)) ? [others, []] : [[], others];
   forEachMember(db, first, (member, score) => {
-    if (lookedUp.every((other) => Number.isNaN(scoreIn(db, other, member)))) sortedSets.put(result, member, score);
+    for (let i = 0; i < lookedUp.length; i++) if (isIn(db, lookedUp[i], member)) return true;
+    result.add(member, score);
     return true;
   });
   for (const other of iterated)
     forEachMember(db, other, (member) => {
-      sortedSets.delete(result, member);
+      result.delete(member);
       return true;
     });
 }
 
-/** Writes all members of a temporary sorted set in order, then frees it. */
-function writeOut(reply: ReplyWriter, db: Database, result: number, withScores: boolean): void {
-  const { sortedSets } = db.engine.values;
-  const { cursor } = sortedSets;
-  const { member } = cursor;
-  const count = sortedSets.count(result);
-  reply.arrayHeader(withScores && reply.resp === 2 ? count * 2 : count);
-  for (let more = sortedSets.seek(result, 0, cursor); more; more = sortedSets.step(cursor, RIGHT)) {
+function writeOut(reply: ReplyWriter, db: Database, result: SortedSetBuilder, withScores: boolean): void {
+  const member = db.engine.slices[0];
+  reply.arrayHeader(withScores && reply.resp === 2 ? result.count * 2 : result.count);
+  for (let i = 0; i < result.count; i++) {
+    const score = result.read(i, member);
     if (withScores && reply.resp === 3) reply.arrayHeader(2);
     reply.bulk(member.u8, member.view, member.off, member.len);
-    if (withScores) reply.double(cursor.score);
+    if (withScores) reply.double(score);
   }
-  db.release(result);
 }
 
-/**
- * Converts a small result from a tree to a listpack, and returns the entry to use. Inserts the highest member first, so
- * that each insertion is at the front and needs no search.
- */
-function shrink(db: Database, result: number): number {
-  const { sortedSets, limits } = db.engine.values;
-  const { cursor } = sortedSets;
-  const count = sortedSets.count(result);
-  if (count > limits.zsetMaxListpackEntries) return result;
-  const listpack = db.temporary(ZSET_LISTPACK);
-  let fits = true;
-  for (let more = sortedSets.seek(result, count - 1, cursor); fits && more; more = sortedSets.step(cursor, LEFT)) {
-    sortedSets.put(listpack, cursor.member, cursor.score);
-    fits = db.kind(listpack) === ZSET_LISTPACK; // a long member converts the listpack back to a tree
+function fitsListpack(db: Database, result: SortedSetBuilder): boolean {
+  const { limits } = db.engine.values;
+  const member = db.engine.slices[0];
+  if (result.count > limits.zsetMaxListpackEntries) return false;
+  for (let i = 0; i < result.count; i++) {
+    result.read(i, member);
+    if (member.len > limits.zsetMaxListpackValue) return false;
   }
-  db.release(fits ? result : listpack);
-  return fits ? listpack : result;
+  return true;
+}
+
+function listpackOf(db: Database, result: SortedSetBuilder): number {
+  const { sortedSets, listpacks } = db.engine.values;
+  const member = db.engine.slices[0];
+  return db.buildTemporary(ZSET_LISTPACK, (to) => {
+    const r = db.record(to);
+    for (let i = 0; i < result.count; i++) sortedSets.push(r, member, result.read(i, member));
+    listpacks.trim(r);
+  });
 }

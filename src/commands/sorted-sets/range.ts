@@ -11,7 +11,8 @@
  * ZRANGE is a HOT path (benchmark: ZRANGEBYSCORE).
  */
 import { ERRORS } from '../../base/errors.js';
-import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK, ZSET_TREE } from '../../keyspace/entry.js';
+import type { Slice } from '../../base/slice.js';
+import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import { type Side, LEFT, RIGHT } from '../../keyspace/types/common.js';
@@ -20,6 +21,7 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { readInteger } from '../arguments.js';
 import type { Session } from '../handler.js';
 import { checkBounds, type By, locate, Range } from './bounds.js';
+import { buildSortedSet } from './combine.js';
 
 /** The range settings implied by a command's name. A null field is determined by the command's options. */
 interface Form {
@@ -105,19 +107,65 @@ export function zrangestore(request: Request, reply: ReplyWriter, db: Database, 
   if (!readQuery(request, FORMS.zrangestore, reply, session)) return;
   const e = db.lookupOf(request, 2, TYPE_ZSET, reply);
   if (e === WRONG) return;
+  if (e !== NONE) locateQuery(request, db, e);
+  const packed = countPacked(db, e);
+  const result = packed === query.n ? copyToListpack(db, e) : copyToTree(db, e, packed);
+  reply.integer(db.store(result, request, 1, EVENT.zrangestore));
+}
+
+/**
+ * Counts the members of the range that Redis adds to a listpack before it converts the result. It knows the size of a
+ * range of ranks in advance.
+ */
+function countPacked(db: Database, e: number): number {
   const { sortedSets, limits } = db.engine.values;
   const { cursor } = sortedSets;
-  if (e !== NONE) locateQuery(request, db, e);
-  const isBig = query.by === 'rank' && query.n > limits.zsetMaxListpackEntries;
-  const result = db.buildTemporary(isBig ? ZSET_TREE : ZSET_LISTPACK, (to) => {
-    let left = query.n;
-    if (left > 0) sortedSets.seek(e, query.start, cursor);
-    for (; left > 0; left--) {
-      sortedSets.put(to, cursor.member, cursor.score);
-      sortedSets.step(cursor, query.towards);
-    }
+  const most = Math.min(query.n, limits.zsetMaxListpackEntries);
+  if (most === 0 || (query.by === 'rank' && most < query.n)) return 0;
+  let count = 0;
+  sortedSets.seek(e, query.start, cursor);
+  for (; count < most && cursor.member.len <= limits.zsetMaxListpackValue; count++)
+    sortedSets.step(cursor, query.towards);
+  return count;
+}
+
+/** Calls `take` for the first `n` members of the range, in ascending order. */
+function forFirstAscending(db: Database, e: number, n: number, take: (member: Slice, score: number) => void): void {
+  const { sortedSets } = db.engine.values;
+  const { cursor } = sortedSets;
+  if (n > 0) sortedSets.seek(e, query.towards === RIGHT ? query.start : query.start - n + 1, cursor);
+  for (let left = n; left > 0; left--) {
+    take(cursor.member, cursor.score);
+    sortedSets.step(cursor, RIGHT);
+  }
+}
+
+function copyToListpack(db: Database, e: number): number {
+  const { sortedSets, listpacks } = db.engine.values;
+  return db.buildTemporary(ZSET_LISTPACK, (to) => {
+    const r = db.record(to);
+    forFirstAscending(db, e, query.n, (member, score) => sortedSets.push(r, member, score));
+    listpacks.trim(r);
   });
-  reply.integer(db.store(result, request, 1, EVENT.zrangestore));
+}
+
+/** The first `packed` members are added as if from a listpack: in ascending order, and with 0 in place of −0. */
+function copyToTree(db: Database, e: number, packed: number): number {
+  const { sortedSets } = db.engine.values;
+  const { cursor } = sortedSets;
+  const { start, n, towards } = query;
+  return buildSortedSet(db, (result) => {
+    forFirstAscending(db, e, packed, (member, score) => result.add(member, score === 0 ? 0 : score));
+    if (towards === LEFT) result.reverse();
+    sortedSets.seek(e, towards === LEFT ? start - packed : start + packed, cursor);
+    for (let left = n - packed; left > 0; left--) {
+      result.add(cursor.member, cursor.score);
+      sortedSets.step(cursor, towards);
+    }
+    if (towards === LEFT) result.reverse();
+    result.sort();
+    result.buildTree();
+  });
 }
 
 /** Parses the bounds and options. Replies with an error and returns false if they are invalid. */

@@ -7,7 +7,7 @@
  */
 import { ERRORS, needsInputKey } from '../../base/errors.js';
 import type { Slice } from '../../base/slice.js';
-import { NONE, TYPE_SET, TYPE_ZSET } from '../../keyspace/entry.js';
+import { type Kind, NONE, TYPE_SET, TYPE_ZSET, ZSET_LISTPACK } from '../../keyspace/entry.js';
 import type { Database } from '../../keyspace/database.js';
 import { RIGHT } from '../../keyspace/types/common.js';
 import type { Request } from '../../resp/request.js';
@@ -17,6 +17,9 @@ import { allows, type Session } from '../handler.js';
 
 export interface Source {
   readonly e: number;
+  readonly kind: Kind;
+  /** The address of the record, or 0 for a missing key. */
+  readonly r: number;
   readonly isSet: boolean;
   readonly count: number;
   weight: number;
@@ -107,12 +110,12 @@ function refuse(reply: ReplyWriter, text: string): null {
 /** Looks up the source in argument i. Returns null if it has the wrong type. */
 function sourceAt(request: Request, i: number, db: Database): Source | null {
   const e = db.lookup(request, i);
-  if (e === NONE) return { e, isSet: false, count: 0, weight: 1 };
+  if (e === NONE) return { e, kind: ZSET_LISTPACK, r: 0, isSet: false, count: 0, weight: 1 };
   const type = db.type(e);
   if (type !== TYPE_SET && type !== TYPE_ZSET) return null;
   const { sets, sortedSets } = db.engine.values;
   const isSet = type === TYPE_SET;
-  return { e, isSet, count: isSet ? sets.count(e) : sortedSets.count(e), weight: 1 };
+  return { e, kind: db.kind(e), r: db.record(e), isSet, count: isSet ? sets.count(e) : sortedSets.count(e), weight: 1 };
 }
 
 /** Parses the option at argument i. Returns the number of arguments consumed, or 0 after an error reply. */
@@ -149,12 +152,17 @@ function readWeight(request: Request, i: number, source: Source, reply: ReplyWri
   return !Number.isNaN(source.weight);
 }
 
+export function isIn(db: Database, { e, isSet, kind, r }: Source, member: Slice): boolean {
+  const { sets, sortedSets } = db.engine.values;
+  return e !== NONE && (isSet ? sets.hasIn(kind, r, member) : sortedSets.hasIn(kind, r, member));
+}
+
 /** Returns a member's score in a source, or NaN if it is missing. */
 export function scoreIn(db: Database, source: Source, member: Slice): number {
   if (source.e === NONE) return Number.NaN;
   const { sets, sortedSets } = db.engine.values;
-  if (source.isSet) return sets.has(source.e, member) ? 1 : Number.NaN;
-  return sortedSets.score(source.e, member);
+  if (source.isSet) return sets.hasIn(source.kind, source.r, member) ? 1 : Number.NaN;
+  return sortedSets.scoreIn(source.kind, source.r, member);
 }
 
 /**

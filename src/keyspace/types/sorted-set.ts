@@ -85,13 +85,21 @@ export class SortedSetType {
 
   /** The score of a member, or NaN if the member does not exist. */
   score(e: number, member: Slice): number {
-    const r = recordOf(this.arena, e);
-    if (kindOf(this.arena, e) === ZSET_LISTPACK) {
+    return this.scoreIn(kindOf(this.arena, e), recordOf(this.arena, e), member);
+  }
+
+  /** Like `score`, for the record of a sorted set. */
+  scoreIn(kind: Kind, r: number, member: Slice): number {
+    if (kind === ZSET_LISTPACK) {
       const p = this.listpacks.find(r, member, PAIRS);
       return p < 0 ? Number.NaN : this.scoreAt(r, this.listpacks.skip(r, p));
     }
     const m = this.members.find(r, member);
     return m === 0 ? Number.NaN : this.tree.score(m);
+  }
+
+  hasIn(kind: Kind, r: number, member: Slice): boolean {
+    return kind === ZSET_LISTPACK ? this.listpacks.find(r, member, PAIRS) >= 0 : this.members.find(r, member) !== 0;
   }
 
   /** The score stored at offset `p` of a listpack. */
@@ -111,17 +119,12 @@ export class SortedSetType {
     const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === ZSET_TREE) return this.putTree(r, member, score);
     const p = listpacks.find(r, member, PAIRS);
-    if (p >= 0) {
-      if (this.scoreAt(r, listpacks.skip(r, p)) === score) return SAME;
-      listpacks.remove(r, p, 2);
-      this.insertInListpack(r, member, score);
-      return UPDATED;
-    }
+    if (p >= 0) return this.updateInListpack(r, p, member, score);
     if (listpacks.count(r) / 2 + 1 > limits.zsetMaxListpackEntries || member.len > limits.zsetMaxListpackValue) {
       this.convertToTree(e);
       return this.putTree(recordOf(this.arena, e), member, score);
     }
-    this.insertInListpack(r, member, score);
+    listpacks.insertPair(r, this.insertionPoint(r, member, score), member, this.scoreText(score));
     return ADDED;
   }
 
@@ -151,29 +154,60 @@ export class SortedSetType {
     return true;
   }
 
-  /** Inserts a new member at its sorted position in a listpack. */
-  private insertInListpack(r: number, member: Slice, score: number): void {
-    const { listpacks, text } = this;
-    const end = listpacks.end(r);
-    let p = 0;
-    while (p < end) {
-      const q = listpacks.skip(r, p);
-      const x = this.scoreAt(r, q);
-      if (x > score) break;
-      if (x === score) {
-        listpacks.read(r, p, text);
-        if (compareBytes(text.u8, text.off, text.len, member.u8, member.off, member.len) > 0) break;
-      }
-      p = listpacks.skip(r, q);
+  /** Changes the score of the member at offset `p` of a listpack. */
+  private updateInListpack(r: number, p: number, member: Slice, score: number): number {
+    const { listpacks } = this;
+    const q = listpacks.skip(r, p);
+    const old = this.scoreAt(r, q);
+    if (old === score) return SAME;
+    const next = listpacks.skip(r, q);
+    // Most updates are small increments, which need no search.
+    const staysBeforeNext = score > old && (next === listpacks.end(r) || this.sortsAfter(r, next, member, score));
+    const to = staysBeforeNext ? next : this.insertionPoint(r, member, score);
+    if (to === p || to === next) listpacks.replace(r, q, this.scoreText(score));
+    else {
+      listpacks.splice(r, p, next - p, 0, -2);
+      listpacks.insertPair(r, to < p ? to : to - (next - p), member, this.scoreText(score));
     }
-    listpacks.insertPair(r, p, member, this.scoreText(score));
+    return UPDATED;
+  }
+
+  /**
+   * Returns the offset in a listpack at which a member with this score belongs. Skipping an entry is much cheaper than
+   * parsing a score, so it collects all offsets for a binary search.
+   */
+  private insertionPoint(r: number, member: Slice, score: number): number {
+    let low = 0;
+    let high = this.listpacks.count(r) >> 1;
+    const offsets = this.offsetsUpTo(r, high, this.iterator);
+    // Probe the last member first, because scores are often timestamps.
+    for (let mid = high - 1; low < high; mid = (low + high) >>> 1) {
+      if (this.sortsAfter(r, offsets[mid], member, score)) high = mid;
+      else low = mid + 1;
+    }
+    return offsets[low];
+  }
+
+  /** Returns true if the member at offset `p` of a listpack sorts after `member` with `score`. */
+  private sortsAfter(r: number, p: number, member: Slice, score: number): boolean {
+    const { listpacks, text } = this;
+    const x = this.scoreAt(r, listpacks.skip(r, p));
+    if (x !== score) return x > score;
+    listpacks.read(r, p, text);
+    return compareBytes(text.u8, text.off, text.len, member.u8, member.off, member.len) > 0;
+  }
+
+  /** Appends a member to the listpack `r`, as `Listpacks.push` does. It must sort after all others. */
+  push(r: number, member: Slice, score: number): void {
+    this.listpacks.push(r, member);
+    this.listpacks.push(r, this.scoreText(score));
   }
 
   /** Formats a score as it is stored in a listpack. */
   scoreText(score: number): Slice {
     if (Number.isSafeInteger(score)) return this.text.integer(score === 0 ? 0 : score); // -0 becomes 0, as in Redis
     if (Number.isInteger(score) && Math.abs(score) <= MAX_INTEGER_SCORE)
-      return this.text.text(BigInt(score).toString());
+      return this.text.int64(Math.floor(score / 2 ** 32), score | 0);
     return this.text.text(this.limits.shortestScores ? formatShortest(score) : formatScore(score));
   }
 
@@ -307,10 +341,16 @@ export class SortedSetType {
   }
 
   private seekInListpack(r: number, rank: number, cursor: ScoreCursor): void {
-    const entries = this.listpacks.count(r);
-    if (cursor.offsets.length <= entries / 2) cursor.offsets = new Int32Array(entries);
-    this.listpacks.seekPairs(r, rank, cursor.offsets);
+    this.offsetsUpTo(r, rank, cursor);
     this.readListpackMember(rank, cursor);
+  }
+
+  /** Fills and returns `cursor.offsets`. `rank` may equal the number of members. */
+  private offsetsUpTo(r: number, rank: number, cursor: ScoreCursor): Int32Array {
+    const entries = this.listpacks.count(r);
+    if (cursor.offsets.length <= entries / 2) cursor.offsets = new Int32Array(entries + 1);
+    this.listpacks.seekPairs(r, rank, cursor.offsets);
+    return cursor.offsets;
   }
 
   /**
@@ -329,7 +369,7 @@ export class SortedSetType {
   }
 
   private readMember(m: number, cursor: ScoreCursor): void {
-    this.members.key(m, cursor.member);
+    this.members.hashedKey(m, cursor.member);
     cursor.score = this.tree.score(m);
   }
 

@@ -34,6 +34,7 @@ import { ModuleValues } from './modules/module-values.js';
 import { attachRecord, kindOf, recordOf } from './record.js';
 import { SetType } from './set.js';
 import { SetCombiner } from './set-combiner.js';
+import { SortedSetBuilder } from './sorted-set-builder.js';
 import { SortedSetType } from './sorted-set.js';
 import { StreamType } from './stream.js';
 import { Intsets } from './structures/intset.js';
@@ -179,6 +180,7 @@ export class TypeValues {
   readonly sets: SetType;
   readonly sortedSets: SortedSetType;
   readonly setCombiner: SetCombiner;
+  readonly sortedSetBuilder: SortedSetBuilder;
   readonly streams: StreamType;
   readonly modules: ModuleValues;
   readonly listMover: ListMover;
@@ -203,6 +205,7 @@ export class TypeValues {
     this.sets = new SetType(arena, this.intsets, this.listpacks, this.members, this.limits);
     this.sortedSets = new SortedSetType(arena, this.listpacks, this.members, this.tree, this.limits);
     this.setCombiner = new SetCombiner(arena, this.sets, this.intsets, this.listpacks);
+    this.sortedSetBuilder = new SortedSetBuilder(this.members, this.tree);
     this.streams = new StreamType(arena, this.members, this.tree, this.limits);
     this.modules = new ModuleValues(arena);
     this.ops = opsOfKinds(this);

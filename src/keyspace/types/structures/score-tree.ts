@@ -221,6 +221,19 @@ export class ScoreTree {
     if (right !== 0) this.addChild(r, this.height(r) - 2, leaf, right, LEAF_SCORES);
   }
 
+  /** Fills an empty tree, a leaf at a time, with `n` members in ascending order. Their scores must already be set. */
+  fill(r: number, members: Int32Array, n: number): void {
+    const { nodes } = this;
+    if (n > 0) this.setRoot(r, nodes.create(), 1);
+    for (let from = 0; from < n; from += LEAF_CAP) {
+      const end = Math.min(n, from + LEAF_CAP);
+      const last = this.descend(r, members[from], this.score(members[from]), end - from);
+      const leaf = from === 0 ? last : nodes.split(last, LEAF_SCORES, LEAF_CAP);
+      for (let i = from; i < end; i++) nodes.append(leaf, members[i], this.score(members[i]));
+      if (from > 0) this.addChild(r, this.height(r) - 2, last, leaf, LEAF_SCORES);
+    }
+  }
+
   /** After a split, inserts `right` next to `left` in the parent at depth `d`, or creates a new root. */
   private addChild(r: number, d: number, left: number, right: number, scores: number): void {
     const { nodes } = this;
