@@ -88,7 +88,18 @@ test.runIf(hasProc())('a connection is seen while its request still runs', async
 test('the report says so if the server is not among the processes of the command', async () => {
   const guard = new StoreGuard({ reset: null, database: null }, scope);
   await guard.watch(spawnSync(process.execPath, ['-v']).pid, (await listen()).port);
-  expect(guard.notes).toEqual([expect.stringContaining('could not be listed')]);
+  expect(guard.notes).toContainEqual(expect.stringContaining('could not be listed'));
+});
+
+test.runIf(hasProc())('a closed connection of an unknown program to a Redis port gets a note', async () => {
+  const redis = await listen((socket) => socket.pipe(socket));
+  const guard = new StoreGuard({ reset: null, database: null }, scope);
+  guard.namedPorts.set(redis.port, 'Redis');
+  await guard.watch(spawnSync(process.execPath, ['-v']).pid, redis.port);
+  const note = expect.stringContaining(`briefly connected to your own Redis at 127.0.0.1:${redis.port}`);
+  expect(guard.notes).not.toContainEqual(note);
+  await buffer((await connected(redis)).end());
+  await expect.poll(() => guard.notes, { timeout: 10_000 }).toContainEqual(note);
 });
 
 const startup = (fields) => `\0\0\0${String.fromCharCode(fields.length + 10)}\0\x03\0\0${fields}\0\0`;

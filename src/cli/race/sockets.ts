@@ -25,6 +25,7 @@ export interface SocketSource {
 type ProcessRow = readonly [pid: number, parent: number, group: number];
 
 const LISTENING = '0A';
+const TIME_WAIT = '06';
 const TOOL_TIMEOUT_MS = 10_000;
 
 export class ProcSockets implements SocketSource {
@@ -68,6 +69,12 @@ export class LsofSockets implements SocketSource {
     const rows = rowsOf(processes).map(([pid, parent, group]) => [Number(pid), Number(parent), Number(group)] as const);
     return parseLsof(files, familyOf(this.root, rows));
   }
+}
+
+/** Returns the ends of each connection that has closed in the last minute. Only Linux tells, and not whose it was. */
+export function closedConnections(): Map<string, Peer[]> {
+  const rows = rowsOf(readProc('net/tcp') + readProc('net/tcp6')).filter((row) => row[3] === TIME_WAIT);
+  return new Map(rows.map((row) => row.slice(1, 3)).map((ends) => [ends.join(), ends.map(decode)]));
 }
 
 /** On macOS, the name of a client's Unix socket is the device of the server's, whose name is the path. */

@@ -5,7 +5,7 @@ import type { RaceOptions } from './options.js';
 import { addressOf, isLocal, programAt, type Store, storeAt } from './peers.js';
 import type { PostgresCopy } from './postgres-copy.js';
 import type { Scope } from './scope.js';
-import type { Peer } from './sockets.js';
+import { closedConnections, type Peer } from './sockets.js';
 
 /** Frameworks log in to these to see whether their own database exists, which the copy answers as well. */
 const MAINTENANCE_DATABASES = ['postgres', 'template1'];
@@ -21,6 +21,7 @@ export class StoreGuard {
   readonly namedPorts = new Map<number, Store>();
   seesApplication = false;
   private observer: Observer | null = null;
+  private closedBefore = new Set<string>();
   private hasSentRequest = false;
   private readonly otherPeers = new Set<string>();
 
@@ -35,11 +36,26 @@ export class StoreGuard {
     if (peers !== '') notes.push(`The application also connected to ${peers}. What it did there was real.`);
     if (!this.seesApplication) notes.push(CANNOT_LOOK);
     else if (!this.observer?.source.seesUnixSockets) notes.push(NO_UNIX_SOCKETS);
-    return notes;
+    return [...notes, ...this.shortConnectionNotes()];
+  }
+
+  /** A connection for one Redis command can fall between two looks. Its trace has no owner, so it stops nothing. */
+  private shortConnectionNotes(): string[] {
+    const addresses = [...closedConnections()]
+      .flatMap(([id, ends]) => (this.closedBefore.has(id) ? [] : ends))
+      .filter((end) => storeAt(end, '', this.namedPorts) === 'Redis')
+      .filter((end) => !this.isOurs(end) && !this.isInReset(String(end.port)))
+      .map(addressOf);
+    return [...new Set(addresses)].map(
+      (address) =>
+        `A program briefly connected to your own Redis at ${address} during the search. ` +
+        'If it was the application, data there may have changed.',
+    );
   }
 
   /** Begins once the application listens on `port`, because a start script may probe a store without using it. */
   async watch(pid: number, port: number): Promise<void> {
+    this.closedBefore = new Set(closedConnections().keys());
     this.observer = new Observer(pid, this.scope, (peer) => this.checkPeer(peer));
     await this.observer.look();
     this.seesApplication = this.observer.listeningPorts.has(port);
@@ -63,7 +79,7 @@ export class StoreGuard {
   }
 
   private checkPeer(peer: Peer): void {
-    if (isLocal(peer) && this.ourPorts.has(peer.port)) return;
+    if (this.isOurs(peer)) return;
     const { database, reset } = this.options;
     const program = programAt(peer);
     const store = storeAt(peer, program, this.namedPorts);
@@ -78,6 +94,10 @@ export class StoreGuard {
       );
     }
     if (!isLocal(peer) || !this.observer!.listeningPorts.has(peer.port)) this.otherPeers.add(description);
+  }
+
+  private isOurs(peer: Peer): boolean {
+    return this.ourPorts.has(peer.port) && isLocal(peer);
   }
 
   private adviceFor(store: Store): string {

@@ -52,7 +52,7 @@ async function redisChecks(checks) {
       assert.doesNotMatch(await redis.info('keyspace'), /keys=/);
     });
   await checkUntouched('a broker in .env gets no job', () =>
-    race({ files: { '.env': `CELERY_BROKER_URL=${url}/3` } }, 0),
+    race({ files: { '.env': `BASE=${url}\nCELERY_BROKER_URL=\${BASE}/3` } }, 0),
   );
   await checkUntouched('an application that ignores REDIS_URL gets no request', async () => {
     await race({ settings: { cache: url }, flags: ['--reset', 'true'] }, 1, /your own Redis at .*\(redis-server\)/);
