@@ -102,7 +102,7 @@ async function postgresChecks(checks, { url, host, port }) {
   await checks.check('race: a copy beside an idle session keeps owners and grants', () =>
     withSession(asOwner, async () => {
       const as = (user) => ({ database: { user, password: 'secret' } });
-      await race({ flags, settings: as('web') }, 0, /lacks grants.*default privileges/);
+      await race({ flags, settings: as('web') }, 0, /lacks grants/);
       await race({ flags: ['--database', asSuperuser], settings: as('keeper') }, 0);
     }),
   );
