@@ -104,7 +104,7 @@ export const FAULTS = [
   ['dies-a-millisecond-early',       'keyspace/database.ts',                   'this.expireAt(e) < this.engine.expiredBefore',                    'this.expireAt(e) <= this.engine.expiredBefore', 'commands/keys'],
   ['hidden-key-twice',               'keyspace/database.ts',                   'else if (!this.engine.mayExpire) this.removeHidden(request, i);', '',                                      'keyspace/database node/replication/roles'],
   ['hash-grows-one-early',           'keyspace/types/hash.ts',                 'this.countOf(kind, r) > limits',                                   'this.countOf(kind, r) >= limits',              'keyspace/types/hash'],
-  ['intset-grows-one-early',         'keyspace/types/set.ts',                  'this.intsets.count(r) > Math',                                 'this.intsets.count(r) >= Math',            'keyspace/types/set'],
+  ['intset-grows-one-early',         'keyspace/types/set.ts',                  'this.intsets.count(r) > this',                                 'this.intsets.count(r) >= this',            'keyspace/types/set'],
   ['sorted-set-grows-one-early',     'keyspace/types/sorted-set.ts',           'listpacks.count(r) / 2 + 1 > limits',                              'listpacks.count(r) / 2 + 1 >= limits',         'keyspace/types/sorted-set'],
   ['unsigned-16-bits',               'keyspace/types/structures/listpack.ts',  'if (b === INT_16) return view.getInt16',                       'if (b === INT_16) return view.getUint16',  'keyspace/types'],
   ['signed-low-half',                'keyspace/types/structures/intset.ts',    'd : view.getUint32(at, true) - (value.lo >>> 0)',              'd : view.getInt32(at, true) - value.lo',   'keyspace/types'],

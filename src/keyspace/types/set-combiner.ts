@@ -10,9 +10,10 @@
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { type Kind, SET_INTSET, SET_LISTPACK } from '../entry.js';
+import { NumberList } from '../scratch.js';
 import { kindOf, recordOf } from './record.js';
 import type { SetCursor, SetType } from './set.js';
-import type { Intsets } from './structures/intset.js';
+import { type Intsets, widthOf } from './structures/intset.js';
 import { EACH, type Listpacks } from './structures/listpack-block.js';
 import { ListpackValue } from './structures/listpack.js';
 
@@ -35,6 +36,8 @@ export class SetCombiner {
   private hasText = false;
   private others: Operand[] = [];
   private wantsCommon = false;
+  /** Working memory of `addIntegers` and `index`. */
+  private readonly added = new NumberList();
   private starts: Int32Array | null = null;
   private readonly entry = new Slice();
 
@@ -64,6 +67,7 @@ export class SetCombiner {
       while (passed < others.length && (this.isIn(others[passed]) ? wantsCommon : !wantsCommon)) passed++;
       if (passed === others.length) return true;
     }
+    this.others = []; // a command can have very many sources
     return false;
   }
 
@@ -95,18 +99,35 @@ export class SetCombiner {
   addTo(result: number): void {
     const { arena, sets } = this;
     const wasEmpty = sets.count(result) === 0;
-    if (kindOf(arena, result) === SET_INTSET) this.addToIntset(result);
+    if (kindOf(arena, result) === SET_INTSET && this.cursor.kind === SET_INTSET) this.addIntegers(result);
+    while (kindOf(arena, result) === SET_INTSET && this.next()) sets.add(result, this.member());
     if (kindOf(arena, result) === SET_LISTPACK) this.addToListpack(result, wasEmpty);
     while (this.next()) sets.add(result, this.member());
   }
 
-  private addToIntset(result: number): void {
-    const { arena, sets } = this;
-    const r = recordOf(arena, result);
-    for (let from = 0; kindOf(arena, result) === SET_INTSET && this.next(); from = this.intsets.index + 1) {
-      if (this.cursor.kind === SET_INTSET) sets.addToIntset(result, r, this.integer, from);
-      else sets.add(result, this.member());
+  /** Adds the members of an intset to another one, until that is full. */
+  private addIntegers(result: number): void {
+    const { added, integer, intsets } = this;
+    const r = recordOf(this.arena, result);
+    const count = intsets.count(r);
+    let room = this.sets.maxIntsetEntries - count;
+    let widest = 0;
+    let at = 0;
+    added.clear();
+    while (room > 0 && this.next()) {
+      if (at < count) {
+        const exists = intsets.has(r, integer, at);
+        at = intsets.index + (exists ? 1 : 0);
+        if (exists) continue;
+      }
+      added.push(at);
+      added.push(integer.hi);
+      added.push(integer.lo);
+      widest = Math.max(widest, widthOf(integer));
+      room--;
     }
+    intsets.addAll(r, added, widest);
+    added.clear();
   }
 
   /** The members of one set are distinct, so only members of earlier sources can repeat. */

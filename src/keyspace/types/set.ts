@@ -97,7 +97,11 @@ export class SetType {
     if (kindOf(this.arena, e) === SET_TABLE) return this.addToTable(r, member);
     if (kindOf(this.arena, e) === SET_INTSET) {
       this.encoded.measure(member);
-      if (this.encoded.isInteger) return this.addToIntset(e, r, this.encoded);
+      if (this.encoded.isInteger) {
+        if (!this.intsets.add(r, this.encoded)) return false;
+        if (this.intsets.count(r) > this.maxIntsetEntries) this.convertToTable(e);
+        return true;
+      }
       if (this.intsetFitsListpack(r, member)) this.convertToListpack(e);
       else this.convertToTable(e);
     }
@@ -112,11 +116,8 @@ export class SetType {
     return this.addToTable(recordOf(this.arena, e), member);
   }
 
-  /** Like `add`, for an integer and an intset whose record is `r`. See `Intsets.has` for `from`. */
-  addToIntset(e: number, r: number, integer: ListpackValue, from = 0): boolean {
-    if (!this.intsets.add(r, integer, from)) return false;
-    if (this.intsets.count(r) > Math.min(this.limits.setMaxIntsetEntries, MAX_INTSET)) this.convertToTable(e);
-    return true;
+  get maxIntsetEntries(): number {
+    return Math.min(this.limits.setMaxIntsetEntries, MAX_INTSET);
   }
 
   private addToTable(r: number, member: Slice): boolean {

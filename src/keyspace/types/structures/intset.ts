@@ -6,8 +6,7 @@
  *   block    │ -5 │ 3 │ 70 │ 1200 │                little endian, signed
  *
  * Adding an integer that does not fit the width upgrades all of them; the new integer then belongs at one end. The
- * width never shrinks. Values are passed as a `ListpackValue` that holds an integer: `n` up to 32 bits, `hi` and `lo`
- * beyond.
+ * width never shrinks. Values are passed as a `ListpackValue` that holds an integer.
  *
  * HOT path (benchmark: SADD). Variables: `r` is a record address, and `at` is the byte offset of an integer in its
  * segment.
@@ -16,6 +15,7 @@ import type { Slice } from '../../../base/slice.js';
 import type { Arena } from '../../arena.js';
 import { SEG_MASK, SEG_SHIFT } from '../../entry.js';
 import type { Mover } from '../../memory/mover.js';
+import type { NumberList } from '../../scratch.js';
 import type { ListpackValue } from './listpack.js';
 
 const BLOCK = 0;
@@ -30,7 +30,7 @@ export const INTSET_HEADER = 8;
 const SMALL_BLOCK = 32;
 
 export class Intsets {
-  /** Set by `has` and `add` to the index of the value, or to its insertion point if the value was not found. */
+  /** Set by `has` to the index of the value, or to its insertion point if the value was not found. */
   index = 0;
 
   constructor(readonly arena: Arena) {}
@@ -60,8 +60,10 @@ export class Intsets {
   has(r: number, value: ListpackValue, from = 0): boolean {
     const block = this.block(r);
     const width = this.width(r);
-    this.index = 0;
-    if (block === 0 || widthOf(value) > width) return false;
+    if (block === 0 || widthOf(value) > width) {
+      this.index = value.hi < 0 ? 0 : this.count(r);
+      return false;
+    }
     const view = this.arena.view[block >>> SEG_SHIFT];
     const first = (block & SEG_MASK) << 3;
     let low = from;
@@ -82,26 +84,53 @@ export class Intsets {
     return false;
   }
 
-  /** Adds an integer. Returns false if it already exists. See `has` for `from`. */
-  add(r: number, value: ListpackValue, from = 0): boolean {
-    const wanted = widthOf(value);
-    if (wanted > this.width(r)) {
-      this.widen(r, wanted);
-      this.index = value.n < 0 ? 0 : this.count(r);
-    } else if (this.has(r, value, from)) return false;
+  /** Adds an integer. Returns false if it already exists. */
+  add(r: number, value: ListpackValue): boolean {
+    if (this.has(r, value)) return false;
+    const count = this.count(r);
+    this.grow(r, 1, widthOf(value));
+    const block = this.block(r);
+    const width = this.width(r);
     const { arena, index } = this;
+    const at = ((block & SEG_MASK) << 3) + index * width;
+    if (index < count) arena.u8[block >>> SEG_SHIFT].copyWithin(at + width, at, at + (count - index) * width);
+    writeAt(arena.view[block >>> SEG_SHIFT], at, width, value.hi, value.lo);
+    return true;
+  }
+
+  /**
+   * Adds new integers, and moves each old one at most once. `added` has three items for each, in ascending order: its
+   * insertion point from `has`, `hi` and `lo`. `widest` is their largest `widthOf`.
+   */
+  addAll(r: number, added: NumberList, widest: number): void {
+    const n = (added.length / 3) | 0;
+    if (n === 0) return;
+    const count = this.count(r);
+    this.grow(r, n, widest);
+    const block = this.block(r);
+    const width = this.width(r);
+    const u8 = this.arena.u8[block >>> SEG_SHIFT];
+    const view = this.arena.view[block >>> SEG_SHIFT];
+    const first = (block & SEG_MASK) << 3;
+    for (let k = n - 1, end = first + count * width; k >= 0; k--) {
+      const at = first + (added.at(3 * k) | 0) * width;
+      if (at < end) u8.copyWithin(at + (k + 1) * width, at, end);
+      writeAt(view, at + k * width, width, added.at(3 * k + 1), added.at(3 * k + 2));
+      end = at;
+    }
+  }
+
+  /** Appends `n` uninitialized integers of at least `wanted` bytes. */
+  private grow(r: number, n: number, wanted: number): void {
+    const { arena } = this;
+    if (wanted > this.width(r)) this.widen(r, wanted);
     const width = this.width(r);
     const count = this.count(r);
-    const need = (count + 1) * width;
+    const need = (count + n) * width;
     let block = this.block(r);
     if (block === 0) block = arena.alloc(need);
     else if (need > arena.capacity(block)) block = arena.realloc(block, need, count * width);
-    const at = ((block & SEG_MASK) << 3) + index * width;
-    const u8 = arena.u8[block >>> SEG_SHIFT];
-    if (index < count) u8.copyWithin(at + width, at, at + (count - index) * width);
-    writeAt(arena.view[block >>> SEG_SHIFT], at, width, value);
-    this.put(r, block, count + 1, width);
-    return true;
+    this.put(r, block, count + n, width);
   }
 
   private widen(r: number, wanted: number): void {
@@ -228,7 +257,7 @@ export class Intsets {
   }
 }
 
-function widthOf(value: ListpackValue): number {
+export function widthOf(value: ListpackValue): number {
   const n = value.n;
   if (n >= -32_768 && n <= 32_767) return 2;
   return n >= -2_147_483_648 && n <= 2_147_483_647 ? 4 : 8;
@@ -246,10 +275,10 @@ function compare(a: number, b: number): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-function writeAt(view: DataView, at: number, width: number, value: ListpackValue): void {
-  if (width === 2) view.setInt16(at, value.n, true);
+function writeAt(view: DataView, at: number, width: number, hi: number, lo: number): void {
+  if (width === 2) view.setInt16(at, lo, true);
   else {
-    view.setInt32(at, value.lo, true);
-    if (width === 8) view.setInt32(at + 4, value.hi, true);
+    view.setInt32(at, lo, true);
+    if (width === 8) view.setInt32(at + 4, hi, true);
   }
 }
