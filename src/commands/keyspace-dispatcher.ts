@@ -154,7 +154,7 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
 
   /**
    * Checks a command received from the primary. The primary has already validated the command, so only the memory limit
-   * and MULTI queuing apply.
+   * and MULTI queuing apply. The replication stream itself checks for CLIENT PAUSE.
    */
   private mayRunFromPrimary(request: Request, id: number, session: S): boolean {
     if (!this.hasMemoryFor(request, id, session)) {

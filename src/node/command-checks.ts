@@ -228,7 +228,17 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     const isPaused = pause !== null && (pause.kind === 'all' || this.wouldRun(pausedFlags, request, client));
     let isHeld = isPaused || this.isHeld?.(request, client) === true;
     for (const holds of this.holds) isHeld ||= holds(request, client);
-    if (!isHeld && !this.awaitsLoad(request, client)) return false;
+    return (isHeld || this.awaitsLoad(request, client)) && this.addWaiting(client);
+  }
+
+  /** Only CLIENT PAUSE holds the primary's stream. The node's own pauses concern its clients. */
+  postponeFromPrimary(request: Request, client: Client): boolean {
+    if (!this.isPausedFor('command')) return false;
+    const isAll = this.pauses.get('command')?.kind === 'all';
+    return (isAll || this.wouldRun(FLAG.WRITE | FLAG.MAY_REPLICATE, request, client)) && this.addWaiting(client);
+  }
+
+  private addWaiting(client: Client): true {
     client.waiting = client.postponed = true;
     this.waiting.push(client);
     return true;

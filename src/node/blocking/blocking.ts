@@ -373,6 +373,7 @@ export class Blocking {
     for (const client of clients) {
       if (client.gone) continue;
       if (client.closing) node.close(client);
+      else if (client.fromPrimary) node.replication.primaryLink.stream?.unpause();
       else {
         node.selectClient(client);
         node.requestHandler.resume(client);

@@ -1,6 +1,7 @@
 /**
- * Applies the primary's replication stream. Its commands run as a special client that is never blocked and whose
- * replies are discarded.
+ * Applies the primary's replication stream. Its commands run as a special client whose replies are discarded, and
+ * which only CLIENT PAUSE can block. The link is still read then, so it does not time out. The commands that wait are
+ * not acknowledged, and are dropped with the link.
  *
  *   link ──▶ parser ──▶ dispatcher ──▶ keyspace
  *     └── the same bytes, once applied ──▶ backlog ──▶ sub-replicas
@@ -101,7 +102,7 @@ export class PrimaryStream {
     const { parser, node } = this;
     if (!parser.append(bytes, bytes.length)) return this.listener.protocolError('command too large');
     this.readOffset += bytes.length;
-    if (node.migration.isExecSuspended) return;
+    if (node.migration.isExecSuspended || this.client.postponed) return;
     node.selectClient(this.client);
     const isValid = this.runAll();
     this.forward();
@@ -111,7 +112,12 @@ export class PrimaryStream {
     else if (parser.capacity > MAX_IDLE_BUFFER_BYTES && parser.idle) this.parser = this.createParser();
   }
 
-  /** Runs the commands that arrived while an EXEC was suspended. */
+  unpause(): void {
+    this.client.waiting = this.client.postponed = false;
+    this.resume();
+  }
+
+  /** Runs the commands that arrived during a pause, or while an EXEC was suspended. */
   resume(): void {
     if (this.appliedOffset < this.readOffset) this.feed(EMPTY);
   }
@@ -130,11 +136,16 @@ export class PrimaryStream {
     const { parser, client, node } = this;
     const { dispatcher } = node;
     const hasDiskError = diskError(node) !== null;
+    const isPaused = node.checks.isPausedFor('command');
     do {
       const n = parser.batch();
       if (parser.isInline) return false;
       dispatcher.prepare(parser.reqs, n, client);
       for (let k = 0; k < n && !client.gone; k++) {
+        if (isPaused && node.checks.postponeFromPrimary(parser.reqs[k]!, client)) {
+          parser.rewind(k);
+          break;
+        }
         if (hasDiskError) this.checkDiskError(parser.reqs[k]!);
         if (!this.runOne(parser.reqs[k]!)) break;
         if (client.transaction === null) {

@@ -35,6 +35,29 @@ test('a silent replica is removed, and is not elected with old data', () => {
   expect(call(replica, 'SET', 'b', '2')).toBe('+OK\r\n');
 });
 
+test('a write that CLIENT PAUSE holds on the replica is acknowledged only once that replica cannot be elected', () => {
+  const { sim, primary, replica, call } = durableCluster();
+  call(replica, 'CLIENT', 'PAUSE', '60000', 'WRITE');
+  expect(call(primary, 'SET', 'b', '1')).toBe('+OK\r\n');
+  sim.pass(5000);
+  expect(info(primary, 'in_sync_replicas')).toBe('0');
+  primary.kill('test');
+  sim.pass(10_000);
+  expect(info(replica, 'durability_state')).toBe('no-leader');
+});
+
+test('a replica that is elected during CLIENT PAUSE has every acknowledged write', () => {
+  const { sim, primary, replica, call, send, until } = durableCluster();
+  call(primary, 'SET', 'b', '1');
+  call(replica, 'CLIENT', 'PAUSE', '60000', 'WRITE');
+  const held = send(primary, ['SET', 'b', '2']);
+  sim.pass(300);
+  expect(held.read()).toBe('');
+  primary.kill('test');
+  until(() => info(replica, 'role') === 'master' && info(replica, 'durability_state') === 'serving');
+  expect(call(replica, 'GET', 'b')).toBe(ONE);
+});
+
 test('a primary that restarts empty serves nothing, and gets the data back', () => {
   const { primary, replica, call, healed } = durableCluster();
   call(primary, 'SET', 'b', '1');

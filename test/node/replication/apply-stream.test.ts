@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { viewOf } from '../../../src/base/bytes.js';
 import { encodeRequest } from '../../../src/resp/reply-reader.js';
-import { expectSame, field, follow, standaloneNodes, pair } from '../../support/replication.js';
+import { expectSame, field, follow, standaloneNodes, pair, primaryWithReplicas } from '../../support/replication.js';
 import type { PeerNode } from '../../support/test-network.js';
 import { TestNode } from '../../support/test-node.js';
 
@@ -41,17 +41,75 @@ describe('expiry on a replica', () => {
   });
 });
 
-test("CLIENT PAUSE on a replica does not pause the primary's stream", () => {
-  const { all, primary, replica } = pair();
-  replica.run('CLIENT', 'PAUSE', '1000', 'WRITE');
-  primary.run('SET', 'k', 'in the pause');
-  primary.run('MULTI');
-  primary.run('INCR', 'n');
-  primary.run('INCR', 'n');
-  primary.run('EXEC');
-  all.advance(50);
-  expect(replica.run('GET', 'k')).toBe('$12\r\nin the pause\r\n');
-  expect(replica.run('GET', 'n')).toBe('$1\r\n2\r\n');
+describe('CLIENT PAUSE on a replica', () => {
+  function paused(mode = 'WRITE') {
+    const nodes = pair('repl-timeout 3', 'repl-ping-replica-period 1');
+    nodes.replica.run('CLIENT', 'PAUSE', '10000', mode);
+    return nodes;
+  }
+
+  test('WRITE lets pings pass and holds the stream at the first write, also beyond repl-timeout', () => {
+    const { all, primary, replica } = paused();
+    all.advance(2050);
+    expect(field(replica, 'slave_repl_offset')).toBe(field(primary, 'master_repl_offset'));
+    primary.run('INCR', 'n');
+    all.advance(6000);
+    expect(replica.run('EXISTS', 'n')).toBe(':0\r\n');
+    expect(field(replica, 'slave_read_repl_offset')).toBe(field(primary, 'master_repl_offset'));
+    expect(replica.text('CLIENT', 'LIST', 'TYPE', 'master')).toContain('flags=Mb');
+    expect([field(replica, 'blocked_clients'), field(primary, 'sync_partial_ok')]).toEqual(['1', '0']);
+    replica.run('CLIENT', 'UNPAUSE');
+    all.advance(10);
+    expectSame(primary, replica);
+  });
+
+  test('ALL holds pings too, until the pause expires', () => {
+    const { all, primary, replica } = paused('ALL');
+    const { offset } = replica.node.replication.history;
+    all.advance(5000);
+    primary.run('INCR', 'n');
+    expect(replica.node.replication.history.offset).toBe(offset);
+    all.advance(5250);
+    expectSame(primary, replica);
+  });
+
+  test('a held transaction reaches a sub-replica once', () => {
+    const { all, nodes } = primaryWithReplicas(3);
+    const [primary, replica, last] = nodes as [PeerNode, PeerNode, PeerNode];
+    follow(last, replica);
+    all.advance(2000);
+    replica.run('CLIENT', 'PAUSE', '1000', 'WRITE');
+    for (let i = 0; i < 3; i++) {
+      for (const args of [['MULTI'], ['INCR', 'n'], ['APPEND', 's', 'x'.repeat(50_000)], ['EXEC']])
+        primary.run(...args);
+      all.advance(10);
+    }
+    expect(last.run('EXISTS', 'n')).toBe(':0\r\n');
+    all.advance(1200);
+    expectSame(primary, last);
+    expect(field(replica, 'sync_full')).toBe('0');
+  });
+
+  test('a promotion drops the held writes', () => {
+    const { all, primary, replica } = paused();
+    primary.run('INCR', 'n');
+    all.advance(50);
+    replica.run('REPLICAOF', 'NO', 'ONE');
+    expect(field(replica, 'blocked_clients')).toBe('0');
+    all.advance(11_000);
+    expect(replica.run('EXISTS', 'n')).toBe(':0\r\n');
+  });
+
+  test('a new link continues before the held write', () => {
+    const { all, primary, replica } = paused();
+    primary.run('INCR', 'n');
+    all.advance(50);
+    primary.run('CLIENT', 'KILL', 'TYPE', 'replica');
+    all.advance(2000);
+    expect([field(primary, 'sync_partial_ok'), replica.run('EXISTS', 'n')]).toEqual(['1', ':0\r\n']);
+    all.advance(9000);
+    expectSame(primary, replica);
+  });
 });
 
 test("ACL rules on a replica do not apply to the primary's stream", () => {
