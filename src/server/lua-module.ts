@@ -4,16 +4,15 @@
  *
  * Compilation takes a few milliseconds, so it is deferred until the first script runs.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { fileURLToPath } from 'node:url';
 import type { WasmModule } from '../base/host.js';
 import { patchLua } from '../scripting/wasm/lua-code.js';
+import { hasDistFile, readDistFile } from './dist-files.js';
 
 const PACKAGED = 'wasmoon-lua5.1/dist/liblua5.1.wasm';
 
 export function compileLua(): WasmModule {
-  const built = fileURLToPath(new URL('lua51.wasm', import.meta.url));
-  if (existsSync(built)) return new WebAssembly.Module(readFileSync(built));
+  if (hasDistFile('lua51.wasm')) return new WebAssembly.Module(readDistFile('lua51.wasm'));
   return new WebAssembly.Module(patchLua(readFileSync(createRequire(import.meta.url).resolve(PACKAGED))));
 }

@@ -9,7 +9,7 @@ import { decodeText } from '../base/text.js';
 import type { LogLevel } from '../base/host.js';
 import { isCommandName } from '../node/config/command-names.js';
 import { Node } from '../node/node.js';
-import { openModuleFiles } from './libraries.js';
+import { holdDistFiles } from './dist-files.js';
 import { AofWatch } from './aof-watch.js';
 import { logStartup, readyLines, showLogo, warnIfOpen } from './banner.js';
 import { saveCodeCache } from './bundle/api.js';
@@ -42,7 +42,7 @@ import { Tls } from './tls/tls.js';
 const AOF_CHECK_MS = 500;
 
 export function main(): void {
-  openModuleFiles();
+  holdDistFiles(process);
   void (isSentinelMode(process.argv) ? startSentinel : start)(installSignalHandlers(), readStartup());
 }
 
@@ -51,7 +51,7 @@ export function main(): void {
  * is gone, before it acknowledges another write. Its users then start a new one.
  */
 export function runServer(onReady: () => void): void {
-  openModuleFiles();
+  holdDistFiles(process);
   void start(installSignalHandlers(), { ...readStartup(), like: undefined }, new Set(), (node, host) => {
     const watch = new AofWatch(node.storage.aof);
     host.files.onAppend = () => {

@@ -2,6 +2,7 @@
 import type { Duplex } from 'node:stream';
 import { byteString } from '../../base/text.js';
 import { saveCodeCache } from '../../server/bundle/api.js';
+import { holdDistFiles, releaseDistFiles } from '../../server/dist-files.js';
 import { Findings, type Verdict } from '../check/findings.js';
 import type { CommandArgs } from '../connection.js';
 import { runControlCommand } from '../control/actions.js';
@@ -49,6 +50,7 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
 
   protected override startInstance(conf: string): Promise<InProcessInstance> {
     const { context, files, log } = this;
+    if (!context.isOffline) holdDistFiles(this); // nobody closes the servers behind the ioredis mock
     this.currentHost = new EmbeddedHost(context, files, log);
     this.currentHost.onLog = (level, message) =>
       (this.options.onLog ?? warnOfNewerCommand)({
@@ -84,6 +86,7 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
   }
 
   override async close(): Promise<void> {
+    releaseDistFiles(this);
     await super.close();
     // Test runners kill their workers, so there may be no exit event.
     saveCodeCache('finished');

@@ -11,6 +11,7 @@
 import { readFileSync } from 'node:fs';
 import type { LogLevel } from '../../base/host.js';
 import type { Config } from '../../node/config/config.js';
+import { bufferDistFiles } from '../dist-files.js';
 
 /** The number of file descriptors reserved for files, listeners and the cluster bus. */
 const RESERVED = 32;
@@ -28,6 +29,7 @@ export function fitOpenFiles(config: Config, log: Note): boolean {
     log('warning', `Can't start with a limit of ${limit} open files. ${advice}`);
     return false;
   }
+  if (limit <= wanted) bufferDistFiles();
   if (limit < wanted) lower(config, limit, log);
   config.onAct('maxclients', () => {
     if (config.maxclients + RESERVED <= limit) return null;

@@ -7,6 +7,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:net';
+import { basename, dirname } from 'node:path';
 import { decodeText } from '../../base/text.js';
 import { SEXTET_VERSION } from '../../base/version.js';
 import { describeProxy } from '../../proxy/commands/info.js';
@@ -64,22 +65,29 @@ export async function runProxy(launch: ProxyLaunch, stopRequest: AbortSignal): P
   if (problem !== null && worker === undefined) running.stop();
   if (problem === null && worker === undefined)
     log.log('notice', `sextet proxy ${SEXTET_VERSION} is ready to accept connections on ${describePorts(settings)}`);
-  if (problem === null) followOwner(launch, running.stop);
+  let pidFile = decodeText(settings.pidfile);
+  if (problem === null && launch.followsPidFile) pidFile = followPidFile(pidFile, running.stop);
+  if (problem === null && launch.followsParent) followParent(running.stop);
   const code = await running.ended;
   // Node's cluster module would otherwise keep a worker alive.
   if (worker !== undefined) process.exit(code);
   if (problem !== null) return stopRequest.aborted ? 0 : problem;
-  if (settings.pidfile !== '') rmSync(decodeText(settings.pidfile), { force: true });
+  if (pidFile !== '') rmSync(pidFile, { force: true });
   log.log(code === 0 ? 'notice' : 'warning', code === 0 ? 'The proxy has stopped' : 'A worker has failed. Exiting.');
   return code;
 }
 
-function followOwner({ followsParent, followsPidFile, settings }: ProxyLaunch, stop: () => void): void {
-  if (followsParent) {
-    if (!process.connected) stop();
-    process.on('disconnect', stop).channel?.unref();
-  }
-  if (followsPidFile) setInterval(() => existsSync(decodeText(settings.pidfile)) || stop(), PID_FILE_POLL_MS).unref();
+function followParent(stop: () => void): void {
+  if (!process.connected) stop();
+  process.on('disconnect', stop).channel?.unref();
+}
+
+/** Enters the file's directory, so that a renamed project does not look like a removed file. Returns the file's name. */
+function followPidFile(path: string, stop: () => void): string {
+  const name = basename(path);
+  process.chdir(dirname(path));
+  setInterval(() => existsSync(name) || stop(), PID_FILE_POLL_MS).unref();
+  return name;
 }
 
 function workerEnvironments(launch: ProxyLaunch): NodeJS.ProcessEnv[] {
