@@ -202,7 +202,8 @@ async function start(
       ),
     );
   } catch (error) {
-    if (stopRequest.signal.aborted) return 0;
+    // With --detach, 0 tells a script that the nodes are running.
+    if (stopRequest.signal.aborted && !options.detach) return 0;
     throw error;
   }
   printCluster(cluster, performance.now() - startedAt, terminal, currentShell(root).cwd);

@@ -28,11 +28,15 @@ export function realMachine(die: (error: unknown) => never, cleanUp: () => void)
  */
 const ENDED_BY_SIGUSR1 = 128 + 10;
 
+let watchesTerminals = false;
+
 /**
  * Closes the descriptors of disconnected terminals at exit. Node resets each open terminal on exit, and aborts if a
  * terminal has been disconnected.
  */
-function closeLostTerminals(): void {
+export function closeLostTerminals(): void {
+  if (watchesTerminals) return; // a descriptor must not be closed twice
+  watchesTerminals = true;
   const terminals = [0, 1, 2].filter(isatty);
   process.on('exit', () => {
     for (const file of terminals) if (!isatty(file)) closeSync(file);

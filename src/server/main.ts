@@ -104,6 +104,7 @@ async function start(
   followLauncher(
     (line) => log.log('warning', line),
     () => process.emit('SIGTERM'),
+    () => node.server.shutdown.force(),
   );
   protectLaunchedNode(node, host.files);
   role = () => (node.isReplica ? 'S' : 'M');

@@ -2,6 +2,7 @@
  * Detects when a foreground command should stop: on a signal, or when its parent process exits. The parent is watched
  * because a test runner or `npm start` that is killed cannot forward the signal.
  */
+import { closeLostTerminals } from '../../server/machine.js';
 import { processInfo } from '../../tools/running/processes.js';
 import { isAlive } from '../../tools/up/launch.js';
 
@@ -15,17 +16,20 @@ const PARENT_POLL_MS = 500;
 
 /**
  * Installs handlers for the stop signals and returns an AbortController. The first signal aborts the controller to
- * request a graceful stop. A second signal exits the process immediately.
+ * request a graceful stop. Only a second SIGINT exits the process immediately: a closed terminal or a repeated SIGTERM
+ * must not kill nodes that are saving.
  */
 export function catchStopSignals(): AbortController {
   const controller = new AbortController();
-  let firstSignalAt = 0;
-  const onSignal = () => {
-    const now = performance.now();
-    if (controller.signal.aborted && now - firstSignalAt > SAME_KEYPRESS_MS) process.exit(1);
-    if (!controller.signal.aborted) firstSignalAt = now;
+  let interruptedAt: number | undefined;
+  const onSignal = (signal: NodeJS.Signals): void => {
+    if (signal === 'SIGINT') {
+      interruptedAt ??= performance.now();
+      if (performance.now() - interruptedAt > SAME_KEYPRESS_MS) process.exit(1);
+    }
     controller.abort();
   };
+  closeLostTerminals();
   for (const signal of STOP_SIGNALS) process.on(signal, onSignal);
   return controller;
 }

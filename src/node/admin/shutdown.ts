@@ -64,6 +64,11 @@ export class Shutdown implements ShutdownApi {
     if (outcome === 'failed') this.wanted = null;
   }
 
+  /** Shuts down as for SIGTERM, but waits for no replica, and exits even if the save fails. */
+  force(): void {
+    this.finish({ ...optionsOf(this.node.config.shutdownOnSigterm), force: true });
+  }
+
   abort(): boolean {
     if (this.wanted === null && this.waiting === null) return false;
     this.cancel();

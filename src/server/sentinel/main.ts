@@ -65,7 +65,11 @@ export async function startSentinel(
     note(`Received ${signal} scheduling shutdown...`);
     server.shutDown();
   });
-  followLauncher(note, () => server.shutDown());
+  followLauncher(
+    note,
+    () => server.shutDown(),
+    () => process.exit(1),
+  );
   if (!fitOpenFiles(config, (level, text) => log.log(level, text))) return process.exit(1);
   const tls = new Tls(config, note);
   host.tls = tls;

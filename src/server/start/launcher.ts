@@ -18,8 +18,8 @@ import { isGenerated } from './home.js';
 import { DETACHED, LENT, lockFileOf, NODE_VARIABLE } from './launcher-protocol.js';
 
 /**
- * The time allowed for saving data at shutdown. After this timeout the node exits anyway, so that it does not keep
- * running unnoticed without a launcher.
+ * The time allowed for an orderly shutdown. After this timeout the node saves if it can and exits anyway, so that it
+ * does not keep running unnoticed without a launcher.
  */
 const SHUTDOWN_TIMEOUT_MS = 10_000;
 /** A node refuses to shut down while it writes its first AOF, as a replica does after a full sync. */
@@ -49,7 +49,7 @@ export function lockNodeFiles({ config }: Node, files: RealFiles): string[] | nu
   }
 }
 
-export function followLauncher(log: (line: string) => void, shutDown: () => void): void {
+export function followLauncher(log: (line: string) => void, shutDown: () => void, force: () => void): void {
   const home = process.env[NODE_VARIABLE];
   if (home === undefined) return;
   hasLauncher = true;
@@ -68,7 +68,7 @@ export function followLauncher(log: (line: string) => void, shutDown: () => void
     log('The "sextet up" process that started this node has exited. Shutting down.');
     shutDown();
     setInterval(shutDown, SHUTDOWN_RETRY_MS).unref();
-    setTimeout(() => process.exit(1), SHUTDOWN_TIMEOUT_MS).unref();
+    setTimeout(force, SHUTDOWN_TIMEOUT_MS).unref();
   });
   line.unref();
 }

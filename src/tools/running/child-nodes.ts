@@ -6,6 +6,7 @@ import type { Login } from '../net/connection.js';
 import type { ClusterDirectory, Member } from '../up/cluster-directory.js';
 import { isAlive, type NodeProcess, type ServerCommand, sendSignal, startNode } from '../up/launch.js';
 import type { Progress } from '../up/manager.js';
+import { workingDirectoryOf } from './processes.js';
 import { stopMember } from './stop.js';
 
 export class ChildNodes {
@@ -49,7 +50,7 @@ export class ChildNodes {
     const killed: string[] = [];
     await Promise.all(
       this.alive.map(async ({ pid, member, ended }) => {
-        if (!this.dir.hasDirOf(member))
+        if (!this.dir.hasDirOf(member) && workingDirectoryOf(pid) === null)
           sendSignal(pid, 'SIGKILL'); // without its directory, the node cannot save and would ignore SIGTERM
         else if (!(await stopMember(this.dir, member, pid, login, progress))) {
           sendSignal(pid, 'SIGKILL');

@@ -83,6 +83,16 @@ export function listenerOn(port: number): { pid: number; name: string } | null {
   return name === undefined ? null : { pid: Number(pid), name };
 }
 
+/** Returns the current path of a process' working directory, or null if it was removed or the system cannot tell. */
+export function workingDirectoryOf(pid: number): string | null {
+  try {
+    const path = hasProc() ? readlinkSync(`/proc/${pid}/cwd`) : openFilesOf([pid], 'cwd')?.[0]?.path;
+    return path !== undefined && existsSync(path) ? path : null;
+  } catch {
+    return null;
+  }
+}
+
 /** Returns true if `dir` is the working directory of the process, or null if the system cannot tell. */
 export function worksIn(pid: number, dir: string): boolean | null {
   try {

@@ -6,6 +6,7 @@ import type { Login } from '../net/connection.js';
 import type { ClusterDirectory, Member } from '../up/cluster-directory.js';
 import { requestStop } from '../up/launch.js';
 import type { Progress } from '../up/manager.js';
+import { workingDirectoryOf } from './processes.js';
 
 /** Longer than the default `shutdown-timeout`, for which a primary waits for its replicas before it saves. */
 const IDLE_LIMIT_MS = 15_000;
@@ -54,7 +55,8 @@ export async function stopMember(
   login: Login | null,
   progress?: Progress,
 ): Promise<boolean> {
-  const home = dir.dataDirOf(member);
+  const movedHome = dir.hasDirOf(member) ? null : workingDirectoryOf(pid);
+  const home = movedHome ?? dir.dataDirOf(member);
   const watch = new ShutdownWatch(tempFilesIn(home, pid).bytes, performance.now());
   while (!(await requestStop({ pid, port: member.port }, login))) {
     const { bytes, isFinalSave } = tempFilesIn(home, pid);
