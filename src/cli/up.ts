@@ -12,10 +12,11 @@ import { moduleFile } from '../base/modules.js';
 import { startCluster, DEFAULT_SHAPE, type RunningCluster } from '../tools/up/cluster.js';
 import { ClusterDirectory, DEFAULT_DEV_DIR } from '../tools/up/cluster-directory.js';
 import { exposureSettings } from '../tools/up/exposure.js';
+import { recordHomePort } from '../tools/up/home-ports.js';
 import { type ServerCommand, serverCommand } from '../tools/up/launch.js';
 import type { Progress } from '../tools/up/manager.js';
 import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
-import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, LOCALHOST, startAnywhere } from '../tools/up/ports.js';
+import { DEFAULT_PORT, DEFAULT_STANDALONE_PORT, LOCALHOST } from '../tools/up/ports.js';
 import { membersThatLeft } from '../tools/up/recovery/nodes-conf.js';
 import { inQuotes, NO_MODULES, NO_RELEASE, type Setting } from '../tools/up/redis-conf.js';
 import type { DirectoryClaim } from '../tools/running/directory-claim.js';
@@ -79,7 +80,7 @@ const OPTIONS = {
   }),
   port: integerOption('--port <port>', 'first of the consecutive client ports; 0 picks a free range', {
     ...PORT_RANGE,
-    defaultText: `the previous ports or ${DEFAULT_PORT}`,
+    defaultText: `the directory's ports or ${DEFAULT_PORT}`,
     env: 'SEXTET_PORT',
   }),
   standalone: flagOption(
@@ -180,9 +181,9 @@ async function start(
   const startedAt = performance.now();
   const stopRequest = catchStopSignals();
   if (!options.detach) onParentExit(() => stopRequest.abort(PARENT_EXITED));
-  const port = options.port === 0 ? startAnywhere(Math.random()) : options.port;
+  const { isCopy } = clusterDir;
   await stopLocalProxy(clusterDir); // a proxy that has outlived the nodes has their former ports and password
-  const { endpoint, settings, firstSettings } = await planRest(options, clusterDir);
+  const { endpoint, homePort, settings, firstSettings } = await planRest(options, clusterDir);
   // Later runs keep the persistence settings in the nodes' files.
   const durable = options.durability === 'quorum' && !clusterDir.isDurable ? Object.entries(QUORUM_DIRECTIVES) : [];
   let cluster: RunningCluster;
@@ -194,7 +195,6 @@ async function start(
           ...options,
           settings: [...settings, ...durable, ...settingsOf(options)],
           firstSettings,
-          port,
           server: serverOf(root),
         },
         progress,
@@ -209,7 +209,10 @@ async function start(
   printCluster(cluster, performance.now() - startedAt, terminal, currentShell(root).cwd);
   try {
     saveRest(clusterDir, endpoint);
+    recordHomePort(clusterDir, 'rest', homePort);
     await applyProxyOptions(clusterDir, options, terminal, root);
+    // A copy must not take the ports of its original later.
+    if (isCopy) for (const name of ['rest', 'proxy'] as const) recordHomePort(clusterDir, name, undefined);
   } catch (error) {
     await cluster.stop();
     throw error;

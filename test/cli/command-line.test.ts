@@ -37,7 +37,7 @@ test('the main help and docs/CLI.md list every subcommand, and nothing else', ()
 
 test('the help of a subcommand shows its own description, default and environment variable for each option', () => {
   const flat = (name: string) => helpFor(name, '--help').replaceAll(/\s+/g, ' ');
-  expect(flat('up')).toContain('0 picks a free range (default: the previous ports or 7000, env: SEXTET_PORT) --');
+  expect(flat('up')).toContain("0 picks a free range (default: the directory's ports or 7000, env: SEXTET_PORT) --");
   expect(flat('doctor')).toContain('--port <port> port of the server (env: SEXTET_PORT) --');
   expect(flat('rdb')).toContain('in the summary (default: 10) --');
 });

@@ -22,7 +22,7 @@ export const REST_OPTIONS = {
   rest: flagOption('--rest', "also serve Upstash's REST protocol; a cluster gets a proxy for it"),
   restPort: integerOption('--rest-port <port>', 'HTTP port of --rest, which it implies; 0 picks a free one', {
     ...PORT_RANGE,
-    defaultText: `the previous port or ${DEFAULT_PORT}`,
+    defaultText: `the directory's port or ${DEFAULT_PORT}`,
   }),
   noRest: flagOption('--no-rest', 'remove the endpoint of an earlier --rest'),
 };
@@ -38,6 +38,8 @@ export interface RestStatus {
 
 interface RestPlan {
   readonly endpoint: RestEndpoint | null;
+  /** Set if the endpoint's own port is in use. */
+  readonly homePort?: number | undefined;
   /** The directives for all nodes, and for the first one only. */
   readonly settings: readonly Setting[];
   readonly firstSettings: readonly Setting[];
@@ -84,9 +86,11 @@ export async function planRest(options: Options, dir: ClusterDirectory): Promise
     return { endpoint: null, settings: hasRest(dir) ? [['lua-key-locking', 'no']] : [], firstSettings };
   }
   const previous = localRestOf(dir);
-  const endpoint = createRestEndpoint(await choosePort(options.restPort, previous?.port), previous ?? {});
-  if (isStandalone) return { endpoint, settings: [], firstSettings: restSettings(endpoint) };
-  return { endpoint, settings: [['lua-key-locking', 'yes']], firstSettings: [] };
+  const own = previous === null ? undefined : (description?.homePorts?.rest ?? previous.port);
+  const endpoint = createRestEndpoint(await choosePort(options.restPort, own), previous ?? {});
+  const homePort = options.restPort === null && endpoint.port !== own ? own : undefined;
+  if (isStandalone) return { endpoint, homePort, settings: [], firstSettings: restSettings(endpoint) };
+  return { endpoint, homePort, settings: [['lua-key-locking', 'yes']], firstSettings: [] };
 }
 
 async function choosePort(wanted: number | null, previous = DEFAULT_PORT): Promise<number> {

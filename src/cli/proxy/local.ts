@@ -11,6 +11,7 @@ import { couldListen } from '../../server/net/port-probe.js';
 import { loadConfigFile, type ProxyConfig } from '../../server/proxy/config-file.js';
 import { spawnProxy } from '../../server/proxy/main.js';
 import type { ClusterDescription, ClusterDirectory } from '../../tools/up/cluster-directory.js';
+import { recordHomePort } from '../../tools/up/home-ports.js';
 import { isAlive } from '../../tools/up/launch.js';
 import { LOCALHOST, startAnywhere } from '../../tools/up/ports.js';
 import { inQuotes, passwordIn, valueIn } from '../../tools/up/redis-conf.js';
@@ -27,7 +28,7 @@ export const PROXY_OPTIONS = {
   proxy: flagOption('--proxy', 'also run a proxy, for clients without cluster support'),
   proxyPort: integerOption('--proxy-port <port>', 'port of the proxy, which implies --proxy; 0 picks a free one', {
     ...PORT_RANGE,
-    defaultText: `the previous port or ${SETTINGS.port.initial}`,
+    defaultText: `the directory's port or ${SETTINGS.port.initial}`,
   }),
   noProxy: flagOption('--no-proxy', 'remove the proxy of an earlier --proxy'),
 };
@@ -83,7 +84,9 @@ export async function applyProxyOptions(
     await stopLocalProxy(dir);
     return rmSync(join(dir.path, CONFIG_FILE), { force: true });
   }
-  const previous = await localProxyOf(dir);
+  const last = await localProxyOf(dir);
+  const own = last === null ? undefined : (dir.describe()?.homePorts?.proxy ?? last.port);
+  const previous = last?.running === false ? { ...last, port: own ?? last.port } : last;
   const isWanted = previous !== null || wantsProxy(options);
   if (!isWanted && (!hasRest(dir) || dir.describe()?.standalone)) return;
   // A proxy that only the REST endpoint needs must not fail over a port that nobody asked for.
@@ -93,6 +96,7 @@ export async function applyProxyOptions(
       throw error;
     },
   );
+  recordHomePort(dir, 'proxy', options.proxyPort === null && port !== own ? own : undefined);
   const address = terminal.paint('bold', `${LOCALHOST}:${port}`);
   terminal.print(`\n  Clients without cluster support can use the proxy at ${address}.`);
 }
@@ -106,7 +110,7 @@ async function ensureRunning(
   root: string,
 ): Promise<number> {
   for (let attempt = 1; ; attempt++) {
-    const port = await choosePort(wanted, previous);
+    const port = await choosePort(wanted, previous, localRestOf(dir)?.port);
     if (previous?.running && port === previous.port) return port;
     await stopLocalProxy(dir);
     const problem = await launch(dir, port, detach, root);
@@ -118,12 +122,12 @@ async function ensureRunning(
   }
 }
 
-/** Like a node, the proxy takes the next free port if its previous one is in use. */
-async function choosePort(wanted: number | null, previous: LocalProxy | null): Promise<number> {
+/** Like a node, the proxy takes the next free port for one run if its own is in use. */
+async function choosePort(wanted: number | null, previous: LocalProxy | null, restPort?: number): Promise<number> {
   if (previous?.running && (!wanted || wanted === previous.port)) return previous.port;
   const mayMove = wanted === 0 || (wanted === null && previous !== null);
   let port = wanted === 0 ? startAnywhere(Math.random()) : (wanted ?? previous?.port ?? SETTINGS.port.initial);
-  for (; !(await couldListen(port, LOCALHOST)); port++) {
+  for (; port === restPort || !(await couldListen(port, LOCALHOST)); port++) {
     if (!mayMove || port === PORT_RANGE.max)
       throw new UserError(
         `Cannot start the proxy. Port ${port} is not available. Use --proxy-port to pick another port.`,

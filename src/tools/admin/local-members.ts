@@ -2,6 +2,7 @@
 import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster-directory.js';
 import { type ServerCommand, shutDown, stopNode } from '../up/launch.js';
 import type { Progress } from '../up/manager.js';
+import { onHomePorts, withHomePorts } from '../up/home-ports.js';
 import { choosePorts, LOCALHOST } from '../up/ports.js';
 import { newConfig, type Setting, sharedPartOf, valueIn } from '../up/redis-conf.js';
 import { discoverNodes } from '../running/discovery.js';
@@ -42,13 +43,17 @@ export async function addMember(
   const { members, standalone = false } = description;
   const claims = new PortClaims();
   try {
-    const from = Math.max(...members.map(({ port }) => port)) + 1;
-    const { ports } = await choosePorts(from, 1, (wanted) => claims.take(wanted, !standalone), !standalone);
-    const member = { name: unusedName(dir, members), port: ports[0] ?? 0, isAdded: true };
+    const portAfter = async (others: readonly Member[]): Promise<number> => {
+      const from = Math.max(...others.map(({ port }) => port)) + 1;
+      return (await choosePorts(from, 1, (wanted) => claims.take(wanted, !standalone), !standalone)).ports[0] ?? 0;
+    };
+    const member = { name: unusedName(dir, members), port: await portAfter(members), isAdded: true };
+    const homes = [...onHomePorts(description).members];
+    if (homes[0]?.port !== members[0]?.port) homes.push({ ...member, port: await portAfter(homes) });
     const template = dir.configOf(members[0] ?? member) ?? newConfig(member.port, [], standalone);
     const role: Setting[] = standalone && primary ? [['replicaof', `${LOCALHOST} ${primary.port}`]] : [];
     const undoConfig = dir.writeConfig(member, sharedPartOf(template), [...role, ...nextMetricsPort(dir, members)]);
-    const undoRecord = dir.record(withMembers(description, [...members, member]));
+    const undoRecord = dir.record(withHomePorts(withMembers(description, [...members, member]), homes));
     try {
       progress.step(`starting ${member.name}`);
       await startStopped(dir, server);

@@ -66,6 +66,8 @@ export interface ClusterDescription {
   readonly standalone?: boolean;
   /** The first port that was asked for. The nodes have later ports if that range was in use. */
   readonly requestedPort?: number;
+  /** The ports to which the next start returns, by the name of a member, `proxy` or `rest` (home-ports.ts). */
+  readonly homePorts?: Readonly<Record<string, number>>;
   /** The directory in which the nodes were last started. Earlier releases did not write this field. */
   readonly origin?: DirectoryIdentity;
   /** The names of the nodes that have yet to join the cluster. Releases up to 0.3.0 did not write this field. */
@@ -382,6 +384,8 @@ function isDirectory(path: string): boolean {
 function isDescription(value: unknown): value is ClusterDescription {
   if (typeof value !== 'object' || value === null) return false;
   if (!('replicas' in value) || !Number.isInteger(value.replicas)) return false;
+  if ('homePorts' in value && !(value.homePorts && Object.values(value.homePorts).every(Number.isInteger)))
+    return false;
   return (
     'members' in value && Array.isArray(value.members) && value.members.length > 0 && value.members.every(isMember)
   );

@@ -16,6 +16,7 @@ import {
   whenReady,
 } from './launch.js';
 import { exposedHosts } from './exposure.js';
+import { onHomePorts, withHomePorts } from './home-ports.js';
 import { formCluster, type ManagedNode, type Progress, type StartOutcome } from './manager.js';
 import {
   choosePorts,
@@ -23,6 +24,7 @@ import {
   DEFAULT_STANDALONE_PORT,
   portIsFree,
   portsFrom,
+  startAnywhere,
   type TakePorts,
   takenOf,
 } from './ports.js';
@@ -47,6 +49,7 @@ export interface StartOptions {
   /** The number of nodes. If null, the number in cluster.json is used, or six for a new cluster. */
   readonly nodes: number | null;
   readonly replicas: number | null;
+  /** The first port. 0 picks a free range, and null the directory's own ports. */
   readonly port: number | null;
   readonly settings: readonly Setting[];
   /** Further directives for the first node. */
@@ -131,11 +134,14 @@ async function tryStartCluster(
       const unavailable = ports.filter((port) => refused.includes(port));
       return unavailable.length > 0 ? unavailable : claims.take(ports, !shape.standalone);
     };
-    const previousServers = previous && { ...previous, members: serversOf(previous) };
-    let description = await reservePorts(previousServers, shape, options.port, take, progress);
-    const sentinels = previous ? sentinelsOf(previous) : [];
+    const home = previous && onHomePorts(previous);
+    const wanted = options.port === 0 ? startAnywhere(Math.random()) : options.port;
+    let description = await reservePorts(home && { ...home, members: serversOf(home) }, shape, wanted, take, progress);
+    const sentinels = home ? sentinelsOf(home) : [];
     if (options.sentinel || sentinels.length > 0)
       description = await withSentinels(description, sentinels, options.port !== null, take);
+    description = withHomePorts(description, home && !dir.isCopy ? homesOf(home, description, options.port) : []);
+    if (previous) reportHomePorts(previous, description, progress);
     if (options.tls === true) provideCertificates(dir.path, Date.now(), exposedHosts(options.settings));
     const settings = [...(options.tls === true ? WITH_TLS : []), ...withReplicaPassword(options.settings)];
     if (previous) reportLostNodes(dir, previous, progress);
@@ -297,7 +303,27 @@ function shapeOf(previous: ClusterDescription | null, options: StartOptions, dir
   return { nodes, replicas };
 }
 
-/** Chooses and reserves the ports, preferring those of the previous run. */
+/** Returns the members with the ports that later starts try first, or nothing if they keep the `chosen` ports. */
+function homesOf(home: ClusterDescription, chosen: ClusterDescription, wanted: number | null): readonly Member[] {
+  if (wanted === 0) return [];
+  // A script repeats its --port, which may have been in use since the first start.
+  const isSameFallback = wanted === home.requestedPort && chosen.members[0]?.port !== wanted;
+  if (wanted === null || isSameFallback) return home.members;
+  return chosen.members.map((member, i) => ({ ...member, port: wanted + i }));
+}
+
+function reportHomePorts(
+  previous: ClusterDescription,
+  { members, homePorts }: ClusterDescription,
+  progress: Progress,
+): void {
+  const away = members.find(({ name }) => homePorts?.[name] !== undefined);
+  const isBack = members.some(({ name, port }) => previous.homePorts?.[name] === port);
+  if (away) progress.note(`The next start tries port ${homePorts?.[away.name]} for ${away.name} again.`);
+  else if (isBack) progress.note('Returning to the original ports, which are free again.');
+}
+
+/** Chooses and reserves the ports, preferring those in `previous`. */
 async function reservePorts(
   previous: ClusterDescription | null,
   shape: Layout,

@@ -1,0 +1,55 @@
+/** Which ports `sextet up` takes after a start that found a port in use. */
+import { once } from 'node:events';
+import { cpSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { expect, test } from 'vitest';
+import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
+import { onHomePorts } from '../../../src/tools/up/home-ports.js';
+import { startAnywhere } from '../../../src/tools/up/ports.js';
+import { callOnce } from '../../support/client.mjs';
+import { CliRunner } from './cli-runner.js';
+
+const cli = new CliRunner();
+/** Between the ranges of `--port 0`, so that no other test takes these ports or their fallbacks during a restart. */
+const BASE = startAnywhere(Math.random()) + 50;
+
+/** Restarts the directory while the `busy` ports are in use. Returns the ports of the nodes, the proxy and REST. */
+async function restart(busy: number[], ...options: string[]): Promise<number[]> {
+  cli.run('down');
+  const servers = busy.map((port) => createServer((socket) => socket.destroy()).listen(port, '127.0.0.1'));
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const up = cli.start('up', '--detach', ...options);
+  const code = await up.ended;
+  for (const server of servers) server.close();
+  expect(code, up.err).toBe(0);
+  return [...up.out.matchAll(/(?:^ +node-\d+ +|proxy at |http:\/\/)127\.0\.0\.1:(\d+)/gm)].map(([, port]) =>
+    Number(port),
+  );
+}
+
+test('nodes, the proxy and the REST endpoint return to their ports', { timeout: 90_000 }, async () => {
+  const [first, proxy, rest] = [BASE, BASE + 1, BASE + 2];
+  const options = `--nodes 1 --replicas 0 --port ${first} --proxy-port ${proxy} --rest-port ${rest}`;
+  const own = await restart([], ...options.split(' '));
+  expect(own).toEqual([first, proxy, rest]);
+  const away = await restart(own);
+  expect(away.filter((port) => own.includes(port))).toEqual([]);
+  await callOnce(away[0]!, 'SET', 'k', 'v');
+  expect(await restart([])).toEqual(own);
+  expect(await callOnce(proxy, 'GET', 'k')).toBe('v');
+});
+
+test('a first start and the first start of a copy keep the ports that they get', { timeout: 90_000 }, async () => {
+  cli.dir = cli.newDir('first');
+  const wanted = BASE;
+  const dir = () => new ClusterDirectory(cli.dir).describe();
+  const own = await restart([wanted], '--standalone', '--port', String(wanted));
+  await restart([wanted], '--port', String(wanted));
+  expect(onHomePorts(dir()!).members.map(({ port }) => port)).toEqual(own);
+  cli.run('down');
+  const copy = cli.newDir('copy');
+  cpSync(cli.dir, copy, { recursive: true });
+  cli.dir = copy;
+  expect(await restart(own)).not.toEqual(own);
+  expect(dir()?.homePorts).toBeUndefined();
+});
