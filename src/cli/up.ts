@@ -221,10 +221,7 @@ async function start(
   if (rest !== null) terminal.print(describeRest(rest));
   warnIfUnprotected(cluster, terminal);
   const command = (name: string) => terminal.paint('bold', formatCommand(currentShell(root), name, clusterDir.path));
-  for (const { name } of membersThatLeft(clusterDir, { ...cluster.description, joining: [] })) {
-    const remove = formatCommand(currentShell(root), 'remove-node', clusterDir.path);
-    terminal.printError(`${name} is not in the cluster, and runs on its own. "${remove} ${name}" deletes it.`);
-  }
+  warnOfMembersThatLeft(cluster, terminal, root);
   if (options.detach) {
     cluster.detach();
     terminal.print(
@@ -241,6 +238,13 @@ async function start(
   );
   claim.serve((note) => supervisor.restartStopped(note));
   return supervisor.run().finally(() => stopLocalProxy(clusterDir));
+}
+
+function warnOfMembersThatLeft({ dir, description }: RunningCluster, terminal: Terminal, root: string): void {
+  for (const { name } of membersThatLeft(dir, { ...description, joining: [] })) {
+    const remove = formatCommand(currentShell(root), 'remove-node', dir.path);
+    terminal.printError(`${name} is not in the cluster, and runs on its own. "${remove} ${name}" deletes it.`);
+  }
 }
 
 /** Returns the redis.conf directives given by the options. --config overrides those that make the nodes reachable. */

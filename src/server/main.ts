@@ -101,11 +101,7 @@ async function start(
   node.machine = { ...realMachine(die, () => cleanUp(config, log, listeners)), restart: restarter.restart };
   node.supervisor = supervisor;
   setSignalReceiver((signal) => node.server.shutdown.signal(signal));
-  followLauncher(
-    (line) => log.log('warning', line),
-    () => process.emit('SIGTERM'),
-    () => node.server.shutdown.force(),
-  );
+  followLauncherOf(node, log);
   protectLaunchedNode(node, host.files);
   role = () => (node.isReplica ? 'S' : 'M');
   const refusal = node.access.startupErrors ?? startRefusal(config) ?? lockNodeFiles(node, host.files);
@@ -136,6 +132,14 @@ async function start(
     onReady(node, host);
   });
   reclaimMemory(node);
+}
+
+function followLauncherOf(node: Node, log: Log): void {
+  followLauncher(
+    (line) => log.log('warning', line),
+    () => process.emit('SIGTERM'),
+    () => node.server.shutdown.force(),
+  );
 }
 
 async function openPorts(node: Node, deps: Parameters<typeof openClientPorts>[1]): Promise<boolean> {

@@ -51,7 +51,8 @@ onPosix('an embedded server loads them too, and closes them with the last server
     const start = () => require(copy).startServer({ compat: 'redis-8', modules: ['json', 'search'] });
     const [other, server] = [await start(), await start()];
     const { ino } = fs.statSync(copy + '/dist/lua51.wasm');
-    const isOpen = () => fs.readdirSync('/dev/fd').some((fd) => fs.statSync('/dev/fd/' + fd, { throwIfNoEntry: false })?.ino === ino);
+    const isOpen = () => fs.readdirSync('/dev/fd')
+      .some((fd) => fs.statSync('/dev/fd/' + fd, { throwIfNoEntry: false })?.ino === ino);
     fs.rmSync(copy, { recursive: true });
     await other.close();
     await server.restart();
