@@ -5,20 +5,22 @@
  * requests, and live through all workloads, so V8 cannot specialize its code for one of them.
  */
 import { execFile, execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Missing, pathOf } from '../../scripts/apt.mjs';
 import { fetchPackages } from '../../scripts/fetch-packages.mjs';
 import { PROJECT } from '../../test/support/programs.mjs';
-import { ReplyError } from '../../test/support/resp.mjs';
 import { fixed, geoMean, median } from '../numbers.mjs';
 import { cpuUs } from '../throughput.mjs';
-import { scaleDown, selectSpecs } from './workloads.mjs';
+import { isDataWorkload, scaleDown, selectSpecs } from './workloads.mjs';
 
 /** The CPU time of a round for the slower of sextet and Redis. */
 const ROUND_US = 100_000;
-/** These rounds find the number of requests, and let V8 compile the commands. */
-const WARM_UP_ROUNDS = 3;
+/** The first rounds find the number of requests. More follow while V8's compiler threads are busy. */
+const WARM_UP_ROUNDS = { least: 3, most: 12 };
+/** A server counts as warm when its main thread has had this share of its CPU time in two rounds in a row. */
+const WARM_SHARE = 0.9;
 const RUN_LIMIT_MS = 300_000;
 
 function readSpecs() {
@@ -34,15 +36,18 @@ export function needMemtier() {
     throw new Missing('the part official needs memtier_benchmark on the PATH. Install it, or name other --parts.');
 }
 
-/** Sends about `requests` requests, and returns the server's CPU time for each, in µs. */
+const mainThreadUs = (pid) => Number(readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1000;
+
+/** Sends about `requests` requests. Returns the server's CPU µs for each, and the main thread's share of that. */
 async function memtier(server, { args, clients: most, depth, requests }) {
   const clients = Math.min(most, Math.ceil(requests / depth));
   const each = Math.ceil(requests / clients);
   const size = ['-t', 1, '-c', clients, '-n', each, '--pipeline', depth];
   const all = [...args, '-s', '127.0.0.1', '-p', server.port, ...size].map(String);
-  const before = cpuUs(server.pid);
+  const [before, mainBefore] = [cpuUs(server.pid), mainThreadUs(server.pid)];
   await promisify(execFile)('memtier_benchmark', all, { maxBuffer: 1 << 28, timeout: RUN_LIMIT_MS });
-  return (cpuUs(server.pid) - before) / (clients * each);
+  const used = cpuUs(server.pid) - before;
+  return { us: used / (clients * each), mainShare: (mainThreadUs(server.pid) - mainBefore) / used };
 }
 
 /** Loads a workload's data. The commands that restore the configuration are added to `undo`. */
@@ -61,29 +66,47 @@ async function prepare({ server, client, undo }, spec, load) {
 /** An error is cheap, so a workload that gets errors does not measure its command. */
 async function expectNoErrors({ client }) {
   const errors = String(await client.call('INFO', 'errorstats')).match(/(?<=errorstat_)\w+/g);
-  if (errors !== null) throw new ReplyError(`requests fail with ${errors.join(', ')}`);
+  if (errors !== null) throw new Error(`requests fail with ${errors.join(', ')}`);
 }
 
-/** Returns the median µs per request of each server, or the reason why Redis cannot run the workload. */
-async function measureSpec(subjects, spec, { rounds, scale }) {
-  const { load, run, isData } = scaleDown(spec);
-  const samples = Object.fromEntries(subjects.map(({ kind }) => [kind, []]));
-  let requests = run.depth * 5;
-  for (let round = 0; round < WARM_UP_ROUNDS + rounds; round++) {
-    for (const subject of subjects) {
-      try {
-        if (round === 0) await prepare(subject, spec, load);
-        samples[subject.kind].push(await memtier(subject.server, { ...run, requests }));
-        await expectNoErrors(subject);
-      } catch (error) {
-        if (subject.kind === 'redis8') return { refusal: (error.stderr || error.message).split('\n')[0].slice(0, 100) };
-        throw new Error(`${spec.name} fails on ${subject.kind}`, { cause: error });
-      }
+/** Redis itself cannot run a workload: it needs a newer version, or more data than it has after scaling. */
+class Unsupported extends Error {}
+
+/** Calls `action` for one server after the other, and returns the results by kind. */
+async function onEach(subjects, action) {
+  const results = {};
+  for (const subject of subjects) {
+    try {
+      results[subject.kind] = await action(subject);
+      await expectNoErrors(subject);
+    } catch (error) {
+      if (subject.kind !== 'redis8') throw error;
+      throw new Unsupported((error.stderr || error.message).split('\n')[0].slice(0, 100));
     }
-    requests = Math.ceil((ROUND_US * scale) / Math.max(samples.ours[round], samples.redis8[round]));
   }
-  const us = Object.entries(samples).map(([kind, values]) => [kind, median(values.slice(WARM_UP_ROUNDS))]);
-  return { us: Object.fromEntries(us), isData };
+  return results;
+}
+
+/** Returns the median µs per request of each server. */
+async function measureSpec(subjects, spec, { rounds, scale }) {
+  const { load, run } = scaleDown(spec);
+  await onEach(subjects, (subject) => prepare(subject, spec, load));
+  const samples = [];
+  let requests = run.depth * run.clients * 2;
+  const runRound = async () => {
+    const round = await onEach(subjects, ({ server }) => memtier(server, { ...run, requests }));
+    requests = Math.ceil((ROUND_US * scale) / Math.max(round.ours.us, round.redis8.us));
+    samples.push(round);
+  };
+  const isWarm = () =>
+    samples
+      .slice(-2)
+      .flatMap(Object.values)
+      .every(({ mainShare }) => mainShare >= WARM_SHARE);
+  while (samples.length < (isWarm() ? WARM_UP_ROUNDS.least : WARM_UP_ROUNDS.most)) await runRound();
+  for (let round = 0; round < rounds; round++) await runRound();
+  const medianOf = (kind) => median(samples.slice(-rounds).map((round) => round[kind].us));
+  return Object.fromEntries(subjects.map(({ kind }) => [kind, medianOf(kind)]));
 }
 
 /**
@@ -110,11 +133,12 @@ export async function measureOfficial({ servers, only, ...size }, verdicts) {
   printRow((kind) => kind, '');
   const rows = [];
   for (const spec of selected.filter(({ name }) => only?.some((part) => name.includes(part)) ?? true)) {
-    const { refusal, us, isData } = await measureSpec(subjects, spec, size);
-    if (refusal !== undefined) {
-      console.log(`  left out: ${spec.name}, which does not run on Redis: ${refusal}`);
-      continue;
-    }
+    const us = await measureSpec(subjects, spec, size).catch((error) => {
+      if (!(error instanceof Unsupported)) throw new Error(`${spec.name} has failed`, { cause: error });
+      console.log(`  left out: ${spec.name}, which does not run on Redis: ${error.message}`);
+    });
+    if (us === undefined) continue;
+    const isData = isDataWorkload(spec);
     printRow((kind) => fixed(us[kind], 1) + (kind === 'redis8' ? '' : ` (${fixed(us[kind] / us.redis8)})`), spec.name);
     if (isData) verdicts.judge('official data command', spec.name, us.ours / us.redis8);
     rows.push({ name: spec.name, us, isData });

@@ -34,7 +34,12 @@ function parseOptions(args) {
 const valuesOf = (options, name) => options.filter(([each]) => each === name).map(([, value]) => value);
 const numberOf = (options, name) => Number(valuesOf(options, name).at(-1) ?? DEFAULTS[name]);
 const clientsOf = (options) => numberOf(options, '--clients') * numberOf(options, '--threads');
-const sends = ({ args }, pattern) => valuesOf(parseOptions(args), '--command').some((text) => pattern.test(text));
+
+/** Whether the limit for data commands applies. It leaves out administration and hexadecimal scores. */
+export function isDataWorkload({ name, args }) {
+  const isAdministration = (command) => /^(INFO|CONFIG|CLIENT)\b/i.test(command);
+  return !valuesOf(parseOptions(args), '--command').some(isAdministration) && !name.includes('hexa-score');
+}
 
 const EXCLUSIONS = {
   'need other or several client programs': ({ tool }) => tool !== 'memtier_benchmark',
@@ -103,6 +108,5 @@ export function scaleDown(spec) {
       clients: Math.min(MAX_CLIENTS, clientsOf(options)),
       depth: numberOf(options, '--pipeline'),
     },
-    isData: !sends(spec, /^(INFO|CONFIG|CLIENT|HELLO|ACL|AUTH)\b/i) && !spec.name.includes('hexa-score'),
   };
 }
