@@ -20,6 +20,8 @@ type SetOperation = (typeof SET_OPERATIONS)[number];
 const OPERATIONS: readonly Operation[] = ['and', 'or', 'xor', 'not'];
 const SET_OPERATIONS = ['diff', 'diff1', 'andor', 'one'] as const;
 const FIRST_SOURCE = 3;
+/** For shorter strings, the copies to and from the kernel take more time than it saves. */
+const LONG_BYTES = 256;
 
 /** BITOP operation destkey key … */
 export function bitop(request: Request, reply: ReplyWriter, db: Database, session: Session): void {
@@ -44,7 +46,7 @@ export function bitop(request: Request, reply: ReplyWriter, db: Database, sessio
   const before = length > 0 ? db.find(request, 2) : db.peekIncludingExpired(request, 2);
   if (length > 0) {
     db.replaceString(before, request, 2, length, (to) => {
-      if (operation !== undefined) combine(operation, db, sources, to, length);
+      if (operation !== undefined) (length < LONG_BYTES ? combineShort : combine)(operation, db, sources, to, length);
       else if (setOperation !== undefined) combineSets(setOperation, db, sources, to, length);
     });
     db.wrote(request, 2, EVENT.set, 1);
@@ -53,6 +55,35 @@ export function bitop(request: Request, reply: ReplyWriter, db: Database, sessio
     db.wrote(request, 2, EVENT.del, 1);
   }
   reply.integer(length);
+}
+
+/** Computes the result in place, a word at a time. */
+function combineShort(
+  operation: Operation,
+  db: Database,
+  sources: readonly number[],
+  to: number,
+  length: number,
+): void {
+  const result = db.view(to);
+  const first = db.valueOffset(to);
+  db.bytes(to).fill(operation === 'and' || operation === 'not' ? 0xff : 0, first, first + length);
+  for (const e of sources) {
+    const n = e === NONE ? 0 : db.valueLength(e);
+    if (operation === 'and' && n < length) db.bytes(to).fill(0, first + n, first + length);
+    if (n === 0) continue;
+    const source = db.view(e);
+    let s = db.valueOffset(e);
+    let p = first;
+    for (; p + 4 <= first + n; p += 4, s += 4)
+      result.setInt32(p, apply(operation, result.getInt32(p, true), source.getInt32(s, true)), true);
+    for (; p < first + n; p++, s++) result.setInt8(p, apply(operation, result.getInt8(p), source.getInt8(s)));
+  }
+}
+
+/** NOT is XOR with a result that starts as all ones. */
+function apply(operation: Operation, a: number, b: number): number {
+  return operation === 'and' ? a & b : operation === 'or' ? a | b : a ^ b;
 }
 
 /** Computes the result one chunk at a time. */

@@ -1,8 +1,7 @@
 /**
  * SETBIT, GETBIT, BITCOUNT and BITPOS.
  *
- * Counting and searching process four bytes at a time. The partial bytes at both ends of a range are handled
- * separately.
+ * Counting and searching process whole words. The partial bytes at both ends of a range are handled separately.
  *
  * HOT path (benchmarks: SETBIT, BITCOUNT).
  */
@@ -14,13 +13,12 @@ import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { integerAt, readInteger } from '../arguments.js';
 import { type BitRange, growString, rangeOf, readOffset, readUnit } from './offsets.js';
-import { popcount, CHUNK_BYTES, getKernel } from './kernel.js';
+import { popcount, MEMORY_BYTES, getKernel, STEP_BYTES } from './kernel.js';
 
-/**
- * Byte ranges of at least this length are counted by the optimized loop in kernel.ts. For shorter ranges, copying the
- * bytes into that loop's buffer takes more time than the loop saves.
- */
+/** For shorter ranges, calling kernel.ts or `Buffer.compare` takes more time than it saves. */
 const LONG_BYTES = 512;
+/** BITPOS' pattern stays in the CPU's cache. */
+const MAX_PATTERN_BYTES = 1 << 16;
 
 export function setbit(request: Request, reply: ReplyWriter, db: Database): void {
   const offset = readOffset(request, 2, reply, db);
@@ -109,10 +107,10 @@ function popcountBytes(bytes: Uint8Array, view: DataView, at: number, end: numbe
   let count = 0;
   if (end - at >= LONG_BYTES) {
     const bits = getKernel();
-    for (; at < end; at += CHUNK_BYTES) {
-      const n = Math.min(CHUNK_BYTES, end - at);
-      bits.into.set(bytes.subarray(at, at + n));
-      if (n < CHUNK_BYTES) bits.into.fill(0, n);
+    for (; at < end; at += MEMORY_BYTES) {
+      const n = Math.min(MEMORY_BYTES, end - at);
+      bits.memory.set(bytes.subarray(at, at + n));
+      if (n < MEMORY_BYTES) bits.memory.fill(0, n, n + STEP_BYTES);
       count += bits.ones(n);
     }
     return count;
@@ -150,16 +148,39 @@ export function bitpos(request: Request, reply: ReplyWriter, db: Database): void
 
 /** Returns the position of the first matching bit in the range, or -1. */
 function findBit(db: Database, e: number, bit: number, { from, to }: BitRange): number {
-  const view = db.view(e);
   const bytes = db.bytes(e);
   const offset = db.valueOffset(e);
-  const none = bit === 1 ? 0 : 0xffffffff;
-  let i = from;
-  while (i <= to) {
-    const at = offset + i / 8;
-    if (i % 32 === 0 && i + 31 <= to && view.getUint32(at) === none) i += 32;
-    else if (((bytes[Math.floor(at)] >> (7 - (i % 8))) & 1) === bit) return i;
-    else i++;
+  const last = offset + Math.floor(to / 8);
+  const filler = bit === 1 ? 0 : 0xff;
+  let at = offset + Math.floor(from / 8);
+  let matches = (bytes[at] ^ filler) & (0xff >> (from % 8));
+  if (matches === 0 && at < last) {
+    at = skipFiller(bytes, db.view(e), at + 1, last, filler);
+    matches = bytes[at] ^ filler;
   }
-  return -1;
+  const found = (at - offset) * 8 + Math.clz32(matches) - 24;
+  return matches !== 0 && found <= to ? found : -1;
+}
+
+/**
+ * Returns the offset of the first byte that is not `filler`, or `end`. After a run of filler, the run itself is the
+ * pattern for `Buffer.compare`, which uses the C library's vectorized `memcmp` and needs no copy.
+ */
+function skipFiller(bytes: Uint8Array, view: DataView, start: number, end: number, filler: number): number {
+  let at = skipWords(view, start, Math.min(end, start + LONG_BYTES), filler);
+  for (let most = MAX_PATTERN_BYTES; ; ) {
+    const n = Math.min(most, at - start, end - at);
+    if (n < LONG_BYTES) break;
+    if (Buffer.compare(bytes.subarray(start, start + n), bytes.subarray(at, at + n)) === 0) at += n;
+    else most = n >> 1;
+  }
+  at = skipWords(view, at, end, filler);
+  while (at < end && bytes[at] === filler) at++;
+  return at;
+}
+
+function skipWords(view: DataView, at: number, end: number, filler: number): number {
+  const word = filler === 0 ? 0 : -1;
+  while (at + 4 <= end && view.getInt32(at, true) === word) at += 4;
+  return at;
 }

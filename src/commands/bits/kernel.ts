@@ -4,27 +4,31 @@
  *   key a ──copy──▶ into ─┐
  *   key b ──copy──▶ from ─┴─ and, or, xor ──▶ into ──copy──▶ the result, in chunks of 16 KiB
  *
- * WebAssembly has the 64-bit words and popcount instruction that JavaScript lacks. With them, counting the bits in 1
- * MiB takes a quarter of the time that Redis needs. The module is compiled on first use. WebAssembly memory reserves
- * gigabytes of address space. If the OS refuses the reservation, a JavaScript fallback with 32-bit words is used.
+ * WebAssembly has the 64-bit words and popcount instruction that JavaScript lacks. The module is compiled on first use.
+ * WebAssembly memory reserves gigabytes of address space. If the OS refuses the reservation, a JavaScript fallback with
+ * 32-bit words is used.
  *
  * HOT path (benchmark: official).
  */
 import { END, FUNCTION, get, I32, I64, instantiate, named, number, section, set } from '../../base/wasm.js';
 
 export const CHUNK_BYTES = 1 << 14;
+/** One page of WebAssembly memory. Counting waits for the copy from main memory, which is faster in longer pieces. */
+export const MEMORY_BYTES = 1 << 16;
 
 /**
  * Bitwise operations that combine the `from` buffer into the `into` buffer. Lengths are in bytes, and an operation may
  * round its length up to a multiple of `STEP_BYTES`.
  */
 export interface BitKernel {
+  /** The kernel's whole memory, which starts with `into`. */
+  readonly memory: Uint8Array;
   readonly into: Uint8Array;
   readonly from: Uint8Array;
   and(length: number): void;
   or(length: number): void;
   xor(length: number): void;
-  /** Counts the bits that are set in `into`. */
+  /** Counts the bits that are set in `memory`. */
   ones(length: number): number;
 }
 
@@ -32,7 +36,7 @@ export interface BitKernel {
  * Each loop iteration processes this many bytes, as 64-bit words at the offsets in `WORDS` or as 128-bit vectors at the
  * offsets in `VECTORS`.
  */
-const STEP_BYTES = 32;
+export const STEP_BYTES = 32;
 const WORDS = [0, 8, 16, 24];
 const VECTORS = [0, 16];
 
@@ -53,11 +57,12 @@ export function popcount(word: number): number {
 // ── JavaScript fallback ─────────────────────────────────────────────────────
 
 export function jsKernel(): BitKernel {
-  const into = new Int32Array(CHUNK_BYTES / 4);
+  const into = new Int32Array(MEMORY_BYTES / 4);
   const from = new Int32Array(CHUNK_BYTES / 4);
   const words = (length: number): number => (length + 3) >> 2;
   return {
-    into: new Uint8Array(into.buffer),
+    memory: new Uint8Array(into.buffer),
+    into: new Uint8Array(into.buffer, 0, CHUNK_BYTES),
     from: new Uint8Array(from.buffer),
     and(length) {
       for (let i = words(length) - 1; i >= 0; i--) into[i] &= from[i];
@@ -93,6 +98,7 @@ export function wasmKernel(): BitKernel | null {
   const { memory, and, or, xor, ones } = program;
   const end = (length: number): number => (length + STEP_BYTES - 1) & -STEP_BYTES;
   return {
+    memory: new Uint8Array(memory.buffer),
     into: new Uint8Array(memory.buffer, 0, CHUNK_BYTES),
     from: new Uint8Array(memory.buffer, CHUNK_BYTES, CHUNK_BYTES),
     and: (length) => and(end(length)),

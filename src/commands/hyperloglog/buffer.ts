@@ -106,13 +106,13 @@ export class HllBuffer {
     if (this.bytes[ENCODING_AT] === DENSE) return true;
     const registers = new Uint8Array(REGISTER_COUNT);
     if (!sparse.raiseToRuns(registers, this.bytes, HEADER_BYTES, this.length)) return false;
-    this.putAll(registers);
+    pack(registers, this.bytes, HEADER_BYTES);
+    this.markDense();
     return true;
   }
 
-  /** Replaces the contents with the dense encoding of `registers`, which has one byte per register. */
-  putAll(registers: Uint8Array): void {
-    pack(registers, this.bytes, HEADER_BYTES);
+  /** Updates the header and the length after dense registers have been written. */
+  markDense(): void {
     this.bytes[ENCODING_AT] = DENSE;
     this.length = DENSE_BYTES;
   }

@@ -14,10 +14,9 @@ import { estimate } from './estimate.js';
 import { hashElement } from './hash.js';
 import { countUnpacked, raise, REGISTER_BITS, REGISTER_COUNT } from './registers.js';
 import { countRegisters, scratch, isDense, storeScratch, sketchAt, loadScratch, mergeInto } from './sketch.js';
+import { emptyUnion, type Union } from './union.js';
 
-/** Scratch space for the merged registers of several keys and their histogram. Cleared before each use. */
-const union = new Uint8Array(REGISTER_COUNT);
-const unionByFours = new Int32Array(union.buffer);
+/** Scratch space, which is cleared before each use. */
 const histogram = new Int32Array(64);
 
 /** PFADD key [element …] */
@@ -97,14 +96,14 @@ export function pfcount(request: Request, reply: ReplyWriter, db: Database): voi
 }
 
 function countUnion(request: Request, reply: ReplyWriter, db: Database): void {
-  union.fill(0);
+  const union = emptyUnion();
   for (let i = 1; i < request.argc; i++) {
     const e = sketchAt(db.lookupOf(request, i, TYPE_STRING, reply), db, reply);
     if (e === WRONG) return;
     if (e !== NONE && !mergeInto(union, e, db)) return reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
   }
   histogram.fill(0);
-  countUnpacked(histogram, unionByFours);
+  countUnpacked(histogram, union.byFours);
   const count = estimate(histogram);
   if (Number.isSafeInteger(count)) reply.integer(count);
   else reply.bigInteger(asLong(count));
@@ -118,7 +117,7 @@ function asLong(count: number): bigint {
 /** PFMERGE destkey [sourcekey …]. The destination also counts as a source. */
 export function pfmerge(request: Request, reply: ReplyWriter, db: Database): void {
   let becomesDense = false;
-  union.fill(0);
+  const union = emptyUnion();
   for (let i = 1; i < request.argc; i++) {
     const e = sketchAt(db.lookupOf(request, i, TYPE_STRING, reply), db, reply);
     if (e === WRONG) return;
@@ -127,17 +126,28 @@ export function pfmerge(request: Request, reply: ReplyWriter, db: Database): voi
     if (!mergeInto(union, e, db)) return reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
   }
   const e = db.find(request, 1);
-  if (!loadScratch(e, db)) return reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
-  if (becomesDense) scratch.putAll(union);
+  let to = e;
+  if (e !== NONE && isDense(e, db)) union.pack(db.bytes(e), db.valueOffset(e) + HEADER_BYTES);
   else {
-    const max = db.engine.values.limits.hllSparseMaxBytes;
-    for (let four = 0; four < unionByFours.length; four++) {
-      if (unionByFours[four] === 0) continue;
-      for (let i = four * 4; i < four * 4 + 4; i++) if (union[i] !== 0) scratch.raise(i, union[i], max);
-    }
+    if (!loadScratch(e, db)) return reply.error(ERRORS.CORRUPT_HYPERLOGLOG);
+    raiseScratch(union, becomesDense, db.engine.values.limits.hllSparseMaxBytes);
+    to = storeScratch(e, request, 1, db);
   }
-  scratch.bytes[STALE_AT] |= STALE;
-  storeScratch(e, request, 1, db);
+  db.setKind(to, STRING_RAW);
+  db.bytes(to)[db.valueOffset(to) + STALE_AT] |= STALE;
   db.wrote(request, 1, EVENT.pfadd, 1);
   reply.ok();
+}
+
+function raiseScratch(union: Union, becomesDense: boolean, max: number): void {
+  if (becomesDense) {
+    union.pack(scratch.bytes, HEADER_BYTES);
+    scratch.markDense();
+  } else {
+    const { registers, byFours } = union;
+    for (let four = 0; four < byFours.length; four++) {
+      if (byFours[four] === 0) continue;
+      for (let i = four * 4; i < four * 4 + 4; i++) if (registers[i] !== 0) scratch.raise(i, registers[i], max);
+    }
+  }
 }

@@ -74,15 +74,20 @@ export function countPacked(histogram: Int32Array, bytes: Uint8Array, from: numb
 }
 
 /**
- * Like `countPacked`, for an array with one byte per register. Zero registers are counted in a local variable, because
+ * Like `countPacked`, for an array with one byte per register. Zero words are counted in a local variable, because
  * repeatedly incrementing the same memory location stalls the CPU.
  */
 export function countUnpacked(histogram: Int32Array, byFours: Int32Array): void {
-  let zeros = REGISTER_COUNT;
-  for (let i = 0; i < byFours.length; i++)
-    for (let rest = byFours[i]; rest !== 0; rest >>= 8) {
-      histogram[rest & HIGHEST]++;
-      zeros--;
+  let zeros = 0;
+  for (let i = 0; i < REGISTER_COUNT / 4; i++) {
+    const word = byFours[i];
+    if (word === 0) zeros += 4;
+    else {
+      histogram[word & HIGHEST]++;
+      histogram[(word >> 8) & HIGHEST]++;
+      histogram[(word >> 16) & HIGHEST]++;
+      histogram[word >> 24]++;
     }
+  }
   histogram[0] += zeros;
 }

@@ -11,8 +11,9 @@ import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { DENSE, DENSE_BYTES, HllBuffer, ENCODING_AT, HEADER_BYTES, SPARSE } from './buffer.js';
-import { countPacked, raiseToPacked } from './registers.js';
+import { countPacked } from './registers.js';
 import { countRuns, raiseToRuns } from './sparse.js';
+import type { Union } from './union.js';
 
 /** 'HYLL' as a big-endian integer. */
 const MAGIC = 0x48594c4c;
@@ -46,11 +47,11 @@ export function countRegisters(histogram: Int32Array, e: number, db: Database): 
   return true;
 }
 
-/** Merges the HyperLogLog in entry `e` into `registers` (one byte each). Returns false if the value is corrupt. */
-export function mergeInto(registers: Uint8Array, e: number, db: Database): boolean {
+/** Merges the HyperLogLog in entry `e` into the union. Returns false if the value is corrupt. */
+export function mergeInto(union: Union, e: number, db: Database): boolean {
   const at = db.valueOffset(e);
-  if (!isDense(e, db)) return raiseToRuns(registers, db.bytes(e), at + HEADER_BYTES, at + db.valueLength(e));
-  raiseToPacked(registers, db.bytes(e), at + HEADER_BYTES);
+  if (!isDense(e, db)) return raiseToRuns(union.registers, db.bytes(e), at + HEADER_BYTES, at + db.valueLength(e));
+  union.merge(db.bytes(e), at + HEADER_BYTES);
   return true;
 }
 

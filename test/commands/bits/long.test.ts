@@ -1,7 +1,8 @@
-/** Compares BITCOUNT and BITOP on strings longer than one kernel chunk with a simple loop over their bytes. */
+/** Compares BITCOUNT, BITPOS and BITOP on short and long strings with a simple loop over their bytes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { wasmKernel, CHUNK_BYTES, jsKernel } from '../../../src/commands/bits/kernel.js';
+import { wasmKernel, CHUNK_BYTES, jsKernel, MEMORY_BYTES } from '../../../src/commands/bits/kernel.js';
+import { Random } from '../../../src/sim/random.js';
 import { CommandRunner } from '../../support/command-runner.js';
 import { tries } from '../../support/tries.js';
 
@@ -11,7 +12,11 @@ const OPERATIONS = { and: (a, b) => a & b, or: (a, b) => a | b, xor: (a, b) => a
 >;
 
 const aString = fc
-  .tuple(fc.constantFrom(0, 1, 511, 512, 520, CHUNK_BYTES, CHUNK_BYTES * 2), fc.integer({ min: -9, max: 9 }), fc.nat())
+  .tuple(
+    fc.constantFrom(0, 1, 511, 512, 520, CHUNK_BYTES, MEMORY_BYTES, MEMORY_BYTES + 600),
+    fc.integer({ min: -9, max: 9 }),
+    fc.nat(),
+  )
   .map(([length, more, seed]) =>
     Buffer.from(Array.from({ length: Math.max(0, length + more) }, (_, i) => ((i * i * 31 + seed) >> 3) & 255)),
   );
@@ -59,6 +64,42 @@ test('BITOP matches a bytewise computation, even if the destination is also a so
     }),
     { numRuns: tries(16) },
   );
+});
+
+test('BITOP pads short strings of different lengths with zeros', () => {
+  const server = new CommandRunner();
+  const strings = fc.array(fc.uint8Array({ minLength: 1, maxLength: 270, size: 'max' }), {
+    minLength: 1,
+    maxLength: 3,
+  });
+  fc.assert(
+    fc.property(fc.constantFrom(...Object.keys(OPERATIONS)), strings, (operation, sources) => {
+      for (const [i, bytes] of sources.entries()) server.run('SET', `k${i}`, Buffer.from(bytes));
+      server.run('BITOP', 'NOT', 'inverted', 'k0');
+      server.run('BITOP', operation, 'k0', ...sources.map((_, i) => `k${i}`));
+      expect(stored(server, 'inverted').equals(sources[0].map((byte) => ~byte))).toBe(true);
+      expect(stored(server, 'k0').equals(combined(operation, sources))).toBe(true);
+    }),
+    { numRuns: tries(10_000, 100) },
+  );
+});
+
+test('BITPOS finds the first of a few bits in any range', () => {
+  const server = new CommandRunner();
+  const random = new Random(1);
+  for (let run = 0; run < tries(20_000, 200); run++) {
+    const bit = random.below(2);
+    const length = 1 + random.below(2 ** random.below(20));
+    const anywhere = () => random.below(length * 8);
+    const positions = Array.from({ length: random.below(3) }, anywhere).sort((a, b) => a - b);
+    server.run('SET', 'k', Buffer.alloc(length, bit === 1 ? 0 : 0xff));
+    for (const at of positions) server.run('SETBIT', 'k', `${at}`, `${bit}`);
+    const edges = [0, length * 8 - 1, anywhere(), ...positions.flatMap((at) => [Math.max(0, at - 1), at, at + 1])];
+    const ranges = edges.flatMap((from) => edges.map((to) => [from, to]));
+    expect(ranges.map(([from, to]) => server.run('BITPOS', 'k', `${bit}`, `${from}`, `${to}`, 'BIT'))).toEqual(
+      ranges.map(([from, to]) => `:${positions.find((at) => at >= from && at <= to) ?? -1}\r\n`),
+    );
+  }
 });
 
 test('BITOP NOT inverts a string longer than one chunk', () => {
