@@ -1,11 +1,11 @@
 /**
- * Emulates C's `long double` on x86-64, which Redis uses for INCRBYFLOAT, HINCRBYFLOAT and the output of GEOPOS.
+ * Emulates C's `long double` on x86-64, which Redis uses for INCRBYFLOAT and HINCRBYFLOAT.
  *
  *   value = ± m × 2^e      m < 2^64, e ≥ −16445        80 bits in C, a BigInt and a number here
  *
  * Redis prints 17 decimal places ("%.17Lf") and strips trailing zeros. With a 64-bit mantissa most decimal inputs then
  * print as they were typed: 0.1 + 0.2 gives 0.3. Doubles are not precise enough for that, so the sum is computed
- * exactly and rounded once, as the FPU does. This is a COLD path, so it can use BigInts and strings.
+ * exactly and rounded once, as the FPU does. This is a COLD path, because float-sum.ts adds everyday numbers.
  */
 import { type NumberParts, splitNumber } from './number-syntax.js';
 import { isSpace, shiftHalfEven } from './numbers.js';
@@ -108,14 +108,4 @@ export function formatLongDouble(x: LongDouble): string {
   const dot = digits.length - PLACES;
   const text = end === dot ? digits.slice(0, dot) : `${digits.slice(0, dot)}.${digits.slice(dot, end)}`;
   return negative ? `-${text}` : text;
-}
-
-/** Like `formatLongDouble`, for a double. */
-export function formatHuman(x: number): string {
-  if (!Number.isFinite(x)) return x > 0 ? 'inf' : '-inf';
-  if (Number.isSafeInteger(x)) return String(x);
-  let e = 0;
-  let m = x;
-  for (; !Number.isInteger(m); e--) m *= 2;
-  return formatLongDouble({ m: BigInt(m), e, infinite: 0 });
 }

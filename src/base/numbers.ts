@@ -1,16 +1,16 @@
 /**
- * Parses and formats numbers as Redis does: 64-bit integers, and doubles with `strtod` and %.17g.
+ * Parses numbers as Redis does: 64-bit integers, and doubles with `strtod`.
  *
  *   parseInteger    "-12"            → -12        canonical only: no "+", no leading zero, no "-0", no space
  *                   "9007199254740993" → Infinity  fits in 64 bits but not in a double: use parseInt64
  *                   "1.5"            → NaN
  *   parseDouble     "3.0e3" "-inf" "0x1p4" ".5"   → a number; NaN if invalid ("nan", " 1", "1 ", "", "1e400", "1e-400")
- *   formatScore     0.1              → 0.10000000000000001
  *
- * HOT path for numbers of up to 15 digits (benchmarks: INCR, ZADD). Longer input may allocate strings and BigInts. Each
+ * HOT path for numbers of up to 30 digits (benchmarks: INCR, ZADD). Other input may allocate strings and BigInts. Each
  * parser reads `len` bytes of `u8`, starting at `off`.
  */
 import { sameBytes } from './bytes.js';
+import { DoubleDouble, POWERS_OF_TEN, readDecimal } from './double-double.js';
 import { type NumberParts, splitNumber } from './number-syntax.js';
 import type { Profile } from './profiles.js';
 
@@ -28,13 +28,13 @@ const SAFE_DIGITS = 15;
 const INT64_CHARS = 20;
 export const INT64_MAX = 2n ** 63n - 1n;
 const INT64_MIN = -(2n ** 63n);
-/** %.17g switches to scientific notation at this decimal exponent. */
-const SCORE_DIGITS = 17;
+/** Enlarges a rounding error by more than the error of `readDecimal`. */
+const ERROR_MARGIN = 1 + 2 ** -30;
 
 /** The most common range bounds. They are compared as bytes, which avoids allocating a string. */
 const [LOWEST, HIGHEST] = [Buffer.from('-inf'), Buffer.from('+inf')];
 
-const POWERS_OF_TEN = Float64Array.from({ length: SAFE_DIGITS + 8 }, (_, i) => 10 ** i);
+const decimal = new DoubleDouble();
 
 // ── integers ────────────────────────────────────────────────────────────────
 
@@ -57,9 +57,10 @@ export function parseInteger(u8: Uint8Array, off: number, len: number): number {
 }
 
 function parseLongInteger(u8: Uint8Array, off: number, len: number): number {
-  const exact = parseInt64(u8, off, len);
-  if (exact === null) return Number.NaN;
-  const n = Number(exact);
+  for (let p = off + 1; p < off + len; p++) if (u8[p] < ZERO || u8[p] > ZERO + 9) return Number.NaN;
+  readDecimal(u8, off, len, decimal); // exact for an integer
+  const { high: n, low } = decimal;
+  if (n - 2 ** 63 + low >= 0 || n + 2 ** 63 + low < 0) return Number.NaN;
   if (Number.isSafeInteger(n)) return n;
   return n > 0 ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
 }
@@ -92,7 +93,7 @@ export function addInt64(a: bigint, b: bigint): bigint | null {
 
 /** Parses like C's `strtod`. Returns NaN unless the whole input is a number and is in range. Rejects "nan". */
 export function parseDouble(u8: Uint8Array, off: number, len: number): number {
-  const x = parseShortDecimal(u8, off, len);
+  const x = parseDecimal(u8, off, len);
   if (!Number.isNaN(x) || len === 0 || isSpace(u8[off])) return x;
   return parseDoubleSlow(textOf(u8, off, len));
 }
@@ -102,7 +103,7 @@ export function parseDouble(u8: Uint8Array, off: number, len: number): number {
  * "1e999" as infinity.
  */
 export function parseBound(u8: Uint8Array, off: number, len: number): number {
-  const x = parseShortDecimal(u8, off, len);
+  const x = parseDecimal(u8, off, len);
   if (!Number.isNaN(x)) return x;
   if (len === 4 && sameBytes(u8, off, LOWEST, 0, 4)) return Number.NEGATIVE_INFINITY;
   if (len === 4 && sameBytes(u8, off, HIGHEST, 0, 4)) return Number.POSITIVE_INFINITY;
@@ -127,7 +128,7 @@ export type WeightSyntax = Profile['sortWeights'];
 
 /** Parses a SORT weight. A lenient one is like a bound, but may not overflow, underflow or be subnormal. */
 export function parseWeight(u8: Uint8Array, off: number, len: number, syntax: WeightSyntax = 'lenient'): number {
-  const x = parseShortDecimal(u8, off, len);
+  const x = parseDecimal(u8, off, len);
   if (!Number.isNaN(x)) return x;
   if (syntax === 'decimal' && needsStrtod(u8, off, len)) return Number.NaN;
   if (syntax !== 'lenient') return parseDouble(u8, off, len);
@@ -141,10 +142,11 @@ export function parseWeight(u8: Uint8Array, off: number, len: number, syntax: We
 }
 
 /**
- * The fast path for a number with an optional decimal point whose digits form a safe integer. That integer is
+ * The fast path for decimal numbers. Returns NaN if the text needs the slow path. Digits that form a safe integer are
  * divided by a power of ten. Both operands are exact doubles, so the quotient is correctly rounded.
  */
-function parseShortDecimal(u8: Uint8Array, off: number, len: number): number {
+function parseDecimal(u8: Uint8Array, off: number, len: number): number {
+  if (len > SAFE_DIGITS + 2) return parseLongDecimal(u8, off, len);
   let p = off;
   const end = off + len;
   const first = u8[p];
@@ -160,11 +162,19 @@ function parseShortDecimal(u8: Uint8Array, off: number, len: number): number {
       digits++;
       if (fraction >= 0) fraction++;
     } else if (d === DOT - ZERO && fraction < 0) fraction = 0;
-    else return Number.NaN;
+    else break;
   }
-  if (digits === 0 || digits > SAFE_DIGITS + 1 || n > Number.MAX_SAFE_INTEGER) return Number.NaN;
+  if (digits === 0) return Number.NaN;
+  if (p < end || n > Number.MAX_SAFE_INTEGER) return parseLongDecimal(u8, off, len);
   const x = fraction > 0 ? n / POWERS_OF_TEN[fraction] : n;
   return signed && first === MINUS ? -x : x;
+}
+
+function parseLongDecimal(u8: Uint8Array, off: number, len: number): number {
+  if (!readDecimal(u8, off, len, decimal)) return Number.NaN;
+  const { high, low } = decimal;
+  // Halfway between two doubles, only exact arithmetic can tell which is nearer.
+  return high + low * ERROR_MARGIN === high ? high : Number.NaN;
 }
 
 function parseDoubleSlow(text: string): number {
@@ -206,46 +216,6 @@ export function shiftHalfEven(m: bigint, bits: number): bigint {
   const rest = m - (q << shift);
   const half = 1n << (shift - 1n);
   return rest > half || (rest === half && (q & 1n) === 1n) ? q + 1n : q;
-}
-
-// ── formatting ──────────────────────────────────────────────────────────────
-
-/** Formats a double like C's %.17g. Used for scores and for all RESP3 doubles. */
-export function formatScore(x: number): string {
-  if (Number.isSafeInteger(x)) return Object.is(x, -0) ? '-0' : String(x);
-  if (!Number.isFinite(x)) return x > 0 ? 'inf' : x < 0 ? '-inf' : 'nan';
-  // With at most nine integer and six fractional digits, `String` is exact and five times faster.
-  if (Number.isSafeInteger(x * 64) && Math.abs(x) < 1e9) return String(x);
-  const scientific = x.toExponential(SCORE_DIGITS - 1);
-  const at = scientific.indexOf('e');
-  const exponent = Number(scientific.slice(at + 1));
-  const digits = halfToEven(x, exponent, scientific.slice(x < 0 ? 1 : 0, at).replace('.', ''));
-  const sign = x < 0 ? '-' : '';
-  if (exponent < -4 || exponent >= SCORE_DIGITS) {
-    const size = Math.abs(exponent);
-    return `${sign}${trimmed(digits.slice(0, 1), digits.slice(1))}e${exponent < 0 ? '-' : '+'}${size < 10 ? '0' : ''}${size}`;
-  }
-  if (exponent < 0) return sign + trimmed('0', '0'.repeat(-exponent - 1) + digits);
-  return sign + trimmed(digits.slice(0, exponent + 1), digits.slice(exponent + 1));
-}
-
-/**
- * Corrects the 17th digit when the value is exactly halfway between two 17-digit results. JavaScript rounds such a tie
- * up, but C rounds it to even. A tie has exactly 18 significant digits and ends in 5, and `places` of those digits
- * follow the dot. A double has as many binary places as decimal places, so a tie is detected by checking that x ×
- * 2^places is odd.
- */
-function halfToEven(x: number, exponent: number, digits: string): string {
-  const places = SCORE_DIGITS - exponent;
-  if (places <= 0 || places > 1000 || Math.abs(x * 2 ** places) % 2 !== 1) return digits;
-  const last = digits.charCodeAt(SCORE_DIGITS - 1) - ZERO;
-  return last % 2 === 0 ? digits : digits.slice(0, -1) + String(last - 1);
-}
-
-function trimmed(integerPart: string, fraction: string): string {
-  let n = fraction.length;
-  while (n > 0 && fraction.charCodeAt(n - 1) === ZERO) n--;
-  return n === 0 ? integerPart : `${integerPart}.${fraction.slice(0, n)}`;
 }
 
 // ── text ────────────────────────────────────────────────────────────────────

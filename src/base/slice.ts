@@ -8,10 +8,10 @@
  *
  * HOT path (benchmarks: HSET, LRANGE). A slice is valid until the next write to the memory that it refers to.
  */
-import { copyOf, decimalLength, sameBytes, viewOf, writeDigits } from './bytes.js';
+import { copyOf, sameBytes, viewOf, writeDigits } from './bytes.js';
+import { type DoubleFormat, MAX_DOUBLE_BYTES, writeLong } from './double-text.js';
 
-const OWN_BYTES = 32;
-const BILLION = 1e9;
+const OWN_BYTES = MAX_DOUBLE_BYTES;
 const TWO_32 = 0x100000000;
 
 /** The request fields that `Slice.argument` needs. */
@@ -75,19 +75,11 @@ export class Slice {
 
   /** Formats a signed 64-bit integer as a decimal string and stores the string in this slice. */
   int64(hi: number, lo: number): this {
-    const n = (hi | 0) * TWO_32 + (lo >>> 0);
-    if (Number.isSafeInteger(n)) return this.integer(n);
-    // `n` is rounded, so this quotient may be off by one. The remainder is small, and hence exact in 32-bit arithmetic.
-    let high = Math.floor(Math.abs(n) / BILLION);
-    let low = ((n < 0 ? -lo : lo) - Math.imul(high, BILLION)) | 0;
-    const carry = Math.floor(low / BILLION);
-    high += carry;
-    low -= carry * BILLION;
-    if (n < 0) high = -high;
-    // A leading 1 pads the low part to nine digits. The high part then overwrites it.
-    const end = writeDigits(this.own, decimalLength(high) - 1, BILLION + low);
-    writeDigits(this.own, 0, high);
-    return this.set(this.own, this.ownView, 0, end);
+    return this.set(this.own, this.ownView, 0, writeLong(this.own, 0, (hi | 0) * TWO_32, lo >>> 0));
+  }
+
+  double(x: number, format: DoubleFormat): this {
+    return this.set(this.own, this.ownView, 0, format(this.own, 0, x));
   }
 
   /** Sets the slice to an ASCII string. Allocates if the string is longer than 32 characters. */

@@ -17,9 +17,9 @@
  * written with a single 32-bit store.
  */
 import { copyBytes, copyOf, decimalLength, tryBuffer, viewOf, writeDigits, writeLatin1 } from '../base/bytes.js';
+import { type DoubleFormat, doubleFormatOf, MAX_DOUBLE_BYTES } from '../base/double-text.js';
 import { errorTextsOf } from '../base/profile-errors.js';
 import { DEFAULT_PROFILE, type Profile } from '../base/profiles.js';
-import { formatDouble } from '../base/shortest-double.js';
 import type { Slice } from '../base/slice.js';
 
 export const BASE_SIZE = 256 * 1024;
@@ -428,11 +428,27 @@ export class ReplyWriter {
   }
 
   /** Writes a double: `,3.5` in RESP3, or a bulk string in RESP2. */
-  double(x: number): void {
+  double(x: number, format: DoubleFormat = doubleFormatOf(this.profile)): void {
     if (this.resp === 3) {
-      this.raw(`,${formatDouble(x, this.profile)}\r\n`);
-    } else if (Number.isSafeInteger(x) && !Object.is(x, -0)) this.bulkInteger(x);
-    else this.bulkText(formatDouble(x, this.profile));
+      this.reserve(MAX_HEADER_BYTES + MAX_DOUBLE_BYTES);
+      this.buf[this.pos] = 44;
+      this.pos = format(this.buf, this.pos + 1, x);
+      this.crlf();
+    } else if (Number.isSafeInteger(x) && x !== 0) this.bulkInteger(x);
+    else this.bulkDouble(x, format);
+  }
+
+  /** Writes a double as a bulk string, also in RESP3. */
+  bulkDouble(x: number, format: DoubleFormat): void {
+    this.reserve(MAX_HEADER_BYTES + MAX_DOUBLE_BYTES);
+    const { buf } = this;
+    // The text goes behind a header with two digits, and moves if its length has only one.
+    const at = this.pos + 5;
+    const n = format(buf, at, x) - at;
+    if (n < 10) for (let p = at; p < at + n; p++) buf[p - 1] = buf[p];
+    this.bulkHeader(n);
+    this.pos += n;
+    this.crlf();
   }
 
   /** Writes a sorted set member followed by its score. */

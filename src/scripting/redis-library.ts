@@ -10,7 +10,7 @@ import { writeDigits } from '../base/bytes.js';
 import { ERRORS } from '../base/errors.js';
 import type { Profile } from '../base/profiles.js';
 import { sha1 } from '../base/sha1.js';
-import { formatDouble } from '../base/shortest-double.js';
+import { formatDouble } from '../base/double-text.js';
 import { Request } from '../resp/request.js';
 import { FromReply } from './from-reply.js';
 import { type Lua, type Native, TYPE } from './lua.js';

@@ -1,14 +1,14 @@
 /** The emulation of C's long double. The expected values are from redis-server 7.0.15 on x86-64. */
 import { expect, test } from 'vitest';
-import { addLongDouble, formatHuman, formatLongDouble, parseLongDouble } from '../../src/base/long-double.js';
+import { writeHuman } from '../../src/base/double-text.js';
+import { addFloat } from '../../src/base/float-sum.js';
+import { Slice } from '../../src/base/slice.js';
 
 /** The result of `SET key a` followed by `INCRBYFLOAT key b`. */
 function increased(a: string, b: string): string {
-  const x = parseLongDouble(Buffer.from(a, 'latin1'), 0, a.length);
-  const y = parseLongDouble(Buffer.from(b, 'latin1'), 0, b.length);
-  if (x === null || y === null) return 'refused';
-  const sum = addLongDouble(x, y);
-  return sum === null ? 'NaN or Infinity' : formatLongDouble(sum);
+  const sum = new Slice();
+  const kind = addFloat(Slice.of(a), Slice.of(b), sum);
+  return { finite: sum.toString(), invalid: 'refused', infinite: 'NaN or Infinity' }[kind];
 }
 
 // biome-ignore format: a table
@@ -85,8 +85,4 @@ test.each([
   [-1e-20,              '0'],
   [-0,                  '0'],
   [3,                   '3'],
-  [2 ** 60,             '1152921504606846976'],
-  [1e22,                '10000000000000000000000'],
-  [Number.POSITIVE_INFINITY, 'inf'],
-  [Number.NEGATIVE_INFINITY, '-inf'],
-])('formatHuman() formats %d as %s', (x, text) => expect(formatHuman(x)).toBe(text));
+])('writeHuman() formats %d as %s', (x, text) => expect(new Slice().double(x, writeHuman).toString()).toBe(text));

@@ -1,7 +1,8 @@
 /** Number parsing and formatting. The expected values are from redis-server 7.0.15. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { addInt64, formatScore, parseBound, parseDouble, parseInt64, parseInteger } from '../../src/base/numbers.js';
+import { formatScore } from '../../src/base/double-text.js';
+import { addInt64, parseBound, parseDouble, parseInt64, parseInteger } from '../../src/base/numbers.js';
 import { tries } from '../support/tries.js';
 
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');

@@ -6,6 +6,7 @@
  *
  * The order of operations matches Redis, because STOREDIST scores expose all 17 digits.
  */
+import { writeDigits } from '../../base/bytes.js';
 import { exactAngles } from './exact-angles.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import type { Position } from './grid.js';
@@ -39,11 +40,11 @@ function haversine(a: Position, b: Position, { sin, cos, asin }: Angles): number
   const from = a.latitude * RADIANS;
   const to = b.latitude * RADIANS;
   const u = sin((to - from) / 2);
-  return 2 * EARTH_RADIUS * asin(Math.sqrt(u * u + cos(from) * cos(to) * v * v));
+  return 2 * EARTH_RADIUS * asin(Math.sqrt(Math.min(1, u * u + cos(from) * cos(to) * v * v)));
 }
 
-const DECIMALS = 4;
-const SCALE = 10 ** DECIMALS;
+const DOT = 46;
+const SCALE = 10_000;
 
 /** Writes a distance with four decimal places, rounding half to even. */
 export function writeDistance(reply: ReplyWriter, length: number): void {
@@ -51,6 +52,14 @@ export function writeDistance(reply: ReplyWriter, length: number): void {
   const floor = Math.floor(scaled);
   const rest = scaled - floor;
   const units = rest > 0.5 || (rest === 0.5 && floor % 2 === 1) ? floor + 1 : floor;
-  const places = String(units % SCALE).padStart(DECIMALS, '0');
-  reply.bulkText(`${Math.floor(units / SCALE)}.${places}`);
+  reply.bulkDouble(units, writeUnits);
+}
+
+function writeUnits(dst: Uint8Array, p: number, units: number): number {
+  const whole = Math.floor(units / SCALE);
+  const dot = writeDigits(dst, p, whole);
+  // Adding SCALE keeps the leading zeros of the fraction, and the dot replaces the added digit.
+  const end = writeDigits(dst, dot, SCALE + units - whole * SCALE);
+  dst[dot] = DOT;
+  return end;
 }

@@ -5,12 +5,11 @@
  * score, because clients see all 17 digits. This file uses double-double arithmetic: each number is the sum of a double
  * and its rounding error. That is many times slower than Math, so keep these functions off hot paths.
  */
+import { productError, sumError } from '../../base/double-double.js';
 
 /** A double-double number with the value high + low. */
 type Pair = readonly [high: number, low: number];
 
-/** The multiplier that splits a double into two halves whose products are exact (Dekker's method). */
-const SPLITTER = 2 ** 27 + 1;
 /**
  * The angle is halved this many times so that the series converges quickly. Double-angle formulas then give the result
  * for the original angle.
@@ -20,17 +19,11 @@ const HALVINGS = 3;
 const TERMS = 8;
 
 function sum(a: number, b: number): Pair {
-  const high = a + b;
-  const part = high - a;
-  return [high, a - (high - part) + (b - part)];
+  return [a + b, sumError(a, b)];
 }
 
 function product(a: number, b: number): Pair {
-  const high = a * b;
-  const a1 = SPLITTER * a - (SPLITTER * a - a);
-  const b1 = SPLITTER * b - (SPLITTER * b - b);
-  const [a2, b2] = [a - a1, b - b1];
-  return [high, a1 * b1 - high + a1 * b2 + a2 * b1 + a2 * b2];
+  return [a * b, productError(a, b)];
 }
 
 function times(a: Pair, b: Pair): Pair {

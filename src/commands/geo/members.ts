@@ -6,7 +6,7 @@
  * A member's position is stored only in its score. GEOADD is therefore propagated as ZADD, and ZREM removes members.
  */
 import { ERRORS } from '../../base/errors.js';
-import { formatHuman } from '../../base/long-double.js';
+import { writeHuman } from '../../base/double-text.js';
 import { parseDouble } from '../../base/numbers.js';
 import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
@@ -95,10 +95,8 @@ export function writePosition(reply: ReplyWriter, { longitude, latitude }: Posit
 }
 
 function writeCoordinate(reply: ReplyWriter, coordinate: number): void {
-  if (reply.profile.shortestCoordinates) return reply.double(coordinate);
-  const text = formatHuman(coordinate);
-  if (reply.resp === 3) reply.raw(`,${text}\r\n`);
-  else reply.bulkText(text);
+  if (reply.profile.shortestCoordinates) reply.double(coordinate);
+  else reply.double(coordinate, writeHuman);
 }
 
 export function geohash(request: Request, reply: ReplyWriter, db: Database): void {

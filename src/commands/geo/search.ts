@@ -64,15 +64,13 @@ interface Matches {
   readonly distances: NumberList;
 }
 
-const INITIAL_CAPACITY = 128;
-
 function search(request: Request, reply: ReplyWriter, db: Database, session: Session, form: Form): void {
   const e = db.lookupOf(request, form.source, TYPE_ZSET, reply);
   if (e === WRONG) return;
   const query = readQuery(request, reply, db, e, form, session);
   if (query === null) return;
   const matches: Matches = {
-    members: new Copies(INITIAL_CAPACITY),
+    members: new Copies(),
     scores: new NumberList(),
     distances: new NumberList(),
   };

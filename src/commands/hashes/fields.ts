@@ -5,9 +5,9 @@
  * HOT path (benchmark: HSET).
  */
 import { ERRORS, wrongArity } from '../../base/errors.js';
-import { addLongDouble, formatLongDouble, parseLongDouble } from '../../base/long-double.js';
+import { addFloat, kindOfFloat } from '../../base/float-sum.js';
 import { addInt64, parseInt64, parseInteger } from '../../base/numbers.js';
-import type { Slice } from '../../base/slice.js';
+import { Slice } from '../../base/slice.js';
 import { HASH_LISTPACK, NO_EXPIRY, NONE, TYPE_HASH, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
@@ -165,6 +165,9 @@ export function hlen(request: Request, reply: ReplyWriter, db: Database): void {
 
 // ── counters ────────────────────────────────────────────────────────────────
 
+/** A counter's new value. The engine's slices may not outlive the listeners of `wrote`, and the reply needs it. */
+const result = new Slice();
+
 export function hincrby(request: Request, reply: ReplyWriter, db: Database): void {
   const by = readInteger(request, 3, reply);
   if (Number.isNaN(by)) return;
@@ -178,8 +181,8 @@ export function hincrby(request: Request, reply: ReplyWriter, db: Database): voi
   const sum = n + by;
   if (!Number.isSafeInteger(sum)) return incrementExactly(request, reply, db, e, exists ? old : null);
   const sendsResult = needsResult(db, e);
-  const at = put(request, db, e, slices[2].integer(sum));
-  if (sendsResult) propagateResult(request, db, at, String(sum));
+  const at = put(request, db, e, result.integer(sum));
+  if (sendsResult) propagateResult(request, db, at, result);
   noteField(request, 2, db);
   db.wrote(request, 1, EVENT.hincrby, 1);
   reply.integer(sum);
@@ -192,39 +195,34 @@ function incrementExactly(request: Request, reply: ReplyWriter, db: Database, e:
   const sum = addInt64(n, int64At(request, 3) ?? 0n);
   if (sum === null) return reply.error(ERRORS.INCR_OVERFLOW);
   const sendsResult = needsResult(db, e);
-  const at = putText(request, db, e, String(sum));
-  if (sendsResult) propagateResult(request, db, at, String(sum));
+  const at = put(request, db, e, result.text(String(sum)));
+  if (sendsResult) propagateResult(request, db, at, result);
   noteField(request, 2, db);
   db.wrote(request, 1, EVENT.hincrby, 1);
   reply.bigInteger(sum);
 }
 
 export function hincrbyfloat(request: Request, reply: ReplyWriter, db: Database): void {
-  const by = parseLongDouble(request.buf, request.off[3], request.len[3]);
-  if (by === null) return reply.error(ERRORS.NOT_FLOAT);
-  if (by.infinite !== 0) return reply.error(ERRORS.HASH_BY_NOT_FINITE);
+  const { values, slices } = db.engine;
+  const by = kindOfFloat(slices[0].argument(request, 3));
+  if (by !== 'finite') return reply.error(by === 'invalid' ? ERRORS.NOT_FLOAT : ERRORS.HASH_BY_NOT_FINITE);
   const e = findField(request, reply, db);
   if (e === WRONG) return;
-  const { values, slices } = db.engine;
-  const old = slices[1];
-  const exists = e !== NONE && values.hashes.get(e, slices[0].argument(request, 2), old);
-  const x = exists ? parseLongDouble(old.u8, old.off, old.len) : { m: 0n, e: 0, infinite: 0 as const };
-  if (x === null) return reply.error(ERRORS.HASH_NOT_FLOAT);
-  const sum = addLongDouble(x, by);
-  if (sum === null) return reply.error(ERRORS.INCR_NOT_FINITE);
-  const text = formatLongDouble(sum);
-  propagateResult(request, db, putText(request, db, e, text), text);
+  if (e === NONE || !values.hashes.get(e, slices[0].argument(request, 2), slices[1])) slices[1].integer(0);
+  const sum = addFloat(slices[1], slices[0].argument(request, 3), result);
+  if (sum !== 'finite') return reply.error(sum === 'invalid' ? ERRORS.HASH_NOT_FLOAT : ERRORS.INCR_NOT_FINITE);
+  propagateResult(request, db, put(request, db, e, result), result);
   noteField(request, 2, db);
   db.wrote(request, 1, EVENT.hincrbyfloat, 1);
-  reply.bulkText(text);
+  reply.bulk(result.u8, result.view, result.off, result.len);
 }
 
 /** Propagates a counter's new value and its expiry time. HINCRBYFLOAT always does, since replicas might round. */
-function propagateResult(request: Request, db: Database, at: number, text: string): void {
+function propagateResult(request: Request, db: Database, at: number, value: Slice): void {
   const { changes, profile } = db.engine;
   if (changes === null) return;
   if (at === NO_EXPIRY && !profile.hincrbyfloatAsHsetex) {
-    changes.instead(db.index, 4).text('HSET').argument(request, 1).argument(request, 2).text(text);
+    changes.instead(db.index, 4).text('HSET').argument(request, 1).argument(request, 2).slice(value);
     return;
   }
   const keepsTtl = profile.fieldTtlDialect === 'redis';
@@ -234,13 +232,7 @@ function propagateResult(request: Request, db: Database, at: number, text: strin
     .argument(request, 1);
   if (keepsTtl) args.text('KEEPTTL');
   else args.text('PXAT').integer(at);
-  args.text('FIELDS').text('1').argument(request, 2).text(text);
-}
-
-function putText(request: Request, db: Database, e: number, text: string): number {
-  const bytes = Buffer.from(text, 'latin1');
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  return put(request, db, e, db.engine.slices[2].set(bytes, view, 0, bytes.length));
+  args.text('FIELDS').text('1').argument(request, 2).slice(value);
 }
 
 /** Sets the field in argument 2, creating the hash if needed. The field keeps its expiry time, which is returned. */

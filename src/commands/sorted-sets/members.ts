@@ -4,18 +4,14 @@
  * A missing key counts as an empty sorted set. A score is never NaN, so `score` returns NaN for a missing member.
  */
 import { ERRORS, wrongArity } from '../../base/errors.js';
-import { formatScore } from '../../base/numbers.js';
-import { formatDouble } from '../../base/shortest-double.js';
+import { writeScore } from '../../base/double-text.js';
 import type { Slice } from '../../base/slice.js';
-import { NONE, TYPE_ZSET, WRONG, ZSET_LISTPACK } from '../../keyspace/entry.js';
+import { NONE, TYPE_ZSET, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
 import type { Request } from '../../resp/request.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 import { readCursor, readScanOptions, ScanReply, writeEmptyScan } from '../cursor.js';
-
-/** A listpack stores whole-number scores up to this magnitude as integers, so ZSCAN prints them as integers. */
-const MAX_PACKED_INTEGER = 2 ** 62;
 
 export function zrem(request: Request, reply: ReplyWriter, db: Database): void {
   const e = db.findOf(request, 1, TYPE_ZSET, reply);
@@ -34,17 +30,17 @@ export function zrem(request: Request, reply: ReplyWriter, db: Database): void {
 
 export function zscore(request: Request, reply: ReplyWriter, db: Database): void {
   const e = db.lookupOf(request, 1, TYPE_ZSET, reply);
-  if (e !== WRONG) writeScore(request, 2, reply, db, e);
+  if (e !== WRONG) writeScoreOf(request, 2, reply, db, e);
 }
 
 export function zmscore(request: Request, reply: ReplyWriter, db: Database): void {
   const e = db.lookupOf(request, 1, TYPE_ZSET, reply);
   if (e === WRONG) return;
   reply.arrayHeader(request.argc - 2);
-  for (let i = 2; i < request.argc; i++) writeScore(request, i, reply, db, e);
+  for (let i = 2; i < request.argc; i++) writeScoreOf(request, i, reply, db, e);
 }
 
-function writeScore(request: Request, i: number, reply: ReplyWriter, db: Database, e: number): void {
+function writeScoreOf(request: Request, i: number, reply: ReplyWriter, db: Database, e: number): void {
   const { values, slices } = db.engine;
   const score = e === NONE ? Number.NaN : values.sortedSets.score(e, slices[0].argument(request, i));
   if (Number.isNaN(score)) reply.nil();
@@ -71,7 +67,7 @@ function writeRank(request: Request, reply: ReplyWriter, db: Database, isReverse
   if (rank < 0) return withScore ? reply.nilArray() : reply.nil();
   if (withScore) reply.arrayHeader(2);
   reply.integer(isReversed ? values.sortedSets.count(e) - 1 - rank : rank);
-  if (withScore) writeScore(request, 2, reply, db, e);
+  if (withScore) writeScoreOf(request, 2, reply, db, e);
 }
 
 export function zcard(request: Request, reply: ReplyWriter, db: Database): void {
@@ -88,19 +84,13 @@ export function zscan(request: Request, reply: ReplyWriter, db: Database): void 
   const { profile } = db.engine;
   const options = readScanOptions(request, 3, reply, profile.zscanNoScores ? 'noscores' : 'no type');
   if (options === null) return;
-  const isPacked = db.kind(e) === ZSET_LISTPACK;
   const page = new ScanReply(reply, options);
+  // For a skip list, every profile prints 17 digits here.
   const scored = (member: Slice, score: number): void => {
-    if (!page.startPair(member)) return;
-    if (Number.isSafeInteger(score) && !Object.is(score, -0)) reply.bulkInteger(score);
-    // For a skip list, every profile prints 17 digits here.
-    else if (!isPacked) reply.bulkText(formatScore(score));
-    else reply.bulkText(profile.shortestDoubles ? formatDouble(score, profile) : packedText(score));
+    if (page.startPair(member)) reply.bulkDouble(score, writeScore);
   };
-  page.end(db.engine.values.sortedSets.scan(e, cursor, options.count, { scored }));
-}
-
-function packedText(score: number): string {
-  const isInteger = Number.isInteger(score) && Math.abs(score) <= MAX_PACKED_INTEGER;
-  return isInteger ? BigInt(score).toString() : formatScore(score);
+  const packed = (member: Slice, { u8, view, off, len }: Slice): void => {
+    if (page.startPair(member)) reply.bulk(u8, view, off, len);
+  };
+  page.end(db.engine.values.sortedSets.scan(e, cursor, options.count, { scored, packed }));
 }

@@ -3,12 +3,13 @@
  *
  * Counters within ±2⁵³ are computed as doubles, which is exact and needs no allocation. Larger counters use BigInt.
  *
- * HOT path (benchmark: INCR), except for `addExactly` and `incrbyfloat`.
+ * HOT path (benchmark: INCR), except for `addExactly`.
  */
 import { decimalLength, writeDigits } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
-import { addLongDouble, formatLongDouble, type LongDouble, parseLongDouble } from '../../base/long-double.js';
+import { addFloat } from '../../base/float-sum.js';
 import { addInt64, parseInt64, parseInteger } from '../../base/numbers.js';
+import { Slice } from '../../base/slice.js';
 import { NONE, STRING, STRING_EMBSTR, TYPE_STRING, WRONG } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
@@ -17,7 +18,8 @@ import type { ReplyWriter } from '../../resp/writer.js';
 import { int64At, readInteger } from '../arguments.js';
 
 const INT64_MIN = -(2n ** 63n);
-const ZERO: LongDouble = { m: 0n, e: 0, infinite: 0 };
+/** Not one of the engine's slices, because the reply needs it after the listeners of `wrote` have run. */
+const floatSum = new Slice();
 
 export function incr(request: Request, reply: ReplyWriter, db: Database): void {
   add(request, reply, db, 1);
@@ -85,15 +87,17 @@ function addExactly(request: Request, reply: ReplyWriter, db: Database, by: bigi
 export function incrbyfloat(request: Request, reply: ReplyWriter, db: Database): void {
   const e = db.findOf(request, 1, TYPE_STRING, reply);
   if (e === WRONG) return;
-  const x = e === NONE ? ZERO : parseLongDouble(db.bytes(e), db.valueOffset(e), db.valueLength(e));
-  const by = parseLongDouble(request.buf, request.off[2], request.len[2]);
-  if (x === null || by === null) return reply.error(ERRORS.NOT_FLOAT);
-  const sum = addLongDouble(x, by);
-  if (sum === null) return reply.error(ERRORS.INCR_NOT_FINITE);
-  const text = formatLongDouble(sum);
-  db.setBytes(e, request, 1, STRING_EMBSTR, Buffer.from(text, 'latin1'));
+  const { slices } = db.engine;
+  if (e === NONE) slices[0].integer(0);
+  else slices[0].set(db.bytes(e), db.view(e), db.valueOffset(e), db.valueLength(e));
+  const sum = floatSum;
+  const kind = addFloat(slices[0], slices[1].argument(request, 2), sum);
+  if (kind !== 'finite') return reply.error(kind === 'invalid' ? ERRORS.NOT_FLOAT : ERRORS.INCR_NOT_FINITE);
+  const to = e === NONE ? db.create(request, 1, STRING_EMBSTR, sum.len) : db.resize(e, sum.len);
+  db.setKind(to, STRING_EMBSTR);
+  db.putBytes(to, 0, sum.u8, sum.view, sum.off, sum.len);
   const { changes } = db.engine; // propagate the result, because replicas might round differently
-  if (changes !== null) changes.instead(db.index, 4).text('SET').argument(request, 1).text(text).text('KEEPTTL');
+  if (changes !== null) changes.instead(db.index, 4).text('SET').argument(request, 1).slice(sum).text('KEEPTTL');
   db.wrote(request, 1, EVENT.incrbyfloat, 1);
-  reply.bulkText(text);
+  reply.bulk(sum.u8, sum.view, sum.off, sum.len);
 }

@@ -12,8 +12,8 @@
  * sorted set's own memory. Scores are never NaN.
  */
 import { compareBytes } from '../../base/bytes.js';
-import { formatScore, parseDouble } from '../../base/numbers.js';
-import { formatShortest } from '../../base/shortest-double.js';
+import { parseDouble } from '../../base/numbers.js';
+import { isLong, writeLong, writeScore, writeShortest } from '../../base/double-text.js';
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { type Kind, ZSET_LISTPACK, ZSET_TREE } from '../entry.js';
@@ -33,12 +33,6 @@ export { UPPER_BOUND, type Bound, LOWER_BOUND };
 export const SAME = 0;
 export const ADDED = 1;
 export const UPDATED = 2;
-
-/**
- * Whole-number scores up to this magnitude are stored in a listpack as integers, even if the `%.17g` format would print
- * them with an exponent.
- */
-const MAX_INTEGER_SCORE = 2 ** 62;
 
 const NO_OFFSETS = new Int32Array(0);
 
@@ -61,6 +55,11 @@ export class ScoreCursor {
 /** Receives members one at a time (ZSCAN, ZPOPMIN). The slice is valid only during the call. */
 export interface ScoreSink {
   scored(member: Slice, score: number): void;
+}
+
+interface ScanSink extends ScoreSink {
+  /** Receives a member of a listpack, whose score ZSCAN returns as it is stored. */
+  packed(member: Slice, score: Slice): void;
 }
 
 export class SortedSetType {
@@ -206,9 +205,8 @@ export class SortedSetType {
   /** Formats a score as it is stored in a listpack. */
   scoreText(score: number): Slice {
     if (Number.isSafeInteger(score)) return this.text.integer(score === 0 ? 0 : score); // -0 becomes 0, as in Redis
-    if (Number.isInteger(score) && Math.abs(score) <= MAX_INTEGER_SCORE)
-      return this.text.int64(Math.floor(score / 2 ** 32), score | 0);
-    return this.text.text(this.limits.shortestScores ? formatShortest(score) : formatScore(score));
+    if (isLong(score)) return this.text.double(score, writeLong);
+    return this.text.double(score, this.limits.shortestScores ? writeShortest : writeScore);
   }
 
   /** Deletes a member. Returns false if it does not exist. */
@@ -385,14 +383,17 @@ export class SortedSetType {
    * Implements ZSCAN. Passes about `count` members to `sink`, or all members if the sorted set is a listpack. Returns
    * the next cursor, or 0 at the end.
    */
-  scan(e: number, cursor: number, count: number, sink: ScoreSink): number {
-    const { iterator } = this;
+  scan(e: number, cursor: number, count: number, sink: ScanSink): number {
+    const { iterator, listpacks, text } = this;
+    const r = recordOf(this.arena, e);
     if (kindOf(this.arena, e) === ZSET_LISTPACK) {
-      for (let more = this.seek(e, 0, iterator); more; more = this.step(iterator, RIGHT))
-        sink.scored(iterator.member, iterator.score);
+      for (let p = 0, end = listpacks.end(r); p < end; ) {
+        p = listpacks.read(r, listpacks.read(r, p, iterator.member), text);
+        sink.packed(iterator.member, text);
+      }
       return 0;
     }
-    return this.members.scan(recordOf(this.arena, e), cursor, count, (m) => {
+    return this.members.scan(r, cursor, count, (m) => {
       this.readMember(m, iterator);
       sink.scored(iterator.member, iterator.score);
     });

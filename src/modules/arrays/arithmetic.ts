@@ -1,6 +1,6 @@
 /** The long double arithmetic of AROP, with fast paths for short decimal numbers. */
 import { addLongDouble, type LongDouble, parseLongDouble } from '../../base/long-double.js';
-import { formatGrisu } from '../../base/shortest-double.js';
+import { formatGrisu } from '../../base/double-text.js';
 import type { Slice } from '../../base/slice.js';
 import { DOT, MAX_DECIMAL_BYTES, MINUS, NINE, ZERO } from './characters.js';
 

@@ -1,5 +1,6 @@
 /** Numbers as Search reads and prints them. */
-import { formatScore, parseDouble } from '../../base/numbers.js';
+import { formatScore } from '../../base/double-text.js';
+import { parseDouble } from '../../base/numbers.js';
 import { skipDecimal } from '../scanning.js';
 
 const TIE = '5'.padEnd(31, '0');

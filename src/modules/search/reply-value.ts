@@ -1,5 +1,5 @@
 /** Nested replies as plain data. */
-import { formatShortest } from '../../base/shortest-double.js';
+import { formatShortest } from '../../base/double-text.js';
 import type { ReplyWriter } from '../../resp/writer.js';
 
 /** A string is a bulk string, and a number is an integer. `map` has names and values in turn. */

@@ -6,7 +6,7 @@ import { viewOf } from '../../base/bytes.js';
 import { ERRORS } from '../../base/errors.js';
 import { needsStrtod, parseDouble } from '../../base/numbers.js';
 import type { Profile } from '../../base/profiles.js';
-import { formatDouble } from '../../base/shortest-double.js';
+import { formatDouble } from '../../base/double-text.js';
 import type { ProxyClient } from '../clients/client.js';
 import { sendAll, type Task } from '../clients/task.js';
 import { bulk, bytesOf, countOf, error, type Frame, integer, isError, SYNTAX_ERROR } from '../frames.js';

@@ -38,6 +38,9 @@ class Scored {
   scored(member: Slice, score: number): void {
     this.all.push([member.toString(), score]);
   }
+  packed(member: Slice, score: Slice): void {
+    this.scored(member, Number(score.toString()));
+  }
 }
 
 /** Compares iteration, ranks and range counts with the model. */

@@ -9,7 +9,7 @@
  */
 import type { Profile } from '../../../base/profiles.js';
 import { sha1 } from '../../../base/sha1.js';
-import { formatDouble, formatGrisu } from '../../../base/shortest-double.js';
+import { formatDouble, formatGrisu } from '../../../base/double-text.js';
 import { Slice } from '../../../base/slice.js';
 import {
   NONE,

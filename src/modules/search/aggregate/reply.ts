@@ -1,5 +1,5 @@
 /** Writes the rows of an aggregation. */
-import { formatScore } from '../../../base/numbers.js';
+import { formatScore } from '../../../base/double-text.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { isList, operandOf, toText, type Value } from '../expression/value.js';
 import { simple, writeDouble, writeValue } from '../reply-value.js';

@@ -1,5 +1,5 @@
 /** FT.SEARCH. */
-import { formatScore } from '../../../base/numbers.js';
+import { formatScore } from '../../../base/double-text.js';
 import type { Session } from '../../../commands/handler.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import { UNDEFINED_DISTANCE } from '../../vectors/vector-store.js';

@@ -1,5 +1,5 @@
 /** Converts between the SCHEMA arguments of FT.CREATE and FT.ALTER and field definitions. */
-import { formatScore } from '../../../base/numbers.js';
+import { formatScore } from '../../../base/double-text.js';
 import type { Profile } from '../../../base/profiles.js';
 import { type Arguments, fail, orFail } from '../arguments.js';
 import { parseVectorOptions, vectorArguments } from '../vector/options.js';

@@ -1,6 +1,6 @@
 /** Writes samples and labels. HOT path (benchmark: timeseries). */
 import { copyBytes, writeDigits } from '../../../base/bytes.js';
-import { formatShortest } from '../../../base/shortest-double.js';
+import { formatShortest } from '../../../base/double-text.js';
 import type { Request } from '../../../resp/request.js';
 import type { ReplyWriter } from '../../../resp/writer.js';
 import type { Sample } from '../storage/samples.js';

@@ -1,12 +1,8 @@
-/**
- * Formats doubles as Redis 7.2 and later do: with the digits of Loitsch's Grisu2 algorithm.
- *
- * JavaScript's `String` cannot replace it. Grisu2 always reads back exactly, but for about one double in a thousand it
- * gives other or more digits than the shortest form, and clients see the difference.
- */
-import { formatScore } from './numbers.js';
-import type { Profile } from './profiles.js';
+/** Redis' formats of doubles with BigInts and strings: the slow, plain model of src/base/double-text.ts. */
+import { formatLongDouble } from '../../src/base/long-double.js';
 
+const ZERO = 48;
+const SCORE_DIGITS = 17;
 /** Whole numbers up to this magnitude are printed as integers. */
 const MAX_INTEGER = 2 ** 62;
 const HIDDEN_BIT = 1n << 52n;
@@ -27,9 +23,52 @@ interface Power {
 const powers: Power[] = [];
 const bits = new DataView(new ArrayBuffer(8));
 
-/** Formats a score or a RESP3 double in the profile's way. */
-export function formatDouble(x: number, profile: Profile): string {
-  return profile.shortestDoubles ? formatShortest(x) : formatScore(x);
+/** Formats a double like C's %.17g. Used for scores and for all RESP3 doubles. */
+export function formatScore(x: number): string {
+  if (Number.isSafeInteger(x)) return Object.is(x, -0) ? '-0' : String(x);
+  if (!Number.isFinite(x)) return x > 0 ? 'inf' : x < 0 ? '-inf' : 'nan';
+  // With at most nine integer and six fractional digits, `String` is exact and five times faster.
+  if (Number.isSafeInteger(x * 64) && Math.abs(x) < 1e9) return String(x);
+  const scientific = x.toExponential(SCORE_DIGITS - 1);
+  const at = scientific.indexOf('e');
+  const exponent = Number(scientific.slice(at + 1));
+  const digits = halfToEven(x, exponent, scientific.slice(x < 0 ? 1 : 0, at).replace('.', ''));
+  const sign = x < 0 ? '-' : '';
+  if (exponent < -4 || exponent >= SCORE_DIGITS) {
+    const size = Math.abs(exponent);
+    return `${sign}${trimmed(digits.slice(0, 1), digits.slice(1))}e${exponent < 0 ? '-' : '+'}${size < 10 ? '0' : ''}${size}`;
+  }
+  if (exponent < 0) return sign + trimmed('0', '0'.repeat(-exponent - 1) + digits);
+  return sign + trimmed(digits.slice(0, exponent + 1), digits.slice(exponent + 1));
+}
+
+/**
+ * Corrects the 17th digit when the value is exactly halfway between two 17-digit results. JavaScript rounds such a tie
+ * up, but C rounds it to even. A tie has exactly 18 significant digits and ends in 5, and `places` of those digits
+ * follow the dot. A double has as many binary places as decimal places, so a tie is detected by checking that x ×
+ * 2^places is odd.
+ */
+function halfToEven(x: number, exponent: number, digits: string): string {
+  const places = SCORE_DIGITS - exponent;
+  if (places <= 0 || places > 1000 || Math.abs(x * 2 ** places) % 2 !== 1) return digits;
+  const last = digits.charCodeAt(SCORE_DIGITS - 1) - ZERO;
+  return last % 2 === 0 ? digits : digits.slice(0, -1) + String(last - 1);
+}
+
+function trimmed(integerPart: string, fraction: string): string {
+  let n = fraction.length;
+  while (n > 0 && fraction.charCodeAt(n - 1) === ZERO) n--;
+  return n === 0 ? integerPart : `${integerPart}.${fraction.slice(0, n)}`;
+}
+
+/** Like `formatLongDouble`, for a double. */
+export function formatHuman(x: number): string {
+  if (!Number.isFinite(x)) return x > 0 ? 'inf' : '-inf';
+  if (Number.isSafeInteger(x)) return String(x);
+  let e = 0;
+  let m = x;
+  for (; !Number.isInteger(m); e--) m *= 2;
+  return formatLongDouble({ m: BigInt(m), e, infinite: 0 });
 }
 
 export function formatShortest(x: number): string {
