@@ -5,13 +5,12 @@ import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
 import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
 import { onHomePorts } from '../../../src/tools/up/home-ports.js';
-import { startAnywhere } from '../../../src/tools/up/ports.js';
+import { reservePorts } from '../../conformance/up/workspace.mjs';
 import { callOnce } from '../../support/client.mjs';
 import { CliRunner } from './cli-runner.js';
 
 const cli = new CliRunner();
-/** Between the ranges of `--port 0`, so that no other test takes these ports or their fallbacks during a restart. */
-const BASE = startAnywhere(Math.random()) + 50;
+const BASE = await reservePorts();
 
 /** Restarts the directory while the `busy` ports are in use. Returns the ports of the nodes, the proxy and REST. */
 async function restart(busy: number[], ...options: string[]): Promise<number[]> {
