@@ -7,7 +7,8 @@ import { HTTP_ORACLE } from './http-oracle.mjs';
 const row = HTTP_ORACLE.find(({ name }) => name === process.argv[2]);
 const redis = new (load('ioredis'))(process.env.REDIS_URL);
 const db = row.schema && new (load('pg').Pool)({ connectionString: process.env.DATABASE_URL });
-const app = { redis, db, load, isFixed: process.argv[3] === 'fixed', memory: { calls: 0 } };
+// The commands of one connection cannot overtake each other, so some races need a second one.
+const app = { redis, other: redis.duplicate(), db, load, isFixed: process.argv[3] === 'fixed', memory: { calls: 0 } };
 const routes = row.routes(app);
 row.start?.(app);
 

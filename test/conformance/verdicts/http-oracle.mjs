@@ -114,14 +114,15 @@ export const HTTP_ORACLE = [
     name: `a cache ${ttl.length > 0 ? 'with' : 'without'} a TTL that reports its hits`,
     variants: { broken: ['fails', /1 failed: price\+raise/], fixed: ['warns', /cached/] },
     seed: ({ redis }) => redis.set('price', 10),
-    routes: ({ redis, isFixed }) => ({
+    routes: ({ redis, other, isFixed }) => ({
       async 'GET /price'() {
         const cached = await redis.get('copy');
+        await redis.hincrby('stats', cached === null ? 'misses' : 'hits', 1);
         const price = cached ?? (await redis.get('price'));
         if (cached === null) await redis.set('copy', price, ...ttl, ...(isFixed ? ['NX'] : []));
         return [200, { price, cached: cached !== null }];
       },
-      'PUT /raise': async () => [200, [await redis.set('price', 20), await redis.set('copy', 20, ...ttl)]],
+      'PUT /raise': async () => [200, [await other.set('price', 20), await other.set('copy', 20, ...ttl)]],
     }),
   })),
   {
@@ -161,12 +162,24 @@ export const HTTP_ORACLE = [
   {
     name: 'a job that is pending',
     variants: { fixed: ['complete'] },
-    async start({ redis }) {
-      const worker = redis.duplicate();
+    async start({ other: worker }) {
       while (await worker.blpop('jobs', 0)) await worker.set('job', 'done');
     },
     routes: ({ redis }) => ({
       'POST /export': async () => (await redis.multi().set('job', 'pending').rpush('jobs', 1).exec()) && [202],
+      'GET /job': show(redis, 'job'),
+    }),
+  },
+  {
+    name: 'a job that a timer ends',
+    variants: { fixed: ['passes'] },
+    isBare: true,
+    routes: ({ redis, other }) => ({
+      async 'POST /export'() {
+        await redis.set('job', 'pending');
+        setTimeout(() => other.set('job', 'done'), 30);
+        return [202];
+      },
       'GET /job': show(redis, 'job'),
     }),
   },
@@ -216,6 +229,15 @@ export const HTTP_ORACLE = [
       'GET /n': show(redis, 'n'),
     }),
   })),
+  {
+    name: 'a bug beside a GET that a limiter in memory refuses',
+    variants: { broken: ['fails', /wrong count\)/] },
+    isBare: true,
+    routes: (app) => ({
+      ...once(({ redis }) => redis.rpush('jobs', 1))(app),
+      'GET /news': () => [++app.memory.calls > 1 ? 429 : 200],
+    }),
+  },
   {
     name: 'requests with separate keys, and a user in a global variable',
     variants: { broken: ['fails', /1 failed: ann\+bob/], fixed: ['complete', /raced 6 pairs.*Skipped 4 pairs/s] },

@@ -45,6 +45,7 @@ export class PairRuns<T> {
   private readonly jobWait = new JobWait();
   private mayHaveLeftJob = false;
   readonly seen: Seen = { hasUsedRedis: false, hasOverlapped: false };
+  private restarted: Pair | null = null;
   private settleMs = 0;
 
   constructor(
@@ -59,10 +60,19 @@ export class PairRuns<T> {
     this.settleMs = 0;
   }
 
-  /** A log may be written just after a response, so a wrong count must come back with a pause before the counting. */
-  settlesLonger(): boolean {
-    if (this.settleMs > 0) return false;
+  /** A log or a short job may follow a response, so what it could explain must come back after a pause. */
+  settlesLonger(pair: Pair, hasWrongCount: boolean): boolean {
+    const mayBeEarly = hasWrongCount || (!this.caller.hasExactState && pair.some((name) => this.leavesWork.has(name)));
+    if (this.settleMs > 0 || !mayBeEarly) return false;
     this.settleMs = SETTLE_MS;
+    return true;
+  }
+
+  /** Forgets the serial orders, once for each pair. */
+  startsOver(pair: Pair): boolean {
+    if (this.restarted === pair) return false;
+    this.restarted = pair;
+    this.serial.clear();
     return true;
   }
 
@@ -80,7 +90,7 @@ export class PairRuns<T> {
       for (const each of serial) {
         const outcome = await this.runInTurn(each.order);
         // A rate limiter that starts now must not erase a finding from before.
-        if (!this.statuses.explains(each.order, outcome) && each.learn(outcome)) hasLearned = true;
+        if (!this.statuses.explains(each.order, outcome, [each]) && each.learn(outcome)) hasLearned = true;
       }
     return hasLearned;
   }
@@ -119,6 +129,16 @@ export class PairRuns<T> {
     if (idGap === 0) this.statuses.observe(order, outcome!);
     if (order[0] === order[1] && run.lateCommand !== null) this.leavesWork.add(order[0]!);
     return { ...outcome!, isSilent: actors.commandCount === 0 };
+  }
+
+  /** Returns nothing if the run has failed. */
+  async replay(pair: Pair, schedule: Schedule): Promise<Outcome | undefined> {
+    let outcome: Outcome | undefined;
+    const test = async ({ together }: ExploreContext): Promise<void> => {
+      outcome = await this.outcomeOf(pair, together);
+    };
+    await this.runOnce(pair, test, this.lateWork, schedule);
+    return outcome;
   }
 
   private async runOnce(
@@ -230,6 +250,7 @@ export class PairRuns<T> {
 
   private async differsFrom({ first }: SerialOrder, serial: readonly SerialOrder[]): Promise<boolean> {
     for (const each of serial) {
+      if (each.state.reorderings(first.state).length > 0) return true;
       if (each.state.matches(first.state)) continue;
       // Perhaps only the time has changed since that order ran.
       if (!this.caller.hasExactState) each.learn(await this.runInTurn(each.order));

@@ -15,7 +15,7 @@ import { labelOf, parseRule, unusedRuleNote } from '../accept.js';
 import type { Driver, Thrown } from '../driver.js';
 import { isAssertion, withDriver } from '../function.js';
 import { listNames, searchError, showError, withNotes } from '../report.js';
-import { onlyReorders, parseSchedule, scheduleName } from '../schedule/changes.js';
+import { onlyReorders, parseSchedule, type Schedule, scheduleName } from '../schedule/changes.js';
 import { search } from '../search.js';
 import type { PairCaller } from './caller.js';
 import { PairRuns } from './runs.js';
@@ -26,7 +26,7 @@ import { type Expected, type Finding, judge } from './rule.js';
 import { isRemoval } from './winners.js';
 
 interface Observation extends Finding {
-  readonly position: string;
+  readonly schedule: Schedule;
   readonly ending: Outcome;
   /** True if the actions ran one after the other, and only the job of a worker was unfinished. */
   readonly awaitsJob: boolean;
@@ -90,19 +90,22 @@ export class PairSearch<T> {
       if (this.isInterrupted || !(thrown instanceof SextetError) || thrown.code !== 'EXPLORE_FAILED') throw thrown;
       return thrown;
     });
-    const warnings = this.warningsOf(pair, seen);
+    const warnings = await this.warningsOf(expected, seen);
     if (error === null && warnings.length === 0) return;
     const failure = seen.find(({ fails }) => fails);
     // Another run after a hang would take the whole timeout.
     const mayRepeat = Object(error?.cause).code !== 'TIMEOUT';
     const hasWrongCount = seen.some(({ outcome }) => outcome === 'wrong count');
-    const needsTime = isAssertion(error?.cause) && (runs.waitsLonger() || (hasWrongCount && runs.settlesLonger()));
+    const needsTime = isAssertion(error?.cause) && (runs.waitsLonger() || runs.settlesLonger(pair, hasWrongCount));
     const isDoubtful = needsTime || (mayRepeat && (await runs.variesMore(compared)));
     const ending = (failure ?? seen[0])?.ending;
-    const isUnstable = ending ? statuses.explains(pair, ending) : pair.some((name) => statuses.changes.has(name));
+    const isUnstable = ending
+      ? statuses.explains(pair, ending, expected.serial)
+      : pair.some((name) => statuses.changes.has(name));
     if (isUnstable || isDoubtful) findings.passed.delete(pair);
-    if (isUnstable) unraced.unstable.push(pair);
-    else if (isDoubtful) await this.searchPair(pair);
+    // With new serial orders, the other replies can still be compared.
+    if (isUnstable && !runs.startsOver(pair)) unraced.unstable.push(pair);
+    else if (isUnstable || isDoubtful) await this.searchPair(pair);
     else if (error === null) findings.warnings.push(...warnings);
     else {
       findings.failed.set(pair, error);
@@ -120,7 +123,8 @@ export class PairSearch<T> {
   }
 
   /** Returns one warning for each outcome that no rule accepts. */
-  private warningsOf(pair: Pair, seen: readonly Observation[]): string[] {
+  private async warningsOf(expected: Expected, seen: readonly Observation[]): Promise<string[]> {
+    const { pair } = expected;
     const { only, accept } = this.caller.wording;
     const rules = (this.options.accept ?? []).map(parseRule);
     // A caller may see a job as pending without any race.
@@ -131,11 +135,18 @@ export class PairSearch<T> {
       const accepting = rules.filter((rule) => rule.names(thrown));
       for (const { text } of accepting) this.usedRules.add(text);
       if (accepting.length > 0 || pending.has(each.message) || warnings.has(each.outcome)) continue;
-      const name = `${nameOf(pair)}:${each.position}`;
+      if (each.outcome === 'odd state' && !(await this.comesBack(expected, each))) continue;
+      const name = `${nameOf(pair)}:${scheduleName(each.schedule)}`;
       const advice = `To replay it, pass ${only(name)}. If it is harmless, pass ${accept([`* (assertion: ${thrown.label})`])}.`;
       warnings.set(each.outcome, `${name} passed with a warning:\n${showError({ message: each.brief })}\n  ${advice}`);
     }
     return [...warnings.values()];
+  }
+
+  /** Without ORDER BY, the order of rows changes whenever Postgres reuses the space of deleted ones. */
+  private async comesBack(expected: Expected, { schedule }: Observation): Promise<boolean> {
+    const ending = await this.runs.replay(expected.pair, schedule);
+    return ending === undefined || judge(expected, ending).length > 0;
   }
 
   /** Adds the findings of each run to `seen`. */
@@ -155,7 +166,7 @@ export class PairSearch<T> {
         const { schedule, scheduler, trace } = actors;
         const turns = trace.commands.flatMap(({ actor }) => (actor < pair.length ? actor : [])).join('');
         const awaitsJob = scheduler.workers.length > 0 && /^(0*1*|1*0*)$/.test(turns);
-        seen.push(...found.map((each) => ({ ...each, ending, awaitsJob, position: scheduleName(schedule) })));
+        seen.push(...found.map((each) => ({ ...each, ending, awaitsJob, schedule })));
         const [first, ...also] = found.filter(({ fails }) => fails).map((each) => thrownOf(pair, each));
         return first === undefined ? null : { ...first, also };
       },

@@ -1,5 +1,5 @@
 /** Notices an HTTP status that changes between equal serial runs, as when a token expires or a rate limiter starts. */
-import { isFailure, type Order, type Outcome, statusOf } from './serial.js';
+import { isFailure, type Order, type Outcome, type SerialOrder, statusOf } from './serial.js';
 
 export class Statuses {
   /** The first change of each action. */
@@ -19,11 +19,14 @@ export class Statuses {
     }
   }
 
-  /** True if the outcome has an error status that comes without a race too. */
-  explains(order: Order, outcome: Outcome): boolean {
+  /** True if the outcome has an error status that began to come without a race while or after `serial` ran. */
+  explains(order: Order, outcome: Outcome, serial: readonly SerialOrder[]): boolean {
+    const known = serial.flatMap((each) => repliesOf(each.order, each.first));
     return repliesOf(order, outcome).some(([name, result]) => {
+      const isEqual = (other: unknown): boolean => statusOf(other) === statusOf(result);
       const change = this.changes.get(name);
-      return change !== undefined && isFailure(result) && statusOf(result) === statusOf(change.after);
+      if (change === undefined || !isFailure(result) || !isEqual(change.after)) return false;
+      return !known.every(([each, reply]) => each !== name || isEqual(reply));
     });
   }
 }

@@ -26,6 +26,9 @@ interface Runs {
  */
 type Kind = 'data' | 'record' | 'volatile';
 
+/** Two misses of a cache leave other entries and statistics than a miss and a hit. */
+const CACHE = /(?<![a-z])(cache|hits|misses|stats|metrics)(?![a-z])/i;
+
 /** `alike` has the orders whose other state fits. If it is empty, each count may come from any order. */
 export function compareStores(
   stored: readonly Stored[],
@@ -70,7 +73,10 @@ class Counter {
       const pattern = name.replace(/[^:]+/g, (word) => (this.words.has(word) ? word : '*'));
       const what = type === 'hash' ? 'fields of' : size === null ? 'keys' : 'elements of';
       const field = type === 'table' ? `rows of ${name}` : `${what} ${pattern}${hasTtl ? ' with a TTL' : ''}`;
-      this.kinds.set(field, hasTtl ? 'volatile' : size === null || type === 'hash' ? 'record' : 'data');
+      this.kinds.set(
+        field,
+        hasTtl || CACHE.test(field) ? 'volatile' : size === null || type === 'hash' ? 'record' : 'data',
+      );
       counts.set(field, (counts.get(field) ?? 0) + (size ?? 1));
     }
     return counts;
