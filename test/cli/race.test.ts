@@ -38,6 +38,15 @@ test.each([
 });
 
 test.each([
+  [{ secret: 'x', remaining: 8 }, 'second winner'],
+  [{ secret: null, remaining: 8 }, 'odd reply'],
+  [{ busy: true }, 'odd reply'],
+])('the second caller gets %j instead of a 404: %s', (body, verdict) => {
+  const first = ok({ secret: 'x', remaining: 9 });
+  expect(verdictOf([{ results: [first, ok('', 404)] }], { results: [first, ok(body)] })).toBe(verdict);
+});
+
+test.each([
   [[201, 201], [201, 409], 'odd reply'],
   [[201, 201], [201, 503], 'odd reply'],
   [[201, 201], [201, 500], 'status 500'],

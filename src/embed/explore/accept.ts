@@ -15,8 +15,8 @@ export interface AcceptRule {
   readonly text: string;
   readonly hasWords: boolean;
   matches(failure: Failure): boolean;
-  /** True if the rule's words are the label, or occur in the message. */
-  names(thrown: Thrown): boolean;
+  /** A warning about a pair has no command, so only the rule's words count. */
+  acceptsWarning(thrown: Thrown): boolean;
 }
 
 const RULE = /^([a-z-]+|\*)(?: +([\w.|-]+|\*)(?: +([^\s(]\S*))?)?(?: +\(([a-z-]+)(?:: *(.+))?\))?$/;
@@ -39,7 +39,7 @@ export function parseRule(text: string): AcceptRule {
         'The report offers one for each cause.',
     );
   const glob = new Glob(Buffer.from(pattern));
-  const names = (thrown: Thrown): boolean =>
+  const hasWordsOf = (thrown: Thrown): boolean =>
     words !== undefined &&
     (thrown.label === message ||
       [essenceOf(thrown), errorLines(thrown.error).join(' ')].some((each) =>
@@ -47,14 +47,14 @@ export function parseRule(text: string): AcceptRule {
       ));
   return {
     text,
-    names,
+    acceptsWarning: (thrown) => (outcome ?? 'assertion') === 'assertion' && hasWordsOf(thrown),
     hasWords: words !== undefined,
     matches: (failure) =>
       (fault === '*' || failure.fault === fault) &&
       (name === '*' || failure.command?.name === name.toLowerCase().replace('evalsha', 'eval')) &&
       (pattern === '*' || (failure.command?.keys ?? []).some((key) => glob.matches(key))) &&
       (outcome === undefined || outcomeOf(failure) === outcome) &&
-      (words === undefined || names(failure.thrown)),
+      (words === undefined || hasWordsOf(failure.thrown)),
   };
 }
 

@@ -36,7 +36,7 @@ export interface Expected {
   readonly hasRemoval: boolean;
 }
 
-/** The answer of some locks. Like a 4xx, it says that the request had no effect, which the state then has to confirm. */
+/** The answer of some locks. Like a 4xx, it says that the request had no effect, which the state must confirm. */
 const SERVICE_UNAVAILABLE = 503;
 const MAX_NAMED_ERROR = 60;
 

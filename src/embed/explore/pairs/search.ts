@@ -132,7 +132,7 @@ export class PairSearch<T> {
     const warnings = new Map<string, string>();
     for (const each of seen.filter(({ fails }) => !fails)) {
       const thrown = thrownOf(pair, each);
-      const accepting = rules.filter((rule) => rule.names(thrown));
+      const accepting = rules.filter((rule) => rule.acceptsWarning(thrown));
       for (const { text } of accepting) this.usedRules.add(text);
       if (accepting.length > 0 || pending.has(each.message) || warnings.has(each.outcome)) continue;
       if (each.outcome === 'odd state' && !(await this.comesBack(expected, each))) continue;

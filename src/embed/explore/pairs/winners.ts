@@ -1,10 +1,10 @@
-/** Tells what only a first caller may get, such as a secret, from what merely changes between calls, such as a count. */
+/** Tells what only a first caller may get, such as a secret, from what just changes between calls, such as a count. */
 import type { Difference, Pattern } from './pattern.js';
 import { isFailure } from './serial.js';
 
 /** The prize of a caller whose successor gets an error or nothing. */
 const SUCCESS = 'success';
-const NOTHING = /^(missing|undefined|null|''|\[\]|\{ +\})$/;
+const EMPTY = /^(missing|undefined|null|''|\[\]|\{ +\})$/;
 const NUMBER = /(?<![\w#-])-?\d[\d.:,]*(?!\w)|\d{4}-\d\d-\d\dT?[\d:.+Z-]*/g;
 /** A number in such a field names a thing. Any other number is taken for a quantity. */
 const IDENTIFIER = /(^|[._])(id|no|number|code|ticket|seat|token|secret|location)$|[a-z](Id|ID|No|Number|Code)$/;
@@ -24,21 +24,29 @@ export function isCacheLabel({ field, actual, expected }: Difference): boolean {
 /** Returns the parts of `result` that its action gets as the first caller, but not as the second. */
 export function prizesOf(result: unknown, first: Pattern, second: Pattern): string[] {
   if (isFailure(result) || isFailure(first.sample)) return [];
-  // A reply may also refuse in its own words, such as "busy".
-  const lost = new Set(first.differences(result).map(({ field }) => field));
-  if (isFailure(second.sample)) return lost.has('') || lost.has('.status') ? [] : [SUCCESS];
+  const changes = first.differences(result);
+  const lost = new Set(changes.map(({ field }) => field));
+  // A reply may also refuse in its own words, such as "busy", or leave the prize out.
+  const isRefused = changes.some(
+    (it) =>
+      ['', '.status'].includes(it.field) || (isNothing(it.actual) && !isNothing(it.expected) && !isCacheLabel(it)),
+  );
+  if (isFailure(second.sample)) return isRefused ? [] : [SUCCESS];
   return first
     .differencesFrom(second)
-    .filter((each) => !lost.has(each.field) && !NOTHING.test(each.actual) && !isCacheLabel(each))
+    .filter((each) => !lost.has(each.field) && !EMPTY.test(each.actual) && !isCacheLabel(each))
     .flatMap(({ field, actual, expected }) => {
-      if (NOTHING.test(expected) || expected === 'false' || (expected === '0' && !/remaining/i.test(field)))
-        return SUCCESS;
+      if (isNothing(expected) || (expected === '0' && !/remaining/i.test(field))) return SUCCESS;
       // The second caller sees the time that the first one has stored, or one more element in a list.
       if (/^[*' ]+$/.test(expected) || (field.includes('[]') && countOf(expected) > countOf(actual))) return [];
       const isQuantity =
         field !== '' && !IDENTIFIER.test(field) && actual.replace(NUMBER, '') === expected.replace(NUMBER, '');
       return isQuantity ? [] : actual;
     });
+}
+
+function isNothing(text: string): boolean {
+  return EMPTY.test(text) || text === 'false';
 }
 
 function countOf(values: string): number {
