@@ -59,7 +59,7 @@ function union(db: Database, sources: readonly number[], result: number): void {
   const { setCombiner } = db.engine.values;
   for (const source of sources) {
     if (source === NONE) continue;
-    setCombiner.select(source, 'in all', []);
+    setCombiner.select(source, 'in none', []);
     setCombiner.addTo(result);
   }
 }

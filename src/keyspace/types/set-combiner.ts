@@ -99,10 +99,21 @@ export class SetCombiner {
   addTo(result: number): void {
     const { arena, sets } = this;
     const wasEmpty = sets.count(result) === 0;
+    const fewest = this.fewestSelected();
     if (kindOf(arena, result) === SET_INTSET && this.cursor.kind === SET_INTSET) this.addIntegers(result);
     while (kindOf(arena, result) === SET_INTSET && this.next()) sets.add(result, this.member());
-    if (kindOf(arena, result) === SET_LISTPACK) this.addToListpack(result, wasEmpty);
+    if (kindOf(arena, result) === SET_LISTPACK) {
+      if (sets.fitsListpack(fewest, 0)) this.addToListpack(result, wasEmpty);
+      else sets.convertToTable(result);
+    }
     while (this.next()) sets.add(result, this.member());
+  }
+
+  /** A lower bound of the number of selected members. */
+  private fewestSelected(): number {
+    const { cursor, sets } = this;
+    if (this.wantsCommon) return 0;
+    return this.others.reduce((left, { kind, r }) => left - sets.countOf(kind, r), sets.countOf(cursor.kind, cursor.r));
   }
 
   /** Adds the members of an intset to another one, until that is full. */
