@@ -163,7 +163,7 @@ export const HTTP_ORACLE = [
     name: 'a job that is pending',
     variants: { fixed: ['complete'] },
     async start({ other: worker }) {
-      while (await worker.blpop('jobs', 0)) await worker.set('job', 'done');
+      for (;;) if (await worker.blpop('jobs', 0)) await worker.set('job', 'done');
     },
     routes: ({ redis }) => ({
       'POST /export': async () => (await redis.multi().set('job', 'pending').rpush('jobs', 1).exec()) && [202],
