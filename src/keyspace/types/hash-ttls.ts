@@ -13,6 +13,7 @@
  *
  * Variables: `e` is the entry of a key, `r` its record, `m` a field of a table, and `p` an offset in a listpack.
  */
+import { copyBytes, viewOf } from '../../base/bytes.js';
 import { Slice } from '../../base/slice.js';
 import type { Arena } from '../arena.js';
 import { HASH_LISTPACK_TTL, HASH_TABLE_TTL, NO_EXPIRY } from '../entry.js';
@@ -31,6 +32,18 @@ export const RECORD_LEAF_NUMBER_OFFSET = 30;
 export const MAX_REDIS_EXPIRE_AT = 2 ** 48 - 1;
 /** The largest double that fits in a signed 64-bit integer. */
 export const MAX_EXPIRE_AT = 2 ** 63 - 1024;
+
+/** Room for a value of four times the default `hash-max-listpack-value`. */
+const spare = new Uint8Array(256);
+const spareView = viewOf(spare);
+const spareSlice = new Slice();
+
+/** Copies a value out of its listpack. The copy is valid until the next call. */
+function copyValue(value: Slice): Slice {
+  if (value.len > spare.length) return Slice.of(value.copy());
+  copyBytes(spare, spareView, 0, value.u8, value.view, value.off, value.len);
+  return spareSlice.set(spare, spareView, 0, value.len);
+}
 
 export class HashTtls {
   private readonly cursor = new IndexCursor();
@@ -169,7 +182,7 @@ export class HashTtls {
     if (this.isListpack(e)) {
       const p = listpacks.find(r, field, TRIPLES);
       listpacks.read(r, listpacks.skip(r, p), value);
-      const copy = Slice.of(value.copy());
+      const copy = copyValue(value);
       listpacks.remove(r, p, TRIPLES);
       return void this.put(e, field, copy, at);
     }
