@@ -18,7 +18,8 @@ const ROUNDER = 1.5 * 2 ** 52;
 
 const sum = new DoubleDouble();
 const increment = new DoubleDouble();
-const bits = new DataView(new ArrayBuffer(8));
+/** Longer than a double, because an access to the last bytes of a DataView deoptimizes the code on Node.js 24. */
+const bits = new DataView(new ArrayBuffer(16));
 
 type FloatKind = 'finite' | 'infinite' | 'invalid';
 

@@ -42,7 +42,8 @@ interface Power {
 }
 
 const powers: (Power | undefined)[] = new Array(POWER_COUNT).fill(undefined);
-const bits = new DataView(new ArrayBuffer(8));
+/** Longer than a double, because an access to the last bytes of a DataView deoptimizes the code on Node.js 24. */
+const bits = new DataView(new ArrayBuffer(16));
 
 /** The result of `scaleBounds`. `upper` is `whole` and a fraction of 60 bits, of which `high` has 28 and `low` 32. */
 const bounds = { whole: Number.NaN, high: 0, low: Number.NaN, width: Number.NaN, distance: Number.NaN };

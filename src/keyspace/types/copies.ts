@@ -17,8 +17,9 @@ import type { ReplyWriter } from '../../resp/writer.js';
 
 /** Estimates that size the initial buffers. The byte buffer starts with at most MAX_INITIAL_BYTES. */
 const TYPICAL_BYTES = 12;
-const TYPICAL_COUNT = 7;
+const TYPICAL_COUNT = 15;
 const MAX_INITIAL_BYTES = 1 << 20;
+const MAX_UINT32 = 2 ** 32 - 1;
 
 /** Allocates a working buffer for a command. Throws `OutOfMemoryError` on failure. */
 export function allocateBuffer(bytes: number): Buffer {
@@ -31,18 +32,22 @@ export class Copies {
   count = 0;
   private bytes: Buffer;
   private view: DataView;
-  private offsets: Float64Array;
+  /**
+   * Integers as long as they fit. A number from a Float64Array is a double to V8, and one such offset would turn the
+   * offset fields of the reply writer and of every slice into doubles, which slows all later commands.
+   */
+  private offsets: Uint32Array | Float64Array;
 
   constructor(expected = TYPICAL_COUNT) {
     this.bytes = Buffer.allocUnsafe(Math.min(expected * TYPICAL_BYTES, MAX_INITIAL_BYTES));
     this.view = viewOf(this.bytes);
-    this.offsets = allocate(Float64Array, expected + 1);
+    this.offsets = allocate(Uint32Array, expected + 1);
   }
 
   add({ u8, view, off, len }: Slice): void {
     const at = this.offsets[this.count];
     if (at + len > this.bytes.length) this.growBytes(at, len);
-    if (this.count + 1 === this.offsets.length) this.growOffsets();
+    if (this.count + 1 === this.offsets.length) this.resizeOffsets(this.offsets.length * 2);
     copyBytes(this.bytes, this.view, at, u8, view, off, len);
     this.offsets[++this.count] = at + len;
   }
@@ -52,10 +57,11 @@ export class Copies {
     longer.set(this.bytes.subarray(0, used));
     this.bytes = longer;
     this.view = viewOf(longer);
+    if (longer.length > MAX_UINT32) this.resizeOffsets(this.offsets.length);
   }
 
-  private growOffsets(): void {
-    const longer = new Float64Array(allocateBuffer(this.offsets.byteLength * 2).buffer);
+  private resizeOffsets(length: number): void {
+    const longer = this.bytes.length > MAX_UINT32 ? allocate(Float64Array, length) : allocate(Uint32Array, length);
     longer.set(this.offsets);
     this.offsets = longer;
   }
