@@ -27,9 +27,9 @@ const SIMD_PREFIX = 0xfd;
 const SIMD_OPCODES: Readonly<Record<string, number>> = {
   'v128.load': 0x00, 'v128.load8x8_s': 0x01, 'v128.load8x8_u': 0x02, 'v128.load16x4_s': 0x03, 'v128.store': 0x0b,
   'i32x4.splat': 0x11, 'i32x4.extract_lane': 0x1b, 'f32x4.extract_lane': 0x1f, 'f64x2.extract_lane': 0x21,
-  'v128.and': 0x4e, 'v128.xor': 0x51, 'v128.bitselect': 0x52,
+  'v128.and': 0x4e, 'v128.or': 0x50, 'v128.xor': 0x51,
   'i8x16.swizzle': 0x0e, 'i8x16.popcnt': 0x62, 'i8x16.max_u': 0x79,
-  'i16x8.extadd_pairwise_i8x16_u': 0x7d, 'i32x4.extadd_pairwise_i16x8_u': 0x7f,
+  'i16x8.mul': 0x95, 'i16x8.extadd_pairwise_i8x16_u': 0x7d, 'i32x4.extadd_pairwise_i16x8_u': 0x7f,
   'i32x4.shl': 0xab, 'i32x4.shr_u': 0xad, 'i32x4.add': 0xae, 'i32x4.dot_i16x8_s': 0xba,
   'f32x4.add': 0xe4, 'f32x4.sub': 0xe5, 'f32x4.mul': 0xe6, 'f64x2.add': 0xf0, 'f64x2.sub': 0xf1, 'f64x2.mul': 0xf2,
 };

@@ -50,8 +50,8 @@ export function wasmUnion(): Union | null {
   const instance = instantiateWithMemory<{ merge(): void; pack(): void }>(assemble(), GATHER_AT + 16);
   if (instance === null) return null;
   const { program, buffer } = instance;
-  // Each group of three bytes gets a 32-bit lane, and the reverse.
-  new Uint8Array(buffer, SPREAD_AT).set([0, 1, 2, 0, 3, 4, 5, 0, 6, 7, 8, 0, 9, 10, 11, 0]);
+  // Each pair of registers gets a 16-bit lane. In the other direction, each 32-bit lane gives three bytes.
+  new Uint8Array(buffer, SPREAD_AT).set([0, 1, 1, 2, 3, 4, 4, 5, 6, 7, 7, 8, 9, 10, 10, 11]);
   new Uint8Array(buffer, GATHER_AT).set([0, 1, 2, 4, 5, 6, 8, 9, 10, 12, 13, 14]);
   const packed = new Uint8Array(buffer, PACKED_AT, PACKED_BYTES);
   return {
@@ -68,33 +68,40 @@ export function wasmUnion(): Union | null {
   };
 }
 
-/** Within a lane, register k moves between bit 6k and bit 8k: the upper pair by four bits, and each odd one by two. */
-function assemble(): Uint8Array {
-  const move = (shift: string, bits: number, mask: string): string =>
-    `(local.set $v (v128.bitselect (i32x4.${shift} $v ${bits}) $v ${mask}))`;
-  const loop = (orderAt: number, pairMask: number, oddMask: number, body: string): string => `
+/** The vectors of one iteration. V8 checks for interrupts in each, so a longer body is faster. */
+const VECTORS = [0, 1, 2, 3];
+
+/** `step` gets the addresses of 16 registers and of their 12 packed bytes. Each constant fills the lanes of a local. */
+function loop(
+  orderAt: number,
+  constants: Record<string, number>,
+  step: (wide: string, packed: string) => string,
+): string {
+  const names = Object.keys(constants);
+  return `
     (local $register i32) (local $byte i32) (local $v v128) (local $order v128)
-    (local $pair v128) (local $odd v128) (local $sixBits v128)
+    ${names.map((name) => `(local ${name} v128)`).join('')}
+    ${names.map((name) => `(local.set ${name} (i32x4.splat ${constants[name]}))`).join('')}
     (local.set $order (v128.load ${orderAt}))
-    (local.set $pair (i32x4.splat ${pairMask}))
-    (local.set $odd (i32x4.splat ${oddMask}))
-    (local.set $sixBits (i32x4.splat 0x3f3f3f3f))
     (loop $next
-      ${body}
-      (local.set $byte (i32.add $byte 12))
-      (br_if $next (i32.ne (local.tee $register (i32.add $register 16)) ${REGISTER_COUNT})))`;
-  const mergeBody = `
-    (local.set $v (i8x16.swizzle (v128.load offset=${PACKED_AT} $byte) $order))
-    ${move('shl', 4, '$pair')}
-    ${move('shl', 2, '$odd')}
-    (v128.store $register (i8x16.max_u (v128.load $register) (v128.and $v $sixBits)))`;
-  const packBody = `
-    (local.set $v (v128.load $register))
-    ${move('shr_u', 2, '$odd')}
-    ${move('shr_u', 4, '$pair')}
-    (v128.store offset=${PACKED_AT} $byte (i8x16.swizzle $v $order))`;
+      ${VECTORS.map((i) => step(`offset=${i * 16} $register`, `offset=${PACKED_AT + i * 12} $byte`)).join('')}
+      (local.set $byte (i32.add $byte ${VECTORS.length * 12}))
+      (br_if $next (i32.ne (local.tee $register (i32.add $register ${VECTORS.length * 16})) ${REGISTER_COUNT})))`;
+}
+
+function assemble(): Uint8Array {
+  const select = (shift: number, mask: string): string => `(v128.and (i32x4.shr_u $v ${shift}) ${mask})`;
+  // The factors 16 and 1 move each pair to the upper 12 bits of its lane.
+  const mergeStep = (wide: string, packed: string): string => `
+    (local.set $v (i16x8.mul (i8x16.swizzle (v128.load ${packed}) $order) $factors))
+    (v128.store ${wide} (i8x16.max_u (v128.load ${wide}) (v128.or ${select(4, '$even')} ${select(2, '$odd')})))`;
+  // The factors 1 and 4096 join two pairs of 12 bits.
+  const packStep = (wide: string, packed: string): string => `
+    (local.set $v (v128.load ${wide}))
+    (local.set $v (v128.or (v128.and $v $even) ${select(2, '$odd')}))
+    (v128.store ${packed} (i8x16.swizzle (i32x4.dot_i16x8_s $v $factors) $order))`;
   return assembleModule({
-    merge: loop(SPREAD_AT, 0x0fff0000, 0x3f003f00, mergeBody),
-    pack: loop(GATHER_AT, 0x00fff000, 0x0fc00fc0, packBody),
+    merge: loop(SPREAD_AT, { $factors: 0x00010010, $even: 0x003f003f, $odd: 0x3f003f00 }, mergeStep),
+    pack: loop(GATHER_AT, { $factors: 0x10000001, $even: 0x003f003f, $odd: 0x0fc00fc0 }, packStep),
   });
 }

@@ -6,7 +6,6 @@
  * A value that has already expired is validated but not stored. The TTL is propagated as an absolute timestamp.
  */
 import { ERRORS } from '../../base/errors.js';
-import { Slice } from '../../base/slice.js';
 import { MODULE, NO_EXPIRY, NONE } from '../../keyspace/entry.js';
 import { EVENT } from '../../keyspace/events.js';
 import type { Database } from '../../keyspace/database.js';
@@ -40,10 +39,10 @@ export const restore: Handler = (request, reply, db, session) => {
   if (Number.isNaN(ttl)) return;
   if (ttl < 0) return reply.error(ERRORS.INVALID_TTL);
   const { dumps } = session.node;
-  const payload = new Slice().argument(request, 3);
+  const payload = db.engine.slices[0].argument(request, 3);
   if (!dumps.verify(payload, session.fromPrimary)) return reply.error(ERRORS.DUMP_CHECKSUM);
   const at = ttl === 0 ? NO_EXPIRY : ttl + (options.isAbsolute ? 0 : db.engine.now);
-  const restored = dumps.build(payload, new Slice().argument(request, 1), at);
+  const restored = dumps.build(payload, db.engine.slices[1].argument(request, 1), at);
   if (restored === NONE) {
     session.node.log('verbose', `RESTORE: ${dumps.reason}`);
     return reply.error(dumps.isUnsupported ? `${ERRORS.DUMP_FORMAT}: ${dumps.reason}` : ERRORS.DUMP_FORMAT);
