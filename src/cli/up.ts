@@ -13,6 +13,7 @@ import { startCluster, DEFAULT_SHAPE, type RunningCluster } from '../tools/up/cl
 import { ClusterDirectory, DEFAULT_DEV_DIR } from '../tools/up/cluster-directory.js';
 import { exposureSettings } from '../tools/up/exposure.js';
 import { recordHomePort } from '../tools/up/home-ports.js';
+import { describeTakenPort } from '../tools/up/port-owner.js';
 import { type ServerCommand, serverCommand } from '../tools/up/launch.js';
 import type { Progress } from '../tools/up/manager.js';
 import { PRIMARIES_FOR_FAILOVER } from '../tools/plan.js';
@@ -219,6 +220,7 @@ async function start(
   }
   const rest = await restStatusOf(clusterDir);
   if (rest !== null) terminal.print(describeRest(rest));
+  await warnOfMovedServices(clusterDir, terminal);
   warnIfUnprotected(cluster, terminal);
   const command = (name: string) => terminal.paint('bold', formatCommand(currentShell(root), name, clusterDir.path));
   warnOfMembersThatLeft(cluster, terminal, root);
@@ -238,6 +240,13 @@ async function start(
   );
   claim.serve((note) => supervisor.restartStopped(note));
   return supervisor.run().finally(() => stopLocalProxy(clusterDir));
+}
+
+async function warnOfMovedServices(dir: ClusterDirectory, terminal: Terminal): Promise<void> {
+  const { proxy, rest } = dir.describe()?.homePorts ?? {};
+  for (const [name, port] of Object.entries({ proxy, 'REST endpoint': rest }))
+    if (port !== undefined)
+      terminal.printError(`${await describeTakenPort(port)} The next start tries it for the ${name} again.`);
 }
 
 function warnOfMembersThatLeft({ dir, description }: RunningCluster, terminal: Terminal, root: string): void {

@@ -82,6 +82,7 @@ export async function applyProxyOptions(
 ): Promise<void> {
   if (options.noProxy) {
     await stopLocalProxy(dir);
+    recordHomePort(dir, 'proxy', undefined);
     return rmSync(join(dir.path, CONFIG_FILE), { force: true });
   }
   const last = await localProxyOf(dir);

@@ -45,10 +45,12 @@ export async function withSentinels(
   before: readonly Member[],
   hasChosenPort: boolean,
   take: TakePorts,
+  noteTaken: (port: number) => Promise<void>,
 ): Promise<ClusterDescription> {
   const afterServers = Math.max(...servers.members.map(({ port }) => port)) + 1;
   const from = hasChosenPort ? afterServers : (before[0]?.port ?? DEFAULT_SENTINEL_PORT);
-  const { ports } = await choosePorts(from, SENTINEL_COUNT, take, false);
+  const { ports, taken } = await choosePorts(from, SENTINEL_COUNT, take, false);
+  if (taken[0] !== undefined) await noteTaken(taken[0]);
   const newId = (): string => randomBytes(20).toString('hex');
   const sentinels = ports.map((port, i) => ({
     name: `sentinel-${i + 1}`,

@@ -29,7 +29,7 @@ import {
   takenOf,
 } from './ports.js';
 import { primaryCountOf, type Shape } from '../plan.js';
-import { describePortOwner } from './port-owner.js';
+import { describePortOwner, describeTakenPort } from './port-owner.js';
 import { type Setting, withReplicaPassword } from './redis-conf.js';
 import { finishAofSwitch, recoverData } from './recovery/data.js';
 import { relocateNodes, restoreNodesConfs, withJoining } from './recovery/nodes-conf.js';
@@ -138,8 +138,9 @@ async function tryStartCluster(
     const wanted = options.port === 0 ? startAnywhere(Math.random()) : options.port;
     let description = await reservePorts(home && { ...home, members: serversOf(home) }, shape, wanted, take, progress);
     const sentinels = home ? sentinelsOf(home) : [];
+    const noteTaken = async (port: number): Promise<void> => progress.note(await describeTakenPort(port));
     if (options.sentinel || sentinels.length > 0)
-      description = await withSentinels(description, sentinels, options.port !== null, take);
+      description = await withSentinels(description, sentinels, options.port !== null, take, noteTaken);
     description = withHomePorts(description, home && !dir.isCopy ? homesOf(home, description, options.port) : []);
     if (previous) reportHomePorts(previous, description, progress);
     if (options.tls === true) provideCertificates(dir.path, Date.now(), exposedHosts(options.settings));
@@ -335,7 +336,7 @@ async function reservePorts(
   if (previous && wanted === null && (await take(before)).length === 0) return previous;
   const from = wanted ?? before[0] ?? (shape.standalone ? DEFAULT_STANDALONE_PORT : DEFAULT_PORT);
   const { ports, taken } = await choosePorts(from, shape.nodes, take, !shape.standalone);
-  for (const port of taken.slice(0, 3)) progress.note(`Port ${port} is in use by ${await describePortOwner(port)}.`);
+  for (const port of taken.slice(0, 3)) progress.note(await describeTakenPort(port));
   if (taken.length > 3) progress.note(`${counted(taken.length - 3, 'more port is', 'more ports are')} in use.`);
   if (taken.length > 0 && shape.nodes === 1) progress.note(`Using port ${ports[0]} instead of ${from}.`);
   else if (taken.length > 0)

@@ -41,6 +41,10 @@ export async function describePortOwner(port: number): Promise<string> {
     : 'a process of another user, or one that is exiting';
 }
 
+export async function describeTakenPort(port: number): Promise<string> {
+  return `Port ${port} is in use by ${await describePortOwner(port)}.`;
+}
+
 export function processListeningOn(port: number): string | null {
   const inodes = new Set([...inodesListening('/proc/net/tcp', port), ...inodesListening('/proc/net/tcp6', port)]);
   if (inodes.size === 0) return null;

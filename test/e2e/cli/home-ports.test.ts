@@ -21,6 +21,7 @@ async function restart(busy: number[], ...options: string[]): Promise<number[]> 
   const code = await up.ended;
   for (const server of servers) server.close();
   expect(code, up.err).toBe(0);
+  for (const port of busy) expect(up.err).toContain(`Port ${port} is in use by`);
   return [...up.out.matchAll(/(?:^ +node-\d+ +|proxy at |http:\/\/)127\.0\.0\.1:(\d+)/gm)].map(([, port]) =>
     Number(port),
   );
@@ -36,6 +37,19 @@ test('nodes, the proxy and the REST endpoint return to their ports', { timeout: 
   await callOnce(away[0]!, 'SET', 'k', 'v');
   expect(await restart([])).toEqual(own);
   expect(await callOnce(proxy, 'GET', 'k')).toBe('v');
+});
+
+test('a removed proxy gives up its port', { timeout: 90_000 }, async () => {
+  cli.dir = cli.newDir('removed');
+  await restart([], ...`--nodes 1 --replicas 0 --port ${BASE} --proxy-port ${BASE + 1}`.split(' '));
+  await restart([BASE + 1]);
+  await restart([], '--no-proxy');
+  expect(new ClusterDirectory(cli.dir).describe()?.homePorts).toBeUndefined();
+});
+
+test('up names the port that a sentinel cannot use', { timeout: 90_000 }, async () => {
+  cli.dir = cli.newDir('sentinels');
+  expect(await restart([BASE + 2], '--sentinel', '--replicas', '1', '--port', String(BASE))).toEqual([BASE, BASE + 1]);
 });
 
 test('a first start and the first start of a copy keep the ports that they get', { timeout: 90_000 }, async () => {
