@@ -1,12 +1,17 @@
 /** test/conformance/relay/race-stores.mjs runs the whole command beside real stores. */
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 import { Observer } from '../../src/cli/race/observer.js';
 import { storeAt } from '../../src/cli/race/peers.js';
 import { RedisSettings } from '../../src/cli/race/redis-settings.js';
+import { readEnvFile } from '../../src/cli/race/settings.js';
+import { ShortConnections } from '../../src/cli/race/short-connections.js';
 import { LsofSockets, ProcSockets, parseLsof } from '../../src/cli/race/sockets.js';
 import { StoreGuard } from '../../src/cli/race/store-guard.js';
 import { Relay } from '../../src/embed/relay/relays.js';
@@ -29,6 +34,19 @@ async function connected(address) {
   await once(socket, 'connect');
   return socket;
 }
+
+// The expected values are those of the dotenv package.
+test.each([
+  ['A=1\n \n# note\nB=2', { A: '1', B: '2' }],
+  ['A="{"a":1}"\nB="2\nC="3"', { A: '{"a":1}', B: '"2', C: '3' }],
+  ['set -a\nexport  A\t=\t1 # note\r\nB: 2\rC=\n#D=4', { A: '1', B: '2', C: '' }],
+  ["# caf\xe9\nA=\"1\nB=#2\\n\" # note\nC='c:\\'\nD='4'", { A: '1\nB=#2\n', C: 'c:\\', D: '4' }],
+])('the .env file %j has the settings %j', (text, expected) => {
+  const dir = mkdtempSync(join(tmpdir(), 'sextet-race-'));
+  onTestFinished(() => rmSync(dir, { recursive: true }));
+  writeFileSync(join(dir, '.env'), text, 'latin1');
+  expect(readEnvFile(join(dir, '.env'))).toEqual(expected);
+});
 
 test.each([
   ['REDIS_URL=redis://cache/2', 'REDIS_URL=redis://ours:1/2'],
@@ -96,10 +114,29 @@ test.runIf(hasProc())('a closed connection of an unknown program to a Redis port
   const guard = new StoreGuard({ reset: null, database: null }, scope);
   guard.namedPorts.set(redis.port, 'Redis');
   await guard.watch(spawnSync(process.execPath, ['-v']).pid, redis.port);
-  const note = expect.stringContaining(`briefly connected to your own Redis at 127.0.0.1:${redis.port}`);
+  const note = expect.stringContaining(`A program connected to your own Redis at 127.0.0.1:${redis.port}`);
   expect(guard.notes).not.toContainEqual(note);
   await buffer((await connected(redis)).end());
   await expect.poll(() => guard.notes, { timeout: 10_000 }).toContainEqual(note);
+});
+
+test.runIf(hasProc()).each([
+  ['in each send of a request stop the search', [true, true, true], false, true],
+  ['in only some sends do not', [true, false, true], false, false],
+  ['that continue between the sends do not', [true, true, true], true, false],
+])('short connections %s', async (_, sends, continues, isFound) => {
+  const [redis, found] = [await listen((socket) => socket.pipe(socket)), []];
+  const use = async () => buffer((await connected(redis)).end());
+  const short = new ShortConnections(
+    ({ port }) => port === redis.port,
+    (peer) => found.push(peer),
+  );
+  for (const connects of sends) {
+    const [afterResponse] = await Promise.all([short.beforeSend(), continues && use()]);
+    if (connects) await use();
+    afterResponse();
+  }
+  expect(found).toEqual(isFound ? [redis] : []);
 });
 
 const startup = (fields) => `\0\0\0${String.fromCharCode(fields.length + 10)}\0\x03\0\0${fields}\0\0`;

@@ -86,9 +86,10 @@ export class Actions {
 
   private async send(client: HttpClient, request: Request): Promise<Response> {
     const { best, scope } = this;
-    await scope.run(() => this.application.checkDatabase(!best.has(request)));
+    const afterResponse = await scope.run(() => this.application.beforeRequest(request.name));
     try {
       const response = await client.send(request);
+      await scope.run(async () => afterResponse());
       if (response.status < (best.get(request)?.status ?? Infinity)) best.set(request, response);
       return response;
     } catch (error) {

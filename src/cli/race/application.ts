@@ -100,13 +100,19 @@ export class Application {
     Object.assign(env, copy.variables(env.DATABASE_URL));
   }
 
-  /** Call this before each request. It throws if the application uses a store of the user. */
-  async checkDatabase(isNewRequest: boolean): Promise<void> {
+  /** Returns the function to call after the response. Both throw if the application uses a store of the user. */
+  async beforeRequest(name: string): Promise<() => void> {
+    const afterResponse = await this.guard.beforeRequest(name);
+    await this.checkOriginal();
+    return afterResponse;
+  }
+
+  /** Postgres knows the database of each connection, also of those that the guard has missed, but not their owner. */
+  private async checkOriginal(): Promise<void> {
     const { copy, guard } = this;
-    await guard.beforeRequest(isNewRequest);
-    if (copy === null || this.relay?.hasHadClient) return;
-    // Postgres also knows of connections that the guard has missed, but not whose they are.
-    if (!(await copy.hasOriginalChanged()) && (guard.seesApplication || !(await copy.isBypassed()))) return;
+    if (copy === null || (this.relay?.hasHadClient && !guard.bypassesRelay)) return;
+    const mayOwnSession = guard.bypassesRelay || !guard.seesApplication;
+    if (!(await copy.hasOriginalChanged()) && !(mayOwnSession && (await copy.hasOriginalNewSession()))) return;
     throw new UserError(
       'The application seems to use your database instead of the copy, so it gets no further request. ' +
         'Make it connect to DATABASE_URL. If another program has just used your database, try again.',

@@ -78,11 +78,11 @@ function readBytes(path: string): Buffer {
   }
 }
 
-export function readText(path: string): string {
+export function readText(path: string, options = { fatal: true }): string {
   const bytes = readBytes(path);
   const encoding = { fffe: 'utf-16le', feff: 'utf-16be' }[bytes.toString('hex', 0, 2)] ?? 'utf-8';
   try {
-    return new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return new TextDecoder(encoding, options).decode(bytes);
   } catch {
     throw new UsageError(`${path} has an unknown encoding. Save it as UTF-8`);
   }

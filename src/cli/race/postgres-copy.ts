@@ -128,12 +128,11 @@ export class PostgresCopy {
     return variables;
   }
 
-  /** True if the original has a new session while the copy has none, so the application probably ignores its URL. */
-  async isBypassed(): Promise<boolean> {
+  /** True if a session that is newer than the copy is connected to the original. */
+  async hasOriginalNewSession(): Promise<boolean> {
     const answer = await this.session!.query(
-      `SELECT bool_or(${this.newSessions}) AND NOT bool_or(datname = current_database()) FROM pg_stat_activity
-       WHERE backend_type = 'client backend' AND application_name NOT IN ('psql', 'pg_isready')
-         AND pid <> pg_backend_pid();`,
+      `SELECT bool_or(${this.newSessions}) FROM pg_stat_activity
+       WHERE backend_type = 'client backend' AND application_name NOT IN ('psql', 'pg_isready');`,
     );
     return answer === 't';
   }

@@ -25,7 +25,6 @@ export interface SocketSource {
 type ProcessRow = readonly [pid: number, parent: number, group: number];
 
 const LISTENING = '0A';
-const TIME_WAIT = '06';
 const TOOL_TIMEOUT_MS = 10_000;
 
 export class ProcSockets implements SocketSource {
@@ -71,10 +70,15 @@ export class LsofSockets implements SocketSource {
   }
 }
 
-/** Returns the ends of each connection that has closed in the last minute. Only Linux tells, and not whose it was. */
-export function closedConnections(): Map<string, Peer[]> {
-  const rows = rowsOf(readProc('net/tcp') + readProc('net/tcp6')).filter((row) => row[3] === TIME_WAIT);
-  return new Map(rows.map((row) => row.slice(1, 3)).map((ends) => [ends.join(), ends.map(decode)]));
+/**
+ * Returns a function that lists the ends of all programs' TCP connections that are newer than this call, also if they
+ * have closed in the last minute. The list is empty without /proc.
+ */
+export function recordConnections(): () => Peer[] {
+  const list = (): string[] =>
+    (readProc('net/tcp') + readProc('net/tcp6')).match(/(?<=: )\w+:\w+ \w+:(?!0000)\w+/g) ?? [];
+  const before = new Set(list());
+  return () => [...new Set(list().flatMap((ends) => (before.has(ends) ? [] : ends.split(' '))))].map(decode);
 }
 
 /** On macOS, the name of a client's Unix socket is the device of the server's, whose name is the path. */

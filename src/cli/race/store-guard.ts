@@ -1,11 +1,15 @@
-/** Stops the search when the application reaches a Redis or Postgres of the user, and notes its other peers. */
+/**
+ * Stops the search when the application reaches a Redis or Postgres of the user, and notes its other peers.
+ * With --reset, such a store is only noted, because the command may be a script that resets it.
+ */
 import { UserError } from '../../tools/user-error.js';
 import { Observer } from './observer.js';
 import type { RaceOptions } from './options.js';
 import { addressOf, isLocal, programAt, type Store, storeAt } from './peers.js';
 import type { PostgresCopy } from './postgres-copy.js';
 import type { Scope } from './scope.js';
-import { closedConnections, type Peer } from './sockets.js';
+import { ShortConnections } from './short-connections.js';
+import { type Peer, recordConnections } from './sockets.js';
 
 /** Frameworks log in to these to see whether their own database exists, which the copy answers as well. */
 const MAINTENANCE_DATABASES = ['postgres', 'template1'];
@@ -13,6 +17,7 @@ const CANNOT_LOOK =
   "The application's connections could not be listed, so it may have used your own Redis or Postgres. " +
   'That needs /proc or lsof, and a server that the command itself runs, as the same user and outside a container.';
 const NO_UNIX_SOCKETS = "The application's connections to Unix sockets were not checked. Install ss (iproute2).";
+const RESET_ADVICE = 'If that store may change, pass a command that resets it with --reset.';
 
 export class StoreGuard {
   /** The ports of the search's Redis server and relay. */
@@ -20,10 +25,14 @@ export class StoreGuard {
   /** The ports of the stores that the application's settings name. */
   readonly namedPorts = new Map<number, Store>();
   seesApplication = false;
+  /** True if the application has connected to a Postgres without the relay, which --reset allows. */
+  bypassesRelay = false;
   private observer: Observer | null = null;
-  private closedBefore = new Set<string>();
+  private newEnds = (): Peer[] => [];
+  private readonly requests = new Map<string, ShortConnections>();
   private hasSentRequest = false;
-  private readonly otherPeers = new Set<string>();
+  /** The description for each address or database. */
+  private readonly otherPeers = new Map<string, string>();
 
   constructor(
     private readonly options: RaceOptions,
@@ -32,68 +41,78 @@ export class StoreGuard {
 
   get notes(): string[] {
     const notes: string[] = [];
-    const peers = [...this.otherPeers].join(', ');
+    const peers = [...this.otherPeers.values()].join(', ');
     if (peers !== '') notes.push(`The application also connected to ${peers}. What it did there was real.`);
     if (!this.seesApplication) notes.push(CANNOT_LOOK);
     else if (!this.observer?.source.seesUnixSockets) notes.push(NO_UNIX_SOCKETS);
-    return [...notes, ...this.shortConnectionNotes()];
+    return [...notes, ...this.unknownConnectionNotes()];
   }
 
-  /** A connection for one Redis command can fall between two looks. Its trace has no owner, so it stops nothing. */
-  private shortConnectionNotes(): string[] {
-    const addresses = [...closedConnections()]
-      .flatMap(([id, ends]) => (this.closedBefore.has(id) ? [] : ends))
-      .filter((end) => storeAt(end, '', this.namedPorts) === 'Redis')
-      .filter((end) => !this.isOurs(end) && !this.isInReset(String(end.port)))
+  /** These connections have no known owner, so they stop nothing. */
+  private unknownConnectionNotes(): string[] {
+    const addresses = this.newEnds()
+      .filter((end) => storeAt(end, '', this.namedPorts) === 'Redis' && !this.isKnown(end))
       .map(addressOf);
     return [...new Set(addresses)].map(
       (address) =>
-        `A program briefly connected to your own Redis at ${address} during the search. ` +
+        `A program connected to your own Redis at ${address} during the search. ` +
         'If it was the application, data there may have changed.',
     );
   }
 
   /** Begins once the application listens on `port`, because a start script may probe a store without using it. */
   async watch(pid: number, port: number): Promise<void> {
-    this.closedBefore = new Set(closedConnections().keys());
+    this.newEnds = recordConnections();
     this.observer = new Observer(pid, this.scope, (peer) => this.checkPeer(peer));
     await this.observer.look();
     this.seesApplication = this.observer.listeningPorts.has(port);
   }
 
-  async beforeRequest(isNew: boolean): Promise<void> {
+  /** Returns the function to call after the response. Both throw at a store of the user. */
+  async beforeRequest(name: string): Promise<() => void> {
+    const { requests, namedPorts } = this;
+    const isNew = !requests.has(name);
+    // The connections to Postgres would include those of the relay.
+    const isRedis = (peer: Peer): boolean =>
+      !this.isKnown(peer) && storeAt(peer, programAt(peer), namedPorts) === 'Redis';
+    if (isNew) requests.set(name, new ShortConnections(isRedis, (peer) => this.checkPeer(peer)));
     await this.observer?.beforeRequest(isNew);
     this.hasSentRequest = true;
+    return requests.get(name)!.beforeSend();
   }
 
   /** Returns the database that a login through the relay gets when it asks for `name`. */
   databaseFor(name: string, copy: PostgresCopy): string {
     if ([copy.name, copy.originalName, ...MAINTENANCE_DATABASES].includes(name)) return copy.name;
-    if (this.isInReset(name)) {
-      this.otherPeers.add(`the database ${name}`);
+    if (this.options.reset !== null) {
+      this.otherPeers.set(name, `the database ${name}`);
       return name;
     }
     const problem = `The application asked for the database ${name}, but the copy is of ${copy.originalName}.`;
-    this.scope.stop(new UserError(`${problem} Neither was changed. Correct --database. ${resetAdvice(name)}`));
+    this.scope.stop(new UserError(`${problem} Neither was changed. Correct --database. ${RESET_ADVICE}`));
     return copy.name;
   }
 
   private checkPeer(peer: Peer): void {
     if (this.isOurs(peer)) return;
-    const { database, reset } = this.options;
     const program = programAt(peer);
     const store = storeAt(peer, program, this.namedPorts);
     const description = addressOf(peer) + (program && ` (${program})`);
-    const word = String(peer.port || peer.host);
-    const mayChange = this.isInReset(word) || (store === 'Postgres' && database === '' && reset !== null);
-    if (store !== null && !mayChange) {
+    if (store !== null && this.options.reset === null) {
       const damage = this.hasSentRequest ? 'The requests so far may have changed data there.' : 'It got no request.';
       throw new UserError(
         `The application connected to your own ${store} at ${description}, so it was stopped. ${damage}\n` +
-          `${this.adviceFor(store)} ${resetAdvice(word)}`,
+          `${this.adviceFor(store)}\n${RESET_ADVICE}`,
       );
     }
-    if (!isLocal(peer) || !this.observer!.listeningPorts.has(peer.port)) this.otherPeers.add(description);
+    if (store === 'Postgres') this.bypassesRelay = true;
+    if (!this.isKnown(peer))
+      this.otherPeers.set(addressOf(peer), store ? `your own ${store} at ${description}` : description);
+  }
+
+  private isKnown(peer: Peer): boolean {
+    const isApplication = this.observer!.listeningPorts.has(peer.port) && isLocal(peer);
+    return isApplication || this.isOurs(peer) || this.otherPeers.has(addressOf(peer));
   }
 
   private isOurs(peer: Peer): boolean {
@@ -101,17 +120,9 @@ export class StoreGuard {
   }
 
   private adviceFor(store: Store): string {
-    if (store === 'Redis') return 'Make it connect to REDIS_URL, or put its own setting in the environment.';
-    return `Make it connect to DATABASE_URL${this.options.database ? '' : ', and pass the URL with --database'}.`;
+    if (store === 'Postgres' && !this.options.database)
+      return 'Make it connect to DATABASE_URL, and pass the URL with --database.';
+    const variable = store === 'Redis' ? 'REDIS_URL' : 'DATABASE_URL';
+    return `Make it connect to ${variable}, and do not let a .env file override the environment.`;
   }
-
-  /** --reset alone is no consent, because its command may only remove files. */
-  private isInReset(word: string): boolean {
-    const escaped = word.replace(/\W/g, '\\$&');
-    return new RegExp(String.raw`(^|\W|-[pd])${escaped}(?![\w.-])`).test(this.options.reset ?? '');
-  }
-}
-
-function resetAdvice(word: string): string {
-  return `If that store may change, pass a --reset command that contains "${word}".`;
 }

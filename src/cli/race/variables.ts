@@ -2,10 +2,10 @@
 import { randomInt, randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import util from 'node:util';
 import { UsageError } from '../subcommand.js';
 import { errorAt, type HttpFile, isSetup, type Request, readText } from './http-file.js';
 import { parseBody, type Response, selectorOf } from './response.js';
+import { readEnvFile } from './settings.js';
 
 const REFERENCE = /^([^.]+)\.response\.((?:body|headers|cookies)\..+)$/;
 const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1e3, m: 6e4, h: 36e5, d: 864e5, w: 6048e5 };
@@ -80,7 +80,7 @@ export class Variables {
       case '$processEnv':
         return process.env[String(args)];
       case '$dotenv':
-        return Object(util.parseEnv(readText(join(dirname(this.file.path), '.env'))))[String(args)];
+        return readEnvFile(join(dirname(this.file.path), '.env'))[String(args)];
       default:
         return unsupported();
     }

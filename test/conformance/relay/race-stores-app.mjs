@@ -8,7 +8,7 @@ import { load } from './packages.mjs';
 
 const [Redis, { Pool }] = [load('ioredis'), load('pg')];
 const env = { ...parseEnv(readFileSync('.env', 'utf8')), ...process.env };
-const { database, cache = env.REDIS_URL, mailPort } = JSON.parse(readFileSync('settings.json', 'utf8'));
+const { database, cache = env.REDIS_URL, mailPort, counterPort } = JSON.parse(readFileSync('settings.json', 'utf8'));
 const redis = new Redis(cache);
 const broker = env.CELERY_BROKER_URL && new Redis(env.CELERY_BROKER_URL);
 const pool = database && new Pool(database);
@@ -19,5 +19,6 @@ createServer(async (_, response) => {
   await pool?.query('INSERT INTO orders DEFAULT VALUES');
   await broker?.lpush('celery', 'job');
   await redis.set('price', 1);
+  if (counterPort) await once(connect(counterPort, '127.0.0.1').end('INCR visits\r\n').resume(), 'close');
   response.end();
 }).listen(env.PORT, '127.0.0.1');

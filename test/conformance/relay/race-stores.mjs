@@ -55,16 +55,20 @@ async function redisChecks(checks) {
     race({ files: { '.env': `BASE=${url}\nCELERY_BROKER_URL=\${BASE}/3` } }, 0),
   );
   await checkUntouched('an application that ignores REDIS_URL gets no request', async () => {
-    await race({ settings: { cache: url }, flags: ['--reset', 'true'] }, 1, /your own Redis at .*\(redis-server\)/);
+    await race({ settings: { cache: url } }, 1, /your own Redis at .*\(redis-server\)/);
     await race({ settings: { cache: join(server.dir, 'redis.sock') } }, 1, /your own Redis at .*redis\.sock/);
+  });
+  await checks.check('race: a connection for a single command stops the search', async () => {
+    await race({ settings: { counterPort: server.port } }, 1, /your own Redis at .* so it was stopped/);
+    assert((await redis.get('visits')) <= 3);
   });
   await checks.check('race: mail and a store of --reset keep working, and are named', async () => {
     const mail = createServer((socket) => socket.resume()).listen(0, '127.0.0.1');
     await once(mail.unref(), 'listening');
     const settings = { cache: url, mailPort: mail.address().port };
-    const flags = ['--reset', `redis-cli -p ${server.port} flushall`];
+    const files = { '.env': `CELERY_BROKER_URL=${url}/3`, 'reset.sh': `redis-cli -p ${server.port} flushall` };
     const named = new RegExp(`also connected to (?=.*:${server.port})(?=.*:${settings.mailPort})`);
-    await race({ settings, flags, files: { '.env': `CELERY_BROKER_URL=${url}/3` } }, 0, named);
+    await race({ settings, files, flags: ['--reset', './reset.sh'] }, 0, named);
     mail.close();
   });
   redis.disconnect();
@@ -95,6 +99,13 @@ async function postgresChecks(checks, { url, host, port }) {
       await race({ flags: each, settings: { database: { connectionString: asOwner } } }, 1, /your own Postgres/);
       assert((await takeOrders()) <= 1);
     }
+  });
+  await checks.check('race: --reset allows a second database, but not the original', async () => {
+    const direct = { connectionString: asOwner };
+    await race({ flags: [...flags, '--reset', 'true'], settings: { database: direct } }, 1, /instead of the copy/);
+    assert((await takeOrders()) <= 1);
+    for (const database of [direct, { host, database: 'usual' }])
+      await race({ flags: ['--database', url, '--reset', 'true'], settings: { database } }, 0, /also connected to/);
   });
   await checks.check("race: another program's health check is no reason to stop", () =>
     race({ flags: [...flags, '--reset', `pg_isready -d ${asOwner} && psql -c '' ${asOwner}`] }, 0),

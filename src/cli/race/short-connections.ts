@@ -1,0 +1,55 @@
+/**
+ * Finds a peer to which the application connects too briefly for the observer, such as for one Redis command.
+ *
+ * Linux lists a closed connection for a minute, but without its owner. So the timing has to tell the application from
+ * another program's health check:
+ *
+ *    a request    the same request    a pause    the same request
+ *    connection   connection          none       connection
+ */
+import { until } from '../../tools/wait.js';
+import { addressOf } from './peers.js';
+import { type Peer, recordConnections } from './sockets.js';
+
+const SENDS = 3;
+const PAUSE = { everyMs: 100, atMostMs: 1000 };
+
+/** Follows the first sends of one request. */
+export class ShortConnections {
+  private sends = 0;
+  private suspects: Peer[] | null = null;
+
+  constructor(
+    private readonly isOfInterest: (peer: Peer) => boolean,
+    private readonly onPeer: (peer: Peer) => void,
+  ) {}
+
+  /** Returns the function to call after the response. */
+  async beforeSend(): Promise<() => void> {
+    if (++this.sends > SENDS) return () => {};
+    const isLast = this.sends === SENDS;
+    if (isLast) await this.excludeOtherPrograms();
+    if (this.suspects?.length === 0) return () => {};
+    const newEnds = recordConnections();
+    return () => {
+      const ends = newEnds();
+      this.suspects = this.suspects?.filter((peer) => includes(ends, peer)) ?? ends;
+      if (isLast) this.suspects.forEach(this.onPeer);
+    };
+  }
+
+  private async excludeOtherPrograms(): Promise<void> {
+    this.suspects = this.suspects?.filter(this.isOfInterest) ?? [];
+    if (this.suspects.length === 0) return;
+    const newEnds = recordConnections();
+    await until(async () => {
+      const ends = newEnds();
+      this.suspects = this.suspects!.filter((peer) => !includes(ends, peer));
+      return this.suspects.length === 0 || null;
+    }, PAUSE);
+  }
+}
+
+function includes(peers: readonly Peer[], peer: Peer): boolean {
+  return peers.some((each) => addressOf(each) === addressOf(peer));
+}
