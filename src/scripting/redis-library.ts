@@ -223,11 +223,13 @@ export class RedisLibrary {
 
   /** Converts a number argument to a string with full precision. */
   private writeOut(state: number, i: number, n: number): void {
-    if (isShortInteger(n)) {
+    if (isShortInteger(n) && n !== 0) {
       this.lua.stringAt(state, i);
       return;
     }
-    this.lua.pushText(state, formatDouble(n, this.node.profile));
+    const { profile } = this.node;
+    // The newer servers first convert a whole number to an integer, so -0 loses its sign.
+    this.lua.pushText(state, n === 0 && profile.shortestDoubles ? '0' : formatDouble(n, profile));
     this.lua.api.lua_replace(state, i);
   }
 
