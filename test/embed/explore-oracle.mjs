@@ -77,6 +77,30 @@ export const ORACLE = [
       return explorePairs({ actions: { add: () => write().then(state) }, state, accept, depth: 1 });
     },
   },
+  ...['busy', false, { status: 409 }].map((refusal) => ({
+    name: `a pair whose lock answers ${JSON.stringify(refusal)}`,
+    variants: { broken: ['fails', /wrong state/], fixed: ['warns', /odd reply/] },
+    search({ clients: [redis], explorePairs }, variant) {
+      async function buy() {
+        if (variant === 'broken') await redis.incr('sold');
+        if (!(await redis.set('lock', 1, 'NX'))) return refusal;
+        await redis.multi().incr('sold').del('lock').exec();
+        return 'bought';
+      }
+      return explorePairs({ actions: { buy }, state: () => redis.get('sold'), depth: 1 });
+    },
+  })),
+  {
+    name: 'a pair in which both callers find what they delete',
+    variants: { userLogout: ['warns'], unfollow: ['warns'], 'read and delete': ['fails', /second winner/] },
+    search: ({ clients: [redis], explorePairs }, name) =>
+      explorePairs({
+        setup: () => redis.set('key', 'value'),
+        actions: { [name]: () => redis.get('key').finally(() => redis.del('key')) },
+        state: () => redis.exists('key'),
+        depth: 1,
+      }),
+  },
   {
     name: 'a pair whose wrong state is accepted',
     variants: { 'with a new exception': ['fails', /add\+add error: changed\)/], alone: ['complete', /accepted/] },

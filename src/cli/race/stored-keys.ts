@@ -6,7 +6,7 @@ import type { Stored } from '../../embed/explore/pairs/stores.js';
 
 const COMPARED_ELEMENTS = 100;
 /** A rate limiter starts a new key whenever its window ends, which may be in the middle of a run. */
-const TIME_WINDOW = /(?<![a-z\d-])\d{7,}(?![a-z\d-])|-\d{7,10}$|\d\d:\d\d/i;
+const TIME_WINDOW = /(?<![a-z\d-])\d{7,}(?![a-z\d-])|-\d{7,10}$|(?<![a-f\d])([01]\d|2[0-3]):[0-5]\d(?![a-f\d])/i;
 /** What Bull and BullMQ keep here depends on when a worker was idle. The key `id` identifies such a queue. */
 const QUEUE_BOOKKEEPING = /:(events|marker|meta|stalled|stalled-check|pc)$/;
 

@@ -53,8 +53,8 @@ export const HTTP_ORACLE = [
   },
   {
     name: 'two charges in keys with a TTL',
-    variants: { broken: ['warns', /charge:\*/], fixed: ['complete'] },
-    routes: once(({ redis }) => redis.set(`charge:${randomUUID()}`, 30, 'EX', 600)),
+    variants: { broken: ['warns', /charge:.* with a TTL: 2/], fixed: ['complete'] },
+    routes: once(({ redis }) => redis.set(`charge:12:34${randomUUID()}`, 30, 'EX', 600)),
   },
   {
     name: 'two charges in rows with UUIDs',
@@ -256,6 +256,37 @@ export const HTTP_ORACLE = [
         'GET /b': show(redis, 'bob'),
       };
     },
+  },
+  {
+    name: 'requests with separate keys, and one record outside the stores',
+    variants: { broken: ['fails', /1 failed: name\+mail/], fixed: ['complete'] },
+    isBare: true,
+    seed: ({ memory }) => Object.assign(memory, { user: {} }),
+    routes({ redis, isFixed, memory }) {
+      const edit = (field) => async () => {
+        const before = memory.user;
+        await redis.get('settings');
+        await redis.del(field);
+        memory.user = { ...(isFixed ? memory.user : before), [field]: 'new' };
+        return [204];
+      };
+      return {
+        'PUT /name': edit('name'),
+        'PUT /mail': edit('mail'),
+        'GET /user': () => redis.get('settings').then(() => [200, memory.user]),
+      };
+    },
+  },
+  {
+    name: 'a GET that breaks on a duplicate',
+    variants: {
+      'with the state accepted': ['fails', /status 500\)/, '--accept', '* (assertion: pay+pay wrong state)'],
+    },
+    isBare: true,
+    routes: (app) => ({
+      ...once(({ redis }) => redis.incr('charges'))(app),
+      'GET /paid': async () => [(await app.redis.get('charges')) > 1 ? 500 : 200],
+    }),
   },
   {
     name: 'tables that are linked only by a view, a trigger or a foreign key',

@@ -5,6 +5,7 @@
 import { VARYING } from '../causes.js';
 import { type Difference, type Pattern, shortest, showDifferences } from './pattern.js';
 import {
+  answersOf,
   isError,
   isFailure,
   mismatchOf,
@@ -30,21 +31,23 @@ export interface Expected {
   readonly pair: Pair;
   /** A then B, and B then A if the actions differ. */
   readonly serial: readonly SerialOrder[];
-  /** A and B on their own. Empty if the results have no status that could be a refusal. */
+  /** A and B on their own. */
   readonly alone: readonly SerialOrder[];
   /** True if one of the actions only removes something, which two callers may do without harm. */
   readonly hasRemoval: boolean;
 }
 
-/** The answer of some locks. Like a 4xx, it says that the request had no effect, which the state must confirm. */
-const SERVICE_UNAVAILABLE = 503;
 const MAX_NAMED_ERROR = 60;
 
 /** Returns the failures, or else the warnings. */
 export function judge(expected: Expected, outcome: Outcome): Finding[] {
   const comparison = new Comparison(expected, outcome);
   const state = comparison.judgeState();
-  const failures = [...comparison.crashes(), ...(state?.fails ? [state] : comparison.secondWinner())];
+  const failures = [
+    ...comparison.crashes(),
+    ...comparison.laterCrashes(),
+    ...(state?.fails ? [state] : comparison.secondWinner()),
+  ];
   return failures.length > 0 ? failures : state ? [state] : comparison.oddReply();
 }
 
@@ -80,9 +83,23 @@ class Comparison {
     });
   }
 
+  /** A GET that breaks on the final state has its own outcome, so that an accepted wrong state cannot hide it. */
+  laterCrashes(): Finding[] {
+    const { serial, alone } = this.expected;
+    const known = [...serial, ...alone].flatMap(({ first }) => answersOf(first));
+    return answersOf(this.outcome).flatMap(([name, answer]) => {
+      const crash = crashOf(answer);
+      if (crash === null || known.some(([each, usual]) => each === name && crashOf(usual) === crash)) return [];
+      return this.finding(crash, true, 'A later GET failed in a way that it does after no serial order.');
+    });
+  }
+
   /** An action that always fails, such as a wrong login, is not refused: it must still count its attempt. */
   private isRefused(i: number): boolean {
     const result = this.outcome.results[i];
+    // A function refuses with `false` or a word such as "busy". A text with digits is more likely data.
+    if (result === false || (typeof result === 'string' && !isError(result) && !/\d/.test(result)))
+      return !this.serialResults(i).some((each) => each.matches(result));
     const usual = this.serialResults(i).map(({ sample }) => sample);
     return isFailure(result) && (!usual.every(isFailure) || !usual.map(statusOf).includes(statusOf(result)));
   }
@@ -135,5 +152,5 @@ class Comparison {
 function crashOf(result: unknown): string | null {
   if (isError(result)) return result.replace(VARYING, '#').replace(/\d+/g, '#').slice(0, MAX_NAMED_ERROR);
   const status = statusOf(result) ?? 0;
-  return status >= 500 && status !== SERVICE_UNAVAILABLE ? `status ${status}` : null;
+  return status >= 500 ? `status ${status}` : null;
 }

@@ -218,6 +218,7 @@ export class PairRuns<T> {
       this.lateWork = new LateWork();
     }
     if (pair.some((name) => this.leavesWork.has(name) || this.silent.has(usual.get(name)!))) return false;
+    if (await this.changeSameAnswer(pair)) return false;
     const probe = async (order: Order, at?: number): Promise<Result | null> => {
       let results: readonly unknown[] = [];
       const test = async ({ together }: ExploreContext): Promise<void> => {
@@ -232,6 +233,16 @@ export class PairRuns<T> {
     return Boolean(
       first && (await probe(pair, first.actors.trace.lastStepOf(0))) && (await probe(pair.toReversed(), 2)),
     );
+  }
+
+  /** Such actions may share data that no command shows, for example in a file or in SQLite. */
+  private async changeSameAnswer([a, b]: Pair): Promise<boolean> {
+    const [initial, ...alone] = await this.serialOrders([[], [a], [b]]);
+    const before = initial!.first.state;
+    const [ofA = [], ofB = []] = alone.map(({ state }) =>
+      [...state.differences(before), ...state.reorderings(before)].map(({ field }) => field.split('.')[1]),
+    );
+    return ofA.some((name) => ofB.includes(name));
   }
 
   async changesState(): Promise<boolean> {

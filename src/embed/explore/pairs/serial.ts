@@ -30,6 +30,11 @@ export function isFailure(result: unknown): boolean {
   return isError(result) || (statusOf(result) ?? 0) >= 400;
 }
 
+/** The state of `sextet race` has the answer to each GET. That of `explorePairs` is a text. */
+export function answersOf({ state }: Outcome): [string, unknown][] {
+  return typeof state === 'object' ? Object.entries(state ?? {}) : [];
+}
+
 export class SerialOrder {
   readonly state: Omit<Pattern, 'learnIds' | 'idsIn' | 'sample' | 'differencesFrom'>;
   readonly results: readonly Pattern[];

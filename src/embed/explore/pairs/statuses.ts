@@ -1,5 +1,5 @@
 /** Notices an HTTP status that changes between equal serial runs, as when a token expires or a rate limiter starts. */
-import { isFailure, type Order, type Outcome, type SerialOrder, statusOf } from './serial.js';
+import { answersOf, isFailure, type Order, type Outcome, type SerialOrder, statusOf } from './serial.js';
 
 export class Statuses {
   /** The first change of each action. */
@@ -31,8 +31,6 @@ export class Statuses {
   }
 }
 
-/** The state of `sextet race` has the answer to each GET. That of `explorePairs` is a text. */
-function repliesOf(order: Order, { results, state }: Outcome): [string, unknown][] {
-  const answers = typeof state === 'object' ? Object.entries(state ?? {}) : [];
-  return [...order.map((name, i): [string, unknown] => [name, results[i]]), ...answers];
+function repliesOf(order: Order, outcome: Outcome): [string, unknown][] {
+  return [...order.map((name, i): [string, unknown] => [name, outcome.results[i]]), ...answersOf(outcome)];
 }
