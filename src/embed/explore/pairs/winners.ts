@@ -8,9 +8,9 @@ const EMPTY = /^(missing|undefined|null|''|\[\]|\{ +\})$/;
 const NUMBER = /(?<![\w#-])-?\d[\d.:,]*(?!\w)|\d{4}-\d\d-\d\dT?[\d:.+Z-]*/g;
 /** A number in such a field names a thing. Any other number is taken for a quantity. */
 const IDENTIFIER = /(^|[._])(id|no|number|code|ticket|seat|token|secret|location)$|[a-z](Id|ID|No|Number|Code)$/;
+const REMOVAL_VERBS = 'del(?![a-z])|delete|remove|destroy|revoke|un(follow|like|subscribe)|(log|sign)[-_ ]?(out|off)';
 /** "Read and delete" hands something out. */
-const REMOVAL =
-  /(?<![a-z]|(?<![a-z])and[-_ ])(del(?![a-z])|delete|remove|destroy|revoke|un(follow|like|subscribe)|(log|sign)[-_ ]?(out|off))/i;
+const REMOVAL = new RegExp(`(?<![a-z]|(?<![a-z])and[-_ ])(${REMOVAL_VERBS})`, 'i');
 
 /** The replies to a repeated logout look just like those to a code that is redeemed twice, so only a name can tell. */
 export function isRemoval(name: string): boolean {
