@@ -41,6 +41,13 @@ test.each([
   expect(text).toContain('only if the action asserts on it');
 });
 
+test('a state may assume that two actions have run', async () => {
+  const { client, search } = await setUp();
+  const actions = { push: (key) => client.rpush(`${key}:log`, 'entry') };
+  const state = async (key) => (await client.lindex(`${key}:log`, 1)).length;
+  expect(await search({ actions, state })).toMatchObject({ complete: true });
+});
+
 test('a serial order includes the work of a worker', async () => {
   const { target, client, search } = await setUp();
   const worker = ioredis(target);

@@ -31,7 +31,7 @@ export interface Expected {
   readonly pair: Pair;
   /** A then B, and B then A if the actions differ. */
   readonly serial: readonly SerialOrder[];
-  /** A and B on their own. */
+  /** A and B on their own. Empty if either fails then. */
   readonly alone: readonly SerialOrder[];
   /** True if one of the actions only removes something, which two callers may do without harm. */
   readonly hasRemoval: boolean;

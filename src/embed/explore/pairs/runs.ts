@@ -113,6 +113,16 @@ export class PairRuns<T> {
     return [...found];
   }
 
+  /** Returns nothing if the order fails. A program needs to work only for pairs, not for fewer actions. */
+  async optionalOrder(order: Order): Promise<SerialOrder | undefined> {
+    try {
+      return (await this.serialOrders([order]))[0];
+    } catch (error) {
+      if (Object(error).code !== 'EXPLORE_FAILED') throw error;
+      return undefined;
+    }
+  }
+
   private async runInTurn(order: Order, idGap = 0): Promise<Outcome & { isSilent: boolean }> {
     let outcome: Outcome | undefined;
     const test = async ({ together }: ExploreContext): Promise<void> => {
@@ -249,10 +259,7 @@ export class PairRuns<T> {
     if (this.caller.hasExactState && new Set([...this.serial.values()].map(({ state }) => state.text)).size > 1)
       return true;
     // A `state` that throws before any action has been changed by them.
-    const [initial] = await this.serialOrders([[]]).catch((error) => {
-      if (Object(error).code !== 'EXPLORE_FAILED') throw error;
-      return [];
-    });
+    const initial = await this.optionalOrder([]);
     if (initial === undefined) return true;
     if (await this.differsFrom(initial, [...this.serial.values()])) return true;
     // An action may undo itself.

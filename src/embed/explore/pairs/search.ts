@@ -21,7 +21,7 @@ import type { PairCaller } from './caller.js';
 import { PairRuns } from './runs.js';
 import { Findings, type PairsReport, titleOf } from './findings.js';
 import { textOf } from './pattern.js';
-import { nameOf, type Outcome, type Pair, type SerialOrder } from './serial.js';
+import { nameOf, type Outcome, type Pair } from './serial.js';
 import { type Expected, type Finding, judge } from './rule.js';
 import { isRemoval } from './winners.js';
 
@@ -115,8 +115,8 @@ export class PairSearch<T> {
 
   private async expectedOf(pair: Pair): Promise<Expected> {
     const serial = await this.runs.serialOrders([pair, pair.toReversed()]);
-    const alone: SerialOrder[] = [];
-    for (const name of pair) alone.push(...(await this.runs.serialOrders([[name]])));
+    const [a, b] = [await this.runs.optionalOrder([pair[0]]), await this.runs.optionalOrder([pair[1]])];
+    const alone = a && b ? [a, b] : [];
     const hasRemoval = pair.some((name) => isRemoval(`${name} ${this.caller.describe?.(name) ?? ''}`));
     return { pair, serial, alone, hasRemoval };
   }
