@@ -353,3 +353,10 @@ describe('ScoreTreeLoader', () => {
     expect(w.zset.rank(w.e, slice('m10000'))).toBe(9999);
   });
 });
+
+test('long members with equal scores and a common prefix are in byte order', () => {
+  const w = fixture();
+  const members = Array.from({ length: 300 }, (_, i) => 'x'.repeat(1018 + (i % 11)) + ['', 'a', '\xff', `${i}`][i % 4]);
+  for (const each of members) w.zset.put(w.e, latin1(each), 0);
+  checkAll(w, new Map(members.map((each) => [each, 0])), [0], []);
+});

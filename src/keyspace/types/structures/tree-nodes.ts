@@ -43,6 +43,8 @@ export const LEAF_SCORES = 44;
 export const INNER_SCORES = 77;
 const NODE_BYTES = 1024;
 const CACHE_LINE_WORDS = 16;
+/** Members of this length can share a prefix for which `memcmp` saves more time than its two views cost. */
+const LONG_MEMBER = 1024;
 /** A search in a node with fewer members reads too few of them to need abbreviations. */
 const ABBREVIATED_FROM = 8;
 
@@ -138,6 +140,8 @@ export class TreeNodes {
     const bLength = memberLength(bw, k);
     i = memberStart(aw, i);
     k = memberStart(bw, k);
+    if (Math.min(aLength, bLength) >= LONG_MEMBER && aw[i] === bw[k])
+      return Buffer.compare(this.bytesOf(a), this.bytesOf(b)) < 0;
     for (let n = Math.min(aLength, bLength); n > 0; n -= 4, i++, k++) {
       let d = aw[i] ^ bw[k];
       if (n < 4) d &= (1 << (n * 8)) - 1;
@@ -146,6 +150,13 @@ export class TreeNodes {
       return ((aw[i] >>> shift) & 255) < ((bw[k] >>> shift) & 255);
     }
     return aLength < bLength;
+  }
+
+  private bytesOf(m: number): Uint8Array {
+    const w = this.arena.i32[m >>> SEG_SHIFT];
+    const i = (m & SEG_MASK) << 1;
+    const at = memberStart(w, i) << 2;
+    return this.arena.u8[m >>> SEG_SHIFT].subarray(at, at + memberLength(w, i));
   }
 
   /** Compares a member with `bytes`. The result is negative, zero or positive. */
