@@ -14,6 +14,7 @@ const PUBLISHED_WORKLOADS = Object.keys(WORKLOADS).filter((name) => name !== 'mg
 export const PUBLISHED = {
   'whole-cluster': '',
   applications: `--workloads ${PUBLISHED_WORKLOADS.join(',')}`, // at full length: shorter runs flatter MGET and MSET
+  official: '--rounds 3',
   suites: '',
   'first-use': '',
   fresh: '',
@@ -40,6 +41,7 @@ export const PUBLISHED = {
 /** The tables that can be measured alone, and their parts. `applications` includes `applications/cpu` and its like. */
 export const SEPARATE_TABLES = {
   'whole-cluster': ['whole-cluster'],
+  official: ['official'],
   suites: ['suites'],
   everyday: ['everyday', 'client'],
   explore: ['explore'],
@@ -84,6 +86,26 @@ function wholeCluster({ 'whole-cluster': { figures } }) {
   return table(
     ['Measurement', 'sextet', 'Valkey 9.1', 'Ratio'],
     Object.keys(titles).flatMap((name) => Object.entries(SPANS).map((span) => rowOf(name, span))),
+  );
+}
+
+const WORST_ROWS = 5;
+
+/** The means, and the workloads of data commands that are worst or above their target. */
+function official({ official: { figures } }) {
+  const ratioOf = ({ us }) => us.ours / us.redis8;
+  const sorted = figures.toSorted((a, b) => ratioOf(b) - ratioOf(a));
+  const worst = sorted.filter(({ isData }) => isData).filter((each, i) => i < WORST_ROWS || ratioOf(each) > 2);
+  const rowOf = (title, each) => [title, significant(each.us.ours), significant(each.us.redis8), fixed(ratioOf(each))];
+  const other = sorted.find(({ isData }) => !isData);
+  return table(
+    ['Workload', 'sextet, µs', 'Redis 8.8, µs', 'Ratio'],
+    [
+      [`Geometric mean of ${figures.length} workloads`, '', '', fixed(geoMean(figures.map(ratioOf)))],
+      ['Median', '', '', fixed(median(figures.map(ratioOf)))],
+      ...worst.map((each) => rowOf(`\`${each.name}\``, each)),
+      rowOf(`The worst of the others, \`${other.name}\``, other),
+    ],
   );
 }
 
@@ -315,6 +337,7 @@ function explore({ explore: { figures } }) {
 export const TABLES = {
   method,
   'whole-cluster': wholeCluster,
+  official,
   suites,
   cold,
   everyday,

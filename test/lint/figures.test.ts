@@ -20,13 +20,19 @@ const rowOf = (table: string, title: string): number[][] =>
     .map(numbersIn);
 
 function speedFigures(): string[] {
-  const [, , [cluster]] = rowOf('whole-cluster', 'Visits per second, warm');
+  const [, , [cluster]] = rowOf('whole-cluster', 'Visits per second, rounds 7');
+  const [, , [early]] = rowOf('whole-cluster', 'Visits per second, rounds 2');
+  const [, , [first]] = rowOf('whole-cluster', 'Visits per second, round 1');
+  const [, suite, , worst] = tables.official;
   const [[mean]] = rowOf('applications', 'Geometric mean');
   const workloads = tables.applications.findIndex(([title]) => title === 'Geometric mean') - 1;
   const [[coldMs]] = rowOf('cold', 'The first SET');
   return [
     `from ${/Node.js \d+/.exec(tables.method[1][1])}`,
     `reaches ${cluster.toFixed(2)} of Valkey's throughput`,
+    `starts at ${first.toFixed(2)}, and has ${early.toFixed(2)}`,
+    `${suite[3]} times Redis 8.8's CPU time, as the ${suite[0].toLowerCase()}`,
+    `takes ${worst[3]} times`,
     `a mean of ${mean.toFixed(2)} times Valkey's throughput, on ${workloads} workloads`,
     `in a CI job takes ${coldMs} ms`,
   ];
