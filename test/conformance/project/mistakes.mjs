@@ -27,6 +27,7 @@ export const TYPICAL = {
   'a little-endian epoch': inCodec('BE(BigInt(currentEpoch)', 'LE(BigInt(currentEpoch + 1)', /^packet.* currentEpoch/),
   'reports that never expire': mistake(5, 'failure', '<= 2 * cluster.nodeTimeoutMs', '< Infinity', /has expired/),
   'a new replica keeps its keys': without(7, 'cluster', 'this.data.clear()', /would reappear/),
+  'a lowercase set ignored in the stream': mistake(7, 'cluster', 'name.toUpperCase()', 'name', /stream ignore case/),
   'no reconnection': mistake(7, '../starter/js/replication', '? this.#connect()', '? null', /connects again/),
 };
 
@@ -34,6 +35,7 @@ export const OTHER = {
   'hash tags ignored': mistake(1, 'commands', 'tag ?? key', 'key', /hash tags/),
   'the bus port in MOVED': mistake(1, 'commands', 'owner.port', 'owner.busPort', /client address/),
   'only uppercase commands': mistake(1, 'commands', "join(' ').toUpperCase()", "join(' ')", /ignore case/),
+  'only uppercase actions': mistake(8, 'commands', 'action.toUpperCase()', 'action', /actions and ASKING ignore case/),
   'a wrong polynomial': mistake(1, 'commands', '0x1021', '0x8005', /CRC16/),
   'an empty hash tag': mistake(1, 'commands', '([^}]+)', '([^}]*)', /hash tags/),
   'a slot as a string': mistake(1, 'commands', '=> keySlot(key)', '=> String(keySlot(key))', /not an integer/),

@@ -45,7 +45,7 @@ async function checkFailover(session: Session): Promise<void> {
     'A replica that stays disconnected misses every later write, and a failover then loses them.',
   );
   source.disconnect();
-  await source.replicate(`SET ${key} one`, `SET ${key} two`);
+  await source.replicate(`SET ${key} one`, `SET ${key} two`, `set ${key}Lower One`, `Set ${key}Mixed Two`);
 
   A1.replOffset = A2.replOffset = source.offset + 1;
   await countVotes(session, node, peers, await openElection(session, peers));
@@ -55,6 +55,12 @@ async function checkFailover(session: Session): Promise<void> {
   session.expect("Your node serves A's keys with their last values.", 'A failover must keep the replicated writes.');
   await node.mustReply(`GET ${key}`, 'two');
   await node.mustReply(`SET ${key} three`, 'OK');
+  session.expect(
+    'Command names in the replication stream ignore case, but keys and values keep theirs.',
+    'A primary forwards a command as its client has spelled it, and ioredis sends "set".',
+  );
+  await node.mustReply(`GET ${key}Lower`, 'One');
+  await node.mustReply(`GET ${key}Mixed`, 'Two');
   session.expect('CLUSTER REPLICATE has dropped the key that came from E.', STALE_KEYS);
   await node.mustReply(`GET ${key}old`, '(nil)');
 }

@@ -237,7 +237,7 @@ class Shard {
     this.round++;
     for (const [i, key] of [...written.keys()].slice(0, 1).concat(added).entries()) {
       written.set(key, `café-${this.round}-${i}`);
-      await owner.mustReply(`SET ${key} ${written.get(key)}`, 'OK');
+      await owner.mustReply(`${i % 2 === 0 ? 'SET' : 'set'} ${key} ${written.get(key)}`, 'OK');
     }
   }
 

@@ -39,6 +39,7 @@ async function checkRedirects(session: Session): Promise<void> {
   await node.mustReply(`GET ${mine}`, 'one', 'client 2');
   session.expect('Command names ignore case.', 'Many clients send them in lowercase.');
   await node.mustReply(`get ${mine}`, 'one');
+  await node.mustReply(`Set ${mine} one`, 'OK');
   await node.mustReply('cluster keyslot Foo', String(slotOfText('Foo')));
 
   session.expect(
@@ -112,6 +113,11 @@ export async function askStage(session: Session): Promise<void> {
   const other = A.pickKey();
   await node.mustReply('ASKING', 'OK');
   await node.mustReply(`GET ${other.key}`, `-MOVED ${other.slot} ${A.address}`);
+
+  session.expect("SETSLOT's actions and ASKING ignore case.", 'redis-cli sends "importing", and ioredis "asking".');
+  await node.mustReply(`cluster setslot ${slot} importing ${B.id}`, 'OK');
+  await node.mustReply('asking', 'OK', 'client 3');
+  await node.mustReply(`get ${key}`, 'two', 'client 3');
 
   session.expect(
     'After SETSLOT NODE, your node serves the imported slot, and takes a new current epoch as its config epoch.',
