@@ -1,6 +1,6 @@
 /**
  * Every test runner of the project. `.ci/run` runs the `ci` commands of each part, the same ones on every commit.
- * A release also requires the `release` commands. `npm run test:long` runs both and the `long` commands, every night.
+ * A release also requires the `release` commands. `npm run test:long` runs both and the `long` commands, on demand.
  * `scripts/run-parts.mjs` executes this table.
  *
  * A command is the arguments of `node`, optionally after `NAME=value` environment variables. It must exit with 0 on

@@ -142,9 +142,9 @@ Set a directive in redis.conf, as \`--name value\` on the command line of \`sext
 CONFIG SET refuses an immutable directive, and needs \`enable-protected-configs\` for a protected one. redis.conf also
 accepts \`include\`, \`loadmodule\`, \`user\` and \`rename-command\`.
 
-Most descriptions give the directive's meaning in Redis. Some directives of
-[Redis 7.0](DIFFERENCES.md#directives-without-effect) and of [newer servers](PROFILES.md#directives) have no effect in
-sextet. The defaults can differ by profile.
+Most descriptions give the directive's meaning in Redis. That includes those of
+[Redis 7.0](DIFFERENCES.md#directives-without-effect) and of [newer servers](PROFILES.md#directives) that are marked
+as having no effect. The defaults can differ by profile.
 
 ${directiveSections()}
 

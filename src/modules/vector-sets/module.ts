@@ -8,7 +8,7 @@ export const vectorSetsModule: BuiltinModule = {
   name: 'vector-sets',
   commands: { name: 'module', rows: VECTOR_SET_ROWS, docs: vectorSetDocs },
   settings: [
-    ['vset-force-single-threaded-execution', 'yes/no', 'no', null, 'Run vector set commands on the main thread.'],
+    ['vset-force-single-threaded-execution', 'yes/no', 'no', null, 'No effect in sextet, which has one thread.'],
   ],
   settingProfiles: ['redis-8'],
   types: { vectorset: ({ engine }) => new VectorSets(engine) },
