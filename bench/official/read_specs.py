@@ -1,5 +1,7 @@
 """Prints the suite's YAML files as JSON. The suite's own runner is in Python, so `shlex` defines their quoting."""
 
+from __future__ import annotations
+
 import json
 import shlex
 import sys
