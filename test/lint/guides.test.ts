@@ -52,13 +52,11 @@ test('a block that starts with input continues the last command', () => {
 });
 
 test.each([
-  ['127.0.0.1:7000@17000', 20_000],
-  ['(integer) 20099', 21_300],
-  ['[0,30000,60000]', 21_300],
+  ['127.0.0.1:7000@17000', 13_800],
+  ['(integer) 13899', 13_900],
+  ['[0,23800,60000]', 13_900],
 ])('a page that prints %s gets the ports from %i', async (output, first) => {
-  const draws = [0, 0.5];
-  const [random, isFree] = [() => draws.shift(), async () => true];
-  expect(await freeRange(output, random, isFree)).toBe(first);
+  expect(await freeRange(output, async () => true)).toBe(first);
 });
 
 test('a mismatch names the first line that is missing', () =>

@@ -17,7 +17,8 @@ export const BUS_PORT_OFFSET = 10_000;
  */
 export const PORT_RANGES = {
   officialSuites: { first: 1_100, count: 1_600 },
-  launcher: { first: 12_700, count: 1_300 },
+  launcher: { first: 12_700, count: 1_100 },
+  guides: { first: 13_800, count: 200 },
 };
 const { first: FIRST_PORT, count: PORT_COUNT } = PORT_RANGES.launcher;
 /** Each reservation costs a file descriptor. An older port is either in use by its server or no longer needed. */

@@ -6,7 +6,7 @@ import { PORT_RANGES } from './ports.mjs';
 
 const FIRST_EPHEMERAL_PORT = 32_768;
 
-test('the test API, `--port 0`, the launcher and the official suites draw from separate ranges', () => {
+test('the test API, `--port 0`, the launcher, the guides and the official suites draw from separate ranges', () => {
   const anywhere = { first: startAnywhere(0), count: startAnywhere(1) - startAnywhere(0) };
   const ports = [anywhere, ...Object.values(PORT_RANGES)]
     .flatMap(({ first, count }) => withBusPorts(portsFrom(first, count), true))

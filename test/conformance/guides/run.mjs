@@ -13,6 +13,8 @@ import { PAGES } from '../../../scripts/include-examples.mjs';
 import { expect, Unexpected } from '../../support/checks.mjs';
 import { startPostgres } from '../../support/databases.mjs';
 import { PROJECT, serverCommand } from '../../support/launcher.mjs';
+import { PORT_RANGES, reserve } from '../../support/ports.mjs';
+import { until } from '../../support/until.mjs';
 import { run, withTempDir } from '../cluster/nodes.mjs';
 import { fetchApplicationPackages } from '../relay/packages.mjs';
 import { runSuites } from '../suites.mjs';
@@ -46,7 +48,8 @@ function killLeftovers(dir) {
 }
 
 async function runPage(checks, name, steps, parentDir) {
-  const first = await freeRange(steps.flatMap(({ output = [] }) => output).join('\n'));
+  const printed = steps.flatMap(({ output = [] }) => output).join('\n');
+  const first = await until(() => freeRange(printed), { intervalMs: 500, describe: () => 'no port range is free' });
   const [cwd, globalBin] = [join(parentDir, 'app'), join(parentDir, 'bin')];
   // As after a global installation, so that the messages name `sextet` instead of `npx sextet`.
   symlinkSync(createProject(cwd), globalBin);
@@ -95,4 +98,5 @@ const suites = PAGES.flatMap((path) => {
   const suite = (checks) => withTempDir((dir) => runPage(checks, name, steps, dir).finally(() => killLeftovers(dir)));
   return steps.some(({ command }) => command !== undefined) ? [[name, suite]] : [];
 });
+if (!(await reserve(PORT_RANGES.guides.first))) throw new Error('Another run of the guides is using their ports');
 await runSuites('guides', ['redis-cli', 'curl'], Object.fromEntries(suites));
