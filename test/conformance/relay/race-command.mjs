@@ -67,7 +67,7 @@ export async function raceCommandChecks(checks, { url, host, port }) {
 
   await checks.check('race: a broken application fails beside another session, and a case replays', async () => {
     const result = await withSession(asOwner, () => race(asOwner, 'broken', ['--json']));
-    expectEnd(result, 1, /pairs, and 2 failed: redeem\+redeem, buy\+buy\./);
+    expectEnd(result, 1, /"pairs": 6,.*pairs, and 2 failed: redeem\+redeem, buy\+buy\./s);
     const only = JSON.parse(result.stdout).failures.at(-1).case;
     expectEnd(await race(asOwner, 'broken', ['--only', only]), 1, /INSERT INTO orders.*product: 1, sold: 3/s);
   });

@@ -8,6 +8,7 @@ import { listNames, withNotes } from '../report.js';
 import { nameOf, type Pair } from './serial.js';
 
 export interface PairsReport extends Omit<ExploreSummary, 'complete'> {
+  /** The pairs that have a verdict: those that were raced, and those that cannot affect each other. */
   readonly pairs: number;
   readonly hasPassed: boolean;
   /** True if the search could have missed a bug. */
@@ -27,6 +28,7 @@ interface PassedPair extends ExploreSummary {
 export class Findings {
   readonly passed = new Map<Pair, PassedPair>();
   readonly failed = new Map<Pair, SextetError>();
+  readonly independent: Pair[] = [];
   readonly notes: string[] = [];
   readonly warnings: string[] = [];
   hasWrongState = false;
@@ -58,7 +60,7 @@ export class Findings {
       ? [`${heading} in ${counted(total('cases'), 'case', 'cases')}, and ${tally}.`, ...extents, scope].join('\n')
       : `${heading}, and ${failed.size} failed: ${listNames([...failed.keys()].map(nameOf))}.`;
     return {
-      pairs: count,
+      pairs: count + this.independent.length,
       commands: total('commands'),
       cases: total('cases'),
       hasPassed,

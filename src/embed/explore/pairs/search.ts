@@ -36,9 +36,8 @@ export class PairSearch<T> {
   readonly findings = new Findings();
   private readonly usedRules = new Set<string>();
   private readonly searchOptions: ExploreOptions;
-  private readonly unraced: Record<'silent' | 'independent' | 'unstable', Pair[]> = {
+  private readonly unraced: Record<'silent' | 'unstable', Pair[]> = {
     silent: [],
-    independent: [],
     unstable: [],
   };
   private readonly runs: PairRuns<T>;
@@ -61,7 +60,7 @@ export class PairSearch<T> {
     for (const [done, pair] of pairs.entries()) {
       caller.onPair?.(nameOf(pair), { done, total: pairs.length, failed: findings.failed.size });
       this.runs.beginPair();
-      if (await this.runs.isIndependent(pair)) this.unraced.independent.push(pair);
+      if (await this.runs.isIndependent(pair)) findings.independent.push(pair);
       else await this.searchPair(pair);
     }
     return this.conclude();
@@ -228,7 +227,7 @@ export class PairSearch<T> {
     const { findings, usedRules, caller } = this;
     const { accept = [], only } = this.options;
     const { tool, ifUnchanged } = caller.wording;
-    const { independent } = this.unraced;
+    const { independent } = findings;
     findings.blindSpots.push(...this.describeGaps());
     findings.notes.push(...(caller.notes?.() ?? []));
     if (findings.count === 0)
