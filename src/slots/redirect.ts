@@ -102,11 +102,11 @@ function decideOpenSlot<Owner>(
   view: SlotView<Owner>,
 ): Redirect<Owner> | null {
   // A replica has open slots only if SETSLOT is replicated. After READONLY it treats them as its primary does.
-  if (view.primary !== null && (!request.readsFromReplicas || request.kind === 'migrate')) return null;
+  if (view.primary !== null && !request.readsFromReplicas) return null;
   const target = owner === (view.primary ?? view.me) ? view.migratingTo(slot) : null;
   const importing = target === null && view.importingFrom(slot) !== null;
   if (target === null && !importing) return null;
-  if (request.kind === 'migrate') return SERVE;
+  if (request.kind === 'migrate' && view.primary === null) return SERVE;
   const { here, missing } = request.kind === 'shard-channel' ? NO_KEYS : request.countKeys();
   const tryAgain = { serve: false, why: 'try-again', slot, here, missing } as const;
   if (target !== null) {

@@ -34,6 +34,8 @@ const MIGRATING = { ...PRIMARY, migratingTo: () => 'B' };
 const TO_MYSELF = { ...PRIMARY, migratingTo: () => PRIMARY.me };
 /** This node is importing slot 8 from B. */
 const IMPORTING = { ...PRIMARY, importingFrom: () => 'B' };
+/** Valkey replicates SETSLOT, so its replicas have open slots too. */
+const OPEN_REPLICA = { ...REPLICA, migratingTo: () => 'B', importingFrom: () => 'B' };
 
 const READ: KeyedRequest = {
   slot: SLOT,
@@ -116,6 +118,13 @@ const CASES: [string, KeyedRequest, SlotView<string>, string][] = [
   ['replica after READONLY, a slot of node B', readonly(ELSEWHERE),                  REPLICA,         'moved 8 B'],
   ['replica, a shard channel',                 CHANNEL,                              REPLICA,         'serve'],
   ['replica, a shard channel of B',            { ...CHANNEL, slot: 8 },              REPLICA,         'moved 8 B'],
+  ['migrating replica, key missing',           GONE,                                 OPEN_REPLICA,    'moved 7 A'],
+  ['migrating replica, READONLY, key missing', readonly(GONE),                       OPEN_REPLICA,    'ask 7 B'],
+  ['migrating replica, READONLY, MIGRATE',     readonly({ ...WRITE, kind: 'migrate' }), OPEN_REPLICA, 'moved 7 A'],
+  ['migrating replica, MIGRATE, key missing',
+    readonly({ ...WRITE, ...missing(1, 1), kind: 'migrate' }), OPEN_REPLICA, 'ask 7 B'],
+  ['importing replica, ASKING',                ASKING,                               OPEN_REPLICA,    'moved 8 B'],
+  ['importing replica, READONLY, ASKING',      readonly(ASKING),                     OPEN_REPLICA,    'serve'],
   ['primary after READONLY',                   readonly(ELSEWHERE),                  PRIMARY,         'moved 8 B'],
 ];
 
@@ -145,6 +154,8 @@ test.each<[string, number, boolean, SlotView<string>, string]>([
   ['an unassigned slot being imported',  9, false, IMPORTING, 'serve'],
   ['cluster down, although reads are allowed', 7, true,  READS_WHEN_DOWN, 'cluster-down'],
   ['replica, read-only client',          7, true,  REPLICA,   'serve'],
+  ['read-only client, a slot of node B', 8, true,  REPLICA,   'moved'],
+  ['read-only client, unassigned slot',  9, true,  PRIMARY,   'slot-unbound'],
   ['replica, client may write',          7, false, REPLICA,   'moved'],
 ])('decideBlockedRedirect() returns the expected decision for %s', (_, slot, canReadHere, view, expected) => {
   const verdict = decideBlockedRedirect(slot, canReadHere, view);
