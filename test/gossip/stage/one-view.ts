@@ -1,9 +1,12 @@
 /** The state of one node, without a network, for tests of the code that collects the inputs of a decision. */
 import { PROFILES } from '../../../src/base/profiles.js';
-import { ClusterState } from '../../../src/gossip/cluster-state.js';
-import { newNode } from '../../../src/gossip/node-table.js';
+import { FLAG } from '../../../src/gossip/bus/packet-layout.js';
+import { Cluster } from '../../../src/gossip/cluster.js';
+import { NEVER, newNode } from '../../../src/gossip/node-table.js';
 import { StepContext } from '../../../src/gossip/step.js';
-import { defaultOptions, idOf } from './lone-node.js';
+import { bitmapOf } from '../../../src/slots/slot-set.js';
+import { defaultOptions, idOf, loneNode } from './lone-node.js';
+import { headerOf } from './packets.js';
 
 export const NOW = 100_000;
 export const TIMEOUT = 3000;
@@ -15,7 +18,8 @@ const NAMES = ['empty', 'a', 'b', 'c', 'a1', 'b1', 'b2', 'b3', 'c1'];
 export function viewFrom(myName, profile = 'redis-7.0') {
   const myPort = 7000 + NAMES.indexOf(myName);
   const options = { ...defaultOptions(myPort, TIMEOUT), requireFullCoverage: false, profile: PROFILES[profile] };
-  const state = new ClusterState(options, idOf(myPort), () => 0, 0);
+  const cluster = new Cluster(options, loneNode(myPort), () => 0, { nowMs: 0, wallMs: 0 });
+  const state = cluster.view;
   const nodes = {};
   for (const [i, name] of NAMES.entries()) {
     const address = { ip: '127.0.0.1', port: 7000 + i, busPort: 17_000 + i, plainPort: 0 };
@@ -29,16 +33,15 @@ export function viewFrom(myName, profile = 'redis-7.0') {
   }
   state.replicatedAt = NOW;
 
-  /** Calls `handler(state, ...args, ctx)`. `sent` lists the receivers of each type of packet. */
+  /** Calls `handler(state, ...args, ctx)`. */
   function step(handler, ...args) {
     const ctx = new StepContext({ nowMs: view.now, wallMs: view.now });
     handler(state, ...args, ctx);
-    const effects = ctx.effects(() => null);
-    const sent = {};
-    for (const { packet, links } of effects.filter(({ kind }) => kind === 'Send'))
-      sent[packet.type] = [...(sent[packet.type] ?? []), ...links.map((link) => NAMES[link - 1])];
-    return { effects, sent, saved: effects[0]?.durability, kinds: effects.map(({ kind }) => kind) };
+    return summaryOf(ctx.effects(() => null));
   }
+
+  /** Like `step`, for an event that passes through the whole core. */
+  const handle = (event) => summaryOf(cluster.step(event, { nowMs: view.now, wallMs: view.now }));
 
   /** Takes new fields for each named node, and for `state` and `options`. */
   function change(changes) {
@@ -46,8 +49,51 @@ export function viewFrom(myName, profile = 'redis-7.0') {
     return view;
   }
 
-  const view = { ...nodes, state, options, now: NOW, step, change };
+  const view = { ...nodes, state, options, now: NOW, step, handle, change };
   return view;
+}
+
+/** `sent` lists the receivers of each type of packet. */
+function summaryOf(effects) {
+  const sent = {};
+  for (const { packet, links } of effects.filter(({ kind }) => kind === 'Send'))
+    sent[packet.type] = [...(sent[packet.type] ?? []), ...links.map((link) => NAMES[link - 1])];
+  const find = (kind) => effects.find((effect) => effect.kind === kind);
+  return { effects, sent, find, saved: effects[0]?.durability, kinds: effects.map(({ kind }) => kind) };
+}
+
+/** The same view in a node that is past its startup delay, has fresh PONGs, and follows its primary if it has one. */
+export function runningView(myName, profile = undefined) {
+  const view = viewFrom(myName, profile);
+  for (const name of NAMES) view[name].pongReceivedAt = NOW;
+  view.change({ state: { startedAt: 0, linksOpened: NAMES.length } }).handle({ kind: 'Tick' });
+  return view.change({ state: { tickedAt: NEVER } }); // a test can move the clock without causing a stall
+}
+
+/**
+ * Delivers a packet with the initial header of the named node, except for the given fields. A PONG arrives on the
+ * outbound link to that node, and any other packet on a new inbound link.
+ */
+export function receive(view, type, name, fields = {}) {
+  const { link, remoteIp = '127.0.0.1', localIp = '127.0.0.1', entries = [], body, slots, ...header } = fields;
+  const shard = Math.max(0, NAMES.indexOf(name[0]));
+  const sender = headerOf(7000 + NAMES.indexOf(name), {
+    ...(name.length === 2 && { primaryId: ID[name[0]], flags: FLAG.replica }),
+    currentEpoch: Math.max(3, header.configEpoch ?? 0),
+    configEpoch: shard,
+    slots: bitmapOf(slots ?? (shard > 0 ? [shard] : [])),
+    replOffset: 100,
+    ...header,
+  });
+  const id = link ?? (type === 'PONG' ? view[name].link : Math.min(0, ...view.state.links.keys()) - 1);
+  if (id < 0) view.handle({ kind: 'LinkAccepted', link: id, remoteIp, localIp });
+  const packet = { type, sender, body: body ?? { kind: 'gossip', entries, extensions: [] } };
+  return view.handle({ kind: 'Received', link: id, packet, byteCount: 2256 });
+}
+
+/** A gossip entry that describes a node as a healthy primary at its known address, except for the given fields. */
+export function entryAbout({ id, address }, fields = {}) {
+  return { nodeId: id, ...address, flags: FLAG.primary, pingSentSec: 0, pongReceivedSec: 0, ...fields };
 }
 
 export const ID = Object.fromEntries(NAMES.map((name, i) => [name, idOf(7000 + i)]));
