@@ -38,6 +38,16 @@ test.each([
 });
 
 test.each([
+  ['any=a:80', { hostname: 'inner', tlsPort: 8001 }, { hostname: 'a', tcpPort: 80, tlsPort: 8001 }],
+  ['any=a:+1', { hostname: '', tlsPort: 8001 }, { hostname: '', tcpPort: 7002, tlsPort: 8002 }],
+  ['any=a:+1', { hostname: '', tlsPort: 0 }, { tlsPort: 0 }],
+])('the rule "%s" announces a node with %j as %j', (text, fields, expected) => {
+  const node = { ip: '10.0.0.9', port: 7001, tcpPort: 7001, ...fields };
+  const client = { remote: '10.1.2.3:5', local: '172.28.0.2:7000' };
+  expect(applyAnnounceRules(parseAnnounceRules(text), client, node)).toMatchObject(expected);
+});
+
+test.each([
   'any',
   'any=',
   'a=b',

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { crc16 } from '../../src/base/crc16.js';
 import { addressesFor, preferredHost } from '../../src/slots/endpoint.js';
-import { keySlot } from '../../src/slots/key-slot.js';
+import { ANY_SLOT, keySlot, slotOfPattern } from '../../src/slots/key-slot.js';
 import { KeyTally } from '../../src/slots/key-tally.js';
 import { SlotMap } from '../../src/slots/slot-map.js';
 import { SlotMoves } from '../../src/slots/slot-moves.js';
@@ -37,6 +37,19 @@ describe('keySlot', () => {
     ['{}',             15257],
     ['\xff\x00\xfe',   434],
   ])('the slot of %j matches CLUSTER KEYSLOT', (key, slot) => expect(slotOf(key)).toBe(slot));
+
+  test.each([
+    ['foo', 12182],
+    ['{foo}*', 12182],
+    ['x}{a}?', 15495],
+    ['foo*', ANY_SLOT],
+    ['foo}*', ANY_SLOT],
+    ['*{foo}', ANY_SLOT],
+    ['{f?o}', ANY_SLOT],
+    ['{f[o]o}', ANY_SLOT],
+    ['{f\\oo}', ANY_SLOT],
+    ['{}*', ANY_SLOT],
+  ])('the keys that match %j are in slot %i', (pattern, slot) => expect(slotOfPattern(pattern)).toBe(slot));
 
   test('braces outside the key are not treated as a hash tag', () => {
     const around = bytes('{a}foo{b}');
@@ -80,6 +93,26 @@ describe('slot bitmaps', () => {
     [[7, 8, 10, 16383, 16382],  '7-8 10 16382-16383'],
   ])('formatRanges() formats the slots %j as %j', (members, text) => {
     expect(slotSet.formatRanges(slotSet.rangesIn(slotSet.bitmapOf(members)))).toBe(text);
+  });
+
+  test('a bitmap of all slots is one range, even at an unaligned offset in a packet', () => {
+    expect(slotSet.rangesIn(new Uint8Array(2049).fill(0xff, 1).subarray(1))).toEqual([{ from: 0, to: 16383 }]);
+  });
+
+  test('two bitmaps compare like their lists of slots, at the edges of words', () => {
+    const edges = [0, 1, 31, 32, 63, 64, 16352, 16383];
+    const some = fc.subarray(edges);
+    fc.assert(
+      fc.property(some, some, some, (a, b, excluded) => {
+        const bitmaps = [slotSet.bitmapOf(a), slotSet.bitmapOf(b)] as const;
+        const differing = edges.filter((slot) => a.includes(slot) !== b.includes(slot));
+        const common = a.find((slot) => b.includes(slot) && !excluded.includes(slot));
+        expect(slotSet.differingSlots(...bitmaps)).toEqual(differing);
+        expect(slotSet.sameBitmap(...bitmaps)).toBe(differing.length === 0);
+        expect(slotSet.containsSlots(...bitmaps)).toBe(b.every((slot) => a.includes(slot)));
+        expect(slotSet.firstCommonSlot(...bitmaps, new Set(excluded))).toBe(common ?? slotSet.SLOT_COUNT);
+      }),
+    );
   });
 
   test('the first slot is the lowest bit of the first byte', () => {
@@ -149,12 +182,28 @@ test('SlotMoves tracks the migrating and importing states independently', () => 
   expect([moves.isEmpty, moves.isMoving(9)]).toEqual([true, false]);
 });
 
+test.each(['migrate', 'import'])('SlotMoves.%s() opens a slot until it is closed or its peer is forgotten', (open) => {
+  const moves = new SlotMoves();
+  const moving = () => [0, 1, 2].filter((slot) => moves.isMoving(slot));
+  for (const [slot, peer] of ['b', 'c', 'c'].entries()) moves[open](slot, peer);
+  moves.rename('b', null);
+  expect(moving()).toEqual([1, 2]);
+  moves.close(1);
+  expect(moving()).toEqual([2]);
+  moves.closeAll();
+  expect(moves.isEmpty).toBe(true);
+});
+
 // biome-ignore format: a table
 test.each<[string[], number, number | 'none', boolean]>([
   [[],                        -1,               'none', false],
   [['foo'],                   12182,            'none', false],
   [['foo', 'foo'],            12182,            'none', false],
   [['{foo}a', '{foo}b'],      12182,            'none', true],
+  [['{foo}a', '{foo}'],       12182,            'none', true],
+  [['foo', '{foo}', 'foo'],   12182,            'none', true],
+  [['', 'foo'],               0,                12182,  true],
+  [['foo', ''],               12182,            0,      true],
   [['foo', 'bar'],            12182,            5061,   true],
   [['foo', 'foo', 'bar'],     12182,            5061,   true],
   [['foo', 'bar', 'zap'],     12182,            5061,   true],
@@ -188,17 +237,21 @@ test('addressesFor() selects the port and the IP for a client, and preferredHost
   });
 });
 
-test('SlotMap.assignFree() has the same result as calling assign() for each slot of the range', () => {
+test.each(['me', 'b'])('SlotMap.assignFree() and release() for %s act like assign() for each slot', (owner) => {
   const stateOf = (map: SlotMap) => ({
-    counts: [map.assignedCount, map.countOf('me')],
-    ranges: map.rangesOf('me'),
+    counts: [map.assignedCount, map.countOf(owner), map.holders.length],
+    ranges: map.rangesOf(owner),
     slots: Array.from({ length: 32 }, (_, slot) => `${map.ownerOf(slot)} ${map.isMine(slot)}`),
   });
   for (let from = 0; from < 10; from++)
     for (let to = from; to < 26; to++) {
       const [bulk, single] = [new SlotMap<string>('me'), new SlotMap<string>('me')];
-      bulk.assignFree({ from, to }, 'me');
-      for (let slot = from; slot <= to; slot++) single.assign(slot, 'me');
+      bulk.assignFree({ from, to }, owner);
+      for (let slot = from; slot <= to; slot++) single.assign(slot, owner);
+      expect(stateOf(bulk)).toEqual(stateOf(single));
+      const part = { from: Math.min(from + 1, to), to: Math.max(Math.min(from + 1, to), to - 1) };
+      bulk.release(part);
+      for (let slot = part.from; slot <= part.to; slot++) single.assign(slot, null);
       expect(stateOf(bulk)).toEqual(stateOf(single));
     }
 });

@@ -81,12 +81,16 @@ describe.each([1, 2, 7, 64, 10_000])('AofReader, fed in chunks of %i bytes', (pi
     ['a huge negative length', '*1\r\n$-9999999999\r\n', 4, { why: 'wrong-length', stated: -0x7fff0000 }],
     ['an oversized length',           '*1\r\n$2147483648\r\n',       4,    { why: 'wrong-length', stated: 0x80000000 }],
     ['a length that is too short',    '*1\r\n$3\r\nPING\r\n',        8,    { why: 'no-line-end', found: [0x47, 13] }],
+    ['a length that ends at a CR',    '*1\r\n$1\r\na\rb\r\n',        8,    { why: 'no-line-end', found: [13, 0x62] }],
+    ['a length that ends before LF',  '*1\r\n$1\r\nab\n\r\n',        8,    { why: 'no-line-end', found: [0x62, 10] }],
     ['a nested MULTI',                aof('MULTI', 'multi'),         23,   { why: 'nested-multi' }],
     ['EXEC without MULTI',            aof('exec'),                   8,    { why: 'stray-exec' }],
     ['a truncated count line',        '*',                           0,    HALF_A_LINE],
     ['a count line without LF', '*3\r', 0, { why: 'truncated', missing: 'line', found: [13, 0] }],
     ['EOF after the count line',      '*1\r\n',                      4,    NO_LINE],
     ['a truncated length line',       '*1\r\n$4',                    4,    HALF_A_LINE],
+    ['a length cut after a 0',        '*1\r\n$10',                   4,    HALF_A_LINE],
+    ['a length cut after a 9',        '*1\r\n$19',                   4,    HALF_A_LINE],
     ['EOF after a length line',       '*1\r\n$4\r\n',                8,    short(6, 0)],
     ['a truncated argument',          '*1\r\n$4\r\nPI',              8,    short(6, 2)],
     ['an argument without LF',        '*1\r\n$4\r\nPING\r',          8,    short(6, 5)],
@@ -108,6 +112,16 @@ describe.each([1, 2, 7, 64, 10_000])('AofReader, fed in chunks of %i bytes', (pi
       damage: { at: 1000 + SET.length },
     });
   });
+});
+
+test('an annotation can span the end of a large chunk', () => {
+  const before = SET.repeat(100);
+  const { commands, damage } = read(before + aof('#TS:1700000000', 'DEL k'), before.length + 5);
+  expect([commands.at(-1), damage]).toEqual(['DEL k', null]);
+});
+
+test('an annotation does not make an unfinished transaction part of the valid prefix', () => {
+  expect(read(SET + aof('MULTI', 'SET a b', '#TS:1'), 100).okUpTo).toBe(SET.length);
 });
 
 test('isRdb recognizes an RDB preamble by its first five bytes', () => {

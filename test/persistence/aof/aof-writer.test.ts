@@ -4,6 +4,7 @@
  */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { PROFILES } from '../../../src/base/profiles.js';
 import { HASH_TABLE, SET_TABLE, STRING_EMBSTR, ZSET_TREE } from '../../../src/keyspace/entry.js';
 import type { Database } from '../../../src/keyspace/database.js';
 import { eachKey } from '../../../src/keyspace/scan.js';
@@ -112,6 +113,26 @@ test.each([
     expect(commands.map(({ length }) => (length - 2) / width).slice(0, -1)).toEqual(expected);
     expect(commands.at(-1)?.join(' ')).toBe('PEXPIREAT k 1800000000000');
   }
+});
+
+/** Longer than a batch of elements, and no multiple of a string's chunks. */
+const LONG_VALUE = 'abcdefg'.repeat(50_000);
+const DELIVERED = ['XADD k 1-1 f v', 'XADD k 2-1 f v', 'XGROUP CREATE k g 0', 'XREADGROUP GROUP g c STREAMS k >'];
+
+test.each([
+  ['a string that ends inside a chunk', [`SET k ${LONG_VALUE}`], 'GET k'],
+  ['a long element among short ones', [`RPUSH k a ${LONG_VALUE} b`], 'LRANGE k 0 -1'],
+  ['the TTL of a stream', ['XADD k 1-1 f v', `PEXPIREAT k ${EXPIRE_AT}`], 'PEXPIRETIME k'],
+  ['an entry that XNACK has released', [...DELIVERED, 'XNACK k g FAIL IDS 1 1-1'], 'XPENDING k g - + 10'],
+  ['an idempotent ID', ['XADD k IDMP p i * f v'], 'XADD k IDMP p i * f v'],
+  ['the idempotency settings', ['XADD k 1-1 f v', 'XCFGSET k IDMP-DURATION 7 IDMP-MAXSIZE 9'], 'XINFO STREAM k'],
+])('a rewrite keeps %s', (_, commands, query) => {
+  const [before, after] = [0, 1].map(() => new CommandRunner(1, { profile: PROFILES['redis-8'] }));
+  for (const command of commands) expect(before.run(...command.split(' '))).not.toMatch(/^-/);
+  const file = readAof(Buffer.from(written(before), 'latin1'), [1e6]);
+  expect(file.damage).toBeNull();
+  for (const command of file.commands) after.run(...command);
+  expect(after.run(...query.split(' '))).toBe(before.run(...query.split(' ')));
 });
 
 test('a 3 MiB string is written in chunks', () => {

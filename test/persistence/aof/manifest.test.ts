@@ -48,6 +48,10 @@ describe('parseManifest', () => {
     expect(partsToLoad(manifest).map(({ seq }) => seq)).toEqual([2n, 2n]);
   });
 
+  test('loads the incremental files of a manifest without a base file', () => {
+    expect(partsToLoad(parsed(OLD + INCR))).toEqual([{ name: 'appendonly.aof.2.incr.aof', seq: 2n }]);
+  });
+
   // biome-ignore format: a table
   test.each<[string, string, string]>([
     ['a comment',                            `# a comment\n${INCR}`,                          INCR],
