@@ -119,6 +119,7 @@ export const EXEMPT: readonly Exemption[] = [
   { rule: 'shortLines', path: /^src\/(sentinel\/operator|node\/sentinel)\/commands\.ts$/, reason: ROWS },
   { rule: 'namedExports', path: /\/project\/vitest\.config\.mjs$/, reason: 'Vitest reads the default export' },
   { rule: 'namedExports', path: /\/mutation\/profile-runner\.mjs$/, reason: 'Vitest reads the default export' },
+  { rule: 'namedExports', path: /\/mutation\/stryker/, reason: 'Stryker and Vitest read the default export' },
   { rule: 'shortLines', path: /^src\/embed\/control\/actions\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^src\/node\/config\/table\.ts$/, reason: ROWS },
   { rule: 'shortLines', path: /^test\/mutation\/(mutations|fault-rows|copy|proxy-sim)\.mjs$/, reason: ROWS },
