@@ -109,6 +109,19 @@ describe.each(Object.entries(FORMATS))('%s', (_, { create, load }) => {
     expect([load([writer.take()]), leakedBytes(server)]).toEqual([atStart, 0]);
   });
 
+  test.each(['HSET k i v', 'ZADD k i i', 'XADD k i f v'])('an open value built by %s is saved with its TTL', (fill) => {
+    const server = new CommandRunner(DATABASES);
+    for (let i = 1; i <= 150; i++) run(server, fill, { i: `${i}`, v: 'v'.repeat(500) });
+    run(server, 'EXPIRE k 1000');
+    const atStart = contentOf(server.engine);
+    const writer = Object.assign(create(), { openAbove: 6, openAboveBytes: 50_000, isHuge: () => true });
+    const snapshot = new Snapshot(server.engine, writer, []);
+    expect(snapshot.step(writer.pendingBytes + 100)).toBe('more');
+    run(server, 'PERSIST k');
+    while (snapshot.step(1 << 20) === 'more');
+    expect(load([writer.take()])).toEqual(atStart);
+  });
+
   test.each(['RPUSH k v', 'HSET k i v', 'XADD k i f v'])('a few huge elements of %s take several steps', (fill) => {
     const server = new CommandRunner(DATABASES);
     const v = randomBytes(150_000).toString('hex');

@@ -122,6 +122,7 @@ const DELIVERED = ['XADD k 1-1 f v', 'XADD k 2-1 f v', 'XGROUP CREATE k g 0', 'X
 test.each([
   ['a string that ends inside a chunk', [`SET k ${LONG_VALUE}`], 'GET k'],
   ['a long element among short ones', [`RPUSH k a ${LONG_VALUE} b`], 'LRANGE k 0 -1'],
+  ['the last ID of an empty stream', ['XADD k 5-1 f v', 'XDEL k 5-1'], 'XADD k 5-* f v'],
   ['the TTL of a stream', ['XADD k 1-1 f v', `PEXPIREAT k ${EXPIRE_AT}`], 'PEXPIRETIME k'],
   ['an entry that XNACK has released', [...DELIVERED, 'XNACK k g FAIL IDS 1 1-1'], 'XPENDING k g - + 10'],
   ['an idempotent ID', ['XADD k IDMP p i * f v'], 'XADD k IDMP p i * f v'],
