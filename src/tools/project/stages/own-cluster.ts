@@ -46,7 +46,10 @@ export async function ownClusterStage(session: Session): Promise<void> {
   await shard.checkKeyCount();
 
   await failOver(session, nodes, shard, A1);
-  session.expect('A1 has every write that WAIT confirmed.', 'A primary must send each SET to its replicas.');
+  session.expect(
+    'A1 has every write that WAIT confirmed.',
+    'A primary must send each SET to its replicas, also if its client has spelled it "set".',
+  );
   await shard.verify();
   await shard.write();
 
@@ -67,7 +70,7 @@ export async function ownClusterStage(session: Session): Promise<void> {
   await A.start();
   session.expect(
     'A is killed and returns before any replica replaces it. It still has its keys.',
-    'A still owns its slots. It must have saved each SET, whether a client or its former primary sent it.',
+    'A still owns its slots. It must have saved each SET or "set", whether a client or its former primary sent it.',
   );
   for (const each of shards) await each.verify();
 
