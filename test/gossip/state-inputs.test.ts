@@ -104,6 +104,24 @@ describe('a command', () => {
     },
   );
 
+  const keep = (keysInSlot) => ({ name: 'SETSLOT', slot: 1, move: { to: 'node', nodeId: ID.a, keysInSlot } });
+  test.each([
+    ['SETSLOT NODE to the source, with keys', true, keep(1)],
+    ['SETSLOT NODE to the source, without keys', false, keep(0)],
+  ])('%s leaves a migration open: %s', (_, isOpen, command) => {
+    const view = runningView('a');
+    setSlot(view, 1, 'migrating', 'b');
+    admin(view, command);
+    expect(view.state.moves.isMoving(1)).toBe(isOpen);
+  });
+
+  test('REPLICATE NO ONE ends the imports of the former shard', () => {
+    const view = runningView('b1', 'valkey-9');
+    setSlot(view, 1, 'importing', 'a', 'from-primary');
+    admin(view, { name: 'REPLICATE NO ONE' });
+    expect(view.state.moves.isEmpty).toBe(true);
+  });
+
   test("FORGET removes the node's failure reports and slots, and frees only its replicas", () => {
     const view = runningView('a').change({ b: { failReports: new Map([[ID.c, NOW]]) } });
     admin(view, { name: 'FORGET', nodeId: ID.c });
@@ -224,6 +242,19 @@ test('a primary stops serving as soon as it suspects the majority, or hears of a
   expect(view.state.health.state).toBe('ok');
   receive(view, 'FAIL', 'c', { body: { kind: 'fail', nodeId: ID.b } });
   expect(view.state.health.state).toBe('fail');
+});
+
+test.each([
+  [SUSPECTED, 'ok'],
+  [FAILED, 'fail'],
+  [{ role: 'replica' }, 'fail'],
+])("if the successor to a failed primary's slot has %j, the state is %s", (empty, expected) => {
+  const state = { successors: new Map([[2, ID.empty]]), healthIsStale: true };
+  const view = runningView('a').change({ options: { requireFullCoverage: true }, b: FAILED, empty, state });
+  view.state.assignSlot(0, view.a);
+  view.state.slots.assignFree({ from: 4, to: 16383 }, ID.a);
+  view.handle(TICK);
+  expect(view.state.health.state).toBe(expected);
 });
 
 test.each([

@@ -140,6 +140,15 @@ test('after a watched key is modified, MULTI queues no commands, so EXEC is not 
   expect(client.take().trimEnd().split('\r\n')).toEqual(['+OK', '+OK', '+OK', '+QUEUED', '+QUEUED', '+QUEUED', '*-1']);
 });
 
+test('a reader stays blocked on a replica after READONLY', () => {
+  const server = clusterNode(golden('following.conf'));
+  const client = server.connect();
+  client.run('READONLY');
+  expect(client.cmd('XREAD BLOCK 0 STREAMS k $')).toBe('');
+  server.advance(2000);
+  expect(client.take()).toBe('');
+});
+
 test('a replica runs a no-writes script and redirects a script that may write', () => {
   const client = clusterNode(golden('following.conf')).connect();
   expect(client.run('READONLY')).toBe('+OK\r\n');

@@ -42,3 +42,12 @@ test.each([
     expect(counts.flatMap((count, tick) => (step(recordEmptied, count).saved ? [tick] : []))).toEqual(ticks);
   },
 );
+
+test.each([
+  ['its last contact with the primary', { replicatedAt: NOW - 5, demotedAt: 1 }],
+  ['its demotion, if it has not replicated since', { replicatedAt: 1, demotedAt: NOW - 5 }],
+])("the age of a rescuer's data counts from %s", (_, times) => {
+  const { step, state } = viewFrom('b2').change({ state: { syncedWith: ID.b, ...times } });
+  step(onResyncOffered, { history: 'unknown', keysOffered: 0, keysHeld: 3 });
+  expect(state.rescue.dataAt).toBe(NOW - 5);
+});

@@ -282,6 +282,8 @@ describe('valkey-9', () => {
   });
 
   test.each([
+    ['SELECT 1, SET {b}here 2', /^-ASK 3300/],
+    ['SELECT 1, COPY {b}here {b}here DB 0', /^-TRYAGAIN/],
     ['MULTI, SELECT 1, SET b 1, EXEC', /^-ASK 3300/],
     ['MULTI, GET {b}here, SELECT 1, GET {b}here, EXEC', /^-TRYAGAIN/],
     ['MULTI, SELECT 100, GET {b}here, EXEC', /out of range 1$/],

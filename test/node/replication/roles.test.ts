@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { ERRORS } from '../../../src/base/errors.js';
 import { expectSame, field, follow, primaryWithReplicas, standaloneNodes } from '../../support/replication.js';
 import type { PeerNode, TestNetwork } from '../../support/test-network.js';
+import { TestNode } from '../../support/test-node.js';
 
 describe('after REPLICAOF NO ONE on a replica', () => {
   test('the old primary and the other replicas perform a partial resync with the new primary', () => {
@@ -43,6 +44,24 @@ describe('after REPLICAOF NO ONE on a replica', () => {
     expect(old.run('GET', 'lost')).toBe('$-1\r\n');
     expect(field(fresh, 'sync_full')).toBe('1');
     expectSame(fresh, old);
+  });
+
+  test('a node that is primary for the second time selects its database in the stream again', () => {
+    const { all, nodes } = primaryWithReplicas(2);
+    const [first, second] = nodes as [PeerNode, PeerNode];
+    first.run('SELECT', '3');
+    first.run('SET', 'k', 'before');
+    all.advance(10);
+    for (const [primary, replica] of [
+      [second, first],
+      [first, second],
+    ]) {
+      primary.run('REPLICAOF', 'NO', 'ONE');
+      follow(replica, primary);
+      primary.run('SET', 'k', String(primary.port));
+      all.advance(1200);
+      expectSame(primary, replica);
+    }
   });
 
   test('sub-replicas of the promoted replica need no full sync', () => {
@@ -241,6 +260,12 @@ describe('min-replicas-to-write', () => {
   });
 });
 
+test('INFO lists an IPv6 replica without brackets, so that Sentinel can connect to it', () => {
+  const server = new TestNode('protected-mode no');
+  server.connect('[fd00::2]:50000').run('PSYNC', '?', '-1');
+  expect(server.connect().run('INFO', 'replication')).toContain('slave0:ip=fd00::2,');
+});
+
 describe('FAILOVER', () => {
   test('swaps roles with the target without a full sync', () => {
     const { all, nodes } = primaryWithReplicas(3);
@@ -283,9 +308,14 @@ describe('FAILOVER', () => {
     expect([field(old, 'master_port'), field(replica, 'role')]).toEqual([String(replica.port), 'master']);
   });
 
-  test('waits for the target even if another replica is caught up', () => {
-    const { all, nodes } = primaryWithReplicas(3);
-    const [old, other, target] = nodes as [PeerNode, PeerNode, PeerNode];
+  test.each([
+    ['127.0.0.1', '7001'],
+    ['127.0.0.2', '7002'],
+  ])('waits for the target even if another replica at %s:%s is caught up', (ip, port) => {
+    const all = standaloneNodes(3);
+    const [old, other, target] = all.nodes as [PeerNode, PeerNode, PeerNode];
+    other.run('CONFIG', 'SET', 'replica-announce-ip', ip, 'replica-announce-port', port);
+    for (const replica of [other, target]) follow(replica, old);
     all.advance(1100);
     target.isUp = false;
     old.run('SET', 'k', 'x');
@@ -295,6 +325,16 @@ describe('FAILOVER', () => {
     target.isUp = true;
     all.advance(2500);
     expect([field(other, 'role'), field(target, 'role')]).toEqual(['slave', 'master']);
+  });
+
+  test('is aborted if the target refuses PSYNC', () => {
+    const { all, nodes } = primaryWithReplicas(2);
+    const [primary, replica] = nodes as [PeerNode, PeerNode];
+    replica.run('ACL', 'SETUSER', 'default', '-psync');
+    expect(primary.run('FAILOVER')).toBe('+OK\r\n');
+    all.advance(2500);
+    expect(primary.log.join('\n')).toContain('aborted: Failover target rejected psync request');
+    expect(primary.run('SET', 'k', 'y')).toBe('+OK\r\n');
   });
 
   test('is aborted if the target does not catch up before the timeout', () => {

@@ -1,7 +1,7 @@
 /** Full syncs and partial resyncs between nodes. */
 import { describe, expect, test } from 'vitest';
 import { expectSame, FULL_SYNCS, field, fillNextLink, follow, standaloneNodes } from '../../support/replication.js';
-import type { PeerNode, TestNetwork } from '../../support/test-network.js';
+import { PeerNode, type TestNetwork } from '../../support/test-network.js';
 import { ServerWithFiles } from '../persistence/server-with-files.js';
 import { some } from '../../support/tries.js';
 
@@ -165,7 +165,7 @@ describe('the RDB file of a disk-based sync', () => {
     expect(later.cmd('EXISTS later')).toBe(':1\r\n');
   });
 
-  test.each(['yes', 'no'])('is deleted without persistence only if configured (rdb-del-sync-files %s)', (removes) => {
+  test.each(['yes', 'no'])('is always deleted without persistence (rdb-del-sync-files %s)', (removes) => {
     const { primary, replica } = synced(`rdb-del-sync-files ${removes}`);
     expect(filesOf(primary)).toEqual([]);
     expect(filesOf(replica)).toEqual([]);
@@ -363,6 +363,37 @@ test('a sub-replica gets the same stream and replication ID', () => {
   expectSame(top, middle);
   expectSame(top, bottom);
   expect(field(bottom, 'master_replid')).toBe(field(top, 'master_replid'));
+});
+
+test('a sub-replica gets the new dataset after a full sync of its primary', () => {
+  const all = standaloneNodes(3);
+  const [top, middle, bottom] = all.nodes as [PeerNode, PeerNode, PeerNode];
+  fill(top);
+  follow(bottom, middle);
+  all.advance(50);
+  follow(middle, top);
+  all.advance(2500);
+  expectSame(top, bottom);
+});
+
+test.each(['0', '3'])('a replica that restarts from its RDB file resumes the stream in database %s', (database) => {
+  const all = standaloneNodes(2);
+  const [primary, replica] = all.nodes as [PeerNode, PeerNode];
+  follow(replica, primary);
+  all.advance(50);
+  primary.run('SELECT', database);
+  primary.run('SET', 'k', 'saved');
+  all.advance(10);
+  replica.run('SAVE');
+  all.breakLinks();
+  primary.run('SET', 'k', 'missed');
+  const restarted = new PeerNode(all, 1, ['cluster-enabled no', `replicaof 127.0.0.1 ${primary.port}`]);
+  all.nodes[1] = restarted;
+  restarted.host.pages.set('dump.rdb', replica.host.pages.get('dump.rdb'));
+  restarted.node.loading.begin(() => {});
+  all.advance(1200);
+  restarted.run('SELECT', database);
+  expect([restarted.text('GET', 'k'), field(primary, 'sync_partial_ok')]).toEqual(['missed', '1']);
 });
 
 test('two replicas that connect within repl-diskless-sync-delay share one snapshot', () => {
