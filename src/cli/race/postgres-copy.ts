@@ -15,6 +15,7 @@ const OTHER_SESSIONS = `
     concat_ws(', ', nullif(application_name, ''), 'user ' || usename, host(client_addr)))
   FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()
     AND usename IS NOT NULL AND application_name <> 'pg_isready' ORDER BY pid;`;
+const TABLE_WRITES = 'SELECT sum(n_tup_ins + n_tup_upd + n_tup_del) FROM pg_stat_user_tables;';
 
 export class PostgresCopy {
   readonly name = `sextet_race_${randomBytes(6).toString('hex')}`;
@@ -26,7 +27,7 @@ export class PostgresCopy {
   private isDropped = false;
   /** The SQL condition for the sessions that have connected to the original since the copy was made. */
   private newSessions = '';
-  private countsAtSave: string[] = [];
+  private knownCounts = { sessions: '', writes: '', tableWrites: '' };
 
   constructor(private readonly url: string) {
     if (!URL.canParse(url.replace(/^jdbc:/, '')) || !loginOf(url).PGDATABASE || /[?&](dbname|database|db)=/i.test(url))
@@ -139,22 +140,31 @@ export class PostgresCopy {
 
   /** True if the original has had both a new session and a write since `save`. Sessions count from version 14. */
   async hasOriginalChanged(): Promise<boolean> {
-    return (await this.countSessionsAndWrites()).every((count, i) => count !== this.countsAtSave[i]);
+    const known = this.knownCounts;
+    const { sessions, writes } = await this.countSessionsAndWrites();
+    if (sessions === known.sessions || writes === known.writes) return false;
+    // Autovacuum's writes to pg_statistic count too. Only a session of the original can tell the tables apart.
+    if ((await Psql.once(this.original, TABLE_WRITES)) !== known.tableWrites) return true;
+    known.writes = writes;
+    return false;
   }
 
-  private async countSessionsAndWrites(): Promise<string[]> {
+  private async countSessionsAndWrites(): Promise<{ sessions: string; writes: string }> {
     const name = Buffer.from(this.originalName).toString('hex');
     const row = await this.session!.query(
       `SELECT to_json(d) -> 'sessions', tup_inserted + tup_updated + tup_deleted FROM pg_stat_database d
        WHERE convert_to(datname, 'UTF8') = decode('${name}', 'hex');`,
     );
-    return row.split('|');
+    const [sessions = '', writes = ''] = row.split('|');
+    return { sessions, writes };
   }
 
   async save(): Promise<PostgresReset> {
     const saved = new PostgresReset(this.session!);
+    // This opens a session, so it must precede their count.
+    const tableWrites = await Psql.once(this.original, TABLE_WRITES);
     await saved.save();
-    this.countsAtSave = await this.countSessionsAndWrites();
+    this.knownCounts = { ...(await this.countSessionsAndWrites()), tableWrites };
     return saved;
   }
 
