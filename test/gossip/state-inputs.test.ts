@@ -1,11 +1,9 @@
 /** What a restart, a command, a replication report or a timer changes in one node's view. */
 import { describe, expect, test } from 'vitest';
 import { advanceElection } from '../../src/gossip/failover/candidate.js';
-import { restore } from '../../src/gossip/members/restore.js';
 import { NEVER } from '../../src/gossip/node-table.js';
-import { formatNodesConf, parseNodesConf } from '../../src/gossip/nodes-conf.js';
 import { beginProbe, hasQuorum } from '../../src/gossip/slot-handoff.js';
-import { FAILED, ID, NOW, receive, runningView, SUSPECTED, TIMEOUT } from './stage/one-view.js';
+import { FAILED, ID, NOW, receive, restarted, runningView, SUSPECTED, TIMEOUT } from './stage/one-view.js';
 
 const TICK = { kind: 'Tick' };
 const silentFor = (ms) => ({ pingSentAt: NOW - ms, heardAt: NOW - ms });
@@ -14,14 +12,12 @@ const setSlot = (view, slot, to, name, how = undefined) =>
   admin(view, { name: 'SETSLOT', slot, move: { to, nodeId: ID[name], keysInSlot: 0 }, how });
 const replicate = (name, holdsKeys = false) => ({ name: 'REPLICATE', nodeId: ID[name], holdsKeys });
 
-function restarted(view, options = {}) {
-  const text = formatNodesConf(admin(view, { name: 'SAVECONFIG' }).find('Save').state);
-  return restore(parseNodesConf(Buffer.from(text)).saved, { ...view.options, ...options }, () => 0.5, NOW);
-}
-
 describe.each(['redis-7.0', 'valkey-9'])('%s: a restart', (profile) => {
   test.each([
     ['b', FAILED],
+    ['b', SUSPECTED],
+    ['a', { address: { ip: '10.0.0.9', port: 7001, busPort: 17_001, plainPort: 0 } }],
+    ['empty', { role: 'replica', primaryId: ID.c }],
     ['b', { configEpoch: 2, canBeOrphaned: true, hostname: 'b.example' }],
     ['b', { address: { ip: 'fd00::2', port: 7102, busPort: 27_102, plainPort: 0 }, noAddress: false }],
     ['b', { noAddress: true }],
@@ -113,6 +109,20 @@ describe('a command', () => {
     setSlot(view, 1, 'migrating', 'b');
     admin(view, command);
     expect(view.state.moves.isMoving(1)).toBe(isOpen);
+  });
+
+  test.each([
+    [{ name: 'ADDSLOTS', slots: [4] }, [ID.a, ID.b, ID.a], [2]],
+    [{ name: 'DELSLOTS', slots: [2] }, [ID.a, null, null], [4]],
+    [{ name: 'FLUSHSLOTS', holdsKeys: false }, [null, ID.b, null], [2, 4]],
+    [{ name: 'RESET', hard: false }, [null, null, null], []],
+  ])('%j changes only its own slots and imports', (command, owners, imports) => {
+    const view = runningView('a');
+    const { slots, moves } = view.state;
+    for (const slot of [2, 4]) setSlot(view, slot, 'importing', 'b');
+    admin(view, command);
+    expect([1, 2, 4].map((slot) => slots.ownerOf(slot))).toEqual(owners);
+    expect(moves.imports().map(({ slot }) => slot)).toEqual(imports);
   });
 
   test('REPLICATE NO ONE ends the imports of the former shard', () => {
@@ -245,13 +255,14 @@ test('a primary stops serving as soon as it suspects the majority, or hears of a
 });
 
 test.each([
-  [SUSPECTED, 'ok'],
-  [FAILED, 'fail'],
-  [{ role: 'replica' }, 'fail'],
-])("if the successor to a failed primary's slot has %j, the state is %s", (empty, expected) => {
-  const state = { successors: new Map([[2, ID.empty]]), healthIsStale: true };
-  const view = runningView('a').change({ options: { requireFullCoverage: true }, b: FAILED, empty, state });
-  view.state.assignSlot(0, view.a);
+  [SUSPECTED, [0, 2], 'ok'],
+  [SUSPECTED, [2, 3], 'fail'],
+  [FAILED, [0, 2], 'fail'],
+  [{ role: 'replica' }, [0, 2], 'fail'],
+])('if the owner of slots 0 and 2 has failed, a successor with %j to %j gives %s', (empty, slots, expected) => {
+  const view = runningView('a').change({ options: { requireFullCoverage: true }, b: FAILED, empty });
+  view.state.assignSlot(0, view.b);
+  view.change({ state: { successors: new Map(slots.map((slot) => [slot, ID.empty])), healthIsStale: true } });
   view.state.slots.assignFree({ from: 4, to: 16383 }, ID.a);
   view.handle(TICK);
   expect(view.state.health.state).toBe(expected);

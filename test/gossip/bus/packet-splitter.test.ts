@@ -2,8 +2,10 @@
 
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { BatchBuilder } from '../../../src/gossip/bus/message-batch.js';
 import type { BrokenStream } from '../../../src/gossip/bus/packet-splitter.js';
 import { describeBroken, PACKET_LIMIT, PacketSplitter } from '../../../src/gossip/bus/packet-splitter.js';
+import { Request } from '../../../src/resp/request.js';
 import { GOLDEN, goldenBytes } from './golden-packets.js';
 import { tries } from '../../support/tries.js';
 
@@ -42,6 +44,22 @@ test('PacketSplitter returns the original packets from a stream cut at random po
     }),
     { numRuns: tries(60) },
   );
+});
+
+test.each([
+  ['PUBLISH', 0],
+  ['PUBLISH', PACKET_LIMIT.member.gossip],
+  ['PUBLISHSHARD', PACKET_LIMIT.member.gossip],
+])("a known node's light %s with a message of %i bytes may be cut anywhere in its header", (type, size) => {
+  const { packets } = BatchBuilder.single(type, Request.of('PUBLISH', 'c', 'm'.repeat(size)));
+  const ping = goldenBytes('ping-from-replica');
+  const stream = Buffer.concat([packets, ping]);
+  for (let cut = 0; cut <= 16; cut++) {
+    const splitter = new PacketSplitter();
+    splitter.trust();
+    const found = [stream.subarray(0, cut), stream.subarray(cut)].flatMap((chunk) => splitter.push(chunk));
+    expect(found.map(({ length }) => length)).toEqual([packets.length, ping.length]);
+  }
 });
 
 const PING = 0;

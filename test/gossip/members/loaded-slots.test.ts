@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { reconcile } from '../../../src/gossip/members/loaded-slots.js';
 import { idOf } from '../stage/lone-node.js';
 import { sixNodes, traceOf, threePrimaries } from '../stage/fixtures.js';
+import { ID, runningView } from '../stage/one-view.js';
 
 const OWNERS = new Map([
   [1, 'me'],
@@ -36,6 +37,16 @@ test('at startup, a primary claims or imports the slots of its loaded keys, with
   expect(traceOf(sim)).toContain(
     'The loaded data has keys in slot 16000, which another node owns. The slot is marked as importing.',
   );
+});
+
+test.each([
+  ['redis-7.0', undefined, ID.b],
+  ['valkey-9', { kind: 'SlotsLost', slots: [2], needsBackup: true }, null],
+])('%s: at startup, keys are kept in unassigned, own and importing slots', (profile, deletion, source) => {
+  const { state, handle } = runningView('a', profile);
+  state.moves.import(3, ID.c);
+  expect(handle({ kind: 'Loaded', populatedSlots: [0, 1, 2, 3] }).find('SlotsLost')).toEqual(deletion);
+  expect([state.slots.slotsOf(ID.a), state.moves.importingFrom(2)]).toEqual([[0, 1], source]);
 });
 
 test('at startup, a replica does not claim or import the slots of its loaded keys', () => {

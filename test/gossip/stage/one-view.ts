@@ -2,7 +2,9 @@
 import { PROFILES } from '../../../src/base/profiles.js';
 import { FLAG } from '../../../src/gossip/bus/packet-layout.js';
 import { Cluster } from '../../../src/gossip/cluster.js';
+import { restore } from '../../../src/gossip/members/restore.js';
 import { NEVER, newNode } from '../../../src/gossip/node-table.js';
+import { formatNodesConf, parseNodesConf } from '../../../src/gossip/nodes-conf.js';
 import { StepContext } from '../../../src/gossip/step.js';
 import { bitmapOf } from '../../../src/slots/slot-set.js';
 import { defaultOptions, idOf, loneNode } from './lone-node.js';
@@ -86,9 +88,16 @@ export function receive(view, type, name, fields = {}) {
     ...header,
   });
   const id = link ?? (type === 'PONG' ? view[name].link : Math.min(0, ...view.state.links.keys()) - 1);
-  if (id < 0) view.handle({ kind: 'LinkAccepted', link: id, remoteIp, localIp });
+  if (id < 0 && !view.state.links.has(id)) view.handle({ kind: 'LinkAccepted', link: id, remoteIp, localIp });
   const packet = { type, sender, body: body ?? { kind: 'gossip', entries, extensions: [] } };
   return view.handle({ kind: 'Received', link: id, packet, byteCount: 2256 });
+}
+
+/** The state that the node would load from its nodes.conf, if it restarted with these options changed. */
+export function restarted(view, options = {}) {
+  const { state } = view.handle({ kind: 'AdminCommand', command: { name: 'SAVECONFIG' } }).find('Save');
+  const { saved } = parseNodesConf(Buffer.from(formatNodesConf(state)));
+  return restore(saved, { ...view.options, ...options }, () => 0.5, NOW);
 }
 
 /** A gossip entry that describes a node as a healthy primary at its known address, except for the given fields. */
