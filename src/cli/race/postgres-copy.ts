@@ -15,7 +15,10 @@ const OTHER_SESSIONS = `
     concat_ws(', ', nullif(application_name, ''), 'user ' || usename, host(client_addr)))
   FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()
     AND usename IS NOT NULL AND application_name <> 'pg_isready' ORDER BY pid;`;
-const TABLE_WRITES = 'SELECT sum(n_tup_ins + n_tup_upd + n_tup_del) FROM pg_stat_user_tables;';
+/** TRUNCATE and DDL write only to the catalogs. Omits what ANALYZE writes, and the catalogs that the copy shares. */
+const TABLE_WRITES = `
+  SELECT sum(n_tup_ins + n_tup_upd + n_tup_del) FROM pg_stat_all_tables JOIN pg_class c ON c.oid = relid
+  WHERE NOT relisshared AND relkind <> 't' AND c.relname NOT IN ('pg_statistic', 'pg_statistic_ext_data');`;
 
 export class PostgresCopy {
   readonly name = `sextet_race_${randomBytes(6).toString('hex')}`;

@@ -107,14 +107,22 @@ async function postgresChecks(checks, { url, host, port }) {
     for (const database of [direct, { host, database: 'usual' }])
       await race({ flags: ['--database', url, '--reset', 'true'], settings: { database } }, 0, /also connected to/);
   });
-  await checks.check("race: another program's health check and ANALYZE are no reason to stop", async () => {
-    await query(asOwner, 'INSERT INTO orders VALUES (1)');
-    const running = (sql) => ({
-      flags: [...flags, '--reset', `pg_isready -d ${asOwner} && psql -c '${sql}' ${asOwner}`],
-    });
-    await race(running('ANALYZE orders'), 0);
-    await race(running('INSERT INTO orders VALUES (1)'), 1, /instead of the copy/);
-  });
+  await checks.check(
+    "race: another program's health check and ANALYZE are no reason to stop, unlike a change",
+    async () => {
+      await query(asOwner, 'INSERT INTO orders VALUES (1)');
+      const running = (sql) => ({
+        flags: [...flags, '--reset', `pg_isready -d ${asOwner} && psql -c '${sql}' ${asOwner}`],
+      });
+      await race(running('ANALYZE orders'), 0);
+      for (const sql of [
+        'INSERT INTO orders VALUES (1)',
+        'TRUNCATE orders',
+        'ALTER TABLE orders ALTER n SET DEFAULT 1',
+      ])
+        await race(running(sql), 1, /instead of the copy/);
+    },
+  );
   await checks.check('race: a copy beside an idle session keeps owners and grants', () =>
     withSession(asOwner, async () => {
       const as = (user) => ({ database: { user, password: 'secret' } });
