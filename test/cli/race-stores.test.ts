@@ -121,9 +121,10 @@ test.runIf(hasProc())('a closed connection of an unknown program to a Redis port
 });
 
 test.runIf(hasProc()).each([
-  ['in each send of a request stop the search', [true, true, true], false, true],
-  ['in only some sends do not', [true, false, true], false, false],
-  ['that continue between the sends do not', [true, true, true], true, false],
+  ['in each send of a request stop the search', [true, true, true], 'never', true],
+  ['in only some sends do not', [true, false, true], 'never', false],
+  ['that continue before the last send do not', [true, true, true], 'before', false],
+  ['that continue after the last send do not', [true, true, true], 'after', false],
 ])('short connections %s', async (_, sends, continues, isFound) => {
   const [redis, found] = [await listen((socket) => socket.pipe(socket)), []];
   const use = async () => buffer((await connected(redis)).end());
@@ -132,9 +133,9 @@ test.runIf(hasProc()).each([
     (peer) => found.push(peer),
   );
   for (const connects of sends) {
-    const [afterResponse] = await Promise.all([short.beforeSend(), continues && use()]);
+    const [afterResponse] = await Promise.all([short.beforeSend(), continues === 'before' && use()]);
     if (connects) await use();
-    afterResponse();
+    await Promise.all([afterResponse(), continues === 'after' && use()]);
   }
   expect(found).toEqual(isFound ? [redis] : []);
 });

@@ -89,7 +89,7 @@ export class Actions {
     const afterResponse = await scope.run(() => this.application.beforeRequest(request.name));
     try {
       const response = await client.send(request);
-      await scope.run(async () => afterResponse());
+      await scope.run(afterResponse);
       if (response.status < (best.get(request)?.status ?? Infinity)) best.set(request, response);
       return response;
     } catch (error) {

@@ -101,7 +101,7 @@ export class Application {
   }
 
   /** Returns the function to call after the response. Both throw if the application uses a store of the user. */
-  async beforeRequest(name: string): Promise<() => void> {
+  async beforeRequest(name: string): Promise<() => Promise<void>> {
     const afterResponse = await this.guard.beforeRequest(name);
     await this.checkOriginal();
     return afterResponse;
@@ -115,6 +115,7 @@ export class Application {
     if (!(await copy.hasOriginalChanged()) && !(mayOwnSession && (await copy.hasOriginalNewSession()))) return;
     throw new UserError(
       'The application seems to use your database instead of the copy, so it gets no further request. ' +
+        'Data there may have changed.\n' +
         'Make it connect to DATABASE_URL. If another program has just used your database, try again.',
     );
   }

@@ -2,17 +2,17 @@
  * Finds a peer to which the application connects too briefly for the observer, such as for one Redis command.
  *
  * Linux lists a closed connection for a minute, but without its owner. So the timing has to tell the application from
- * another program's health check:
+ * another program, whose connections may come at an interval or in bursts:
  *
- *    a request    the same request    a pause    the same request
- *    connection   connection          none       connection
+ *    a request    the same request    a pause    the same request    a pause
+ *    connection   connection          none       connection          none
  */
 import { until } from '../../tools/wait.js';
 import { addressOf } from './peers.js';
 import { type Peer, recordConnections } from './sockets.js';
 
 const SENDS = 3;
-const PAUSE = { everyMs: 100, atMostMs: 1000 };
+const PAUSE = { everyMs: 100, atMostMs: 1500 };
 
 /** Follows the first sends of one request. */
 export class ShortConnections {
@@ -25,16 +25,18 @@ export class ShortConnections {
   ) {}
 
   /** Returns the function to call after the response. */
-  async beforeSend(): Promise<() => void> {
-    if (++this.sends > SENDS) return () => {};
+  async beforeSend(): Promise<() => Promise<void>> {
+    if (++this.sends > SENDS) return async () => {};
     const isLast = this.sends === SENDS;
     if (isLast) await this.excludeOtherPrograms();
-    if (this.suspects?.length === 0) return () => {};
+    if (this.suspects?.length === 0) return async () => {};
     const newEnds = recordConnections();
-    return () => {
+    return async () => {
       const ends = newEnds();
       this.suspects = this.suspects?.filter((peer) => includes(ends, peer)) ?? ends;
-      if (isLast) this.suspects.forEach(this.onPeer);
+      if (!isLast) return;
+      await this.excludeOtherPrograms();
+      this.suspects.forEach(this.onPeer);
     };
   }
 

@@ -69,7 +69,7 @@ export class StoreGuard {
   }
 
   /** Returns the function to call after the response. Both throw at a store of the user. */
-  async beforeRequest(name: string): Promise<() => void> {
+  async beforeRequest(name: string): Promise<() => Promise<void>> {
     const { requests, namedPorts } = this;
     const isNew = !requests.has(name);
     // The connections to Postgres would include those of the relay.

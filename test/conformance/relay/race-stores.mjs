@@ -7,6 +7,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { startServer } from '../../support/launcher.mjs';
+import { freePort } from '../../support/ports.mjs';
 import { PROJECT } from '../../support/programs.mjs';
 import { load } from './packages.mjs';
 
@@ -17,7 +18,9 @@ const OLD_PG_DUMP = '#!/bin/sh\necho "pg_dump: error: aborting because of server
 /** `files` are in the working directory, which is also first on the PATH. */
 async function race({ settings = {}, files, flags = [] }, exitCode, pattern = /./) {
   const cwd = mkdtempSync(join(tmpdir(), 'sextet-race-'));
-  const all = { 'a.http': 'POST /buy', '.env': '', 'settings.json': JSON.stringify(settings), ...files };
+  // Another test could take a port that `race` has picked while the application starts.
+  const request = `POST http://127.0.0.1:${await freePort()}/buy`;
+  const all = { 'a.http': request, '.env': '', 'settings.json': JSON.stringify(settings), ...files };
   for (const [name, text] of Object.entries(all)) writeFileSync(join(cwd, name), text, { mode: 0o700 });
   const args = [join(PROJECT, 'bin/sextet.js'), 'race', 'a.http', ...flags, '--', ...COMMAND];
   const env = { PATH: cwd + delimiter + process.env.PATH };
