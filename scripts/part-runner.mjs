@@ -87,12 +87,12 @@ async function runCommand(command, cwd, logFd, limitSeconds) {
   return code === 0 ? undefined : `exited with ${signal ?? code}`;
 }
 
-/** The lines that name failures, or else the end of the output. */
+/** The lines that name failures, each with its share of the lines below it, or else the end of the output. */
 function excerptOf(output) {
   const lines = output.trimEnd().split('\n');
-  const failures = lines.filter((_, i) =>
-    lines.slice(Math.max(0, i - 3), i + 1).some((line) => FAILURE_LINE.test(line)),
-  );
+  const starts = lines.flatMap((line, i) => (FAILURE_LINE.test(line) ? [i] : []));
+  const share = Math.max(4, Math.floor(EXCERPT_LINES / starts.length));
+  const failures = lines.filter((_, i) => starts.some((start) => i >= start && i < start + share));
   const excerpt = failures.length > 0 ? failures.slice(0, EXCERPT_LINES) : lines.slice(-EXCERPT_LINES);
   return excerpt.map((line) => `    ${line.slice(0, 200)}`).join('\n');
 }

@@ -46,6 +46,14 @@ describe('the test suite runner', () => {
     expect(result).toMatchObject({ passed: 3, failed: 1, output: expect.stringContaining('ran no test') });
   });
 
+  test('the report has the cause of a single failure, and the names of three', async () => {
+    const failure = (name) => `console.log('  failed  ${name}\\n' + 'progress\\n'.repeat(10) + 'the cause');`;
+    const report = async (...names) =>
+      (await run([`${names.map(failure).join('')}console.log('0 passed, 1 failed')`])).output;
+    expect(await report('a')).toContain('the cause');
+    expect(await report('a', 'b', 'c')).toMatch(/failed {2}a.*failed {2}b.*failed {2}c/s);
+  });
+
   test('a skipped command passes nothing, and its reason is reported', async () => {
     const result = await run(["console.log('SKIPPED: needs root\\n0 passed, 0 failed')"]);
     expect(result).toMatchObject({ passed: 0, failed: 0, output: expect.stringContaining('SKIPPED: needs root') });
