@@ -6,6 +6,7 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { setImmediate } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { Observer } from '../../src/cli/race/observer.js';
 import { storeAt } from '../../src/cli/race/peers.js';
@@ -118,6 +119,18 @@ test.runIf(hasProc())('a closed connection of an unknown program to a Redis port
   expect(guard.notes).not.toContainEqual(note);
   await buffer((await connected(redis)).end());
   await expect.poll(() => guard.notes, { timeout: 10_000 }).toContainEqual(note);
+});
+
+test.runIf(hasProc())('with --reset, short connections cause no pause in which a key could expire', async () => {
+  const redis = await listen((socket) => socket.pipe(socket));
+  const guard = new StoreGuard({ reset: 'true', database: null }, scope);
+  guard.namedPorts.set(redis.port, 'Redis');
+  await guard.watch(spawnSync(process.execPath, ['-v']).pid, redis.port);
+  for (let send = 0; send < 3; send++) {
+    const afterResponse = await guard.beforeRequest('buy');
+    await buffer((await connected(redis)).end());
+    expect(await Promise.race([afterResponse(), setImmediate('paused')])).toBeUndefined();
+  }
 });
 
 test.runIf(hasProc()).each([

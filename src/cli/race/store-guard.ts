@@ -78,7 +78,8 @@ export class StoreGuard {
     if (isNew) requests.set(name, new ShortConnections(isRedis, (peer) => this.checkPeer(peer)));
     await this.observer?.beforeRequest(isNew);
     this.hasSentRequest = true;
-    return requests.get(name)!.beforeSend();
+    // Keys can expire in the pauses of this check, which hides races. With --reset, it would stop nothing anyway.
+    return this.options.reset === null ? requests.get(name)!.beforeSend() : async () => {};
   }
 
   /** Returns the database that a login through the relay gets when it asks for `name`. */
