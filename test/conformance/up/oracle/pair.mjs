@@ -100,7 +100,9 @@ export class Pair {
       for (const [, slot] of views[i].matchAll(/\[(\d+)-<-/g)) {
         if (views.join().includes(`[${slot}->-`)) continue;
         const view = await this.ours.call(name, 'CLUSTER', 'NODES');
-        expect(view.includes(`[${slot}-<-`), `${name} imports slot ${slot} only with Redis`);
+        // `up` may have taken a replica's newer snapshot, which no longer has these keys.
+        const hasKeys = Number(await this.ours.call(name, 'CLUSTER', 'COUNTKEYSINSLOT', slot)) > 0;
+        expect(view.includes(`[${slot}-<-`) || !hasKeys, `${name} has keys of slot ${slot}, but does not import it`);
         await this.both(async (side) => {
           for (const key of await side.call(name, 'CLUSTER', 'GETKEYSINSLOT', slot, this.keys.length))
             await side.ask(name, [['ASKING'], ['DEL', key]]);
