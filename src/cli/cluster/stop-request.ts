@@ -3,7 +3,7 @@
  * because a test runner or `npm start` that is killed cannot forward the signal.
  */
 import { closeLostTerminals } from '../../server/machine.js';
-import { processInfo } from '../../tools/running/processes.js';
+import { commandLineOf, processInfo } from '../../tools/running/processes.js';
 import { isAlive } from '../../tools/up/launch.js';
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGBREAK'] as const;
@@ -47,22 +47,43 @@ export function onParentExit(callback: () => void): void {
 }
 
 /**
- * Returns the PIDs of the ancestors whose exit should stop this process.
+ * Returns the PIDs of the ancestors whose exit should stop this process, starting with its parent.
  *
- *     test runner ─▶ npm ─▶ sh ─▶ sextet      all three
- *     shell       ─▶ npm ─▶ sh ─▶ sextet      npm and sh, so that `npx sextet up &` outlives its script
- *     any process ─▶ sextet                   that process
+ *     test runner ─▶ npm ─▶ … ─▶ sextet      the parent, npm and the test runner
+ *     shell       ─▶ npm ─▶ … ─▶ sextet      the parent and npm, so that `npx sextet up &` outlives its script
+ *     any process ─▶ sextet                  that process
+ *
+ * The distance to npm varies: bash, the `sh` of macOS, replaces itself with its only command, and a script may use a
+ * wrapper such as cross-env.
  */
 function watchedAncestors(): number[] {
-  const found: number[] = [];
-  const depth = process.env.npm_command === undefined ? 1 : DEPTH_UNDER_NPM;
-  for (let pid = process.ppid; pid > INIT_PID && found.length < depth; pid = processInfo(pid)?.parent ?? 0) {
-    if (found.length === DEPTH_UNDER_NPM - 1 && SHELL.test(processInfo(pid)?.name ?? '')) break;
-    found.push(pid);
-  }
-  return found;
+  const parent = process.ppid;
+  if (parent <= INIT_PID) return [];
+  if (process.env.npm_command === undefined) return [parent];
+  let npm = parent;
+  while (npm > INIT_PID && !isPackageManager(npm)) npm = parentOf(npm);
+  // A package manager with an unknown name is probably the parent of the script's shell.
+  if (npm <= INIT_PID) return [parent, ...(isShell(parent) ? [parentOf(parent)] : [])].filter((pid) => pid > INIT_PID);
+  const caller = parentOf(npm);
+  return caller > INIT_PID && !isShell(caller) ? [parent, npm, caller] : [parent, npm];
+}
+
+function parentOf(pid: number): number {
+  return processInfo(pid)?.parent ?? 0;
+}
+
+function isPackageManager(pid: number): boolean {
+  const line = commandLineOf(pid);
+  return PACKAGE_MANAGER.test(line) && !SHELL.test(line);
+}
+
+/** Reads the command line, because Linux names the shell of an executable script after the script. */
+function isShell(pid: number): boolean {
+  return SHELL.test(commandLineOf(pid));
 }
 
 const INIT_PID = 1;
-const DEPTH_UNDER_NPM = 3;
-const SHELL = /^(ba|da|z|k|fi|a)?sh$/;
+/** Matches a title such as `npm start`, and a command line such as `node /usr/lib/pnpm.cjs start`. */
+const PACKAGE_MANAGER = /(^|\/)(npm|npx|pnpm|pnpx|yarn|bun|bunx)(-cli)?(\.[cm]?js)?( |$)/;
+/** The name of a login shell starts with a hyphen. */
+const SHELL = /^-?(\S*\/)?(ba|da|z|k|fi|a|c|tc)?sh( |$)/;

@@ -42,6 +42,16 @@ export function processInfo(pid: number): ProcessInfo | null {
   }
 }
 
+/** Returns the arguments of a process, joined by spaces, or the title that it has set. Returns '' if they are unknown. */
+export function commandLineOf(pid: number): string {
+  if (!hasProc()) return outputOf('ps', '-ww', '-o', 'args=', '-p', String(pid))?.trim() ?? '';
+  try {
+    return readFileSync(`/proc/${pid}/cmdline`, 'latin1').replaceAll('\0', ' ').trim();
+  } catch {
+    return '';
+  }
+}
+
 /** Returns the processes whose command line matches, according to ps. */
 export function pidsMatching(pattern: RegExp): number[] {
   const lines = outputOf('ps', '-A', '-ww', '-o', 'pid=', '-o', 'args=')?.split('\n') ?? [];
