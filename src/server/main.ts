@@ -48,11 +48,13 @@ export function main(): void {
 
 /**
  * Runs a development server like `main`, and calls `onReady` once it has loaded its data. The server exits when its AOF
- * is gone, before it acknowledges another write. Its users then start a new one.
+ * is gone, before it acknowledges another write. Its users then start a new one. A write reaches the AOF before its
+ * reply even during a slow fsync, so a killed server loses nothing.
  */
 export function runServer(onReady: () => void): void {
   holdDistFiles(process);
   void start(installSignalHandlers(), { ...readStartup(), like: undefined }, new Set(), (node, host) => {
+    node.storage.aof.log.mayPostpone = false;
     const watch = new AofWatch(node.storage.aof);
     host.files.onAppend = () => {
       if (watch.isIntact()) return;

@@ -19,8 +19,8 @@ export interface Settings {
 const { like, compat, modules, password, config } = COMMON_RULES;
 const RULES: Rules<DevOptions> = { dir: TEXT, port: PORT, like, compat, modules, password, config, rest: REST };
 
-/** With `everysec`, a write can still be in the server's buffer when it is acknowledged. */
-const DEFAULT_LINES = ['compat redis-7.0', `bind ${HOST}`, 'save ""', 'appendonly yes', 'appendfsync always'];
+/** `always` would cost each write 5 to 20 ms on macOS. `runServer` makes `everysec` survive a killed process. */
+const DEFAULT_LINES = ['compat redis-7.0', `bind ${HOST}`, 'save ""', 'appendonly yes', 'appendfsync everysec'];
 
 const REST_DIRECTIVES = ['rest-port', 'rest-token', 'rest-readonly-token'].map((name) => [name, 'rest'] as const);
 
