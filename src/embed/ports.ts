@@ -4,7 +4,7 @@
  * Operating systems assign ports from 32768 upwards to outgoing connections. An outgoing connection could therefore
  * take such a port before the node binds it, or while the node restarts.
  */
-import { couldListen } from '../server/net/port-probe.js';
+import { isPortFree } from '../server/net/port-probe.js';
 import { checkNextTick } from './calls.js';
 import { SextetError } from './error.js';
 
@@ -24,7 +24,7 @@ export async function freePorts(
   const ports: number[] = [];
   for (let i = 0; i < PORT_COUNT && ports.length < count; i++) {
     const port = FIRST_PORT + ((from + i) % PORT_COUNT);
-    if (!reserved.includes(port) && (await couldListen(port, HOST))) ports.push(port);
+    if (!reserved.includes(port) && (await isPortFree(port))) ports.push(port);
   }
   if (ports.length < count)
     throw new SextetError(

@@ -4,7 +4,7 @@ import type { Server } from '../../src/embed/public.js';
 import { startSentinel } from '../../src/embed/start.js';
 import { VirtualClock } from '../../src/embed/in-process/virtual-clock.js';
 import { EventLoopStats } from '../../src/node/admin/event-loop.js';
-import { couldListen } from '../../src/server/net/port-probe.js';
+import { isPortFree } from '../../src/server/net/port-probe.js';
 import { Tls } from '../../src/server/tls/tls.js';
 import { pause } from '../../src/tools/wait.js';
 import { ioredis, startTestCluster, startTestServer } from './scenarios/helpers.js';
@@ -18,7 +18,7 @@ async function afterTimersOf(ms: number): Promise<void> {
   while (!witness.isRunning) await pause(5);
 }
 
-const isListening = async ({ port }: Pick<Server, 'port'>): Promise<boolean> => !(await couldListen(port, '127.0.0.1'));
+const isListening = async ({ port }: Pick<Server, 'port'>): Promise<boolean> => !(await isPortFree(port));
 
 describe('the timer of SEXTET KILL FOR', () => {
   test('ends with close()', async () => {

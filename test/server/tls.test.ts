@@ -7,10 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, type ConnectionOptions, createServer, type TLSSocket } from 'node:tls';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
+import { isPortFree } from '../../src/server/net/port-probe.js';
 import type { Config, Server } from '../../src/embed/public.js';
 import { isPortInUse } from '../../src/embed/server.js';
 import { startServer } from '../../src/embed/start.js';
-import { choosePorts, portIsFree, startAnywhere, takenOf } from '../../src/tools/up/ports.js';
+import { choosePorts, startAnywhere, takenOf } from '../../src/tools/up/ports.js';
 import { certify, type Identity, makeAuthority } from '../../src/tools/tls/certificates.js';
 import type { Connection } from '../../src/node/connections/base-client.js';
 import { Arrivals } from '../../src/server/net/arrivals.js';
@@ -71,7 +72,7 @@ function write(name: string, { certificate, key }: Identity): void {
 
 /** Starts a TLS server, retrying if another process takes the chosen port first. */
 async function start(config: Config = {}): Promise<{ server: Server; port: number }> {
-  const { ports } = await choosePorts(startAnywhere(Math.random()), 1, (some) => takenOf(some, portIsFree));
+  const { ports } = await choosePorts(startAnywhere(Math.random()), 1, (some) => takenOf(some, isPortFree));
   const port = ports[0]!;
   const places = { cert: file('node.crt'), key: file('node.key'), 'ca-cert': file('ca.crt') };
   const files = Object.fromEntries(Object.entries(places).map(([name, path]) => [`tls-${name}-file`, path]));

@@ -2,8 +2,9 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { expect, test } from 'vitest';
+import { isPortFree } from '../../src/server/net/port-probe.js';
 import { describePortOwner } from '../../src/tools/up/port-owner.js';
-import { choosePorts, portIsFree, rangeStarts, startAnywhere, takenOf } from '../../src/tools/up/ports.js';
+import { choosePorts, rangeStarts, startAnywhere, takenOf } from '../../src/tools/up/ports.js';
 
 const allBut =
   (...taken: number[]) =>
@@ -40,13 +41,13 @@ test.each(['127.0.0.1', '0.0.0.0'])(
   async (host) => {
     let port = 0; // not an ephemeral port, which another process could get
     do port = startAnywhere(Math.random()) + Math.floor(Math.random() * 100);
-    while (!(await portIsFree(port)));
+    while (!(await isPortFree(port)));
     const server = createServer().listen(port, host);
     await once(server, 'listening');
-    expect(await portIsFree(port)).toBe(false);
+    expect(await isPortFree(port)).toBe(false);
     if (process.platform === 'linux') expect(await describePortOwner(port)).toContain(`(pid ${process.pid})`);
     server.close();
     // Poll, because a child process that is being spawned briefly holds copies of this process's sockets.
-    await expect.poll(() => portIsFree(port), { timeout: 10_000 }).toBe(true);
+    await expect.poll(() => isPortFree(port), { timeout: 10_000 }).toBe(true);
   },
 );

@@ -5,9 +5,9 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
-import { couldListen } from '../../server/net/port-probe.js';
+import { isPortFree } from '../../server/net/port-probe.js';
 import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
-import { LOCALHOST, startAnywhere } from '../../tools/up/ports.js';
+import { startAnywhere } from '../../tools/up/ports.js';
 import { configText, type Setting } from '../../tools/up/redis-conf.js';
 import { createRestEndpoint, type RestEndpoint, restSettings } from '../../tools/up/rest-endpoint.js';
 import { sentinelsOf } from '../../tools/sentinel/local.js';
@@ -96,7 +96,7 @@ export async function planRest(options: Options, dir: ClusterDirectory): Promise
 async function choosePort(wanted: number | null, previous = DEFAULT_PORT): Promise<number> {
   // The nodes and the proxy choose their ports before this one is open, and may draw the same start.
   let port = wanted === 0 ? startAnywhere(Math.random()) - 1 : (wanted ?? previous);
-  for (; !(await couldListen(port, LOCALHOST)); port++) {
+  for (; !(await isPortFree(port)); port++) {
     if (wanted || port === PORT_RANGE.max)
       throw new UserError(`Cannot open the REST endpoint. Port ${port} is not available. Use another --rest-port.`);
   }
@@ -113,7 +113,7 @@ export function saveRest(dir: ClusterDirectory, endpoint: RestEndpoint | null): 
 export async function restStatusOf(dir: ClusterDirectory): Promise<RestStatus | null> {
   const endpoint = localRestOf(dir);
   if (endpoint === null) return null;
-  const running = dir.running() !== null && !(await couldListen(endpoint.port, LOCALHOST));
+  const running = dir.running() !== null && !(await isPortFree(endpoint.port));
   return { url: endpoint.url, envFile: join(dir.displayPath, ENV_FILE), running };
 }
 

@@ -7,7 +7,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { byteString } from '../../base/text.js';
 import { defaultSettings, SETTINGS } from '../../proxy/settings.js';
-import { couldListen } from '../../server/net/port-probe.js';
+import { isPortFree } from '../../server/net/port-probe.js';
 import { loadConfigFile, type ProxyConfig } from '../../server/proxy/config-file.js';
 import { spawnProxy } from '../../server/proxy/main.js';
 import type { ClusterDescription, ClusterDirectory } from '../../tools/up/cluster-directory.js';
@@ -69,7 +69,7 @@ export async function localProxyOf(dir: ClusterDirectory): Promise<LocalProxy | 
   const { settings } = readConfig(path);
   const port = settings.port || settings['tls-port'];
   // A killed proxy leaves its pid file, and the pid may have been reused.
-  const running = pid !== null && !(await couldListen(port, LOCALHOST));
+  const running = pid !== null && !(await isPortFree(port));
   return isKept || running ? { host: LOCALHOST, port, pid: running ? pid : null, running } : null;
 }
 
@@ -128,7 +128,7 @@ async function choosePort(wanted: number | null, previous: LocalProxy | null, re
   if (previous?.running && (!wanted || wanted === previous.port)) return previous.port;
   const mayMove = wanted === 0 || (wanted === null && previous !== null);
   let port = wanted === 0 ? startAnywhere(Math.random()) : (wanted ?? previous?.port ?? SETTINGS.port.initial);
-  for (; port === restPort || !(await couldListen(port, LOCALHOST)); port++) {
+  for (; port === restPort || !(await isPortFree(port)); port++) {
     if (!mayMove || port === PORT_RANGE.max)
       throw new UserError(
         `Cannot start the proxy. Port ${port} is not available. Use --proxy-port to pick another port.`,

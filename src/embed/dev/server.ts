@@ -6,12 +6,12 @@ import { createHash } from 'node:crypto';
 import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { takeLock } from '../../server/lock/file-lock.js';
-import { couldListen } from '../../server/net/port-probe.js';
+import { isPortFree } from '../../server/net/port-probe.js';
 import { createRestEndpoint } from '../../tools/up/rest-endpoint.js';
 import { claimDirectory } from '../../tools/running/directory-claim.js';
 import { acquireLock } from '../../tools/running/named-lock.js';
 import { until } from '../../tools/wait.js';
-import { freePorts, HOST } from '../ports.js';
+import { freePorts } from '../ports.js';
 import { FILES, readSettings, type StoredSettings } from './directory.js';
 import { lockNameOf, REQUEST_VARIABLE, type StartRequest } from './protocol.js';
 import { allLinesOf, type Settings } from './settings.js';
@@ -54,6 +54,9 @@ async function excludeOthers(dir: string): Promise<void> {
 
 /** Fills in the ports and tokens that the options leave open, if possible with those of the previous server. */
 async function completed(wanted: Settings, dir: string): Promise<StoredSettings> {
+  for (const port of [wanted.port, wanted.rest?.port])
+    if (port && !(await isPortFree(port)))
+      throw new Error(`Cannot listen on port ${port}: Address already in use, or not permitted. Use another port.`);
   const previous = readSettings(dir);
   const previousRest = previous?.rest ?? previous?.previousRest;
   const port = wanted.port || (await choosePort(dir, previous?.port, wanted.rest?.port));
@@ -65,7 +68,7 @@ async function completed(wanted: Settings, dir: string): Promise<StoredSettings>
 
 /** A new port is derived from `name`, so that a GUI's saved connection also works after the directory was deleted. */
 async function choosePort(name: string, previous: number | undefined, reserved = 0): Promise<number> {
-  if (previous !== undefined && previous !== reserved && (await couldListen(previous, HOST))) return previous;
+  if (previous !== undefined && previous !== reserved && (await isPortFree(previous))) return previous;
   const fraction = createHash('sha256').update(name).digest().readUInt32BE() / 2 ** 32;
   return (await freePorts(1, () => fraction, [reserved]))[0]!;
 }

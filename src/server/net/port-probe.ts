@@ -1,16 +1,45 @@
-/** Tests whether a port is free by briefly listening on it. Another process can still take it afterwards. */
-import { createServer } from 'node:net';
-
 /**
- * Returns false if the port is in use or permission is denied. If the address does not exist, as on a host without
- * IPv6, the port is considered free.
+ * Tests whether a local port is free. Another process can still take it afterwards.
+ *
+ * Listening is not enough of a test. On macOS and Windows, 127.0.0.1 and 0.0.0.0 can share a port, and the listener on
+ * 127.0.0.1 then takes the local clients of the other, such as a Redis in Docker. The probe does not listen on a
+ * wildcard address, because that triggers the firewall prompt.
  */
-export function couldListen(port: number, host: string): Promise<boolean> {
+import { connect, createServer } from 'node:net';
+import { realImmediate } from '../real-timers.js';
+
+/** A client of `localhost` may use either. */
+const LOOPBACK = ['127.0.0.1', '::1'];
+/** The kernel answers for a listener at once, but a firewall may drop the attempt. */
+const CONNECT_TIMEOUT_MS = 1000;
+
+/** Listens first, so that a program whose port cannot be shared sees no connection. */
+export async function isPortFree(port: number): Promise<boolean> {
+  for (const host of LOOPBACK) if (await isListenRefused(port, host)) return false;
+  for (const host of LOOPBACK) if (await acceptsConnections(port, host)) return false;
+  return true;
+}
+
+/** An address that does not exist, as on a host without IPv6, is no refusal. */
+function isListenRefused(port: number, host: string): Promise<boolean> {
   return new Promise((resolve) => {
     const server = createServer();
-    server.once('error', (error: NodeJS.ErrnoException) => {
-      resolve(error.code !== 'EADDRINUSE' && error.code !== 'EACCES');
-    });
-    server.listen({ port, host, exclusive: true }, () => server.close(() => resolve(true)));
+    server.once('error', ({ code }: NodeJS.ErrnoException) => resolve(code === 'EADDRINUSE' || code === 'EACCES'));
+    server.listen({ port, host, exclusive: true }, () => server.close(() => resolve(false)));
+  });
+}
+
+export function acceptsConnections(port: number, host = '127.0.0.1'): Promise<boolean> {
+  return new Promise((resolve) => {
+    const socket = connect({ host, port });
+    const done = (isAccepted: boolean): void => {
+      socket.destroy();
+      resolve(isAccepted);
+    };
+    // A socket connects to itself if the kernel happens to give it `port` as its own.
+    socket.once('connect', () => done(socket.localPort !== port));
+    socket.on('error', () => done(false));
+    // After a stall of this process, timers run before the result of the attempt is read.
+    socket.setTimeout(CONNECT_TIMEOUT_MS, () => realImmediate(() => done(false)));
   });
 }

@@ -1,10 +1,11 @@
 /** A process of the student's program or of sextet-server, and a client of it. */
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { acceptsConnections } from '../../server/net/port-probe.js';
 import { type NodeLine, parseClusterNodes } from '../../client/cluster-nodes.js';
 import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { Connection } from '../net/connection.js';
-import { acceptsConnections, LOCALHOST } from '../up/ports.js';
+import { LOCALHOST } from '../up/ports.js';
 import { UserError, withFile } from '../user-error.js';
 import { Member } from './member.js';
 import { type Finding, type RunningProgram, type Session, StageFailure } from './session.js';

@@ -6,8 +6,9 @@
  * Without the locks, two concurrent launchers could both find the same port free.
  */
 import type { Socket } from 'node:net';
+import { isPortFree } from '../../server/net/port-probe.js';
 import { type NamedLock, acquireLock, connectToHolder } from './named-lock.js';
-import { portIsFree, takenOf, withBusPorts } from '../up/ports.js';
+import { takenOf, withBusPorts } from '../up/ports.js';
 import { within } from '../wait.js';
 
 const REPLY_TIMEOUT_MS = 300;
@@ -22,7 +23,7 @@ export class PortClaims {
   async take(ports: readonly number[], hasBus = true): Promise<number[]> {
     const held = await lockAll(withBusPorts(ports, hasBus));
     if (!Array.isArray(held)) return [held.unavailable];
-    const taken = await takenOf(ports, portIsFree, hasBus);
+    const taken = await takenOf(ports, isPortFree, hasBus);
     if (taken.length === 0) this.locks.push(...held);
     else for (const one of held) one.drop();
     return taken;

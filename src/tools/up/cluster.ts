@@ -5,6 +5,7 @@
  *
  * Other processes find a running cluster through `running/discovery.ts`.
  */
+import { isPortFree } from '../../server/net/port-probe.js';
 import type { Login } from '../net/connection.js';
 import type { ClusterDirectory, ClusterDescription, Member } from './cluster-directory.js';
 import {
@@ -22,7 +23,6 @@ import {
   choosePorts,
   DEFAULT_PORT,
   DEFAULT_STANDALONE_PORT,
-  portIsFree,
   portsFrom,
   startAnywhere,
   type TakePorts,
@@ -240,7 +240,7 @@ async function restartNodes(
 ): Promise<readonly NodeProcess[]> {
   await requireUnlocked(dir, missing);
   for (const { name, port } of missing) {
-    const [taken] = await takenOf([port], portIsFree, !description.standalone);
+    const [taken] = await takenOf([port], isPortFree, !description.standalone);
     if (taken === undefined) continue;
     throw new UserError(`Cannot restart ${name}: port ${taken} is in use by ${await describePortOwner(taken)}`);
   }

@@ -5,8 +5,6 @@
  *
  * Ranges are 100 apart, so that the port numbers stay easy to remember.
  */
-import { connect } from 'node:net';
-import { couldListen } from '../../server/net/port-probe.js';
 import { UserError } from '../user-error.js';
 
 export const BUS_OFFSET = 10_000;
@@ -79,29 +77,4 @@ export async function takenOf(
   const all = withBusPorts(ports, hasBus);
   const free = await Promise.all(all.map(isFree));
   return all.filter((_, i) => !free[i]);
-}
-
-/**
- * Tests whether a port is free by briefly listening on the loopback addresses. Listening on a wildcard address would
- * trigger the Windows firewall prompt.
- *
- * On macOS, listening on loopback succeeds even if another program (such as AirPlay) listens on the wildcard address,
- * so the function also tries to connect to the port.
- */
-export async function portIsFree(port: number): Promise<boolean> {
-  if (!(await couldListen(port, LOCALHOST))) return false;
-  if (!(await couldListen(port, '::1'))) return false;
-  return process.platform !== 'darwin' || !(await acceptsConnections(port));
-}
-
-export function acceptsConnections(port: number): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect({ host: LOCALHOST, port });
-    const done = (isAccepted: boolean) => {
-      socket.destroy();
-      resolve(isAccepted);
-    };
-    socket.once('connect', () => done(true));
-    socket.once('error', () => done(false));
-  });
 }

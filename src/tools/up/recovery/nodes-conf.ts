@@ -2,13 +2,14 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { isPortFree } from '../../../server/net/port-probe.js';
 import { type NodeLine, parseClusterNodes } from '../../../client/cluster-nodes.js';
 import { LOG_SUFFIXES, statesInLogs } from '../../../node/cluster/state-record.js';
 import { UserError, withFile } from '../../user-error.js';
 import { type ClusterDescription, type ClusterDirectory, type Member, replaceFile } from '../cluster-directory.js';
 import type { Progress } from '../manager.js';
 import { membershipOf } from '../membership.js';
-import { BUS_OFFSET, portIsFree, takenOf } from '../ports.js';
+import { BUS_OFFSET, takenOf } from '../ports.js';
 import { describeReplaced } from './describe.js';
 import { NodeFiles } from './node-files.js';
 
@@ -152,7 +153,7 @@ export async function relocateNodes(
   // The directory of an earlier release has no origin. Its original may be what occupies all its ports.
   const isCopy = previous.origin
     ? dir.isCopy
-    : hasNewPorts && (await takenOf(oldPorts, portIsFree, false)).length === oldPorts.length;
+    : hasNewPorts && (await takenOf(oldPorts, isPortFree, false)).length === oldPorts.length;
   const ids = new Set(views.flatMap(({ lines }) => lines.map(({ id }) => id)));
   const salt = JSON.stringify(dir.identity);
 
