@@ -38,23 +38,23 @@ export type ReadConf =
   | { ok: false; line: number; fault: ConfFault };
 
 const LINE_END = 0x0a;
+/** A line of variables that has both epochs, and so may be the end of a whole file. */
+const BOTH_EPOCHS = /^\s*vars\s+currentEpoch\s+\d+\s+lastVoteEpoch\s+\d+(\s+(emptiedEpoch|haltedOffset)\s+\d+)*\s*$/i;
 const EMPTIED_EPOCH = 'emptiedEpoch';
 const HALTED_OFFSET = 'haltedOffset';
 
 /**
  * Parses the content of nodes.conf. The caller must handle an empty file, which means a new node: Redis creates and
  * locks the file before it first writes to it.
- *
- * With `acceptsCutVariables`, the line of variables may lack its newline, as it may in a file written by hand.
  */
-export function parseNodesConf(text: Uint8Array, acceptsCutVariables = false): ReadConf {
+export function parseNodesConf(text: Uint8Array): ReadConf {
   const reader = new ConfReader();
   let line = 0;
   for (let at = 0; at < text.length; ) {
     line++;
     const end = text.indexOf(LINE_END, at);
     const rest = text.subarray(at, end < 0 ? text.length : end);
-    const fault = end < 0 ? reader.readCutLine(rest, acceptsCutVariables) : reader.readLine(rest);
+    const fault = end < 0 ? reader.readUnterminated(rest) : reader.readLine(rest);
     if (fault) return { ok: false, line, fault };
     at += rest.length + 1;
   }
@@ -66,6 +66,7 @@ export function parseNodesConf(text: Uint8Array, acceptsCutVariables = false): R
 class ConfReader {
   readonly warnings: string[] = [];
   private readonly nodes = new Map<NodeId, SavedNode>();
+  private hasVariables = false;
   private readonly mentioned = new Set<NodeId>();
   private readonly slotsSeen = new Uint8Array(SLOT_COUNT);
   private readonly saved: SavedCluster = { nodes: [], currentEpoch: 0, lastVoteEpoch: 0, migrating: [], importing: [] };
@@ -81,12 +82,20 @@ class ConfReader {
     return fields[0]!.toLowerCase() === 'vars' ? this.readVariables(fields) : this.readNode(fields);
   }
 
-  /** The last number may have lost digits, so the node must assume that it has voted in the current epoch. */
-  readCutLine(line: Uint8Array, acceptsVariables: boolean): ConfFault | null {
-    const isComplete = /^vars currentEpoch \d+ lastVoteEpoch \d+$/.test(Buffer.from(line).toString('latin1'));
-    if (!acceptsVariables || !isComplete) return { why: 'cut-line' };
+  /**
+   * Parses what follows the last newline. Editors and scripts often omit the final newline, and the variables come
+   * last, so a file that ends with them has all its nodes and slots. Any other line may have lost slots.
+   */
+  readUnterminated(line: Uint8Array): ConfFault | null {
+    const text = Buffer.from(line).toString('latin1');
+    if (this.hasVariables && /^[\0 \t\r]*$/.test(text)) return null; // a power failure can leave zeros
+    if (!BOTH_EPOCHS.test(text)) return { why: 'cut-line' };
     const fault = this.readLine(line);
+    // The last number may have lost digits, and a second vote in one epoch could elect two primaries.
     this.saved.lastVoteEpoch = Math.max(this.saved.lastVoteEpoch, this.saved.currentEpoch);
+    this.warnings.push(
+      `nodes.conf does not end with a newline. In case its last number is cut, this node will not vote in epoch ${this.saved.lastVoteEpoch}.`,
+    );
     return fault;
   }
 
@@ -94,6 +103,7 @@ class ConfReader {
   finish(): SavedCluster | null {
     const { nodes, saved, mentioned } = this;
     if (![...nodes.values()].some((node) => node.myself)) return null;
+    if (!this.hasVariables) this.warnings.push('nodes.conf has no vars line. It may be truncated and lack nodes.');
     for (const id of mentioned) if (!nodes.has(id)) nodes.set(id, nodeWithoutLine(id));
     saved.nodes = [...nodes.values()];
     // Raise the current epoch to the highest config epoch, in case the file was edited by hand.
@@ -110,6 +120,7 @@ class ConfReader {
 
   private readVariables(fields: string[]): ConfFault | null {
     if (fields.length % 2 === 0) return { why: 'bad-variable', name: fields.at(-1)! };
+    this.hasVariables = true;
     for (let i = 1; i < fields.length; i += 2) {
       const name = fields[i]!;
       const value = readNumber(fields[i + 1]!);

@@ -39,7 +39,7 @@ const DIFFERENCES = {
   correctsReplicaClaims:    [true,  false],
   /** MEET is repeated for a node that may not know this node yet. */
   repeatsMeet:              [false, true],
-  /** At startup, nodes.conf may have an incomplete `vars` line, and wrong shard IDs are corrected. */
+  /** At startup, wrong shard IDs in nodes.conf are corrected. */
   repairsNodesConf:         [false, true],
 
   // ── The bus ──

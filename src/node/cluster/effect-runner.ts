@@ -69,7 +69,7 @@ export class EffectRunner {
   /** The sequence number of the latest durable save. */
   private needed = 0;
   private held: HeldSend[] = [];
-  private heldBytes = 0;
+  heldBytes = 0;
   private isPromotionPending = false;
   /** Callbacks to run once all pending durable saves have been fsynced. */
   private waiters: (() => void)[] = [];

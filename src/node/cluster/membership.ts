@@ -149,7 +149,7 @@ export class Membership {
     // would cost the data, which is a greater risk than a torn file.
     file.requiresLog = (isLastTry) =>
       config.durability === 'quorum' && (!isLastTry || (config.appendonly && config.appendfsync === 'always'));
-    const read = attempt(() => file.read(clusterRulesOf(config.profile).repairsNodesConf));
+    const read = attempt(() => file.read());
     if (read instanceof FileError) return refuse(`Can't read the cluster state in ${path}: ${read.message}`);
     if (read !== null && !read.ok) {
       const where = `${path}, line ${read.line}: ${describeConfFault(read.fault)}`;
@@ -300,8 +300,8 @@ export class Membership {
 
   /** The estimated memory usage of all links in bytes, including their send queues. */
   get linkBytes(): number {
-    let sum = this.outbox.queuedBytes;
-    for (const { link } of this.links.values()) sum += LINK_BYTES + link.queuedBytes();
+    let sum = this.outbox.queuedBytes + this.effectRunner.heldBytes;
+    for (const { link, splitter } of this.links.values()) sum += LINK_BYTES + link.queuedBytes() + splitter.heldBytes;
     return sum;
   }
 

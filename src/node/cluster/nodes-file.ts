@@ -67,7 +67,7 @@ export class NodesFile {
    * Reads the saved cluster configuration, recovering it from the log if necessary. Returns null if nothing has been
    * saved.
    */
-  read(acceptsCutVariables = false): ReadConf | null {
+  read(): ReadConf | null {
     const { files, log, path } = this;
     const inPlace = files.read(path);
     if (inPlace === null) return this.startFresh();
@@ -75,7 +75,7 @@ export class NodesFile {
     const newest = states?.at(-1);
     if (newest !== undefined && newest.text.length > 0) return this.recoverFromLog(newest);
     if (inPlace.length === 0) return this.startFresh();
-    const read = parseNodesConf(inPlace, acceptsCutVariables);
+    const read = parseNodesConf(inPlace);
     if (!read.ok) return read; // keep the log, in case the operator restores nodes.conf
     log.remove();
     log.inPlace = [inPlace];

@@ -65,6 +65,7 @@ describe('nodes.conf syntax that Redis 7.0 reads but does not write', () => {
   // biome-ignore format: a table
   test.each<[string, string, string]>([
     ['empty lines',                         lines(ME, '', '', VARS, '', ''),       lines(ME, VARS)],
+    ['zeros after the last line',           `${lines(ME, VARS)}\0\0\0`,            lines(ME, VARS)],
     ['a vars line that comes first',        lines(VARS, ME),                       lines(ME, VARS)],
     ['a file without a vars line',          lines(ME, OTHER),                      lines(ME, OTHER, RAISED)],
     ['a current epoch that is too low',     lines(ME, OTHER, LOWER),               lines(ME, OTHER, RAISED)],
@@ -79,6 +80,25 @@ describe('nodes.conf syntax that Redis 7.0 reads but does not write', () => {
     ['a primary without a line of its own', lines(FOLLOWING, VARS),                lines(FOLLOWING, NO_LINE, VARS)],
   ])('accepts and normalizes %s', (_, text, back) => expect(formatNodesConf(saved(text))).toBe(back));
 
+  test.each(['', '\r', ' ', ' emptiedEpoch 2'])('a vars line may end with %j and no newline', (end) => {
+    expect(parseNodesConf(bytes(`${lines(ME, OTHER)}${VARS}${end}`))).toMatchObject({
+      saved: { nodes: saved(lines(ME, OTHER, VARS)).nodes, currentEpoch: 2, lastVoteEpoch: 2 },
+      warnings: [expect.stringContaining('does not end with a newline')],
+    });
+  });
+
+  test('a truncated file is refused or reported, and a cut vote is never repeated', () => {
+    const whole = lines(ME, OTHER, 'vars currentEpoch 123 lastVoteEpoch 123');
+    const accepted: string[] = [];
+    for (let length = 1; length < whole.length; length++) {
+      const read = parseNodesConf(bytes(whole.slice(0, length)));
+      if (!read.ok) continue;
+      expect(read.warnings).toHaveLength(1);
+      accepted.push(read.warnings[0]!.includes('may be truncated') ? 'reported' : formatNodesConf(read.saved));
+    }
+    expect(accepted).toEqual(['reported', 'reported', whole, whole, whole]);
+  });
+
   test('an unknown variable is skipped with a warning', () => {
     const read = parseNodesConf(bytes(`${ME}\n${VARS} future 7\n`));
     expect(read).toMatchObject({ ok: true, warnings: ["Ignoring 'future' in the vars line of nodes.conf"] });
@@ -90,7 +110,8 @@ test.each<[string, number, string]>([
   ['',                                               0, 'no node is marked as myself'],
   ['\n\n',                                           2, 'no node is marked as myself'],
   [`${OTHER}\n${VARS}\n`,                            2, 'no node is marked as myself'],
-  [`${ME}\n${VARS}`,                                 2, NO_LINE_END],
+  [`${VARS}\n${ME}`,                                 2, NO_LINE_END],
+  [`${ME}\n\0\0\0`,                                  2, NO_LINE_END],
   [`${ME.slice(0, 80)}\n${VARS}\n`,                  1, 'expected at least 8 fields, found 5'],
   [`${ME.slice(1)}\n`,                               1, `invalid node id '${'a'.repeat(39)}'`],
   [`${ME.replace('7000@', '70000@')}\n`,             1, "invalid address '127.0.0.1:70000@17000'"],

@@ -115,11 +115,10 @@ describe('nodes.conf', () => {
     expect(saveAgain(fileOf(aux), profile)).toBe(fileOf(aux));
   });
 
-  test('a last line without a newline is accepted on request, and counts as a vote in the current epoch', () => {
+  test('a last line without a newline is accepted, and counts as a vote in the current epoch', () => {
     const text = Buffer.from(fileOf(VALKEY).trimEnd());
-    expect(parseNodesConf(text)).toMatchObject({ fault: { why: 'cut-line' } });
-    expect(parseNodesConf(text, true)).toMatchObject({ saved: { currentEpoch: 1, lastVoteEpoch: 1 } });
-    expect(parseNodesConf(text.subarray(0, -2), true)).toMatchObject({ fault: { why: 'cut-line' } });
+    expect(parseNodesConf(text)).toMatchObject({ saved: { currentEpoch: 1, lastVoteEpoch: 1 } });
+    expect(parseNodesConf(text.subarray(0, -2))).toMatchObject({ fault: { why: 'cut-line' } });
   });
 
   test('redis-7.0 reads the aux fields and saves the file without them', () => {
