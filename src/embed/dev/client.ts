@@ -9,7 +9,7 @@ import { reportInexactLike } from '../like.js';
 import { HOST } from '../ports.js';
 import type { DevOptions } from '../public-dev.js';
 import { FILES, prepareDirectory, readSettings } from './directory.js';
-import { checkCompatible, joinServer, type Lease, leaveServer } from './join.js';
+import { adaptServer, joinServer, type Lease, leaveServer } from './join.js';
 import { findDevDirectory, shadowedDirectory } from './location.js';
 import { followWarnings } from './log-follower.js';
 import { modulesOf, type Settings, settingsOf, urlOf } from './settings.js';
@@ -50,9 +50,10 @@ export class DevClient {
     return withCallerStack(async () => {
       const wanted = settingsOf(options);
       const dir = this.prepare(findDevDirectory(options.dir));
-      const { settings } = await (this.leases.get(dir) ?? this.joinFirst(dir, wanted));
-      this.followLog(dir, settings.port);
-      checkCompatible(dir, wanted, settings);
+      const lease = await (this.leases.get(dir) ?? this.joinFirst(dir, wanted));
+      this.followLog(dir, lease.settings.port);
+      await adaptServer(dir, wanted, lease);
+      const { settings } = lease;
       const modules = modulesOf(settings);
       reportInexactLike({ ...options, modules });
       const rest = wanted.rest && createRestEndpoint(settings.rest?.port ?? 0, settings.rest);
@@ -87,7 +88,7 @@ export class DevClient {
     const lease = joinServer(this.root, dir, wanted);
     this.leases.set(dir, lease);
     lease.then(
-      ({ socket, settings }) => socket.once('close', () => this.leases.has(dir) && this.rejoin(dir, settings)),
+      (held) => held.socket.once('close', () => this.leases.has(dir) && this.rejoin(dir, held.settings)),
       () => this.leases.delete(dir), // the caller reports the error
     );
     return lease;

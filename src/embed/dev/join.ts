@@ -1,14 +1,16 @@
 /** The user's side of protocol.ts: joins the development server of a directory, and starts one if there is none. */
 import type { Socket } from 'node:net';
+import { Connection } from '../../tools/net/connection.js';
 import { connectToHolder } from '../../tools/running/named-lock.js';
 import { until, within } from '../../tools/wait.js';
 import { SextetError } from '../error.js';
+import { HOST } from '../ports.js';
 import { isPortInUse } from '../server.js';
 import { invalidOption } from '../validate.js';
 import { FILES, prepareDirectory, readSettings } from './directory.js';
 import { type Launch, launchServer } from './launch.js';
 import { lockNameOf, MESSAGE } from './protocol.js';
-import { isEquivalent, missingOptions, type Settings } from './settings.js';
+import { isEquivalent, missingOptions, type Settings, withSyncAlways } from './settings.js';
 
 /** Includes the time to load the data. */
 const TIMEOUT_MS = 60_000;
@@ -19,7 +21,7 @@ const MAX_LAUNCHES = 3;
 /** The server runs at least as long as `socket` is open. */
 export interface Lease {
   readonly socket: Socket;
-  readonly settings: Settings;
+  settings: Settings;
 }
 
 export async function joinServer(root: string, dir: string, wanted: Settings): Promise<Lease> {
@@ -72,21 +74,48 @@ async function handshake(socket: Socket, dir: string, wanted: Settings): Promise
     const settings = (await isAcknowledged(socket)) ? readSettings(dir) : null;
     if (settings === null) return null;
     if (!isEquivalent(wanted, settings) && !(await send(socket, MESSAGE.STOP_IF_IDLE))) return null;
-    checkCompatible(dir, wanted, settings);
+    const lease = { socket, settings };
+    await adaptServer(dir, wanted, lease);
     isJoined = await send(socket, MESSAGE.JOIN);
-    return isJoined ? { socket: socket.unref(), settings } : null;
+    socket.unref();
+    return isJoined ? lease : null;
   } finally {
     if (!isJoined) socket.destroy();
   }
 }
 
-export function checkCompatible(dir: string, wanted: Settings, running: Settings): void {
+/**
+ * Throws if a server in use lacks an option of `wanted`. The only one that it takes on while it runs is
+ * `appendfsync always` in place of the default, because that breaks no promise to its other users.
+ */
+export async function adaptServer(dir: string, wanted: Settings, lease: Lease): Promise<void> {
+  const running = lease.settings;
   const names = missingOptions(wanted, running);
   if (names.length === 0) return;
+  const synced = withSyncAlways(running);
+  if (missingOptions(wanted, synced).length === 0 && (await setSyncAlways(running))) {
+    lease.settings = synced;
+    return;
+  }
   throw invalidOption(
     `The development server in ${dir} is in use with other options: ${names.join(', ')}. ` +
       'Stop all processes that use it, and give them the same options.',
   );
+}
+
+/** Returns false if the server refuses, as it does if its options have disabled CONFIG. */
+async function setSyncAlways({ port, password }: Settings): Promise<boolean> {
+  let connection: Connection | undefined;
+  try {
+    const login = { password: password ?? null, tls: null };
+    connection = await Connection.open({ host: HOST, port }, login, { silenceMs: TIMEOUT_MS });
+    await connection.call('CONFIG', 'SET', 'appendfsync', 'always');
+    return true;
+  } catch {
+    return false;
+  } finally {
+    connection?.close();
+  }
 }
 
 /** Ends a lease. If it was the last one, resolves when the server has exited. */

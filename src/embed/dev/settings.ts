@@ -71,6 +71,12 @@ export function allLinesOf({ port, lines, rest = {} }: Settings): string[] {
   return [`port ${port}`, ...defaults, ...restLines(rest), ...lines];
 }
 
+/** Adds `appendfsync always`, unless the settings have chosen a policy. */
+export function withSyncAlways(settings: Settings): Settings {
+  const hasPolicy = settings.lines.some((line) => directiveOf(line) === 'appendfsync');
+  return hasPolicy ? settings : { ...settings, lines: [...settings.lines, 'appendfsync always'] };
+}
+
 /** Names the options of `wanted` that `actual` lacks. It leaves out their values, which may be secret. */
 export function missingOptions(wanted: Settings, actual: Settings): string[] {
   const present = allLinesOf(actual);

@@ -47,6 +47,7 @@ function newClient(warnings = []) {
 
 const call = ({ url }, ...args) => callOnce(Number(new URL(url).port), ...args);
 const pidOf = async (user) => Number(/process_id:(\d+)/.exec(await call(user, 'INFO', 'server'))[1]);
+const policyOf = async (user) => (await call(user, 'CONFIG', 'GET', 'appendfsync'))[1];
 const untilReplaced = (user, pid) =>
   until(async () => !isAlive(pid) && (await call(user, 'PING').catch(() => null)) === 'PONG');
 
@@ -71,6 +72,35 @@ describe.skipIf(isWindows).concurrent('a development server', () => {
     await until(() => !isAlive(second));
     expect(readFileSync(join(parent, '.sextet', 'server.log'), 'utf8')).not.toContain('SIGINT');
     expect(last.err).toBe('');
+  });
+
+  test('keeps acknowledged writes through kill -9 while a background fsync is slow', async () => {
+    const dir = join(parent, 'slow-disk');
+    const preload = `--require ${JSON.stringify(join(import.meta.dirname, 'stalled-fsync.cjs'))}`;
+    const app = await startApp({ dir }, { NODE_OPTIONS: preload });
+    const pid = await pidOf(app);
+    expect(await policyOf(app)).toBe('everysec');
+    await call(app, 'INCR', 'writes');
+    await until(() => readFileSync(join(dir, 'server.log'), 'utf8').includes('An fsync has stalled'));
+    expect(await call(app, 'INCR', 'writes')).toBe(2);
+    process.kill(pid, 'SIGKILL');
+    await untilReplaced(app, pid);
+    expect(await call(app, 'GET', 'writes')).toBe('2');
+  });
+
+  test('syncs each write only on request, whatever its directory was used with before', async () => {
+    const [client, other, dir] = [newClient(), newClient(), join(parent, 'policy')];
+    const always = { dir, config: { appendfsync: 'always' } };
+    expect(await policyOf(await client.use(always))).toBe('always');
+    await client.close();
+    const server = await client.use({ dir });
+    expect(await policyOf(server)).toBe('everysec');
+    expect(await policyOf(await other.use(always))).toBe('always');
+    const pid = await pidOf(server);
+    process.kill(pid, 'SIGKILL');
+    await untilReplaced(server, pid);
+    await until(async () => (await policyOf(server)) === 'always');
+    await expect(other.use({ dir, config: { appendfsync: 'no' } })).rejects.toThrow('other options: appendfsync');
   });
 
   test('starts once for simultaneous calls, by a long path or a link, and while its last user leaves', async () => {
