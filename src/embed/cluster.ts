@@ -28,7 +28,7 @@ import { INSPECT, summary } from './inspect.js';
 import { EventPoller } from './event-poller.js';
 import { moveSlots, startMovingSlots } from './migrate.js';
 import { ADD_NODE_RULES, commonOptionsOf, restOptionsOf, WAIT_RULES } from './options.js';
-import { freePorts } from './ports.js';
+import { freePorts, requireUnshared } from './ports.js';
 import { EmbeddedProxy } from './proxy.js';
 import type * as api from './public.js';
 import { type Relayed, Relays } from './relay/relays.js';
@@ -159,6 +159,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   /** The client ports are consecutive from `firstPort`, unless that is 0. All other ports are free ones. */
   private async assignPorts(nodes: readonly N[], firstPort: number): Promise<void> {
     const fixed = firstPort === 0 ? [] : nodes.map((_, i) => firstPort + i);
+    await requireUnshared(fixed);
     const members = this.nodes.filter((node) => !nodes.includes(node));
     const reserved = [...fixed, ...members.flatMap(({ port, busPort }) => [port, busPort])];
     const free = await freePorts(2 * nodes.length, this.random, reserved);

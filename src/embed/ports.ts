@@ -4,7 +4,7 @@
  * Operating systems assign ports from 32768 upwards to outgoing connections. An outgoing connection could therefore
  * take such a port before the node binds it, or while the node restarts.
  */
-import { isPortFree } from '../server/net/port-probe.js';
+import { findSharedPort, isPortFree } from '../server/net/port-probe.js';
 import { checkNextTick } from './calls.js';
 import { SextetError } from './error.js';
 
@@ -32,4 +32,16 @@ export async function freePorts(
       `Cannot find ${count} free ports between ${FIRST_PORT} and ${FIRST_PORT + PORT_COUNT - 1}`,
     );
   return ports;
+}
+
+/** Throws if a server on one of these fixed ports would take the clients of another program. */
+export async function requireUnshared(ports: readonly (number | undefined)[]): Promise<void> {
+  if (!ports.some(Boolean)) return;
+  await checkNextTick();
+  const port = await findSharedPort(ports);
+  if (port !== null)
+    throw new SextetError(
+      'START_FAILED',
+      `Cannot listen on ${HOST}:${port}: Address already in use. Use another port.`,
+    );
 }

@@ -16,7 +16,7 @@ import { SextetError } from './error.js';
 import { EmbeddedHost } from './in-process/host.js';
 import { VirtualClock } from './in-process/virtual-clock.js';
 import { withHiddenTokens, withSummary } from './inspect.js';
-import { freePorts, HOST } from './ports.js';
+import { freePorts, HOST, requireUnshared } from './ports.js';
 import type * as api from './public.js';
 
 /** Another process can take a free port before the proxy binds it. */
@@ -90,6 +90,7 @@ export class EmbeddedProxy {
   private async startRest(opened: (listener: Listener) => void): Promise<void> {
     const { rest } = this.target;
     if (rest === null) return;
+    await requireUnshared([rest.port]);
     const notes = new Set<string>();
     const note = (text: string): void => void notes.add(decodeText(text));
     const { settings } = this.proxy;

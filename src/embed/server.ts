@@ -22,7 +22,7 @@ import { INSPECT, summary, withHiddenTokens } from './inspect.js';
 import { rdbFileName, readInputFile } from './input-files.js';
 import { flushLoopback } from './loopback.js';
 import { checkDisturbance, configLines, listenerLines, restOptionsOf } from './options.js';
-import { freePorts, HOST } from './ports.js';
+import { freePorts, HOST, requireUnshared } from './ports.js';
 import type {
   BufferReply,
   ClusterNode,
@@ -177,6 +177,8 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     }
     const isAnyPort = this.port === 0;
     const newRest = this.rest === undefined ? restOptionsOf(this.options) : null;
+    const fixedPorts = [this.options.port, restOptionsOf(this.options)?.port];
+    if (this.instance === null && fixedPorts.some(Boolean)) await requireUnshared(fixedPorts);
     for (let attempt = 1; this.instance === null; attempt++) {
       if (isAnyPort) [this.port = 0] = await freePorts(1, this.random);
       if (newRest !== null) {

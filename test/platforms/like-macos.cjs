@@ -1,11 +1,14 @@
 /**
  * Makes Node on Linux look like Node on macOS: `NODE_OPTIONS="--require $PWD/test/platforms/like-macos.cjs"`.
- * The platform is `darwin`, /proc is missing, little memory is free, and open() locks with O_EXLOCK.
- * Other programs, such as ps and lsof, remain those of Linux.
+ * The platform is `darwin`, /proc is missing, little memory is free, and open() locks with O_EXLOCK. A port can be
+ * shared (shared-port.cjs), and npm's shell is bash. Other programs, such as ps and lsof, remain those of Linux.
  */
 const childProcess = require('node:child_process');
 const fs = require('node:fs');
 const os = require('node:os');
+require('./shared-port.cjs');
+
+process.env.npm_config_script_shell ??= '/bin/bash';
 
 /** These choose native code by the platform, so they must see the real one. */
 const NATIVE = /^node:|node_modules\/@?(esbuild|rolldown|rollup|lightningcss|biomejs|typescript|tsx|vite)\//;

@@ -33,6 +33,7 @@ await once(airPlay.listen(AIRPLAY_PORT, '127.0.0.1'), 'listening');
 
 const preload = `--require ${JSON.stringify(join(import.meta.dirname, 'like-macos.cjs'))}`;
 const env = { ...process.env, NODE_OPTIONS: preload, SEXTET_NODE_OPTIONS: preload, TMPDIR: join(dir, 'T/') };
+env.WILDCARD_PORT = String(AIRPLAY_PORT);
 const [code] = await once(spawn(process.execPath, rest, { env, stdio: 'inherit' }), 'exit');
 rmSync(dir, { recursive: true, force: true });
 process.exit(code ?? 1);

@@ -12,6 +12,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type OutgoingHttpHeaders, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { extname, join, relative, sep } from 'node:path';
+import { findSharedPort } from '../../server/net/port-probe.js';
 import { LOCALHOST } from '../../tools/up/ports.js';
 
 const INDEX_FILE = 'index.html';
@@ -75,7 +76,9 @@ export class PageServer {
   ) {}
 
   /** Listens on `port`, or on a free port if it is 0. Resolves to the page's URL; rejects if the port is in use. */
-  listen(port: number): Promise<string> {
+  async listen(port: number): Promise<string> {
+    if ((await findSharedPort([port])) !== null)
+      throw Object.assign(new Error(`Port ${port} is in use`), { code: 'EADDRINUSE' });
     return new Promise((resolve, reject) => {
       this.server.once('error', reject);
       this.server.listen(port, LOCALHOST, () => resolve(`http://${LOCALHOST}:${this.port}/`));

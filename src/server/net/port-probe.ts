@@ -8,8 +8,9 @@
 import { connect, createServer } from 'node:net';
 import { realImmediate } from '../real-timers.js';
 
+const IPV4 = '127.0.0.1';
 /** A client of `localhost` may use either. */
-const LOOPBACK = ['127.0.0.1', '::1'];
+const LOOPBACK = [IPV4, '::1'];
 /** The kernel answers for a listener at once, but a firewall may drop the attempt. */
 const CONNECT_TIMEOUT_MS = 1000;
 
@@ -18,6 +19,16 @@ export async function isPortFree(port: number): Promise<boolean> {
   for (const host of LOOPBACK) if (await isListenRefused(port, host)) return false;
   for (const host of LOOPBACK) if (await acceptsConnections(port, host)) return false;
   return true;
+}
+
+/**
+ * For ports that the user has fixed: returns the first one that a listener on 127.0.0.1 would silently take from
+ * another program. The caller's own listen reports every other conflict. 0 and undefined stand for no port.
+ */
+export async function findSharedPort(ports: readonly (number | undefined)[]): Promise<number | null> {
+  for (const port of ports)
+    if (port && !(await isListenRefused(port, IPV4)) && (await acceptsConnections(port))) return port;
+  return null;
 }
 
 /** An address that does not exist, as on a host without IPv6, is no refusal. */
@@ -29,7 +40,7 @@ function isListenRefused(port: number, host: string): Promise<boolean> {
   });
 }
 
-export function acceptsConnections(port: number, host = '127.0.0.1'): Promise<boolean> {
+export function acceptsConnections(port: number, host = IPV4): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });
     const done = (isAccepted: boolean): void => {

@@ -19,6 +19,7 @@ import { asFileError } from '../file-error.js';
 import { Log } from '../logger.js';
 import { openMetricsPort } from '../metrics/metrics-port.js';
 import { fitOpenFiles } from '../net/open-files.js';
+import { findSharedPort } from '../net/port-probe.js';
 import { proxyBackend } from '../rest/proxy-backend.js';
 import { openRestPort } from '../rest/rest-port.js';
 import { Tls } from '../tls/tls.js';
@@ -54,6 +55,15 @@ export async function runProxy(launch: ProxyLaunch, stopRequest: AbortSignal): P
     const args = [...process.execArgv, ...process.argv.slice(1)];
     return (await spawnProxy({ ...launch, settings: { ...settings, daemonize: false } }, args)) ?? 0;
   }
+  const ports = [settings.port, settings['tls-port'], settings['rest-port'], settings['metrics-port']];
+  // The workers share their ports on purpose.
+  const shared = worker === undefined ? await findSharedPort(ports) : null;
+  if (shared !== null) {
+    const problem = `Cannot listen on port ${shared}: Address already in use`;
+    if (inheritedLaunch() !== null) sendToParent({ type: 'started', problem });
+    return problem;
+  }
+  if (stopRequest.aborted) return 0;
   const level = LOG_LEVELS[settings['log-level']];
   const log = new Log({ path: decodeText(settings.logfile), level, format: 'text', role: () => 'P' });
   const isSupervisor = settings.threads > 1 && worker === undefined;

@@ -1,0 +1,68 @@
+/** On macOS and Windows, listening on 127.0.0.1 succeeds beside a listener on 0.0.0.0, such as a Redis in Docker. */
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { freePort } from '../../support/ports.mjs';
+import { CLI_PATH, CliRunner, ENVIRONMENT, ROOT } from './cli-runner.js';
+
+const cli = new CliRunner();
+const other = createServer((socket) => socket.destroy());
+/** Ends a program that has wrongly started and keeps running. */
+const TIMEOUT_MS = 60_000;
+let port = 0;
+
+beforeAll(async () => {
+  port = await freePort();
+  await once(other.listen(port, '127.0.0.1'), 'listening');
+});
+afterAll(() => void other.close());
+
+function run(args: string[], preload = 'shared-port.cjs'): string {
+  const flag = `--require ${JSON.stringify(join(ROOT, 'test/platforms', preload))}`;
+  const env = {
+    ...ENVIRONMENT,
+    REDIS_URL: '',
+    VITEST: '',
+    NODE_OPTIONS: flag,
+    SEXTET_NODE_OPTIONS: flag,
+    WILDCARD_PORT: `${port}`,
+  };
+  const { stdout, stderr } = spawnSync(process.execPath, args, {
+    cwd: ROOT,
+    env,
+    encoding: 'utf8',
+    timeout: TIMEOUT_MS,
+  });
+  return stdout + stderr;
+}
+
+test.each([
+  ['up --standalone --port PORT', 'Port PORT is in use'],
+  ['up --standalone --port 0 --rest-port PORT', 'Port PORT is not available'],
+  ['up --nodes 3 --replicas 0 --port 0 --proxy-port PORT', 'Port PORT is not available'],
+])('%s leaves the port to its owner', (line, message) => {
+  const args = [...line.replace('PORT', `${port}`).split(' '), '--detach', '--dir', cli.newDir(`${line.length}`)];
+  expect(run([CLI_PATH, ...args])).toContain(message.replace('PORT', `${port}`));
+});
+
+test('sextet proxy leaves the port to its owner', () => {
+  expect(run([CLI_PATH, 'proxy', '--port', `${port}`, `127.0.0.1:${port}`])).toContain(`Cannot listen on port ${port}`);
+});
+
+test('the test API leaves a fixed port to its owner', () => {
+  const script = `import { startCluster, startServer } from 'sextet';
+    for (const start of [startServer, startCluster])
+      for (const options of [{ port: ${port} }, { rest: { port: ${port} } }])
+        console.log(await start(options).then((started) => started.close(), (error) => error.message));`;
+  const refusal = `Cannot listen on 127.0.0.1:${port}: Address already in use. Use another port.\n`;
+  expect(run(['--input-type=module', '-e', script])).toBe(refusal.repeat(4));
+});
+
+test.runIf(process.platform === 'linux')('a development server leaves a fixed port to its owner', () => {
+  const options = JSON.stringify({ dir: join(cli.dir, '..', 'dev'), port });
+  expect(run(['test/e2e/embed/dev-user.cjs', options], 'like-macos.cjs')).toMatch(
+    /^START_FAILED .*Address already in use/s,
+  );
+});
