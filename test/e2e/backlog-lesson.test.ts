@@ -1,12 +1,11 @@
 /** Runs the commands of the lesson "Offsets and the backlog" on Redis, and checks what its scenes say. */
-import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { BACKLOG } from '../../src/sim/lessons/backlog.js';
 import { startServer, stopAll } from '../support/launcher.mjs';
+import { installedRedis, needProgram } from '../support/programs.mjs';
 
-const hasRedis = spawnSync('redis-server', ['--version']).status === 0;
-const start = (config, dir) => startServer({ command: ['redis-server', '{conf}'], config, dir });
+const start = (config, dir) => startServer({ command: [installedRedis(), '{conf}'], config, dir });
 afterAll(stopAll);
 
 async function info(client) {
@@ -14,7 +13,8 @@ async function info(client) {
   return Object.fromEntries(lines.map((line) => line.split(':')));
 }
 
-test.runIf(hasRedis)('Redis continues after a small gap, but not after a large gap or a restart', async () => {
+test('Redis continues after a small gap, but not after a large gap or a restart', async (context) => {
+  needProgram(context, 'redis-server');
   const conf = Object.fromEntries(BACKLOG.setup.conf.map((line) => line.split(' ')));
   const server = await start({ ...conf, 'repl-diskless-sync-delay': 0 });
   const primary = await server.connect();

@@ -9,11 +9,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { freePort } from '../support/launcher.mjs';
+import { installedRedis, needProgram } from '../support/programs.mjs';
 
 const BIN = join(import.meta.dirname, '../../bin/sextet-server.js');
 const READY = 'Ready to accept connections';
-const REDIS = 'redis-server';
-const hasRedis = spawnSync(REDIS, ['--version']).status === 0;
+const REDIS = installedRedis();
 const asRedis = (ownPort: number): string[] =>
   `--port ${ownPort} --cluster-enabled yes --cluster-port ${busPort} --bind 127.0.0.1 --dir ${dir}`.split(' ');
 
@@ -79,7 +79,8 @@ test('a second process cannot use a locked nodes.conf, and a killed node restart
   await kill(again.child);
 });
 
-test.runIf(hasRedis)('redis-server and sextet respect each other’s lock and can use the same nodes.conf', async () => {
+test('redis-server and sextet respect each other’s lock and can use the same nodes.conf', async (context) => {
+  needProgram(context, 'redis-server');
   const ours = await start();
   const refused = spawnSync(REDIS, asRedis(await freePort()), { encoding: 'latin1' });
   expect(refused.stdout).toContain('is already used by a different');

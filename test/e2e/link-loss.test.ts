@@ -1,11 +1,10 @@
 /** The order in which a real process handles a closed link and a request that arrive in one event-loop iteration. */
-import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { startServer } from '../support/launcher.mjs';
 import { until } from '../support/until.mjs';
+import { needProgram } from '../support/programs.mjs';
 
-const KINDS = spawnSync('redis-server', ['--version']).status === 0 ? ['ours', 'real'] : ['ours'];
 /** No PING may be in the stream, because a server reads the end of a stream only after its last bytes. */
 const CONFIG = { 'repl-diskless-sync-delay': 0, 'repl-ping-replica-period': 3600, 'repl-timeout': 7200 };
 
@@ -15,9 +14,10 @@ async function start(kind) {
   return [server, await server.connect()];
 }
 
-test.runIf(process.platform === 'linux').each(KINDS)(
+test.runIf(process.platform === 'linux').for(['ours', 'real'])(
   '%s: INFO reports a primary link as down if it was closed before the request was sent',
-  async (kind) => {
+  async (kind, context) => {
+    if (kind === 'real') needProgram(context, 'redis-server');
     const [[primary, toPrimary], [replica, toReplica]] = await Promise.all([start(kind), start(kind)]);
     const isInState = (state) => readFileSync(`/proc/${replica.pid}/stat`, 'utf8').includes(`) ${state} `);
     await toReplica.call('REPLICAOF', '127.0.0.1', primary.port);

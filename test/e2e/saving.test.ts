@@ -1,5 +1,4 @@
 /** Tests RDB files with real processes: restarts, the background writer, and compatibility with redis-server. */
-import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,9 +6,8 @@ import { afterAll, expect, test } from 'vitest';
 import { Client } from '../support/client.mjs';
 import { type Server, startServer } from '../support/launcher.mjs';
 import { until } from '../support/until.mjs';
+import { needProgram } from '../support/programs.mjs';
 
-const REDIS = 'redis-server';
-const hasRedis = spawnSync(REDIS, ['--version']).status === 0;
 const CHILDREN = (pid: number): string => `/proc/${pid}/task/${pid}/children`;
 const isLinux = process.platform === 'linux';
 
@@ -145,7 +143,8 @@ function isThere(pid: number): boolean {
   }
 }
 
-test.runIf(hasRedis)('redis-server and sextet load each other’s RDB files', async () => {
+test('redis-server and sextet load each other’s RDB files', async (context) => {
+  needProgram(context, 'redis-server');
   const ours = server ?? (await begin());
   await send(ours.port, 'CONFIG SET rdb-key-save-delay 0');
   await send(ours.port, 'RPUSH more 1 2 3');

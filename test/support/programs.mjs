@@ -1,6 +1,9 @@
 // @ts-check
-/** Finds the server programs that the launcher starts, and installs those from conda-forge on first use. */
-import { execFile } from 'node:child_process';
+/**
+ * Finds the server programs that the launcher starts, and installs those from conda-forge on first use. Tells the tests
+ * whether an installed program has a version that they know.
+ */
+import { execFile, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -21,6 +24,58 @@ export const REFERENCE_SERVERS = {
 
 /** The real server that each profile follows. */
 export const REFERENCE_OF = { 'redis-7.0': 'real', 'valkey-9': 'valkey', 'redis-8': 'redis8' };
+
+/** Only the system Python sees Debian's packages. */
+export const PYTHON = '/usr/bin/python3';
+
+/** The installed programs that Vitest files use: how to ask for the version, and the one that the tests know. */
+// biome-ignore format: a table
+const INSTALLED = {
+  'redis-server': { known: REFERENCE_SERVERS.real.version, command: [installedRedis(), '--version'] },
+  'redis-cli':    { known: REFERENCE_SERVERS.real.version, command: ['redis-cli', '--version'] },
+  'redis-py':     { known: '4.3.4', command: [PYTHON, '-c', 'import redis; print(redis.__version__)'] },
+};
+
+/** The program of the server kind `real`. */
+export function installedRedis() {
+  return process.env[REFERENCE_SERVERS.real.variable] || REFERENCE_SERVERS.real.program;
+}
+
+/**
+ * Returns why the tests cannot use a program, or null if they can. Another version may need other directives, or reply
+ * differently.
+ * @param {keyof typeof INSTALLED} name
+ * @throws in the gate, which installs these versions, and sets CI_RUN for its steps.
+ */
+function whyUnusable(name) {
+  const { known, command } = INSTALLED[name];
+  const [program = '', ...args] = command;
+  const { status, stdout } = spawnSync(program, args, { encoding: 'utf8' });
+  const found = status === 0 ? (/\d+\.\d+\.\d+/.exec(stdout)?.[0] ?? 'an unknown version') : 'none';
+  if (found === known) return null;
+  const reason = `needs ${name} ${known}, but found ${found}`;
+  if (process.env.CI_RUN) throw new Error(`The gate ${reason}.`);
+  return reason;
+}
+
+/**
+ * For a step of a test. Prints why it is skipped, which Vitest's dot reporter would not.
+ * @param {keyof typeof INSTALLED} name
+ */
+export function mayUse(name, what = 'a step') {
+  const reason = whyUnusable(name);
+  if (reason !== null) process.stderr.write(`SKIPPED: ${what} ${reason}\n`);
+  return reason === null;
+}
+
+/**
+ * Skips the running test unless the program has the known version.
+ * @param {{ task: { name: string }, skip(note: string): void }} context Vitest's test context
+ * @param {keyof typeof INSTALLED} name
+ */
+export function needProgram(context, name) {
+  if (!mayUse(name, `"${context.task.name}"`)) context.skip(`needs ${name} ${INSTALLED[name].known}`);
+}
 
 /** @typedef {'ours' | keyof typeof REFERENCE_SERVERS} ServerKind */
 

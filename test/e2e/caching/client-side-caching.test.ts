@@ -3,7 +3,6 @@
  * Debian's redis-py over RESP2, where a second connection receives the invalidations.
  */
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Redis } from 'ioredis';
@@ -11,10 +10,8 @@ import { BasicPooledClientSideCache, createCluster } from 'redis';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { until } from '../../../src/tools/wait.js';
 import { type SixProcesses, startSixProcesses } from '../six-processes.js';
+import { needProgram, PYTHON } from '../../support/programs.mjs';
 
-/** Only the system Python sees Debian's packages. */
-const PYTHON = '/usr/bin/python3';
-const REDIS_PY = '/usr/lib/python3/dist-packages/redis/cluster.py';
 const CHANNEL = '__redis__:invalidate';
 /** Hashes to slot 12182, on the third primary. */
 const KEY = 'foo';
@@ -72,7 +69,8 @@ test('ioredis: invalidations are redirected to a second connection', async () =>
   for (const client of [reader, listener, writer]) client.disconnect();
 });
 
-test.skipIf(!existsSync(REDIS_PY))('redis-py: invalidations are redirected to a second connection', async () => {
+test('redis-py: invalidations are redirected to a second connection', async (context) => {
+  needProgram(context, 'redis-py');
   const program = join(import.meta.dirname, 'redis-py.py');
   const { stdout } = await promisify(execFile)(PYTHON, [program, String(six.ports[2]), KEY]);
   expect(stdout).toBe(`[b'${KEY}'] None\n`);

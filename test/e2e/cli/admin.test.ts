@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { startServer } from '../../support/launcher.mjs';
 import { LONG } from '../../support/tries.js';
 import { CliRunner, isWindows, type Status } from './cli-runner.js';
+import { needProgram } from '../../support/programs.mjs';
 
 const cli = new CliRunner();
 const TIMEOUT_MS = 600_000;
@@ -124,12 +125,11 @@ test.each(['redis-7.0', 'valkey-9'])(
   },
 );
 
-const KINDS = LONG && existsSync('/usr/bin/redis-server') ? (['ours', 'real'] as const) : (['ours'] as const);
-
-test.skipIf(!LONG || isWindows).each(KINDS)(
+test.skipIf(!LONG || isWindows).for(['ours', 'real'] as const)(
   'a cluster of %s servers is managed by address while a client writes',
   { timeout: TIMEOUT_MS },
-  async (kind) => {
+  async (kind, context) => {
+    if (kind === 'real') needProgram(context, 'redis-server');
     cli.dir = cli.newDir('none');
     const config = {
       'cluster-enabled': 'yes',

@@ -1,7 +1,7 @@
 /** Runs `sextet lab` against real sextet and Redis processes, and observes and controls them as the page does. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -17,11 +17,12 @@ import { marksUntil, openLive } from '../../cli/lab/live-client.js';
 import { browserPath } from '../lab/browser.js';
 import { freePort } from '../../support/launcher.mjs';
 import { ROOT } from '../six-processes.js';
+import { installedRedis, needProgram } from '../../support/programs.mjs';
 
 /** Windows cannot deliver a signal to a child process and kills it instead. */
 const EXIT_CODE_AFTER_SIGINT = process.platform === 'win32' ? null : 0;
 const PASSWORD = 'open-sesame';
-const REDIS = '/usr/bin/redis-server';
+const REDIS = installedRedis();
 const POLLING = { everyMs: 50, atMostMs: 60_000 };
 
 let tempDir: string;
@@ -167,7 +168,8 @@ test.skipIf(browserPath === undefined)(
   },
 );
 
-test.skipIf(!existsSync(REDIS))('the lab observes a redis-server node and sends commands to it', async () => {
+test('the lab observes a redis-server node and sends commands to it', async (context) => {
+  needProgram(context, 'redis-server');
   const port = await freePort();
   const bus = await freePort();
   const settings = ['--port', port, '--cluster-port', bus, '--cluster-enabled', 'yes', '--dir', tempDir, '--save', ''];

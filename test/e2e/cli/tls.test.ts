@@ -1,14 +1,12 @@
 /** Runs the connection examples that `sextet up --tls --password` prints, unchanged, with real clients. */
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { Redis } from 'ioredis';
 import { createCluster } from 'redis';
 import { expect, test } from 'vitest';
 import { isWindows, CliRunner } from './cli-runner.js';
+import { mayUse, PYTHON } from '../../support/programs.mjs';
 
-const PYTHON = '/usr/bin/python3';
-const REDIS_PY = '/usr/lib/python3/dist-packages/redis/cluster.py';
-const REDIS_CLI = '/usr/bin/redis-cli';
 const PASSWORD = 'a "quoted" \\ word';
 const KEYS = ['a', 'b', 'c', 'd'];
 
@@ -53,12 +51,12 @@ test.skipIf(isWindows)(
     for (const key of KEYS) expect(await nodeRedis.get(key)).toBe(key);
     await nodeRedis.close();
 
-    if (existsSync(REDIS_CLI)) {
+    if (mayUse('redis-cli')) {
       const command = `${line('redis-cli').replace(' --askpass', '')} get a`;
       const environment = { ...process.env, REDISCLI_AUTH: PASSWORD };
       expect(execFileSync('sh', ['-c', command], { env: environment, encoding: 'utf8' })).toMatch(/a\n$/);
     }
-    if (existsSync(REDIS_PY)) expect(inPython(line('# redis-py'))).toBe("[b'a', b'b', b'c', b'd']\n");
+    if (mayUse('redis-py')) expect(inPython(line('# redis-py'))).toBe("[b'a', b'b', b'c', b'd']\n");
 
     expect(cli.status()).toMatchObject({ state: 'ok', slotsCovered: 16_384 });
     expect(cli.run('doctor', '--dir', cli.dir).out).toContain('6 servers checked');

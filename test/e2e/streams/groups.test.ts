@@ -3,7 +3,6 @@
  * delivery to consumers, claiming pending entries and blocking reads.
  */
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { Cluster } from 'ioredis';
@@ -11,10 +10,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { until } from '../../../src/tools/wait.js';
 import { connectNodeRedis, type NodeRedis } from '../clients/node-redis.js';
 import { type SixProcesses, startSixProcesses } from '../six-processes.js';
+import { needProgram, PYTHON } from '../../support/programs.mjs';
 
-/** Only the system Python sees Debian's packages. */
-const PYTHON = '/usr/bin/python3';
-const REDIS_PY = '/usr/lib/python3/dist-packages/redis/cluster.py';
 const SOON = { everyMs: 20, atMostMs: 20_000 };
 
 let six: SixProcesses;
@@ -129,7 +126,8 @@ describe('node-redis', () => {
   });
 });
 
-test.skipIf(!existsSync(REDIS_PY))('redis-py: consumer groups and blocking reads work', async () => {
+test('redis-py: consumer groups and blocking reads work', async (context) => {
+  needProgram(context, 'redis-py');
   const KEY = 'redis-py:orders';
   const program = join(import.meta.dirname, 'redis-py.py');
   const running = promisify(execFile)(PYTHON, [program, String(six.ports[3]), KEY]);
