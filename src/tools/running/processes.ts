@@ -42,7 +42,7 @@ export function processInfo(pid: number): ProcessInfo | null {
   }
 }
 
-/** Returns the arguments of a process, joined by spaces, or the title that it has set. Returns '' if they are unknown. */
+/** Returns the arguments of a process, joined by spaces, or the title that it has set. Returns '' if unknown. */
 export function commandLineOf(pid: number): string {
   if (!hasProc()) return outputOf('ps', '-ww', '-o', 'args=', '-p', String(pid))?.trim() ?? '';
   try {
