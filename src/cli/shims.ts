@@ -44,7 +44,7 @@ async function runShims(
   // Without `--`, Node.js looks for --env-file even among the arguments of the script.
   const endOfFlags = process.versions.bun === undefined ? ['--'] : [];
   const flags = process.versions.deno === undefined ? [...plugAndPlayFlags(root), ...endOfFlags] : ['run', '-A'];
-  const names = writeShims(dir, { runtime: [process.execPath, ...flags], root, like: like?.name ?? null });
+  const names = await writeShims(dir, { runtime: [process.execPath, ...flags], root, like: like?.name ?? null });
   // Only the command goes to stdout, so that a script can evaluate it.
   terminal.printError(`Wrote redis-server, redis-cli and ${names.length - 2} more programs. To put them on PATH:`);
   terminal.print(

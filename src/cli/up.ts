@@ -64,6 +64,7 @@ import { applyProxyOptions, PROXY_OPTIONS, stopLocalProxy, wantsProxy } from './
 import { directoryOf } from './servers.js';
 import { printLocalStatus } from './status.js';
 import type { Terminal } from './terminal.js';
+import { completeChange } from '../tools/up/pending-change.js';
 
 const OPTIONS = {
   nodes: integerOption('--nodes <n>', 'total number of nodes in a new cluster', {
@@ -152,6 +153,7 @@ async function runUp(given: UpOptions, terminal: Terminal, root: string): Promis
   });
   if ('pid' in found) return reportAlreadyRunning(options, terminal, root, found.broughtBack ?? [], found.pid);
   try {
+    completeChange(clusterDir.path);
     const restarted = await terminal.withProgress((progress) =>
       restartDetachedNodes(clusterDir, serverOf(root), progress),
     );

@@ -42,6 +42,7 @@ const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | (co
 export class RealFiles implements Files {
   /** Called after each write to an open file, which is before the replies that depend on it. */
   onAppend = (): void => {};
+  beforeRename = (_from: string, _to: string): void => {};
   onRename = (_to: string): void => {};
   dumpGuard: DumpGuard | null = null;
   private hasWarnedDirFsync = false;
@@ -113,6 +114,7 @@ export class RealFiles implements Files {
     attempt(() => inheritAccess(systemPath(from), systemPath(replaces)));
     const guard = to === this.dumpGuard?.name ? this.dumpGuard : null;
     attempt(() => guard?.beforeReplace());
+    this.beforeRename(from, to);
     this.unlinking(systemPath(to), (target) => renameSync(systemPath(from), target));
     guard?.afterReplace();
     this.onRename(to);

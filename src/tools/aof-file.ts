@@ -24,6 +24,7 @@ import { basename, dirname, join } from 'node:path';
 import { COPY_ID_SUFFIX } from '../node/durable/copy-file.js';
 import { diagnoseFile } from '../node/persistence/file-kinds.js';
 import { type AofError, AofReader, isRdb } from '../persistence/aof/aof-reader.js';
+import { sizeWithoutZeros } from '../persistence/aof/damage.js';
 import { type ParsedManifest, parseManifest } from '../persistence/aof/manifest.js';
 import type { Request } from '../resp/request.js';
 import { withFile } from './user-error.js';
@@ -45,7 +46,7 @@ export interface AofListener {
 
 export class AofFile {
   damage: AofError | null = null;
-  /** The size of the file when it was opened. Data that a server appends later is not read. */
+  /** The offset at which reading stops. Data that a server appends later is not read. */
   readonly bytes: number;
   private readonly file: number;
   private readonly reader: AofReader;
@@ -53,14 +54,22 @@ export class AofFile {
   private at: number;
   private isClosed = false;
 
-  /** Opens the file for reading from `offset`. Callers use the offset to skip an RDB preamble. */
+  /** `offset` skips an RDB preamble, and `skipsZeros` the zero bytes at the end of the file. */
   constructor(
     private readonly path: string,
     offset: number,
     private readonly listener: AofListener,
+    skipsZeros = false,
   ) {
     this.file = withFile(path, () => openSync(path, 'r'));
-    this.bytes = fstatSync(this.file).size;
+    const { size } = fstatSync(this.file);
+    const read = (at: number, length: number) => this.chunk.subarray(0, readSync(this.file, this.chunk, 0, length, at));
+    this.bytes = skipsZeros
+      ? Math.max(
+          offset,
+          withFile(path, () => sizeWithoutZeros(size, read)),
+        )
+      : size;
     this.at = offset;
     this.reader = new AofReader(offset);
     this.reader.onAnnotation = (text, at) => listener.annotation(text, at);

@@ -5,8 +5,9 @@
  * its name in SEXTET_PROGRAM, for the process title and `--version`. NODE_OPTIONS belongs to the application that
  * calls the script, and may load its instrumentation or open its debugger port, so the script replaces it.
  */
-import { lstatSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { lstatSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isMissing, makeDirectory, writeFiles } from './durable-files.js';
 import { asFileError } from '../server/file-error.js';
 import { firstFew, UserError } from './user-error.js';
 
@@ -39,7 +40,7 @@ interface Shim extends ShimTarget {
 }
 
 /** Writes nothing if another program has one of the names. Returns the names. */
-export function writeShims(dir: string, target: ShimTarget): string[] {
+export async function writeShims(dir: string, target: ShimTarget): Promise<string[]> {
   const shims = Object.entries(FAMILIES).flatMap(([family, defaultLike]) =>
     Object.entries(PROGRAMS).map(([program, [script, ...args]]): Shim => {
       return {
@@ -59,15 +60,12 @@ export function writeShims(dir: string, target: ShimTarget): string[] {
       throw new UserError(
         `Wrote nothing, because other programs have these names:\n${firstFew(taken)}\nUse another directory.`,
       );
-    mkdirSync(dir, { recursive: true });
-    for (const [path, text] of files) {
-      // A shell may be reading the old script.
-      writeFileSync(`${path}.${process.pid}`, text, { mode: 0o755, flag: 'wx' });
-      renameSync(`${path}.${process.pid}`, path);
-    }
+    makeDirectory(dir);
+    await writeFiles([...files].map(([path, content]) => ({ path, content, mode: 0o755, isShared: true })));
   } catch (error) {
-    if (error instanceof UserError) throw error;
-    throw new UserError(`Cannot write to ${dir}: ${asFileError(error).message}. Use another directory.`);
+    const cause = error instanceof UserError ? error.cause : error;
+    if (cause === undefined) throw error;
+    throw new UserError(`Cannot write to ${dir}: ${asFileError(cause).message}. Use another directory.`);
   }
   return shims.map(({ name }) => name);
 }
@@ -75,7 +73,8 @@ export function writeShims(dir: string, target: ShimTarget): string[] {
 function isOtherProgram(path: string): boolean {
   const stats = lstatSync(path, { throwIfNoEntry: false });
   if (stats === undefined) return false;
-  return !stats.isFile() || stats.size > MAX_SHIM_BYTES || !readFileSync(path, 'utf8').split('\n')[1]?.includes(MARKER);
+  if (!stats.isFile() || stats.size > MAX_SHIM_BYTES) return true;
+  return !isMissing(path) && !readFileSync(path, 'utf8').split('\n')[1]?.includes(MARKER);
 }
 
 function shellScript({ name, runtime: [node, ...flags], root, args, like, defaultLike }: Shim): string {

@@ -37,7 +37,7 @@ test('doctor reports a stopped cluster and the command that restarts it', async 
   const { port } = await serve(() => null);
   closeServers();
   const clusterDir = new ClusterDirectory(mkdtempSync(join(tmpdir(), 'sextet-down-')));
-  clusterDir.prepare({ replicas: 0, members: [{ name: 'node-1', port }] }, [['requirepass', 'secret']]);
+  await clusterDir.prepare({ replicas: 0, members: [{ name: 'node-1', port }] }, [['requirepass', 'secret']]);
   const stdout = new FakeStream(false);
   expect(await doctorOn(stdout, {}, clusterDir.path)).toBe(1);
   expect(stdout.text).toContain(`the cluster in ${clusterDir.displayPath} is down: its node is not running`);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { ClusterDirectory } from '../../src/tools/up/cluster-directory.js';
-import { writeAtomically } from '../../src/tools/copy/files.js';
+import { writeFiles } from '../../src/tools/durable-files.js';
 import { startServer } from '../support/launcher.mjs';
 
 const [UID, GID] = process.getuid?.() === 0 ? [1234, 4321] : [process.getuid?.() ?? 0, process.getgid?.() ?? 0];
@@ -79,24 +79,24 @@ describe.skipIf(process.platform === 'win32')('mode and owner', () => {
     expect(accessOf(conf)).toBe(RESTRICTED);
   });
 
-  test('survive the rewrites of `sextet up`, which hides only a password from other users', () => {
+  test('survive the rewrites of `sextet up`, which hides only a password from other users', async () => {
     const dir = new ClusterDirectory(temporaryDirectory());
     const cluster = { replicas: 0, members: [{ name: 'node-1', port: 7000 }] };
-    dir.prepare(cluster, []);
+    await dir.prepare(cluster, []);
     for (const path of filesIn(dir.path)) restrict(path);
     const conf = dir.confOf(cluster.members[0]);
     chmodSync(conf, 0o644);
-    dir.prepare(cluster, []);
+    await dir.prepare(cluster, []);
     expect(accessOf(conf)).toBe(`644 ${UID}:${GID}`);
-    dir.prepare(cluster, [['requirepass', 'secret']]);
+    await dir.prepare(cluster, [['requirepass', 'secret']]);
     expect(filesIn(dir.path).map(accessOf)).toEqual([RESTRICTED, RESTRICTED, RESTRICTED]);
   });
 
   test('survive the rewrite of a state file of `sextet copy`', async () => {
     const path = join(temporaryDirectory(), 'state.json');
-    await writeAtomically(path, '1');
+    await writeFiles([{ path, content: '1' }]);
     restrict(path);
-    await writeAtomically(path, '2');
+    await writeFiles([{ path, content: '2' }]);
     expect(accessOf(path)).toBe(RESTRICTED);
   });
 });

@@ -1,6 +1,7 @@
 /** The `--rdb`, `--functions-rdb` and `--replica` modes of `sextet cli`, which send SYNC as a replica would. */
-import { createWriteStream, openSync, realpathSync, renameSync, rmSync, statSync } from 'node:fs';
+import { createWriteStream, openSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
+import { renameDurably } from '../../tools/durable-files.js';
 import { formatReply } from '../../tools/client/format-reply.js';
 import type { ServerAddress } from '../../tools/net/client-host.js';
 import type { Connection } from '../../tools/net/connection.js';
@@ -60,7 +61,7 @@ async function save(chunks: AsyncIterable<Buffer>, path: string): Promise<void> 
   const fd = openSync(temporary, 'wx', existing?.mode);
   try {
     await pipeline(chunks, createWriteStream(temporary, { fd, flush: true }));
-    renameSync(temporary, target);
+    renameDurably(temporary, target);
   } finally {
     rmSync(temporary, { force: true });
   }

@@ -2,9 +2,10 @@
  * The REST endpoint of `sextet up --rest`. The first server has it, or the proxy of a cluster. The file rest.env holds
  * its port and tokens, for applications and for the next `up`.
  */
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';
+import { isMissing, removeDurably, writeFilesSync } from '../../tools/durable-files.js';
 import { isPortFree } from '../../server/net/port-probe.js';
 import type { ClusterDirectory } from '../../tools/up/cluster-directory.js';
 import { startAnywhere } from '../../tools/up/ports.js';
@@ -46,7 +47,7 @@ interface RestPlan {
 }
 
 export function hasRest(dir: ClusterDirectory): boolean {
-  return existsSync(join(dir.path, ENV_FILE));
+  return !isMissing(join(dir.path, ENV_FILE));
 }
 
 /** Returns the endpoint of a data directory, or null if it has none. */
@@ -105,9 +106,9 @@ async function choosePort(wanted: number | null, previous = DEFAULT_PORT): Promi
 
 export function saveRest(dir: ClusterDirectory, endpoint: RestEndpoint | null): void {
   const path = join(dir.path, ENV_FILE);
-  if (endpoint === null) return rmSync(path, { force: true });
+  if (endpoint === null) return withFile(path, () => removeDurably(path));
   const lineOf = ([name, value]: [string, string]) => `${name}=${/^[\w:/.=+-]+$/.test(value) ? value : `'${value}'`}\n`;
-  withFile(path, () => writeFileSync(path, Object.entries(endpoint.env).map(lineOf).join(''), { mode: 0o600 }));
+  writeFilesSync([{ path, content: Object.entries(endpoint.env).map(lineOf).join('') }]);
 }
 
 export async function restStatusOf(dir: ClusterDirectory): Promise<RestStatus | null> {

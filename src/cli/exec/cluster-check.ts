@@ -1,5 +1,6 @@
 /** `sextet exec --check-cluster`: its options and its report. */
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { writeFilesSync } from '../../tools/durable-files.js';
 import { readAcceptFile, readAcceptText } from '../../embed/check/accept-file.js';
 import { parseAcceptRule } from '../../embed/check/accept-rule.js';
 import { formatReport, rulesOf } from '../../embed/check/report.js';
@@ -62,6 +63,7 @@ function addRules(path: string, rules: readonly string[]): string {
   const text = readAcceptText(path);
   const newline = text.includes('\r\n') ? '\r\n' : '\n';
   const start = text === '' || text.endsWith('\n') ? text : text + newline;
-  withFile(path, () => writeFileSync(path, start + [...rules].sort().join(newline) + newline));
+  const content = start + [...rules].sort().join(newline) + newline;
+  writeFilesSync([{ path: withFile(path, () => realpathSync(path)), content, isShared: true }]);
   return `Added ${counted(rules.length, 'rule', 'rules')} to ${path}. The next run accepts these findings.`;
 }

@@ -1,5 +1,7 @@
 /** Writes the starting file of an exercise, and reads a student's answer. */
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { syncPath } from '../../tools/durable-files.js';
 import { asFileError } from '../../server/file-error.js';
 import { GROUND_RULES } from '../../sim/exercises/catalogue.js';
 import type { Exercise } from '../../sim/exercises/types.js';
@@ -20,7 +22,8 @@ export function writeStartingFile(exercise: Exercise, path: string): void {
   ];
   const comment = wrap(paragraphs.join('\n\n')).replace(/^/gm, '// ').replace(/ +$/gm, '');
   try {
-    writeFileSync(path, `${comment}\n\n${starter.trimEnd()}\n`, { flag: 'wx' });
+    writeFileSync(path, `${comment}\n\n${starter.trimEnd()}\n`, { flag: 'wx', flush: true });
+    syncPath(dirname(path));
   } catch (error) {
     if (isCode(error, 'EEXIST')) throw new UserError(`${path} already exists. Add another file name to the command.`);
     throw new UserError(`Cannot write ${path}: ${asFileError(error).message}`);

@@ -1,6 +1,7 @@
 /** `sextet project start`: writes a starter of project/starter and the student's pages. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeFilesSync } from '../../tools/durable-files.js';
 import { shellQuote } from '../../tools/shell-quote.js';
 import { UserError, withFile } from '../../tools/user-error.js';
 import type { Terminal } from '../terminal.js';
@@ -24,8 +25,7 @@ export function writeStarter(dir: string, { language, json }: StarterOptions, te
   const sources = Object.entries(files).map(([name, text]) => ({ to: join(dir, name), text }));
   const existing = sources.find(({ to }) => existsSync(to));
   if (existing) throw new UserError(`${existing.to} already exists, so nothing was written. Name another directory.`);
-  withFile(dir, () => mkdirSync(dir, { recursive: true }));
-  for (const { to, text } of sources) withFile(to, () => writeFileSync(to, text, { flag: 'wx' }));
+  writeFilesSync(sources.map(({ to, text }) => ({ path: to, content: text, mode: 0o666, isShared: true })));
 
   const { interpreter } = PROGRAMS[language];
   const main = join(dir, PROGRAMS[language].main);

@@ -3,8 +3,9 @@
  * directory. It stops when its pid file is removed. It therefore also stops with a deleted directory, and no signal is
  * sent to a pid that may have been reused. While proxy.conf exists, every `up` starts the proxy again.
  */
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { isMissing, removeDurably, writeFilesSync } from '../../tools/durable-files.js';
 import { byteString } from '../../base/text.js';
 import { defaultSettings, SETTINGS } from '../../proxy/settings.js';
 import { isPortFree } from '../../server/net/port-probe.js';
@@ -62,7 +63,7 @@ export function wantsProxy({ proxy, proxyPort }: LocalProxyOptions): boolean {
 /** Returns the proxy of a cluster directory, or null if it has none. */
 export async function localProxyOf(dir: ClusterDirectory): Promise<LocalProxy | null> {
   const path = join(dir.path, CONFIG_FILE);
-  if (!existsSync(path)) return null;
+  if (isMissing(path)) return null;
   const isKept = withFile(path, () => readFileSync(path, 'utf8')).startsWith(HEADER);
   const pid = runningPid(dir);
   if (!isKept && pid === null) return null;
@@ -83,7 +84,7 @@ export async function applyProxyOptions(
   if (options.noProxy) {
     await stopLocalProxy(dir);
     recordHomePort(dir, 'proxy', undefined);
-    return rmSync(join(dir.path, CONFIG_FILE), { force: true });
+    return removeDurably(join(dir.path, CONFIG_FILE));
   }
   const last = await localProxyOf(dir);
   const own = last === null ? undefined : (dir.describe()?.homePorts?.proxy ?? last.port);
@@ -93,7 +94,7 @@ export async function applyProxyOptions(
   // A proxy that only the REST endpoint needs must not fail over a port that nobody asked for.
   const port = await ensureRunning(dir, isWanted ? options.proxyPort : 0, previous, options.detach, root).catch(
     (error) => {
-      if (previous === null) rmSync(join(dir.path, CONFIG_FILE), { force: true });
+      if (previous === null) removeDurably(join(dir.path, CONFIG_FILE));
       throw error;
     },
   );
@@ -167,7 +168,7 @@ async function launch(dir: ClusterDirectory, port: number, detach: boolean, root
     );
     lines.push(`tls-cert-file ${file('tls', 'node.crt')}`, `tls-key-file ${file('tls', 'node.key')}`);
   }
-  withFile(path, () => writeFileSync(path, `${lines.join('\n')}\n`, { mode: 0o600 }));
+  writeFilesSync([{ path, content: `${lines.join('\n')}\n` }]);
   const args = [join(root, 'bin', 'sextet.js'), 'proxy', '-c', path];
   return spawnProxy({ ...readConfig(path), followsParent: !detach, followsPidFile: true }, args);
 }

@@ -1,8 +1,9 @@
 /** The data directory of a development server. */
 import { readdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeDirectory, syncPath, writeFilesSync } from '../../tools/durable-files.js';
 import { asFileError } from '../../server/file-error.js';
-import { DEV_LOCK_FILE, isCode, makeDirectory } from '../../tools/up/cluster-directory.js';
+import { DEV_LOCK_FILE, isCode } from '../../tools/up/cluster-directory.js';
 import { SextetError } from '../error.js';
 import type { Settings } from './settings.js';
 
@@ -31,12 +32,14 @@ export function prepareDirectory(path: string): string {
       if (names.includes('cluster.json')) throw refusal('it belongs to "sextet up"');
       // The server would overwrite a redis.conf, and ignore the keys of a dump.rdb.
       if (names.some((name) => !name.startsWith('.'))) throw refusal('it contains other files');
+      // The marker is never replaced, because a server may have locked it. It must be on disk before any other file.
       writeFileSync(join(path, FILES.lock), '', { flag: 'a' });
-      if (names.length === 0) writeFileSync(join(path, '.gitignore'), '*\n');
+      if (names.length > 0) syncPath(path);
+      else writeFilesSync([{ path: join(path, '.gitignore'), content: '*\n', mode: 0o666, isShared: true }]);
     }
     return realpathSync.native(path);
   } catch (error) {
-    throw error instanceof SextetError ? error : refusal(asFileError(error).message);
+    throw error instanceof SextetError ? error : refusal(asFileError((error as Error).cause ?? error).message);
   }
 }
 

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeFilesSync } from '../../tools/durable-files.js';
 import { takeLock } from '../../server/lock/file-lock.js';
 import { isPortFree } from '../../server/net/port-probe.js';
 import { createRestEndpoint } from '../../tools/up/rest-endpoint.js';
@@ -36,7 +37,7 @@ export async function serveDirectory(runServer: (onReady: () => void) => void): 
   runServer(() => {
     if (isReady) return; // after DEBUG RESTART
     isReady = true;
-    writeFileSync(FILES.settings, `${JSON.stringify(settings, null, 2)}\n`);
+    writeFilesSync([{ path: FILES.settings, content: `${JSON.stringify(settings, null, 2)}\n` }]);
     exitIfRemoved(join(dir, FILES.settings));
     users.ready();
   });

@@ -22,6 +22,8 @@ export interface LastRun {
   readonly hasSaved?: boolean;
   /** The fingerprint of the RDB file that the node found at its start or has written since. */
   readonly dump: string | null;
+  /** The fingerprint of the RDB file that is about to replace `dump`. A power failure can leave either. */
+  readonly nextDump?: string | null | undefined;
   /** The position at which a primary has loaded an RDB file that it had not written. It overrides that in the file. */
   readonly dumpPosition?: Pick<Checkpoint, 'id' | 'offset'> | undefined;
   /** The fingerprint of the AOF. It is absent while the AOF grows. */
@@ -61,11 +63,14 @@ export function aofFilesIn(directory: string, filename: string): string[] {
   return [path, ...(parsed?.ok ? partsToLoad(parsed.manifest) : []).map(({ name }) => join(directory, name))];
 }
 
-/** Returns null if a file is missing. */
-export function fingerprintOf(paths: readonly string[]): string | null {
+/** Returns null if a file is missing. `lastBytes` gives the fingerprint of the time when the last file had that size. */
+export function fingerprintOf(paths: readonly string[], lastBytes?: number): string | null {
   if (!paths.every((path) => existsSync(path))) return null;
   const hash = createHash('sha256');
-  for (const path of paths) hash.update(`${statSync(path).size} `).update(tailOf(path));
+  for (const path of paths) {
+    const size = (path === paths.at(-1) ? lastBytes : undefined) ?? statSync(path).size;
+    hash.update(`${size} `).update(tailOf(path, size));
+  }
   return hash.digest('hex').slice(0, 16);
 }
 

@@ -2,11 +2,15 @@
  * Keeps last-run.json current, from the end of the load to the shutdown. A start that fails leaves it unchanged.
  *
  * The record is overwritten in place with one write of a fixed size. That needs no free space, follows a directory that
- * is moved, and cannot be torn by a kill. It is not fsynced: files that do not match it are loaded as Redis would.
+ * is moved, and cannot be torn by a kill.
+ *
+ * The record can overrule the data files, so each change is synced, except for a new checkpoint: an older one gives the
+ * same offset. A change that describes a rename or a removal waits for the sync of the directory.
  */
-import { closeSync, constants, existsSync, openSync, rmSync, statSync, writeSync } from 'node:fs';
+import { closeSync, constants, existsSync, fsyncSync, openSync, rmSync, statSync, writeSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { messageOf } from '../../base/host.js';
+import { byteString } from '../../base/text.js';
 import type { Node } from '../../node/node.js';
 import { lastIncr } from '../../persistence/aof/manifest.js';
 import type { RealFiles } from '../files.js';
@@ -41,6 +45,7 @@ class RunRecorder {
   private run: LastRun;
   private file: number | null = null;
   private written = '';
+  private synced = '';
   private hasWarned = false;
 
   constructor(
@@ -55,10 +60,17 @@ class RunRecorder {
 
   start(): void {
     const { node, files } = this;
-    const noteDump = () => this.update(() => ({ dump: this.dump, dumpPosition: undefined, usesAof: false }));
+    const noteDump = () =>
+      this.update(() => {
+        files.syncDirectory('.');
+        return { dump: this.dump, nextDump: undefined, dumpPosition: undefined, usesAof: false };
+      });
     // The offset and the size of the AOF agree only between iterations of the event loop.
     const updateSoon = () => void node.host.after(0, () => this.update());
     this.update(() => this.loaded());
+    files.beforeRename = (from, to) => {
+      if (to === node.config.dbfilename) this.update(() => ({ nextDump: fingerprintOf([systemPath(from)]) }));
+    };
     files.onRename = (to) => (to === node.config.dbfilename ? noteDump() : updateSoon());
     node.config.onChange(updateSoon);
     node.host.every(CHECKPOINT_MS, () => this.update());
@@ -68,11 +80,19 @@ class RunRecorder {
 
   private loaded(): Partial<LastRun> {
     const { node, run, dump } = this;
-    rmSync(join(dirname(this.path), PENDING_START_FILE), { force: true });
+    const pending = join(dirname(this.path), PENDING_START_FILE);
+    const changesDirectory = existsSync(pending) || !existsSync(this.path);
+    rmSync(pending, { force: true });
+    this.open();
+    if (changesDirectory) this.files.syncDirectory(byteString(dirname(this.path)));
     if (dump === run.dump) return {};
     // By the offset in a restored file, a replica that has not copied it yet would seem to have the newer data.
     const { id, offset } = node.replication.history;
     return { dump, dumpPosition: node.isReplica || node.config.appendonly ? undefined : { id, offset } };
+  }
+
+  private open(): number {
+    return (this.file ??= openSync(this.path, constants.O_WRONLY | constants.O_CREAT, 0o644));
   }
 
   private stop(hasSaved: boolean): void {
@@ -101,8 +121,10 @@ class RunRecorder {
       this.run = this.withState({ ...this.run, ...change() });
       const text = JSON.stringify(this.run);
       if (text === this.written) return;
-      this.file ??= openSync(this.path, constants.O_WRONLY | constants.O_CREAT, 0o644);
-      writeSync(this.file, Buffer.from(text.padEnd(RECORD_BYTES)), 0, RECORD_BYTES, 0);
+      writeSync(this.open(), Buffer.from(text.padEnd(RECORD_BYTES)), 0, RECORD_BYTES, 0);
+      const essence = JSON.stringify({ ...this.run, checkpoint: [this.run.checkpoint?.id, this.run.checkpoint?.file] });
+      if (essence !== this.synced) fsyncSync(this.open());
+      this.synced = essence;
       this.written = text;
     } catch (error) {
       if (!this.hasWarned) this.node.log('warning', `Cannot write ${LAST_RUN_FILE}: ${messageOf(error)}`);

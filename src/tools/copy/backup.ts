@@ -4,8 +4,9 @@
  * The manifest is written last and atomically, so a directory without one is an interrupted backup.
  */
 import { createHash } from 'node:crypto';
-import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { createReadStream, existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeDirectory, writeChunks, writeFiles } from '../durable-files.js';
 import { viewOf } from '../../base/bytes.js';
 import { Crc64 } from '../../base/crc64.js';
 import { encodeAuxRecords } from '../../persistence/module-aux.js';
@@ -18,7 +19,6 @@ import { countKeys, totalKeys } from '../net/databases.js';
 import { type Deployment, describeLocation } from '../net/deployment.js';
 import { NO_DEFINITIONS, readAuxRecords } from './definitions.js';
 import { distinctKeys } from './distinct-keys.js';
-import { writeAtomically, writeDurably } from './files.js';
 import { NO_LIBRARIES, readLibraries, unionOf } from './functions.js';
 import type { Report } from './job.js';
 import { readKeys, releaseEntries, scanKeys } from './key-reader.js';
@@ -55,7 +55,7 @@ export async function backUp(
   report: Report,
   usesScan: boolean,
 ): Promise<Manifest> {
-  withFile(directory, () => mkdirSync(directory, { recursive: true }));
+  withFile(directory, () => makeDirectory(directory));
   if (withFile(directory, () => readdirSync(directory)).length > 0)
     throw new UserError(`${directory} is not empty. Choose a new directory for each backup.`);
   const moved = new UserError(
@@ -82,7 +82,7 @@ export async function backUp(
     server: source.format.name,
     files,
   };
-  await writeAtomically(join(directory, MANIFEST), `${JSON.stringify(manifest, null, 2)}\n`);
+  await writeFiles([{ path: join(directory, MANIFEST), content: `${JSON.stringify(manifest, null, 2)}\n` }]);
   return manifest;
 }
 
@@ -100,7 +100,7 @@ async function writeFile(directory: string, name: string, content: RdbContent, r
       yield chunk;
     }
   }
-  await writeDurably(join(directory, name), hashed());
+  await writeChunks(join(directory, name), hashed());
   return { ...file, sha256: hash.digest('hex') };
 }
 

@@ -1,5 +1,6 @@
 /** Where a follower keeps its state file and its key ledger. */
 import { readFileSync } from 'node:fs';
+import { isBlank, writeFiles } from '../durable-files.js';
 import type { Files } from '../../base/host.js';
 import { byteString } from '../../base/text.js';
 import type { Survey } from '../../copy/protocol.js';
@@ -7,7 +8,6 @@ import { codeOf } from '../../server/file-error.js';
 import { RealFiles } from '../../server/files.js';
 import { acquireLock, type NamedLock } from '../running/named-lock.js';
 import { UserError, withFile } from '../user-error.js';
-import { writeAtomically } from './files.js';
 
 export interface FollowStore {
   /** The path of the state file, for messages. */
@@ -23,7 +23,8 @@ export interface FollowStore {
 export function storeAt(path: string): FollowStore {
   const read = (): string | null => {
     try {
-      return readFileSync(path, 'utf8');
+      const bytes = readFileSync(path);
+      return isBlank(bytes) ? null : bytes.toString();
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return null;
       throw error;
@@ -34,7 +35,7 @@ export function storeAt(path: string): FollowStore {
     files: new RealFiles(),
     ledgerDirectory: byteString(`${path}.keys`),
     load: () => withFile(path, read),
-    save: (text) => writeAtomically(path, text),
+    save: (text) => writeFiles([{ path, content: text }]),
   };
 }
 

@@ -7,10 +7,12 @@
  * The CA key is discarded after signing, so no further certificates can be issued.
  */
 import { X509Certificate } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import type { Setting } from '../up/redis-conf.js';
+import { isMissing, removeDurably, writeFiles } from '../durable-files.js';
+import { type Setting, valueIn } from '../up/redis-conf.js';
+import { withFile } from '../user-error.js';
 import { certify, makeAuthority } from './certificates.js';
 
 const DAYS = 3650;
@@ -36,16 +38,32 @@ export function authorityIn(clusterDir: string): string {
 }
 
 /** Generates the certificates, unless they already exist and remain valid for at least another month. */
-export function provideCertificates(clusterDir: string, nowMs: number, moreHosts: readonly string[] = []): void {
+export async function provideCertificates(
+  clusterDir: string,
+  nowMs: number,
+  moreHosts: readonly string[] = [],
+): Promise<void> {
   const dir = join(clusterDir, 'tls');
   const certificate = join(dir, 'node.crt');
-  if (existsSync(certificate) && expiryOf(certificate) > nowMs + MONTH_MS) return;
-  mkdirSync(dir, { recursive: true });
+  if (!lacksCertificates(clusterDir) && expiryOf(certificate) > nowMs + MONTH_MS) return;
   const authority = makeAuthority(`sextet on ${hostname()}`, nowMs, DAYS);
   const node = certify(authority, 'sextet node', [...new Set([...HOSTS, hostname(), ...moreHosts])], nowMs, DAYS);
-  writeFileSync(join(dir, 'ca.crt'), authority.certificate);
-  writeFileSync(join(dir, 'node.key'), node.key, { mode: 0o600 });
-  writeFileSync(certificate, node.certificate);
+  // The certificate goes first and returns last, so that a power failure cannot leave it beside another key.
+  withFile(certificate, () => removeDurably(certificate));
+  await writeFiles([
+    { path: join(dir, 'ca.crt'), content: authority.certificate, mode: 0o666 },
+    { path: join(dir, 'node.key'), content: node.key },
+  ]);
+  await writeFiles([{ path: certificate, content: node.certificate, mode: 0o666 }]);
+}
+
+export function lacksCertificates(clusterDir: string): boolean {
+  return ['ca.crt', 'node.key', 'node.crt'].some((name) => isMissing(join(clusterDir, 'tls', name)));
+}
+
+/** True if a node's configuration names only the generated files. */
+export function usesGeneratedCertificates(config: string): boolean {
+  return WITH_TLS.every(([name, value]) => !name.endsWith('-file') || valueIn(config, name) === value);
 }
 
 function expiryOf(certificate: string): number {

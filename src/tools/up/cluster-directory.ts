@@ -10,22 +10,18 @@
  * ports, because a node gets a new port when its old one is in use.
  */
 import { createHash } from 'node:crypto';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  rmdirSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { existsSync, readdirSync, readFileSync, realpathSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { inheritAccess } from '../../server/file-access.js';
-import { asFileError, isStorageError } from '../../server/file-error.js';
+import {
+  isDirectory,
+  isMissing,
+  makeDirectory,
+  removeDurably,
+  syncPath,
+  writeFilesSync,
+  writeTransient,
+} from '../durable-files.js';
+import { asFileError } from '../../server/file-error.js';
 import type { Login } from '../net/connection.js';
 import {
   configText,
@@ -41,12 +37,13 @@ import {
   withPort,
   withSettings,
 } from './redis-conf.js';
+import { changeTogether, PENDING_CHANGE_FILE, type TextFile } from './pending-change.js';
 import { rebuildDescription } from './rebuilt-description.js';
 import { withIncludes } from './recovery/includes.js';
 import { sentinelConfig, serversOf } from '../sentinel/local.js';
 import { configuredPrimaryOf, replicaofFor } from './standalone.js';
 import { type TlsClientOptions, tlsOf } from '../tls/secure.js';
-import { UserError } from '../user-error.js';
+import { UserError, withFile } from '../user-error.js';
 
 export interface Member {
   readonly name: string;
@@ -97,7 +94,7 @@ export const DEFAULT_DEV_DIR = '.sextet';
 
 const OWN_FILES = [
   ...['node-[0-9]*', 'sentinel-[0-9]*', 'cluster.json', 'running.json', 'rest.env', 'tls'],
-  ...['proxy.conf', 'proxy.log', 'proxy.pid'],
+  ...['proxy.conf', 'proxy.log', 'proxy.pid', PENDING_CHANGE_FILE],
 ];
 
 const EMPTY = Symbol('empty file');
@@ -170,64 +167,66 @@ export class ClusterDirectory {
    * Creates any missing files and writes the ports and settings, preserving all other content. Returns an undo
    * function. The caller uses it when startup fails, so that a mistyped setting does not stay in the configuration.
    */
-  prepare(
+  async prepare(
     description: ClusterDescription,
     settings: readonly Setting[],
     metricsPort: number | null = null,
     firstSettings: readonly Setting[] = [],
-  ): () => void {
+  ): Promise<() => void> {
     const previous = this.describe();
-    const survivor = serversOf(description).find((member) => existsSync(this.confOf(member)));
+    const survivor = serversOf(description).find((member) => this.hasConfig(member));
     const primary = configuredPrimaryOf(previous, description, this);
     const template = survivor ? sharedPartOf(this.configOf(survivor) ?? '') : '';
     const survivorPort = Number(valueIn(template, 'metrics-port'));
     const inheritedPort = survivor && survivorPort > 0 ? survivorPort - description.members.indexOf(survivor) : null;
-    const undo = description.members.map((member, i) => {
+    const newMembers = description.members.filter((member) => !this.hasDirOf(member));
+    const configs = description.members.map((member, i) => {
       const existing = this.configOf(member);
       const firstPort = metricsPort ?? (existing === null ? inheritedPort : null);
       const metrics: Setting[] = firstPort === null ? [] : [['metrics-port', String(firstPort && firstPort + i)]];
       if (member.isSentinel) {
         const given = existing === null ? settingsIn(withSettings(template, settings)) : settings;
         const own = sentinelConfig(member, existing, previous, description, given, primary);
-        return this.writeConfig(member, own.config, [...metrics, ...own.settings]);
+        return this.configFile(member, own.config, [...metrics, ...own.settings]);
       }
       const before = existing ?? (template || newConfig(member.port, [], description.standalone));
       const role = description.standalone ? replicaofFor(member, existing, previous, description, primary) : [];
-      const isLost = survivor !== undefined && existing === null;
-      const revert = this.writeConfig(member, before, [
-        ...role,
-        ...metrics,
-        ...(i === 0 ? firstSettings : []),
-        ...settings,
-      ]);
-      try {
-        if (isLost) this.copyFiles(survivor, member, valuesIn(before, 'aclfile'));
-      } catch (error) {
-        revert(); // otherwise the next start would take the node for complete
-        throw new UserError(`Cannot recreate ${member.name} from ${survivor?.name}: ${asFileError(error).message}`);
-      }
-      return revert;
+      // These files come first, because a node with a redis.conf counts as complete.
+      if (survivor && existing === null) this.copyFiles(survivor, member, valuesIn(before, 'aclfile'));
+      return this.configFile(member, before, [...role, ...metrics, ...(i === 0 ? firstSettings : []), ...settings]);
     });
-    undo.push(this.record(description), this.ignoreInGit());
+    const files = [...configs, this.descriptionFile(description), ...this.gitIgnoreFiles()];
+    const undo = files.map(undoOf);
+    await changeTogether(this.path, files);
     return () => {
+      withFile(this.path, () => syncPath(this.path)); // otherwise the pending change could return
       for (const revert of undo) revert();
+      for (const member of newMembers) this.removeDirOf(member);
     };
   }
 
-  /** Names our files if there are others, because `--dir .` must not hide a project. Returns an undo function. */
-  private ignoreInGit(): () => void {
+  /** Names our files if there are others, because `--dir .` must not hide a project. */
+  private gitIgnoreFiles(): TextFile[] {
     const path = join(this.path, '.gitignore');
-    if (existsSync(path)) return () => {};
-    const isOwn = (name: string) => OWN_FILES.includes(name.replace(/-\d+$/, '-[0-9]*'));
-    const patterns = readdirSync(this.path).every(isOwn) ? ['*'] : OWN_FILES.map((name) => `/${name}`);
-    writeFileSync(path, `${patterns.join('\n')}\n`);
-    return () => rmSync(path, { force: true });
+    // The user empties the file to commit the directory.
+    if (!isMissing(path) || statSync(path, { throwIfNoEntry: false })?.size === 0) return [];
+    const isOwn = (name: string) =>
+      [...OWN_FILES, '.gitignore'].includes(name.replace(/\.new$/, '').replace(/-\d+$/, '-[0-9]*'));
+    const names = existsSync(this.path) ? readdirSync(this.path) : [];
+    const patterns = names.every(isOwn) ? ['*'] : OWN_FILES.map((name) => `/${name}`);
+    return [{ path, content: `${patterns.join('\n')}\n`, mode: 0o666 }];
   }
 
   private copyFiles(from: Member, to: Member, names: readonly string[]): void {
     for (const name of names) {
       const [source, target] = [resolve(this.dirOf(from), name), resolve(this.dirOf(to), name)];
-      if (existsSync(source) && !existsSync(target)) cpSync(source, target, { recursive: true });
+      if (!existsSync(source) || !isMissing(target)) continue;
+      try {
+        writeFilesSync([{ path: target, content: readFileSync(source), mode: statSync(source).mode & 0o777 }]);
+      } catch (error) {
+        const reason = asFileError((error as Error).cause ?? error).message;
+        throw new UserError(`Cannot recreate ${to.name} from ${from.name}: ${reason}`);
+      }
     }
   }
 
@@ -239,24 +238,38 @@ export class ClusterDirectory {
 
   /** Writes cluster.json. Returns an undo function. */
   record(description: ClusterDescription): () => void {
-    return changeFile(join(this.path, 'cluster.json'), `${JSON.stringify(description, null, 2)}\n`);
+    return changeFile(this.descriptionFile(description));
+  }
+
+  private descriptionFile(description: ClusterDescription): TextFile {
+    return { path: join(this.path, 'cluster.json'), content: `${JSON.stringify(description, null, 2)}\n` };
+  }
+
+  private hasConfig(member: Member): boolean {
+    return !isMissing(this.confOf(member));
   }
 
   /** Returns the text of a node's redis.conf, or null if it has none yet. */
   configOf(member: Member): string | null {
-    const conf = this.confOf(member);
-    return existsSync(conf) ? this.withoutStaleDir(configText(readFileSync(conf)), member) : null;
+    return this.hasConfig(member) ? this.withoutStaleDir(configText(readFileSync(this.confOf(member))), member) : null;
   }
 
   /** Writes `config` with the node's port and the settings as the node's redis.conf. Returns an undo function. */
   writeConfig(member: Member, config: string, settings: readonly Setting[]): () => void {
-    const isNew = mkdirSync(this.dirOf(member), { recursive: true }) !== undefined;
-    const restoreConf = changeFile(this.confOf(member), withSettings(config, withPort(config, settings, member.port)));
+    const isNew = !this.hasDirOf(member);
+    const restoreConf = changeFile(this.configFile(member, config, settings));
     return isNew ? () => this.removeDirOf(member) : restoreConf;
   }
 
+  /** A file with a password is never left open to every user. */
+  private configFile(member: Member, config: string, settings: readonly Setting[]): TextFile {
+    const content = withSettings(config, withPort(config, settings, member.port));
+    const hasSecret = passwordIn(content) !== '' || !!valueIn(content, 'rest-token');
+    return { path: this.confOf(member), content, umask: hasSecret ? 0o007 : 0 };
+  }
+
   removeDirOf(member: Member): void {
-    rmSync(this.dirOf(member), { recursive: true, force: true });
+    removeDurably(this.dirOf(member));
   }
 
   /**
@@ -286,7 +299,7 @@ export class ClusterDirectory {
 
   /** Like `loginOf`, with the paths of the certificates instead of their content. */
   accessOf(description: ClusterDescription): { password: string | null; tlsFiles: TlsClientOptions | null } {
-    const first = description.members.find((member) => existsSync(this.confOf(member)));
+    const first = description.members.find((member) => this.hasConfig(member));
     if (!first) return { password: null, tlsFiles: null };
     const conf = configText(readFileSync(this.confOf(first)));
     const fileOf = (name: string): string => resolve(this.dirOf(first), valueIn(conf, name) ?? '');
@@ -337,8 +350,9 @@ export class ClusterDirectory {
     }
   }
 
+  /** The file is not synced, because a power failure ends the processes that it lists. */
   recordRunning(running: RunningState): void {
-    replaceFile(join(this.path, 'running.json'), `${JSON.stringify(running, null, 2)}\n`);
+    writeTransient(join(this.path, 'running.json'), `${JSON.stringify(running, null, 2)}\n`);
   }
 
   /** Removes running.json. Also removes the data directory if that leaves it empty. */
@@ -359,26 +373,8 @@ export class ClusterDirectory {
   }
 }
 
-/**
- * Creates a directory and its parents. `mkdirSync` with `recursive` is not used, because it loops forever when mkdir
- * fails with ENOENT although the parent exists.
- */
-export function makeDirectory(path: string): void {
-  if (isDirectory(path)) return;
-  if (dirname(path) !== path && !existsSync(dirname(path))) makeDirectory(dirname(path));
-  try {
-    mkdirSync(path);
-  } catch (error) {
-    if (!isDirectory(path)) throw error; // another process may have created it
-  }
-}
-
 function hashOf(path: string): string {
   return createHash('sha256').update(path).digest('hex').slice(0, 16);
-}
-
-function isDirectory(path: string): boolean {
-  return statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 }
 
 function isDescription(value: unknown): value is ClusterDescription {
@@ -407,19 +403,14 @@ export function isCode(error: unknown, code: string): boolean {
 }
 
 /** Replaces a file's content and returns an undo function. */
-function changeFile(path: string, text: string): () => void {
-  const before = existsSync(path) ? readFileSync(path, 'utf8') : null;
-  replaceFile(path, text);
-  return () => (before === null ? rmSync(path, { force: true }) : replaceFile(path, before));
+function changeFile(file: TextFile): () => void {
+  const undo = undoOf(file);
+  writeFilesSync([file]);
+  return undo;
 }
 
-/** Keeps the mode and owner, except that a file with a password is never left open to every user. */
-export function replaceFile(path: string, text: string): void {
-  try {
-    writeFileSync(`${path}.new`, text, { mode: 0o600 }); // may contain a password
-    inheritAccess(`${path}.new`, path, passwordIn(text) === '' && !valueIn(text, 'rest-token') ? 0 : 0o007);
-    renameSync(`${path}.new`, path);
-  } catch (error) {
-    throw isStorageError(error) ? new UserError(`Cannot write ${path}: ${asFileError(error).message}`) : error;
-  }
+/** Returns a function that puts back what the file contains now. */
+function undoOf({ path }: TextFile): () => void {
+  const content = existsSync(path) ? withFile(path, () => readFileSync(path)) : null;
+  return () => (content === null ? removeDurably(path) : writeFilesSync([{ path, content }]));
 }

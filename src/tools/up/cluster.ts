@@ -41,7 +41,7 @@ import { PortClaims } from '../running/port-claims.js';
 import { openRunning } from '../running/discovery.js';
 import { DEFAULT_REPLICAS, sentinelsOf, serversOf, whenMonitoring, withSentinels } from '../sentinel/local.js';
 import { whenReplicating } from './standalone.js';
-import { provideCertificates, WITH_TLS } from '../tls/local.js';
+import { lacksCertificates, provideCertificates, usesGeneratedCertificates, WITH_TLS } from '../tls/local.js';
 import type { Topology } from '../topology.js';
 import { counted, UserError } from '../user-error.js';
 
@@ -143,7 +143,8 @@ async function tryStartCluster(
       description = await withSentinels(description, sentinels, options.port !== null, take, noteTaken);
     description = withHomePorts(description, home && !dir.isCopy ? homesOf(home, description, options.port) : []);
     if (previous) reportHomePorts(previous, description, progress);
-    if (options.tls === true) provideCertificates(dir.path, Date.now(), exposedHosts(options.settings));
+    if (options.tls === true || (previous && hasLostCertificates(dir, previous)))
+      await provideCertificates(dir.path, Date.now(), exposedHosts(options.settings));
     const settings = [...(options.tls === true ? WITH_TLS : []), ...withReplicaPassword(options.settings)];
     if (previous) reportLostNodes(dir, previous, progress);
     if (previous && !previous.standalone) {
@@ -151,7 +152,7 @@ async function tryStartCluster(
       await relocateNodes(dir, previous, description, progress);
     }
     description = { ...withJoining(dir, dir.withCurrentPath(description), description.members), origin: dir.identity };
-    undo.push(dir.prepare(description, settings, options.metricsPort ?? null, options.firstSettings));
+    undo.push(await dir.prepare(description, settings, options.metricsPort ?? null, options.firstSettings));
     const fromAof = await recoverData(dir, description, description.members, previous === null, progress);
     await regroupNodes(dir, description, options.server, fromAof, progress);
     progress.step(`starting ${counted(description.members.length, 'node', 'nodes')}`);
@@ -250,13 +251,17 @@ async function restartNodes(
   reportLostNodes(dir, description, progress);
   if (!description.standalone) restoreNodesConfs(dir, description, missing, progress);
   const marked = withJoining(dir, dir.withCurrentPath(description), missing);
-  dir.prepare(marked, []); // recreates deleted node directories
+  await dir.prepare(marked, []); // recreates deleted node directories
   const fromAof = await recoverData(dir, description, missing, false, progress);
   progress.step(`starting ${missing.map(({ name }) => name).join(', ')}`);
   const processes = children.start(missing, fromAof);
   const { problems } = await connectAndForm(dir, marked, processes, others, fromAof, progress);
   for (const problem of problems) progress.note(problem);
   return processes;
+}
+
+function hasLostCertificates(dir: ClusterDirectory, { members }: ClusterDescription): boolean {
+  return lacksCertificates(dir.path) && members.some((member) => usesGeneratedCertificates(dir.configOf(member) ?? ''));
 }
 
 function reportLostNodes(dir: ClusterDirectory, description: ClusterDescription, progress: Progress): void {

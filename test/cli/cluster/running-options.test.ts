@@ -11,7 +11,7 @@ import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
 const dir = new ClusterDirectory(mkdtempSync(join(tmpdir(), 'sextet-running-')));
 const members = [1, 2, 3].map((n) => ({ name: `node-${n}`, port: 7000 + n }));
 const settings = { requirepass: '"a b"', loadmodule: 'rejson.so', maxmemory: '64mb', save: '' };
-dir.prepare({ replicas: 0, members, requestedPort: 7000 }, Object.entries(settings), 9121);
+await dir.prepare({ replicas: 0, members, requestedPort: 7000 }, Object.entries(settings), 9121);
 afterAll(() => rmSync(dir.path, { recursive: true }));
 
 const unmet = (arg) => unmetOptions(parseOptions(upCommand, [arg], {}), dir).map(({ name }) => name);

@@ -56,12 +56,12 @@ function placeDump(name: string, dump = ONE_KEY_RDB): void {
 }
 
 // A primary and its replica, killed after ten writes. Their checkpoints are at different writes.
-beforeEach(() => {
+beforeEach(async () => {
   parent = mkdtempSync(join(tmpdir(), 'sextet-recovery-'));
   dir = new ClusterDirectory(join(parent, 'data'));
   notes = '';
   dir.make();
-  dir.prepare({ replicas: 1, members, origin: dir.identity }, [['appendonly', 'yes']]);
+  await dir.prepare({ replicas: 1, members, origin: dir.identity }, [['appendonly', 'yes']]);
   for (const [i, { name }] of members.entries()) {
     const lines = [
       `${IDS[0]} 127.0.0.1:7001@17001 ${i === 0 ? 'myself,' : ''}master - 0 0 1 connected 0-16383`,
@@ -160,16 +160,16 @@ test("a missing nodes.conf is rebuilt from another node's", () => {
   expect(nodeIds()).toEqual(IDS);
 });
 
-test('under quorum durability, a node without its nodes.conf joins as a new one', () => {
-  dir.prepare(dir.describe()!, [['durability', 'quorum']]);
+test('under quorum durability, a node without its nodes.conf joins as a new one', async () => {
+  await dir.prepare(dir.describe()!, [['durability', 'quorum']]);
   rmSync(join(dir.path, 'node-1/nodes.conf'));
   restoreNodesConfs(dir, dir.describe()!, members, progress);
   expect(nodeIds()).toEqual([IDS[1]]);
   expect(notes).toContain('appendonlydir.replaced-1');
 });
 
-test('under quorum durability, a lost nodes.conf is refused only while the node has the only copy of its slots', () => {
-  dir.prepare(dir.describe()!, [['durability', 'quorum']]);
+test('under quorum durability, a lost nodes.conf is refused only while the node has the only copy of its slots', async () => {
+  await dir.prepare(dir.describe()!, [['durability', 'quorum']]);
   rmSync(join(dir.path, 'node-1/nodes.conf'));
   const restoreWith = (lostSlots, ownSlots) => {
     const lost = `${IDS[0]} 127.0.0.1:7001@17001 master,fail - 0 0 1 connected${lostSlots}`;
@@ -186,7 +186,7 @@ test('without any nodes.conf, nodes with the same keys become a shard with the n
   onTestFinished(() => claims.drop());
   const { ports } = await choosePorts(20_000, 2, (wanted) => claims.take(wanted, true), true);
   const joining = members.map(({ name }) => name);
-  dir.prepare({ replicas: 1, members: joining.map((name, i) => ({ name, port: ports[i]! })), joining }, []);
+  await dir.prepare({ replicas: 1, members: joining.map((name, i) => ({ name, port: ports[i]! })), joining }, []);
   for (const name of joining) rmSync(join(dir.path, name, 'nodes.conf'));
   write(`node-2/appendonlydir/${INCR}`, SET.repeat(11));
   await regroupNodes(dir, dir.describe()!, serverCommand(join(import.meta.dirname, '../../..'), {}), [], progress);
@@ -241,7 +241,7 @@ describe('the role of a stopped node', () => {
   });
 
   test('under quorum durability, a primary does not load a placed dump', async () => {
-    dir.prepare(dir.describe()!, [['durability', 'quorum']]);
+    await dir.prepare(dir.describe()!, [['durability', 'quorum']]);
     placeDump('node-1');
     await recover();
     expect(notes).toContain('because the cluster has quorum durability');
@@ -286,7 +286,7 @@ test.each([
   ['yes', true, 'node-1/appendonly.aof is not loaded'],
   ['no', false, 'node-1/appendonly.aof is not loaded'],
 ])('a single-file AOF with appendonly %s and appendonlydir %s: %s', async (appendonly, hasAof, note) => {
-  dir.prepare(dir.describe()!, [['appendonly', appendonly]]);
+  await dir.prepare(dir.describe()!, [['appendonly', appendonly]]);
   if (!hasAof) rmSync(join(dir.path, 'node-1/appendonlydir'), { recursive: true });
   write('node-1/appendonly.aof', SET);
   await recover();
@@ -296,7 +296,7 @@ test.each([
 
 test('killed nodes load their AOF once more after appendonly is turned off', async () => {
   expect(await recover()).toEqual([]);
-  dir.prepare(dir.describe()!, [['appendonly', 'no']]);
+  await dir.prepare(dir.describe()!, [['appendonly', 'no']]);
   expect(await recover()).toEqual(members);
 });
 

@@ -1,4 +1,5 @@
 /** What `up` concludes from the files of one stopped node, for `decideRecovery`. */
+import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,6 +30,10 @@ function factsAfter(record, changes, slots = undefined) {
   const write = (files) => {
     for (const [name, text] of Object.entries(files)) {
       seconds += 60;
+      if (text === null) {
+        rmSync(join(path, 'node-1', name));
+        continue;
+      }
       writeFileSync(join(path, 'node-1', name), text, 'latin1');
       utimesSync(join(path, 'node-1', name), seconds, seconds);
     }
@@ -45,6 +50,17 @@ const checkpoint = { id: 'x', offset: 500, file: '2.aof', bytes: SET.length };
 const KILLED = { event: 'start', ids: ['x'], checkpoint, aof: undefined };
 const STOPPED = { event: 'stop', ids: ['x'], checkpoint, hasSaved: true };
 const SAVED = 'requested shutdown\nDB saved on disk\nready to exit\n';
+const EXACT = { ...STOPPED, checkpoint: { ...checkpoint, bytes: 2 * SET.length } };
+const RAN_AGAIN = { hasCrashed: true, dump: { isComplete: false, isChanged: false } };
+const REWRITTEN = { ...STOPPED, checkpoint: { ...checkpoint, file: 'a.1.incr.aof' } };
+const REWRITE = {
+  'appendonlydir/appendonly.aof.manifest': 'file a.2.incr.aof seq 2 type i\n',
+  'appendonlydir/a.2.incr.aof': SET,
+};
+const DUMP_FINGERPRINT = createHash('sha256').update(`${DUMP.length} ${DUMP}`, 'latin1').digest('hex').slice(0, 16);
+const ZEROS = '\0'.repeat(5000);
+const TAIL = 'aof-load-corrupt-tail-max-size';
+const conf = (line) => ({ 'redis.conf': `appendonly yes\n${line}\n` });
 const NO_AOF = { 'redis.conf': 'appendonly no\n' };
 
 // biome-ignore format: a table
@@ -56,6 +72,20 @@ test.each([
   ['a cut in an RDB base', KILLED, { [FIRST]: DUMP.slice(0, -2) }, { aof: { damage: 'corrupt' } }],
   ['a stop', STOPPED, {}, { hasCrashed: false, aof: { isUntouched: true }, dump: { isComplete: true } }],
   ['a stop and a longer AOF', STOPPED, { [LAST]: SET.repeat(3) }, { aof: { isChanged: true, isUntouched: false } }],
+  ['zeros at the end', KILLED, { [LAST]: SET + ZEROS }, { aof: { offset: 500, damage: 'truncated' } }],
+  ['zeros in a command', KILLED, { [LAST]: `${SET}*3\r\n$3\r\nS${ZEROS}` }, { aof: { offset: 500, damage: 'truncated' } }],
+  ['only zeros', KILLED, { [LAST]: ZEROS }, { aof: { offset: 473, damage: 'truncated' } }],
+  ['zeros before a command', KILLED, { [LAST]: ZEROS + SET }, { aof: { damage: 'corrupt' } }],
+  ['zeros in an earlier file', KILLED, { [FIRST]: SET + ZEROS }, { aof: { damage: 'corrupt' } }],
+  ['a cut that the server refuses', KILLED, { [LAST]: '*3', ...conf('aof-load-truncated no') }, { aof: { damage: 'corrupt' } }],
+  ['garbage that it drops', KILLED, { [LAST]: `${SET}bad`, ...conf(`${TAIL} 3`) }, { aof: { damage: 'truncated' } }],
+  ['more garbage than that', KILLED, { [LAST]: `${SET}bad`, ...conf(`${TAIL} 2`) }, { aof: { damage: 'corrupt' } }],
+  ['the loss of one file', KILLED, { [FIRST]: null }, { aof: { damage: 'corrupt' } }],
+  ['a stop and an unrecorded run', EXACT, { [LAST]: `${SET.repeat(3)}*3` }, { ...RAN_AGAIN, aof: { offset: 527, isChanged: false } }],
+  ['a stop and an unrecorded rewrite', REWRITTEN, REWRITE, { ...RAN_AGAIN, aof: { id: '', isChanged: false } }],
+  ['a stop and the AOF of another node', EXACT, { [LAST]: SET.replace('k', 'o').repeat(3) }, { hasCrashed: false, aof: { id: '', isChanged: true } }],
+  ['a save that replaced the dump', { ...KILLED, dump: 'old', nextDump: DUMP_FINGERPRINT }, {}, { dump: { isChanged: false } }],
+  ['a save that did not', { ...KILLED, nextDump: 'new' }, {}, { dump: { isChanged: false } }],
   ['a stop and a new dump', STOPPED, { 'dump.rdb': 'REDIS0003\xff' }, { dump: { isComplete: false, isChanged: true } }],
   ['no run', null, {}, { hasCrashed: false }],
   ['a logged run', null, { 'node.log': 'Ready\n' }, { hasCrashed: true, dump: { isChanged: false } }],

@@ -13,6 +13,7 @@
  */
 import { messageOf } from '../../../base/host.js';
 import { AofReader, isRdb } from '../../../persistence/aof/aof-reader.js';
+import { mayDropTail, sizeWithoutZeros } from '../../../persistence/aof/damage.js';
 import { diagnoseFile } from '../file-kinds.js';
 import type { Node } from '../../node.js';
 import { saysHeldKeys } from '../../replication/empty-snapshot.js';
@@ -22,8 +23,6 @@ import { describeRdbError } from '../rdb-load.js';
 import { Replayer } from './replayer.js';
 
 const HEAD_BYTES = 5;
-/** The read size when searching backwards for the last non-zero byte. */
-const ZEROS_BYTES = 4096;
 /** The number of commands that are replayed between two clock checks. */
 const BATCH_SIZE = 256;
 const CORRUPT_TAIL = 'aof-load-corrupt-tail-max-size';
@@ -58,15 +57,7 @@ export class FileLoad {
   private withoutZeros(): number {
     const { files } = this.node.host;
     this.fileBytes = files.size(this.file.path) ?? 0;
-    for (let end = this.fileBytes; end > 0; ) {
-      const from = Math.max(0, end - ZEROS_BYTES);
-      const chunk = files.readPart(this.file.path, from, end - from);
-      let count = chunk.length;
-      while (count > 0 && chunk[count - 1] === 0) count--;
-      if (count > 0) return from + count;
-      end = from;
-    }
-    return 0;
+    return sizeWithoutZeros(this.fileBytes, (offset, length) => files.readPart(this.file.path, offset, length));
   }
 
   get loadedCount(): number {
@@ -190,7 +181,7 @@ export class FileLoad {
     const { file, node, reader } = this;
     const validUpTo = reader?.validBeforeMulti ?? 0;
     const corruptBytes = (node.host.files.size(file.path) ?? Number.POSITIVE_INFINITY) - validUpTo;
-    if (corruptBytes > 0 && corruptBytes <= node.config.aofLoadCorruptTailMaxSize) {
+    if (reader?.error && mayDropTail(reader.error.why, corruptBytes, node.config)) {
       this.log(`!!! Warning: corrupt AOF file tail!!! The last ${corruptBytes} bytes of ${file.name} are dropped.`);
       const step = this.truncate(validUpTo, CORRUPT_TAIL);
       return step === 'done' && !file.isLast ? this.log(NOT_LAST) : step;
@@ -219,7 +210,7 @@ export class FileLoad {
   private handleTruncation(validUpTo: number): FileStep {
     const { node, file } = this;
     const { name } = file;
-    if (!node.config.aofLoadTruncated) {
+    if (!mayDropTail('truncated', this.fileBytes - validUpTo, node.config)) {
       const first = "To drop the incomplete command, start with 'aof-load-truncated yes', ";
       const second = "or copy the directory and run 'sextet check-aof --fix MANIFEST'.";
       return this.log(`Unexpected end of file reading the append only file ${name}. ${first}${second}`);

@@ -1,5 +1,7 @@
 /** redis-shake's writers as sinks of commands: a deployment, or a file. */
 import { closeSync, fsyncSync, openSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { syncPath } from '../../durable-files.js';
 import { needsQuotes, quote } from '../../../base/quoting.js';
 import { ReplyError } from '../../../resp/reply-parser.js';
 import { errorOf } from '../../net/errors.js';
@@ -160,6 +162,7 @@ export class FileWriter implements CommandWriter {
     withFile(this.path, () => {
       fsyncSync(file);
       closeSync(file);
+      syncPath(dirname(this.path));
     });
   }
 }

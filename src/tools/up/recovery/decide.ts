@@ -96,24 +96,33 @@ function chooseCopy(facts: Facts): Plan {
   }
   const shard = [facts, ...replicas];
   const kept = (copies: readonly Copy[]) => copies.map((copy) => ({ copy, why: 'may-be-newer' as const }));
-  if (own?.isChanged && !own.damage) {
+  if (own?.isChanged && isTakenAsItIs(own)) {
     const left = dump?.isComplete ? [dump] : others.filter(({ isChanged }) => !isChanged);
     return { why: 'restored', load: own, keep: kept(left) };
   }
   if (own?.isComplete && !own.damage) return { why: 'own', load: own, keep: [] };
+  if (dump?.isComplete && own?.damage === 'truncated' && own.id === '')
+    return { why: 'incomplete', load: own, keep: kept([dump]) };
   if (dump?.isComplete) return { why: 'own', load: dump, keep: [] };
 
   // An old snapshot does not replace a corrupt AOF, which the user may be able to repair.
-  const candidates = own?.damage === 'corrupt' ? [own.id === '' ? null : own, ...others] : [own, dump, ...others];
-  const load = newestOf(candidates, shard) ?? own;
-  const unordered = others.filter((copy) => load !== null && copy !== load && compare(copy, load, shard) === null);
+  const isCorrupt = own?.damage === 'corrupt';
+  const rivals = others.filter(({ kind, isComplete }) => !isCorrupt || kind !== 'dump' || isComplete);
+  const load = newestOf(isCorrupt ? [own.id === '' ? null : own, ...rivals] : [own, dump, ...rivals], shard) ?? own;
+  const unordered = rivals.filter((copy) => load !== null && copy !== load && compare(copy, load, shard) === null);
   return { why: load && others.includes(load) ? 'newer-replica' : 'incomplete', load, keep: kept(unordered) };
 }
 
+/** A truncated AOF of unknown age may be the newest copy. One with a position is compared by that. */
+function isTakenAsItIs({ damage, id }: Copy): boolean {
+  return !damage || (damage === 'truncated' && id === '');
+}
+
 /** Returns the file that Redis would load, unless a change of `appendonly` has left the data in the other one. */
-function ownCopyOf({ wantsAof, aof, dump }: NodeFacts): Copy | null {
+function ownCopyOf({ wantsAof, hasCrashed, aof, dump }: NodeFacts): Copy | null {
   if (aof === null) return dump;
-  if (aof.isChanged && !aof.damage) return wantsAof ? aof : (dump ?? aof);
+  // A power failure also changes an AOF that was in use: it can drop the last commands.
+  if (aof.isChanged && isTakenAsItIs(aof)) return wantsAof || (hasCrashed && !aof.isStale) ? aof : (dump ?? aof);
   if (aof.isStale) return dump ?? (wantsAof ? aof : null);
   return !wantsAof && dump && (dump.isComplete || aof.damage === 'corrupt') ? dump : aof;
 }

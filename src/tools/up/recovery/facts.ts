@@ -1,6 +1,7 @@
 /** Reads what the files of a stopped node contain, and compares them with the node's own record. Changes nothing. */
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
+import { mayDropTail } from '../../../persistence/aof/damage.js';
 import { accessOf, fingerprintOf, type LastRun, readLastRun, stampOf, tailOf } from '../../../server/start/last-run.js';
 import { AofFile, kindOfFile, sizeOf } from '../../aof-file.js';
 import type { SlotRange } from '../../plan.js';
@@ -16,15 +17,37 @@ const fingerprint = (paths: readonly string[]) => withFile(paths[0] ?? '', () =>
 
 export async function readFacts(files: NodeFiles, slots?: readonly SlotRange[]): Promise<NodeFacts> {
   const record = readLastRun(files.recordPath);
-  const run = record?.ids || record?.event === 'stop' ? record : inferRun(files, record);
+  const recorded = record?.ids || record?.event === 'stop' ? record : inferRun(files, record);
+  // An AOF that lacks only some of its files is corrupt, and may still have the newest data.
+  const hasAof = files.hasAof || files.aofFiles.slice(1).some((path) => existsSync(path));
+  const scan = hasAof ? await scanAof(files, recorded) : null;
+  const run = corrected(recorded, files, scan);
   return {
     name: files.member.name,
     wantsAof: files.wantsAof,
     hasCrashed: run.event === 'start',
     ids: run.ids ?? null,
-    aof: files.hasAof ? await readAof(files, run) : null,
+    aof: scan && aofFacts(files, run, scan),
     dump: files.hasDump ? await readDump(files, run, slots) : null,
   };
+}
+
+/** Returns the record that the node would have written, if the files show that it got further than the record says. */
+function corrected(run: LastRun, files: NodeFiles, scan: AofScan | null): LastRun {
+  if (run.nextDump && run.nextDump === fingerprint([files.dumpPath]))
+    return { ...run, dump: run.nextDump, dumpPosition: undefined, usesAof: run.isAppending === true };
+  if (!scan || !run.aof || !hasAdvanced(run, files.aofFiles, scan)) return run;
+  const { dump, ids = [], checkpoint } = run;
+  return { event: 'start', usesAof: true, dump, ids, checkpoint };
+}
+
+/** True if commands were appended to the AOF that the record describes, or if it was rewritten since. */
+function hasAdvanced({ aof, checkpoint }: LastRun, aofFiles: readonly string[], { growth }: AofScan): boolean {
+  if (!checkpoint) return false;
+  const last = basename(aofFiles.at(-1) ?? '');
+  if (last === checkpoint.file) return (growth ?? 0) > 0 && aof === fingerprintOf(aofFiles, checkpoint.bytes);
+  const sequenceOf = (name: string) => Number(/\.(\d+)\.incr\.aof$/.exec(name)?.[1]);
+  return sequenceOf(last) > sequenceOf(checkpoint.file) && aof !== fingerprint(aofFiles);
 }
 
 /** The nodes of 0.3.0 and earlier recorded nothing themselves, so their log and the times of their files must do. */
@@ -53,20 +76,16 @@ function modifiedAt(paths: readonly string[]): number {
   return Math.max(...paths.map((path) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0));
 }
 
-async function readAof(files: NodeFiles, run: LastRun): Promise<NodeFacts['aof']> {
+function aofFacts(files: NodeFiles, run: LastRun, { growth, damage }: AofScan): NodeFacts['aof'] {
   const { aofFiles, member } = files;
-  const { checkpoint, stamp } = run;
-  const parts = aofFiles.slice(1);
-  const hasStamp = stamp?.aof === stampOf(aofFiles);
-  const { sizes, damage } = hasStamp ? { sizes: parts.map(sizeOf), damage: undefined } : await scanAof(parts);
-  // The AOF and the replication stream carry the same commands, so bytes from the checkpoint count as offsets.
-  const first = parts.slice(0, sizes.length).findIndex((path) => basename(path) === checkpoint?.file);
-  const growth = checkpoint && first >= 0 ? sizes.slice(first).reduce((a, b) => a + b, -checkpoint.bytes) : null;
+  const { checkpoint } = run;
   const isChanged = run.aof === undefined ? (growth ?? 0) < 0 : run.aof !== fingerprint(aofFiles);
+  // The checkpoint says nothing about another AOF whose files have the same names.
+  const isOther = isChanged && run.aof !== undefined && ((growth ?? 0) > 0 || !run.usesAof);
   return {
     node: member.name,
     kind: 'aof',
-    ...(checkpoint && growth !== null
+    ...(checkpoint && growth !== null && !isOther
       ? { id: checkpoint.id, offset: checkpoint.offset + growth }
       : { id: '', offset: -1 }),
     savedAt: modifiedAt(aofFiles),
@@ -100,18 +119,42 @@ function hasOnlyNewAttributes(aofFiles: readonly string[], recordPath: string, a
   return record.ctimeMs > record.mtimeMs || (access !== undefined && access !== accessOf(aofFiles));
 }
 
+interface AofScan {
+  /** The number of valid bytes after the checkpoint, or null if the AOF does not have the checkpoint's file. */
+  readonly growth: number | null;
+  readonly damage: Copy['damage'];
+}
+
+async function scanAof(files: NodeFiles, { checkpoint, stamp }: LastRun): Promise<AofScan> {
+  const parts = files.aofFiles.slice(1);
+  const hasStamp = stamp?.aof === stampOf(files.aofFiles);
+  const { sizes, damage } = hasStamp ? { sizes: parts.map(sizeOf), damage: undefined } : await scanParts(parts, files);
+  // The AOF and the replication stream carry the same commands, so bytes from the checkpoint count as offsets.
+  const first = parts.slice(0, sizes.length).findIndex((path) => basename(path) === checkpoint?.file);
+  const growth = checkpoint && first >= 0 ? sizes.slice(first).reduce((a, b) => a + b, -checkpoint.bytes) : null;
+  return { growth, damage };
+}
+
 /** Returns the number of valid bytes in each file, up to the first damage. */
-async function scanAof(parts: readonly string[]): Promise<{ sizes: number[]; damage?: Copy['damage'] }> {
+async function scanParts(
+  parts: readonly string[],
+  { damageLimits }: NodeFiles,
+): Promise<{ sizes: number[]; damage?: Copy['damage'] }> {
   const sizes: number[] = [];
   for (const path of parts) {
+    if (!existsSync(path)) return { sizes, damage: 'corrupt' };
+    const isLast = path === parts.at(-1);
     const base = kindOfFile(path) === 'rdb' ? new RdbFile(path, { key: ignore, note: ignore }) : null;
     while (await base?.step());
     if (base?.damage) return base.damage.isForeign ? { sizes } : { sizes, damage: 'corrupt' };
-    const file = new AofFile(path, base?.endsAt ?? 0, { command: ignore, annotation: ignore });
+    const skipsZeros = isLast && damageLimits.aofLoadTruncated;
+    const file = new AofFile(path, base?.endsAt ?? 0, { command: ignore, annotation: ignore }, skipsZeros);
     while (file.step());
     sizes.push(file.validUpTo);
-    if (file.damage)
-      return { sizes, damage: file.damage.why === 'truncated' && path === parts.at(-1) ? 'truncated' : 'corrupt' };
+    const tailBytes = sizeOf(path) - file.validUpTo;
+    if (tailBytes === 0 && !file.damage) continue;
+    const isLoaded = isLast && mayDropTail(file.damage?.why ?? 'truncated', tailBytes, damageLimits);
+    return { sizes, damage: isLoaded ? 'truncated' : 'corrupt' };
   }
   return parts.length > 0 ? { sizes } : { sizes, damage: 'corrupt' };
 }

@@ -1,6 +1,8 @@
 /** The data files of one node. None is ever deleted: a file that must make way is renamed. */
-import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative, resolve } from 'node:path';
+import { renameDurably, syncTree } from '../../durable-files.js';
+import type { DamageLimits } from '../../../persistence/aof/damage.js';
 import {
   EMPTY_MANIFEST,
   formatManifest,
@@ -52,6 +54,13 @@ export class NodeFiles {
     return valueIn(this.config, 'appendonly')?.toLowerCase() === 'yes';
   }
 
+  get damageLimits(): DamageLimits {
+    return {
+      aofLoadTruncated: valueIn(this.config, 'aof-load-truncated')?.toLowerCase() !== 'no',
+      aofLoadCorruptTailMaxSize: Number(valueIn(this.config, 'aof-load-corrupt-tail-max-size') ?? 0),
+    };
+  }
+
   /** The path of a single-file AOF, as Redis 6 writes it, or null if there is none. */
   get legacyAofPath(): string | null {
     const path = join(this.home, this.aofName);
@@ -94,7 +103,7 @@ export class NodeFiles {
   rename(path: string, suffix = '.replaced-'): Rename {
     let number = 1;
     while (existsSync(path + suffix + number)) number++;
-    withFile(path, () => renameSync(path, path + suffix + number));
+    withFile(path, () => renameDurably(path, path + suffix + number));
     return { from: this.shown(path), to: this.shown(path + suffix + number) };
   }
 
@@ -119,8 +128,9 @@ export class NodeFiles {
     return withFile(path, () => {
       rmSync(`${path}.new`, { recursive: true, force: true });
       write(`${path}.new`);
+      syncTree(`${path}.new`);
       const renames = this.setAside(...replaced);
-      renameSync(`${path}.new`, path);
+      renameDurably(`${path}.new`, path);
       return renames;
     });
   }

@@ -1,12 +1,13 @@
 /** Reads the nodes.conf files of a data directory, and repairs those of stopped nodes. */
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isBlank, removeDurably, writeFilesSync } from '../../durable-files.js';
 import { isPortFree } from '../../../server/net/port-probe.js';
 import { type NodeLine, parseClusterNodes } from '../../../client/cluster-nodes.js';
 import { LOG_SUFFIXES, statesInLogs } from '../../../node/cluster/state-record.js';
 import { UserError, withFile } from '../../user-error.js';
-import { type ClusterDescription, type ClusterDirectory, type Member, replaceFile } from '../cluster-directory.js';
+import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
 import type { Progress } from '../manager.js';
 import { membershipOf } from '../membership.js';
 import { BUS_OFFSET, takenOf } from '../ports.js';
@@ -31,13 +32,14 @@ export function readNodesConf(dir: ClusterDirectory, member: Member): string {
   const [conf, ...logs] = pathsOf(dir, member).map((path) =>
     existsSync(path) ? withFile(path, () => readFileSync(path)) : null,
   );
-  return conf ? Buffer.from(statesInLogs(conf, logs)?.at(-1)?.text ?? conf).toString() : '';
+  const state = conf && (statesInLogs(conf, logs)?.at(-1)?.text ?? conf);
+  return state && !isBlank(state) ? Buffer.from(state).toString() : '';
 }
 
 export function writeNodesConf(dir: ClusterDirectory, member: Member, text: string): void {
   const [conf, ...logs] = pathsOf(dir, member);
-  replaceFile(conf, text);
-  for (const log of logs) rmSync(log, { force: true });
+  writeFilesSync([{ path: conf, content: text }]);
+  for (const log of logs) withFile(log, () => removeDurably(log));
 }
 
 /** Returns the views of the members that have one, with the latest epoch first. */

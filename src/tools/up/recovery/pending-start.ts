@@ -2,11 +2,11 @@
  * pending-start.json lets a start decide from the same files as an earlier one that did not finish. `up` writes it
  * before it starts a node. The node removes it when it has loaded its data, before it accepts a write.
  */
-import { existsSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { fingerprintOf, PENDING_START_FILE } from '../../../server/start/last-run.js';
+import { removeDurably, renameDurably, writeFilesSync, writeTransient } from '../../durable-files.js';
+import { fingerprintOf, PENDING_START_FILE, readLastRun } from '../../../server/start/last-run.js';
 import { withFile } from '../../user-error.js';
-import { replaceFile } from '../cluster-directory.js';
 import type { NodeFiles, Rename } from './node-files.js';
 
 interface LogEnd {
@@ -43,14 +43,19 @@ export function logEndOf(files: NodeFiles): LogEnd {
   return readPendingStart(files)?.log ?? { size: stats.size, mtimeMs: stats.mtimeMs };
 }
 
+/** Most starts rename nothing and need no log position, and then they need no sync. */
 export function recordPendingStart(files: NodeFiles, renames: readonly Rename[] = [], isConverted = false): void {
   const pending: PendingStart = { log: logEndOf(files), renames, aof: fingerprintOf(files.aofFiles), isConverted };
-  replaceFile(pathOf(files), JSON.stringify(pending));
+  const [path, content] = [pathOf(files), JSON.stringify(pending)];
+  const hasChanged = renames.length > 0 || isConverted;
+  if (!hasChanged && readLastRun(files.recordPath)?.ids) endPendingStart(files);
+  else if (hasChanged || files.hasAof || files.hasDump) writeFilesSync([{ path, content }]);
+  else writeTransient(path, content);
 }
 
 /** For a server other than sextet, which does not remove the file itself. */
 export function endPendingStart(node: Pick<NodeFiles, 'dir' | 'member'>): void {
-  rmSync(pathOf(node), { force: true });
+  withFile(pathOf(node), () => removeDurably(pathOf(node)));
 }
 
 /** Puts back the files that an unfinished start has renamed, unless its AOF has been written since. */
@@ -61,7 +66,7 @@ export function undoPendingStart(files: NodeFiles): void {
       if (pending.isConverted && files.hasAof) removeConversion(files);
       for (const rename of pending.renames) {
         const [from, to] = [join(files.dir.path, rename.from), join(files.dir.path, rename.to)];
-        if (existsSync(to) && !existsSync(from)) renameSync(to, from);
+        if (existsSync(to) && !existsSync(from)) renameDurably(to, from);
       }
     }
     recordPendingStart(files);
@@ -71,6 +76,7 @@ export function undoPendingStart(files: NodeFiles): void {
 /** If the RDB file has been removed or replaced, the AOF may be its only copy. */
 function removeConversion(files: NodeFiles): void {
   const isDuplicate = fingerprintOf(files.aofFiles.slice(1)) === fingerprintOf([files.dumpPath]);
-  if (isDuplicate) rmSync(files.aofPath, { recursive: true });
-  else files.setAside(files.aofPath);
+  // The rename comes first, so that a power failure does not leave half an AOF.
+  const { to } = files.rename(files.aofPath);
+  if (isDuplicate) rmSync(join(files.dir.path, to), { recursive: true });
 }
