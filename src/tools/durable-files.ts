@@ -64,10 +64,10 @@ function* stagesOf(files: readonly FileToWrite[]): Generator<string[]> {
     for (const file of changed)
       writing(file.path, () => {
         for (const parent of createDirectories(dirname(resolve(file.path)))) directories.add(parent);
-        rmSync(temporaryOf(file), { force: true });
+        if (file.isShared) rmSync(temporaryOf(file), { force: true });
         unfinished.add(file);
         const mode = keepsAccess(file) ? PRIVATE : (file.mode ?? PRIVATE);
-        writeFileSync(temporaryOf(file), file.content, { mode, flag: 'wx' });
+        writeFileSync(temporaryOf(file), file.content, { mode, flag: file.isShared ? 'wx' : 'w' });
       });
     yield changed.map(temporaryOf);
     for (const file of changed)
@@ -187,6 +187,7 @@ async function sync(path: string): Promise<void> {
 
 /** Windows and some file systems cannot sync a directory, and nobody can sync one that they may not read. */
 function isUnsupported(path: string, error: unknown): boolean {
+  if (codeOf(error) === 'ERR_ACCESS_DENIED') return true; // Node's permission model disables fsync
   return isDirectory(path) && (IS_WINDOWS || codeOf(error) === 'EACCES' || isDirFsyncUnsupported(codeOf(error)));
 }
 

@@ -173,6 +173,12 @@ describe.each([
     expect(dir.describe()).toEqual({ replicas: 0, members });
   });
 
+  test("cluster.json and the primary's redis.conf", async () => {
+    await dir.prepare(PAIR, []);
+    wipe('cluster.json', 'node-1/redis.conf');
+    expect(dir.describe()).toEqual(PAIR);
+  });
+
   test('a shim', async () => {
     await writeShims(root, SHIMS);
     wipe('redis-cli');

@@ -11,19 +11,18 @@ import { configText, isSecure, valueIn } from './redis-conf.js';
 export function rebuildDescription(path: string): ClusterDescription | null {
   const read = (name: string, file: string): string =>
     isMissing(join(path, name, file)) ? '' : configText(readFileSync(join(path, name, file)));
-  const members = readdirSync(path)
+  const names = readdirSync(path)
     .filter((name) => /^(node|sentinel)-\d+$/.test(name))
-    .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }))
-    .map((name, i): Member => {
-      const config = read(name, 'redis.conf');
-      const busPort = /@(\d+)\S* myself/.exec(read(name, 'nodes.conf'))?.[1];
-      const lostPort = Number(busPort) > BUS_OFFSET ? Number(busPort) - BUS_OFFSET : DEFAULT_STANDALONE_PORT + i;
-      // A redis.conf without a port gives NaN, which the caller rejects.
-      const port =
-        config === '' ? lostPort : Number.parseInt(valueIn(config, isSecure(config) ? 'tls-port' : 'port') ?? '', 10);
-      const id = /^sentinel myid (\w+)/m.exec(config)?.[1];
-      return { name, port, ...(name.startsWith('sentinel') && { isSentinel: true }), ...(id && { id }) };
-    });
+    .sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
+  const ports = names.map((name) => portIn(read(name, 'redis.conf'), read(name, 'nodes.conf')));
+  // The ports are consecutive, and the other nodes' files may name a port whose own file is lost.
+  const known = ports.findIndex((port) => port !== null);
+  const firstPort = known < 0 ? DEFAULT_STANDALONE_PORT : ports[known]! - known;
+  const members = names.map((name, i): Member => {
+    const [config, port] = [read(name, 'redis.conf'), ports[i] ?? firstPort + i];
+    const id = /^sentinel myid (\w+)/m.exec(config)?.[1];
+    return { name, port, ...(name.startsWith('sentinel') && { isSentinel: true }), ...(id && { id }) };
+  });
   const servers = serversOf({ members });
   const isUsed = ({ name }: Member) =>
     read(name, 'redis.conf') !== '' ||
@@ -34,4 +33,11 @@ export function rebuildDescription(path: string): ClusterDescription | null {
   if (!servers.some(isClustered)) return { replicas: servers.length - 1, members, standalone: true };
   const replicas = servers.filter(({ name }) => read(name, 'nodes.conf').includes('myself,slave')).length;
   return { replicas: Math.floor(replicas / (servers.length - replicas || Infinity)), members };
+}
+
+/** Returns null if both files are lost. A redis.conf without a port gives NaN, which the caller rejects. */
+function portIn(config: string, nodesConf: string): number | null {
+  if (config !== '') return Number.parseInt(valueIn(config, isSecure(config) ? 'tls-port' : 'port') ?? '', 10);
+  const busPort = Number(/@(\d+)\S* myself/.exec(nodesConf)?.[1]);
+  return busPort > BUS_OFFSET ? busPort - BUS_OFFSET : null;
 }
