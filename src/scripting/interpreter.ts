@@ -11,9 +11,9 @@
  *
  * A hook checks the clock every 100,000 loop iterations. Lua cannot yield inside a callback from C (gsub, sort, a
  * metamethod). In that case the script is suspended when the C function returns, and it gets an error if that takes
- * more than `hardLimitMs`. After the first such error, any callback that overruns its time slice fails immediately, so
- * a script cannot keep running by catching the error with pcall. A C loop without callbacks is also aborted
- * (lua-loops.ts), which destroys the Lua instance.
+ * more than `hardLimitMs` of CPU time. After the first such error, any callback that overruns its time slice fails
+ * immediately, so a script cannot keep running by catching the error with pcall. A C loop without callbacks is also
+ * aborted (lua-loops.ts), which destroys the Lua instance.
  */
 import { ERRORS } from '../base/errors.js';
 import { type Rand48, random } from './rand48.js';
@@ -104,6 +104,8 @@ export class Interpreter {
   location = '';
   /** Monotonic time at which the current time slice ends. */
   deadline = Number.POSITIVE_INFINITY;
+  /** The CPU time at which the current slice was first seen to be over, or -1. */
+  private overrunCpuMs = -1;
   /** True if the running script has already exceeded the time limit inside a C function. */
   private wasStuck = false;
   /** True during `callAside`. Its code cannot be suspended, so the time limit also ends plain Lua loops. */
@@ -115,6 +117,8 @@ export class Interpreter {
     readonly lua: Lua,
     private readonly rng: Rand48,
     private readonly now: () => number,
+    /** Returns the CPU time that the process has used. */
+    readonly cpuMs: () => number,
     private readonly hardLimitMs: number,
     /** The value of `lua-enable-deprecated-api`. */
     hasDeprecatedApi: boolean,
@@ -253,6 +257,7 @@ export class Interpreter {
     const { api } = this.lua;
     this.deadline = (this.isFresh ? this.startedAt : this.now()) + sliceMs;
     this.isFresh = false;
+    this.overrunCpuMs = -1;
     this.lua.hookAfter(ROUNDS);
     const code = api.lua_resume(thread, args);
     if (code === 0) {
@@ -276,7 +281,8 @@ export class Interpreter {
     const { lua } = this;
     const { api, state } = lua;
     let error: string | null = null;
-    this.deadline = this.now() + ASIDE_MS - this.hardLimitMs;
+    this.deadline = this.now();
+    this.overrunCpuMs = -1;
     this.wasStuck = false;
     this.isAside = true;
     const failure = lua.protect(() => {
@@ -409,8 +415,16 @@ export class Interpreter {
     api.lua_error(thread);
   }
 
+  /**
+   * An abort can leave a script's writes half done, so time in which the process was suspended or waited for a CPU must
+   * not cause one. The CPU time includes other threads and costs a system call, so the clock has to agree first.
+   */
   private isStuck(now: number): boolean {
-    return now - this.deadline >= (this.wasStuck ? 0 : this.hardLimitMs);
+    if (now < this.deadline) return false;
+    if (this.wasStuck) return true;
+    if (this.overrunCpuMs < 0) this.overrunCpuMs = this.cpuMs();
+    const limitMs = this.isAside ? ASIDE_MS : this.hardLimitMs;
+    return now - this.deadline >= limitMs && this.cpuMs() - this.overrunCpuMs >= limitMs;
   }
 
   private pushCanYield(thread: number): number {

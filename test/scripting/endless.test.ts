@@ -1,6 +1,6 @@
 /**
  * Endless scripts. Most can be suspended, so other clients get BUSY and can kill them. A script inside a single C call
- * cannot be suspended and is aborted after ten seconds.
+ * cannot be suspended and is aborted after ten seconds of CPU time.
  */
 import { describe, expect, test, vi } from 'vitest';
 import { TestNode, type TestConnection } from '../support/test-node.js';
@@ -104,6 +104,17 @@ const ENDED: [string, string][] = [
   ['backtracking under pcall',       `${LETTERS} while true do pcall(s.find, s, ('a*'):rep(20) .. 'b') end`],
   ['a quadratic plain search', "local s = ('a'):rep(5e6) return s:find(('a'):rep(1e5) .. 'b', 1, true)"],
 ];
+
+// biome-ignore format: a table
+test.each([
+  ['a callback', "('x'):gsub('.', function() for i = 1, 1e6 do end end)"],
+  ['a loop in C', "('a'):rep(2000):find('a*b')"],
+])('a script is not aborted in %s because the process was suspended', (_, work) => {
+  const { server, client } = started(20_000_000);
+  server.host.cpuShare = 0.0001;
+  const script = `redis.call('incr', 'n'); ${work} return redis.call('incr', 'n')`;
+  expect(client.run('EVAL', script, '0') || nextReply(server, client)).toBe(':2\r\n');
+});
 
 describe('a script that hangs inside a single C function call', () => {
   test.each(ENDED)('is aborted with an error: %s', (_, script) => {

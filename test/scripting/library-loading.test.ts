@@ -62,6 +62,13 @@ test.each(['APPEND', 'REPLACE', 'FLUSH'])(
   },
 );
 
+test('time in which the process has no CPU does not count against FUNCTION LOAD and FUNCTION RESTORE', () => {
+  const { server, client } = start();
+  Object.assign(server.host, { clockReadMicros: 1_000_000, cpuShare: 0.0001 });
+  expect(client.run('FUNCTION', 'LOAD', SLOW)).toBe('$4\r\nslow\r\n');
+  expect(client.run('FUNCTION', 'RESTORE', payloadOf(server, SLOW), 'REPLACE')).toBe('+OK\r\n');
+});
+
 test('10,000 function libraries can be loaded, reloaded, listed and flushed', () => {
   const { client } = start();
   for (let i = 0; i < 10_000; i++) client.run('FUNCTION', 'LOAD', library(`f${i}`, ''));

@@ -35,6 +35,9 @@ export class TestHost implements Host {
   nowMs = 0;
   /** Each read of the monotonic clock advances it by this many microseconds. Used to simulate slow work. */
   clockReadMicros = 0;
+  /** The share of that time in which the process has a CPU. It is low on a busy or suspended machine. */
+  cpuShare = 1;
+  private cpuMs = 0;
   /** Whether that extra time is kept. If false, `advance` ends exactly at its target time. */
   keepsClockReadTime = false;
   /** The offset of the wall clock. Simulates a clock adjustment or a suspended machine. */
@@ -67,10 +70,11 @@ export class TestHost implements Host {
     },
     totalMemoryBytes: () => 8_000_000_000,
     freeMemoryBytes: () => this.freeMemoryBytes,
-    cpu: () => ({ user: 1.5, system: 0.25, childrenUser: 0, childrenSystem: 0 }),
+    cpu: () => ({ user: 1.5 + this.cpuMs / 1000, system: 0.25, childrenUser: 0, childrenSystem: 0 }),
   };
 
   monotonicMs(): number {
+    this.cpuMs += (this.cpuShare * this.clockReadMicros) / 1000;
     return (this.nowMs += this.clockReadMicros / 1000);
   }
 

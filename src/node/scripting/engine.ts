@@ -12,7 +12,7 @@ import type { Node } from '../node.js';
 /** Lua's memory limit. A script that exceeds it fails with "not enough memory". */
 const LUA_BYTES = 1024 * 1024 * 1024;
 /**
- * The time limit for one call from Lua into a C function, which cannot be suspended. The limit is below the default
+ * The CPU time limit for one call from Lua into a C function, which cannot be suspended. It is below the default
  * cluster node timeout.
  */
 const HARD_LIMIT_MS = 10_000;
@@ -61,6 +61,7 @@ function assemble(node: Node, api: ScriptApi, kind: 'scripts' | 'functions'): En
     lua,
     node.scripting.random,
     now,
+    () => cpuSeconds(node) * 1000,
     HARD_LIMIT_MS,
     luaEnableDeprecatedApi,
     (state) => {
@@ -73,11 +74,15 @@ function assemble(node: Node, api: ScriptApi, kind: 'scripts' | 'functions'): En
   return { lua, interpreter, library, toReply: new ToReply(lua, (text) => node.dispatcher.stats.recordError(text)) };
 }
 
+function cpuSeconds({ host }: Node): number {
+  const { user, system } = host.process.cpu();
+  return user + system;
+}
+
 function addOsLibrary(node: Node, lua: Lua, state: number): void {
   lua.pushNatives(state, {
     clock(thread) {
-      const { user, system } = node.host.process.cpu();
-      lua.api.lua_pushnumber(thread, user + system);
+      lua.api.lua_pushnumber(thread, cpuSeconds(node));
       return 1;
     },
   });

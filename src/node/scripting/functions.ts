@@ -182,11 +182,18 @@ export class Functions implements LibraryCompiler {
   }
 
   /**
-   * Runs the library's code for up to `limitMs`. Returns an error message if the code left the Lua instance unusable.
+   * Runs the library's code for up to `limitMs` of CPU time, so that a busy or suspended machine does not fail it.
+   * Returns an error message if the code left the Lua instance unusable.
    */
   private resumeSafely(engine: Engine, limitMs: number): SliceResult | string {
+    const { interpreter } = engine;
+    const untilCpuMs = interpreter.cpuMs() + limitMs;
     try {
-      return engine.interpreter.resume(limitMs, 0);
+      for (let leftMs = limitMs; ; ) {
+        const result = interpreter.resume(leftMs, 0);
+        leftMs = untilCpuMs - interpreter.cpuMs();
+        if (result.kind !== 'suspended' || leftMs <= 0) return result;
+      }
     } catch (thrown) {
       const cause = causeOfBreak(engine, thrown);
       if (cause === null) throw thrown;
