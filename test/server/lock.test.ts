@@ -1,10 +1,10 @@
 /** Tests the lock on nodes.conf: flock() where available, otherwise an owner file. */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, expect, test } from 'vitest';
+import { afterAll, expect, test, vi } from 'vitest';
 import { RealFiles } from '../../src/server/files.js';
 import { lockByChild } from '../../src/server/lock/file-lock.js';
 import { hasLivingOwner, takeOwnerFile } from '../../src/server/lock/owner-file.js';
@@ -36,14 +36,14 @@ test.runIf(hasFlock)('the lock is released when its holder is killed', async () 
   expect(new RealFiles().lock(path)).toBe(true);
 });
 
-test.runIf(hasFlock)('lockByChild() throws if the flock program times out', () => {
+test.runIf(hasFlock)('lockByChild() throws if the flock program is killed', () => {
   const { PATH } = process.env;
-  writeFileSync(join(dir, 'flock'), '#!/bin/sh\nexec /bin/sleep 20\n', { mode: 0o755 });
+  writeFileSync(join(dir, 'flock'), '#!/bin/sh\nkill -9 $$\n', { mode: 0o755 });
   process.env.PATH = dir;
   try {
-    expect(() => lockByChild(join(dir, 'slow'), 50)).toThrow('the flock program did not complete (ETIMEDOUT)');
+    expect(() => lockByChild(join(dir, 'slow'))).toThrow('the flock program did not complete (SIGKILL)');
     rmSync(join(dir, 'flock'));
-    expect(lockByChild(join(dir, 'slow'), 50)).toBe('unknown here');
+    expect(lockByChild(join(dir, 'slow'))).toBe('unknown here');
   } finally {
     process.env.PATH = PATH;
   }
@@ -58,6 +58,25 @@ test('an owner file prevents locking only while the process that it names is run
   writeFileSync(`${path}.lock`, `${process.ppid}\n`);
   expect(takeOwnerFile(path)).toBe(false);
   if (process.platform !== 'win32') expect(new RealFiles().lock(path), 'flock must respect an owner file').toBe(false);
+});
+
+test('an owner file from before the last boot is stale, although its pid is in use again', () => {
+  const path = join(dir, 'rebooted');
+  writeFileSync(`${path}.lock`, `${process.ppid}\n`);
+  expect(hasLivingOwner(path)).toBe(true);
+  utimesSync(`${path}.lock`, 1000, 1000);
+  expect(hasLivingOwner(path)).toBe(false);
+});
+
+test.runIf(process.platform === 'linux')("an owner file is stale if another user's process has reused its pid", () => {
+  const path = join(dir, 'reused');
+  writeFileSync(`${path}.lock`, `${process.ppid} 999999999999\n`);
+  const kill = vi.spyOn(process, 'kill').mockImplementation(() => {
+    throw Object.assign(new Error('kill EPERM'), { code: 'EPERM' });
+  });
+  const isHeld = hasLivingOwner(path);
+  kill.mockRestore();
+  expect(isHeld).toBe(false);
 });
 
 test('RealFiles.lock() throws if the directory does not exist', () => {

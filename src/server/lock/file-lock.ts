@@ -19,17 +19,12 @@ type LockOutcome = 'taken' | 'held by another' | 'unknown here';
 /** O_EXLOCK from fcntl.h. Node has no constant for it. */
 const O_EXLOCK = 0x20;
 const LOCKED_BY_OPEN = new Set<NodeJS.Platform>(['darwin', 'freebsd', 'openbsd']);
-/**
- * The timeout for the `flock` program. The program does not wait for the lock, so it times out only on an overloaded
- * machine.
- */
-const FLOCK_LIMIT_MS = 10_000;
 /** Errors that mean the program is missing or not executable. */
 const NO_PROGRAM = new Set(['ENOENT', 'EACCES', 'EPERM', 'ENOEXEC']);
 
 export function takeLock(path: string): boolean {
   if (process.platform === 'win32') return lockOnWindows(path);
-  const outcome = LOCKED_BY_OPEN.has(process.platform) ? lockByOpening(path) : lockByChild(path, FLOCK_LIMIT_MS);
+  const outcome = LOCKED_BY_OPEN.has(process.platform) ? lockByOpening(path) : lockByChild(path);
   if (outcome === 'unknown here') return takeOwnerFile(path);
   return outcome === 'taken' && !hasLivingOwner(path); // older sextet versions lock with owner files
 }
@@ -38,9 +33,7 @@ export function takeLock(path: string): boolean {
 export function isLocked(path: string): boolean {
   if (process.platform === 'win32') return existsSync(`${path}.lock`) && !lockOnWindows(path, closeSync);
   if (!existsSync(path)) return false;
-  const outcome = LOCKED_BY_OPEN.has(process.platform)
-    ? lockByOpening(path, closeSync)
-    : lockByChild(path, FLOCK_LIMIT_MS, closeSync);
+  const outcome = LOCKED_BY_OPEN.has(process.platform) ? lockByOpening(path, closeSync) : lockByChild(path, closeSync);
   return outcome === 'held by another';
 }
 
@@ -80,14 +73,14 @@ function lockByOpening(path: string, onTaken = keepOpen): LockOutcome {
 
 /**
  * Takes the lock by running the `flock` program. Throws if the program exists but does not finish, because another node
- * may hold the lock and continuing could give two nodes the same node ID.
+ * may hold the lock and continuing could give two nodes the same node ID. The program does not wait for the lock, so a
+ * timeout would only fail the start on a busy or suspended machine.
  */
-export function lockByChild(path: string, limitMs: number, onTaken = keepOpen): LockOutcome {
+export function lockByChild(path: string, onTaken = keepOpen): LockOutcome {
   const file = open(path);
   if (process.platform === 'linux' && MAY_SPAWN) {
-    const { status, stderr, error } = spawnSync('flock', ['-x', '-n', '3'], {
+    const { status, signal, stderr, error } = spawnSync('flock', ['-x', '-n', '3'], {
       stdio: ['ignore', 'ignore', 'pipe', file],
-      timeout: limitMs,
     });
     if (status === 0) {
       onTaken(file);
@@ -97,9 +90,10 @@ export function lockByChild(path: string, limitMs: number, onTaken = keepOpen): 
       closeSync(file);
       return 'held by another';
     }
-    if (error !== undefined && !NO_PROGRAM.has(codeOf(error))) {
+    const failure = error === undefined ? signal : codeOf(error);
+    if (failure !== null && !NO_PROGRAM.has(failure)) {
       closeSync(file);
-      throw new FileError(codeOf(error), `the flock program did not complete (${codeOf(error)})`);
+      throw new FileError(failure, `the flock program did not complete (${failure})`);
     }
   }
   closeSync(file);

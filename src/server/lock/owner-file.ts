@@ -2,9 +2,13 @@
  * A lock for systems without flock(). The lock file is created with O_EXCL and records the owner's pid and, if
  * available, its start time. A stale lock left by a killed process is taken over.
  */
-import { closeSync, existsSync, openSync, readFileSync, realpathSync, rmSync, writeSync } from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, realpathSync, rmSync, statSync, writeSync } from 'node:fs';
+import { uptime } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { asFileError, codeOf } from '../file-error.js';
+
+/** Covers the rounding of the uptime and of file times. */
+const BOOT_MARGIN_MS = 5000;
 
 export function takeOwnerFile(path: string): boolean {
   const lockFile = ownerFileOf(path);
@@ -48,7 +52,9 @@ function canonical(path: string): string {
 
 function ownerLives(lockFile: string): boolean {
   let text: string;
+  let writtenAt: number;
   try {
+    writtenAt = statSync(lockFile).mtimeMs;
     text = readFileSync(lockFile, 'latin1');
   } catch {
     return false;
@@ -56,12 +62,11 @@ function ownerLives(lockFile: string): boolean {
   const [pid, start] = text.trim().split(' ');
   const owner = Number(pid);
   if (!Number.isSafeInteger(owner) || owner <= 0 || owner === process.pid) return false;
-  try {
-    process.kill(owner, 0);
-  } catch (error) {
-    return error instanceof Error && 'code' in error && error.code === 'EPERM';
-  }
-  return start === undefined || start === startOf(owner); // the pid may have been reused
+  if (!isProcessAlive(owner)) return false;
+  // The pid may have been reused, also by another user. The wall clock can be set, so it is only the second choice.
+  const actual = startOf(owner);
+  if (start !== undefined && start !== '?' && actual !== '?') return start === actual;
+  return writtenAt >= Date.now() - uptime() * 1000 - BOOT_MARGIN_MS;
 }
 
 /** A zombie counts as ended. A process of another user counts as alive. */
