@@ -9,17 +9,14 @@ import type { Timer } from '../../base/host.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
-/** Ends the wait if the load is slow, for example because the primary has stopped in the middle of the transfer. */
+/** Limits the wait for an RDB from a socket, whose sender may have stopped. A file ends, however slow the machine is. */
 const MAX_WAIT_MS = 2000;
 
 export class LoadWait {
+  isActive = false;
   private timer: Timer | null = null;
 
   constructor(private readonly node: Node) {}
-
-  get isActive(): boolean {
-    return this.timer !== null;
-  }
 
   /** True if the client waits instead of getting LOADING. Monitors and replicas are never postponed. */
   holds(client: Client): boolean {
@@ -27,9 +24,10 @@ export class LoadWait {
   }
 
   /** Call when a load begins. `bytes` is the size of the RDB as far as it is known. */
-  begin(bytes: number): void {
+  begin(bytes: number, source: 'file' | 'socket'): void {
     if (this.isActive || this.isLarge(bytes)) return;
-    this.timer = this.node.host.after(MAX_WAIT_MS, () => this.end());
+    this.isActive = true;
+    if (source === 'socket') this.timer = this.node.host.after(MAX_WAIT_MS, () => this.end());
     this.node.checks.set('paused', true);
   }
 
@@ -38,8 +36,9 @@ export class LoadWait {
   }
 
   end(): void {
-    if (this.timer === null) return;
-    this.timer.cancel();
+    if (!this.isActive) return;
+    this.isActive = false;
+    this.timer?.cancel();
     this.timer = null;
     this.node.unpause('load'); // the postponed clients are checked again
   }

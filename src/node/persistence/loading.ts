@@ -87,7 +87,7 @@ export class StartupLoader {
     const { totalBytes } = load;
     this.progress = { startedAt: Math.floor(node.host.wallMs() / 1000), totalBytes, loadedBytes: 0, isAsync: false };
     this.changed();
-    if (load instanceof RdbLoad) this.wait.begin(totalBytes);
+    if (load instanceof RdbLoad) this.wait.begin(totalBytes, 'file');
     this.slice(load, new KeyThrottle(node.host, () => node.config.keyLoadDelay));
   }
 

@@ -168,7 +168,7 @@ export class SyncLoader {
     this.keyThrottle = this.createKeyThrottle();
     this.keys = new KeyLoad(node, this.mode === 'swap' ? engine.openTempDatabases() : engine, { isPrimary: false });
     node.loading.changed();
-    node.loading.wait.begin(this.totalBytes || this.readBytes);
+    node.loading.wait.begin(this.totalBytes || this.readBytes, this.mode === 'disk' ? 'file' : 'socket');
     node.offsetWanted(); // a vote may arrive before the next tick
   }
 

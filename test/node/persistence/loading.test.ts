@@ -1,5 +1,5 @@
 /** What clients can do to a node that is loading, and the module records that a load skips. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { peek } from '../../../src/persistence/rdb-peek.js';
 import { feedAll, fileOfUnknownModule, startLoading } from '../../persistence/files.js';
 import { connectedReplica } from '../../support/one-link.js';
@@ -94,6 +94,22 @@ describe('a small RDB', () => {
     server.node.loading.begin(() => {});
     expect(server.node.loading.progress).not.toBeNull();
     expect(server.cmd('DBSIZE')).toBe(':15000\r\n');
+  });
+
+  test('makes clients wait however slow the machine is', () => {
+    const server = new ServerWithFiles(new Map());
+    server.host.pages.set('dump.rdb', file);
+    const { host } = server;
+    host.clockReadMicros = 10_000;
+    const slow = vi.spyOn(host, 'endOfIteration').mockImplementation((run) => void host.after(5000, run));
+    server.node.loading.begin(() => {});
+    slow.mockRestore();
+    const client = server.connect();
+    client.sendCommand(['DBSIZE']);
+    host.advance(4000);
+    expect(client.take()).toBe('');
+    host.advance(2000);
+    expect(client.take()).toBe(':15000\r\n');
   });
 
   test('does not hold clients forever if its transfer stops', () => {
