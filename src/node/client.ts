@@ -48,6 +48,7 @@ export interface ClientOwner extends NodeApi, BaseClientOwner {
   readonly watchedKeys: WatchedKeys<Client>;
   watch(client: Client, request: Request, i: number): void;
   readonly blocking: Blocking;
+  readonly replication: { readonly backlog: { readonly end: number } | null };
   /** The command ID of ASKING. */
   readonly askingId: number;
 }
@@ -161,6 +162,12 @@ export class Client extends BaseClient implements Session {
 
   override get isReplica(): boolean {
     return this.replicaState?.isReplica === true;
+  }
+
+  override get streamBytes(): number {
+    const from = this.replicaState?.sendOffset ?? null;
+    const { backlog } = this.node.replication;
+    return from === null || backlog === null ? 0 : backlog.end - from;
   }
 
   block(request: Request, wait: Wait): void {

@@ -46,7 +46,15 @@ const WARNING_INTERVAL_MS = 60_000;
 const BUFFER_BYTES = 128 * MIB;
 
 /** The components that use memory in addition to keys and clients. */
-type MemoryUser = 'backlog' | 'libraries' | 'scripts' | 'busLinks' | 'appendLog' | 'tracking' | 'modules';
+type MemoryUser =
+  | 'backlog'
+  | 'migrations'
+  | 'libraries'
+  | 'scripts'
+  | 'busLinks'
+  | 'appendLog'
+  | 'tracking'
+  | 'modules';
 
 const zero = (): number => 0;
 
@@ -67,6 +75,7 @@ export class Memory {
    */
   readonly usageOf: Record<MemoryUser, () => number> = {
     backlog: zero,
+    migrations: zero,
     libraries: zero,
     scripts: zero,
     busLinks: zero,
@@ -176,6 +185,13 @@ export class Memory {
   clientBytes(): number {
     let sum = 0;
     for (const client of this.clients.all.values()) sum += client.memoryBytes;
+    return sum + this.readerBytes();
+  }
+
+  /** The input of a slot migration is left to `usageOf.migrations`, which also covers links that are not clients. */
+  private readerBytes(): number {
+    let sum = 0;
+    for (const client of this.clients.all.values()) if (client.migration === null) sum += client.readerBytes;
     return sum;
   }
 
@@ -207,7 +223,7 @@ export class Memory {
     const snapshotBytes = this.engine.snapshot?.heldBytes ?? 0;
     const { backlog, libraries, scripts, busLinks, appendLog, tracking } = this.usageOf;
     const other = this.clientBytes() + backlog() + libraries() + scripts() + busLinks() + appendLog() + tracking();
-    const used = BASE_BYTES + this.dataBytes() + other + snapshotBytes;
+    const used = BASE_BYTES + this.dataBytes() + other + this.usageOf.migrations() + snapshotBytes;
     if (used > this.peakBytes) {
       this.peakBytes = used;
       this.peakAt = this.engine.now;
@@ -225,11 +241,12 @@ export class Memory {
   }
 
   /**
-   * Returns the bytes that do not count towards `maxmemory`: replication output beyond the backlog size, and the AOF
-   * buffer.
+   * Returns the bytes that do not count towards `maxmemory`: replication output beyond the backlog size, the AOF
+   * buffer, the buffers of slot migrations, and input such as the stream that a paused replica holds.
    */
   uncountedBytes(): number {
-    return this.usageOf.backlog() - this.countedBacklogBytes() + this.usageOf.appendLog();
+    const { backlog, appendLog, migrations } = this.usageOf;
+    return backlog() - this.countedBacklogBytes() + appendLog() + migrations() + this.readerBytes();
   }
 
   // ── maxmemory ─────────────────────────────────────────────────────────────

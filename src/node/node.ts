@@ -161,6 +161,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.compatibility = new ClusterCompatibility(this);
     if (config.warnNewerThan !== 'none') this.checks.inspectWith(new NewerCommands(this, config.warnNewerThan));
     this.memory.usageOf.modules = () => this.runningModules.memoryBytes();
+    this.memory.usageOf.migrations = () => this.clusterApi?.migrations.memoryBytes ?? 0;
     this.memory.usageOf.busLinks = () => this.membership?.linkBytes ?? 0;
     this.memory.expiryCycle.isPaused = () => this.migration.isExecSuspended || this.loading.progress !== null;
     this.memory.onCheckChange = (isOn) => this.checks.set('memory', isOn);

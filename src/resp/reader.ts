@@ -304,6 +304,11 @@ export class RequestParser {
     return this.end - this.pos;
   }
 
+  /** The size of the arguments that have arrived for a request that is not complete. */
+  get partialArgumentBytes(): number {
+    return this.argsLeft > 0 ? this.req.totalBytes() : 0;
+  }
+
   /** Returns a copy of up to `max` unparsed bytes. */
   unparsed(max: number): Buffer {
     return Buffer.from(this.buf.subarray(this.pos, Math.min(this.end, this.pos + max)));

@@ -158,6 +158,19 @@ describe('INFO values', () => {
     a.run('CLUSTER', 'MEET', '127.0.0.1', String(b.port));
     sim.advance(1000);
     expect(Number(field(a, 'mem_cluster_links'))).toBeGreaterThan(0);
+    // A packet whose header announces 60,000 bytes, of which half have arrived.
+    const half = Buffer.alloc(30_000);
+    half.write('RCmb');
+    half.writeUInt32BE(60_000, 4);
+    const link = {
+      remoteHost: '127.0.0.1',
+      localHost: '127.0.0.1',
+      write: () => {},
+      queuedBytes: () => 0,
+      close: () => {},
+    };
+    a.node.membership?.accept(link as never)?.onBytes(half);
+    expect(Number(field(a, 'mem_cluster_links'))).toBeGreaterThan(half.length);
   });
 
   test('the eviction_exceeded_time fields measure the time above maxmemory', () => {

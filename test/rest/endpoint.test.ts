@@ -272,6 +272,16 @@ test('renamed commands leave no state behind', async () => {
   expect(await call(server, 'GET /ping')).toBe('200 {"result":"PONG"}');
 });
 
+test("a body that is still arriving counts as its client's input", async () => {
+  const server = await serverWith({});
+  const headers = { authorization: `Bearer ${server.rest.token}`, 'content-length': 2_000_000 };
+  const upload = request(`${server.rest.url}/set/a`, { method: 'POST', headers, agent: false }).on('error', () => {});
+  onTestFinished(() => void upload.destroy());
+  upload.write(Buffer.alloc(1_000_000));
+  await expect.poll(() => server.command('CLIENT', 'LIST'), { timeout: 20_000 }).toContain(' qbuf=1000000 ');
+  expect(await server.command('INFO', 'memory')).toMatch(/mem_clients_normal:1\d{6}\r/);
+});
+
 test('the limits of the RESP port apply', async () => {
   const server = await serverWith({ config: { 'client-query-buffer-limit': '2mb', 'proto-max-bulk-len': '1mb' } });
   const set = (length, headers) => call(server, 'POST /set/a', Buffer.alloc(length, 'x'), headers);

@@ -109,6 +109,10 @@ export class DelayedConnection implements Connection {
     return this.link.isSecure === true;
   }
 
+  get uploadBytes(): number {
+    return this.link.uploadBytes ?? 0;
+  }
+
   get requiresToken(): boolean {
     return this.link.requiresToken === true;
   }

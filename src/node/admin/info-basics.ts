@@ -51,8 +51,8 @@ export function clientFields(node: Node): readonly Field[] {
   let input = 0;
   let output = 0;
   for (const client of node.clients.all.values()) {
-    input = Math.max(input, client.parser?.capacity ?? 0);
-    output = Math.max(output, client.link.queuedBytes());
+    input = Math.max(input, client.inputCapacity);
+    output = Math.max(output, client.outputBytes + client.streamBytes);
   }
   return [
     ['connected_clients', node.clients.size - node.replication.replicas.size],

@@ -58,7 +58,8 @@ export function reportMemory(node: Node): MemoryReport {
   const parts = partsOf(node);
   const { backlog, replicas, busLinks, appendLog, scripts, libraries } = parts;
   const databases = overheads(node);
-  const nonData = startup + clients + backlog + replicas + busLinks + appendLog + scripts + libraries;
+  const nonData =
+    startup + clients + backlog + replicas + busLinks + appendLog + scripts + libraries + memory.usageOf.migrations();
   const overhead = databases.reduce((sum, { main, expires }) => sum + main + expires, nonData);
   const dataset = Math.max(0, used - overhead);
   const rss = node.host.process.rssBytes();

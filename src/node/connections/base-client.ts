@@ -39,8 +39,17 @@ export interface Connection extends ReplyLink {
   readonly descriptor: number;
   /** The number of bytes that the kernel has not accepted yet. It decreases as long as the peer reads, even slowly. */
   readonly unsentBytes: number;
+  /** The bytes of a request that the transport has not passed on yet: the body of a REST request. */
+  readonly uploadBytes?: number;
   /** Enables Nagle's algorithm, so that the kernel merges small writes. */
   enableNagle?(): void;
+}
+
+/** Parses a client's input in place of the request handler: the replication stream, a slot migration or the debugger. */
+export interface InputReader {
+  /** The size of its buffers. */
+  readonly capacity: number;
+  readonly unparsedBytes: number;
 }
 
 export interface BaseClientOwner extends ConnectionApi {
@@ -75,6 +84,7 @@ export class BaseClient implements ConnectionSession, Recipient {
    * The client's own parser, used while a request spans several socket reads or the client is blocked. Usually null.
    */
   parser: RequestParser | null = null;
+  reader: InputReader | null = null;
   waiting = false;
   blockedMicros = 0;
   /** True if the current request has not run yet and will run when the client is resumed. */
@@ -137,9 +147,39 @@ export class BaseClient implements ConnectionSession, Recipient {
 
   /** The memory that grows with the client's activity, such as its buffers and subscriptions. */
   protected get dynamicBytes(): number {
-    // A replica's output is counted with the backlog. Evicting keys for a slot export would only add to its output.
-    const output = this.isReplica || this.migration !== null ? 0 : this.outputBytes;
+    // Evicting keys for a replica or a slot export would only add to its output.
+    const output = this.isPeer ? 0 : this.outputBytes;
     return (this.parser?.capacity ?? 0) + output + this.node.pubsub.bytesOf(this);
+  }
+
+  /** The input that is buffered outside `parser`. It is not part of `memoryBytes`, and causes no eviction. */
+  get readerBytes(): number {
+    return (this.reader?.capacity ?? 0) + (this.link.uploadBytes ?? 0);
+  }
+
+  get inputCapacity(): number {
+    return (this.parser?.capacity ?? 0) + this.readerBytes;
+  }
+
+  /** The input that has not been parsed yet, which Redis calls the query buffer. */
+  get queryBytes(): number {
+    return (this.parser?.unparsedBytes ?? 0) + (this.reader?.unparsedBytes ?? 0) + (this.link.uploadBytes ?? 0);
+  }
+
+  /** For a replica, the part of the replication stream that has not been written to its socket. */
+  get streamBytes(): number {
+    return 0;
+  }
+
+  /** All memory that the client holds, including what it shares with other replicas (`tot-mem` in CLIENT LIST). */
+  get totalBytes(): number {
+    const output = this.isPeer ? this.outputBytes + this.streamBytes : 0;
+    return this.memoryBytes + this.readerBytes + output;
+  }
+
+  /** True for a replica or a slot migration. Their output is counted with the backlog or the migration. */
+  get isPeer(): boolean {
+    return this.isReplica || this.migration !== null;
   }
 
   /** Estimates the JavaScript heap bytes used by this client. Does not run in constant time. */
@@ -218,7 +258,7 @@ export class BaseClient implements ConnectionSession, Recipient {
   /** Frees the client's buffers and subscriptions after its connection has closed. */
   release(): void {
     this.gone = true;
-    this.parser = null;
+    this.parser = this.reader = null;
     this.pushed = null;
     this.pushedBytes = 0;
     this.node.pubsub.forget(this);

@@ -144,6 +144,8 @@ export class ClientEviction<C extends BaseClient> {
   }
 
   private count(client: C): void {
+    // As in Redis, links between nodes are exempt. A large transaction from the primary would otherwise never arrive.
+    if (client.fromPrimary || client.isPeer) return this.forget(client);
     const bytes = client.memoryBytes;
     this.total += bytes - (this.counted.get(client) ?? 0);
     this.counted.set(client, bytes);

@@ -88,11 +88,9 @@ export class ClientList implements ClientsApi {
     const now = node.host.monotonicMs();
     const { link } = client;
     const transaction = client.transaction ?? client.runningTransaction;
-    const { outputBytes } = client;
+    const outputBytes = client.outputBytes + client.streamBytes;
     const queryBytes =
-      request === null || !node.table.profile.qbufHasRequest
-        ? (client.parser?.unparsedBytes ?? 0)
-        : node.requestHandler.currentReadBytes;
+      request === null || !node.table.profile.qbufHasRequest ? client.queryBytes : node.requestHandler.currentReadBytes;
     const argumentBytes = request === null ? 0 : request.totalBytes();
     const added = this.addedFields(client, request !== null);
     const fields: readonly Field[] = [
@@ -112,8 +110,8 @@ export class ClientList implements ClientsApi {
       ['multi', transaction === null ? -1 : transaction.queued.length],
       ...added.afterMulti,
       ['qbuf', queryBytes],
-      ['qbuf-free', Math.max(0, (client.parser?.capacity ?? 0) - queryBytes)],
-      ['argv-mem', argumentBytes],
+      ['qbuf-free', Math.max(0, client.inputCapacity - queryBytes)],
+      ['argv-mem', request === null ? (client.parser?.partialArgumentBytes ?? 0) : argumentBytes],
       ['multi-mem', transaction?.bytes ?? 0],
       ['rbs', 0],
       ['rbp', 0],
@@ -121,8 +119,8 @@ export class ClientList implements ClientsApi {
       ['oll', outputBytes > 0 ? 1 : 0],
       ['omem', outputBytes],
       ...added.afterOutput,
-      ['tot-mem', client.memoryBytes + argumentBytes],
-      ['events', outputBytes > 0 ? 'rw' : 'r'],
+      ['tot-mem', client.totalBytes + argumentBytes],
+      ['events', client.outputBytes > 0 ? 'rw' : 'r'],
       ['cmd', node.table.commands[client.lastCommand]?.name ?? 'NULL'],
       ['user', isRedacted ? REDACTED : (client.user?.name ?? NO_USER)],
       ['redir', client.tracking?.redirect ?? -1],
@@ -158,7 +156,7 @@ export class ClientList implements ClientsApi {
       ['avg-pipeline-len-cnt', client.readCount],
     ];
     const afterOutput: Field[] = [
-      ['omem-shared', 0],
+      ['omem-shared', client.streamBytes],
       ['omem-unshared', client.outputBytes],
     ];
     return { afterFlags: [], afterMulti, afterOutput, last: [['io-thread', 0], ...totals, ...reads] };

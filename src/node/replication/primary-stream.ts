@@ -15,6 +15,7 @@ import { Backlog } from '../../replication/backlog.js';
 import { PROTOCOL_ERROR, RequestParser } from '../../resp/reader.js';
 import type { Request } from '../../resp/request.js';
 import type { Client } from '../client.js';
+import type { InputReader } from '../connections/base-client.js';
 import { OutboundConnection } from '../connections/outbound-connection.js';
 import type { Node } from '../node.js';
 import { ApplyGuard, type UnappliedWrite } from './apply-guard.js';
@@ -44,7 +45,7 @@ export interface StreamListener {
   halted(write: UnappliedWrite): void;
 }
 
-export class PrimaryStream {
+export class PrimaryStream implements InputReader {
   readonly client: Client;
   /**
    * The monotonic time at which this node closed the link, for example through CLIENT KILL. It is recorded here because
@@ -77,6 +78,7 @@ export class PrimaryStream {
     const connection = new OutboundConnection(link, () => (this.endedAt ??= node.host.monotonicMs()));
     this.client = node.clients.adopt(connection, node.host.monotonicMs());
     this.client.fromPrimary = true;
+    this.client.reader = this;
     this.client.database = database;
     this.guard = this.client.applyGuard = new ApplyGuard(node, {
       allowsConflicts: () => !node.config.replicaReadOnly,
@@ -92,6 +94,15 @@ export class PrimaryStream {
   /** The offset after the last byte received, whether applied or not. */
   get received(): number {
     return this.readOffset;
+  }
+
+  get capacity(): number {
+    return this.parser.capacity + this.pending.bytes;
+  }
+
+  /** As in Redis, this includes the commands of an open transaction. */
+  get unparsedBytes(): number {
+    return this.readOffset - this.appliedOffset;
   }
 
   get database(): number {

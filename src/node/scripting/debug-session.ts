@@ -75,7 +75,7 @@ export class DebugSession implements DebuggerClient, ChannelListener {
   /** Returns the last output, which precedes the script's reply. */
   end(): string {
     this.isWaiting = false;
-    this.client.peerChannel = null;
+    this.client.peerChannel = this.client.reader = null;
     return this.output.take('<endsession>');
   }
 

@@ -17,7 +17,7 @@ export class Bodies {
   constructor(private readonly backend: RestBackend) {}
 
   /** `done` receives a byte string. It is not called if the client leaves first. */
-  read(message: IncomingMessage, onProgress: () => void, done: (body: string | Refusal) => void): void {
+  read(message: IncomingMessage, onProgress: (length: number) => void, done: (body: string | Refusal) => void): void {
     const { host } = this.backend;
     const { bodyBytes, uploadBytes } = this.backend.limits();
     const limit = Math.min(bodyBytes, MAX_BODY_BYTES);
@@ -46,7 +46,7 @@ export class Bodies {
         bytes = Buffer.concat([bytes], Math.min(limit, 2 * length));
       }
       chunk.copy(bytes, at);
-      onProgress();
+      onProgress(length);
     });
     message.on('end', () =>
       finish(hasHeap(host, length * HEAP_COPIES) ? bytes.toString('latin1', 0, length) : HEAP_FULL),

@@ -39,6 +39,7 @@ export class RestConnection implements Connection, ExchangeOwner {
   readonly descriptor = -1;
   readonly requiresToken = true;
   hasReadOnlyToken = false;
+  uploadBytes = 0;
   /** Fault injection clears this to close the connection without a response. */
   reportsClose = true;
   readonly remote: string;
@@ -91,7 +92,12 @@ export class RestConnection implements Connection, ExchangeOwner {
       this.closeAfterResponse();
       return this.refuse(request as Refusal);
     }
-    this.bodies.read(message, client.touch, (body) => {
+    const onProgress = (length: number): void => {
+      this.uploadBytes = length;
+      client.touch();
+    };
+    this.bodies.read(message, onProgress, (body) => {
+      this.uploadBytes = 0;
       if (this.isClosing) return;
       // Node discards the rest of a refused body. Closing instead would reset the connection and lose the response.
       if (body instanceof Refusal) this.refuse(body);

@@ -9,6 +9,8 @@ import { PacketSplitter } from '../../../src/gossip/bus/packet-splitter.js';
 import { Cluster } from '../../../src/gossip/cluster.js';
 import { formatNodesConf, parseNodesConf } from '../../../src/gossip/nodes-conf.js';
 import { PROFILES, type ProfileName } from '../../../src/base/profiles.js';
+import type { PeerChannel } from '../../../src/node/cluster/slot-migration/peer-channel.js';
+import { field } from '../../support/replication.js';
 import { type PeerNode, TestNetwork } from '../../support/test-network.js';
 
 const OK = '+OK\r\n';
@@ -385,6 +387,18 @@ describe('valkey-9', () => {
 });
 
 describe.each(['valkey-9', 'redis-8'])('atomic slot migration under %s', (profile) => {
+  test('the output for a target that does not read counts as memory, but not towards maxmemory', () => {
+    const { network, a, migrate } = start(profile, 2, 'rdb-key-save-delay 10000');
+    for (let i = 0; i < 100; i++) run(a, `SET {b}${i} 0`);
+    migrate();
+    network.advance(500);
+    const client = [...a.node.clients.all.values()].find(({ migration }) => migration !== null)!;
+    Object.assign((client.peerChannel as PeerChannel).outbound ?? client.link, { queuedBytes: () => 5_000_000 });
+    for (const name of ['used_memory', 'used_memory_overhead', 'mem_not_counted_for_evict'])
+      expect(Number(field(a, name)), name).toBeGreaterThan(5_000_000);
+    expect(a.text('CLIENT', 'LIST')).toMatch(/ tot-mem=5\d{6} /);
+  });
+
   test('a large slot arrives intact although its keys are written, renamed and deleted during the scan', () => {
     const { network, a, b, aReplica, bReplica, migrate, stateOf, untilMoved } = start(
       profile,

@@ -122,6 +122,14 @@ export class JobRunner {
     return [...this.channels.values()].reduce((sum, channel) => sum + channel.inputBytes, 0);
   }
 
+  /** The memory of all input and output that the job buffers. */
+  get memoryBytes(): number {
+    let sum = 0;
+    for (const buffer of Object.values(this.buffers)) sum += buffer.length;
+    for (const channel of this.channels.values()) sum += channel.capacity + channel.queuedBytes;
+    return sum;
+  }
+
   /** Passes an event to the job. An event caused by an effect waits until the current step's effects are done. */
   step(event: JobEvent): void {
     const { events, job } = this;

@@ -62,8 +62,16 @@ export class PeerChannel {
     this.client = client;
     this.link = client.link;
     this.isUp = true;
-    client.peerChannel = this;
+    client.peerChannel = client.reader = this;
     return this;
+  }
+
+  get capacity(): number {
+    return this.inputBytes + this.parser.capacity;
+  }
+
+  get unparsedBytes(): number {
+    return this.inputBytes + this.parser.pendingBytes;
   }
 
   get queuedBytes(): number {

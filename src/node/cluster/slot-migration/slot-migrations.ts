@@ -136,6 +136,10 @@ export class SlotMigrations implements SlotMigrationApi, RunnerOwner {
     return { exports: sum('source', (each) => each.unsentBytes), imports: sum('target', (each) => each.inputBytes) };
   }
 
+  get memoryBytes(): number {
+    return this.runners.reduce((total, runner) => total + runner.memoryBytes, 0);
+  }
+
   // ── starting and cancelling ───────────────────────────────────────────────
 
   begin(side: Side, peerId: string, ranges: readonly SlotRange[]): string {
