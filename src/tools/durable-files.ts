@@ -143,7 +143,7 @@ export function syncTree(path: string): void {
   syncPath(path);
 }
 
-/** True if the file is missing, or is empty or has only zero bytes, as a power failure leaves one that was not synced. */
+/** Also true for a file that is empty or has only zero bytes, as a power failure leaves one that was not synced. */
 export function isMissing(path: string): boolean {
   try {
     return isBlank(readFileSync(path));
@@ -185,10 +185,10 @@ async function sync(path: string): Promise<void> {
   }
 }
 
-/** Windows and some file systems cannot sync a directory, and nobody can sync one that they may not read. */
 function isUnsupported(path: string, error: unknown): boolean {
   if (codeOf(error) === 'ERR_ACCESS_DENIED') return true; // Node's permission model disables fsync
-  return isDirectory(path) && (IS_WINDOWS || codeOf(error) === 'EACCES' || isDirFsyncUnsupported(codeOf(error)));
+  if (codeOf(error) === 'EACCES' || codeOf(error) === 'EPERM') return true; // unreadable, or read-only on Windows
+  return isDirectory(path) && (IS_WINDOWS || isDirFsyncUnsupported(codeOf(error)));
 }
 
 function writing<T>(path: string, action: () => T): T {

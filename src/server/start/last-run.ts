@@ -63,7 +63,7 @@ export function aofFilesIn(directory: string, filename: string): string[] {
   return [path, ...(parsed?.ok ? partsToLoad(parsed.manifest) : []).map(({ name }) => join(directory, name))];
 }
 
-/** Returns null if a file is missing. `lastBytes` gives the fingerprint of the time when the last file had that size. */
+/** Returns null if a file is missing. `lastBytes` gives the fingerprint from when the last file had that size. */
 export function fingerprintOf(paths: readonly string[], lastBytes?: number): string | null {
   if (!paths.every((path) => existsSync(path))) return null;
   const hash = createHash('sha256');

@@ -160,6 +160,27 @@ test("a missing nodes.conf is rebuilt from another node's", () => {
   expect(nodeIds()).toEqual(IDS);
 });
 
+test('a nodes.conf of zero bytes counts as missing', () => {
+  write('node-1/nodes.conf', Buffer.alloc(300));
+  restoreNodesConfs(dir, dir.describe()!, members, progress);
+  expect(nodeIds()).toEqual(IDS);
+  for (const { name } of members) write(`${name}/nodes.conf`, Buffer.alloc(300));
+  restoreNodesConfs(dir, dir.describe()!, members, progress);
+  expect(read('node-1/nodes.conf')).toBe('');
+});
+
+test('AOFs that end in zero bytes stay in place, although each node has a snapshot', async () => {
+  for (const { name } of members) {
+    write(`${name}/dump.rdb`, EMPTY_RDB);
+    const dump = fingerprintOf([join(dir.path, name, 'dump.rdb')]);
+    write(`${name}/last-run.json`, JSON.stringify({ event: 'start', usesAof: true, dump, ids: ['x'] }));
+    write(`${name}/appendonlydir/${INCR}`, SET + '\0'.repeat(100));
+  }
+  await recover();
+  expect(read(`node-1/appendonlydir/${INCR}`)).toContain(SET);
+  expect(filesOf('node-1')).toEqual(['appendonlydir', 'dump.rdb']);
+});
+
 test('under quorum durability, a node without its nodes.conf joins as a new one', async () => {
   await dir.prepare(dir.describe()!, [['durability', 'quorum']]);
   rmSync(join(dir.path, 'node-1/nodes.conf'));

@@ -5,10 +5,12 @@
  */
 import { commonSlots } from '../../../gossip/durable/record.js';
 import { ReplyError } from '../../../resp/reply-parser.js';
+import { syncTree } from '../../durable-files.js';
 import type { Connection } from '../../net/connection.js';
 import type { SlotRange } from '../../plan.js';
 import { openRunning } from '../../running/discovery.js';
 import { monitoredPrimaryOf, serversOf } from '../../sentinel/local.js';
+import { withFile } from '../../user-error.js';
 import { until } from '../../wait.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../cluster-directory.js';
 import { StartupError } from '../launch.js';
@@ -98,6 +100,9 @@ function applyRecovery(
   if (why === 'unreadable')
     throw new StartupError(`Cannot load ${dumpPath}: ${facts.dump?.content?.error}. Replace or remove the file`);
   const pathOf = ({ kind }: Copy) => (kind === 'aof' ? 'aofPath' : 'dumpPath');
+  // The user's copy may still be in the page cache, and the other copies are about to make way for it.
+  const loadedPath = load?.isChanged ? filesOf(load.node)[pathOf(load)] : null;
+  if (loadedPath !== null) withFile(loadedPath, () => syncTree(loadedPath));
   const kept = keep.map(({ copy, why }) => ({ ...files.rename(filesOf(copy.node)[pathOf(copy)], '.kept-'), why }));
   const replaced = empty.map(filesOf).flatMap((replica) => replica.setAside(replica.dumpPath, replica.aofPath));
   const isFromReplica = load !== null && load.node !== facts.name;

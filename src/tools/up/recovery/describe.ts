@@ -62,7 +62,10 @@ export function describeRedisChoice(files: NodeFiles, replaced: readonly Rename[
 function describeLoad(facts: Facts, { why, load }: Plan, dumpPath: string): string | false {
   const { name, wantsAof } = facts;
   if (why === 'placed') return `${dumpPath} has changed, so ${name} loads it in place of its earlier data.`;
-  if (why === 'restored') return `The AOF of ${name} has changed since the node wrote it. ${name} loads it as it is.`;
+  if (why === 'restored') {
+    const cause = facts.hasCrashed ? ' A power failure drops the writes since the last fsync.' : '';
+    return `The AOF of ${name} has changed since the node wrote it. ${name} loads it as it is.${cause}`;
+  }
   if (why === 'resync') return `${name} copies the data of its shard again.`;
   if (why === 'newer-replica' && load)
     return `${name} takes the newer data of its replica ${load.node}. ${load.isComplete ? UNREPLICATED : lostSince(load)}`;

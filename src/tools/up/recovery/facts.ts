@@ -36,9 +36,16 @@ export async function readFacts(files: NodeFiles, slots?: readonly SlotRange[]):
 function corrected(run: LastRun, files: NodeFiles, scan: AofScan | null): LastRun {
   if (run.nextDump && run.nextDump === fingerprint([files.dumpPath]))
     return { ...run, dump: run.nextDump, dumpPosition: undefined, usesAof: run.isAppending === true };
-  if (!scan || !run.aof || !hasAdvanced(run, files.aofFiles, scan)) return run;
+  if (!scan) return run;
   const { dump, ids = [], checkpoint } = run;
-  return { event: 'start', usesAof: true, dump, ids, checkpoint };
+  const killed: LastRun = { event: 'start', usesAof: true, dump, ids };
+  if (run.aof && hasAdvanced(run, files.aofFiles, scan)) return { ...killed, checkpoint };
+  return !run.usesAof && continuesDump(run, files.aofFiles) ? killed : run;
+}
+
+/** True for a new AOF whose base is the recorded RDB file. */
+function continuesDump({ aof, dump }: LastRun, aofFiles: readonly string[]): boolean {
+  return !!dump && aof !== undefined && aof !== fingerprint(aofFiles) && dump === fingerprint(aofFiles.slice(1, 2));
 }
 
 /** True if commands were appended to the AOF that the record describes, or if it was rewritten since. */

@@ -110,7 +110,9 @@ export function restoreNodesConfs(
   const views = clusterViews(dir, members);
   for (const member of stopped) {
     const files = new NodeFiles(dir, member);
-    if (readNodesConf(dir, member) !== '' || !(files.hasAof || files.hasDump)) continue;
+    if (readNodesConf(dir, member) !== '') continue;
+    if (existsSync(pathsOf(dir, member)[0])) writeNodesConf(dir, member, ''); // the server refuses zero bytes
+    if (!(files.hasAof || files.hasDump)) continue;
     const isMember = ({ busPort }: NodeLine) => busPort === member.port + BUS_OFFSET;
     const view = views.find(({ lines }) => lines.some(isMember));
     const line = view?.lines.find(isMember);

@@ -1,4 +1,4 @@
-/** The order of syncs and renames, which decides what a power failure can leave, and the repair of what it has left. */
+/** The order of syncs and renames, which decides what a power failure can leave, and the repair of what is left. */
 import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
