@@ -34,6 +34,7 @@ function run(args: string[], preload = 'shared-port.cjs'): string {
     env,
     encoding: 'utf8',
     timeout: TIMEOUT_MS,
+    killSignal: 'SIGKILL',
   });
   return stdout + stderr;
 }
