@@ -45,7 +45,7 @@ export interface Connection extends ReplyLink {
   enableNagle?(): void;
 }
 
-/** Parses a client's input in place of the request handler: the replication stream, a slot migration or the debugger. */
+/** Parses input in place of the request handler: the replication stream, a slot migration or the debugger. */
 export interface InputReader {
   /** The size of its buffers. */
   readonly capacity: number;

@@ -9,7 +9,7 @@ import type { Timer } from '../../base/host.js';
 import type { Client } from '../client.js';
 import type { Node } from '../node.js';
 
-/** Limits the wait for an RDB from a socket, whose sender may have stopped. A file ends, however slow the machine is. */
+/** Limits the wait for an RDB from a socket, whose sender may have stopped. A file always ends. */
 const MAX_WAIT_MS = 2000;
 
 export class LoadWait {

@@ -129,11 +129,12 @@ function openHandle(host: string, port: number, backlog: number): Handle | Liste
 const LOOKUP = "require('dns').lookup(process.env.LOOKUP, 4, (_, address = '') => process.stdout.write(address));";
 
 /**
- * Resolves a host name, or returns ''. It uses a child process because Node has no synchronous lookup. As in Redis, only
- * the resolver's own timeouts apply. NODE_OPTIONS could make the child wait for a debugger, or keep it from exiting.
+ * Resolves a host name, or returns ''. It uses a child process because Node has no synchronous lookup. As in Redis,
+ * only the resolver's timeouts apply. NODE_OPTIONS could make the child wait for a debugger, or keep it from exiting.
  */
 function lookupSync(name: string): string {
-  const env = { ...process.env, NODE_OPTIONS: '', LOOKUP: name }; // runtimes differ in the arguments that they give to `-e`
+  // Runtimes differ in the arguments that they give to `-e`.
+  const env = { ...process.env, NODE_OPTIONS: '', LOOKUP: name };
   const options = { env, encoding: 'utf8', windowsHide: true } as const;
   return name.includes('\0') || !MAY_SPAWN ? '' : (spawnSync(process.execPath, ['-e', LOOKUP], options).stdout ?? '');
 }
