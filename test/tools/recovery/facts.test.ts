@@ -90,8 +90,8 @@ test.each([
     { hasCrashed: false, aof: { id: '', isChanged: true } }],
   ['a stop and an unrecorded run with a new AOF', { ...STOPPED, usesAof: false }, { [FIRST]: DUMP },
     { ...RAN_AGAIN, aof: { isStale: false } }],
-
-     ['a save that replaced the dump', { ...KILLED, dump: 'old', nextDump: DUMP_FINGERPRINT }, {}, { dump: { isChanged: false } }],
+  ['a save that replaced the dump', { ...KILLED, dump: 'old', nextDump: DUMP_FINGERPRINT }, {},
+    { dump: { isChanged: false } }],
   ['a save that did not', { ...KILLED, nextDump: 'new' }, {}, { dump: { isChanged: false } }],
   ['a stop and a new dump', STOPPED, { 'dump.rdb': 'REDIS0003\xff' }, { dump: { isComplete: false, isChanged: true } }],
   ['no run', null, {}, { hasCrashed: false }],
