@@ -5,7 +5,7 @@ import { fastExports } from './test/support/fast-exports.ts';
 /**
  * `unit` runs in this process, mostly on virtual time; `e2e` builds `dist/` and starts real processes. `npm test` runs
  * these two, and `npm run test:rest` their exhaustive files, `rest-unit` and `rest-e2e`. Every test file is in exactly one
- * of the four, and CI runs all of them.
+ * of the four. The gate runs the first three, and a release all.
  * `test/support/tries.ts` sets the sizes of randomized tests.
  */
 

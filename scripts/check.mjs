@@ -101,5 +101,5 @@ for (const { ok, output } of [types, style]) if (!ok) console.log(output.trimEnd
 const verdict = ({ ok }) => (ok ? 'ok' : 'FAILED');
 const testCount = /^ +Tests +(.*?)(?: \(\d+\))?$/m.exec(tests.output)?.[1] ?? 'none run';
 console.log(`check: types ${verdict(types)}, lint ${verdict(style)}, tests ${verdict(tests)} (${testCount}). ${note}`);
-console.log('Left to `npm run test:long -- --ci`: Python, the browser, and the comparisons with real servers.');
+console.log('Left to `npm run test:area`: Python, the browser, and the comparisons with real servers.');
 process.exitCode = types.ok && style.ok && tests.ok ? 0 : 1;

@@ -1,4 +1,10 @@
-/** Runs parts (see `test/parts.mjs`) under time limits, counts their results and ends their leftover processes. */
+/**
+ * Runs parts (see `test/parts.mjs`) under time limits, counts their results and ends their leftover processes.
+ *
+ * This is the one place that counts jobs, and it never runs more than `jobs`. A part is one job, unless it has workers
+ * of its own. Such a part runs alone and is told how many to start. Tests with short timeouts fail on an overloaded
+ * machine, which gains little time.
+ */
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -11,10 +17,14 @@ const SUMMARY = /^\d+ passed, \d+ failed\r?$|^ +Tests +\d.*$/gm;
 const FAILURE_LINE = /^ *(FAIL|failed|left|first:) |^seed \d+, |NOT CAUGHT/;
 /** Printed by `skipRun` if the machine lacks a privilege. */
 const SKIPPED = /^SKIPPED: .*/m;
-const EXCERPT_LINES = 15;
+/** Lines that the summary repeats even if their part has passed. */
+const NOTICES = /^(SKIPPED|SECOND RUN): .*/gm;
+const EXCERPT_LINES = 40;
+const CLOCK_TICKS_PER_SECOND = 100;
 
 const running = new Set();
 let isStopping = false;
+let countedTicks = 0;
 
 /** Ends the running commands. The remaining parts are reported as failed. */
 export function stopParts() {
@@ -31,7 +41,8 @@ export function selectParts(parts, names) {
 }
 
 /** Reads the last summary line. A command that failed, or that ran no test, counts as at least one failure. */
-function countResults(output, problem) {
+function countResults(output, problem, hasNoSummary) {
+  if (hasNoSummary) return { passed: problem ? 0 : 1, failed: problem ? 1 : 0, problem };
   const summary = output.match(SUMMARY)?.at(-1) ?? '';
   const count = (word) => Number(new RegExp(`(\\d+) ${word}`).exec(summary)?.[1] ?? 0);
   const [passed, failed] = [count('passed'), count('failed')];
@@ -58,6 +69,19 @@ function killLeftovers(id) {
       if (!['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(error.code)) throw error;
     }
   }
+}
+
+/**
+ * Returns the CPU time of the commands that have exited since the last call, or NaN outside Linux. It includes their
+ * descendants, except for daemons, for which no parent waits.
+ */
+function takeCpuSeconds() {
+  if (process.platform !== 'linux') return Number.NaN;
+  // The fields cutime and cstime of proc(5). The name of the process, before the parenthesis, can contain spaces.
+  const [user, system] = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1).split(' ').slice(13, 15);
+  const ticks = Number(user) + Number(system) - countedTicks;
+  countedTicks += ticks;
+  return ticks / CLOCK_TICKS_PER_SECOND;
 }
 
 /** Resolves to the reason why the command failed, or to undefined. */
@@ -97,45 +121,53 @@ function excerptOf(output) {
   return excerpt.map((line) => `    ${line.slice(0, 200)}`).join('\n');
 }
 
-async function runPart({ name, commands }, { cwd, logDirectory, print, limitSeconds, lanes }) {
+/** A command that already has the option keeps its own number, which must be 1. */
+function withWorkers(command, option, jobs) {
+  return option === undefined || command.includes(` ${option} `) ? command : `${command} ${option} ${jobs}`;
+}
+
+async function runPart(part, { cwd, logDirectory, print, limitSeconds, jobs, lanes }) {
+  const { name, workersOption, hasNoSummary } = part;
   const logPath = join(logDirectory, `${name}.txt`);
   const logFd = openSync(logPath, 'w');
   const startedAt = Date.now();
-  const result = { passed: 0, failed: 0, reports: [] };
+  const result = { passed: 0, failed: 0, cpuSeconds: 0, reports: [] };
   if (lanes === 1) print(`start  ${name.padEnd(25)} output in ${relative(cwd, logPath)}`);
-  for (const command of commands) {
+  for (const command of part.commands.map((text) => withWorkers(text, workersOption, jobs))) {
     const offset = statSync(logPath).size;
     const exitProblem = await runCommand(command, cwd, logFd, limitSeconds);
+    result.cpuSeconds += takeCpuSeconds();
     const output = readFileSync(logPath).subarray(offset).toString();
-    const { passed, failed, problem = 'reported failures' } = countResults(output, exitProblem);
+    const { passed, failed, problem = 'reported failures' } = countResults(output, exitProblem, hasNoSummary);
     result.passed += passed;
     result.failed += failed;
-    if (SKIPPED.test(output)) result.reports.push(`${name}: ${SKIPPED.exec(output)[0]}`);
+    for (const notice of output.match(NOTICES) ?? []) result.reports.push(`${name}: ${notice}`);
     if (failed > 0) result.reports.push(`${name}: ${problem}: ${command}\n${excerptOf(output)}`.trimEnd());
   }
   closeSync(logFd);
   const seconds = Math.round((Date.now() - startedAt) / 1000);
   const verdict = result.failed > 0 ? 'FAILED' : result.passed > 0 ? 'ok    ' : 'skip  ';
-  print(`${verdict} ${name.padEnd(25)} ${result.passed} passed, ${result.failed} failed in ${seconds} s`);
+  const cpu = Number.isNaN(result.cpuSeconds) ? '' : ` (CPU ${Math.round(result.cpuSeconds)} s)`;
+  print(`${verdict} ${name.padEnd(25)} ${result.passed} passed, ${result.failed} failed in ${seconds} s${cpu}`);
   return result;
 }
 
 /**
- * Prints a line per part and then the failures. `limitSeconds` applies to each command. Parts that run alone come last.
- * @param {{ name: string, commands: string[] }[]} parts
- * @param {{ cwd: string, logDirectory: string, print(line: string): void, limitSeconds: number, lanes?: number,
- *   runsAlone?(part: object): boolean }} options
+ * Prints a line per part and then the failures. `limitSeconds` applies to each command. Parts with workers come last.
+ * @param {{ name: string, commands: string[], workersOption?: string, hasNoSummary?: boolean }[]} parts
+ * @param {{ cwd: string, logDirectory: string, print(line: string): void, limitSeconds: number, jobs?: number }} options
  * @returns {Promise<{ passed: number, failed: number }>}
  */
 export async function runParts(parts, options) {
   mkdirSync(options.logDirectory, { recursive: true });
   const results = [];
-  const alone = parts.filter((part) => options.runsAlone?.(part));
+  const alone = parts.filter((part) => part.workersOption !== undefined);
   const together = parts.filter((part) => !alone.includes(part));
+  const { jobs = 1 } = options;
   const runLane = async (waiting, lanes) => {
-    while (waiting.length > 0 && !isStopping) results.push(await runPart(waiting.shift(), { ...options, lanes }));
+    while (waiting.length > 0 && !isStopping) results.push(await runPart(waiting.shift(), { ...options, jobs, lanes }));
   };
-  const { lanes = 1 } = options;
+  const lanes = Math.min(jobs, together.length);
   await Promise.all(Array.from({ length: lanes }, () => runLane(together, lanes)));
   await runLane(alone, 1);
   for (const report of results.flatMap(({ reports }) => reports)) options.print(`\n${report}`);

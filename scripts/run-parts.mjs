@@ -4,54 +4,58 @@
  *   NAMES      only these parts; `rdb` also selects `rdb-fuzz` and the like
  *   --except A leaves out the parts that this name selects
  *   --list     prints the parts and their commands
- *   --ci       only the commands of `.ci/run`, three parts at a time
+ *   --ci       only the commands of `.ci/run`
  *   --release  only the commands that a release requires besides `.ci/run`
- *   --jobs N   units of an official suite in parallel, up to 12
+ *   --area     NAMES are areas: runs what `.ci/run` and a release run of their parts. `npm run test:area` passes this
+ *   --jobs N   parts or workers at a time, up to 12. Default: one for each CPU core
  *
  * A failing part does not stop the others. The output of each part is kept in `build/parts/<name>.txt`.
  */
+import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
+import { AREAS, partsOfAreas } from '../test/areas.mjs';
 import { PARTS } from '../test/parts.mjs';
 import { printSummary, skipRun } from '../test/support/checks.mjs';
 import { exitWithUsageError, parseCommandLine } from './command-line.mjs';
 import { runParts, selectParts, stopParts } from './part-runner.mjs';
-import { checkJobs, ROOT } from './release/run.mjs';
+import { checkJobs, MAX_JOBS, ROOT } from './release/run.mjs';
 
-/**
- * A limit only ends a hang. Parts often wait, so two cores serve three. More would cause timeouts. In a release, the
- * units of one official suite already occupy all cores.
- */
+/** `columns` are those of the table of parts. A limit only ends a hang. */
 const TIERS = {
-  ci: { lanes: 3, limitSeconds: 4200 },
-  release: { lanes: 3, limitSeconds: 2 * 3600, runsAlone: (part) => part.hasUnits },
-  long: { limitSeconds: 4 * 3600 },
+  ci: { columns: ['ci'], limitSeconds: 3600 },
+  release: { columns: ['release'], limitSeconds: 2 * 3600 },
+  area: { columns: ['ci', 'release'], limitSeconds: 2 * 3600 },
+  long: { columns: ['ci', 'release', 'long'], limitSeconds: 4 * 3600 },
 };
 
-function commandsOf(part, tier, jobs) {
-  const commands = tier === 'long' ? [...new Set([...part.ci, ...part.release, ...part.long])] : part[tier];
-  return commands.map((command) =>
-    part.hasUnits && jobs ? `${command.replace(/ --jobs \d+/, '')} --jobs ${jobs}` : command,
-  );
+function exitWithAreas(problem) {
+  const lines = Object.entries(AREAS).map(([name, { about }]) => `  ${name.padEnd(12)} ${about}`);
+  console.error(`${problem} Use \`npm run test:area NAME\` with one or more of:\n${lines.join('\n')}`);
+  process.exit(2);
 }
 
 function readOptions() {
-  const flag = { type: 'boolean', default: false };
-  const options = { ci: flag, list: flag, release: flag, jobs: { type: 'string' }, except: { type: 'string' } };
-  const { values, positionals } = parseCommandLine(import.meta.filename, { options, allowPositionals: true });
+  const [flag, text] = [{ type: 'boolean', default: false }, { type: 'string' }];
+  const options = { ci: flag, release: flag, area: flag, list: flag, jobs: text, except: text };
+  const { values, positionals: names } = parseCommandLine(import.meta.filename, { options, allowPositionals: true });
   checkJobs(values.jobs);
-  if (values.ci && values.release) exitWithUsageError('Use either --ci or --release. `npm run test:release` runs both');
-  const tier = ['ci', 'release'].find((name) => values[name]) ?? 'long';
-  const parts = PARTS.map((part) => ({ ...part, commands: commandsOf(part, tier, values.jobs) }));
-  const available = parts.filter(({ commands }) => commands.length > 0);
+  const [tier = 'long', second] = ['ci', 'release', 'area'].filter((name) => values[name]);
+  if (second) exitWithUsageError(`Use either --${tier} or --${second}`);
+  if (values.area && names.length === 0) exitWithAreas('Name an area.');
+  for (const name of values.area ? names : []) if (!Object.hasOwn(AREAS, name)) exitWithAreas(`No such area: ${name}.`);
+  const available = (values.area ? partsOfAreas(names) : PARTS)
+    .map((part) => ({ ...part, commands: [...new Set(TIERS[tier].columns.flatMap((column) => part[column]))] }))
+    .filter(({ commands }) => commands.length > 0);
   try {
     const omitted = values.except === undefined ? [] : selectParts(available, [values.except]);
-    return { ...values, tier, parts: selectParts(available, positionals).filter((part) => !omitted.includes(part)) };
+    const parts = selectParts(available, values.area ? [] : names).filter((part) => !omitted.includes(part));
+    return { tier, parts, list: values.list, jobs: Number(values.jobs ?? Math.min(availableParallelism(), MAX_JOBS)) };
   } catch (error) {
     exitWithUsageError(`${tier === 'long' ? '' : `With --${tier}: `}${error.message}`);
   }
 }
 
-const { tier, list, parts } = readOptions();
+const { tier, list, parts, jobs } = readOptions();
 if (list) {
   for (const { name, about, commands } of parts) {
     console.log(`${name.padEnd(25)} ${about}`);
@@ -62,10 +66,10 @@ if (list) {
   process.env.SEXTET_SKIP_BUILD = '1';
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, stopParts);
   const logDirectory = join(ROOT, 'build', 'parts');
-  const { passed, failed } = await runParts(parts, { ...TIERS[tier], cwd: ROOT, logDirectory, print: console.log });
-  console.log(
-    failed > 0 ? `\nTo repeat a part: npm run test:long -- ${tier === 'long' ? '' : `--${tier} `}NAME\n` : '',
-  );
+  const { limitSeconds } = TIERS[tier];
+  const { passed, failed } = await runParts(parts, { limitSeconds, jobs, cwd: ROOT, logDirectory, print: console.log });
+  const flags = { area: '--ci NAME, or --release NAME', long: 'NAME' }[tier] ?? `--${tier} NAME`;
+  console.log(failed > 0 ? `\nTo repeat a part: npm run test:long -- ${flags}\n` : '');
   // A part without a test has counted as a failure, unless it was skipped.
   if (passed + failed === 0) skipRun('no selected part can run on this machine');
   printSummary(passed, failed);

@@ -8,8 +8,11 @@
  *
  * Long series of seeds belong to `npm run hunt`, which draws new ones. Repeating thousands here would cost hours.
  *
- * In CI and in a release, parts run side by side, so they must not use fixed ports. They start in the order of the
- * table, so a long part near its end would leave a lane idle.
+ * Parts run side by side, so they must not use fixed ports. They start in the order of the table, so a long part near
+ * its end would leave a core idle. A part does one thing at a time, unless it is declared `withWorkers`.
+ *
+ * The gate should take about 15 minutes on two cores. A new check goes into `release`, unless a feature would have no
+ * check in the gate without it. Each part with `ci` or `release` commands belongs to an area of `areas.mjs`.
  *
  * @typedef {object} Part
  * @property {string} name
@@ -17,7 +20,9 @@
  * @property {string[]} ci
  * @property {string[]} release
  * @property {string[]} long
- * @property {boolean} [hasUnits] true for an official suite, whose runner takes `--jobs`
+ * @property {string} [workersOption] the option that sets its number of workers; the runner adds it to each command
+ * @property {boolean} [hasUnits] true for an official suite
+ * @property {boolean} [hasNoSummary] true if the exit code is the only result
  */
 
 /** `ci`, `release` and `long` have one string of arguments for each run of the program. */
@@ -26,7 +31,10 @@ function part(name, about, program, { ci = [], release = [], long = [''] } = {})
   return { name, about, ci: commands(ci), release: commands(release), long: commands(long) };
 }
 
-const suite = (...args) => ({ ...part(...args), hasUnits: true });
+const withWorkers = (...args) => ({ ...part(...args), workersOption: '--jobs' });
+const vitest = (...args) => ({ ...part(...args), workersOption: '--maxWorkers' });
+const suite = (...args) => ({ ...withWorkers(...args), hasUnits: true });
+const tool = (...args) => ({ ...part(...args, { ci: [''] }), hasNoSummary: true });
 
 const VITEST = 'node_modules/vitest/vitest.mjs run';
 const js = (path) => `test/conformance/${path}`;
@@ -36,8 +44,10 @@ const ts = (path) => `--import tsx test/conformance/${path}`;
 const SKIPPED_UNITS = ['dual-channel-replication', 'replication-rdbchannel', 'replication-iothreads']
   .map((unit) => `integration/${unit}`)
   .join(',');
-/** These take almost half of the external suite's time. */
+/** These take almost half of the external suite's time. A release runs their tests in the spawned suite. */
 const SLOW_UNITS = 'unit/hyperloglog,unit/geo,unit/type/list-3,integration/redis-cli';
+/** A release runs these under Redis 7.0 only. Under the two newer profiles they take another 50 minutes. */
+const SLOWEST_UNITS = 'integration/replication,integration/replication-psync,unit/maxmemory';
 const TLS_UNITS = [
   'unit/tls,unit/auth,unit/acl,unit/acl-v2,unit/wait,integration/failover,integration/psync2',
   ...['', '-2', '-3', '-4', '-buffer', '-psync'].map((suffix) => `integration/replication${suffix}`),
@@ -47,10 +57,18 @@ const NEWER_PROFILES = ['--profile valkey-9', '--profile redis-8'];
 
 /** @type {Part[]} */
 export const PARTS = [
-  part('vitest', 'all Vitest files with all seeds and sizes', `SEXTET_LONG=1 SEXTET_BROWSER=1 ${VITEST}`),
-  part('vitest-rest', '`npm run test:rest`', `${VITEST} --project rest-unit --project rest-e2e`, { ci: [''] }),
-  part('found-seeds', 'every seed that has found a fault', `SEXTET_LONG=1 ${VITEST} test/sim/seeds/found`, {
-    release: [''],
+  tool('types', '`npm run types`', 'node_modules/typescript/bin/tsc -b'),
+  tool('lint', '`npm run lint`', 'node_modules/@biomejs/biome/bin/biome check . --error-on-warnings'),
+  // It runs alone, so it may rebuild dist/, as it does for a user.
+  vitest('vitest-quick', '`npm test` on Node.js 24', 'SEXTET_SKIP_BUILD= test/platforms/with-node.mjs 24 npm test --', {
+    ci: [''],
+  }),
+  vitest('vitest-rest-unit', 'the slower unit tests', `${VITEST} --project rest-unit`, { ci: [''] }),
+  vitest('vitest-rest-e2e', 'the slower tests with real processes', `${VITEST} --project rest-e2e`, { release: [''] }),
+  vitest('vitest-long', 'all Vitest files with all seeds and sizes', `SEXTET_LONG=1 SEXTET_BROWSER=1 ${VITEST}`),
+  part('found-seeds', 'every seed that has found a fault', `SEXTET_LONG=1 ${VITEST} --maxWorkers 1`, {
+    release: ['test/sim/seeds/found'],
+    long: [],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST} --maxWorkers 1`, {
     // One lesson, one exercise and one checksum. test/sim/lessons and test/lab play every lesson without a browser.
@@ -59,7 +77,7 @@ export const PARTS = [
     long: [],
   }),
 
-  part('project', "the course project's grader, on real servers and on mistakes", js('project/run.mjs'), {
+  withWorkers('project', "the course project's grader, on real servers and on mistakes", js('project/run.mjs'), {
     ci: ['--only reference,real,ours,starters,mistakes,broken,among-real,own-cluster,own-clients,own-mistakes'],
     long: [
       '--only valkey,redis8,other-mistakes,among-valkey',
@@ -76,51 +94,59 @@ export const PARTS = [
   part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
     release: ['--only node,fastapi,go'],
   }),
-  part('up-stories', '`sextet up` after kills, copies, and removed or replaced files', js('up/run.mjs'), {
+  withWorkers('up-stories', '`sextet up` after kills, copies, and removed or replaced files', js('up/run.mjs'), {
     ci: ['--story all', '--macos --story frozen,orphans,foreground'],
     long: ['--macos --story all'],
   }),
-  part('up-random', 'the same in random order, on each shape of `sextet up`', js('up/run.mjs'), {
-    release: ['--rounds 4 --jobs 2'],
+  withWorkers('up-random', 'the same in random order, on each shape of `sextet up`', js('up/run.mjs'), {
+    release: ['--rounds 4'],
     long: ['', '--seed 2 --macos'],
   }),
   part('up-oracle', '`sextet up` keeps every write that Redis keeps after the same actions', js('up/run.mjs'), {
     ci: [
       '--oracle cluster --actions flushall,del-node,reshard,down,ctrl-c,add-node,failover,restore-both,forget,cut-aof',
     ],
-    release: ['--oracle all --rounds 6 --jobs 2'],
+    release: ['--oracle all --rounds 6'],
     long: ['--oracle all --rounds 20'],
   }),
 
   suite('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
-    release: ['--jobs 6'],
+    release: [''],
     long: [],
   }),
   suite('official-cluster-mode', 'the official suite against a one-node cluster', js('run.mjs --cluster-mode')),
   suite('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
-    release: ['--jobs 2'],
+    release: [''],
     long: ['--server alternate'],
   }),
   suite('official-external', 'the official suite in external mode', js('run.mjs'), {
     ci: [`--except ${SLOW_UNITS}`],
-    release: [`--unit ${SLOW_UNITS}`],
-    long: [],
+    long: [`--unit ${SLOW_UNITS}`],
   }),
   suite('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
-    release: ['--jobs 2'],
+    release: [''],
     long: ['--sentinel alternate --server alternate', '--server real', '--tls'],
   }),
-  part('official-tls', 'its units on TLS, authentication and replication, over TLS', js('run.mjs --spawned --tls'), {
-    long: [`--unit ${TLS_UNITS}`],
-  }),
+  withWorkers(
+    'official-tls',
+    'its units on TLS, authentication and replication, over TLS',
+    js('run.mjs --spawned --tls'),
+    {
+      long: [`--unit ${TLS_UNITS}`],
+    },
+  ),
   part('harness-recovery', 'each official harness reports a failure and continues', js('harness-recovery.mjs')),
 
   suite(
     'profile-official-spawned',
     'the suites of Valkey and Redis 8 (downloads them)',
-    js(`profiles/run.mjs --mode spawned --except ${SKIPPED_UNITS}`),
-    { release: NEWER_PROFILES.map((profile) => `${profile} --jobs 6`), long: [] },
+    js('profiles/run.mjs --mode spawned'),
+    {
+      release: NEWER_PROFILES.map((profile) => `${profile} --except ${SKIPPED_UNITS},${SLOWEST_UNITS}`),
+      long: NEWER_PROFILES.map((profile) => `${profile} --unit ${SLOWEST_UNITS}`),
+    },
   ),
+  // Valkey's failover2 and replica-migration-slow each need two cores.
   suite('profile-official-cluster', 'their cluster units', js('profiles/run.mjs --mode cluster --jobs 1'), {
     long: NEWER_PROFILES,
   }),
@@ -168,14 +194,14 @@ export const PARTS = [
   part('compaction-models', 'the model tests while all data keeps moving', forced(`${VITEST} --maxWorkers 1`), {
     long: ['test/keyspace/types keyspace/database keyspace/expiry-index test/persistence'],
   }),
-  part('compaction-sim', 'the simulator while all data keeps moving', forced(VITEST), {
+  vitest('compaction-sim', 'the simulator while all data keeps moving', forced(VITEST), {
     long: ['test/sim/seeds test/sim/atomic-migration'],
   }),
   part('compaction-diff', 'random commands while all data keeps moving', forced(js('differential/run.mjs')), {
     ci: ['--cases 30 --profile redis-8'],
     long: ['--cluster', ...NEWER_PROFILES].map((args) => `--cases 1000 ${args}`),
   }),
-  part('compaction-official', 'the official suite while all data keeps moving', forced(js('run.mjs')), {
+  withWorkers('compaction-official', 'the official suite while all data keeps moving', forced(js('run.mjs')), {
     // unit/type/incr asserts that a value keeps its address.
     long: ['--except unit/type/incr', '--spawned --except unit/type/incr'],
   }),
@@ -285,7 +311,7 @@ export const PARTS = [
     long: ['--client real', '--client valkey', '--client redis8'],
   }),
   part('cli-official', "the official suite's unit on redis-cli, with the shim", js('cli/official.mjs'), { ci: [''] }),
-  part('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs')),
+  withWorkers('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs')),
   part('drop-in', 'launch scripts and tutorials with only the shims of an installed package', js('drop-in/run.mjs'), {
     ci: ['--only script'],
   }),
@@ -328,7 +354,6 @@ export const PARTS = [
   part('formats', 'files, payloads and replication with Valkey and Redis 8', js('formats/exchange.mjs'), {
     ci: ['--rounds 1 --commands 300 --own-profile'],
   }),
-  part('mutations-unit', 'the unit tests catch each seeded fault', 'test/mutation/faults.mjs'),
   part('mutations-profiles', 'a test fails for each profile row that is set back', 'test/mutation/profiles.mjs'),
   part('mutations-sim', 'the simulator catches each seeded fault', 'test/mutation/mutations.mjs'),
   part('mutations-proxy', 'the simulator catches each seeded fault of the proxy', 'test/mutation/proxy-sim.mjs'),
@@ -343,12 +368,15 @@ export const PARTS = [
   part('allocations', 'commands allocate nothing on the JavaScript heap', 'bench/allocations.mjs', {
     ci: ['--until INCR'],
   }),
-  part('platform-macos', 'tests with real processes in an imitation of a Mac', 'test/platforms/macos.mjs', {
-    long: [`${VITEST} --project unit --project e2e --project rest-e2e`, js('drop-in/run.mjs --only script')],
+  vitest('platform-macos', 'tests with real processes in an imitation of a Mac', 'test/platforms/macos.mjs', {
+    long: [`${VITEST} --project unit --project e2e --project rest-e2e`],
+  }),
+  part('platform-shims', 'a launch script with the shims in that imitation', 'test/platforms/macos.mjs', {
+    long: [js('drop-in/run.mjs --only script')],
   }),
   part('platform-wine', 'smoke test with Node for Windows under Wine', 'test/platforms/smoke.mjs wine'),
-  part('platform-node-lines', '`npm test` on the other supported lines of Node.js', 'test/platforms/with-node.mjs', {
-    long: ['22 npm test', '24 npm run test:rest', '26 npm test'],
+  vitest('platform-node-lines', '`npm test` on the other supported lines of Node.js', 'test/platforms/with-node.mjs', {
+    long: ['22 npm test --', '24 npm run test:rest --', '26 npm test --'],
   }),
   part('platform-runtimes', 'smoke test on Node 20 to 26, Bun and Deno (downloads them)', 'test/platforms/smoke.mjs', {
     release: ['runtimes'],

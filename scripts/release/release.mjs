@@ -3,7 +3,7 @@
  * the wheel, the sdist and the site into build/release. It uploads nothing without --upload.
  *
  *   --check            only checks that a release with the other options can start
- *   --jobs N           units of the official suites in parallel; see `npm run test:long -- --help`
+ *   --jobs N           parts or workers at a time in the suites. Default: one for each CPU core
  *   --minutes N        also runs `npm run hunt` for this long
  *   --skip STEPS       leaves out some of tests, suites and site, separated by commas. For rehearsals. `tests` is
  *                      `.ci/run`. `suites` is `npm run release:suites`, which is left out together with the tests

@@ -20,8 +20,11 @@ export function run(program, args, options = {}) {
 export const git = (...args) => run('git', args, { stdio: ['ignore', 'pipe', 'inherit'] });
 
 /** A machine has ports for twelve jobs of the official suites. */
+export const MAX_JOBS = 12;
+
 export function checkJobs(jobs = '1') {
-  if (!/^([1-9]|1[0-2])$/.test(jobs)) exitWithUsageError('--jobs must be a whole number from 1 to 12');
+  if (!/^[1-9]\d*$/.test(jobs) || Number(jobs) > MAX_JOBS)
+    exitWithUsageError(`--jobs must be a whole number from 1 to ${MAX_JOBS}`);
 }
 
 export function checkClean() {

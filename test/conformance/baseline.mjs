@@ -5,14 +5,12 @@
  *    real*.txt      the same for redis-server
  *    missing.txt    tests that do not pass, or not reliably
  *    skip*.txt      tests that are not run because they would break later tests
- *    retry.txt      tests that are flaky with the real server too; only their failure allows another run of the unit
  *
  * `--update` adds names to a baseline and never removes one. A commit that removes a name says why.
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 
 const SEPARATOR = ' :: ';
-const MAX_ATTEMPTS = 3;
 
 /** Parts of test names that vary between runs, and their form in the lists. */
 const VARIABLE_PARTS = [
@@ -130,36 +128,14 @@ export function findProblems({ unit, passed, failed, ending = '' }, lists) {
   return [...problems.values()];
 }
 
-/**
- * Runs a unit, and runs it again if its first failure is on the retry list. Later failures do not prevent the retry,
- * because a failed test often breaks the ones after it. Only the last run counts; `retried` has the problems of the
- * others.
- */
-export async function runWithRetries(lists, run) {
-  const retried = [];
-  let seconds = 0;
-  for (;;) {
-    const result = await run();
-    const problems = findProblems(result, lists);
-    seconds += result.seconds;
-    const mayRetry = problems.length > 0 && reasonFor(lists.retries, problems[0].key) !== undefined;
-    if (!mayRetry || retried.length + 1 === MAX_ATTEMPTS) return { ...result, seconds, problems, retried };
-    retried.push(problems);
-  }
-}
-
-/** The lines that report the retries and problems of a result of `runWithRetries`. */
-export function describeProblems({ problems, retried, failed }) {
-  const lines = retried.flatMap((run) => run.filter(({ kind }, i) => i === 0 || kind === 'failed'));
+/** The lines that report the problems of a result of `runUnits`. */
+export function describeProblems({ problems, failed }) {
   const detail = (key) =>
     failed
       .find(({ name }) => keyOf(unitOf(key), name) === key)
       ?.why.trim()
       .split('\n')[0];
-  return [
-    ...lines.map(({ key }) => `retried    ${key}`),
-    ...problems.map(({ kind, key }) => `failed     ${key}\n               ${detail(key)?.slice(0, 200) ?? kind}`),
-  ];
+  return problems.map(({ kind, key }) => `failed     ${key}\n               ${detail(key)?.slice(0, 200) ?? kind}`);
 }
 
 function nameOf(key) {

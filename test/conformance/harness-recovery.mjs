@@ -1,6 +1,7 @@
 /**
  * Checks that the patched harness of each official suite reports each kind of failure in FAILURES under the name of its
- * test, and runs the next test. A passing suite never takes these paths. The servers are the real ones.
+ * test, and runs the next test, and that a crash is recognized. A passing suite never takes these paths. The servers
+ * are the real ones.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -36,12 +37,24 @@ const FAILURES = [
 ];
 
 /** With `port` 0, the harness starts its own servers. */
-async function checkFailure({ first, second = '' }, { workDir, worker, port }) {
+function runTests({ first, second = '' }, { workDir, worker, port }) {
   const text = `start_server {} {\n  test first { ${first} }\n  test second { ${second}; r ping } PONG\n}\n`;
   writeFileSync(join(workDir, 'tests', `${UNIT}.tcl`), text);
-  const { failed, passed, ending } = await runUnit({ workDir, unit: UNIT, port, worker, limitMs: LIMIT_MS, skip: [] });
-  const outcome = { failed: failed.map(({ name }) => name), passed, ending };
-  expectSame(outcome, { failed: ['first'], passed: ['second'], ending: '' }, 'the results');
+  return runUnit({ workDir, unit: UNIT, port, worker, limitMs: LIMIT_MS, skip: [] });
+}
+
+async function checkCrash(where) {
+  const { failed, hasCrashed } = await runTests(
+    { first: `start_server {} { catch {r debug segfault} }; ${FAIL}` },
+    where,
+  );
+  expectSame([failed.length > 0, hasCrashed], [true, true], 'whether a test has failed and a server has crashed');
+}
+
+async function checkFailure(failure, where) {
+  const { failed, passed, ending, hasCrashed } = await runTests(failure, where);
+  const outcome = { failed: failed.map(({ name }) => name), passed, ending, hasCrashed };
+  expectSame(outcome, { failed: ['first'], passed: ['second'], ending: '', hasCrashed: false }, 'the results');
   expectMatch(failed[0].why, new RegExp(REASON), 'the reason');
 }
 
@@ -58,6 +71,7 @@ async function main() {
     const workDir = await workDirOf(profile, worker);
     for (const port of [0, external.port]) {
       checks.heading(`${profile}, ${port === 0 ? 'spawned' : 'external'}`);
+      if (port === 0) await checks.check('a crash', () => checkCrash({ workDir, worker, port }));
       for (const failure of FAILURES.filter(({ needsPid }) => port === 0 || !needsPid))
         await checks.check(`a failure ${failure.name}`, () => checkFailure(failure, { workDir, worker, port }));
     }

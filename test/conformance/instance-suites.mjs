@@ -33,8 +33,7 @@ export const profileListPath = (profile, name) => join(import.meta.dirname, 'pro
 
 /** The lists that excuse a failure. */
 export function readExcuses(profile) {
-  if (profile === DEFAULT_PROFILE) return { retries: readReasons(join(import.meta.dirname, 'retry.txt')) };
-  return { retries: [], reasons: readReasons(profileListPath(profile, 'missing')) };
+  return profile === DEFAULT_PROFILE ? {} : { reasons: readReasons(profileListPath(profile, 'missing')) };
 }
 
 /** The harness allows five seconds for a start, which a busy machine can exceed. */

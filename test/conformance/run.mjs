@@ -119,8 +119,8 @@ async function runFresh(unit, limitMs, workDir, worker, skips) {
       skip: skips.filter((skip) => skip.unit === unit).map((skip) => skip.name),
       flags: options['cluster-mode'] ? ['--cluster-mode'] : [],
     });
-    if (server.hasExited()) result.ending = `the server ended: ${server.logTail()}\n${result.ending}`;
-    return { unit, ...result };
+    if (!server.hasExited()) return { unit, ...result };
+    return { unit, ...result, ending: `the server ended: ${server.logTail()}\n${result.ending}`, hasCrashed: true };
   } finally {
     await server.stop();
   }
@@ -161,7 +161,7 @@ async function runInstances() {
   for (const server of ['ours', 'alternate']) {
     const args = [join(HERE, 'instances.mjs'), '--server', server];
     for (const name of ['update', 'time']) if (options[name]) args.push(`--${name}`);
-    for (const name of ['unit', 'jobs', 'shard', 'limit', 'times', 'stall'])
+    for (const name of ['unit', 'jobs', 'shard', 'limit', 'times'])
       if (options[name]) args.push(`--${name}`, options[name]);
     const result = await runChild(args, INSTANCES_LIMIT_MS);
     passed += result.passed;
@@ -184,9 +184,8 @@ async function main() {
   const reasons = [...readReasons(join(HERE, 'missing.txt')), ...skips];
   if (options.tls) for (const list of [baseline, reference]) list.delete(TEST_WITHOUT_TLS);
   if (options.tls) for (const key of baseline.keys()) if (unitOf(key) === UNIT_WITHOUT_TLS) baseline.delete(key);
-  const retries = readReasons(join(HERE, 'retry.txt'));
   const units = selectUnits(unitsOf(tests));
-  const results = await runAll(units, skips, { baseline, reference, reasons, retries, skips }, tests);
+  const results = await runAll(units, skips, { baseline, reference, reasons, skips }, tests);
 
   if (options.json) console.log(JSON.stringify(results));
   else printTable(results, reference);

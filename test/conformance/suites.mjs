@@ -1,6 +1,6 @@
 /**
  * The command line of runners that consist of named suites of checks. It selects the suites, verifies prerequisites,
- * prints `N passed, N failed` for .ci/run, and sets the exit code.
+ * prints `N passed, N failed`, and sets the exit code.
  *
  * `--only a,b` selects suites. `--server real` runs against Redis, to validate the checks themselves. `--tls` enables
  * TLS between servers. A suite that throws counts as one failed check, and the others still run. A missing prerequisite
@@ -29,33 +29,37 @@ export async function runSuites(title, programs, suites) {
 }
 
 /**
- * Runs the suites concurrently, for suites that mostly wait. Their output is printed in order. `leave` cleans up when
- * the run is interrupted.
+ * Runs `--jobs` suites at a time, and prints the output of each when it ends. `leave` cleans up when the run is
+ * interrupted.
  */
 export async function runSideBySide(title, programs, suites, leave) {
   endOn(['SIGINT', 'SIGTERM'], leave);
-  const sum = await runAll(title, programs, suites, (chosen, kind, slice) => {
-    let printed = Promise.resolve();
-    const runs = chosen.map(async (name) => {
-      const lines = [];
-      const checks = new Checks((line) => lines.push(line));
-      const before = printed;
-      const done = attempt(checks, name, () => suites[name](checks, kind, slice));
-      printed = Promise.all([before, done]).then(() => console.log(lines.join('\n')));
-      await printed;
-      return checks;
-    });
-    return Promise.all(runs);
-  });
+  const run = async (chosen, kind, options) => {
+    if (!/^[1-9]\d*$/.test(options.jobs)) throw new Missing('--jobs must be a whole number above 0');
+    const [waiting, all] = [chosen.values(), []];
+    const work = async () => {
+      for (const name of waiting) {
+        const lines = [];
+        const checks = new Checks((line) => lines.push(line));
+        await attempt(checks, name, () => suites[name](checks, kind, options));
+        console.log(lines.join('\n'));
+        all.push(checks);
+      }
+    };
+    await Promise.all(Array.from({ length: Number(options.jobs) }, work));
+    return all;
+  };
+  const sum = await runAll(title, programs, suites, run, { jobs: { type: 'string', default: '1' } });
   console.log();
   printSummary(sum.passed, sum.failed);
 }
 
-async function runAll(title, programs, suites, run) {
+async function runAll(title, programs, suites, run, moreOptions = {}) {
   const names = Object.keys(suites);
   const { values: options } = parseArgs({
     options: {
       ...SLICE_OPTIONS,
+      ...moreOptions,
       only: { type: 'string' },
       server: { type: 'string', default: 'ours' },
       tls: { type: 'boolean', default: false },

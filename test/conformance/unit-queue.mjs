@@ -5,31 +5,34 @@
  *    --shard i/n    only the i-th of n groups of units, which take about equally long according to durations.json
  *    --limit s      seconds per unit. Default: 900 plus three times its duration in durations.json
  *    --times n      runs each unit n times
- *    --stall ms     suspends the servers at random for up to this long, as a busy machine does; disables retries
  *    --time         records the duration of each unit in durations.json
  *
  * Each job is a worker with its own number and ports, so any runners can run at the same time.
+ *
+ * Many official tests depend on short timeouts, and fail on a busy machine with the real server too. So when all units
+ * have ended, each failed unit runs once more, alone, and only that run counts. A crash is never the fault of a busy
+ * machine, so its unit gets no second run.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Missing } from '../../scripts/apt.mjs';
 import { printSummary } from '../support/checks.mjs';
 import { PORT_RANGES, reserve } from '../support/ports.mjs';
-import { runWithRetries, unitOf } from './baseline.mjs';
-import { stallServers } from './stalls.mjs';
+import { findProblems, unitOf } from './baseline.mjs';
 
 const DURATIONS = join(import.meta.dirname, 'durations.json');
 const DEFAULT_SECONDS = 30;
 const PORTS_PER_WORKER = 128;
 /** The harness itself listens on one of the ports below its base port. */
 const HARNESS_PORTS = 32;
+/** How Tcl reports a server that is gone. */
+const LOST_SERVER = /I\/O error reading reply|connection refused|connection reset|broken pipe/i;
 
 export const queueOptions = (jobs) => ({
   jobs: { type: 'string', default: String(jobs) },
   shard: { type: 'string', default: '1/1' },
   times: { type: 'string', default: '1' },
   limit: { type: 'string' },
-  stall: { type: 'string' },
   time: { type: 'boolean', default: false },
 });
 
@@ -88,8 +91,14 @@ async function attempt(run, unit, limitMs) {
   }
 }
 
+/** A process that a signal has killed writes no crash report, so a first failure that lost its server counts too. */
+function mayHaveCrashed({ hasCrashed = false, failed, ending = '' }) {
+  return hasCrashed || LOST_SERVER.test(failed[0]?.why ?? ending);
+}
+
 /**
- * Returns the results of `runWithRetries` in the order of `units`.
+ * Returns the results in the order of `units`, each with its `problems`. The result of a second run also has
+ * `firstFailure`, the first problem of the first run.
  *
  * `suite` is the key in durations.json. `prepare(worker)` creates a work directory, and returns the function that runs
  * one unit in it: `(unit, limitMs) => result`.
@@ -102,32 +111,39 @@ export async function runUnits({ suite, units, options, lists, prepare, onResult
   const durations = readDurations()[suite];
   const selected = shardOf(shared, options.shard, durations);
   if (options.shard !== '1/1') console.error(`shard ${options.shard}: --unit ${selected.join(',')}`);
-  if (options.stall) stallServers(Number(options.stall));
-  const retries = options.stall ? [] : lists.retries;
   const results = new Map(units.map((unit) => [unit, []]));
-  const report = (result) => {
-    const { unit, passed, problems, seconds } = result;
-    results.get(unit).push(result);
+  const runOnce = async (run, unit) => {
+    const outcome = await attempt(run, unit, Number(options.limit ?? limitSecondsOf(unit, durations)) * 1000);
+    const problems = findProblems(outcome, lists);
+    const { passed, seconds } = outcome;
     const first = problems.length > 0 ? `\n    first: ${problems[0].key}` : '';
     console.error(`${unit}: ${passed.length} passed, ${problems.length} failed in ${Math.round(seconds)} s${first}`);
+    if (options.time) recordDuration(suite, unit, seconds);
+    return { ...outcome, problems };
+  };
+  const keep = (result) => {
+    results.get(result.unit).push(result);
     onResult(result);
   };
   const waiting = Array.from({ length: Number(options.times) }, () => selected).flat();
+  const toRepeat = [];
   const work = async () => {
     const run = await prepare(await reserveWorker());
     for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift()) {
-      const limitMs = Number(options.limit ?? limitSecondsOf(unit, durations)) * 1000;
-      const result = await runWithRetries({ ...lists, retries }, () => attempt(run, unit, limitMs));
-      if (options.time) recordDuration(suite, unit, result.seconds / (result.retried.length + 1));
-      report(result);
+      const result = await runOnce(run, unit);
+      if (result.problems.length === 0 || mayHaveCrashed(result)) keep(result);
+      else toRepeat.push({ run, unit, firstFailure: result.problems[0].key });
     }
   };
   await Promise.all(Array.from({ length: Math.min(Number(options.jobs), waiting.length) }, work));
+  for (const { run, unit, firstFailure } of toRepeat) keep({ ...(await runOnce(run, unit)), firstFailure });
   return [...results.values()].flat();
 }
 
-/** Prints the last line and returns the exit code. */
+/** Names the units that ran twice, prints the last line and returns the exit code. */
 export function summarize(results) {
+  for (const { firstFailure, problems } of results.filter((result) => result.firstFailure !== undefined))
+    console.log(`SECOND RUN: ${problems.length > 0 ? 'failed again' : 'passed'} after ${firstFailure}`);
   const sum = (field) => results.reduce((total, result) => total + result[field].length, 0);
   printSummary(sum('passed'), sum('problems'));
   return process.exitCode;

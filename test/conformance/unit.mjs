@@ -9,16 +9,29 @@
  * `--durable` turns an exception in a test into a failure of that test, so one unknown command does not abort the unit.
  * A unit that exceeds its time limit is killed with all its processes.
  */
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { runGroup } from './harness.mjs';
+
+/** The start of a server's crash report, and V8's last words when the heap is full. */
+const CRASH_REPORT = /BUG REPORT START|^FATAL ERROR: /m;
+
+/** Deletes what the servers of a unit have left in `dir`, and returns whether one of their logs has a crash report. */
+function collectCrashReports(dir) {
+  const logs = readdirSync(dir, { recursive: true }).filter((path) => /(^|\/)std(out|err)$/.test(path));
+  const isFound = logs.some((path) => CRASH_REPORT.test(readFileSync(join(dir, path), 'latin1')));
+  for (const name of readdirSync(dir)) rmSync(join(dir, name), { recursive: true, force: true, maxRetries: 3 });
+  return isFound;
+}
 
 /**
  * With `port` 0, the harness starts its own servers on the worker's ports. `skip` lists test names to skip, and
  * `flags` are extra arguments for the harness.
  * @returns {Promise<{ passed: string[], failed: { name: string, why: string }[], skipped: string[], ignored: string[],
- *   ending: string, seconds: number }>}
+ *   ending: string, seconds: number, hasCrashed: boolean }>}
  */
 export async function runUnit({ workDir, unit, port, worker, limitMs, skip, flags = [] }) {
-  const args = ['tests/test_helper.tcl', '--single', unit, '--durable'];
+  const args = ['tests/test_helper.tcl', '--single', unit, '--durable', '--dont-clean'];
   if (port !== 0) args.push('--host', '127.0.0.1', '--port', String(port));
   args.push('--baseport', String(worker.basePort), '--portcount', String(worker.portCount), '--clients', '1');
   args.push('--timeout', String(Math.ceil(limitMs / 1000)), ...flags);
@@ -27,7 +40,7 @@ export async function runUnit({ workDir, unit, port, worker, limitMs, skip, flag
   const { text, timedOut, seconds } = await runGroup('tclsh', args, { cwd: workDir, env, limitMs });
   const parsed = readOutput(text);
   if (timedOut) parsed.ending = `stopped after ${Math.round(limitMs / 1000)} s, last test: ${parsed.last}`;
-  return { ...parsed, seconds };
+  return { ...parsed, seconds, hasCrashed: collectCrashReports(join(workDir, 'tests/tmp')) };
 }
 
 /** Parses the harness output into lists of test names. A test may print dots before its result. */
@@ -81,7 +94,7 @@ export function readInstances(text) {
     } else if (open !== null) open.why += `${line}\n`;
   }
   if (open !== null) failed.push({ name: open.name, why: `ended within it: ${open.why.slice(-600)}` });
-  return { passed, failed };
+  return { passed, failed, hasCrashed: text.includes('*** Crash report found') };
 }
 
 /** Extracts the test name, which ends at the first `: ` after the timestamp. */

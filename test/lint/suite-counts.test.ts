@@ -45,11 +45,10 @@ test('CONFORMANCE.md has the counts of each suite, the part that runs it, and wh
   expect(new Set(marked)).toEqual(new Set(required.map(({ name }) => name)));
 });
 
-test('CONFORMANCE.md counts the tests of redis-cli, the patches and the retries', () => {
+test('CONFORMANCE.md counts the tests of redis-cli and the patches', () => {
   const ofClient = [...list('real-spawned').keys()].filter((name) => name.startsWith('integration/redis-cli ::'));
   expect(page).toContain(`all ${ofClient.length} tests of \`integration/redis-cli\``);
   expect(page.match(/^\d+\. /gm)).toHaveLength(HARNESS_CHANGES.length);
-  expect(page).toContain(`one of the ${list('retry').size} in`);
 });
 
 test('the README repeats the counts of Redis 7.0', () => {

@@ -10,7 +10,6 @@ import {
   readList,
   readReasons,
   reasonFor,
-  runWithRetries,
   writeList,
 } from '../conformance/baseline.mjs';
 import { readInstances, readOutput } from '../conformance/unit.mjs';
@@ -92,7 +91,6 @@ const lists = {
   baseline: new Map([...countNames('u', [...'abb']), ...countNames('v', ['c'])]),
   reference: countNames('u', [...'abbxr']),
   reasons: [reason('x'), reason('/^[yz]$')],
-  retries: [reason('a')],
 };
 
 describe('findProblems', () => {
@@ -125,27 +123,6 @@ test('grown() adds newly passing tests to the baseline and never removes any', (
   expect(grown(lists.baseline, countNames('u', ['d', 'b']))).toEqual(new Map([...lists.baseline, ['u :: d', 1]]));
 });
 
-describe('runWithRetries', () => {
-  const [good, listed, unlisted] = [run('abbr'), run('bbr', 'a'), run('abr', 'b')];
-
-  // biome-ignore format: a table
-  test.each([
-    ['does not repeat a successful run',             [good],                   []],
-    ['does not retry a test missing from retry.txt', [unlisted],               ['u :: b']],
-    ['retries a test listed in retry.txt',           [listed, good],           []],
-    ['retries when a listed test breaks later ones', [run('br', 'ab'), good],  []],
-    ['does not retry after an unlisted failure',     [run('br', 'ba')],        ['u :: b', 'u :: a']],
-    ['does not combine the passes of two runs',      [listed, unlisted],       ['u :: b']],
-    ['gives up after three runs',                    [listed, listed, listed], ['u :: a']],
-  ])('%s', async (_, runs, problems) => {
-    const remaining = [...runs];
-    const result = await runWithRetries(lists, async () => remaining.shift() ?? expect.unreachable('one run too many'));
-    expect(remaining).toEqual([]);
-    expect(result.problems.map(({ key }) => key)).toEqual(problems);
-    expect(result.retried).toHaveLength(runs.length - 1);
-  });
-});
-
 describe('the checked-in lists', () => {
   const path = (name: string) => join(import.meta.dirname, '../conformance', `${name}.txt`);
   const missing = readReasons(path('missing'));
@@ -162,11 +139,9 @@ describe('the checked-in lists', () => {
     expect(keys.filter((key) => baseline.has(key) === (reasonFor(reasons, key) !== undefined))).toEqual([]);
   });
 
-  test('each entry in retry.txt matches a test in a baseline', () => {
-    const names = ['passing-spawned', 'passing-runtest-cluster', 'profiles/redis-8/passing-spawned'];
-    const keys = names.flatMap((name) => [...readList(path(name)).keys()]);
-    const entries = readReasons(path('retry')).filter(({ name }) => !name.startsWith('exception: '));
-    expect(entries.filter((entry) => !keys.some((key) => reasonFor([entry], key) !== undefined))).toEqual([]);
+  test('the spawned baseline has each name of the external one, so a release needs only the spawned suite', () => {
+    const spawned = readList(path('passing-spawned'));
+    expect([...readList(path('passing')).keys()].filter((key) => !spawned.has(key))).toEqual([]);
   });
 });
 
@@ -191,10 +166,4 @@ describe('list files', () => {
     writeFileSync(path, '# waits\nu :: BLPOP\n\nu :: BRPOP\n');
     expect(() => readReasons(path)).toThrow('under a reason');
   });
-});
-
-test('retry.txt names single tests, each with a count of its failures on the real server', () => {
-  const entries = readReasons(join(import.meta.dirname, '../conformance/retry.txt'));
-  const isProved = ({ name, reason }) => !name.startsWith('/') && /real server in [1-9]\d* of \d+ runs/.test(reason);
-  expect(entries.filter((entry) => !isProved(entry))).toEqual([]);
 });

@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { affectedTests } from '../../scripts/affected-tests.mjs';
 import { runParts, selectParts } from '../../scripts/part-runner.mjs';
+import { AREAS, partsOfAreas } from '../areas.mjs';
 import { shardOf } from '../conformance/unit-queue.mjs';
 import { PARTS } from '../parts.mjs';
 
@@ -64,6 +65,38 @@ describe('the test suite runner', () => {
     expect(result).toMatchObject({ failed: 1, output: expect.stringContaining('timed out') });
   });
 
+  test('a part without a summary is one check, which its exit code decides', async () => {
+    const cwd = directoryWith({ 'good.cjs': '', 'bad.cjs': 'process.exitCode = 1' });
+    const parts = [{ name: 'tool', commands: ['good.cjs', 'bad.cjs'], hasNoSummary: true }];
+    const options = { cwd, logDirectory: cwd, print: () => {}, limitSeconds: 200 };
+    expect(await runParts(parts, options)).toEqual({ passed: 1, failed: 1 });
+  });
+
+  test('no more parts than jobs run at a time, and a part with workers runs alone with all jobs', async () => {
+    // Each of the first two parts waits for the other, so they must run side by side.
+    const program = `const fs = require('node:fs');
+      const log = (text) => fs.appendFileSync('log', text + '\\n');
+      log('+' + process.argv.slice(2).join(' '));
+      while (fs.readFileSync('log', 'utf8').split('+').length < 3);
+      log('-');
+      console.log('1 passed, 0 failed');`;
+    const cwd = directoryWith({ 'part.cjs': program });
+    const parts = [...'wabcd'].map((name) => ({ name, commands: ['part.cjs'] }));
+    parts[0].workersOption = '--workers';
+    await runParts(parts, { cwd, logDirectory: cwd, print: () => {}, limitSeconds: 200, jobs: 2 });
+    const events = readFileSync(join(cwd, 'log'), 'utf8').trim().split('\n');
+    let running = 0;
+    const counts = events.map((event) => (running += event === '-' ? -1 : 1));
+    expect(Math.max(...counts)).toBe(2);
+    expect([events.at(-2), counts.at(-2)]).toEqual(['+--workers 2', 1]);
+  });
+
+  test.runIf(process.platform === 'linux')("a part's line has the CPU time of its descendants", async () => {
+    const work = 'while (process.cpuUsage().user < 600_000) for (let i = 0; i < 1e6; i++);';
+    const { output } = await run([`require('node:child_process').execFileSync(process.execPath, ['-e', '${work}'])`]);
+    expect(output).toMatch(/\(CPU [1-9]\d* s\)/);
+  });
+
   test('selectParts() selects suites by name or group prefix, and throws for an unknown name', () => {
     const parts = [{ name: 'rdb-fuzz' }, { name: 'rdb-memory' }, { name: 'browser' }];
     expect(selectParts(parts, ['rdb'])).toEqual(parts.slice(0, 2));
@@ -74,7 +107,7 @@ describe('the test suite runner', () => {
 
 describe('the PARTS table of test suites', () => {
   const commands = PARTS.flatMap(({ long, release, ci }) => [...long, ...release, ...ci]);
-  const programs = new Set(commands.map((command) => /\S+\.(m?js|ts)/.exec(command)![0]));
+  const programs = new Set(commands.map((command) => /(test|scripts|bench|node_modules)\/\S+/.exec(command)![0]));
 
   test('refers only to programs that exist', () => {
     expect([...programs].filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
@@ -85,6 +118,23 @@ describe('the PARTS table of test suites', () => {
     const output = String(execFileSync(process.execPath, ['--input-type=module'], { cwd: ROOT, input }));
     const selected = JSON.parse(output.replace('parts=', '')).flatMap((job) => selectParts(PARTS, [job]));
     expect(selected.map(({ name }) => name).sort()).toEqual(PARTS.map(({ name }) => name).sort());
+  });
+
+  test('tells no command to start more than one worker, because the runner counts them', () => {
+    expect(commands.filter((command) => /--(jobs|maxWorkers) (?!1\b)/.test(command))).toEqual([]);
+    const single = PARTS.filter((part) => !part.workersOption).flatMap(({ long, release, ci }) => [long, release, ci]);
+    expect(single.flat().filter((command) => /vitest\.mjs run(?!.* --maxWorkers 1)/.test(command))).toEqual([]);
+  });
+
+  test('has each part of the gate and of a release in an area, and each slow end-to-end file', () => {
+    const inAreas = partsOfAreas(Object.keys(AREAS)).map(({ name }) => name);
+    const others = PARTS.filter(({ name, ci, release }) => ci.length + release.length > 0 && !inAreas.includes(name));
+    expect(others.map(({ name }) => name)).toEqual(['types', 'lint', 'vitest-quick', 'vitest-rest-unit']);
+
+    const files = readFileSync(join(ROOT, 'test/exhaustive.txt'), 'utf8').match(/(?<=^test\/e2e\/)\S+/gm);
+    const starts = Object.values(AREAS).flatMap(({ e2e }) => e2e);
+    expect(files.filter((file) => !starts.some((start) => file.startsWith(start)))).toEqual([]);
+    expect(starts.filter((start) => !files.some((file) => file.startsWith(start)))).toEqual([]);
   });
 
   test('includes every runner in test/conformance', () => {
@@ -106,9 +156,10 @@ test('test/exhaustive.txt names existing files', () => {
   expect(listed.filter((path) => !existsSync(join(ROOT, path)))).toEqual([]);
 });
 
-test('each Vitest file runs in exactly one step of CI, and each one that needs a browser gets it in a release', () => {
+test('each Vitest file runs in exactly one part, and each one that needs a browser gets it in a release', () => {
   const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'));
-  const projects = `${scripts.test} ${scripts['test:rest']}`.match(/--project \S+/g).flatMap((text) => text.split(' '));
+  const required = selectParts(PARTS, ['vitest-rest']).map(({ ci, release }) => release[0] ?? ci[0]);
+  const projects = `${scripts.test} ${required.join(' ')}`.match(/--project \S+/g).flatMap((text) => text.split(' '));
   const args = ['node_modules/vitest/vitest.mjs', 'list', '--filesOnly', ...projects];
   const selected = String(execFileSync(process.execPath, args, { cwd: ROOT })).match(/test\/\S+/g);
   const files = ['src', 'test']

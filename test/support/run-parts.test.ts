@@ -6,29 +6,38 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { PROJECT } from './programs.mjs';
 
-const QUEUE = ['unit-queue.mjs', 'baseline.mjs', 'stalls.mjs', 'durations.json'];
+const QUEUE = ['unit-queue.mjs', 'baseline.mjs', 'durations.json'];
 const RUNNER = `
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, readFileSync } from 'node:fs';
+import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { readList } from './test/conformance/baseline.mjs';
 import { queueOptions, runUnits, summarize } from './test/conformance/unit-queue.mjs';
 import { skipRun } from './test/support/checks.mjs';
 const { values: options } = parseArgs({ options: { ...queueOptions(1), mode: { type: 'string' } } });
-const run = (unit) => {
+let running = 0;
+const run = async (unit) => {
   const name = options.mode + unit;
-  appendFileSync('ran.txt', name + ' ');
+  const isFirstRun = !readFileSync('ran.txt', 'utf8').includes(name);
+  // A plus sign marks a unit that starts beside another.
+  appendFileSync('ran.txt', name + (running > 0 ? '+ ' : ' '));
   const event = process.env[name];
   if (event === 'throws') throw new Error('no server');
   if (event === 'skips') skipRun('needs root');
-  return { unit, passed: event === 'fails' ? [] : ['a', 'b'], failed: [], seconds: 0 };
+  running++;
+  while (isFirstRun && options.jobs === '2' && !readFileSync('ran.txt', 'utf8').includes('+')) await setImmediate();
+  running--;
+  const passes = event === undefined || (event === 'fails once' && !isFirstRun);
+  const failed = event === 'loses its server' ? [{ name: 'a', why: 'I/O error reading reply' }] : [];
+  return { unit, passed: passes ? ['a', 'b'] : [], failed, hasCrashed: event === 'crashes', seconds: 0 };
 };
-const lists = { baseline: readList('passing.txt'), retries: [] };
+const lists = { baseline: readList('passing.txt') };
 summarize(await runUnits({ suite: '', units: ['1', '2'], options, lists, prepare: () => run }));`;
 
 function project() {
   const cwd = mkdtempSync(join(tmpdir(), 'sextet-suites-'));
   onTestFinished(() => rmSync(cwd, { recursive: true }));
-  for (const path of ['scripts', 'test/support', ...QUEUE.map((name) => `test/conformance/${name}`)])
+  for (const path of ['scripts', 'test/support', 'test/areas.mjs', ...QUEUE.map((name) => `test/conformance/${name}`)])
     cpSync(join(PROJECT, path), join(cwd, path), { recursive: true });
   const append = (path: string, text: string) => {
     mkdirSync(dirname(join(cwd, path)), { recursive: true });
@@ -36,8 +45,8 @@ function project() {
   };
   const command = (mode) => [`run.mjs --mode ${mode}`];
   const parts = [
-    { name: 'official-x', hasUnits: true, ci: [], release: command('x --jobs 6'), long: [] },
-    { name: 'profile-official-y', hasUnits: true, ci: [], release: [], long: command('y') },
+    { name: 'official-x', workersOption: '--jobs', ci: [], release: command('x'), long: [] },
+    { name: 'profile-official-y', workersOption: '--jobs', ci: [], release: [], long: command('y') },
     { name: 'z', ci: command('z'), release: [], long: command('z') },
     { name: 'sized', ci: command('small'), release: command('medium'), long: command('large') },
   ];
@@ -55,8 +64,24 @@ function project() {
 
 test('the run continues after a failure, and lists all failures', () => {
   const { status, ran, output } = project().run({ x1: 'throws', y2: 'fails' }, '--except', 'sized', '--jobs', '1');
-  expect({ status, ran }).toEqual({ status: 1, ran: 'x1 x2 y1 y2 z1 z2' });
+  expect({ status, ran }).toEqual({ status: 1, ran: 'z1 z2 x1 x2 x1 y1 y2 y2' });
   expect(output).toMatch(/\nofficial-x: .*1 :: Error: no server\n.*\nprofile-official-y: .*2 :: a\n/s);
+});
+
+test('a unit that fails runs once more, alone, and the summary names it although it has passed', () => {
+  const { status, ran, output } = project().run({ x1: 'fails once' }, 'official-x', '--jobs', '2');
+  expect({ status, ran }).toEqual({ status: 0, ran: 'x1 x2+ x1' });
+  expect(output).toMatch(/\nofficial-x: SECOND RUN: passed after 1 :: a\n+4 passed, 0 failed\n$/);
+});
+
+test('a unit that always fails fails the run', () => {
+  const { status, output } = project().run({ x1: 'fails' }, 'official-x', '--jobs', '1');
+  expect(status).toBe(1);
+  expect(output).toMatch(/\nofficial-x: SECOND RUN: failed again after 1 :: a\n.*\n2 passed, 1 failed\n$/s);
+});
+
+test.each(['crashes', 'loses its server'])('a unit that %s gets no second run', (event) => {
+  expect(project().run({ x1: event }, 'official-x', '--jobs', '1')).toMatchObject({ status: 1, ran: 'x1 x2' });
 });
 
 test('each tier runs its own commands, also if they have just passed', () => {
@@ -69,7 +94,7 @@ test('each tier runs its own commands, also if they have just passed', () => {
 test('a release runs its official suites last, and says how to repeat a part that has failed', () => {
   const output = expect.stringContaining('npm run test:long -- --release NAME');
   const result = project().run({ medium1: 'fails' }, '--release', '--jobs', '1');
-  expect(result).toEqual({ status: 1, output, ran: 'medium1 medium2 x1 x2' });
+  expect(result).toEqual({ status: 1, output, ran: 'medium1 medium2 medium1 x1 x2' });
 });
 
 test('a run whose only part lacks a privilege is skipped, and does not fail its job of the workflow', () => {

@@ -83,8 +83,6 @@ async function main() {
       reference,
       reasons,
       skips,
-      // The entries for unit/cluster were shown only with Redis 7.0.
-      retries: options.mode === 'spawned' ? readReasons(join(import.meta.dirname, '../retry.txt')) : [],
       onlyReference: true,
     },
     async prepare(worker) {

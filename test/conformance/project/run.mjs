@@ -1,7 +1,7 @@
 /**
  * The grader of `sextet project` passes real servers and the reference solution, and explains each mistake.
  *
- *   node test/conformance/project/run.mjs [--only reference,real,mistakes]
+ *   node test/conformance/project/run.mjs [--only reference,real,mistakes] [--jobs N]
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -63,14 +63,8 @@ async function starters(checks) {
     });
 }
 
-/** The stages mostly wait, so several runs take their mistakes from one queue. */
-function mistakes(checks, table, concurrency = 1) {
-  const queue = Object.entries(table).values();
-  return Promise.all(Array.from({ length: concurrency }, () => checkMistakes(checks, queue)));
-}
-
-async function checkMistakes(checks, queue) {
-  for (const [name, { stage, file, from, to, explanation }] of queue)
+async function mistakes(checks, table) {
+  for (const [name, { stage, file, from, to, explanation }] of Object.entries(table))
     await checkInDir(checks, `${name}: fails stage ${stage}`, async (dir) => {
       cpSync(join(PROJECT, 'project'), dir, { recursive: true });
       const path = join(dir, 'solution', `${file}.mjs`);
@@ -158,8 +152,8 @@ const SUITES = {
   redis8: server('redis8'),
   ours: server('ours'),
   starters,
-  mistakes: (checks) => mistakes(checks, TYPICAL, 2),
-  'other-mistakes': (checks) => mistakes(checks, OTHER, 6),
+  mistakes: (checks) => mistakes(checks, TYPICAL),
+  'other-mistakes': (checks) => mistakes(checks, OTHER),
   broken,
   'among-real': (checks) => among(checks, 'real'),
   'among-valkey': (checks) => among(checks, 'valkey'),
@@ -170,7 +164,7 @@ const SUITES = {
   'own-clients': (checks) => withRealClients(checks, 'real').then(() => starterParts(checks)),
   'own-other-clients': (checks) => withRealClients(checks, 'valkey').then(() => withRealClients(checks, 'redis8')),
   'own-mistakes': (checks) => mistakes(checks, OWN_CLUSTER_TYPICAL),
-  'own-other-mistakes': (checks) => mistakes(checks, OWN_CLUSTER_OTHER, 2),
+  'own-other-mistakes': (checks) => mistakes(checks, OWN_CLUSTER_OTHER),
 };
 
 await runSideBySide('project', ['redis-server', 'python3'], SUITES, stopAll);

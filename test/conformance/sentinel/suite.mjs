@@ -96,7 +96,7 @@ async function runUnit(workDir, unit, limitMs) {
   const hear = options.show ? (chunk) => process.stderr.write(chunk) : undefined;
   const { text, seconds } = await runGroup('tclsh', args, { cwd: workDir, limitMs, hear });
   // Some names contain the address of the promoted replica.
-  const { passed, failed } = readInstances(text.replace(/(?<=> New (master|primary)) \S+:\d+(?= )/g, ''));
+  const { passed, failed, hasCrashed } = readInstances(text.replace(/(?<=> New (master|primary)) \S+:\d+(?= )/g, ''));
   if (failed.length === 0 && !text.includes('GOOD! No errors.'))
     failed.push({ name: 'outside of a check', why: text.slice(-600) });
   if (failed.length > 0) {
@@ -104,7 +104,7 @@ async function runUnit(workDir, unit, limitMs) {
     cpSync(tmp, kept, { recursive: true });
     writeFileSync(join(kept, 'output.txt'), text);
   }
-  return { unit, passed, failed, seconds };
+  return { unit, passed, failed, hasCrashed, seconds };
 }
 
 async function main() {

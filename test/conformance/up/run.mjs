@@ -46,7 +46,7 @@ const { values: options } = parseArgs({
     story: { type: 'string' },
     oracle: { type: 'string' },
     actions: { type: 'string' },
-    jobs: { type: 'string', default: '4' },
+    jobs: { type: 'string', default: '1' },
     seed: { type: 'string', default: '1' },
     rounds: { type: 'string', default: '12' },
     program: { type: 'string', default: join(ROOT, 'bin/sextet.js') },

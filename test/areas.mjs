@@ -1,0 +1,62 @@
+/**
+ * The areas of `npm run test:area`, which runs what the gate and a release check of one area.
+ *
+ * `parts` selects rows of `parts.mjs` by name or prefix. `e2e` selects the files of `vitest-rest-e2e` by the start of
+ * their path below `test/e2e/`. The other Vitest files are left to `npm run check`.
+ */
+import { selectParts } from '../scripts/part-runner.mjs';
+import { PARTS } from './parts.mjs';
+
+const area = (about, parts, e2e = '') => ({ about, parts: parts.split(' '), e2e: e2e.match(/\S+/g) ?? [] });
+
+export const AREAS = {
+  commands: area(
+    'commands, scripts and the keyspace, under Redis 7.0',
+    'official-external diff compaction limits allocations',
+    'caching/ clients/ streams/ encoding process/long-values',
+  ),
+  profiles: area('the profiles of Valkey 9 and Redis 8', 'profile formats cluster-modern'),
+  server: area(
+    'the process, connections, configuration and TLS',
+    'official-spawned matched-lines containers',
+    'certificates connections file-modes loading log permissions process/ runtime-features',
+  ),
+  persistence: area('RDB and AOF files', 'rdb aof formats', 'compression restart saving'),
+  replication: area('primaries and replicas', 'replication formats', 'backlog-lesson'),
+  cluster: area(
+    'the cluster protocol and `durability quorum`',
+    'cluster official-runtest-cluster linearizability found-seeds hunt',
+    'cli/durability',
+  ),
+  sentinel: area('Sentinel', 'sentinel official-sentinel', 'cli/sentinel'),
+  modules: area('the modules and Search', 'modules search'),
+  proxy: area('the proxy and the REST endpoint', 'proxy upstash', 'proxy cli/rest'),
+  up: area('`sextet up` and the other commands of `sextet`', 'up', 'cli/'),
+  copy: area('`sextet copy`, `backup` and `restore`', 'copy', 'cli/copy cli/shake'),
+  client: area(
+    "redis-cli, and sextet's own client and shims",
+    'cli cluster-cli drop-in',
+    'cli/client cli/cluster-commands cli/redis-cli cli/shims',
+  ),
+  api: area('the API for tests and the pytest plugin', 'pytest-plugin python-lint runners examples', 'embed/ cli/exec'),
+  races: area('`explore()` and `sextet race`', 'explore relay verdicts', 'finding-bugs'),
+  teaching: area(
+    'the lab, the exercises and the course project',
+    'browser project python-lint',
+    'cli/lab cli/exercise',
+  ),
+  package: area('the build, the manual and the release', 'guides platform release site words', 'package/ readme'),
+};
+
+/** Returns the rows of `PARTS` for these areas. */
+export function partsOfAreas(names) {
+  const areas = names.map((name) => AREAS[name]);
+  const filters = [...new Set(areas.flatMap(({ e2e }) => e2e))].map((start) => `test/e2e/${start}`);
+  const e2e = PARTS.find(({ name }) => name === 'vitest-rest-e2e');
+  const narrowed = { ...e2e, ci: [], release: e2e.release.map((command) => `${command} ${filters.join(' ')}`) };
+  const parts = selectParts(
+    PARTS,
+    areas.flatMap(({ parts }) => parts),
+  );
+  return filters.length > 0 ? [...parts, narrowed] : parts;
+}
