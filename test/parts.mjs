@@ -71,31 +71,46 @@ export const PARTS = [
     long: [],
   }),
   part('browser', 'the lab in Chromium', `SEXTET_BROWSER=1 ${VITEST} --maxWorkers 1`, {
-    // One lesson, one exercise and one checksum. test/sim/lessons and test/lab play every lesson without a browser.
-    ci: ['e2e/lab/lessons e2e/lab/exercise e2e/lab/runs -t election.*pauses|keyboard.alone|seed.1.gives'],
+    // One checksum. test/sim/lessons and test/lab play every lesson without a browser.
+    ci: ['e2e/lab/runs -t seed.1.gives'],
     release: ['test/e2e/lab/ test/e2e/cli/lab'],
     long: [],
   }),
 
-  withWorkers('project', "the course project's grader, on real servers and on mistakes", js('project/run.mjs'), {
-    ci: ['--only reference,real,ours,starters,mistakes,broken,among-real,own-cluster,own-clients,own-mistakes'],
+  part(
+    'project-reference',
+    'the reference solution passes the course project, and the starters fail',
+    js('project/run.mjs'),
+    {
+      ci: ['--only reference,starters'],
+      long: [],
+    },
+  ),
+  withWorkers('project-grader', "the course project's grader, on real servers and on mistakes", js('project/run.mjs'), {
+    release: ['--only real,ours,mistakes,broken,among-real,own-cluster,own-clients,own-mistakes'],
     long: [
       '--only valkey,redis8,other-mistakes,among-valkey',
       '--only own-other-servers,own-other-clients,own-other-mistakes',
     ],
   }),
   part('relay', 'races in an Express application, and drivers of Postgres and MariaDB', js('relay/run.mjs'), {
-    ci: ['--only races,command', '--only stores,fixes,postgres,mariadb --cases 1'],
+    ci: ['--only races --cases 1'],
+    release: ['--only races,command', '--only stores,fixes,postgres,mariadb --cases 1'],
   }),
   part('pytest-plugin', 'the wheel of the pytest plugin in a fresh virtual environment', js('pytest/run.mjs'), {
-    ci: [''],
+    ci: ['--only example'],
+    release: ['--only tests,recipes'],
+    long: [],
   }),
-  part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), { ci: [''] }),
+  part('guides', 'the examples of the manual print what it shows', ts('guides/run.mjs'), {
+    ci: ['--only GETTING-STARTED,LOCAL-CLUSTER,DROP-IN'],
+    release: [''],
+  }),
   part('examples', 'the projects in examples/, with the tarball or the wheel', js('examples/run.mjs'), {
     release: ['--only node,fastapi,go'],
   }),
   withWorkers('up-stories', '`sextet up` after kills, copies, and removed or replaced files', js('up/run.mjs'), {
-    ci: ['--story all', '--macos --story frozen,orphans,foreground'],
+    release: ['--story all', '--macos --story frozen,orphans,foreground'],
     long: ['--macos --story all'],
   }),
   withWorkers('up-random', 'the same in random order, on each shape of `sextet up`', js('up/run.mjs'), {
@@ -110,6 +125,10 @@ export const PARTS = [
     long: ['--oracle all --rounds 20'],
   }),
 
+  suite('official-external', 'the official suite in external mode', js('run.mjs'), {
+    ci: [`--except ${SLOW_UNITS}`],
+    long: [`--unit ${SLOW_UNITS}`],
+  }),
   suite('official-spawned', 'the official suite starts its own servers', js('run.mjs --spawned'), {
     release: [''],
     long: [],
@@ -118,10 +137,6 @@ export const PARTS = [
   suite('official-runtest-cluster', 'the official cluster suite, on twenty nodes', js('instances.mjs'), {
     release: [''],
     long: ['--server alternate'],
-  }),
-  suite('official-external', 'the official suite in external mode', js('run.mjs'), {
-    ci: [`--except ${SLOW_UNITS}`],
-    long: [`--unit ${SLOW_UNITS}`],
   }),
   suite('official-sentinel', 'the official Sentinel suite, alone and mixed with Redis', js('sentinel/suite.mjs'), {
     release: [''],
@@ -168,7 +183,7 @@ export const PARTS = [
     long: ['--cases 2000', '--cases 1000 --cluster'],
   }),
   part('diff-stories', 'random sessions of several clients', js('differential/scenarios.mjs'), {
-    ci: ['--cases 20'],
+    release: ['--cases 20'],
   }),
   part('diff-scripts', 'random Lua scripts', js('differential/scripts.mjs'), {
     ci: ['--cases 10'],
@@ -176,11 +191,11 @@ export const PARTS = [
     long: ['--seed 900000234 --cases 2', '--cases 300 --limit 7200'],
   }),
   part('diff-refusals', 'scripts on replicas, out of memory, with the cluster down', js('differential/refusals.mjs'), {
-    ci: ['--cases 4'],
+    release: ['--cases 4'],
   }),
-  part('diff-endless', 'scripts that never end', js('differential/endless.mjs'), { ci: ['--cases 2'] }),
+  part('diff-endless', 'scripts that never end', js('differential/endless.mjs'), { release: ['--cases 2'] }),
   part('diff-libraries', 'random values through cjson, cmsgpack, struct and bit', js('differential/libraries.mjs'), {
-    ci: ['--cases 500'],
+    release: ['--cases 500'],
   }),
   part('diff-protocol', 'random and malformed RESP streams', js('streams.mjs'), { ci: ['--count 200'] }),
 
@@ -188,7 +203,7 @@ export const PARTS = [
     'modules-probabilistic',
     'random BF, CF, CMS, TOPK and TDIGEST commands (downloads RedisBloom)',
     js('modules/probabilistic.mjs'),
-    { ci: ['--cases 30'] },
+    { release: ['--cases 30'] },
   ),
 
   part('compaction-models', 'the model tests while all data keeps moving', forced(`${VITEST} --maxWorkers 1`), {
@@ -207,12 +222,11 @@ export const PARTS = [
   }),
 
   part('rdb-round-trip', 'RDB files to redis-server and back', ts('rdb/round-trip.ts'), { ci: ['1'] }),
-  part('rdb-libraries', 'function libraries in RDB files', ts('rdb/libraries.ts'), { ci: [''] }),
+  part('rdb-libraries', 'function libraries in RDB files', ts('rdb/libraries.ts'), { release: [''] }),
   part('rdb-restore', 'forged RESTORE payloads: which server accepts which', ts('rdb/differential.ts'), {
-    ci: ['1000'],
+    release: ['1000'],
   }),
   part('rdb-fuzz', 'damaged RDB files, nodes.conf files and payloads', ts('rdb/fuzz.ts'), {
-    ci: ['file 500', 'conf 500', 'restore 500'],
     release: ['file 5000', 'conf 5000', 'restore 5000'],
     long: ['file 100000', 'conf 100000', 'restore 100000'],
   }),
@@ -221,16 +235,16 @@ export const PARTS = [
   part('aof-round-trip', 'append-only files to redis-server and back', ts('aof/round-trip.ts')),
   part('aof-both-ways', 'the same between processes, with redis-check-aof', ts('aof/both-ways.mjs'), { ci: ['1'] }),
   part('aof-kills', 'SIGKILL under writers', js('aof/kills.mjs'), {
-    ci: ['--rounds 2'],
+    release: ['--rounds 2'],
     long: ['', '--fsync everysec'],
   }),
-  part('aof-disk-full', 'a full tmpfs (needs permission to mount)', js('aof/disk-full.mjs'), { ci: [''] }),
+  part('aof-disk-full', 'a full tmpfs (needs permission to mount)', js('aof/disk-full.mjs'), { release: [''] }),
 
   part('replication-pairs', 'sextet and redis-server replicate each other', js('replication/run.mjs'), {
     ci: ['--only pairs --cases 1'],
   }),
   part('replication-kills', "a replica has its killed primary's writes", js('replication/killed-primary.mjs'), {
-    ci: ['--rounds 2'],
+    release: ['--rounds 2'],
   }),
   part('replication-stream', 'the replication stream of random commands', js('replication/stream-diff.mjs'), {
     ci: ['--cases 4'],
@@ -241,7 +255,7 @@ export const PARTS = [
     ci: ['--only mixed --cases 1'],
   }),
   part('cluster-cli', '`sextet cli --cluster` against redis-cli (Linux)', ts('cluster-cli/run.mjs'), {
-    ci: ['--cases 2'],
+    release: ['--cases 2'],
     long: ['', '--nodes real', '--nodes real --profile valkey-9 --only safety'],
   }),
   part('cluster-gaps', 'gaps of the protocol that real servers share (downloads them)', js('cluster/gaps.mjs')),
@@ -253,11 +267,11 @@ export const PARTS = [
     long: ['', '--how failover'],
   }),
   part('cluster-resharding', 'slots move under writers', js('cluster/under-load.mjs'), {
-    ci: ['--slots 30 --keys 200'],
+    release: ['--slots 30 --keys 200'],
     long: ['', '--kills'],
   }),
   part('cluster-modern', 'migration and replacement beside Valkey and Redis 8', js('cluster/modern/run.mjs'), {
-    ci: ['--only passwords --family valkey-9'],
+    release: ['--only passwords --family valkey-9'],
   }),
   part('linearizability', 'Porcupine checks histories of processes under faults (Go)', js('linearizability/run.mjs'), {
     release: ['--rounds 2 --profile valkey-9', '--rounds 1 --durability async'],
@@ -282,14 +296,13 @@ export const PARTS = [
   part('metrics', 'the metrics port against promtool and redis_exporter', js('containers/metrics.mjs')),
 
   part('limits-memory', 'huge requests to a server with little memory', js('limits/run.mjs'), {
-    ci: ['--rounds 1 --requests 400 --seed 2'],
-    release: ['--rounds 1'],
+    release: ['--rounds 1 --requests 400 --seed 2', '--rounds 1'],
   }),
   part('limits-many', '150,000 repetitions of each repeatable argument', js('limits/many.mjs')),
   part('limits-heap', 'commands on large values with a small JavaScript heap', js('limits/heap.mjs')),
 
   part('sentinel-live', 'sentinels with client libraries, Redis and Valkey (downloads it)', js('sentinel/live.mjs'), {
-    ci: ['--only handover'],
+    release: ['--only handover'],
     long: ['', '--only valkey'],
   }),
 
@@ -297,7 +310,8 @@ export const PARTS = [
     long: ['--huge', '--huge --scan'],
   }),
   part('copy-guarantees', 'the six guarantees of `sextet copy`, with real servers', ts('copy/guarantees.mjs'), {
-    ci: ['--only 1-f,2-foreign,3-eviction,4-replica,5-silent,6-failover'],
+    ci: ['--only 1-f'],
+    release: ['--only 2-foreign,3-eviction,4-replica,5-silent,6-failover'],
     long: ['real', 'valkey', 'redis8', 'ours'].map((kind) => `--server ${kind}`),
   }),
   part('copy-memory', 'the memory of copy, compare, backup and restore with huge keys', js('copy/memory.mjs')),
@@ -310,15 +324,17 @@ export const PARTS = [
     ci: ['--cases 60'],
     long: ['--client real', '--client valkey', '--client redis8'],
   }),
-  part('cli-official', "the official suite's unit on redis-cli, with the shim", js('cli/official.mjs'), { ci: [''] }),
+  part('cli-official', "the official suite's unit on redis-cli, with the shim", js('cli/official.mjs'), {
+    release: [''],
+  }),
   withWorkers('tutorials', 'public tutorials, followed with redis-cli', js('tutorials.mjs')),
   part('drop-in', 'launch scripts and tutorials with only the shims of an installed package', js('drop-in/run.mjs'), {
-    ci: ['--only script'],
+    release: ['--only script'],
   }),
   part('packages', 'BullMQ, Celery, Redlock and others (downloads them)', js('packages/run.mjs')),
   part('check-advice', "the cluster check's advice, followed on three real shards", js('packages/check-advice.mjs')),
   part('explore', 'the verdicts of explore(), beside Redis behind a relay', js('explore/run.mjs'), {
-    ci: ['--only ioredis,lasting --cases 1'],
+    release: ['--only ioredis,lasting --cases 1'],
   }),
   part('leaks', 'the search for leaks, on published packages before and after their fixes', js('leaks/run.mjs')),
   part('races', '`together` on packages before and after their fixes, and on correct programs', js('races/run.mjs')),
@@ -326,7 +342,7 @@ export const PARTS = [
     ci: ['--only http --cases 1 --seed 6'],
   }),
   part('explore-processes', 'exec --explore, and searches that a runner ends', js('explore/processes/run.mjs'), {
-    ci: ['--only node'],
+    release: ['--only node'],
   }),
   part('runners', 'an installed package in Vitest, Jest, node:test, Mocha and pytest', js('runners/run.mjs'), {
     release: ['--only tarball,git'],
@@ -335,11 +351,11 @@ export const PARTS = [
 
   // These download the real modules or redis-py's source package.
   part('modules-json', 'random JSON commands and dumps, beside RedisJSON', js('modules/json-differential.mjs'), {
-    ci: ['--commands 3000'],
+    release: ['--commands 3000'],
   }),
   part('modules-redis-py', "redis-py's tests of JSON and the probabilistic types", js('modules/redis-py.mjs')),
   part('modules-vectors', 'random arrays, series, vectors, shapes, beside Redis 8.8', js('vectors/differential.mjs'), {
-    ci: ['--cases 6 --seed 101'],
+    release: ['--cases 6 --seed 101'],
   }),
   part(
     'modules-vector-recall',
@@ -392,23 +408,23 @@ export const PARTS = [
     release: [''],
   }),
   part('matched-lines', 'sextet and Redis 7.0 print what launchers look for', js('words/matched-lines.mjs'), {
-    ci: [''],
+    release: [''],
   }),
   part('platform-types', 'the types of each module match its JavaScript (downloads attw)', 'test/platforms/types.mjs'),
   part('upstash', "Upstash's and Vercel's clients on the REST endpoint (downloads them)", js('upstash/run.mjs'), {
-    ci: [''],
+    release: [''],
   }),
   part('site', 'the site has no dead link and works in Chromium (downloads VitePress)', js('site.mjs'), {
     release: [''],
   }),
   part('search', 'random schemas, writes and searches beside RediSearch', js('search/differential.mjs'), {
-    ci: ['--rounds 40'],
+    release: ['--rounds 40'],
   }),
   part(
     'search-language',
     'random queries and aggregations, beside the real module',
     js('modules/search-language.mjs'),
-    { ci: ['--commands 1500'] },
+    { release: ['--commands 1500'] },
   ),
   part('search-cluster', 'a cluster answers Search commands like one server', js('search/cluster.mjs'), {
     long: ['--compat redis-7.0', '--compat valkey-9', '--compat redis-8'],

@@ -45,7 +45,7 @@ export function installedRedis() {
  * Returns why the tests cannot use a program, or null if they can. Another version may need other directives, or reply
  * differently.
  * @param {keyof typeof INSTALLED} name
- * @throws in the gate, which installs these versions, and sets CI_RUN for its steps.
+ * @throws in the gate, which installs these versions, and sets SEXTET_GATE.
  */
 function whyUnusable(name) {
   const { known, command } = INSTALLED[name];
@@ -54,7 +54,7 @@ function whyUnusable(name) {
   const found = status === 0 ? (/\d+\.\d+\.\d+/.exec(stdout)?.[0] ?? 'an unknown version') : 'none';
   if (found === known) return null;
   const reason = `needs ${name} ${known}, but found ${found}`;
-  if (process.env.CI_RUN) throw new Error(`The gate ${reason}.`);
+  if (process.env.SEXTET_GATE) throw new Error(`The gate ${reason}.`);
   return reason;
 }
 

@@ -20,11 +20,11 @@ test.skipIf(process.platform === 'win32').for([
     writeFileSync(join(dir, 'redis-server'), `#!/bin/sh\necho Redis server v=${version} malloc=jemalloc-5.3.0`, {
       mode: 0o755,
     });
-  const env = { PATH: dir, CI_RUN: where === 'the gate' ? '1' : '' };
+  const env = { PATH: dir, SEXTET_GATE: where === 'the gate' ? '1' : '' };
   const run = spawnSync(process.execPath, ['--input-type=module', '-e', SCRIPT], { env, encoding: 'utf8' });
   expect([run.status, run.stderr]).toEqual([code, expect.stringMatching(message)]);
 });
 
 test('the gate sets the variable that forbids a skip', () => {
-  expect(readFileSync(new URL('../../.ci/run', import.meta.url), 'utf8')).toContain('env CI_RUN=');
+  expect(readFileSync(new URL('../../.ci/run', import.meta.url), 'utf8')).toMatch(/^export .*SEXTET_GATE=1/m);
 });

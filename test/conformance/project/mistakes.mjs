@@ -17,7 +17,7 @@ const keptKeys = (condition, explanation) =>
     explanation,
   );
 
-/** These run on every commit. */
+/** A release requires these. */
 export const TYPICAL = {
   'half taken for a majority': half(5),
   'two votes in an epoch': without(6, 'election', 'request.currentEpoch <= cluster.lastVoteEpoch', /two votes in an/),
