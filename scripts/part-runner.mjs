@@ -155,7 +155,8 @@ async function runPart(part, { cwd, logDirectory, print, limitSeconds, jobs, lan
 /**
  * Prints a line per part and then the failures. `limitSeconds` applies to each command. Parts with workers come last.
  * @param {{ name: string, commands: string[], workersOption?: string, hasNoSummary?: boolean }[]} parts
- * @param {{ cwd: string, logDirectory: string, print(line: string): void, limitSeconds: number, jobs?: number }} options
+ * @param {{ cwd: string, logDirectory: string, print(line: string): void, limitSeconds: number,
+ *   jobs?: number }} options
  * @returns {Promise<{ passed: number, failed: number }>}
  */
 export async function runParts(parts, options) {

@@ -8,7 +8,7 @@ type Given = Pick<RunOptions, 'chaosMs' | 'compat'>;
 
 const TIMEOUT_MS = 300_000; // for a heavily loaded machine; a run normally takes one second
 
-/** CI runs one seed in 25; `npm run test:long` runs them all. */
+/** The gate runs one seed in 25; `npm run test:long` runs them all. */
 export function testSeeds(from: number, to: number): void {
   const all = Array.from({ length: to - from + 1 }, (_, i) => from + i);
   for (const seed of some(all, 25)) testSeed('cluster', seed);
