@@ -95,6 +95,8 @@ const THRESHOLDS = [
   ['explore two actors',       null,    2000,  'ms for the orders of two actors with five commands each'],
   ['explore row lock',         null,    10000, 'ms for two actors with five round trips each and a Postgres row lock'],
   ['sentinel failover',        null,    1.0,   'time from killing the primary to +switch-master, ours / redis'],
+  ['busy machine errors',      null,    0,     'error replies, ours - valkey'],
+  ['busy machine failovers',   null,    0,     'failovers, ours - valkey'],
   ['npm start to ok',          null,    3000,  'ms until cluster_state:ok on all six'],
 ];
 

@@ -22,6 +22,7 @@ export const ALERT = {
   slotStats: 512, // cluster-slot-stats-enabled
   sampled: 16_384, // cluster-compatibility-sample-ratio
   inspected: 32_768, // the cluster check of an embedded server
+  doubt: 1024, // this primary has stalled and may have been replaced
   heap: 4096, // the JavaScript heap is nearly full
 } as const;
 
@@ -44,6 +45,8 @@ export interface ConnectionChecks<S> {
 /** The additional hooks that a server with a keyspace provides. */
 export interface CommandChecks<S extends Session> extends ConnectionChecks<S> {
   alert: number;
+  /** Blocks the session and returns true if the request must wait for the end of a doubt. */
+  postponeInDoubt(request: Request, id: number, session: S): boolean;
   /** In cluster mode, returns the error that redirects the client to another node, if any. */
   redirect(request: Request, id: number, session: S): string | null;
   /**

@@ -110,6 +110,8 @@ export class KeyspaceDispatcher<S extends Session> extends Dispatcher<S> {
       return false;
     }
     if ((checks.alert & ALERT.cluster) !== 0) {
+      // This comes first, because a redirect or a refusal would rest on a state that may be outdated.
+      if ((checks.alert & ALERT.doubt) !== 0 && checks.postponeInDoubt(request, id, session)) return false;
       const error = checks.redirect(request, id, session);
       if (error !== null) {
         this.replyError(request, session, error, id);

@@ -17,7 +17,7 @@ import type { SlotRange } from '../slots/slot-set.js';
 import { SlotMoves } from '../slots/slot-moves.js';
 import { clearSlot } from '../slots/slot-set.js';
 import type { DataKind, Election, ReplicationHalt } from './failover/election.js';
-import type { ClusterHealth } from './members/coverage.js';
+import type { ClusterHealth, Doubt } from './members/coverage.js';
 import type { BusAddress, LinkId, Millis, Node, NodeId } from './node-table.js';
 import { NEVER, NodeTable, newNode } from './node-table.js';
 import { MESSAGES, type MessageName } from './bus/packet-layout.js';
@@ -113,6 +113,8 @@ export interface Stall {
    */
   readonly stalePongs: Map<NodeId, number>;
   readonly heard: Set<NodeId>;
+  /** When a majority had replied. The record outlasts that moment only if the epoch has changed. */
+  majorityAt: Millis | null;
 }
 
 /**
@@ -164,6 +166,8 @@ export class ClusterState {
   currentEpoch = 0; // the highest epoch seen: the cluster's logical clock
   lastVoteEpoch = 0;
   health: ClusterHealth = { state: 'fail', why: 'not-judged-yet' };
+  /** While this is set, the node must hold the commands that it would refuse if the cluster were down. */
+  doubt: Doubt | null = null;
   healthIsStale = true;
   startedAt: Millis | null = null; // first tick; NEVER for a new node, which skips the startup delay
   inMinorityAt: Millis = NEVER;
@@ -222,6 +226,7 @@ export class ClusterState {
    */
   rescue: Rescue | null = null;
   stall: Stall | null = null;
+  readonly stallLog = { loggedAt: NEVER, omitted: 0 };
   /** When we first saw that our primary is itself a replica, or NEVER. */
   subReplicaAt: Millis = NEVER;
   /** Time of the last tick. A long gap means that this process stalled. */

@@ -146,6 +146,8 @@ export class Cluster {
         return this.start(ctx);
       case 'Tick':
         return this.tick(ctx);
+      case 'Resumed':
+        return; // every step detects a stall
       case 'LinkAccepted':
         return acceptLink(state, event.link, event.remoteIp, event.localIp);
       case 'LinkUp':
@@ -225,6 +227,7 @@ export class Cluster {
       advanceElection(state, ctx);
       migrateIfNeeded(state, ctx);
     }
+    if (state.stall !== null) state.healthIsStale = true; // a doubt has deadlines
     if (state.health.state === 'ok') return;
     releaseUpdates(state, ctx);
     state.healthIsStale = true; // a startup or rejoin delay may have elapsed

@@ -38,6 +38,7 @@ export interface Clocks {
 export type Event =
   | { kind: 'Start' } // once, before any other event
   | { kind: 'Tick' } // ten times a second
+  | { kind: 'Resumed' } // a tick is overdue, and the host must know of a stall before it acts
   | { kind: 'LinkAccepted'; link: LinkId; remoteIp: string; localIp: string }
   | { kind: 'LinkUp'; link: LinkId } // the result of a Connect effect
   | { kind: 'LinkDown'; link: LinkId; reason: string } // a link closed, or a Connect failed

@@ -17,7 +17,7 @@ import { awaitsFailover, type FlagSummary, needsDataset, redirectedFlags, refusa
 /**
  * Why clients are paused: CLIENT PAUSE, a manual failover, a shutdown that waits for replicas, a running MIGRATE, a
  * promotion that is not yet persisted, the handoff of an atomic slot migration, a small load, a query that
- * counts the keys of an open slot, or the withheld output of `durability quorum`.
+ * counts the keys of an open slot, the withheld output of `durability quorum`, or the doubt after a stall.
  */
 export type PauseCause =
   | 'command'
@@ -28,7 +28,8 @@ export type PauseCause =
   | 'slot-migration'
   | 'load'
   | 'query'
-  | 'durability';
+  | 'durability'
+  | 'doubt';
 
 interface Pause {
   readonly kind: 'all' | 'writes';
@@ -229,6 +230,19 @@ export class NodeCommandChecks extends ClientChecks<Client> implements CommandCh
     let isHeld = isPaused || this.isHeld?.(request, client) === true;
     for (const holds of this.holds) isHeld ||= holds(request, client);
     return (isHeld || this.awaitsLoad(request, client)) && this.addWaiting(client);
+  }
+
+  /** True while this primary does not know whether it was replaced during a stall (gossip/members/stall.ts). */
+  get isInDoubt(): boolean {
+    return (this.alert & ALERT.doubt) !== 0;
+  }
+
+  /** Writes without keys wait too, and so do all scripts, because they can use keys that they have not declared. */
+  postponeInDoubt(request: Request, id: number, client: Client): boolean {
+    const { scripting, redirector } = this.node;
+    if (client.isReplica || scripting.busyReply !== null) return false; // later checks refuse their use of keys
+    const mayWrite = this.wouldRun(FLAG.WRITE | FLAG.NO_MANDATORY_KEYS, request, client);
+    return (mayWrite || redirector?.needsClusterUp(request, id, client) === true) && this.addWaiting(client);
   }
 
   /** Only CLIENT PAUSE holds the primary's stream. The node's own pauses concern its clients. */

@@ -164,6 +164,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     this.memory.usageOf.migrations = () => this.clusterApi?.migrations.memoryBytes ?? 0;
     this.memory.usageOf.busLinks = () => this.membership?.linkBytes ?? 0;
     this.memory.expiryCycle.isPaused = () => this.migration.isExecSuspended || this.loading.progress !== null;
+    this.memory.expiryCycle.beforeSlice = () => this.membership?.noticeStall();
     this.memory.onCheckChange = (isOn) => this.checks.set('memory', isOn);
     config.onAct('maxmemory', () => this.memory.limitChanged());
     config.onChange(() => this.applyConfig());
@@ -219,6 +220,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     for (const cause of this.checks.expiredPauses()) this.unpause(cause);
     if (this.migration.isExecSuspended) return this.membership?.tick();
     if (this.loading.progress !== null) return this.server.shutdown.tick();
+    this.membership?.noticeStall(); // before a key expires or a blocked client is served
     this.memory.tick(CRON_MS);
     this.compaction.tick(CRON_MS);
     if (this.engine.mayExpire) this.blocking.poll(); // not on a replica or while writes are paused
@@ -345,12 +347,12 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   /**
-   * Enables or disables expiry and eviction. Keys must not change during a pause, no key is evicted during a load, and
-   * a replica leaves deletions to its primary.
+   * Enables or disables expiry and eviction. Keys must not change during a pause or a doubt, no key is evicted during a
+   * load, and a replica leaves deletions to its primary.
    */
   updateExpiry(): void {
     const { isReplica } = this;
-    const isPaused = this.checks.pause !== null;
+    const isPaused = this.checks.pause !== null || this.checks.isInDoubt;
     this.engine.mayExpire = !isPaused && !isReplica && !this.config.importMode && !this.storage.aof.isLoading;
     this.keyEvents.onRoleChange(isReplica && !this.config.replicaReadOnly);
     const isLoading = this.replication.loading !== null;
@@ -485,9 +487,18 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   }
 
   stepDone(): void {
+    this.updateDoubt();
     this.pubsub.unsubscribeLostSlots();
     this.clusterApi?.clusterChanged();
     this.durable?.stepDone();
+  }
+
+  private updateDoubt(): void {
+    const isInDoubt = Boolean(this.membership?.cluster.view.doubt);
+    if (isInDoubt === this.checks.isInDoubt) return;
+    this.checks.set('doubt', isInDoubt);
+    if (isInDoubt) this.updateExpiry();
+    else this.unpause('doubt');
   }
 
   promotionPending(isPending: boolean): void {

@@ -83,7 +83,7 @@ export function decideRedirect<Owner>(request: KeyedRequest, view: SlotView<Owne
   return { serve: false, why: 'moved', slot, to: owner };
 }
 
-function refusalWhenDown<Owner>(
+export function refusalWhenDown<Owner>(
   request: KeyedRequest,
   view: SlotView<Owner>,
 ): 'cluster-down' | 'read-only-when-down' | null {

@@ -294,3 +294,12 @@ test('MEMORY PURGE returns sparse memory to the process while the clock stands s
   await server.command('MEMORY', 'PURGE');
   await expect.poll(() => before - process.memoryUsage().arrayBuffers).toBeGreaterThan(80e6);
 });
+
+test('on a manual clock, a primary that resumes after half the node timeout serves without an advance', async () => {
+  const cluster = await startTestCluster({ replicas: 0, clock: 'manual', config: { 'cluster-node-timeout': 2000 } });
+  const owner = cluster.primaryOf('k');
+  owner.pause();
+  await cluster.advance(1300);
+  owner.resume();
+  expect(await owner.command('SET', 'k', 'v')).toBe('OK');
+});

@@ -15,10 +15,11 @@ const BASE: HealthInput = {
   reachableVoters: 3,
   voters: 3,
   nodeTimeoutMs: 15_000,
-  stall: null,
+  doubt: null,
 };
 const but = (change: Partial<HealthInput>): HealthInput => ({ ...BASE, ...change });
 const REPLICA = { role: 'replica' } as const;
+const DOUBT = { gapMs: 9000, forMs: 15_000, heard: 1, quorum: 2, awaits: 'majority' } as const;
 const LAX = { requireFullCoverage: false } as const;
 
 // biome-ignore format: a table
@@ -33,6 +34,9 @@ test.each<[string, HealthInput, string]>([
   ['one of three voters reachable',          but({ reachableVoters: 1 }),                       'in-minority'],
   ['two of four voters reachable',           but({ reachableVoters: 2, voters: 4 }),            'in-minority'],
   ['a minority, coverage optional',          but({ reachableVoters: 1, ...LAX }),               'in-minority'],
+  ['a doubt for one node timeout',           but({ doubt: DOUBT }),                             'ok'],
+  ['a longer doubt without a majority',      but({ doubt: { ...DOUBT, forMs: 15_001 } }),       'stalled'],
+  ['a longer doubt about a new epoch',       but({ doubt: { ...DOUBT, forMs: 15_001, awaits: 'winner' } }), 'ok'],
   ['no node has a slot',                     but({ reachableVoters: 0, voters: 0 }),            'no-voters'],
   ['1,999 ms after startup',                 but({ sinceStartMs: 1999 }),                       'just-started'],
   ['2,000 ms after startup',                 but({ sinceStartMs: 2000 }),                       'ok'],

@@ -6,7 +6,8 @@
  *
  * A primary that was away may have been replaced, so it waits long enough to find out: two seconds after startup, and
  * 0.5 to 5 seconds after being in a minority partition. Replicas accept no writes and do not wait. Neither does a new
- * node, nor one that knew of no primary with slots. After a stall, a primary first pings the other voters (stall.ts).
+ * node, nor one that knew of no primary with slots. A stall only holds commands (stall.ts), unless a
+ * majority has not replied within a node timeout.
  */
 
 import type { Millis, NodeId, Role } from '../node-table.js';
@@ -17,6 +18,17 @@ export const COVERAGE = {
   afterMinorityMaxMs: 5000,
 } as const;
 
+/** A primary has stalled and does not know yet whether it has been replaced. */
+export interface Doubt {
+  readonly gapMs: Millis;
+  /** The time since the stall ended. */
+  readonly forMs: Millis;
+  readonly heard: number;
+  readonly quorum: number;
+  /** `winner`: a majority has replied, but with a newer epoch. */
+  readonly awaits: 'majority' | 'winner';
+}
+
 export type NotServing =
   | { why: 'not-judged-yet' }
   | { why: 'just-started'; leftMs: Millis }
@@ -26,7 +38,7 @@ export type NotServing =
   | { why: 'slot-owner-failed'; nodeId: NodeId }
   | { why: 'in-minority'; reachable: number; quorum: number; shardVoters?: number | undefined }
   | { why: 'minority-just-left'; leftMs: Millis }
-  | { why: 'stalled'; gapMs: Millis; heard: number; quorum: number };
+  | ({ why: 'stalled' } & Doubt);
 
 export type ClusterHealth = { state: 'ok' } | ({ state: 'fail' } & NotServing);
 
@@ -43,8 +55,7 @@ export interface HealthInput {
   /** Set if the voters are those of this node's shard record, which include replicas, and not the primaries. */
   areShardVoters?: true;
   nodeTimeoutMs: Millis;
-  /** Set if this process stalled and a majority of voters has not replied since. */
-  stall: { gapMs: Millis; heard: number } | null;
+  doubt: Doubt | null;
 }
 
 export function judgeHealth(c: HealthInput): ClusterHealth {
@@ -58,18 +69,21 @@ export function judgeHealth(c: HealthInput): ClusterHealth {
     const shardVoters = c.areShardVoters && c.voters;
     return fail({ why: 'in-minority', reachable: c.reachableVoters, quorum, shardVoters });
   }
-  if (c.role === 'primary' && c.stall) return fail({ why: 'stalled', ...c.stall, quorum });
+  if (c.doubt?.awaits === 'majority' && c.doubt.forMs > c.nodeTimeoutMs) return fail({ why: 'stalled', ...c.doubt });
   if (c.requireFullCoverage && c.unassignedSlots > 0)
     return fail({ why: 'slots-unassigned', count: c.unassignedSlots });
   if (c.requireFullCoverage && c.failedOwner) return fail({ why: 'slot-owner-failed', nodeId: c.failedOwner });
 
-  const rejoinMs = Math.min(Math.max(c.nodeTimeoutMs, COVERAGE.afterMinorityMinMs), COVERAGE.afterMinorityMaxMs);
-  const rejoinLeftMs = rejoinMs - c.sinceMinorityMs;
+  const rejoinLeftMs = rejoinDelayMs(c.nodeTimeoutMs) - c.sinceMinorityMs;
   if (waits && rejoinLeftMs > 0) return fail({ why: 'minority-just-left', leftMs: rejoinLeftMs });
   return { state: 'ok' };
 }
 
-/** True while a primary cannot know whether a replica has replaced it, or is about to. */
+export function rejoinDelayMs(nodeTimeoutMs: Millis): Millis {
+  return Math.min(Math.max(nodeTimeoutMs, COVERAGE.afterMinorityMinMs), COVERAGE.afterMinorityMaxMs);
+}
+
+/** True while a primary refuses commands because a replica may have replaced it, or may be about to. */
 export function mayBeReplaced(health: ClusterHealth): boolean {
   return health.state === 'fail' && health.why !== 'slots-unassigned' && health.why !== 'slot-owner-failed';
 }
@@ -94,13 +108,18 @@ export function describeNotServing(reason: NotServing): string {
       return `this node reaches ${reason.reachable} of ${voters}, and the quorum is ${reason.quorum}`;
     }
     case 'stalled':
-      return (
-        `this primary stalled for ${reason.gapMs} ms and may have been replaced;` +
-        ` ${reason.heard} of the required ${reason.quorum} primaries have confirmed it since`
-      );
+      return describeDoubt(reason);
     case 'minority-just-left':
       return `this primary was in a minority and may have been replaced; it waits another ${reason.leftMs} ms`;
   }
+}
+
+export function describeDoubt({ gapMs, heard, quorum, awaits }: Doubt): string {
+  const progress =
+    awaits === 'majority'
+      ? `${heard} of the required ${quorum} primaries have confirmed it since`
+      : 'a new epoch has begun meanwhile, and it waits for the outcome';
+  return `this primary stalled for ${gapMs} ms and may have been replaced; ${progress}`;
 }
 
 /** The text that Valkey logs after "Cluster is currently down: ", or null if it logs nothing. */

@@ -11,8 +11,8 @@ import type { ClusterState } from '../cluster-state.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
 import { HOLD_UPDATES_MS } from '../recent-imports.js';
 import type { StepContext } from '../step.js';
-import { downMessage, type HealthInput, judgeHealth } from './coverage.js';
-import { countVotersHeard, endStallIfConfirmed } from './stall.js';
+import { downMessage, type HealthInput, judgeHealth, mayBeReplaced } from './coverage.js';
+import { doubtOf, endStallIfConfirmed } from './stall.js';
 
 /** Re-evaluates the cluster state. If the state has changed, logs it and emits StateChanged. */
 export function updateHealth(state: ClusterState, ctx: StepContext): void {
@@ -24,6 +24,7 @@ export function updateHealth(state: ClusterState, ctx: StepContext): void {
   const health: ClusterHealth = unproven ? { state: 'fail', why: 'durability', reason: unproven } : judgeHealth(input);
   if (health.state === 'fail' && health.why === 'in-minority') state.inMinorityAt = ctx.now;
   state.health = health;
+  state.doubt = mayBeReplaced(health) ? null : input.doubt;
   if (health.state !== before.state) {
     ctx.log('warning', `Cluster state changed: ${health.state}`);
     ctx.emit({ kind: 'StateChanged', state: health.state });
@@ -69,7 +70,7 @@ function healthInputOf(state: ClusterState, now: Millis): HealthInput {
     reachableVoters: voters.filter((node) => node.health === 'ok').length,
     voters: voters.length,
     nodeTimeoutMs: state.options.nodeTimeoutMs,
-    stall: state.stall && { gapMs: state.stall.gapMs, heard: countVotersHeard(state, state.stall) },
+    doubt: doubtOf(state, now),
   };
 }
 
@@ -78,5 +79,5 @@ function withShardVoters({ durable }: ClusterState, input: HealthInput): HealthI
   const voters = durable?.own?.committed?.voters;
   if (!durable || !voters || input.voters === 0 || 2 * input.reachableVoters > input.voters) return input;
   const reachableVoters = voters.filter((id) => durable.isReachable(id)).length;
-  return { ...input, voters: voters.length, reachableVoters, areShardVoters: true, stall: null };
+  return { ...input, voters: voters.length, reachableVoters, areShardVoters: true, doubt: null };
 }

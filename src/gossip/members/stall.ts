@@ -3,16 +3,20 @@
  *
  *        ticks │ │ │ │                     │ │ │
  *   time ──────┴─┴─┴─┴──── no tick ────────┴─┴─┴──────▶
- *            longer than T/2 and three ticks  ▲ from here, no writes until a majority has replied
+ *            longer than T/2 and three ticks  ▲ from here, commands wait until a majority has replied
  *
  * After a stall, Redis 7.0 briefly accepts writes although a replica may have taken over its slots. Here a primary
  * first pings every voter. Only a reply to a ping sent after the stall counts, because older replies may have been
  * waiting in socket buffers. Replies on a link arrive in order, so the number of older ones is known.
  *
+ * Until then the primary is in doubt. Most stalls are harmless, so it holds commands instead of refusing them, and its
+ * cluster state stays ok. It refuses them only if no majority has replied after a node timeout (coverage.ts).
+ *
  * Why a majority is enough: a replica that was elected meanwhile has the votes of a majority, and each of those voters
  * has reached the epoch of that election. Any two majorities overlap. So if no reply has a higher current epoch than
- * ours, no election took place. If one has, the node waits for the new configuration as it does after a minority
- * partition. CLUSTER FAILOVER TAKEOVER needs no votes and is not covered.
+ * ours, no election took place. If one has, the doubt lasts until the other nodes have shown that the epoch concerns
+ * another shard, and at most as long as the wait after a minority partition. CLUSTER FAILOVER TAKEOVER needs no votes
+ * and is not covered.
  *
  * The stall must not count against other nodes, so every pending ping gets a full node timeout again. Until then they
  * only seem reachable. A node therefore tracks its stall in every role: a replica may be promoted in that time, and a
@@ -25,14 +29,18 @@ import { ping } from '../heartbeat.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
 import type { StepContext } from '../step.js';
+import { type Doubt, rejoinDelayMs } from './coverage.js';
 
-function isTickOverdue({ tickedAt, options }: Readonly<ClusterState>, now: Millis): boolean {
+/** A busy machine can stall every second. Within this time, further stalls are logged only at the verbose level. */
+const LOG_INTERVAL_MS = 60_000;
+
+export function isTickOverdue({ tickedAt, options }: Readonly<ClusterState>, now: Millis): boolean {
   return tickedAt !== NEVER && isStall(now - tickedAt, options.nodeTimeoutMs);
 }
 
 /** For code that runs between steps: true from the end of a stall until a majority has replied. */
 export function hasStalled(state: Readonly<ClusterState>, now: Millis): boolean {
-  return state.stall !== null || isTickOverdue(state, now);
+  return state.stall?.majorityAt === null || isTickOverdue(state, now);
 }
 
 /**
@@ -45,12 +53,26 @@ export function detectStall(state: ClusterState, ctx: StepContext): void {
   state.tickedAt = ctx.now;
   for (const node of state.table.others()) if (node.pingSentAt !== NEVER) node.pingSentAt = ctx.now;
   const voters = state.voters();
-  if (voters.every((node) => node === state.me)) return;
+  const isAlone = voters.every((node) => node === state.me);
+  logStall(state, gapMs, !isAlone && state.me.role === 'primary', ctx);
+  if (isAlone) return;
   const stalePongs = new Map<NodeId, number>(state.table.all().map(({ id, unanswered }) => [id, unanswered]));
-  state.stall = { at: ctx.now, gapMs, epoch: state.currentEpoch, stalePongs, heard: new Set([state.me.id]) };
+  const epoch = state.stall?.epoch ?? state.currentEpoch; // an election during the previous stall is still unexplained
+  state.stall = { at: ctx.now, gapMs, epoch, stalePongs, heard: new Set([state.me.id]), majorityAt: null };
   state.healthIsStale = true;
-  ctx.log('verbose', `This node stalled for ${gapMs} ms. Checking with the other primaries before serving again.`);
   for (const node of voters) if (node !== state.me) ping(state, node, ctx);
+}
+
+function logStall({ stallLog }: ClusterState, gapMs: Millis, holdsCommands: boolean, ctx: StepContext): void {
+  const effect = holdsCommands ? ' Commands wait until the other primaries confirm that it has not been replaced.' : '';
+  const text = `This node stalled for ${gapMs} ms.${effect}`;
+  if (ctx.now - stallLog.loggedAt < LOG_INTERVAL_MS) {
+    stallLog.omitted++;
+    return ctx.log('verbose', text);
+  }
+  ctx.log('notice', stallLog.omitted === 0 ? text : `${text} Other stalls since the last notice: ${stallLog.omitted}.`);
+  stallLog.loggedAt = ctx.now;
+  stallLog.omitted = 0;
 }
 
 /** Counts a PONG towards the majority that is needed after a stall. Its sender may become a voter only later. */
@@ -66,18 +88,44 @@ export function countPongAfterStall(state: ClusterState, node: Node): void {
   state.healthIsStale = true;
 }
 
-export function countVotersHeard(state: ClusterState, { heard }: Stall): number {
+function countVotersHeard(state: ClusterState, { heard }: Stall): number {
   return state.voters().filter(({ id }) => heard.has(id)).length;
 }
 
 /** Ends the wait once a majority has replied. A change of the voters can complete that majority without a PONG. */
 export function endStallIfConfirmed(state: ClusterState, ctx: StepContext): void {
   const { stall } = state;
-  if (stall === null || countVotersHeard(state, stall) < state.quorum()) return;
-  if (state.isVoter(state.me) && state.currentEpoch > stall.epoch) state.inMinorityAt = ctx.now;
-  state.stall = null;
+  if (stall === null) return;
+  const hadMajority = stall.majorityAt !== null;
+  if (!hadMajority && countVotersHeard(state, stall) < state.quorum()) return;
+  stall.majorityAt ??= ctx.now;
+  const isOver = ctx.now - stall.majorityAt >= rejoinDelayMs(state.options.nodeTimeoutMs);
+  if (isOver || !mayHaveLostElection(state, stall)) state.stall = null;
+  if (hadMajority) return;
+  if (state.stall !== null)
+    for (const node of state.table.members()) if (!stall.heard.has(node.id)) ping(state, node, ctx);
   // Voters close the links to a silent node, and votes can get lost with them. If they may vote again, ask again before
   // a sibling with less data does.
   const { election, rules } = state;
   if (!rules.pausesAfterVote && election?.epoch != null && election.startsAt < stall.at) state.election = null;
+}
+
+/**
+ * A newer epoch is harmless once it has a known owner, so that its election is over, and every node that could have
+ * taken our slots has replied without claiming them. A replica of ours may have won although it is marked FAIL.
+ */
+function mayHaveLostElection(state: ClusterState, { epoch, heard }: Stall): boolean {
+  const { me, table, currentEpoch } = state;
+  if (!state.isVoter(me) || currentEpoch === epoch) return false;
+  const isAwaited = (node: Node): boolean => !heard.has(node.id) && (node.health === 'ok' || node.primaryId === me.id);
+  return !state.voters().some((node) => node.configEpoch === currentEpoch) || table.members().some(isAwaited);
+}
+
+/** Returns what a primary still waits for after a stall, or null. */
+export function doubtOf(state: ClusterState, now: Millis): Doubt | null {
+  const { stall } = state;
+  if (stall === null || state.me.role !== 'primary') return null;
+  const { gapMs, at, majorityAt } = stall;
+  const heard = countVotersHeard(state, stall);
+  return { gapMs, forMs: now - at, heard, quorum: state.quorum(), awaits: majorityAt === null ? 'majority' : 'winner' };
 }

@@ -12,7 +12,7 @@ import { describeNotPromoted, type ElectionStep, judgeCandidacy, type NotPromote
 import { candidacy } from '../failover/candidate.js';
 import { describeNotMigrating, judgeMigration, migration, type NotMigrating } from '../failover/replica-migration.js';
 import { describeRescue } from '../failover/rescue.js';
-import { describeNotServing, type NotServing } from '../members/coverage.js';
+import { describeDoubt, describeNotServing, type NotServing } from '../members/coverage.js';
 import { silenceOf } from '../members/failure.js';
 import type { Millis, Node, NodeId } from '../node-table.js';
 import { NEVER } from '../node-table.js';
@@ -77,6 +77,7 @@ function explainCluster(state: ClusterState, now: Millis): ExplainValue {
 function clusterReason(state: ClusterState): Because<'service'> {
   const { health } = state;
   if (health.state === 'fail') return [health.why, describeNotServing(health)];
+  if (state.doubt !== null) return ['stalled', `commands wait, because ${describeDoubt(state.doubt)}`];
   const lost = state.voters().find((node) => node.noAddress);
   if (lost) return ['owner-no-address', `the slots of ${lost.id} are not served because another node has its address`];
   return ['served', 'the cluster is up'];
@@ -301,6 +302,7 @@ export function explain(state: ClusterState, now: Millis): string[] {
   const isOrphan = facts.isReplica && facts.orphan !== null;
   return [
     ...(health.state === 'fail' ? [`Not serving: ${describeNotServing(health)}.`] : []),
+    ...(state.doubt ? [`Holding commands: ${describeDoubt(state.doubt)}.`] : []),
     ...(state.rescue ? [`Rescue: ${describeRescue(state.rescue)}.`] : []),
     ...(judgement.next === 'wait' ? [`Not promoted: ${describeNotPromoted(judgement.because)}.`] : []),
     ...(isOrphan && !moving.go ? [`Not migrating: ${describeNotMigrating(moving.because)}.`] : []),

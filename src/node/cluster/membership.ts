@@ -19,6 +19,7 @@ import { type ByteLink, FileError, type Host, type LinkEvents } from '../../base
 import { Cluster } from '../../gossip/cluster.js';
 import type { ClusterOptions } from '../../gossip/cluster-state.js';
 import type { ResyncOffer } from '../../gossip/failover/rescue.js';
+import { isTickOverdue } from '../../gossip/members/stall.js';
 import type { LinkId } from '../../gossip/node-table.js';
 import { describeConfFault } from '../../gossip/nodes-conf.js';
 import type { AdminCommand, AdminReply } from '../../gossip/operator/admin-command.js';
@@ -183,6 +184,11 @@ export class Membership {
    */
   wakeIfLate(now: number): void {
     if (now > this.lateAt) this.tick();
+  }
+
+  /** Like `wakeIfLate`, for background work that changes keys. */
+  noticeStall(): void {
+    if (isTickOverdue(this.cluster.view, Math.floor(this.host.monotonicMs()))) this.step({ kind: 'Resumed' });
   }
 
   tick(): void {

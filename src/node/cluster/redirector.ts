@@ -24,6 +24,7 @@ import {
   describeRedirect,
   type KeyedRequest,
   type Redirect,
+  refusalWhenDown,
   type SlotView,
 } from '../../slots/redirect.js';
 import type { Client } from '../client.js';
@@ -143,12 +144,23 @@ export class Redirector implements SlotView<NodeId> {
       if (!request.hashed) this.hash(request);
       if (this.servesAll(request.slot)) return null;
     } else if (request.commonSlot !== NO_SLOT && this.servesAll(request.commonSlot)) return null;
-    tally.reset();
-    if (id !== this.execId) this.addKeys(request, id);
-    else for (const queued of client.transaction?.queued ?? []) this.addKeys(queued, queued.command);
+    this.tallyKeys(request, id, client);
     if (tally.slot < 0 || (tally.otherSlot < 0 && this.servesAll(tally.slot))) return null;
     const verdict = this.decide(request, id, client);
     return verdict.serve ? null : describeRedirect(verdict, (owner) => this.endpointOf(owner, client));
+  }
+
+  /** True if the request would get CLUSTERDOWN if the cluster were down. */
+  needsClusterUp(request: Request, id: number, client: Client): boolean {
+    this.tallyKeys(request, id, client);
+    if (this.tally.slot < 0) return false;
+    return refusalWhenDown(this.describe(request, id, client), this) !== null;
+  }
+
+  private tallyKeys(request: Request, id: number, client: Client): void {
+    this.tally.reset();
+    if (id !== this.execId) this.addKeys(request, id);
+    else for (const queued of client.transaction?.queued ?? []) this.addKeys(queued, queued.command);
   }
 
   /** Decides for the keys in `tally`. */

@@ -27,6 +27,8 @@ const STARTUP_STEPS = 64;
 export class ExpiryCycle {
   /** Returns true while periodic tasks must not run, for example while a script is suspended. */
   isPaused: () => boolean = () => false;
+  /** May disable expiry. The process may have stalled since the previous slice. */
+  beforeSlice: () => void = () => {};
   /** True to run a slice in every iteration, for a virtual clock that does not wait for timers after its last step. */
   isEager = false;
   /** The number of keys that the cycle has expired. */
@@ -72,6 +74,7 @@ export class ExpiryCycle {
     const owedMs = ((since - (this.pausedAt ?? since)) * share) / (1 - share);
     this.pausedAt = null;
     if (this.isPaused()) return;
+    this.beforeSlice();
     const until = since + Math.min(this.leftMs, Math.max(this.isEager ? EAGER_SLICE_MS : SLICE_MS, owedMs));
     const isDone = this.expire(() => host.monotonicMs() > until);
     const now = host.monotonicMs();

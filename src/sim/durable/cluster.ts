@@ -8,6 +8,7 @@ import { slotOfKey } from '../../proxy/routing/keys.js';
 import { type ClusterPhases, repeat } from '../cluster/workload.js';
 import type { Fault } from '../faults/fault.js';
 import type { FaultContext } from '../faults/plan.js';
+import { StallWatcher } from '../invariants/stalls.js';
 import { Random } from '../random.js';
 import type { Counts, Run, Steps } from '../seeded/runner.js';
 import { addMachines, formCluster } from '../simulation/formation.js';
@@ -62,6 +63,7 @@ export class DurableCluster implements ClusterPhases {
     );
     this.faults = new DurableFaults(run, this.observer, setting);
     this.recovery = new Recovery(sim, this.observer, this.histories);
+    sim.watchers.push(new StallWatcher(sim, NODE_TIMEOUT_MS));
   }
 
   get counts(): Counts {

@@ -28,6 +28,7 @@ import { PersistenceWatcher } from './files.js';
 import { HandoffWatcher } from './handoffs.js';
 import { SmallLoadWatcher } from './loading.js';
 import { ServingWatcher } from './serving.js';
+import { StallWatcher } from './stalls.js';
 import { NodeIdWatcher } from './steady-state.js';
 import { PartialResyncWatcher } from './streams.js';
 import { LostSlotsWatcher, slotsMoveForAReason } from './slots.js';
@@ -76,5 +77,6 @@ export function watchInvariants(
   sim.watchers.push(new NodeIdWatcher(sim), new LostSlotsWatcher(sim), new PartialResyncWatcher(sim));
   sim.watchers.push(new SyncSourceWatcher(sim), new BypassedOwnerWatcher(ledger, migrator));
   sim.watchers.push(new SkippedWriteWatcher(sim), new HandoffWatcher(sim, ledger), new SmallLoadWatcher(sim));
+  sim.watchers.push(new StallWatcher(sim, options.nodeTimeoutMs));
   return data;
 }

@@ -10,6 +10,7 @@ import { KNOWN_FILE_BUGS } from './known-files.js';
 import { KNOWN_MEMBER_BUGS } from './known-members.js';
 import { KNOWN_MIGRATION_BUGS } from './known-migrations.js';
 import { KNOWN_SLOT_BUGS } from './known-slots.js';
+import { KNOWN_STALL_BUGS } from './known-stalls.js';
 import { reshard } from './reshard.js';
 import { splitBrain } from './split-brain.js';
 import { type StageOptions, Stage } from './stage.js';
@@ -44,6 +45,7 @@ const KNOWN: readonly KnownBug[] = [
   ...KNOWN_MEMBER_BUGS,
   ...KNOWN_FILE_BUGS,
   ...KNOWN_MIGRATION_BUGS,
+  ...KNOWN_STALL_BUGS,
 ];
 
 /** Regression scenarios for known bugs in other servers, sorted by number. */

@@ -17,6 +17,8 @@ import {
 } from '../stage/fixtures.js';
 import { deliver, heartbeatOf } from '../stage/packets.js';
 
+const serves = (sim: GossipSim, port: number): boolean => isOk(sim, port) && sim.cluster(port).view.doubt === null;
+
 /** Tries a write on 7001 every millisecond, and returns the times at which one was accepted. */
 function writesAfter(sim: ReturnType<typeof sixNodes>, ms: number): number[] {
   const times: number[] = [];
@@ -57,12 +59,12 @@ test.each(FEW_SEEDS)(
   },
 );
 
-test('a stall shorter than half the node timeout keeps the cluster state ok', () => {
+test('a stall shorter than half the node timeout raises no doubt', () => {
   const sim = threePrimaries(1);
   sim.stop(7001);
   sim.run(NODE_TIMEOUT / 2 - 200);
   sim.resume(7001);
-  expect(sim.cluster(7001).health.state).toBe('ok');
+  expect(serves(sim, 7001)).toBe(true);
 });
 
 test.each([1, 50, 100])(
@@ -72,7 +74,7 @@ test.each([1, 50, 100])(
     for (const port of [7001, 7002, 7003]) sim.configure(port, { nodeTimeoutMs });
     for (let ms = 0; ms < 2000; ms++) {
       sim.run(1);
-      expect(sim.cluster(7001).health).not.toMatchObject({ why: 'stalled' });
+      expect(sim.cluster(7001).view.doubt).toBeNull();
     }
   },
 );
@@ -85,7 +87,7 @@ test('with a node timeout of 500 ms, a pause of 400 ms is treated as a process s
   sim.run(400);
   sim.resume(7001);
   sim.run(50);
-  expect(sim.cluster(7001).health).toMatchObject({ why: 'stalled', heard: 1, quorum: 2 });
+  expect(sim.cluster(7001).view.doubt).toMatchObject({ awaits: 'majority', heard: 1, quorum: 2 });
 });
 
 test("after a stall, CLUSTER EXPLAIN reports the stall's duration and how many primaries have replied", () => {
@@ -95,12 +97,12 @@ test("after a stall, CLUSTER EXPLAIN reports the stall's duration and how many p
   sim.run(1500);
   sim.resume(7001);
   sim.run(150);
-  expect(sim.cluster(7001).health).toMatchObject({ state: 'fail', why: 'stalled', heard: 1, quorum: 2 });
+  expect(sim.cluster(7001).view.doubt).toMatchObject({ awaits: 'majority', heard: 1, quorum: 2 });
   expect(sim.cluster(7001).explain(sim.clocks())[0]).toMatch(
-    /^Not serving: this primary stalled for 1\d\d\d ms and may have been replaced; 1 of the required 2 primaries/,
+    /^Holding commands: this primary stalled for 1\d\d\d ms and may have been replaced; 1 of the required 2 primaries/,
   );
   sim.heal();
-  expect(sim.runUntil(() => isOk(sim, 7001), 3000)).toBe(true);
+  expect(sim.runUntil(() => serves(sim, 7001), 3000)).toBe(true);
 });
 
 /** Stops 7001 while it is waiting for a PONG. */
@@ -121,9 +123,9 @@ test.each(FEW_SEEDS)(
     const sim = stoppedDuringPing(seed);
     sim.run(1500);
     sim.resume(7001);
-    expect(sim.cluster(7001).health).toMatchObject({ why: 'stalled', heard: 1 });
+    expect(sim.cluster(7001).view.doubt).toMatchObject({ awaits: 'majority', heard: 1 });
     sim.run(500);
-    expect(isOk(sim, 7001)).toBe(false);
+    expect(serves(sim, 7001)).toBe(false);
   },
 );
 
@@ -137,9 +139,9 @@ test.each(FEW_SEEDS)('seed %i: a node does not flag other nodes PFAIL because of
 });
 
 test.each([
-  ['the same epoch, so the primary serves requests', 3, { state: 'ok' }],
-  ['a higher epoch, so the primary keeps waiting', 4, { state: 'fail', why: 'minority-just-left' }],
-])("after a stall, the majority's PONGs carry %s", (_, currentEpoch, health) => {
+  ['the same epoch, so the primary serves requests', 3, null],
+  ['a higher epoch, so the primary keeps waiting', 4, 'winner'],
+])("after a stall, the majority's PONGs carry %s", (_, currentEpoch, awaits) => {
   const sim = threePrimaries(5);
   sim.stop(7001);
   sim.partition([7001], [7002, 7003]);
@@ -148,24 +150,25 @@ test.each([
   const before = sim.cluster(7001).node(idOf(7002))!;
   const answers = heartbeatOf(7002, 'PONG', { currentEpoch, configEpoch: before.configEpoch });
   for (let owed = before.unanswered; owed > 0; owed--) {
-    expect(sim.cluster(7001).health).toMatchObject({ why: 'stalled', heard: 1, quorum: 2 });
+    expect(sim.cluster(7001).view.doubt).toMatchObject({ awaits: 'majority', heard: 1, quorum: 2 });
     deliver(sim, 7001, answers);
   }
-  expect(sim.cluster(7001).health).toMatchObject(health);
+  expect(sim.cluster(7001).view.doubt?.awaits ?? null).toBe(awaits);
+  expect(isOk(sim, 7001)).toBe(true);
 });
 
-test('trace 12: a stalled primary refuses writes until it learns whether it was replaced', async () => {
+test('trace 12: a stalled primary holds writes until it learns whether it was replaced', async () => {
   const sim = sixNodes(7);
   sim.writeKey(7001, 'a');
   sim.run(800);
   sim.trace.length = 0;
   const clientWrites = (key: string) =>
-    sim.note(7001, `a client writes ${key}: ${sim.writeKey(7001, key) ? 'accepted' : 'refused'}`);
+    sim.note(7001, `a client writes ${key}: ${sim.writeKey(7001, key) ? 'accepted' : 'held'}`);
   sim.stop(7001);
   sim.run(1500); // too short for PFAIL
   sim.resume(7001);
   clientWrites('b');
-  sim.explain('why was the write refused?', 7001);
+  sim.explain('why does the write wait?', 7001);
   sim.run(100);
   clientWrites('c');
   sim.run(1900);
@@ -185,11 +188,11 @@ test('the only primary in a cluster accepts writes immediately after a stall', (
     accept(sim.admin(7001, { name: 'FORGET', nodeId: id }));
   }
   sim.configure(7001, { requireFullCoverage: false });
-  expect(sim.runUntil(() => isOk(sim, 7001), 8000)).toBe(true);
+  expect(sim.runUntil(() => serves(sim, 7001), 8000)).toBe(true);
   sim.stop(7001);
   sim.run(5000);
   sim.resume(7001);
-  expect(isOk(sim, 7001)).toBe(true);
+  expect(serves(sim, 7001)).toBe(true);
 });
 
 /** Stops a node for longer than a write may follow its last contact, and resumes it in a partition of its own. */
@@ -206,11 +209,11 @@ function resumeAlone(sim: GossipSim, port: number): void {
 test('a replica that gets TAKEOVER after a stall accepts no write until a majority has replied', () => {
   const sim = sixNodes(1);
   resumeAlone(sim, 7004);
-  expect(isOk(sim, 7004)).toBe(true);
+  expect(serves(sim, 7004)).toBe(true);
   accept(sim.admin(7004, { name: 'FAILOVER', how: 'takeover' }));
-  expect(sim.cluster(7004).health).toMatchObject({ why: 'stalled', heard: 1, quorum: 2 });
+  expect(sim.cluster(7004).view.doubt).toMatchObject({ awaits: 'majority', heard: 1, quorum: 2 });
   sim.heal();
-  expect(sim.runUntil(() => isOk(sim, 7004), 10_000)).toBe(true);
+  expect(sim.runUntil(() => serves(sim, 7004), 10_000)).toBe(true);
 });
 
 test('a replica that a majority has answered since its stall serves at once after TAKEOVER', () => {
@@ -219,16 +222,16 @@ test('a replica that a majority has answered since its stall serves at once afte
   sim.heal();
   sim.run(NODE_TIMEOUT);
   accept(sim.admin(7004, { name: 'FAILOVER', how: 'takeover' }));
-  expect(isOk(sim, 7004)).toBe(true);
+  expect(serves(sim, 7004)).toBe(true);
 });
 
 test('a primary without slots, which may be importing one, also waits for a majority after a stall', () => {
   const sim = sixNodes(1);
   accept(sim.admin(7004, { name: 'RESET', hard: false, holdsKeys: false }));
   sim.meet(7004, 7001);
-  expect(sim.runUntil(() => isOk(sim, 7004), 10_000)).toBe(true);
+  expect(sim.runUntil(() => serves(sim, 7004), 10_000)).toBe(true);
   resumeAlone(sim, 7004);
-  expect(sim.cluster(7004).health).toMatchObject({ why: 'stalled', heard: 0, quorum: 2 });
+  expect(sim.cluster(7004).view.doubt).toMatchObject({ awaits: 'majority', heard: 0, quorum: 2 });
   sim.heal();
-  expect(sim.runUntil(() => isOk(sim, 7004), 10_000)).toBe(true);
+  expect(sim.runUntil(() => serves(sim, 7004), 10_000)).toBe(true);
 });

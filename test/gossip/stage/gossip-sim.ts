@@ -173,7 +173,12 @@ export class GossipSim implements NetworkHost {
     const { cluster, data, up, stopped } = machine;
     if (up && !stopped && this.now - machine.tickedAt > machine.options.nodeTimeoutMs / 2) this.tick(machine);
     const mayWrite =
-      up && !stopped && cluster.role === 'primary' && cluster.health.state === 'ok' && !data.writesPaused;
+      up &&
+      !stopped &&
+      cluster.role === 'primary' &&
+      cluster.health.state === 'ok' &&
+      cluster.view.doubt === null &&
+      !data.writesPaused;
     if (mayWrite) data.writes.push(key);
     return mayWrite;
   }

@@ -48,15 +48,13 @@ test('CLUSTER FAILOVER keeps every acknowledged write on both nodes', () => {
   expect(set(sim, 0, 'c')).toMatch(/^-MOVED 1584 127.0.0.1:7003/);
 });
 
-test('after a process stall, a primary replies CLUSTERDOWN to the first command and accepts writes 20 ms later', () => {
+test('after a process stall, a primary holds the first command and answers it 20 ms later', () => {
   const sim = fourNodes();
   expect(set(sim, 0, 'a')).toBe('+OK\r\n');
   sim.node(0).host.nowMs += 700; // more than half of the node timeout
-  expect(set(sim, 0, 'b')).toBe('-CLUSTERDOWN The cluster is down\r\n');
-  expect(sim.node(0).text('CLUSTER', 'INFO')).toContain('cluster_state:fail');
-  expect(sim.node(0).run('CLUSTER', 'EXPLAIN')).toContain('stalled');
+  expect(set(sim, 0, 'b')).toBe('');
   sim.advance(20);
-  expect(set(sim, 0, 'b')).toBe('+OK\r\n');
+  expect(sim.node(0).take()).toBe('+OK\r\n');
 });
 
 test('CLUSTER EXPLAIN replies with a map in RESP3 and a flat array in RESP2', () => {

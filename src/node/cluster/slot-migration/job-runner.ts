@@ -226,7 +226,8 @@ export class JobRunner {
     const { preventsPause, failpoint } = this.owner.debug;
     const isSwitchedOff = preventsPause || (failpoint?.side === 'source' && failpoint.state === 'handoff-prep');
     const { view, role, health } = this.membership.cluster;
-    const isHeldBack = job.spec.side === 'source' ? isSwitchedOff || mayBeReplaced(health) : node.checks.pause !== null;
+    const isUnsure = view.doubt !== null || mayBeReplaced(health);
+    const isHeldBack = job.spec.side === 'source' ? isSwitchedOff || isUnsure : node.checks.pause !== null;
     const peerEpoch = view.table.get(peerId)?.configEpoch ?? 0;
     const { config } = node;
     const maxLagBytes = isValkey
@@ -237,7 +238,7 @@ export class JobRunner {
       isPrimary: role === 'primary' && view.durable?.isServing !== false,
       handoff: this.handoffState(),
       hasStalled: hasStalled(view, node.host.monotonicMs()),
-      mayBeReplaced: view.durable === null && view.isVoter(view.me) && mayBeReplaced(health),
+      mayBeReplaced: view.durable === null && view.isVoter(view.me) && isUnsure,
       owner: this.slotOwner(),
       isPeerGone: this.isPeerGone,
       isPeerReplaced: this.isPeerReplaced,

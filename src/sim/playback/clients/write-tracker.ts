@@ -85,5 +85,5 @@ function epochOf(machine: Machine): number {
 
 function serves(machine: Machine): boolean {
   const facts = clusterStateOf(machine);
-  return facts !== undefined && facts.me.role === 'primary' && facts.health.state === 'ok';
+  return facts !== undefined && facts.me.role === 'primary' && facts.health.state === 'ok' && !facts.doubt;
 }
