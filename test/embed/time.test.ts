@@ -303,3 +303,16 @@ test('on a manual clock, a primary that resumes after half the node timeout serv
   owner.resume();
   expect(await owner.command('SET', 'k', 'v')).toBe('OK');
 });
+
+test('on a manual clock, settle() ends the doubt of a primary that resumes without links', async () => {
+  const cluster = await startTestCluster({ replicas: 0, clock: 'manual', config: { 'cluster-node-timeout': 2000 } });
+  const owner = cluster.primaryOf('k');
+  owner.pause();
+  await cluster.advance(1100);
+  cluster.partition([owner]);
+  owner.resume();
+  const reply = owner.command('SET', 'k', 'v');
+  cluster.heal();
+  await cluster.settle();
+  expect(await reply).toBe('OK');
+});

@@ -102,6 +102,7 @@ export class EmbeddedNode extends EmbeddedServer implements TestClusterNode {
     const { instance, core } = this;
     if (instance === null || core === null) return null;
     if (this.role === 'replica' && !instance.node.replication.isConnected) return null;
+    if (core.view.doubt !== null) return null; // held commands would wait for a clock that may stand still
     const missesFailure = core.view.table.all().some(({ health, id }) => health !== 'failed' && downIds.includes(id));
     return missesFailure ? null : configFingerprint(core);
   }
