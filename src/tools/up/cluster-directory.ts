@@ -42,6 +42,7 @@ import { rebuildDescription } from './rebuilt-description.js';
 import { withIncludes } from './recovery/includes.js';
 import { sentinelConfig, serversOf } from '../sentinel/local.js';
 import { configuredPrimaryOf, replicaofFor } from './standalone.js';
+import { lacksCertificates, usesGeneratedCertificates } from '../tls/local.js';
 import { type TlsClientOptions, tlsOf } from '../tls/secure.js';
 import { UserError, withFile } from '../user-error.js';
 
@@ -295,6 +296,13 @@ export class ClusterDirectory {
   loginOf(description: ClusterDescription): Login {
     const { password, tlsFiles } = this.accessOf(description);
     return { password, tls: tlsFiles && tlsOf(tlsFiles) };
+  }
+
+  /** True if the nodes use the generated certificates, and one of those files is missing. */
+  hasLostCertificates({ members }: ClusterDescription): boolean {
+    return (
+      lacksCertificates(this.path) && members.some((member) => usesGeneratedCertificates(this.configOf(member) ?? ''))
+    );
   }
 
   /** Like `loginOf`, with the paths of the certificates instead of their content. */

@@ -41,7 +41,7 @@ import { PortClaims } from '../running/port-claims.js';
 import { openRunning } from '../running/discovery.js';
 import { DEFAULT_REPLICAS, sentinelsOf, serversOf, whenMonitoring, withSentinels } from '../sentinel/local.js';
 import { whenReplicating } from './standalone.js';
-import { lacksCertificates, provideCertificates, usesGeneratedCertificates, WITH_TLS } from '../tls/local.js';
+import { provideCertificates, WITH_TLS } from '../tls/local.js';
 import type { Topology } from '../topology.js';
 import { counted, UserError } from '../user-error.js';
 
@@ -143,7 +143,7 @@ async function tryStartCluster(
       description = await withSentinels(description, sentinels, options.port !== null, take, noteTaken);
     description = withHomePorts(description, home && !dir.isCopy ? homesOf(home, description, options.port) : []);
     if (previous) reportHomePorts(previous, description, progress);
-    if (options.tls === true || (previous && hasLostCertificates(dir, previous)))
+    if (options.tls === true || (previous && dir.hasLostCertificates(previous)))
       await provideCertificates(dir.path, Date.now(), exposedHosts(options.settings));
     const settings = [...(options.tls === true ? WITH_TLS : []), ...withReplicaPassword(options.settings)];
     if (previous) reportLostNodes(dir, previous, progress);
@@ -258,10 +258,6 @@ async function restartNodes(
   const { problems } = await connectAndForm(dir, marked, processes, others, fromAof, progress);
   for (const problem of problems) progress.note(problem);
   return processes;
-}
-
-function hasLostCertificates(dir: ClusterDirectory, { members }: ClusterDescription): boolean {
-  return lacksCertificates(dir.path) && members.some((member) => usesGeneratedCertificates(dir.configOf(member) ?? ''));
 }
 
 function reportLostNodes(dir: ClusterDirectory, description: ClusterDescription, progress: Progress): void {

@@ -77,6 +77,15 @@ test('up keeps a dir of the user, and rebuilds an empty cluster.json', async () 
   expect(readFileSync(join(cli.dir, 'cluster.json'), 'utf8')).toContain('node-1');
 });
 
+test('up replaces generated certificates that a power failure has emptied', () => {
+  cli.dir = cli.newDir('certificates');
+  cli.run('up', '--detach', '--standalone', '--tls', '--port', '0');
+  cli.run('down');
+  writeFileSync(join(cli.dir, 'tls/ca.crt'), '');
+  expect(cli.run('up', '--detach').out).toContain('running again');
+  cli.run('down');
+});
+
 test.runIf(existsSync('/dev/full'))('up reports a full disk in one line', () => {
   cli.dir = cli.newDir('full');
   mkdirSync(cli.dir);
