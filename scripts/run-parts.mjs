@@ -7,10 +7,12 @@
  *   --ci       only the commands of `.ci/run`
  *   --release  only the commands that a release requires besides `.ci/run`
  *   --area     NAMES are areas: runs what `.ci/run` and a release run of their parts. `npm run test:area` passes this
+ *   --build    first builds dist/ and the lab. The npm scripts pass this
  *   --jobs N   parts or workers at a time, up to 12. Default: one for each CPU core
  *
  * A failing part does not stop the others. The output of each part is kept in `build/parts/<name>.txt`.
  */
+import { spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { AREAS, partsOfAreas } from '../test/areas.mjs';
@@ -36,7 +38,7 @@ function exitWithAreas(problem) {
 
 function readOptions() {
   const [flag, text] = [{ type: 'boolean', default: false }, { type: 'string' }];
-  const options = { ci: flag, release: flag, area: flag, list: flag, jobs: text, except: text };
+  const options = { ci: flag, release: flag, area: flag, list: flag, build: flag, jobs: text, except: text };
   const { values, positionals: names } = parseCommandLine(import.meta.filename, { options, allowPositionals: true });
   checkJobs(values.jobs);
   const [tier = 'long', second] = ['ci', 'release', 'area'].filter((name) => values[name]);
@@ -49,20 +51,24 @@ function readOptions() {
   try {
     const omitted = values.except === undefined ? [] : selectParts(available, [values.except]);
     const parts = selectParts(available, values.area ? [] : names).filter((part) => !omitted.includes(part));
-    return { tier, parts, list: values.list, jobs: Number(values.jobs ?? Math.min(availableParallelism(), MAX_JOBS)) };
+    return { ...values, tier, parts, jobs: Number(values.jobs ?? Math.min(availableParallelism(), MAX_JOBS)) };
   } catch (error) {
     exitWithUsageError(`${tier === 'long' ? '' : `With --${tier}: `}${error.message}`);
   }
 }
 
-const { tier, list, parts, jobs } = readOptions();
+const { tier, list, build, parts, jobs } = readOptions();
 if (list) {
   for (const { name, about, commands } of parts) {
     console.log(`${name.padEnd(25)} ${about}`);
     for (const command of commands) console.log(`${' '.repeat(27)} ${command.replace(/^(\w+=\S* )*/, '$&node ')}`);
   }
 } else {
-  // The caller has built dist/. One lane must not rebuild it while the other copies it.
+  for (const script of build ? ['scripts/build.mjs', 'scripts/build-lab.mjs'] : [])
+    if (spawnSync(process.execPath, [script], { cwd: ROOT, stdio: 'inherit' }).status !== 0) process.exit(1);
+  // A test that finds no redis-server or redis-py of the known version fails, instead of being skipped.
+  process.env.SEXTET_GATE = '1';
+  // One lane must not rebuild dist/ while another copies it.
   process.env.SEXTET_SKIP_BUILD = '1';
   for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, stopParts);
   const logDirectory = join(ROOT, 'build', 'parts');

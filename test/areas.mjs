@@ -2,12 +2,14 @@
  * The areas of `npm run test:area`, which runs what the gate and a release check of one area.
  *
  * `parts` selects rows of `parts.mjs` by name or prefix. `e2e` selects the files of `vitest-rest-e2e` by the start of
- * their path below `test/e2e/`. The other Vitest files are left to `npm run check`.
+ * their path below `test/e2e/`. The other Vitest files are left to `npm run check`. `units` are those of
+ * `official-spawned`, for an area that does not need all of it.
  */
 import { selectParts } from '../scripts/part-runner.mjs';
 import { PARTS } from './parts.mjs';
 
-const area = (about, parts, e2e = '') => ({ about, parts: parts.split(' '), e2e: e2e.match(/\S+/g) ?? [] });
+const words = (text = '') => text.match(/\S+/g) ?? [];
+const area = (about, parts, e2e, units) => ({ about, parts: words(parts), e2e: words(e2e), units: words(units) });
 
 export const AREAS = {
   commands: area(
@@ -21,8 +23,18 @@ export const AREAS = {
     'official-spawned matched-lines containers',
     'certificates connections file-modes loading log permissions process/ runtime-features',
   ),
-  persistence: area('RDB and AOF files', 'rdb aof formats', 'compression restart saving'),
-  replication: area('primaries and replicas', 'replication formats', 'backlog-lesson'),
+  persistence: area(
+    'RDB and AOF files',
+    'rdb aof formats',
+    'compression restart saving',
+    'unit/dump unit/aofrw integration/rdb integration/aof integration/aof-multi-part',
+  ),
+  replication: area(
+    'primaries and replicas',
+    'replication formats',
+    'backlog-lesson',
+    `unit/wait integration/failover integration/psync2 ${['', '-2', '-3', '-4', '-buffer', '-psync'].map((suffix) => `integration/replication${suffix}`).join(' ')}`,
+  ),
   cluster: area(
     'the cluster protocol and `durability quorum`',
     'cluster official-runtest-cluster linearizability found-seeds hunt',
@@ -48,15 +60,19 @@ export const AREAS = {
   package: area('the build, the manual and the release', 'guides platform release site words', 'package/ readme'),
 };
 
+/** The row of `PARTS` with this name, whose commands get more arguments. */
+function narrowed(name, args) {
+  const part = PARTS.find((row) => row.name === name);
+  return { ...part, release: part.release.map((command) => `${command} ${args}`) };
+}
+
 /** Returns the rows of `PARTS` for these areas. */
 export function partsOfAreas(names) {
-  const areas = names.map((name) => AREAS[name]);
-  const filters = [...new Set(areas.flatMap(({ e2e }) => e2e))].map((start) => `test/e2e/${start}`);
-  const e2e = PARTS.find(({ name }) => name === 'vitest-rest-e2e');
-  const narrowed = { ...e2e, ci: [], release: e2e.release.map((command) => `${command} ${filters.join(' ')}`) };
-  const parts = selectParts(
-    PARTS,
-    areas.flatMap(({ parts }) => parts),
-  );
-  return filters.length > 0 ? [...parts, narrowed] : parts;
+  const all = (field) => [...new Set(names.flatMap((name) => AREAS[name][field]))];
+  const parts = selectParts(PARTS, all('parts'));
+  const files = all('e2e').map((start) => `test/e2e/${start}`);
+  if (files.length > 0) parts.push(narrowed('vitest-rest-e2e', files.join(' ')));
+  if (all('units').length > 0 && !all('parts').includes('official-spawned'))
+    parts.push(narrowed('official-spawned', `--unit ${all('units').join(',')}`));
+  return parts;
 }

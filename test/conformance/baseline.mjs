@@ -128,13 +128,14 @@ export function findProblems({ unit, passed, failed, ending = '' }, lists) {
   return [...problems.values()];
 }
 
+/** Returns the failed test that a problem refers to, if there is one. */
+export function failureOf(failed, key) {
+  return failed.find(({ name }) => keyOf(unitOf(key), name) === key);
+}
+
 /** The lines that report the problems of a result of `runUnits`. */
 export function describeProblems({ problems, failed }) {
-  const detail = (key) =>
-    failed
-      .find(({ name }) => keyOf(unitOf(key), name) === key)
-      ?.why.trim()
-      .split('\n')[0];
+  const detail = (key) => failureOf(failed, key)?.why.trim().split('\n')[0];
   return problems.map(({ kind, key }) => `failed     ${key}\n               ${detail(key)?.slice(0, 200) ?? kind}`);
 }
 

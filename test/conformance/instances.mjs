@@ -52,8 +52,8 @@ async function runUnit(tests, worker, unit, limitMs) {
     ...(options.keep ? ['--dont-clean'] : []),
   ];
   const hear = options.show ? (chunk) => process.stderr.write(chunk) : undefined;
-  const { text, seconds } = await runGroup('tclsh', args, { cwd: workDir, limitMs, hear });
-  return { unit, ...readInstances(text), seconds };
+  const { text, seconds, timedOut } = await runGroup('tclsh', args, { cwd: workDir, limitMs, hear });
+  return { unit, ...readInstances(text), seconds, timedOut };
 }
 
 for (const signal of ['SIGINT', 'SIGTERM'])

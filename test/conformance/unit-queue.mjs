@@ -4,28 +4,28 @@
  *    --jobs n       units in parallel
  *    --shard i/n    only the i-th of n groups of units, which take about equally long according to durations.json
  *    --limit s      seconds per unit. Default: 900 plus three times its duration in durations.json
- *    --times n      runs each unit n times
+ *    --times n      runs each unit n times, to find flaky tests; a failure then gets no second run
  *    --time         records the duration of each unit in durations.json
  *
  * Each job is a worker with its own number and ports, so any runners can run at the same time.
  *
  * Many official tests depend on short timeouts, and fail on a busy machine with the real server too. So when all units
- * have ended, each failed unit runs once more, alone, and only that run counts. A crash is never the fault of a busy
- * machine, so its unit gets no second run.
+ * have ended, each failed unit runs once more, alone, and only that run counts. A crash or a hang is never the fault
+ * of a busy machine, so its unit gets no second run.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Missing } from '../../scripts/apt.mjs';
 import { printSummary } from '../support/checks.mjs';
 import { PORT_RANGES, reserve } from '../support/ports.mjs';
-import { findProblems, unitOf } from './baseline.mjs';
+import { failureOf, findProblems, unitOf } from './baseline.mjs';
 
 const DURATIONS = join(import.meta.dirname, 'durations.json');
 const DEFAULT_SECONDS = 30;
 const PORTS_PER_WORKER = 128;
 /** The harness itself listens on one of the ports below its base port. */
 const HARNESS_PORTS = 32;
-/** How Tcl reports a server that is gone. */
+/** How Tcl reports a server that is gone. A process that a signal has killed writes no crash report. */
 const LOST_SERVER = /I\/O error reading reply|connection refused|connection reset|broken pipe/i;
 
 export const queueOptions = (jobs) => ({
@@ -91,9 +91,9 @@ async function attempt(run, unit, limitMs) {
   }
 }
 
-/** A process that a signal has killed writes no crash report, so a first failure that lost its server counts too. */
-function mayHaveCrashed({ hasCrashed = false, failed, ending = '' }) {
-  return hasCrashed || LOST_SERVER.test(failed[0]?.why ?? ending);
+function deservesSecondRun({ problems, failed, ending = '', hasCrashed, timedOut }) {
+  const messages = [ending, ...problems.map(({ key }) => failureOf(failed, key)?.why ?? '')];
+  return problems.length > 0 && !hasCrashed && !timedOut && !messages.some((text) => LOST_SERVER.test(text));
 }
 
 /**
@@ -131,12 +131,15 @@ export async function runUnits({ suite, units, options, lists, prepare, onResult
     const run = await prepare(await reserveWorker());
     for (let unit = waiting.shift(); unit !== undefined; unit = waiting.shift()) {
       const result = await runOnce(run, unit);
-      if (result.problems.length === 0 || mayHaveCrashed(result)) keep(result);
-      else toRepeat.push({ run, unit, firstFailure: result.problems[0].key });
+      if (options.times === '1' && deservesSecondRun(result)) toRepeat.push({ run, result });
+      else keep(result);
     }
   };
+  let isStopping = false;
+  process.prependOnceListener('SIGTERM', () => (isStopping = true));
   await Promise.all(Array.from({ length: Math.min(Number(options.jobs), waiting.length) }, work));
-  for (const { run, unit, firstFailure } of toRepeat) keep({ ...(await runOnce(run, unit)), firstFailure });
+  for (const { run, result } of toRepeat)
+    keep(isStopping ? result : { ...(await runOnce(run, result.unit)), firstFailure: result.problems[0].key });
   return [...results.values()].flat();
 }
 

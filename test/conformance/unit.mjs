@@ -28,7 +28,7 @@ function collectCrashReports(dir) {
  * With `port` 0, the harness starts its own servers on the worker's ports. `skip` lists test names to skip, and
  * `flags` are extra arguments for the harness.
  * @returns {Promise<{ passed: string[], failed: { name: string, why: string }[], skipped: string[], ignored: string[],
- *   ending: string, seconds: number, hasCrashed: boolean }>}
+ *   ending: string, seconds: number, timedOut: boolean, hasCrashed: boolean }>}
  */
 export async function runUnit({ workDir, unit, port, worker, limitMs, skip, flags = [] }) {
   const args = ['tests/test_helper.tcl', '--single', unit, '--durable', '--dont-clean'];
@@ -40,7 +40,7 @@ export async function runUnit({ workDir, unit, port, worker, limitMs, skip, flag
   const { text, timedOut, seconds } = await runGroup('tclsh', args, { cwd: workDir, env, limitMs });
   const parsed = readOutput(text);
   if (timedOut) parsed.ending = `stopped after ${Math.round(limitMs / 1000)} s, last test: ${parsed.last}`;
-  return { ...parsed, seconds, hasCrashed: collectCrashReports(join(workDir, 'tests/tmp')) };
+  return { ...parsed, seconds, timedOut, hasCrashed: collectCrashReports(join(workDir, 'tests/tmp')) };
 }
 
 /** Parses the harness output into lists of test names. A test may print dots before its result. */

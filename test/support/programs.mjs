@@ -45,7 +45,7 @@ export function installedRedis() {
  * Returns why the tests cannot use a program, or null if they can. Another version may need other directives, or reply
  * differently.
  * @param {keyof typeof INSTALLED} name
- * @throws in the gate, which installs these versions, and sets SEXTET_GATE.
+ * @throws in the gate and the other parts, whose runner sets SEXTET_GATE.
  */
 function whyUnusable(name) {
   const { known, command } = INSTALLED[name];

@@ -26,5 +26,5 @@ test.skipIf(process.platform === 'win32').for([
 });
 
 test('the gate sets the variable that forbids a skip', () => {
-  expect(readFileSync(new URL('../../.ci/run', import.meta.url), 'utf8')).toMatch(/^export .*SEXTET_GATE=1/m);
+  expect(readFileSync(new URL('../../scripts/run-parts.mjs', import.meta.url), 'utf8')).toContain("SEXTET_GATE = '1'");
 });

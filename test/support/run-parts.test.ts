@@ -28,8 +28,10 @@ const run = async (unit) => {
   while (isFirstRun && options.jobs === '2' && !readFileSync('ran.txt', 'utf8').includes('+')) await setImmediate();
   running--;
   const passes = event === undefined || (event === 'fails once' && !isFirstRun);
-  const failed = event === 'loses its server' ? [{ name: 'a', why: 'I/O error reading reply' }] : [];
-  return { unit, passed: passes ? ['a', 'b'] : [], failed, hasCrashed: event === 'crashes', seconds: 0 };
+  const failed = [{ name: 'b', why: 'a wrong reply' }, { name: 'a', why: 'I/O error reading reply' }];
+  if (event === 'is terminated') await new Promise((resolve) => process.once('SIGTERM', resolve).emit('SIGTERM'));
+  return { unit, passed: passes ? ['a', 'b'] : [], failed: event === 'loses its server' ? failed : [],
+    hasCrashed: event === 'crashes', timedOut: event === 'hangs', seconds: 0 };
 };
 const lists = { baseline: readList('passing.txt') };
 summarize(await runUnits({ suite: '', units: ['1', '2'], options, lists, prepare: () => run }));`;
@@ -80,7 +82,7 @@ test('a unit that always fails fails the run', () => {
   expect(output).toMatch(/\nofficial-x: SECOND RUN: failed again after 1 :: a\n.*\n2 passed, 1 failed\n$/s);
 });
 
-test.each(['crashes', 'loses its server'])('a unit that %s gets no second run', (event) => {
+test.each(['crashes', 'hangs', 'loses its server', 'is terminated'])('a unit that %s gets no second run', (event) => {
   expect(project().run({ x1: event }, 'official-x', '--jobs', '1')).toMatchObject({ status: 1, ran: 'x1 x2' });
 });
 

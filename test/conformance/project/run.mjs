@@ -89,8 +89,8 @@ async function broken(checks) {
     flood: /printed more than 20 MB/,
     'never-listens': /Nothing listens on.*wrapper/s,
   };
-  const runs = Object.entries(messages).map(([fault, message]) =>
-    checkInDir(checks, `${fault}: a clear message, and no process remains`, async (dir) => {
+  for (const [fault, message] of Object.entries(messages))
+    await checkInDir(checks, `${fault}: a clear message, and no process remains`, async (dir) => {
       const { code, out } = await sextet('project', 'test', '--', ...BROKEN, fault, join(dir, 'pids'));
       expectMatch(out, message, 'the message');
       const [, kept] = /files of each node:\n +(.+)/.exec(out);
@@ -99,9 +99,7 @@ async function broken(checks) {
       rmSync(kept, { recursive: true });
       expect(code === 1 && out.length < 10_000 && !out.includes('\x1b[2J'), `exit code ${code}:\n${out}`);
       await expectEnded(join(dir, 'pids'));
-    }),
-  );
-  await Promise.all(runs);
+    });
   await checks.check('a missing program is a verdict, with a link to the lesson', async () => {
     const { link } = await expectFailure([], [join(PROJECT, 'no-such-program')], 1, /^start.*cannot be run/);
     expectSame(link, 'lesson=slots', 'the link');

@@ -94,7 +94,7 @@ async function runUnit(workDir, unit, limitMs) {
   const args = ['tests/sentinel/run.tcl', '--single', `${basename(unit)}.tcl`, '--dont-clean'];
   if (options.tls) args.push('--tls');
   const hear = options.show ? (chunk) => process.stderr.write(chunk) : undefined;
-  const { text, seconds } = await runGroup('tclsh', args, { cwd: workDir, limitMs, hear });
+  const { text, seconds, timedOut } = await runGroup('tclsh', args, { cwd: workDir, limitMs, hear });
   // Some names contain the address of the promoted replica.
   const { passed, failed, hasCrashed } = readInstances(text.replace(/(?<=> New (master|primary)) \S+:\d+(?= )/g, ''));
   if (failed.length === 0 && !text.includes('GOOD! No errors.'))
@@ -104,7 +104,7 @@ async function runUnit(workDir, unit, limitMs) {
     cpSync(tmp, kept, { recursive: true });
     writeFileSync(join(kept, 'output.txt'), text);
   }
-  return { unit, passed, failed, hasCrashed, seconds };
+  return { unit, passed, failed, hasCrashed, timedOut, seconds };
 }
 
 async function main() {
