@@ -16,7 +16,7 @@ import type { Progress } from '../up/manager.js';
 import { LOCALHOST } from '../up/ports.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
-import { requireUnlocked } from './node-locks.js';
+import { areUnlocked, requireUnlocked } from './node-locks.js';
 import { processInfo, worksIn } from './processes.js';
 import { describeKilled, stopMember } from './stop.js';
 
@@ -41,9 +41,11 @@ export function isRunning({ pid, connection }: DiscoveredNode): boolean {
 /** Checks each node for a running process and for a response on its port. */
 export async function discoverNodes(dir: ClusterDirectory, description: ClusterDescription): Promise<DiscoveredNode[]> {
   const pids = dir.running()?.pids ?? {};
-  const login = dir.loginOf(description);
+  // Without certificates no node can be asked, but a running node holds its lock.
+  const areStopped = dir.hasLostCertificates(description) && (await areUnlocked(dir, description.members));
+  const login = areStopped ? null : dir.loginOf(description);
   // All replies come first, because ps and lsof block the event loop while the requests' timeouts run.
-  const answers = await Promise.all(description.members.map((member) => openOwn(dir, member, login)));
+  const answers = await Promise.all(description.members.map((member) => login && openOwn(dir, member, login)));
   return description.members.map((member, i) => {
     const [home, answer = null, noted = 0] = [dir.dataDirOf(member), answers[i], pids[member.name]];
     if (answer === null || 'refusal' in answer) {
@@ -132,13 +134,13 @@ export async function stopNodes(
   nodes: readonly DiscoveredNode[],
   progress: Progress,
 ): Promise<string[]> {
-  const login = dir.loginOf(description);
   const killed: string[] = [];
   const unsaved: string[] = [];
   await Promise.all(
     nodes.map(async ({ member, pid, connection }) => {
       if (pid === null) return connection && shutDown(connection);
       connection?.close();
+      const login = dir.loginOf(description);
       if (await stopMember(dir, member, pid, login, progress)) return;
       if (await hasUnsavedWrites(dir, member, login))
         return unsaved.push(`${member.name} on port ${member.port} could not save its data and is still running.`);

@@ -1,13 +1,12 @@
 /** Starts the stopped nodes of a running cluster, either directly or through the `sextet up` that owns it. */
 import { completeDetached } from '../up/cluster.js';
-import type { ClusterDirectory, Member } from '../up/cluster-directory.js';
+import type { ClusterDirectory } from '../up/cluster-directory.js';
 import type { ServerCommand } from '../up/launch.js';
 import type { Progress } from '../up/manager.js';
 import { UserError } from '../user-error.js';
 import { pause } from '../wait.js';
 import { askLauncher, claimDirectory, type DirectoryClaim, type LauncherResponse } from './directory-claim.js';
 import { discoverNodes, isRunning, stopNodes } from './discovery.js';
-import { requireUnlocked } from './node-locks.js';
 import { describeKilled } from './stop.js';
 
 /** How long to wait for another `sextet up` before showing a "waiting" message. */
@@ -58,8 +57,6 @@ export async function restartDetachedNodes(
 ): Promise<readonly string[] | null> {
   const description = clusterDir.describe();
   if (description === null) return null;
-  // The start generates new certificates, which a running node would not trust. Such a node holds its lock.
-  if (clusterDir.hasLostCertificates(description) && (await areUnlocked(clusterDir, description.members))) return null;
   const processes = await discoverNodes(clusterDir, description);
   for (const { connection } of processes) connection?.close();
   const wasForeground = clusterDir.running()?.detached === false;
@@ -79,11 +76,4 @@ export async function restartDetachedNodes(
   const missing = processes.filter((one) => !isRunning(one)).map(({ member }) => member);
   if (missing.length > 0) await completeDetached(clusterDir, description, missing, server, progress);
   return missing.map(({ name }) => name);
-}
-
-function areUnlocked(dir: ClusterDirectory, members: readonly Member[]): Promise<boolean> {
-  return requireUnlocked(dir, members).then(
-    () => true,
-    () => false,
-  );
 }

@@ -143,8 +143,10 @@ async function tryStartCluster(
       description = await withSentinels(description, sentinels, options.port !== null, take, noteTaken);
     description = withHomePorts(description, home && !dir.isCopy ? homesOf(home, description, options.port) : []);
     if (previous) reportHomePorts(previous, description, progress);
-    if (options.tls === true || (previous && dir.hasLostCertificates(previous)))
+    const hasLostCertificates = previous !== null && dir.hasLostCertificates(previous);
+    if (options.tls === true || hasLostCertificates)
       await provideCertificates(dir.path, Date.now(), exposedHosts(options.settings));
+    if (hasLostCertificates) progress.note('A file in tls/ was empty or missing. Clients need the new tls/ca.crt.');
     const settings = [...(options.tls === true ? WITH_TLS : []), ...withReplicaPassword(options.settings)];
     if (previous) reportLostNodes(dir, previous, progress);
     if (previous && !previous.standalone) {

@@ -82,7 +82,10 @@ test('up replaces generated certificates that a power failure has emptied', () =
   cli.run('up', '--detach', '--standalone', '--tls', '--port', '0');
   cli.run('down');
   writeFileSync(join(cli.dir, 'tls/ca.crt'), '');
-  expect(cli.run('up', '--detach').out).toContain('running again');
+  expect(cli.run('down').out).toContain('No nodes are running');
+  const { out, err } = cli.run('up', '--detach');
+  expect(out).toContain('running again');
+  expect(err).toContain('Clients need the new tls/ca.crt');
   cli.run('down');
 });
 
