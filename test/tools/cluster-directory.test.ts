@@ -47,6 +47,18 @@ test.skipIf(process.platform === 'win32')(
   },
 );
 
+test.each([
+  ['quorum 1\n', true],
+  ['', false],
+])('prepare() takes the durability from nodes.conf if every redis.conf is empty: %j', async (line, isDurable) => {
+  await dir.prepare(TWO, []);
+  for (const member of TWO.members) writeFileSync(dir.confOf(member), '');
+  writeFileSync(join(dir.path, 'node-2/nodes.conf'), `${line}vars currentEpoch 1 lastVoteEpoch 0\n`);
+  expect(dir.isDurable).toBe(isDurable);
+  await dir.prepare(TWO, []);
+  expect(read('node-1', 'redis.conf').includes('durability')).toBe(isDurable);
+});
+
 test('ClusterDirectory.make() creates missing parent directories', () => {
   const deep = new ClusterDirectory(join(tempDir, 'a', 'b', 'c'));
   deep.make();

@@ -21,6 +21,7 @@ import {
   writeFilesSync,
   writeTransient,
 } from '../durable-files.js';
+import { QUORUM_DIRECTIVES } from '../../client/durability.js';
 import { asFileError } from '../../server/file-error.js';
 import type { Login } from '../net/connection.js';
 import {
@@ -181,6 +182,7 @@ export class ClusterDirectory {
     const survivorPort = Number(valueIn(template, 'metrics-port'));
     const inheritedPort = survivor && survivorPort > 0 ? survivorPort - description.members.indexOf(survivor) : null;
     const newMembers = description.members.filter((member) => !this.hasDirOf(member));
+    const durability = !survivor && this.isDurable ? Object.entries(QUORUM_DIRECTIVES) : [];
     const configs = description.members.map((member, i) => {
       const existing = this.configOf(member);
       const firstPort = metricsPort ?? (existing === null ? inheritedPort : null);
@@ -190,7 +192,7 @@ export class ClusterDirectory {
         const own = sentinelConfig(member, existing, previous, description, given, primary);
         return this.configFile(member, own.config, [...metrics, ...own.settings]);
       }
-      const before = existing ?? (template || newConfig(member.port, [], description.standalone));
+      const before = existing ?? (template || newConfig(member.port, durability, description.standalone));
       const role = description.standalone ? replicaofFor(member, existing, previous, description, primary) : [];
       // These files come first, because a node with a redis.conf counts as complete.
       if (survivor && existing === null) this.copyFiles(survivor, member, valuesIn(before, 'aclfile'));
@@ -231,10 +233,12 @@ export class ClusterDirectory {
     }
   }
 
-  /** True if the nodes run with `durability quorum`. */
+  /** True if the nodes run with `durability quorum`. If every redis.conf is lost, their nodes.conf still tells. */
   get isDurable(): boolean {
     const members = this.describe()?.members ?? [];
-    return members.some((member) => valueIn(this.configOf(member) ?? '', 'durability') === 'quorum');
+    if (members.some((member) => this.hasConfig(member)))
+      return members.some((member) => valueIn(this.configOf(member) ?? '', 'durability') === 'quorum');
+    return members.some((member) => /^quorum /m.test(this.nodesConfOf(member)));
   }
 
   /** Writes cluster.json. Returns an undo function. */
@@ -320,12 +324,15 @@ export class ClusterDirectory {
 
   /** Reads the node id from nodes.conf. Returns null before the node's first start. */
   nodeIdOf(member: Member): string | null {
-    const conf = join(this.dataDirOf(member), 'nodes.conf');
-    if (!existsSync(conf)) return null;
-    const me = readFileSync(conf, 'utf8')
+    const me = this.nodesConfOf(member)
       .split('\n')
       .find((line) => line.split(' ')[2]?.split(',').includes('myself'));
     return me?.split(' ')[0] ?? null;
+  }
+
+  private nodesConfOf(member: Member): string {
+    const path = join(this.dataDirOf(member), 'nodes.conf');
+    return existsSync(path) ? readFileSync(path, 'utf8') : '';
   }
 
   running(): RunningState | null {
