@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { fingerprintOf } from '../../../src/server/start/last-run.js';
 import { ClusterDirectory } from '../../../src/tools/up/cluster-directory.js';
+import { decideRecovery } from '../../../src/tools/up/recovery/decide.js';
+import { describeRecovery } from '../../../src/tools/up/recovery/describe.js';
 import { readFacts } from '../../../src/tools/up/recovery/facts.js';
 import { NodeFiles } from '../../../src/tools/up/recovery/node-files.js';
 
@@ -62,6 +64,11 @@ const ZEROS = '\0'.repeat(5000);
 const TAIL = 'aof-load-corrupt-tail-max-size';
 const conf = (line) => ({ 'redis.conf': `appendonly yes\n${line}\n` });
 const NO_AOF = { 'redis.conf': 'appendonly no\n' };
+const withEmptyBase = (name) => ({
+  'appendonlydir/appendonly.aof.manifest': `file ${name} seq 1 type b\nfile 2.aof seq 2 type i\n`,
+  [`appendonlydir/${name}`]: '',
+});
+const EMPTIED = { 'last-run.json': '' };
 
 // biome-ignore format: a table
 test.each([
@@ -83,6 +90,9 @@ test.each([
   ['garbage that it drops', KILLED, { [LAST]: `${SET}bad`, ...conf(`${TAIL} 3`) }, { aof: { damage: 'truncated' } }],
   ['more garbage than that', KILLED, { [LAST]: `${SET}bad`, ...conf(`${TAIL} 2`) }, { aof: { damage: 'corrupt' } }],
   ['the loss of one file', KILLED, { [FIRST]: null }, { aof: { damage: 'corrupt' } }],
+  ['an emptied RDB base', KILLED, withEmptyBase('a.1.base.rdb'), { aof: { damage: 'corrupt' } }],
+  ['an emptied AOF', KILLED, { ...withEmptyBase('a.1.base.rdb'), [LAST]: '' }, { aof: null }],
+  ['a base without commands', KILLED, withEmptyBase('a.1.base.aof'), { aof: { damage: undefined } }],
   ['a stop and an unrecorded run', EXACT, { [LAST]: `${SET.repeat(3)}*3` },
     { ...RAN_AGAIN, aof: { offset: 527, isChanged: false } }],
   ['a stop and an unrecorded rewrite', REWRITTEN, REWRITE, { ...RAN_AGAIN, aof: { id: '', isChanged: false } }],
@@ -95,6 +105,9 @@ test.each([
   ['a save that did not', { ...KILLED, nextDump: 'new' }, {}, { dump: { isChanged: false } }],
   ['a stop and a new dump', STOPPED, { 'dump.rdb': 'REDIS0003\xff' }, { dump: { isComplete: false, isChanged: true } }],
   ['no run', null, {}, { hasCrashed: false }],
+  ['an emptied record', null, EMPTIED, { hasCrashed: true, dump: { isChanged: false } }],
+  ['an emptied record and a newer dump', null, { ...EMPTIED, 'dump.rdb': DUMP }, { dump: { isChanged: true } }],
+  ['an emptied record and appendonly no', null, { ...EMPTIED, ...NO_AOF }, { aof: { isStale: false } }],
   ['a logged run', null, { 'node.log': 'Ready\n' }, { hasCrashed: true, dump: { isChanged: false } }],
   ['a logged error in redis.conf', null, { 'node.log': 'FATAL CONFIG FILE ERROR\n' }, { hasCrashed: false }],
   ['a logged stop without an AOF', null, { 'node.log': SAVED }, { hasCrashed: false, aof: { isStale: true } }],
@@ -106,6 +119,20 @@ test.each([
   ['such a start and a newer dump', { event: 'start' }, { ...NO_AOF, 'dump.rdb': DUMP }, { aof: { isStale: true } }],
 ])('the facts after %s', async (_, record, changes, expected) => {
   expect(await factsAfter(record, changes)).toMatchObject(expected);
+});
+
+test.each([
+  ['a kill', KILLED, true],
+  ['an unrecorded run', EXACT, false],
+])('up advises loading a changed dump over the AOF only if the user placed it: %s', async (_, record, isAdvised) => {
+  const node = await factsAfter({ ...record, dump: 'old' }, { [LAST]: SET.repeat(3) });
+  const facts = { ...node, role: 'primary', isDurable: false, replicas: [] };
+  const plan = decideRecovery(facts);
+  const kept = plan.keep.map(({ why }) => ({ from: 'dump.rdb', to: 'dump.rdb.kept-1', why }));
+  const files = { dir: { path: 'data' }, dumpPath: 'dump.rdb', shown: (path) => path };
+  const text = describeRecovery(facts, plan, files, { kept, replaced: [] }).join('\n');
+  expect(text).toContain('It is now dump.rdb.kept-1');
+  expect(text.includes('sextet copy')).toBe(isAdvised);
 });
 
 test.each([

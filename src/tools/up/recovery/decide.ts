@@ -25,6 +25,8 @@ export interface NodeFacts {
   readonly name: string;
   readonly wantsAof: boolean;
   readonly hasCrashed: boolean;
+  /** True if a power failure has lost the record of the last run. A changed RDB file may then be the node's own. */
+  readonly hasLostRecord?: boolean;
   /** The replication IDs that the node has had, oldest first, or null in the directory of an earlier release. */
   readonly ids: readonly string[] | null;
   /** The AOF `isStale` if the RDB file is newer, and `isUntouched` if nothing has written it since a clean stop. */

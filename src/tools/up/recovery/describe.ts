@@ -38,9 +38,12 @@ export function describeRecovery(facts: Facts, plan: Plan, files: NodeFiles, { k
     ...(plan.empty ?? []).map((replica) => `${replica} starts without keys, like its primary.`),
     describeReplaced(replaced).trim(),
     wouldRedisLoad && describeRedisChoice(files, replaced).trim(),
-    ...kept.map(
-      ({ from, to, why }) => `${from} is not loaded, ${reasons[why]}. It is now ${to}. ${howToLoad(dir, to)}`,
-    ),
+    ...kept.map(({ from, to, why }) => {
+      // The node's own snapshot would overwrite newer data.
+      const mayBeOwn = facts.hasLostRecord && facts.wantsAof && from === dumpPath && why !== 'may-be-newer';
+      const advice = mayBeOwn ? 'Its age is unknown.' : howToLoad(dir, to);
+      return `${from} is not loaded, ${reasons[why]}. It is now ${to}. ${advice}`;
+    }),
   ].flatMap((line) => line || []);
 }
 

@@ -4,6 +4,7 @@ import { basename } from 'node:path';
 import { mayDropTail } from '../../../persistence/aof/damage.js';
 import { accessOf, fingerprintOf, type LastRun, readLastRun, stampOf, tailOf } from '../../../server/start/last-run.js';
 import { AofFile, kindOfFile, sizeOf } from '../../aof-file.js';
+import { isMissing } from '../../durable-files.js';
 import type { SlotRange } from '../../plan.js';
 import { RdbFile } from '../../rdb/rdb-file.js';
 import { withFile } from '../../user-error.js';
@@ -17,15 +18,19 @@ const fingerprint = (paths: readonly string[]) => withFile(paths[0] ?? '', () =>
 
 export async function readFacts(files: NodeFiles, slots?: readonly SlotRange[]): Promise<NodeFacts> {
   const record = readLastRun(files.recordPath);
-  const recorded = record?.ids || record?.event === 'stop' ? record : inferRun(files, record);
+  const isEmptied = record === null && existsSync(files.recordPath) && isMissing(files.recordPath);
+  const recorded = record?.ids || record?.event === 'stop' ? record : inferRun(files, record, isEmptied);
   // An AOF that lacks only some of its files is corrupt, and may still have the newest data.
-  const hasAof = files.hasAof || files.aofFiles.slice(1).some((path) => existsSync(path));
-  const scan = hasAof ? await scanAof(files, recorded) : null;
+  const parts = files.aofFiles.slice(1);
+  const hasAof = files.hasAof || parts.some((path) => existsSync(path));
+  const isAofEmptied = parts.some(isEmptiedBase) && parts.every((path) => isMissing(path));
+  const scan = hasAof && !isAofEmptied ? await scanAof(files, recorded) : null;
   const run = corrected(recorded, files, scan);
   return {
     name: files.member.name,
     wantsAof: files.wantsAof,
     hasCrashed: run.event === 'start',
+    hasLostRecord: isEmptied || run.event !== recorded.event,
     ids: run.ids ?? null,
     aof: scan && aofFacts(files, run, scan),
     dump: files.hasDump ? await readDump(files, run, slots) : null,
@@ -57,16 +62,22 @@ function hasAdvanced({ aof, checkpoint }: LastRun, aofFiles: readonly string[], 
   return sequenceOf(last) > sequenceOf(checkpoint.file) && aof !== fingerprint(aofFiles);
 }
 
-/** The nodes of 0.3.0 and earlier recorded nothing themselves, so their log and the times of their files must do. */
-function inferRun(files: NodeFiles, start: LastRun | null): LastRun {
+/**
+ * The nodes of 0.3.0 and earlier recorded nothing themselves, so their log and the times of their files must do.
+ * `isEmptied` means that a power failure has emptied the record. That run may have had another `appendonly`.
+ */
+function inferRun(files: NodeFiles, start: LastRun | null, isEmptied: boolean): LastRun {
   const { size, mtimeMs } = logEndOf(files);
   const logStart = start?.logStart ?? 0;
   const added = size < logStart ? size : size - logStart;
   const log = added === 0 ? '' : String(withFile(files.logPath, () => tailOf(files.logPath, size)).subarray(-added));
   const shutdown = /ready to exit.*\s*$/.test(log) ? log.slice(log.lastIndexOf('requested shutdown')) : '';
-  const hasRun = start !== null || (log !== '' && !/FATAL CONFIG FILE ERROR(.*\n){1,5}$/.test(log));
+  const hasRun = start !== null || isEmptied || (log !== '' && !/FATAL CONFIG FILE ERROR(.*\n){1,5}$/.test(log));
   const hasSaved = files.hasDump && shutdown.includes('DB saved on disk');
-  const hadAof = start === null ? files.wantsAof : start.usesAof || start.aof !== fingerprint(files.aofFiles);
+  const hadAof =
+    start === null
+      ? files.wantsAof || (isEmptied && files.hasAof)
+      : start.usesAof || start.aof !== fingerprint(files.aofFiles);
   const isOutdated = hasSaved
     ? !/Syncing the AOF|fsync\(\) on the AOF/.test(shutdown)
     : !files.wantsAof && modifiedAt([files.dumpPath]) > modifiedAt(files.aofFiles);
@@ -74,7 +85,8 @@ function inferRun(files: NodeFiles, start: LastRun | null): LastRun {
   // An RDB file from outside the run may be the user's, and the node would overwrite it without loading it.
   const dumpAt = modifiedAt([files.dumpPath]);
   const isOutside = dumpAt + SECOND_MS < (start?.at ?? 0) || dumpAt > (mtimeMs ?? dumpAt);
-  const isPlaced = usesAof && files.wantsAof && files.hasAof && isOutside;
+  const mayBeNewer = isEmptied && !hasSaved && dumpAt > modifiedAt(files.aofFiles);
+  const isPlaced = usesAof && files.wantsAof && files.hasAof && (isOutside || mayBeNewer);
   const dump = isPlaced ? (start?.dump ?? null) : fingerprint([files.dumpPath]);
   return { event: hasRun && shutdown === '' ? 'start' : 'stop', usesAof, hasSaved, dump };
 }
@@ -142,6 +154,11 @@ async function scanAof(files: NodeFiles, { checkpoint, stamp }: LastRun): Promis
   return { growth, damage };
 }
 
+/** The server loads an empty RDB base as a file without commands, but only a power failure leaves one. */
+function isEmptiedBase(path: string): boolean {
+  return path.endsWith('.base.rdb') && statSync(path, { throwIfNoEntry: false })?.size === 0;
+}
+
 /** Returns the number of valid bytes in each file, up to the first damage. */
 async function scanParts(
   parts: readonly string[],
@@ -149,7 +166,7 @@ async function scanParts(
 ): Promise<{ sizes: number[]; damage?: Copy['damage'] }> {
   const sizes: number[] = [];
   for (const path of parts) {
-    if (!existsSync(path)) return { sizes, damage: 'corrupt' };
+    if (!existsSync(path) || isEmptiedBase(path)) return { sizes, damage: 'corrupt' };
     const isLast = path === parts.at(-1);
     const base = kindOfFile(path) === 'rdb' ? new RdbFile(path, { key: ignore, note: ignore }) : null;
     while (await base?.step());
