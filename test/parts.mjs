@@ -253,6 +253,12 @@ export const PARTS = [
 
   part('cluster-mixed', 'clusters of sextet and redis-server, managed with redis-cli', js('cluster/run.mjs'), {
     ci: ['--only mixed --cases 1'],
+    release: ['--only by-hand,import,python'],
+  }),
+  part('cli-conformance', '`npm run conformance:cli`: each mode of the three real clients', js('redis-cli/run.mjs'), {
+    ci: ['--only commands,resp2,resp3,transactions,pubsub,pipe,redirects,create'],
+    release: ['', '--client valkey-9', '--client redis-8'],
+    long: ['--server real', '--server real --client valkey-9', '--server real --client redis-8'],
   }),
   part('cluster-cli', '`sextet cli --cluster` against redis-cli (Linux)', ts('cluster-cli/run.mjs'), {
     release: ['--cases 2'],

@@ -24,7 +24,7 @@ const NOT_FOLLOWED = [
   // tutorial    step                                         reason
   ['scaling',   'download the source and compile it',          'there is nothing to compile: npm ci'],
   ['scaling',   'redis-trib.rb',                               'only mentioned; redis-cli replaced it in Redis 5'],
-  ['passwords', 'slot rebalancing, split brain',               'only mentioned; moves.mjs and test/gossip/traces cover them'],
+  ['passwords', 'slot rebalancing, split brain',               'only mentioned; conformance:cli and test/gossip cover them'],
   ['passwords', 'Bloom filters, distributed locks',            'further reading'],
   ['terminals', 'wget, tar xzf, make',                         'there is nothing to compile: npm ci'],
   ['terminals', 'open both ports in the firewall',             'one machine; sextet doctor checks both ports'],

@@ -3,10 +3,9 @@ import { spawn } from 'node:child_process';
 import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
 import { until } from '../../support/until.mjs';
 import { clientOptions } from '../tls.mjs';
-import { cli, clusterNodes, clusterSlots, run, typeInto } from './nodes.mjs';
+import { cli, clusterNodes, clusterSlots, commandLine, redisCli, runCli, typeInto } from './nodes.mjs';
 
 const AGREE_LIMIT_MS = 20_000;
-const MANAGE_LIMIT_MS = 300_000;
 /** The number of keys of each type. */
 const KEYS_OF_TYPE = 60;
 
@@ -17,7 +16,7 @@ export function addressOf({ port, server }) {
 
 /** Runs one `redis-cli --cluster` command and returns its exit code and output. */
 export async function manage(words) {
-  const { code, all } = await run('redis-cli', [...clientOptions, '--cluster', ...words], { limitMs: MANAGE_LIMIT_MS });
+  const { code, all } = await runCli([...clientOptions, '--cluster', ...words], { limitMs: redisCli.manageLimitMs });
   return { code, all };
 }
 
@@ -26,11 +25,13 @@ export async function manage(words) {
  * because redis-cli consumes all available input for one prompt.
  */
 export function manageInteractively(words, dialogue) {
-  return new Promise((resolve) => {
-    const child = spawn('redis-cli', [...clientOptions, '--cluster', ...words], {
-      timeout: MANAGE_LIMIT_MS,
-      killSignal: 'SIGKILL',
-    });
+  const { program, signal, history, manageLimitMs } = redisCli;
+  const args = [...clientOptions, '--cluster', ...words];
+  const answers = dialogue.map(([, answer]) => answer).join(', ');
+  history?.push(commandLine(program, args) + (answers && `  # answers: ${answers}`));
+  return new Promise((resolve, reject) => {
+    const child = spawn(program, args, { timeout: manageLimitMs, killSignal: 'SIGKILL', signal });
+    child.once('error', reject);
     const waiting = [...dialogue];
     let all = '';
     let seen = 0;

@@ -1,26 +1,38 @@
 /**
- * Cluster checks with redis-cli and Redis: `node test/conformance/cluster/run.mjs`, part of `npm run conformance`.
+ * Cluster checks that need more than a client: `node test/conformance/cluster/run.mjs`. The checks of `redis-cli -c`
+ * and `--cluster` are in `npm run conformance:cli`.
  *
- *   create     six sextet nodes, set up by `redis-cli --cluster create`
  *   mixed      three sextet nodes and three Redis nodes in one cluster
  *   by-hand    a cluster built with MEET, ADDSLOTS and REPLICATE, as in common tutorials
- *   moves      reshard, rebalance, add-node, del-node and related commands, with keys of all types
- *   mend       fix after interrupted migrations, and import from a standalone server
+ *   import     `redis-cli --cluster import` from a standalone Redis server
+ *   python     keys through python3-redis
  *
- * `--only create,mixed` selects suites. `--server real` runs the checks against Redis, to validate the checks
+ * `--only mixed,python` selects suites. `--server real` runs the checks against Redis, to validate the checks
  * themselves. Needs redis-server, redis-cli and python3-redis; a missing program is a failure, not a skip.
  */
+import { checkImport } from '../redis-cli/areas/fix.mjs';
 import { runSuites } from '../suites.mjs';
 import { checkManualSetup } from './by-hand.mjs';
-import { checkCreate } from './create.mjs';
-import { checkFix } from './fix.mjs';
+import { needPython, throughPython } from './keys.mjs';
 import { checkMixed } from './mixed.mjs';
-import { checkResharding } from './moves.mjs';
+import { withCluster } from './nodes.mjs';
+
+function checkImportFromRedis(checks, kind) {
+  checks.heading(`redis-cli --cluster import from redis-server into ${kind} nodes`);
+  return checkImport(checks, { kind }, { kind: 'real' });
+}
+
+function checkPython(checks, kind) {
+  checks.heading(`python3-redis on ${kind} nodes`);
+  needPython();
+  return withCluster({ kind }, (nodes) =>
+    checks.check('1000 keys are written and read back', () => throughPython(nodes[1].port, 1_000)),
+  );
+}
 
 await runSuites('cluster', ['redis-server', 'redis-cli', 'bash'], {
-  create: checkCreate,
   mixed: checkMixed,
   'by-hand': checkManualSetup,
-  moves: checkResharding,
-  mend: checkFix,
+  import: checkImportFromRedis,
+  python: checkPython,
 });

@@ -5,33 +5,41 @@
  *   only one side has the slot open                     fix closes the slot or finishes the migration
  *   an unassigned slot, with or without keys            fix assigns it to the node that has the keys
  */
-import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
-import { startCluster } from '../../support/cluster.mjs';
-import { startServer } from '../../support/launcher.mjs';
-import { manageInteractively, countKeys, expectClean, manage, manageOk, addressOf, DataSet } from './managed.mjs';
-import { cli, withTempDir, run } from './nodes.mjs';
+import { expect, expectMatch, expectSame } from '../../../support/checks.mjs';
+import { startServer } from '../../../support/launcher.mjs';
+import {
+  manageInteractively,
+  countKeys,
+  expectClean,
+  manage,
+  manageOk,
+  addressOf,
+  DataSet,
+} from '../../cluster/managed.mjs';
+import { cli, runCli, withCluster } from '../../cluster/nodes.mjs';
 
-const NODE_TIMEOUT_MS = 2_000;
 /** Keys with this tag share one slot, which the first of three primaries owns. */
 const TAG = '{mend-9}';
 const KEYS_IN_SLOT = 20;
 const YES = Array(4).fill(["(type 'yes' to accept): ", 'yes']);
 
-export async function checkFix(checks, kind) {
-  checks.heading(`redis-cli --cluster fix and import: ${kind} nodes`);
-  await withTempDir(async (folder) => {
-    const { nodes } = await startCluster({ kind, dir: folder, nodeTimeoutMs: NODE_TIMEOUT_MS });
-    try {
-      const stock = new DataSet('mend');
-      await stock.fill(nodes[0].port);
-      const sim = { checks, nodes, stock, slot: await cli(nodes[0].port, 'cluster', 'keyslot', TAG) };
-      for (let i = 0; i < KEYS_IN_SLOT; i++) await cli(nodes[0].port, '-c', 'set', `${TAG}:${i}`, `value-${i}`);
-      await openSlots(sim);
-      await uncoveredSlots(sim);
-      for (const from of new Set(['real', kind])) await importFrom(sim, from);
-    } finally {
-      await Promise.all(nodes.map((node) => node.server.stop()));
-    }
+export function checkFix(checks, server) {
+  return withCluster(server, async (nodes) => {
+    const stock = new DataSet('mend');
+    await stock.fill(nodes[0].port);
+    const sim = { checks, nodes, stock, slot: await cli(nodes[0].port, 'cluster', 'keyslot', TAG) };
+    for (let i = 0; i < KEYS_IN_SLOT; i++) await cli(nodes[0].port, '-c', 'set', `${TAG}:${i}`, `value-${i}`);
+    await openSlots(sim);
+    await uncoveredSlots(sim);
+  });
+}
+
+/** `server` and `source` are the options that start the nodes and the standalone server. */
+export function checkImport(checks, server, source = server) {
+  return withCluster(server, async (nodes) => {
+    const stock = new DataSet('mend');
+    await stock.fill(nodes[0].port);
+    await importFrom({ checks, nodes, stock }, source);
   });
 }
 
@@ -165,7 +173,7 @@ async function redirections({ nodes, slot }) {
 
 async function sendByCli(node, before, command) {
   const input = `${before === '' ? '' : `${before}\n`}${command}\n`;
-  const { out } = await run('redis-cli', ['-p', String(node.port)], { input });
+  const { out } = await runCli(['-p', String(node.port)], { input });
   return { answer: out.trimEnd().split('\n').at(-1) };
 }
 
@@ -189,8 +197,9 @@ async function uncoveredSlots(sim) {
   });
 }
 
-async function importFrom({ checks, nodes, stock }, kind) {
-  const server = await startServer({ kind });
+async function importFrom({ checks, nodes, stock }, source) {
+  const { kind } = source;
+  const server = await startServer(source);
   const outside = new DataSet(`from-${kind}`);
   try {
     const before = await countKeys(nodes);

@@ -5,11 +5,11 @@
  *
  * After each step all keys are read back, and `--cluster check` must pass.
  */
-import { existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
-import { formCluster, startNodes } from '../../support/cluster.mjs';
-import { until } from '../../support/until.mjs';
+import { expect, expectMatch, expectSame } from '../../../support/checks.mjs';
+import { formCluster } from '../../../support/cluster.mjs';
+import { until } from '../../../support/until.mjs';
 import {
   manageInteractively,
   countKeys,
@@ -20,35 +20,24 @@ import {
   slotCounts,
   DataSet,
   untilAgreed,
-} from './managed.mjs';
-import { cli, clusterNodes, withTempDir, untilOk } from './nodes.mjs';
+} from '../../cluster/managed.mjs';
+import { cli, clusterNodes, runCli, untilOk, withNodes } from '../../cluster/nodes.mjs';
 
-const NODE_TIMEOUT_MS = 2_000;
+const NODE_TIMEOUT_MS = 5_000;
 const OK_LIMIT_MS = 20_000;
+const PREFIX = 'm';
 
-export async function checkResharding(checks, kind) {
-  checks.heading(`resharding with redis-cli: ${kind} nodes`);
-  await withTempDir(async (folder) => {
-    const nodes = await startNodes(Array(6).fill({ kind }), { dir: folder, nodeTimeoutMs: NODE_TIMEOUT_MS });
-    try {
-      const sim = {
-        checks,
-        folder,
-        trio: nodes.slice(0, 3),
-        fourth: nodes[3],
-        spare: nodes.slice(4),
-        stock: new DataSet('m'),
-      };
-      if (!(await checks.check('three primaries form a cluster and store keys of all types', () => begin(sim)))) return;
-      await reshard(sim);
-      await grow(sim);
-      await withReplica(sim);
-      await shrink(sim);
-      await theRest(sim);
-      await withPassword(sim);
-    } finally {
-      await Promise.all(nodes.map((node) => node.server.stop()));
-    }
+export function checkResharding(checks, server) {
+  return withNodes(6, { ...server, nodeTimeoutMs: NODE_TIMEOUT_MS }, async (nodes, folder) => {
+    const [trio, fourth, spare] = [nodes.slice(0, 3), nodes[3], nodes.slice(4)];
+    const sim = { checks, folder, trio, fourth, spare, stock: new DataSet(PREFIX) };
+    if (!(await checks.check('three primaries form a cluster and store keys of all types', () => begin(sim)))) return;
+    await reshard(sim);
+    await grow(sim);
+    await withReplica(sim);
+    await shrink(sim);
+    await theRest(sim);
+    await withPassword(sim);
   });
 }
 
@@ -168,7 +157,7 @@ async function withReplica({ checks, trio, fourth, spare: [fifth, sixth], stock 
   });
   await checks.check('add-node --cluster-slave selects a primary automatically', async () => {
     const all = await manageOk(['add-node', addressOf(sixth), addressOf(fourth), '--cluster-slave']);
-    expectMatch(all, /Automatically selected master 127\.0\.0\.1:\d+/, 'the selected primary');
+    expectMatch(all, /Automatically selected (master|primary) 127\.0\.0\.1:\d+/, 'the selected primary');
     await untilOk([...trio, fourth, sixth], OK_LIMIT_MS); // the removed node is banned for a minute
     await until(async () => /^[0-9a-f]{40}$/.test(await primaryOf(sixth, trio[1])), { timeoutMs: OK_LIMIT_MS });
     const id = await primaryOf(sixth, trio[1]);
@@ -197,15 +186,26 @@ async function primaryOf(node, witness) {
   return (await clusterNodes(witness.port)).find(({ id }) => id === node.id)?.primary;
 }
 
+/** The keys of a node, and its replies to reading the data set. Both nodes of a shard redirect the same reads. */
+async function contentOf({ port }) {
+  const keys = (await cli(port, 'keys', '*')).split('\n').sort();
+  const input = `readonly\n${new DataSet(PREFIX).reads().join('\n')}\n`;
+  return [...keys, (await runCli(['-p', String(port)], { input })).all].join('\n');
+}
+
 async function inSync(replica, primary) {
   await until(
     async () => {
-      const [a, b] = await Promise.all([replica, primary].map(({ port }) => cli(port, 'debug', 'digest')));
+      const [a, b] = await Promise.all([replica, primary].map(contentOf));
       return a === b && /master_link_status:up/.test(await cli(replica.port, 'info', 'replication'));
     },
-    { timeoutMs: OK_LIMIT_MS, describe: () => cli(replica.port, 'info', 'replication') },
+    {
+      timeoutMs: OK_LIMIT_MS,
+      intervalMs: 200,
+      describe: async () =>
+        `expected the primary's data on the replica\n${await cli(replica.port, 'info', 'replication')}`,
+    },
   );
-  return `${await cli(replica.port, 'dbsize')} keys, equal digests`;
 }
 
 // ── del-node ────────────────────────────────────────────────────────────────
@@ -259,16 +259,26 @@ async function theRest({ checks, folder, trio, stock }) {
   });
   await checks.check('info counts the keys', async () => {
     const all = await manageOk(['info', addressOf(trio[0])]);
-    expectMatch(all, new RegExp(`\\[OK\\] ${stock.size} keys in 3 masters\\.`), 'the total');
+    expectMatch(all, new RegExp(`\\[OK\\] ${stock.size} keys in 3 (masters|primaries)\\.`), 'the total');
   });
   await checks.check('backup writes a snapshot of each primary', async () => {
     const backup = join(folder, 'backup');
     mkdirSync(backup);
     const all = await manageOk(['backup', addressOf(trio[0]), backup]);
     expectMatch(all, /\[OK\] Backup created into: /, 'the output');
-    expect(existsSync(join(backup, 'nodes.json')), 'no nodes.json');
+    const listed = JSON.parse(readFileSync(join(backup, 'nodes.json'), 'utf8')).map(({ name }) => name);
+    expectSame(listed.sort(), trio.map(({ id }) => id).sort(), 'the nodes in nodes.json');
     const files = readdirSync(backup).filter((name) => name.endsWith('.rdb'));
     expectSame(files.length, 3, `${readdirSync(backup)}`);
+    for (const { id, port } of trio) {
+      const dump = readFileSync(join(backup, files.find((name) => name.includes(id)) ?? `${id}.rdb`), 'latin1');
+      const keys = (await cli(port, 'keys', '*')).split('\n');
+      expectSame(
+        keys.filter((key) => !dump.includes(key)),
+        [],
+        `the keys of ${port} that its snapshot lacks`,
+      );
+    }
   });
 }
 

@@ -1,40 +1,31 @@
 /**
  * Checks that `redis-cli --cluster create` builds a healthy cluster of three primaries and three replicas.
  *
- * Then runs `--cluster check`, `info` and `call` on each node, and writes 1,000 keys each through redis-cli -c and
- * python3-redis.
+ * Then runs `--cluster check`, `info` and `call` on each node, and writes 1,000 keys through redis-cli -c.
  */
-import { expect, expectMatch, expectSame } from '../../support/checks.mjs';
-import { startNodes } from '../../support/cluster.mjs';
-import { until } from '../../support/until.mjs';
-import { cli, clusterNodes, clusterSlots, withTempDir, run, untilOk } from './nodes.mjs';
-import { keysOf, needPython, readByCli, throughPython, writeByCli } from './keys.mjs';
+import { expect, expectMatch, expectSame } from '../../../support/checks.mjs';
+import { until } from '../../../support/until.mjs';
+import { cli, clusterNodes, clusterSlots, runCli, untilOk, withNodes } from '../../cluster/nodes.mjs';
+import { keysOf, readByCli, writeByCli } from '../../cluster/keys.mjs';
 
 const NODE_TIMEOUT_MS = 5_000;
 const AGREE_LIMIT_MS = 20_000;
 const KEYS = 1_000;
 
-export async function checkCreate(checks, kind) {
-  checks.heading(`redis-cli --cluster create: six nodes, all ${kind}`);
-  needPython();
-  await withTempDir(async (folder) => {
-    const nodes = await startNodes(Array(6).fill({ kind }), { dir: folder, nodeTimeoutMs: NODE_TIMEOUT_MS });
-    try {
-      if (!(await checks.check('create covers all slots', () => create(nodes)))) return;
-      await checks.check('all six nodes report cluster_state:ok', () => untilOk(nodes, AGREE_LIMIT_MS));
-      await checks.check('all six agree on slots and roles', () => agree(nodes));
-      await inspect(checks, nodes);
-      await writeAndRead(checks, nodes);
-    } finally {
-      await Promise.all(nodes.map((node) => node.server.stop()));
-    }
+export function checkCreate(checks, server) {
+  return withNodes(6, { ...server, nodeTimeoutMs: NODE_TIMEOUT_MS }, async (nodes) => {
+    if (!(await checks.check('create covers all slots', () => create(nodes)))) return;
+    await checks.check('all six nodes report cluster_state:ok', () => untilOk(nodes, AGREE_LIMIT_MS));
+    await checks.check('all six agree on slots and roles', () => agree(nodes));
+    await inspect(checks, nodes);
+    await writeAndRead(checks, nodes);
   });
 }
 
 async function create(nodes) {
   const places = nodes.map(({ port }) => `127.0.0.1:${port}`);
   const args = ['--cluster', 'create', ...places, '--cluster-replicas', '1', '--cluster-yes'];
-  const { code, all } = await run('redis-cli', args, { limitMs: 120_000 });
+  const { code, all } = await runCli(args, { limitMs: 120_000 });
   expectSame(code, 0, `exit code\n${all}`);
   expectMatch(all, /\[OK\] All nodes agree about slots configuration\./, 'agreement');
   expectSame(all.trimEnd().split('\n').at(-1), '[OK] All 16384 slots covered.', 'the last line');
@@ -64,20 +55,24 @@ async function inspect(checks, nodes) {
   for (const { port, name } of nodes) {
     const place = `127.0.0.1:${port}`;
     await checks.check(`--cluster check ${name} is clean`, async () => {
-      const { code, all } = await run('redis-cli', ['--cluster', 'check', place]);
+      const { code, all } = await runCli(['--cluster', 'check', place]);
       expectSame(code, 0, `exit code\n${all}`);
       expectMatch(all, /\[OK\] All nodes agree about slots configuration\./, 'agreement');
       expectMatch(all, /\[OK\] All 16384 slots covered\./, 'coverage');
       expect(!/\[ERR\]|\[WARNING\]/.test(all), all);
     });
     await checks.check(`--cluster info ${name} counts three primaries`, async () => {
-      const { code, all } = await run('redis-cli', ['--cluster', 'info', place]);
+      const { code, all } = await runCli(['--cluster', 'info', place]);
       expectSame(code, 0, `exit code\n${all}`);
-      expectMatch(all, /^\[OK\] \d+ keys in 3 masters\.$/m, 'the total');
-      expectSame(all.match(/-> \d+ keys \| 546\d slots \| 1 slaves\.$/gm)?.length, 3, `rows of primaries in\n${all}`);
+      expectMatch(all, /^\[OK\] \d+ keys in 3 (masters|primaries)\.$/m, 'the total');
+      expectSame(
+        all.match(/-> \d+ keys \| 546\d slots \| 1 (slaves|replicas)\.$/gm)?.length,
+        3,
+        `rows of primaries in\n${all}`,
+      );
     });
     await checks.check(`--cluster call ${name} ping is answered by all six`, async () => {
-      const { code, all } = await run('redis-cli', ['--cluster', 'call', place, 'ping']);
+      const { code, all } = await runCli(['--cluster', 'call', place, 'ping']);
       expectSame(code, 0, `exit code\n${all}`);
       expectSame(all.match(/^127\.0\.0\.1:\d+: PONG$/gm)?.length, 6, `PONGs in\n${all}`);
     });
@@ -103,5 +98,4 @@ async function writeAndRead(checks, nodes) {
       `keys on ${sizes}`,
     );
   });
-  await checks.check(`${KEYS} keys through python3-redis`, () => throughPython(nodes[1].port, KEYS));
 }
