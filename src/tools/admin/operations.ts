@@ -48,7 +48,7 @@ export async function send(node: CommandTarget, ...args: Args): Promise<Reply> {
   throw new UserError(`${node.member.name} refused ${nameOf(args)}: ${withoutArguments(reply)}`);
 }
 
-/** Like `send` for thousands of read-only commands, with one write and one timer. */
+/** Like `send` for thousands of commands that may be repeated, with one write and one timer. */
 export async function sendBatch(node: CommandTarget, commands: readonly string[][]): Promise<Reply[]> {
   if (commands.length === 0) return [];
   const bytes = Buffer.concat(commands.map((args) => encodeRequest(args)));

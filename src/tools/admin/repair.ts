@@ -11,8 +11,8 @@ import { countSlots, SLOT_COUNT, slotsIn } from '../plan.js';
 import { UserError } from '../user-error.js';
 import { primariesOf, send, setSlots, spreadChanges, viewOf } from './operations.js';
 import { candidatesOf, chooseOwner, isOpen, type Repair, type SlotState } from './repair-plan.js';
-import { isReplica, moveKeyByKey } from './reshard.js';
-import { countKeys, type KeyMove, type MigrateOptions, moveKeys } from './slot-keys.js';
+import { moveKeyByKey } from './reshard.js';
+import { countKeys, isReplica, type KeyMove, type MigrateOptions, moveKeys } from './slot-keys.js';
 import { isReachable, type ReachableNode, type Survey } from './survey.js';
 
 export type SlotRepair = Repair<ReachableNode>;

@@ -1,13 +1,20 @@
 /** Moves slots between the primaries of a running cluster. The slots stay available to clients throughout. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fieldOf } from '../../client/info.js';
 import type { Credentials } from '../net/connection.js';
-import { SLOT_COUNT, slotsIn } from '../plan.js';
+import { formatRanges, rangesOf, SLOT_COUNT, slotsIn } from '../plan.js';
 import { firstFew, UserError } from '../user-error.js';
 import { moveAtomically } from './atomic-move.js';
+import { type Cleanup, closeUnsplitSlots } from './failed-move.js';
 import { primariesOf, send, setSlots, waitForAgreement } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
-import { DEFAULT_MIGRATE, type KeyCounts, type KeyMove, type MigrateOptions, moveKeys } from './slot-keys.js';
+import {
+  assignSlots,
+  DEFAULT_MIGRATE,
+  type KeyCounts,
+  type KeyMove,
+  type MigrateOptions,
+  moveKeys,
+} from './slot-keys.js';
 import { isReachable, type ReachableNode, type Survey } from './survey.js';
 
 export interface Primary extends ReachableNode {
@@ -19,6 +26,8 @@ export interface ReshardControl {
   readonly signal: AbortSignal;
   /** What the user should do after an interruption. */
   readonly advice?: string;
+  /** The command that completes the slots that a failure leaves open. Default: the same command again. */
+  readonly fixCommand?: string;
   /** Moves the slots key by key with these options, even if the nodes have atomic migration. */
   readonly migrate?: MigrateOptions | null;
   onProgress?(movedSlots: number, totalSlots: number): void;
@@ -31,6 +40,17 @@ const SLOTS_AT_ONCE = 64;
 /** An atomic migration cannot be interrupted and shows no progress, so it also moves a limited group. */
 const ATOMIC_SLOTS_AT_ONCE = 512;
 const POLL_INTERVAL_MS = 10;
+const RUN_AGAIN = 'Run the command again to continue';
+
+/** A failure that may have left these slots open. */
+class GroupFailure extends UserError {
+  constructor(
+    message: string,
+    readonly slots: readonly number[],
+  ) {
+    super(message);
+  }
+}
 
 /** Returns the primaries with their slots. Throws if slots cannot be moved safely in this cluster. */
 export function ownersOf(survey: Survey): Primary[] {
@@ -66,8 +86,9 @@ export function openTransfersOf(owners: readonly Primary[]): Transfer<Primary>[]
 export async function runTransfers(
   survey: Survey,
   transfers: readonly Transfer<Primary>[],
-  { signal, advice = 'Run the command again to continue', migrate = null, onProgress, onMoved }: ReshardControl,
+  control: ReshardControl,
 ): Promise<void> {
+  const { signal, advice = RUN_AGAIN, migrate = null, onProgress, onMoved } = control;
   const total = transfers.reduce((sum, { slots }) => sum + slots.length, 0);
   let moved = 0;
   for (const transfer of transfers) {
@@ -77,10 +98,30 @@ export async function runTransfers(
       onProgress?.(moved, total);
       if (signal.aborted && moved < total)
         throw new UserError(`Interrupted after ${moved} of ${total} slots. ${advice}`);
+    }).catch(async (error) => {
+      if (!(error instanceof GroupFailure)) throw error;
+      const cleanup = await closeUnsplitSlots({ ...transfer, slots: error.slots });
+      const progress = `${moved + cleanup.moved.length} of ${total} slots have moved.`;
+      throw new UserError(`${error.message}\n${progress} ${describeCleanup(transfer, cleanup, control)}`);
     });
     // The next target must know this target's new epoch. Otherwise it could claim its slots with a lower one.
     await waitForAgreement(survey.nodes.filter(isReachable));
   }
+}
+
+function describeCleanup(
+  { from, to }: Transfer<Primary>,
+  { open, failure }: Cleanup,
+  { fixCommand }: ReshardControl,
+): string {
+  if (open.length === 0) return 'No slot is open.';
+  const slots = formatRanges(rangesOf(open.toSorted((a, b) => a - b)));
+  const state =
+    failure === null
+      ? `These slots stay open, because they have keys on both ${from.member.name} and ${to.member.name}: ${slots}. ` +
+        'Clients can still reach those keys.'
+      : `These slots may still be open: ${slots}. They could not be closed: ${failure}`;
+  return `${state}\nRemove the cause, and then run ${fixCommand ?? 'the command again'}`;
 }
 
 /** Moves slots with their keys. `onMoved` is called after each group of slots, when no slot is open, and may throw. */
@@ -106,7 +147,11 @@ async function moveSlots(
   }
   for (; first < slots.length; first += SLOTS_AT_ONCE) {
     const group = slots.slice(first, first + SLOTS_AT_ONCE);
-    onMoved(group, await moveKeyByKey({ ...(migrate ?? DEFAULT_MIGRATE), credentials, from, to, slots: group }));
+    const move = { ...(migrate ?? DEFAULT_MIGRATE), credentials, from, to, slots: group };
+    const keys = await moveKeyByKey(move).catch((error) => {
+      throw error instanceof UserError ? new GroupFailure(error.message, group) : error;
+    });
+    onMoved(group, keys);
   }
 }
 
@@ -116,14 +161,6 @@ export async function moveKeyByKey(move: KeyMove): Promise<KeyCounts> {
   await setSlots(to, slots, 'IMPORTING', from.id);
   await setSlots(from, slots, 'MIGRATING', to.id);
   const counts = await moveKeys(move);
-  await setSlots(to, slots, 'NODE', to.id);
-  await setSlots(from, slots, 'NODE', to.id).catch(async (error) => {
-    // A source that hears from the target that it has lost its last slot becomes a replica and refuses SETSLOT.
-    if (!(await isReplica(from))) throw error;
-  });
+  await assignSlots(move);
   return counts;
-}
-
-export async function isReplica(node: ReachableNode): Promise<boolean> {
-  return fieldOf(String(await send(node, 'INFO', 'replication')), 'role') === 'slave';
 }

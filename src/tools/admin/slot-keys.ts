@@ -1,12 +1,12 @@
 /** Counts the keys of slots and moves them with MIGRATE, in every database: a Valkey cluster can have several. */
 import { quote } from '../../base/quoting.js';
-import { keyCountsOf, parseInfo } from '../../client/info.js';
+import { fieldOf, keyCountsOf, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { type MigrationPlan, migrateCommand } from '../../slots/slot-migration.js';
 import type { Credentials } from '../net/connection.js';
 import { withoutArguments } from '../net/errors.js';
 import { firstFew, UserError } from '../user-error.js';
-import { ask, type CommandTarget, send, sendBatch } from './operations.js';
+import { ask, type CommandTarget, send, sendBatch, setSlots } from './operations.js';
 import type { Transfer } from './rebalance-plan.js';
 import type { ReachableNode } from './survey.js';
 
@@ -67,6 +67,19 @@ export async function moveKeys(move: KeyMove): Promise<KeyCounts> {
     }
   });
   return counts;
+}
+
+/** Ends the migration of slots in which the source has no more keys. */
+export async function assignSlots({ from, to, slots }: Transfer<ReachableNode>): Promise<void> {
+  await setSlots(to, slots, 'NODE', to.id);
+  await setSlots(from, slots, 'NODE', to.id).catch(async (error) => {
+    // A source that hears from the target that it has lost its last slot becomes a replica and refuses SETSLOT.
+    if (!(await isReplica(from))) throw error;
+  });
+}
+
+export async function isReplica(node: ReachableNode): Promise<boolean> {
+  return fieldOf(String(await send(node, 'INFO', 'replication')), 'role') === 'slave';
 }
 
 function planOf({ from, to, credentials: { user, password }, ...rest }: KeyMove): MigrationPlan {

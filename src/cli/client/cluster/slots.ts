@@ -117,15 +117,17 @@ function numberOf(name: string, text: string): number {
 }
 
 async function move(
-  { options }: Context,
+  { options, program, terminal }: Context,
   cluster: Cluster,
   transfers: readonly Transfer<Primary>[],
   control: Pick<ReshardControl, 'advice' | 'onMoved'>,
 ): Promise<void> {
   // A node that has just joined refuses keys until its state is ok.
   await spreadChanges(cluster.reachable, { mustBeUp: true });
+  const client = program.isShim ? `${program.isValkey ? 'valkey' : 'redis'}-cli` : `${terminal.program} cli`;
   await runTransfers(cluster, transfers, {
     ...control,
+    fixCommand: `"${client} --cluster fix ${cluster.entry.member.name}" with the same connection options`,
     migrate: migrateOptionsOf(options),
     signal: catchStopSignals().signal,
   });
