@@ -53,6 +53,8 @@ export async function runMode(options: CliOptions, settings: RunnerOptions, term
     return 1;
   } finally {
     runner.session.disconnect();
+    // A pipe that has been read from keeps the process alive until its writer closes it.
+    if (options.askpass) process.stdin.destroy();
   }
 }
 

@@ -128,7 +128,6 @@ export const REPLACEMENTS = [
   ['--mptcp',                             'plain TCP, which such a server also accepts'],
   ['--cluster-use-atomic-slot-migration', 'the default, which is atomic if both nodes support that'],
   ['--vset-recall --vset-recall-count --vset-recall-ef --vset-recall-ele',          'VSIM with and without TRUTH'],
-  ['--cluster-copy --cluster-from-user --cluster-from-pass --cluster-from-askpass', '"sextet copy"'],
 ] as const;
 
 export const ALIASES: ReadonlyMap<string, string> = new Map([

@@ -10,13 +10,14 @@ import { Checks } from '../../support/checks.mjs';
 import { REFERENCE_OF } from '../../support/programs.mjs';
 import { randomInts } from '../replication/traffic.mjs';
 import { hosts, passwords, tls } from './changes.mjs';
+import { backups, busyImport, fullTarget, imports } from './data.mjs';
 import { expectSameLines, layouts, plans, reports } from './plans.mjs';
 import { claims, databases, questions, repairs, safety } from './repairs.mjs';
 import { Trial } from './trial.mjs';
 
 /** These run once for each program. redis-cli always gets real nodes. */
-const PAIRED = { hosts, passwords, tls, repairs, questions };
-const SCENARIOS = { layouts, plans, reports, ...PAIRED, safety, claims, databases };
+const PAIRED = { hosts, passwords, tls, repairs, questions, imports, backups };
+const SCENARIOS = { layouts, plans, reports, ...PAIRED, safety, claims, databases, busyImport, fullTarget };
 
 const DEFAULTS = { only: Object.keys(SCENARIOS).join(), nodes: 'ours', profile: 'redis-7.0', cases: '40', seed: '1' };
 const { values } = parseCommandLine(import.meta.filename, {

@@ -55,7 +55,7 @@ export class Trial {
   }
 
   /** redis-cli loses input that arrives before its question, so each of `answers` waits for a prompt. */
-  async run(line, { answers = [], env = {}, tool = this.tool } = {}) {
+  async run(line, { answers = [], input = '', env = {}, tool = this.tool } = {}) {
     const [server] = await serverCommand(this.reference);
     const theirs = [join(dirname(server), 'redis-cli')];
     const [program, ...args] = tool === 'ours' ? [process.execPath, join(PROJECT, 'bin/sextet.js'), 'cli'] : theirs;
@@ -67,6 +67,7 @@ export class Trial {
     const left = [...answers];
     let stdout = '';
     child.stdin.on('error', () => {});
+    child.stdin.write(input);
     child.stdout.setEncoding('latin1').on('data', (chunk) => {
       stdout += chunk;
       if (!/(\?|accept\):|#\d+:) $/.test(chunk)) return;

@@ -37,16 +37,21 @@ export async function printInfo(context: Context, cluster: Cluster): Promise<boo
 }
 
 /** Returns true if the cluster passes. */
-export async function printCheck(context: Context, cluster: Cluster, { listsNodes = true } = {}): Promise<boolean> {
+export async function printCheck(context: Context, cluster: Cluster, options = { listsNodes: true }): Promise<boolean> {
+  return (await countProblems(context, cluster, options)) === 0;
+}
+
+/** Prints the check, and counts its findings as redis-cli does for `cluster_errors` in a backup. */
+export async function countProblems(context: Context, cluster: Cluster, { listsNodes = true } = {}): Promise<number> {
   context.print(`>>> Performing Cluster Check (using node ${cluster.entry.member.name})`);
   if (listsNodes)
     for (const node of cluster.reachable) context.print(describeNode(node, replicasOf(cluster, node).length));
-  return [
-    await checkAgreement(context, cluster),
-    checkOpenSlots(context, cluster),
-    checkCoverage(context, cluster),
-    !context.options.clusterSearchesOwners || (await checkOwners(context, cluster)),
-  ].every(Boolean);
+  return (
+    Number(!(await checkAgreement(context, cluster))) +
+    countOpenStates(context, cluster) +
+    Number(!checkCoverage(context, cluster)) +
+    (context.options.clusterSearchesOwners ? await countSharedSlots(context, cluster) : 0)
+  );
 }
 
 async function checkAgreement(context: Context, { reachable }: Cluster): Promise<boolean> {
@@ -63,17 +68,20 @@ async function checkAgreement(context: Context, { reachable }: Cluster): Promise
   return agree;
 }
 
-function checkOpenSlots(context: Context, { reachable }: Cluster): boolean {
+function countOpenStates(context: Context, { reachable }: Cluster): number {
+  let count = 0;
   context.print('>>> Check for open slots...');
   for (const { member, line } of reachable) {
     for (const [way, state] of Object.entries({ to: 'migrating', from: 'importing' })) {
       const slots = line.moves.filter((move) => move.way === way).map(({ slot }) => slot);
-      if (slots.length > 0) context.print(`[WARNING] Node ${member.name} has slots in ${state} state ${slots.join()}.`);
+      if (slots.length === 0) continue;
+      context.print(`[WARNING] Node ${member.name} has slots in ${state} state ${slots.join()}.`);
+      count++;
     }
   }
   const open = new Set(reachable.flatMap(({ line }) => line.moves.map(({ slot }) => slot)));
   if (open.size > 0) context.print(`[WARNING] The following slots are open: ${[...open].join()}.`);
-  return open.size === 0;
+  return count;
 }
 
 function checkCoverage(context: Context, { reachable }: Cluster): boolean {
@@ -85,7 +93,7 @@ function checkCoverage(context: Context, { reachable }: Cluster): boolean {
   return isCovered;
 }
 
-async function checkOwners(context: Context, cluster: Cluster): Promise<boolean> {
+async function countSharedSlots(context: Context, cluster: Cluster): Promise<number> {
   context.print(">>> Looking for keys outside their slot's owner");
   const shared = (await findBrokenSlots(cluster, true)).filter((state) => candidatesOf(state).length > 1);
   for (const state of shared) {
@@ -94,5 +102,5 @@ async function checkOwners(context: Context, cluster: Cluster): Promise<boolean>
     for (const { member } of owners) context.print(`    ${member.name}`);
   }
   if (shared.length === 0) context.print('[OK] No multiple owners found.');
-  return shared.length === 0;
+  return shared.length;
 }

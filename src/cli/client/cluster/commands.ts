@@ -2,10 +2,12 @@
  * The commands of `sextet cli --cluster`. This folder has redis-cli's arguments, questions, status lines and exit
  * codes, which scripts depend on. The work is done by tools/admin.
  */
+import { backup } from './backup.js';
 import { call, setNodeTimeout } from './broadcast.js';
 import { printCheck, printInfo } from './check.js';
 import { addressOf, type Cluster, Context, Refusal, type Settings } from './context.js';
 import { fix } from './fix.js';
+import { runImport } from './import.js';
 import { addNode, create, deleteNode } from './members.js';
 import { CLUSTER_OPTIONS } from './options.js';
 import { rebalance, reshard } from './slots.js';
@@ -25,17 +27,11 @@ function withArgs(work: Work): Run {
     context.withCluster(addressOf(entry), (cluster) => work(context, cluster, args));
 }
 
-function replacedBy(command: string): Run {
-  return ({ options, terminal }) =>
-    Promise.reject(
-      new Refusal(`--cluster ${options.cluster} is not available. Use "${terminal.program} ${command}".`, 'stderr'),
-    );
-}
-
 const check: Work = async (context, cluster) => (await printInfo(context, cluster)) && printCheck(context, cluster);
 const runCreate: Run = (context, args) => create(context, args.map(addressOf));
 const runAdd: Run = (context, [node, entry]) => addNode(context, addressOf(node), addressOf(entry));
 const runDelete: Run = (context, [entry, id]) => deleteNode(context, addressOf(entry), String(id));
+const runImportInto: Run = (context, args) => runImport(context, addressOf(args.join(':')));
 const ANY = Number.POSITIVE_INFINITY;
 
 // biome-ignore format: a table
@@ -50,8 +46,8 @@ const COMMANDS: readonly Row[] = [
   ['del-node',    'NODE ID',         2, 2,   'remove a node that has no slots',    runDelete],
   ['call',        'NODE COMMAND...', 2, ANY, 'run a command on every node',        withArgs(call)],
   ['set-timeout', 'NODE MS',         2, 2,   'set and save cluster-node-timeout',  withArgs(setNodeTimeout)],
-  ['import',      '',                0, ANY, 'see "sextet copy"',                  replacedBy('copy SOURCE TARGET')],
-  ['backup',      '',                0, ANY, 'see "sextet backup"',                replacedBy('backup NODE DIRECTORY')],
+  ['import',      'NODE',            1, 2,   'move in the keys of a server',       runImportInto],
+  ['backup',      'NODE DIRECTORY',  2, 2,   'save the RDB file of each primary',  withArgs(backup)],
   ['help',        '',                0, ANY, 'show this list',                     printHelp],
 ];
 

@@ -50,7 +50,7 @@ export function addressOf(arg: Buffer | string | undefined): Address {
 }
 
 export class Context {
-  readonly options: ClusterOptions;
+  readonly options: ClusterOptions & { readonly askpass: boolean };
   readonly program: Program;
   readonly terminal: Terminal;
   readonly credentials: Credentials;
@@ -158,7 +158,8 @@ export class Context {
 
   close(): void {
     for (const connection of this.connections) connection.close();
-    if (this.answers !== null) process.stdin.destroy();
+    // A pipe that has been read from keeps the process alive until its writer closes it.
+    if (this.answers !== null || this.options.askpass || this.options.clusterFromAskpass) process.stdin.destroy();
   }
 }
 

@@ -16,7 +16,14 @@ export const CLUSTER_OPTIONS = {
     '--cluster-fix-with-unreachable-masters',
     'fix: give up the slots and keys of primaries that are down',
   ),
-  clusterFrom: stringOption('--cluster-from <ids>', 'reshard: the source nodes, separated by commas, or "all"'),
+  clusterFrom: stringOption(
+    '--cluster-from <source>',
+    'reshard: node IDs, separated by commas, or "all"; import: host:port',
+  ),
+  clusterFromUser: stringOption('--cluster-from-user <name>', 'import: the user at the source'),
+  clusterFromPassword: stringOption('--cluster-from-pass <password>', 'import: the password of the source'),
+  clusterFromAskpass: flagOption('--cluster-from-askpass', 'import: read the password of the source from stdin'),
+  clusterCopies: flagOption('--cluster-copy', 'import: leave the keys on the source too'),
   clusterTo: stringOption('--cluster-to <id>', 'reshard: the target node'),
   clusterSlots: integerOption('--cluster-slots <n>', 'reshard: the number of slots to move', COUNT),
   clusterWeights: {
@@ -41,7 +48,10 @@ export const CLUSTER_OPTIONS = {
     min: 1,
     defaultText: String(DEFAULT_MIGRATE.batchSize),
   }),
-  clusterReplaces: flagOption('--cluster-replace', 'fix, reshard, rebalance: overwrite keys that the target has'),
+  clusterReplaces: flagOption(
+    '--cluster-replace',
+    'fix, reshard, rebalance, import: overwrite keys that the target has',
+  ),
   clusterAsReplica: flagOption('--cluster-slave', 'add-node: add a replica'),
   clusterPrimaryId: stringOption('--cluster-master-id <id>', "add-node: the replica's primary", {
     defaultText: 'one with the fewest replicas',
