@@ -260,6 +260,10 @@ export const PARTS = [
     release: ['', '--client valkey-9', '--client redis-8'],
     long: ['--server real', '--server real --client valkey-9', '--server real --client redis-8'],
   }),
+  part('cli-conformance-faults', 'a broken reply fails each of its areas; --url', js('redis-cli/self-check.mjs'), {
+    release: ['--only url,programs'],
+    long: ['--only faults'],
+  }),
   part('cluster-cli', '`sextet cli --cluster` against redis-cli (Linux)', ts('cluster-cli/run.mjs'), {
     release: ['--cases 2'],
     long: ['', '--nodes real', '--nodes real --profile valkey-9 --only safety'],

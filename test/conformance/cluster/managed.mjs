@@ -65,7 +65,7 @@ export async function expectClean(nodes) {
   expectSame(code, 0, `exit code of check\n${all}`);
   expectMatch(all, /\[OK\] All nodes agree about slots configuration\./, 'agreement');
   expectMatch(all, /\[OK\] All 16384 slots covered\./, 'coverage');
-  expect(!/\[ERR\]|\[WARNING\]/.test(all), all);
+  expect(!/\[ERR\]|\[WARNING\]/.test(all), `expected no error or warning, found:\n${all}`);
 }
 
 export async function untilAgreed(nodes) {
@@ -75,7 +75,7 @@ export async function untilAgreed(nodes) {
       maps = await Promise.all(nodes.map(async ({ port }) => JSON.stringify(await clusterSlots(port))));
       return maps.every((map) => map === maps[0]);
     },
-    { timeoutMs: AGREE_LIMIT_MS, describe: () => maps.join('\n') },
+    { timeoutMs: AGREE_LIMIT_MS, describe: () => `expected the same slots on all nodes, found:\n${maps.join('\n')}` },
   );
 }
 
@@ -122,7 +122,7 @@ export class DataSet {
   async fill(port) {
     const answers = await repliesOf(port, this.writes());
     const refused = answers.filter((line) => /^\(error\)|^[A-Z]{3,} /.test(line));
-    expect(refused.length === 0, refused.slice(0, 5).join('\n'));
+    expect(refused.length === 0, `expected no errors, found:\n${refused.slice(0, 5).join('\n')}`);
     this.content = await repliesOf(port, this.reads());
     expectSame(this.content.filter((line) => line.startsWith('value-')).length, KEYS_OF_TYPE, 'strings read back');
   }

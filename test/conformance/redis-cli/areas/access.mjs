@@ -92,7 +92,8 @@ const accepted = (name, optionsOf) =>
 const refused = (name, optionsOf, expected = /^(Could not (connect|negotiate)|Error|I\/O error)/m) =>
   check(name, async (t) => {
     const run = await t.start('set cli:k v', { to: optionsOf(t.setup), input: '' }).ended;
-    // In TLS 1.3 the client sends its command before the server has judged it, and may write to a closed socket.
+    // In TLS 1.3 the client sends its command before the server has judged it. Without an alert (see
+    // docs/DIFFERENCES.md), it then writes to a closed socket.
     if (run.code !== 'SIGPIPE') run.expect(expected).expectSame(run.code, 1, 'exit code');
     else run.expect('');
     await t.holds('EXISTS cli:k', 0);
@@ -139,7 +140,7 @@ export const SOCKETS = {
       await t.prints('get cli:k', 'local');
     }),
     check('CLIENT INFO shows the socket', (t) =>
-      t.prints('client info', [` addr=${t.setup.to[1]}:0 `, ' flags=U '], { to: t.setup.to }),
+      t.prints('client info', [/ addr=\S+\/s:0/, `${t.setup.to[1]}:0`, ' flags=U '], { to: t.setup.to }),
     ),
     check('--pipe', async (t) => {
       await t.prints('--pipe', /^errors: 0, replies: 1000$/m, { to: t.setup.to, input: 'INCR cli:n\r\n'.repeat(1000) });

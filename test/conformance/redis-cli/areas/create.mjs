@@ -29,7 +29,10 @@ async function create(nodes) {
   expectSame(code, 0, `exit code\n${all}`);
   expectMatch(all, /\[OK\] All nodes agree about slots configuration\./, 'agreement');
   expectSame(all.trimEnd().split('\n').at(-1), '[OK] All 16384 slots covered.', 'the last line');
-  expect(!/\[ERR\]|\[WARNING\] (?!.*same host)/i.test(all.replace(/anti-affinity[^\n]*/gi, '')), all);
+  expect(
+    !/\[ERR\]|\[WARNING\] (?!.*same host)/i.test(all.replace(/anti-affinity[^\n]*/gi, '')),
+    `expected no error or warning, found:\n${all}`,
+  );
   return 'it ends with "[OK] All 16384 slots covered."';
 }
 
@@ -59,7 +62,7 @@ async function inspect(checks, nodes) {
       expectSame(code, 0, `exit code\n${all}`);
       expectMatch(all, /\[OK\] All nodes agree about slots configuration\./, 'agreement');
       expectMatch(all, /\[OK\] All 16384 slots covered\./, 'coverage');
-      expect(!/\[ERR\]|\[WARNING\]/.test(all), all);
+      expect(!/\[ERR\]|\[WARNING\]/.test(all), `expected no error or warning, found:\n${all}`);
     });
     await checks.check(`--cluster info ${name} counts three primaries`, async () => {
       const { code, all } = await runCli(['--cluster', 'info', place]);
@@ -95,7 +98,7 @@ async function writeAndRead(checks, nodes) {
     );
     expect(
       sizes.every((size) => size > KEYS / 10),
-      `keys on ${sizes}`,
+      `expected over ${KEYS / 10} keys on each primary, found ${sizes}`,
     );
   });
 }

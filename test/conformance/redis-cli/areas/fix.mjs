@@ -16,7 +16,7 @@ import {
   addressOf,
   DataSet,
 } from '../../cluster/managed.mjs';
-import { cli, runCli, withCluster } from '../../cluster/nodes.mjs';
+import { cli, redisCli, runCli, withCluster } from '../../cluster/nodes.mjs';
 
 /** Keys with this tag share one slot, which the first of three primaries owns. */
 const TAG = '{mend-9}';
@@ -72,7 +72,7 @@ async function expectFixed({ nodes, slot, stock }) {
   const { owner, holders } = await ownerOf(slot, nodes);
   expect(
     holders.length === 1 && holders[0] === owner,
-    `keys at ${holders.map(({ port }) => port)}, owner ${owner.port}`,
+    `expected keys only at ${owner.port}, found them at ${holders.map(({ port }) => port)}`,
   );
   expectSame(await cli(owner.port, 'cluster', 'countkeysinslot', slot), String(KEYS_IN_SLOT), 'keys in the slot');
   await stock.expectWhole(nodes[2].port);
@@ -135,6 +135,7 @@ async function redirections({ nodes, slot }) {
   const [here] = (await cli(owner.port, 'cluster', 'getkeysinslot', slot, '1')).split('\n');
   const [ask, moved] = [`ASK ${slot} ${addressOf(to)}`, `MOVED ${slot} ${addressOf(owner)}`];
   const again = 'TRYAGAIN Multiple keys request during rehashing of slot';
+  const redirectsAtExec = redisCli.family === 'valkey';
   // biome-ignore format: a table
   const rows = [
     [owner, '',       `exists ${here}`,              '1'],
@@ -147,7 +148,8 @@ async function redirections({ nodes, slot }) {
     [to,    'asking', `exists ${here}`,              '0'],
     [to,    'asking', `mget ${here} ${gone}`,        again],
     [owner, 'multi',  `exists ${here}`,              'QUEUED'],
-    [owner, 'multi',  `exists ${gone}`,              ask],
+    [owner, 'multi',  `exists ${gone}`,              redirectsAtExec ? 'QUEUED' : ask],
+    ...(redirectsAtExec ? [[owner, `multi\nexists ${gone}`, 'exec', ask]] : []),
   ];
   for (const [node, before, command, expected] of rows) {
     const { answer } = await sendByCli(node, before, command);

@@ -124,7 +124,10 @@ async function grow({ checks, trio, fourth, stock }) {
     const all = await manageOk(['rebalance', addressOf(trio[1]), '--cluster-use-empty-masters', ...weight]);
     await expectClean(four);
     const counts = await slotCounts(trio[0]);
-    expect(Math.abs(counts.get(fourth.id) - 16_384 / 31) <= 4, `${[...counts.values()]}\n${all}`);
+    expect(
+      Math.abs(counts.get(fourth.id) - 16_384 / 31) <= 4,
+      `expected about 528 slots on the new node, found ${[...counts.values()]}\n${all}`,
+    );
     await stock.expectWhole(fourth.port, trio[2].port);
     return `slots: ${[...counts.values()].join(' ')}, keys: ${await cli(fourth.port, 'dbsize')}`;
   });
@@ -134,7 +137,7 @@ async function grow({ checks, trio, fourth, stock }) {
     await expectClean(four);
     const counts = await slotCounts(trio[1]);
     const share = counts.get(trio[0].id) / counts.get(trio[1].id);
-    expect(share > 1.08 && share < 1.12, `${[...counts.values()]}`);
+    expect(share > 1.08 && share < 1.12, `expected a ratio of about 1.1, found ${[...counts.values()]}`);
     await stock.expectWhole(trio[1].port);
   });
 }
@@ -213,7 +216,7 @@ async function inSync(replica, primary) {
 async function shrink({ checks, trio, fourth, spare: [, sixth], stock }) {
   await checks.check('del-node refuses a primary that has slots', async () => {
     const { code, all } = await manage(['del-node', addressOf(trio[0]), fourth.id]);
-    expect(code !== 0, all);
+    expectSame(code, 1, `exit code\n${all}`);
     expectMatch(all, /\[ERR\] Node 127\.0\.0\.1:\d+ is not empty! Reshard data away and try again\./, 'the output');
   });
   await checks.check('resharding all of its slots empties the fourth node', async () => {
@@ -254,7 +257,7 @@ async function theRest({ checks, folder, trio, stock }) {
     expectSame(all.match(/: PONG$/gm)?.length, 3, all);
     expect(
       !/PONG/.test((await manage(['call', addressOf(trio[0]), 'ping', '--cluster-only-replicas'])).all),
-      'a replica',
+      'expected no PONG from a cluster without replicas, found one',
     );
   });
   await checks.check('info counts the keys', async () => {

@@ -12,7 +12,8 @@ const script = (name, source, args, expected) =>
 const debugged = (name, option, ending, value) =>
   check(name, async (t) => {
     t.write('script.lua', WRITE);
-    const expected = [/Stopped at 1, .*\n-> 1 +local n/, '<redis> incrby cli:n 41\n<reply> 41', /-> 2 +return/];
+    const call = t.client.family === 'valkey' ? '<command>' : '<redis>';
+    const expected = [/Stopped at 1, .*\n-> 1 +local n/, `${call} incrby cli:n 41\n<reply> 41`, /-> 2 +return/];
     await t.prints(`${option} --eval script.lua cli:n`, [...expected, '(integer) 42', ending], { input: 's\nc\n' });
     await t.holds('GET cli:n', value);
   });
