@@ -170,7 +170,11 @@ export async function fullTarget(trial) {
     expectSame((await trial.run(`--cluster fix ${a.at}`)).code, 0, 'the exit code of fix');
     await verify();
   };
-  expectMatch(await fail(), /OOM.*\n9 of 64 slots have moved.*: 9\. .*\n.*"redis-cli --cluster fix /, 'stderr');
+  expectMatch(
+    await fail(),
+    /OOM.*\n9 of 64 slots have moved.*: 9\. .*\n.*"(redis|valkey)-cli --cluster fix /,
+    'stderr',
+  );
   expectSame(`${await openOn(a)} ${await openOn(b)}`, '9 9', 'the open slots');
   await verify();
   await repair();
