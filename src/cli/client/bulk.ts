@@ -72,6 +72,7 @@ export async function runPipe(
   const isMarker = ({ bytes }: TypedReply) => bytes.length === marker.length && bytes.toString() === marker;
   const { connection } = stream;
   let timer: NodeJS.Timeout | undefined;
+  let hasTimedOut = false;
   const sendAll = async (): Promise<void> => {
     for await (const chunk of input) {
       if (connection.isLost) return;
@@ -81,7 +82,10 @@ export async function runPipe(
     stream.send(['ECHO', marker]);
     terminal.print('All data transferred. Waiting for the last reply...');
     if (timeoutS === 0) return;
-    timer = setTimeout(() => connection.close(`no reply for ${timeoutS} seconds`), timeoutS * 1000).unref();
+    timer = setTimeout(() => {
+      hasTimedOut = true;
+      connection.close();
+    }, timeoutS * 1000).unref();
     connection.onBytes = () => timer?.refresh();
   };
   sendAll().catch((error: Error) => connection.close(error.message));
@@ -94,6 +98,10 @@ export async function runPipe(
       terminal.printError(reply.bytes.toString());
     }
     terminal.print('Last reply received from server.');
+  } catch (error) {
+    if (!hasTimedOut) throw error;
+    errors++; // as in redis-cli, so that a script which reads only the summary sees the failure
+    terminal.printError(`No replies for ${timeoutS} seconds. --pipe-timeout sets a longer wait.`);
   } finally {
     clearTimeout(timer);
     terminal.print(`errors: ${errors}, replies: ${replies}`);

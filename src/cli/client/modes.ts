@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { splitArguments } from '../../base/quoting.js';
-import { ConnectError } from '../../tools/client/reply-stream.js';
+import { ConnectError, ConnectionLostError } from '../../tools/client/reply-stream.js';
 import { withFile } from '../../tools/user-error.js';
 import { UsageError } from '../subcommand.js';
 import type { Terminal } from '../terminal.js';
@@ -22,7 +22,7 @@ import { runStat } from './stat.js';
 const RUNNERS: Record<Mode, (runner: CommandRunner, options: CliOptions) => Promise<number>> = {
   latency: (runner, options) => runLatency(runner, options.latencyHistory),
   latencyDist: runLatencyDistribution,
-  replica: runReplica,
+  replica: (runner, { program }) => runReplica(runner, program.words.primary),
   rdb: (runner, { rdb, functionsRdb }) => runSnapshot(runner, (rdb ?? functionsRdb) as string, rdb === null),
   pipe: (runner, options) =>
     runPipe(runner, process.stdin, options.pipeTimeoutS).finally(() => process.stdin.destroy()),
@@ -48,6 +48,7 @@ export async function runMode(options: CliOptions, settings: RunnerOptions, term
   } catch (error) {
     if (!program.isShim) throw error;
     if (error instanceof ConnectError) terminal.printError(cannotConnect(program, error.server, error.reason));
+    else if (error instanceof ConnectionLostError) terminal.printError(`Error: ${error.message}`);
     else if (error instanceof QuotingError && mode === undefined) terminal.print(error.message);
     else throw error;
     return 1;

@@ -33,14 +33,15 @@ export async function runSnapshot(
 }
 
 /** Discards the snapshot, and prints the commands that follow it. */
-export async function runReplica({ session, terminal }: CommandRunner): Promise<number> {
+export async function runReplica({ session, terminal }: CommandRunner, primary: string): Promise<number> {
   await session.call(['REPLCONF', 'capa', 'eof']);
   await session.call(['REPLCONF', 'rdb-filter-only', '']);
   const stream = await session.connect();
   stream.connection.write(SYNC);
   let size = 0;
   for await (const chunk of snapshotOf(stream.connection)) size += chunk.length;
-  terminal.printError(`Skipped a snapshot of ${size} bytes. The replication stream follows.`);
+  // A script waits for the second sentence before it sends the writes that it wants to see.
+  terminal.printError(`Skipped a snapshot of ${size} bytes. Logging commands from ${primary}.`);
   // After a diskless transfer, the stream starts with an ACK. The primary may ignore one that comes too early.
   const timer = setInterval(() => stream.send(['REPLCONF', 'ACK', '0']), ACK_INTERVAL_MS);
   try {

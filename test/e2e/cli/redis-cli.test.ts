@@ -20,13 +20,19 @@ afterEach(closeServers);
 afterEach(stopAll);
 afterAll(() => rmSync(dir, { recursive: true }));
 
-/** stdin stays open, as it does after `yes yes |`. */
-function sextet(line: string, env = {}, input = ''): Promise<{ code: unknown; out: string; err: string }> {
+/** stdin stays open, as it does after `yes yes |`, unless the input is null. */
+function sextet(
+  line: string,
+  env = {},
+  input: string | null = '',
+): Promise<{ code: unknown; out: string; err: string }> {
   return new Promise((resolve) => {
     const options = { cwd: dir, env: { ...process.env, ...env } };
-    execFile(process.execPath, [CLI_PATH, ...line.split(' ')], options, (error, out, err) =>
+    const { stdin } = execFile(process.execPath, [CLI_PATH, ...line.split(' ')], options, (error, out, err) =>
       resolve({ code: error?.code ?? 0, out, err }),
-    ).stdin?.write(input);
+    );
+    if (input === null) stdin?.end();
+    else stdin?.write(input);
   });
 }
 
@@ -116,7 +122,22 @@ test('--keystats lists the largest keys in order', async () => {
 test('--replica prints a command that arrives together with the snapshot', async () => {
   const replies = ['+OK\r\n', '+OK\r\n', '$3\r\nrdb*1\r\n$4\r\nping\r\n'];
   const { port } = await serve(() => replies.shift() ?? null);
-  expect(await redisCli(`-p ${port} --replica`)).toMatchObject({ code: 1, out: '"ping"\n' });
+  expect(await redisCli(`-p ${port} --replica`)).toEqual({
+    code: 1,
+    out: '"ping"\n',
+    err: expect.stringContaining('Logging commands from master'),
+  });
+});
+
+test('a lost connection is reported with the prefix of redis-cli', async () => {
+  const { port } = await serve(() => null);
+  expect(await redisCli(`-p ${port} ping`)).toMatchObject({ code: 1, err: expect.stringMatching(/^Error: /) });
+});
+
+test('--pipe-timeout counts as an error', async () => {
+  const { port } = await serve(() => '');
+  const [out, err] = [expect.stringContaining('errors: 1, replies: 0'), expect.stringMatching(/^No replies for 1 /)];
+  expect(await sextet(`cli -p ${port} --pipe --pipe-timeout 1`, {}, null)).toEqual({ code: 1, out, err });
 });
 
 test('--intrinsic-latency prints the average in the format of redis-cli', async () => {
