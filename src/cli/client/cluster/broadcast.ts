@@ -52,6 +52,7 @@ export async function setNodeTimeout(
       failures++;
     }
   }
-  context.print(`>>> Nodes that have the new timeout: ${reachable.length - failures}. Failures: ${failures}.`);
+  // The exit code is always 0, so scripts match this line.
+  context.print(`>>> New node timeout set. ${reachable.length - failures} OK, ${failures} ERR.`);
   return true;
 }
