@@ -72,5 +72,5 @@ function transfer(context: Context, source: Deployment, target: Deployment): Pro
 
 /** The writer's advice names the options of `sextet copy`. */
 function reasonOf({ reason }: Problem): string {
-  return reason.includes('--replace') ? 'BUSYKEY the cluster has this key. --cluster-replace overwrites it' : reason;
+  return reason.includes('--replace') ? 'BUSYKEY Target key name already exists. Use --cluster-replace' : reason;
 }
