@@ -52,7 +52,7 @@ export async function setNodeTimeout(
       failures++;
     }
   }
-  // The exit code is always 0, so scripts match this line.
-  context.print(`>>> New node timeout set. ${reachable.length - failures} OK, ${failures} ERR.`);
+  // The exit code is always 0, so scripts match the two counts.
+  context.print(`>>> Nodes with the new timeout: ${reachable.length - failures} OK, ${failures} ERR.`);
   return true;
 }
