@@ -13,7 +13,7 @@ import { operatorOptions } from '../users.mjs';
  * The client of all these helpers. A runner may choose another `program`, end it with a `signal`, and collect its
  * command lines in a `history` array.
  */
-export const redisCli = { program: 'redis-cli', family: 'redis', limitMs: 60_000, manageLimitMs: 300_000 };
+export const redisCli = { program: 'redis-cli', profile: 'redis-7.0', limitMs: 60_000, manageLimitMs: 300_000 };
 
 const MAX_SHOWN_INPUT = 300;
 

@@ -58,8 +58,8 @@ async function main(options, signal) {
     options.url === undefined
       ? new StartedServers(await findServer(options.server, client))
       : await RunningServer.open(options.url);
-  const { path: program, family } = client;
-  Object.assign(redisCli, { program, family, signal, history: [], limitMs: 20_000, manageLimitMs: 120_000 });
+  const { path: program, profile } = client;
+  Object.assign(redisCli, { program, profile, signal, history: [], limitMs: 20_000, manageLimitMs: 120_000 });
   console.log(`client: ${client.title}\nserver: ${servers.title}\n`);
   const report = new Report({ isVerbose: options.verbose, areaCount: areas.length, signal });
   for (const area of areas) await runArea(area, { client, servers, report, signal });

@@ -135,7 +135,7 @@ async function redirections({ nodes, slot }) {
   const [here] = (await cli(owner.port, 'cluster', 'getkeysinslot', slot, '1')).split('\n');
   const [ask, moved] = [`ASK ${slot} ${addressOf(to)}`, `MOVED ${slot} ${addressOf(owner)}`];
   const again = 'TRYAGAIN Multiple keys request during rehashing of slot';
-  const redirectsAtExec = redisCli.family === 'valkey';
+  const redirectsAtExec = redisCli.profile === 'valkey-9';
   // biome-ignore format: a table
   const rows = [
     [owner, '',       `exists ${here}`,              '1'],
@@ -184,10 +184,15 @@ async function uncoveredSlots(sim) {
   const forgotten = async (number) => {
     for (const { port } of nodes) await cli(port, 'cluster', 'delslots', number);
   };
-  await checks.check('fix: an unassigned slot with keys', async () => {
-    await forgotten(slot);
-    return expectFixed(sim);
-  });
+  const withKeys = 'fix: an unassigned slot with keys';
+  if (redisCli.profile === 'redis-8') {
+    checks.skip(withKeys, 'Redis 8.8 counts no keys in an unassigned slot, so fix cannot find their node');
+  } else {
+    await checks.check(withKeys, async () => {
+      await forgotten(slot);
+      return expectFixed(sim);
+    });
+  }
   await checks.check('fix: an unassigned slot without keys', async () => {
     let empty = 0;
     for (; ; empty++) {
