@@ -30,7 +30,7 @@ function speedFigures(): string[] {
   return [
     `from ${/Node.js \d+/.exec(tables.method[1][1])}`,
     `reaches ${cluster.toFixed(2)} of Valkey's throughput`,
-    `starts at ${first.toFixed(2)}, and has ${early.toFixed(2)}`,
+    `reaches ${first.toFixed(2)} of it in the first round of requests, and ${early.toFixed(2)}`,
     `${suite[3]} times Redis 8.8's CPU time, as the ${suite[0].toLowerCase()}`,
     `takes ${worst[3]} times`,
     `a mean of ${mean.toFixed(2)} times Valkey's throughput, on ${workloads} workloads`,
