@@ -8,6 +8,7 @@
  *
  * A node uses no global state, so several nodes can run in one process.
  */
+import { InterruptedReplies } from './cluster/interrupted-replies.js';
 import { DurableMode } from './durable/durable-mode.js';
 import { latin1Of } from '../base/bytes.js';
 import type { Host } from '../base/host.js';
@@ -93,6 +94,8 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
   redirector: Redirector | null = null;
   /** Null unless `durability quorum` is set. */
   durable: DurableMode | null = null;
+  /** Null outside cluster mode, and under `durability quorum`. */
+  private interruptedReplies: InterruptedReplies | null = null;
   internalAuth: ((session: ConnectionSession, secret: string) => boolean) | null = null;
   /** Stops the process after an error that could make the node serve incorrect data. */
   fatal: (reason: string) => void = (reason) => {
@@ -405,6 +408,7 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     if (this.profile.internalSecret)
       this.internalAuth = (session, secret) => api.migrations.authenticate(session as Client, secret);
     if (cluster.view.durable !== null) this.durable = new DurableMode(this, opening.membership, cluster.view.durable);
+    else this.replyQueue.gate = this.interruptedReplies = new InterruptedReplies(this, opening.membership);
     this.checks.set('cluster', true);
     watchClusterConfig(this.config, opening.membership);
     this.updateExpiry();
@@ -486,8 +490,13 @@ export class Node extends RespServer<Client, Handler> implements ClientOwner, Cl
     return { ownerOf: (slot) => cluster.slots.ownerOf(slot), shardPrimaryId: cluster.shardPrimaryId };
   }
 
+  stalled(): void {
+    this.interruptedReplies?.onStall();
+  }
+
   stepDone(): void {
     this.updateDoubt();
+    this.interruptedReplies?.stepDone();
     this.pubsub.unsubscribeLostSlots();
     this.clusterApi?.clusterChanged();
     this.durable?.stepDone();

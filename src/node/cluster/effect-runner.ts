@@ -36,6 +36,8 @@ export interface ClusterHooks {
   hasSubscribers(sharded: boolean): boolean;
   /** The bytes are only valid during the call. */
   published(channel: Uint8Array, message: Uint8Array, sharded: boolean): void;
+  /** Called before a step that will detect a stall. */
+  stalled(): void;
   /** Called after each step. Slot owners and node roles may have changed. */
   stepDone(): void;
   /**

@@ -314,7 +314,9 @@ export class Membership {
   /** Passes an event to the core and runs the resulting effects. */
   private step(event: Event): readonly Effect[] {
     this.outbox.flush();
-    const effects = this.cluster.step(event, this.clocks);
+    const { clocks } = this;
+    if (isTickOverdue(this.cluster.view, Math.floor(clocks.nowMs))) this.hooks.stalled();
+    const effects = this.cluster.step(event, clocks);
     this.onStep?.(event, effects);
     this.effectRunner.run(effects);
     return effects;

@@ -142,6 +142,11 @@ export class ReplyQueue {
     out.from = out.pos;
   }
 
+  /** Returns the clients whose replies are queued. */
+  awaitingClients(): Recipient[] {
+    return this.recipients.slice(0, this.queued).filter((to) => to !== undefined);
+  }
+
   /** Queues a push message. It is sent at the end of the event-loop iteration, after the replies. */
   push(to: Recipient, message: Buffer): void {
     if (to.pushed === null) {

@@ -1,6 +1,8 @@
 /** What clients see after a primary has stalled. The keys with the tag {b} are in the first shard. */
 import { describe, expect, test } from 'vitest';
 import { compileLua } from '../../../src/server/lua-module.js';
+import { SimConnection } from '../../../src/sim/clients/connection.js';
+import { Requester } from '../../../src/sim/clients/requester.js';
 import { addMachines, formCluster } from '../../../src/sim/simulation/formation.js';
 import { Simulation } from '../../../src/sim/simulation/simulation.js';
 
@@ -162,4 +164,42 @@ test('stalls are logged as a notice at most once a minute, with the number of th
     expect.stringMatching(/^This node stalled for 1\d{3} ms\. Commands wait .* replaced\.$/),
     expect.stringMatching(/^This node stalled for 60\d{3} ms\..* since the last notice: 2\.$/),
   ]);
+});
+
+describe('a stall that interrupts a command', () => {
+  /** Runs a transaction over the network. Its last command blocks the primary's process. */
+  function interrupted(command: string, stallMs: number, before = (_cluster) => {}) {
+    const cluster = sixNodes('enable-debug-command yes');
+    const { sim, primary } = cluster;
+    cluster.call('SET {b}k v'); // a former primary takes over again from an empty replica
+    const party = new Requester(sim, 'client', '10.0.9.1');
+    const connection = new SimConnection(sim.network, party, primary.address, primary.port, () => {});
+    let reply = null;
+    for (const text of ['MULTI', command, `DEBUG SLEEP ${stallMs / 1000}`])
+      connection.send(text.split(' '), null, () => {});
+    sim.pass(100);
+    before(cluster);
+    connection.send(['EXEC'], null, (results) => (reply = results[0]));
+    sim.pass(stallMs + 2 * NODE_TIMEOUT_MS);
+    return { reply, isClosed: connection.isClosed, isReplaced: primary.node.isReplica };
+  }
+
+  test('a primary that keeps its slots acknowledges the write', () => {
+    expect(interrupted('INCR {b}n', STALL_MS)).toEqual({ reply: 1, isClosed: false, isReplaced: false });
+  });
+
+  test('a replaced primary closes the connection instead', () => {
+    expect(interrupted('INCR {b}n', 10_000)).toEqual({ reply: null, isClosed: true, isReplaced: true });
+  });
+
+  test('so does a primary that finds no majority', () => {
+    const pauseOthers = ({ machines }) => {
+      for (const machine of machines.slice(1)) machine.pause(60_000);
+    };
+    expect(interrupted('INCR {b}n', STALL_MS, pauseOthers)).toEqual({ reply: null, isClosed: true, isReplaced: false });
+  });
+
+  test('a replaced primary answers a client that has written nothing', () => {
+    expect(interrupted('EXISTS {b}n', 10_000)).toEqual({ reply: 0, isClosed: false, isReplaced: true });
+  });
 });
