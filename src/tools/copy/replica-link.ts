@@ -67,7 +67,7 @@ export class ReplicaLink {
 
   /** Asks for the stream after `from`, or for a snapshot. With 'snapshot only', the primary buffers no stream. */
   static async open(
-    source: Deployment,
+    source: Pick<Deployment, 'connect'>,
     address: Address,
     from: StreamPosition | 'start' | 'snapshot only',
     progress: ShardProgress,

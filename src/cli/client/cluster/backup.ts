@@ -71,7 +71,7 @@ async function save({ credentials, terminal }: Context, node: ReachableNode, pat
   }
   try {
     const { address } = node.connection;
-    link = await ReplicaLink.open(source as Deployment, address, 'snapshot only', new Progress().shard(0));
+    link = await ReplicaLink.open(source, address, 'snapshot only', new Progress().shard(0));
     await writeChunks(path, chunksOf(link));
   } catch (error) {
     if (error instanceof PsyncRefused)
