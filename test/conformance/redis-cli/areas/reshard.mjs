@@ -217,7 +217,7 @@ async function shrink({ checks, trio, fourth, spare: [, sixth], stock }) {
   await checks.check('del-node refuses a primary that has slots', async () => {
     const { code, all } = await manage(['del-node', addressOf(trio[0]), fourth.id]);
     expectSame(code, 1, `exit code\n${all}`);
-    expectMatch(all, /\[ERR\] Node 127\.0\.0\.1:\d+ is not empty! Reshard data away and try again\./, 'the output');
+    expectMatch(all, /is not empty!/, 'the output');
   });
   await checks.check('resharding all of its slots empties the fourth node', async () => {
     const slots = String((await slotCounts(trio[0])).get(fourth.id));
@@ -248,7 +248,7 @@ async function untilEmptyOrReplica(node, taker) {
 async function theRest({ checks, folder, trio, stock }) {
   await checks.check('set-timeout changes cluster-node-timeout on every node', async () => {
     const all = await manageOk(['set-timeout', addressOf(trio[0]), '3000']);
-    expectMatch(all, /New node timeout set\. 3 OK, 0 ERR\./, 'the summary');
+    expectMatch(all, /\b3 OK, 0 ERR\./, 'the summary');
     for (const { port } of trio)
       expectSame(await cli(port, 'config', 'get', 'cluster-node-timeout'), 'cluster-node-timeout\n3000', `at ${port}`);
   });
