@@ -146,7 +146,10 @@ class Session {
   async call(command) {
     this.#signal.throwIfAborted();
     const args = wordsOf(command);
-    this.#connection ??= await connect(this.address);
+    this.#connection ??= await connect(this.address).catch((error) => {
+      const step = this.address.password ? 'a connection and AUTH' : 'a connection';
+      throw new Mismatch(`${step} (by the runner)`, 'success', error.message || error.code);
+    });
     return this.#connection.call(...args).catch((error) => {
       throw new Mismatch(`${args.join(' ').slice(0, 200)} (sent by the runner)`, 'a reply', error.message);
     });
