@@ -32,18 +32,18 @@ test.each([
 });
 
 test.each([
-  ['a PONG of a voter', 0, [pong('b')], 'ok'],
-  ['a PING of a voter', 0, [ping('b')], 'fail'],
-  ['PONGs of nodes without slots', 0, [pong('b1'), pong('empty')], 'fail'],
-  ['an old PONG of each voter', 1, [pong('b'), pong('c')], 'fail'],
-  ['two old PONGs of one voter', 2, [pong('b'), pong('b')], 'fail'],
-  ['a new PONG after those', 2, [pong('b'), pong('b'), pong('b')], 'ok'],
-  ['the first PONG on a new link', 2, [...RECONNECT, pong('b')], 'ok'],
-])('the state of a stalled primary after %s', (_, unanswered, events, expected) => {
+  ['a PONG of a voter', 0, [pong('b')], 'serves'],
+  ['a PING of a voter', 0, [ping('b')], 'holds'],
+  ['PONGs of nodes without slots', 0, [pong('b1'), pong('empty')], 'holds'],
+  ['an old PONG of each voter', 1, [pong('b'), pong('c')], 'holds'],
+  ['two old PONGs of one voter', 2, [pong('b'), pong('b')], 'holds'],
+  ['a new PONG after those', 2, [pong('b'), pong('b'), pong('b')], 'serves'],
+  ['the first PONG on a new link', 2, [...RECONNECT, pong('b')], 'serves'],
+])('whether a stalled primary holds commands after %s', (_, unanswered, events, expected) => {
   const view = runningView('a').change({ b: { unanswered }, c: { unanswered }, state: { tickedAt: NOW - TIMEOUT } });
   expect(view.handle(TICK).sent).toEqual({ PING: ['b', 'c'] });
   for (const event of events) event(view);
-  expect(view.state.health.state).toBe(expected);
+  expect([view.state.health.state, view.state.doubt === null ? 'serves' : 'holds']).toEqual(['ok', expected]);
 });
 
 describe('an inbound link', () => {
