@@ -98,7 +98,7 @@ export class Client {
    */
   async call(...args) {
     const reply = await this.tryCall(...args);
-    if (reply instanceof ReplyError) throw reply;
+    if (reply instanceof ReplyError) throw Object.defineProperty(reply, 'request', { value: args });
     return reply;
   }
 

@@ -53,7 +53,9 @@ export class Report {
   fail(name, error) {
     this.#row.failed++;
     const commands = error instanceof Mismatch ? [] : recentCommands().map((command) => `command:  ${command}`);
-    const lines = [...commands, error.message].join('\n').trimEnd().split('\n');
+    const request = error.request?.join(' ');
+    const { message } = request ? new Mismatch(`${request} (sent by the runner)`, 'no error', error.message) : error;
+    const lines = [...commands, message].join('\n').trimEnd().split('\n');
     if (lines.length > MAX_LINES) lines.splice(MAX_LINES / 2, lines.length - MAX_LINES, '…');
     console.log(`  FAILED  ${name}`);
     for (const line of lines)
