@@ -4,12 +4,14 @@ import { fastExports } from './test/support/fast-exports.ts';
 
 /**
  * `unit` runs in this process, mostly on virtual time; `e2e` builds `dist/` and starts real processes. `npm test` runs
- * these two, and `npm run test:rest` their exhaustive files, `rest-unit` and `rest-e2e`. Every test file is in exactly one
- * of the four. The gate runs the first three, and a release all.
+ * these two, and `npm run test:rest` their exhaustive files, `rest-unit`, `rest-slow` and `rest-e2e`. Every test file
+ * is in exactly one of the five. The gate runs the first three, and a release all.
  * `test/support/tries.ts` sets the sizes of randomized tests.
  */
 
 const EXHAUSTIVE = readFileSync(new URL('test/exhaustive.txt', import.meta.url), 'utf8').match(/^test\S+/gm) ?? [];
+/** These would add a seventh to `rest-unit`. Other files check the exercises and the lab in the gate. */
+const SLOWEST = ['test/sim/exercises/answers.test.ts', 'test/lint/release.test.ts', 'test/lab/scenes.test.ts'];
 const isEndToEnd = (path: string) => path.startsWith('test/e2e/');
 
 /** The limit only ends a test that hangs. It says nothing about speed, because machines differ and may be busy. */
@@ -46,7 +48,8 @@ export default defineConfig({
     projects: [
       project('unit', unit, ['test/**/*.test.ts'], ['test/e2e/**', 'test/conformance/**', ...EXHAUSTIVE]),
       project('e2e', e2e, ['test/e2e/**/*.test.ts'], EXHAUSTIVE),
-      project('rest-unit', unit, EXHAUSTIVE, ['test/e2e/**']),
+      project('rest-unit', unit, EXHAUSTIVE, ['test/e2e/**', ...SLOWEST]),
+      project('rest-slow', unit, SLOWEST),
       project('rest-e2e', e2e, EXHAUSTIVE.filter(isEndToEnd)),
     ],
   },

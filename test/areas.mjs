@@ -54,10 +54,14 @@ export const AREAS = {
   races: area('`explore()` and `sextet race`', 'explore relay verdicts', 'finding-bugs'),
   teaching: area(
     'the lab, the exercises and the course project',
-    'browser project python-lint',
+    'browser project python-lint vitest-rest-slow',
     'cli/lab cli/exercise',
   ),
-  package: area('the build, the manual and the release', 'guides platform release site words', 'package/ readme'),
+  package: area(
+    'the build, the manual and the release',
+    'guides platform release site words vitest-rest-slow',
+    'package/ readme',
+  ),
 };
 
 /** The row of `PARTS` with this name, whose commands get more arguments. */

@@ -11,7 +11,7 @@
  * Parts run side by side, so they must not use fixed ports. They start in the order of the table, so a long part near
  * its end would leave a core idle. A part does one thing at a time, unless it is declared `withWorkers`.
  *
- * The gate should take about 15 minutes on two cores. A new check goes into `release`, unless a feature would have no
+ * The aim for the gate is 15 minutes on two cores. A new check goes into `release`, unless a feature would have no
  * check in the gate without it. Each part with `ci` or `release` commands belongs to an area of `areas.mjs`.
  *
  * @typedef {object} Part
@@ -64,6 +64,7 @@ export const PARTS = [
     ci: [''],
   }),
   vitest('vitest-rest-unit', 'the slower unit tests', `${VITEST} --project rest-unit`, { ci: [''] }),
+  vitest('vitest-rest-slow', 'the slowest unit tests', `${VITEST} --project rest-slow`, { release: [''] }),
   vitest('vitest-rest-e2e', 'the slower tests with real processes', `${VITEST} --project rest-e2e`, { release: [''] }),
   vitest('vitest-long', 'all Vitest files with all seeds and sizes', `SEXTET_LONG=1 SEXTET_BROWSER=1 ${VITEST}`),
   part('found-seeds', 'every seed that has found a fault', `SEXTET_LONG=1 ${VITEST} --maxWorkers 1`, {
