@@ -49,7 +49,8 @@ export const CLI_PARTS = {
            'cli/copy/copy.ts#runCopy', 'cli/copy/compare.ts#runCompare', 'tools/copy/backup.ts#backUp',
            'tools/copy/copy.ts#restore', 'server/proxy/main.ts#runProxy', 'embed/dev/server.ts#serveDirectory',
            'embed/subprocess/start.ts#subprocessStarters', 'embed/check/accept-rule.ts#checkCommand',
-           'tools/rdb/rdb-file.ts#RdbFile', 'cli/project/run-stages.ts#runStages'],
+           'tools/rdb/rdb-file.ts#RdbFile', 'cli/project/run-stages.ts#runStages',
+           'cli/client/cluster/import.ts#runImport', 'cli/client/cluster/backup.ts#backup'],
   race:   ['cli/race/race.ts#runRace'],
 };
 

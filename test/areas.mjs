@@ -21,7 +21,7 @@ export const AREAS = {
   server: area(
     'the process, connections, configuration and TLS',
     'official-spawned matched-lines containers',
-    'certificates connections file-modes loading log permissions process/ runtime-features',
+    'certificates connections file-modes log permissions process/ runtime-features',
   ),
   persistence: area(
     'RDB and AOF files',
