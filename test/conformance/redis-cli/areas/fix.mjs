@@ -25,9 +25,9 @@ const YES = Array(4).fill(["(type 'yes' to accept): ", 'yes']);
 
 export function checkFix(checks, server) {
   return withCluster(server, async (nodes) => {
-    const stock = new DataSet('mend');
-    await stock.fill(nodes[0].port);
-    const sim = { checks, nodes, stock, slot: await cli(nodes[0].port, 'cluster', 'keyslot', TAG) };
+    const dataSet = new DataSet('fix');
+    await dataSet.fill(nodes[0].port);
+    const sim = { checks, nodes, dataSet, slot: await cli(nodes[0].port, 'cluster', 'keyslot', TAG) };
     for (let i = 0; i < KEYS_IN_SLOT; i++) await cli(nodes[0].port, '-c', 'set', `${TAG}:${i}`, `value-${i}`);
     await openSlots(sim);
     await uncoveredSlots(sim);
@@ -37,9 +37,9 @@ export function checkFix(checks, server) {
 /** `server` and `source` are the options that start the nodes and the standalone server. */
 export function checkImport(checks, server, source = server) {
   return withCluster(server, async (nodes) => {
-    const stock = new DataSet('mend');
-    await stock.fill(nodes[0].port);
-    await importFrom({ checks, nodes, stock }, source);
+    const dataSet = new DataSet('fix');
+    await dataSet.fill(nodes[0].port);
+    await importFrom({ checks, nodes, dataSet }, source);
   });
 }
 
@@ -63,7 +63,7 @@ async function migrateSomeKeys(from, to, slot) {
 }
 
 /** Runs `fix`, then asserts that every key of the slot exists once, on the slot's owner. */
-async function expectFixed({ nodes, slot, stock }) {
+async function expectFixed({ nodes, slot, dataSet }) {
   const { all: before } = await manage(['check', addressOf(nodes[1])]);
   expectMatch(before, /\[(WARNING|ERR)\]/, 'check found no problem to fix');
   const { code, all } = await manageInteractively(['fix', addressOf(nodes[1])], YES);
@@ -75,7 +75,7 @@ async function expectFixed({ nodes, slot, stock }) {
     `expected keys only at ${owner.port}, found them at ${holders.map(({ port }) => port)}`,
   );
   expectSame(await cli(owner.port, 'cluster', 'countkeysinslot', slot), String(KEYS_IN_SLOT), 'keys in the slot');
-  await stock.expectWhole(nodes[2].port);
+  await dataSet.expectWhole(nodes[2].port);
   return all.match(/>>> [A-Z][^\n]*slot[^\n]*/g)?.join(' ');
 }
 
@@ -204,7 +204,7 @@ async function uncoveredSlots(sim) {
   });
 }
 
-async function importFrom({ checks, nodes, stock }, source) {
+async function importFrom({ checks, nodes, dataSet }, source) {
   const { kind } = source;
   const server = await startServer(source);
   const outside = new DataSet(`from-${kind}`);
@@ -230,7 +230,7 @@ async function importFrom({ checks, nodes, stock }, source) {
       expectSame(await cli(server.port, 'dbsize'), '0', 'keys on the source');
       expectSame(await countKeys(nodes), before + outside.size, 'keys in the cluster');
       await outside.expectWhole(nodes[2].port);
-      await stock.expectWhole(nodes[2].port);
+      await dataSet.expectWhole(nodes[2].port);
     });
   } finally {
     await server.stop();

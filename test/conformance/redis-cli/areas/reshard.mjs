@@ -30,7 +30,7 @@ const PREFIX = 'm';
 export function checkResharding(checks, server) {
   return withNodes(6, { ...server, nodeTimeoutMs: NODE_TIMEOUT_MS }, async (nodes, folder) => {
     const [trio, fourth, spare] = [nodes.slice(0, 3), nodes[3], nodes.slice(4)];
-    const sim = { checks, folder, trio, fourth, spare, stock: new DataSet(PREFIX) };
+    const sim = { checks, folder, trio, fourth, spare, dataSet: new DataSet(PREFIX) };
     if (!(await checks.check('three primaries form a cluster and store keys of all types', () => begin(sim)))) return;
     await reshard(sim);
     await grow(sim);
@@ -41,14 +41,14 @@ export function checkResharding(checks, server) {
   });
 }
 
-async function begin({ trio, stock }) {
+async function begin({ trio, dataSet }) {
   await formCluster(trio.map((node) => [node]));
-  await stock.fill(trio[0].port);
+  await dataSet.fill(trio[0].port);
 }
 
 // ── reshard ─────────────────────────────────────────────────────────────────
 
-async function reshard({ checks, trio, stock }) {
+async function reshard({ checks, trio, dataSet }) {
   const [a, b, c] = trio;
   const before = await slotCounts(a);
   const gives = async (words, dialogue, from, to, slots) => {
@@ -59,7 +59,7 @@ async function reshard({ checks, trio, stock }) {
     const now = await slotCounts(a);
     expectSame(now.get(to.id), counts.get(to.id) + slots, `slots of the target\n${all.slice(-400)}`);
     if (from !== null) expectSame(now.get(from.id), counts.get(from.id) - slots, 'slots of the source');
-    await stock.expectWhole(a.port, c.port);
+    await dataSet.expectWhole(a.port, c.port);
     return `${all.match(/Moving slot \d+ from [^\n]*: *\.*$/gm)?.length ?? 0} lines "Moving slot"`;
   };
   await checks.check('an interactive reshard moves 300 slots from one node', () =>
@@ -79,7 +79,7 @@ async function reshard({ checks, trio, stock }) {
   await checks.check('no slot or key was lost or duplicated', async () => {
     const sum = (counts) => [...counts.values()].reduce((total, count) => total + count, 0);
     expectSame([sum(before), sum(await slotCounts(b))], [16_384, 16_384], 'slots');
-    expectSame(await countKeys(trio), stock.size, 'keys');
+    expectSame(await countKeys(trio), dataSet.size, 'keys');
   });
   await checks.check('declining the reshard plan changes nothing', async () => {
     const counts = await slotCounts(a);
@@ -100,7 +100,7 @@ function answers(slots, to, sources, isFine) {
 
 // ── add-node, rebalance ─────────────────────────────────────────────────────
 
-async function grow({ checks, trio, fourth, stock }) {
+async function grow({ checks, trio, fourth, dataSet }) {
   const four = [...trio, fourth];
   await checks.check('add-node adds a fourth primary without slots', async () => {
     const all = await manageOk(['add-node', addressOf(fourth), addressOf(trio[0])]);
@@ -128,7 +128,7 @@ async function grow({ checks, trio, fourth, stock }) {
       Math.abs(counts.get(fourth.id) - 16_384 / 31) <= 4,
       `expected about 528 slots on the new node, found ${[...counts.values()]}\n${all}`,
     );
-    await stock.expectWhole(fourth.port, trio[2].port);
+    await dataSet.expectWhole(fourth.port, trio[2].port);
     return `slots: ${[...counts.values()].join(' ')}, keys: ${await cli(fourth.port, 'dbsize')}`;
   });
   await checks.check('rebalance gives more slots to a node with a higher weight', async () => {
@@ -138,11 +138,11 @@ async function grow({ checks, trio, fourth, stock }) {
     const counts = await slotCounts(trio[1]);
     const share = counts.get(trio[0].id) / counts.get(trio[1].id);
     expect(share > 1.08 && share < 1.12, `expected a ratio of about 1.1, found ${[...counts.values()]}`);
-    await stock.expectWhole(trio[1].port);
+    await dataSet.expectWhole(trio[1].port);
   });
 }
 
-async function withReplica({ checks, trio, fourth, spare: [fifth, sixth], stock }) {
+async function withReplica({ checks, trio, fourth, spare: [fifth, sixth], dataSet }) {
   const five = [...trio, fourth, fifth];
   await checks.check('add-node --cluster-slave --cluster-master-id adds a replica of that primary', async () => {
     const options = ['--cluster-slave', '--cluster-master-id', trio[0].id];
@@ -181,7 +181,7 @@ async function withReplica({ checks, trio, fourth, spare: [fifth, sixth], stock 
       await manageOk(['reshard', addressOf(trio[0]), ...options]);
       await inSync(sixth, primary);
     }
-    await stock.expectWhole(trio[1].port);
+    await dataSet.expectWhole(trio[1].port);
   });
 }
 
@@ -213,7 +213,7 @@ async function inSync(replica, primary) {
 
 // ── del-node ────────────────────────────────────────────────────────────────
 
-async function shrink({ checks, trio, fourth, spare: [, sixth], stock }) {
+async function shrink({ checks, trio, fourth, spare: [, sixth], dataSet }) {
   await checks.check('del-node refuses a primary that has slots', async () => {
     const { code, all } = await manage(['del-node', addressOf(trio[0]), fourth.id]);
     expectSame(code, 1, `exit code\n${all}`);
@@ -226,13 +226,13 @@ async function shrink({ checks, trio, fourth, spare: [, sixth], stock }) {
     await untilAgreed(trio);
     expectSame((await slotCounts(trio[0])).get(fourth.id), 0, 'slots of the fourth');
     await untilEmptyOrReplica(fourth, trio[0]);
-    await stock.expectWhole(trio[0].port);
+    await dataSet.expectWhole(trio[0].port);
   });
   await checks.check('del-node removes both added nodes', async () => {
     for (const node of [sixth, fourth]) await manageOk(['del-node', addressOf(trio[0]), node.id]);
     await expectClean(trio);
     expectSame((await clusterNodes(trio[0].port)).length, 3, 'nodes known');
-    await stock.expectWhole(trio[0].port);
+    await dataSet.expectWhole(trio[0].port);
   });
 }
 
@@ -245,7 +245,7 @@ async function untilEmptyOrReplica(node, taker) {
 
 // ── set-timeout, call, info, backup ─────────────────────────────────────────
 
-async function theRest({ checks, folder, trio, stock }) {
+async function theRest({ checks, folder, trio, dataSet }) {
   await checks.check('set-timeout changes cluster-node-timeout on every node', async () => {
     const all = await manageOk(['set-timeout', addressOf(trio[0]), '3000']);
     expectMatch(all, /\b3 OK, 0 ERR\./, 'the summary');
@@ -262,7 +262,7 @@ async function theRest({ checks, folder, trio, stock }) {
   });
   await checks.check('info counts the keys', async () => {
     const all = await manageOk(['info', addressOf(trio[0])]);
-    expectMatch(all, new RegExp(`\\[OK\\] ${stock.size} keys in 3 (masters|primaries)\\.`), 'the total');
+    expectMatch(all, new RegExp(`\\[OK\\] ${dataSet.size} keys in 3 (masters|primaries)\\.`), 'the total');
   });
   await checks.check('backup writes a snapshot of each primary', async () => {
     const backup = join(folder, 'backup');
@@ -286,7 +286,7 @@ async function theRest({ checks, folder, trio, stock }) {
 }
 
 /** With redis-cli -a, each MIGRATE must authenticate with the target. */
-async function withPassword({ checks, trio, stock }) {
+async function withPassword({ checks, trio, dataSet }) {
   const [a, b] = trio;
   const login = ['-a', 'secret', '--no-auth-warning'];
   await checks.check('call sets a password on every node', async () => {
@@ -300,7 +300,7 @@ async function withPassword({ checks, trio, stock }) {
     const sizes = await Promise.all(trio.map(async ({ port }) => Number(await cli(port, ...login, 'dbsize'))));
     expectSame(
       sizes.reduce((sum, size) => sum + size, 0),
-      stock.size,
+      dataSet.size,
       'keys',
     );
   });
