@@ -1,9 +1,8 @@
 /**
  * Runs parts (see `test/parts.mjs`) under time limits, counts their results and ends their leftover processes.
  *
- * This is the one place that counts jobs, and it never runs more than `jobs`. A part is one job, unless it has workers
- * of its own. Such a part runs alone and is told how many to start. Tests with short timeouts fail on an overloaded
- * machine, which gains little time.
+ * This is the one place that counts jobs, because tests with short timeouts fail on an overloaded machine. A part
+ * counts as one job, even if it uses threads. A part with workers of its own runs alone, and is told how many to start.
  */
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';

@@ -11,8 +11,8 @@
  * Parts run side by side, so they must not use fixed ports. They start in the order of the table, so a long part near
  * its end would leave a core idle. A part does one thing at a time, unless it is declared `withWorkers`.
  *
- * The aim for the gate is 15 minutes on two cores. A new check goes into `release`, unless a feature would have no
- * check in the gate without it. Each part with `ci` or `release` commands belongs to an area of `areas.mjs`.
+ * The aim for the gate is 15 minutes on two cores. A new check goes into `release`, unless it is the only check of
+ * its feature. Each part with `ci` or `release` commands belongs to an area of `areas.mjs`.
  *
  * @typedef {object} Part
  * @property {string} name
