@@ -26,7 +26,7 @@ import { drain, sharesOf } from './drain.js';
 import { SextetError } from './error.js';
 import { INSPECT, summary } from './inspect.js';
 import { EventPoller } from './event-poller.js';
-import { moveSlots, startMovingSlots } from './migrate.js';
+import { findOpenSlots, moveKeyByKey, moveSlots, startMovingSlots } from './migrate.js';
 import { ADD_NODE_RULES, commonOptionsOf, restOptionsOf, WAIT_RULES } from './options.js';
 import { freePorts, requireUnshared } from './ports.js';
 import { EmbeddedProxy } from './proxy.js';
@@ -314,6 +314,7 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
     return apiCall(async () => {
       const node = this.ownNode(given);
       await this.settle();
+      await this.completeMigrations((_, source, target) => source === node || target === node);
       const targets = this.activePrimaries.filter((each) => each !== node && each.slots.length > 0);
       if (targets[0] === undefined)
         throw new SextetError('UNSUPPORTED', `Cannot remove ${node.address}: no other primary can take its slots`);
@@ -326,6 +327,18 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
       await node.close();
       await this.settle();
     });
+  }
+
+  /** The target of an open slot may have some of its keys. They would be lost if the slot went to any other node. */
+  private async completeMigrations(isAffected: (slot: number, source: N, target: N) => boolean): Promise<void> {
+    const moves = [...(await findOpenSlots(this.activePrimaries))].flatMap(([slot, id]) => {
+      const shardId = this.nodes.find((node) => node.id === id && node.role === 'replica')?.primaryId ?? id;
+      const [source, target] = [this.ownerOf(slot), this.activePrimaries.find((node) => node.id === shardId)];
+      return source?.isActive && target && source !== target ? { slot, source, target } : [];
+    });
+    const affected = moves.filter(({ slot, source, target }) => isAffected(slot, source, target));
+    for (const { slot, source, target } of affected) await moveKeyByKey([slot], source, target);
+    if (affected.length > 0) await this.settle();
   }
 
   private async drain(source: N, targets: readonly N[]): Promise<void> {
@@ -575,18 +588,22 @@ export abstract class TestCluster<N extends TestClusterNode = TestClusterNode> i
   }
 
   halfMoveSlot(key: Key, to: api.ClusterNode): Promise<void> {
-    return apiCall(() => {
+    return apiCall(async () => {
       if (this.isDurable)
         throw new SextetError('UNSUPPORTED', "With durability: 'quorum', a slot moves in one step. Use moveSlot().");
-      return startMovingSlots([slotOf(key)], this.primaryOf(key), this.nodeInRole(to, 'primary', 'halfMoveSlot'));
+      const [slot, target] = [slotOf(key), this.nodeInRole(to, 'primary', 'halfMoveSlot')];
+      await this.completeMigrations((open, _, importer) => open === slot && importer !== target);
+      await startMovingSlots([slot], this.primaryOf(key), target);
     });
   }
 
   moveSlot(key: Key, to: api.ClusterNode): Promise<void> {
     return apiCall(async () => {
-      const [source, target] = [this.primaryOf(key), this.nodeInRole(to, 'primary', 'moveSlot')];
+      const [slot, target] = [slotOf(key), this.nodeInRole(to, 'primary', 'moveSlot')];
+      await this.completeMigrations((open, _, importer) => open === slot && importer !== target);
+      const source = this.primaryOf(key);
       if (source === target) return;
-      await moveSlots([slotOf(key)], source, target, (ms) => this.elapse(ms));
+      await moveSlots([slot], source, target, (ms) => this.elapse(ms));
       await this.settle();
     });
   }

@@ -1,4 +1,5 @@
 /** Moves slots between the nodes of an embedded cluster, atomically if their profile can and otherwise key by key. */
+import { parseClusterNodes } from '../client/cluster-nodes.js';
 import {
   type Migration,
   type MigrationPlan,
@@ -58,6 +59,17 @@ export function moveOneKey(key: Buffer, from: TestClusterNode, to: TestClusterNo
     yield { kind: 'move-keys', node: 'source', keys: [key], commands: [migrateCommand(plan, [key])] };
   }
   return run(steps, [], from, to);
+}
+
+/** Returns the ID of the target of each open slot. Both sides are read, because a failover can remove either mark. */
+export async function findOpenSlots(primaries: readonly TestClusterNode[]): Promise<Map<number, string>> {
+  const targetIds = new Map<number, string>();
+  for (const node of primaries) {
+    const text = bytesOf(await node.withAdminConnection((runner) => runner.execute(['CLUSTER', 'NODES'])));
+    for (const { slot, way, peerId } of parseClusterNodes(text).flatMap((line) => line.moves))
+      targetIds.set(slot, way === 'to' ? peerId : node.id);
+  }
+  return targetIds;
 }
 
 function run(

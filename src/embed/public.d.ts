@@ -657,7 +657,8 @@ export interface Cluster {
   moveSlot(key: string | Uint8Array, to: ClusterNode): Promise<void>;
   /**
    * Starts migrating the key's slot but moves no keys. The current owner still serves existing keys and replies with
-   * ASK for all others. `moveSlot()` completes the migration.
+   * ASK for all others. `moveSlot()` completes the migration. So does a call that moves the slot elsewhere or removes
+   * either node, before its own work.
    *
    * @example
    * const from = cluster.primaryOf('key');

@@ -26,6 +26,37 @@ test('removeNode() hands the slots, keys and replicas of a primary to the other 
   expect(await replica.command('CLUSTER', 'INFO')).toContain('cluster_known_nodes:3');
 });
 
+// Each row gets the owner of a half-moved slot, its target and the third primary. It returns the expected owner.
+const AFTER_HALF_MOVE = {
+  'removeNode() of the source': (cluster, source, target) => cluster.removeNode(source).then(() => target),
+  'removeNode() of the target': (cluster, _, target) => cluster.removeNode(target),
+  'moveSlot() to a third node': (cluster, _, __, third) => cluster.moveSlot('k', third).then(() => third),
+  'moveSlot() back to the source': (cluster, source) => cluster.moveSlot('k', source).then(() => source),
+  'halfMoveSlot() to a third node': (cluster, _, target, third) => cluster.halfMoveSlot('k', third).then(() => target),
+};
+
+test.each(Object.keys(AFTER_HALF_MOVE))('%s keeps the keys on both sides of an open slot', async (name) => {
+  const cluster = await startTestCluster({ data: { '{k}old': 1 } });
+  const source = cluster.primaryOf('k');
+  const [third, target] = cluster.primaries.filter((node) => node !== source);
+  await cluster.halfMoveSlot('k', target);
+  await cluster.command('SET', '{k}new', 2);
+  const owner = await AFTER_HALF_MOVE[name](cluster, source, target, third);
+  expect(await cluster.command('MGET', '{k}old', '{k}new')).toEqual(['1', '2']);
+  if (owner) expect(cluster.primaryOf('k').id).toBe(owner.id);
+});
+
+test.each(['source', 'target'])('moveSlot() keeps the keys of an open slot whose %s has failed over', async (side) => {
+  const cluster = await startTestCluster({ replicas: 1, data: { '{k}old': 1 } });
+  const source = cluster.primaryOf('k');
+  const [third, target] = cluster.primaries.filter((node) => node !== source);
+  await cluster.halfMoveSlot('k', target);
+  await cluster.command('SET', '{k}new', 2);
+  await cluster.failover(cluster.replicasOf({ source, target }[side])[0]);
+  await cluster.moveSlot('k', third);
+  expect(await third.command('MGET', '{k}old', '{k}new')).toEqual(['1', '2']);
+});
+
 test('removeNode() drains thousands of slots without losing the writes of a client, and removes a dead node', async () => {
   const cluster = await startTestCluster({ replicas: 1, config });
   const client = ioredisCluster(cluster);
