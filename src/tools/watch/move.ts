@@ -3,10 +3,12 @@
  * throughout. A failed migration leaves its slot open, which `redis-cli --cluster fix` repairs.
  */
 import type { Address } from '../../client/address.js';
+import { parseClusterNodes } from '../../client/cluster-nodes.js';
 import type { SlotRange } from '../../sim/playback/types.js';
 import { type Migration, migrateSlots } from '../../slots/slot-migration.js';
 import type { Connection, Credentials } from '../net/connection.js';
 import type { Endpoint } from '../net/access.js';
+import { UserError } from '../user-error.js';
 import { withConnection, call } from './commands.js';
 
 export interface MigrationNode {
@@ -30,6 +32,14 @@ export function moveSlots(from: MigrationNode, to: MigrationNode, [first, last]:
   };
   return withConnection(from.endpoint, (source) =>
     withConnection(to.endpoint, async (target) => {
+      // The target of an open slot may have some of its keys. They would be lost if the slot went to any other node.
+      const open = parseClusterNodes(String(await call(source, 'CLUSTER', 'NODES')))
+        .flatMap((line) => line.moves)
+        .find(({ slot, peerId }) => first <= slot && slot <= last && peerId !== to.id);
+      if (open !== undefined)
+        throw new UserError(
+          `slot ${open.slot} is being migrated elsewhere; complete that with "sextet cli --cluster fix"`,
+        );
       for (let slot = first; slot <= last; slot++)
         await runMigration(migrateSlots({ ...plan, slots: [slot] }), { source, target });
     }),
