@@ -63,6 +63,10 @@ export const PARTS = [
   vitest('vitest-quick', '`npm test` on Node.js 24', 'SEXTET_SKIP_BUILD= test/platforms/with-node.mjs 24 npm test --', {
     ci: [''],
   }),
+  vitest('platform-oldest-node', '`npm test` on Node.js 20', `${VITEST} --project unit --project e2e`, {
+    release: [''],
+    long: [],
+  }),
   vitest('vitest-rest-unit', 'the slower unit tests', `${VITEST} --project rest-unit`, { ci: [''] }),
   vitest('vitest-rest-slow', 'the slowest unit tests', `${VITEST} --project rest-slow`, { release: [''] }),
   vitest('vitest-rest-e2e', 'the slower tests with real processes', `${VITEST} --project rest-e2e`, { release: [''] }),
