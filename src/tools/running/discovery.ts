@@ -7,7 +7,7 @@
  * without a nodes.conf has no known id, so it must run from the node's directory.
  */
 import { realpathSync } from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fieldOf } from '../../client/info.js';
 import { Connection, type Login } from '../net/connection.js';
 import type { ClusterDirectory, ClusterDescription, Member } from '../up/cluster-directory.js';
@@ -16,7 +16,7 @@ import type { Progress } from '../up/manager.js';
 import { LOCALHOST } from '../up/ports.js';
 import { UserError } from '../user-error.js';
 import { within } from '../wait.js';
-import { areUnlocked, requireUnlocked } from './node-locks.js';
+import { requireUnlocked } from './node-locks.js';
 import { processInfo, worksIn } from './processes.js';
 import { describeKilled, stopMember } from './stop.js';
 
@@ -42,8 +42,8 @@ export function isRunning({ pid, connection }: DiscoveredNode): boolean {
 export async function discoverNodes(dir: ClusterDirectory, description: ClusterDescription): Promise<DiscoveredNode[]> {
   const pids = dir.running()?.pids ?? {};
   // Without certificates no node can be asked, but a running node holds its lock.
-  const areStopped = dir.hasLostCertificates(description) && (await areUnlocked(dir, description.members));
-  const login = areStopped ? null : dir.loginOf(description);
+  const login = dir.hasLostCertificates(description) ? null : dir.loginOf(description);
+  if (login === null) await requireStopped(dir, description.members, pids);
   // All replies come first, because ps and lsof block the event loop while the requests' timeouts run.
   const answers = await Promise.all(description.members.map((member) => login && openOwn(dir, member, login)));
   return description.members.map((member, i) => {
@@ -57,6 +57,21 @@ export async function discoverNodes(dir: ClusterDirectory, description: ClusterD
     const isOurs = (pid: number) => isAlive(pid) && (worksIn(pid, home) ?? pid === noted);
     return { member, pid: [noted, answer.pid].find(isOurs) ?? null, connection: answer.connection, failure: null };
   });
+}
+
+async function requireStopped(
+  dir: ClusterDirectory,
+  members: readonly Member[],
+  pids: Readonly<Record<string, number>>,
+): Promise<void> {
+  const running = members.flatMap((member) => {
+    const pid = pids[member.name] ?? 0;
+    return isAlive(pid) && worksIn(pid, dir.dataDirOf(member)) ? pid : [];
+  });
+  if (running.length === 0) return requireUnlocked(dir, members);
+  throw new UserError(
+    `Cannot connect to the running nodes, because a file in ${join(dir.displayPath, 'tls')} is empty or missing. Stop them with "kill ${running.join(' ')}". The next "up" generates new certificates`,
+  );
 }
 
 function whySilent(member: Member, pid: number, answer: Refused | null): string {

@@ -12,13 +12,6 @@ import { until } from '../wait.js';
 /** A process that was just killed keeps its lock until its last thread has ended. */
 const POLLING = { everyMs: 100, atMostMs: 2_000 };
 
-export function areUnlocked(dir: ClusterDirectory, members: readonly Member[]): Promise<boolean> {
-  return requireUnlocked(dir, members).then(
-    () => true,
-    () => false,
-  );
-}
-
 /** Call this before changing a file of nodes that appear to be stopped. Replacing nodes.conf would discard its lock. */
 export async function requireUnlocked(dir: ClusterDirectory, members: readonly Member[]): Promise<void> {
   for (const member of members) {
