@@ -136,6 +136,18 @@ test.each([
 });
 
 test.each([
+  [{}, true],
+  [{ 'dump.rdb': null }, false],
+])('if an AOF lacks a file, up offers the snapshot only if there is one: %j', async (changes, isOffered) => {
+  const node = await factsAfter(KILLED, { [FIRST]: null, ...changes });
+  const facts = { ...node, role: 'primary', isDurable: false, replicas: [] };
+  const files = { dir: { path: 'data' }, dumpPath: 'dump.rdb', shown: (path) => path };
+  const text = describeRecovery(facts, decideRecovery(facts), files, { kept: [], replaced: [] }).join('\n');
+  expect(text).toContain('The AOF of node-1 is corrupt.');
+  expect(text.includes('--config appendonly=no')).toBe(isOffered);
+});
+
+test.each([
   [[SLOT_OF_K - 1, SLOT_OF_K + 1], 1],
   [[0, SLOT_OF_K], 0],
 ])('for a node with the slots %j, a placed dump has %i foreign keys', async (slots, foreignKeys) => {

@@ -75,8 +75,9 @@ function describeLoad(facts: Facts, { why, load }: Plan, dumpPath: string): stri
   if (why === 'incomplete') {
     const advice = wantsAof ? '' : ' Use --config appendonly=yes to keep every write.';
     if (load === null) return `${name} has no current AOF and no snapshot. Any keys that it had are lost.${advice}`;
-    if (load.kind === 'aof')
-      return load.damage !== 'corrupt' && `${name} loads what its AOF has. Later writes are lost.`;
+    if (load.damage === 'corrupt')
+      return facts.dump !== null && `If you cannot repair it, --config appendonly=no loads the older ${dumpPath}.`;
+    if (load.kind === 'aof') return `${name} loads what its AOF has. Later writes are lost.`;
     return `${name} has no current AOF, so it loads its last snapshot. ${lostSince(load)}${advice}`;
   }
   if (load?.kind === 'dump') return wantsAof && `${name} starts a new AOF from ${dumpPath}.`;
