@@ -62,10 +62,11 @@ function watchedAncestors(): number[] {
   if (process.env.npm_command === undefined) return [parent];
   let npm = parent;
   while (npm > INIT_PID && !isPackageManager(npm)) npm = parentOf(npm);
-  // A package manager with an unknown name is probably the parent of the script's shell.
-  if (npm <= INIT_PID) return [parent, ...(isShell(parent) ? [parentOf(parent)] : [])].filter((pid) => pid > INIT_PID);
-  const caller = parentOf(npm);
-  return caller > INIT_PID && !isShell(caller) ? [parent, npm, caller] : [parent, npm];
+  // A script runner with an unknown name is probably the parent of the script's shell, and may itself run under npm.
+  const runner = isShell(parent) ? parentOf(parent) : 0;
+  const caller = npm > INIT_PID ? parentOf(npm) : 0;
+  const isCallerWatched = caller > INIT_PID && !isShell(caller);
+  return [parent, runner, npm, isCallerWatched ? caller : 0].filter((pid) => pid > INIT_PID);
 }
 
 function parentOf(pid: number): number {
