@@ -113,12 +113,15 @@ export function processHeartbeat(
  * replica's vote request and its promotion. A packet from that period says that the winner is still a replica, and
  * accepting it would leave the winner's slots unassigned. Such a packet therefore counts as stale for one node timeout
  * after the promotion. By then no old packet can be in flight, so the announced role is accepted.
+ *
+ * A node without slots needs no such protection. Its promotion may itself come from a late packet: a new replica was a
+ * primary just before, in the same epoch.
  */
 function isStale(state: ClusterState, member: Node, header: Sender, ctx: StepContext): boolean {
   if (header.currentEpoch < member.heardEpoch) return true;
   const follows = member.role === 'primary' && header.primaryId !== '' && header.primaryId === member.formerPrimaryId;
   const isRecent = ctx.now - member.primarySince <= state.options.nodeTimeoutMs;
-  return follows && isRecent && header.configEpoch < member.configEpoch;
+  return follows && isRecent && header.configEpoch < member.configEpoch && state.slotCount(member) > 0;
 }
 
 /**

@@ -162,6 +162,18 @@ test('a stale heartbeat does not change roles or slots', () => {
   expect(viewOf(sim, 7001)).toBe(after);
 });
 
+test.each([
+  ['a winner keeps its slots', true, 'primary'],
+  ['a new replica, whose last packet as a primary was late, is a replica again', false, 'replica'],
+])('if packets of one epoch cross, %s', (_, hasSlots, role) => {
+  const sim = sixNodes(1);
+  const asReplica = { primaryId: idOf(7001), flags: FLAG.replica, configEpoch: 1, slots: slots(7001) };
+  give(sim, ping(header(7004, { currentEpoch: 7, configEpoch: 7, slots: hasSlots ? slots(7001) : emptyBitmap() })));
+  expect(viewOf(sim, 7001)).toContain('7004 primary');
+  give(sim, ping(header(7004, { ...asReplica, currentEpoch: 7 })));
+  expect(viewOf(sim, 7001)).toContain(`7004 ${role}`);
+});
+
 test('a higher current epoch is adopted from known nodes only', () => {
   const sim = sixNodes(1);
   give(sim, ping(header(7050, { senderId: UNKNOWN_ID, currentEpoch: 50 })));
