@@ -4,7 +4,7 @@
  * Operating systems assign ports from 32768 upwards to outgoing connections. An outgoing connection could therefore
  * take such a port before the node binds it, or while the node restarts.
  */
-import { findSharedPort, isPortFree } from '../server/net/port-probe.js';
+import { findSharedPort, freePortsAmong } from '../server/net/port-probe.js';
 import { checkNextTick } from './calls.js';
 import { SextetError } from './error.js';
 
@@ -22,9 +22,11 @@ export async function freePorts(
   await checkNextTick();
   const from = Math.floor(random() * PORT_COUNT);
   const ports: number[] = [];
-  for (let i = 0; i < PORT_COUNT && ports.length < count; i++) {
-    const port = FIRST_PORT + ((from + i) % PORT_COUNT);
-    if (!reserved.includes(port) && (await isPortFree(port))) ports.push(port);
+  for (let tried = 0; tried < PORT_COUNT && ports.length < count; ) {
+    const length = Math.min(count - ports.length, PORT_COUNT - tried);
+    const candidates = Array.from({ length }, (_, i) => FIRST_PORT + ((from + tried + i) % PORT_COUNT));
+    ports.push(...(await freePortsAmong(candidates.filter((port) => !reserved.includes(port)))));
+    tried += length;
   }
   if (ports.length < count)
     throw new SextetError(

@@ -177,7 +177,7 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
     }
     const isAnyPort = this.port === 0;
     const newRest = this.rest === undefined ? restOptionsOf(this.options) : null;
-    const fixedPorts = [this.options.port, restOptionsOf(this.options)?.port];
+    const { fixedPorts } = this;
     if (this.instance === null && fixedPorts.some(Boolean)) await requireUnshared(fixedPorts);
     for (let attempt = 1; this.instance === null; attempt++) {
       if (isAnyPort) [this.port = 0] = await freePorts(1, this.random);
@@ -192,6 +192,11 @@ export abstract class TestServer<I extends Instance = Instance> implements Serve
         await pause(RETRY_DELAY_MS);
       }
     }
+  }
+
+  /** The ports that the server will listen on, if the user has chosen them. */
+  protected get fixedPorts(): readonly (number | undefined)[] {
+    return [this.options.port, restOptionsOf(this.options)?.port];
   }
 
   protected copyInputFiles(): void {

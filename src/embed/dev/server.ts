@@ -7,7 +7,7 @@ import { statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeFilesSync } from '../../tools/durable-files.js';
 import { takeLock } from '../../server/lock/file-lock.js';
-import { isPortFree } from '../../server/net/port-probe.js';
+import { freePortsAmong, isPortFree } from '../../server/net/port-probe.js';
 import { createRestEndpoint } from '../../tools/up/rest-endpoint.js';
 import { claimDirectory } from '../../tools/running/directory-claim.js';
 import { acquireLock } from '../../tools/running/named-lock.js';
@@ -55,8 +55,10 @@ async function excludeOthers(dir: string): Promise<void> {
 
 /** Fills in the ports and tokens that the options leave open, if possible with those of the previous server. */
 async function completed(wanted: Settings, dir: string): Promise<StoredSettings> {
-  for (const port of [wanted.port, wanted.rest?.port])
-    if (port && !(await isPortFree(port)))
+  const fixed = [...new Set([wanted.port, wanted.rest?.port ?? 0])].filter(Boolean);
+  const free = await freePortsAmong(fixed);
+  for (const port of fixed)
+    if (!free.includes(port))
       throw new Error(`Cannot listen on port ${port}: Address already in use, or not permitted. Use another port.`);
   const previous = readSettings(dir);
   const previousRest = previous?.rest ?? previous?.previousRest;

@@ -48,6 +48,10 @@ export class EmbeddedServer extends TestServer<InProcessInstance> {
     return this.context.clock;
   }
 
+  protected override get fixedPorts(): readonly (number | undefined)[] {
+    return this.context.isOffline ? [] : super.fixedPorts;
+  }
+
   protected override startInstance(conf: string): Promise<InProcessInstance> {
     const { context, files, log } = this;
     if (!context.isOffline) holdDistFiles(this); // nobody closes the servers behind the ioredis mock

@@ -19,7 +19,8 @@ beforeAll(async () => {
 });
 afterAll(() => void other.close());
 
-function run(args: string[], preload = 'shared-port.cjs'): string {
+function run(args: string[]): string {
+  const preload = process.platform === 'linux' ? 'like-macos.cjs' : 'shared-port.cjs';
   const flag = `--require ${JSON.stringify(join(ROOT, 'test/platforms', preload))}`;
   const env = {
     ...ENVIRONMENT,
@@ -52,6 +53,35 @@ test('sextet proxy leaves the port to its owner', () => {
   expect(run([CLI_PATH, 'proxy', '--port', `${port}`, `127.0.0.1:${port}`])).toContain(`Cannot listen on port ${port}`);
 });
 
+/** Reports success for every socket, as nock and msw do. */
+const ALWAYS_CONNECTS = `import { Socket } from 'node:net';
+  const { connect } = Socket.prototype;
+  Socket.prototype.connect = function (...args) {
+    process.nextTick(() => this.rawListeners('connect').forEach((listener) => listener.call(this)));
+    return connect.apply(this, args);
+  };`;
+
+test('a socket that only reports a connection neither occupies a port nor hides its owner', () => {
+  const script = `import { startServer } from 'sextet'; ${ALWAYS_CONNECTS}
+    for (const port of [0, ${port}])
+      console.log(await startServer({ port }).then((server) => server.close(), (error) => error.code));`;
+  expect(run(['--input-type=module', '-e', script])).toBe('undefined\nSTART_FAILED\n');
+});
+
+test('sextet/ioredis opens no port, so it works while another program has 6379', () => {
+  // The test must not touch the machine's own port 6379, so it redirects every attempt.
+  const script = `import net from 'node:net'; import Redis from 'sextet/ioredis';
+    const { connect } = net;
+    net.connect = () => (console.log('probed'), connect(${port}, '127.0.0.1'));
+    const { listen } = net.Server.prototype;
+    net.Server.prototype.listen = function (_, done) {
+      console.log('listened');
+      return listen.call(this, 0, '127.0.0.1', done);
+    };
+    console.log(await new Redis().ping());`;
+  expect(run(['--input-type=module', '-e', script])).toBe('PONG\n');
+});
+
 test('the test API leaves a fixed port to its owner', () => {
   const script = `import { startCluster, startServer } from 'sextet';
     for (const start of [startServer, startCluster])
@@ -63,7 +93,5 @@ test('the test API leaves a fixed port to its owner', () => {
 
 test.runIf(process.platform === 'linux')('a development server leaves a fixed port to its owner', () => {
   const options = JSON.stringify({ dir: join(cli.dir, '..', 'dev'), port });
-  expect(run(['test/e2e/embed/dev-user.cjs', options], 'like-macos.cjs')).toMatch(
-    /^START_FAILED .*Address already in use/s,
-  );
+  expect(run(['test/e2e/embed/dev-user.cjs', options])).toMatch(/^START_FAILED .*Address already in use/s);
 });
