@@ -1,5 +1,7 @@
 /** Tests `Connection` against a mock server: reply order, error replies and connection loss. */
-import { afterEach, expect, test } from 'vitest';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { afterEach, expect, onTestFinished, test } from 'vitest';
 import { Connection } from '../../src/tools/net/connection.js';
 import { ReplyError } from '../../src/resp/reply-reader.js';
 import { ReplyDecoder } from '../../src/tools/net/reply-decoder.js';
@@ -81,4 +83,18 @@ test('replies are the same when they arrive one byte at a time', () => {
     for (let at = 0; at < input.length; at += size) decoder.feed(input.subarray(at, at + size));
     expect(replies).toEqual([ok, okay, [crlf, [], [null]], 9_007_199_254_740_993n, new ReplyError('ERR é'), -1]);
   }
+});
+
+test.each([
+  ['the login', { password: 'secret', tls: null }],
+  ['the first request', null],
+])('the deadline covers %s, and closes the connection', async (_, login) => {
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const closed = once(server, 'connection').then(([socket]) => once(socket.resume(), 'close'));
+  const options = { connectTimeoutMs: 200, prepare: (connection: Connection) => connection.ask('INFO') };
+  const opening = Connection.open({ host: '127.0.0.1', port: server.address().port }, login, options);
+  await expect(opening).rejects.toThrow(/no reply for 0.2 seconds|timed out/);
+  await closed;
 });

@@ -91,7 +91,11 @@ export class ProcessInstance implements Instance {
 
   private connect(): Promise<Connection> {
     const { port } = this.node.member;
-    return Connection.open({ host: HOST, port }, this.login).then(unref, fail);
+    // A command for a paused server waits until the test resumes it.
+    return Connection.open({ host: HOST, port }, this.login, { connectTimeoutMs: Number.POSITIVE_INFINITY }).then(
+      unref,
+      fail,
+    );
   }
 
   async monitor(onLine: (line: string) => void): Promise<Reply> {

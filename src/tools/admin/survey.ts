@@ -5,11 +5,11 @@
 import { formatAddress, resolveClusterPeer } from '../../client/address.js';
 import type { NodeLine } from '../../client/cluster-nodes.js';
 import { fieldOf, hasKeyspaceSection, keyCountsOf, parseInfo } from '../../client/info.js';
-import { ReplyError } from '../../resp/reply-reader.js';
+import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import type { ClusterDescription, ClusterDirectory, Member } from '../up/cluster-directory.js';
 import { Connection, type Credentials } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
-import { type AccessFailure, connect, type Endpoint, REPLY_TIMEOUT_MS, whyLost } from '../net/access.js';
+import { type AccessFailure, connect, type Endpoint, REPLY_TIMEOUT_MS, SILENT } from '../net/access.js';
 import { discover, replicationPeersOf } from '../net/discovery.js';
 import { verdictOf } from '../up/manager.js';
 import { membersThatLeft } from '../up/recovery/nodes-conf.js';
@@ -20,8 +20,10 @@ import { discoverNodes } from '../running/discovery.js';
 import { serversOf } from '../sentinel/local.js';
 import { parseView } from '../topology.js';
 import { UserError } from '../user-error.js';
-import { within } from '../wait.js';
 import { describeSplit, replicationTopologyOf } from './replication-topology.js';
+
+/** How long a node may take for a command. A manual failover holds writes for up to ten seconds. */
+export const SILENCE_MS = 30_000;
 
 export interface LocalTarget {
   readonly dir: ClusterDirectory;
@@ -116,13 +118,10 @@ async function contactMembers({ dir, description }: LocalTarget): Promise<Contac
   const found = await discoverNodes(dir, { ...description, members: serversOf(description) });
   return Promise.all(
     found.map(async ({ member, pid, connection, failure }) => {
-      const info =
-        connection &&
-        (await within(
-          REPLY_TIMEOUT_MS,
-          connection.text('INFO').catch(() => null),
-        ));
+      connection?.limitSilence(REPLY_TIMEOUT_MS);
+      const info = connection && (await connection.text('INFO').catch(() => null));
       if (info === null) connection?.close();
+      else connection?.limitSilence(SILENCE_MS);
       const state =
         info === null
           ? {
@@ -151,20 +150,19 @@ export async function openServer(endpoint: Endpoint): Promise<OpenServer | strin
 
 /** Like `openServer`, but returns the failure itself, or null if the server is not responding. */
 export async function reachServer(endpoint: Endpoint): Promise<OpenServer | AccessFailure | null> {
-  const connection = await within(
-    2 * REPLY_TIMEOUT_MS,
-    connect(endpoint).catch((error) => whyLost(error, endpoint.address, endpoint.key.tls)),
-  );
-  if (!(connection instanceof Connection)) return connection;
-  try {
-    const ask = (...args: string[]) => within(REPLY_TIMEOUT_MS, connection.ask(...args));
-    const reply = await withClusterField(await ask('INFO'), ask);
-    if (Buffer.isBuffer(reply)) return { connection, info: reply.toString() };
-    connection.close();
-    return reply instanceof ReplyError ? { kind: 'refused', text: withoutArguments(reply) } : null;
-  } catch (error) {
-    return whyLost(error, endpoint.address, endpoint.key.tls);
-  }
+  let reply: Reply = null;
+  const connection = await connect(endpoint, async (opened) => {
+    reply = await withClusterField(await opened.ask('INFO'), (...args) => opened.ask(...args));
+  });
+  if (!(connection instanceof Connection)) return connection === SILENT ? null : connection;
+  return serverOf(connection, reply);
+}
+
+function serverOf(connection: Connection, info: Reply): OpenServer | AccessFailure | null {
+  connection.limitSilence(SILENCE_MS);
+  if (Buffer.isBuffer(info)) return { connection, info: info.toString() };
+  connection.close();
+  return info instanceof ReplyError ? { kind: 'refused', text: withoutArguments(info) } : null;
 }
 
 async function contactAddress(endpoint: Endpoint, id: string | null): Promise<Contact> {

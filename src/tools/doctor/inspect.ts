@@ -2,12 +2,19 @@
  * Collects the reports for `sextet doctor`. It starts at the given servers and discovers the rest through CLUSTER NODES
  * and INFO replication. It only reads, and every request has a timeout.
  */
-import { connect } from 'node:net';
 import { isShardWaiting } from '../../client/durability.js';
 import type { Address } from '../../client/address.js';
 import { field, type Fields, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
-import { type Access, type Endpoint, logIn, open, REPLY_TIMEOUT_MS, whyLost } from '../net/access.js';
+import {
+  type Access,
+  acceptsConnections,
+  type Endpoint,
+  logIn,
+  open,
+  REPLY_TIMEOUT_MS,
+  whyLost,
+} from '../net/access.js';
 import { clusterPeersOf, discover, replicationPeersOf } from '../net/discovery.js';
 import { Connection, type Credentials } from '../net/connection.js';
 import { withClusterField } from '../net/server-info.js';
@@ -128,26 +135,11 @@ async function probeBus(
   { settings, certificateLeftMs }: ServerReport,
   bus: Address,
 ): Promise<Pick<ServerReport, 'isBusReachable' | 'certificateLeftMs'>> {
-  const isBusReachable = await canConnect(bus);
+  const isBusReachable = await acceptsConnections(bus, null);
   if (!isBusReachable || certificateLeftMs !== null || field(settings, 'tls-cluster') !== 'yes')
     return { isBusReachable, certificateLeftMs };
   const insecureTls = tlsOf({ cacert: null, cert: null, key: null, insecure: true });
-  const opening = Connection.reach(bus, insecureTls).catch(() => null);
-  const opened = await within(REPLY_TIMEOUT_MS, opening);
-  if (opened === null) void opening.then((late) => late?.close());
+  const opened = await Connection.reach(bus, insecureTls, { connectTimeoutMs: REPLY_TIMEOUT_MS }).catch(() => null);
   opened?.close();
   return { isBusReachable, certificateLeftMs: leftUntil(opened?.certificateExpiresAt ?? null) };
-}
-
-function canConnect(address: Address): Promise<boolean> {
-  return new Promise((resolve) => {
-    const socket = connect({ host: address.host, port: address.port, timeout: REPLY_TIMEOUT_MS });
-    const done = (isReachable: boolean) => {
-      socket.destroy();
-      resolve(isReachable);
-    };
-    socket.once('connect', () => done(true));
-    socket.once('error', () => done(false));
-    socket.once('timeout', () => done(false));
-  });
 }

@@ -4,19 +4,22 @@
  */
 import type { Address } from '../../client/address.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
+import { type ClientHost, REAL_HOST } from './client-host.js';
 import { authArguments, Connection, type Credentials } from './connection.js';
-import { NotRedisError, socketErrorOf, withoutArguments } from './errors.js';
+import { NoReply, NotRedisError, socketErrorOf, withoutArguments } from './errors.js';
 import { type Tls, TlsError, type TlsErrorKind, tlsOf } from '../tls/secure.js';
-import { within } from '../wait.js';
 
 /**
- * The timeout for connecting and for each reply. It is long enough for a healthy server on an intercontinental link.
+ * The deadline for a usable connection, and the timeout for each reply. It is long enough for a healthy server on an
+ * intercontinental link.
  */
 export const REPLY_TIMEOUT_MS = 3_000;
 
 export interface Endpoint {
   readonly address: Address;
   readonly key: Credentials;
+  /** Default: real sockets and timers. */
+  readonly host?: ClientHost;
 }
 
 /** The result of connecting and authenticating. */
@@ -32,24 +35,48 @@ export type Access =
 /** The reason why a server is inaccessible. */
 export type AccessFailure = Exclude<Access, { readonly kind: 'open' }>;
 
-/** Returns an authenticated connection, or the reason for the failure. */
-export async function connect({ address, key }: Endpoint): Promise<Connection | AccessFailure> {
-  const opened = await open(address, key.tls);
-  if (!(opened instanceof Connection)) return opened;
-  const refusal = await logIn((...words) => opened.ask(...words), key);
-  if (refusal === null || refusal.includes('without any password')) return opened;
+/** The failure of a server that accepts connections and does not reply. */
+export const SILENT: AccessFailure = { kind: 'unreachable', reason: 'no reply' };
+
+/**
+ * Returns an authenticated connection, or the reason for the failure. `prepare` sends the first requests, within the
+ * connection's deadline.
+ */
+export async function connect(
+  { address, key, host }: Endpoint,
+  prepare?: (connection: Connection) => Promise<unknown>,
+): Promise<Connection | AccessFailure> {
+  let refusal: string | null = null;
+  const opened = await open(address, key.tls, host, async (connection) => {
+    const reply = await logIn((...words) => connection.ask(...words), key);
+    if (reply === null || reply.includes('without any password')) await prepare?.(connection);
+    else refusal = reply;
+  });
+  if (refusal === null || !(opened instanceof Connection)) return opened;
   opened.close();
   return { kind: 'refused', text: refusal };
 }
 
-/** Returns a connection, or the reason why connecting failed. */
-export async function open(address: Address, tls: Tls | null): Promise<Connection | AccessFailure> {
-  const attempt = Connection.reach(address, tls).catch(classifyError);
-  const opened = await within(REPLY_TIMEOUT_MS, attempt);
-  if (opened === null) void attempt.then((late) => late instanceof Connection && late.close());
-  const found = opened ?? { kind: 'unreachable', reason: 'connection timed out' };
-  if (tls === null || found instanceof Connection || found.kind !== 'unreachable') return found;
-  return (await usesPlaintext(address)) ? SPEAKS_NO_TLS : found;
+/** Returns a connection, or the reason why connecting or `prepare` failed. */
+export async function open(
+  address: Address,
+  tls: Tls | null,
+  host: ClientHost = REAL_HOST,
+  prepare?: (connection: Connection) => Promise<unknown>,
+): Promise<Connection | AccessFailure> {
+  let isUp = false;
+  const onUp = async (connection: Connection): Promise<void> => {
+    isUp = true;
+    await prepare?.(connection);
+  };
+  try {
+    return await Connection.reach(address, tls, { host, connectTimeoutMs: REPLY_TIMEOUT_MS, prepare: onUp });
+  } catch (error) {
+    if (isUp) return whyLost(error, address, tls, host);
+    const failure = classifyError(error);
+    const mayLackTls = tls !== null && failure.kind === 'unreachable';
+    return mayLackTls && (await usesPlaintext(address, host)) ? SPEAKS_NO_TLS : failure;
+  }
 }
 
 export async function acceptsConnections(address: Address, tls: Tls | null): Promise<boolean> {
@@ -70,9 +97,16 @@ function classifyError(failure: unknown): AccessFailure {
 }
 
 /** Determines why an established connection was lost. */
-export async function whyLost(error: unknown, address: Address, tls: Tls | null): Promise<AccessFailure> {
+export async function whyLost(
+  error: unknown,
+  address: Address,
+  tls: Tls | null,
+  host: ClientHost = REAL_HOST,
+): Promise<AccessFailure> {
+  if (error instanceof NoReply) return SILENT;
   const access = classifyError(error);
-  if (error instanceof NotRedisError) return access;
+  // Only real sockets have TLS.
+  if (error instanceof NotRedisError || host !== REAL_HOST) return access;
   return access.kind === 'unreachable' && tls === null && (await usesTls(address)) ? ASKS_FOR_TLS : access;
 }
 
@@ -91,15 +125,13 @@ async function usesTls(address: Address): Promise<boolean> {
  * Returns true if the server replies to a plaintext PING. A failed TLS handshake is inconclusive, because Redis parses
  * the ClientHello as the start of a request and then waits for more data or closes the connection.
  */
-async function usesPlaintext(address: Address): Promise<boolean> {
-  const opened = await open(address, null);
-  if (!(opened instanceof Connection)) return false;
-  const reply = await within(
-    REPLY_TIMEOUT_MS,
-    opened.ask('PING').catch(() => null),
+async function usesPlaintext(address: Address, host: ClientHost): Promise<boolean> {
+  const prepare = (connection: Connection): Promise<Reply> => connection.ask('PING');
+  const opened = await Connection.reach(address, null, { host, connectTimeoutMs: REPLY_TIMEOUT_MS, prepare }).catch(
+    () => null,
   );
-  opened.close();
-  return reply !== null;
+  opened?.close();
+  return opened !== null;
 }
 
 /** Sends AUTH if there are credentials. Returns the error text if it fails, otherwise null. */

@@ -15,7 +15,7 @@ import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { type Tls, TlsError } from '../tls/secure.js';
 import { UserError } from '../user-error.js';
 import { type ClientHost, labelOf, REAL_HOST, type ServerAddress, sleep, type Transport } from './client-host.js';
-import { errorOf, Interrupted, NotRedisError } from './errors.js';
+import { errorOf, Interrupted, NoReply, NotRedisError } from './errors.js';
 import { ReplyDecoder, releaseAll, type SpooledReply } from './reply-decoder.js';
 
 /** The password and TLS settings for a node. Without a user, the default user logs in. */
@@ -29,11 +29,17 @@ export interface Credentials extends Login {
   readonly user: string | null;
 }
 
-export interface ConnectionOptions {
+export interface ConnectionOptions<Where extends ServerAddress = ServerAddress> {
   readonly host?: ClientHost;
   /** The time for which the server may be silent or loading while it owes a reply. Default: no limit. */
   readonly silenceMs?: number;
+  /**
+   * The deadline for every step up to a usable connection: TCP, TLS, the login and `prepare`. The connection closes when
+   * it passes. With `silenceMs`, that limit applies to the replies instead. Default: 10 seconds.
+   */
   readonly connectTimeoutMs?: number;
+  /** The first requests, such as a check of the server's identity. The connection closes if this rejects. */
+  prepare?(connection: Connection<Where>): Promise<unknown>;
 }
 
 /** A string is sent as UTF-8. */
@@ -50,6 +56,7 @@ interface Exchange {
 
 /** The reason in the error of a connection that either side has closed. */
 export const CLOSED = 'the connection was closed';
+const TIMED_OUT = 'the connection timed out';
 const CONNECT_TIMEOUT_MS = 10_000;
 /** The retry interval after -LOADING. A replica usually loads its primary's snapshot within milliseconds. */
 const LOADING_RETRY_MS = 20;
@@ -78,8 +85,9 @@ export class Connection<Where extends ServerAddress = Address> {
   /** After `detach`: the chunks that have not been read, and the caller that waits for one. */
   private unread: Buffer[] | null = null;
   private wakeReader: (() => void) | null = null;
-  private readonly silenceMs: number;
-  private timer: Timer | null;
+  private silenceMs: number;
+  private readonly deadline: Timer | null;
+  private timer: Timer | null = null;
   private heardAt = 0;
   private isUp = false;
 
@@ -90,7 +98,7 @@ export class Connection<Where extends ServerAddress = Address> {
       host = REAL_HOST,
       silenceMs = Number.POSITIVE_INFINITY,
       connectTimeoutMs = CONNECT_TIMEOUT_MS,
-    }: ConnectionOptions,
+    }: Omit<ConnectionOptions, 'prepare'>,
     onUp: () => void,
   ) {
     this.name = labelOf(address);
@@ -98,40 +106,55 @@ export class Connection<Where extends ServerAddress = Address> {
     this.silenceMs = silenceMs;
     this.transport = host.dial(address, tls, {
       onUp: (certificateExpiresAt) => {
-        this.timer?.cancel();
-        Object.assign(this, { isUp: true, timer: null, certificateExpiresAt });
+        if (Number.isFinite(silenceMs)) this.deadline?.cancel();
+        Object.assign(this, { isUp: true, certificateExpiresAt });
         onUp();
       },
       onBytes: (bytes) => this.receive(bytes),
       onDown: (error) => this.onDown(error),
     });
-    this.timer = host.after(connectTimeoutMs, () => this.onDown(new Error('the connection timed out')));
+    const expire = (): void =>
+      this.isUp ? this.fail(new NoReply(this.name, connectTimeoutMs)) : this.onDown(new Error(TIMED_OUT));
+    this.deadline = Number.isFinite(connectTimeoutMs) ? host.after(connectTimeoutMs, expire) : null;
   }
 
   /** Connects without authenticating. Rejects with a `TlsError` if TLS is the cause, and else with `Interrupted`. */
-  static reach<Where extends ServerAddress>(
+  static async reach<Where extends ServerAddress>(
     address: Where,
     tls: Tls | null,
-    options: ConnectionOptions = {},
+    options: ConnectionOptions<Where> = {},
   ): Promise<Connection<Where>> {
-    return new Promise((resolve, reject) => {
-      const connection: Connection<Where> = new Connection(address, tls, options, () => resolve(connection));
-      connection.onLost = reject;
+    const connection = await new Promise<Connection<Where>>((resolve, reject) => {
+      const opening: Connection<Where> = new Connection(address, tls, options, () => resolve(opening));
+      opening.onLost = reject;
     });
-  }
-
-  /** Connects and authenticates. Also rejects if the password is wrong. */
-  static async open(address: Address, login: Login | null, options: ConnectionOptions = {}): Promise<Connection> {
-    const connection = await Connection.reach(address, login?.tls ?? null, options);
-    const auth = login && authArguments(login);
-    if (auth === null) return connection;
     try {
-      await connection.call('AUTH', ...auth);
-      return connection;
+      await options.prepare?.(connection);
     } catch (error) {
       connection.close();
       throw error;
     }
+    connection.deadline?.cancel();
+    return connection;
+  }
+
+  /** Connects and authenticates. Also rejects if the password is wrong. */
+  static open(address: Address, login: Login | null, options: ConnectionOptions<Address> = {}): Promise<Connection> {
+    const auth = login && authArguments(login);
+    return Connection.reach(address, login?.tls ?? null, {
+      ...options,
+      async prepare(connection) {
+        if (auth !== null) await connection.call('AUTH', ...auth);
+        await options.prepare?.(connection);
+      },
+    });
+  }
+
+  /** Sets or changes the option `silenceMs`. */
+  limitSilence(ms: number): void {
+    this.silenceMs = ms;
+    this.timer?.cancel();
+    this.watchSilence();
   }
 
   get isLost(): boolean {
@@ -270,7 +293,7 @@ export class Connection<Where extends ServerAddress = Address> {
     this.timer = null;
     if (this.exchanges.length === 0) return;
     if (leftMs > 0) this.timer = this.host.after(leftMs, () => this.watchSilence());
-    else this.fail(new Interrupted(`${this.name}: no reply for ${this.silenceMs / 1000} seconds`));
+    else this.fail(new NoReply(this.name, this.silenceMs));
   }
 
   private onDown(error: Error | null): void {
@@ -287,6 +310,7 @@ export class Connection<Where extends ServerAddress = Address> {
   private fail(error: Error): void {
     if (this.lost !== null) return;
     this.lost = error;
+    this.deadline?.cancel();
     this.timer?.cancel();
     this.transport.close();
     this.decoder.stop();

@@ -5,6 +5,13 @@ import { UserError } from '../user-error.js';
 /** A failure that may pass, such as a lost connection or a failover. `cause` is the socket's error, if there is one. */
 export class Interrupted extends UserError {}
 
+/** The server has accepted the connection, and has then stayed silent. */
+export class NoReply extends Interrupted {
+  constructor(name: string, ms: number) {
+    super(`${name}: no reply for ${ms / 1000} seconds`);
+  }
+}
+
 const TRANSIENT_ERRORS = /^(LOADING|BUSY|MASTERDOWN|CLUSTERDOWN|TRYAGAIN|READONLY|NOMASTERLINK|REDIRECT) /;
 
 export function isTransient(error: ReplyError): boolean {

@@ -104,19 +104,13 @@ interface Seen {
 
 async function openOwn(dir: ClusterDirectory, member: Member, login: Login | null): Promise<Seen | Refused | null> {
   const [id, home] = [dir.nodeIdOf(member), dir.dirOf(member)];
-  const connection = await within(
-    REPLY_TIMEOUT_MS,
-    Connection.open({ host: LOCALHOST, port: member.port }, login).catch(asRefused),
-  );
+  let replies: [id: string | null, server: string] = [null, ''];
+  const prepare = async (opened: Connection): Promise<void> => {
+    replies = await Promise.all([id && opened.text('CLUSTER', 'MYID'), opened.text('INFO', 'server')]);
+  };
+  const options = { connectTimeoutMs: REPLY_TIMEOUT_MS, prepare };
+  const connection = await Connection.open({ host: LOCALHOST, port: member.port }, login, options).catch(asRefused);
   if (!(connection instanceof Connection)) return connection;
-  const replies = await within(
-    REPLY_TIMEOUT_MS,
-    Promise.all([id && connection.text('CLUSTER', 'MYID'), connection.text('INFO', 'server')]).catch(asRefused),
-  );
-  if (!Array.isArray(replies)) {
-    connection.close();
-    return replies;
-  }
   const [reportedId, server] = replies;
   const pid = Number(fieldOf(server, 'process_id'));
   const serverHome = homeOf(fieldOf(server, 'config_file'));

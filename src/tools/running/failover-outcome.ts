@@ -11,7 +11,7 @@ import type { Member } from '../up/cluster-directory.js';
 import { LOCALHOST } from '../up/ports.js';
 import { formatRanges } from '../plan.js';
 import { parseView, type View } from '../topology.js';
-import { until, within } from '../wait.js';
+import { until } from '../wait.js';
 
 export type FailoverOutcome =
   | { readonly kind: 'was-replica'; readonly primary: Member | null }
@@ -72,13 +72,9 @@ function owns({ slots }: NodeLine, slot: number): boolean {
 /** Returns the parsed CLUSTER NODES output of the first node that responds. */
 async function viewOf(members: readonly Member[], login: Login | null): Promise<View | null> {
   for (const { port } of members) {
-    const connection = await Connection.open({ host: LOCALHOST, port }, login).catch(() => null);
-    const text =
-      connection &&
-      (await within(
-        REPLY_TIMEOUT_MS,
-        connection.text('CLUSTER', 'NODES').catch(() => null),
-      ));
+    const options = { silenceMs: REPLY_TIMEOUT_MS, connectTimeoutMs: REPLY_TIMEOUT_MS };
+    const connection = await Connection.open({ host: LOCALHOST, port }, login, options).catch(() => null);
+    const text = await connection?.text('CLUSTER', 'NODES').catch(() => null);
     connection?.close();
     if (text) return parseView(text);
   }

@@ -4,7 +4,7 @@ import { count, field, type Fields, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError } from '../../resp/reply-reader.js';
 import { Connection } from '../net/connection.js';
 import { describeAccess } from '../doctor/access.js';
-import { connect, type Endpoint, REPLY_TIMEOUT_MS } from '../net/access.js';
+import { connect, type Endpoint, REPLY_TIMEOUT_MS, SILENT } from '../net/access.js';
 import { discover } from '../net/discovery.js';
 import { within } from '../wait.js';
 
@@ -63,11 +63,8 @@ export function inspectSentinels(from: readonly Endpoint[]): Promise<SentinelRep
 async function inspect(endpoint: Endpoint): Promise<SentinelReport> {
   const { address } = endpoint;
   const failed = (failure: string): SentinelReport => ({ address, failure, info: new Map(), views: [] });
-  const connection = await within(
-    2 * REPLY_TIMEOUT_MS,
-    connect(endpoint).catch(() => null),
-  );
-  if (connection === null) return failed('is not responding');
+  const connection = await connect(endpoint);
+  if (connection === SILENT) return failed('is not responding');
   if (!(connection instanceof Connection)) return failed(describeAccess(connection)[0]);
   try {
     const info = parseInfo(String(await ask(connection, 'INFO')));

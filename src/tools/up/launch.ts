@@ -15,10 +15,10 @@ import { fieldOf } from '../../client/info.js';
 import { DETACHED, LENT, NODE_VARIABLE } from '../../server/start/launcher-protocol.js';
 import { Connection, type Login } from '../net/connection.js';
 import { type ClusterDirectory, isCode, type Member } from './cluster-directory.js';
-import { socketErrorOf } from '../net/errors.js';
+import { NoReply, socketErrorOf } from '../net/errors.js';
 import { BUS_OFFSET, LOCALHOST } from './ports.js';
 import { processInfo } from '../running/processes.js';
-import { ReplyError } from '../../resp/reply-parser.js';
+import { type Reply, ReplyError } from '../../resp/reply-parser.js';
 import { UserError } from '../user-error.js';
 import { pause, until, within } from '../wait.js';
 
@@ -176,8 +176,12 @@ export async function whenReady(node: NodeProcess, login: Login | null): Promise
 async function openIfListening(node: NodeProcess, login: Login | null): Promise<Connection | 'loading' | null> {
   const { member, home } = node;
   try {
-    const connection = await Connection.open({ host: LOCALHOST, port: member.port }, login);
-    const [reply, server] = await Promise.all([connection.ask('PING'), connection.ask('INFO', 'server')]);
+    let replies: Reply[] = [];
+    const prepare = async (opened: Connection): Promise<void> => {
+      replies = await Promise.all([opened.ask('PING'), opened.ask('INFO', 'server')]);
+    };
+    const connection = await Connection.open({ host: LOCALHOST, port: member.port }, login, { prepare });
+    const [reply, server] = replies;
     const isReady = Buffer.isBuffer(reply); // a loading node replies with an error
     if (isReady && runsFrom(home, fieldOf(String(server), 'config_file'))) return connection;
     connection.close();
@@ -185,6 +189,8 @@ async function openIfListening(node: NodeProcess, login: Login | null): Promise<
     if (refused) throw refused;
     return reply instanceof ReplyError && reply.text.startsWith('LOADING') ? 'loading' : null;
   } catch (error) {
+    // A node that loads a large value does not reply meanwhile.
+    if (error instanceof NoReply) return null;
     const cause = socketErrorOf(error);
     if (isCode(cause, 'ECONNREFUSED') || isCode(cause, 'ECONNRESET')) return null;
     const refusal = refusalIn(error);

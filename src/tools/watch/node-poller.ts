@@ -8,7 +8,7 @@
 import { type Fields, hasKeyspaceSection, parseInfo } from '../../client/info.js';
 import { type Reply, ReplyError, textOf } from '../../resp/reply-reader.js';
 import { Connection } from '../net/connection.js';
-import { type AccessFailure, connect, type Endpoint, whyLost } from '../net/access.js';
+import { type AccessFailure, connect, type Endpoint, SILENT, whyLost } from '../net/access.js';
 import { parseView, type View } from '../topology.js';
 import { within } from '../wait.js';
 import { KeyEvents } from './key-events.js';
@@ -114,5 +114,6 @@ function seesProblem(view: View, cluster: Fields): boolean {
 }
 
 function failureResult(access: AccessFailure): PollResult {
+  if (access === SILENT) return { kind: 'silent' };
   return access.kind === 'unreachable' ? { kind: 'gone', access } : { kind: 'locked', access };
 }
