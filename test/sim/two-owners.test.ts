@@ -70,6 +70,21 @@ test('a primary must not accept writes once its majority knows the winner', () =
   expect(() => write(stage, '7001', FIRST)).toThrow('24: one writer per slot');
 });
 
+test('a replica that restarts behind a partition and gets TAKEOVER serves although it has missed an election', () => {
+  const stage = start();
+  stage.kill('7004', 4 * LATER_MS);
+  stage.partition(['7004'], SPLIT_MS);
+  failOver(stage, '7008'); // uses up the epoch that 7004 will take
+  failOver(stage, '7007');
+  stage.until('7004 has started', () => stage.isOk('7004'), SPLIT_MS);
+  stage.at('7004', 'CLUSTER', 'FAILOVER', 'TAKEOVER');
+  expect(stage.view('7004').me.configEpoch).toBeLessThan(stage.view('7007').me.configEpoch);
+  write(stage, '7004', FIRST);
+  expect(stage.sim.allowances.counts).toEqual({ 'takeover-at-start': 1 });
+  stage.pass(LATER_MS);
+  expect(stage.at('7004', 'SET', FIRST, 'late')).toContain('CLUSTERDOWN');
+});
+
 test('CLUSTER FAILOVER does not cover the writes of a rival primary, before or after it', () => {
   const stage = start('cluster-require-full-coverage no');
   stage.partition(['7001', '7005'], SPLIT_MS);

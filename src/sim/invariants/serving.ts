@@ -150,6 +150,11 @@ export class ServingWatcher implements Watcher {
     return Math.min(blockedMs, nodeTimeoutMs);
   }
 
+  /** A replica has no write delay at startup, as in Redis. After a TAKEOVER, its window counts from its start. */
+  private tookOverAtStart(machine: Machine): boolean {
+    return this.tookOver.has(machine) && this.sim.clock.now - (machine.instance?.startedAt ?? 0) <= this.windowMs;
+  }
+
   private checkMajority(machine: Machine): void {
     const view = machine.node?.membership?.cluster.view;
     const lastContact = this.lastContact.get(machine);
@@ -163,9 +168,7 @@ export class ServingWatcher implements Watcher {
     if (reachedWithin(this.windowMs) >= quorum) return;
     const reached = reachedWithin(this.windowMs + this.tickDelayMs(machine));
     if (reached >= quorum) return void this.sim.allowances.use('late-tick', machine);
-    // A replica has no write delay at startup, as in Redis. After a TAKEOVER, its window counts from its start.
-    if (this.tookOver.has(machine) && now - (machine.instance?.startedAt ?? 0) <= this.windowMs)
-      return void this.sim.allowances.use('takeover-at-start', machine);
+    if (this.tookOverAtStart(machine)) return void this.sim.allowances.use('takeover-at-start', machine);
     const silences = voters.map(({ id }) => `${id} ${Math.round(silence(id))} ms`).join(', ');
     const invariant = machine.hasStalledWithin(this.windowMs)
       ? '23: no write after a long pause'
@@ -196,6 +199,7 @@ export class ServingWatcher implements Watcher {
       const isUnseen = !hasSeen(view, theirs.me.id, theirs.me.configEpoch);
       const mayBeUnseen = claim !== undefined && (claim.byCommand || this.isMissedByMajority(view, claim));
       if (isUnseen && mayBeUnseen && this.sim.allowances.use('unseen-epoch', machine)) continue;
+      if (isUnseen && this.tookOverAtStart(machine) && this.sim.allowances.use('takeover-at-start', machine)) continue;
       const whose = `${other.name} has owned slot ${slot} with a higher epoch for ${Math.round(forMs)} ms`;
       this.sim.violate('24: one writer per slot', `${machine.name} accepted a write, although ${whose}`);
     }
